@@ -28,7 +28,7 @@ type service struct {
 	key        naming.ServiceKey
 	publishers map[string][]record // no entry is empty
 	instances  int
-	records    map[RecordKey]Record
+	records    map[recordName]storedValue
 	// Decoded from records.
 	settings  *naming.Settings
 	overrides map[naming.InstanceKey]*naming.Override
@@ -240,10 +240,10 @@ func (d *DataStore) Datums() ([]Datum, []Record) {
 	defer d.mu.RUnlock()
 	datums, records := make([]Datum, 0, d.instances), []Record(nil)
 	for _, s := range d.shared {
-		records = slices.AppendSeq(records, maps.Values(s.records))
+		records = slices.AppendSeq(records, s.allRecords)
 	}
 	for k, s := range d.services {
-		records = slices.AppendSeq(records, maps.Values(s.records))
+		records = slices.AppendSeq(records, s.allRecords)
 		for publisher, published := range s.publishers {
 			for _, r := range published {
 				datums = append(datums, Datum{Key: Key{Service: k, Publisher: publisher, Instance: r.instance.Key()}, Version: r.version, Instance: r.instance})
@@ -320,7 +320,7 @@ func sameRecords(a, b *service) bool {
 	if a == nil || b == nil {
 		return (a == nil || len(a.records) == 0) && (b == nil || len(b.records) == 0)
 	}
-	return maps.EqualFunc(a.records, b.records, func(x, y Record) bool { return bytes.Equal(x.Value, y.Value) })
+	return maps.EqualFunc(a.records, b.records, func(x, y storedValue) bool { return bytes.Equal(x.value, y.value) })
 }
 
 // recordsOf returns one record per key; of two instances with one key the later one wins.

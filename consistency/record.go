@@ -49,6 +49,34 @@ type Record struct {
 	Value   []byte
 }
 
+// recordName and storedValue are a record within a service. They take a third of the memory of a
+// key and a Record.
+type (
+	recordName  struct{ collection, name string }
+	storedValue struct {
+		version uint64
+		value   []byte
+	}
+)
+
+// record returns a record; its version is 0 if there is none.
+func (s *service) record(k recordName) Record {
+	v, ok := s.records[k]
+	if !ok {
+		return Record{}
+	}
+	return Record{RecordKey{k.collection, s.key, k.name}, v.version, v.value}
+}
+
+// allRecords iterates over the records in no particular order.
+func (s *service) allRecords(yield func(Record) bool) {
+	for k := range s.records {
+		if !yield(s.record(k)) {
+			return
+		}
+	}
+}
+
 // Update changes one record in one of three ways.
 type Update struct {
 	RecordKey
@@ -143,9 +171,10 @@ func (d *DataStore) Update(u Update, version uint64) error {
 
 func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err error) {
 	s, shared := d.recordsOf(u.Service, u.Collection), u.Service == (naming.ServiceKey{})
+	name := recordName{u.Collection, u.Name}
 	var old Record
 	if s != nil {
-		old = s.records[u.RecordKey]
+		old = s.record(name)
 	}
 	if u.IfVersion != nil && *u.IfVersion != old.Version {
 		return false, fmt.Errorf("%w: record %s/%s", ErrConflict, u.Collection, u.Name)
@@ -162,12 +191,12 @@ func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err er
 		s = d.createLocked(u.Service)
 	}
 	if s.records == nil {
-		s.records = make(map[RecordKey]Record, 1)
+		s.records = make(map[recordName]storedValue, 1)
 	}
 	if value == nil {
-		delete(s.records, u.RecordKey)
+		delete(s.records, name)
 	} else {
-		s.records[u.RecordKey] = Record{RecordKey: u.RecordKey, Version: version, Value: value}
+		s.records[name] = storedValue{version, value}
 	}
 	s.read(u.RecordKey, value)
 	if !shared {
@@ -221,7 +250,7 @@ func (d *DataStore) Record(k RecordKey) Record {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	if s := d.recordsOf(k.Service, k.Collection); s != nil {
-		return s.records[k]
+		return s.record(recordName{k.Collection, k.Name})
 	}
 	return Record{}
 }
@@ -236,8 +265,8 @@ func (d *DataStore) Records(svc naming.ServiceKey, collection string) []Record {
 		return nil
 	}
 	var out []Record
-	for k, r := range s.records {
-		if collection == "" || k.Collection == collection {
+	for r := range s.allRecords {
+		if collection == "" || r.Collection == collection {
 			out = append(out, r)
 		}
 	}

@@ -39,19 +39,28 @@ func serveChecks(b *testing.B, kind string) int {
 	return portOf(l)
 }
 
-// BenchmarkChecks_Cost measures the processor time of one check, and the memory for each instance.
+// BenchmarkChecks_Cost measures the processor time of one check at 5,000 checks per second, and
+// with as many as the machine can make.
 func BenchmarkChecks_Cost(b *testing.B) {
-	for _, kind := range []string{"NONE", "TCP", "HTTP", "GRPC"} {
-		b.Run(kind, func(b *testing.B) {
-			const count, during = 10_000, 20 * time.Second
-			n, s := StartNode(b, WithArgs("--bind", "127.0.0.1")), Service{Name: "targets"}
-			port := serveChecks(b, kind)
+	for _, x := range []struct {
+		name, kind, interval string
+		count, rate          int
+	}{
+		{"TCP", "TCP", "2s", 10_000, 5000},
+		{"HTTP", "HTTP", "2s", 10_000, 5000},
+		{"GRPC", "GRPC", "2s", 10_000, 5000},
+		{"GRPC-reused", "GRPC", "500ms", 2000, 5000}, // the most that reused connections allow
+		{"TCP-unlimited", "TCP", "500ms", 10_000, 1_000_000},
+		{"HTTP-unlimited", "HTTP", "500ms", 10_000, 1_000_000},
+	} {
+		b.Run(x.name, func(b *testing.B) {
+			const during = 20 * time.Second
+			n, s := StartNode(b, WithArgs("--bind", "127.0.0.1", "--check-rate", fmt.Sprint(x.rate))), Service{Name: "targets"}
+			port := serveChecks(b, x.kind)
 			registerHosts(b, s, port, 1, n)
-			checkWith(b, n, s, kind)
-			registerHosts(b, s, port, count, n)
-			if kind != "NONE" {
-				checksAre(b, "up", count, n)
-			}
+			checkEvery(b, n, s, x.kind, x.interval)
+			registerHosts(b, s, port, x.count, n)
+			checksAre(b, "up", x.count, n)
 			probes, before := n.metric(b, "rollcall_check_probes_total"), usage(b, []*Node{n})[0]
 			<-time.After(during)
 			after := usage(b, []*Node{n})[0]
@@ -63,6 +72,7 @@ func BenchmarkChecks_Cost(b *testing.B) {
 			if made > 0 {
 				b.ReportMetric(float64((after.cpu-before.cpu).Microseconds())/made, "µs/check")
 			}
+			b.ReportMetric(n.metric(b, "process_open_fds"), "files")
 			sockets, err := os.ReadFile("/proc/net/sockstat")
 			require.NoError(b, err)
 			for line := range strings.Lines(string(sockets)) {
@@ -71,6 +81,32 @@ func BenchmarkChecks_Cost(b *testing.B) {
 					b.ReportMetric(float64(wait), "TIME_WAIT")
 				}
 			}
+		})
+	}
+}
+
+// BenchmarkChecks_Memory measures the memory of each of three nodes with 100,000 persistent
+// instances: the live heap, and the resident size.
+func BenchmarkChecks_Memory(b *testing.B) {
+	for _, kind := range []string{"NONE", "TCP"} {
+		b.Run(kind, func(b *testing.B) {
+			const count = 100_000
+			c, s, port := StartCluster(b, 3), Service{Name: "targets"}, serveChecks(b, kind)
+			registerHosts(b, s, port, 1, c.Nodes...)
+			checkWith(b, c.Nodes[0], s, kind)
+			registerHosts(b, s, port, count, c.Nodes...)
+			if kind != "NONE" {
+				checksAre(b, "up", count, c.Nodes...)
+			}
+			<-time.After(130 * time.Second) // Go collects garbage at least every two minutes
+			var heap, resident float64
+			for _, n := range c.Nodes {
+				heap += n.metric(b, "go_memstats_next_gc_bytes") / 2
+				resident += n.metric(b, "process_resident_memory_bytes")
+			}
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(heap/3e6, "heap-MB")
+			b.ReportMetric(resident/3e6, "RSS-MB")
 		})
 	}
 }

@@ -46,8 +46,14 @@ func registerHosts(tb testing.TB, s Service, port, count int, nodes ...*Node) {
 // checkWith sets the type of a service's checks.
 func checkWith(tb testing.TB, n *Node, s Service, kind string) {
 	tb.Helper()
+	checkEvery(tb, n, s, kind, "2s")
+}
+
+// checkEvery sets their type and interval.
+func checkEvery(tb testing.TB, n *Node, s Service, kind, interval string) {
+	tb.Helper()
 	r, err := n.TryRaw(http.MethodPut, "/nacos/v1/ns/cluster", s.Params().With(Params{
-		"clusterName": "DEFAULT", "checkPort": "80", "useInstancePort4Check": "true", "healthChecker": `{"type":"` + kind + `"}`,
+		"clusterName": "DEFAULT", "checkPort": "80", "useInstancePort4Check": "true", "healthChecker": `{"type":"` + kind + `","interval":"` + interval + `"}`,
 	}).encode(), "")
 	require.NoError(tb, err)
 	require.Equal(tb, http.StatusOK, r.Status, r.Body)

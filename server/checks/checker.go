@@ -7,8 +7,10 @@ import (
 	"hash/maphash"
 	"log/slog"
 	"math/rand/v2"
+	"net"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -37,6 +39,7 @@ type Store interface {
 	Ready() error
 	Services(namespace string) []naming.ServiceKey
 	Service(k naming.ServiceKey) (naming.Service, bool)
+	Published(svc naming.ServiceKey, publisher string) []*naming.Instance
 	Record(k consistency.RecordKey) consistency.Record
 	Update(ctx context.Context, u consistency.Update) error
 }
@@ -86,6 +89,8 @@ type Checker struct {
 	ctx      context.Context
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup
+	workCh   chan *target  // to an idle worker
+	tooMany  sync.Once     // warns that the rate lengthens the interval
 	guests   chan struct{} // a token for each probe for another node
 	notices  *rate.Limiter // log lines about results that do not count; `rollcall checks` has them all
 
@@ -112,6 +117,8 @@ type endpoint struct {
 	port    int
 	checker unique.Handle[naming.Checker]
 }
+
+func (e endpoint) address() string { return net.JoinHostPort(e.ip, strconv.Itoa(e.port)) }
 
 func endpointOf(i *naming.Instance, settings *naming.Cluster) endpoint {
 	port := i.Port
@@ -168,6 +175,7 @@ const (
 	defaultInterval = 2 * time.Second
 	writeTimeout    = 5 * time.Second
 	unknownSpacing  = time.Second / 20 // between two connections to unknown targets of a host: registrations must not make nodes scan ports
+	maxIdle         = 2000             // connections that stay open between probes
 	noticeBurst     = 20
 )
 
@@ -178,9 +186,9 @@ func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func(
 	g := &guard{allow: cfg.Allow, deny: cfg.Deny, loopback: cfg.Loopback, alone: alone, nodes: cfg.NodePort}
 	c := &Checker{
 		cfg: cfg, store: store, cluster: cluster, timers: timers, switches: switches, remote: remote, log: log.With("component", "checks"),
-		prober: newProber(g.permit), seed: maphash.MakeSeed(), guests: make(chan struct{}, cfg.InFlight), notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst),
+		prober: newProber(g.permit, min(maxIdle, cfg.InFlight/2)), seed: maphash.MakeSeed(), guests: make(chan struct{}, cfg.InFlight), notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst),
 		planned: make(map[naming.ServiceKey]bool), services: make(map[naming.ServiceKey]map[naming.InstanceKey]*target),
-		targets: make(map[endpoint]*target), hosts: make(map[string]*host),
+		targets: make(map[endpoint]*target), hosts: make(map[string]*host), workCh: make(chan *target),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.metrics = newMetrics(c, reg)
@@ -403,7 +411,29 @@ func (c *Checker) due(t *target, turn int, now time.Time) {
 		return
 	}
 	c.active++
-	c.wg.Go(func() { c.work(t) })
+	select {
+	case c.workCh <- t:
+	default:
+		c.wg.Go(func() { c.worker(t) })
+	}
+}
+
+// worker probes targets until none is due for an interval. Growing the stack of a new goroutine
+// for each probe would take much of its processor time.
+func (c *Checker) worker(t *target) {
+	idle := time.NewTimer(defaultInterval)
+	defer idle.Stop()
+	for {
+		c.work(t)
+		idle.Reset(defaultInterval)
+		select {
+		case t = <-c.workCh:
+		case <-idle.C:
+			return
+		case <-c.ctx.Done():
+			return
+		}
+	}
 }
 
 // work probes a target, and then those that wait.
@@ -476,6 +506,11 @@ func (c *Checker) probe(t *target) {
 	if written {
 		t.judge.shown = out.want
 	}
+	if c.shortest() > max(r.silent, r.interval) {
+		c.tooMany.Do(func() {
+			c.log.Warn("health checks run less often than configured: raise check-rate or add nodes", "targets", len(c.targets), "interval", c.shortest())
+		})
+	}
 	if out.next > secondProbe {
 		out.next = max(out.next, c.shortest())
 	}
@@ -506,6 +541,9 @@ func (h *host) together(now time.Time, delay time.Duration) time.Duration {
 
 // ask makes the probes of a plan, all at once.
 func (c *Checker) ask(t *target, p plan, u use) (own Result, others []Result) {
+	if p.own && !p.all {
+		return c.single(c.ctx, t.endpoint), nil
+	}
 	ctx, cancel := context.WithTimeout(c.ctx, 2*c.timeout(t.checker.Value()))
 	defer cancel()
 	if !p.own {
@@ -514,15 +552,13 @@ func (c *Checker) ask(t *target, p plan, u use) (own Result, others []Result) {
 		return own, nil
 	}
 	var wg sync.WaitGroup
-	if p.all {
-		nodes := c.cluster.Others()
-		others = make([]Result, len(nodes))
-		for n, node := range nodes {
-			wg.Go(func() {
-				others[n] = c.cluster.Probe(ctx, node, u.service, u.instance)
-				others[n].Node = node
-			})
-		}
+	nodes := c.cluster.Others()
+	others = make([]Result, len(nodes))
+	for n, node := range nodes {
+		wg.Go(func() {
+			others[n] = c.cluster.Probe(ctx, node, u.service, u.instance)
+			others[n].Node = node
+		})
 	}
 	own = c.single(ctx, t.endpoint)
 	wg.Wait()
@@ -531,7 +567,7 @@ func (c *Checker) ask(t *target, p plan, u use) (own Result, others []Result) {
 
 func (c *Checker) single(ctx context.Context, e endpoint) Result {
 	checker := e.checker.Value()
-	r := c.prober.probe(ctx, e.ip, e.port, checker, c.timeout(checker))
+	r := c.prober.probe(ctx, e, c.timeout(checker))
 	r.Node = c.cfg.Node
 	c.metrics.probes.WithLabelValues(checker.Type, r.Class.String()).Inc()
 	c.metrics.total[checker.Type].Add(1)
@@ -547,9 +583,15 @@ func (c *Checker) timeout(checker naming.Checker) time.Duration {
 
 // Probe probes an instance for another node.
 func (c *Checker) Probe(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) Result {
-	s, _ := c.store.Service(svc)
-	i, settings := s.Find(k), s.ClusterOf(k.Cluster)
-	if i == nil || i.Ephemeral || settings.Checker.Type == naming.CheckNone {
+	// Reading the whole service would sort all its instances for each probe.
+	published, settings := c.store.Published(svc, k.Address()), naming.DefaultClusterSettings()
+	if r := c.store.Record(consistency.RecordKey{Collection: consistency.CollectionClusters, Service: svc, Name: k.Cluster}); r.Version != 0 {
+		if settings = new(naming.Cluster); json.Unmarshal(r.Value, settings) != nil {
+			return Result{Text: "this node cannot read the settings"}
+		}
+	}
+	n := slices.IndexFunc(published, func(i *naming.Instance) bool { return i.Key() == k })
+	if n < 0 || settings.Checker.Type == naming.CheckNone {
 		return Result{Text: "this node does not know the instance"}
 	}
 	select {
@@ -558,7 +600,7 @@ func (c *Checker) Probe(ctx context.Context, svc naming.ServiceKey, k naming.Ins
 		return Result{Text: "this node has too many probes under way"}
 	}
 	defer func() { <-c.guests }()
-	return c.single(ctx, endpointOf(i, settings))
+	return c.single(ctx, endpointOf(published[n], settings))
 }
 
 // note remembers that an address has answered.

@@ -23,8 +23,14 @@
 // A verdict is a persistent record. So it outlives restarts, a repeated registration does not change
 // it, and a node without a majority cannot change the health of anything.
 //
+// # Connections
+//
+// TCP, HTTP and MySQL probes open a connection each time. TLS and gRPC connections stay open, up to
+// a limit. Such a connection belongs to one address with one set of settings, and is closed after
+// any error.
+//
 // # Goroutines
 //
-//   - One for each probe under way, and one for each other node that is asked. The timers of package
-//     presence start them. Without persistent instances there are none.
+//   - One worker for each probe in progress, and one goroutine for each peer that is asked. The timers
+//     of package presence start them. Idle workers end, so without persistent instances there are none.
 package checks

@@ -13,7 +13,7 @@ type metrics struct {
 	probes, verdicts *prometheus.CounterVec
 	seconds, late    prometheus.Histogram
 	targets          *prometheus.Desc
-	interval         *prometheus.Desc
+	interval, frozen *prometheus.Desc
 	checker          *Checker
 	total            map[string]*atomic.Int64 // probes by type
 }
@@ -35,6 +35,7 @@ func newMetrics(c *Checker, reg prometheus.Registerer) *metrics {
 		}),
 		targets:  prometheus.NewDesc("rollcall_check_targets", "What this node probes, by state.", []string{"state"}, nil),
 		interval: prometheus.NewDesc("rollcall_check_interval_seconds", "Shortest time between two probes of a healthy target that check-rate allows.", nil, nil),
+		frozen:   prometheus.NewDesc("rollcall_check_frozen", "1 while this node withholds verdicts because it was paused or may have lost its network.", nil, nil),
 		total:    map[string]*atomic.Int64{naming.CheckTCP: new(atomic.Int64), naming.CheckHTTP: new(atomic.Int64), naming.CheckGRPC: new(atomic.Int64), naming.CheckMySQL: new(atomic.Int64)},
 	}
 	if reg != nil {
@@ -47,6 +48,7 @@ func newMetrics(c *Checker, reg prometheus.Registerer) *metrics {
 func (m *metrics) Describe(ch chan<- *prometheus.Desc) {
 	ch <- m.targets
 	ch <- m.interval
+	ch <- m.frozen
 }
 
 // Collect implements [prometheus.Collector].
@@ -59,6 +61,11 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 	interval := m.checker.shortest()
 	m.checker.mu.Unlock()
 	ch <- prometheus.MustNewConstMetric(m.interval, prometheus.GaugeValue, interval.Seconds())
+	frozen := 0.0
+	if count[eventFrozen] > 0 || time.Since(m.checker.timers.Restarted()) < defaultInterval {
+		frozen = 1
+	}
+	ch <- prometheus.MustNewConstMetric(m.frozen, prometheus.GaugeValue, frozen)
 	for state, n := range count {
 		ch <- prometheus.MustNewConstMetric(m.targets, prometheus.GaugeValue, float64(n), state)
 	}

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"testing"
 	"time"
+	"unique"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
@@ -22,16 +23,24 @@ import (
 
 func anywhere(netip.AddrPort, string) error { return nil }
 
-// probed probes an address host:port.
+// probing returns a function that probes host:port, with room for one idle connection.
+func probing(t *testing.T) func(address string, checker naming.Checker, timeout time.Duration) Result {
+	t.Helper()
+	p := newProber(anywhere, 1)
+	t.Cleanup(p.close)
+	return func(address string, checker naming.Checker, timeout time.Duration) Result {
+		host, text, err := net.SplitHostPort(address)
+		require.NoError(t, err)
+		port, err := strconv.Atoi(text)
+		require.NoError(t, err)
+		return p.probe(t.Context(), endpoint{host, port, unique.Make(checker)}, timeout)
+	}
+}
+
+// probed probes host:port once.
 func probed(t *testing.T, address string, checker naming.Checker) Result {
 	t.Helper()
-	p := newProber(anywhere)
-	t.Cleanup(p.close)
-	host, text, err := net.SplitHostPort(address)
-	require.NoError(t, err)
-	port, err := strconv.Atoi(text)
-	require.NoError(t, err)
-	return p.probe(t.Context(), host, port, checker, 5*time.Second)
+	return probing(t)(address, checker, 5*time.Second)
 }
 
 // closed returns an address where nothing listens.
@@ -83,9 +92,7 @@ func TestProbe_HTTP(t *testing.T) {
 	silent, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0") // accepts, and says nothing
 	require.NoError(t, err)
 	defer func() { _ = silent.Close() }()
-	p := newProber(anywhere)
-	defer p.close()
-	r := p.probe(t.Context(), "127.0.0.1", silent.Addr().(*net.TCPAddr).Port, c, 200*time.Millisecond)
+	r := probing(t)(silent.Addr().String(), c, 200*time.Millisecond)
 	require.Contains(t, []Class{Degraded, Inconclusive}, r.Class, r.Text) // inconclusive on a busy machine
 }
 
@@ -167,8 +174,8 @@ func TestGuard(t *testing.T) {
 		err := c.permit(netip.MustParseAddrPort(c.to), c.typ)
 		require.Equal(t, c.allowed, err == nil, "%s: %v", name, err)
 	}
-	p := newProber((&guard{}).permit)
+	p := newProber((&guard{}).permit, 0)
 	defer p.close()
-	r := p.probe(t.Context(), "localhost", 80, naming.Checker{Type: naming.CheckTCP}, time.Second) // the address is refused, not the name
+	r := p.probe(t.Context(), endpoint{"localhost", 80, unique.Make(naming.Checker{Type: naming.CheckTCP})}, time.Second) // the address is refused, not the name
 	require.Equal(t, Misconfigured, r.Class, r.Text)
 }

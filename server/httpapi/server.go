@@ -160,6 +160,9 @@ func (s *Server) certificateAuthority(q *request) (any, error) {
 
 // track closes the connections of an address that has too many.
 func (s *Server) track(c net.Conn, state http.ConnState) {
+	if state != http.StateNew && state != http.StateClosed {
+		return
+	}
 	ip, _, _ := net.SplitHostPort(c.RemoteAddr().String())
 	if state == http.StateNew && !s.callers.Add(ip) {
 		s.refusals.Add("too many connections of one address", ip)
@@ -250,6 +253,9 @@ func (s *Server) checks(q *request) (any, error) {
 		}
 	}
 	out := s.operator.Checks(q.Context(), svc)
+	if state := q.word("state"); state != "" {
+		out.Checks = slices.DeleteFunc(out.Checks, func(c wire.CheckState) bool { return c.State != state && c.State != "check-"+state })
+	}
 	if visible := s.guard.Visible(q.caller()); visible != nil {
 		out.Checks = slices.DeleteFunc(out.Checks, func(c wire.CheckState) bool {
 			return !visible(naming.ServiceKey{Namespace: c.Namespace, Group: c.Group, Name: c.Service})

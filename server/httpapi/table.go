@@ -69,7 +69,7 @@ func (s *Server) table() []group {
 			{"GET", "ca", access.Open, s.certificateAuthority, "The authority of the cluster, which clients with TLS have to trust", ""},
 			{"GET", "nodes", see, s.nodes, "State of all nodes", ""},
 			{"DELETE", "nodes/{node}", access.Admin, s.removeNode, "Remove a dead node from Raft", ""},
-			{"GET", "checks", read, s.checks, "Health checks of persistent instances", "serviceName groupName namespaceId"},
+			{"GET", "checks", read, s.checks, "Health checks of persistent instances", "serviceName groupName namespaceId state"},
 			{"DELETE", "instance", write, s.removeInstance, "Deregister an instance, or fail if that has no effect", address},
 			{"GET", "appconfig", access.ReadConfig, s.listConfigs, "Configurations of applications, without their contents", "namespaceId"},
 			{"GET", "appconfig/versions", access.ReadConfig, s.configVersions, "Former versions of a configuration", "dataId! group! namespaceId"},

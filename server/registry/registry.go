@@ -113,6 +113,7 @@ type Registry struct {
 	local     localSwitches
 	empty     emptyServices
 	absent    overriddenInstances
+	verdicts  recentVerdicts
 	started   time.Time
 	running   atomic.Bool   // Start was called
 	returning atomic.Bool   // see Complete
@@ -139,6 +140,7 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, engi
 	r.empty.expiry, r.empty.since = cfg.EmptyServiceExpiry, make(map[naming.ServiceKey]time.Time)
 	r.absent.since = make(map[naming.ServiceKey]map[naming.InstanceKey]time.Time)
 	r.absent.planned = make(map[naming.ServiceKey]bool)
+	r.verdicts.more = make(map[naming.ServiceKey]bool)
 	r.views = newViews(cluster.TimeMs, router.Service, engine.HasSubscribers, cfg.CacheTime.Milliseconds())
 	r.loadSwitches()
 	router.Listen(r.changed)
@@ -188,6 +190,10 @@ func (r *Registry) changed(c consistency.ServiceChanged) {
 	r.views.changed(c.Service)
 	if r.running.Load() { // the changes before were read from the disk
 		r.planExpiry(c.Service, c.Cause)
+	}
+	if c.Collection == consistency.CollectionVerdicts {
+		r.notifyVerdict(c.Service)
+		return
 	}
 	r.engine.Notify(c.Service)
 }
