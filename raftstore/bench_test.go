@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -234,4 +235,17 @@ func BenchmarkSnapshot(b *testing.B) {
 			restored(b, f)
 		}
 	})
+}
+
+// BenchmarkWriteAmplification applies single changes to a state of 1,000,000 instances until a
+// snapshot is due. It reports the bytes of log and snapshot for each byte of changes.
+func BenchmarkWriteAmplification(b *testing.B) {
+	f := filledFSM(b, 500_000)
+	f.limit = DefaultConfig().SnapshotBytes
+	persisted(b, f)
+	for b.Loop() {
+		entries, changed := due(b, f, math.MaxInt)
+		b.ReportMetric(float64(entries), "changes/snapshot")
+		b.ReportMetric(float64(changed+len(persisted(b, f)))/float64(changed), "ratio")
+	}
 }

@@ -44,8 +44,8 @@ type Config struct {
 	Interval  time.Duration
 	DeadAfter time.Duration // the leader removes a node that was not alive for this long
 
-	// SnapshotBytes is the size of the log that triggers a snapshot, if the last
-	// snapshot was not larger. Each entry counts 4 KB more than its own size.
+	// SnapshotBytes is the size of the log that triggers a snapshot; each entry counts 4 KB more
+	// than its own size. The entries themselves must also be larger than the last snapshot.
 	SnapshotBytes int64
 	TrailingLogs  uint64 // entries kept before a snapshot, for slow followers
 }

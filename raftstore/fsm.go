@@ -29,13 +29,13 @@ type fsm struct {
 	timeMs   uint64 // the largest time in any command
 	requests requests
 
-	// written is the cost of the entries since the last snapshot, in bytes. When it exceeds
-	// limit and kept, the size of that snapshot, fullCh gets a value. So snapshots never write
-	// more than the log does.
-	written int64
-	limit   int64
-	kept    atomic.Int64
-	fullCh  chan struct{} // of capacity 1
+	// written is the size of the entries since the last snapshot in bytes, and entries is their
+	// number. fullCh gets a value when their cost exceeds limit and their size exceeds kept, the
+	// size of that snapshot. So a large state is written again only after as much has changed.
+	written, entries int64
+	limit            int64
+	kept             atomic.Int64
+	fullCh           chan struct{} // of capacity 1
 
 	// fault is the error after which nothing is applied, or nil. failed is called with it once,
 	// and may be nil.
@@ -125,7 +125,8 @@ func (f *fsm) apply(entry *raft.Log) ([]result, error) {
 		f.metrics.applied.Add(float64(len(results)))
 		f.metrics.batch.Observe(float64(len(results)))
 	}
-	if f.written += int64(len(entry.Data)) + entryCost; f.written > max(f.limit, f.kept.Load()) {
+	f.written, f.entries = f.written+int64(len(entry.Data)), f.entries+1
+	if f.written+f.entries*entryCost > f.limit && f.written > f.kept.Load() {
 		select {
 		case f.fullCh <- struct{}{}:
 		default:
@@ -171,7 +172,7 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.failure(); err != nil {
 		return nil, err
 	}
-	f.written = 0
+	f.written, f.entries = 0, 0
 	s := &snapshot{image: f.image()}
 	s.written = func(bytes int64) {
 		f.snapshotKept(s.index, bytes)
@@ -215,7 +216,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	f.format.Store(max(f.format.Load(), i.format))
 	f.timeMs = i.timeMs
 	f.cluster.Store(&i.cluster)
-	f.written = 0
+	f.written, f.entries = 0, 0
 	f.index.advance(i.index)
 	f.notice()
 	f.snapshotKept(i.index, counted.bytes)

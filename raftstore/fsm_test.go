@@ -180,7 +180,7 @@ func TestVersionAt_GrowsAlongTheLog(t *testing.T) {
 
 // due writes entries to the FSM until it asks for a snapshot, and returns how many
 // bytes they hold; 0 when it does not ask within most entries.
-func due(t *testing.T, f *fsm, most int) (entries, size int) {
+func due(t testing.TB, f *fsm, most int) (entries, size int) {
 	t.Helper()
 	data := encodeCommand([][]byte{encoded(t, publishOperation(publication(service(1), host(1))))}, time.UnixMilli(1))
 	for n := range most {
@@ -208,7 +208,7 @@ func TestFSM_SnapshotsCostNoMoreThanTheLog(t *testing.T) {
 	require.Greater(t, kept, 2*limit)
 	for name, f := range map[string]*fsm{"written": large, "restored": restored(t, large)} {
 		f.limit = limit
-		entries, size := due(t, f, 2*kept/entryCost)
-		require.InDelta(t, kept, entries*entryCost+size, 2*entryCost, name)
+		_, size := due(t, f, kept)
+		require.InDelta(t, kept, size, entryCost, name)
 	}
 }
