@@ -159,19 +159,16 @@ func (n *Node) TryRaw(method, path, query, body string, options ...HTTPOption) (
 
 // Host is one instance as lists and pushes show it.
 type Host struct {
-	InstanceID    string            `json:"instanceId"`
-	IP            string            `json:"ip"`
-	Port          int               `json:"port"`
-	Weight        float64           `json:"weight"`
-	Healthy       bool              `json:"healthy"`
-	Enabled       bool              `json:"enabled"`
-	Ephemeral     bool              `json:"ephemeral"`
-	ClusterName   string            `json:"clusterName"`
-	ServiceName   string            `json:"serviceName"`
-	Metadata      map[string]string `json:"metadata"`
-	BeatInterval  int64             `json:"instanceHeartBeatInterval"`
-	BeatTimeout   int64             `json:"instanceHeartBeatTimeOut"`
-	DeleteTimeout int64             `json:"ipDeleteTimeout"`
+	InstanceID  string            `json:"instanceId"`
+	IP          string            `json:"ip"`
+	Port        int               `json:"port"`
+	Weight      float64           `json:"weight"`
+	Healthy     bool              `json:"healthy"`
+	Enabled     bool              `json:"enabled"`
+	Ephemeral   bool              `json:"ephemeral"`
+	ClusterName string            `json:"clusterName"`
+	ServiceName string            `json:"serviceName"`
+	Metadata    map[string]string `json:"metadata"`
 
 	// Raw holds every field as it came.
 	Raw map[string]json.RawMessage `json:"-"`

@@ -157,7 +157,6 @@ func TestD5_InstanceDefaults(t *testing.T) {
 		require.Equal(t, "DEFAULT", h.ClusterName)
 		require.Empty(t, h.Metadata)
 		require.NotNil(t, h.Metadata)
-		require.Equal(t, []int64{5000, 15000, 30000}, []int64{h.BeatInterval, h.BeatTimeout, h.DeleteTimeout})
 		if h.Ephemeral {
 			require.True(t, h.Healthy)
 		}

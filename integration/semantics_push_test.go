@@ -82,7 +82,6 @@ func TestP1_WhatIsPushed(t *testing.T) {
 
 func TestP1_HealthOfPersistentInstancesIsPushed(t *testing.T) {
 	t.Parallel()
-	t.Skip("persistent instances are not probed yet")
 	n := sharedNode(t)
 	s := newService(t)
 	p := s.at("127.0.0.1", 9).With(Params{"ephemeral": "false"})
@@ -95,7 +94,7 @@ func TestP1_HealthOfPersistentInstancesIsPushed(t *testing.T) {
 }
 
 // Deviation: the first change of a quiet service is pushed at once, not after
-// 500 ms; those that follow are merged and wait 500 ms at most.
+// 500 ms; those that follow are merged by their cost, which the tests of package push cover.
 func TestP2_LeadingEdgeAndMerging(t *testing.T) {
 	t.Parallel()
 	n := sharedNode(t)
@@ -114,7 +113,7 @@ func TestP2_LeadingEdgeAndMerging(t *testing.T) {
 		}
 		require.Less(t, best, 250*time.Millisecond, "far below the 500 ms of Nacos")
 	})
-	t.Run("merged", func(t *testing.T) {
+	t.Run("ends with the last change", func(t *testing.T) {
 		t.Parallel()
 		s := newService(t)
 		sub := subscriber(t, n, s, "")
@@ -123,12 +122,9 @@ func TestP2_LeadingEdgeAndMerging(t *testing.T) {
 		for weight := 1; weight <= changes; weight++ {
 			c.Register(t, s, Instance("10.0.0.1", 1, Fields{"weight": weight})).OK(t)
 		}
-		pushes := 0
 		sub.PushUntil(t, soon, func(i ServiceInfo) bool {
-			pushes++
 			return len(i.Hosts) == 1 && i.Hosts[0].Weight == changes
 		})
-		require.Less(t, pushes, changes/4, "changes in a row are merged")
 		sub.Quiet(t, secs(1))
 	})
 	t.Run("never starved", func(t *testing.T) {

@@ -3,6 +3,7 @@ package naming
 import (
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -198,23 +199,25 @@ type ServiceInfo struct {
 	// in LastRefTimeMs.
 	ChangedMs int64
 
+	mu        sync.Mutex // held while a slot is filled
 	encodings [Encodings]atomic.Pointer[[]byte]
 }
 
 // Encodings is the number of slots of [ServiceInfo.Encoding].
-const Encodings = 3
+const Encodings = 6
 
-// Encoding returns the bytes in a slot, and calls encode if it is empty. Concurrent callers may
-// all call encode, but get the same result. The bytes are shared: do not change them.
+// Encoding returns the bytes in a slot, and calls encode if it is empty. Concurrent callers wait
+// for it, so encode must not call Encoding. The bytes are shared: do not change them.
 func (s *ServiceInfo) Encoding(slot int, encode func(*ServiceInfo) []byte) []byte {
 	if b := s.encodings[slot].Load(); b != nil {
 		return *b
 	}
-	b := encode(s)
-	if !s.encodings[slot].CompareAndSwap(nil, &b) {
-		return *s.encodings[slot].Load()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.encodings[slot].Load() == nil {
+		s.encodings[slot].Store(new(encode(s)))
 	}
-	return b
+	return *s.encodings[slot].Load()
 }
 
 // At returns the list with a later time.

@@ -7,11 +7,8 @@ import (
 
 // Config holds the timing of pushes.
 type Config struct {
-	// Quiet is the time without a change after which a service is quiet: its next change
-	// is pushed at once.
-	Quiet time.Duration `koanf:"quiet" doc:"the first change of a service after this time without one is pushed at once; changes in closer succession are merged"`
-	// Max bounds the merging of changes.
-	Max time.Duration `koanf:"max" doc:"longest time for which changes are merged into one push"`
+	// CPU is the share of the node's processors for pushing changes, in percent.
+	CPU int `koanf:"cpu" doc:"percentage of the node's processors that pushing changes may use; beyond it, more changes are merged into one push"`
 	// First is the delay of the first push of a new subscription. An earlier push could
 	// overtake the answer within the client, since one SDK runs callbacks in either order.
 	First time.Duration `koanf:"first" doc:"delay of the first push after a new subscription"`
@@ -30,20 +27,18 @@ type Config struct {
 // DefaultConfig returns the recommended timing.
 func DefaultConfig() Config {
 	return Config{
-		Quiet: 100 * time.Millisecond, Max: 500 * time.Millisecond, First: 30 * time.Millisecond,
+		CPU: 30, First: 30 * time.Millisecond,
 		Ack: 5 * time.Second, Retry: time.Second,
 		UDPAck: 10 * time.Second, UDPLease: 70 * time.Second,
 	}
 }
 
-// Validate returns an error if a duration is not positive or Max is below Quiet.
+// Validate returns an error if a duration is not positive or CPU is not a percentage.
 func (c Config) Validate() error {
 	for _, f := range []struct {
 		name string
 		d    time.Duration
 	}{
-		{"quiet", c.Quiet},
-		{"max", c.Max},
 		{"first", c.First},
 		{"ack", c.Ack},
 		{"retry", c.Retry},
@@ -54,8 +49,8 @@ func (c Config) Validate() error {
 			return fmt.Errorf("push.%s is %v: it must be above zero", f.name, f.d)
 		}
 	}
-	if c.Max < c.Quiet {
-		return fmt.Errorf("push.max is %v, below push.quiet %v: it must not be shorter", c.Max, c.Quiet)
+	if c.CPU < 1 || c.CPU > 100 {
+		return fmt.Errorf("push.cpu is %d: it must be a percentage from 1 to 100", c.CPU)
 	}
 	return nil
 }

@@ -4,11 +4,17 @@
 //
 // # From a change to a push
 //
-// [Engine.Notify] reports that a service may have changed. The first change of a quiet
-// service is pushed at once. Further changes are merged until the service is quiet again,
-// for at most [Config].Max. The engine then queues the subscriptions with a changed view
-// and wakes their subscribers. The front end takes each [Push] with [Subscriber.Next], which
-// reads the newest state, and passes the client's answer to [Subscriber.Ack].
+// [Engine.Notify] reports that a service may have changed. A fan-out then queues the
+// subscriptions with a changed view and wakes their subscribers. The front end takes each
+// [Push] with [Subscriber.Next] and passes the client's answer to [Subscriber.Ack].
+//
+// Changes are merged only as far as their cost requires:
+//
+//   - The next fan-out of a service starts when the last one has ended and three times its
+//     cost has passed, 500 ms at most. A service at rest may be 50 ms ahead of this rule.
+//   - Fan-outs run in turns of about a millisecond, round robin, so a small service does not
+//     wait for a large one. Each turn reads the newest state.
+//   - All turns together stay within [Config].CPU. First pushes and repeats are not limited.
 //
 // [Engine.Watch] reports which services exist, for Nacos's fuzzy watch, consoles and other
 // lists of all services.
@@ -31,6 +37,9 @@
 //
 // # Decisions
 //
+//   - The cost of a fan-out is estimated from its pushes and bytes. Go cannot report the
+//     processor time of a goroutine, and gRPC writes on goroutines of its own. Elapsed time
+//     includes all other work, so it would hold pushes back just when a node is busy.
 //   - Subscribers pull. Workers that push would need one goroutine for each blocked
 //     connection, or let one slow connection delay others. A front end has one writer for
 //     each connection (gRPC) or one for all clients (UDP), and the engine wakes it.

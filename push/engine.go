@@ -1,12 +1,15 @@
 package push
 
 import (
+	"log/slog"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/time/rate"
 
 	"rollcall/naming"
 )
@@ -28,6 +31,9 @@ type Source interface {
 // Engine is the push engine of one node. Use [New].
 type Engine struct {
 	cfg     Config
+	cores   float64 // processors that fan-outs may use
+	log     *slog.Logger
+	warn    rate.Sometimes // about late pushes
 	source  Source
 	metrics metrics
 	counts  counts
@@ -47,26 +53,40 @@ type Engine struct {
 
 // topic is a service with subscriptions.
 type topic struct {
-	key           naming.ServiceKey
-	views         map[naming.Filter]*view    // guarded by Engine.mu
-	subscriptions map[*subscription]struct{} // guarded by Engine.mu
-	coalesce      coalescer                  // guarded by schedule.mu
+	key   naming.ServiceKey
+	views map[naming.Filter]*view // guarded by Engine.mu
+	// subscriptions keep their order, so that a subscriber waits for one fan-out and not for two.
+	subscriptions []*subscription // guarded by Engine.mu
+	pacing        pacing          // guarded by schedule.mu
 }
 
 // view is a service through a filter. Subscriptions with the same filter share it.
 type view struct {
 	topic         *topic
 	filter        naming.Filter
-	subscriptions int // guarded by Engine.mu
+	subscriptions int                                // guarded by Engine.mu
+	list          atomic.Pointer[naming.ServiceInfo] // for the next pushes; nil before the first read
+}
+
+// read updates the list and returns it. Concurrent calls never replace a list by an older one.
+func (v *view) read(source Source) *naming.ServiceInfo {
+	for {
+		before := v.list.Load()
+		if info := source.ServiceInfo(v.topic.key, v.filter); v.list.CompareAndSwap(before, info) {
+			return info
+		}
+	}
 }
 
 // New returns an engine that is not started. It takes notifications, but subscribers
 // need [Engine.Start]. The registerer gets the engine's metrics; nil means none.
-func New(cfg Config, reg prometheus.Registerer) (*Engine, error) {
+func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Engine, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
 	e := &Engine{
+		cores: float64(cfg.CPU*runtime.GOMAXPROCS(0)) / 100,
+		log:   log.With("component", "push"), warn: rate.Sometimes{Interval: time.Minute},
 		cfg: cfg, started: time.Now(), done: make(chan struct{}),
 		topics: make(map[naming.ServiceKey]*topic), watches: make(map[Pattern]map[*Watch]struct{}),
 	}
@@ -94,7 +114,7 @@ func (e *Engine) Close() error {
 
 // GRPC returns the policy of subscribers over gRPC.
 func (e *Engine) GRPC() Policy {
-	return Policy{Transport: "grpc", Ack: e.cfg.Ack, Retry: e.cfg.Retry}
+	return Policy{Transport: "grpc", Ack: e.cfg.Ack, Retry: e.cfg.Retry, Window: 8}
 }
 
 // UDP returns the policy of subscribers over UDP. A datagram is repeated once, unchanged
@@ -116,7 +136,7 @@ func (e *Engine) Notify(svc naming.ServiceKey) {
 	t, watched := e.topics[svc], len(e.watches) > 0
 	e.mu.RUnlock()
 	if t != nil {
-		e.schedule.changed(t, e.cfg, time.Now())
+		e.schedule.changed(t, time.Now())
 	}
 	if watched {
 		e.schedule.check(svc)
@@ -132,7 +152,7 @@ func (e *Engine) Enable(on bool) {
 	e.mu.RLock()
 	waiting := make(map[*Subscriber]struct{})
 	for _, t := range e.topics {
-		for x := range t.subscriptions {
+		for _, x := range t.subscriptions {
 			waiting[x.subscriber] = struct{}{}
 		}
 	}
@@ -149,7 +169,7 @@ func (e *Engine) Subscribers(svc naming.ServiceKey) []Subscription {
 	defer e.mu.RUnlock()
 	var out []Subscription
 	if t := e.topics[svc]; t != nil {
-		for x := range t.subscriptions {
+		for _, x := range t.subscriptions {
 			out = append(out, Subscription{x.subscriber.client, x.view.filter.Clusters})
 		}
 	}
@@ -162,7 +182,7 @@ func (e *Engine) SubscribedBy(id string) (services []naming.ServiceKey, client C
 	e.mu.RLock()
 	defer e.mu.RUnlock()
 	for k, t := range e.topics {
-		for x := range t.subscriptions {
+		for _, x := range t.subscriptions {
 			if x.subscriber.client.ID == id {
 				services, client = append(services, k), x.subscriber.client
 				break
@@ -197,7 +217,7 @@ func (e *Engine) SubscriptionsBy(transport string) int {
 	defer e.mu.RUnlock()
 	n := 0
 	for _, t := range e.topics {
-		for x := range t.subscriptions {
+		for _, x := range t.subscriptions {
 			if x.subscriber.policy.Transport == transport {
 				n++
 			}
@@ -220,7 +240,7 @@ func (e *Engine) find(svc naming.ServiceKey, f naming.Filter) *view {
 func (e *Engine) viewLocked(svc naming.ServiceKey, f naming.Filter) *view {
 	t := e.topics[svc]
 	if t == nil {
-		t = &topic{key: svc, views: make(map[naming.Filter]*view, 1), subscriptions: make(map[*subscription]struct{})}
+		t = &topic{key: svc, views: make(map[naming.Filter]*view, 1)}
 		e.topics[svc] = t
 	}
 	v := t.views[f]
@@ -236,7 +256,10 @@ func (e *Engine) remove(x *subscription) {
 	v := x.view
 	t := v.topic
 	e.mu.Lock()
-	delete(t.subscriptions, x)
+	last := len(t.subscriptions) - 1
+	t.subscriptions[last].index = x.index
+	t.subscriptions[x.index] = t.subscriptions[last]
+	t.subscriptions = slices.Delete(t.subscriptions, last, last+1)
 	if v.subscriptions--; v.subscriptions == 0 {
 		delete(t.views, v.filter)
 	}
@@ -247,30 +270,6 @@ func (e *Engine) remove(x *subscription) {
 	e.mu.Unlock()
 	if idle {
 		e.source.Idle(t.key)
-	}
-}
-
-// flush queues the subscriptions with a view that differs from the last push.
-func (e *Engine) flush(t *topic) {
-	views := make(map[*view]*naming.ServiceInfo, 1)
-	e.mu.RLock()
-	all := make([]*subscription, 0, len(t.subscriptions))
-	for x := range t.subscriptions {
-		all = append(all, x)
-	}
-	e.mu.RUnlock()
-	for _, x := range all {
-		info := views[x.view]
-		if info == nil {
-			info = e.source.ServiceInfo(t.key, x.view.filter)
-			views[x.view] = info
-		}
-		x.subscriber.mu.Lock()
-		differs := !x.fresh && (info.ChangedMs != x.sent || x.force)
-		x.subscriber.mu.Unlock()
-		if differs {
-			x.subscriber.enqueue(x)
-		}
 	}
 }
 
@@ -285,6 +284,7 @@ func (e *Engine) timeout(x *subscription, seq uint64) {
 	case s.inFlight[seq] == x:
 		repeat := s.failLocked(x, seq)
 		s.mu.Unlock()
+		s.debug("push not acknowledged in time", seq, x)
 		e.failed(x, seq, repeat)
 		return
 	case x.failed == seq:

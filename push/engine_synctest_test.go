@@ -1,6 +1,7 @@
 package push
 
 import (
+	"log/slog"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -65,74 +66,6 @@ func TestEngine_FirstChangeOfAQuietServiceIsPushedAtOnce(t *testing.T) {
 	})
 }
 
-func TestEngine_ChangesThatFollowAreMergedUntilQuiet(t *testing.T) {
-	bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
-		c := subscribed(t, e, e.GRPC(), service("a"), accept)
-		last := 0
-		for _, pause := range []time.Duration{10 * ms, 80 * ms, 99 * ms, 0} { // at 0, 10, 90, 189
-			last = r.set(service("a"), "c")
-			e.Notify(service("a"))
-			pass(pause)
-		}
-		pass(10 * time.Second)
-		got := c.take()
-		require.Equal(t, []time.Duration{0, 289 * ms}, times(got))
-		require.Equal(t, 1, weight(got[0].Push))
-		require.Equal(t, last, weight(got[1].Push))
-	})
-}
-
-func TestEngine_AFlushIsFollowedByAnotherQuietTime(t *testing.T) {
-	bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
-		c := subscribed(t, e, e.GRPC(), service("a"), accept)
-		change := func() { r.set(service("a"), "c"); e.Notify(service("a")) }
-		change()
-		pass(50 * ms)
-		change() // flushed at 150
-		pass(150 * ms)
-		change() // at 200, 50 after a flush: waits
-		pass(time.Second)
-		change() // quiet again
-		pass(time.Second)
-		require.Equal(t, []time.Duration{0, 150 * ms, 300 * ms, 1200 * ms}, times(c.take()))
-	})
-}
-
-func TestEngine_ContinuousChangeIsPushedAtTheMaximum(t *testing.T) {
-	bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
-		c := subscribed(t, e, e.GRPC(), service("a"), accept)
-		last := 0
-		for range 100 { // one each 30 ms, the last one at 2970
-			last = r.set(service("a"), "c")
-			e.Notify(service("a"))
-			pass(30 * ms)
-		}
-		pass(10 * time.Second)
-		got := c.take()
-		// Every 500 ms from the first pending change; the last one follows the quiet time.
-		require.Equal(t, []time.Duration{0, 530 * ms, 1040 * ms, 1550 * ms, 2060 * ms, 2570 * ms, 3070 * ms}, times(got))
-		require.Equal(t, last, weight(got[len(got)-1].Push))
-	})
-}
-
-func TestEngine_MergesEachServiceSeparately(t *testing.T) {
-	bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
-		a := subscribed(t, e, e.GRPC(), service("a"), accept)
-		b := subscribed(t, e, e.GRPC(), service("b"), accept)
-		a.started = b.started
-		for range 20 { // a changes all the time, b once
-			r.set(service("a"), "c")
-			e.Notify(service("a"))
-			pass(50 * ms)
-		}
-		r.set(service("b"), "c")
-		e.Notify(service("b"))
-		pass(time.Second)
-		require.Equal(t, []time.Duration{1000 * ms}, times(b.take()))
-		require.Equal(t, []time.Duration{0, 550 * ms, 1050 * ms}, times(a.take()))
-	})
-}
-
 func TestEngine_AFirstPushFollowsASubscription(t *testing.T) {
 	bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
 		r.set(service("a"), "c")
@@ -194,6 +127,7 @@ func TestEngine_AnUnchangedViewIsNotPushed(t *testing.T) {
 
 func TestEngine_ChangesThatUndoEachOtherAreNotPushed(t *testing.T) {
 	bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
+		crowd(e, service("a"), 1200) // so that the next changes are merged
 		c := subscribed(t, e, e.GRPC(), service("a"), accept)
 		r.set(service("a"), "c")
 		e.Notify(service("a"))
@@ -239,6 +173,8 @@ func TestSubscriber_AViewThatChangedBackBeforeItWasTakenIsNotSent(t *testing.T) 
 		pass(time.Second)
 		require.Equal(t, 2, woken)
 		source.info.Store(before)
+		e.Notify(service("a"))
+		pass(time.Second)
 		_, ok = s.Next()
 		require.False(t, ok)
 		e.Notify(service("a"))
@@ -666,7 +602,7 @@ func TestEngine_SequenceNumbers(t *testing.T) {
 func TestEngine_CloseDropsWhatIsNotFlushed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistry()
-		e, err := New(DefaultConfig(), nil)
+		e, err := New(DefaultConfig(), slog.New(slog.DiscardHandler), nil)
 		require.NoError(t, err)
 		require.NoError(t, e.Start(r))
 		s := e.NewSubscriber(Client{}, e.GRPC(), func() {})
@@ -679,7 +615,7 @@ func TestEngine_CloseDropsWhatIsNotFlushed(t *testing.T) {
 		require.False(t, ok)
 		s.Close()
 
-		e, err = New(DefaultConfig(), nil)
+		e, err = New(DefaultConfig(), slog.New(slog.DiscardHandler), nil)
 		require.NoError(t, err)
 		require.NoError(t, e.Close(), "without a start")
 	})
@@ -689,7 +625,7 @@ func TestEngine_UDPLease(t *testing.T) {
 	bubble(t, func(t *testing.T, e *Engine, _ *registry, _ *prometheus.Registry) {
 		require.Equal(t, 70*time.Second, e.UDPLease(10*time.Second), "1.x clients ask for an empty service only once a minute")
 		require.Equal(t, 2*time.Minute, e.UDPLease(100*time.Second), "and not before their list expires")
-		require.Equal(t, Policy{Transport: "grpc", Ack: 5 * time.Second, Retry: time.Second}, e.GRPC())
+		require.Equal(t, Policy{Transport: "grpc", Ack: 5 * time.Second, Retry: time.Second, Window: 8}, e.GRPC())
 		require.Equal(t, Policy{Transport: "udp", Ack: 10 * time.Second, Sends: 2, SameSeq: true}, e.UDP())
 	})
 }

@@ -1,9 +1,9 @@
 package push
 
 import (
+	"log/slog"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
@@ -17,31 +17,27 @@ func TestConfig_Validate(t *testing.T) {
 		change func(*Config)
 		says   string
 	}{
-		"quiet":         {func(c *Config) { c.Quiet = 0 }, "push.quiet is 0s: it must be above zero"},
-		"max":           {func(c *Config) { c.Max = -time.Second }, "push.max is -1s: it must be above zero"},
-		"first":         {func(c *Config) { c.First = 0 }, "push.first is 0s"},
-		"ack":           {func(c *Config) { c.Ack = 0 }, "push.ack is 0s"},
-		"retry":         {func(c *Config) { c.Retry = 0 }, "push.retry is 0s"},
-		"udp-ack":       {func(c *Config) { c.UDPAck = 0 }, "push.udp-ack is 0s"},
-		"udp-lease":     {func(c *Config) { c.UDPLease = 0 }, "push.udp-lease is 0s"},
-		"max and quiet": {func(c *Config) { c.Max = c.Quiet - 1 }, "below push.quiet"},
+		"no cpu":       {func(c *Config) { c.CPU = 0 }, "push.cpu is 0: it must be a percentage"},
+		"too much cpu": {func(c *Config) { c.CPU = 101 }, "push.cpu is 101"},
+		"first":        {func(c *Config) { c.First = 0 }, "push.first is 0s"},
+		"ack":          {func(c *Config) { c.Ack = 0 }, "push.ack is 0s"},
+		"retry":        {func(c *Config) { c.Retry = 0 }, "push.retry is 0s"},
+		"udp-ack":      {func(c *Config) { c.UDPAck = 0 }, "push.udp-ack is 0s"},
+		"udp-lease":    {func(c *Config) { c.UDPLease = 0 }, "push.udp-lease is 0s"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := DefaultConfig()
 			c.change(&cfg)
 			require.ErrorContains(t, cfg.Validate(), c.says)
-			_, err := New(cfg, nil)
+			_, err := New(cfg, slog.New(slog.DiscardHandler), nil)
 			require.ErrorContains(t, err, c.says)
 		})
 	}
-	cfg := DefaultConfig()
-	cfg.Max = cfg.Quiet
-	require.NoError(t, cfg.Validate())
 }
 
 func TestNew_MetricsGoToTheGivenRegisterer(t *testing.T) {
 	for range 2 { // two engines in one process
-		_, err := New(DefaultConfig(), prometheus.NewRegistry())
+		_, err := New(DefaultConfig(), slog.New(slog.DiscardHandler), prometheus.NewRegistry())
 		require.NoError(t, err)
 	}
 }

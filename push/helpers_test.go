@@ -1,6 +1,7 @@
 package push
 
 import (
+	"log/slog"
 	"slices"
 	"sync"
 	"testing"
@@ -151,8 +152,9 @@ func weight(p Push) int {
 func start(t *testing.T, source Source) (*Engine, *prometheus.Registry) {
 	t.Helper()
 	reg := prometheus.NewRegistry()
-	e, err := New(DefaultConfig(), reg)
+	e, err := New(DefaultConfig(), slog.New(slog.DiscardHandler), reg)
 	require.NoError(t, err)
+	e.cores = 1 // on every machine
 	require.NoError(t, e.Start(source))
 	t.Cleanup(func() { require.NoError(t, e.Close()) })
 	return e, reg

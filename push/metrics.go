@@ -9,7 +9,7 @@ import (
 
 type metrics struct {
 	sent, acked, failed *prometheus.CounterVec
-	latency             *prometheus.HistogramVec
+	latency, delay      *prometheus.HistogramVec
 }
 
 func newMetrics(reg prometheus.Registerer) metrics {
@@ -20,13 +20,17 @@ func newMetrics(reg prometheus.Registerer) metrics {
 		sent:   counter("rollcall_push_sent_total", "Pushes handed to a transport, repeats included."),
 		acked:  counter("rollcall_push_acked_total", "Pushes that the client acknowledged."),
 		failed: counter("rollcall_push_failed_total", "Pushes that were refused or not acknowledged in time."),
+		delay: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name: "rollcall_push_delay_seconds", Help: "Time from a change on this node to sending its push.",
+			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
+		}, []string{"transport"}),
 		latency: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "rollcall_push_ack_seconds", Help: "Time from sending a push to its acknowledgement.",
 			Buckets: prometheus.ExponentialBuckets(0.0005, 2, 15),
 		}, []string{"transport"}),
 	}
 	if reg != nil {
-		reg.MustRegister(m.sent, m.acked, m.failed, m.latency)
+		reg.MustRegister(m.sent, m.acked, m.failed, m.latency, m.delay)
 	}
 	return m
 }

@@ -8,39 +8,11 @@ import (
 	"rollcall/naming"
 )
 
-// coalescer merges the changes of a service. It flushes the first change of a quiet
-// service at once, and later ones when the service is quiet again or Config.Max after the
-// first of them.
-type coalescer struct {
-	last    time.Time // last change or flush
-	first   time.Time // first pending change
-	pending bool
-	due     time.Time // position in the heap
-}
-
-// changed records a change. The caller must flush the service if atOnce is true, and
-// schedule a flush if planned is true.
-func (c *coalescer) changed(cfg Config, now time.Time) (atOnce, planned bool) {
-	quiet := now.Sub(c.last) >= cfg.Quiet
-	c.last = now
-	switch {
-	case c.pending:
-		return false, false
-	case quiet:
-		return true, false
-	}
-	c.pending, c.first = true, now
-	c.due = c.flushAt(cfg)
-	return false, true
-}
-
-// flushAt returns the time to flush pending changes if no further ones arrive.
-func (c *coalescer) flushAt(cfg Config) time.Time {
-	quiet, latest := c.last.Add(cfg.Quiet), c.first.Add(cfg.Max)
-	if quiet.Before(latest) {
-		return quiet
-	}
-	return latest
+// pacing is the state of a topic in the schedule.
+type pacing struct {
+	changed time.Time // of the oldest change that waits for a fan-out; zero: none
+	running bool      // a fan-out is in progress
+	budget  budget
 }
 
 // schedule holds the dispatcher's tasks and their times.
@@ -48,24 +20,36 @@ type schedule struct {
 	signal chan struct{} // capacity 1; wakes the dispatcher for a new task
 
 	mu       sync.Mutex
-	atOnce   []*topic
-	merge    mergeHeap
+	merge    mergeHeap                      // topics that have changed and have no fan-out in progress
 	checks   map[naming.ServiceKey]struct{} // services that changed, for watches
 	timeouts map[time.Duration]*fifo        // by their delay
 }
 
-func (s *schedule) changed(t *topic, cfg Config, now time.Time) {
+// changed schedules a fan-out, unless one is waiting already.
+func (s *schedule) changed(t *topic, now time.Time) {
 	s.mu.Lock()
-	atOnce, planned := t.coalesce.changed(cfg, now)
-	if atOnce {
-		s.atOnce = append(s.atOnce, t)
-	}
-	if planned {
-		heap.Push(&s.merge, t)
+	first := t.pacing.changed.IsZero()
+	if first {
+		t.pacing.changed = now
+		if !t.pacing.running {
+			heap.Push(&s.merge, t)
+		}
 	}
 	s.mu.Unlock()
-	if atOnce || planned {
+	if first {
 		s.wake()
+	}
+}
+
+// finish ends a fan-out, and schedules the next one if the service has changed meanwhile.
+func (s *schedule) finish(f *fanOut) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := &f.topic.pacing
+	p.running = false
+	p.budget.spend(f.began, min(f.rest, maxRest))
+	if !p.changed.IsZero() {
+		heap.Push(&s.merge, f.topic)
 	}
 }
 
@@ -103,31 +87,24 @@ func (s *schedule) wake() {
 
 // tasks are the tasks that are due.
 type tasks struct {
-	flush    []*topic
+	fanOuts  []*fanOut
 	checks   map[naming.ServiceKey]struct{}
 	timeouts []entry
 	next     time.Time // when more tasks are due; zero: none
 }
 
 // take removes and returns the tasks that are due.
-func (s *schedule) take(cfg Config, now time.Time) (w tasks) {
+func (s *schedule) take(now time.Time) (w tasks) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	w.flush, s.atOnce = s.atOnce, nil
 	w.checks, s.checks = s.checks, nil
-	for len(s.merge) > 0 && !s.merge[0].coalesce.due.After(now) {
-		t := s.merge[0]
-		if at := t.coalesce.flushAt(cfg); at.After(now) { // changed again meanwhile
-			t.coalesce.due = at
-			heap.Fix(&s.merge, 0)
-			continue
-		}
-		heap.Pop(&s.merge)
-		t.coalesce.pending, t.coalesce.last = false, now
-		w.flush = append(w.flush, t)
+	for len(s.merge) > 0 && !s.merge.due(0).After(now) {
+		t := heap.Pop(&s.merge).(*topic)
+		w.fanOuts = append(w.fanOuts, &fanOut{topic: t, changed: t.pacing.changed})
+		t.pacing.changed, t.pacing.running = time.Time{}, true
 	}
 	if len(s.merge) > 0 {
-		w.next = s.merge[0].coalesce.due
+		w.next = s.merge.due(0)
 	}
 	for _, q := range s.timeouts {
 		w.timeouts = append(w.timeouts, q.take(now, &w.next)...)
@@ -139,20 +116,37 @@ func (s *schedule) take(cfg Config, now time.Time) (w tasks) {
 func (e *Engine) dispatch() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+	var (
+		running []*fanOut // in the order of their next turns
+		node    budget    // of all services together
+	)
 	for {
-		w := e.schedule.take(e.cfg, time.Now())
-		for _, t := range w.flush {
-			e.flush(t)
-		}
+		now := time.Now()
+		w := e.schedule.take(now)
+		running = append(running, w.fanOuts...)
 		for svc := range w.checks {
 			e.checkWatches(svc)
 		}
 		for _, t := range w.timeouts {
 			e.timeout(t.x, t.seq)
 		}
+		if len(running) > 0 && !node.next().After(now) {
+			f := running[0]
+			running[0], running = nil, running[1:]
+			node.spend(now, time.Duration(float64(e.turn(f, now))/e.cores))
+			if len(f.todo) > 0 {
+				running = append(running, f)
+			} else {
+				e.schedule.finish(f)
+			}
+			e.schedule.wake() // w.next is out of date
+		}
 		wait := time.Hour
 		if !w.next.IsZero() {
 			wait = time.Until(w.next)
+		}
+		if len(running) > 0 {
+			wait = min(wait, time.Until(node.next()))
 		}
 		timer.Reset(wait)
 		select {
@@ -204,11 +198,13 @@ func (q *fifo) take(now time.Time, next *time.Time) (due []entry) {
 	return due
 }
 
-// mergeHeap orders services with pending changes by the time of their flush.
+// mergeHeap orders services with pending changes by the time of their next fan-out.
 type mergeHeap []*topic
 
+func (h mergeHeap) due(i int) time.Time { return h[i].pacing.budget.next() }
+
 func (h mergeHeap) Len() int           { return len(h) }
-func (h mergeHeap) Less(i, j int) bool { return h[i].coalesce.due.Before(h[j].coalesce.due) }
+func (h mergeHeap) Less(i, j int) bool { return h.due(i).Before(h.due(j)) }
 func (h mergeHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
 func (h *mergeHeap) Push(x any)        { *h = append(*h, x.(*topic)) }
 func (h *mergeHeap) Pop() any {

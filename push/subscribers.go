@@ -1,6 +1,8 @@
 package push
 
 import (
+	"context"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -31,6 +33,10 @@ type Policy struct {
 	Retry     time.Duration // delay before a repeat
 	Sends     int           // most times that a push is sent; 0: no limit
 	SameSeq   bool          // an unchanged push keeps its sequence number when it is repeated
+	// Window is the number of pushes in a row after which a subscription waits for the
+	// acknowledgement of the last one; 0: no limit. It keeps outdated lists from piling up in the
+	// buffers of a slow client.
+	Window uint8
 }
 
 // Subscriber is one connection or UDP client. Its methods are safe for
@@ -49,16 +55,19 @@ type Subscriber struct {
 }
 
 // subscription connects a subscriber to a view. The subscriber's mutex guards the fields
-// below view. The struct is kept small because there are many.
+// below index. The struct is kept small because there are many.
 type subscription struct {
 	subscriber *Subscriber
 	view       *view
+	index      int32 // in the subscriptions of the topic; guarded by Engine.mu
 
 	sent     int64         // ChangedMs of the last push; 0: none
 	sentAt   time.Duration // since the engine was created
+	changed  time.Duration // oldest change that waits for a push, like sentAt; 0: none
 	seq      uint64        // push that is in flight or will be repeated; 0: none
 	failed   uint64        // push that will be repeated; 0: none
 	sends    int32         // number of times that sent was sent
+	unacked  uint8         // see Policy.Window
 	queued   bool
 	fresh    bool // the first push is not due yet
 	force    bool // send the view even if it did not change
@@ -110,9 +119,9 @@ func (s *Subscriber) Subscribe(svc naming.ServiceKey, f naming.Filter) {
 	x := s.subscriptions[v]
 	added := x == nil
 	if added {
-		x = &subscription{subscriber: s, view: v, fresh: true, force: true}
+		x = &subscription{subscriber: s, view: v, index: int32(len(v.topic.subscriptions)), fresh: true, force: true}
 		s.subscriptions[v] = x
-		v.topic.subscriptions[x] = struct{}{}
+		v.topic.subscriptions = append(v.topic.subscriptions, x)
 		v.subscriptions++
 	}
 	s.mu.Unlock()
@@ -180,6 +189,7 @@ func (s *Subscriber) finishLocked(x *subscription) {
 // repeat it.
 func (s *Subscriber) failLocked(x *subscription, seq uint64) (repeat bool) {
 	delete(s.inFlight, seq)
+	x.unacked = 0
 	repeat = s.policy.Sends == 0 || int(x.sends) < s.policy.Sends
 	if repeat {
 		x.failed = seq
@@ -208,12 +218,14 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 		s.queue[0] = nil
 		s.queue = s.queue[1:]
 		x.queued = false
-		svc := x.view.topic.key
-		s.mu.Unlock()
-
-		info := s.engine.source.ServiceInfo(svc, x.view.filter)
-
-		s.mu.Lock()
+		if x.force {
+			s.mu.Unlock()
+			x.view.read(s.engine.source)
+			s.mu.Lock()
+		}
+		info, now := x.view.list.Load(), time.Since(s.engine.started)
+		changed := x.changed
+		x.changed = 0
 		if x.finished || info.ChangedMs == x.sent && !x.force {
 			s.mu.Unlock()
 			continue
@@ -228,14 +240,19 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 			seq = s.engine.seq.Add(1)
 			x.sends = 1
 		}
-		x.sent, x.seq, x.sentAt = info.ChangedMs, seq, time.Since(s.engine.started)
+		x.sent, x.seq, x.sentAt = info.ChangedMs, seq, now
+		x.unacked++
 		x.force, x.repeat, x.failed = false, false, 0
 		s.inFlight[seq] = x
 		s.mu.Unlock()
 
 		s.engine.metrics.sent.WithLabelValues(s.policy.Transport).Inc()
 		s.engine.schedule.after(s.policy.Ack, x, seq)
-		return Push{Seq: seq, Service: svc, Info: info}, true
+		s.debug("push sent", seq, x)
+		if changed != 0 {
+			s.recordDelay(x, now-changed)
+		}
+		return Push{Seq: seq, Service: x.view.topic.key, Info: info}, true
 	}
 }
 
@@ -246,21 +263,72 @@ func (s *Subscriber) Ack(seq uint64, ok bool) {
 	x := s.inFlight[seq]
 	if x == nil {
 		s.mu.Unlock()
+		s.debug("late or unknown acknowledgement", seq, nil)
 		return
 	}
 	if !ok {
 		repeat := s.failLocked(x, seq)
 		s.mu.Unlock()
+		s.debug("push refused", seq, x)
 		s.engine.failed(x, seq, repeat)
 		return
 	}
 	delete(s.inFlight, seq)
-	x.seq = 0
-	took := time.Since(s.engine.started) - x.sentAt
+	x.seq, x.unacked = 0, 0
+	took, waiting := time.Since(s.engine.started)-x.sentAt, x.changed != 0
 	s.mu.Unlock()
+	if waiting {
+		s.enqueue(x)
+	}
+	s.debug("push acknowledged", seq, x)
 	s.engine.counts.note(true, took)
 	s.engine.metrics.acked.WithLabelValues(s.policy.Transport).Inc()
 	s.engine.metrics.latency.WithLabelValues(s.policy.Transport).Observe(took.Seconds())
+}
+
+// lateDelay is the time from a change to its push above which the engine logs a warning.
+const lateDelay = 2 * maxRest
+
+// recordDelay reports the time from a change to its push.
+func (s *Subscriber) recordDelay(x *subscription, delay time.Duration) {
+	e := s.engine
+	e.metrics.delay.WithLabelValues(s.policy.Transport).Observe(delay.Seconds())
+	if delay > lateDelay {
+		e.warn.Do(func() {
+			k := x.view.topic.key
+			e.log.Warn("push is late: the client is slow, or the node needs a higher push.cpu or more processors",
+				"namespace", k.Namespace, "group", k.Group, "service", k.Name, "client", s.client.ID, "delay", delay)
+		})
+	}
+}
+
+// debug logs an event of a push. x is nil if the subscription is unknown.
+func (s *Subscriber) debug(msg string, seq uint64, x *subscription) {
+	if !s.engine.log.Enabled(context.Background(), slog.LevelDebug) {
+		return
+	}
+	args := []any{"client", s.client.ID, "seq", seq}
+	if x != nil {
+		k := x.view.topic.key
+		args = append(args, "namespace", k.Namespace, "group", k.Group, "service", k.Name)
+	}
+	s.engine.log.Debug(msg, args...)
+}
+
+// offer queues a subscription if the list of its view differs from its last push, and reports
+// whether that adds a push. changed is the time of the change since the engine was created.
+func (s *Subscriber) offer(x *subscription, changed time.Duration) bool {
+	s.mu.Lock()
+	added := !x.fresh && !x.finished && x.changed == 0 && x.view.list.Load().ChangedMs != x.sent
+	if added {
+		x.changed = max(changed, x.sentAt)
+	}
+	open := s.policy.Window == 0 || x.unacked < s.policy.Window // otherwise Ack or a repeat queues it
+	s.mu.Unlock()
+	if added && open {
+		s.enqueue(x)
+	}
+	return added
 }
 
 // enqueue adds a subscription to the queue unless it is there already.

@@ -2,6 +2,7 @@ package push
 
 import (
 	"fmt"
+	"log/slog"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -153,7 +154,7 @@ func TestEngine_Patterns(t *testing.T) {
 func ExampleEngine_Watch() {
 	registry := newRegistry()
 	registry.register(true, service("orders"), service("users"))
-	engine, _ := New(DefaultConfig(), nil)
+	engine, _ := New(DefaultConfig(), slog.New(slog.DiscardHandler), nil)
 	_ = engine.Start(registry)
 	defer func() { _ = engine.Close() }()
 

@@ -268,8 +268,7 @@ func BenchmarkPushFanOut(b *testing.B) {
 			var node cost
 			b.Run("rollcall", func(b *testing.B) {
 				n := affordable(b, subscribers)
-				// Each change here waits for the one before: none may be merged with it.
-				a := newAudience(b, 1, func(c *server.Config) { c.Push.Quiet = time.Millisecond })
+				a := newAudience(b, 1, func(c *server.Config) { c.Push.CPU = 100 })
 				a.subscribe(b, openAll(b, a.address, n))
 				node = fanOut(b, a)
 			})
@@ -302,6 +301,7 @@ func fanOut(b *testing.B, a *audience) cost {
 		half = append(half, took[a.size/2])
 		most = append(most, took[a.size*99/100])
 		last = append(last, took[a.size-1])
+		<-time.After(time.Millisecond + time.Duration(a.size)*100*time.Microsecond) // until the service is at rest
 		b.StartTimer()
 	}
 	b.ReportMetric(milliseconds(quantile(first, 0.5)), "first-ms")

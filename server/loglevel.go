@@ -26,7 +26,7 @@ func logComponent(name string) (component string, ok bool) {
 	case "naming-main", "naming-event":
 		return "registry", true
 	case "naming-push":
-		return "udp", true
+		return "push", true
 	case "naming-raft", "core-protocol-raft":
 		return "raftstore", true
 	case "core-cluster":
@@ -38,7 +38,7 @@ func logComponent(name string) (component string, ok bool) {
 	case "core-auth", "naming-server":
 		return "http", true
 	}
-	return name, slices.Contains([]string{"distro", "grpc", "http", "members", "peers", "presence", "raftstore", "registry", "udp"}, name)
+	return name, slices.Contains([]string{"distro", "grpc", "http", "members", "peers", "presence", "push", "raftstore", "registry", "udp"}, name)
 }
 
 // SetLogLevel sets the level of a component by name.
@@ -47,7 +47,7 @@ func (l *logLevels) SetLogLevel(name, level string) error {
 	if !ok {
 		return &naming.InvalidError{
 			Fault: naming.FaultValue, Field: "logName",
-			Text: "Param 'logName' is illegal, there is no log '" + naming.Clip(name) + "': it should be root, distro, grpc, http, members, peers, presence, raftstore, registry or udp.",
+			Text: "Param 'logName' is illegal, there is no log '" + naming.Clip(name) + "': it should be root, distro, grpc, http, members, peers, presence, push, raftstore, registry or udp.",
 		}
 	}
 	var parsed slog.Level

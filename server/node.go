@@ -152,7 +152,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	router := consistency.NewRouter(ephemeral, persistent)
 
 	// What clients and operators ask for.
-	engine, err := push.New(cfg.Push, metrics)
+	engine, err := push.New(cfg.Push, n.log, metrics)
 	if err != nil {
 		return n, err
 	}

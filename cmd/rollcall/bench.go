@@ -42,12 +42,13 @@ func newBench() *cobra.Command {
 	f.IntVar(&cfg.Connections, "connections", cfg.Connections, "connections, distributed over the servers")
 	f.IntVar(&cfg.Workers, "workers", cfg.Workers, "concurrent calls on each gRPC connection")
 	f.IntVar(&cfg.Instances, "instances", cfg.Instances, "instances of the service; scenario fill: instances in total")
-	f.IntVar(&cfg.Subscribers, "subscribers", cfg.Subscribers, "subscribers (scenario fanout) or subscriptions (scenario fill)")
+	f.IntVar(&cfg.Subscribers, "subscribers", cfg.Subscribers, "subscribers (scenarios fanout and rollout) or subscriptions (scenario fill)")
 	f.IntVar(&cfg.Slow, "slow", cfg.Slow, "additional subscribers of scenario fanout that read nothing")
 	f.IntVar(&cfg.Rate, "rate", cfg.Rate, "calls per second in total; 0: unlimited")
 	f.DurationVar(&cfg.Duration, "duration", cfg.Duration, "duration of the measurement")
 	f.DurationVar(&cfg.WarmUp, "warm-up", cfg.WarmUp, "duration of the load before the measurement")
 	f.IntVar(&cfg.PID, "pid", cfg.PID, "process id of the server on this machine, to measure its CPU time and memory")
+	f.IntSliceVar(&cfg.BesidePIDs, "beside-pid", nil, "process ids of the servers of --beside, in their order")
 	f.BoolVar(&cfg.Limits, "limits", cfg.Limits, "also measure the same calls at a bare server, and show the ratio")
 	f.BoolVar(&quiet, "quiet", quiet, "do not show the progress on standard error")
 	return c
@@ -111,10 +112,15 @@ func printResult(w io.Writer, r *bench.Result) {
 	if r.Syncs > 0 {
 		row("4 KB made safe on this disk\t%.0f per second", r.Syncs)
 	}
-	if r.CPU > 0 {
-		row("the server used\t%.2f cores, %d MB", r.CPU, r.RSS>>20)
-	}
 	for _, x := range all {
+		count, unit := x.Calls, "call"
+		if x.Pushes > 0 {
+			count, unit = x.Pushes, "push"
+			row("%s sent\t%d pushes of %d bytes, %d on the network", name(x), x.Pushes, x.PushBytes, x.WireBytes)
+		}
+		if x.CPU > 0 && count > 0 {
+			row("%s used\t%.2f cores, %.1f µs per %s, %d MB", name(x), x.CPU, x.CPU*x.Seconds*1e6/float64(count), unit, x.RSS>>20)
+		}
 		if x.Error != "" {
 			row("an error of %s\t%s", name(x), x.Error)
 		}

@@ -13,14 +13,14 @@ import (
 func TestBench_ShowsAllServersBesideEachOther(t *testing.T) {
 	t.Parallel()
 	times := []bench.Time{{What: "call", Mean: 1, P50: 1, P90: 2, P99: 3, P999: 4, Max: 5}}
-	r := &bench.Result{Scenario: "query", Servers: []string{"a:8848"}, Calls: 100, Rate: 200, Times: times, CPU: 0.5, RSS: 30 << 20}
+	r := &bench.Result{Scenario: "query", Servers: []string{"a:8848"}, Calls: 100, Seconds: 0.5, Rate: 200, Times: times, CPU: 0.5, RSS: 30 << 20}
 	require.Equal(t, `QUERY AT  CALLS  ERRORS  PER SECOND
 a:8848    100    0       200
 
 TIME (ms)  MEAN  P50   P90   P99   P99.9  MAX
 call       1.00  1.00  2.00  3.00  4.00   5.00
 
-the server used  0.50 cores, 30 MB
+a:8848 used  0.50 cores, 2500.0 µs per call, 30 MB
 `, shown(t, r))
 
 	r.Beside = []*bench.Result{{Scenario: "query", Servers: []string{"b:8848"}, Calls: 50, Errors: 1, Error: "refused", Rate: 100, Ratio: 2, Times: times}}
@@ -38,7 +38,7 @@ call at bare grpc server  1.00  1.00  2.00  3.00  4.00   5.00
 
 ratio to b:8848           2.00
 ratio to the bare server  0.80
-the server used           0.50 cores, 30 MB
+a:8848 used               0.50 cores, 2500.0 µs per call, 30 MB
 an error of b:8848        refused
 `, shown(t, r))
 }

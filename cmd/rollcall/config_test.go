@@ -34,7 +34,7 @@ func TestLoadConfig_DefaultsAreThoseOfTheServer(t *testing.T) {
 }
 
 func TestLoadConfig_FlagBeforeEnvironmentBeforeFileBeforeDefault(t *testing.T) {
-	file := "port: 9001\nbind: 127.0.0.1\nlinger: 250ms\npush:\n  ack: 7s\n  quiet: 20ms\n"
+	file := "port: 9001\nbind: 127.0.0.1\nlinger: 250ms\npush:\n  ack: 7s\n  cpu: 20\n"
 	cfg, err := load(t, file)
 	require.NoError(t, err)
 	require.Equal(t, 9001, cfg.Port)
@@ -50,7 +50,7 @@ func TestLoadConfig_FlagBeforeEnvironmentBeforeFileBeforeDefault(t *testing.T) {
 	require.Equal(t, 9002, cfg.Port)
 	require.Equal(t, 8*time.Second, cfg.Push.Ack)
 	require.True(t, cfg.KeepOverrides)
-	require.Equal(t, 20*time.Millisecond, cfg.Push.Quiet)
+	require.Equal(t, 20, cfg.Push.CPU)
 
 	cfg, err = load(t, file, "--port", "9003", "--push-ack", "9s")
 	require.NoError(t, err)
@@ -76,7 +76,7 @@ func TestLoadConfig_UnknownAndBadValuesAreNamed(t *testing.T) {
 		"port too low for Raft":   {args: []string{"--port", "900", "--bind", "127.0.0.1", "--join", "127.0.0.1:7857"}, want: "raft-port"},
 		"bind is a name":          {args: []string{"--bind", "localhost"}, want: "bind"},
 		"time of zero":            {args: []string{"--detect", "0s"}, want: "detect"},
-		"push times contradict":   {args: []string{"--push-max", "10ms"}, want: "push.max"},
+		"no percentage":           {args: []string{"--push-cpu", "200"}, want: "push.cpu"},
 		"missing file":            {args: []string{"--config", "no-such-file.yaml"}, want: "no-such-file.yaml"},
 		"advertise is no address": {args: []string{"--advertise", "n1"}, want: "advertise"},
 	} {

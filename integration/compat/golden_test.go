@@ -86,7 +86,7 @@ func TestGolden(t *testing.T) {
 	g := loadGolden(t)
 	// Most were recorded without a login. On a busy machine, calls that follow each other at once are
 	// some time apart.
-	open := integration.WithArgs("--auth", "observe", "--linger", "2s", "--push-quiet", "400ms", "--push-max", "1s")
+	open := integration.WithArgs("--auth", "observe", "--linger", "2s")
 	checking := nodeAddr(t, open)
 	// On a busy machine, health checks find closed ports before a recording is over. Some recordings of
 	// these two groups wait for it.

@@ -194,7 +194,7 @@ func (w *walk) compareObject(at place, want map[string]any, got any) {
 		filled, ok := w.keyIn(key, object, known)
 		known[filled] = true
 		if !ok {
-			if want[key] != "${javaText}" {
+			if want[key] != "${javaText}" && !isDerived(at, key) {
 				w.differ(at.member(filled), show(want[key]), absent)
 			}
 			continue
@@ -237,6 +237,12 @@ func isServiceInfo(object map[string]any) bool {
 	_, hosts := object["hosts"]
 	_, cache := object["cacheMillis"]
 	return hosts && cache
+}
+
+// isDerived reports whether a key is one that Rollcall leaves out of the hosts of a list. Nacos
+// derives these values from the metadata, and no SDK uses them from a list.
+func isDerived(at place, key string) bool {
+	return at.key == "hosts" && slices.Contains([]string{"instanceHeartBeatInterval", "instanceHeartBeatTimeOut", "ipDeleteTimeout", "instanceIdGenerator"}, key)
 }
 
 // isInstance tells an instance in the form of lists.

@@ -292,6 +292,9 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 		return nil // a transport has one stream
 	}
 	defer c.streaming.Store(false)
+	if useGzip(ss.Context()) {
+		ss = gzipStream{ss}
+	}
 	readCh := make(chan struct{})
 	s.wg.Go(func() {
 		defer close(readCh)

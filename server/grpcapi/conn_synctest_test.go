@@ -2,6 +2,8 @@ package grpcapi
 
 import (
 	"context"
+	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
@@ -587,7 +590,9 @@ func large() []*naming.Instance {
 	var out []*naming.Instance
 	for n := range 200 {
 		i := host(fmt.Sprint("10.0.0.", n))
-		i.Metadata = map[string]string{"k": strings.Repeat("x", 1000)}
+		noise := make([]byte, 750) // hardly compressible
+		_, _ = rand.Read(noise)
+		i.Metadata = map[string]string{"k": base64.StdEncoding.EncodeToString(noise)}
 		out = append(out, i)
 	}
 	return out
@@ -607,13 +612,16 @@ func TestConn_ClosedIfTheClientDoesNotRead(t *testing.T) {
 		n.set(t, service("a"), large()...)
 		for second := range 29 {
 			pass(time.Second)
+			got := quick.messages()
+			require.NotEmpty(t, got, "nobody waits for the slow one")
+			id := gjson.GetBytes(got[len(got)-1].JSON(), "requestId").Raw
+			quick.say(t, "NotifySubscriberResponse", `{"resultCode":200,"requestId":`+id+`}`)
 			n.set(t, service("a"), append(large(), host(fmt.Sprint("10.1.0.", second)))...)
 			for _, c := range []*client{slow, quick} { // both are alive
 				require.Equal(t, healthy, c.call(t, "HealthCheckRequest", "{}"))
 			}
 		}
 		pass(0)
-		require.GreaterOrEqual(t, len(quick.messages()), 30, "nobody waits for the slow one")
 		require.Equal(t, 2, n.Connections())
 		pass(2*time.Second + 100*ms) // the first message that waits is the second one
 		require.Equal(t, 1, n.Connections())

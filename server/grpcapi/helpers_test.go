@@ -128,7 +128,7 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	log := slog.New(slog.DiscardHandler)
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
-	n.engine, err = push.New(push.DefaultConfig(), n.metrics)
+	n.engine, err = push.New(push.DefaultConfig(), log, n.metrics)
 	require.NoError(t, err)
 	router := consistency.NewRouter(ephemeral, n.persistent)
 	tracker := presence.New(presence.Config{Grace: grace, MoveGrace: moveGrace}, router, ephemeral, log)
@@ -174,6 +174,7 @@ func (n *node) dial(t *testing.T) *client {
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return n.listener.DialContext(ctx) }),
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})),
+		grpc.WithStaticStreamWindowSize(64<<10), // tests fill it
 	)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })

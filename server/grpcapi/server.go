@@ -59,6 +59,10 @@ type Config struct {
 // maxMessage is the largest request, in bytes (grpc.md 1.4).
 const maxMessage = 10 << 20
 
+// window is the flow control window for requests, in bytes. It is fixed, because the library
+// sizes a dynamic one with a ping after nearly every request.
+const window = 1 << 20
+
 // Server is the front end. Use [New].
 type Server struct {
 	cfg       Config
@@ -107,6 +111,9 @@ func New(cfg Config, l net.Listener, registry Registry, engine *push.Engine, con
 		grpc.Creds(transport{s}),
 		grpc.ForceServerCodecV2(wire.Codec{}),
 		grpc.MaxRecvMsgSize(maxMessage),
+		grpc.RPCDecompressor(plainRequests{}), //nolint:staticcheck // its replacement applies to the whole process
+		grpc.StaticStreamWindowSize(window),
+		grpc.StaticConnWindowSize(window),
 		grpc.MaxHeaderListSize(maxHeader),
 		grpc.MaxConcurrentStreams(maxStreams),
 		grpc.ConnectionTimeout(setupTimeout),

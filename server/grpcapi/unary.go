@@ -97,7 +97,11 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 			c.allow()
 		}
 	}
-	return s.answer(ctx, q, p), nil
+	answer := s.answer(ctx, q, p)
+	if answer.HasLargeList() && useGzip(ctx) {
+		return answer.Gzip(), nil
+	}
+	return answer, nil
 }
 
 // answer calls the handler. A panic ends the request, and not the node with all its clients.

@@ -97,7 +97,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	}
 	n := &node{metrics: prometheus.NewRegistry(), persistent: &replica{storetest.NewFake(), func() error { return nil }}}
 	var err error
-	n.engine, err = push.New(times, n.metrics)
+	n.engine, err = push.New(times, slog.New(slog.DiscardHandler), n.metrics)
 	require.NoError(t, err)
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)

@@ -307,7 +307,29 @@ func (s *Server) list(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if acceptsGzip(q.Header.Get("Accept-Encoding")) {
+		head, tail := "", ""
+		if q.results == envelope {
+			head, tail = `{"code":0,"message":"success","data":`, "}"
+		}
+		if body := wire.GzipHTTP(head, info, tail); body != nil {
+			q.w.Header().Set("Content-Encoding", "gzip")
+			q.w.Header().Set("Vary", "Accept-Encoding")
+			return jsonBody(body), nil
+		}
+	}
 	return raw(wire.ServiceInfoHTTP(info)), nil
+}
+
+// acceptsGzip reads the header Accept-Encoding. Several SDKs send the constant "gzip,deflate,sdch"
+// whatever their HTTP library can do. Nacos never compresses, so that value proves nothing.
+func acceptsGzip(header string) bool {
+	for coding := range strings.SplitSeq(header, ",") {
+		if strings.TrimSpace(coding) == "gzip" {
+			return !strings.Contains(header, "sdch")
+		}
+	}
+	return false
 }
 
 // view returns the instances that a client sees. It first subscribes a client that asks for

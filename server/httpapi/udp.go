@@ -1,8 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
-	"compress/gzip"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -13,14 +11,13 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/wire"
 )
-
-// gzipFrom is the size from which a datagram is compressed, in bytes.
-const gzipFrom = 1024
 
 // maxDatagram is the largest payload of a datagram over IPv4, in bytes.
 const maxDatagram = 65507
@@ -39,6 +36,7 @@ type udp struct {
 	// cacheTime returns how long clients may cache a list.
 	cacheTime func() time.Duration
 	log       *slog.Logger
+	tooLarge  rate.Sometimes // limits the warning
 	wg        sync.WaitGroup
 	done      chan struct{}
 	signal    chan struct{} // capacity 1: the queue has entries
@@ -65,7 +63,7 @@ type udpClient struct {
 
 func newUDP(socket net.PacketConn, engine *push.Engine, guard *access.Guard, cacheTime func() time.Duration, log *slog.Logger) *udp {
 	return &udp{
-		socket: socket, engine: engine, guard: guard, cacheTime: cacheTime, log: log,
+		socket: socket, engine: engine, guard: guard, cacheTime: cacheTime, log: log, tooLarge: rate.Sometimes{Interval: time.Minute},
 		done: make(chan struct{}), signal: make(chan struct{}, 1),
 		byAddress: make(map[netip.AddrPort]*udpClient), challenged: make(map[uint64]*udpClient),
 	}
@@ -260,15 +258,10 @@ func (u *udp) mayRead(c *udpClient, svc naming.ServiceKey) bool {
 
 func (u *udp) send(c *udpClient, p push.Push) {
 	payload := wire.Datagram(p.Seq, p.Info)
-	if len(payload) >= gzipFrom {
-		var zipped bytes.Buffer
-		w := gzip.NewWriter(&zipped)
-		_, _ = w.Write(payload) // a buffer takes everything
-		_ = w.Close()
-		payload = zipped.Bytes()
-	}
 	if len(payload) > maxDatagram {
-		u.log.Warn("service is too large for a UDP push; subscribers see changes when they query it", "service", p.Service.String(), "bytes", len(payload))
+		u.tooLarge.Do(func() {
+			u.log.Warn("service is too large for a UDP push; subscribers see changes when they query it", "service", p.Service.String(), "bytes", len(payload))
+		})
 		return
 	}
 	u.write(c, payload)

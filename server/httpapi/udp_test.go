@@ -134,7 +134,7 @@ func counter(t *testing.T, reg prometheus.Gatherer, name string) int {
 }
 
 func quick(c *push.Config) {
-	c.First, c.Quiet, c.Max = time.Millisecond, time.Millisecond, time.Millisecond
+	c.First = time.Millisecond
 }
 
 func TestUDP_SubscribeAndAcknowledge(t *testing.T) {
@@ -233,6 +233,7 @@ func TestUDP_LargeDatagramsAreCompressed(t *testing.T) {
 	l := listen(t, n)
 	n.set(t, host("10.0.0.1"))
 	l.ask(t, "")
+	const gzipFrom = 1024
 	small := l.receive(t)
 	require.Equal(t, byte('{'), small.raw[0])
 	require.Less(t, len(small.raw), gzipFrom)

@@ -166,7 +166,7 @@ func (p *pair) start(t *testing.T, self string, ephemeral *distro.Store, persist
 	n.cluster.client = newClient(nodes{}, peernet.New("", nil))
 	router := consistency.NewRouter(s, persistent)
 	n.tracker = presence.New(presence.Config{Remember: time.Minute}, router, s, log)
-	engine, err := push.New(push.DefaultConfig(), metrics)
+	engine, err := push.New(push.DefaultConfig(), log, metrics)
 	require.NoError(t, err)
 	n.Registry = registry.New(registry.Config{
 		BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second, EmptyServiceExpiry: time.Minute,

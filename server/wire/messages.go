@@ -241,14 +241,19 @@ func InstanceAnswer(typ, operation string) *Payload {
 	return answer(typ, append(b, `,"success":true}`...))
 }
 
+// withList returns a payload with a list between head and tail.
+func withList(typ string, head []byte, info *naming.ServiceInfo, tail string) *Payload {
+	return &Payload{Type: typ, Body: [][]byte{head, ServiceInfoGRPC(info), []byte(tail)}, list: info}
+}
+
 // QueryAnswer answers a query with a service.
 func QueryAnswer(info *naming.ServiceInfo) *Payload {
-	return answer(TypeQueryAnswer, []byte(`{"resultCode":200,"errorCode":0,"serviceInfo":`), ServiceInfoGRPC(info), []byte(`,"success":true}`))
+	return withList(TypeQueryAnswer, []byte(`{"resultCode":200,"errorCode":0,"serviceInfo":`), info, `,"success":true}`)
 }
 
 // SubscribeAnswer answers a subscription with the service.
 func SubscribeAnswer(info *naming.ServiceInfo) *Payload {
-	return answer(TypeSubscribeAnswer, []byte(`{"resultCode":200,"errorCode":0,"message":"success","serviceInfo":`), ServiceInfoGRPC(info), []byte(`,"success":true}`))
+	return withList(TypeSubscribeAnswer, []byte(`{"resultCode":200,"errorCode":0,"message":"success","serviceInfo":`), info, `,"success":true}`)
 }
 
 // WithServiceInfo returns the extra fields of a refused query or subscription. Some clients
@@ -282,11 +287,10 @@ func AppendStrings(b []byte, list []string) []byte {
 // NotifySubscriber is a push. The acknowledgement repeats seq. serverIP is the address of
 // the sending server.
 func NotifySubscriber(serverIP string, seq uint64, info *naming.ServiceInfo) *Payload {
-	head := strconv.AppendUint([]byte(`{"headers":{},"requestId":"`), seq, 10)
-	return &Payload{
-		Type: TypeNotifySubscriber, ClientIP: serverIP,
-		Body: [][]byte{append(head, `","serviceInfo":`...), ServiceInfoGRPC(info), []byte(`,"module":"naming"}`)},
-	}
+	head := strconv.AppendUint(append(make([]byte, 0, 64), `{"headers":{},"requestId":"`...), seq, 10)
+	p := withList(TypeNotifySubscriber, append(head, `","serviceInfo":`...), info, `,"module":"naming"}`)
+	p.ClientIP = serverIP
+	return p
 }
 
 // SetupAck reports the server's abilities. fuzzyWatch is only for clients that support it.

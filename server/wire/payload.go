@@ -6,6 +6,8 @@ import (
 
 	"google.golang.org/grpc/mem"
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"rollcall/naming"
 )
 
 // Payload is the one message of the gRPC protocol.
@@ -15,6 +17,8 @@ type Payload struct {
 	Headers  map[string]string // nil when there are none
 	// Body is JSON in consecutive pieces. A received payload has at most one.
 	Body [][]byte
+
+	list *naming.ServiceInfo // if set, Body has three pieces, and the second encodes this list
 }
 
 // JSON returns the body in one piece; it may be empty.
@@ -50,13 +54,32 @@ type Codec struct{}
 // Name returns "proto".
 func (Codec) Name() string { return "proto" }
 
-// Marshal writes a *Payload. The pieces of its body are not copied.
+// Marshal writes a *Payload or [Gzipped]. The pieces of a body are not copied.
 func (Codec) Marshal(v any) (mem.BufferSlice, error) {
+	if b, ok := v.(Gzipped); ok {
+		return mem.BufferSlice{mem.SliceBuffer(b)}, nil
+	}
 	p, ok := v.(*Payload)
 	if !ok {
 		return nil, fmt.Errorf("marshal %T: this service sends payloads only", v)
 	}
-	body := 0
+	head, body := p.head()
+	if body <= smallBody {
+		for _, part := range p.Body {
+			head = append(head, part...)
+		}
+		return mem.BufferSlice{mem.SliceBuffer(head)}, nil
+	}
+	out := make(mem.BufferSlice, 0, 1+len(p.Body))
+	out = append(out, mem.SliceBuffer(head))
+	for _, part := range p.Body {
+		out = append(out, mem.SliceBuffer(part))
+	}
+	return out, nil
+}
+
+// head returns the protobuf bytes that precede the body, and the size of the body.
+func (p *Payload) head() (head []byte, body int) {
 	for _, part := range p.Body {
 		body += len(part)
 	}
@@ -78,7 +101,7 @@ func (Codec) Marshal(v any) (mem.BufferSlice, error) {
 		meta = protowire.AppendTag(meta, fieldClientIP, protowire.BytesType)
 		meta = protowire.AppendString(meta, p.ClientIP)
 	}
-	head := make([]byte, 0, len(meta)+24)
+	head = make([]byte, 0, len(meta)+128) // with room for a short body
 	head = protowire.AppendTag(head, fieldMetadata, protowire.BytesType)
 	head = protowire.AppendBytes(head, meta)
 	head = protowire.AppendTag(head, fieldBody, protowire.BytesType)
@@ -86,19 +109,7 @@ func (Codec) Marshal(v any) (mem.BufferSlice, error) {
 	head = protowire.AppendVarint(head, uint64(anySize))
 	head = protowire.AppendTag(head, fieldAnyValue, protowire.BytesType)
 	head = protowire.AppendVarint(head, uint64(body))
-
-	if body <= smallBody {
-		for _, part := range p.Body {
-			head = append(head, part...)
-		}
-		return mem.BufferSlice{mem.SliceBuffer(head)}, nil
-	}
-	out := make(mem.BufferSlice, 0, 1+len(p.Body))
-	out = append(out, mem.SliceBuffer(head))
-	for _, part := range p.Body {
-		out = append(out, mem.SliceBuffer(part))
-	}
-	return out, nil
+	return head, body
 }
 
 // smallBody is the size up to which one copied buffer is cheaper than several.

@@ -16,6 +16,7 @@ const (
 	slotGRPC = iota
 	slotHTTP
 	slotUDP
+	plainSlots // the compressed forms follow in the same order
 )
 
 // ServiceInfoGRPC returns the JSON of queries and pushes over gRPC, with the plain name and
@@ -30,18 +31,12 @@ func ServiceInfoHTTP(s *naming.ServiceInfo) []byte {
 	return s.Encoding(slotHTTP, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, s.Key.Grouped(), true) })
 }
 
-// ServiceInfoUDP returns the JSON of pushes over UDP, with the grouped name and no group.
-// The protection flag is always false. The caller must not change it.
-func ServiceInfoUDP(s *naming.ServiceInfo) []byte {
-	return s.Encoding(slotUDP, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, s.Key.Grouped(), false) })
-}
-
 // encodeServiceInfo writes allIPs in both spellings, since clients of version 3 read the
 // other one.
 func encodeServiceInfo(s *naming.ServiceInfo, name string, full bool) []byte {
 	size := 256 + len(name)
 	for _, i := range s.Hosts {
-		size += 320 + len(name)*2 + len(i.ID)
+		size += 240 + len(name)*2 + len(i.ID)
 		for k, v := range i.Metadata {
 			size += len(k) + len(v) + 6
 		}
@@ -59,7 +54,7 @@ func encodeServiceInfo(s *naming.ServiceInfo, name string, full bool) []byte {
 		if n > 0 {
 			b = append(b, ',')
 		}
-		b = appendInstance(b, i, s.Key, grouped)
+		b = append(appendHost(b, i, s.Key, grouped), '}')
 	}
 	b = strconv.AppendInt(append(b, `],"lastRefTime":`...), s.LastRefTimeMs, 10)
 	b = append(b, `,"checksum":"","allIPs":false,"allIps":false,"reachProtectionThreshold":`...)
@@ -67,9 +62,9 @@ func encodeServiceInfo(s *naming.ServiceInfo, name string, full bool) []byte {
 	return append(b, `,"valid":true}`...)
 }
 
-// appendInstance appends an instance in the format of lists and pushes. grouped is the
-// grouped name of the service in quotes.
-func appendInstance(b []byte, i *naming.Instance, svc naming.ServiceKey, grouped string) []byte {
+// appendHost appends the fields of an instance that SDKs read, without the closing brace. grouped
+// is the grouped name of the service in quotes.
+func appendHost(b []byte, i *naming.Instance, svc naming.ServiceKey, grouped string) []byte {
 	b = AppendString(append(b, `{"instanceId":`...), i.InstanceID(svc))
 	b = AppendString(append(b, `,"ip":`...), i.IP)
 	b = strconv.AppendInt(append(b, `,"port":`...), int64(i.Port), 10)
@@ -79,7 +74,12 @@ func appendInstance(b []byte, i *naming.Instance, svc naming.ServiceKey, grouped
 	b = strconv.AppendBool(append(b, `,"ephemeral":`...), i.Ephemeral)
 	b = AppendString(append(b, `,"clusterName":`...), i.Cluster)
 	b = append(append(b, `,"serviceName":`...), grouped...)
-	b = AppendMetadata(append(b, `,"metadata":`...), i.Metadata)
+	return AppendMetadata(append(b, `,"metadata":`...), i.Metadata)
+}
+
+// appendInstance appends an instance with the fields that SDKs derive from its metadata.
+func appendInstance(b []byte, i *naming.Instance, svc naming.ServiceKey, grouped string) []byte {
+	b = appendHost(b, i, svc, grouped)
 	b = appendMillis(append(b, `,"instanceHeartBeatInterval":`...), i.BeatInterval(naming.DefaultBeatInterval))
 	b = appendMillis(append(b, `,"instanceHeartBeatTimeOut":`...), i.BeatTimeout())
 	b = appendMillis(append(b, `,"ipDeleteTimeout":`...), i.DeleteTimeout())
@@ -91,7 +91,7 @@ func appendInstance(b []byte, i *naming.Instance, svc naming.ServiceKey, grouped
 	return append(b, '}')
 }
 
-// AppendInstances appends a JSON list of instances in the format of lists and pushes.
+// AppendInstances appends a JSON list of instances with all fields that Nacos shows.
 func AppendInstances(b []byte, list []*naming.Instance, svc naming.ServiceKey) []byte {
 	grouped := string(AppendString(nil, svc.Grouped()))
 	b = append(b, '[')
@@ -104,7 +104,7 @@ func AppendInstances(b []byte, list []*naming.Instance, svc naming.ServiceKey) [
 	return append(b, ']')
 }
 
-// AppendInstance appends an instance in the format of lists and pushes.
+// AppendInstance appends an instance with all fields that Nacos shows.
 func AppendInstance(b []byte, i *naming.Instance, svc naming.ServiceKey) []byte {
 	return appendInstance(b, i, svc, string(AppendString(nil, svc.Grouped())))
 }

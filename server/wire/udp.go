@@ -1,20 +1,27 @@
 package wire
 
 import (
+	"slices"
 	"strconv"
 
 	"rollcall/naming"
 )
 
-// Datagram returns an uncompressed push over UDP. The acknowledgement repeats seq, which
-// must be below 2^53, since some clients read it as a double.
+// largeDatagram is the size in bytes from which a datagram is compressed (http.md 7.2).
+const largeDatagram = 1024
+
+// Datagram returns a push over UDP, compressed if it is large. Its list has the grouped name, no
+// group, and a protection flag that is always false. The acknowledgement repeats seq, which must
+// be below 2^53, since some clients read it as a double.
 func Datagram(seq uint64, info *naming.ServiceInfo) []byte {
-	data := ServiceInfoUDP(info)
-	b := make([]byte, 0, len(data)+len(data)/4+64)
-	b = append(b, `{"type":"dom","data":`...)
-	b = AppendString(b, string(data))
-	b = strconv.AppendUint(append(b, `,"lastRefTime":`...), seq, 10)
-	return append(b, '}')
+	shared := info.Encoding(slotUDP, func(s *naming.ServiceInfo) []byte {
+		return AppendString([]byte(`{"type":"dom","data":`), string(encodeServiceInfo(s, s.Key.Grouped(), false)))
+	})
+	tail := append(strconv.AppendUint([]byte(`,"lastRefTime":`), seq, 10), '}')
+	if len(shared)+len(tail) < largeDatagram {
+		return slices.Concat(shared, tail)
+	}
+	return gzipAround(nil, shared, deflated(info, slotUDP, shared), tail)
 }
 
 // DatagramChallenge returns a datagram without a list. Clients acknowledge it as one of a type that

@@ -24,13 +24,14 @@ type Config struct {
 	Connections int      // over gRPC, or workers over HTTP
 	Workers     int      // concurrent calls on one gRPC connection
 	Instances   int      // of the service; scenario fill: in total
-	Subscribers int      // scenario fanout; scenario fill: subscriptions
+	Subscribers int      // scenarios fanout and rollout; scenario fill: subscriptions
 	Slow        int      // scenario fanout: additional subscribers that read nothing
 	Rate        int      // calls per second of all workers; 0: unlimited; scenario propagation: one change at a time
 	Duration    time.Duration
 	WarmUp      time.Duration
-	PID         int  // of the server on this machine, to measure its CPU time and memory; 0: none
-	Limits      bool // also measure a bare server
+	PID         int   // of the server on this machine, to measure its CPU time and memory; 0: none
+	BesidePIDs  []int // of the other servers, in their order
+	Limits      bool  // also measure a bare server
 	Progress    io.Writer
 }
 
@@ -108,6 +109,7 @@ func Scenarios() []Scenario {
 			return measureCalls(ctx, cfg, mixedLoad)
 		}},
 		{Name: "fanout", Does: "repeated changes of one service with many subscribers", unpaced: true, run: oneByOne(fanout)},
+		{Name: "rollout", Does: "replace the --instances of a service one by one, --rate (20) per second, and measure how late --subscribers know", run: oneByOne(rollout)},
 		{Name: "propagation", Does: "time from a registration at the first server to a subscriber of the last one, one at a time or at a --rate", run: func(ctx context.Context, cfg Config) (*Result, error) {
 			if cfg.Rate > 0 {
 				return measureCalls(ctx, cfg, changesLoad)
@@ -143,6 +145,10 @@ type Result struct {
 	Syncs    float64   `json:"syncs,omitempty"`  // disk syncs of 4 KB per second, for persistent writes
 	CPU      float64   `json:"cpu,omitempty"`    // cores that the server used
 	RSS      int64     `json:"rss,omitempty"`    // memory of the server at the end, in bytes
+
+	Pushes    int64 `json:"pushes,omitempty"`
+	PushBytes int64 `json:"pushBytes,omitempty"` // mean size of the JSON of a push
+	WireBytes int64 `json:"wireBytes,omitempty"` // mean size of a push on the network
 }
 
 // Time is the distribution of durations.
@@ -257,7 +263,7 @@ func measureCalls(ctx context.Context, cfg Config, prepare preparation) (*Result
 		}
 		defer bare.stop()
 		own := cfg.at(bare.addr)
-		own.Scenario = "bare " + first.kind + " server"
+		own.Scenario, own.PID = "bare "+first.kind+" server", bare.cmd.Process.Pid
 		if err := enter(own, bareLoad(first.kind)); err != nil {
 			return nil, err
 		}
@@ -291,9 +297,13 @@ func measureCalls(ctx context.Context, cfg Config, prepare preparation) (*Result
 	return r, err
 }
 
-// at returns the configuration for another server, without its process id.
+// at returns the configuration for another server.
 func (c Config) at(server string) Config {
-	c.Servers, c.Beside, c.PID = []string{server}, nil, 0
+	c.PID = 0
+	if n := slices.Index(c.Beside, server); n >= 0 && n < len(c.BesidePIDs) {
+		c.PID = c.BesidePIDs[n]
+	}
+	c.Servers, c.Beside = []string{server}, nil
 	return c
 }
 

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tidwall/gjson"
@@ -28,10 +29,23 @@ const (
 
 // conn is one client connection over gRPC.
 type conn struct {
-	cc     *grpc.ClientConn
-	login  map[string]string // headers of each request; nil: none
-	stream grpc.ClientStream
-	cancel context.CancelFunc
+	cc       *grpc.ClientConn
+	login    map[string]string // headers of each request; nil: none
+	stream   grpc.ClientStream
+	cancel   context.CancelFunc
+	received atomic.Int64 // bytes from the network
+}
+
+// countingConn counts the bytes that are read.
+type countingConn struct {
+	net.Conn
+	bytes *atomic.Int64
+}
+
+func (c countingConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.bytes.Add(int64(n))
+	return n, err
 }
 
 // address returns the token and the address in a server's text: TOKEN@host:port, or host:port.
@@ -56,7 +70,7 @@ func shown(servers []string) []string {
 }
 
 // dial opens a connection to a port at an offset from the main port.
-func dial(server string, offset int) (*grpc.ClientConn, error) {
+func dial(server string, offset int) (*conn, error) {
 	_, server = address(server)
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {
@@ -66,18 +80,23 @@ func dial(server string, offset int) (*grpc.ClientConn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("server %q: the port is not a number", server)
 	}
-	return grpc.NewClient("passthrough:///"+net.JoinHostPort(host, strconv.Itoa(n+offset)),
+	c := &conn{cancel: func() {}}
+	c.cc, err = grpc.NewClient("passthrough:///"+net.JoinHostPort(host, strconv.Itoa(n+offset)),
 		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithIdleTimeout(0),
+		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
+			raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			return countingConn{raw, &c.received}, err
+		}),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{}), grpc.MaxCallRecvMsgSize(256<<20)))
+	return c, err
 }
 
 // connect connects like an SDK: server check, stream, setup.
 func connect(ctx context.Context, server string) (*conn, error) {
-	cc, err := dial(server, portOffset)
+	c, err := dial(server, portOffset)
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{cc: cc, cancel: func() {}}
 	if token, _ := address(server); token != "" {
 		c.login = map[string]string{"accessToken": token}
 	}

@@ -116,7 +116,9 @@ func ServeLimit(kind string, in io.Reader, out io.Writer) error {
 	var stop func()
 	switch kind {
 	case bareGRPC, bareGRPCRaft:
-		s := grpc.NewServer(grpc.ForceServerCodecV2(wire.Codec{}), grpc.UnknownServiceHandler(echo(answer, take)))
+		s := grpc.NewServer(grpc.ForceServerCodecV2(wire.Codec{}), grpc.UnknownServiceHandler(echo(answer, take)),
+			// The settings of a node.
+			grpc.StaticStreamWindowSize(1<<20), grpc.StaticConnWindowSize(1<<20), grpc.NumStreamWorkers(128))
 		serve, stop = func() error { return s.Serve(l) }, s.Stop
 	case bareHTTP, bareHTTPRaft:
 		s := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: page(answer, take)}
@@ -183,16 +185,16 @@ func bareLoad(kind string) preparation {
 		l := &load{kind: kind}
 		request := instanceRequest("registerInstance", "bench-limit", 1, 1)
 		for range cfg.Connections {
-			cc, err := dial(cfg.Servers[0], 0)
+			c, err := dial(cfg.Servers[0], 0)
 			if err != nil {
 				l.close()
 				return nil, err
 			}
-			l.conns = append(l.conns, &conn{cc: cc, cancel: func() {}})
+			l.conns = append(l.conns, c)
 			for range cfg.Workers {
 				l.add(func(ctx context.Context) error {
 					answer := new(wire.Payload)
-					return cc.Invoke(ctx, unaryMethod, request, answer)
+					return c.cc.Invoke(ctx, unaryMethod, request, answer)
 				})
 			}
 		}

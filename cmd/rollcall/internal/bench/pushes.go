@@ -66,6 +66,7 @@ func (a *arrivals) wait(ctx context.Context, began time.Time) ([]time.Duration, 
 
 // watched is a service with a publisher and subscribers.
 type watched struct {
+	service   string
 	publisher *conn
 	conns     []*conn
 	arrivals  *arrivals
@@ -75,8 +76,8 @@ type watched struct {
 const watchedService = "bench-watched"
 
 // watch connects a publisher to a server, and subscribers to others.
-func watch(ctx context.Context, publisher string, subscribers []string, n, slow int) (*watched, error) {
-	w := &watched{arrivals: new(arrivals)}
+func watch(ctx context.Context, service, publisher string, subscribers []string, n, slow int) (*watched, error) {
+	w := &watched{service: service, arrivals: new(arrivals)}
 	var err error
 	if w.publisher, err = connect(ctx, publisher); err != nil {
 		return nil, err
@@ -90,7 +91,7 @@ func watch(ctx context.Context, publisher string, subscribers []string, n, slow 
 		if k < n {
 			w.listeners.Go(func() { c.listen(func(body []byte) { w.arrivals.pushed(k, body) }) })
 		}
-		if err := c.must(ctx, subscribeRequest(watchedService, true)); err != nil {
+		if err := c.must(ctx, subscribeRequest(service, true)); err != nil {
 			w.close()
 			return nil, fmt.Errorf("subscribe: %w", err)
 		}
@@ -107,7 +108,10 @@ func (w *watched) close() {
 // received it.
 func (w *watched) change(ctx context.Context, instances, version, n int) ([]time.Duration, error) {
 	w.arrivals.expect(version, n)
-	request := batchRequest(watchedService, 0, instances, version)
+	request := batchRequest(w.service, 0, instances, version)
+	if instances == 1 {
+		request = instanceRequest("registerInstance", w.service, 0, version)
+	}
 	began := time.Now()
 	if err := w.publisher.must(ctx, request); err != nil {
 		return nil, err
@@ -144,7 +148,7 @@ func rounds(ctx context.Context, cfg Config, w *watched, n int, take func(took [
 
 // fanout measures changes of a service with many subscribers.
 func fanout(ctx context.Context, cfg Config) (*Result, error) {
-	w, err := watch(ctx, cfg.Servers[0], cfg.Servers, cfg.Subscribers, cfg.Slow)
+	w, err := watch(ctx, watchedService, cfg.Servers[0], cfg.Servers, cfg.Subscribers, cfg.Slow)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +183,7 @@ func fanout(ctx context.Context, cfg Config) (*Result, error) {
 
 // propagation measures changes with one subscriber at the last server.
 func propagation(ctx context.Context, cfg Config) (*Result, error) {
-	w, err := watch(ctx, cfg.Servers[0], cfg.Servers[len(cfg.Servers)-1:], 1, 0)
+	w, err := watch(ctx, watchedService, cfg.Servers[0], cfg.Servers[len(cfg.Servers)-1:], 1, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,38 @@
+package httpapi
+
+import (
+	"compress/gzip"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/naming"
+)
+
+func TestList_LargeOnesAreCompressedOnRequest(t *testing.T) {
+	n, refTime := start(t), regexp.MustCompile(`"lastRefTime":\d+`)
+	var hosts []*naming.Instance
+	for k := range 50 {
+		hosts = append(hosts, host(fmt.Sprint("10.0.0.", k)))
+	}
+	n.set(t, hosts...)
+	for _, version := range []string{"v1", "v2"} {
+		list := func(accept string) response {
+			return n.do(t, "GET /nacos/"+version+"/ns/instance/list?serviceName=s&groupName=g", http.Header{"Accept-Encoding": {accept}}, nil)
+		}
+		zipped := list("br, gzip")
+		require.Equal(t, "gzip", zipped.header.Get("Content-Encoding"))
+		r, err := gzip.NewReader(strings.NewReader(zipped.body))
+		require.NoError(t, err)
+		text, err := io.ReadAll(r)
+		require.NoError(t, err)
+		for _, accept := range []string{"identity", "gzip;q=0", "gzip,deflate,sdch"} {
+			require.Equal(t, refTime.ReplaceAllString(string(text), ""), refTime.ReplaceAllString(list(accept).body, ""), accept)
+		}
+	}
+}
