@@ -295,6 +295,10 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 	if useGzip(ss.Context()) {
 		ss = gzipStream{ss}
 	}
+	// The Rust SDK ignores the loss of a stream whose headers it has not received.
+	if err := ss.SendHeader(nil); err != nil {
+		return err
+	}
 	readCh := make(chan struct{})
 	s.wg.Go(func() {
 		defer close(readCh)

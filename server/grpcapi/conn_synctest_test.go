@@ -110,6 +110,18 @@ func TestConn_StreamFirst(t *testing.T) {
 	})
 }
 
+// The Rust SDK reconnects after a broken stream only if it has received the stream's headers.
+func TestConn_StreamHeadersNeedNoMessage(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		c := n.join(t)
+		began := time.Now()
+		header, err := c.stream.Header()
+		require.NoError(t, err)
+		require.NotEmpty(t, header)
+		require.Zero(t, time.Since(began))
+	})
+}
+
 func TestConn_SetupAckOnlyForClientsWithAbilities(t *testing.T) {
 	const persistent, fuzzy = `{"supportPersistentInstanceByGrpc":true}`, `{"supportPersistentInstanceByGrpc":true,"fuzzyWatch":true}`
 	for setup, want := range map[string]string{ // the server's abilities; empty: none are told
