@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +20,17 @@ import (
 func (n *Node) stranger(t *testing.T) Response {
 	t.Helper()
 	return n.Do(t, "GET", "/nacos/v1/ns/instance/list", Params{"serviceName": "s"}, WithoutLogin())
+}
+
+// awaitStatus waits until a query with these login parameters returns a status.
+func (n *Node) awaitStatus(t *testing.T, status int, login Params) {
+	t.Helper()
+	eventually(t, secs(20), func() error {
+		if a := n.Do(t, "GET", "/nacos/v1/ns/instance/list", login.With(Params{"serviceName": "s"}), WithoutLogin()); a.Status != status {
+			return fmt.Errorf("%s: %d %s", n.name, a.Status, a.Body)
+		}
+		return nil
+	})
 }
 
 // A new node serves its own machine. Another one is refused, follows the text of the refusal, and works.
@@ -50,6 +62,72 @@ func TestAccess_Newcomer(t *testing.T) {
 	token := login.Header.Get("Authorization")
 	require.Equal(t, 200, n.Do(t, "GET", "/nacos/v1/ns/instance/list", Params{"serviceName": "s"}, WithHeader("Authorization", token)).Status)
 	require.Equal(t, 403, n.stranger(t).Status)
+}
+
+// The curl commands of the README work on a new node. From an untrusted address each is refused
+// with the next command, and nobody can become its administrator.
+func TestAccess_CommandsOfTheREADME(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("curl"); err != nil {
+		t.Skip("SKIP: curl is missing")
+	}
+	readme, err := os.ReadFile("../README.md")
+	require.NoError(t, err)
+	commands := regexp.MustCompile(`(?m)^curl (.*\\\n)*.*`).FindAllString(string(readme), 4)
+	require.Len(t, commands, 4)
+	curl := func(n *Node, command string) string {
+		require.Contains(t, command, "127.0.0.1:8848")
+		command = strings.ReplaceAll(command, "127.0.0.1:8848", n.Addr()) + " -sS -w ' %{http_code}'"
+		out, err := exec.CommandContext(t.Context(), "sh", "-c", command).CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		return string(out)
+	}
+	local, remote := StartNode(t, WithoutSecret()), StartNode(t, WithArgs("--anonymous-from", "192.0.2.0/24"))
+	for k, want := range []string{"^ok", `"zone":"east"`, `"code":10200`, "^ok"} {
+		require.Regexp(t, "(?s)"+want+".* 200$", curl(local, commands[k]))
+		require.Regexp(t, "(?s)rollcall user add NAME.* 403$", curl(remote, commands[k]))
+	}
+	require.Equal(t, 403, remote.Do(t, "POST", "/nacos/v1/auth/users/admin", Params{"password": "correct horse battery"}, WithoutLogin()).Status)
+}
+
+// All nodes reject the tokens of a deleted user, including those that they have cached.
+func TestAccess_DeletedUserLosesTokens(t *testing.T) {
+	t.Parallel()
+	c := StartCluster(t, 3)
+	first := c.Nodes[0]
+	var login struct{ AccessToken string }
+	first.Do(t, "POST", "/nacos/v1/auth/login", Params{"username": "anna", "password": first.AddUser(t, "anna", "writer")}, WithoutLogin()).JSON(t, &login)
+	for name, token := range map[string]string{"anna": login.AccessToken, "shop": first.AddApplication(t, "shop", "writer")} {
+		for _, n := range c.Nodes {
+			n.awaitStatus(t, 200, Params{"accessToken": token})
+		}
+		require.Equal(t, 200, first.Do(t, "DELETE", "/rollcall/v1/users/"+name, nil).Status)
+		began := time.Now()
+		for _, n := range c.Nodes {
+			n.awaitStatus(t, 403, Params{"accessToken": token})
+		}
+		t.Logf("%s is refused on all nodes after %v", name, time.Since(began))
+	}
+}
+
+// A node with another secret cannot issue tokens for the cluster whose backup it has restored.
+func TestAccess_StolenBackupYieldsNoToken(t *testing.T) {
+	t.Parallel()
+	owner, thief := StartNode(t), StartNode(t, WithoutSecret())
+	password := owner.AddUser(t, "anna", "writer")
+	logIn := func(n *Node) Params {
+		var login struct{ AccessToken string }
+		n.Do(t, "POST", "/nacos/v1/auth/login", Params{"username": "anna", "password": password}, WithoutLogin()).JSON(t, &login)
+		token := Params{"accessToken": login.AccessToken}
+		n.awaitStatus(t, 200, token)
+		return token
+	}
+	original := logIn(owner)
+	backup := filepath.Join(t.TempDir(), "backup")
+	owner.RequireTool(t, "snapshot", "save", backup)
+	thief.RequireTool(t, "snapshot", "restore", backup)
+	owner.awaitStatus(t, 403, logIn(thief))
+	thief.awaitStatus(t, 403, original)
 }
 
 // Users and permissions count on all nodes within a second, also for connections that exist.
@@ -158,7 +236,7 @@ func TestAccess_AllLogInAtOnce(t *testing.T) {
 	t.Logf("%d clients have logged in after %v; %d calls of others: p50 %v, p99 %v", clients, took, len(times), times[len(times)/2], times[len(times)*99/100])
 }
 
-// No log, metric, answer or backup shows a password or a token, at the highest log level.
+// No log, metric, answer, backup or command line shows a password, token or secret, at the highest log level.
 func TestAccess_SecretsStaySecret(t *testing.T) {
 	t.Parallel()
 	audit := filepath.Join(t.TempDir(), "audit")
@@ -166,7 +244,7 @@ func TestAccess_SecretsStaySecret(t *testing.T) {
 	password := n.AddUser(t, "anna", "writer")
 	token := n.AddApplication(t, "shop", "writer")
 	login := n.Do(t, "POST", "/nacos/v1/auth/login", Params{"username": "anna", "password": password}, WithoutLogin())
-	secrets := []string{password, token, n.OperatorToken(), strings.TrimPrefix(login.Header.Get("Authorization"), "Bearer "), "a wrong password"}
+	secrets := []string{password, token, n.OperatorToken(), strings.TrimPrefix(login.Header.Get("Authorization"), "Bearer "), "a wrong password", strings.TrimSpace(commonSecret())}
 	var said strings.Builder
 	for _, p := range []Params{
 		{"username": "anna", "password": password},
@@ -194,7 +272,7 @@ func TestAccess_SecretsStaySecret(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(written), `"request":"login","caller":"anna"`)
 	require.Contains(t, string(written), `"caller":"operator of this machine"`)
-	all := said.String() + string(written) + n.Logs()
+	all := said.String() + n.cmd.String() + string(written) + n.Logs()
 	for _, secret := range secrets {
 		require.NotEmpty(t, secret)
 		require.NotContains(t, all, secret)

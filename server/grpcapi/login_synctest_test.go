@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency/peernet"
+	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/wire"
 )
@@ -37,10 +38,13 @@ func TestCalls_NeedPermission(t *testing.T) {
 		n.guard = access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", nil), n.log, nil)
 		guard := n.guard
 		require.NoError(t, guard.AddRule(ctx, "team", "public:g:naming/s", "rw"))
-		require.NoError(t, guard.AddUser(ctx, "anna", "", "team"))
-		secret, err := guard.AddSecret(ctx, "anna")
-		require.NoError(t, err)
-		login := map[string]string{"accessToken": secret}
+		user := func(name string, roles ...string) map[string]string {
+			require.NoError(t, guard.AddUser(ctx, name, "", roles...))
+			secret, err := guard.AddSecret(ctx, name)
+			require.NoError(t, err)
+			return map[string]string{"accessToken": secret}
+		}
+		login, nobody, reader := user("anna", "team"), user("nobody"), user("reader", access.RoleReader)
 		c := n.join(t)
 
 		const config = `,"tenant":"public","group":"g","dataId":"s","content":"x"}`
@@ -58,6 +62,12 @@ func TestCalls_NeedPermission(t *testing.T) {
 			require.NotEmpty(t, requests[typ], typ)
 			code, text := c.with(t, nil, typ, named("s")+requests[typ])
 			require.Equal(t, []any{403, "user not found!"}, []any{code, text}, typ)
+			code, _ = c.with(t, nobody, typ, named("s")+requests[typ])
+			require.Equal(t, 403, code, typ)
+			if request.permission.Writes() {
+				code, _ = c.with(t, reader, typ, named("s")+requests[typ])
+				require.Equal(t, 403, code, typ)
+			}
 			if typ != wire.TypeServiceList { // it shows what the caller may read
 				code, text = c.with(t, login, typ, named("other")+requests[typ])
 				require.Equal(t, []any{403, "authorization failed!"}, []any{code, text}, typ)
@@ -81,6 +91,38 @@ func TestCalls_NeedPermission(t *testing.T) {
 		require.NoError(t, guard.Grant(ctx, "anna", "team"))
 		time.Sleep(10 * time.Second)
 		require.NotEmpty(t, c.messages())
+	})
+}
+
+// Lists, counts and fuzzy watches show nothing of another namespace.
+func TestCalls_ShowOnlyWhatIsAllowed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := start(t)
+		ctx := t.Context()
+		n.guard = access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", nil), n.log, nil)
+		n.cfg.FuzzyPatterns, n.cfg.FuzzyMatches = 10, 10
+		require.NoError(t, n.guard.AddRule(ctx, "shop", "shop:*:*", "rw"))
+		require.NoError(t, n.guard.AddUser(ctx, "anna", "", "shop"))
+		secret, err := n.guard.AddSecret(ctx, "anna")
+		require.NoError(t, err)
+		login := map[string]string{"accessToken": secret}
+		for _, namespace := range []string{"shop", "public", "bank"} {
+			n.set(t, naming.ServiceKey{Namespace: namespace, Group: "g", Name: "of-" + namespace}, host("10.0.0.1"))
+		}
+		c := n.join(t)
+		for namespace, want := range map[string]int{"shop": 0, "bank": 403, "*": 403, "": 403} {
+			code, _ := c.with(t, login, wire.TypeServiceList, `{"namespace":"`+namespace+`","groupName":"g","pageNo":1,"pageSize":10}`)
+			require.Equal(t, want, code, "list of %q", namespace)
+			code, _ = c.with(t, login, wire.TypeFuzzyWatch, `{"groupKeyPattern":"`+namespace+`>>*>>*","watchType":"WATCH","initializing":true}`)
+			require.Equal(t, want == 0, code == 0, "watch of %q: %d", namespace, code)
+		}
+		time.Sleep(2 * time.Second)
+		var pushed bytes.Buffer
+		for _, m := range c.messages() {
+			pushed.Write(m.JSON())
+		}
+		require.Contains(t, pushed.String(), "of-shop")
+		require.NotRegexp(t, "bank|public", pushed.String())
 	})
 }
 
