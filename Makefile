@@ -132,7 +132,7 @@ test-chaos: build ## the part of test-long that makes random faults for CHAOS (1
 
 .PHONY: test-clients
 test-clients: build ## the part of test-long with unmodified clients in their own runtimes
-	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -v -timeout 2h -run '^TestRuntimes$$' .
+	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -v -timeout 2h -run '^TestRuntimes' .
 
 .PHONY: test-compose
 test-compose: build ## the image and the compose file, driven from outside (needs a container engine)

@@ -66,7 +66,13 @@ func TestRuntimes(t *testing.T) {
 // environment to run it with.
 func installClient(t *testing.T, folder, version string) (env []string) {
 	t.Helper()
-	env = append(os.Environ(), "VERSION="+version, "WORK="+t.TempDir())
+	return installClientIn(t, t.TempDir(), folder, version)
+}
+
+// installClientIn is installClient with a given folder for the files of the client.
+func installClientIn(t *testing.T, work, folder, version string) (env []string) {
+	t.Helper()
+	env = append(os.Environ(), "VERSION="+version, "WORK="+work)
 	ctx, cancel := context.WithTimeout(t.Context(), installTime)
 	defer cancel()
 	install := group(ctx, filepath.Join(folder, "install"), env)
@@ -83,55 +89,45 @@ func runRuntime(t *testing.T, folder, version string) {
 	env := installClient(t, folder, version)
 	for _, mode := range []string{"one", "three"} {
 		t.Run(mode, func(t *testing.T) {
-			var nodes []*Node
-			fault := func() {
-				nodes[0].Kill(t)
-				require.NoError(t, nodes[0].Start())
-			}
-			want := "restart"
-			if mode == "one" {
-				nodes = []*Node{StartNode(t)}
-			} else {
-				nodes = StartCluster(t, 3).Nodes
-				fault, want = func() { nodes[0].Kill(t) }, "kill"
-			}
-			var servers []string
-			for _, node := range nodes {
-				servers = append(servers, node.Addr())
-			}
-			logIn := nodes[0].AddUser
-			if mode == "three" { // as an application with a token
-				logIn = nodes[0].AddApplication
-			}
-			login := logIn(t, "runtime", "writer")
-			service := "runtime-" + strings.ReplaceAll(filepath.Base(folder)+"-"+version, ".", "-")
-			nodes[0].Do(t, "POST", "/nacos/v1/cs/configs", Params{"dataId": service + ".yaml", "group": "DEFAULT_GROUP", "content": "greeting: hello\n", "type": "yaml"})
-			converse(t, folder, append(env, "SERVERS="+strings.Join(servers, ","), "SERVICE="+service, "MODE="+mode, "LOGIN_USER=runtime", "LOGIN_PASSWORD="+login), want, fault)
+			runSteps(t, folder, mode, func(nodes []*Node) []string { return append(env, serversVariable(nodes, (*Node).Addr)) })
 		})
 	}
 }
 
-// TestRuntimes_OverTLS runs the clients of Java with the authority of the cluster.
-func TestRuntimes_OverTLS(t *testing.T) {
-	long(t)
-	folder, err := filepath.Abs("clients/java")
-	require.NoError(t, err)
-	for _, version := range []string{"2.5.1", "3.1.1"} {
-		t.Run(version, func(t *testing.T) {
-			env := installClient(t, folder, version)
-			n := StartNode(t)
-			authority := filepath.Join(t.TempDir(), "ca.pem")
-			require.NoError(t, os.WriteFile(authority, []byte(n.RequireTool(t, "ca")), 0o600))
-			login := n.AddUser(t, "runtime", "writer")
-			fault := func() {
-				n.Kill(t)
-				require.NoError(t, n.Start())
-			}
-			converse(t, folder, append(env, "SERVERS=https://"+n.Addr(), "SERVICE=runtime-tls", "MODE=one", "LOGIN_USER=runtime", "LOGIN_PASSWORD="+login,
-				"JAVA_TOOL_OPTIONS=-Dnacos.remote.client.rpc.tls.enable=true -Dnacos.remote.client.rpc.tls.trustCollectionChainPath="+authority+
-					" -Dtls.enable=true -Dtls.client.authServer=true -Dtls.client.trustCertPath="+authority), "restart", fault)
-		})
+// serversVariable returns the environment variable with the addresses of nodes.
+func serversVariable(nodes []*Node, address func(*Node) string) string {
+	var servers []string
+	for _, node := range nodes {
+		servers = append(servers, address(node))
 	}
+	return "SERVERS=" + strings.Join(servers, ",")
+}
+
+// runSteps runs an installed client: as a user against one node, or as an application with a
+// token against three. env returns its environment, including SERVERS.
+func runSteps(t *testing.T, folder, mode string, env func([]*Node) []string) {
+	t.Helper()
+	var nodes []*Node
+	var login, want string
+	if mode == "one" {
+		nodes = []*Node{StartNode(t)}
+		login, want = nodes[0].AddUser(t, "runtime", "writer"), "restart"
+	} else {
+		nodes = StartCluster(t, 3).Nodes
+		login, want = nodes[0].AddApplication(t, "runtime", "writer"), "kill"
+	}
+	for _, node := range nodes { // the Rust SDK repeats a failed login only after 30 s
+		node.awaitStatus(t, 200, Params{"username": "runtime", "password": login})
+	}
+	fault := func() {
+		nodes[0].Kill(t)
+		if want == "restart" {
+			require.NoError(t, nodes[0].Start())
+		}
+	}
+	service := "runtime-" + filepath.Base(folder)
+	nodes[0].Do(t, "POST", "/nacos/v1/cs/configs", Params{"dataId": service + ".yaml", "group": "DEFAULT_GROUP", "content": "greeting: hello\n", "type": "yaml"})
+	converse(t, folder, append(env(nodes), "SERVICE="+service, "MODE="+mode, "LOGIN_USER=runtime", "LOGIN_PASSWORD="+login), want, fault)
 }
 
 // group returns a command whose process group is killed when ctx ends.

@@ -4,7 +4,7 @@ import os
 
 from v2.nacos import (
     BatchRegisterInstanceParam, ClientConfigBuilder, DeregisterInstanceParam, ListInstanceParam,
-    NacosNamingService, RegisterInstanceParam, SubscribeServiceParam)
+    NacosNamingService, RegisterInstanceParam, SubscribeServiceParam, TLSConfig)
 
 
 def by_address(instances):
@@ -22,6 +22,9 @@ class Client:
         config = (ClientConfigBuilder().server_address(servers).log_dir(work).cache_dir(work + "/cache")
                   .username(os.environ["LOGIN_USER"]).password(os.environ["LOGIN_PASSWORD"])
                   .load_cache_at_start(False).build())  # nothing that an earlier client has heard
+        if "TLS_CA" in os.environ:
+            config.set_tls_config(TLSConfig(
+                enabled=True, ca_file=os.environ["TLS_CA"], cert_file=os.environ["TLS_CERT"], key_file=os.environ["TLS_KEY"]))
         return cls(await NacosNamingService.create_naming_service(config))
 
     @classmethod
@@ -30,7 +33,7 @@ class Client:
         while True:
             client = await cls.open(servers, work)
             at = client.sdk.grpc_client_proxy.rpc_client.get_current_server()
-            if at and f"{at.server_ip}:{at.server_port - 1000}" == servers.split(",")[0]:
+            if at and f"{at.server_ip}:{at.server_port - 1000}" == servers.split(",")[0].removeprefix("https://"):
                 return client
             await client.close()
 
