@@ -28,10 +28,18 @@ func (c *Contact) Note(from string) {
 	if now.UnixMilli()-c.at.Load() < contactInterval.Milliseconds() {
 		return
 	}
+	if !c.isOwn(from) {
+		c.at.Store(now.UnixMilli())
+	}
+}
+
+// isOwn reports whether a sender, host:port, is on this machine.
+func (c *Contact) isOwn(from string) bool {
 	sender, err := netip.ParseAddrPort(from)
 	if err != nil || sender.Addr().Unmap().IsLoopback() {
-		return
+		return err == nil
 	}
+	now := time.Now()
 	own := c.own.Load()
 	if own == nil || now.Sub(own.at) > time.Minute {
 		own = &ownAddresses{make(map[netip.Addr]bool), now}
@@ -45,9 +53,7 @@ func (c *Contact) Note(from string) {
 		}
 		c.own.Store(own)
 	}
-	if !own.all[sender.Addr().Unmap().WithZone("")] {
-		c.at.Store(now.UnixMilli())
-	}
+	return own.all[sender.Addr().Unmap().WithZone("")]
 }
 
 // Last returns the time of the last request, to a second.

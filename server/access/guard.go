@@ -137,7 +137,7 @@ func (g *Guard) Close() error {
 func (g *Guard) Identify(ctx context.Context, c Credentials) *Caller {
 	switch {
 	case c.Token != "":
-		return g.byToken(c.Token)
+		return g.byToken(c.Token, c.From)
 	case c.Username != "":
 		return g.byPassword(ctx, c.Username, c.Password, c.From)
 	case (!c.Relayed || g.cfg.Anonymous != AnonymousAuto) && g.trusts(c.From):
@@ -159,11 +159,14 @@ func (g *Guard) trusts(from string) bool {
 	return false
 }
 
-func (g *Guard) byToken(token string) *Caller {
+func (g *Guard) byToken(token, from string) *Caller {
 	c, known := g.logins.Get(token)
 	if !known {
 		switch {
 		case g.cfg.OperatorToken != "" && subtle.ConstantTimeCompare([]byte(token), []byte(g.cfg.OperatorToken)) == 1:
+			if !g.isOwn(from) && !g.trusts(from) { // a copy of the data folder must not be a login
+				return g.refused(errLogin)
+			}
 			return g.owner
 		case strings.HasPrefix(token, secretPrefix):
 			c = g.bySecret(token)
@@ -182,7 +185,7 @@ func (g *Guard) byToken(token string) *Caller {
 
 func (g *Guard) byPassword(ctx context.Context, name, password, from string) *Caller {
 	if strings.HasPrefix(password, secretPrefix) {
-		if c := g.byToken(password); c.Name == name {
+		if c := g.byToken(password, from); c.Name == name {
 			return c
 		}
 		return g.refused(errLogin)

@@ -100,7 +100,8 @@ func TestGuard_FirstStart(t *testing.T) {
 	require.Contains(t, g.with(t, Credentials{From: loopback, Relayed: true}), "rollcall user add")
 	require.Contains(t, g.with(t, Credentials{}), "user not found! ")
 	require.Contains(t, g.with(t, Credentials{}), "rollcall user add")
-	require.Empty(t, g.with(t, Credentials{Token: "operator"}))
+	require.Empty(t, g.with(t, Credentials{Token: "operator", From: "[::1]:5000"}))
+	require.NotEmpty(t, g.with(t, Credentials{Token: "operator"}), "from a stolen copy of the data folder")
 	local := g.Identify(t.Context(), Credentials{From: loopback})
 	for _, p := range []Permission{ReadOperator, WriteOperator, Admin, Member, ""} {
 		require.False(t, local.May(p, naming.ServiceKey{}), p)
