@@ -90,11 +90,15 @@ func BenchmarkChecks_Cost(b *testing.B) {
 func BenchmarkChecks_Memory(b *testing.B) {
 	for _, kind := range []string{"NONE", "TCP"} {
 		b.Run(kind, func(b *testing.B) {
-			const count = 100_000
-			c, s, port := StartCluster(b, 3), Service{Name: "targets"}, serveChecks(b, kind)
-			registerHosts(b, s, port, 1, c.Nodes...)
-			checkWith(b, c.Nodes[0], s, kind)
-			registerHosts(b, s, port, count, c.Nodes...)
+			const count, each = 100_000, 1000
+			// A low rate, so that three nodes and their targets fit on a small machine.
+			c, port := StartCluster(b, 3, WithArgs("--check-rate", "500")), serveChecks(b, kind)
+			for first := 0; first < count; first += each {
+				s := Service{Name: fmt.Sprint("targets-", first)}
+				registerRange(b, s, port, first, first+1, c.Nodes[0])
+				checkWith(b, c.Nodes[0], s, kind)
+				registerRange(b, s, port, first, first+each, c.Nodes...)
+			}
 			if kind != "NONE" {
 				checksAre(b, "up", count, c.Nodes...)
 			}

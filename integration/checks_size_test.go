@@ -21,14 +21,21 @@ import (
 // registerHosts registers persistent instances on different hosts, which are all this machine.
 func registerHosts(tb testing.TB, s Service, port, count int, nodes ...*Node) {
 	tb.Helper()
+	registerRange(tb, s, port, 0, count, nodes...)
+}
+
+// registerRange registers the hosts from number first up to end, exclusive.
+func registerRange(tb testing.TB, s Service, port, first, end int, nodes ...*Node) {
+	tb.Helper()
 	var (
 		wg     sync.WaitGroup
 		next   atomic.Int64
 		failed atomic.Pointer[string]
 	)
+	next.Store(int64(first))
 	for range 64 {
 		wg.Go(func() {
-			for k := int(next.Add(1)) - 1; k < count; k = int(next.Add(1)) - 1 {
+			for k := int(next.Add(1)) - 1; k < end; k = int(next.Add(1)) - 1 {
 				query := persistent(s.at(fmt.Sprintf("127.%d.%d.%d", 1+k/40000, k/200%200, 1+k%200), port)).encode()
 				if r, err := nodes[k%len(nodes)].TryRaw(http.MethodPost, "/nacos/v1/ns/instance", query, ""); err != nil || r.Status != http.StatusOK {
 					text := fmt.Sprint(err, r.Status, r.Body)

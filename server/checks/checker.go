@@ -76,23 +76,24 @@ type Timers interface {
 
 // Checker probes instances. Safe for concurrent use.
 type Checker struct {
-	cfg      Config
-	store    Store
-	cluster  Cluster
-	timers   Timers
-	switches func() naming.Switches
-	remote   func() time.Time // last request of a client on another machine
-	log      *slog.Logger
-	prober   *prober
-	metrics  *metrics
-	seed     maphash.Seed
-	ctx      context.Context
-	cancel   context.CancelFunc
-	wg       sync.WaitGroup
-	workCh   chan *target  // to an idle worker
-	tooMany  sync.Once     // warns that the rate lengthens the interval
-	guests   chan struct{} // a token for each probe for another node
-	notices  *rate.Limiter // log lines about results that do not count; `rollcall checks` has them all
+	cfg         Config
+	store       Store
+	cluster     Cluster
+	timers      Timers
+	switches    func() naming.Switches
+	remote      func() time.Time // last request of a client on another machine
+	log         *slog.Logger
+	prober      *prober
+	metrics     *metrics
+	seed        maphash.Seed
+	ctx         context.Context
+	cancel      context.CancelFunc
+	wg          sync.WaitGroup
+	workCh      chan *target // to an idle worker
+	idleWorkers atomic.Int32
+	tooMany     sync.Once     // warns that the rate lengthens the interval
+	guests      chan struct{} // a token for each probe for another node
+	notices     *rate.Limiter // log lines about results that do not count; `rollcall checks` has them all
 
 	reviewMu   sync.Mutex   // one review at a time, so that the last one has the newest data
 	reviewTime atomic.Int64 // of the last one, in nanoseconds
@@ -176,6 +177,7 @@ const (
 	writeTimeout    = 5 * time.Second
 	unknownSpacing  = time.Second / 20 // between two connections to unknown targets of a host: registrations must not make nodes scan ports
 	maxIdle         = 2000             // connections that stay open between probes
+	maxIdleWorkers  = 512              // the probes of one timer tick at the default rate
 	noticeBurst     = 20
 )
 
@@ -319,7 +321,7 @@ func (c *Checker) use(e endpoint, u use, v *naming.Verdict, before *target, now 
 			t.judge.eager = true
 			c.schedule(t, now, 0)
 		case u.shown != unknown: // known from another run or node
-			c.schedule(t, now, spread*time.Duration(max(1, c.rules(t).interval/time.Second)))
+			c.schedule(t, now, spread*max(1, max(c.rules(t).interval, c.shortest())/time.Second))
 		default:
 			c.schedule(t, now, firstProbe+spread)
 		}
@@ -423,16 +425,18 @@ func (c *Checker) due(t *target, turn int, now time.Time) {
 func (c *Checker) worker(t *target) {
 	idle := time.NewTimer(defaultInterval)
 	defer idle.Stop()
-	for {
+	for t != nil {
 		c.work(t)
-		idle.Reset(defaultInterval)
-		select {
-		case t = <-c.workCh:
-		case <-idle.C:
-			return
-		case <-c.ctx.Done():
-			return
+		t = nil
+		if c.idleWorkers.Add(1) <= maxIdleWorkers {
+			idle.Reset(defaultInterval)
+			select {
+			case t = <-c.workCh:
+			case <-idle.C:
+			case <-c.ctx.Done():
+			}
 		}
+		c.idleWorkers.Add(-1)
 	}
 }
 
