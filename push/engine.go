@@ -114,7 +114,7 @@ func (e *Engine) Close() error {
 
 // GRPC returns the policy of subscribers over gRPC.
 func (e *Engine) GRPC() Policy {
-	return Policy{Transport: "grpc", Ack: e.cfg.Ack, Retry: e.cfg.Retry, Window: 8}
+	return Policy{Transport: "grpc", Ack: e.cfg.Ack, Retry: e.cfg.Retry}
 }
 
 // UDP returns the policy of subscribers over UDP. A datagram is repeated once, unchanged
@@ -273,13 +273,13 @@ func (e *Engine) remove(x *subscription) {
 	}
 }
 
-// timeout handles the end of a subscription's delay: its first push is due (seq is 0),
+// timeout handles the end of a subscription's delay: a first or postponed push is due (seq is 0),
 // push seq was not acknowledged in time, or it failed and is due again.
 func (e *Engine) timeout(x *subscription, seq uint64) {
 	s := x.subscriber
 	s.mu.Lock()
 	switch {
-	case seq == 0:
+	case seq == 0 && !s.behindLocked(x):
 		x.fresh = false
 	case s.inFlight[seq] == x:
 		repeat := s.failLocked(x, seq)
@@ -287,7 +287,7 @@ func (e *Engine) timeout(x *subscription, seq uint64) {
 		s.debug("push not acknowledged in time", seq, x)
 		e.failed(x, seq, repeat)
 		return
-	case x.failed == seq:
+	case seq != 0 && x.failed == seq:
 		x.force, x.repeat = true, true
 	default: // the client has answered, or a newer push was sent
 		s.mu.Unlock()

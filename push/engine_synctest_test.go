@@ -625,7 +625,7 @@ func TestEngine_UDPLease(t *testing.T) {
 	bubble(t, func(t *testing.T, e *Engine, _ *registry, _ *prometheus.Registry) {
 		require.Equal(t, 70*time.Second, e.UDPLease(10*time.Second), "1.x clients ask for an empty service only once a minute")
 		require.Equal(t, 2*time.Minute, e.UDPLease(100*time.Second), "and not before their list expires")
-		require.Equal(t, Policy{Transport: "grpc", Ack: 5 * time.Second, Retry: time.Second, Window: 8}, e.GRPC())
+		require.Equal(t, Policy{Transport: "grpc", Ack: 5 * time.Second, Retry: time.Second}, e.GRPC())
 		require.Equal(t, Policy{Transport: "udp", Ack: 10 * time.Second, Sends: 2, SameSeq: true}, e.UDP())
 	})
 }

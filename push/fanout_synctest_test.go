@@ -105,11 +105,11 @@ func TestFanOut_SlowClientGetsNoBacklog(t *testing.T) {
 		c := subscribed(t, e, e.GRPC(), service("a"), nil)
 		for _, resume := range []func(Push){
 			func(p Push) { accept(c, p) },
-			func(Push) { pass(e.cfg.Ack + e.cfg.Retry) },
+			func(Push) { pass(maxRest) },
 		} {
 			last := churn(e, r, 100, 5*ms, service("a"))
 			got := c.take()
-			require.Len(t, got, int(e.GRPC().Window))
+			require.Len(t, got, window)
 			resume(got[len(got)-1].Push)
 			pass(0)
 			got = c.take()

@@ -33,10 +33,6 @@ type Policy struct {
 	Retry     time.Duration // delay before a repeat
 	Sends     int           // most times that a push is sent; 0: no limit
 	SameSeq   bool          // an unchanged push keeps its sequence number when it is repeated
-	// Window is the number of pushes in a row after which a subscription waits for the
-	// acknowledgement of the last one; 0: no limit. It keeps outdated lists from piling up in the
-	// buffers of a slow client.
-	Window uint8
 }
 
 // Subscriber is one connection or UDP client. Its methods are safe for
@@ -67,7 +63,7 @@ type subscription struct {
 	seq      uint64        // push that is in flight or will be repeated; 0: none
 	failed   uint64        // push that will be repeated; 0: none
 	sends    int32         // number of times that sent was sent
-	unacked  uint8         // see Policy.Window
+	unacked  uint8         // pushes since the newest one was acknowledged, up to window
 	queued   bool
 	fresh    bool // the first push is not due yet
 	force    bool // send the view even if it did not change
@@ -189,7 +185,6 @@ func (s *Subscriber) finishLocked(x *subscription) {
 // repeat it.
 func (s *Subscriber) failLocked(x *subscription, seq uint64) (repeat bool) {
 	delete(s.inFlight, seq)
-	x.unacked = 0
 	repeat = s.policy.Sends == 0 || int(x.sends) < s.policy.Sends
 	if repeat {
 		x.failed = seq
@@ -241,7 +236,7 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 			x.sends = 1
 		}
 		x.sent, x.seq, x.sentAt = info.ChangedMs, seq, now
-		x.unacked++
+		x.unacked = min(x.unacked+1, window)
 		x.force, x.repeat, x.failed = false, false, 0
 		s.inFlight[seq] = x
 		s.mu.Unlock()
@@ -315,6 +310,16 @@ func (s *Subscriber) debug(msg string, seq uint64, x *subscription) {
 	s.engine.log.Debug(msg, args...)
 }
 
+// window is the number of pushes in a row after which a subscription waits for the acknowledgement
+// of the last one, for maxRest at most. Otherwise outdated lists would fill the buffers of a slow
+// client, and a full UDP socket would drop the newest one.
+const window = 8
+
+// behindLocked reports whether a subscription must wait for its client, see window.
+func (s *Subscriber) behindLocked(x *subscription) bool {
+	return x.unacked == window && time.Since(s.engine.started)-x.sentAt < maxRest
+}
+
 // offer queues a subscription if the list of its view differs from its last push, and reports
 // whether that adds a push. changed is the time of the change since the engine was created.
 func (s *Subscriber) offer(x *subscription, changed time.Duration) bool {
@@ -323,9 +328,11 @@ func (s *Subscriber) offer(x *subscription, changed time.Duration) bool {
 	if added {
 		x.changed = max(changed, x.sentAt)
 	}
-	open := s.policy.Window == 0 || x.unacked < s.policy.Window // otherwise Ack or a repeat queues it
+	behind := added && s.behindLocked(x)
 	s.mu.Unlock()
-	if added && open {
+	if behind {
+		s.engine.schedule.after(maxRest, x, 0) // unless Ack queues it sooner
+	} else if added {
 		s.enqueue(x)
 	}
 	return added
