@@ -18,7 +18,8 @@
 // # Decisions
 //
 //   - Any node writes, with the condition that the record has not changed since it was read. A lock at the
-//     leader would save some repetitions, and need a call between nodes.
+//     leader would save some repetitions, and need a call between nodes. Within a node the writers of a
+//     record take turns, because a write that loses a conflict takes a log entry too.
 //   - Dubbo's mappings from interfaces to applications are sets that clients write as texts, all at once
 //     when a fleet starts. Names that arrive at a node during a write go into the next one together, and
 //     are added instead of refused. If an operator removes a name in that moment, it may come back.

@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"log/slog"
 	"slices"
@@ -57,6 +58,8 @@ type Store struct {
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
+
+	turns [256]chan struct{} // locks of writers, by the hash of the record's name
 
 	noteMu sync.Mutex // one reads a record at a time, so that the last one has the newest
 
@@ -109,6 +112,9 @@ func New(records Records, keys Keys, limit int64, log *slog.Logger, reg promethe
 		}},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
+	for k := range s.turns {
+		s.turns[k] = make(chan struct{}, 1)
+	}
 	if reg != nil {
 		gauge := func(name, help string, value func() int64) prometheus.Collector {
 			return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 {
@@ -462,7 +468,14 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, next func(old *
 	if err := s.keys.MakeAuthority(ctx); err != nil {
 		return err
 	}
+	turn := s.turns[uint(crc32.ChecksumIEEE([]byte(key.Name)))%uint(len(s.turns))]
 	return s.records.UntilUnchanged(ctx, func() error {
+		select {
+		case turn <- struct{}{}:
+			defer func() { <-turn }()
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 		r := s.records.Record(key)
 		r.RecordKey = key
 		old, err := s.decode(r)
@@ -486,7 +499,11 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, next func(old *
 		if v.Content != "" && len(value) > len(r.Value) && size > s.limit {
 			return invalid("content", "the configurations of all applications would have %d bytes: the limit is %d. Remove some, or start the nodes with a larger --appconfig-limit", size, s.limit)
 		}
-		return s.records.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &r.Version})
+		err = s.records.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &r.Version})
+		if errors.Is(err, consistency.ErrConflict) { // the next writer must not read the same stale version
+			return cmp.Or(s.records.WaitConsistent(ctx), err)
+		}
+		return err
 	})
 }
 

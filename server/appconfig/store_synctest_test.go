@@ -137,6 +137,20 @@ func TestStore_WritesOnlyWhatChanges(t *testing.T) {
 	})
 }
 
+// A write that loses a conflict takes a log entry too.
+func TestStore_ConcurrentEqualPublicationsWriteOnce(t *testing.T) {
+	bubble(t, func(t *testing.T, s *Store, r *records) {
+		errs := make([]error, 100)
+		var wg sync.WaitGroup
+		for k := range errs {
+			wg.Go(func() { errs[k] = s.Set(t.Context(), id("a"), Config{Content: "1"}, "") })
+		}
+		wg.Wait()
+		require.NoError(t, errors.Join(errs...))
+		require.EqualValues(t, 1, r.writes.Load())
+	})
+}
+
 func TestStore_CountersOfManyClients(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, _ *records) {
 		var wg sync.WaitGroup
