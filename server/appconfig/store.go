@@ -424,7 +424,11 @@ func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, ifMD5 st
 		if ifMD5 != "" && old.Content != "" && ifMD5 != old.MD5() {
 			return nil, ErrChanged
 		}
-		return old.with(c), nil
+		next := c
+		if ifMD5 == "" && sameDefinition(k, old.Content, c.Content) {
+			next.Content = old.Content
+		}
+		return old.with(next), nil
 	})
 }
 

@@ -151,6 +151,27 @@ func TestStore_ConcurrentEqualPublicationsWriteOnce(t *testing.T) {
 	})
 }
 
+func TestStore_DefinitionOfAnotherProcessIsUnchanged(t *testing.T) {
+	const (
+		first  = `{"parameters":{"pid":"1","methods":"greet","bind.port":"20880","bind.ip":"10.0.0.1","timestamp":"5"}}`
+		second = `{"parameters":{"pid":"22","methods":"greet","bind.port":"20881","bind.ip":"10.0.0.2","timestamp":"6"}}`
+		newer  = `{"parameters":{"pid":"1","methods":"greet,part","bind.port":"20880","bind.ip":"10.0.0.1","timestamp":"5"}}`
+		name   = "story.Greeter:::provider:shop"
+	)
+	for what, c := range map[string]struct{ name, content, ifMD5, want string }{
+		"another process": {name, second, "", first},
+		"another method":  {name, newer, "", newer},
+		"compare-and-set": {name, second, sumOf(first).String(), second},
+		"no definition":   {"app.json", second, "", second},
+	} {
+		bubble(t, func(t *testing.T, s *Store, _ *records) {
+			require.NoError(t, s.Set(t.Context(), id(c.name), Config{Content: first}, ""))
+			require.NoError(t, s.Set(t.Context(), id(c.name), Config{Content: c.content}, c.ifMD5))
+			require.Equal(t, c.want, s.content(t, id(c.name)), what)
+		})
+	}
+}
+
 func TestStore_CountersOfManyClients(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, _ *records) {
 		var wg sync.WaitGroup

@@ -1,0 +1,125 @@
+package integration
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// tryPublish publishes a configuration. A refusal is an error.
+func (c *Conn) tryPublish(config Fields) error {
+	r, err := c.TryCall("ConfigPublishRequest", config)
+	if err == nil && r.ResultCode != 200 {
+		err = fmt.Errorf("publish %s: %s", config["dataId"], r.Body)
+	}
+	return err
+}
+
+// joinMapping is one round of Dubbo's loop: it reads the applications of an interface, and adds its own
+// with compare-and-set if it is missing.
+func (c *Conn) joinMapping(iface, app string) error {
+	name := Fields{"tenant": "", "group": "mapping", "dataId": iface}
+	var old struct{ Content, MD5 string }
+	if err := c.ask("ConfigQueryRequest", name, &old); err != nil || slices.Contains(strings.Split(old.Content, ","), app) {
+		return err
+	}
+	return c.tryPublish(name.With(Fields{"content": strings.TrimPrefix(old.Content+","+app, ","), "casMd5": cmp.Or(old.MD5, "0")}))
+}
+
+// lastIndex returns the index of the last entry of the Raft log.
+func (c *Cluster) lastIndex(t *testing.T) (index uint64) {
+	t.Helper()
+	states, err := c.await(t).States()
+	require.NoError(t, err)
+	for _, s := range states {
+		index = max(index, s.LastIndex)
+	}
+	return index
+}
+
+// connectMany returns connections that are distributed over the nodes.
+func (c *Cluster) connectMany(t *testing.T, count int) []*Conn {
+	t.Helper()
+	conns := make([]*Conn, count)
+	for k := range conns {
+		conns[k] = Connect(t, c.Nodes[k%len(c.Nodes)].GRPCAddr())
+	}
+	return conns
+}
+
+// 200 applications join one mapping at once. No write is refused, and a consumer on each node gets all names.
+func TestAppConfig_ApplicationsJoinOneMapping(t *testing.T) {
+	long(t)
+	const iface = "com.example.Greeter"
+	c := StartCluster(t, 3)
+	var consumers []*configListener
+	for _, conn := range c.connectMany(t, 3) {
+		l := &configListener{Conn: conn, name: Fields{"tenant": "", "group": "mapping", "dataId": iface}}
+		require.Empty(t, l.listen(t))
+		consumers = append(consumers, l)
+	}
+	providers := c.connectMany(t, 200)
+	apps, errs := make([]string, len(providers)), make([]error, len(providers))
+	before, began := c.lastIndex(t), time.Now()
+	var wg sync.WaitGroup
+	for k, conn := range providers {
+		apps[k] = fmt.Sprint("app-", k)
+		wg.Go(func() { errs[k] = conn.joinMapping(iface, apps[k]) })
+	}
+	wg.Wait()
+	require.NoError(t, errors.Join(errs...))
+	for _, l := range consumers {
+		l.listen(t) // a differing checksum makes the node catch up with the leader
+		l.notified(t)
+		require.ElementsMatch(t, apps, strings.Split(l.content, ","))
+	}
+	t.Logf("the consumers had %d applications after %v and %d log entries", len(apps), time.Since(began).Round(time.Millisecond), c.lastIndex(t)-before)
+}
+
+// 2,000 processes of one application start within 10 s. As in Dubbo, each publishes the mappings and
+// definitions of 20 interfaces, the latter with its process id, address and start time, and registers.
+// The Raft log grows with the configurations, not with the processes.
+func TestAppConfig_ManyProcessesOfOneApplication(t *testing.T) {
+	long(t)
+	const processes, interfaces, during = 2000, 20, 10 * time.Second
+	c := StartCluster(t, 3)
+	conns, times, errs := c.connectMany(t, processes), make([]time.Duration, processes), make([]error, processes)
+	methods := strings.Repeat(`{"name":"greet","returnType":"java.lang.String"},`, 15)
+	start := func(k int) error {
+		definition := fmt.Sprintf(`{"methods":[%s{}],"parameters":{"pid":"%d","bind.ip":"10.0.%d.%d","timestamp":"%d"}}`,
+			methods, k, k/256, k%256, time.Now().UnixMilli())
+		for i := range interfaces {
+			iface := fmt.Sprint("com.example.Service", i)
+			err := conns[k].tryPublish(Fields{"tenant": "", "group": "dubbo", "dataId": iface + ":::provider:shop", "content": definition})
+			if err = errors.Join(err, conns[k].joinMapping(iface, "shop")); err != nil {
+				return err
+			}
+		}
+		began := time.Now()
+		r, err := conns[k].TryRegister(Service{Name: "shop"}, Instance("10.0.0.1", 1+k))
+		if times[k] = time.Since(began); err == nil && r.ResultCode != 200 {
+			err = fmt.Errorf("register: %s", r.Body)
+		}
+		return err
+	}
+	before, began := c.lastIndex(t), time.Now()
+	var wg sync.WaitGroup
+	for k := range conns {
+		pause(t, time.Until(began.Add(during*time.Duration(k)/processes)))
+		wg.Go(func() { errs[k] = start(k) })
+	}
+	wg.Wait()
+	require.NoError(t, cmp.Or(errs...))
+	entries := int(c.lastIndex(t) - before)
+	slices.Sort(times)
+	t.Logf("started in %v with %d log entries; registrations took %v (median), %v (p99)",
+		time.Since(began).Round(time.Millisecond), entries, times[processes/2], times[processes*99/100])
+	require.LessOrEqual(t, entries, len(c.Nodes)*2*interfaces+10, "each node tries each configuration once at most; a few entries are the cluster's own")
+}
