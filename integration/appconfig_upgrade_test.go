@@ -1,0 +1,46 @@
+package integration
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A rolling upgrade from the previous build keeps contents, removals and versions, also those that are
+// written while the builds are mixed.
+func TestAppConfig_Upgrade(t *testing.T) {
+	long(t)
+	previous, revision := PreviousBuild(t)
+	t.Logf("the previous build is %s", revision)
+	c := StartCluster(t, 3, WithProgram(previous))
+	leader := c.await(t)
+	publishConfig(t, leader, "removed.yaml", "b: 0")
+	leader.RequireTool(t, "appconfig", "remove", "removed.yaml")
+	publishConfig(t, leader, "app.yaml", "a: 0")
+	shows := func(id, want string) {
+		for _, n := range c.Nodes {
+			eventually(t, secs(20), func() error {
+				if got, stderr, _ := n.Tool(t, "appconfig", "get", id); got != want {
+					return fmt.Errorf("%s has %q, want %q: %s", n.name, got, want, stderr)
+				}
+				return nil
+			})
+		}
+	}
+	for k, n := range c.Nodes {
+		n.Stop(t)
+		n.program = ""
+		require.NoError(t, n.Start())
+		shows("app.yaml", fmt.Sprint("a: ", k))
+		publishConfig(t, n, "app.yaml", fmt.Sprint("a: ", k+1))
+	}
+	shows("app.yaml", "a: 3")
+	for k, n := range c.Nodes { // each restore moves the next version to the third place
+		n.RequireTool(t, "appconfig", "restore", "app.yaml", "3")
+		shows("app.yaml", fmt.Sprint("a: ", k))
+		require.NotContains(t, n.RequireTool(t, "appconfig", "list"), "removed.yaml")
+	}
+	leader.RequireTool(t, "appconfig", "restore", "removed.yaml", "1")
+	shows("removed.yaml", "b: 0")
+}
