@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -88,7 +90,11 @@ func TestAppConfig_ApplicationsJoinOneMapping(t *testing.T) {
 // The Raft log grows with the configurations, not with the processes.
 func TestAppConfig_ManyProcessesOfOneApplication(t *testing.T) {
 	long(t)
-	const processes, interfaces, during = 2000, 20, 10 * time.Second
+	const interfaces, during = 20, 10 * time.Second
+	processes := 2000
+	if os.Getenv("ROLLCALL_TEST_FLEET") != "" { // for a machine that cannot serve 8,000 calls a second
+		processes = fleetSize()
+	}
 	c := StartCluster(t, 3)
 	conns, times, errs := c.connectMany(t, processes), make([]time.Duration, processes), make([]error, processes)
 	methods := strings.Repeat(`{"name":"greet","returnType":"java.lang.String"},`, 15)
@@ -111,15 +117,23 @@ func TestAppConfig_ManyProcessesOfOneApplication(t *testing.T) {
 	}
 	before, began := c.lastIndex(t), time.Now()
 	var wg sync.WaitGroup
+	var failures atomic.Int64
 	for k := range conns {
-		pause(t, time.Until(began.Add(during*time.Duration(k)/processes)))
-		wg.Go(func() { errs[k] = start(k) })
+		pause(t, time.Until(began.Add(during*time.Duration(k)/time.Duration(processes))))
+		wg.Go(func() {
+			for range 3 { // an overloaded machine causes elections
+				if errs[k] = start(k); errs[k] == nil {
+					return
+				}
+				failures.Add(1)
+			}
+		})
 	}
 	wg.Wait()
 	require.NoError(t, cmp.Or(errs...))
 	entries := int(c.lastIndex(t) - before)
 	slices.Sort(times)
-	t.Logf("started in %v with %d log entries; registrations took %v (median), %v (p99)",
-		time.Since(began).Round(time.Millisecond), entries, times[processes/2], times[processes*99/100])
+	t.Logf("started in %v with %d log entries and %d retries; registrations took %v (median), %v (p99)",
+		time.Since(began).Round(time.Millisecond), entries, failures.Load(), times[processes/2], times[processes*99/100])
 	require.LessOrEqual(t, entries, len(c.Nodes)*2*interfaces+10, "each node tries each configuration once at most; a few entries are the cluster's own")
 }

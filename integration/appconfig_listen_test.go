@@ -226,3 +226,30 @@ func TestAppConfig_BackupAndRestore(t *testing.T) {
 	}
 	require.NotContains(t, from.Logs(), "needle")
 }
+
+// A user who may read one configuration can listen to it, and learns nothing about another one.
+func TestAppConfig_ReaderOfOneConfiguration(t *testing.T) {
+	t.Parallel()
+	n := StartNode(t)
+	n.RequireTool(t, "role", "allow", "shop", "r", "public:DEFAULT_GROUP:config/app.yaml")
+	token := n.AddApplication(t, "shop", "shop")
+	listen := func(id string) *configListener {
+		l := &configListener{Conn: Connect(t, n.GRPCAddr(), WithLogin(token)), name: Fields{"tenant": "", "group": configGroup, "dataId": id}}
+		require.Empty(t, l.listen(t))
+		publishConfig(t, n, id, "a: 1")
+		return l
+	}
+	other, own := listen("other.yaml"), listen("app.yaml")
+	own.notified(t)
+	require.Equal(t, "a: 1", own.content)
+	own.Call(t, "ConfigPublishRequest", own.name.With(Fields{"content": "a: 2"})).Refused(t, http.StatusForbidden)
+	own.Call(t, "ConfigRemoveRequest", own.name).Refused(t, http.StatusForbidden)
+	other.Call(t, "ConfigQueryRequest", other.name).Refused(t, http.StatusForbidden)
+	require.Empty(t, other.listen(t))
+	other.undisturbed(t, secs(0.1))
+
+	r := n.Do(t, http.MethodPost, "/nacos/v1/cs/configs/listener",
+		Params{"accessToken": token, "Listening-Configs": "other.yaml\x02DEFAULT_GROUP\x02\x01app.yaml\x02DEFAULT_GROUP\x02\x01"},
+		WithoutLogin(), WithHeader("Long-Pulling-Timeout", "30000"))
+	require.Equal(t, "app.yaml%02DEFAULT_GROUP%01", strings.TrimSpace(r.Body))
+}

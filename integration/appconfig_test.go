@@ -141,13 +141,17 @@ func TestAppConfig_CompareAndSetWhileTheLeaderDies(t *testing.T) {
 	t.Parallel()
 	c := StartCluster(t, 3)
 	leader := c.await(t)
-	const path, clients, rounds = "/nacos/v1/cs/configs", 9, 10
+	const path = "/nacos/v1/cs/configs"
+	clients, rounds := 9, 10
+	if fullSize() {
+		clients, rounds = 50, 20
+	}
 	name := Params{"dataId": "counter", "group": configGroup}
 	var wg sync.WaitGroup
 	faults := make([]error, clients)
 	for k := range clients {
 		wg.Go(func() {
-			end := time.Now().Add(secs(90))
+			end := time.Now().Add(time.Duration(clients*rounds) * time.Second)
 			for round := 0; round < rounds; {
 				if time.Now().After(end) {
 					faults[k] = fmt.Errorf("client %d: round %d took too long", k, round)
