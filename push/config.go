@@ -27,7 +27,7 @@ type Config struct {
 // DefaultConfig returns the recommended timing.
 func DefaultConfig() Config {
 	return Config{
-		CPU: 30, First: 30 * time.Millisecond,
+		CPU: 25, First: 30 * time.Millisecond,
 		Ack: 5 * time.Second, Retry: time.Second,
 		UDPAck: 10 * time.Second, UDPLease: 70 * time.Second,
 	}

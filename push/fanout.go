@@ -9,7 +9,7 @@ import (
 
 const (
 	// Estimates of processor time, from `rollcall bench rollout`.
-	pushCost      = 30 * time.Microsecond // one push and its acknowledgement, without the list
+	pushCost      = 40 * time.Microsecond // one push and its acknowledgement, without the list
 	sendNsPerByte = 1                     // sending a list
 	listNsPerByte = 15                    // building, encoding and compressing a list
 

@@ -142,7 +142,7 @@ func (c Config) registry() registry.Config {
 func (c Config) grpc(tls *access.TLS) grpcapi.Config {
 	return grpcapi.Config{
 		IP: c.ip(), Idle: c.Idle, Detect: c.Detect, SetupWait: c.SetupWait, MoveTime: c.MoveLinger,
-		Workers:        uint32(max(128, 4*runtime.GOMAXPROCS(0))), // a call without a worker grows the stack of a new goroutine
+		Workers:        uint32(max(256, 4*runtime.GOMAXPROCS(0))), // a call without a worker grows the stack of a new goroutine
 		TLS:            tls,
 		MaxConnections: c.MaxConnections, MaxConnectionsPerIP: c.MaxConnectionsPerIP,
 		FuzzyPatterns: c.FuzzyPatterns, FuzzyMatches: c.FuzzyMatches,

@@ -83,6 +83,8 @@ func dial(server string, offset int) (*conn, error) {
 	c := &conn{cancel: func() {}}
 	c.cc, err = grpc.NewClient("passthrough:///"+net.JoinHostPort(host, strconv.Itoa(n+offset)),
 		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithIdleTimeout(0),
+		// Dynamic windows cost a ping for each message, and the generator may share the server's processors.
+		grpc.WithStaticStreamWindowSize(1<<20), grpc.WithStaticConnWindowSize(1<<20),
 		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
 			raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 			return countingConn{raw, &c.received}, err

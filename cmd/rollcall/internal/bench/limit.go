@@ -118,7 +118,7 @@ func ServeLimit(kind string, in io.Reader, out io.Writer) error {
 	case bareGRPC, bareGRPCRaft:
 		s := grpc.NewServer(grpc.ForceServerCodecV2(wire.Codec{}), grpc.UnknownServiceHandler(echo(answer, take)),
 			// The settings of a node.
-			grpc.StaticStreamWindowSize(1<<20), grpc.StaticConnWindowSize(1<<20), grpc.NumStreamWorkers(128))
+			grpc.StaticStreamWindowSize(1<<20), grpc.StaticConnWindowSize(1<<20), grpc.NumStreamWorkers(256))
 		serve, stop = func() error { return s.Serve(l) }, s.Stop
 	case bareHTTP, bareHTTPRaft:
 		s := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: page(answer, take)}

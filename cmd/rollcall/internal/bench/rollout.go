@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"sync"
@@ -65,8 +64,8 @@ func (d *deployment) subscriber() func(body []byte) {
 	}
 }
 
-// rollout replaces the instances of a service one after the other: a deregistration, and at once
-// a registration with a new address. Meanwhile it changes another service with one subscriber.
+// rollout replaces the instances of a service one after the other, each by a registration with a
+// new version. Meanwhile it changes another service with one subscriber.
 func rollout(ctx context.Context, cfg Config) (*Result, error) {
 	pace := time.Second / time.Duration(cmp.Or(cfg.Rate, defaultRolloutRate))
 	d := &deployment{first: int(cfg.WarmUp/pace) + 1, pace: pace, publishers: cfg.Instances, ages: histogram(), doneCh: make(chan struct{})}
@@ -109,8 +108,7 @@ func rollout(ctx context.Context, cfg Config) (*Result, error) {
 	for k, c := range publishers {
 		g.Go(func() error {
 			for n := k + 1; n <= d.last && pause(ctx, time.Until(d.due(n))); n += d.publishers {
-				if err := errors.Join(c.must(ctx, instanceRequest("deregisterInstance", service, n-1, 0)),
-					c.must(ctx, instanceRequest("registerInstance", service, n-1+d.publishers, n))); err != nil {
+				if err := c.must(ctx, instanceRequest("registerInstance", service, k, n)); err != nil {
 					return err
 				}
 			}
