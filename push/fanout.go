@@ -15,6 +15,9 @@ const (
 
 	// turnCost is the work after which a fan-out yields to the other services.
 	turnCost = time.Millisecond
+	// yieldCost is the work after which the dispatcher lets the woken writers run. On a busy node it
+	// would otherwise wake them faster than they finish, and every request would wait behind them.
+	yieldCost = 3 * turnCost
 	// restFactor is the time from one fan-out of a service to the next, in multiples of its cost.
 	restFactor = 3
 	// maxRest limits that time.

@@ -2,6 +2,7 @@ package push
 
 import (
 	"container/heap"
+	"runtime"
 	"sync"
 	"time"
 
@@ -117,8 +118,9 @@ func (e *Engine) dispatch() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	var (
-		running []*fanOut // in the order of their next turns
-		node    budget    // of all services together
+		running []*fanOut     // in the order of their next turns
+		queued  time.Duration // cost since the last yield
+		node    budget        // of all services together
 	)
 	for {
 		now := time.Now()
@@ -133,7 +135,12 @@ func (e *Engine) dispatch() {
 		if len(running) > 0 && !node.next().After(now) {
 			f := running[0]
 			running[0], running = nil, running[1:]
-			node.spend(now, time.Duration(float64(e.turn(f, now))/e.cores))
+			cost := e.turn(f, now)
+			node.spend(now, time.Duration(float64(cost)/e.cores))
+			if queued += cost; queued >= yieldCost {
+				queued = 0
+				runtime.Gosched()
+			}
 			if len(f.todo) > 0 {
 				running = append(running, f)
 			} else {

@@ -307,7 +307,7 @@ func (s *Subscriber) debug(msg string, seq uint64, x *subscription) {
 		k := x.view.topic.key
 		args = append(args, "namespace", k.Namespace, "group", k.Group, "service", k.Name)
 	}
-	s.engine.log.Debug(msg, args...)
+	s.engine.log.Debug(msg, args...) //nolint:sloglint // all callers pass constants
 }
 
 // window is the number of pushes in a row after which a subscription waits for the acknowledgement
