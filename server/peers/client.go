@@ -49,6 +49,7 @@ type client struct {
 type connection struct {
 	*grpc.ClientConn
 	address, server string
+	cluster         string // of this node; a connection from before it had one would fail the next call
 }
 
 // newClient returns a client, which connects to a node with the first call.
@@ -91,8 +92,9 @@ func (c *client) conn(node string) (*grpc.ClientConn, error) {
 	if c.conns == nil {
 		return nil, consistency.ErrClosed
 	}
+	cluster := c.network.Cluster()
 	if old, ok := c.conns[node]; ok {
-		if old.address == address && old.server == m.ID {
+		if old.address == address && old.server == m.ID && old.cluster == cluster {
 			return old.ClientConn, nil
 		}
 		_ = old.Close()
@@ -110,7 +112,7 @@ func (c *client) conn(node string) (*grpc.ClientConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.conns[node] = connection{conn, address, m.ID}
+	c.conns[node] = connection{conn, address, m.ID, cluster}
 	return conn, nil
 }
 
