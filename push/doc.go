@@ -14,7 +14,8 @@
 //     cost has passed, 500 ms at most. A service at rest may be 50 ms ahead of this rule.
 //   - Fan-outs run in turns of about a millisecond, round robin, so a small service does not
 //     wait for a large one. Each turn reads the newest state.
-//   - All turns together stay within [Config].CPU. First pushes and repeats are not limited.
+//   - All turns together stay within [Config].CPU. First pushes and repeats are not limited,
+//     and one turn never counts for more than 50 ms.
 //
 // [Engine.Watch] reports which services exist, for Nacos's fuzzy watch, consoles and other
 // lists of all services.

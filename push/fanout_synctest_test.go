@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -97,6 +98,19 @@ func TestFanOut_ServicesShareTheLimit(t *testing.T) {
 		}
 		churn(e, r, 1, 7*turnCost, service("small"))
 		require.Len(t, small.take(), 1, "after one turn of each other service")
+	})
+}
+
+func TestFanOut_HugeListDelaysNoOtherService(t *testing.T) {
+	bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
+		crowd(e, service("huge"), 1)
+		small := subscribed(t, e, e.GRPC(), service("small"), accept)
+		i := naming.NewInstance("10.0.0.1", 80)
+		r.restore(naming.Service{Key: service("huge"), Instances: slices.Repeat([]*naming.Instance{&i}, 100_000)})
+		e.Notify(service("huge"))
+		pass(0)
+		churn(e, r, 1, 0, service("small"))
+		require.Len(t, small.take(), 1)
 	})
 }
 

@@ -136,7 +136,7 @@ func (e *Engine) dispatch() {
 			f := running[0]
 			running[0], running = nil, running[1:]
 			cost := e.turn(f, now)
-			node.spend(now, time.Duration(float64(cost)/e.cores))
+			node.spend(now, min(time.Duration(float64(cost)/e.cores), burst)) // one huge list must not stall other services
 			if queued += cost; queued >= yieldCost {
 				queued = 0
 				runtime.Gosched()
