@@ -53,7 +53,8 @@ type Store struct {
 	unknown prometheus.Counter
 	notices *rate.Limiter
 
-	compressors sync.Pool // of *flate.Writer, which take 600 KB each
+	compressors   sync.Pool // of *flate.Writer, which take 600 KB each
+	decompressors sync.Pool // 40 KB each
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
@@ -106,6 +107,7 @@ func New(records Records, keys Keys, limit int64, log *slog.Logger, reg promethe
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_appconfig_unknown_total", Help: "Listeners with a configuration that was never here: it should be imported.",
 		}),
+		decompressors: sync.Pool{New: func() any { return flate.NewReader(nil) }},
 		compressors: sync.Pool{New: func() any {
 			w, _ := flate.NewWriter(nil, flate.BestSpeed) // fails only for an unknown level
 			return w
@@ -335,7 +337,10 @@ func (s *Store) decode(r consistency.Record) (*stored, error) {
 	}
 	b, err := c.Open(nil, nil, rest, []byte(r.Name))
 	if err == nil {
-		b, err = io.ReadAll(flate.NewReader(bytes.NewReader(b)))
+		text := s.decompressors.Get()
+		defer s.decompressors.Put(text)
+		_ = text.(flate.Resetter).Reset(bytes.NewReader(b), nil) // never fails
+		b, err = io.ReadAll(text.(io.Reader))
 	}
 	out := new(stored)
 	if err == nil {
