@@ -231,11 +231,18 @@ func closeAll(conns []*conn) {
 	}
 }
 
+// maxWeight is the highest weight that servers accept.
+const maxWeight = 10_000
+
+// weightOf returns the weight by which subscribers recognize a version of an instance. They cannot
+// rely on the metadata, because r-nacos 0.8.5 keeps that of the first registration.
+func weightOf(version int) int { return 1 + version%maxWeight }
+
 // instanceJSON returns an instance in the format of the Java SDK. Its address belongs to nobody: servers
 // may probe it.
 func instanceJSON(n, version int) string {
-	return fmt.Sprintf(`{"ip":"198.%d.%d.%d","port":8080,"weight":1.0,"healthy":true,"enabled":true,"ephemeral":true,"clusterName":"DEFAULT","metadata":{"v":"%d"}}`,
-		18+n>>16&1, n>>8&255, n&255, version)
+	return fmt.Sprintf(`{"ip":"198.%d.%d.%d","port":8080,"weight":%d.0,"healthy":true,"enabled":true,"ephemeral":true,"clusterName":"DEFAULT","metadata":{"v":"%d"}}`,
+		18+n>>16&1, n>>8&255, n&255, weightOf(version), version)
 }
 
 func instanceRequest(typ, service string, n, version int) *wire.Payload {

@@ -28,7 +28,7 @@ type arrivals struct {
 func (a *arrivals) expect(version, want int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.mark = fmt.Appendf(nil, `"v":"%d"`, version)
+	a.mark = fmt.Appendf(nil, `"weight":%d.0`, weightOf(version))
 	a.have, a.want, a.allCh = make(map[int]time.Time), want, make(chan struct{})
 }
 

@@ -40,9 +40,11 @@ func (d *deployment) subscriber() func(body []byte) {
 	return func(body []byte) {
 		now := time.Now()
 		var news []int
-		for part := range bytes.SplitSeq(body, []byte(`{"v":"`)) {
-			text, _, _ := bytes.Cut(part, []byte(`"`))
-			version, _ := strconv.Atoi(string(text)) // 0 before the first instance
+		// The search is faster from a rare letter than from the opening quote.
+		for part := range bytes.SplitSeq(body, []byte(`weight":`)) {
+			text, _, _ := bytes.Cut(part[:min(len(part), 8)], []byte("."))
+			weight, _ := strconv.Atoi(string(text)) // 0 before the first instance
+			version := max(0, weight-weightOf(0))
 			k := version % d.publishers
 			for n := version; n > known[k] && n >= d.first; n -= d.publishers {
 				news = append(news, n)
@@ -67,9 +69,12 @@ func (d *deployment) subscriber() func(body []byte) {
 // rollout replaces the instances of a service one after the other, each by a registration with a
 // new version. Meanwhile it changes another service with one subscriber.
 func rollout(ctx context.Context, cfg Config) (*Result, error) {
-	pace := time.Second / time.Duration(cmp.Or(cfg.Rate, defaultRolloutRate))
+	pace := max(1, time.Second/time.Duration(cmp.Or(cfg.Rate, defaultRolloutRate)))
 	d := &deployment{first: int(cfg.WarmUp/pace) + 1, pace: pace, publishers: cfg.Instances, ages: histogram(), doneCh: make(chan struct{})}
 	d.last = d.first + int((cfg.Duration-1)/pace)
+	if d.last >= maxWeight {
+		return nil, fmt.Errorf("rate and duration give %d replacements: the limit is %d; lower --rate or --duration", d.last, maxWeight-1)
+	}
 	calls := int64(d.last - d.first + 1)
 	d.missing = calls * int64(cfg.Subscribers)
 	// A server may still list the instances of an earlier run.

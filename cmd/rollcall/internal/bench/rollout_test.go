@@ -16,7 +16,7 @@ func TestDeployment_MergedChangesHaveTheirOwnAges(t *testing.T) {
 		}
 		pushed := d.subscriber()
 		for range 2 {
-			pushed([]byte(`[{"v":"3"},{"v":"4"}]`))
+			pushed([]byte(`[{"weight":4.0},{"weight":5.0}]`))
 		}
 		<-d.doneCh
 		require.EqualValues(t, 3, d.ages.TotalCount(), "without the warm-up and the repeat")
