@@ -36,7 +36,7 @@ func newBench() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringSliceVar(&cfg.Servers, "server", cfg.Servers, "HTTP addresses of the servers, host:port or TOKEN@host:port, separated by commas")
+	f.StringSliceVar(&cfg.Servers, "server", cfg.Servers, "HTTP addresses of the servers, [TOKEN@][https://]host:port, separated by commas")
 	f.StringSliceVar(&cfg.Beside, "beside", nil, "HTTP addresses of other servers to compare with, each measured in turn with the first")
 	f.StringVarP(&t.output, "output", "o", t.output, "table or json")
 	f.IntVar(&cfg.Connections, "connections", cfg.Connections, "connections, distributed over the servers")
@@ -118,7 +118,7 @@ func printResult(w io.Writer, r *bench.Result) {
 			count, unit = x.Pushes, "push"
 			row("%s sent\t%d pushes of %d bytes, %d on the network", name(x), x.Pushes, x.PushBytes, x.WireBytes)
 		}
-		if x.CPU > 0 && count > 0 {
+		if x.RSS > 0 && count > 0 {
 			row("%s used\t%.2f cores, %.1f µs per %s, %d MB", name(x), x.CPU, x.CPU*x.Seconds*1e6/float64(count), unit, x.RSS>>20)
 		}
 		if x.Error != "" {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/tidwall/gjson"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
 	"rollcall/server/wire"
@@ -48,7 +49,7 @@ func (c countingConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// address returns the token and the address in a server's text: TOKEN@host:port, or host:port.
+// address returns the token and the address in a server's text: [TOKEN@][https://]host:port.
 func address(server string) (token, plain string) {
 	token, plain, found := strings.Cut(server, "@")
 	if !found {
@@ -72,6 +73,11 @@ func shown(servers []string) []string {
 // dial opens a connection to a port at an offset from the main port.
 func dial(server string, offset int) (*conn, error) {
 	_, server = address(server)
+	server, secure := strings.CutPrefix(server, "https://")
+	transport := insecure.NewCredentials()
+	if secure {
+		transport = credentials.NewTLS(nil)
+	}
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {
 		return nil, fmt.Errorf("server %q: %w; use host:port", server, err)
@@ -82,7 +88,7 @@ func dial(server string, offset int) (*conn, error) {
 	}
 	c := &conn{cancel: func() {}}
 	c.cc, err = grpc.NewClient("passthrough:///"+net.JoinHostPort(host, strconv.Itoa(n+offset)),
-		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithIdleTimeout(0),
+		grpc.WithTransportCredentials(transport), grpc.WithIdleTimeout(0),
 		// Dynamic windows cost a ping for each message, and the generator may share the server's processors.
 		grpc.WithStaticStreamWindowSize(1<<20), grpc.WithStaticConnWindowSize(1<<20),
 		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {

@@ -101,7 +101,10 @@ func webLoad(ctx context.Context, cfg Config, method, path string, next func(c i
 	l := &load{kind: bareHTTP, web: web}
 	one := func(ctx context.Context, server string, params url.Values) ([]byte, error) {
 		token, at := address(server)
-		target, body := "http://"+at+path, ""
+		if !strings.HasPrefix(at, "https://") {
+			at = "http://" + at
+		}
+		target, body := at+path, ""
 		if method == http.MethodGet {
 			target += "?" + params.Encode()
 		} else {
