@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -153,6 +154,14 @@ func TestChecks_StandaloneNodeWithoutNetwork(t *testing.T) {
 		return nil
 	})
 	pause(t, secs(5))
+	eventually(t, secs(30), func() error {
+		out, err := exec.CommandContext(t.Context(), "ip", "netns", "exec", n.netns,
+			"curl", "-s", "--noproxy", "*", "-H", "Authorization: Bearer "+n.OperatorToken(), "http://"+n.Addr()+"/metrics").Output()
+		if err == nil && !strings.Contains(string(out), "\nrollcall_check_frozen 1") {
+			return fmt.Errorf("rollcall_check_frozen is not 1")
+		}
+		return err
+	})
 	network.Heal(t)
 	checksAre(t, "up", count, n)
 	require.Zero(t, unhealthyLines(n))

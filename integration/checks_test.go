@@ -96,6 +96,8 @@ func TestChecks_Database(t *testing.T) {
 		}
 		return nil
 	})
+	require.Contains(t, n.Do(t, "GET", "/rollcall/v1/checks", Params{"state": "down"}).Body, s.Name)
+	require.NotContains(t, n.Do(t, "GET", "/rollcall/v1/checks", Params{"state": "up"}).Body, s.Name)
 	register(t, n, persistent(s.at("127.0.0.1", portOf(db)))) // by a job that does not know
 	pause(t, secs(1))
 	require.Equal(t, 1, sick(t, n, s))
