@@ -116,6 +116,10 @@ func signer(keys []signingKey) (k signingKey, ok bool) {
 	return k, ok
 }
 
+// renewalGrace is the time for which a token outlives its announced lifetime. The Java SDK checks every
+// 5 s whether a fifteenth of the lifetime is left, so it renews a short-lived token late.
+const renewalGrace = 10 * time.Second
+
 // Token is the result of a login.
 type Token struct {
 	Text  string
@@ -146,7 +150,7 @@ func (g *Guard) Login(ctx context.Context, name, password, from string) (Token, 
 	}
 	now := time.Now()
 	t := jwt.NewWithClaims(jwt.SigningMethodHS256, claims{jwt.RegisteredClaims{
-		Subject: name, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(g.cfg.TokenTTL)),
+		Subject: name, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(g.cfg.TokenTTL + renewalGrace)),
 	}, c.login})
 	t.Header["kid"] = strconv.Itoa(k.number)
 	text, err := t.SignedString(k.secret)
@@ -296,7 +300,7 @@ func (g *Guard) renewKeys(ctx context.Context) error {
 	for n, k := range all {
 		r := g.router.Record(keyKey(k.number))
 		var err error
-		if k.number != authorityKey && n+1 < len(all) && time.Since(all[n+1].made) > keyDelay+g.cfg.TokenTTL+keyInterval {
+		if k.number != authorityKey && n+1 < len(all) && time.Since(all[n+1].made) > keyDelay+g.cfg.TokenTTL+renewalGrace+keyInterval {
 			err = g.router.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version})
 		} else if _, current, _ := g.sealer.Reveal(decode[keyRecord](r).Secret); !current {
 			err = g.router.Set(ctx, r.RecordKey, &r.Version, keyRecord{k.made.UnixMilli(), g.sealer.Protect(k.secret)})

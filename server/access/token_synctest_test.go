@@ -43,7 +43,7 @@ func TestGuard_KeysAreReplacedWithoutRefusal(t *testing.T) {
 		require.NoError(t, a.ImportUser(t.Context(), "anna", cheap(t, "x"), RoleWriter))
 		var token Token
 		for second := range 600 {
-			if second%54 == 0 {
+			if second%62 == 0 { // see renewalGrace
 				var err error
 				token, err = a.Login(t.Context(), "anna", "x", elsewhere)
 				require.NoError(t, err)
