@@ -45,7 +45,7 @@ type Config struct {
 	DeadAfter time.Duration // the leader removes a node that was not alive for this long
 
 	// SnapshotBytes is the size of the log that triggers a snapshot; each entry counts 4 KB more
-	// than its own size. The entries themselves must also be larger than the last snapshot.
+	// than its own size. The entries themselves must also exceed the last snapshot by a quarter.
 	SnapshotBytes int64
 	TrailingLogs  uint64 // entries kept before a snapshot, for slow followers
 }

@@ -31,7 +31,7 @@ type fsm struct {
 
 	// written is the size of the entries since the last snapshot in bytes, and entries is their
 	// number. fullCh gets a value when their cost exceeds limit and their size exceeds kept, the
-	// size of that snapshot. So a large state is written again only after as much has changed.
+	// size of that snapshot, by a quarter. So the snapshots of a large state write less than the log.
 	written, entries int64
 	limit            int64
 	kept             atomic.Int64
@@ -126,7 +126,7 @@ func (f *fsm) apply(entry *raft.Log) ([]result, error) {
 		f.metrics.batch.Observe(float64(len(results)))
 	}
 	f.written, f.entries = f.written+int64(len(entry.Data)), f.entries+1
-	if f.written+f.entries*entryCost > f.limit && f.written > f.kept.Load() {
+	if f.written+f.entries*entryCost > f.limit && f.written > f.kept.Load()*5/4 {
 		select {
 		case f.fullCh <- struct{}{}:
 		default:

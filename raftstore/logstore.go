@@ -19,6 +19,8 @@ const (
 	logFile     = "raft.db"
 	lockTimeout = time.Second
 	initialMmap = 64 << 20 // growing the map blocks readers for a moment
+	// compactionStep limits the entries that one transaction deletes. All writes wait for it.
+	compactionStep = 10_000
 
 	keyCurrentTerm = "CurrentTerm" // the library's key
 )
@@ -87,16 +89,22 @@ func (l *logStore) DeleteRange(from, to uint64) error {
 	if err != nil {
 		return err
 	}
-	if from <= first && to < last {
-		kept, err := oldestKept(l.snapshots)
-		if err != nil {
+	if from > first || to >= last {
+		return l.disk.DeleteRange(from, to)
+	}
+	kept, err := oldestKept(l.snapshots)
+	if err != nil {
+		return err
+	}
+	for to = min(to, kept); first != 0 && first <= to; {
+		if err := l.disk.DeleteRange(first, min(to, first+compactionStep-1)); err != nil {
 			return err
 		}
-		if to = min(to, kept); to < from {
-			return nil
+		if first, err = l.FirstIndex(); err != nil { // the log may have gaps
+			return err
 		}
 	}
-	return l.disk.DeleteRange(from, to)
+	return nil
 }
 
 // StoreLog writes one entry.

@@ -65,6 +65,36 @@ func TestLogStore_PrefixClamp(t *testing.T) {
 	}
 }
 
+// measuredDisk records the largest range that was deleted in one transaction.
+type measuredDisk struct {
+	disk
+	largest uint64
+}
+
+func (d *measuredDisk) DeleteRange(from, to uint64) error {
+	d.largest = max(d.largest, to-from+1)
+	return d.disk.DeleteRange(from, to)
+}
+
+func TestLogStore_CompactsInShortTransactions(t *testing.T) {
+	const installed = 1 << 40 // a snapshot from the leader leaves a gap in the log
+	bolt, err := openDisk(t.TempDir())
+	require.NoError(t, err)
+	d := &measuredDisk{disk: bolt}
+	l := &logStore{disk: d, snapshots: twoSnapshots(installed)}
+	defer func() { require.NoError(t, l.Close()) }()
+	var entries []*raft.Log
+	for n := range uint64(25_000) {
+		entries = append(entries, &raft.Log{Index: n + 1})
+	}
+	require.NoError(t, l.StoreLogs(append(entries, &raft.Log{Index: installed}, &raft.Log{Index: installed + 1})))
+	require.NoError(t, l.DeleteRange(1, installed))
+	first, err := l.FirstIndex()
+	require.NoError(t, err)
+	require.Equal(t, uint64(installed+1), first)
+	require.LessOrEqual(t, d.largest, uint64(10_000))
+}
+
 func TestNew_SecondStoreOnTheFolderIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	s, err := New(testConfig(dir))
