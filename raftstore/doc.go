@@ -73,7 +73,8 @@
 //   - manage creates the cluster together with the expected nodes, until Close. On the
 //     leader it writes the cluster id, adds peers and runs the autopilot, which has two
 //     goroutines of its own.
-//   - verify confirms leadership for consistent reads, until Close.
+//   - run (rounds) serves consistent reads until Close: one confirms this node's leadership,
+//     another asks the leader.
 //   - run (batcher) writes log entries and returns the results to the callers, until Close
 //     and the end of the last entry.
 //   - awaitReady makes the store ready once, then ends.

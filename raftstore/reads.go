@@ -68,12 +68,24 @@ func (s *Store) leaderIndex(ctx context.Context) (uint64, error) {
 	if !errors.As(err, &redirect) || s.peers == nil {
 		return index, err
 	}
-	asking, done := s.WhileLeads(ctx, redirect.Node)
-	defer done()
-	if index, err = s.peers.ReadIndex(asking, redirect.Node); err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("%w: ask %s for the read index: %w", errNotAccepted, redirect.Node, err)
+	return s.asked.join(ctx)
+}
+
+// askLeader requests the read index from another node that leads.
+func (s *Store) askLeader() (uint64, error) {
+	l, _ := s.currentLeader()
+	if l.self || l.node == "" {
+		return 0, fmt.Errorf("%w: the leader is changing", errNotAccepted)
 	}
-	return index, err
+	ctx, done := s.WhileLeads(s.ctx, l.node)
+	defer done()
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout)
+	defer cancel()
+	index, err := s.peers.ReadIndex(ctx, l.node)
+	if err != nil {
+		return 0, fmt.Errorf("%w: ask %s for the read index: %w", errNotAccepted, l.node, err)
+	}
+	return index, nil
 }
 
 // ReadIndex returns a log index. A node that has applied the log up to there shows every
@@ -83,51 +95,7 @@ func (s *Store) ReadIndex(ctx context.Context) (uint64, error) {
 	if err := s.awaitLeader(ctx, false); err != nil {
 		return 0, err
 	}
-	q := &query{doneCh: make(chan result, 1)}
-	select {
-	case s.queryCh <- q:
-	case <-ctx.Done():
-		return 0, ctx.Err()
-	case <-s.stopCh:
-		return 0, consistency.ErrClosed
-	}
-	select {
-	case r := <-q.doneCh:
-		return r.index, r.err
-	case <-ctx.Done():
-		return 0, ctx.Err()
-	case <-s.stopCh:
-		return 0, consistency.ErrClosed
-	}
-}
-
-// query is a call of ReadIndex that waits for its result.
-type query struct{ doneCh chan result }
-
-// verify answers queries. One round of heartbeats serves all queries that arrived during
-// the previous round.
-func (s *Store) verify() {
-	for {
-		var round []*query
-		select {
-		case q := <-s.queryCh:
-			round = append(round, q)
-		case <-s.stopCh:
-			return
-		}
-		for more := true; more; {
-			select {
-			case q := <-s.queryCh:
-				round = append(round, q)
-			default:
-				more = false
-			}
-		}
-		index, err := s.verifiedIndex()
-		for _, q := range round {
-			q.doneCh <- result{index, err}
-		}
-	}
+	return s.verified.join(ctx)
 }
 
 // verifiedIndex returns the index of the last committed command after a majority has confirmed

@@ -62,9 +62,10 @@ type Store struct {
 	ctx       context.Context // ends when Close begins
 	stopCh    <-chan struct{} // ctx.Done()
 	cancel    context.CancelFunc
-	changedCh chan struct{} // of capacity 1, wakes watch: the membership or Raft's configuration changed
-	manageCh  chan struct{} // of capacity 1, wakes manage
-	queryCh   chan *query
+	changedCh chan struct{}  // of capacity 1, wakes watch: the membership or Raft's configuration changed
+	manageCh  chan struct{}  // of capacity 1, wakes manage
+	verified  *rounds        // read indexes of this node as the leader
+	asked     *rounds        // read indexes from the leader
 	failedCh  chan error     // of capacity 1
 	callers   sync.WaitGroup // goroutines that wait for results from Raft
 	wg        sync.WaitGroup // all other goroutines
@@ -107,11 +108,11 @@ func New(cfg Config) (*Store, error) {
 		batcher:   newBatcher(),
 		changedCh: make(chan struct{}, 1),
 		manageCh:  make(chan struct{}, 1),
-		queryCh:   make(chan *query, maxWaiting),
 		failedCh:  make(chan error, 1),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.stopCh = s.ctx.Done()
+	s.verified, s.asked = newRounds(s.verifiedIndex, s.stopCh), newRounds(s.askLeader, s.stopCh)
 	s.led, s.endLed = context.WithCancel(s.ctx)
 	s.membership.Store(new(view))
 	s.metrics = newMetrics(s)
@@ -295,7 +296,8 @@ func (s *Store) startLocked() error {
 	}))
 	s.callers.Go(s.batcher.run)
 	s.callers.Go(s.manage)
-	s.callers.Go(s.verify)
+	s.callers.Go(s.verified.run)
+	s.wg.Go(s.asked.run)
 	s.wg.Go(func() { s.watch(observationCh) })
 	s.wg.Go(s.awaitReady)
 	s.wg.Go(s.takeSnapshots)
