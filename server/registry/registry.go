@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -191,11 +192,14 @@ func (r *Registry) changed(c consistency.ServiceChanged) {
 	if r.running.Load() { // the changes before were read from the disk
 		r.planExpiry(c.Service, c.Cause)
 	}
-	if c.Collection == consistency.CollectionVerdicts {
-		r.notifyVerdict(c.Service)
-		return
+	switch svc := c.Service; {
+	case c.Collection == consistency.CollectionVerdicts:
+		r.notifyVerdict(svc)
+	case strings.HasPrefix(svc.Name, shenYuPrefix):
+		r.clients.At(time.Now().Add(shenYuDelay), func(time.Time) { r.engine.Notify(svc) })
+	default:
+		r.engine.Notify(svc)
 	}
-	r.engine.Notify(c.Service)
 }
 
 // Idle is called when the last subscription of a service has ended; see push.Source.
