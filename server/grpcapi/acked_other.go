@@ -8,4 +8,4 @@ import (
 )
 
 // acked is not known on this system.
-func acked(net.Conn, time.Duration) bool { return false }
+func acked(net.Conn, time.Time) bool { return false }

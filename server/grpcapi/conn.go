@@ -219,7 +219,7 @@ func (c *conn) checkSilence() {
 	active := time.Duration(c.active.Load())
 	idle := now - active
 	switch {
-	case c.askedAt > active && now-c.askedAt < c.server.cfg.Detect+checkInterval && (idle >= c.server.cfg.Idle+pausedDetects*c.server.cfg.Detect || !acked(c.raw, now-c.askedAt)):
+	case c.askedAt > active && now-c.askedAt < c.server.cfg.Detect+checkInterval && (idle >= c.server.cfg.Idle+pausedDetects*c.server.cfg.Detect || !acked(c.raw, c.server.started.Add(c.askedAt))):
 		c.closeLocked(fmt.Sprintf("no answer within %v", c.server.cfg.Detect))
 	case idle <= c.server.cfg.Idle-checkInterval:
 		c.askedAt = 0
