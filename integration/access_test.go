@@ -1,8 +1,11 @@
 package integration
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -292,16 +296,37 @@ func TestAccess_WrongPasswordsCostLittle(t *testing.T) {
 		during = 30 * time.Second
 	}
 	before := n.processorTime(t)
-	ticker := time.NewTicker(every / clients)
-	defer ticker.Stop()
-	refused := 0
-	for began := time.Now(); time.Since(began) < during; <-ticker.C {
-		a := n.Do(t, http.MethodPost, "/nacos/v1/auth/login", Params{"username": "anna", "password": "old"}, WithoutLogin())
-		require.Equal(t, 403, a.Status)
-		require.Equal(t, "user not found!", a.Body)
-		refused++
+	var (
+		wg              sync.WaitGroup
+		logins, refused atomic.Int64
+	)
+	ctx, cancel := context.WithTimeout(t.Context(), during)
+	defer cancel()
+	for k := range clients {
+		wg.Go(func() { // like the Java SDK: its own connection, and a fixed delay after each attempt
+			client := &http.Client{Transport: new(http.Transport)}
+			defer client.CloseIdleConnections()
+			for delay := every * time.Duration(k) / clients; ; delay = every {
+				select {
+				case <-time.After(delay):
+				case <-ctx.Done():
+					return
+				}
+				logins.Add(1)
+				r, err := client.PostForm("http://"+n.Addr()+"/nacos/v1/auth/login", url.Values{"username": {"anna"}, "password": {"old"}}) //nolint:noctx // the last attempt must complete
+				if err != nil {
+					t.Error(err)
+					return
+				}
+				if body, _ := io.ReadAll(r.Body); r.Body.Close() == nil && r.StatusCode == http.StatusForbidden && string(body) == "user not found!" {
+					refused.Add(1)
+				}
+			}
+		})
 	}
-	t.Logf("%d refused logins within %v took %.1f %% of a processor", refused, during, 100*(n.processorTime(t)-before).Seconds()/during.Seconds())
+	wg.Wait()
+	require.Equal(t, logins.Load(), refused.Load())
+	t.Logf("%d refused logins within %v took %.1f %% of a processor", refused.Load(), during, 100*(n.processorTime(t)-before).Seconds()/during.Seconds())
 	a := n.Do(t, http.MethodPost, "/nacos/v1/auth/login", Params{"username": "anna", "password": password}, WithoutLogin())
 	require.Equal(t, 200, a.Status, a.Body)
 	require.LessOrEqual(t, strings.Count(n.Logs(), "wrong user or password"), 2, "lines in the log")

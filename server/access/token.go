@@ -120,6 +120,10 @@ func signer(keys []signingKey) (k signingKey, ok bool) {
 // 5 s whether a fifteenth of the lifetime is left, so it renews a short-lived token late.
 const renewalGrace = 10 * time.Second
 
+// refusalInterval is the interval at which refused logins are answered, all together. This slows clients
+// that retry without a pause, and waking up for each refusal would cost more than the refusal itself.
+const refusalInterval = 250 * time.Millisecond
+
 // Token is the result of a login.
 type Token struct {
 	Text  string
@@ -134,6 +138,10 @@ func (g *Guard) Login(ctx context.Context, name, password, from string) (Token, 
 	if !r.why.Known {
 		g.refusals.Add("wrong user or password", from)
 		g.Audit("login", name, from, nil, r.why)
+		select {
+		case <-time.After(time.Until(time.Now().Truncate(refusalInterval).Add(refusalInterval))):
+		case <-ctx.Done():
+		}
 		return Token{}, r.why
 	}
 	g.Audit("login", name, from, nil, nil)

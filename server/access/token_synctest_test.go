@@ -109,3 +109,18 @@ func TestGuard_PasswordChangesDuringACheck(t *testing.T) {
 		require.Empty(t, g.with(t, Credentials{Username: "anna", Password: "new"}))
 	})
 }
+
+func TestGuard_RefusedLoginsAreSlowed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := guardOf(t, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), network(t, peernet.NewSecret()))
+		require.NoError(t, g.ImportUser(t.Context(), "anna", cheap(t, "x"), RoleWriter))
+		began := time.Now()
+		for range 4 {
+			_, err := g.Login(t.Context(), "anna", "old", elsewhere)
+			require.Error(t, err)
+		}
+		_, err := g.Login(t.Context(), "anna", "x", elsewhere)
+		require.NoError(t, err)
+		require.Equal(t, time.Second, time.Since(began))
+	})
+}
