@@ -15,24 +15,33 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// tryPublish publishes a configuration. A refusal is an error.
-func (c *Conn) tryPublish(config Fields) error {
-	r, err := c.TryCall("ConfigPublishRequest", config)
+// asker makes unary calls.
+type asker interface {
+	ask(kind string, body, answer any) error
+}
+
+// succeed makes a call. A refusal is an error.
+func succeed(c asker, kind string, body Fields) error {
+	var r struct {
+		ResultCode int
+		Message    string
+	}
+	err := c.ask(kind, body, &r)
 	if err == nil && r.ResultCode != 200 {
-		err = fmt.Errorf("publish %s: %s", config["dataId"], r.Body)
+		err = fmt.Errorf("%s: %s", kind, r.Message)
 	}
 	return err
 }
 
 // joinMapping is one round of Dubbo's loop: it reads the applications of an interface, and adds its own
 // with compare-and-set if it is missing.
-func (c *Conn) joinMapping(iface, app string) error {
+func joinMapping(c asker, iface, app string) error {
 	name := Fields{"tenant": "", "group": "mapping", "dataId": iface}
 	var old struct{ Content, MD5 string }
 	if err := c.ask("ConfigQueryRequest", name, &old); err != nil || slices.Contains(strings.Split(old.Content, ","), app) {
 		return err
 	}
-	return c.tryPublish(name.With(Fields{"content": strings.TrimPrefix(old.Content+","+app, ","), "casMd5": cmp.Or(old.MD5, "0")}))
+	return succeed(c, "ConfigPublishRequest", name.With(Fields{"content": strings.TrimPrefix(old.Content+","+app, ","), "casMd5": cmp.Or(old.MD5, "0")}))
 }
 
 // lastIndex returns the index of the last entry of the Raft log.
@@ -73,7 +82,7 @@ func TestAppConfig_ApplicationsJoinOneMapping(t *testing.T) {
 	var wg sync.WaitGroup
 	for k, conn := range providers {
 		apps[k] = fmt.Sprint("app-", k)
-		wg.Go(func() { errs[k] = conn.joinMapping(iface, apps[k]) })
+		wg.Go(func() { errs[k] = joinMapping(conn, iface, apps[k]) })
 	}
 	wg.Wait()
 	require.NoError(t, errors.Join(errs...))
@@ -96,23 +105,24 @@ func TestAppConfig_ManyProcessesOfOneApplication(t *testing.T) {
 		processes = fleetSize()
 	}
 	c := StartCluster(t, 3)
-	conns, times, errs := c.connectMany(t, processes), make([]time.Duration, processes), make([]error, processes)
+	conns, times, errs := make([]*lightConn, processes), make([]time.Duration, processes), make([]error, processes)
+	for k := range conns {
+		conns[k] = connectLight(t, c.Nodes[k%len(c.Nodes)].GRPCAddr())
+	}
 	methods := strings.Repeat(`{"name":"greet","returnType":"java.lang.String"},`, 15)
 	start := func(k int) error {
 		definition := fmt.Sprintf(`{"methods":[%s{}],"parameters":{"pid":"%d","bind.ip":"10.0.%d.%d","timestamp":"%d"}}`,
 			methods, k, k/256, k%256, time.Now().UnixMilli())
 		for i := range interfaces {
 			iface := fmt.Sprint("com.example.Service", i)
-			err := conns[k].tryPublish(Fields{"tenant": "", "group": "dubbo", "dataId": iface + ":::provider:shop", "content": definition})
-			if err = errors.Join(err, conns[k].joinMapping(iface, "shop")); err != nil {
+			err := succeed(conns[k], "ConfigPublishRequest", Fields{"tenant": "", "group": "dubbo", "dataId": iface + ":::provider:shop", "content": definition})
+			if err = errors.Join(err, joinMapping(conns[k], iface, "shop")); err != nil {
 				return err
 			}
 		}
 		began := time.Now()
-		r, err := conns[k].TryRegister(Service{Name: "shop"}, Instance("10.0.0.1", 1+k))
-		if times[k] = time.Since(began); err == nil && r.ResultCode != 200 {
-			err = fmt.Errorf("register: %s", r.Body)
-		}
+		err := succeed(conns[k], "InstanceRequest", Service{Name: "shop"}.fields().With(Fields{"type": "registerInstance", "instance": Instance("10.0.0.1", 1+k)}))
+		times[k] = time.Since(began)
 		return err
 	}
 	before, began := c.lastIndex(t), time.Now()
@@ -135,5 +145,5 @@ func TestAppConfig_ManyProcessesOfOneApplication(t *testing.T) {
 	slices.Sort(times)
 	t.Logf("started in %v with %d log entries and %d retries; registrations took %v (median), %v (p99)",
 		time.Since(began).Round(time.Millisecond), entries, failures.Load(), times[processes/2], times[processes*99/100])
-	require.LessOrEqual(t, entries, len(c.Nodes)*2*interfaces+10, "each node tries each configuration once at most; a few entries are the cluster's own")
+	require.LessOrEqual(t, entries, 99)
 }

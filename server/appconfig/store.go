@@ -18,6 +18,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"weak"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/time/rate"
@@ -82,12 +83,16 @@ type entry struct {
 	sum     sum  // zero also after a removal
 	size    int64
 	watches []*watch
+	// decoded serves a fleet that reads one record at the same time. It lasts until the next garbage
+	// collection, so it needs no size limit.
+	decoded weak.Pointer[stored]
 }
 
 // stored is the value of a record. After a removal it has no content, but the history.
 type stored struct {
 	Config
 	History []Config `json:"history,omitempty"` // the newest first
+	source  []byte   // the value that it was decoded from
 }
 
 const (
@@ -325,6 +330,26 @@ func (s *Store) head(r consistency.Record) (h head, rest []byte, err error) {
 	return h, r.Value[sealedHead:], nil
 }
 
+// load returns the record of a key and its decoded value, which is shared and must not be changed.
+func (s *Store) load(k naming.ServiceKey) (r consistency.Record, v *stored, err error) {
+	r = s.records.Record(recordKey(k))
+	s.mu.Lock()
+	e := s.entries[k]
+	if e != nil {
+		v = e.decoded.Value()
+	}
+	s.mu.Unlock()
+	if v != nil && bytes.Equal(v.source, r.Value) {
+		return r, v, nil
+	}
+	if v, err = s.decode(r); err == nil && e != nil {
+		s.mu.Lock()
+		e.decoded = weak.Make(v)
+		s.mu.Unlock()
+	}
+	return r, v, err
+}
+
 // decode reads a value; nil: there is none.
 func (s *Store) decode(r consistency.Record) (*stored, error) {
 	_, rest, err := s.head(r)
@@ -342,7 +367,7 @@ func (s *Store) decode(r consistency.Record) (*stored, error) {
 		_ = text.(flate.Resetter).Reset(bytes.NewReader(b), nil) // never fails
 		b, err = io.ReadAll(text.(io.Reader))
 	}
-	out := new(stored)
+	out := &stored{source: r.Value}
 	if err == nil {
 		err = json.Unmarshal(b, out)
 	}
@@ -381,7 +406,7 @@ func (s *Store) encode(name string, v *stored) ([]byte, error) {
 
 // read returns what this node has; nil: nothing.
 func (s *Store) read(k naming.ServiceKey) (*stored, error) {
-	v, err := s.decode(s.records.Record(recordKey(k)))
+	_, v, err := s.load(k)
 	if err != nil || v == nil || v.Content == "" {
 		return nil, err
 	}
@@ -400,7 +425,7 @@ func (s *Store) Get(ctx context.Context, k naming.ServiceKey) (*Config, error) {
 	if v == nil || err != nil {
 		return nil, err
 	}
-	return &v.Config, nil
+	return new(v.Config), nil
 }
 
 // certain waits until this node has every write that any node has acknowledged.
@@ -445,7 +470,7 @@ func (v *stored) with(c Config) *stored {
 	}
 	c.ModifiedMs = time.Now().UnixMilli()
 	c.CreatedMs = cmp.Or(v.CreatedMs, c.CreatedMs, c.ModifiedMs)
-	return &stored{c, v.past()}
+	return &stored{Config: c, History: v.past()}
 }
 
 // past returns the history after the next change.
@@ -466,7 +491,7 @@ func (s *Store) Remove(ctx context.Context, k naming.ServiceKey, user, from stri
 		if old.Content == "" {
 			return nil, nil //nolint:nilnil // nothing to write
 		}
-		return &stored{Config{ModifiedMs: time.Now().UnixMilli(), User: user, From: from}, old.past()}, nil
+		return &stored{Config: Config{ModifiedMs: time.Now().UnixMilli(), User: user, From: from}, History: old.past()}, nil
 	})
 }
 
@@ -485,9 +510,7 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, next func(old *
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		r := s.records.Record(key)
-		r.RecordKey = key
-		old, err := s.decode(r)
+		r, old, err := s.load(k)
 		if err != nil {
 			return err
 		}
@@ -518,11 +541,11 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, next func(old *
 
 // History returns the former versions of a configuration, the newest first, also after its removal.
 func (s *Store) History(k naming.ServiceKey) ([]Config, error) {
-	v, err := s.decode(s.records.Record(recordKey(k)))
+	_, v, err := s.load(k)
 	if v == nil || err != nil {
 		return nil, err
 	}
-	return v.History, nil
+	return slices.Clone(v.History), nil
 }
 
 // Listed is a configuration in a list.

@@ -10,7 +10,7 @@ import (
 )
 
 // This file reads the most frequent requests field by field and without reflection, in 40 %
-// of the time of encoding/json and with the same result. If a text has escapes, invalid
+// of the time of encoding/json and with the same result. If a text has surrogates, invalid
 // UTF-8, numbers in quotes, values of unexpected types or keys in other letter case, it
 // gives up, and encoding/json reads the whole text or reports the error.
 
@@ -26,14 +26,16 @@ func readQuick(data []byte, v quick) bool {
 	return plain(data) && each(gjson.ParseBytes(data), v.quick)
 }
 
-// plain reports whether a text is valid JSON without escapes and with few levels. The limit
-// protects the library, which is recursive.
+// plain reports whether a text is valid JSON without escaped surrogates and with few levels. The
+// limit protects the library, which is recursive.
 func plain(data []byte) bool {
 	level, inText := 0, false
-	for _, c := range data {
-		switch {
+	for n := 0; n < len(data); n++ {
+		switch c := data[n]; {
 		case c == '\\':
-			return false
+			if n++; n+1 < len(data) && data[n] == 'u' && (data[n+1] == 'd' || data[n+1] == 'D') {
+				return false
+			}
 		case c == '"':
 			inText = !inText
 		case inText:
@@ -246,4 +248,28 @@ func (b *Beat) quick(name string, v gjson.Result) bool {
 		return b.ServiceName.quick(v)
 	}
 	return unlike(name, "cluster", "ephemeral", "serviceName") && b.field(name, v)
+}
+
+func (n *ConfigName) field(name string, v gjson.Result) bool {
+	switch name {
+	case "tenant":
+		return quickText(&n.Tenant, v)
+	case "group":
+		return quickText(&n.Group, v)
+	case "dataId":
+		return quickText(&n.DataID, v)
+	}
+	return unlike(name, "tenant", "group", "dataId")
+}
+
+func (q *ConfigPublishRequest) quick(name string, v gjson.Result) bool {
+	switch name {
+	case "content":
+		return quickText(&q.Content, v)
+	case "casMd5":
+		return q.CasMD5.quick(v)
+	case "additionMap":
+		return q.More.quick(v)
+	}
+	return unlike(name, "content", "casMd5", "additionMap") && q.field(name, v)
 }

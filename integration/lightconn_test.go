@@ -1,0 +1,97 @@
+package integration
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	byteorder "encoding/binary"
+	"encoding/json"
+	"fmt"
+	"net"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
+
+	"rollcall/integration/wire"
+)
+
+// lightConn is a gRPC client for thousands of connections beside a cluster on a small machine, where
+// grpc-go takes nearly as much processor time as the nodes. It makes one call at a time, ignores
+// pushes, and has no flow control: it can exchange 64 KB.
+type lightConn struct {
+	socket     net.Conn
+	out, block bytes.Buffer // frames to send; the headers of one request
+	framer     *http2.Framer
+	encoder    *hpack.Encoder
+	stream     uint32 // of the last request
+}
+
+func connectLight(t *testing.T, addr string) *lightConn {
+	t.Helper()
+	socket, err := new(net.Dialer).DialContext(t.Context(), "tcp", addr)
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = socket.Close() })
+	c := &lightConn{socket: socket, stream: 1}
+	c.framer, c.encoder = http2.NewFramer(&c.out, bufio.NewReader(socket)), hpack.NewEncoder(&c.block)
+	_, _ = c.out.WriteString(http2.ClientPreface)
+	require.NoError(t, cmp.Or(socket.SetDeadline(time.Now().Add(secs(120))), c.framer.WriteSettings(),
+		c.send(streamPath, "ConnectionSetupRequest", Fields{"labels": Fields{"source": "sdk", "module": "naming"}})))
+	require.NoError(t, succeed(c, "HealthCheckRequest", Fields{}))
+	return c
+}
+
+func (c *lightConn) send(path, kind string, body any) error {
+	data, err := toJSON(body)
+	if err == nil {
+		data, err = wire.Codec{}.Marshal(&wire.Payload{Type: kind, Body: data})
+	}
+	if err != nil {
+		return err
+	}
+	c.block.Reset()
+	for _, h := range [...][2]string{
+		{":method", "POST"}, {":scheme", "http"}, {":authority", "node"}, {":path", path}, {"content-type", "application/grpc"}, {"te", "trailers"},
+	} {
+		_ = c.encoder.WriteField(hpack.HeaderField{Name: h[0], Value: h[1]}) // writing to a buffer cannot fail
+	}
+	message := append(byteorder.BigEndian.AppendUint32([]byte{0}, uint32(len(data))), data...)
+	err = cmp.Or(c.framer.WriteHeaders(http2.HeadersFrameParam{StreamID: c.stream, BlockFragment: c.block.Bytes(), EndHeaders: true}),
+		c.framer.WriteData(c.stream, path == unaryPath, message))
+	if err == nil {
+		_, err = c.out.WriteTo(c.socket)
+	}
+	return err
+}
+
+// ask is like [Conn.ask].
+func (c *lightConn) ask(kind string, body, answer any) error {
+	const prefix = 5 // flag and length of a gRPC message
+	c.stream += 2
+	if err := c.send(unaryPath, kind, body); err != nil {
+		return err
+	}
+	for message := []byte(nil); ; {
+		frame, err := c.framer.ReadFrame()
+		if err != nil {
+			return err
+		}
+		if frame.Header().StreamID != c.stream {
+			continue
+		}
+		switch f := frame.(type) {
+		case *http2.DataFrame:
+			message = append(message, f.Data()...)
+		case *http2.RSTStreamFrame:
+			return fmt.Errorf("%s: %v", kind, f.ErrCode)
+		case *http2.HeadersFrame:
+			if f.StreamEnded() {
+				var p wire.Payload
+				err := wire.Codec{}.Unmarshal(message[min(prefix, len(message)):], &p)
+				return cmp.Or(err, json.Unmarshal(p.Body, answer))
+			}
+		}
+	}
+}
