@@ -137,9 +137,11 @@ func (e *Engine) dispatch() {
 			running[0], running = nil, running[1:]
 			cost := e.turn(f, now)
 			node.spend(now, min(time.Duration(float64(cost)/e.cores), burst)) // one huge list must not stall other services
-			if queued += cost; queued >= yieldCost {
+			if queued += cost; queued >= turnCost {
 				queued = 0
-				runtime.Gosched()
+				for range yields {
+					runtime.Gosched()
+				}
 			}
 			if len(f.todo) > 0 {
 				running = append(running, f)
