@@ -221,9 +221,12 @@ type worker struct {
 // preparation creates a load on the servers of a configuration.
 type preparation func(context.Context, Config) (*load, error)
 
-// turns is the number of turns when several servers are measured. They take turns, so that
-// other activity of the machine affects all of them.
-const turns = 5
+// Several servers take turns, so that other activity of the machine affects all of them. Short
+// turns even out more of it.
+const (
+	minTurns = 5
+	turnTime = 200 * time.Millisecond
+)
 
 // contender is a measured server, or a cluster.
 type contender struct {
@@ -270,7 +273,7 @@ func measureCalls(ctx context.Context, cfg Config, prepare preparation) (*Result
 	}
 	rounds := 1
 	if len(all) > 1 {
-		rounds = turns
+		rounds = max(minTurns, int(cfg.Duration/max(turnTime, 2*cfg.WarmUp))) // each turn has a warm-up
 	}
 	for range rounds {
 		for _, c := range all {
