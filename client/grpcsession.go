@@ -219,14 +219,14 @@ func answerTo(typ string) string {
 	return strings.TrimSuffix(typ, "Request") + "Response"
 }
 
-func (s *grpcSession) headers(typ string) map[string]string {
+func (s *grpcSession) headers(typ string) []wire.Header {
 	switch typ {
 	case wire.TypeServerCheck, wire.TypeHealthCheck, wire.TypeConnectionSetup:
 		return nil
 	}
-	h := map[string]string{"app": s.client.cfg.App}
+	h := []wire.Header{{Name: "app", Value: s.client.cfg.App}}
 	if token := s.client.auth.current(); token != "" {
-		h["accessToken"] = token
+		h = append(h, wire.Header{Name: "accessToken", Value: token})
 	}
 	return h
 }

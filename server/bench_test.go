@@ -173,7 +173,7 @@ const (
 // encode returns a message as clients send it.
 func encode(b *testing.B, typ, body string) []byte {
 	b.Helper()
-	p := &wire.Payload{Type: typ, ClientIP: "10.0.0.7", Headers: map[string]string{"app": "unknown"}, Body: [][]byte{[]byte(body)}}
+	p := &wire.Payload{Type: typ, ClientIP: "10.0.0.7", Headers: []wire.Header{{Name: "app", Value: "unknown"}}, Body: [][]byte{[]byte(body)}}
 	data, err := wire.Codec{}.Marshal(p)
 	require.NoError(b, err)
 	return data.Materialize()

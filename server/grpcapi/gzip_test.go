@@ -23,7 +23,9 @@ func TestGzip_OtherMessagesAreCompressedAsUsual(t *testing.T) {
 	compressor := encoding.GetCompressor("gzip")
 	w, err := compressor.Compress(&zipped)
 	require.NoError(t, err)
-	pieces := [][]byte{[]byte("a message that contains "), new(wire.Payload).Gzip()}
+	inner, err := wire.Codec{}.Marshal(new(wire.Payload).Gzip())
+	require.NoError(t, err)
+	pieces := [][]byte{[]byte("a message that contains "), inner.Materialize()}
 	for _, piece := range pieces {
 		_, err = w.Write(piece)
 		require.NoError(t, err)

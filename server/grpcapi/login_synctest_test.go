@@ -20,7 +20,11 @@ import (
 func (c *client) with(t *testing.T, headers map[string]string, typ, body string) (code int, text string) {
 	t.Helper()
 	answer := new(wire.Payload)
-	require.NoError(t, c.Invoke(t.Context(), "/Request/request", &wire.Payload{Type: typ, Headers: headers, Body: [][]byte{[]byte(body)}}, answer))
+	p := &wire.Payload{Type: typ, Body: [][]byte{[]byte(body)}}
+	for name, value := range headers {
+		p.Headers = append(p.Headers, wire.Header{Name: name, Value: value})
+	}
+	require.NoError(t, c.Invoke(t.Context(), "/Request/request", p, answer))
 	var got struct {
 		ErrorCode int
 		Message   string

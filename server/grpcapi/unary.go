@@ -85,7 +85,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 	}
 	q := &call{conn: c, requestType: typ}
 	if typ.permission != access.Open {
-		q.caller = s.guard.Identify(ctx, loginOf(p.Headers, c.from))
+		q.caller = s.guard.Identify(ctx, loginOf(p, c.from))
 		if !q.caller.May(typ.permission, naming.ServiceKey{}) {
 			var named wire.ServiceName
 			_ = wire.Unmarshal(p.JSON(), &named) // for the report
@@ -116,14 +116,14 @@ func (s *Server) answer(ctx context.Context, c *call, p *wire.Payload) (answer *
 }
 
 // loginOf reads the login of a request (security.md 1).
-func loginOf(headers map[string]string, from string) access.Credentials {
+func loginOf(p *wire.Payload, from string) access.Credentials {
 	out := access.Credentials{From: from}
-	if len(headers) > 0 {
+	if len(p.Headers) > 0 {
 		var bearer bool
-		if out.Token, bearer = strings.CutPrefix(headers["Authorization"], "Bearer "); !bearer {
-			out.Token = headers["accessToken"]
+		if out.Token, bearer = strings.CutPrefix(p.Header("Authorization"), "Bearer "); !bearer {
+			out.Token = p.Header("accessToken")
 		}
-		out.Username, out.Password = headers["username"], headers["password"]
+		out.Username, out.Password = p.Header("username"), p.Header("password")
 	}
 	return out
 }

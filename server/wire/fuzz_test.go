@@ -114,7 +114,7 @@ func fuzzPayloads(t testing.TB) [][]byte {
 	for _, p := range []*wire.Payload{
 		{},
 		{Type: "InstanceRequest", ClientIP: "10.0.0.1", Body: [][]byte{[]byte("{}")}},
-		{Type: "x", Headers: map[string]string{"": "", "a": "b", "\xff": "\x00"}, Body: [][]byte{[]byte("{"), nil, []byte("}")}},
+		{Type: "x", Headers: []wire.Header{{Name: "", Value: ""}, {Name: "a", Value: "b"}, {Name: "\xff", Value: "\x00"}}, Body: [][]byte{[]byte("{"), nil, []byte("}")}},
 		{Type: strings.Repeat("x", 100), Body: [][]byte{make([]byte, 600)}},
 	} {
 		buffers, err := wire.Codec{}.Marshal(p)

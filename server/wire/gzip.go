@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 
+	"google.golang.org/grpc/mem"
+
 	"rollcall/naming"
 )
 
@@ -46,9 +48,12 @@ func deflated(info *naming.ServiceInfo, slot int, plain []byte) []byte {
 	})
 }
 
-// gzipAround returns head, list and tail as one gzip stream. blocks is the deflated list.
-func gzipAround(head, list, blocks, tail []byte) []byte {
-	b := append(make([]byte, 0, len(head)+len(blocks)+len(tail)+40), gzipHeader...)
+// gzipFraming is the size in bytes that appendGzip adds to a short head and tail.
+const gzipFraming = 40
+
+// appendGzip appends head, list and tail as one gzip stream. blocks is the deflated list.
+func appendGzip(b, head, list, blocks, tail []byte) []byte {
+	b = append(slices.Grow(b, len(head)+len(blocks)+len(tail)+gzipFraming), gzipHeader...)
 	b = appendStored(append(appendStored(b, head), blocks...), tail)
 	b = append(b, 1, 0, 0, 0xff, 0xff) // an empty final block
 	var sum uint32
@@ -68,19 +73,27 @@ func appendStored(b, text []byte) []byte {
 	return b
 }
 
-// Gzipped is a payload in protobuf format inside a gzip stream. [Codec] writes it unchanged.
-type Gzipped []byte
+// Gzipped is a payload that [Codec] writes as a gzip stream. Only a large list in it is compressed.
+type Gzipped Payload
 
 // HasLargeList reports whether [Payload.Gzip] makes the payload smaller.
 func (p *Payload) HasLargeList() bool { return p.list != nil && len(p.Body[1]) >= largeList }
 
-// Gzip returns the payload as a gzip stream. Only a large list in it is compressed.
-func (p *Payload) Gzip() Gzipped {
+// Gzip marks the payload as [Gzipped].
+func (p *Payload) Gzip() *Gzipped { return (*Gzipped)(p) }
+
+// marshal uses a pooled buffer for a list: it would be a fifth of the garbage of a push.
+func (g *Gzipped) marshal() mem.Buffer {
+	p := (*Payload)(g)
 	head, _ := p.head()
 	if !p.HasLargeList() {
-		return gzipAround(head, nil, nil, p.JSON())
+		return mem.SliceBuffer(appendGzip(nil, head, nil, nil, p.JSON()))
 	}
-	return gzipAround(append(head, p.Body[0]...), p.Body[1], deflated(p.list, slotGRPC, p.Body[1]), p.Body[2])
+	head = append(head, p.Body[0]...)
+	blocks, pool := deflated(p.list, slotGRPC, p.Body[1]), mem.DefaultBufferPool()
+	b := pool.Get(len(head) + len(blocks) + len(p.Body[2]) + gzipFraming)
+	*b = appendGzip((*b)[:0], head, p.Body[1], blocks, p.Body[2])
+	return mem.NewBuffer(b, pool)
 }
 
 // GzipHTTP returns [ServiceInfoHTTP] between head and tail as a gzip stream, or nil if the list
@@ -90,5 +103,5 @@ func GzipHTTP(head string, info *naming.ServiceInfo, tail string) []byte {
 	if len(list) < largeList {
 		return nil
 	}
-	return gzipAround([]byte(head), list, deflated(info, slotHTTP, list), []byte(tail))
+	return appendGzip(nil, []byte(head), list, deflated(info, slotHTTP, list), []byte(tail))
 }

@@ -54,8 +54,8 @@ func TestPayload_GzipHasTheSameContent(t *testing.T) {
 	for _, p := range payloads {
 		plain, err := wire.Codec{}.Marshal(p)
 		require.NoError(t, err)
-		require.True(t, wire.IsGzip(p.Gzip()))
-		require.Equal(t, plain.Materialize(), gunzip(t, p.Gzip()))
+		require.True(t, wire.IsGzip(marshal(t, p.Gzip())))
+		require.Equal(t, plain.Materialize(), gunzip(t, marshal(t, p.Gzip())))
 	}
-	require.Less(t, len(wire.NotifySubscriber("10.0.0.1", 1, listOf(50)).Gzip()), 1000)
+	require.Less(t, len(marshal(t, wire.NotifySubscriber("10.0.0.1", 1, listOf(50)).Gzip())), 1000)
 }

@@ -3,6 +3,7 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/grpc/mem"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -12,13 +13,26 @@ import (
 
 // Payload is the one message of the gRPC protocol.
 type Payload struct {
-	Type     string            // class name of the JSON in Body
-	ClientIP string            // address that the sender reports; may be empty
-	Headers  map[string]string // nil when there are none
+	Type     string   // class name of the JSON in Body
+	ClientIP string   // address that the sender reports; may be empty
+	Headers  []Header // nil when there are none
 	// Body is JSON in consecutive pieces. A received payload has at most one.
 	Body [][]byte
 
 	list *naming.ServiceInfo // if set, Body has three pieces, and the second encodes this list
+}
+
+// Header is a header of a payload. For so few, a map would cost more than the check of a login.
+type Header struct{ Name, Value string }
+
+// Header returns the value of the last header with a name, or "".
+func (p *Payload) Header(name string) string {
+	for _, h := range slices.Backward(p.Headers) {
+		if h.Name == name {
+			return h.Value
+		}
+	}
+	return ""
 }
 
 // JSON returns the body in one piece; it may be empty.
@@ -56,8 +70,8 @@ func (Codec) Name() string { return "proto" }
 
 // Marshal writes a *Payload or [Gzipped]. The pieces of a body are not copied.
 func (Codec) Marshal(v any) (mem.BufferSlice, error) {
-	if b, ok := v.(Gzipped); ok {
-		return mem.BufferSlice{mem.SliceBuffer(b)}, nil
+	if g, ok := v.(*Gzipped); ok {
+		return mem.BufferSlice{g.marshal()}, nil
 	}
 	p, ok := v.(*Payload)
 	if !ok {
@@ -88,7 +102,8 @@ func (p *Payload) head() (head []byte, body int) {
 		meta = protowire.AppendTag(meta, fieldType, protowire.BytesType)
 		meta = protowire.AppendString(meta, p.Type)
 	}
-	for k, value := range p.Headers {
+	for _, h := range p.Headers {
+		k, value := h.Name, h.Value
 		meta = protowire.AppendTag(meta, fieldHeaders, protowire.BytesType)
 		entry := protowire.SizeTag(fieldMapKey) + protowire.SizeBytes(len(k)) + protowire.SizeTag(fieldMapValue) + protowire.SizeBytes(len(value))
 		meta = protowire.AppendVarint(meta, uint64(entry))
@@ -114,6 +129,9 @@ func (p *Payload) head() (head []byte, body int) {
 
 // smallBody is the size up to which one copied buffer is cheaper than several.
 const smallBody = 512
+
+// maxHeaders limits the memory of a payload: an empty header takes two bytes on the wire.
+const maxHeaders = 1000
 
 var errMalformed = errors.New("malformed payload")
 
@@ -165,10 +183,10 @@ func (p *Payload) metadataField(num protowire.Number, value []byte) error {
 		if err != nil {
 			return err
 		}
-		if p.Headers == nil {
-			p.Headers = make(map[string]string)
+		if len(p.Headers) == maxHeaders {
+			return fmt.Errorf("%w: more than %d headers", errMalformed, maxHeaders)
 		}
-		p.Headers[k] = val
+		p.Headers = append(p.Headers, Header{k, val})
 	}
 	return nil
 }

@@ -106,7 +106,7 @@ func fromProtobuf(t *testing.T, d protoreflect.MessageDescriptor, b []byte) plai
 	return p
 }
 
-func marshal(t *testing.T, p *wire.Payload) []byte {
+func marshal(t *testing.T, p any) []byte {
 	t.Helper()
 	b, err := wire.Codec{}.Marshal(p)
 	require.NoError(t, err)
@@ -128,7 +128,10 @@ func TestPayload_AgreesWithProtobuf(t *testing.T) {
 				delete(headers, k)
 			}
 		}
-		p := &wire.Payload{Type: typ, ClientIP: clientIP, Headers: headers}
+		p := &wire.Payload{Type: typ, ClientIP: clientIP}
+		for name, value := range headers {
+			p.Headers = append(p.Headers, wire.Header{Name: name, Value: value})
+		}
 		for _, part := range body {
 			p.Body = append(p.Body, []byte(part))
 		}
@@ -144,7 +147,11 @@ func TestPayload_AgreesWithProtobuf(t *testing.T) {
 		}
 		for _, b := range [][]byte{written, toProtobuf(d, want)} {
 			back := unmarshal(t, b)
-			if back.Type != typ || back.ClientIP != clientIP || !maps.Equal(back.Headers, headers) ||
+			read := make(map[string]string)
+			for _, h := range back.Headers {
+				read[h.Name] = back.Header(h.Name)
+			}
+			if back.Type != typ || back.ClientIP != clientIP || !maps.Equal(read, headers) ||
 				string(back.JSON()) != joined || len(back.Body) > 1 {
 				return false
 			}
@@ -177,7 +184,7 @@ func TestPayload_BytesOfTheProtocol(t *testing.T) {
 			`{"headers":{},"abilityTable":{"supportPersistentInstanceByGrpc":true},"module":"internal"}`,
 		},
 		"4 InstanceRequest": {
-			&wire.Payload{Type: "InstanceRequest", ClientIP: "10.0.0.7", Headers: map[string]string{"app": "unknown"}},
+			&wire.Payload{Type: "InstanceRequest", ClientIP: "10.0.0.7", Headers: []wire.Header{{Name: "app", Value: "unknown"}}},
 			"122b1a0f" + hex.EncodeToString([]byte("InstanceRequest")) + "3a0e0a03" + hex.EncodeToString([]byte("app")) + "1207" +
 				hex.EncodeToString([]byte("unknown")) + "4208" + hex.EncodeToString([]byte("10.0.0.7")) + "1a9502129202",
 			instance,
@@ -242,7 +249,7 @@ func TestPayload_EmptyAndUnknown(t *testing.T) {
 	metadata := unknown(text(text(text(unknown(nil), 3, "T"), 8, "10.0.0.1"), 7, string(entry)))
 	body := unknown(text(text(unknown(nil), 1, "a type_url"), 2, "{}"))
 	got := unmarshal(t, unknown(text(text(unknown(nil), 2, string(metadata)), 3, string(body))))
-	require.Equal(t, &wire.Payload{Type: "T", ClientIP: "10.0.0.1", Headers: map[string]string{"k": "v"}, Body: [][]byte{[]byte("{}")}}, got)
+	require.Equal(t, &wire.Payload{Type: "T", ClientIP: "10.0.0.1", Headers: []wire.Header{{Name: "k", Value: "v"}}, Body: [][]byte{[]byte("{}")}}, got)
 
 	// A message in two pieces is merged; of a value given twice the last counts.
 	got = unmarshal(t, text(text(nil, 2, string(text(text(nil, 3, "first"), 8, "ip"))), 2, string(text(nil, 3, "second"))))
@@ -252,7 +259,7 @@ func TestPayload_EmptyAndUnknown(t *testing.T) {
 }
 
 func TestPayload_Malformed(t *testing.T) {
-	whole := marshal(t, &wire.Payload{Type: "T", ClientIP: "ip", Headers: map[string]string{"k": "v"}, Body: [][]byte{[]byte("{}")}})
+	whole := marshal(t, &wire.Payload{Type: "T", ClientIP: "ip", Headers: []wire.Header{{Name: "k", Value: "v"}}, Body: [][]byte{[]byte("{}")}})
 	ends := 0
 	for n := range whole {
 		if new(wire.Payload).Unmarshal(whole[:n]) == nil {
@@ -298,4 +305,11 @@ func TestPayload_LargeBodiesAreNotCopied(t *testing.T) {
 	for n, part := range parts {
 		require.Same(t, &part[0], &out[n+1].ReadOnlyData()[0])
 	}
+}
+
+func TestPayload_RepeatedHeaders(t *testing.T) {
+	twice := &wire.Payload{Headers: []wire.Header{{Name: "k", Value: "first"}, {Name: "k", Value: "last"}}}
+	require.Equal(t, "last", unmarshal(t, marshal(t, twice)).Header("k"), "as in a protobuf map")
+	many := marshal(t, &wire.Payload{Headers: make([]wire.Header, 1001)})
+	require.ErrorContains(t, new(wire.Payload).Unmarshal(many), "more than 1000 headers")
 }

@@ -21,7 +21,7 @@ func Datagram(seq uint64, info *naming.ServiceInfo) []byte {
 	if len(shared)+len(tail) < largeDatagram {
 		return slices.Concat(shared, tail)
 	}
-	return gzipAround(nil, shared, deflated(info, slotUDP, shared), tail)
+	return appendGzip(nil, nil, shared, deflated(info, slotUDP, shared), tail)
 }
 
 // DatagramChallenge returns a datagram without a list. Clients acknowledge it as one of a type that

@@ -31,7 +31,7 @@ const (
 // conn is one client connection over gRPC.
 type conn struct {
 	cc       *grpc.ClientConn
-	login    map[string]string // headers of each request; nil: none
+	login    []wire.Header // of each request; nil: none
 	stream   grpc.ClientStream
 	cancel   context.CancelFunc
 	received atomic.Int64 // bytes from the network
@@ -106,7 +106,7 @@ func connect(ctx context.Context, server string) (*conn, error) {
 		return nil, err
 	}
 	if token, _ := address(server); token != "" {
-		c.login = map[string]string{"accessToken": token}
+		c.login = []wire.Header{{Name: "accessToken", Value: token}}
 	}
 	if err := c.setUp(ctx); err != nil {
 		c.close()
