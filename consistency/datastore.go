@@ -28,12 +28,12 @@ type service struct {
 	key        naming.ServiceKey
 	publishers map[string][]record // no entry is empty
 	instances  int
-	records    map[recordName]storedValue
+	records    map[string]map[string]*storedValue // by collection and name; no collection is empty
 	// Decoded from records.
 	settings  *naming.Settings
 	overrides map[naming.InstanceKey]*naming.Override
 	clusters  map[string]*naming.Cluster
-	verdicts  map[naming.InstanceKey]*naming.Verdict
+	verdicts  map[string]*naming.Verdict // by record name, without those of passed checks
 	// doubled is set when a reader found one address with several publishers: then an
 	// equal registration can still change which of them is shown.
 	doubled  bool
@@ -142,7 +142,7 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 		rows = append(rows, records...)
 	}
 	out := naming.Service{Key: k, Settings: s.settings}
-	out.Overrides, out.Clusters, out.Verdicts = maps.Clone(s.overrides), maps.Clone(s.clusters), maps.Clone(s.verdicts)
+	out.Overrides, out.Clusters, out.Verdicts = maps.Clone(s.overrides), maps.Clone(s.clusters), s.allVerdicts()
 	revision, doubled := s.revision, s.doubled
 	d.mu.RUnlock()
 
@@ -320,7 +320,9 @@ func sameRecords(a, b *service) bool {
 	if a == nil || b == nil {
 		return (a == nil || len(a.records) == 0) && (b == nil || len(b.records) == 0)
 	}
-	return maps.EqualFunc(a.records, b.records, func(x, y storedValue) bool { return bytes.Equal(x.value, y.value) })
+	return maps.EqualFunc(a.records, b.records, func(a, b map[string]*storedValue) bool {
+		return maps.EqualFunc(a, b, func(x, y *storedValue) bool { return bytes.Equal(x.value, y.value) })
+	})
 }
 
 // recordsOf returns one record per key; of two instances with one key the later one wins.

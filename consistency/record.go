@@ -49,30 +49,28 @@ type Record struct {
 	Value   []byte
 }
 
-// recordName and storedValue are a record within a service. They take a third of the memory of a
-// key and a Record.
-type (
-	recordName  struct{ collection, name string }
-	storedValue struct {
-		version uint64
-		value   []byte
-	}
-)
+// storedValue is a record without its key.
+type storedValue struct {
+	version uint64
+	value   []byte
+}
 
 // record returns a record; its version is 0 if there is none.
-func (s *service) record(k recordName) Record {
-	v, ok := s.records[k]
+func (s *service) record(collection, name string) Record {
+	v, ok := s.records[collection][name]
 	if !ok {
 		return Record{}
 	}
-	return Record{RecordKey{k.collection, s.key, k.name}, v.version, v.value}
+	return Record{RecordKey{collection, s.key, name}, v.version, v.value}
 }
 
 // allRecords iterates over the records in no particular order.
 func (s *service) allRecords(yield func(Record) bool) {
-	for k := range s.records {
-		if !yield(s.record(k)) {
-			return
+	for collection, names := range s.records {
+		for name := range names {
+			if !yield(s.record(collection, name)) {
+				return
+			}
 		}
 	}
 }
@@ -171,10 +169,9 @@ func (d *DataStore) Update(u Update, version uint64) error {
 
 func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err error) {
 	s, shared := d.recordsOf(u.Service, u.Collection), u.Service == (naming.ServiceKey{})
-	name := recordName{u.Collection, u.Name}
 	var old Record
 	if s != nil {
-		old = s.record(name)
+		old = s.record(u.Collection, u.Name)
 	}
 	if u.IfVersion != nil && *u.IfVersion != old.Version {
 		return false, fmt.Errorf("%w: record %s/%s", ErrConflict, u.Collection, u.Name)
@@ -190,13 +187,16 @@ func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err er
 	case s == nil:
 		s = d.createLocked(u.Service)
 	}
-	if s.records == nil {
-		s.records = make(map[recordName]storedValue, 1)
+	var stored *storedValue
+	if value != nil {
+		stored = &storedValue{version, value}
 	}
-	if value == nil {
-		delete(s.records, name)
-	} else {
-		s.records[name] = storedValue{version, value}
+	if s.records == nil {
+		s.records = make(map[string]map[string]*storedValue, 1)
+	}
+	s.records[u.Collection] = with(s.records[u.Collection], u.Name, stored)
+	if len(s.records[u.Collection]) == 0 {
+		delete(s.records, u.Collection)
 	}
 	s.read(u.RecordKey, value)
 	if !shared {
@@ -218,10 +218,29 @@ func (s *service) read(k RecordKey, value []byte) {
 			s.overrides = with(s.overrides, key, decode[naming.Override](value))
 		}
 	case CollectionVerdicts:
-		if key, err := naming.ParseInstanceKey(k.Name); err == nil {
-			s.verdicts = with(s.verdicts, key, decode[naming.Verdict](value))
+		v := decode[naming.Verdict](value)
+		if v != nil && v.Healthy && !v.Operator {
+			v = nil // see allVerdicts
+		}
+		s.verdicts = with(s.verdicts, k.Name, v)
+	}
+}
+
+// allVerdicts returns the verdicts by instance. Nearly all of them say that a check has passed. To
+// save memory these are not kept decoded, and come without their time and nodes. A verdict that this
+// program cannot read counts as passed.
+func (s *service) allVerdicts() map[naming.InstanceKey]*naming.Verdict {
+	names := s.records[CollectionVerdicts]
+	if len(names) == 0 {
+		return nil
+	}
+	out, passed := make(map[naming.InstanceKey]*naming.Verdict, len(names)), &naming.Verdict{Healthy: true}
+	for name := range names {
+		if key, err := naming.ParseInstanceKey(name); err == nil {
+			out[key] = cmp.Or(s.verdicts[name], passed)
 		}
 	}
+	return out
 }
 
 func decode[T any](value []byte) *T {
@@ -250,7 +269,7 @@ func (d *DataStore) Record(k RecordKey) Record {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	if s := d.recordsOf(k.Service, k.Collection); s != nil {
-		return s.record(recordName{k.Collection, k.Name})
+		return s.record(k.Collection, k.Name)
 	}
 	return Record{}
 }

@@ -135,6 +135,19 @@ func TestChecks_SlowAnswers(t *testing.T) {
 	checksAre(t, "up", count, n)
 }
 
+// check-rate lengthens the interval of stable targets, here to five minutes. It does not delay the
+// probes that confirm a failure.
+func TestChecks_RateDoesNotDelayAVerdict(t *testing.T) {
+	t.Parallel()
+	n, s := StartNode(t, WithArgs("--bind", "127.0.0.1", "--check-rate", "1")), newService(t)
+	port := portOf(acceptAt(t, "0.0.0.0", 0))
+	registerHosts(t, newService(t), port, 300, n)
+	registerHosts(t, s, port, 1, n)
+	checksAre(t, "up", 300, n) // equal addresses share a target
+	checkWith(t, n, s, "HTTP") // which the target does not speak
+	checksAre(t, "down", 1, n)
+}
+
 // A node without a network cannot know whether its targets are alive.
 func TestChecks_StandaloneNodeWithoutNetwork(t *testing.T) {
 	t.Parallel()

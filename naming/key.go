@@ -67,12 +67,13 @@ func (k InstanceKey) String() string { return k.Cluster + " " + k.IP + " " + str
 
 // ParseInstanceKey reads the text that [InstanceKey.String] returns.
 func ParseInstanceKey(s string) (InstanceKey, error) {
-	parts := strings.Split(s, " ")
-	if len(parts) != 3 {
+	cluster, rest, _ := strings.Cut(s, " ")
+	ip, number, ok := strings.Cut(rest, " ")
+	if !ok {
 		return InstanceKey{}, fmt.Errorf("%q is not the key of an instance", s)
 	}
-	port, err := strconv.Atoi(parts[2])
-	return InstanceKey{Cluster: parts[0], IP: parts[1], Port: port}, err
+	port, err := strconv.Atoi(number)
+	return InstanceKey{Cluster: cluster, IP: ip, Port: port}, err
 }
 
 // Address returns "ip:port". An IPv6 address has no brackets, as in the Nacos protocols.

@@ -140,7 +140,7 @@ type Service struct {
 	Clusters  map[string]*Cluster       // by name; may be nil
 	Instances []*Instance               // sorted by key, without duplicates; shared, do not change
 	Overrides map[InstanceKey]*Override // may be nil, and may have keys without an instance
-	Verdicts  map[InstanceKey]*Verdict  // the same
+	Verdicts  map[InstanceKey]*Verdict  // the same; a passed check has only Healthy
 }
 
 // ClusterOf returns the settings of a cluster, or the defaults.

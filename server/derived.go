@@ -121,7 +121,7 @@ func (c Config) checks(members *distro.Members) checks.Config {
 		out.NodePort = func(a netip.AddrPort) bool {
 			port := int(a.Port())
 			return slices.ContainsFunc(members.Alive(), func(m distro.Member) bool {
-				return m.IP == a.Addr().String() && (port == m.RaftPort || port == m.PeerPort || port == m.GossipPort)
+				return (port == m.RaftPort || port == m.PeerPort || port == m.GossipPort) && m.IP == a.Addr().String()
 			})
 		}
 	}

@@ -103,7 +103,7 @@ type Checker struct {
 
 	mu       sync.Mutex
 	running  bool
-	services map[naming.ServiceKey]map[naming.InstanceKey]*target
+	services map[naming.ServiceKey][]check
 	targets  map[endpoint]*target
 	hosts    map[string]*host
 	active   int       // goroutines with probes
@@ -135,33 +135,44 @@ type target struct {
 	host  *host
 	uses  []use
 	judge judge
-	known bool      // it has passed a probe
-	slot  time.Time // earliest next probe while it is not known; zero: none reserved
-	turn  int       // number of the planned probe
-	busy  bool      // it is being probed
-	soon  bool      // and again at once
+
+	next  instant // of the planned probe
+	slot  instant // earliest next probe while it is not known; zero: none reserved
+	known bool    // it has passed a probe
+	busy  bool    // it is being probed
+	soon  bool    // and again at once
 	gone  bool
 
-	last  Result
-	event string // of operators' interest, until it ends
-	took  time.Duration
-	at    time.Time // of the last probe
-	next  time.Time
+	// The last probe.
+	class  Class
+	reason string
+	event  string // of operators' interest, until it ends
+	took   time.Duration
+	at     instant
 }
 
 // use is an instance at an endpoint.
 type use struct {
-	service    naming.ServiceKey
-	instance   naming.InstanceKey
+	service    unique.Handle[naming.ServiceKey]
+	instance   *naming.Instance
 	shown      health
 	registered int64 // see naming.Verdict
+}
+
+// same reports whether two uses are of the same instance.
+func (u use) same(o use) bool { return u.service == o.service && u.instance.Key() == o.instance.Key() }
+
+// check is an instance of a service with its target.
+type check struct {
+	instance *naming.Instance
+	target   *target
 }
 
 // host has the targets of one address.
 type host struct {
 	targets int
-	next    time.Time // of most targets
-	free    time.Time // next slot for a target that is not known
+	next    instant // of most targets
+	free    instant // next slot for a target that is not known
 }
 
 // contact is an address that has sent this node something.
@@ -189,7 +200,7 @@ func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func(
 	c := &Checker{
 		cfg: cfg, store: store, cluster: cluster, timers: timers, switches: switches, remote: remote, log: log.With("component", "checks"),
 		prober: newProber(g.permit, min(maxIdle, cfg.InFlight/2)), seed: maphash.MakeSeed(), guests: make(chan struct{}, cfg.InFlight), notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst),
-		planned: make(map[naming.ServiceKey]bool), services: make(map[naming.ServiceKey]map[naming.InstanceKey]*target),
+		planned: make(map[naming.ServiceKey]bool), services: make(map[naming.ServiceKey][]check),
 		targets: make(map[endpoint]*target), hosts: make(map[string]*host), workCh: make(chan *target),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
@@ -274,18 +285,23 @@ func (c *Checker) review(svc naming.ServiceKey) {
 	if !c.running {
 		return
 	}
-	now, old, current := time.Now(), c.services[svc], make(map[naming.InstanceKey]*target)
+	now, service, old := time.Now(), unique.Make(svc), make(map[naming.InstanceKey]check, len(c.services[svc]))
+	for _, x := range c.services[svc] {
+		old[x.instance.Key()] = x
+	}
+	var current []check
 	for _, i := range s.Instances {
 		k, settings := i.Key(), s.ClusterOf(i.Cluster)
 		if i.Ephemeral || settings.Checker.Type == naming.CheckNone || !c.cluster.Probes(i.IP) {
 			continue
 		}
-		current[k] = c.use(endpointOf(i, settings), use{service: svc, instance: k}, s.Verdicts[k], old[k], now)
-	}
-	for k, t := range old {
-		if current[k] != t {
-			c.leave(t, svc, k)
+		t := c.use(endpointOf(i, settings), use{service: service, instance: i}, s.Verdicts[k], old[k].target, now)
+		if current = append(current, check{i, t}); t == old[k].target {
+			delete(old, k)
 		}
+	}
+	for _, x := range old {
+		c.leave(x.target, use{service: service, instance: x.instance})
 	}
 	if c.services[svc] = current; len(current) == 0 {
 		delete(c.services, svc)
@@ -326,7 +342,7 @@ func (c *Checker) use(e endpoint, u use, v *naming.Verdict, before *target, now 
 			c.schedule(t, now, firstProbe+spread)
 		}
 	}
-	n := slices.IndexFunc(t.uses, func(o use) bool { return o.service == u.service && o.instance == u.instance })
+	n := slices.IndexFunc(t.uses, u.same)
 	if n < 0 {
 		t.uses = append(t.uses, u)
 		return t
@@ -343,8 +359,8 @@ func (c *Checker) use(e endpoint, u use, v *naming.Verdict, before *target, now 
 }
 
 // leave removes an instance from a target.
-func (c *Checker) leave(t *target, svc naming.ServiceKey, k naming.InstanceKey) {
-	t.uses = slices.DeleteFunc(t.uses, func(u use) bool { return u.service == svc && u.instance == k })
+func (c *Checker) leave(t *target, u use) {
+	t.uses = slices.DeleteFunc(t.uses, u.same)
 	if len(t.uses) > 0 {
 		return
 	}
@@ -380,34 +396,31 @@ func (c *Checker) schedule(t *target, now time.Time, delay time.Duration) {
 		t.soon = true
 		return
 	}
-	t.turn++
-	turn := t.turn
-	t.next = now.Add(delay)
-	c.timers.At(t.next, func(now time.Time) { c.due(t, turn, now) })
+	next := instantOf(now.Add(delay))
+	t.next = next
+	c.timers.At(next.time(), func(now time.Time) { c.due(t, next, now) })
 }
 
 // due starts a probe, or has it wait for a goroutine.
-func (c *Checker) due(t *target, turn int, now time.Time) {
+func (c *Checker) due(t *target, planned instant, now time.Time) {
 	off := !c.switches().HealthCheckEnabled
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case t.gone || t.turn != turn || !c.running:
+	case t.gone || t.busy || t.next != planned || !c.running:
 		return
 	case off:
 		c.schedule(t, now, defaultInterval)
 		return
-	case !t.known && t.slot.IsZero():
-		if t.slot = now; t.host.free.After(now) {
-			t.slot = t.host.free
-		}
-		t.host.free = t.slot.Add(unknownSpacing)
+	case !t.known && t.slot == 0:
+		t.slot = max(instantOf(now), t.host.free)
+		t.host.free = t.slot + instant(unknownSpacing)
 	}
-	if t.slot.After(now) {
-		c.schedule(t, now, t.slot.Sub(now))
+	if wait := t.slot.time().Sub(now); wait > 0 {
+		c.schedule(t, now, wait)
 		return
 	}
-	t.slot, t.busy = time.Time{}, true
+	t.slot, t.busy = 0, true
 	if c.active >= c.cfg.InFlight {
 		c.waiting = append(c.waiting, t)
 		return
@@ -467,9 +480,9 @@ func (c *Checker) probe(t *target) {
 		c.mu.Unlock()
 		return
 	}
-	c.metrics.late.Observe(began.Sub(t.next).Seconds())
+	c.metrics.late.Observe(began.Sub(t.next.time()).Seconds())
 	p, first := t.judge.plan(began, r), t.uses[0]
-	contact := t.judge.bad > 0 && c.contacted(t.ip, t.judge.badAt) // a later one can follow the end of a failure of this node's network
+	contact := t.judge.bad > 0 && c.contacted(t.ip, t.judge.badAt.time()) // a later one can follow the end of a failure of this node's network
 	c.mu.Unlock()
 	own, others := c.ask(t, p, first)
 	now := time.Now()
@@ -494,13 +507,13 @@ func (c *Checker) probe(t *target) {
 	}
 	out := t.judge.take(now, r, p, own, others, state)
 	if out.event != t.event && out.event != "" && c.notices.Allow() {
-		c.log.Warn("a health check does not count as usual", "why", describe[out.event], "event", out.event, "service", first.service.String(), "instance", first.instance.Address(), "result", own.Text, "helper", t.judge.helper)
+		c.log.Warn("a health check does not count as usual", "why", describe[out.event], "event", out.event, "service", first.service.Value().String(), "instance", first.instance.Key().Address(), "result", own.Text, "helper", t.judge.helper)
 	}
 	t.event = out.event
 	if t.judge.helper != "" && out.event == "" {
 		t.event = eventDisputed
 	}
-	t.last, t.took, t.at = own, now.Sub(began), now
+	t.class, t.reason, t.took, t.at = own.Class, own.Text, now.Sub(began), instantOf(now)
 	uses := slices.Clone(t.uses)
 	c.mu.Unlock()
 
@@ -515,7 +528,7 @@ func (c *Checker) probe(t *target) {
 			c.log.Warn("health checks run less often than configured: raise check-rate or add nodes", "targets", len(c.targets), "interval", c.shortest())
 		})
 	}
-	if out.next > secondProbe {
+	if !t.judge.pending(r) {
 		out.next = max(out.next, c.shortest())
 	}
 	c.again(t, began, t.host.together(began, out.next))
@@ -535,11 +548,11 @@ func (c *Checker) again(t *target, began time.Time, delay time.Duration) {
 // together returns the delay until the next probe of a target, which is when the others of the host are
 // probed, if that is about the same: a dead host is then noticed for all at once, and clients get one push.
 func (h *host) together(now time.Time, delay time.Duration) time.Duration {
-	if wait := h.next.Sub(now); wait > delay/2 && wait < delay*3/2 {
+	if wait := h.next.time().Sub(now); wait > delay/2 && wait < delay*3/2 {
 		return wait
 	}
 	delay = time.Duration(float64(delay) * (0.9 + rand.Float64()/5)) //nolint:gosec // no secret
-	h.next = now.Add(delay)
+	h.next = instantOf(now.Add(delay))
 	return delay
 }
 
@@ -551,7 +564,7 @@ func (c *Checker) ask(t *target, p plan, u use) (own Result, others []Result) {
 	ctx, cancel := context.WithTimeout(c.ctx, 2*c.timeout(t.checker.Value()))
 	defer cancel()
 	if !p.own {
-		own = c.cluster.Probe(ctx, p.helper, u.service, u.instance)
+		own = c.cluster.Probe(ctx, p.helper, u.service.Value(), u.instance.Key())
 		own.Node = p.helper
 		return own, nil
 	}
@@ -560,7 +573,7 @@ func (c *Checker) ask(t *target, p plan, u use) (own Result, others []Result) {
 	others = make([]Result, len(nodes))
 	for n, node := range nodes {
 		wg.Go(func() {
-			others[n] = c.cluster.Probe(ctx, node, u.service, u.instance)
+			others[n] = c.cluster.Probe(ctx, node, u.service.Value(), u.instance.Key())
 			others[n].Node = node
 		})
 	}
@@ -622,7 +635,7 @@ func (c *Checker) note(t *target, r Result, now time.Time) {
 func (c *Checker) contacted(ip string, since time.Time) bool {
 	return c.remote().After(since) || slices.ContainsFunc(c.heard[:], func(h contact) bool {
 		address, err := netip.ParseAddr(h.ip)
-		return h.ip != ip && h.at.After(since) && !since.IsZero() && (err != nil || !address.IsLoopback())
+		return h.ip != ip && h.at.After(since) && (err != nil || !address.IsLoopback())
 	})
 }
 
@@ -648,19 +661,19 @@ func (c *Checker) write(uses []use, want health, own Result, others []Result, no
 		}
 		value, err := json.Marshal(verdict)
 		if err == nil {
-			key := consistency.VerdictKey(u.service, u.instance)
+			key := consistency.VerdictKey(u.service.Value(), u.instance.Key())
 			ctx, cancel := context.WithTimeout(c.ctx, writeTimeout)
 			err = c.store.Update(ctx, consistency.Update{RecordKey: key, Value: value})
 			cancel()
 		}
 		if err != nil {
-			c.log.Debug("verdict is not stored yet", "service", u.service.String(), "instance", u.instance.Address(), "err", err)
+			c.log.Debug("verdict is not stored yet", "service", u.service.Value().String(), "instance", u.instance.Key().Address(), "err", err)
 			done = false
 			continue
 		}
 		c.metrics.verdicts.WithLabelValues(want.String()).Inc()
 		if u.shown != unknown || want == unhealthy {
-			c.log.Info("health changed", "event", want.String(), "service", u.service.String(), "instance", u.instance.Address(), "reason", verdict.Reason, "nodes", verdict.Nodes)
+			c.log.Info("health changed", "event", want.String(), "service", u.service.Value().String(), "instance", u.instance.Key().Address(), "reason", verdict.Reason, "nodes", verdict.Nodes)
 		}
 	}
 	return done

@@ -66,11 +66,11 @@ type judge struct {
 
 	passed, failed, bad int // in a row; bad: degraded or no answer
 	wait                time.Duration
-	askedAt             time.Time // all nodes
-	missingAt           time.Time // a node was asked and did not say what it found; zero: all did
-	badAt               time.Time // the first of the bad results in a row
-	falls               int       // changes to unhealthy without a pause of calmTime
-	fellAt              time.Time
+	askedAt             instant // all nodes
+	missingAt           instant // a node was asked and did not say what it found; zero: all did
+	badAt               instant // the first of the bad results in a row
+	falls               int     // changes to unhealthy without a pause of calmTime
+	fellAt              instant
 }
 
 // plan selects the nodes that probe next.
@@ -82,7 +82,7 @@ type plan struct {
 // plan returns the nodes that probe next: all of them if the result can make the target unhealthy.
 func (j *judge) plan(now time.Time, r rules) plan {
 	decides := j.shown != unhealthy && (j.failed > 0 || j.bad >= r.fall-1)
-	overdue := now.Sub(j.askedAt) >= askInterval
+	overdue := now.Sub(j.askedAt.time()) >= askInterval
 	switch {
 	case j.helper != "" && !decides && !overdue:
 		return plan{helper: j.helper}
@@ -109,10 +109,10 @@ type outcome struct {
 func (j *judge) take(now time.Time, r rules, p plan, own Result, others []Result, at standing) outcome {
 	out := outcome{want: j.shown, next: r.pending}
 	if p.all {
-		j.askedAt = now
+		j.askedAt = instantOf(now)
 	}
 	if !p.own && own.Class <= Misconfigured { // the helper is gone
-		j.askedAt = time.Time{}
+		j.askedAt = 0
 		return out
 	}
 	missing, witness := false, ""
@@ -149,10 +149,10 @@ func (j *judge) take(now time.Time, r rules, p plan, own Result, others []Result
 // pass counts a passed probe.
 func (j *judge) pass(now time.Time, r rules, out *outcome) {
 	stable := j.failed == 0 && j.bad == 0
-	j.failed, j.bad, j.missingAt, j.reached = 0, 0, time.Time{}, true
+	j.failed, j.bad, j.missingAt, j.reached = 0, 0, 0, true
 	j.passed++
 	need := r.rise
-	if now.Sub(j.fellAt) >= calmTime {
+	if now.Sub(j.fellAt.time()) >= calmTime {
 		j.falls = 0
 	}
 	for range min(j.falls-calmFalls, 3) {
@@ -170,8 +170,8 @@ func (j *judge) pass(now time.Time, r rules, out *outcome) {
 
 // fail counts another result.
 func (j *judge) fail(now time.Time, r rules, p plan, own Result, missing bool, at standing, out outcome) outcome {
-	if j.passed > 0 || j.badAt.IsZero() {
-		j.badAt = now
+	if j.passed > 0 || j.badAt == 0 {
+		j.badAt = instantOf(now)
 	}
 	stable := j.passed == 0
 	j.passed = 0
@@ -188,7 +188,7 @@ func (j *judge) fail(now time.Time, r rules, p plan, own Result, missing bool, a
 	}
 	if j.shown == unhealthy {
 		out.next = j.relax(r, stable)
-		if own.Class == NoAnswer && now.Sub(j.badAt) > time.Minute {
+		if own.Class == NoAnswer && now.Sub(j.badAt.time()) > time.Minute {
 			out.next = max(out.next, r.silent)
 		}
 		return out
@@ -199,25 +199,25 @@ func (j *judge) fail(now time.Time, r rules, p plan, own Result, missing bool, a
 		}
 		return out
 	}
-	if missing && j.missingAt.IsZero() {
-		j.missingAt = now
+	if missing && j.missingAt == 0 {
+		j.missingAt = instantOf(now)
 	}
 	switch {
 	case !p.all, at.calm: // ask first
-	case missing && now.Sub(j.missingAt) < patience:
+	case missing && now.Sub(j.missingAt.time()) < patience:
 	case own.Class == NoAnswer && !at.contact:
 		out.event = eventFrozen
 	default:
-		if now.Sub(j.fellAt) >= calmTime {
+		if now.Sub(j.fellAt.time()) >= calmTime {
 			j.falls = 0
 		}
-		if j.fellAt.Before(j.badAt) { // otherwise it could not be stored the last time
+		if j.fellAt < j.badAt { // otherwise it could not be stored the last time
 			j.falls++
 		}
 		if j.falls > calmFalls {
 			out.event = eventFlapping
 		}
-		j.fellAt, j.helper, j.missingAt = now, "", time.Time{}
+		j.fellAt, j.helper, j.missingAt = instantOf(now), "", 0
 		out.want = unhealthy
 	}
 	return out
@@ -234,9 +234,17 @@ func (j *judge) relax(r rules, stable bool) time.Duration {
 	return j.wait
 }
 
+// pending reports whether the last results contradict the health that clients see.
+func (j *judge) pending(r rules) bool {
+	if j.shown == unhealthy {
+		return j.passed > 0
+	}
+	return j.failed+j.bad > 0 && (j.reached || r.strict)
+}
+
 // restart forgets what was found before a pause of this process.
 func (j *judge) restart() {
-	j.passed, j.failed, j.bad, j.missingAt, j.badAt = 0, 0, 0, time.Time{}, time.Time{}
+	j.passed, j.failed, j.bad, j.missingAt, j.badAt = 0, 0, 0, 0, 0
 }
 
 // The events that operators can look for.

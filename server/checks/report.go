@@ -2,6 +2,8 @@ package checks
 
 import (
 	"cmp"
+	"encoding/json"
+	"rollcall/consistency"
 	"slices"
 	"time"
 
@@ -31,6 +33,20 @@ func (t *target) state() string {
 // States returns what this node probes, sorted. An empty name selects all services of a namespace, an
 // empty key all.
 func (c *Checker) States(svc naming.ServiceKey) []wire.CheckState {
+	out := c.states(svc)
+	for n, s := range out {
+		key := consistency.VerdictKey(naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.Service},
+			naming.InstanceKey{Cluster: s.Cluster, IP: s.IP, Port: s.Port})
+		if v := new(naming.Verdict); json.Unmarshal(c.store.Record(key).Value, v) == nil && !v.Operator {
+			out[n].SinceMs = v.SinceMs
+		}
+	}
+	slices.SortFunc(out, Compare)
+	return out
+}
+
+// states returns the states without the times of their verdicts, unsorted.
+func (c *Checker) states(svc naming.ServiceKey) []wire.CheckState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var out []wire.CheckState
@@ -38,18 +54,19 @@ func (c *Checker) States(svc naming.ServiceKey) []wire.CheckState {
 		if svc.Name != "" && k != svc || svc.Namespace != "" && k.Namespace != svc.Namespace {
 			continue
 		}
-		for i, t := range instances {
+		for _, x := range instances {
+			i, t := x.instance, x.target
 			s := wire.CheckState{
 				Namespace: k.Namespace, Group: k.Group, Service: k.Name, Cluster: i.Cluster, IP: i.IP, Port: i.Port,
 				Type: t.checker.Value().Type, State: t.state(), Node: c.cfg.Node,
+				Passed: t.judge.passed, Failed: t.judge.failed + t.judge.bad, NextMs: max(0, time.Until(t.next.time()).Milliseconds()),
 			}
-			if !t.at.IsZero() {
-				s.Result, s.Reason, s.TookMs, s.AgoMs = t.last.Class.String(), t.last.Text, t.took.Milliseconds(), time.Since(t.at).Milliseconds()
+			if t.at != 0 {
+				s.Result, s.Reason, s.TookMs, s.AgoMs = t.class.String(), t.reason, t.took.Milliseconds(), time.Since(t.at.time()).Milliseconds()
 			}
 			out = append(out, s)
 		}
 	}
-	slices.SortFunc(out, Compare)
 	return out
 }
 

@@ -95,7 +95,11 @@ type CheckState struct {
 	Result    string `json:"result,omitempty"` // of the last probe
 	Reason    string `json:"reason,omitempty"`
 	TookMs    int64  `json:"tookMs"`
-	AgoMs     int64  `json:"agoMs"` // since the last probe
+	AgoMs     int64  `json:"agoMs"`             // since the last probe
+	NextMs    int64  `json:"nextMs"`            // until the next probe
+	SinceMs   int64  `json:"sinceMs,omitempty"` // time of the verdict, in milliseconds since 1970
+	Passed    int    `json:"passed"`            // probes in a row
+	Failed    int    `json:"failed"`            // probes in a row
 }
 
 // Restored is the answer to POST /rollcall/v1/snapshot.

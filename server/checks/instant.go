@@ -1,0 +1,13 @@
+package checks
+
+import "time"
+
+// instant is a time of the monotonic clock. It takes a third of the memory of a [time.Time], and
+// each target has several. The zero value is long ago.
+type instant time.Duration
+
+var epoch = time.Now().Add(-100 * 365 * 24 * time.Hour) //nolint:gochecknoglobals // never changes
+
+func instantOf(t time.Time) instant { return instant(t.Sub(epoch)) }
+
+func (i instant) time() time.Time { return epoch.Add(time.Duration(i)) }
