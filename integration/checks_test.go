@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 )
 
 // listenAt listens at an address; port 0: any.
@@ -44,7 +45,11 @@ func acceptAt(tb testing.TB, ip string, port int) net.Listener {
 func portOf(l net.Listener) int { return l.Addr().(*net.TCPAddr).Port }
 
 // checkState is a row of GET /rollcall/v1/checks.
-type checkState struct{ IP, State, Node, Reason string }
+type checkState struct {
+	IP, State, Node, Reason string
+	SinceMs                 int64
+	Passed, Failed          int
+}
 
 func checkStates(t *testing.T, n *Node, s Service) []checkState {
 	t.Helper()
@@ -89,6 +94,8 @@ func TestChecks_Database(t *testing.T) {
 		}
 		return nil
 	})
+	up := checkStates(t, n, s)[0]
+	require.Positive(t, up.Passed)
 	require.NoError(t, db.Close())
 	eventually(t, secs(10), func() error {
 		if all := checkStates(t, n, s); sick(t, n, s) != 1 || all[0].State != "down" || all[0].Reason != "connection refused" {
@@ -96,6 +103,9 @@ func TestChecks_Database(t *testing.T) {
 		}
 		return nil
 	})
+	down := checkStates(t, n, s)[0]
+	require.Greater(t, down.SinceMs, up.SinceMs)
+	require.GreaterOrEqual(t, down.Failed, 2)
 	require.Contains(t, n.Do(t, "GET", "/rollcall/v1/checks", Params{"state": "down"}).Body, s.Name)
 	require.NotContains(t, n.Do(t, "GET", "/rollcall/v1/checks", Params{"state": "up"}).Body, s.Name)
 	register(t, n, persistent(s.at("127.0.0.1", portOf(db)))) // by a job that does not know
@@ -137,6 +147,12 @@ func TestChecks_NodesFail(t *testing.T) {
 	})
 	others := slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return n == checker })
 
+	if fullSize() { // too short for other nodes to take over
+		others[0].Pause(t)
+		stayWell(t, secs(3), s, checker, others[1])
+		others[0].Resume(t)
+		stayWell(t, secs(10), s, c.Nodes...)
+	}
 	others[0].Pause(t)
 	stayWell(t, during, s, checker, others[1])
 	others[0].Resume(t)
@@ -217,7 +233,11 @@ func TestChecks_PartitionedNode(t *testing.T) {
 	checker, others := c.Nodes[at], slices.Delete(slices.Clone(c.Nodes), at, at+1)
 	network.Isolate(t, checker, c.Nodes...)
 	network.CutTest(t, checker)
-	stayWell(t, secs(12), s, others...)
+	began := time.Now()
+	checksAre(t, "up", count, others...)
+	t.Logf("other nodes took over after %v", time.Since(began).Round(time.Millisecond))
+	stayWell(t, secs(10), s, others...)
+	require.Zero(t, unhealthyLines(c.Nodes...))
 	require.NoError(t, targets[0].Close())
 	eventually(t, secs(20), func() error {
 		if n := sick(t, others[0], s); n != 1 {
@@ -229,5 +249,27 @@ func TestChecks_PartitionedNode(t *testing.T) {
 	network.Heal(t)
 	for end := time.Now().Add(secs(8)); time.Now().Before(end); pause(t, secs(0.1)) {
 		require.Equal(t, 1, sick(t, others[0], s))
+	}
+}
+
+// After a restart of all nodes, the first list of each shows the dead instances.
+func TestChecks_VerdictsSurviveAFullStop(t *testing.T) {
+	long(t)
+	t.Parallel()
+	const dead = 100
+	c, s := StartCluster(t, 3), newService(t)
+	registerHosts(t, s, portOf(acceptAt(t, "0.0.0.0", 0)), 1, c.Nodes...)
+	registerHosts(t, s, 1, dead, c.Nodes...)
+	checksAre(t, "down", dead, c.Nodes...)
+	for _, n := range c.Nodes {
+		n.Stop(t)
+	}
+	var started errgroup.Group
+	for _, n := range c.Nodes {
+		started.Go(n.Start)
+	}
+	require.NoError(t, started.Wait())
+	for _, n := range c.Nodes {
+		require.Equal(t, dead, sick(t, n, s))
 	}
 }
