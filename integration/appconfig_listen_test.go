@@ -253,3 +253,11 @@ func TestAppConfig_ReaderOfOneConfiguration(t *testing.T) {
 		WithoutLogin(), WithHeader("Long-Pulling-Timeout", "30000"))
 	require.Equal(t, "app.yaml%02DEFAULT_GROUP%01", strings.TrimSpace(r.Body))
 }
+
+func TestAppConfig_OversizedContentIsNamed(t *testing.T) {
+	t.Parallel()
+	r, err := StartNode(t).TryRaw(http.MethodPost, "/nacos/v1/cs/configs", "dataId=a&group=g", "content="+strings.Repeat("x", 2<<20))
+	require.NoError(t, err)
+	require.Equal(t, http.StatusRequestEntityTooLarge, r.Status)
+	require.Contains(t, r.Body, "content")
+}

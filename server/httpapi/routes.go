@@ -145,7 +145,11 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 	} else {
 		var fits bool
 		if q.params, fits = parse(r); !fits {
-			(&filterError{http.StatusRequestEntityTooLarge, "The body is larger than " + strconv.Itoa(maxForm) + " bytes."}).answer(r.URL.Path).write(w)
+			text := "The body is larger than " + strconv.Itoa(maxForm) + " bytes."
+			if e.permission == access.WriteConfig {
+				text += " Divide the parameter content into several configurations."
+			}
+			(&filterError{http.StatusRequestEntityTooLarge, text}).answer(r.URL.Path).write(w)
 			return
 		}
 	}
