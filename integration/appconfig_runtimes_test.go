@@ -148,12 +148,12 @@ func TestRuntimes_AppConfigSDKs(t *testing.T) {
 			round := func(phase string) {
 				var times []time.Duration
 				for _, command := range []string{"publish " + phase + "-1", "publish " + phase + "-2", "remove"} {
+					pause(t, secs(0.5)) // Java limits equal requests to five a second
 					_, content, _ := strings.Cut(command, " ")
 					c.awaitConfigListeners(t, 1)
 					p.do(t, command, "true")
 					times = append(times, p.notified(t, content))
 					p.do(t, "get", content)
-					pause(t, secs(0.5)) // Java limits equal requests to five a second
 				}
 				t.Logf("%-9s the listener was called after %v", phase, times)
 			}
@@ -163,6 +163,7 @@ func TestRuntimes_AppConfigSDKs(t *testing.T) {
 			round("killed")
 			require.NoError(t, used.Start())
 			round("restarted")
+			pause(t, secs(0.5))
 			require.Empty(t, p.changes)
 		})
 	}
