@@ -57,6 +57,9 @@ func (r *rounds) run() {
 		for _, doneCh := range callers {
 			doneCh <- result{index, err}
 		}
-		time.Sleep(min(time.Duration(len(callers)-1)*time.Millisecond, maxGather))
+		select {
+		case <-time.After(min(time.Duration(len(callers)-1)*time.Millisecond, maxGather)):
+		case <-r.stopCh:
+		}
 	}
 }

@@ -33,6 +33,5 @@ func TestRounds_LateCallersShareTheNextRequest(t *testing.T) {
 			require.Equal(t, result{index: 2}, <-lateCh)
 		}
 		require.Equal(t, 2*time.Second, time.Since(began), "no pause after a single caller")
-		time.Sleep(maxGather)
 	})
 }

@@ -3,9 +3,10 @@ package checks
 import (
 	"cmp"
 	"encoding/json"
-	"rollcall/consistency"
 	"slices"
 	"time"
+
+	"rollcall/consistency"
 
 	"rollcall/naming"
 	"rollcall/server/wire"
