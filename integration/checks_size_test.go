@@ -34,7 +34,7 @@ func registerRange(tb testing.TB, s Service, port, first, end int, nodes ...*Nod
 		failed atomic.Pointer[string]
 	)
 	next.Store(int64(first))
-	for range 64 {
+	for range 32 { // a node with 256 files accepts 64 connections of one address
 		wg.Go(func() {
 			for k := int(next.Add(1)) - 1; k < end; k = int(next.Add(1)) - 1 {
 				query := persistent(s.at(fmt.Sprintf("127.%d.%d.%d", 1+k/40000, k/200%200, 1+k%200), port)).encode()
@@ -311,17 +311,18 @@ func TestChecks_BusyMachine(t *testing.T) {
 	require.NoError(t, os.WriteFile(script, []byte("#!/bin/sh\nulimit -n 256\nexec "+program+` "$@"`+"\n"), 0o700)) //nolint:gosec // must run
 	c, s := StartCluster(t, 3), newService(t)
 	few, t2 := StartNode(t, WithArgs("--bind", "127.0.0.1"), WithProgram(script)), newService(t)
-	l := acceptAt(t, "0.0.0.0", 0)
-	const count = 10_000
-	registerHosts(t, s, portOf(l), count, c.Nodes...)
-	registerHosts(t, t2, portOf(l), count, few)
+	const count, each = 10_000, 500
+	for first := 0; first < count; first += each { // the queue of a single listener would overflow
+		port := portOf(acceptAt(t, "0.0.0.0", 0))
+		registerRange(t, s, port, first, first+each, c.Nodes...)
+		registerRange(t, t2, port, first, first+each, few)
+	}
 	checksAre(t, "up", count, c.Nodes...)
 	checksAre(t, "up", count, few)
-	for range 4 {
-		go func() {
-			for t.Context().Err() == nil {
-			}
-		}()
+	for range 4 { // goroutines would starve the targets, which this process serves
+		busy := exec.CommandContext(t.Context(), "sh", "-c", "while :; do :; done")
+		require.NoError(t, busy.Start())
+		t.Cleanup(func() { _ = busy.Wait() })
 	}
 	pause(t, 10*time.Minute)
 	require.Zero(t, unhealthyLines(append(c.Nodes, few)...))
