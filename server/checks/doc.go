@@ -13,7 +13,7 @@
 //
 //   - Two refusals in a row, or three other bad results, make an instance unhealthy if every other
 //     node gets none but bad results too. They are asked with the last probe, so that this takes
-//     no further time.
+//     no further time. A node that gives no result delays the verdict for a minute at most.
 //   - If another node reaches the instance, the verdict stays, and that node probes it from then on.
 //   - No answer counts only if some node has ever had one: the registry may be in another network
 //     than the instance.

@@ -49,7 +49,7 @@ type rules struct {
 const (
 	secondProbe = 250 * time.Millisecond // from the first failed probe to the second, which decides
 	askInterval = time.Minute            // between two questions to all nodes while nothing changes
-	patience    = time.Minute            // for nodes that do not say what they find
+	patience    = time.Minute            // for peers that give no result; then the owner decides without them
 	calmTime    = 10 * time.Minute       // without a change, after which a target no longer counts as flapping
 	calmFalls   = 3                      // changes to unhealthy within calmTime that are normal
 	maxRise     = 8                      // times rise for a flapping target
@@ -67,7 +67,7 @@ type judge struct {
 	passed, failed, bad int // in a row; bad: degraded or no answer
 	wait                time.Duration
 	askedAt             instant // all nodes
-	missingAt           instant // a node was asked and did not say what it found; zero: all did
+	missingAt           instant // first round in which a peer gave no result; zero: none
 	badAt               instant // the first of the bad results in a row
 	falls               int     // changes to unhealthy without a pause of calmTime
 	fellAt              instant
