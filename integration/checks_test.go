@@ -195,7 +195,7 @@ func TestChecks_BrokenRoute(t *testing.T) {
 	})
 	network.CutTest(t, checker)
 	stayWell(t, secs(12), s, other)
-	require.Equal(t, "check-disputed", checkStates(t, other, s)[0].State)
+	require.Equal(t, "disputed", checkStates(t, other, s)[0].State)
 	require.NoError(t, target.Close())
 	eventually(t, secs(20), func() error {
 		if sick(t, other, s) != 1 {
@@ -229,8 +229,7 @@ func TestChecks_PartitionedNode(t *testing.T) {
 		register(t, c.Nodes[0], persistent(s.at(bridge, portOf(targets[k]))))
 	}
 	checksAre(t, "up", count, c.Nodes...)
-	at := slices.IndexFunc(c.Nodes, func(n *Node) bool { return n.metric(t, "rollcall_check_targets") > 0 })
-	checker, others := c.Nodes[at], slices.Delete(slices.Clone(c.Nodes), at, at+1)
+	checker, others := checkerOf(t, c)
 	network.Isolate(t, checker, c.Nodes...)
 	network.CutTest(t, checker)
 	began := time.Now()
@@ -272,4 +271,86 @@ func TestChecks_VerdictsSurviveAFullStop(t *testing.T) {
 	for _, n := range c.Nodes {
 		require.Equal(t, dead, sick(t, n, s))
 	}
+}
+
+// checkerOf returns the node that checks the only host of a cluster, and the other nodes.
+func checkerOf(t *testing.T, c *Cluster) (checker *Node, others []*Node) {
+	t.Helper()
+	at := slices.IndexFunc(c.Nodes, func(n *Node) bool { return n.metric(t, "rollcall_check_targets") > 0 })
+	return c.Nodes[at], slices.Delete(slices.Clone(c.Nodes), at, at+1)
+}
+
+// A partitioned node has no peer to ask. Its results must not be stored when the partition ends.
+func TestChecks_PartitionEnds(t *testing.T) {
+	t.Parallel()
+	const count = 20
+	network := StartNetwork(t)
+	c, s := StartCluster(t, 3, network.On()), newService(t)
+	bridge := network.address(testHost)
+	for range count {
+		register(t, c.Nodes[0], persistent(s.at(bridge, portOf(acceptAt(t, bridge, 0)))))
+	}
+	checksAre(t, "up", count, c.Nodes...)
+	checker, others := checkerOf(t, c)
+	network.Isolate(t, checker, c.Nodes...)
+	network.rule(t, checker, "-A OUTPUT -d "+bridge+" -p tcp --syn -j REJECT")
+	checksAre(t, "up", count, others...)
+	stayWell(t, secs(8), s, c.Nodes...)
+	network.Heal(t)
+	stayWell(t, secs(6), s, c.Nodes...)
+	require.Zero(t, unhealthyLines(c.Nodes...))
+}
+
+// The routing table of two nodes lacks the network of an instance. The third node checks it.
+func TestChecks_MissingRoute(t *testing.T) {
+	t.Parallel()
+	network := StartNetwork(t)
+	c, s := StartCluster(t, 3, network.On()), newService(t)
+	bridge := network.address(testHost)
+	target := acceptAt(t, bridge, 0)
+	register(t, c.Nodes[0], persistent(s.at(bridge, portOf(target))))
+	checksAre(t, "up", 1, c.Nodes...)
+	checker, others := checkerOf(t, c)
+	for _, n := range []*Node{checker, others[0]} {
+		require.NoError(t, run("ip", "-n", n.netns, "route", "add", "throw", bridge))
+	}
+	for _, state := range []string{"disputed", "down"} {
+		eventually(t, secs(30), func() error {
+			if all := checkStates(t, others[1], s); len(all) != 1 || all[0].State != state {
+				return fmt.Errorf("%+v", all)
+			}
+			return nil
+		})
+		_ = target.Close()
+	}
+}
+
+// Two services share the probes of an address. The verdict of one is no evidence about the other.
+func TestChecks_SharedTarget(t *testing.T) {
+	t.Parallel()
+	n, first, second := StartNode(t, WithArgs("--bind", "127.0.0.1")), newService(t), newService(t)
+	l := acceptAt(t, "127.0.3.1", 0)
+	require.NoError(t, l.Close())
+	register(t, n, persistent(first.at("127.0.3.1", portOf(l))))
+	checksAre(t, "down", 1, n)
+	acceptAt(t, "127.0.3.1", portOf(l))
+	register(t, n, persistent(second.at("127.0.3.1", portOf(l))))
+	checksAre(t, "up", 1, n)
+	require.Equal(t, 1, unhealthyLines(n))
+}
+
+// An instance that is deregistered and registered again at once is a new instance.
+func TestChecks_DeregistrationEndsTheVerdict(t *testing.T) {
+	t.Parallel()
+	n, s := StartNode(t), newService(t)
+	instance := persistent(s.at("127.0.0.1", 1))
+	register(t, n, instance)
+	register(t, n, persistent(s.at("127.0.0.1", 2))) // if all were unhealthy, clients would see all as healthy
+	checkWith(t, n, s, "NONE")
+	n.Do(t, http.MethodPut, "/nacos/v1/ns/health/instance", instance.With(Params{"healthy": "false"}))
+	register(t, n, instance)
+	require.Equal(t, 1, sick(t, n, s))
+	n.Do(t, http.MethodDelete, "/nacos/v1/ns/instance", instance)
+	register(t, n, instance)
+	require.Zero(t, sick(t, n, s))
 }

@@ -20,13 +20,43 @@ import (
 const (
 	maxAnswer = 64 << 10    // bytes that a probe reads, headers included
 	idleTime  = time.Minute // after which an unused connection is closed
+	maxIdle   = 2000        // connections that stay open between probes
 )
 
-// connection is a connection to a target. It has no goroutine, and no buffer between probes.
+// stream is a [net.Conn] or a [socket].
+type stream interface {
+	io.ReadWriteCloser
+	SetDeadline(time.Time) error
+}
+
+// socket is a TCP socket that makes one connection after the other. Creating and closing a socket
+// costs more than its handshake.
+type socket interface {
+	stream
+	// connect returns [errors.ErrUnsupported] if it has sent nothing. With request, the last packet of
+	// the handshake waits for the first write.
+	connect(to netip.AddrPort, deadline time.Time, request bool) error
+	// disconnect resets the connection and discards unread data.
+	disconnect() error
+	ipv4() bool
+}
+
+// connection is a connection to a target. It has no goroutine, and no read buffer between probes.
 type connection struct {
-	net.Conn
-	grpc   *grpcClient // nil before the first gRPC probe
-	expiry *time.Timer // runs while the connection is idle
+	stream
+	unwatch func() bool
+	grpc    *grpcClient // nil before the first gRPC probe
+	expiry  *time.Timer // runs while the connection is idle
+}
+
+// watch returns a connection that closing the prober interrupts.
+func (p *prober) watch(s stream) *connection {
+	return &connection{stream: s, unwatch: context.AfterFunc(p.ctx, func() { _ = s.Close() })}
+}
+
+func (c *connection) close() {
+	c.unwatch()
+	_ = c.Close()
 }
 
 // dial opens a connection that Close resets, so that it leaves no socket in TIME_WAIT.
@@ -36,7 +66,7 @@ func (p *prober) dial(ctx context.Context, e endpoint) (net.Conn, error) {
 		if err != nil {
 			return err
 		}
-		return p.permit(to, e.checker.Value().Type)
+		return p.permit(to, e.settings.Value().Type)
 	}}
 	conn, err := d.DialContext(ctx, "tcp", e.address())
 	if err != nil {
@@ -47,65 +77,136 @@ func (p *prober) dial(ctx context.Context, e endpoint) (net.Conn, error) {
 }
 
 // connect opens a connection, with TLS if the settings require it.
-func (p *prober) connect(ctx context.Context, e endpoint) (*connection, error) {
-	socket, err := p.dial(ctx, e)
+func (p *prober) connect(a attempt) (*connection, error) {
+	checker := a.settings.Value()
+	if a.routine && !checker.TLS {
+		if c, err := p.reconnect(a); !errors.Is(err, errors.ErrUnsupported) {
+			return c, err
+		}
+	}
+	ctx, cancel := context.WithDeadline(p.ctx, a.deadline)
+	defer cancel()
+	plain, err := p.dial(ctx, a.endpoint)
 	if err != nil {
 		return nil, err
 	}
-	checker := e.checker.Value()
 	if !checker.TLS {
-		return &connection{Conn: socket}, nil
+		return p.watch(plain), nil
 	}
-	cfg := &tls.Config{ServerName: cmp.Or(checker.ServerName, e.ip), InsecureSkipVerify: !checker.Verify} //nolint:gosec // a probe tests liveness, not identity
+	cfg := &tls.Config{ServerName: cmp.Or(checker.ServerName, a.ip), InsecureSkipVerify: !checker.Verify} //nolint:gosec // a probe tests liveness, not identity
 	if checker.Type == naming.CheckGRPC {
 		cfg.NextProtos = []string{"h2"}
 	}
-	secure := tls.Client(socket, cfg)
+	secure := tls.Client(plain, cfg)
 	if err := secure.HandshakeContext(ctx); err != nil {
-		_ = socket.Close()
+		_ = plain.Close()
 		return nil, &reachedError{err}
 	}
-	return &connection{Conn: secure}, nil
+	return p.watch(secure), nil
+}
+
+// reconnect connects a reusable socket. It returns [errors.ErrUnsupported] if dial has to be used.
+func (p *prober) reconnect(a attempt) (*connection, error) {
+	ip, err := netip.ParseAddr(a.ip)
+	to, kind := netip.AddrPortFrom(ip.Unmap(), a.port), a.settings.Value().Type
+	if err != nil || ip.Zone() != "" || p.permit(to, kind) != nil {
+		return nil, errors.ErrUnsupported
+	}
+	c := p.takeSpare(to.Addr().Is4())
+	if c == nil {
+		s := newSocket(to.Addr().Is4())
+		if s == nil {
+			return nil, errors.ErrUnsupported
+		}
+		c = p.watch(s)
+	}
+	if err := c.stream.(socket).connect(to, a.deadline, kind != naming.CheckTCP); err != nil {
+		c.close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (p *prober) takeSpare(ipv4 bool) (c *connection) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if spare := p.spare[ipv4]; len(spare) > 0 {
+		c, p.spare[ipv4] = spare[len(spare)-1], spare[:len(spare)-1]
+	}
+	return c
+}
+
+// release ends a connection that had no error, and keeps its socket if that can be reused.
+func (p *prober) release(c *connection) {
+	if s, ok := c.stream.(socket); !ok || s.disconnect() != nil || !p.keepSpare(c, s.ipv4()) {
+		c.close()
+	}
+}
+
+// keepSpare stores a disconnected socket, and returns false if there is no room. Most of the room
+// is left for idle connections, which save more.
+func (p *prober) keepSpare(c *connection, ipv4 bool) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.fullLocked() || len(p.spare[ipv4]) > p.maxIdle/4 {
+		return false
+	}
+	p.spare[ipv4] = append(p.spare[ipv4], c)
+	return true
+}
+
+func (p *prober) fullLocked() bool {
+	return p.idle == nil || len(p.idle)+len(p.spare[true])+len(p.spare[false]) >= p.maxIdle
 }
 
 // exchange sends a request and reads the answer. reuse reports that the connection can serve
 // another probe.
-type exchange func(c *connection, rw *bufio.ReadWriter) (r Result, reuse bool, err error)
+type exchange func(e endpoint, c *connection, b *buffer) (r Result, reuse bool, err error)
+
+// buffer is the memory of one exchange.
+type buffer struct {
+	*bufio.Reader
+	limited io.LimitedReader
+	request []byte
+}
 
 //nolint:gochecknoglobals // a pool
-var buffers = sync.Pool{New: func() any { return bufio.NewReadWriter(bufio.NewReader(nil), bufio.NewWriter(nil)) }}
+var buffers = sync.Pool{New: func() any { return &buffer{Reader: bufio.NewReader(nil)} }}
 
 // roundTrip runs an exchange on the idle connection to an endpoint, or on a new one. If the idle
 // one is broken, it tries a new one: servers close idle connections.
-func (p *prober) roundTrip(ctx context.Context, e endpoint, do exchange) Result {
-	if c := p.take(e); c != nil {
-		if r, err := p.run(ctx, e, c, do); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+func (p *prober) roundTrip(a attempt, do exchange) Result {
+	if c := p.take(a.endpoint); c != nil {
+		if r, err := p.run(a, c, do); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 			return r
 		}
 	}
-	c, err := p.connect(ctx, e)
+	c, err := p.connect(a)
 	if err != nil {
 		return failure(err, false)
 	}
-	r, _ := p.run(ctx, e, c, do)
+	r, _ := p.run(a, c, do)
 	return r
 }
 
-// run runs an exchange, then keeps or closes the connection. The result is valid with an error too.
-func (p *prober) run(ctx context.Context, e endpoint, c *connection, do exchange) (Result, error) {
-	rw := buffers.Get().(*bufio.ReadWriter)
-	defer buffers.Put(rw)
-	rw.Reader.Reset(io.LimitReader(c, maxAnswer))
-	rw.Writer.Reset(c)
-	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Now()) })
-	r, reuse, err := do(c, rw)
-	if !stop() || !reuse || rw.Reader.Buffered() > 0 || !p.keep(e, c) {
-		_ = c.Close()
-	}
+// run runs an exchange, then keeps or ends the connection. The result is valid with an error too.
+func (p *prober) run(a attempt, c *connection, do exchange) (Result, error) {
+	b := buffers.Get().(*buffer)
+	defer buffers.Put(b)
+	b.limited = io.LimitedReader{R: c.stream, N: maxAnswer}
+	b.Reset(&b.limited)
+	_ = c.SetDeadline(a.deadline) // a closed connection fails in the exchange
+	r, reuse, err := do(a.endpoint, c, b)
 	if err != nil {
-		r = failure(cmp.Or(ctx.Err(), err), true)
+		c.close()
+		return failure(err, true), err
 	}
-	return r, err
+	_ = c.SetDeadline(time.Time{}) // its timer would wake the process
+	if !reuse || b.Buffered() > 0 || !p.keep(a.endpoint, c) {
+		c.grpc, c.expiry = nil, nil
+		p.release(c)
+	}
+	return r, nil
 }
 
 // take removes and returns the idle connection to an endpoint, or nil.
@@ -125,26 +226,29 @@ func (p *prober) take(e endpoint) *connection {
 func (p *prober) keep(e endpoint, c *connection) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.idle == nil || len(p.idle) >= p.maxIdle || p.idle[e] != nil {
+	if p.fullLocked() || p.idle[e] != nil {
 		return false
 	}
 	p.idle[e] = c
+	if c.expiry != nil {
+		c.expiry.Reset(idleTime)
+		return true
+	}
 	c.expiry = time.AfterFunc(idleTime, func() {
 		if c := p.take(e); c != nil {
-			_ = c.Close()
+			c.close()
 		}
 	})
 	return true
 }
 
-// close closes the idle connections.
+// close closes all connections. Running probes end as inconclusive.
 func (p *prober) close() {
+	p.cancel()
 	p.mu.Lock()
-	idle := p.idle
-	p.idle = nil
-	p.mu.Unlock()
-	for _, c := range idle {
+	defer p.mu.Unlock()
+	for _, c := range p.idle {
 		c.expiry.Stop()
-		_ = c.Close()
 	}
+	p.idle = nil
 }

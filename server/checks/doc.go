@@ -7,21 +7,27 @@
 //
 // # Model
 //
-// Each live node probes the instances of some hosts; all nodes agree which. It probes those of one host
-// at the same time, so that a dead host leads to one push. The results go to a
-// [judge], which has no goroutine, socket or clock, so that a simulation can run it.
+// Each live node owns some hosts and probes their instances; all nodes agree which. It probes those
+// of one host at the same time, so that a dead host leads to one push. The results go to a [judge],
+// which has no goroutine, socket or clock, so that a simulation can run it.
 //
-//   - Two refusals in a row, or three other bad results, make an instance unhealthy if every other
-//     node gets none but bad results too. They are asked with the last probe, so that this takes
-//     no further time. A node that gives no result delays the verdict for a minute at most.
-//   - If another node reaches the instance, the verdict stays, and that node probes it from then on.
+//   - Two refusals in a row, or three other bad results, make an instance unhealthy if no peer reaches
+//     it. All live peers are asked with the last probe, so that this takes no further time. Asking
+//     only two could miss the one that has a route.
+//   - There is no such verdict while a peer gives no result. The wait ends when the peer answers or
+//     gossip declares it dead.
+//   - The nodes that were asked must form a quorum. Raft alone does not ensure this: the write of a
+//     partitioned node waits for a leader, and succeeds if the partition ends.
+//   - If a peer reaches the instance, the verdict stays, and that peer probes it from then on.
+//   - A node without a route abstains. If it is the owner, the results of its peers count.
 //   - No answer counts only if some node has ever had one: the registry may be in another network
 //     than the instance.
 //   - Three passed probes in a row make an instance healthy; one after a repeated registration.
 //   - After a pause of the process, results of the time before count for nothing.
 //
-// A verdict is a persistent record. So it outlives restarts, a repeated registration does not change
-// it, and a node without a majority cannot change the health of anything.
+// A verdict is a persistent record. So it outlives restarts, and a repeated registration does not
+// change it. The FSM treats it like any other record: a verdict without an instance has no effect,
+// and the deregistration or the owner deletes it.
 //
 // # Connections
 //
@@ -29,8 +35,13 @@
 // a limit. Such a connection belongs to one address with one set of settings, and is closed after
 // any error.
 //
+// On Linux, a probe that follows a passed one reuses a [socket]. That takes less than half the
+// processor time of [net.Dialer]. All other probes use the dialer, so it confirms each failure.
+//
 // # Goroutines
 //
-//   - One worker for each probe in progress, and one goroutine for each peer that is asked. The timers
-//     of package presence start them. Idle workers end, so without persistent instances there are none.
+//   - One worker for each round of probes in progress, and a limited number of idle ones. The timers
+//     of package presence start them. Without targets there are none.
+//   - One for each node that a round asks.
+//   - One for each review of a service, and for each deletion of a verdict.
 package checks

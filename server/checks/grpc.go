@@ -4,10 +4,10 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 
 	"golang.org/x/net/http2"
@@ -30,31 +30,33 @@ const grpcPrefix = 5
 // grpcClient is the HTTP/2 state of a connection that makes one health call at a time. The
 // clients of grpc-go and net/http need goroutines and buffers for each idle connection.
 type grpcClient struct {
-	decoder       *hpack.Decoder
+	framer        *http2.Framer // writes to pending, reads from source
+	source        struct{ io.Reader }
+	decoder       *hpack.Decoder // sets status
+	status        string
+	data          []byte
 	headers, body []byte       // of every request
 	pending       bytes.Buffer // frames that go out with the next request
 	stream        uint32       // of the next call
 	window        int          // bytes that may be sent or received; the connection ends before it needs flow control
 }
 
-// grpc calls grpc.health.v1.Health/Check.
-func (p *prober) grpc(ctx context.Context, e endpoint) Result {
-	return p.roundTrip(ctx, e, func(c *connection, rw *bufio.ReadWriter) (r Result, reuse bool, err error) {
-		if c.grpc == nil {
-			if c.grpc, err = newGRPCClient(e); err != nil {
-				return Result{}, false, &badSettings{err}
-			}
+// exchangeGRPC calls grpc.health.v1.Health/Check.
+func exchangeGRPC(e endpoint, c *connection, b *buffer) (r Result, reuse bool, err error) {
+	if c.grpc == nil {
+		if c.grpc, err = newGRPCClient(e); err != nil {
+			return Result{}, false, &badSettings{err}
 		}
-		status, data, err := c.grpc.call(rw)
-		if err != nil {
-			return Result{}, false, err
-		}
-		return grpcResult(status, data, e.checker.Value().Service), c.grpc.window > maxFrame, nil
-	})
+	}
+	status, data, err := c.grpc.call(c, b.Reader)
+	if err != nil {
+		return Result{}, false, err
+	}
+	return grpcResult(status, data, e.settings.Value().Service), c.grpc.window > maxFrame, nil
 }
 
 func newGRPCClient(e endpoint) (*grpcClient, error) {
-	checker, scheme := e.checker.Value(), "http"
+	checker, scheme := e.settings.Value(), "http"
 	if checker.TLS {
 		scheme = "https"
 	}
@@ -77,26 +79,34 @@ func newGRPCClient(e endpoint) (*grpcClient, error) {
 		_ = encoder.WriteField(hpack.HeaderField{Name: h[0], Value: h[1]}) // writing to a buffer cannot fail
 	}
 	g := &grpcClient{
-		decoder: hpack.NewDecoder(headerTableSize, nil), stream: 1, window: initialWindow, headers: headers.Bytes(),
+		stream: 1, window: initialWindow, headers: headers.Bytes(),
 		body: append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...),
 	}
+	g.decoder = hpack.NewDecoder(headerTableSize, func(h hpack.HeaderField) {
+		if h.Name == "grpc-status" {
+			g.status = h.Value
+		}
+	})
+	g.framer = http2.NewFramer(&g.pending, &g.source)
+	g.framer.SetMaxReadFrameSize(maxFrame)
+	g.framer.SetReuseFrames()
 	_, _ = g.pending.WriteString(http2.ClientPreface)
-	return g, http2.NewFramer(&g.pending, nil).WriteSettings(http2.Setting{ID: http2.SettingEnablePush})
+	return g, g.framer.WriteSettings(http2.Setting{ID: http2.SettingEnablePush})
 }
 
-// call makes one call, and returns the header grpc-status and the body.
-func (g *grpcClient) call(rw *bufio.ReadWriter) (status string, data []byte, err error) {
-	framer, id := http2.NewFramer(&g.pending, rw), g.stream
-	framer.ReadMetaHeaders, framer.MaxHeaderListSize = g.decoder, maxAnswer
-	framer.SetMaxReadFrameSize(maxFrame)
+// call makes one call, and returns the header grpc-status and the body, which is valid until the next call.
+func (g *grpcClient) call(w io.Writer, r *bufio.Reader) (status string, data []byte, err error) {
+	framer, id := g.framer, g.stream
+	g.source.Reader, g.status, g.data = r, "", g.data[:0]
+	defer func() { g.source.Reader = nil }()
 	flush := func() error {
-		_, err := g.pending.WriteTo(rw)
-		return cmp.Or(err, rw.Flush())
+		_, err := g.pending.WriteTo(w)
+		return err
 	}
 	g.stream, g.window = id+2, g.window-len(g.body)
 	err = cmp.Or(framer.WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: g.headers, EndHeaders: true}),
 		framer.WriteData(id, true, g.body), flush())
-	for ended := false; err == nil && (!ended || rw.Reader.Buffered() > 0); {
+	for ended := false; err == nil && (!ended || r.Buffered() > 0); {
 		var frame http2.Frame
 		frame, err = framer.ReadFrame()
 		switch f := frame.(type) {
@@ -106,15 +116,10 @@ func (g *grpcClient) call(rw *bufio.ReadWriter) (status string, data []byte, err
 			}
 		case *http2.PingFrame:
 			err = framer.WritePing(true, f.Data)
-		case *http2.MetaHeadersFrame:
-			for _, h := range f.Fields {
-				if h.Name == "grpc-status" {
-					status = h.Value
-				}
-			}
-			ended = f.StreamEnded()
+		case *http2.HeadersFrame:
+			ended, err = f.StreamEnded(), g.readHeaders(f)
 		case *http2.DataFrame:
-			data, ended = append(data, f.Data()...), f.StreamEnded()
+			g.data, ended = append(g.data, f.Data()...), f.StreamEnded()
 			g.window -= int(f.Length)
 		case *http2.RSTStreamFrame:
 			if f.StreamID == id && !ended {
@@ -126,7 +131,21 @@ func (g *grpcClient) call(rw *bufio.ReadWriter) (status string, data []byte, err
 			}
 		}
 	}
-	return status, data, err
+	return g.status, g.data, err
+}
+
+// readHeaders decodes a header block, which may continue in further frames.
+func (g *grpcClient) readHeaders(f *http2.HeadersFrame) error {
+	_, err := g.decoder.Write(f.HeaderBlockFragment())
+	for ended := f.HeadersEnded(); !ended && err == nil; {
+		var frame http2.Frame
+		frame, err = g.framer.ReadFrame() // fails for any other type
+		if more, ok := frame.(*http2.ContinuationFrame); ok {
+			_, err = g.decoder.Write(more.HeaderBlockFragment())
+			ended = more.HeadersEnded()
+		}
+	}
+	return cmp.Or(err, g.decoder.Close())
 }
 
 func grpcResult(status string, data []byte, service string) Result {

@@ -11,3 +11,10 @@ var epoch = time.Now().Add(-100 * 365 * 24 * time.Hour) //nolint:gochecknoglobal
 func instantOf(t time.Time) instant { return instant(t.Sub(epoch)) }
 
 func (i instant) time() time.Time { return epoch.Add(time.Duration(i)) }
+
+// present returns the present instant.
+func present() instant { return instant(time.Since(epoch)) }
+
+func (i instant) add(d time.Duration) instant { return i + instant(d) }
+
+func (i instant) sub(o instant) time.Duration { return time.Duration(i - o) }

@@ -1,6 +1,9 @@
 package checks
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Class is the kind of a probe's result.
 type Class uint8
@@ -13,11 +16,15 @@ const (
 	Failed   // the target says that it does not serve
 	Degraded // it is reached and gives no valid answer
 	NoAnswer // it is not reached
+	NoRoute  // nothing: the node cannot send to that network
 )
+
+// counts reports whether a result says something about the target.
+func (c Class) counts() bool { return c >= Passed && c <= NoAnswer }
 
 // String returns the word for logs, metrics and operators.
 func (c Class) String() string {
-	return [...]string{"inconclusive", "misconfigured", "passed", "failed", "degraded", "no-answer"}[c]
+	return [...]string{"inconclusive", "misconfigured", "passed", "failed", "degraded", "no-answer", "no-route"}[c]
 }
 
 // Result is what one node found.
@@ -34,11 +41,15 @@ const (
 	unknown health = iota // clients see the registered health
 	healthy
 	unhealthy
+	mixed // only some instances of a target are unhealthy
 )
+
+// String returns the word for logs.
+func (h health) String() string { return [...]string{"unknown", "healthy", "unhealthy", "mixed"}[h] }
 
 // rules are the settings that the judge goes by.
 type rules struct {
-	rise, fall int           // equal results in a row that change the health
+	rise, fall int32         // equal results in a row that change the health
 	interval   time.Duration // between two probes of a stable target
 	pending    time.Duration // while a change may be near
 	silent     time.Duration // for a target without an answer for a minute
@@ -47,30 +58,30 @@ type rules struct {
 }
 
 const (
-	secondProbe = 250 * time.Millisecond // from the first failed probe to the second, which decides
-	askInterval = time.Minute            // between two questions to all nodes while nothing changes
-	patience    = time.Minute            // for peers that give no result; then the owner decides without them
-	calmTime    = 10 * time.Minute       // without a change, after which a target no longer counts as flapping
-	calmFalls   = 3                      // changes to unhealthy within calmTime that are normal
-	maxRise     = 8                      // times rise for a flapping target
+	secondProbe  = 250 * time.Millisecond // from the first failed probe to the second, which decides
+	askInterval  = time.Minute            // between two questions to all nodes while nothing changes
+	calmTime     = 10 * time.Minute       // without a change, after which a target no longer counts as flapping
+	calmFalls    = 3                      // changes to unhealthy within calmTime that are normal
+	maxDoublings = 3                      // of rise for a flapping target
 )
 
 // judge decides about the health of one target. It is told results and the time, and has no
 // goroutine, socket or clock. A missing answer is evidence against this node as much as against the
 // target: so all other nodes probe it too before it becomes unhealthy.
 type judge struct {
-	shown   health
-	reached bool   // a node has had an answer
-	eager   bool   // one passed probe is enough
 	helper  string // node that reaches the target although this one does not
+	wait    time.Duration
+	askedAt instant // all nodes
+	badAt   instant // the first of the bad results in a row
+	fellAt  instant
 
-	passed, failed, bad int // in a row; bad: degraded or no answer
-	wait                time.Duration
-	askedAt             instant // all nodes
-	missingAt           instant // first round in which a peer gave no result; zero: none
-	badAt               instant // the first of the bad results in a row
-	falls               int     // changes to unhealthy without a pause of calmTime
-	fellAt              instant
+	passed, failed, bad int32 // in a row; bad: degraded or no answer
+	falls               int32 // changes to unhealthy without a pause of calmTime
+
+	shown   health
+	reached bool // a node has had an answer
+	eager   bool // one passed probe is enough
+	noRoute bool // from this node
 }
 
 // plan selects the nodes that probe next.
@@ -80,13 +91,13 @@ type plan struct {
 }
 
 // plan returns the nodes that probe next: all of them if the result can make the target unhealthy.
-func (j *judge) plan(now time.Time, r rules) plan {
+func (j *judge) plan(now instant, r rules) plan {
 	decides := j.shown != unhealthy && (j.failed > 0 || j.bad >= r.fall-1)
-	overdue := now.Sub(j.askedAt.time()) >= askInterval
+	overdue := now.sub(j.askedAt) >= askInterval
 	switch {
 	case j.helper != "" && !decides && !overdue:
 		return plan{helper: j.helper}
-	case j.helper != "", decides:
+	case j.helper != "", decides, j.noRoute:
 		return plan{own: true, all: true}
 	}
 	return plan{own: true, all: j.bad > 0 && overdue} // this node may be the only one without a route
@@ -94,133 +105,134 @@ func (j *judge) plan(now time.Time, r rules) plan {
 
 // standing is the state of this node, which decides whether a bad result counts.
 type standing struct {
-	calm    bool // it was paused, or has just begun: nothing becomes unhealthy
-	contact bool // it has had data from another machine since the first bad result; or it has others to ask
+	calm     bool // it was paused, or has just begun: nothing becomes unhealthy
+	contact  bool // it has had data from another machine since the first bad result
+	minority bool // it forms no quorum with the nodes that it has asked
 }
 
-// outcome is what follows from a round of probes.
+// outcome is the consequence of a round of probes.
 type outcome struct {
-	want  health        // what is to be stored
-	event string        // empty: nothing new for operators
+	want  health // that this round has proven; unknown: none
+	event event
 	next  time.Duration // until the next probe
 }
 
 // take judges the results of a plan; own is that of the helper if this node did not probe.
-func (j *judge) take(now time.Time, r rules, p plan, own Result, others []Result, at standing) outcome {
-	out := outcome{want: j.shown, next: r.pending}
+func (j *judge) take(now instant, r rules, p plan, own Result, others []Result, at standing) outcome {
+	out := outcome{next: r.pending}
 	if p.all {
-		j.askedAt = instantOf(now)
+		j.askedAt = now
 	}
-	if !p.own && own.Class <= Misconfigured { // the helper is gone
-		j.askedAt = 0
-		return out
+	if p.own {
+		j.noRoute = own.Class == NoRoute
 	}
-	missing, witness := false, ""
+	confirmed, witness := !at.minority, ""
 	for _, o := range others {
-		missing = missing || o.Class == Inconclusive
+		confirmed = confirmed && o.Class != Inconclusive
 		if o.Class == Passed {
 			witness = o.Node
+		} else if own.Class == NoRoute && o.Class.counts() {
+			own = o
 		}
 	}
 	switch {
+	case !p.own && !own.Class.counts(): // the helper is gone
+		j.askedAt = 0
 	case own.Class == Inconclusive:
 		out.next = r.interval
-		return out
 	case own.Class == Misconfigured:
-		out.event, out.next = eventMisconfigured, 5*r.interval
-		return out
+		out.event, out.next = misconfigured, 5*r.interval
 	case own.Class == Passed:
 		if p.own {
 			j.helper = ""
 		}
 		j.pass(now, r, &out)
-		return out
 	case witness != "":
-		if j.helper == "" && j.shown != unhealthy {
-			out.event = eventDisputed
-		}
 		j.helper = witness
 		j.pass(now, r, &out)
-		return out
+	case own.Class == NoRoute && j.reached:
+		j.restart()
+		out.event, out.next = frozen, r.interval
+	case own.Class == NoRoute:
+		out.event, out.next = unreachable, max(r.interval, r.silent)
+	case !j.fail(now, r, own.Class, &out), !p.all, at.calm:
+	case !confirmed, own.Class == NoAnswer && len(others) == 0 && !at.contact:
+		out.event = frozen
+	default:
+		j.fall(now)
+		out.want = unhealthy
 	}
-	return j.fail(now, r, p, own, missing, at, out)
+	out.event = cmp.Or(out.event, j.lastingEvent(now))
+	return out
+}
+
+// lastingEvent returns the event that does not depend on the last result.
+func (j *judge) lastingEvent(now instant) event {
+	switch {
+	case j.helper != "" && j.shown != unhealthy:
+		return disputed
+	case j.falls > calmFalls && j.passed > 0 && j.shown == unhealthy && now.sub(j.fellAt) < calmTime:
+		return flapping
+	}
+	return noEvent
 }
 
 // pass counts a passed probe.
-func (j *judge) pass(now time.Time, r rules, out *outcome) {
+func (j *judge) pass(now instant, r rules, out *outcome) {
 	stable := j.failed == 0 && j.bad == 0
-	j.failed, j.bad, j.missingAt, j.reached = 0, 0, 0, true
+	j.failed, j.bad, j.reached = 0, 0, true
 	j.passed++
 	need := r.rise
-	if now.Sub(j.fellAt.time()) >= calmTime {
-		j.falls = 0
+	if now.sub(j.fellAt) < calmTime {
+		need <<= min(max(0, j.falls-calmFalls), maxDoublings)
 	}
-	for range min(j.falls-calmFalls, 3) {
-		need *= 2
-	}
-	if j.shown == unknown || j.eager {
-		need = 1
-	}
-	if j.shown == unhealthy && j.passed < need {
+	if j.shown >= unhealthy && !j.eager && j.passed < need {
 		return
 	}
 	out.want, j.eager = healthy, false
 	out.next = j.relax(r, stable && j.shown == healthy)
 }
 
-// fail counts another result.
-func (j *judge) fail(now time.Time, r rules, p plan, own Result, missing bool, at standing, out outcome) outcome {
+// fail counts a bad result, and reports whether there are enough for a change to unhealthy.
+func (j *judge) fail(now instant, r rules, class Class, out *outcome) bool {
 	if j.passed > 0 || j.badAt == 0 {
-		j.badAt = instantOf(now)
+		j.badAt = now
 	}
 	stable := j.passed == 0
 	j.passed = 0
-	j.reached = j.reached || own.Class != NoAnswer
+	j.reached = j.reached || class != NoAnswer
 	switch {
-	case own.Class == Failed:
+	case class == Failed:
 		j.failed++
-	case own.Class == NoAnswer && !j.reached && !r.strict:
+	case !j.reached && !r.strict:
 		j.bad = 1 // so that other nodes are asked now and then
-		out.event, out.next = eventUnreachable, max(j.relax(r, stable), r.silent)
-		return out
+		out.event, out.next = unreachable, max(j.relax(r, stable), r.silent)
+		return false
 	default:
 		j.bad++
 	}
 	if j.shown == unhealthy {
 		out.next = j.relax(r, stable)
-		if own.Class == NoAnswer && now.Sub(j.badAt.time()) > time.Minute {
+		if class == NoAnswer && now.sub(j.badAt) > time.Minute {
 			out.next = max(out.next, r.silent)
 		}
-		return out
+		return false
 	}
-	if j.failed < 2 && j.bad < r.fall {
-		if j.failed == 1 && own.Class == Failed {
-			out.next = secondProbe
-		}
-		return out
+	if j.failed == 1 && class == Failed {
+		out.next = secondProbe
 	}
-	if missing && j.missingAt == 0 {
-		j.missingAt = instantOf(now)
+	return j.failed >= 2 || j.bad >= r.fall
+}
+
+// fall counts a change to unhealthy.
+func (j *judge) fall(now instant) {
+	if now.sub(j.fellAt) >= calmTime {
+		j.falls = 0
 	}
-	switch {
-	case !p.all, at.calm: // ask first
-	case missing && now.Sub(j.missingAt.time()) < patience:
-	case own.Class == NoAnswer && !at.contact:
-		out.event = eventFrozen
-	default:
-		if now.Sub(j.fellAt.time()) >= calmTime {
-			j.falls = 0
-		}
-		if j.fellAt < j.badAt { // otherwise it could not be stored the last time
-			j.falls++
-		}
-		if j.falls > calmFalls {
-			out.event = eventFlapping
-		}
-		j.fellAt, j.helper, j.missingAt = instantOf(now), "", 0
-		out.want = unhealthy
+	if j.fellAt < j.badAt { // otherwise it could not be stored the last time
+		j.falls++
 	}
-	return out
+	j.fellAt, j.helper = now, ""
 }
 
 // relax returns the time to the next probe of a target while its health stays the same.
@@ -239,19 +251,22 @@ func (j *judge) pending(r rules) bool {
 	if j.shown == unhealthy {
 		return j.passed > 0
 	}
-	return j.failed+j.bad > 0 && (j.reached || r.strict)
+	return j.shown == mixed || j.failed+j.bad > 0 && (j.reached || r.strict)
 }
 
-// restart forgets what was found before a pause of this process.
+// restart forgets the results before a pause of this process or a loss of its network.
 func (j *judge) restart() {
-	j.passed, j.failed, j.bad, j.missingAt, j.badAt = 0, 0, 0, 0, 0
+	j.passed, j.failed, j.bad, j.badAt = 0, 0, 0, 0
 }
 
-// The events that operators can look for.
+// event is a reason why results do not count as usual.
+type event uint8
+
 const (
-	eventDisputed      = "check-disputed"
-	eventUnreachable   = "check-unreachable"
-	eventMisconfigured = "check-misconfigured"
-	eventFlapping      = "check-flapping"
-	eventFrozen        = "check-frozen"
+	noEvent event = iota
+	disputed
+	unreachable
+	misconfigured
+	flapping
+	frozen
 )

@@ -19,8 +19,8 @@ var ordinary = rules{rise: 3, fall: 3, interval: 2 * time.Second, pending: time.
 func run(j *judge, r rules, classes ...Class) (changes []string) {
 	now := time.Unix(0, 0)
 	for _, class := range classes {
-		out := j.take(now, r, plan{own: true, all: true}, Result{Class: class}, nil, standing{contact: true})
-		if out.want != j.shown {
+		out := j.take(instantOf(now), r, plan{own: true, all: true}, Result{Class: class}, nil, standing{contact: true})
+		if out.want != unknown && out.want != j.shown {
 			changes = append(changes, fmt.Sprintf("%v %v", now.Sub(time.Unix(0, 0)), out.want == healthy))
 			j.shown = out.want
 		}
@@ -44,6 +44,9 @@ func TestJudge(t *testing.T) {
 		"never reached":                    {results: []Class{NoAnswer, NoAnswer, NoAnswer, NoAnswer, NoAnswer, NoAnswer}},
 		"reached before":                   {healthy, true, []Class{NoAnswer, NoAnswer, NoAnswer}, []string{"2s false"}},
 		"inconclusive results":             {healthy, true, []Class{Degraded, Inconclusive, Degraded, Inconclusive, Inconclusive, Misconfigured}, nil},
+		"no route":                         {healthy, true, []Class{NoAnswer, NoAnswer, NoRoute, NoRoute, NoRoute, NoAnswer}, nil},
+		"mixed verdicts, passed":           {mixed, true, []Class{Passed, Passed, Passed}, []string{"2s true"}},
+		"mixed verdicts, refused":          {mixed, true, []Class{Failed, Failed}, []string{"250ms false"}},
 		"recovers after three":             {unhealthy, true, []Class{Passed, Passed, Degraded, Passed, Passed, Passed}, []string{"5s true"}},
 		"dead, silent, then alive for one": {unhealthy, true, []Class{NoAnswer, Passed, NoAnswer}, nil},
 	} {
@@ -62,8 +65,8 @@ func TestJudge_FlappingTargetsRecoverLater(t *testing.T) {
 		if now.Unix()/5%2 == 1 {
 			class = Failed
 		}
-		out := j.take(now, ordinary, plan{own: true, all: true}, Result{Class: class}, nil, standing{contact: true})
-		if out.want != j.shown {
+		out := j.take(instantOf(now), ordinary, plan{own: true, all: true}, Result{Class: class}, nil, standing{contact: true})
+		if out.want != unknown && out.want != j.shown {
 			j.shown = out.want
 			changes++
 		}
@@ -100,6 +103,8 @@ func (w *world) majority(n int) bool {
 
 func (w *world) probe(n int) Result {
 	switch name := strconv.Itoa(n); {
+	case !w.routes[n] && n%2 == 0:
+		return Result{Class: NoRoute, Node: name}
 	case !w.routes[n]:
 		return Result{Class: NoAnswer, Node: name}
 	case w.alive:
@@ -157,7 +162,7 @@ func simulate(seed uint64) string {
 			j.restart()
 			continue
 		}
-		p := j.plan(w.now, ordinary)
+		p := j.plan(instantOf(w.now), ordinary)
 		own := w.probe(owner)
 		var others []Result
 		for o := range nodes {
@@ -175,8 +180,8 @@ func simulate(seed uint64) string {
 				others = append(others, r)
 			}
 		}
-		out := j.take(w.now, ordinary, p, own, others, standing{contact: true})
-		if out.want != j.shown && w.majority(owner) {
+		out := j.take(instantOf(w.now), ordinary, p, own, others, standing{contact: true})
+		if out.want != unknown && out.want != j.shown && w.majority(owner) {
 			if out.want == unhealthy && w.alive {
 				for o := range nodes {
 					if w.routes[o] && (o == owner || w.linked(owner, o)) {
@@ -220,7 +225,15 @@ func TestHost_ProbesItsTargetsTogether(t *testing.T) {
 		if next[0].Equal(next[len(next)-1]) {
 			return
 		}
-		next[0] = next[0].Add(h.together(next[0], interval))
+		next[0] = h.together(instantOf(next[0]), interval).time()
 	}
 	require.Fail(t, "they are apart", "%v", next)
+}
+
+func TestJudge_NoVerdictWhileAPeerGivesNoResult(t *testing.T) {
+	j := &judge{shown: healthy, reached: true}
+	for now := time.Unix(0, 0); now.Before(time.Unix(3600, 0)); now = now.Add(time.Second) {
+		out := j.take(instantOf(now), ordinary, j.plan(instantOf(now), ordinary), Result{Class: NoAnswer}, []Result{{Class: NoAnswer}, {}}, standing{contact: true})
+		require.NotEqual(t, unhealthy, out.want, now.Unix())
+	}
 }

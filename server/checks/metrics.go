@@ -10,42 +10,44 @@ import (
 )
 
 type metrics struct {
-	probes, verdicts *prometheus.CounterVec
+	verdicts         *prometheus.CounterVec
 	seconds, late    prometheus.Histogram
-	targets          *prometheus.Desc
+	probes, targets  *prometheus.Desc
 	interval, frozen *prometheus.Desc
 	checker          *Checker
-	total            map[string]*atomic.Int64 // probes by type
+	total            map[string]*classCounts // by type
 }
+
+// classCounts counts probes by class.
+type classCounts [NoRoute + 1]atomic.Int64
 
 func newMetrics(c *Checker, reg prometheus.Registerer) *metrics {
 	m := &metrics{
 		checker: c,
-		probes: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "rollcall_check_probes_total", Help: "Probes of persistent instances, by result.",
-		}, []string{"type", "class"}),
+		probes:  prometheus.NewDesc("rollcall_check_probes_total", "Probes of persistent instances, by result.", []string{"type", "class"}, nil),
 		verdicts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "rollcall_check_verdicts_total", Help: "Changes of health that probes caused.",
-		}, []string{"health"}),
+		}, []string{"healthy"}),
 		seconds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "rollcall_check_seconds", Help: "Duration of a round of probes.", Buckets: []float64{.001, .005, .02, .1, .5, 1, 2, 5},
 		}),
 		late: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "rollcall_check_late_seconds", Help: "How late probes begin.", Buckets: []float64{.01, .1, .5, 1, 2, 5, 10},
 		}),
-		targets:  prometheus.NewDesc("rollcall_check_targets", "What this node probes, by state.", []string{"state"}, nil),
+		targets:  prometheus.NewDesc("rollcall_check_targets", "Targets that this node probes, by state.", []string{"state"}, nil),
 		interval: prometheus.NewDesc("rollcall_check_interval_seconds", "Shortest time between two probes of a healthy target that check-rate allows.", nil, nil),
-		frozen:   prometheus.NewDesc("rollcall_check_frozen", "1 while this node withholds verdicts because it was paused or may have lost its network.", nil, nil),
-		total:    map[string]*atomic.Int64{naming.CheckTCP: new(atomic.Int64), naming.CheckHTTP: new(atomic.Int64), naming.CheckGRPC: new(atomic.Int64), naming.CheckMySQL: new(atomic.Int64)},
+		frozen:   prometheus.NewDesc("rollcall_check_frozen", "1 while this node withholds verdicts because it was paused, may have lost its network, or gets no result from a peer.", nil, nil),
+		total:    map[string]*classCounts{naming.CheckTCP: {}, naming.CheckHTTP: {}, naming.CheckGRPC: {}, naming.CheckMySQL: {}},
 	}
 	if reg != nil {
-		reg.MustRegister(m.probes, m.verdicts, m.seconds, m.late, m)
+		reg.MustRegister(m.verdicts, m.seconds, m.late, m)
 	}
 	return m
 }
 
 // Describe implements [prometheus.Collector].
 func (m *metrics) Describe(ch chan<- *prometheus.Desc) {
+	ch <- m.probes
 	ch <- m.targets
 	ch <- m.interval
 	ch <- m.frozen
@@ -53,28 +55,46 @@ func (m *metrics) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect implements [prometheus.Collector].
 func (m *metrics) Collect(ch chan<- prometheus.Metric) {
-	count := map[string]int{stateUp: 0, stateDown: 0, stateWaiting: 0, eventDisputed: 0, eventUnreachable: 0, eventMisconfigured: 0, eventFlapping: 0, eventFrozen: 0}
-	m.checker.mu.Lock()
-	for _, t := range m.checker.targets {
-		count[t.state()]++
+	for kind, counts := range m.total {
+		for class := range NoRoute + 1 {
+			if n := counts[class].Load(); n > 0 {
+				ch <- prometheus.MustNewConstMetric(m.probes, prometheus.CounterValue, float64(n), kind, class.String())
+			}
+		}
 	}
-	interval := m.checker.shortest()
+	count := map[string]int{stateUp: 0, stateDown: 0, stateWaiting: 0}
+	for _, e := range events[noEvent+1:] {
+		count[e.state] = 0
+	}
+	m.checker.mu.Lock()
+	for _, h := range m.checker.hosts {
+		for _, t := range h.targets {
+			count[t.state()]++
+		}
+	}
+	interval := m.checker.shortestLocked()
 	m.checker.mu.Unlock()
 	ch <- prometheus.MustNewConstMetric(m.interval, prometheus.GaugeValue, interval.Seconds())
-	frozen := 0.0
-	if count[eventFrozen] > 0 || time.Since(m.checker.timers.Restarted()) < defaultInterval {
-		frozen = 1
+	withholds := 0.0
+	if count[events[frozen].state] > 0 || time.Since(m.checker.timers.Restarted()) < defaultInterval {
+		withholds = 1
 	}
-	ch <- prometheus.MustNewConstMetric(m.frozen, prometheus.GaugeValue, frozen)
+	ch <- prometheus.MustNewConstMetric(m.frozen, prometheus.GaugeValue, withholds)
 	for state, n := range count {
 		ch <- prometheus.MustNewConstMetric(m.targets, prometheus.GaugeValue, float64(n), state)
 	}
 }
 
-// Probes returns how many probes of a type this node has made.
-func (c *Checker) Probes(kind string) int64 { return c.metrics.total[kind].Load() }
+func (m *metrics) count(kind string, class Class) {
+	if counts := m.total[kind]; counts != nil { // a newer version may have stored another type
+		counts[class].Add(1)
+	}
+}
 
-// shortest returns the time between two probes of a target with which all together keep to the rate.
-func (c *Checker) shortest() time.Duration {
-	return time.Duration(len(c.targets)) * time.Second / time.Duration(c.cfg.Rate)
+// Probes returns how many probes of a type this node has made.
+func (c *Checker) Probes(kind string) (n int64) {
+	for class := range NoRoute + 1 {
+		n += c.metrics.total[kind][class].Load()
+	}
+	return n
 }

@@ -12,22 +12,30 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// Errors of MySQL servers (manual: server error message reference).
-const (
-	tooManyConnections     = 1040
-	tooManyUserConnections = 1203
-	accessDenied           = 1045
-	unknownDatabase        = 1049
-	unknownPlugin          = 1251
-)
+// refusedLogins has the errors with which a working MySQL or MariaDB server refuses this client
+// (manuals: server error message reference).
+//
+//nolint:gochecknoglobals // constants
+var refusedLogins = map[uint16]string{
+	1044: "access denied", 1045: "access denied", 1698: "access denied",
+	1049: "unknown database",
+	1129: "this node is blocked", 1130: "this node may not connect",
+	1226: "the account has reached a limit",
+	1251: "unknown authentication method", 1524: "unknown authentication method",
+	1820: "the password has expired", 1862: "the password has expired",
+	3118: "the account is locked", 3955: "the account is locked", 4150: "the account is locked", 4151: "the account is locked",
+	3159: "the server requires TLS",
+}
 
 // mysql logs in, runs the command and logs out: a server blocks hosts that only connect.
-func (p *prober) mysql(ctx context.Context, e endpoint) Result {
-	cfg, checker := mysql.NewConfig(), e.checker.Value()
-	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.Logger = checker.User, checker.Password, "tcp", e.address(), &mysql.NopLogger{}
+func (p *prober) mysql(a attempt) Result {
+	ctx, cancel := context.WithDeadline(p.ctx, a.deadline)
+	defer cancel()
+	cfg, checker := mysql.NewConfig(), a.settings.Value()
+	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.Logger = checker.User, checker.Password, "tcp", a.address(), &mysql.NopLogger{}
 	connected := false
 	cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
-		conn, err := p.dial(ctx, e)
+		conn, err := p.dial(ctx, a.endpoint)
 		connected = err == nil
 		return conn, err
 	}
@@ -58,15 +66,18 @@ func (p *prober) mysql(ctx context.Context, e endpoint) Result {
 	return Result{Class: Passed}
 }
 
+// mysqlFailure returns the result for an error. It omits the server's message, which can contain data.
 func mysqlFailure(err error, connected bool) Result {
-	said := (*mysql.MySQLError)(nil)
-	if !errors.As(err, &said) {
+	if errors.Is(err, mysql.ErrUnknownPlugin) || errors.Is(err, mysql.ErrCleartextPassword) || errors.Is(err, mysql.ErrOldPassword) {
+		return Result{Class: Misconfigured, Text: "the authentication method of the account is not supported"}
+	}
+	answer, ok := errors.AsType[*mysql.MySQLError](err)
+	if !ok {
 		return failure(err, connected)
 	}
-	switch said.Number {
-	case accessDenied, unknownDatabase, unknownPlugin:
-		return Result{Class: Misconfigured, Text: said.Message}
-	case tooManyConnections, tooManyUserConnections:
+	text := fmt.Sprint("MySQL error ", answer.Number)
+	if why, ok := refusedLogins[answer.Number]; ok {
+		return Result{Class: Misconfigured, Text: text + ": " + why}
 	}
-	return Result{Class: Degraded, Text: said.Message}
+	return Result{Class: Degraded, Text: text}
 }

@@ -15,17 +15,22 @@ import (
 // prober makes single probes. Safe for concurrent use.
 type prober struct {
 	permit  func(netip.AddrPort, string) error // see guard
-	maxIdle int
+	maxIdle int                                // connections and spare sockets
+	ctx     context.Context                    // ends with close
+	cancel  context.CancelFunc
 
-	mu   sync.Mutex
-	idle map[endpoint]*connection // TLS and gRPC connections, which are expensive; nil after close
+	mu    sync.Mutex
+	idle  map[endpoint]*connection // TLS and gRPC connections, which are expensive; nil after close
+	spare map[bool][]*connection   // disconnected sockets, by whether they are for IPv4
 }
 
 // late is the delay after a timeout which shows that this process had no processor time.
 const late = 100 * time.Millisecond
 
 func newProber(permit func(netip.AddrPort, string) error, maxIdle int) *prober {
-	return &prober{permit: permit, maxIdle: maxIdle, idle: make(map[endpoint]*connection)}
+	p := &prober{permit: permit, maxIdle: maxIdle, idle: make(map[endpoint]*connection), spare: make(map[bool][]*connection)}
+	p.ctx, p.cancel = context.WithCancel(context.Background())
+	return p
 }
 
 // reachedError is one after a connection was made.
@@ -38,34 +43,45 @@ type badSettings struct{ error }
 
 func (e *badSettings) Unwrap() error { return e.error }
 
-// probe probes an address once.
-func (p *prober) probe(ctx context.Context, e endpoint, timeout time.Duration) Result {
-	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
+// attempt is one probe.
+type attempt struct {
+	endpoint
+	deadline time.Time
+	routine  bool
+}
+
+// probe probes an endpoint once. routine says that its last probe has passed.
+func (p *prober) probe(e endpoint, routine bool) Result {
+	a := attempt{e, time.Now().Add(e.settings.Value().Timeout), routine}
 	var r Result
-	switch e.checker.Value().Type {
+	switch kind := e.settings.Value().Type; kind {
+	case naming.CheckTCP:
+		r = p.tcp(a)
 	case naming.CheckHTTP:
-		r = p.http(ctx, e)
+		r = p.http(a)
 	case naming.CheckGRPC:
-		r = p.grpc(ctx, e)
+		r = p.roundTrip(a, exchangeGRPC)
 	case naming.CheckMySQL:
-		r = p.mysql(ctx, e)
+		r = p.mysql(a)
 	default:
-		r = p.tcp(ctx, e)
+		r = Result{Class: Misconfigured, Text: "this version does not know the type " + kind}
 	}
-	if r.Class != Passed && time.Since(began) > timeout+late {
-		return Result{Class: Inconclusive, Text: "this node had no processor time"}
+	switch {
+	case r.Class == Passed:
+	case p.ctx.Err() != nil:
+		return Result{Text: "this node is shutting down"}
+	case time.Since(a.deadline) > late:
+		return Result{Text: "this node had no processor time"}
 	}
 	return r
 }
 
-func (p *prober) tcp(ctx context.Context, e endpoint) Result {
-	conn, err := p.connect(ctx, e)
+func (p *prober) tcp(a attempt) Result {
+	c, err := p.connect(a)
 	if err != nil {
 		return failure(err, false)
 	}
-	_ = conn.Close()
+	p.release(c)
 	return Result{Class: Passed}
 }
 
@@ -93,8 +109,10 @@ func failure(err error, reached bool) Result {
 	switch {
 	case settings, dns:
 		r.Class = Misconfigured
-	case is(syscall.EMFILE, syscall.ENFILE, syscall.EADDRNOTAVAIL, syscall.ENOBUFS, syscall.ENOMEM, syscall.ENETUNREACH, syscall.ENETDOWN, syscall.EACCES, syscall.EPERM, context.Canceled):
+	case is(syscall.EMFILE, syscall.ENFILE, syscall.EADDRNOTAVAIL, syscall.ENOBUFS, syscall.ENOMEM, context.Canceled):
 		r.Class = Inconclusive
+	case is(syscall.ENETUNREACH, syscall.ENETDOWN, syscall.EAFNOSUPPORT, syscall.EACCES, syscall.EPERM):
+		r.Class = NoRoute
 	case is(syscall.ECONNREFUSED) && !reached:
 		r.Class, r.Text = Failed, "connection refused"
 	case reached, after, is(syscall.ECONNRESET):

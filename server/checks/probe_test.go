@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"testing"
 	"time"
-	"unique"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
@@ -23,24 +22,32 @@ import (
 
 func anywhere(netip.AddrPort, string) error { return nil }
 
-// probing returns a function that probes host:port, with room for one idle connection.
+// probing returns a function that probes host:port, with room for one idle connection. It
+// reuses sockets from the second probe on.
 func probing(t *testing.T) func(address string, checker naming.Checker, timeout time.Duration) Result {
 	t.Helper()
-	p := newProber(anywhere, 1)
+	p, routine := newProber(anywhere, 1), false
 	t.Cleanup(p.close)
 	return func(address string, checker naming.Checker, timeout time.Duration) Result {
 		host, text, err := net.SplitHostPort(address)
 		require.NoError(t, err)
 		port, err := strconv.Atoi(text)
 		require.NoError(t, err)
-		return p.probe(t.Context(), endpoint{host, port, unique.Make(checker)}, timeout)
+		defer func() { routine = true }()
+		checker.Timeout = timeout
+		return p.probe(endpoint{host, uint16(port), settingsOf(checker)}, routine)
 	}
 }
 
-// probed probes host:port once.
+// probed probes host:port with the dialer, a new socket and a reused one. All must agree.
 func probed(t *testing.T, address string, checker naming.Checker) Result {
 	t.Helper()
-	return probing(t)(address, checker, 5*time.Second)
+	probe := probing(t)
+	r := probe(address, checker, 5*time.Second)
+	for range 2 {
+		require.Equal(t, r.Class, probe(address, checker, 5*time.Second).Class)
+	}
+	return r
 }
 
 // closed returns an address where nothing listens.
@@ -131,7 +138,8 @@ func TestProbe_MySQL(t *testing.T) {
 	address := closed(t)
 	_, port, _ := net.SplitHostPort(address)
 	setup := filepath.Join(dir, "setup.sql")
-	require.NoError(t, os.WriteFile(setup, []byte("CREATE USER probe@localhost IDENTIFIED BY 'word';\nCREATE USER probe@127.0.0.1 IDENTIFIED BY 'word';\n"), 0o600))
+	require.NoError(t, os.WriteFile(setup, []byte("CREATE USER probe@localhost IDENTIFIED BY 'word';\nCREATE USER probe@127.0.0.1 IDENTIFIED BY 'word';\n"+
+		"CREATE USER locked@localhost IDENTIFIED BY 'word' ACCOUNT LOCK;\n"), 0o600))
 	server := exec.CommandContext(t.Context(), program, "--no-defaults", "--datadir="+dir, "--socket="+filepath.Join(dir, "s"), "--port="+port, "--bind-address=127.0.0.1", "--init-file="+setup, user)
 	require.NoError(t, server.Start())
 	defer func() {
@@ -139,13 +147,17 @@ func TestProbe_MySQL(t *testing.T) {
 		_ = server.Wait()
 	}()
 	c := naming.Checker{Type: naming.CheckMySQL, User: "probe", Password: "word", Command: "select 1"}
-	require.Eventually(t, func() bool { return probed(t, address, c).Class == Passed }, 30*time.Second, 100*time.Millisecond)
+	require.Eventually(t, func() bool { return probing(t)(address, c, time.Second).Class == Passed }, 30*time.Second, 100*time.Millisecond)
 	c.Command = "show global variables where variable_name='read_only'"
 	require.Equal(t, Passed, probed(t, address, c).Class, "it is OFF")
 	c.Command = "select 'read_only', 'ON'"
 	require.Equal(t, Result{Class: Failed, Text: "read_only is ON"}, probed(t, address, c))
 	c.Command = "select nothing"
 	require.Equal(t, Degraded, probed(t, address, c).Class)
+	c.User = "locked"
+	require.Equal(t, Misconfigured, probed(t, address, c).Class)
+	c.User, c.Command = "probe", "signal sqlstate '45000' set message_text = 'secret'"
+	require.Equal(t, Result{Class: Degraded, Text: "MySQL error 1644"}, probed(t, address, c))
 	c.Password = "wrong"
 	require.Equal(t, Misconfigured, probed(t, address, c).Class)
 	require.Equal(t, Failed, probed(t, closed(t), c).Class)
@@ -176,6 +188,8 @@ func TestGuard(t *testing.T) {
 	}
 	p := newProber((&guard{}).permit, 0)
 	defer p.close()
-	r := p.probe(t.Context(), endpoint{"localhost", 80, unique.Make(naming.Checker{Type: naming.CheckTCP})}, time.Second) // the address is refused, not the name
-	require.Equal(t, Misconfigured, r.Class, r.Text)
+	for _, host := range []string{"localhost", "127.0.0.1"} { // the address is refused, not the name
+		r := p.probe(endpoint{host, 80, settingsOf(naming.Checker{Type: naming.CheckTCP})}, true)
+		require.Equal(t, Misconfigured, r.Class, r.Text)
+	}
 }

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
-	"time"
 
 	"rollcall/consistency"
-
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -16,13 +14,24 @@ import (
 const (
 	stateUp      = "up"
 	stateDown    = "down"
-	stateWaiting = "waiting" // for the first result
+	stateWaiting = "waiting" // for a verdict
 )
+
+// events has the state of a target and a text for the log, by event.
+//
+//nolint:gochecknoglobals // constants
+var events = [...]struct{ state, why string }{
+	disputed:      {"disputed", "another node reaches an instance that this node does not reach; it stays healthy"},
+	unreachable:   {"unreachable", "an instance was never reached; it is shown as registered"},
+	misconfigured: {"misconfigured", "an instance cannot be checked with these settings"},
+	flapping:      {"flapping", "an instance changes its health often; it has to pass more probes"},
+	frozen:        {"frozen", "this node cannot confirm a failure and may be partitioned; the health stays the same"},
+}
 
 func (t *target) state() string {
 	switch {
-	case t.event != "":
-		return t.event
+	case t.event != noEvent:
+		return events[t.event].state
 	case t.judge.shown == healthy:
 		return stateUp
 	case t.judge.shown == unhealthy:
@@ -51,6 +60,7 @@ func (c *Checker) states(svc naming.ServiceKey) []wire.CheckState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var out []wire.CheckState
+	now := present()
 	for k, instances := range c.services {
 		if svc.Name != "" && k != svc || svc.Namespace != "" && k.Namespace != svc.Namespace {
 			continue
@@ -59,11 +69,11 @@ func (c *Checker) states(svc naming.ServiceKey) []wire.CheckState {
 			i, t := x.instance, x.target
 			s := wire.CheckState{
 				Namespace: k.Namespace, Group: k.Group, Service: k.Name, Cluster: i.Cluster, IP: i.IP, Port: i.Port,
-				Type: t.checker.Value().Type, State: t.state(), Node: c.cfg.Node,
-				Passed: t.judge.passed, Failed: t.judge.failed + t.judge.bad, NextMs: max(0, time.Until(t.next.time()).Milliseconds()),
+				Type: t.settings.Value().Type, State: t.state(), Node: c.cfg.Node,
+				Passed: int(t.judge.passed), Failed: int(t.judge.failed + t.judge.bad), NextMs: max(0, c.schedule.next(t).sub(now).Milliseconds()),
 			}
 			if t.at != 0 {
-				s.Result, s.Reason, s.TookMs, s.AgoMs = t.class.String(), t.reason, t.took.Milliseconds(), time.Since(t.at.time()).Milliseconds()
+				s.Result, s.Reason, s.TookMs, s.AgoMs = t.class.String(), t.reason, int64(t.tookMs), now.sub(t.at).Milliseconds()
 			}
 			out = append(out, s)
 		}

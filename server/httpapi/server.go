@@ -254,7 +254,7 @@ func (s *Server) checks(q *request) (any, error) {
 	}
 	out := s.operator.Checks(q.Context(), svc)
 	if state := q.word("state"); state != "" {
-		out.Checks = slices.DeleteFunc(out.Checks, func(c wire.CheckState) bool { return c.State != state && c.State != "check-"+state })
+		out.Checks = slices.DeleteFunc(out.Checks, func(c wire.CheckState) bool { return c.State != state })
 	}
 	if visible := s.guard.Visible(q.caller()); visible != nil {
 		out.Checks = slices.DeleteFunc(out.Checks, func(c wire.CheckState) bool {

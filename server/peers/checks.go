@@ -20,13 +20,26 @@ func (c *Cluster) Probes(ip string) bool {
 }
 
 // Others implements checks.Cluster.
-func (c *Cluster) Others() []string { return others(c.members) }
+func (c *Cluster) Others() (nodes []string, quorum bool) {
+	nodes = others(c.members)
+	st, lead := c.persistent.State(), 0
+	for _, s := range st.Servers {
+		switch {
+		case !s.Voter:
+		case s.ID == st.ID || slices.Contains(nodes, s.Name):
+			lead++
+		default:
+			lead--
+		}
+	}
+	return nodes, lead > 0
+}
 
 // Probe implements checks.Cluster.
 func (c *Cluster) Probe(ctx context.Context, node string, svc naming.ServiceKey, k naming.InstanceKey) checks.Result {
 	reply := new(wire.ProbeReply)
 	err := c.caller.Call(ctx, node, "Probe", &wire.ProbeRequest{Service: namingpb.FromKey(svc), Cluster: k.Cluster, Ip: k.IP, Port: int32(k.Port)}, reply)
-	if err != nil || reply.GetClass() > uint32(checks.NoAnswer) {
+	if err != nil || reply.GetClass() > uint32(checks.NoRoute) {
 		return checks.Result{}
 	}
 	return checks.Result{Class: checks.Class(reply.GetClass()), Text: reply.GetText()}

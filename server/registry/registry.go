@@ -2,7 +2,6 @@ package registry
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -309,22 +308,6 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 	return nil
 }
 
-// lookAgain has instances probed at once that were found unhealthy and are registered again. They stay
-// unhealthy until then: some jobs register everything every minute, dead or alive.
-func (r *Registry) lookAgain(ctx context.Context, svc naming.ServiceKey, instances []*naming.Instance) {
-	for _, i := range instances {
-		record := r.router.Record(consistency.VerdictKey(svc, i.Key()))
-		v := naming.Verdict{Healthy: true}
-		if record.Version == 0 || json.Unmarshal(record.Value, &v) != nil || v.Healthy || v.Operator {
-			continue
-		}
-		update := map[string]int64{"registered": r.cluster.TimeMs()}
-		if err := r.router.Set(ctx, record.RecordKey, &record.Version, update); err != nil {
-			r.log.Debug("probe a registered instance", "instance", i.Key().Address(), "err", err)
-		}
-	}
-}
-
 // elementError names the element of a batch that was refused.
 func elementError(n int, err error) error {
 	var invalid *naming.InvalidError
@@ -412,6 +395,9 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ep
 		return err
 	}
 	r.clients.Deregistered(svc, p.Publisher, gone)
+	if !ephemeral {
+		r.dropVerdicts(ctx, svc, gone)
+	}
 	if !r.cfg.KeepOverrides {
 		r.dropOverrides(ctx, svc, gone)
 	}

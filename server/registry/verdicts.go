@@ -1,9 +1,12 @@
 package registry
 
 import (
+	"context"
+	"encoding/json"
 	"sync"
 	"time"
 
+	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -37,4 +40,35 @@ func (r *Registry) notifyVerdict(svc naming.ServiceKey) {
 			r.notifyVerdict(svc)
 		}
 	})
+}
+
+// lookAgain has instances probed at once that were found unhealthy and are registered again. They stay
+// unhealthy until then: some jobs register everything every minute, dead or alive.
+func (r *Registry) lookAgain(ctx context.Context, svc naming.ServiceKey, instances []*naming.Instance) {
+	for _, i := range instances {
+		record := r.router.Record(consistency.VerdictKey(svc, i.Key()))
+		v := naming.Verdict{Healthy: true}
+		if record.Version == 0 || json.Unmarshal(record.Value, &v) != nil || v.Healthy || v.Operator {
+			continue
+		}
+		update := map[string]int64{"registered": r.cluster.TimeMs()}
+		if err := r.router.Set(ctx, record.RecordKey, &record.Version, update); err != nil {
+			r.log.Debug("probe a registered instance", "instance", i.Key().Address(), "err", err)
+		}
+	}
+}
+
+// dropVerdicts deletes the verdicts of deregistered instances, so that an immediate registration
+// does not inherit them. It leaves those of passed checks, and those that it cannot delete, to
+// package checks: most deregistrations then need only one write.
+func (r *Registry) dropVerdicts(ctx context.Context, svc naming.ServiceKey, gone []*naming.Instance) {
+	for _, i := range gone {
+		record := r.router.Record(consistency.VerdictKey(svc, i.Key()))
+		if v := new(naming.Verdict); json.Unmarshal(record.Value, v) != nil || v.Healthy && !v.Operator {
+			continue
+		}
+		if err := r.router.Update(ctx, consistency.Update{RecordKey: record.RecordKey, Delete: true, IfVersion: &record.Version}); err != nil {
+			r.log.Debug("verdict is not deleted yet", "service", svc.String(), "instance", i.Key().Address(), "err", err)
+		}
+	}
 }

@@ -1,0 +1,105 @@
+//go:build amd64 || arm64
+
+package checks
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"net/netip"
+	"os"
+	"syscall"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// linuxSocket implements [socket]. Linux ends a connection, and keeps its socket, when that is
+// connected to an address of the family AF_UNSPEC; see connect(2).
+type linuxSocket struct {
+	*os.File
+	raw    syscall.RawConn
+	family uint16
+	defers bool // TCP_DEFER_ACCEPT is set
+
+	// The call of connect in progress. Closures would be allocated for each probe.
+	address [unix.SizeofSockaddrInet6]byte
+	begun   bool
+	errno   syscall.Errno
+	step    func(fd uintptr) (done bool)
+}
+
+// newSocket returns a socket that Close resets, or nil after an error.
+func newSocket(ipv4 bool) socket {
+	s := &linuxSocket{family: unix.AF_INET6}
+	if ipv4 {
+		s.family = unix.AF_INET
+	}
+	fd, err := unix.Socket(int(s.family), unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return nil
+	}
+	s.File, s.step = os.NewFile(uintptr(fd), "socket"), s.advance
+	s.raw, err = s.SyscallConn()
+	if cmp.Or(err, unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}), unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)) != nil {
+		_ = s.Close()
+		return nil
+	}
+	return s
+}
+
+func (s *linuxSocket) ipv4() bool { return s.family == unix.AF_INET }
+
+func (s *linuxSocket) connect(to netip.AddrPort, deadline time.Time, request bool) error {
+	// The layouts are those of sockaddr_in and sockaddr_in6.
+	binary.NativeEndian.PutUint16(s.address[0:], s.family)
+	binary.BigEndian.PutUint16(s.address[2:], to.Port())
+	if ip := to.Addr().As16(); s.ipv4() {
+		copy(s.address[4:], ip[12:])
+	} else {
+		copy(s.address[8:], ip[:])
+	}
+	if s.SetDeadline(deadline) != nil || request != s.defers && s.deferAck(request) != nil {
+		return errors.ErrUnsupported
+	}
+	err := s.call()
+	if !s.begun {
+		return errors.ErrUnsupported
+	}
+	return err
+}
+
+func (s *linuxSocket) deferAck(on bool) (err error) {
+	value := 0
+	if s.defers = on; on {
+		value = 1
+	}
+	closed := s.raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_DEFER_ACCEPT, value) })
+	return cmp.Or(closed, err)
+}
+
+func (s *linuxSocket) disconnect() error {
+	binary.NativeEndian.PutUint16(s.address[0:], unix.AF_UNSPEC)
+	return s.call()
+}
+
+// call connects to s.address and waits for the result.
+func (s *linuxSocket) call() error {
+	s.begun = false
+	if err := s.raw.Write(s.step); err != nil || s.errno == 0 {
+		return err
+	}
+	return s.errno
+}
+
+// advance begins the handshake or asks for its result: connect does both, and never blocks.
+func (s *linuxSocket) advance(fd uintptr) (done bool) {
+	for {
+		_, _, s.errno = unix.RawSyscall(unix.SYS_CONNECT, fd, uintptr(unsafe.Pointer(&s.address)), uintptr(len(s.address))) //nolint:gosec // package unix has no address for AF_UNSPEC
+		if s.errno != unix.EINPROGRESS || s.begun {
+			return s.errno != unix.EALREADY && s.errno != unix.EINPROGRESS
+		}
+		s.begun = true
+	}
+}

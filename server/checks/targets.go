@@ -1,0 +1,238 @@
+package checks
+
+import (
+	"cmp"
+	"hash/maphash"
+	"slices"
+	"time"
+	"unique"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+const (
+	reviewDelay = 100 * time.Millisecond // merges the changes of a service
+	firstProbe  = 2 * time.Second        // after a registration: many register while they start
+)
+
+// host has the targets of one address.
+type host struct {
+	ip      string
+	targets []*target // sorted by port
+	next    instant   // the next probe of most targets
+	free    instant   // the next slot for a target that is not known
+	alarmAt instant   // see alarmLocked
+}
+
+// target is an endpoint that this node probes. Small fields are adjacent to save memory.
+type target struct {
+	host     *host
+	settings unique.Handle[settings]
+	uses     []use // empty after its removal
+	judge    judge
+
+	// The last probe.
+	reason string
+	at     instant
+	tookMs int32
+	class  Class
+	event  event
+
+	port     uint16
+	position int32 // in its queue, starting at 1; 0 while it is being probed
+	urgent   bool  // selects the queue
+	known    bool  // it has passed a probe
+	reserved bool  // it waits for its slot; see host.free
+	again    bool  // another probe follows the running one at once
+}
+
+func (t *target) endpoint() endpoint { return endpoint{t.host.ip, t.port, t.settings} }
+
+// summarize tells the judge the verdicts of all uses.
+func (t *target) summarize() {
+	var seen [mixed]bool
+	for _, u := range t.uses {
+		seen[u.shown] = true
+	}
+	switch {
+	case seen[unhealthy] && (seen[healthy] || seen[unknown]):
+		t.judge.shown = mixed
+	case seen[unhealthy]:
+		t.judge.shown = unhealthy
+	case seen[healthy]:
+		t.judge.shown, t.known = healthy, true
+	default:
+		t.judge.shown = unknown
+	}
+	t.judge.reached = t.judge.reached || t.judge.shown != unknown
+}
+
+// use is an instance at an endpoint.
+type use struct {
+	service    unique.Handle[naming.ServiceKey]
+	instance   *naming.Instance
+	registered uint32 // changes with naming.Verdict.RegisteredMs
+	shown      health
+}
+
+// same reports whether two uses are of the same instance.
+func (u use) same(o use) bool { return u.service == o.service && u.instance.Key() == o.instance.Key() }
+
+// check is an instance of a service with its target.
+type check struct {
+	instance *naming.Instance
+	target   *target
+}
+
+// Moved reviews all services, because hosts may have other owners.
+func (c *Checker) Moved() {
+	c.timers.At(time.Now(), func(now time.Time) {
+		if c.store.Ready() != nil {
+			c.timers.At(now.Add(reviewDelay), func(time.Time) { c.Moved() })
+			return
+		}
+		c.background(func() {
+			for _, svc := range c.store.Services("") {
+				c.review(svc)
+			}
+		})
+	})
+}
+
+// Changed is a listener of the persistent store.
+func (c *Checker) Changed(e consistency.ServiceChanged) {
+	if e.Service != (naming.ServiceKey{}) {
+		c.plan(e.Service)
+	}
+}
+
+// plan plans a review of a service.
+func (c *Checker) plan(svc naming.ServiceKey) {
+	c.planMu.Lock()
+	defer c.planMu.Unlock()
+	if c.planned[svc] {
+		return
+	}
+	c.planned[svc] = true
+	delay := max(reviewDelay, 10*time.Duration(c.reviewTime.Load())) // a large service that changes all the time
+	c.timers.At(time.Now().Add(delay), func(time.Time) { c.background(func() { c.review(svc) }) })
+}
+
+// review updates the targets of a service, and deletes the verdicts that no longer apply.
+func (c *Checker) review(svc naming.ServiceKey) {
+	c.reviewMu.Lock()
+	defer c.reviewMu.Unlock()
+	defer func(began time.Time) { c.reviewTime.Store(int64(time.Since(began))) }(time.Now())
+	c.planMu.Lock()
+	delete(c.planned, svc) // before reading: a later change needs another review
+	c.planMu.Unlock()
+	if c.store.Ready() != nil { // settings may be missing; Start has planned a review of all services
+		return
+	}
+	s, _ := c.store.Service(svc)
+	c.assign(&s)
+	var obsolete []consistency.Record
+	for k, v := range s.Verdicts {
+		none := s.ClusterOf(k.Cluster).Checker.Type == naming.CheckNone
+		if (s.Find(k) == nil || none && !v.Operator) && c.cluster.Probes(k.IP) {
+			obsolete = append(obsolete, c.store.Record(consistency.VerdictKey(svc, k)))
+		}
+	}
+	if len(obsolete) > 0 {
+		c.background(func() { c.forget(svc, obsolete) })
+	}
+}
+
+// assign gives a target to each instance of a service that this node probes, and to no other.
+func (c *Checker) assign(s *naming.Service) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now, service := present(), unique.Make(s.Key)
+	old := make(map[naming.InstanceKey]check, len(c.services[s.Key]))
+	for _, x := range c.services[s.Key] {
+		old[x.instance.Key()] = x
+	}
+	current, clusters := make([]check, 0, len(old)), make(map[string]unique.Handle[settings])
+	for _, i := range s.Instances {
+		k, cluster := i.Key(), s.ClusterOf(i.Cluster)
+		if i.Ephemeral || cluster.Checker.Type == naming.CheckNone || !c.cluster.Probes(i.IP) {
+			continue
+		}
+		if _, ok := clusters[i.Cluster]; !ok {
+			clusters[i.Cluster] = settingsOf(cluster.Checker)
+		}
+		u := use{service: service, instance: i}
+		if v := s.Verdicts[k]; v != nil {
+			u.registered, u.shown = uint32(v.RegisteredMs), healthOf(v)
+		}
+		t := c.targetLocked(endpoint{i.IP, checkedPort(i, cluster), clusters[i.Cluster]})
+		c.joinLocked(t, u, old[k].target, now)
+		if current = append(current, check{i, t}); t == old[k].target {
+			delete(old, k)
+		}
+	}
+	for _, x := range old {
+		c.leaveLocked(x.target, use{service: service, instance: x.instance})
+	}
+	if c.services[s.Key] = current; len(current) == 0 {
+		delete(c.services, s.Key)
+	}
+}
+
+// targetLocked returns the target at an endpoint. It adds a missing one.
+func (c *Checker) targetLocked(e endpoint) *target {
+	h := c.hosts[e.ip]
+	if h == nil {
+		h = &host{ip: e.ip}
+		c.hosts[e.ip] = h
+	}
+	n, _ := slices.BinarySearchFunc(h.targets, e.port, func(t *target, port uint16) int { return cmp.Compare(t.port, port) })
+	for ; n < len(h.targets) && h.targets[n].port == e.port; n++ {
+		if h.targets[n].settings == e.settings {
+			return h.targets[n]
+		}
+	}
+	h.targets = slices.Insert(h.targets, n, &target{host: h, port: e.port, settings: e.settings})
+	c.targets++
+	return h.targets[n]
+}
+
+// joinLocked adds an instance to a target, or updates it. before is its previous target, or nil.
+func (c *Checker) joinLocked(t *target, u use, before *target, now instant) {
+	if len(t.uses) == 0 {
+		delay, spread := firstProbe, time.Second
+		if u.shown != unknown { // after a restart or a takeover
+			delay, spread = 0, max(t.settings.Value().Interval, c.shortestLocked())
+		}
+		c.enqueueLocked(t, now.add(delay+time.Duration(maphash.Comparable(c.seed, t.endpoint())%uint64(spread))), false)
+	}
+	changed := before != nil && before != t
+	if n := slices.IndexFunc(t.uses, u.same); n < 0 {
+		t.uses = append(t.uses, u)
+	} else {
+		changed = u.registered != 0 && u.registered != t.uses[n].registered
+		t.uses[n] = u
+	}
+	t.summarize()
+	if changed {
+		t.judge.eager = true
+		c.hurryLocked(t, now)
+	}
+}
+
+// leaveLocked removes an instance from a target, and the target with its last instance.
+func (c *Checker) leaveLocked(t *target, u use) {
+	if t.uses = slices.DeleteFunc(t.uses, u.same); len(t.uses) > 0 {
+		t.summarize()
+		return
+	}
+	c.schedule.remove(t)
+	if c.targets--; c.targets == 0 {
+		c.schedule.endIdle()
+	}
+	h := t.host
+	if h.targets = slices.DeleteFunc(h.targets, func(o *target) bool { return o == t }); len(h.targets) == 0 {
+		delete(c.hosts, h.ip)
+	}
+}
