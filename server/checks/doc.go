@@ -36,7 +36,7 @@
 // any error.
 //
 // On Linux, a probe that follows a passed one reuses a [socket]. That takes less than half the
-// processor time of [net.Dialer]. All other probes use the dialer, so it confirms each failure.
+// processor time of [net.Dialer]. All other probes use the dialer, also those that confirm a failure.
 //
 // # Goroutines
 //

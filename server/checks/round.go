@@ -52,8 +52,13 @@ func (c *Checker) run(r *round) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	out := c.judgeLocked(r)
-	if equal := func(u use) bool { return u.shown == out.want }; out.want != unknown && slices.ContainsFunc(r.target.uses, func(u use) bool { return !equal(u) }) {
-		uses := slices.DeleteFunc(slices.Clone(r.target.uses), equal)
+	var uses []use // with another verdict
+	for _, u := range r.target.uses {
+		if out.want != unknown && u.shown != out.want {
+			uses = append(uses, u)
+		}
+	}
+	if len(uses) > 0 {
 		c.mu.Unlock()
 		c.write(r.target, uses, r.verdict(out))
 		c.mu.Lock()

@@ -42,7 +42,9 @@ func newSocket(ipv4 bool) socket {
 	}
 	s.File, s.step = os.NewFile(uintptr(fd), "socket"), s.advance
 	s.raw, err = s.SyscallConn()
-	if cmp.Or(err, unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}), unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)) != nil {
+	lingerErr := unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
+	noDelayErr := unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
+	if cmp.Or(err, lingerErr, noDelayErr) != nil {
 		_ = s.Close()
 		return nil
 	}
