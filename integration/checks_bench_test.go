@@ -4,12 +4,10 @@ package integration
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -91,10 +89,9 @@ func BenchmarkChecks_Memory(b *testing.B) {
 	for _, kind := range []string{"NONE", "TCP"} {
 		b.Run(kind, func(b *testing.B) {
 			const count, each = 100_000, 1000
-			// A low rate, so that three nodes and their targets fit on a small machine.
-			c, port := StartCluster(b, 3, WithArgs("--check-rate", "500")), serveChecks(b, kind)
+			c := StartCluster(b, 3, WithArgs("--pprof", "127.0.0.1:0"))
 			for first := 0; first < count; first += each {
-				s := Service{Name: fmt.Sprint("targets-", first)}
+				s, port := Service{Name: fmt.Sprint("targets-", first)}, serveChecks(b, kind)
 				registerRange(b, s, port, first, first+1, c.Nodes[0])
 				checkWith(b, c.Nodes[0], s, kind)
 				registerRange(b, s, port, first, first+each, c.Nodes...)
@@ -113,46 +110,6 @@ func BenchmarkChecks_Memory(b *testing.B) {
 			b.ReportMetric(resident/3e6, "RSS-MB")
 		})
 	}
-}
-
-// host is a machine of its own as far as checks can see.
-type host struct {
-	ip      string
-	port    int
-	l       net.Listener
-	waiting []net.Conn
-}
-
-func (h *host) listen(b *testing.B) {
-	b.Helper()
-	h.l = acceptAt(b, h.ip, h.port)
-	h.port = portOf(h.l)
-}
-
-// fallSilent makes the host ignore new connections. It opens a listener that accepts none, and fills its queue.
-func (h *host) fallSilent(b *testing.B) {
-	b.Helper()
-	require.NoError(b, h.l.Close())
-	h.l = listenAt(b, h.ip, h.port)
-	raw, err := h.l.(*net.TCPListener).SyscallConn()
-	require.NoError(b, err)
-	require.NoError(b, raw.Control(func(fd uintptr) { err = syscall.Listen(int(fd), 0) })) //nolint:gosec // a file descriptor
-	require.NoError(b, err)
-	for {
-		conn, err := (&net.Dialer{Timeout: 50 * time.Millisecond}).DialContext(b.Context(), "tcp", h.l.Addr().String())
-		if err != nil {
-			return
-		}
-		h.waiting = append(h.waiting, conn)
-	}
-}
-
-func (h *host) close() {
-	_ = h.l.Close()
-	for _, conn := range h.waiting {
-		_ = conn.Close()
-	}
-	h.waiting = nil
 }
 
 // BenchmarkChecks_Notice measures the time from an event at an instance to the push at a subscriber of

@@ -4,6 +4,7 @@ package integration
 
 import (
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -326,4 +328,94 @@ func TestChecks_BusyMachine(t *testing.T) {
 	}
 	pause(t, 10*time.Minute)
 	require.Zero(t, unhealthyLines(append(c.Nodes, few)...))
+}
+
+// host is a machine of its own as far as checks can see.
+type host struct {
+	ip      string
+	port    int
+	l       net.Listener
+	waiting []net.Conn
+}
+
+func (h *host) listen(tb testing.TB) {
+	tb.Helper()
+	h.l = acceptAt(tb, h.ip, h.port)
+	h.port = portOf(h.l)
+}
+
+// fallSilent makes the host ignore new connections. It opens a listener that accepts none, and fills its queue.
+func (h *host) fallSilent(tb testing.TB) {
+	tb.Helper()
+	require.NoError(tb, h.l.Close())
+	h.l = listenAt(tb, h.ip, h.port)
+	raw, err := h.l.(*net.TCPListener).SyscallConn()
+	require.NoError(tb, err)
+	require.NoError(tb, raw.Control(func(fd uintptr) { err = syscall.Listen(int(fd), 0) })) //nolint:gosec // a file descriptor
+	require.NoError(tb, err)
+	for {
+		conn, err := (&net.Dialer{Timeout: 50 * time.Millisecond}).DialContext(tb.Context(), "tcp", h.l.Addr().String())
+		if err != nil {
+			return
+		}
+		h.waiting = append(h.waiting, conn)
+	}
+}
+
+func (h *host) close() {
+	_ = h.l.Close()
+	for _, conn := range h.waiting {
+		_ = conn.Close()
+	}
+	h.waiting = nil
+}
+
+// A whole zone fails and returns. The cluster keeps its leader, accepts registrations, and takes no
+// other instance out. The log shows how long each step took.
+func TestChecks_MassOutage(t *testing.T) {
+	long(t)
+	const count, each = 50_000, 1000
+	c, other := StartCluster(t, 3), newService(t)
+	port := portOf(acceptAt(t, "0.0.0.0", 0))
+	registerRange(t, other, port, count, count+each, c.Nodes...)
+	var zone []*host
+	for first := 0; first < count; first += each {
+		h := &host{ip: "0.0.0.0"}
+		h.listen(t)
+		t.Cleanup(h.close)
+		zone = append(zone, h)
+		registerRange(t, newService(t), h.port, first, first+each, c.Nodes...)
+	}
+	checksAre(t, "up", count+each, c.Nodes...)
+	term := c.Nodes[0].metric(t, "rollcall_raft_term")
+	require.Positive(t, term)
+	for _, step := range []struct {
+		name   string
+		change func(*host)
+		down   int
+	}{
+		{"refused", (*host).close, count},
+		{"back", func(h *host) { h.listen(t) }, 0},
+		{"silent", func(h *host) { h.fallSilent(t) }, count},
+		{"back", func(h *host) { h.close(); h.listen(t) }, 0},
+	} {
+		began, slowest := time.Now(), time.Duration(0)
+		for _, h := range zone {
+			step.change(h)
+		}
+		for down := -1; down != step.down; pause(t, secs(0.2)) {
+			require.Less(t, time.Since(began), 5*time.Minute, "%s: %d are down", step.name, down)
+			down = 0
+			for _, n := range c.Nodes {
+				sent := time.Now()
+				register(t, n, persistent(other.at("127.0.0.1", port)).With(Params{"metadata": fmt.Sprint("at=", sent.UnixNano())}))
+				slowest = max(slowest, time.Since(sent))
+				down += int(n.metric(t, "rollcall_check_targets", `state="down"`))
+			}
+		}
+		t.Logf("%s: all noticed after %v; slowest registration %v; %.0f MB", step.name, time.Since(began).Round(time.Second),
+			slowest.Round(time.Millisecond), c.Nodes[0].metric(t, "process_resident_memory_bytes")/1e6)
+		require.InDelta(t, term, c.Nodes[0].metric(t, "rollcall_raft_term"), 0, "an election")
+	}
+	require.Equal(t, 2*count, unhealthyLines(c.Nodes...))
 }

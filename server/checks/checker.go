@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -42,8 +41,8 @@ type Cluster interface {
 	Probes(ip string) bool
 	// Others returns the other live nodes, and whether they form a quorum with this one.
 	Others() (nodes []string, quorum bool)
-	// Probe has another node probe an instance.
-	Probe(ctx context.Context, node string, svc naming.ServiceKey, k naming.InstanceKey) Result
+	// Probe has another node probe instances. It returns one result for each, inconclusive after an error.
+	Probe(ctx context.Context, node string, instances []Instance) []Result
 }
 
 // Alone is the Cluster of a standalone node.
@@ -56,8 +55,8 @@ func (Alone) Probes(string) bool { return true }
 func (Alone) Others() ([]string, bool) { return nil, true }
 
 // Probe implements [Cluster].
-func (Alone) Probe(context.Context, string, naming.ServiceKey, naming.InstanceKey) Result {
-	return Result{}
+func (Alone) Probe(_ context.Context, _ string, instances []Instance) []Result {
+	return make([]Result, len(instances))
 }
 
 // Timers call functions; see presence.Tracker.
@@ -87,18 +86,18 @@ type Checker struct {
 	tooMany  sync.Once     // warns that the rate lengthens the interval
 	flightCh chan struct{} // has a token for each probe in progress, also those for peers
 	notices  *rate.Limiter // log lines about results that do not count; `rollcall checks` has them all
+	writeCh  chan struct{} // has a token for each write in progress
 
-	reviewMu   sync.Mutex   // one review at a time, so that the last one has the newest data
-	reviewTime atomic.Int64 // of the last one, in nanoseconds
-
-	planMu  sync.Mutex                 // the store must not wait for mu
-	planned map[naming.ServiceKey]bool // a review of the service
+	pacer     pacer
+	reviews   reviews
+	questions questions
 
 	mu       sync.Mutex
 	running  bool
 	services map[naming.ServiceKey][]check
 	hosts    map[string]*host
-	targets  int // of all hosts
+	deleting map[naming.ServiceKey]bool // verdicts of the service are being deleted
+	targets  int                        // of all hosts
 	schedule schedule
 	contacts [2]contact // the latest, of two different hosts
 }
@@ -111,8 +110,9 @@ func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func(
 	c := &Checker{
 		cfg: cfg, store: store, cluster: cluster, timers: timers, switches: switches, remote: remote, log: log.With("component", "checks"),
 		prober: newProber(g.permit, min(maxIdle, cfg.InFlight/2)), seed: maphash.MakeSeed(), flightCh: make(chan struct{}, cfg.InFlight),
-		notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst),
-		planned: make(map[naming.ServiceKey]bool), services: make(map[naming.ServiceKey][]check), hosts: make(map[string]*host),
+		notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst), writeCh: make(chan struct{}, maxWrites),
+		reviews: reviews{changed: make(map[naming.ServiceKey]bool)}, questions: questions{open: make(map[batchKey]*batch)},
+		services: make(map[naming.ServiceKey][]check), hosts: make(map[string]*host), deleting: make(map[naming.ServiceKey]bool),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.metrics = newMetrics(c, reg)
@@ -125,6 +125,7 @@ func (c *Checker) Start() error {
 	c.running = true
 	c.mu.Unlock()
 	c.Moved()
+	c.after(0, c.reviewChanged)
 	return nil
 }
 
@@ -140,11 +141,23 @@ func (c *Checker) Close() error {
 	return nil
 }
 
-// background runs a function that may take longer than the timers can wait.
-func (c *Checker) background(fn func()) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.running {
-		c.wg.Go(fn)
+// after runs a function in a goroutine at the first tick after a delay, unless the checker is closed.
+func (c *Checker) after(delay time.Duration, fn func()) {
+	c.timers.At(time.Now().Add(delay), func(time.Time) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.running {
+			c.wg.Go(fn)
+		}
+	})
+}
+
+// acquire adds a token to a semaphore. It returns false if ctx ends first.
+func acquire(ctx context.Context, tokenCh chan<- struct{}) bool {
+	select {
+	case tokenCh <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
 	}
 }

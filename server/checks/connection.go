@@ -121,7 +121,11 @@ func (p *prober) reconnect(a attempt) (*connection, error) {
 		c = p.watch(s)
 	}
 	if err := c.stream.(socket).connect(to, a.deadline, kind != naming.CheckTCP); err != nil {
-		c.close()
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			p.release(c)
+		} else {
+			c.close()
+		}
 		return nil, err
 	}
 	return c, nil
@@ -136,7 +140,7 @@ func (p *prober) takeSpare(ipv4 bool) (c *connection) {
 	return c
 }
 
-// release ends a connection that had no error, and keeps its socket if that can be reused.
+// release ends a connection, and keeps its socket if that can be reused.
 func (p *prober) release(c *connection) {
 	if s, ok := c.stream.(socket); !ok || s.disconnect() != nil || !p.keepSpare(c, s.ipv4()) {
 		c.close()

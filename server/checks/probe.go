@@ -50,7 +50,7 @@ type attempt struct {
 	routine  bool
 }
 
-// probe probes an endpoint once. routine says that its last probe has passed.
+// probe probes an endpoint once. A routine probe, which cannot make it unhealthy, may reuse a socket.
 func (p *prober) probe(e endpoint, routine bool) Result {
 	a := attempt{e, time.Now().Add(e.settings.Value().Timeout), routine}
 	var r Result

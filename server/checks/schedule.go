@@ -186,6 +186,7 @@ func (c *Checker) work() {
 
 // take begins the round of a target that is due. After false the worker must wait for wakeCh.
 func (c *Checker) take(wakeCh chan struct{}, first bool) (round, bool) {
+	c.pacer.wait() // so that no more workers start than the processor can run
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	defer c.dispatchLocked()
@@ -212,8 +213,10 @@ func (c *Checker) take(wakeCh chan struct{}, first bool) (round, bool) {
 	return round{}, false
 }
 
-// rescheduleLocked plans the probe after a round. The delay counts from the beginning of the round.
-func (c *Checker) rescheduleLocked(r *round, delay time.Duration) {
+// reschedule plans the probe after a round. The delay counts from the beginning of the round.
+func (c *Checker) reschedule(r *round, delay time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	t, shortest := r.target, c.shortestLocked()
 	if shortest > max(r.rules.silent, r.rules.interval) {
 		c.tooMany.Do(func() {

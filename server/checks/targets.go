@@ -7,14 +7,11 @@ import (
 	"time"
 	"unique"
 
-	"rollcall/consistency"
 	"rollcall/naming"
 )
 
-const (
-	reviewDelay = 100 * time.Millisecond // merges the changes of a service
-	firstProbe  = 2 * time.Second        // after a registration: many register while they start
-)
+// firstProbe is the time from a registration to its first probe: many register while they start.
+const firstProbe = 2 * time.Second
 
 // host has the targets of one address.
 type host struct {
@@ -68,6 +65,16 @@ func (t *target) summarize() {
 	t.judge.reached = t.judge.reached || t.judge.shown != unknown
 }
 
+// contradicting returns the uses that need a new verdict to show a health.
+func (t *target) contradicting(want health) (uses []use) {
+	for _, u := range t.uses {
+		if want != unknown && u.shown != want {
+			uses = append(uses, u)
+		}
+	}
+	return uses
+}
+
 // use is an instance at an endpoint.
 type use struct {
 	service    unique.Handle[naming.ServiceKey]
@@ -83,65 +90,6 @@ func (u use) same(o use) bool { return u.service == o.service && u.instance.Key(
 type check struct {
 	instance *naming.Instance
 	target   *target
-}
-
-// Moved reviews all services, because hosts may have other owners.
-func (c *Checker) Moved() {
-	c.timers.At(time.Now(), func(now time.Time) {
-		if c.store.Ready() != nil {
-			c.timers.At(now.Add(reviewDelay), func(time.Time) { c.Moved() })
-			return
-		}
-		c.background(func() {
-			for _, svc := range c.store.Services("") {
-				c.review(svc)
-			}
-		})
-	})
-}
-
-// Changed is a listener of the persistent store.
-func (c *Checker) Changed(e consistency.ServiceChanged) {
-	if e.Service != (naming.ServiceKey{}) {
-		c.plan(e.Service)
-	}
-}
-
-// plan plans a review of a service.
-func (c *Checker) plan(svc naming.ServiceKey) {
-	c.planMu.Lock()
-	defer c.planMu.Unlock()
-	if c.planned[svc] {
-		return
-	}
-	c.planned[svc] = true
-	delay := max(reviewDelay, 10*time.Duration(c.reviewTime.Load())) // a large service that changes all the time
-	c.timers.At(time.Now().Add(delay), func(time.Time) { c.background(func() { c.review(svc) }) })
-}
-
-// review updates the targets of a service, and deletes the verdicts that no longer apply.
-func (c *Checker) review(svc naming.ServiceKey) {
-	c.reviewMu.Lock()
-	defer c.reviewMu.Unlock()
-	defer func(began time.Time) { c.reviewTime.Store(int64(time.Since(began))) }(time.Now())
-	c.planMu.Lock()
-	delete(c.planned, svc) // before reading: a later change needs another review
-	c.planMu.Unlock()
-	if c.store.Ready() != nil { // settings may be missing; Start has planned a review of all services
-		return
-	}
-	s, _ := c.store.Service(svc)
-	c.assign(&s)
-	var obsolete []consistency.Record
-	for k, v := range s.Verdicts {
-		none := s.ClusterOf(k.Cluster).Checker.Type == naming.CheckNone
-		if (s.Find(k) == nil || none && !v.Operator) && c.cluster.Probes(k.IP) {
-			obsolete = append(obsolete, c.store.Record(consistency.VerdictKey(svc, k)))
-		}
-	}
-	if len(obsolete) > 0 {
-		c.background(func() { c.forget(svc, obsolete) })
-	}
 }
 
 // assign gives a target to each instance of a service that this node probes, and to no other.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +18,7 @@ import (
 
 const (
 	writeTimeout = 5 * time.Second
-	maxDeletions = 256 // of one review at a time
+	maxWrites    = 256 // at a time, so that a registration does not wait behind thousands of verdicts
 )
 
 // healthOf returns the health that checks have stored.
@@ -45,12 +46,16 @@ func (r *round) verdict(out outcome) naming.Verdict {
 }
 
 // write stores a verdict for instances of a target. After an error it stops, and a later round
-// decides again.
+// decides again. It does not store a verdict that has waited for writeTimeout.
 func (c *Checker) write(t *target, uses []use, v naming.Verdict) {
 	ctx, cancel := context.WithTimeout(c.ctx, writeTimeout)
 	defer cancel()
+	if !acquire(ctx, c.writeCh) {
+		return
+	}
+	defer func() { <-c.writeCh }()
 	for _, u := range uses {
-		if err := c.writeOne(ctx, u, v); err != nil {
+		if err := c.writeOne(u, v); err != nil {
 			c.log.Debug("verdict is not stored yet", "service", u.service.Value().String(), "instance", u.instance.Key().Address(), "err", err)
 			return
 		}
@@ -65,7 +70,7 @@ func (c *Checker) write(t *target, uses []use, v naming.Verdict) {
 
 // writeOne stores a verdict unless an equal one is stored. It fails if another node has written in
 // the meantime, so a delayed write cannot replace a newer verdict.
-func (c *Checker) writeOne(ctx context.Context, u use, v naming.Verdict) error {
+func (c *Checker) writeOne(u use, v naming.Verdict) error {
 	key := consistency.VerdictKey(u.service.Value(), u.instance.Key())
 	stored, want := c.store.Record(key), healthOf(&v)
 	if old := new(naming.Verdict); json.Unmarshal(stored.Value, old) == nil && healthOf(old) == want {
@@ -75,6 +80,8 @@ func (c *Checker) writeOne(ctx context.Context, u use, v naming.Verdict) error {
 	if err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(c.ctx, writeTimeout)
+	defer cancel()
 	if err := c.store.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &stored.Version}); err != nil {
 		return err
 	}
@@ -85,20 +92,65 @@ func (c *Checker) writeOne(ctx context.Context, u use, v naming.Verdict) error {
 	return nil
 }
 
-// forget deletes the verdicts of instances that are gone or no longer checked.
-func (c *Checker) forget(svc naming.ServiceKey, verdicts []consistency.Record) {
-	ctx, cancel := context.WithTimeout(c.ctx, writeTimeout)
-	defer cancel()
-	var deletions errgroup.Group
-	deletions.SetLimit(maxDeletions)
-	for _, r := range verdicts {
-		if r.Version != 0 && c.store.Record(r.RecordKey).Version == r.Version {
-			deletions.Go(func() error {
-				return c.store.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version})
-			})
+// deleteObsolete starts to delete the verdicts of instances that are gone or no longer checked.
+func (c *Checker) deleteObsolete(s *naming.Service) {
+	svc := s.Key
+	var obsolete []Instance
+	for k, v := range s.Verdicts {
+		none := s.ClusterOf(k.Cluster).Checker.Type == naming.CheckNone
+		if (s.Find(k) == nil || none && !v.Operator) && c.cluster.Probes(k.IP) {
+			obsolete = append(obsolete, Instance{svc, k})
 		}
 	}
-	if deletions.Wait() != nil {
-		c.timers.At(time.Now().Add(writeTimeout), func(time.Time) { c.plan(svc) })
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(obsolete) == 0 || c.deleting[svc] {
+		return
 	}
+	c.deleting[svc] = true
+	c.wg.Go(func() {
+		pause := time.Duration(0)
+		if c.deleteAll(obsolete) != nil {
+			pause = writeTimeout
+		}
+		c.after(pause, func() {
+			c.mu.Lock()
+			delete(c.deleting, svc)
+			c.mu.Unlock()
+			c.planReview(svc)
+		})
+	})
+}
+
+// deleteAll deletes verdicts, and stops at the first error.
+func (c *Checker) deleteAll(instances []Instance) error {
+	deletions, ctx := errgroup.WithContext(c.ctx)
+	for _, i := range instances {
+		if !acquire(ctx, c.writeCh) {
+			break
+		}
+		deletions.Go(func() error {
+			defer func() { <-c.writeCh }()
+			return c.deleteOne(ctx, i)
+		})
+	}
+	return deletions.Wait()
+}
+
+// deleteOne deletes a verdict if it is still obsolete. Since the review, the instance may have been
+// registered again, or an operator may have set its health.
+func (c *Checker) deleteOne(ctx context.Context, i Instance) error {
+	r, v := c.store.Record(consistency.VerdictKey(i.Service, i.InstanceKey)), new(naming.Verdict)
+	byOperator := json.Unmarshal(r.Value, v) == nil && v.Operator
+	checked := c.clusterOf(i).Checker.Type != naming.CheckNone
+	if r.Version == 0 || c.find(i) != nil && (checked || byOperator) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	err := c.store.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version})
+	if errors.Is(err, consistency.ErrConflict) {
+		return nil
+	}
+	return err
 }

@@ -36,13 +36,23 @@ func (c *Cluster) Others() (nodes []string, quorum bool) {
 }
 
 // Probe implements checks.Cluster.
-func (c *Cluster) Probe(ctx context.Context, node string, svc naming.ServiceKey, k naming.InstanceKey) checks.Result {
-	reply := new(wire.ProbeReply)
-	err := c.caller.Call(ctx, node, "Probe", &wire.ProbeRequest{Service: namingpb.FromKey(svc), Cluster: k.Cluster, Ip: k.IP, Port: int32(k.Port)}, reply)
-	if err != nil || reply.GetClass() > uint32(checks.NoRoute) {
-		return checks.Result{}
+func (c *Cluster) Probe(ctx context.Context, node string, instances []checks.Instance) []checks.Result {
+	request, reply := new(wire.ProbeRequest), new(wire.ProbeReply)
+	for _, i := range instances {
+		request.Instances = append(request.Instances, &wire.ProbedInstance{
+			Service: namingpb.FromKey(i.Service), Cluster: i.Cluster, Ip: i.IP, Port: int32(i.Port),
+		})
 	}
-	return checks.Result{Class: checks.Class(reply.GetClass()), Text: reply.GetText()}
+	results := make([]checks.Result, len(instances))
+	if c.caller.Call(ctx, node, "Probe", request, reply) != nil || len(reply.GetResults()) != len(results) {
+		return results
+	}
+	for n, r := range reply.GetResults() {
+		if r.GetClass() <= uint32(checks.NoRoute) {
+			results[n] = checks.Result{Class: checks.Class(r.GetClass()), Text: r.GetText()}
+		}
+	}
+	return results
 }
 
 // Checks returns what all nodes probe, sorted. An empty name selects all services of a namespace, an
@@ -65,8 +75,16 @@ func (n *Operator) Checks(ctx context.Context, svc naming.ServiceKey) wire.Check
 }
 
 func (s *Service) probe(ctx context.Context, q *wire.ProbeRequest) (proto.Message, error) {
-	r := s.Checker.Probe(ctx, q.GetService().Key(), naming.InstanceKey{Cluster: q.GetCluster(), IP: q.GetIp(), Port: int(q.GetPort())})
-	return &wire.ProbeReply{Class: uint32(r.Class), Text: r.Text}, nil
+	instances := make([]checks.Instance, len(q.GetInstances()))
+	for n, i := range q.GetInstances() {
+		k := naming.InstanceKey{Cluster: i.GetCluster(), IP: i.GetIp(), Port: int(i.GetPort())}
+		instances[n] = checks.Instance{Service: i.GetService().Key(), InstanceKey: k}
+	}
+	reply := new(wire.ProbeReply)
+	for _, r := range s.Checker.Probe(ctx, instances) {
+		reply.Results = append(reply.Results, &wire.ProbeResult{Class: uint32(r.Class), Text: r.Text})
+	}
+	return reply, nil
 }
 
 func (s *Service) checks(_ context.Context, q *wire.ChecksRequest) (proto.Message, error) {

@@ -145,7 +145,7 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, engi
 	r.loadSwitches()
 	router.Listen(r.changed)
 	gauge := func(name, help string, of func(naming.Counts) int) {
-		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(of(r.Counts())) }))
+		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(of(r.totals())) }))
 	}
 	gauge("rollcall_services", "Services, empty ones included.", func(c naming.Counts) int { return c.Services })
 	gauge("rollcall_instances", "Published instances.", func(c naming.Counts) int { return c.Instances })
@@ -516,18 +516,25 @@ func (r *Registry) Instance(svc naming.ServiceKey, k naming.InstanceKey) (*namin
 	return nil, &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "ip", Text: text}
 }
 
-// Counts returns numbers for operators. It examines every service.
-func (r *Registry) Counts() naming.Counts {
+// totals returns the counts that need no look at each instance.
+func (r *Registry) totals() naming.Counts {
 	c := naming.Counts{EphemeralPublishers: r.clients.Clients(), Subscriptions: r.engine.Subscriptions()}
 	if r.connections != nil {
 		c.Connections = r.connections.Connections()
 	}
-	publishers := make(map[string]struct{})
 	for _, k := range r.serviceKeys("") {
-		st, kind := r.router.Stat(k)
+		st, _ := r.router.Stat(k)
 		c.Services++
 		c.Instances += st.Instances
-		if kind == naming.KindPersistent && st.Instances > 0 {
+	}
+	return c
+}
+
+// Counts returns numbers for operators. It examines every persistent instance.
+func (r *Registry) Counts() naming.Counts {
+	c, publishers := r.totals(), make(map[string]struct{})
+	for _, k := range r.serviceKeys("") {
+		if st, kind := r.router.Stat(k); kind == naming.KindPersistent && st.Instances > 0 {
 			s, _ := r.router.Service(k)
 			for _, i := range s.Instances {
 				publishers[i.Key().Address()] = struct{}{}

@@ -1759,13 +1759,10 @@ func (*RestoreReply) Descriptor() ([]byte, []int) {
 	return file_server_wire_peer_proto_rawDescGZIP(), []int{30}
 }
 
-// ProbeRequest asks a node to probe a persistent instance.
+// ProbeRequest asks a node to probe persistent instances.
 type ProbeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Service       *namingpb.ServiceKey   `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
-	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	Ip            string                 `protobuf:"bytes,3,opt,name=ip,proto3" json:"ip,omitempty"`
-	Port          int32                  `protobuf:"varint,4,opt,name=port,proto3" json:"port,omitempty"`
+	Instances     []*ProbedInstance      `protobuf:"bytes,5,rep,name=instances,proto3" json:"instances,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1800,28 +1797,75 @@ func (*ProbeRequest) Descriptor() ([]byte, []int) {
 	return file_server_wire_peer_proto_rawDescGZIP(), []int{31}
 }
 
-func (x *ProbeRequest) GetService() *namingpb.ServiceKey {
+func (x *ProbeRequest) GetInstances() []*ProbedInstance {
+	if x != nil {
+		return x.Instances
+	}
+	return nil
+}
+
+type ProbedInstance struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Service       *namingpb.ServiceKey   `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Ip            string                 `protobuf:"bytes,3,opt,name=ip,proto3" json:"ip,omitempty"`
+	Port          int32                  `protobuf:"varint,4,opt,name=port,proto3" json:"port,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProbedInstance) Reset() {
+	*x = ProbedInstance{}
+	mi := &file_server_wire_peer_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProbedInstance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProbedInstance) ProtoMessage() {}
+
+func (x *ProbedInstance) ProtoReflect() protoreflect.Message {
+	mi := &file_server_wire_peer_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProbedInstance.ProtoReflect.Descriptor instead.
+func (*ProbedInstance) Descriptor() ([]byte, []int) {
+	return file_server_wire_peer_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ProbedInstance) GetService() *namingpb.ServiceKey {
 	if x != nil {
 		return x.Service
 	}
 	return nil
 }
 
-func (x *ProbeRequest) GetCluster() string {
+func (x *ProbedInstance) GetCluster() string {
 	if x != nil {
 		return x.Cluster
 	}
 	return ""
 }
 
-func (x *ProbeRequest) GetIp() string {
+func (x *ProbedInstance) GetIp() string {
 	if x != nil {
 		return x.Ip
 	}
 	return ""
 }
 
-func (x *ProbeRequest) GetPort() int32 {
+func (x *ProbedInstance) GetPort() int32 {
 	if x != nil {
 		return x.Port
 	}
@@ -1830,15 +1874,14 @@ func (x *ProbeRequest) GetPort() int32 {
 
 type ProbeReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Class         uint32                 `protobuf:"varint,1,opt,name=class,proto3" json:"class,omitempty"` // of package checks
-	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Results       []*ProbeResult         `protobuf:"bytes,3,rep,name=results,proto3" json:"results,omitempty"` // in the order of the request
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ProbeReply) Reset() {
 	*x = ProbeReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[32]
+	mi := &file_server_wire_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1850,7 +1893,7 @@ func (x *ProbeReply) String() string {
 func (*ProbeReply) ProtoMessage() {}
 
 func (x *ProbeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[32]
+	mi := &file_server_wire_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,17 +1906,62 @@ func (x *ProbeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeReply.ProtoReflect.Descriptor instead.
 func (*ProbeReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{32}
+	return file_server_wire_peer_proto_rawDescGZIP(), []int{33}
 }
 
-func (x *ProbeReply) GetClass() uint32 {
+func (x *ProbeReply) GetResults() []*ProbeResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+type ProbeResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Class         uint32                 `protobuf:"varint,1,opt,name=class,proto3" json:"class,omitempty"` // of package checks
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProbeResult) Reset() {
+	*x = ProbeResult{}
+	mi := &file_server_wire_peer_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProbeResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProbeResult) ProtoMessage() {}
+
+func (x *ProbeResult) ProtoReflect() protoreflect.Message {
+	mi := &file_server_wire_peer_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProbeResult.ProtoReflect.Descriptor instead.
+func (*ProbeResult) Descriptor() ([]byte, []int) {
+	return file_server_wire_peer_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *ProbeResult) GetClass() uint32 {
 	if x != nil {
 		return x.Class
 	}
 	return 0
 }
 
-func (x *ProbeReply) GetText() string {
+func (x *ProbeResult) GetText() string {
 	if x != nil {
 		return x.Text
 	}
@@ -1890,7 +1978,7 @@ type ChecksRequest struct {
 
 func (x *ChecksRequest) Reset() {
 	*x = ChecksRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[33]
+	mi := &file_server_wire_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1902,7 +1990,7 @@ func (x *ChecksRequest) String() string {
 func (*ChecksRequest) ProtoMessage() {}
 
 func (x *ChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[33]
+	mi := &file_server_wire_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1915,7 +2003,7 @@ func (x *ChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksRequest.ProtoReflect.Descriptor instead.
 func (*ChecksRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{33}
+	return file_server_wire_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ChecksRequest) GetService() *namingpb.ServiceKey {
@@ -1935,7 +2023,7 @@ type ChecksReply struct {
 
 func (x *ChecksReply) Reset() {
 	*x = ChecksReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[34]
+	mi := &file_server_wire_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1947,7 +2035,7 @@ func (x *ChecksReply) String() string {
 func (*ChecksReply) ProtoMessage() {}
 
 func (x *ChecksReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[34]
+	mi := &file_server_wire_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1960,7 +2048,7 @@ func (x *ChecksReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksReply.ProtoReflect.Descriptor instead.
 func (*ChecksReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{34}
+	return file_server_wire_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ChecksReply) GetChecks() []byte {
@@ -2097,14 +2185,18 @@ const file_server_wire_peer_proto_rawDesc = "" +
 	"\vRemoveReply\"(\n" +
 	"\fRestoreChunk\x12\x18\n" +
 	"\acontent\x18\x01 \x01(\fR\acontent\"\x0e\n" +
-	"\fRestoreReply\"\x86\x01\n" +
-	"\fProbeRequest\x128\n" +
+	"\fRestoreReply\"T\n" +
+	"\fProbeRequest\x12>\n" +
+	"\tinstances\x18\x05 \x03(\v2 .rollcall.peer.v1.ProbedInstanceR\tinstancesJ\x04\b\x01\x10\x05\"\x88\x01\n" +
+	"\x0eProbedInstance\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x0e\n" +
 	"\x02ip\x18\x03 \x01(\tR\x02ip\x12\x12\n" +
-	"\x04port\x18\x04 \x01(\x05R\x04port\"6\n" +
+	"\x04port\x18\x04 \x01(\x05R\x04port\"Q\n" +
 	"\n" +
-	"ProbeReply\x12\x14\n" +
+	"ProbeReply\x127\n" +
+	"\aresults\x18\x03 \x03(\v2\x1d.rollcall.peer.v1.ProbeResultR\aresultsJ\x04\b\x01\x10\x02J\x04\b\x02\x10\x03\"7\n" +
+	"\vProbeResult\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\rR\x05class\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\"I\n" +
 	"\rChecksRequest\x128\n" +
@@ -2125,7 +2217,7 @@ func file_server_wire_peer_proto_rawDescGZIP() []byte {
 	return file_server_wire_peer_proto_rawDescData
 }
 
-var file_server_wire_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_server_wire_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_server_wire_peer_proto_goTypes = []any{
 	(*WriteRequest)(nil),        // 0: rollcall.peer.v1.WriteRequest
 	(*WriteReply)(nil),          // 1: rollcall.peer.v1.WriteReply
@@ -2159,36 +2251,40 @@ var file_server_wire_peer_proto_goTypes = []any{
 	(*RestoreChunk)(nil),        // 29: rollcall.peer.v1.RestoreChunk
 	(*RestoreReply)(nil),        // 30: rollcall.peer.v1.RestoreReply
 	(*ProbeRequest)(nil),        // 31: rollcall.peer.v1.ProbeRequest
-	(*ProbeReply)(nil),          // 32: rollcall.peer.v1.ProbeReply
-	(*ChecksRequest)(nil),       // 33: rollcall.peer.v1.ChecksRequest
-	(*ChecksReply)(nil),         // 34: rollcall.peer.v1.ChecksReply
-	(*namingpb.ServiceKey)(nil), // 35: rollcall.naming.v1.ServiceKey
-	(*namingpb.Instance)(nil),   // 36: rollcall.naming.v1.Instance
+	(*ProbedInstance)(nil),      // 32: rollcall.peer.v1.ProbedInstance
+	(*ProbeReply)(nil),          // 33: rollcall.peer.v1.ProbeReply
+	(*ProbeResult)(nil),         // 34: rollcall.peer.v1.ProbeResult
+	(*ChecksRequest)(nil),       // 35: rollcall.peer.v1.ChecksRequest
+	(*ChecksReply)(nil),         // 36: rollcall.peer.v1.ChecksReply
+	(*namingpb.ServiceKey)(nil), // 37: rollcall.naming.v1.ServiceKey
+	(*namingpb.Instance)(nil),   // 38: rollcall.naming.v1.Instance
 }
 var file_server_wire_peer_proto_depIdxs = []int32{
 	24, // 0: rollcall.peer.v1.WriteReply.fault:type_name -> rollcall.peer.v1.Fault
 	0,  // 1: rollcall.peer.v1.WritesRequest.writes:type_name -> rollcall.peer.v1.WriteRequest
 	1,  // 2: rollcall.peer.v1.WritesReply.writes:type_name -> rollcall.peer.v1.WriteReply
 	26, // 3: rollcall.peer.v1.StateReply.holdings:type_name -> rollcall.peer.v1.Holding
-	35, // 4: rollcall.peer.v1.RegisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	36, // 5: rollcall.peer.v1.RegisterRequest.instance:type_name -> rollcall.naming.v1.Instance
-	35, // 6: rollcall.peer.v1.DeregisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	37, // 4: rollcall.peer.v1.RegisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	38, // 5: rollcall.peer.v1.RegisterRequest.instance:type_name -> rollcall.naming.v1.Instance
+	37, // 6: rollcall.peer.v1.DeregisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
 	15, // 7: rollcall.peer.v1.OwnedReply.change:type_name -> rollcall.peer.v1.ChangeReply
-	35, // 8: rollcall.peer.v1.BeatRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	36, // 9: rollcall.peer.v1.BeatRequest.instance:type_name -> rollcall.naming.v1.Instance
+	37, // 8: rollcall.peer.v1.BeatRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	38, // 9: rollcall.peer.v1.BeatRequest.instance:type_name -> rollcall.naming.v1.Instance
 	15, // 10: rollcall.peer.v1.BeatReply.change:type_name -> rollcall.peer.v1.ChangeReply
 	19, // 11: rollcall.peer.v1.RenewRequest.renewals:type_name -> rollcall.peer.v1.Renewal
-	35, // 12: rollcall.peer.v1.Renewal.service:type_name -> rollcall.naming.v1.ServiceKey
-	35, // 13: rollcall.peer.v1.SubscribersRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	37, // 12: rollcall.peer.v1.Renewal.service:type_name -> rollcall.naming.v1.ServiceKey
+	37, // 13: rollcall.peer.v1.SubscribersRequest.service:type_name -> rollcall.naming.v1.ServiceKey
 	23, // 14: rollcall.peer.v1.SubscribersReply.subscribers:type_name -> rollcall.peer.v1.PeerSubscriber
 	25, // 15: rollcall.peer.v1.Fault.invalid:type_name -> rollcall.peer.v1.Invalid
-	35, // 16: rollcall.peer.v1.ProbeRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	35, // 17: rollcall.peer.v1.ChecksRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	18, // [18:18] is the sub-list for method output_type
-	18, // [18:18] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	32, // 16: rollcall.peer.v1.ProbeRequest.instances:type_name -> rollcall.peer.v1.ProbedInstance
+	37, // 17: rollcall.peer.v1.ProbedInstance.service:type_name -> rollcall.naming.v1.ServiceKey
+	34, // 18: rollcall.peer.v1.ProbeReply.results:type_name -> rollcall.peer.v1.ProbeResult
+	37, // 19: rollcall.peer.v1.ChecksRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_server_wire_peer_proto_init() }
@@ -2202,7 +2298,7 @@ func file_server_wire_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_server_wire_peer_proto_rawDesc), len(file_server_wire_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
