@@ -28,7 +28,7 @@ type service struct {
 	key        naming.ServiceKey
 	publishers map[string][]record // no entry is empty
 	instances  int
-	records    map[string]map[string]*storedValue // by collection and name; no collection is empty
+	records    map[string]collection // none is empty
 	// Decoded from records.
 	settings  *naming.Settings
 	overrides map[naming.InstanceKey]*naming.Override
@@ -320,8 +320,12 @@ func sameRecords(a, b *service) bool {
 	if a == nil || b == nil {
 		return (a == nil || len(a.records) == 0) && (b == nil || len(b.records) == 0)
 	}
-	return maps.EqualFunc(a.records, b.records, func(a, b map[string]*storedValue) bool {
-		return maps.EqualFunc(a, b, func(x, y *storedValue) bool { return bytes.Equal(x.value, y.value) })
+	return maps.EqualFunc(a.records, b.records, func(a, b collection) bool {
+		return slices.EqualFunc(a, b, func(x, y packedRecord) bool {
+			_, first := x.content()
+			_, second := y.content()
+			return x.name() == y.name() && bytes.Equal(first, second)
+		})
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"rollcall/naming"
 )
@@ -49,26 +50,23 @@ type Record struct {
 	Value   []byte
 }
 
-// storedValue is a record without its key.
-type storedValue struct {
-	version uint64
-	value   []byte
-}
-
 // record returns a record; its version is 0 if there is none.
 func (s *service) record(collection, name string) Record {
-	v, ok := s.records[collection][name]
-	if !ok {
+	records := s.records[collection]
+	n, found := records.search(name)
+	if !found {
 		return Record{}
 	}
-	return Record{RecordKey{collection, s.key, name}, v.version, v.value}
+	version, value := records[n].content()
+	return Record{RecordKey{collection, s.key, name}, version, value}
 }
 
-// allRecords iterates over the records in no particular order.
+// allRecords iterates over the records in no particular order. A name shares memory with its value.
 func (s *service) allRecords(yield func(Record) bool) {
-	for collection, names := range s.records {
-		for name := range names {
-			if !yield(s.record(collection, name)) {
+	for collection, records := range s.records {
+		for _, r := range records {
+			version, value := r.content()
+			if !yield(Record{RecordKey{collection, s.key, r.name()}, version, value}) {
 				return
 			}
 		}
@@ -87,6 +85,9 @@ type Update struct {
 	// IfVersion makes the update fail with [ErrConflict] unless the record has this
 	// version, or is absent if it is 0. Without it there is no condition.
 	IfVersion *uint64
+	// Untracked saves the memory with which nodes recognize a retry of the update. Use it only with
+	// IfVersion: a retry then fails with [ErrConflict] although the update was applied.
+	Untracked bool
 }
 
 // Field is a value within a JSON object.
@@ -187,14 +188,10 @@ func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err er
 	case s == nil:
 		s = d.createLocked(u.Service)
 	}
-	var stored *storedValue
-	if value != nil {
-		stored = &storedValue{version, value}
-	}
 	if s.records == nil {
-		s.records = make(map[string]map[string]*storedValue, 1)
+		s.records = make(map[string]collection, 1)
 	}
-	s.records[u.Collection] = with(s.records[u.Collection], u.Name, stored)
+	s.records[u.Collection] = s.records[u.Collection].with(u.Name, version, value)
 	if len(s.records[u.Collection]) == 0 {
 		delete(s.records, u.Collection)
 	}
@@ -230,14 +227,14 @@ func (s *service) read(k RecordKey, value []byte) {
 // save memory these are not kept decoded, and come without their time and nodes. A verdict that this
 // program cannot read counts as passed.
 func (s *service) allVerdicts() map[naming.InstanceKey]*naming.Verdict {
-	names := s.records[CollectionVerdicts]
-	if len(names) == 0 {
+	records := s.records[CollectionVerdicts]
+	if len(records) == 0 {
 		return nil
 	}
-	out, passed := make(map[naming.InstanceKey]*naming.Verdict, len(names)), &naming.Verdict{Healthy: true}
-	for name := range names {
-		if key, err := naming.ParseInstanceKey(name); err == nil {
-			out[key] = cmp.Or(s.verdicts[name], passed)
+	out, passed := make(map[naming.InstanceKey]*naming.Verdict, len(records)), &naming.Verdict{Healthy: true}
+	for _, r := range records {
+		if key, err := naming.ParseInstanceKey(r.name()); err == nil {
+			out[key] = cmp.Or(s.verdicts[r.name()], passed)
 		}
 	}
 	return out
@@ -286,6 +283,7 @@ func (d *DataStore) Records(svc naming.ServiceKey, collection string) []Record {
 	var out []Record
 	for r := range s.allRecords {
 		if collection == "" || r.Collection == collection {
+			r.Name = strings.Clone(r.Name) // callers may keep it longer than the value
 			out = append(out, r)
 		}
 	}

@@ -89,7 +89,7 @@ func BenchmarkChecks_Memory(b *testing.B) {
 	for _, kind := range []string{"NONE", "TCP"} {
 		b.Run(kind, func(b *testing.B) {
 			const count, each = 100_000, 1000
-			c := StartCluster(b, 3, WithArgs("--pprof", "127.0.0.1:0"))
+			c := StartCluster(b, 3)
 			for first := 0; first < count; first += each {
 				s, port := Service{Name: fmt.Sprint("targets-", first)}, serveChecks(b, kind)
 				registerRange(b, s, port, first, first+1, c.Nodes[0])

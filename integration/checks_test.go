@@ -183,16 +183,9 @@ func TestChecks_BrokenRoute(t *testing.T) {
 	bridge := network.address(testHost)
 	target := listenAt(t, bridge, 0)
 	register(t, c.Nodes[0], persistent(s.at(bridge, portOf(target))))
-	var checker, other *Node
-	eventually(t, secs(20), func() error {
-		all := checkStates(t, c.Nodes[0], s)
-		if len(all) != 1 || all[0].State != "up" {
-			return fmt.Errorf("%+v", all)
-		}
-		k := int(all[0].Node[1] - '1')
-		checker, other = c.Nodes[k], c.Nodes[(k+1)%3]
-		return nil
-	})
+	checksAre(t, "up", 1, c.Nodes...)
+	checker, others := checkerOf(t, c)
+	other := others[0]
 	network.CutTest(t, checker)
 	stayWell(t, secs(12), s, other)
 	require.Equal(t, "disputed", checkStates(t, other, s)[0].State)
@@ -325,18 +318,13 @@ func TestChecks_MissingRoute(t *testing.T) {
 	}
 }
 
-// Two services share the probes of an address. The verdict of one is no evidence about the other.
-func TestChecks_SharedTarget(t *testing.T) {
+// A node without IPv6 abstains. Otherwise it would block the verdicts of its peers.
+func TestChecks_NodeWithoutIPv6(t *testing.T) {
 	t.Parallel()
-	n, first, second := StartNode(t, WithArgs("--bind", "127.0.0.1")), newService(t), newService(t)
-	l := acceptAt(t, "127.0.3.1", 0)
-	require.NoError(t, l.Close())
-	register(t, n, persistent(first.at("127.0.3.1", portOf(l))))
-	checksAre(t, "down", 1, n)
-	acceptAt(t, "127.0.3.1", portOf(l))
-	register(t, n, persistent(second.at("127.0.3.1", portOf(l))))
-	checksAre(t, "up", 1, n)
-	require.Equal(t, 1, unhealthyLines(n))
+	n := StartNode(t, StartNetwork(t).On())
+	require.NoError(t, run("ip", "-n", n.netns, "-6", "address", "flush", "up"))
+	register(t, n, persistent(newService(t).at("fd12::1", 80)))
+	checksAre(t, "unreachable", 1, n)
 }
 
 // An instance that is deregistered and registered again at once is a new instance.

@@ -69,11 +69,24 @@ func (p *prober) dial(ctx context.Context, e endpoint) (net.Conn, error) {
 		return p.permit(to, e.settings.Value().Type)
 	}}
 	conn, err := d.DialContext(ctx, "tcp", e.address())
+	if errors.Is(err, syscall.EADDRNOTAVAIL) && lacksSource(ctx, &d, e) {
+		return nil, syscall.ENETUNREACH
+	}
 	if err != nil {
 		return nil, err
 	}
 	_ = conn.(*net.TCPConn).SetLinger(0)
 	return conn, nil
+}
+
+// lacksSource reports whether this node has no source address for an endpoint, as without IPv6. A
+// shortage of TCP ports has the same error, but is temporary. Connecting a UDP socket sends nothing.
+func lacksSource(ctx context.Context, d *net.Dialer, e endpoint) bool {
+	conn, err := d.DialContext(ctx, "udp", e.address())
+	if err == nil {
+		_ = conn.Close()
+	}
+	return errors.Is(err, syscall.EADDRNOTAVAIL)
 }
 
 // connect opens a connection, with TLS if the settings require it.

@@ -228,7 +228,7 @@ func (c *Checker) reschedule(r *round, delay time.Duration) {
 	case t.again:
 		t.again = false
 		c.enqueueLocked(t, r.began, true)
-	case t.judge.pending(r.rules):
+	case t.judge.pending(r.rules) && t.event != frozen: // frozen targets could keep all workers busy
 		c.enqueueLocked(t, t.host.together(r.began, delay), true)
 	default:
 		c.enqueueLocked(t, t.host.together(r.began, max(delay, shortest)), false)

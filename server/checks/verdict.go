@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -76,17 +77,22 @@ func (c *Checker) writeOne(u use, v naming.Verdict) error {
 	if old := new(naming.Verdict); json.Unmarshal(stored.Value, old) == nil && healthOf(old) == want {
 		return nil
 	}
+	visible := stored.Version != 0 || !v.Healthy || !u.instance.Healthy
+	if !visible { // most verdicts only record that the instance was reached
+		v.Nodes = ""
+	}
 	value, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, writeTimeout)
 	defer cancel()
-	if err := c.store.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &stored.Version}); err != nil {
+	err = c.store.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &stored.Version, Untracked: true})
+	if err != nil && !bytes.Equal(c.store.Record(key).Value, value) { // only the reply may have been lost
 		return err
 	}
 	c.metrics.verdicts.WithLabelValues(strconv.FormatBool(v.Healthy)).Inc()
-	if stored.Version != 0 || !v.Healthy || !u.instance.Healthy {
+	if visible {
 		c.log.Info("health changed", "event", want.String(), "service", key.Service.String(), "instance", u.instance.Key().Address(), "reason", v.Reason, "nodes", v.Nodes)
 	}
 	return nil
@@ -148,7 +154,7 @@ func (c *Checker) deleteOne(ctx context.Context, i Instance) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	err := c.store.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version})
+	err := c.store.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version, Untracked: true})
 	if errors.Is(err, consistency.ErrConflict) {
 		return nil
 	}

@@ -33,20 +33,23 @@ type sender interface {
 
 // Publish implements [consistency.Store].
 func (f *forwarding) Publish(ctx context.Context, p consistency.Publication) error {
-	return f.encodeAndWrite(ctx, func() ([]byte, error) { return raftstore.EncodePublish(p) })
+	operation, err := raftstore.EncodePublish(p)
+	if err != nil {
+		return err
+	}
+	return f.write(ctx, operation, rand.Text())
 }
 
 // Update implements [consistency.Persistent].
 func (f *forwarding) Update(ctx context.Context, u consistency.Update) error {
-	return f.encodeAndWrite(ctx, func() ([]byte, error) { return raftstore.EncodeUpdate(u) })
-}
-
-func (f *forwarding) encodeAndWrite(ctx context.Context, encode func() ([]byte, error)) error {
-	operation, err := encode()
+	operation, err := raftstore.EncodeUpdate(u)
 	if err != nil {
 		return err
 	}
-	return f.write(ctx, operation)
+	if u.Untracked {
+		return f.write(ctx, operation, "")
+	}
+	return f.write(ctx, operation, rand.Text())
 }
 
 const (
@@ -59,11 +62,10 @@ const (
 
 // write tries a write on this node, or on the leader if that is another node, until its
 // outcome is known or the timeout expires. Every attempt has the same request id, so it is
-// applied once.
-func (f *forwarding) write(ctx context.Context, operation []byte) error {
+// applied once unless the id is empty.
+func (f *forwarding) write(ctx context.Context, operation []byte, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
-	id := rand.Text()
 	patience := time.Now().Add(leaderPatience)
 	maybe := false // an attempt may have been applied
 	trying := ctx
