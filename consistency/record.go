@@ -43,6 +43,12 @@ func VerdictKey(svc naming.ServiceKey, k naming.InstanceKey) RecordKey {
 	return RecordKey{Collection: CollectionVerdicts, Service: svc, Name: k.String()}
 }
 
+// ReadVerdict decodes the value of a verdict. Most are empty, to save memory: the instance has passed
+// a check, and its health has never changed. A value that this program cannot read means the same.
+func ReadVerdict(value []byte) *naming.Verdict {
+	return cmp.Or(decode[naming.Verdict](value), &naming.Verdict{Healthy: true})
+}
+
 // Record is one stored record. Its value is immutable.
 type Record struct {
 	RecordKey
@@ -215,8 +221,8 @@ func (s *service) read(k RecordKey, value []byte) {
 			s.overrides = with(s.overrides, key, decode[naming.Override](value))
 		}
 	case CollectionVerdicts:
-		v := decode[naming.Verdict](value)
-		if v != nil && v.Healthy && !v.Operator {
+		v := ReadVerdict(value)
+		if v.Healthy && !v.Operator {
 			v = nil // see allVerdicts
 		}
 		s.verdicts = with(s.verdicts, k.Name, v)
@@ -224,8 +230,7 @@ func (s *service) read(k RecordKey, value []byte) {
 }
 
 // allVerdicts returns the verdicts by instance. Nearly all of them say that a check has passed. To
-// save memory these are not kept decoded, and come without their time and nodes. A verdict that this
-// program cannot read counts as passed.
+// save memory these are not kept decoded, and come without their time and nodes.
 func (s *service) allVerdicts() map[naming.InstanceKey]*naming.Verdict {
 	records := s.records[CollectionVerdicts]
 	if len(records) == 0 {
@@ -242,7 +247,7 @@ func (s *service) allVerdicts() map[naming.InstanceKey]*naming.Verdict {
 
 func decode[T any](value []byte) *T {
 	out := new(T)
-	if json.Unmarshal(value, out) != nil {
+	if len(value) == 0 || json.Unmarshal(value, out) != nil {
 		return nil
 	}
 	return out

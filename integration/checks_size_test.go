@@ -250,6 +250,33 @@ func TestChecks_RepeatedRegistration(t *testing.T) {
 	}
 }
 
+// A verdict does not overwrite a registration that is made at the same time.
+func TestChecks_FlappingKeepsRegistrations(t *testing.T) {
+	long(t)
+	t.Parallel()
+	c, s, h := StartCluster(t, 3), newService(t), &host{ip: "127.0.4.1"}
+	h.listen(t)
+	counter := 0
+	for change := range 7 {
+		healthy := change%2 == 1
+		if h.close(); healthy {
+			h.listen(t)
+		}
+		eventually(t, secs(30), func() error {
+			counter++
+			n := c.Nodes[counter%3]
+			register(t, n, persistent(s.at(h.ip, h.port)).With(Params{"metadata": fmt.Sprint("counter=", counter)}))
+			pause(t, secs(0.05))
+			found := onlyHost(t, list(t, n, s.Params()))
+			require.Equal(t, fmt.Sprint(counter), found.Metadata["counter"])
+			if found.Healthy != healthy {
+				return fmt.Errorf("healthy is not %v", healthy)
+			}
+			return nil
+		})
+	}
+}
+
 // A registration must not make the node scan the ports of a host, and a start must not open connections
 // to all known targets at once.
 func TestChecks_Connections(t *testing.T) {
@@ -410,6 +437,7 @@ func TestChecks_MassOutage(t *testing.T) {
 				sent := time.Now()
 				register(t, n, persistent(other.at("127.0.0.1", port)).With(Params{"metadata": fmt.Sprint("at=", sent.UnixNano())}))
 				slowest = max(slowest, time.Since(sent))
+				require.Less(t, n.metric(t, "process_open_fds"), 4096+2000.0)
 				down += int(n.metric(t, "rollcall_check_targets", `state="down"`))
 			}
 		}

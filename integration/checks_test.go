@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"testing"
@@ -172,6 +173,7 @@ func TestChecks_NodesFail(t *testing.T) {
 	for end := time.Now().Add(during); time.Now().Before(end); pause(t, secs(0.1)) {
 		require.Equal(t, 1, sick(t, others[1], s))
 	}
+	require.Equal(t, 1, unhealthyLines(c.Nodes...))
 }
 
 // The node that checks an instance loses its route to it. Another one reaches the instance, and notices
@@ -189,6 +191,7 @@ func TestChecks_BrokenRoute(t *testing.T) {
 	network.CutTest(t, checker)
 	stayWell(t, secs(12), s, other)
 	require.Equal(t, "disputed", checkStates(t, other, s)[0].State)
+	require.Regexp(t, `^n\d reaches it; `+checker.name+`: \w`, checkStates(t, other, s)[0].Reason)
 	require.NoError(t, target.Close())
 	eventually(t, secs(20), func() error {
 		if sick(t, other, s) != 1 {
@@ -341,4 +344,34 @@ func TestChecks_DeregistrationEndsTheVerdict(t *testing.T) {
 	n.Do(t, http.MethodDelete, "/nacos/v1/ns/instance", instance)
 	register(t, n, instance)
 	require.Zero(t, sick(t, n, s))
+}
+
+// A rolling upgrade takes no working instance out. Afterwards checks work, and a backup keeps their
+// verdicts.
+func TestChecks_Upgrade(t *testing.T) {
+	long(t)
+	const count = 30
+	previous, revision := PreviousBuild(t)
+	t.Logf("the previous build is %s", revision)
+	c, working, dead := StartCluster(t, 3, WithProgram(previous)), newService(t), newService(t)
+	c.await(t)
+	port := portOf(acceptAt(t, "0.0.0.0", 0))
+	for k, n := range c.Nodes {
+		n.Stop(t)
+		n.program = ""
+		require.NoError(t, n.Start())
+		registerRange(t, working, port, k*count, (k+1)*count, n)
+		registerRange(t, dead, 1, k*count, (k+1)*count, n)
+		stayWell(t, secs(6), working, n)
+		t.Logf("%d nodes are upgraded: %d of %d dead instances are unhealthy", k+1, sick(t, n, dead), (k+1)*count)
+	}
+	checksAre(t, "up", 3*count, c.Nodes...)
+	checksAre(t, "down", 3*count, c.Nodes...)
+
+	leader, backup := c.await(t), filepath.Join(t.TempDir(), "backup")
+	leader.RequireTool(t, "snapshot", "save", backup)
+	restored := StartNode(t, WithArgs("--check-deny", "0.0.0.0/0"))
+	restored.RequireTool(t, "snapshot", "restore", backup)
+	require.Equal(t, 3*count, sick(t, restored, dead))
+	require.Zero(t, sick(t, restored, working))
 }

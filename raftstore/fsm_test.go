@@ -212,3 +212,10 @@ func TestFSM_SnapshotsCostNoMoreThanTheLog(t *testing.T) {
 		require.InDelta(t, kept*5/4, size, entryCost, name)
 	}
 }
+
+// Most verdicts of health checks have an empty value.
+func TestFSM_SnapshotKeepsEmptyRecords(t *testing.T) {
+	f, k := filledFSM(t, 1), consistency.RecordKey{Collection: "marks", Name: "a"}
+	require.NoError(t, f.table.Update(consistency.Update{RecordKey: k, Value: []byte{}}, 7))
+	require.EqualValues(t, 7, restored(t, f).table.Record(k).Version)
+}

@@ -13,7 +13,8 @@
 //
 //   - Two refusals in a row, or three other bad results, make an instance unhealthy if no peer reaches
 //     it. All live peers are asked with the last probe, so that this takes no further time. Asking
-//     only two could miss the one that has a route.
+//     only two could miss the one that has a route. A peer probes each port: its result for another
+//     port of the host, which a firewall may block, is no evidence.
 //   - There is no such verdict while a peer gives no result. The wait ends when the peer answers or
 //     gossip declares it dead.
 //   - The nodes that were asked must form a quorum. Raft alone does not ensure this: the write of a
@@ -29,19 +30,26 @@
 // change it. The FSM treats it like any other record: a verdict without an instance has no effect,
 // and the deregistration or the owner deletes it.
 //
+// # Outages
+//
+// Probes that may change a verdict go first and ignore the rate. When thousands of targets fail,
+// verdicts take longer, and the rest of the node keeps working: a [pacer] shares the processor, one
+// call asks a peer about many targets, and writes and reviews have limits.
+//
 // # Connections
 //
 // TCP, HTTP and MySQL probes open a connection each time. TLS and gRPC connections stay open, up to
 // a limit. Such a connection belongs to one address with one set of settings, and is closed after
 // any error.
 //
-// On Linux, a probe that follows a passed one reuses a [socket]. That takes less than half the
-// processor time of [net.Dialer]. All other probes use the dialer, also those that confirm a failure.
+// On Linux, probes reuse a [socket]. That takes less than half the processor time of [net.Dialer].
+// Probes that can make an instance unhealthy always use the dialer.
 //
 // # Goroutines
 //
 //   - One worker for each round of probes in progress, and a limited number of idle ones. The timers
 //     of package presence start them. Without targets there are none.
-//   - One for each node that a round asks.
-//   - One for each review of a service, and for each deletion of a verdict.
+//   - One for each call to a peer, and for each probe that a peer has asked for.
+//   - One reviews the services that have changed.
+//   - One for each service with obsolete verdicts, and one for each deletion in progress.
 package checks

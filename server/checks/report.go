@@ -2,7 +2,6 @@ package checks
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 
 	"rollcall/consistency"
@@ -40,6 +39,14 @@ func (t *target) state() string {
 	return stateWaiting
 }
 
+// explain returns the reason of the last result, with both sides of a dispute.
+func (t *target) explain(node string) string {
+	if t.judge.helper == "" {
+		return t.reason.Value()
+	}
+	return t.judge.helper + " reaches it; " + node + ": " + t.reason.Value()
+}
+
 // States returns what this node probes, sorted. An empty name selects all services of a namespace, an
 // empty key all.
 func (c *Checker) States(svc naming.ServiceKey) []wire.CheckState {
@@ -47,7 +54,7 @@ func (c *Checker) States(svc naming.ServiceKey) []wire.CheckState {
 	for n, s := range out {
 		key := consistency.VerdictKey(naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.Service},
 			naming.InstanceKey{Cluster: s.Cluster, IP: s.IP, Port: s.Port})
-		if v := new(naming.Verdict); json.Unmarshal(c.store.Record(key).Value, v) == nil && !v.Operator {
+		if v := consistency.ReadVerdict(c.store.Record(key).Value); !v.Operator {
 			out[n].SinceMs = v.SinceMs
 		}
 	}
@@ -73,7 +80,7 @@ func (c *Checker) states(svc naming.ServiceKey) []wire.CheckState {
 				Passed: int(t.judge.passed), Failed: int(t.judge.failed + t.judge.bad), NextMs: max(0, c.schedule.next(t).sub(now).Milliseconds()),
 			}
 			if t.at != 0 {
-				s.Result, s.Reason, s.TookMs, s.AgoMs = t.class.String(), t.reason, int64(t.tookMs), now.sub(t.at).Milliseconds()
+				s.Result, s.Reason, s.TookMs, s.AgoMs = t.class.String(), t.explain(c.cfg.Node), int64(t.tookMs), now.sub(t.at).Milliseconds()
 			}
 			out = append(out, s)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"unique"
 )
 
 const noticeBurst = 20
@@ -77,7 +78,10 @@ func (c *Checker) judgeLocked(r *round) outcome {
 			"service", r.use.service.Value().String(), "instance", r.use.instance.Key().Address(), "result", r.own.Text, "helper", t.judge.helper)
 	}
 	t.known = t.known || r.own.Class == Passed
-	t.event, t.class, t.reason, t.tookMs, t.at = out.event, r.own.Class, r.own.Text, int32(now.sub(r.began).Milliseconds()), now
+	t.event, t.class, t.tookMs, t.at = out.event, r.own.Class, int32(now.sub(r.began).Milliseconds()), now
+	if r.plan.own {
+		t.reason = unique.Make(r.own.Text)
+	}
 	return out
 }
 

@@ -30,7 +30,7 @@ type target struct {
 	judge    judge
 
 	// The last probe.
-	reason string
+	reason unique.Handle[string] // of this node, also while a helper probes
 	at     instant
 	tookMs int32
 	class  Class

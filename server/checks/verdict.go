@@ -74,21 +74,22 @@ func (c *Checker) write(t *target, uses []use, v naming.Verdict) {
 func (c *Checker) writeOne(u use, v naming.Verdict) error {
 	key := consistency.VerdictKey(u.service.Value(), u.instance.Key())
 	stored, want := c.store.Record(key), healthOf(&v)
-	if old := new(naming.Verdict); json.Unmarshal(stored.Value, old) == nil && healthOf(old) == want {
+	if stored.Version != 0 && healthOf(consistency.ReadVerdict(stored.Value)) == want {
 		return nil
-	}
-	visible := stored.Version != 0 || !v.Healthy || !u.instance.Healthy
-	if !visible { // most verdicts only record that the instance was reached
-		v.Nodes = ""
 	}
 	value, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
+	visible := stored.Version != 0 || !v.Healthy || !u.instance.Healthy
+	if !visible {
+		value = []byte{} // see consistency.ReadVerdict
+	}
 	ctx, cancel := context.WithTimeout(c.ctx, writeTimeout)
 	defer cancel()
 	err = c.store.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &stored.Version, Untracked: true})
-	if err != nil && !bytes.Equal(c.store.Record(key).Value, value) { // only the reply may have been lost
+	// After an error, only the reply may have been lost.
+	if now := c.store.Record(key); err != nil && (now.Version == 0 || !bytes.Equal(now.Value, value)) {
 		return err
 	}
 	c.metrics.verdicts.WithLabelValues(strconv.FormatBool(v.Healthy)).Inc()
@@ -146,8 +147,8 @@ func (c *Checker) deleteAll(instances []Instance) error {
 // deleteOne deletes a verdict if it is still obsolete. Since the review, the instance may have been
 // registered again, or an operator may have set its health.
 func (c *Checker) deleteOne(ctx context.Context, i Instance) error {
-	r, v := c.store.Record(consistency.VerdictKey(i.Service, i.InstanceKey)), new(naming.Verdict)
-	byOperator := json.Unmarshal(r.Value, v) == nil && v.Operator
+	r := c.store.Record(consistency.VerdictKey(i.Service, i.InstanceKey))
+	byOperator := consistency.ReadVerdict(r.Value).Operator
 	checked := c.clusterOf(i).Checker.Type != naming.CheckNone
 	if r.Version == 0 || c.find(i) != nil && (checked || byOperator) {
 		return nil

@@ -2,7 +2,6 @@ package registry
 
 import (
 	"context"
-	"encoding/json"
 	"sync"
 	"time"
 
@@ -47,8 +46,7 @@ func (r *Registry) notifyVerdict(svc naming.ServiceKey) {
 func (r *Registry) lookAgain(ctx context.Context, svc naming.ServiceKey, instances []*naming.Instance) {
 	for _, i := range instances {
 		record := r.router.Record(consistency.VerdictKey(svc, i.Key()))
-		v := naming.Verdict{Healthy: true}
-		if record.Version == 0 || json.Unmarshal(record.Value, &v) != nil || v.Healthy || v.Operator {
+		if v := consistency.ReadVerdict(record.Value); v.Healthy || v.Operator {
 			continue
 		}
 		update := map[string]int64{"registered": r.cluster.TimeMs()}
@@ -64,7 +62,7 @@ func (r *Registry) lookAgain(ctx context.Context, svc naming.ServiceKey, instanc
 func (r *Registry) dropVerdicts(ctx context.Context, svc naming.ServiceKey, gone []*naming.Instance) {
 	for _, i := range gone {
 		record := r.router.Record(consistency.VerdictKey(svc, i.Key()))
-		if v := new(naming.Verdict); json.Unmarshal(record.Value, v) != nil || v.Healthy && !v.Operator {
+		if v := consistency.ReadVerdict(record.Value); v.Healthy && !v.Operator {
 			continue
 		}
 		if err := r.router.Update(ctx, consistency.Update{RecordKey: record.RecordKey, Delete: true, IfVersion: &record.Version}); err != nil {

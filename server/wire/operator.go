@@ -97,7 +97,7 @@ type CheckState struct {
 	TookMs    int64  `json:"tookMs"`
 	AgoMs     int64  `json:"agoMs"`             // since the last probe
 	NextMs    int64  `json:"nextMs"`            // until the next probe
-	SinceMs   int64  `json:"sinceMs,omitempty"` // time of the verdict, in milliseconds since 1970
+	SinceMs   int64  `json:"sinceMs,omitempty"` // last change of health, in milliseconds since 1970; 0: none
 	Passed    int    `json:"passed"`            // probes in a row
 	Failed    int    `json:"failed"`            // probes in a row
 }
