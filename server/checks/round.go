@@ -87,10 +87,13 @@ func (c *Checker) judgeLocked(r *round) outcome {
 
 // probe probes an endpoint once. ctx limits only the wait for its turn.
 func (c *Checker) probe(ctx context.Context, e endpoint, routine bool) Result {
+	queued := len(c.flightCh) == cap(c.flightCh)
 	if !acquire(ctx, c.flightCh) {
 		return Result{Text: "this node has too many probes in progress"}
 	}
-	c.pacer.wait()
+	if queued || !routine { // other probes have just passed the pacer; see take
+		c.pacer.wait()
+	}
 	r := c.prober.probe(e, routine)
 	<-c.flightCh
 	r.Node = c.cfg.Node

@@ -6,8 +6,10 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"io"
 	"net/netip"
 	"os"
+	"runtime"
 	"syscall"
 	"time"
 	"unsafe"
@@ -28,6 +30,14 @@ type linuxSocket struct {
 	begun   bool
 	errno   syscall.Errno
 	step    func(fd uintptr) (done bool)
+
+	// The read or write in progress.
+	trap  uintptr
+	data  []byte
+	moved uintptr
+	move  func(fd uintptr) (done bool)
+
+	deadline time.Time
 }
 
 // newSocket returns a socket that Close resets, or nil after an error.
@@ -40,7 +50,7 @@ func newSocket(ipv4 bool) socket {
 	if err != nil {
 		return nil
 	}
-	s.File, s.step = os.NewFile(uintptr(fd), "socket"), s.advance
+	s.File, s.step, s.move = os.NewFile(uintptr(fd), "socket"), s.advance, s.transfer
 	s.raw, err = s.SyscallConn()
 	lingerErr := unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
 	noDelayErr := unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
@@ -104,4 +114,50 @@ func (s *linuxSocket) advance(fd uintptr) (done bool) {
 		}
 		s.begun = true
 	}
+}
+
+// SetDeadline skips a repeated call, which would move the timer.
+func (s *linuxSocket) SetDeadline(t time.Time) error {
+	if t.Equal(s.deadline) {
+		return nil
+	}
+	s.deadline = t
+	return s.File.SetDeadline(t)
+}
+
+func (s *linuxSocket) Read(b []byte) (int, error) {
+	runtime.Gosched() // the answer often arrives while other probes run, which saves a failed read
+	s.trap, s.data = unix.SYS_RECVFROM, b
+	n, err := s.result(s.raw.Read(s.move))
+	if n == 0 && err == nil && len(b) > 0 {
+		return 0, io.EOF
+	}
+	return n, err
+}
+
+func (s *linuxSocket) Write(b []byte) (written int, err error) {
+	for n := 0; written < len(b) && err == nil; written += n {
+		s.trap, s.data = unix.SYS_SENDTO, b[written:]
+		n, err = s.result(s.raw.Write(s.move))
+	}
+	return written, err
+}
+
+// transfer reads or writes without blocking. The methods of os.File would tell the runtime that the
+// call may block, and it would wake other threads.
+func (s *linuxSocket) transfer(fd uintptr) (done bool) {
+	data := unsafe.Pointer(unsafe.SliceData(s.data)) //nolint:gosec // for the system call
+	s.moved, _, s.errno = unix.RawSyscall6(s.trap, fd, uintptr(data), uintptr(len(s.data)), unix.MSG_NOSIGNAL, 0, 0)
+	return s.errno != unix.EAGAIN
+}
+
+// result returns the outcome of a transfer. err is that of the wait for it.
+func (s *linuxSocket) result(err error) (int, error) {
+	switch s.data = nil; {
+	case err != nil:
+		return 0, err
+	case s.errno != 0:
+		return 0, s.errno
+	}
+	return int(s.moved), nil
 }
