@@ -347,3 +347,17 @@ func TestChecker_KeepsHealthSetByHand(t *testing.T) {
 		require.Equal(t, all, f.unhealthy(all...))
 	})
 }
+
+// An operator turns the checks off and sets the health while verdicts wait to be stored.
+func TestChecker_LateVerdictsDoNotReplaceHealthSetByHand(t *testing.T) {
+	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+		f.locked(func() { f.writeDelay = 4 * time.Second })
+		all := f.hosts(2 * maxWrites)
+		f.configure(all[0], &naming.Cluster{Checker: naming.Checker{Type: naming.CheckNone}})
+		for _, i := range all {
+			f.store(consistency.VerdictKey(i.Service, i.InstanceKey), naming.Verdict{Operator: true})
+		}
+		time.Sleep(time.Minute)
+		require.Equal(t, all, f.unhealthy(all...))
+	})
+}

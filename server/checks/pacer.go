@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// burst is the number of probes that start before other goroutines get their turn. They take one to
-// four milliseconds of processor time.
+// burst is the number of probes that start before other goroutines get their turn. They take a
+// few milliseconds of processor time.
 const burst = 32
 
 // pacer makes probes share the processor with the rest of the node. Go gives each goroutine the same

@@ -67,7 +67,7 @@ func (q *questions) seal(k batchKey, b *batch) {
 
 // ask has peers probe the target of a round. The returned function waits for their results.
 func (c *Checker) ask(r *round, nodes ...string) (wait func() []Result) {
-	i, timeout := Instance{r.use.service.Value(), r.use.instance.Key()}, r.target.settings.Value().Timeout
+	i, timeout := r.use.name(), r.target.settings.Value().Timeout
 	batches, indexes := make([]*batch, len(nodes)), make([]int, len(nodes))
 	for n, node := range nodes {
 		k := batchKey{node, timeout, r.last}

@@ -83,6 +83,8 @@ type use struct {
 	shown      health
 }
 
+func (u use) name() Instance { return Instance{u.service.Value(), u.instance.Key()} }
+
 // same reports whether two uses are of the same instance.
 func (u use) same(o use) bool { return u.service == o.service && u.instance.Key() == o.instance.Key() }
 

@@ -77,6 +77,9 @@ func (c *Checker) writeOne(u use, v naming.Verdict) error {
 	if stored.Version != 0 && healthOf(consistency.ReadVerdict(stored.Value)) == want {
 		return nil
 	}
+	if i := u.name(); c.find(i) == nil || c.clusterOf(i).Checker.Type == naming.CheckNone {
+		return errors.New("the instance is no longer checked")
+	}
 	value, err := json.Marshal(v)
 	if err != nil {
 		return err
