@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -75,9 +76,9 @@ func TestProbe_TCP(t *testing.T) {
 }
 
 func TestProbe_HTTP(t *testing.T) {
-	var seen *http.Request
+	var last atomic.Pointer[http.Request]
 	serve := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		seen = r
+		last.Store(r.Clone(r.Context()))
 		code, _ := strconv.Atoi(r.URL.Query().Get("code"))
 		w.Header().Set("Location", "http://169.254.169.254/")
 		w.WriteHeader(code)
@@ -93,6 +94,7 @@ func TestProbe_HTTP(t *testing.T) {
 	}
 	c := naming.Checker{Type: naming.CheckHTTP, Path: "/ping?code=404", ExpectedCode: 404, Headers: "Host:shop.example|X-Env: dev"}
 	require.Equal(t, Passed, probed(t, plain.Listener.Addr().String(), c).Class)
+	seen := last.Load()
 	require.Equal(t, []string{"shop.example", "dev", "/ping"}, []string{seen.Host, seen.Header.Get("X-Env"), seen.URL.Path})
 	require.Equal(t, Failed, probed(t, closed(t), c).Class)
 
