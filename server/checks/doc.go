@@ -43,7 +43,7 @@
 // any error.
 //
 // On Linux, probes reuse a [socket]. That takes less than half the processor time of [net.Dialer].
-// Probes that can make an instance unhealthy always use the dialer.
+// Probes that can make an instance unhealthy use the dialer if they need a new connection.
 //
 // # Goroutines
 //

@@ -12,8 +12,8 @@ import (
 // service, so reviews would take a whole core during an outage.
 const reviewRest = 9
 
-// reviews has the services whose targets may be out of date. One pass at a time reviews them, so
-// the last one has the newest data.
+// reviews is the set of services whose targets must be updated from the store. Only one goroutine
+// updates them at a time, so older data never replaces newer data.
 type reviews struct {
 	mu      sync.Mutex                 // not that of the Checker, for which the store must not wait
 	changed map[naming.ServiceKey]bool // the zero key stands for all services

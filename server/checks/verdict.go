@@ -47,7 +47,7 @@ func (r *round) verdict(out outcome) naming.Verdict {
 }
 
 // write stores a verdict for instances of a target. After an error it stops, and a later round
-// decides again. It does not store a verdict that has waited for writeTimeout.
+// decides again. It gives up if no write can start within writeTimeout.
 func (c *Checker) write(t *target, uses []use, v naming.Verdict) {
 	ctx, cancel := context.WithTimeout(c.ctx, writeTimeout)
 	defer cancel()

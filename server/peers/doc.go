@@ -16,7 +16,7 @@
 // Any node accepts a persistent write. One that does not lead forwards it to the leader and
 // returns when its own data show the write. All attempts of a write have the same request id,
 // so it is applied once even if its outcome was unknown. Writes that wait for the leader go in
-// one call.
+// one call. An update with Untracked has no request id, and relies on its version condition.
 //
 // # HTTP clients
 //
