@@ -104,10 +104,7 @@ func (f *fixture) Probe(_ context.Context, _ string, instances []Instance) (resu
 	f.locked(func() {
 		f.batches = append(f.batches, len(instances))
 		for _, i := range instances {
-			class, ok := f.peer[i.Address()]
-			if !ok {
-				class = cmp.Or(f.own[i.Address()], Passed)
-			}
+			class := classAt(i.Address(), f.peer, f.own)
 			results, slowest = append(results, Result{Class: class}), max(slowest, durationOf(class))
 		}
 	})
@@ -118,13 +115,23 @@ func (f *fixture) Probe(_ context.Context, _ string, instances []Instance) (resu
 func (f *fixture) probe(e endpoint, _ bool) (r Result) {
 	f.locked(func() {
 		f.probed[e.address()]++
-		r.Class = cmp.Or(f.own[e.address()], Passed)
+		r.Class = classAt(e.address(), f.own)
 	})
 	f.spend(&f.probes, durationOf(r.Class))
 	return r
 }
 
 func (f *fixture) close() {}
+
+// classAt returns the first result that is set for an address, or Passed.
+func classAt(address string, results ...map[string]Class) Class {
+	for _, r := range results {
+		if class, ok := r[address]; ok {
+			return class
+		}
+	}
+	return Passed
+}
 
 func durationOf(c Class) time.Duration {
 	if c == NoAnswer {
@@ -291,6 +298,25 @@ func TestChecker_NoVerdictInAMinority(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		require.Equal(t, all, f.unhealthy(all...))
 	})
+}
+
+// An instance fails and recovers, but the owner's probes keep failing, for example at a firewall.
+func TestChecker_PeersNoticeARecovery(t *testing.T) {
+	for _, class := range []Class{Failed, Degraded, NoAnswer, NoRoute, Misconfigured, Inconclusive} {
+		t.Run(class.String(), func(t *testing.T) {
+			withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+				all := f.hosts(1)
+				f.set(f.own, Failed, all...)
+				time.Sleep(10 * time.Second)
+				require.Equal(t, all, f.unhealthy(all...))
+				f.set(f.own, class, all...)
+				f.set(f.peer, Passed, all...)
+				time.Sleep(askInterval + 20*time.Second)
+				require.Empty(t, f.unhealthy(all...))
+				require.Equal(t, "disputed", f.checker.States(all[0].Service)[0].State)
+			})
+		})
+	}
 }
 
 // Two services share the probes of an address. The verdict of one is no evidence about the other.

@@ -20,6 +20,8 @@
 //   - The nodes that were asked must form a quorum. Raft alone does not ensure this: the write of a
 //     partitioned node waits for a leader, and succeeds if the partition ends.
 //   - If a peer reaches the instance, the verdict stays, and that peer probes it from then on.
+//   - Peers probe an unhealthy instance once a minute, whatever the owner finds: a firewall can also
+//     refuse the owner's connections.
 //   - A node without a route abstains. If it is the owner, the results of its peers count.
 //   - No answer counts only if some node has ever had one: the registry may be in another network
 //     than the instance.

@@ -100,7 +100,8 @@ func (j *judge) plan(now instant, r rules) plan {
 	case j.helper != "", decides, j.noRoute:
 		return plan{own: true, all: true}
 	}
-	return plan{own: true, all: j.bad > 0 && overdue} // this node may be the only one without a route
+	// This node may be the only one whose probes do not pass.
+	return plan{own: true, all: overdue && (j.bad > 0 || j.shown >= unhealthy)}
 }
 
 // standing is the state of this node, which decides whether a bad result counts.
@@ -138,10 +139,6 @@ func (j *judge) take(now instant, r rules, p plan, own Result, others []Result, 
 	switch {
 	case !p.own && !own.Class.counts(): // the helper is gone
 		j.askedAt = 0
-	case own.Class == Inconclusive:
-		out.next = r.interval
-	case own.Class == Misconfigured:
-		out.event, out.next = misconfigured, 5*r.interval
 	case own.Class == Passed:
 		if p.own {
 			j.helper = ""
@@ -150,6 +147,10 @@ func (j *judge) take(now instant, r rules, p plan, own Result, others []Result, 
 	case witness != "":
 		j.helper = witness
 		j.pass(now, r, &out)
+	case own.Class == Inconclusive:
+		out.next = r.interval
+	case own.Class == Misconfigured:
+		out.event, out.next = misconfigured, 5*r.interval
 	case own.Class == NoRoute && j.reached:
 		j.restart()
 		out.event, out.next = frozen, r.interval

@@ -78,12 +78,13 @@ func TestJudge_FlappingTargetsRecoverLater(t *testing.T) {
 
 // world is a target and some nodes. Routes break, nodes stand still and lose each other.
 type world struct {
-	rnd    *rand.Rand
-	now    time.Time
-	alive  bool            // the target
-	routes []bool          // from a node to the target
-	links  map[[2]int]bool // broken links between nodes
-	paused []time.Time     // until then
+	rnd     *rand.Rand
+	now     time.Time
+	alive   bool            // the target
+	routes  []bool          // from a node to the target
+	blocked []Class         // the result of a node while its route is broken
+	links   map[[2]int]bool // broken links between nodes
+	paused  []time.Time     // until then
 }
 
 func (w *world) linked(a, b int) bool {
@@ -103,10 +104,8 @@ func (w *world) majority(n int) bool {
 
 func (w *world) probe(n int) Result {
 	switch name := strconv.Itoa(n); {
-	case !w.routes[n] && n%2 == 0:
-		return Result{Class: NoRoute, Node: name}
 	case !w.routes[n]:
-		return Result{Class: NoAnswer, Node: name}
+		return Result{Class: w.blocked[n], Node: name}
 	case w.alive:
 		return Result{Class: Passed, Node: name}
 	default:
@@ -114,15 +113,19 @@ func (w *world) probe(n int) Result {
 	}
 }
 
-// disturb changes something, or repairs everything.
-func (w *world) disturb(quiet bool) {
+// repair ends all pauses and partitions, and optionally repairs all routes.
+func (w *world) repair(routes bool) {
+	clear(w.links)
+	clear(w.paused)
+	for n := range w.routes {
+		w.routes[n] = w.routes[n] || routes
+	}
+}
+
+// disturb makes one random change.
+func (w *world) disturb() {
 	n, o := w.rnd.IntN(len(w.routes)), w.rnd.IntN(len(w.routes))
 	switch {
-	case quiet:
-		for k := range w.routes {
-			w.routes[k], w.paused[k] = true, time.Time{}
-		}
-		clear(w.links)
 	case w.rnd.IntN(4) == 0:
 		w.alive = !w.alive
 	case w.rnd.IntN(3) == 0:
@@ -141,19 +144,22 @@ func simulate(seed uint64) string {
 	w := &world{
 		rnd: rnd, now: time.Unix(0, 0), alive: true, routes: make([]bool, nodes), links: make(map[[2]int]bool), paused: make([]time.Time, nodes),
 	}
-	w.disturb(true)
+	for range nodes {
+		w.blocked = append(w.blocked, []Class{NoRoute, NoAnswer, Failed}[rnd.IntN(3)])
+	}
+	w.repair(true)
 	owner, j := 0, judge{}
 	disturbAt, quietSince, probeAt := w.now.Add(10*time.Second), w.now, w.now
 	for end := w.now.Add(20 * time.Minute); w.now.Before(end); {
 		w.now = probeAt
 		for !disturbAt.After(w.now) {
-			quiet := rnd.IntN(6) == 0
-			was := w.alive
-			w.disturb(quiet)
-			disturbAt = disturbAt.Add(time.Duration(1+rnd.IntN(20)) * time.Second)
-			if quiet {
-				disturbAt, quietSince = disturbAt.Add(2*time.Minute), w.now
-			} else if quietSince = w.now; was == w.alive && rnd.IntN(10) == 0 { // another node takes over
+			disturbAt, quietSince = disturbAt.Add(time.Duration(1+rnd.IntN(20))*time.Second), w.now
+			if rnd.IntN(6) == 0 {
+				w.repair(rnd.IntN(2) == 0)
+				disturbAt = disturbAt.Add(2 * time.Minute)
+				continue
+			}
+			if w.disturb(); rnd.IntN(10) == 0 { // another node takes over
 				owner, j = rnd.IntN(nodes), judge{shown: j.shown, reached: j.shown != unknown}
 			}
 		}
@@ -191,8 +197,12 @@ func simulate(seed uint64) string {
 			}
 			j.shown = out.want
 		}
-		if calm := w.now.Sub(quietSince); calm > 20*time.Second+time.Duration(max(0, j.falls-calmFalls))*10*time.Second && (j.shown == healthy) != w.alive {
+		calm, limit := w.now.Sub(quietSince), 20*time.Second+time.Duration(max(0, j.falls-calmFalls))*10*time.Second
+		switch {
+		case !slices.Contains(w.routes, false) && calm > limit && (j.shown == healthy) != w.alive:
 			return fmt.Sprintf("after %v without a fault the target is alive: %v; %+v", calm, w.alive, j)
+		case slices.Contains(w.routes, true) && calm > limit+askInterval && j.shown == unhealthy && w.alive:
+			return fmt.Sprintf("unhealthy although a node has reached it for %v; %+v", calm, j)
 		}
 		probeAt = w.now.Add(out.next)
 	}
@@ -200,7 +210,8 @@ func simulate(seed uint64) string {
 }
 
 // A working target is never shown as unhealthy while a node that the owner can ask reaches it.
-// Without faults the health is right after 20 s.
+// Without faults the health is right after 20 s. If only peers reach a target, its recovery may take
+// a minute longer.
 func TestJudge_Simulate(t *testing.T) {
 	seeds := 300
 	if text := os.Getenv("ROLLCALL_SIM_SEEDS"); text != "" {
