@@ -33,7 +33,7 @@ type service struct {
 	settings  *naming.Settings
 	overrides map[naming.InstanceKey]*naming.Override
 	clusters  map[string]*naming.Cluster
-	verdicts  map[string]*naming.Verdict // by record name, without those of passed checks
+	verdicts  map[naming.InstanceKey]*naming.Verdict // without those of passed checks
 	// doubled is set when a reader found one address with several publishers: then an
 	// equal registration can still change which of them is shown.
 	doubled  bool
@@ -142,7 +142,7 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 		rows = append(rows, records...)
 	}
 	out := naming.Service{Key: k, Settings: s.settings}
-	out.Overrides, out.Clusters, out.Verdicts = maps.Clone(s.overrides), maps.Clone(s.clusters), s.allVerdicts()
+	out.Overrides, out.Clusters, out.Verdicts = maps.Clone(s.overrides), maps.Clone(s.clusters), s.verdictsFor(rows)
 	revision, doubled := s.revision, s.doubled
 	d.mu.RUnlock()
 

@@ -221,33 +221,40 @@ func (s *service) read(k RecordKey, value []byte) {
 			s.overrides = with(s.overrides, key, decode[naming.Override](value))
 		}
 	case CollectionVerdicts:
-		v := ReadVerdict(value)
-		if v.Healthy && !v.Operator {
-			v = nil // see allVerdicts
+		if key, err := naming.ParseInstanceKey(k.Name); err == nil {
+			v := decode[naming.Verdict](value)
+			if v != nil && v.Healthy && !v.Operator {
+				v = nil // see verdictsFor
+			}
+			s.verdicts = with(s.verdicts, key, v)
 		}
-		s.verdicts = with(s.verdicts, k.Name, v)
 	}
 }
 
-// allVerdicts returns the verdicts by instance. Nearly all of them say that a check has passed. To
-// save memory these are not kept decoded, and come without their time and nodes.
-func (s *service) allVerdicts() map[naming.InstanceKey]*naming.Verdict {
+// verdictsFor returns the verdicts as [naming.Service] has them. Nearly all verdicts say that a check
+// has passed, and are not kept decoded. They matter only for instances registered as unhealthy.
+func (s *service) verdictsFor(rows []record) map[naming.InstanceKey]*naming.Verdict {
 	records := s.records[CollectionVerdicts]
 	if len(records) == 0 {
 		return nil
 	}
-	out, passed := make(map[naming.InstanceKey]*naming.Verdict, len(records)), &naming.Verdict{Healthy: true}
-	for _, r := range records {
-		if key, err := naming.ParseInstanceKey(r.name()); err == nil {
-			out[key] = cmp.Or(s.verdicts[r.name()], passed)
+	out := maps.Clone(s.verdicts)
+	for _, r := range rows {
+		if k := r.instance.Key(); !r.instance.Healthy && out[k] == nil {
+			if _, found := records.search(k.String()); found {
+				out = with(out, k, &naming.Verdict{Healthy: true})
+			}
 		}
 	}
 	return out
 }
 
 func decode[T any](value []byte) *T {
+	if len(value) == 0 {
+		return nil
+	}
 	out := new(T)
-	if len(value) == 0 || json.Unmarshal(value, out) != nil {
+	if json.Unmarshal(value, out) != nil {
 		return nil
 	}
 	return out

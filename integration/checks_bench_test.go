@@ -84,20 +84,29 @@ func BenchmarkChecks_Cost(b *testing.B) {
 }
 
 // BenchmarkChecks_Memory measures the memory of each of three nodes with 100,000 persistent
-// instances: the live heap, and the resident size.
+// instances that clients have listed: the live heap, and the resident size.
 func BenchmarkChecks_Memory(b *testing.B) {
 	for _, kind := range []string{"NONE", "TCP"} {
 		b.Run(kind, func(b *testing.B) {
 			const count, each = 100_000, 1000
 			c := StartCluster(b, 3)
+			var services []Service
 			for first := 0; first < count; first += each {
 				s, port := Service{Name: fmt.Sprint("targets-", first)}, serveChecks(b, kind)
+				services = append(services, s)
 				registerRange(b, s, port, first, first+1, c.Nodes[0])
 				checkWith(b, c.Nodes[0], s, kind)
 				registerRange(b, s, port, first, first+each, c.Nodes...)
 			}
 			if kind != "NONE" {
 				checksAre(b, "up", count, c.Nodes...)
+			}
+			for _, n := range c.Nodes {
+				for _, s := range services {
+					r, err := n.TryRaw(http.MethodGet, "/nacos/v1/ns/instance/list", s.Params().encode(), "")
+					require.NoError(b, err)
+					require.Equal(b, http.StatusOK, r.Status, r.Body)
+				}
 			}
 			<-time.After(130 * time.Second) // Go collects garbage at least every two minutes
 			var heap, resident float64

@@ -140,7 +140,9 @@ type Service struct {
 	Clusters  map[string]*Cluster       // by name; may be nil
 	Instances []*Instance               // sorted by key, without duplicates; shared, do not change
 	Overrides map[InstanceKey]*Override // may be nil, and may have keys without an instance
-	Verdicts  map[InstanceKey]*Verdict  // the same; a passed check has only Healthy
+	// Verdicts is like Overrides. It omits a passed check unless the instance is registered as
+	// unhealthy, and then has only its field Healthy.
+	Verdicts map[InstanceKey]*Verdict
 }
 
 // ClusterOf returns the settings of a cluster, or the defaults.

@@ -32,6 +32,7 @@ type Store interface {
 	Service(k naming.ServiceKey) (naming.Service, bool)
 	Published(svc naming.ServiceKey, publisher string) []*naming.Instance
 	Record(k consistency.RecordKey) consistency.Record
+	Records(svc naming.ServiceKey, collection string) []consistency.Record
 	Update(ctx context.Context, u consistency.Update) error
 }
 
@@ -94,7 +95,7 @@ type Checker struct {
 
 	mu       sync.Mutex
 	running  bool
-	services map[naming.ServiceKey][]check
+	services map[naming.ServiceKey][]check // sorted by instance
 	hosts    map[string]*host
 	deleting map[naming.ServiceKey]bool // verdicts of the service are being deleted
 	targets  int                        // of all hosts
@@ -111,8 +112,9 @@ func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func(
 		cfg: cfg, store: store, cluster: cluster, timers: timers, switches: switches, remote: remote, log: log.With("component", "checks"),
 		prober: newProber(g.permit, min(maxIdle, cfg.InFlight/2)), seed: maphash.MakeSeed(), flightCh: make(chan struct{}, cfg.InFlight),
 		notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst), writeCh: make(chan struct{}, maxWrites),
-		reviews: reviews{changed: make(map[naming.ServiceKey]bool)}, questions: questions{open: make(map[batchKey]*batch)},
-		services: make(map[naming.ServiceKey][]check), hosts: make(map[string]*host), deleting: make(map[naming.ServiceKey]bool),
+		reviews:   reviews{services: make(map[naming.ServiceKey]bool), verdicts: make(map[Instance]bool)},
+		questions: questions{open: make(map[batchKey]*batch)},
+		services:  make(map[naming.ServiceKey][]check), hosts: make(map[string]*host), deleting: make(map[naming.ServiceKey]bool),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.metrics = newMetrics(c, reg)

@@ -33,10 +33,12 @@ type fixture struct {
 	minority   bool
 	notReady   error
 	writeDelay time.Duration
+	readDelay  time.Duration  // of a whole service
 	probed     map[string]int // by address
 	batches    []int          // sizes of the calls to the peer
 	probes     gauge
 	writes     gauge
+	reads      gauge
 }
 
 // gauge counts operations in progress.
@@ -90,6 +92,13 @@ func (f *fixture) Update(ctx context.Context, u consistency.Update) error {
 	f.locked(func() { delay = f.writeDelay })
 	f.spend(&f.writes, delay)
 	return f.Fake.Update(ctx, u)
+}
+
+func (f *fixture) Service(k naming.ServiceKey) (naming.Service, bool) {
+	var delay time.Duration
+	f.locked(func() { delay = f.readDelay })
+	defer f.spend(&f.reads, delay)
+	return f.Fake.Service(k)
 }
 
 func (f *fixture) Probes(string) bool { return true }
@@ -198,7 +207,7 @@ func (f *fixture) awaitProbe(i Instance) {
 
 // unhealthy returns those of some instances of one service that clients see as unhealthy.
 func (f *fixture) unhealthy(instances ...Instance) []Instance {
-	s, _ := f.Service(instances[0].Service)
+	s, _ := f.Fake.Service(instances[0].Service)
 	return slices.DeleteFunc(slices.Clone(instances), func(i Instance) bool { return s.Find(i.InstanceKey).Healthy })
 }
 
@@ -333,6 +342,46 @@ func TestChecker_SharedTarget(t *testing.T) {
 			require.Empty(t, f.unhealthy(second))
 		}
 		require.Empty(t, f.unhealthy(first))
+	})
+}
+
+func TestChecker_VerdictsDoNotReadTheirService(t *testing.T) {
+	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+		all := f.hosts(100)
+		f.locked(func() { f.reads = gauge{} })
+		f.set(f.own, Failed, all...)
+		time.Sleep(10 * time.Second)
+		require.Equal(t, all, f.unhealthy(all...))
+		f.locked(func() { require.Zero(t, f.reads.total) })
+	})
+}
+
+// An unhealthy instance is registered again while reviews rest after a large service.
+func TestChecker_RepeatedRegistrationIsProbedAtOnce(t *testing.T) {
+	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+		i := f.hosts(1)[0]
+		f.set(f.own, Failed, i)
+		time.Sleep(30 * time.Second)
+		f.awaitProbe(i)
+		f.locked(func() { f.readDelay = 2 * tick })
+		f.register(instanceAt("large", "10.1.0.1", 80))
+		time.Sleep(4*tick + tick/2)
+		f.set(f.own, Passed, i)
+		f.store(consistency.VerdictKey(i.Service, i.InstanceKey), naming.Verdict{RegisteredMs: time.Now().UnixMilli()})
+		time.Sleep(tick)
+		require.Empty(t, f.unhealthy(i))
+	})
+}
+
+// Another node stores a verdict just after the deregistration.
+func TestChecker_DeletesALateVerdict(t *testing.T) {
+	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+		i := f.hosts(1)[0]
+		f.deregister(i)
+		time.Sleep(10 * time.Second)
+		f.store(consistency.VerdictKey(i.Service, i.InstanceKey), naming.Verdict{Healthy: true})
+		time.Sleep(10 * time.Second)
+		require.Empty(t, f.Services(""))
 	})
 }
 

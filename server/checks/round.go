@@ -50,7 +50,7 @@ func (c *Checker) run(r *round) {
 	uses := r.target.contradicting(out.want)
 	c.mu.Unlock()
 	if len(uses) > 0 {
-		c.write(r.target, uses, r.verdict(out))
+		c.write(uses, r.verdict(out))
 	}
 	c.reschedule(r, out.next)
 }

@@ -133,16 +133,21 @@ func (c *Checker) tickAtLocked(at instant) {
 	c.timers.At(at.time(), func(now time.Time) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if s.tickAt != at {
-			return
+		if s.tickAt == at {
+			s.tickAt = 0
+			c.tickLocked(instantOf(now))
 		}
-		if s.tickAt = 0; !c.switches().HealthCheckEnabled {
-			c.tickAtLocked(instantOf(now).add(time.Second))
-			return
-		}
-		s.now = instantOf(now)
-		c.dispatchLocked()
 	})
+}
+
+// tickLocked starts the probes that are due, unless the switch has turned checks off.
+func (c *Checker) tickLocked(now instant) {
+	if !c.switches().HealthCheckEnabled {
+		c.tickAtLocked(now.add(time.Second))
+		return
+	}
+	c.schedule.now = max(c.schedule.now, now)
+	c.dispatchLocked()
 }
 
 // dispatchLocked plans the next tick, and starts one more worker if a probe is due. Only one

@@ -7,6 +7,7 @@ import (
 	"time"
 	"unique"
 
+	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -112,12 +113,8 @@ func (c *Checker) assign(s *naming.Service) {
 		if _, ok := clusters[i.Cluster]; !ok {
 			clusters[i.Cluster] = settingsOf(cluster.Checker)
 		}
-		u := use{service: service, instance: i}
-		if v := s.Verdicts[k]; v != nil {
-			u.registered, u.shown = uint32(v.RegisteredMs), healthOf(v)
-		}
 		t := c.targetLocked(endpoint{i.IP, checkedPort(i, cluster), clusters[i.Cluster]})
-		c.joinLocked(t, u, old[k].target, now)
+		c.joinLocked(t, c.useOfLocked(service, i), old[k].target, now)
 		if current = append(current, check{i, t}); t == old[k].target {
 			delete(old, k)
 		}
@@ -128,6 +125,29 @@ func (c *Checker) assign(s *naming.Service) {
 	if c.services[s.Key] = current; len(current) == 0 {
 		delete(c.services, s.Key)
 	}
+}
+
+// refresh updates an instance from its stored verdict. It returns false if this node does not probe it.
+func (c *Checker) refresh(i Instance) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	all := c.services[i.Service]
+	n, found := slices.BinarySearchFunc(all, i.InstanceKey, func(x check, k naming.InstanceKey) int { return x.instance.Key().Compare(k) })
+	if found {
+		c.joinLocked(all[n].target, c.useOfLocked(unique.Make(i.Service), all[n].instance), all[n].target, present())
+	}
+	return found
+}
+
+// useOfLocked returns an instance with its stored verdict. The lock keeps an older verdict from
+// replacing a newer one in the target.
+func (c *Checker) useOfLocked(service unique.Handle[naming.ServiceKey], i *naming.Instance) use {
+	u := use{service: service, instance: i}
+	if r := c.store.Record(consistency.VerdictKey(service.Value(), i.Key())); r.Version != 0 {
+		v := consistency.ReadVerdict(r.Value)
+		u.registered, u.shown = uint32(v.RegisteredMs), healthOf(v)
+	}
+	return u
 }
 
 // targetLocked returns the target at an endpoint. It adds a missing one.

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -48,7 +47,7 @@ func (r *round) verdict(out outcome) naming.Verdict {
 
 // write stores a verdict for instances of a target. After an error it stops, and a later round
 // decides again. It gives up if no write can start within writeTimeout.
-func (c *Checker) write(t *target, uses []use, v naming.Verdict) {
+func (c *Checker) write(uses []use, v naming.Verdict) {
 	ctx, cancel := context.WithTimeout(c.ctx, writeTimeout)
 	defer cancel()
 	if !acquire(ctx, c.writeCh) {
@@ -60,12 +59,7 @@ func (c *Checker) write(t *target, uses []use, v naming.Verdict) {
 			c.log.Debug("verdict is not stored yet", "service", u.service.Value().String(), "instance", u.instance.Key().Address(), "err", err)
 			return
 		}
-		c.mu.Lock()
-		if n := slices.IndexFunc(t.uses, u.same); n >= 0 {
-			t.uses[n].shown = healthOf(&v)
-			t.summarize()
-		}
-		c.mu.Unlock()
+		c.refresh(u.name())
 	}
 }
 
@@ -102,13 +96,19 @@ func (c *Checker) writeOne(u use, v naming.Verdict) error {
 	return nil
 }
 
-// deleteObsolete starts to delete the verdicts of instances that are gone or no longer checked.
+// isObsolete reports whether a verdict is about an instance that is gone (nil), or is the result of
+// checks that are turned off.
+func isObsolete(verdict consistency.Record, i *naming.Instance, cluster *naming.Cluster) bool {
+	return i == nil || cluster.Checker.Type == naming.CheckNone && !consistency.ReadVerdict(verdict.Value).Operator
+}
+
+// deleteObsolete starts to delete the obsolete verdicts of a service.
 func (c *Checker) deleteObsolete(s *naming.Service) {
 	svc := s.Key
 	var obsolete []Instance
-	for k, v := range s.Verdicts {
-		none := s.ClusterOf(k.Cluster).Checker.Type == naming.CheckNone
-		if (s.Find(k) == nil || none && !v.Operator) && c.cluster.Probes(k.IP) {
+	for _, r := range c.store.Records(svc, consistency.CollectionVerdicts) {
+		k, err := naming.ParseInstanceKey(r.Name)
+		if err == nil && isObsolete(r, s.Find(k), s.ClusterOf(k.Cluster)) && c.cluster.Probes(k.IP) {
 			obsolete = append(obsolete, Instance{svc, k})
 		}
 	}
@@ -151,9 +151,7 @@ func (c *Checker) deleteAll(instances []Instance) error {
 // registered again, or an operator may have set its health.
 func (c *Checker) deleteOne(ctx context.Context, i Instance) error {
 	r := c.store.Record(consistency.VerdictKey(i.Service, i.InstanceKey))
-	byOperator := consistency.ReadVerdict(r.Value).Operator
-	checked := c.clusterOf(i).Checker.Type != naming.CheckNone
-	if r.Version == 0 || c.find(i) != nil && (checked || byOperator) {
+	if r.Version == 0 || !isObsolete(r, c.find(i), c.clusterOf(i)) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
