@@ -69,6 +69,9 @@ const (
 	CheckMySQL = "MYSQL"
 )
 
+// HiddenPassword is shown in place of a checker's password. In an update it keeps the stored one.
+const HiddenPassword = "******"
+
 // Checker configures the health checks for the persistent instances of a cluster. Nacos lacks the
 // type GRPC and all fields that begin with TLS. Comparable.
 type Checker struct {
@@ -84,7 +87,7 @@ type Checker struct {
 
 	Service string `json:"service,omitempty"` // of GRPC, which the server is asked for
 
-	TLS        bool   `json:"tls,omitempty"` // of TCP, HTTP and GRPC, like the following
+	TLS        bool   `json:"tls,omitempty"` // of all types, like the following
 	ServerName string `json:"serverName,omitempty"`
 	Verify     bool   `json:"verify,omitempty"` // the certificate
 
@@ -107,6 +110,14 @@ type Verdict struct {
 	// RegisteredMs is the last registration since the instance was found unhealthy: it deserves a
 	// look at once.
 	RegisteredMs int64 `json:"registered,omitempty"`
+}
+
+// HealthWord returns "healthy" or "unhealthy", for logs.
+func HealthWord(healthy bool) string {
+	if healthy {
+		return "healthy"
+	}
+	return "unhealthy"
 }
 
 // Override is the sum of the changes that operators made to a published instance. A field

@@ -39,6 +39,7 @@ type fixture struct {
 	probes     gauge
 	writes     gauge
 	reads      gauge
+	log        []string
 }
 
 // gauge counts operations in progress.
@@ -53,7 +54,7 @@ func withChecker(t *testing.T, cfg Config, test func(*testing.T, *fixture)) {
 			own: make(map[string]Class), peer: make(map[string]Class), probed: make(map[string]int),
 		}
 		cfg.Node, cfg.Rate, cfg.InFlight = "n1", cmp.Or(cfg.Rate, 5000), cmp.Or(cfg.InFlight, 4096)
-		f.checker = New(cfg, f, f, f, naming.DefaultSwitches, f.Restarted, slog.New(slog.DiscardHandler), nil)
+		f.checker = New(cfg, f, f, f, naming.DefaultSwitches, f.Restarted, slog.New(slog.NewTextHandler(f, nil)), nil)
 		f.checker.prober = f
 		f.Listen(f.checker.Changed)
 		require.NoError(t, f.checker.Start())
@@ -78,6 +79,12 @@ func (f *fixture) spend(g *gauge, d time.Duration) {
 func (f *fixture) At(when time.Time, fn func(time.Time)) {
 	next := time.Now().Add(max(0, time.Until(when)-1)).Truncate(tick).Add(tick)
 	time.AfterFunc(time.Until(next), func() { fn(time.Now()) })
+}
+
+// Write receives a line of the log.
+func (f *fixture) Write(line []byte) (int, error) {
+	f.locked(func() { f.log = append(f.log, string(line)) })
+	return len(line), nil
 }
 
 func (f *fixture) Restarted() time.Time { return f.started }
@@ -370,6 +377,30 @@ func TestChecker_RepeatedRegistrationIsProbedAtOnce(t *testing.T) {
 		f.store(consistency.VerdictKey(i.Service, i.InstanceKey), naming.Verdict{RegisteredMs: time.Now().UnixMilli()})
 		time.Sleep(tick)
 		require.Empty(t, f.unhealthy(i))
+	})
+}
+
+func TestChecker_LogsEachChangeOfHealthWithItsCause(t *testing.T) {
+	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+		all := f.hosts(2) // the second one stays healthy
+		for _, class := range []Class{Failed, Passed, Failed} {
+			f.set(f.own, class, all[0])
+			time.Sleep(10 * time.Second)
+		}
+		f.configure(all[0], &naming.Cluster{Checker: naming.Checker{Type: naming.CheckNone}})
+		time.Sleep(10 * time.Second)
+		want := []string{
+			`event=unhealthy .* cause="health check failed" .*nodes="n1 n2"`,
+			`event=healthy .* cause="health check passed"`,
+			`event=unhealthy .* cause="health check failed"`,
+			`event=healthy .* instance=10.0.0.0:80 cause="health checks turned off"`,
+		}
+		f.locked(func() {
+			require.Len(t, f.log, len(want))
+			for n, line := range f.log {
+				require.Regexp(t, want[n], line)
+			}
+		})
 	})
 }
 

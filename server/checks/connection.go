@@ -106,16 +106,25 @@ func (p *prober) connect(a attempt) (*connection, error) {
 	if !checker.TLS {
 		return p.watch(plain), nil
 	}
-	cfg := &tls.Config{ServerName: cmp.Or(checker.ServerName, a.ip), InsecureSkipVerify: !checker.Verify} //nolint:gosec // a probe tests liveness, not identity
-	if checker.Type == naming.CheckGRPC {
-		cfg.NextProtos = []string{"h2"}
-	}
-	secure := tls.Client(plain, cfg)
+	secure := tls.Client(plain, a.tlsConfig())
 	if err := secure.HandshakeContext(ctx); err != nil {
 		_ = plain.Close()
 		return nil, &reachedError{err}
 	}
 	return p.watch(secure), nil
+}
+
+// tlsConfig returns nil if the settings do not require TLS.
+func (e endpoint) tlsConfig() *tls.Config {
+	checker := e.settings.Value()
+	if !checker.TLS {
+		return nil
+	}
+	cfg := &tls.Config{ServerName: cmp.Or(checker.ServerName, e.ip), InsecureSkipVerify: !checker.Verify} //nolint:gosec // a probe tests liveness, not identity
+	if checker.Type == naming.CheckGRPC {
+		cfg.NextProtos = []string{"h2"}
+	}
+	return cfg
 }
 
 // reconnect connects a reusable socket. It returns [errors.ErrUnsupported] if dial has to be used.

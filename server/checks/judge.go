@@ -44,9 +44,6 @@ const (
 	mixed // only some instances of a target are unhealthy
 )
 
-// String returns the word for logs.
-func (h health) String() string { return [...]string{"unknown", "healthy", "unhealthy", "mixed"}[h] }
-
 // rules are the settings that the judge goes by.
 type rules struct {
 	rise, fall int32         // equal results in a row that change the health

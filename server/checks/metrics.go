@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/naming"
+	"rollcall/server/wire"
 )
 
 type metrics struct {
@@ -62,10 +63,7 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 			}
 		}
 	}
-	count := map[string]int{stateUp: 0, stateDown: 0, stateWaiting: 0}
-	for _, e := range events[noEvent+1:] {
-		count[e.state] = 0
-	}
+	count := make(map[string]int)
 	m.checker.mu.Lock()
 	for _, h := range m.checker.hosts {
 		for _, t := range h.targets {
@@ -76,12 +74,12 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 	m.checker.mu.Unlock()
 	ch <- prometheus.MustNewConstMetric(m.interval, prometheus.GaugeValue, interval.Seconds())
 	withholds := 0.0
-	if count[events[frozen].state] > 0 || time.Since(m.checker.timers.Restarted()) < defaultInterval {
+	if count[wire.CheckFrozen] > 0 || time.Since(m.checker.timers.Restarted()) < defaultInterval {
 		withholds = 1
 	}
 	ch <- prometheus.MustNewConstMetric(m.frozen, prometheus.GaugeValue, withholds)
-	for state, n := range count {
-		ch <- prometheus.MustNewConstMetric(m.targets, prometheus.GaugeValue, float64(n), state)
+	for _, state := range wire.CheckStates() {
+		ch <- prometheus.MustNewConstMetric(m.targets, prometheus.GaugeValue, float64(count[state]), state)
 	}
 }
 

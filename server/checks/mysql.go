@@ -33,6 +33,7 @@ func (p *prober) mysql(a attempt) Result {
 	defer cancel()
 	cfg, checker := mysql.NewConfig(), a.settings.Value()
 	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.Logger = checker.User, checker.Password, "tcp", a.address(), &mysql.NopLogger{}
+	cfg.TLS = a.tlsConfig()
 	connected := false
 	cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		conn, err := p.dial(ctx, a.endpoint)
@@ -70,6 +71,9 @@ func (p *prober) mysql(a attempt) Result {
 func mysqlFailure(err error, connected bool) Result {
 	if errors.Is(err, mysql.ErrUnknownPlugin) || errors.Is(err, mysql.ErrCleartextPassword) || errors.Is(err, mysql.ErrOldPassword) {
 		return Result{Class: Misconfigured, Text: "the authentication method of the account is not supported"}
+	}
+	if errors.Is(err, mysql.ErrNoTLS) {
+		return Result{Class: Misconfigured, Text: "the server does not offer TLS"}
 	}
 	answer, ok := errors.AsType[*mysql.MySQLError](err)
 	if !ok {

@@ -1,6 +1,8 @@
 package checks
 
 import (
+	"crypto/x509"
+	"encoding/pem"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -124,6 +126,20 @@ func TestProbe_GRPC(t *testing.T) {
 	require.Equal(t, Failed, probed(t, closed(t), naming.Checker{Type: naming.CheckGRPC}).Class)
 }
 
+// writeCertificate returns a PEM file with the certificate and key of package httptest.
+func writeCertificate(t *testing.T) string {
+	t.Helper()
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	server.Close()
+	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
+	require.NoError(t, err)
+	path := filepath.Join(t.TempDir(), "server.pem")
+	content := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}),
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
+	require.NoError(t, os.WriteFile(path, content, 0o600))
+	return path
+}
+
 // A real server, if the machine has one.
 func TestProbe_MySQL(t *testing.T) {
 	program, err := exec.LookPath("mariadbd")
@@ -141,8 +157,10 @@ func TestProbe_MySQL(t *testing.T) {
 	_, port, _ := net.SplitHostPort(address)
 	setup := filepath.Join(dir, "setup.sql")
 	require.NoError(t, os.WriteFile(setup, []byte("CREATE USER probe@localhost IDENTIFIED BY 'word';\nCREATE USER probe@127.0.0.1 IDENTIFIED BY 'word';\n"+
-		"CREATE USER locked@localhost IDENTIFIED BY 'word' ACCOUNT LOCK;\n"), 0o600))
-	server := exec.CommandContext(t.Context(), program, "--no-defaults", "--datadir="+dir, "--socket="+filepath.Join(dir, "s"), "--port="+port, "--bind-address=127.0.0.1", "--init-file="+setup, user)
+		"CREATE USER locked@localhost IDENTIFIED BY 'word' ACCOUNT LOCK;\nCREATE USER secure@localhost IDENTIFIED BY 'word' REQUIRE SSL;\n"), 0o600))
+	certificate := writeCertificate(t)
+	server := exec.CommandContext(t.Context(), program, "--no-defaults", "--datadir="+dir, "--socket="+filepath.Join(dir, "s"), "--port="+port, "--bind-address=127.0.0.1", "--init-file="+setup, user,
+		"--ssl-cert="+certificate, "--ssl-key="+certificate)
 	require.NoError(t, server.Start())
 	defer func() {
 		_ = server.Process.Kill()
@@ -158,6 +176,12 @@ func TestProbe_MySQL(t *testing.T) {
 	require.Equal(t, Degraded, probed(t, address, c).Class)
 	c.User = "locked"
 	require.Equal(t, Misconfigured, probed(t, address, c).Class)
+	secure := naming.Checker{Type: naming.CheckMySQL, User: "secure", Password: "word"}
+	require.Equal(t, Misconfigured, probed(t, address, secure).Class)
+	secure.TLS = true
+	require.Equal(t, Result{Class: Passed}, probed(t, address, secure))
+	secure.Verify = true
+	require.Equal(t, Degraded, probed(t, address, secure).Class, "an unknown authority")
 	c.User, c.Command = "probe", "signal sqlstate '45000' set message_text = 'secret'"
 	require.Equal(t, Result{Class: Degraded, Text: "MySQL error 1644"}, probed(t, address, c))
 	c.Password = "wrong"

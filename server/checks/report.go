@@ -9,22 +9,15 @@ import (
 	"rollcall/server/wire"
 )
 
-// The states of a target besides the events.
-const (
-	stateUp      = "up"
-	stateDown    = "down"
-	stateWaiting = "waiting" // for a verdict
-)
-
 // events has the state of a target and a text for the log, by event.
 //
 //nolint:gochecknoglobals // constants
 var events = [...]struct{ state, why string }{
-	disputed:      {"disputed", "another node reaches an instance that this node does not reach; it stays healthy"},
-	unreachable:   {"unreachable", "an instance was never reached; it is shown as registered"},
-	misconfigured: {"misconfigured", "an instance cannot be checked with these settings"},
-	flapping:      {"flapping", "an instance changes its health often; it has to pass more probes"},
-	frozen:        {"frozen", "this node cannot confirm a failure and may be partitioned; the health stays the same"},
+	disputed:      {wire.CheckDisputed, "another node reaches an instance that this node does not reach; it stays healthy"},
+	unreachable:   {wire.CheckUnreachable, "an instance was never reached; it is shown as registered"},
+	misconfigured: {wire.CheckMisconfigured, "an instance cannot be checked with these settings"},
+	flapping:      {wire.CheckFlapping, "an instance changes its health often; it has to pass more probes"},
+	frozen:        {wire.CheckFrozen, "this node cannot confirm a failure and may be partitioned; the health stays the same"},
 }
 
 func (t *target) state() string {
@@ -32,11 +25,11 @@ func (t *target) state() string {
 	case t.event != noEvent:
 		return events[t.event].state
 	case t.judge.shown == healthy:
-		return stateUp
+		return wire.CheckUp
 	case t.judge.shown == unhealthy:
-		return stateDown
+		return wire.CheckDown
 	}
-	return stateWaiting
+	return wire.CheckWaiting
 }
 
 // explain returns the reason of the last result, with both sides of a dispute.

@@ -90,10 +90,18 @@ func (c *Checker) writeOne(u use, v naming.Verdict) error {
 		return err
 	}
 	c.metrics.verdicts.WithLabelValues(strconv.FormatBool(v.Healthy)).Inc()
-	if visible {
-		c.log.Info("health changed", "event", want.String(), "service", key.Service.String(), "instance", u.instance.Key().Address(), "reason", v.Reason, "nodes", v.Nodes)
+	switch {
+	case !v.Healthy:
+		c.logChange(u.name(), false, "health check failed", "reason", v.Reason, "nodes", v.Nodes)
+	case visible:
+		c.logChange(u.name(), true, "health check passed", "nodes", v.Nodes)
 	}
 	return nil
+}
+
+func (c *Checker) logChange(i Instance, healthy bool, cause string, details ...any) {
+	args := []any{"event", naming.HealthWord(healthy), "service", i.Service.String(), "instance", i.Address(), "cause", cause}
+	c.log.Info("health changed", append(args, details...)...)
 }
 
 // isObsolete reports whether a verdict is about an instance that is gone (nil), or is the result of
@@ -151,7 +159,8 @@ func (c *Checker) deleteAll(instances []Instance) error {
 // registered again, or an operator may have set its health.
 func (c *Checker) deleteOne(ctx context.Context, i Instance) error {
 	r := c.store.Record(consistency.VerdictKey(i.Service, i.InstanceKey))
-	if r.Version == 0 || !isObsolete(r, c.find(i), c.clusterOf(i)) {
+	instance := c.find(i)
+	if r.Version == 0 || !isObsolete(r, instance, c.clusterOf(i)) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
@@ -159,6 +168,9 @@ func (c *Checker) deleteOne(ctx context.Context, i Instance) error {
 	err := c.store.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version, Untracked: true})
 	if errors.Is(err, consistency.ErrConflict) {
 		return nil
+	}
+	if err == nil && instance != nil && instance.Healthy != consistency.ReadVerdict(r.Value).Healthy {
+		c.logChange(i, instance.Healthy, "health checks turned off")
 	}
 	return err
 }

@@ -23,7 +23,10 @@ func checkerJSON(c naming.Checker) raw {
 	case naming.CheckHTTP:
 		fields = append(fields, "path", c.Path, "headers", c.Headers, "expectedResponseCode", c.ExpectedCode)
 	case naming.CheckMySQL:
-		fields = append(fields, "user", c.User, "pwd", "", "cmd", c.Command)
+		if c.Password != "" {
+			c.Password = naming.HiddenPassword
+		}
+		fields = append(fields, "user", c.User, "pwd", c.Password, "cmd", c.Command)
 	case naming.CheckGRPC:
 		fields = append(fields, "service", c.Service)
 	}
@@ -46,14 +49,14 @@ const maxChecker = 16 << 10
 
 // checkerFields is the JSON of a checker in a request.
 type checkerFields struct {
-	Type         wire.Str `json:"type"`
-	Path         wire.Str `json:"path"`
-	Headers      wire.Str `json:"headers"`
-	ExpectedCode wire.Int `json:"expectedResponseCode"`
-	User         wire.Str `json:"user"`
-	Password     wire.Str `json:"pwd"`
-	Command      wire.Str `json:"cmd"`
-	Service      wire.Str `json:"service"`
+	Type         wire.Str  `json:"type"`
+	Path         wire.Str  `json:"path"`
+	Headers      wire.Str  `json:"headers"`
+	ExpectedCode wire.Int  `json:"expectedResponseCode"`
+	User         wire.Str  `json:"user"`
+	Password     *wire.Str `json:"pwd"` // nil: unchanged
+	Command      wire.Str  `json:"cmd"`
+	Service      wire.Str  `json:"service"`
 
 	TLS        wire.Bool `json:"tls"`
 	ServerName wire.Str  `json:"serverName"`
@@ -63,6 +66,10 @@ type checkerFields struct {
 	Rise       wire.Int  `json:"rise"`
 	Fall       wire.Int  `json:"fall"`
 	Strict     wire.Bool `json:"strict"`
+
+	// Not supported. Ignoring them would promise checks or removals that never happen.
+	Ephemeral   wire.Bool `json:"ephemeral"`
+	RemoveAfter wire.Str  `json:"removeAfter"`
 }
 
 // checker reads the healthChecker of a request. It refuses an unknown type: Nacos reads one as
@@ -105,7 +112,10 @@ func (q *request) checker() (naming.Checker, error) {
 	case naming.CheckGRPC:
 		c.Service = string(given.Service)
 	case naming.CheckMySQL:
-		c.User, c.Password, c.Command = string(given.User), string(given.Password), string(given.Command)
+		c.User, c.Password, c.Command = string(given.User), naming.HiddenPassword, string(given.Command)
+		if given.Password != nil {
+			c.Password = string(*given.Password)
+		}
 	default:
 		return bad("there is no type '" + clipText(c.Type) + "'")
 	}
@@ -126,8 +136,15 @@ func (q *request) checker() (naming.Checker, error) {
 			return bad(fmt.Sprintf("%s is '%s', it must be from %v to %v, such as 5s", d.name, clipText(string(d.text)), d.min, d.max))
 		}
 	}
-	if c.Rise < 0 || c.Rise > maxTries || c.Fall < 0 || c.Fall > maxTries {
-		return bad(fmt.Sprintf("rise is %d and fall is %d, they must be from 1 to %d", c.Rise, c.Fall, maxTries))
+	switch {
+	case c.Rise < 0 || c.Rise > maxTries:
+		return bad(fmt.Sprintf("rise is %d, it must be from 1 to %d", c.Rise, maxTries))
+	case c.Fall < 0 || c.Fall > maxTries:
+		return bad(fmt.Sprintf("fall is %d, it must be from 1 to %d", c.Fall, maxTries))
+	case given.Ephemeral.Value:
+		return bad("ephemeral is not supported, only persistent instances are checked; omit it")
+	case given.RemoveAfter != "":
+		return bad("removeAfter is not supported, checks never deregister an instance; omit it")
 	}
 	return c, nil
 }

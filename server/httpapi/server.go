@@ -252,8 +252,12 @@ func (s *Server) checks(q *request) (any, error) {
 			return nil, err
 		}
 	}
+	state := q.word("state")
+	if state != "" && !slices.Contains(wire.CheckStates(), state) {
+		return nil, badValue("state", state, "one of "+strings.Join(wire.CheckStates(), ", "))
+	}
 	out := s.operator.Checks(q.Context(), svc)
-	if state := q.word("state"); state != "" {
+	if state != "" {
 		out.Checks = slices.DeleteFunc(out.Checks, func(c wire.CheckState) bool { return c.State != state })
 	}
 	if visible := s.guard.Visible(q.caller()); visible != nil {

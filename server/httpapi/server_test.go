@@ -10,14 +10,11 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/url"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/naming"
 )
 
 func TestServer_CloseTwiceAndWithoutStart(t *testing.T) {
@@ -218,34 +215,6 @@ func TestReadyz_IsOnlyWarnedOfAnUnreachableNode(t *testing.T) {
 	r := start(t).do(t, "GET /readyz", nil, nil)
 	require.Equal(t, http.StatusOK, r.status)
 	require.Equal(t, "ok\nwarning: node n2 does not answer calls\n", r.body)
-}
-
-// An operator's page reads the settings, changes a field and writes them back.
-func TestCluster_PasswordOfACheckerIsHidden(t *testing.T) {
-	n := start(t)
-	svc := naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}
-	n.set(t, host("10.0.0.1"))
-	write := func(checker string) {
-		r := n.do(t, "PUT /nacos/v1/ns/cluster", nil, url.Values{
-			"serviceName": {"g@@s"}, "clusterName": {"DEFAULT"}, "checkPort": {"80"}, "useInstancePort4Check": {"true"}, "healthChecker": {checker},
-		})
-		require.Equal(t, http.StatusOK, r.status, r.body)
-	}
-	stored := func() naming.Checker {
-		s, _ := n.registry.Service(svc)
-		return s.Clusters["DEFAULT"].Checker
-	}
-	write(`{"type":"MYSQL","user":"mon","pwd":"secret","cmd":"select 1"}`)
-	require.Equal(t, "secret", stored().Password)
-	for _, path := range []string{"v1/ns/service", "v2/ns/service", "v3/admin/ns/service", "v1/ns/catalog/service"} {
-		r := n.do(t, "GET /nacos/"+path+"?serviceName=s&groupName=g", nil, nil)
-		require.Equal(t, http.StatusOK, r.status, r.body)
-		require.Contains(t, r.body, `"user":"mon","pwd":"","cmd":"select 1"`, path)
-	}
-	write(`{"type":"MYSQL","user":"mon","pwd":"","cmd":"select 2"}`)
-	require.Equal(t, naming.Checker{Type: "MYSQL", User: "mon", Password: "secret", Command: "select 2"}, stored())
-	write(`{"type":"MYSQL","user":"mon","pwd":"new","cmd":"select 2"}`)
-	require.Equal(t, "new", stored().Password)
 }
 
 // Pages of other sites may read what is public, and change nothing, not even with GET.

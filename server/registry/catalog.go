@@ -28,8 +28,7 @@ func (r *Registry) Search(q naming.Search) []naming.ServiceKey {
 }
 
 // UpdateCluster changes the settings of one cluster of an existing service. Metadata that are
-// nil do not change, and neither does the password of a checker that has none: operators do not
-// see it.
+// nil do not change, and neither does a password that is [naming.HiddenPassword].
 func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster) error {
 	if err := naming.CheckKey(svc); err != nil {
 		return err
@@ -46,11 +45,9 @@ func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, clu
 	if err := r.ensureSettings(ctx, svc); err != nil {
 		return err
 	}
-	if c.Checker.Type == naming.CheckMySQL && c.Checker.Password == "" {
+	if c.Checker.Password == naming.HiddenPassword {
 		s, _ := r.router.Service(svc)
-		if old := s.Clusters[cluster]; old != nil {
-			c.Checker.Password = old.Checker.Password
-		}
+		c.Checker.Password = s.ClusterOf(cluster).Checker.Password
 	}
 	return r.router.Set(ctx, consistency.RecordKey{Collection: consistency.CollectionClusters, Service: svc, Name: cluster}, nil, c)
 }
@@ -71,14 +68,14 @@ func (r *Registry) SetHealth(ctx context.Context, svc naming.ServiceKey, k namin
 			Text: "health check is still working, service: " + svc.Grouped() + ", cluster: " + k.Cluster,
 		}
 	}
-	published := (&naming.Service{Instances: s.Instances}).Find(k)
+	shown := s.Find(k)
 	switch {
-	case published == nil:
+	case shown == nil:
 		return &naming.InvalidError{
 			Fault: naming.FaultInstanceUnknown, Field: "ip",
 			Text: "instance not found: " + k.Address() + " in cluster " + k.Cluster + " of service " + svc.Grouped() + "; register it first",
 		}
-	case published.Ephemeral:
+	case shown.Ephemeral:
 		return &naming.InvalidError{
 			Fault: naming.FaultHealthChecked, Field: "healthy",
 			Text: "health check is still working, service: " + svc.Grouped() + ", cluster: " + k.Cluster + ": " + k.Address() + " is ephemeral, and its client says whether it is alive",
@@ -88,5 +85,11 @@ func (r *Registry) SetHealth(ctx context.Context, svc naming.ServiceKey, k namin
 	if err != nil {
 		return err
 	}
-	return r.router.Update(ctx, consistency.Update{RecordKey: consistency.VerdictKey(svc, k), Value: verdict})
+	if err := r.router.Update(ctx, consistency.Update{RecordKey: consistency.VerdictKey(svc, k), Value: verdict}); err != nil {
+		return err
+	}
+	if shown.Healthy != healthy {
+		r.log.Info("health changed", "event", naming.HealthWord(healthy), "service", svc.String(), "instance", k.Address(), "cause", consistency.CauseOperator.String())
+	}
+	return nil
 }

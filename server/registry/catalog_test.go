@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -57,6 +58,8 @@ func TestUpdateCluster(t *testing.T) {
 
 func TestSetHealth(t *testing.T) {
 	f := newFixture(t)
+	var log strings.Builder
+	f.log = slog.New(slog.NewTextHandler(&log, nil))
 	f.begin(t)
 	p, e := host("10.0.0.1", persistent), host("10.0.0.2")
 	require.NoError(t, f.RegisterAddress(t.Context(), service("p"), p))
@@ -72,13 +75,15 @@ func TestSetHealth(t *testing.T) {
 	fault(t, naming.FaultHealthChecked, f.SetHealth(t.Context(), service("e"), e.Key(), false))
 	fault(t, naming.FaultInstanceUnknown, f.SetHealth(t.Context(), service("p"), e.Key(), false))
 	fault(t, naming.FaultHealthChecked, f.SetHealth(t.Context(), service("unknown"), e.Key(), false))
-	for _, healthy := range []bool{false, true} {
+	for _, healthy := range []bool{false, false, true} {
 		require.NoError(t, f.SetHealth(t.Context(), service("p"), p.Key(), healthy))
 		i, err := f.Instance(service("p"), p.Key())
 		require.NoError(t, err)
 		require.Equal(t, healthy, i.Healthy)
 		require.InDelta(t, p.Weight, i.Weight, 0)
 	}
+	require.Equal(t, 2, strings.Count(log.String(), "health changed"), log.String())
+	require.Regexp(t, `event=unhealthy .* cause="operator request"\n.* event=healthy `, log.String())
 }
 
 func TestNamespaces(t *testing.T) {

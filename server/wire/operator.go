@@ -81,6 +81,23 @@ type Checks struct {
 	Silent []string     `json:"silentNodes,omitempty"` // that did not say what they probe
 }
 
+// The states of a check. All after CheckWaiting say why results do not count as usual.
+const (
+	CheckUp            = "up"
+	CheckDown          = "down"
+	CheckWaiting       = "waiting" // for a verdict
+	CheckDisputed      = "disputed"
+	CheckUnreachable   = "unreachable"
+	CheckMisconfigured = "misconfigured"
+	CheckFlapping      = "flapping"
+	CheckFrozen        = "frozen"
+)
+
+// CheckStates returns all states of a check.
+func CheckStates() []string {
+	return []string{CheckUp, CheckDown, CheckWaiting, CheckDisputed, CheckUnreachable, CheckMisconfigured, CheckFlapping, CheckFrozen}
+}
+
 // CheckState describes an instance that the nodes probe.
 type CheckState struct {
 	Namespace string `json:"namespace"`
@@ -90,7 +107,7 @@ type CheckState struct {
 	IP        string `json:"ip"`
 	Port      int    `json:"port"`
 	Type      string `json:"type"`
-	State     string `json:"state"`            // up, down, waiting, or why the result does not count
+	State     string `json:"state"`            // one of CheckStates
 	Node      string `json:"node"`             // that decides
 	Result    string `json:"result,omitempty"` // of the last probe
 	Reason    string `json:"reason,omitempty"`
