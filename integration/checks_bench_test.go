@@ -56,7 +56,7 @@ func BenchmarkChecks_Cost(b *testing.B) {
 			n, s := StartNode(b, WithArgs("--bind", "127.0.0.1", "--check-rate", fmt.Sprint(x.rate))), Service{Name: "targets"}
 			port := serveChecks(b, x.kind)
 			registerHosts(b, s, port, 1, n)
-			checkEvery(b, n, s, x.kind, x.interval)
+			configureChecks(b, n, s, fmt.Sprintf(`{"type":%q,"interval":%q}`, x.kind, x.interval))
 			registerHosts(b, s, port, x.count, n)
 			checksAre(b, "up", x.count, n)
 			probes, before := n.metric(b, "rollcall_check_probes_total"), usage(b, []*Node{n})[0]

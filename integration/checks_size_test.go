@@ -56,14 +56,14 @@ func registerRange(tb testing.TB, s Service, port, first, end int, nodes ...*Nod
 // checkWith sets the type of a service's checks.
 func checkWith(tb testing.TB, n *Node, s Service, kind string) {
 	tb.Helper()
-	checkEvery(tb, n, s, kind, "2s")
+	configureChecks(tb, n, s, `{"type":"`+kind+`"}`)
 }
 
-// checkEvery sets their type and interval.
-func checkEvery(tb testing.TB, n *Node, s Service, kind, interval string) {
+// configureChecks sets all their settings, as JSON.
+func configureChecks(tb testing.TB, n *Node, s Service, checker string) {
 	tb.Helper()
 	r, err := n.TryRaw(http.MethodPut, "/nacos/v1/ns/cluster", s.Params().With(Params{
-		"clusterName": "DEFAULT", "checkPort": "80", "useInstancePort4Check": "true", "healthChecker": `{"type":"` + kind + `","interval":"` + interval + `"}`,
+		"clusterName": "DEFAULT", "checkPort": "80", "useInstancePort4Check": "true", "healthChecker": checker,
 	}).encode(), "")
 	require.NoError(tb, err)
 	require.Equal(tb, http.StatusOK, r.Status, r.Body)

@@ -4,12 +4,19 @@ package integration
 
 import (
 	"encoding/json"
+	"encoding/pem"
 	"fmt"
+	"io"
+	"log"
 	"net"
 	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -89,22 +96,12 @@ func TestChecks_Database(t *testing.T) {
 	n, s := StartNode(t, WithArgs("--bind", "127.0.0.1")), newService(t)
 	db := listenAt(t, "127.0.0.1", 0)
 	register(t, n, persistent(s.at("127.0.0.1", portOf(db))))
-	eventually(t, secs(10), func() error {
-		if all := checkStates(t, n, s); len(all) != 1 || all[0].State != "up" {
-			return fmt.Errorf("%+v", all)
-		}
-		return nil
-	})
-	up := checkStates(t, n, s)[0]
+	up := checkIs(t, "up", n, s)
 	require.Positive(t, up.Passed)
 	require.NoError(t, db.Close())
-	eventually(t, secs(10), func() error {
-		if all := checkStates(t, n, s); sick(t, n, s) != 1 || all[0].State != "down" || all[0].Reason != "connection refused" {
-			return fmt.Errorf("%+v", all)
-		}
-		return nil
-	})
-	down := checkStates(t, n, s)[0]
+	down := checkIs(t, "down", n, s)
+	require.Equal(t, "connection refused", down.Reason)
+	require.Equal(t, 1, sick(t, n, s))
 	require.Greater(t, down.SinceMs, up.SinceMs)
 	require.GreaterOrEqual(t, down.Failed, 2)
 	require.Contains(t, n.Do(t, "GET", "/rollcall/v1/checks", Params{"state": "down"}).Body, s.Name)
@@ -176,39 +173,115 @@ func TestChecks_NodesFail(t *testing.T) {
 	require.Equal(t, 1, unhealthyLines(c.Nodes...))
 }
 
-// The node that checks an instance loses its route to it. Another one reaches the instance, and notices
-// when it really dies.
+// checkIs waits until the only check of a service is in a state, and returns it.
+func checkIs(t *testing.T, state string, n *Node, s Service) (found checkState) {
+	t.Helper()
+	eventually(t, secs(30), func() error {
+		all := checkStates(t, n, s)
+		if len(all) != 1 || all[0].State != state {
+			return fmt.Errorf("%+v, want %s", all, state)
+		}
+		found = all[0]
+		return nil
+	})
+	return found
+}
+
+// The node that checks an instance, and one of its peers, lose their route to it. The third node
+// reaches the instance, and notices when it really dies and when it is back.
 func TestChecks_BrokenRoute(t *testing.T) {
 	t.Parallel()
-	network := StartNetwork(t)
-	c, s := StartCluster(t, 3, network.On()), newService(t)
-	bridge := network.address(testHost)
-	target := listenAt(t, bridge, 0)
-	register(t, c.Nodes[0], persistent(s.at(bridge, portOf(target))))
-	checksAre(t, "up", 1, c.Nodes...)
-	checker, others := checkerOf(t, c)
-	other := others[0]
-	network.CutTest(t, checker)
-	stayWell(t, secs(12), s, other)
-	require.Equal(t, "disputed", checkStates(t, other, s)[0].State)
-	require.Regexp(t, `^n\d reaches it; `+checker.name+`: \w`, checkStates(t, other, s)[0].Reason)
-	require.NoError(t, target.Close())
-	eventually(t, secs(20), func() error {
-		if sick(t, other, s) != 1 {
-			return fmt.Errorf("%+v", checkStates(t, other, s))
-		}
-		return nil
-	})
-	if !fullSize() { // the other nodes look once a minute
-		return
+	for name, command := range map[string]string{
+		"dropped":  "iptables -w -A OUTPUT -d %s -p tcp --syn -j DROP",
+		"rejected": "iptables -w -A OUTPUT -d %s -p tcp --syn -j REJECT --reject-with tcp-reset",
+		"missing":  "ip route add throw %s",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			network := StartNetwork(t)
+			c, s := StartCluster(t, 3, network.On()), newService(t)
+			bridge := network.address(testHost)
+			target := acceptAt(t, bridge, 0)
+			register(t, c.Nodes[0], persistent(s.at(bridge, portOf(target))))
+			checksAre(t, "up", 1, c.Nodes...)
+			checker, others := checkerOf(t, c)
+			for _, n := range []*Node{checker, others[0]} {
+				require.NoError(t, run(strings.Fields("ip netns exec "+n.netns+" "+fmt.Sprintf(command, bridge))...))
+			}
+			helper := others[1]
+			require.Regexp(t, "^"+helper.name+" reaches it; "+checker.name+`: \w`, checkIs(t, "disputed", helper, s).Reason)
+			stayWell(t, secs(6), s, helper)
+			require.Zero(t, unhealthyLines(c.Nodes...))
+			require.NoError(t, target.Close())
+			checkIs(t, "down", helper, s)
+			if !fullSize() { // peers probe an unhealthy instance once a minute
+				return
+			}
+			acceptAt(t, bridge, portOf(target))
+			eventually(t, secs(90), func() error {
+				if sick(t, helper, s) != 0 {
+					return fmt.Errorf("%+v", checkStates(t, helper, s))
+				}
+				return nil
+			})
+		})
 	}
-	listenAt(t, bridge, portOf(target))
-	eventually(t, secs(90), func() error {
-		if sick(t, other, s) != 0 {
-			return fmt.Errorf("%+v", checkStates(t, other, s))
-		}
-		return nil
-	})
+}
+
+// A check verifies the certificate of an instance only on request, with the authorities of the machine.
+func TestChecks_HTTPS(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0) // refused handshakes are expected
+	server.StartTLS()
+	t.Cleanup(server.Close)
+	authority := filepath.Join(t.TempDir(), "ca.pem")
+	require.NoError(t, os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
+	n, s := StartNode(t, WithArgs("--bind", "127.0.0.1"), WithEnv("SSL_CERT_FILE="+authority)), newService(t)
+	register(t, n, persistent(s.at("127.0.0.1", portOf(server.Listener))))
+	checkIs(t, "up", n, s)
+	for _, step := range []struct{ settings, state, reason string }{
+		{`"serverName":"other.test","verify":true`, "down", "not other.test"},
+		{`"serverName":"example.com","verify":true`, "up", ""},
+		{`"tls":false`, "down", "HTTP status 400"},
+		{`"serverName":"other.test"`, "up", ""},
+	} {
+		configureChecks(t, n, s, `{"type":"HTTP","tls":true,`+step.settings+`}`)
+		require.Contains(t, checkIs(t, step.state, n, s).Reason, step.reason)
+	}
+}
+
+// Neither a registration, nor a name, nor a redirect makes a node contact the metadata service of a cloud.
+func TestChecks_ForbiddenAddress(t *testing.T) {
+	t.Parallel()
+	const metadata = "169.254.169.254"
+	network := StartNetwork(t)
+	n, bridge := StartNode(t, network.On(), network.Named("node.test")), network.address(testHost)
+	require.NoError(t, os.WriteFile(filepath.Join("/etc/netns", n.netns, "hosts"), []byte(metadata+" metadata.test\n"), 0o600))
+	require.NoError(t, run("ip", "-n", n.netns, "route", "add", metadata, "dev", "eth0"))
+	network.rule(t, n, "-A OUTPUT -d "+metadata+" -j DROP")
+	packets := func() string {
+		out, err := exec.CommandContext(t.Context(), "ip", "netns", "exec", n.netns, "iptables", "-w", "-nvL", "OUTPUT", "1").Output()
+		require.NoError(t, err)
+		return strings.Fields(string(out))[0]
+	}
+	l := listenAt(t, bridge, 0)
+	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.RedirectHandler("http://"+metadata+"/", http.StatusFound)}
+	go func() { _ = server.Serve(l) }()
+	t.Cleanup(func() { _ = server.Close() })
+	for _, target := range []struct{ host, state, reason string }{
+		{metadata, "misconfigured", "never probed"},
+		{bridge, "down", "HTTP status 302"},
+		{"metadata.test", "misconfigured", "never probed"},
+	} {
+		s := newService(t)
+		register(t, n, persistent(s.at(target.host, portOf(l))))
+		checkWith(t, n, s, "HTTP")
+		require.Contains(t, checkIs(t, target.state, n, s).Reason, target.reason)
+	}
+	require.Equal(t, "0", packets())
+	require.Error(t, run("ip", "netns", "exec", n.netns, "curl", "-s", "--noproxy", "*", "-m", "1", "http://"+metadata))
+	require.NotEqual(t, "0", packets(), "the rule must count")
 }
 
 // The node that checks some instances is partitioned from everything. Another one takes over, and nobody
@@ -295,30 +368,6 @@ func TestChecks_PartitionEnds(t *testing.T) {
 	network.Heal(t)
 	stayWell(t, secs(6), s, c.Nodes...)
 	require.Zero(t, unhealthyLines(c.Nodes...))
-}
-
-// The routing table of two nodes lacks the network of an instance. The third node checks it.
-func TestChecks_MissingRoute(t *testing.T) {
-	t.Parallel()
-	network := StartNetwork(t)
-	c, s := StartCluster(t, 3, network.On()), newService(t)
-	bridge := network.address(testHost)
-	target := acceptAt(t, bridge, 0)
-	register(t, c.Nodes[0], persistent(s.at(bridge, portOf(target))))
-	checksAre(t, "up", 1, c.Nodes...)
-	checker, others := checkerOf(t, c)
-	for _, n := range []*Node{checker, others[0]} {
-		require.NoError(t, run("ip", "-n", n.netns, "route", "add", "throw", bridge))
-	}
-	for _, state := range []string{"disputed", "down"} {
-		eventually(t, secs(30), func() error {
-			if all := checkStates(t, others[1], s); len(all) != 1 || all[0].State != state {
-				return fmt.Errorf("%+v", all)
-			}
-			return nil
-		})
-		_ = target.Close()
-	}
 }
 
 // A node without IPv6 abstains. Otherwise it would block the verdicts of its peers.
