@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"log/slog"
 	"maps"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -532,16 +534,18 @@ func (r *Registry) totals() naming.Counts {
 
 // Counts returns numbers for operators. It examines every persistent instance.
 func (r *Registry) Counts() naming.Counts {
-	c, publishers := r.totals(), make(map[string]struct{})
+	c, seed := r.totals(), maphash.MakeSeed()
+	var addresses []uint64 // hashes: a set of the texts would take far more memory at each scrape
 	for _, k := range r.serviceKeys("") {
 		if st, kind := r.router.Stat(k); kind == naming.KindPersistent && st.Instances > 0 {
 			s, _ := r.router.Service(k)
 			for _, i := range s.Instances {
-				publishers[i.Key().Address()] = struct{}{}
+				addresses = append(addresses, maphash.Comparable(seed, naming.InstanceKey{IP: i.IP, Port: i.Port}))
 			}
 		}
 	}
-	c.PersistentPublishers = len(publishers)
+	slices.Sort(addresses)
+	c.PersistentPublishers = len(slices.Compact(addresses))
 	return c
 }
 
