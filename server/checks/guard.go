@@ -16,8 +16,8 @@ type guard struct {
 	nodes       func(netip.AddrPort) bool // a port between nodes
 }
 
-// Never probed: addresses without a single machine, those at which clouds tell secrets to the machines
-// themselves, and those for benchmarks.
+// forbidden is never probed: addresses that name no single machine, the metadata services of clouds,
+// and the network for benchmarks.
 //
 //nolint:gochecknoglobals // constants
 var forbidden = []netip.Prefix{
