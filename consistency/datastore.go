@@ -238,15 +238,19 @@ func (d *DataStore) Counts() (services, instances int) {
 func (d *DataStore) Datums() ([]Datum, []Record) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	datums, records := make([]Datum, 0, d.instances), []Record(nil)
-	for _, s := range d.shared {
-		records = slices.AppendSeq(records, s.allRecords)
+	holders := slices.AppendSeq(slices.Collect(maps.Values(d.shared)), maps.Values(d.services))
+	count := 0 // growing the slice of records would allocate four times its size
+	for _, s := range holders {
+		for _, c := range s.records {
+			count += len(c)
+		}
 	}
-	for k, s := range d.services {
+	datums, records := make([]Datum, 0, d.instances), make([]Record, 0, count)
+	for _, s := range holders {
 		records = slices.AppendSeq(records, s.allRecords)
 		for publisher, published := range s.publishers {
 			for _, r := range published {
-				datums = append(datums, Datum{Key: Key{Service: k, Publisher: publisher, Instance: r.instance.Key()}, Version: r.version, Instance: r.instance})
+				datums = append(datums, Datum{Key: Key{Service: s.key, Publisher: publisher, Instance: r.instance.Key()}, Version: r.version, Instance: r.instance})
 			}
 		}
 	}

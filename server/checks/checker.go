@@ -135,7 +135,7 @@ func (c *Checker) Start() error {
 func (c *Checker) Close() error {
 	c.mu.Lock()
 	c.running = false
-	c.schedule.endIdle()
+	c.schedule.endIdle(1)
 	c.mu.Unlock()
 	c.cancel()
 	c.prober.close()

@@ -428,6 +428,23 @@ func TestChecker_DeregistrationLeavesNothing(t *testing.T) {
 	})
 }
 
+func TestChecker_WorkersEndAfterAnOutage(t *testing.T) {
+	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+		workers := func() int {
+			f.checker.mu.Lock()
+			defer f.checker.mu.Unlock()
+			return f.checker.schedule.workers
+		}
+		all := f.hosts(500)
+		f.set(f.own, NoAnswer, all...)
+		time.Sleep(4 * time.Second)
+		require.Greater(t, workers(), 300)
+		f.set(f.own, Passed, all...)
+		time.Sleep(time.Minute)
+		require.Less(t, workers(), 100)
+	})
+}
+
 func TestChecker_RetriesDeletions(t *testing.T) {
 	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
 		f.deregister(f.hosts(1)...)

@@ -27,14 +27,14 @@ func (c *Checker) beginLocked(t *target, due instant) round {
 	r := round{target: t, use: t.uses[0], rules: c.rules(t), began: present(), last: t.class}
 	r.plan = t.judge.plan(r.began, r.rules)
 	// Read before the probe: a later contact can follow the end of a failure of this node's network.
-	r.standing.contact = t.judge.bad > 0 && c.contactedLocked(t.host.ip, t.judge.badAt)
+	r.standing.contact = t.judge.bad > 0 && c.contactedLocked(r.use.instance.IP, t.judge.badAt)
 	c.metrics.late.Observe(r.began.sub(due).Seconds())
 	return r
 }
 
 // run makes the probes of a round, stores a new verdict, and plans the next round.
 func (c *Checker) run(r *round) {
-	switch e := r.target.endpoint(); {
+	switch e := r.target.endpoint(r.use); {
 	case r.plan.all:
 		nodes, quorum := c.cluster.Others()
 		answers := c.ask(r, nodes...)
@@ -69,7 +69,7 @@ func (c *Checker) judgeLocked(r *round) outcome {
 	case class == NoAnswer && r.last == Passed:
 		c.alarmLocked(t.host, r.began)
 	case class != NoAnswer && class.counts() && r.plan.own:
-		c.noteContactLocked(t.host.ip, now)
+		c.noteContactLocked(r.use.instance.IP, now)
 	}
 	r.standing.calm = now.sub(restarted) < r.rules.interval
 	out := t.judge.take(now, r.rules, r.plan, r.own, r.others, r.standing)

@@ -11,9 +11,9 @@ const (
 	// unknownSpacing is the time between two connections to targets of a host that have never passed a
 	// probe: registrations must not make nodes scan ports.
 	unknownSpacing = time.Second / 20
-	// maxIdleWorkers is the number of probes in one tick at the default rate. A new goroutine for each
-	// would spend a tenth of its time on growing its stack.
-	maxIdleWorkers = 512
+	// idleDecay is the fraction, 1/idleDecay, of idle workers that ends at each tick. Most stay: a new
+	// goroutine for each probe would spend a tenth of its time on growing its stack.
+	idleDecay = 32
 )
 
 // schedule has each target that is not being probed. It allocates nothing per probe.
@@ -147,6 +147,7 @@ func (c *Checker) tickLocked(now instant) {
 		return
 	}
 	c.schedule.now = max(c.schedule.now, now)
+	c.schedule.endIdle(idleDecay)
 	c.dispatchLocked()
 }
 
@@ -171,12 +172,13 @@ func (c *Checker) dispatchLocked() {
 	}
 }
 
-// endIdle ends the idle workers.
-func (s *schedule) endIdle() {
-	for _, wakeCh := range s.idle {
+// endIdle ends one of every so many idle workers, those that have waited longest.
+func (s *schedule) endIdle(every int) {
+	count := len(s.idle) / every
+	for _, wakeCh := range s.idle[:count] {
 		close(wakeCh)
 	}
-	s.workers, s.idle = s.workers-len(s.idle), nil
+	s.workers, s.idle = s.workers-count, slices.Delete(s.idle, 0, count)
 }
 
 // work probes targets until none is due, and again each time that it is woken.
@@ -209,7 +211,7 @@ func (c *Checker) take(wakeCh chan struct{}, first bool) (round, bool) {
 		s.remove(t)
 		return c.beginLocked(t, e.at), true
 	}
-	if c.running && c.targets > 0 && len(s.idle) < maxIdleWorkers {
+	if c.running && c.targets > 0 {
 		s.idle = append(s.idle, wakeCh)
 	} else {
 		s.workers--

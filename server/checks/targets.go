@@ -16,7 +16,6 @@ const firstProbe = 2 * time.Second
 
 // host has the targets of one address.
 type host struct {
-	ip      string
 	targets []*target // sorted by port
 	next    instant   // the next probe of most targets
 	free    instant   // the next slot for a target that is not known
@@ -45,7 +44,8 @@ type target struct {
 	again    bool  // another probe follows the running one at once
 }
 
-func (t *target) endpoint() endpoint { return endpoint{t.host.ip, t.port, t.settings} }
+// endpoint takes the address from one of the target's uses.
+func (t *target) endpoint(u use) endpoint { return endpoint{u.instance.IP, t.port, t.settings} }
 
 // summarize tells the judge the verdicts of all uses.
 func (t *target) summarize() {
@@ -122,7 +122,7 @@ func (c *Checker) assign(s *naming.Service) {
 	for _, x := range old {
 		c.leaveLocked(x.target, use{service: service, instance: x.instance})
 	}
-	if c.services[s.Key] = current; len(current) == 0 {
+	if c.services[s.Key] = slices.Clone(current); len(current) == 0 { // the copy has no spare capacity
 		delete(c.services, s.Key)
 	}
 }
@@ -154,7 +154,7 @@ func (c *Checker) useOfLocked(service unique.Handle[naming.ServiceKey], i *namin
 func (c *Checker) targetLocked(e endpoint) *target {
 	h := c.hosts[e.ip]
 	if h == nil {
-		h = &host{ip: e.ip}
+		h = new(host)
 		c.hosts[e.ip] = h
 	}
 	n, _ := slices.BinarySearchFunc(h.targets, e.port, func(t *target, port uint16) int { return cmp.Compare(t.port, port) })
@@ -175,7 +175,7 @@ func (c *Checker) joinLocked(t *target, u use, before *target, now instant) {
 		if u.shown != unknown { // after a restart or a takeover
 			delay, spread = 0, max(t.settings.Value().Interval, c.shortestLocked())
 		}
-		c.enqueueLocked(t, now.add(delay+time.Duration(maphash.Comparable(c.seed, t.endpoint())%uint64(spread))), false)
+		c.enqueueLocked(t, now.add(delay+time.Duration(maphash.Comparable(c.seed, t.endpoint(u))%uint64(spread))), false)
 	}
 	changed := before != nil && before != t
 	if n := slices.IndexFunc(t.uses, u.same); n < 0 {
@@ -199,10 +199,10 @@ func (c *Checker) leaveLocked(t *target, u use) {
 	}
 	c.schedule.remove(t)
 	if c.targets--; c.targets == 0 {
-		c.schedule.endIdle()
+		c.schedule.endIdle(1)
 	}
 	h := t.host
 	if h.targets = slices.DeleteFunc(h.targets, func(o *target) bool { return o == t }); len(h.targets) == 0 {
-		delete(c.hosts, h.ip)
+		delete(c.hosts, u.instance.IP)
 	}
 }
