@@ -443,7 +443,20 @@ func TestChecks_MassOutage(t *testing.T) {
 		}
 		t.Logf("%s: all noticed after %v; slowest registration %v; %.0f MB", step.name, time.Since(began).Round(time.Second),
 			slowest.Round(time.Millisecond), c.Nodes[0].metric(t, "process_resident_memory_bytes")/1e6)
-		require.InDelta(t, term, c.Nodes[0].metric(t, "rollcall_raft_term"), 0, "an election")
+		require.InDelta(t, term, c.Nodes[0].metric(t, "rollcall_raft_term"), 0, "an election:\n%s", raftLines(c.Nodes))
 	}
 	require.Equal(t, 2*count, unhealthyLines(c.Nodes...))
+}
+
+// raftLines returns what the nodes have logged about Raft. The end of a log has only verdicts.
+func raftLines(nodes []*Node) string {
+	var out strings.Builder
+	for _, n := range nodes {
+		for line := range strings.Lines(n.Logs()) {
+			if strings.Contains(line, "component=raftstore") {
+				out.WriteString(line)
+			}
+		}
+	}
+	return out.String()
 }

@@ -13,7 +13,7 @@ const (
 	unknownSpacing = time.Second / 20
 	// idleDecay is the fraction, 1/idleDecay, of idle workers that ends at each tick. Most stay: a new
 	// goroutine for each probe would spend a tenth of its time on growing its stack.
-	idleDecay = 32
+	idleDecay = 64
 )
 
 // schedule has each target that is not being probed. It allocates nothing per probe.
