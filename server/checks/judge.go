@@ -97,7 +97,7 @@ func (j *judge) plan(now instant, r rules) plan {
 	case j.helper != "", decides, j.noRoute:
 		return plan{own: true, all: true}
 	}
-	// This node may be the only one whose probes do not pass.
+	// Peers probe a failing target once a minute, because the fault may be in the network of this node.
 	return plan{own: true, all: overdue && (j.bad > 0 || j.shown >= unhealthy)}
 }
 
