@@ -108,7 +108,12 @@ func BenchmarkChecks_Memory(b *testing.B) {
 					require.Equal(b, http.StatusOK, r.Status, r.Body)
 				}
 			}
-			<-time.After(130 * time.Second) // Go collects garbage at least every two minutes
+			for range 30 { // scrapes make garbage, so both heaps grow to their limits as on a busy node
+				<-time.After(2 * time.Second)
+				for _, n := range c.Nodes {
+					n.metric(b, "process_resident_memory_bytes")
+				}
+			}
 			var heap, resident float64
 			for _, n := range c.Nodes {
 				heap += n.metric(b, "go_memstats_next_gc_bytes") / 2
