@@ -2,7 +2,10 @@ package consistency
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,33 +15,71 @@ import (
 func TestCollection_AgreesWithAMap(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 0)) //nolint:gosec // repeatable
 	texts := []string{"", "\x00", "a", "ab", "\xff\x80", strings.Repeat("a", 127), strings.Repeat("a", 128), strings.Repeat("b", 20_000)}
-	text := func() string { return texts[rnd.IntN(len(texts))] }
-	var c collection
-	model := make(map[string]Record)
-	for range 1000 {
-		name, r := text(), Record{Version: rnd.Uint64() >> rnd.IntN(64), Value: []byte(text())}
-		if model[name] = r; rnd.IntN(3) == 0 {
-			r.Value = nil
-			delete(model, name)
+	for _, kinds := range []int{5, len(texts)} { // only short texts, then also long ones
+		text := func() string { return texts[rnd.IntN(kinds)] }
+		var c collection
+		model := make(map[string]entry)
+		for n := range 2000 {
+			e := entry{text() + text() + text(), rnd.Uint64() >> rnd.IntN(64), []byte(text())}
+			if model[e.name] = e; rnd.IntN(3) == 0 {
+				e.version, e.value = 0, nil
+				delete(model, e.name)
+			}
+			c = c.with(e)
+			version, value := c.get(e.name)
+			require.Equal(t, e.version, version)
+			require.Equal(t, e.value, value)
+			require.Equal(t, len(value), cap(value), "an append must not change the page")
+			if n%100 == 0 {
+				want := slices.SortedFunc(maps.Values(model), func(a, b entry) int { return strings.Compare(a.name, b.name) })
+				require.Equal(t, want, slices.Collect(c.all))
+			}
 		}
-		c = c.with(name, r.Version, r.Value)
-		require.Len(t, c, len(model))
 		for name, want := range model {
-			n, found := c.search(name)
-			require.True(t, found)
-			version, value := c[n].content()
-			require.Equal(t, want, Record{Version: version, Value: value})
+			version, value := c.get(name)
+			require.Equal(t, want, entry{name, version, value})
+			c = c.with(entry{name: name})
 		}
+		require.Empty(t, c)
 	}
+}
+
+func TestCollection_VerdictsTakeLittleMemory(t *testing.T) {
+	const count = 10_000
+	var c collection
+	for _, n := range rand.New(rand.NewPCG(1, 0)).Perm(count) { //nolint:gosec // repeatable
+		c = c.with(entry{verdictName(n), uint64(1_000_000 + n), []byte{}})
+	}
+	size := cap(c) * int(reflect.TypeFor[page]().Size())
+	for _, p := range c {
+		size += cap(p)
+	}
+	require.Less(t, size/count, 20, "bytes for each")
+}
+
+func verdictName(n int) string {
+	return fmt.Sprintf("DEFAULT 10.%d.%d.%d 3306", n>>16, n>>8&255, n&255)
 }
 
 // BenchmarkCollection_Insert adds and removes a record in the middle of 100,000.
 func BenchmarkCollection_Insert(b *testing.B) {
 	var c collection
 	for n := range 100_000 {
-		c = c.with(fmt.Sprintf("%05d", n), 1, []byte("{}"))
+		c = c.with(entry{fmt.Sprintf("%05d", n), 1, []byte("{}")})
 	}
 	for b.Loop() {
-		c = c.with("5", 1, []byte("{}")).with("5", 2, nil)
+		c = c.with(entry{"5", 1, []byte("{}")}).with(entry{name: "5"})
+	}
+}
+
+// BenchmarkCollection_Get reads one of 100,000 records.
+func BenchmarkCollection_Get(b *testing.B) {
+	var c collection
+	for n := range 100_000 {
+		c = c.with(entry{verdictName(n), 1, []byte{}})
+	}
+	b.ReportAllocs()
+	for name := verdictName(54_321); b.Loop(); {
+		c.get(name)
 	}
 }

@@ -20,6 +20,7 @@ type DataStore struct {
 	shared    map[string]*service            // the records that belong to no service, by collection
 	sorted    map[string][]naming.ServiceKey // by namespace; "" is all; missing: to be made
 	instances int
+	records   int
 	listeners []func(ServiceChanged) // set before the first change
 }
 
@@ -239,13 +240,7 @@ func (d *DataStore) Datums() ([]Datum, []Record) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	holders := slices.AppendSeq(slices.Collect(maps.Values(d.shared)), maps.Values(d.services))
-	count := 0 // growing the slice of records would allocate four times its size
-	for _, s := range holders {
-		for _, c := range s.records {
-			count += len(c)
-		}
-	}
-	datums, records := make([]Datum, 0, d.instances), make([]Record, 0, count)
+	datums, records := make([]Datum, 0, d.instances), make([]Record, 0, d.records)
 	for _, s := range holders {
 		records = slices.AppendSeq(records, s.allRecords)
 		for publisher, published := range s.publishers {
@@ -271,7 +266,7 @@ func (d *DataStore) Replace(datums []Datum, records []Record) {
 	}
 	d.mu.Lock()
 	old, shared := d.services, d.shared
-	d.services, d.shared, d.instances = fresh.services, fresh.shared, fresh.instances
+	d.services, d.shared, d.instances, d.records = fresh.services, fresh.shared, fresh.instances, fresh.records
 	clear(d.sorted)
 	// Under the lock, because readers mark services in the new content.
 	changed := make(map[ServiceChanged]bool)
@@ -325,10 +320,8 @@ func sameRecords(a, b *service) bool {
 		return (a == nil || len(a.records) == 0) && (b == nil || len(b.records) == 0)
 	}
 	return maps.EqualFunc(a.records, b.records, func(a, b collection) bool {
-		return slices.EqualFunc(a, b, func(x, y packedRecord) bool {
-			_, first := x.content()
-			_, second := y.content()
-			return x.name() == y.name() && bytes.Equal(first, second)
+		return slices.EqualFunc(slices.Collect(a.all), slices.Collect(b.all), func(x, y entry) bool {
+			return x.name == y.name && bytes.Equal(x.value, y.value)
 		})
 	})
 }

@@ -256,6 +256,7 @@ func TestDataStore_AgreesWithTheModel(t *testing.T) {
 			datums, records := d.Datums()
 			require.Len(t, datums, len(m.rows))
 			require.Len(t, records, len(m.rest))
+			require.Equal(t, len(records), cap(records), "a snapshot allocates no more than it needs")
 		}
 		return true
 	}, quickConfig(t)))

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"rollcall/naming"
 )
@@ -58,21 +57,18 @@ type Record struct {
 
 // record returns a record; its version is 0 if there is none.
 func (s *service) record(collection, name string) Record {
-	records := s.records[collection]
-	n, found := records.search(name)
-	if !found {
+	version, value := s.records[collection].get(name)
+	if value == nil {
 		return Record{}
 	}
-	version, value := records[n].content()
 	return Record{RecordKey{collection, s.key, name}, version, value}
 }
 
-// allRecords iterates over the records in no particular order. A name shares memory with its value.
+// allRecords iterates over the records in no particular order.
 func (s *service) allRecords(yield func(Record) bool) {
 	for collection, records := range s.records {
-		for _, r := range records {
-			version, value := r.content()
-			if !yield(Record{RecordKey{collection, s.key, r.name()}, version, value}) {
+		for e := range records.all {
+			if !yield(Record{RecordKey{collection, s.key, e.name}, e.version, e.value}) {
 				return
 			}
 		}
@@ -194,10 +190,15 @@ func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err er
 	case s == nil:
 		s = d.createLocked(u.Service)
 	}
+	if old.Version == 0 {
+		d.records++
+	} else if value == nil {
+		d.records--
+	}
 	if s.records == nil {
 		s.records = make(map[string]collection, 1)
 	}
-	s.records[u.Collection] = s.records[u.Collection].with(u.Name, version, value)
+	s.records[u.Collection] = s.records[u.Collection].with(entry{u.Name, version, value})
 	if len(s.records[u.Collection]) == 0 {
 		delete(s.records, u.Collection)
 	}
@@ -241,7 +242,7 @@ func (s *service) verdictsFor(rows []record) map[naming.InstanceKey]*naming.Verd
 	out := maps.Clone(s.verdicts)
 	for _, r := range rows {
 		if k := r.instance.Key(); !r.instance.Healthy && out[k] == nil {
-			if _, found := records.search(k.String()); found {
+			if _, value := records.get(k.String()); value != nil {
 				out = with(out, k, &naming.Verdict{Healthy: true})
 			}
 		}
@@ -295,7 +296,6 @@ func (d *DataStore) Records(svc naming.ServiceKey, collection string) []Record {
 	var out []Record
 	for r := range s.allRecords {
 		if collection == "" || r.Collection == collection {
-			r.Name = strings.Clone(r.Name) // callers may keep it longer than the value
 			out = append(out, r)
 		}
 	}
