@@ -96,9 +96,8 @@ type Checker struct {
 	mu       sync.Mutex
 	running  bool
 	services map[naming.ServiceKey][]check // sorted by instance
-	hosts    map[string]*host
+	targets  index
 	deleting map[naming.ServiceKey]bool // verdicts of the service are being deleted
-	targets  int                        // of all hosts
 	schedule schedule
 	contacts [2]contact // the latest, of two different hosts
 }
@@ -114,7 +113,7 @@ func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func(
 		notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst), writeCh: make(chan struct{}, maxWrites),
 		reviews:   reviews{services: make(map[naming.ServiceKey]bool), verdicts: make(map[Instance]bool)},
 		questions: questions{open: make(map[batchKey]*batch)},
-		services:  make(map[naming.ServiceKey][]check), hosts: make(map[string]*host), deleting: make(map[naming.ServiceKey]bool),
+		services:  make(map[naming.ServiceKey][]check), targets: newIndex(), deleting: make(map[naming.ServiceKey]bool),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.metrics = newMetrics(c, reg)

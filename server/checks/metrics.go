@@ -65,10 +65,8 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 	}
 	count := make(map[string]int)
 	m.checker.mu.Lock()
-	for _, h := range m.checker.hosts {
-		for _, t := range h.targets {
-			count[t.state()]++
-		}
+	for t := range m.checker.targets.all {
+		count[t.state()]++
 	}
 	interval := m.checker.shortestLocked()
 	m.checker.mu.Unlock()

@@ -189,6 +189,22 @@ func TestProbe_MySQL(t *testing.T) {
 	require.Equal(t, Failed, probed(t, closed(t), c).Class)
 }
 
+func TestProbe_MySQLWithoutTLS(t *testing.T) {
+	// Protocol 10, a version, the connection's id, the salt, and the capability CLIENT_PROTOCOL_41 alone.
+	const greeting = "\x0a" + "8.0\x00" + "\x01\x00\x00\x00" + "12345678\x00" + "\x00\x02"
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer func() { _ = l.Close() }()
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			_, _ = conn.Write(append([]byte{byte(len(greeting)), 0, 0, 0}, greeting...))
+			_ = conn.Close()
+		}
+	}()
+	r := probed(t, l.Addr().String(), naming.Checker{Type: naming.CheckMySQL, User: "probe", TLS: true})
+	require.Equal(t, Result{Class: Misconfigured, Text: "the server does not offer TLS"}, r)
+}
+
 func TestGuard(t *testing.T) {
 	for name, c := range map[string]struct {
 		guard

@@ -27,14 +27,14 @@ func (c *Checker) beginLocked(t *target, due instant) round {
 	r := round{target: t, use: t.uses[0], rules: c.rules(t), began: present(), last: t.class}
 	r.plan = t.judge.plan(r.began, r.rules)
 	// Read before the probe: a later contact can follow the end of a failure of this node's network.
-	r.standing.contact = t.judge.bad > 0 && c.contactedLocked(r.use.instance.IP, t.judge.badAt)
+	r.standing.contact = t.judge.bad > 0 && c.contactedLocked(t.ip, t.judge.badAt)
 	c.metrics.late.Observe(r.began.sub(due).Seconds())
 	return r
 }
 
 // run makes the probes of a round, stores a new verdict, and plans the next round.
 func (c *Checker) run(r *round) {
-	switch e := r.target.endpoint(r.use); {
+	switch e := r.target.endpoint(); {
 	case r.plan.all:
 		nodes, quorum := c.cluster.Others()
 		answers := c.ask(r, nodes...)
@@ -67,9 +67,9 @@ func (c *Checker) judgeLocked(r *round) outcome {
 	}
 	switch class := r.own.Class; {
 	case class == NoAnswer && r.last == Passed:
-		c.alarmLocked(t.host, r.began)
+		c.alarmLocked(t, r.began)
 	case class != NoAnswer && class.counts() && r.plan.own:
-		c.noteContactLocked(r.use.instance.IP, now)
+		c.noteContactLocked(t.ip, now)
 	}
 	r.standing.calm = now.sub(restarted) < r.rules.interval
 	out := t.judge.take(now, r.rules, r.plan, r.own, r.others, r.standing)

@@ -109,14 +109,14 @@ func (c *Checker) hurryLocked(t *target, now instant) {
 	}
 }
 
-// alarmLocked has the targets of a host probed at once if they passed their last probe before
-// another one stopped answering. It does this once in an interval.
-func (c *Checker) alarmLocked(h *host, since instant) {
-	if since < h.alarmAt.add(defaultInterval) {
+// alarmLocked has the other targets of a host probed at once if they passed their last probe before
+// one stopped answering. It does this once in an interval.
+func (c *Checker) alarmLocked(silent *target, since instant) {
+	if since < silent.host.alarmAt.add(defaultInterval) {
 		return
 	}
-	h.alarmAt = since
-	for _, t := range h.targets {
+	silent.host.alarmAt = since
+	for t := range c.targets.siblings(silent) {
 		if t.position > 0 && t.class == Passed && t.at < since {
 			c.hurryLocked(t, since)
 		}
@@ -211,7 +211,7 @@ func (c *Checker) take(wakeCh chan struct{}, first bool) (round, bool) {
 		s.remove(t)
 		return c.beginLocked(t, e.at), true
 	}
-	if c.running && c.targets > 0 {
+	if c.running && c.targets.Len() > 0 {
 		s.idle = append(s.idle, wakeCh)
 	} else {
 		s.workers--
@@ -227,7 +227,7 @@ func (c *Checker) reschedule(r *round, delay time.Duration) {
 	t, shortest := r.target, c.shortestLocked()
 	if shortest > max(r.rules.silent, r.rules.interval) {
 		c.tooMany.Do(func() {
-			c.log.Warn("health checks run less often than configured: raise check-rate or add nodes", "targets", c.targets, "interval", shortest)
+			c.log.Warn("health checks run less often than configured: raise check-rate or add nodes", "targets", c.targets.Len(), "interval", shortest)
 		})
 	}
 	switch {
@@ -244,7 +244,7 @@ func (c *Checker) reschedule(r *round, delay time.Duration) {
 
 // shortestLocked returns the time between two probes of a target with which all together keep to the rate.
 func (c *Checker) shortestLocked() time.Duration {
-	return time.Duration(c.targets) * time.Second / time.Duration(c.cfg.Rate)
+	return time.Duration(c.targets.Len()) * time.Second / time.Duration(c.cfg.Rate)
 }
 
 // together returns the time of a target's next probe. It prefers that of the host's other targets:

@@ -3,9 +3,13 @@ package checks
 import (
 	"cmp"
 	"hash/maphash"
+	"iter"
 	"slices"
+	"strings"
 	"time"
 	"unique"
+
+	"github.com/google/btree"
 
 	"rollcall/consistency"
 	"rollcall/naming"
@@ -14,16 +18,16 @@ import (
 // firstProbe is the time from a registration to its first probe: many register while they start.
 const firstProbe = 2 * time.Second
 
-// host has the targets of one address.
+// host is the state that the targets of one address share.
 type host struct {
-	targets []*target // sorted by port
-	next    instant   // the next probe of most targets
-	free    instant   // the next slot for a target that is not known
-	alarmAt instant   // see alarmLocked
+	next    instant // the next probe of most targets
+	free    instant // the next slot for a target that is not known
+	alarmAt instant // see alarmLocked
 }
 
 // target is an endpoint that this node probes. Small fields are adjacent to save memory.
 type target struct {
+	ip       string
 	host     *host
 	settings unique.Handle[settings]
 	uses     []use // empty after its removal
@@ -44,8 +48,55 @@ type target struct {
 	again    bool  // another probe follows the running one at once
 }
 
-// endpoint takes the address from one of the target's uses.
-func (t *target) endpoint(u use) endpoint { return endpoint{u.instance.IP, t.port, t.settings} }
+func (t *target) endpoint() endpoint { return endpoint{t.ip, t.port, t.settings} }
+
+// index has targets in the order of their addresses. A map of hosts, each with a slice of its
+// targets, takes twice the memory if most hosts have one target.
+type index struct{ *btree.BTreeG[*target] }
+
+func newIndex() index {
+	seed := maphash.MakeSeed()
+	return index{btree.NewG(32, func(a, b *target) bool {
+		if order := cmp.Or(strings.Compare(a.ip, b.ip), cmp.Compare(a.port, b.port)); order != 0 {
+			return order < 0
+		}
+		return maphash.Comparable(seed, a.settings) < maphash.Comparable(seed, b.settings) // handles have no order
+	})}
+}
+
+// at returns the target at an endpoint. It adds a missing one.
+func (x index) at(e endpoint) *target {
+	t := &target{ip: e.ip, port: e.port, settings: e.settings}
+	if found, ok := x.Get(t); ok {
+		return found
+	}
+	for o := range x.siblings(t) {
+		t.host = o.host
+		break
+	}
+	if t.host == nil {
+		t.host = new(host)
+	}
+	x.ReplaceOrInsert(t)
+	return t
+}
+
+func (x index) all(yield func(*target) bool) { x.Ascend(yield) }
+
+// siblings iterates over the other targets of a target's host.
+func (x index) siblings(t *target) iter.Seq[*target] {
+	return func(yield func(*target) bool) {
+		more := true
+		step := func(o *target) bool {
+			if more && o != t && o.ip == t.ip {
+				more = yield(o)
+			}
+			return more && o.ip == t.ip
+		}
+		x.DescendLessOrEqual(t, step)
+		x.AscendGreaterOrEqual(t, step)
+	}
+}
 
 // summarize tells the judge the verdicts of all uses.
 func (t *target) summarize() {
@@ -113,7 +164,10 @@ func (c *Checker) assign(s *naming.Service) {
 		if _, ok := clusters[i.Cluster]; !ok {
 			clusters[i.Cluster] = settingsOf(cluster.Checker)
 		}
-		t := c.targetLocked(endpoint{i.IP, checkedPort(i, cluster), clusters[i.Cluster]})
+		t, e := old[k].target, endpoint{i.IP, checkedPort(i, cluster), clusters[i.Cluster]}
+		if t == nil || t.endpoint() != e {
+			t = c.targets.at(e)
+		}
 		c.joinLocked(t, c.useOfLocked(service, i), old[k].target, now)
 		if current = append(current, check{i, t}); t == old[k].target {
 			delete(old, k)
@@ -150,24 +204,6 @@ func (c *Checker) useOfLocked(service unique.Handle[naming.ServiceKey], i *namin
 	return u
 }
 
-// targetLocked returns the target at an endpoint. It adds a missing one.
-func (c *Checker) targetLocked(e endpoint) *target {
-	h := c.hosts[e.ip]
-	if h == nil {
-		h = new(host)
-		c.hosts[e.ip] = h
-	}
-	n, _ := slices.BinarySearchFunc(h.targets, e.port, func(t *target, port uint16) int { return cmp.Compare(t.port, port) })
-	for ; n < len(h.targets) && h.targets[n].port == e.port; n++ {
-		if h.targets[n].settings == e.settings {
-			return h.targets[n]
-		}
-	}
-	h.targets = slices.Insert(h.targets, n, &target{host: h, port: e.port, settings: e.settings})
-	c.targets++
-	return h.targets[n]
-}
-
 // joinLocked adds an instance to a target, or updates it. before is its previous target, or nil.
 func (c *Checker) joinLocked(t *target, u use, before *target, now instant) {
 	if len(t.uses) == 0 {
@@ -175,7 +211,7 @@ func (c *Checker) joinLocked(t *target, u use, before *target, now instant) {
 		if u.shown != unknown { // after a restart or a takeover
 			delay, spread = 0, max(t.settings.Value().Interval, c.shortestLocked())
 		}
-		c.enqueueLocked(t, now.add(delay+time.Duration(maphash.Comparable(c.seed, t.endpoint(u))%uint64(spread))), false)
+		c.enqueueLocked(t, now.add(delay+time.Duration(maphash.Comparable(c.seed, t.endpoint())%uint64(spread))), false)
 	}
 	changed := before != nil && before != t
 	if n := slices.IndexFunc(t.uses, u.same); n < 0 {
@@ -198,11 +234,7 @@ func (c *Checker) leaveLocked(t *target, u use) {
 		return
 	}
 	c.schedule.remove(t)
-	if c.targets--; c.targets == 0 {
+	if c.targets.Delete(t); c.targets.Len() == 0 {
 		c.schedule.endIdle(1)
-	}
-	h := t.host
-	if h.targets = slices.DeleteFunc(h.targets, func(o *target) bool { return o == t }); len(h.targets) == 0 {
-		delete(c.hosts, u.instance.IP)
 	}
 }
