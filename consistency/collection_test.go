@@ -57,6 +57,24 @@ func TestCollection_VerdictsTakeLittleMemory(t *testing.T) {
 	require.Less(t, size/count, 20, "bytes for each")
 }
 
+// A node reads a snapshot at each start. It must not encode a page again for each record.
+func TestDataStore_ReplaceEncodesEachPageOnce(t *testing.T) {
+	const count = 1000
+	var records []Record
+	for _, n := range rand.New(rand.NewPCG(1, 0)).Perm(count) { //nolint:gosec // repeatable
+		records = append(records, Record{RecordKey{Collection: "things", Name: verdictName(n)}, uint64(1 + n), []byte{}})
+	}
+	var d *DataStore
+	allocations := testing.AllocsPerRun(1, func() {
+		d = NewDataStore()
+		d.Replace(nil, records)
+	})
+	require.Less(t, allocations, float64(count))
+	for _, r := range records {
+		require.Equal(t, r, d.Record(r.RecordKey))
+	}
+}
+
 func verdictName(n int) string {
 	return fmt.Sprintf("DEFAULT 10.%d.%d.%d 3306", n>>16, n>>8&255, n&255)
 }

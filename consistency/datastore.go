@@ -261,9 +261,7 @@ func (d *DataStore) Replace(datums []Datum, records []Record) {
 		changes[n].Datum = dt
 	}
 	fresh.Apply(changes)
-	for _, r := range records {
-		_ = fresh.Update(Update{RecordKey: r.RecordKey, Value: r.Value}, r.Version) // fails only with a condition
-	}
+	fresh.loadLocked(records) // no other goroutine knows the table
 	d.mu.Lock()
 	old, shared := d.services, d.shared
 	d.services, d.shared, d.instances, d.records = fresh.services, fresh.shared, fresh.instances, fresh.records

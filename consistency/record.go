@@ -171,9 +171,8 @@ func (d *DataStore) Update(u Update, version uint64) error {
 }
 
 func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err error) {
-	s, shared := d.recordsOf(u.Service, u.Collection), u.Service == (naming.ServiceKey{})
 	var old Record
-	if s != nil {
+	if s := d.recordsOf(u.Service, u.Collection); s != nil {
 		old = s.record(u.Collection, u.Name)
 	}
 	if u.IfVersion != nil && *u.IfVersion != old.Version {
@@ -183,30 +182,56 @@ func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err er
 	if err != nil || value == nil && old.Version == 0 {
 		return false, err
 	}
-	switch {
-	case s == nil && shared:
-		s = new(service)
-		d.shared[u.Collection] = s
-	case s == nil:
-		s = d.createLocked(u.Service)
-	}
 	if old.Version == 0 {
 		d.records++
 	} else if value == nil {
 		d.records--
 	}
-	if s.records == nil {
-		s.records = make(map[string]collection, 1)
-	}
+	s := d.holderLocked(u.RecordKey)
 	s.records[u.Collection] = s.records[u.Collection].with(entry{u.Name, version, value})
 	if len(s.records[u.Collection]) == 0 {
 		delete(s.records, u.Collection)
 	}
 	s.read(u.RecordKey, value)
-	if !shared {
+	if u.Service != (naming.ServiceKey{}) {
 		d.countLocked(u.Service, s, 0)
 	}
 	return (value == nil) != (old.Version == 0) || !bytes.Equal(value, old.Value), nil
+}
+
+// holderLocked returns the service that holds a record. It adds a missing one.
+func (d *DataStore) holderLocked(k RecordKey) *service {
+	s := d.recordsOf(k.Service, k.Collection)
+	switch {
+	case s == nil && k.Service == (naming.ServiceKey{}):
+		s = new(service)
+		d.shared[k.Collection] = s
+	case s == nil:
+		s = d.createLocked(k.Service)
+	}
+	if s.records == nil {
+		s.records = make(map[string]collection, 1)
+	}
+	return s
+}
+
+// loadLocked adds records with different keys to a table that has none. It encodes each page once.
+func (d *DataStore) loadLocked(records []Record) {
+	collections := make(map[RecordKey][]entry)
+	for _, r := range records {
+		if k := (RecordKey{Collection: r.Collection, Service: r.Service}); r.Value != nil {
+			collections[k] = append(collections[k], entry{r.Name, r.Version, r.Value})
+		}
+	}
+	for k, entries := range collections {
+		slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.name, b.name) })
+		s := d.holderLocked(k)
+		s.records[k.Collection] = paginate(entries)
+		for _, e := range entries {
+			s.read(RecordKey{k.Collection, k.Service, e.name}, e.value)
+		}
+		d.records += len(entries)
+	}
 }
 
 // read updates the fields of the service that a record is the source of. It ignores a value
