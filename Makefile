@@ -184,8 +184,14 @@ image: build ## build the container image rollcall:dev
 	$(DOCKER_ENV) docker build -t $(IMAGE) -f Dockerfile bin/image
 
 .PHONY: up
-up: image ## start docker-compose.yml
+up: image ## start docker-compose.yml, and wait until the nodes are ready
 	$(COMPOSE) up -d
+	@end=$$(($$(date +%s) + 60)); for node in n1 n2 n3; do \
+	  until $(COMPOSE) exec -T $$node /rollcall healthcheck >/dev/null 2>&1; do \
+	    [ $$(date +%s) -lt $$end ] || { echo "$$node is not ready after 60 s: see $(COMPOSE) logs $$node" >&2; exit 1; }; \
+	    sleep 1; \
+	  done; \
+	done
 
 .PHONY: down
 down: ## stop the containers of `make up`; the data volumes remain

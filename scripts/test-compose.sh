@@ -120,13 +120,10 @@ all_healthy() {
 
 start_engine
 
-step "build the image"
-make --no-print-directory image IMAGE="$ROLLCALL_IMAGE"
-
-step "start"
+step "build the image and start"
 compose_up=yes
-compose up -d
-poll 60 all_ready || fail "not ready 60 s after the start"
+make --no-print-directory up IMAGE="$ROLLCALL_IMAGE"
+all_ready || fail "make up has returned, and a node is not ready"
 poll 60 all_healthy || fail "ready, but a container's own health check does not say so"
 
 step "use it from outside"
