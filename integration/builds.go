@@ -117,6 +117,17 @@ func skewedBuild(tb testing.TB) (path, missing string) {
 	}), ""
 }
 
+// nextUpdate wraps the function of package raftstore that encodes the change of a record.
+const nextUpdate = `
+func updateOperation(u consistency.Update) *Operation {
+	op := presentUpdateOperation(u)
+	if len(u.Name) >= 5 && u.Name[:5] == "trial" {
+		op.Format = newestFormat
+	}
+	return op
+}
+`
+
 // NextBuild builds the server as a later version whose log format is one higher: it needs
 // the new format to store a record whose name begins with "trial".
 func NextBuild(tb testing.TB) (path string) {
@@ -128,17 +139,13 @@ func NextBuild(tb testing.TB) (path string) {
 	require.NoError(tb, err)
 	text := string(b)
 	for before, after := range map[string]string{
-		"const newestFormat = 2\n": "const newestFormat = 3\n",
-		"\tif u.Collection == consistency.CollectionVerdicts {\n": `	if len(op.Name) >= 5 && op.Name[:5] == "trial" {
-		out.Format = 3
-	}
-	if u.Collection == consistency.CollectionVerdicts {
-`,
+		"\nconst newestFormat = ": "\nconst newestFormat = 1 + ",
+		"\nfunc updateOperation(": "\nfunc presentUpdateOperation(",
 	} {
 		require.Equal(tb, 1, strings.Count(text, before), "%s does not contain %q once", original, before)
 		text = strings.Replace(text, before, after, 1)
 	}
-	return overlaid(tb, map[string]string{original: text})
+	return overlaid(tb, map[string]string{original: text + nextUpdate})
 }
 
 // overlaid builds the server with other content of some source files.
