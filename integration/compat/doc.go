@@ -15,8 +15,8 @@
 //   - arrays that a real server builds from hash sets are sets, others are not;
 //   - keys more than recorded are allowed in the list of a service and in its
 //     hosts, which clients read leniently, and where the other version has them;
-//   - the hosts of a list may lack the four keys that Nacos derives from their
-//     metadata (isDerived). This concerns every recording with a list or a push;
+//   - over gRPC and UDP, the hosts of a list may lack the four keys that Nacos
+//     derives from their metadata (isDerived);
 //   - with `partial`, arrays and maps may hold more, and counts be larger.
 //
 // The two recorded versions differ in places, and one answer per request is

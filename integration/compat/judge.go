@@ -64,7 +64,7 @@ func (p *Player) differences(step Step, e Expected, got answer) []Difference {
 	case "udp", "udp-silence":
 		matcher := Matcher{Names: p.names}
 		found := matcher.JSON(e.UDP, got.outer)
-		return append(found, below("/data", Matcher{Names: p.names, Twin: e.Twin}.JSON(e.JSON, got.json))...)
+		return append(found, below("/data", Matcher{Names: p.names, Lean: true, Twin: e.Twin}.JSON(e.JSON, got.json))...)
 	default:
 		return p.grpcDifferences(step, e, got)
 	}
@@ -245,7 +245,7 @@ func (p *Player) grpcDifferences(step Step, e Expected, got answer) []Difference
 	if !got.hasJSON {
 		return []Difference{{"", show(e.JSON), "no JSON"}}
 	}
-	return Matcher{Names: p.names, Partial: step.Partial, Twin: e.Twin}.JSON(e.JSON, got.json)
+	return Matcher{Names: p.names, Partial: step.Partial, Lean: true, Twin: e.Twin}.JSON(e.JSON, got.json)
 }
 
 func orNone(code string) string {

@@ -36,6 +36,8 @@ type Matcher struct {
 	// Partial: arrays and maps may hold more than recorded, and counts may be
 	// larger.
 	Partial bool
+	// Lean: the hosts of a list may lack the keys of isDerived, as over gRPC and UDP.
+	Lean bool
 	// Twin is the other version's answer to the same request, or nil. Keys that
 	// it has may stand in the answer too.
 	Twin any
@@ -194,7 +196,7 @@ func (w *walk) compareObject(at place, want map[string]any, got any) {
 		filled, ok := w.keyIn(key, object, known)
 		known[filled] = true
 		if !ok {
-			if want[key] != "${javaText}" && !isDerived(at, key) {
+			if want[key] != "${javaText}" && (!w.Lean || !isDerived(at, key)) {
 				w.differ(at.member(filled), show(want[key]), absent)
 			}
 			continue
@@ -239,8 +241,8 @@ func isServiceInfo(object map[string]any) bool {
 	return hosts && cache
 }
 
-// isDerived reports whether a key is one that Rollcall leaves out of the hosts of a list. Nacos
-// derives these values from the metadata, and no SDK uses them from a list.
+// isDerived reports whether a key is one that Rollcall leaves out of the hosts of a list over gRPC
+// and UDP. Nacos derives these values from the metadata, and no SDK uses them from a list.
 func isDerived(at place, key string) bool {
 	return at.key == "hosts" && slices.Contains([]string{"instanceHeartBeatInterval", "instanceHeartBeatTimeOut", "ipDeleteTimeout", "instanceIdGenerator"}, key)
 }

@@ -146,7 +146,7 @@ func changes(want, got any) []change {
 					changed[filled] = v
 					return put(changed)
 				})
-				if w[key] != "${javaText}" && !isDerived(at, key) {
+				if w[key] != "${javaText}" {
 					changed := maps.Clone(g)
 					delete(changed, filled)
 					replace("missing", changed)

@@ -22,21 +22,28 @@ const (
 // ServiceInfoGRPC returns the JSON of queries and pushes over gRPC, with the plain name and
 // the group. The caller must not change it.
 func ServiceInfoGRPC(s *naming.ServiceInfo) []byte {
-	return s.Encoding(slotGRPC, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, s.Key.Name, true) })
+	return s.Encoding(slotGRPC, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, slotGRPC) })
 }
 
-// ServiceInfoHTTP returns the JSON of lists over HTTP, with the grouped name and the group.
-// The caller must not change it.
+// ServiceInfoHTTP returns the JSON of lists over HTTP, with the grouped name, the group, and all
+// fields of instances. The caller must not change it.
 func ServiceInfoHTTP(s *naming.ServiceInfo) []byte {
-	return s.Encoding(slotHTTP, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, s.Key.Grouped(), true) })
+	return s.Encoding(slotHTTP, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, slotHTTP) })
 }
 
-// encodeServiceInfo writes allIPs in both spellings, since clients of version 3 read the
-// other one.
-func encodeServiceInfo(s *naming.ServiceInfo, name string, full bool) []byte {
+// encodeServiceInfo encodes a list for the protocol of a slot. It writes allIPs in both spellings,
+// since clients of version 3 read the other one.
+func encodeServiceInfo(s *naming.ServiceInfo, slot int) []byte {
+	name, full, hostSize := s.Key.Grouped(), slot != slotUDP, 240
+	switch slot {
+	case slotGRPC:
+		name = s.Key.Name
+	case slotHTTP:
+		hostSize = 360
+	}
 	size := 256 + len(name)
 	for _, i := range s.Hosts {
-		size += 240 + len(name)*2 + len(i.ID)
+		size += hostSize + len(name)*2 + len(i.ID)
 		for k, v := range i.Metadata {
 			size += len(k) + len(v) + 6
 		}
@@ -54,7 +61,11 @@ func encodeServiceInfo(s *naming.ServiceInfo, name string, full bool) []byte {
 		if n > 0 {
 			b = append(b, ',')
 		}
-		b = append(appendHost(b, i, s.Key, grouped), '}')
+		if slot == slotHTTP {
+			b = appendInstance(b, i, s.Key, grouped)
+		} else {
+			b = append(appendHost(b, i, s.Key, grouped), '}')
+		}
 	}
 	b = strconv.AppendInt(append(b, `],"lastRefTime":`...), s.LastRefTimeMs, 10)
 	b = append(b, `,"checksum":"","allIPs":false,"allIps":false,"reachProtectionThreshold":`...)

@@ -76,10 +76,26 @@ func TestServiceInfo_Differences(t *testing.T) {
 	require.NotContains(t, u, "groupName")
 	require.Equal(t, true, g["reachProtectionThreshold"])
 	require.Equal(t, false, u["reachProtectionThreshold"])
+	for _, host := range h["hosts"].([]any) { // only lists over HTTP have the derived fields
+		for _, key := range []string{"instanceHeartBeatInterval", "instanceHeartBeatTimeOut", "ipDeleteTimeout"} {
+			require.Contains(t, host, key)
+			delete(host.(map[string]any), key)
+		}
+		delete(host.(map[string]any), "instanceIdGenerator")
+	}
 	require.Equal(t, g["hosts"], h["hosts"])
 	require.Equal(t, g["hosts"], u["hosts"])
 	hosts := g["hosts"].([]any)
 	require.Equal(t, "10.0.0.1#8080#DEFAULT#DEFAULT_GROUP@@providers:com.example.Api:1.0:", hosts[0].(map[string]any)["instanceId"])
+}
+
+func TestServiceInfoHTTP_HasTheHeartbeatTimesOfEachInstance(t *testing.T) {
+	plain, own := naming.NewInstance("127.0.0.1", 1), naming.NewInstance("127.0.0.1", 2)
+	own.Metadata = map[string]string{naming.MetaBeatInterval: "1000", naming.MetaBeatTimeout: "4000", naming.MetaDeleteTimeout: "9000"}
+	type times struct{ InstanceHeartBeatInterval, InstanceHeartBeatTimeOut, IPDeleteTimeout int }
+	var list struct{ Hosts []times }
+	require.NoError(t, json.Unmarshal(wire.ServiceInfoHTTP(&naming.ServiceInfo{Hosts: []*naming.Instance{&plain, &own}}), &list))
+	require.Equal(t, []times{{5000, 15000, 30000}, {1000, 4000, 9000}}, list.Hosts)
 }
 
 func TestServiceInfo_EncodedOnce(t *testing.T) {

@@ -15,7 +15,7 @@ const largeDatagram = 1024
 // be below 2^53, since some clients read it as a double.
 func Datagram(seq uint64, info *naming.ServiceInfo) []byte {
 	shared := info.Encoding(slotUDP, func(s *naming.ServiceInfo) []byte {
-		return AppendString([]byte(`{"type":"dom","data":`), string(encodeServiceInfo(s, s.Key.Grouped(), false)))
+		return AppendString([]byte(`{"type":"dom","data":`), string(encodeServiceInfo(s, slotUDP)))
 	})
 	tail := append(strconv.AppendUint([]byte(`,"lastRefTime":`), seq, 10), '}')
 	if len(shared)+len(tail) < largeDatagram {
