@@ -53,7 +53,7 @@ var (
 	errRights    = &RefusedError{Text: "authorization failed!", Known: true}
 	errBusy      = &RefusedError{Text: "too many passwords to check: try again", Busy: true}
 	errGuesses   = &RefusedError{Text: "user not found! Too many wrong passwords came from this address: try again in a minute"}
-	errLocal     = &RefusedError{Text: "user not found! Without a login, this machine may only use services: run `rollcall` where it can read the data folder of the server (--data-dir), or log in"}
+	errLocal     = &RefusedError{Text: "user not found! Without a login, this machine may only use services and read the state of nodes: run `rollcall` where it can read the data folder of the server (--data-dir), or log in"}
 	errNoUsers   = &RefusedError{Text: "user not found! This server has no users yet, and serves only its own machine without a login: " +
 		"run `rollcall user add NAME` there, or start it with --anonymous write --anonymous-from ADDRESSES"}
 )
@@ -82,17 +82,24 @@ func (g *Guard) user(name, login string) *Caller {
 	}}
 }
 
+// origin classifies the sender of a request without a login.
+type origin struct {
+	trusted bool // Config.Anonymous applies to it
+	own     bool // it is a program on the machine of this node
+}
+
 // anonymous returns the caller of a request without a login. Its rights depend on the address.
-func (g *Guard) anonymous(trusted bool) *Caller {
+func (g *Guard) anonymous(o origin) *Caller {
 	return &Caller{changes: &g.changes, find: func() rights {
 		mode, r := g.cfg.Anonymous, rights{why: errLogin}
+		r.unguarded = o.own && mode != AnonymousNone && len(g.records(collectionUsers)) == 0
 		if g.ServesAnonymous() {
-			if mode, r.why = AnonymousWrite, errNoUsers; trusted {
+			if mode, r.why = AnonymousWrite, errNoUsers; o.trusted {
 				r.why = errLocal
 			}
 		}
 		switch {
-		case !trusted:
+		case !o.trusted:
 		case mode == AnonymousWrite:
 			r.add(RoleWriter, nil)
 		case mode == AnonymousRead:

@@ -79,9 +79,10 @@ type Guard struct {
 	log     *slog.Logger
 	changes atomic.Uint64 // of users, roles, secrets and keys
 
-	logins                 *lru.Cache[string, *Caller] // by token
-	passwords              *passwords
-	local, stranger, owner *Caller
+	logins    *lru.Cache[string, *Caller] // by token
+	passwords *passwords
+	nameless  map[origin]*Caller // callers without a login
+	owner     *Caller
 
 	report     report
 	refusals   *Refusals
@@ -109,7 +110,10 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 	}
 	g.logins, _ = lru.New[string, *Caller](maxLogins) // fails only for a size of 0
 	g.passwords = newPasswords()
-	g.local, g.stranger, g.owner = g.anonymous(true), g.anonymous(false), g.operator()
+	g.owner, g.nameless = g.operator(), make(map[origin]*Caller)
+	for _, o := range []origin{{}, {trusted: true}, {own: true}, {trusted: true, own: true}} {
+		g.nameless[o] = g.anonymous(o)
+	}
 	router.Listen(func(c consistency.ServiceChanged) {
 		switch c.Collection {
 		case collectionUsers, collectionRoles, collectionSecrets, collectionKeys:
@@ -140,10 +144,12 @@ func (g *Guard) Identify(ctx context.Context, c Credentials) *Caller {
 		return g.byToken(c.Token, c.From)
 	case c.Username != "":
 		return g.byPassword(ctx, c.Username, c.Password, c.From)
-	case (!c.Relayed || g.cfg.Anonymous != AnonymousAuto) && g.trusts(c.From):
-		return g.local
 	}
-	return g.stranger
+	trusted := (!c.Relayed || g.cfg.Anonymous != AnonymousAuto) && g.trusts(c.From)
+	// A node that is bound to one address gets the requests of its machine from that address. An
+	// operator who trusts neither it nor the loopback may have a proxy there.
+	own := !c.Relayed && g.isOwn(c.From) && (trusted || g.trusts("127.0.0.1:0"))
+	return g.nameless[origin{trusted, own}]
 }
 
 func (g *Guard) trusts(from string) bool {
@@ -246,7 +252,8 @@ func (g *Guard) ServesAnonymous() bool {
 
 // MayCreateAdmin reports whether a caller may create the first administrator.
 func (g *Guard) MayCreateAdmin(c *Caller) bool {
-	return c.May(Admin, naming.ServiceKey{}) || c == g.local && g.ServesAnonymous()
+	trusted := c == g.nameless[origin{trusted: true}] || c == g.nameless[origin{trusted: true, own: true}]
+	return c.May(Admin, naming.ServiceKey{}) || trusted && g.ServesAnonymous()
 }
 
 // Visible returns which services a list may show to a caller; nil: all.

@@ -103,7 +103,7 @@ func TestGuard_FirstStart(t *testing.T) {
 	require.Empty(t, g.with(t, Credentials{Token: "operator", From: "[::1]:5000"}))
 	require.NotEmpty(t, g.with(t, Credentials{Token: "operator"}), "from a stolen copy of the data folder")
 	local := g.Identify(t.Context(), Credentials{From: loopback})
-	for _, p := range []Permission{ReadOperator, WriteOperator, Admin, Member, ""} {
+	for _, p := range []Permission{WriteOperator, Admin, Member, ""} {
 		require.False(t, local.May(p, naming.ServiceKey{}), p)
 	}
 	require.True(t, g.MayCreateAdmin(local))
@@ -113,6 +113,44 @@ func TestGuard_FirstStart(t *testing.T) {
 	require.Equal(t, "user not found!", g.with(t, Credentials{From: loopback}))
 	require.Equal(t, "user not found!", g.with(t, Credentials{}))
 	require.False(t, g.MayCreateAdmin(local))
+}
+
+// Until the first user exists, the own machine and no other may read the state of the node.
+func TestGuard_FirstStart_OwnMachineReadsTheState(t *testing.T) {
+	const ownAddress = "10.0.0.1:5"
+	for name, c := range map[string]struct {
+		mode, trusted string
+		caller        Credentials
+		reads         bool
+	}{
+		"loopback":                {AnonymousAuto, "127.0.0.0/8", Credentials{From: loopback}, true},
+		"own address":             {AnonymousAuto, "127.0.0.0/8", Credentials{From: ownAddress}, true},
+		"anonymous read":          {AnonymousRead, "127.0.0.0/8", Credentials{From: loopback}, true},
+		"anonymous write":         {AnonymousWrite, "10.0.0.0/8", Credentials{From: ownAddress}, true},
+		"anonymous none":          {AnonymousNone, "127.0.0.0/8", Credentials{From: loopback}, false},
+		"loopback is not trusted": {AnonymousWrite, "10.0.0.0/8", Credentials{From: loopback}, false},
+		"other machine":           {AnonymousAuto, "127.0.0.0/8", Credentials{From: elsewhere}, false},
+		"trusted other machine":   {AnonymousAuto, "0.0.0.0/0", Credentials{From: elsewhere}, false},
+		"proxy":                   {AnonymousAuto, "127.0.0.0/8", Credentials{From: loopback, Relayed: true}, false},
+		"proxy, anonymous write":  {AnonymousWrite, "127.0.0.0/8", Credentials{From: loopback, Relayed: true}, false},
+		"wrong token":             {AnonymousAuto, "127.0.0.0/8", Credentials{From: loopback, Token: "x"}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := guarded(t, func(cfg *Config) {
+				cfg.Anonymous, cfg.AnonymousFrom = c.mode, []netip.Prefix{netip.MustParsePrefix(c.trusted)}
+			})
+			g.own.Store(&ownAddresses{map[netip.Addr]bool{netip.MustParseAddr("10.0.0.1"): true}, time.Now().Add(time.Hour)})
+			caller := g.Identify(t.Context(), c.caller)
+			may := func(p Permission) bool { return caller.May(p, naming.ServiceKey{}) }
+			require.Equal(t, []bool{c.reads, c.reads, false, false}, []bool{may(ReadOperator), may(ReadIDs), may(WriteOperator), may(Admin)})
+			if name == "own address" {
+				require.False(t, may(ReadService), "it is not in AnonymousFrom")
+				require.False(t, g.MayCreateAdmin(caller))
+			}
+			require.NoError(t, g.AddUser(t.Context(), "anna", ""))
+			require.Equal(t, []bool{false, false}, []bool{may(ReadOperator), may(ReadIDs)})
+		})
+	}
 }
 
 func TestGuard_Anonymous(t *testing.T) {

@@ -15,6 +15,7 @@ const (
 	ReadConfig    Permission = "configuration read"
 	WriteConfig   Permission = "configuration write"
 	ReadOperator  Permission = "operator read"  // see nodes, clients, connections, metrics
+	ReadIDs       Permission = "id read"        // see the generator of instance ids, which Nacos shows to no mere reader
 	WriteOperator Permission = "operator write" // change switches, log levels, connections
 	Admin         Permission = "admin"          // users, namespaces, backups, cluster membership
 	Member        Permission = "member"         // another node of the cluster

@@ -67,6 +67,7 @@ type rights struct {
 	change               uint64 // see Guard.changes
 	why                  *RefusedError
 	admin, operate, seen bool // seen: may read what operators read
+	unguarded            bool // the own machine before the first user: may read the state of the node
 	rules                []rule
 }
 
@@ -104,7 +105,9 @@ func (r *rights) allow(p Permission, k naming.ServiceKey) bool {
 	case ReadConfig, WriteConfig:
 		return slices.ContainsFunc(r.rules, func(x rule) bool { return x.covers(kindConfig, k, p == WriteConfig) })
 	case ReadOperator:
-		return r.seen
+		return r.seen || r.unguarded
+	case ReadIDs:
+		return r.operate || r.unguarded
 	case WriteOperator:
 		return r.operate
 	case Admin:

@@ -72,6 +72,35 @@ func TestRoutes_DenyByDefault(t *testing.T) {
 	require.Less(t, open, 60, "open routes: each gives strangers no more than the state of the node")
 }
 
+// Until the first user exists, the own machine reads the state of the node, but no accounts and no
+// backup, and it changes nothing that an operator changes.
+func TestRoutes_FirstStart(t *testing.T) {
+	n := open(t, Config{ShutdownTimeout: wait}, operator{})
+	n.Server.guard = access.New(access.Config{
+		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
+	}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil)
+	require.NoError(t, n.Start())
+	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	for path, entries := range n.paths() {
+		for method, e := range entries {
+			if request := method + " " + strings.NewReplacer("{", "", "}", "").Replace(path); e.permission == access.Admin || e.permission == access.WriteOperator {
+				require.Equal(t, 403, n.do(t, request, nil, nil).status, request)
+			}
+		}
+	}
+	state := []string{
+		"GET /metrics", "GET /nacos/v2/ns/client/list", "GET /nacos/v1/ns/operator/metrics?onlyStatus=false", "GET /nacos/v1/core/ops/idInfo",
+	}
+	for _, request := range state {
+		require.Equal(t, 200, n.do(t, request, nil, nil).status, request)
+		require.Equal(t, 403, n.do(t, request, http.Header{"X-Forwarded-For": {"10.0.0.1"}}, nil).status, request)
+	}
+	require.NoError(t, n.Server.guard.AddUser(t.Context(), "anna", ""))
+	for _, request := range state {
+		require.Equal(t, 403, n.do(t, request, nil, nil).status, request)
+	}
+}
+
 // What a user may not read does not appear in any list, count or error text.
 func TestRoutes_ShowOnlyWhatIsAllowed(t *testing.T) {
 	n, token := guarded(t)

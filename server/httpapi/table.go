@@ -356,12 +356,12 @@ func (s *Server) table() []group {
 			{"POST", "cluster/report", operate, refuseReport, "Between nodes of Nacos: refused", ""},
 			{"POST", "cluster/switch/lookup", operate, refuseLookup, "Choose how nodes find each other: refused, gossip does that", "type!"},
 			{"POST", "cluster/server/leave", operate, refuseLeave, "Let nodes leave: refused, see rollcall node leave", ""},
-			{"GET", "ops/idInfo", operate, s.ids, "State of the generator of instance ids", ""},
+			{"GET", "ops/idInfo", access.ReadIDs, s.ids, "State of the generator of instance ids", ""},
 			{"PUT", "ops/log", operate, s.setCoreLogLevel, "Set the level of a log on this node", ""},
 		}},
 		{restV2, "/nacos/v2/core/", []route{
 			{"DELETE", "cluster/nodes", operate, refuseLeave, "Let nodes leave: refused, see rollcall node leave", "addresses"},
-			{"GET", "ops/ids", operate, s.ids, "State of the generator of instance ids", ""},
+			{"GET", "ops/ids", access.ReadIDs, s.ids, "State of the generator of instance ids", ""},
 			{"PUT", "ops/log", operate, s.setCoreLogLevel, "Set the level of a log on this node", ""},
 		}},
 		{fieldV2, "/nacos/v2/core/ /nacos/v3/admin/core/", []route{
@@ -375,7 +375,7 @@ func (s *Server) table() []group {
 			{"POST", "ops/raft", operate, refuseRaft, "Commands for Nacos's Raft: refused, see rollcall node", ""},
 		}},
 		{fieldV2, "/nacos/v3/admin/core/", []route{
-			{"GET", "ops/ids", operate, s.ids, "State of the generator of instance ids", ""},
+			{"GET", "ops/ids", access.ReadIDs, s.ids, "State of the generator of instance ids", ""},
 			{"PUT", "ops/log", operate, s.setCoreLogLevel, "Set the level of a log on this node", ""},
 		}},
 
