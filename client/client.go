@@ -52,6 +52,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}
+	cfg = cfg.withDeprecated()
 	servers, err := newServerList(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)

@@ -100,17 +100,29 @@ type Config struct {
 	BeatInterval, PollInterval time.Duration
 	// UDPPushes requests pushes over UDP (ModeHTTP).
 	UDPPushes bool
+
+	// Hold is the former name of GracePeriod. It counts if it was changed and GracePeriod was not.
+	//
+	// Deprecated: Use GracePeriod.
+	Hold time.Duration
+	// FailoverInterval is the time between two checks of the failover switch; 0: HealthInterval.
+	//
+	// Deprecated: Use HealthInterval.
+	FailoverInterval time.Duration
+
+	initialGrace time.Duration // of Hold and GracePeriod, before the caller changed them
 }
 
 // DefaultConfig returns the configuration for one server on this machine.
 func DefaultConfig() Config {
+	const grace = 2 * time.Second
 	return Config{
 		Servers: []string{"127.0.0.1:8848"}, Namespace: naming.DefaultNamespace,
 		GRPCOffset:  1000,
 		ConnectWait: 3 * time.Second, ConnectTimeout: 3 * time.Second, CallTimeout: 3 * time.Second,
 		HealthInterval: 5 * time.Second, HealthTimeout: 3 * time.Second,
 		BackoffMin: 50 * time.Millisecond, BackoffMax: 2 * time.Second,
-		GracePeriod: 2 * time.Second, CloseTimeout: 5 * time.Second,
+		GracePeriod: grace, Hold: grace, initialGrace: grace, CloseTimeout: 5 * time.Second,
 		Calls: 16, Callbacks: 4,
 		BeatInterval: naming.DefaultBeatInterval, PollInterval: time.Second, UDPPushes: true,
 	}
@@ -173,5 +185,5 @@ func (c Config) Validate() error {
 	if c.LoadCacheAtStart && c.CacheDir == "" {
 		bad("LoadCacheAtStart needs CacheDir: set it to the folder of the cache")
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, c.validateDeprecated())...)
 }

@@ -43,7 +43,7 @@ func (f *failover) close() {
 }
 
 func (f *failover) run() {
-	ticker := time.NewTicker(f.cfg.HealthInterval)
+	ticker := time.NewTicker(f.cfg.failoverInterval())
 	defer ticker.Stop()
 	for {
 		select {

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"container/heap"
 	"runtime"
 	"sync"
@@ -43,12 +44,12 @@ func (s *schedule) changed(t *topic, now time.Time) {
 }
 
 // finish ends a fan-out, and schedules the next one if the service has changed meanwhile.
-func (s *schedule) finish(f *fanOut) {
+func (s *schedule) finish(f *fanOut, limit time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := &f.topic.pacing
 	p.running = false
-	p.budget.spend(f.began, min(f.rest, maxRest))
+	p.budget.spend(f.began, min(f.rest, limit))
 	if !p.changed.IsZero() {
 		heap.Push(&s.merge, f.topic)
 	}
@@ -146,7 +147,7 @@ func (e *Engine) dispatch() {
 			if len(f.todo) > 0 {
 				running = append(running, f)
 			} else {
-				e.schedule.finish(f)
+				e.schedule.finish(f, cmp.Or(e.cfg.Max, maxRest))
 			}
 			e.schedule.wake() // w.next is out of date
 		}

@@ -15,7 +15,8 @@ import (
 )
 
 // Config is the configuration of a node. The doc tags are the help texts of the flags and of
-// docs/configuration.md. The koanf tags name flags, environment variables and YAML keys.
+// docs/configuration.md. The koanf tags name flags, environment variables and YAML keys. A
+// field with a successor tag is deprecated: its doc tag is part of the warning.
 type Config struct {
 	Node    string `koanf:"node" doc:"name of this node, unique in the cluster; empty: the host name"`
 	DataDir string `koanf:"data-dir" doc:"folder for persistent data, created if it does not exist"`
@@ -77,6 +78,16 @@ type Config struct {
 	AppConfigLimit int `koanf:"appconfig-limit" doc:"maximum size of all configurations that applications store here, in MB"`
 
 	Push push.Config `koanf:"push"`
+
+	// GossipKey has keys of 16, 24 or 32 bytes in base64, separated by commas. In a cluster without
+	// SecretFile they take the place of its lines.
+	//
+	// Deprecated: Use SecretFile.
+	GossipKey string `koanf:"gossip-key" successor:"secret-file" doc:"in a cluster without secret-file its keys are the secret"`
+	// GraceSilent is the grace period of a node that only does not answer; 0: six times Grace.
+	//
+	// Deprecated: Use Grace.
+	GraceSilent time.Duration `koanf:"grace-silent" successor:"grace" doc:"it replaces six times grace for a node that only does not answer"`
 }
 
 // Values of Config.Auth.
@@ -204,7 +215,7 @@ func (c Config) Validate() error {
 	if c.clustered() && c.Port == 0 {
 		bad("port is 0: a node with others needs ports that they can know")
 	}
-	if c.clustered() && c.SecretFile == "" && !c.InsecurePeers && !c.onThisMachine() {
+	if c.clustered() && c.SecretFile == "" && c.GossipKey == "" && !c.InsecurePeers && !c.onThisMachine() {
 		bad("secret-file is empty, and this node has others on other machines: make a secret with `rollcall secret new --file secret`, " +
 			"copy the file to every node, and start each with --secret-file secret. In a network that only the nodes can reach, --insecure-peers does without")
 	}
@@ -272,5 +283,5 @@ func (c Config) Validate() error {
 	if err := c.Push.Validate(); err != nil {
 		errs = append(errs, err)
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, c.validateDeprecated()...)...)
 }

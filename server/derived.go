@@ -77,7 +77,7 @@ func (c Config) members(network *peernet.Network, raftID, version string, boot u
 
 func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Members, persistent *raftstore.Store, log *slog.Logger, metrics prometheus.Registerer) distro.Config {
 	return distro.Config{
-		Node: c.Node, Boot: boot, Members: members, BootFile: c.bootFile(), File: filepath.Join(c.DataDir, "instances"), Grace: c.Grace,
+		Node: c.Node, Boot: boot, Members: members, BootFile: c.bootFile(), File: filepath.Join(c.DataDir, "instances"), Grace: c.Grace, SilentGrace: c.GraceSilent,
 		Contact: func() bool { return peers.HasLeader(persistent) },
 		Refused: func(ctx context.Context, m distro.Member) bool {
 			conn, err := network.Dial(ctx, net.JoinHostPort(m.IP, strconv.Itoa(m.PeerPort)), m.ID)

@@ -28,6 +28,7 @@ const secretInterval = 5 * time.Second
 type secrets struct {
 	file, own  string // paths; file may be empty
 	standalone bool
+	keys       []byte // of --gossip-key, in place of the file of a cluster; nil: none
 	network    *peernet.Network
 	log        *slog.Logger
 	content    []byte
@@ -36,7 +37,9 @@ type secrets struct {
 }
 
 func newSecrets(cfg Config, network *peernet.Network, log *slog.Logger) *secrets {
+	keys, _ := cfg.gossipSecrets() // Validate has read them
 	return &secrets{
+		keys: keys,
 		file: cfg.SecretFile, own: filepath.Join(cfg.DataDir, "secret"), standalone: !cfg.clustered(), network: network, log: log, stopCh: make(chan struct{}),
 	}
 }
@@ -58,6 +61,8 @@ func (s *secrets) read() (changed bool, err error) {
 		if content, err = os.ReadFile(s.file); err != nil {
 			return false, fmt.Errorf("secret-file: %w", err)
 		}
+	case !s.standalone && s.keys != nil:
+		content = s.keys
 	case !s.standalone:
 		content = []byte("insecure")
 	}

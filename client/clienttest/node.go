@@ -29,6 +29,7 @@ import (
 // a t fail the test on an error.
 type Node struct {
 	cfg  server.Config
+	log  *slog.Logger
 	port int
 	tls  *tls.Config
 	gate *gateway
@@ -62,7 +63,7 @@ const grpcOffset = 1000
 // Start starts a node, which stops at the end of the test. It blocks until the node is ready.
 func Start(t testing.TB, options ...Option) *Node {
 	t.Helper()
-	n := &Node{cfg: server.DefaultConfig()}
+	n := &Node{cfg: server.DefaultConfig(), log: slog.New(slog.DiscardHandler)}
 	n.cfg.Grace = n.cfg.Linger // so that tests wait less for the removal of lost clients
 	n.cfg.Auth = "observe"     // clients need no user
 	for _, o := range options {
@@ -161,9 +162,9 @@ func (n *Node) Stop(t testing.TB) {
 func (n *Node) Restart(t testing.TB) {
 	t.Helper()
 	n.Stop(t)
-	node, err := server.New(n.cfg, "clienttest", slog.New(slog.DiscardHandler))
+	node, err := server.New(n.cfg, "clienttest", n.log)
 	for tries := 1; err != nil && tries < portTries && errors.Is(err, syscall.EADDRINUSE); tries++ {
-		node, err = server.New(n.cfg, "clienttest", slog.New(slog.DiscardHandler)) // a port may be free for TCP only
+		node, err = server.New(n.cfg, "clienttest", n.log) // a port may be free for TCP only
 	}
 	require.NoError(t, err)
 	if err := node.Start(); err != nil {

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -26,6 +27,8 @@ type Config struct {
 	// frozen server, 3 s until it registers again, and a reserve. It is also the longest
 	// wait for a sync round. A node that only does not answer has silentGraces of it.
 	Grace time.Duration
+	// SilentGrace, unless it is 0, is the grace period of a node that only does not answer.
+	SilentGrace time.Duration
 
 	// What the core finds out about clients. The functions must not call the core.
 
@@ -275,7 +278,7 @@ func (c *Core) died(o Origin, why Death) {
 		return
 	}
 	if l.alive {
-		l.alive, l.lostAt, l.deadline, l.why = false, c.now, c.now.Add(silentGraces*c.cfg.Grace), min(why, Silent)
+		l.alive, l.lostAt, l.deadline, l.why = false, c.now, c.now.Add(cmp.Or(c.cfg.SilentGrace, silentGraces*c.cfg.Grace)), min(why, Silent)
 	}
 	if why > max(l.why, Silent) {
 		l.why = why
