@@ -146,6 +146,14 @@ func (c *Admin) Deregister(ctx context.Context, svc naming.ServiceKey, k naming.
 	return c.call(ctx, http.MethodDelete, "/rollcall/v1/instance", q, nil)
 }
 
+// DeregisterInstance removes an instance that was registered over HTTP, if it is of the kind that
+// i.Ephemeral names. An unknown instance is no error. Nacos supports it, too.
+func (c *Admin) DeregisterInstance(ctx context.Context, svc naming.ServiceKey, i naming.Instance) error {
+	q := serviceQuery(svc)
+	setInstance(q, i)
+	return c.call(ctx, http.MethodDelete, "/nacos"+pathInstance, q, nil)
+}
+
 // Beat sends a heartbeat for an ephemeral instance, which also registers an unknown one. It
 // returns the time until the next heartbeat.
 func (c *Admin) Beat(ctx context.Context, svc naming.ServiceKey, i naming.Instance) (time.Duration, error) {

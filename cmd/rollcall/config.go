@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/knadh/koanf/parsers/yaml"
-	"github.com/knadh/koanf/providers/confmap"
 	"github.com/knadh/koanf/providers/env/v2"
 	"github.com/knadh/koanf/providers/file"
 	"github.com/knadh/koanf/providers/posflag"
@@ -25,8 +24,9 @@ import (
 // setting is one value of the configuration. The name of its flag has hyphens for the dots of
 // the key, and its environment variable is in capitals with underscores.
 type setting struct {
-	key, doc string
-	def      any
+	key, doc  string
+	def       any
+	successor string // flag that replaces a deprecated setting; empty: it is not deprecated
 }
 
 const envPrefix = "ROLLCALL_"
@@ -37,8 +37,13 @@ func (s setting) env() string {
 	return envPrefix + strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(s.key))
 }
 
-// settings returns all settings in the order of the fields of server.Config.
-func settings() []setting { return settingsOf("", reflect.ValueOf(server.DefaultConfig())) }
+// accepted returns all settings in the order of the fields of server.Config.
+func accepted() []setting { return settingsOf("", reflect.ValueOf(server.DefaultConfig())) }
+
+// settings returns the settings that are not deprecated.
+func settings() []setting {
+	return slices.DeleteFunc(accepted(), func(s setting) bool { return s.successor != "" })
+}
 
 func settingsOf(prefix string, v reflect.Value) []setting {
 	var out []setting
@@ -49,7 +54,7 @@ func settingsOf(prefix string, v reflect.Value) []setting {
 			out = append(out, settingsOf(key+".", v.Field(n))...)
 			continue
 		}
-		out = append(out, setting{key, field.Tag.Get("doc"), v.Field(n).Interface()})
+		out = append(out, setting{key, field.Tag.Get("doc"), v.Field(n).Interface(), field.Tag.Get("successor")})
 	}
 	return out
 }
@@ -57,7 +62,7 @@ func settingsOf(prefix string, v reflect.Value) []setting {
 // addSettings adds a flag for each setting.
 func addSettings(flags *pflag.FlagSet) {
 	flags.String("config", "", "YAML file with settings")
-	for _, s := range settings() {
+	for _, s := range accepted() {
 		switch def := s.def.(type) {
 		case string:
 			flags.String(s.flag(), def, s.doc)
@@ -68,6 +73,7 @@ func addSettings(flags *pflag.FlagSet) {
 		case time.Duration:
 			flags.Duration(s.flag(), def, s.doc)
 		}
+		flags.Lookup(s.flag()).Hidden = s.successor != ""
 	}
 }
 
@@ -84,20 +90,28 @@ func foreign(name, value string) bool {
 }
 
 // loadConfig reads the configuration. Flags override environment variables, which override the
-// file, which overrides defaults. An unknown key is an error.
-func loadConfig(flags *pflag.FlagSet) (server.Config, error) {
-	cfg := server.DefaultConfig()
+// file, which overrides defaults. An unknown key is an error, a deprecated one a warning.
+func loadConfig(flags *pflag.FlagSet) (cfg server.Config, warnings []string, err error) {
+	cfg = server.DefaultConfig()
+	given, err := givenSettings(flags)
+	if err != nil {
+		return cfg, nil, err
+	}
+	if err := given.Unmarshal("", &cfg); err != nil {
+		return cfg, nil, fmt.Errorf("configuration: %w", err)
+	}
+	warnings = applyDeprecated(&cfg, given.Exists)
+	return cfg, warnings, cfg.Validate()
+}
+
+// givenSettings returns the values of the file, the environment and the flags, without defaults.
+func givenSettings(flags *pflag.FlagSet) (*koanf.Koanf, error) {
 	k := koanf.New(".")
 	known := make(map[string]bool)
 	byFlag, byEnv := make(map[string]string), make(map[string]string)
-	defaults := make(map[string]any)
-	for _, s := range settings() {
+	for _, s := range accepted() {
 		known[s.key] = true
 		byFlag[s.flag()], byEnv[s.env()] = s.key, s.key
-		defaults[s.key] = s.def
-	}
-	if err := k.Load(confmap.Provider(defaults, "."), nil); err != nil {
-		return cfg, err
 	}
 	path, _ := flags.GetString("config")
 	if path == "" {
@@ -105,11 +119,11 @@ func loadConfig(flags *pflag.FlagSet) (server.Config, error) {
 	}
 	if path != "" {
 		if err := k.Load(file.Provider(path), yaml.Parser()); err != nil {
-			return cfg, fmt.Errorf("read %s: %w", path, err)
+			return nil, fmt.Errorf("read %s: %w", path, err)
 		}
 		for _, key := range k.Keys() {
 			if !known[key] {
-				return cfg, fmt.Errorf("%s has the unknown key %q; `rollcall config defaults` lists all keys", path, key)
+				return nil, fmt.Errorf("%s has the unknown key %q; `rollcall config defaults` lists all keys", path, key)
 			}
 		}
 	}
@@ -125,22 +139,19 @@ func loadConfig(flags *pflag.FlagSet) (server.Config, error) {
 		return "", nil
 	}}), nil)
 	if err != nil {
-		return cfg, err
+		return nil, err
 	}
 	if len(unknown) > 0 {
 		slices.Sort(unknown)
-		return cfg, fmt.Errorf("unknown settings in the environment: %s; `rollcall config defaults` lists all names", strings.Join(unknown, ", "))
+		return nil, fmt.Errorf("unknown settings in the environment: %s; `rollcall config defaults` lists all names", strings.Join(unknown, ", "))
 	}
 	err = k.Load(posflag.ProviderWithFlag(flags, ".", k, func(f *pflag.Flag) (string, any) {
+		if !f.Changed {
+			return "", nil
+		}
 		return byFlag[f.Name], posflag.FlagVal(flags, f)
 	}), nil)
-	if err != nil {
-		return cfg, err
-	}
-	if err := k.Unmarshal("", &cfg); err != nil {
-		return cfg, fmt.Errorf("configuration: %w", err)
-	}
-	return cfg, cfg.Validate()
+	return k, err
 }
 
 func newConfig() *cobra.Command {
@@ -150,7 +161,11 @@ func newConfig() *cobra.Command {
 		Short: "Validate the settings for `rollcall server`",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if _, err := loadConfig(c.Flags()); err != nil {
+			_, warnings, err := loadConfig(c.Flags())
+			for _, text := range warnings {
+				c.PrintErrln("warning:", text)
+			}
+			if err != nil {
 				return err
 			}
 			c.Println("ok")
@@ -187,7 +202,8 @@ func settingsMarkdown() string {
 	var b strings.Builder
 	b.WriteString("# Configuration\n\n`rollcall config defaults --markdown` generates this page.\n\n" +
 		"Flags override environment variables, which override the YAML file of `--config` (or `ROLLCALL_CONFIG`). " +
-		"An unknown key or variable is an error. Durations have units, such as `500ms`, `10s`, `1m`.\n\n" +
+		"An unknown key or variable is an error. Durations have units, such as `500ms`, `10s`, `1m`. " +
+		"[upgrade.md](upgrade.md#replace-deprecated-settings) lists the deprecated settings.\n\n" +
 		"| YAML key | flag | environment | default | meaning |\n|---|---|---|---|---|\n")
 	for _, s := range settings() {
 		def := fmt.Sprint(s.def)

@@ -24,7 +24,8 @@ func load(t *testing.T, file string, args ...string) (server.Config, error) {
 		args = append(args, "--config", path)
 	}
 	require.NoError(t, flags.Parse(args))
-	return loadConfig(flags)
+	cfg, _, err := loadConfig(flags)
+	return cfg, err
 }
 
 func TestLoadConfig_DefaultsAreThoseOfTheServer(t *testing.T) {
@@ -110,7 +111,7 @@ func TestLoadConfig_IgnoresVariablesOfOrchestrators(t *testing.T) {
 
 func TestSettings_AreDocumentedAndUnique(t *testing.T) {
 	seen := make(map[string]bool)
-	for _, s := range settings() {
+	for _, s := range accepted() {
 		require.NotEmpty(t, s.doc, s.key)
 		require.False(t, seen[s.flag()], "%s twice", s.flag())
 		seen[s.flag()] = true

@@ -27,11 +27,11 @@ It remains a member of the cluster and can return, unless --leave-on-stop is set
 node leave" removes it permanently.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			cfg, err := loadConfig(c.Flags())
+			cfg, warnings, err := loadConfig(c.Flags())
 			if err != nil {
 				return err
 			}
-			return serve(c.Context(), cfg)
+			return serve(c.Context(), cfg, warnings)
 		},
 	}
 	addSettings(c.Flags())
@@ -39,10 +39,13 @@ node leave" removes it permanently.`,
 }
 
 // serve runs a node until ctx ends.
-func serve(ctx context.Context, cfg server.Config) error {
+func serve(ctx context.Context, cfg server.Config, warnings []string) error {
 	log, err := newLogger(cfg.LogLevel, cfg.LogFormat)
 	if err != nil {
 		return err
+	}
+	for _, text := range warnings {
+		log.Warn("deprecated setting", "advice", text)
 	}
 	limitMemory(log)
 	node, err := server.New(cfg, versionText(), log)

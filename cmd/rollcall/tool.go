@@ -253,7 +253,13 @@ still sends heartbeats registers it again.`,
 			if err != nil {
 				return err
 			}
-			if err := cl.Deregister(c.Context(), svc, i.Key()); err != nil {
+			if c.Flags().Changed("ephemeral") {
+				c.PrintErrln("warning:", ephemeralWarning)
+				err = cl.DeregisterInstance(c.Context(), svc, i)
+			} else {
+				err = cl.Deregister(c.Context(), svc, i.Key())
+			}
+			if err != nil {
 				return err
 			}
 			c.Println("deregistered", i.Key().Address(), "from", svc.Grouped())
@@ -268,6 +274,8 @@ still sends heartbeats registers it again.`,
 		_ = c.MarkFlagRequired("ip")
 		_ = c.MarkFlagRequired("port")
 	}
+	deregister.Flags().BoolVar(&i.Ephemeral, "ephemeral", true, ephemeralWarning)
+	_ = deregister.Flags().MarkHidden("ephemeral") // MarkDeprecated would warn on standard output
 	register.Flags().BoolVar(&i.Ephemeral, "ephemeral", true, "the instance expires without heartbeats; false: it remains until it is deregistered")
 	register.Flags().Float64Var(&i.Weight, "weight", 1, "share of the traffic, 0 to 10000")
 	register.Flags().StringArrayVar(&metadata, "metadata", nil, "key=value; can be repeated")
