@@ -1,8 +1,9 @@
-//nolint:staticcheck // this file is a program for the API of the first release, and compiles with it
 package client_test
 
 import (
+	"bytes"
 	"encoding/json"
+	"io"
 	"log/slog"
 	"net/http"
 	"os"
@@ -18,9 +19,12 @@ import (
 	"rollcall/server"
 )
 
+// This file is a program for the API of the first release: it compiles and passes there, too.
+
 var (
 	_ func(*server.Registry) naming.Counts = (*server.Registry).Counts
 	_                                      = naming.Connection{ID: "1", Labels: map[string]string{}}
+	_                                      = naming.NodeState{Holds: []naming.Holding{{Node: "n1"}}, DifferingBuckets: 1}
 	_                                      = naming.PushState{Succeeded: 1, MaxMs: 2}
 )
 
@@ -60,17 +64,16 @@ func TestFirstRelease_Client(t *testing.T) {
 	require.NoError(t, os.Rename(filepath.Join(dir, "switch"), filepath.Join(folder, "00-00---000-VIPSRV_FAILOVER_SWITCH-000---00-00")))
 	selects(2)
 
-	call := func(method, path string, body *http.Response) *http.Response {
-		r, err := http.NewRequestWithContext(t.Context(), method, "http://"+node.Addr()+path, nil)
+	call := func(method, path string, body []byte) []byte {
+		r, err := http.NewRequestWithContext(t.Context(), method, "http://"+node.Addr()+path, bytes.NewReader(body))
 		require.NoError(t, err)
-		if body != nil {
-			r.Body = body.Body
-		}
 		answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(r)
 		require.NoError(t, err)
-		t.Cleanup(func() { _ = answer.Body.Close() })
-		require.Equal(t, http.StatusOK, answer.StatusCode)
-		return answer
+		defer answer.Body.Close()
+		text, err := io.ReadAll(answer.Body)
+		require.NoError(t, err)
+		require.Equal(t, http.StatusOK, answer.StatusCode, "%s", text)
+		return text
 	}
 	var answers struct {
 		CacheMillis int
@@ -79,16 +82,15 @@ func TestFirstRelease_Client(t *testing.T) {
 		Change      naming.BackupChange
 	}
 	call(http.MethodPost, "/nacos/v1/ns/service?serviceName=kept", nil)
-	for _, answer := range []*http.Response{
+	for _, answer := range [][]byte{
 		call(http.MethodGet, "/nacos/v1/ns/instance/list?serviceName=orders", nil),
 		call(http.MethodGet, "/rollcall/v1/nodes", nil),
 		call(http.MethodPost, "/rollcall/v1/snapshot?dryRun=true", call(http.MethodGet, "/rollcall/v1/snapshot", nil)),
 	} {
-		require.NoError(t, json.NewDecoder(answer.Body).Decode(&answers))
+		require.NoError(t, json.Unmarshal(answer, &answers))
 	}
 	require.Equal(t, 7000, answers.CacheMillis)
 	require.Equal(t, "clienttest", answers.Nodes[0].Name)
-	require.IsType(t, []naming.Holding{}, answers.Nodes[0].Holds)
 	require.Equal(t, 1, answers.Snapshot.Settings)
 	require.Positive(t, answers.Change.Unchanged)
 }

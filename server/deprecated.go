@@ -31,7 +31,7 @@ func (c Config) validateDeprecated() (errs []error) {
 	if c.GraceSilent != 0 && (c.GraceSilent < c.Grace || c.GraceSilent > maxGraceSilent) {
 		errs = append(errs, fmt.Errorf("grace-silent is %v: it must be from grace (%v) to %v; without it, it is six times grace", c.GraceSilent, c.Grace, maxGraceSilent))
 	}
-	if quiet, most := c.Push.Quiet, c.Push.Max; quiet < 0 || most < 0 { //nolint:staticcheck // they are still accepted
+	if quiet, most := c.Push.Quiet, c.Push.Max; quiet < 0 || most < 0 {
 		errs = append(errs, fmt.Errorf("push.quiet is %v and push.max is %v: they must not be negative; remove them and set push.cpu", quiet, most))
 	}
 	return errs

@@ -28,7 +28,7 @@ func TestConfig_DeprecatedSettings(t *testing.T) {
 		"grace-silent":         {func(c *Config) { c.GraceSilent = time.Minute }, ""},
 		"below grace":          {func(c *Config) { c.GraceSilent = time.Second }, "grace-silent is 1s: it must be from grace (30s) to 10m0s"},
 		"above the limit":      {func(c *Config) { c.GraceSilent = time.Hour }, "grace-silent is 1h0m0s"},
-		"push.max":             {func(c *Config) { c.Push.Max = -1 }, "push.max is -1ns"}, //nolint:staticcheck // under test
+		"push.max":             {func(c *Config) { c.Push.Max = -1 }, "push.max is -1ns"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := DefaultConfig()

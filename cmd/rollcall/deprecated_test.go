@@ -64,16 +64,19 @@ func TestDeprecatedSettings_WarnAndAreNotListed(t *testing.T) {
 }
 
 func TestDeprecatedSettings_SelectTheFormerBootstrapExpect(t *testing.T) {
-	for args, want := range map[string]int{
-		"--join 127.0.0.1:1":                                    0,
-		"--push-max 1s":                                         0,
-		"--join 127.0.0.1:1 --push-max 1s":                      1,
-		"--join 127.0.0.1:1 --push-max 1s --bootstrap-expect 0": 0,
-		"--join 127.0.0.1:1 --push-max 1s --bootstrap-expect 3": 3,
+	for _, c := range []struct {
+		args string
+		want int
+	}{
+		{"--join 127.0.0.1:1", 0},
+		{"--push-max 1s", 0},
+		{"--join 127.0.0.1:1 --push-max 1s", 1},
+		{"--join 127.0.0.1:1 --push-max 1s --bootstrap-expect 0", 0},
+		{"--join 127.0.0.1:1 --push-max 1s --bootstrap-expect 3", 3},
 	} {
-		cfg, err := load(t, "bind: 127.0.0.1", strings.Fields(args)...)
+		cfg, err := load(t, "bind: 127.0.0.1", strings.Fields(c.args)...)
 		require.NoError(t, err)
-		require.Equal(t, want, cfg.BootstrapExpect, args)
+		require.Equal(t, c.want, cfg.BootstrapExpect, c.args)
 	}
 }
 
