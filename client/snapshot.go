@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"rollcall/server/wire"
 )
@@ -33,7 +35,25 @@ func (c *Admin) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) error
 // the snapshot and the changes; with dryRun it changes nothing. It blocks until the data is
 // restored.
 func (c *Admin) RestoreSnapshot(ctx context.Context, r io.Reader, dryRun bool) (done wire.Restored, err error) {
-	answer, err := c.stream(ctx, http.MethodPost, pathSnapshot, url.Values{"dryRun": {strconv.FormatBool(dryRun)}}, r)
+	return c.RestoreSnapshotWith(ctx, r, wire.RestoreOptions{DryRun: dryRun})
+}
+
+// RestoreSnapshotWith is [Admin.RestoreSnapshot] for a snapshot that may be sealed with another secret than
+// that of the cluster. The secrets are sent in a header: use TLS, or a node on this machine.
+func (c *Admin) RestoreSnapshotWith(ctx context.Context, r io.Reader, o wire.RestoreOptions) (done wire.Restored, err error) {
+	q, header := url.Values{"dryRun": {strconv.FormatBool(o.DryRun)}}, make(http.Header)
+	if o.WithoutSealed {
+		q.Set("withoutSealed", "true")
+	}
+	if o.SecretFile != nil {
+		header.Set(wire.BackupSecretHeader, secretLines(o.SecretFile))
+	}
+	if o.WithoutSealed || o.SecretFile != nil {
+		if err := c.opensBackups(ctx); err != nil {
+			return done, err
+		}
+	}
+	answer, err := c.streamWith(ctx, http.MethodPost, pathSnapshot, q, header, r)
 	if err != nil {
 		return done, err
 	}
@@ -44,15 +64,42 @@ func (c *Admin) RestoreSnapshot(ctx context.Context, r io.Reader, dryRun bool) (
 	return done, nil
 }
 
+// secretLines returns the lines of a secret file without its comments, separated by commas.
+func secretLines(file []byte) string {
+	var lines []string
+	for line := range strings.Lines(strings.TrimPrefix(string(file), "\uFEFF")) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines, ",")
+}
+
+// opensBackups returns an error for a server that would ignore the options, and restore data that it cannot read.
+func (c *Admin) opensBackups(ctx context.Context) error {
+	nodes, err := c.Nodes(ctx)
+	for _, n := range nodes {
+		if n.Self && len(n.Secrets) == 0 {
+			return fmt.Errorf("%s has version %s, which restores only backups with its own secret: upgrade it, or use another node", c.base.Host, n.Version)
+		}
+	}
+	return err
+}
+
 // stream makes a call and leaves its answer to the caller, without the time limit of other calls. The caller
 // closes the body.
 func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, body io.Reader) (*http.Response, error) {
+	return c.streamWith(ctx, method, path, q, nil, body)
+}
+
+func (c *Admin) streamWith(ctx context.Context, method, path string, q url.Values, header http.Header, body io.Reader) (*http.Response, error) {
 	u := c.base.JoinPath(path)
 	u.RawQuery = q.Encode()
 	r, err := http.NewRequestWithContext(ctx, method, u.String(), body)
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(r.Header, header)
 	r.Header.Set("User-Agent", c.agent)
 	authorize(r, c.token)
 	if body != nil {

@@ -21,5 +21,6 @@
 // # Goroutines
 //
 //   - With --pprof, one serves profiles; net/http adds its own for the connections.
+//   - One reads the secret file again, and one logs the faults of the node.
 //   - All others belong to the parts; see their documentation.
 package server

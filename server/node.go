@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"os"
@@ -28,7 +27,6 @@ import (
 	"rollcall/server/peers"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
-	"rollcall/server/wire"
 )
 
 // Node is one node of the registry. Use [New].
@@ -106,7 +104,6 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	if _, err := secrets.read(); err != nil {
 		return n, err
 	}
-	n.add("secrets", secrets.start, secrets.close)
 	var cluster *peers.Cluster // nil on a standalone node
 	if n.persistent, err = raftstore.New(cfg.raft(network, n.log, metrics)); err != nil {
 		if op := (*net.OpError)(nil); errors.As(err, &op) {
@@ -120,6 +117,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		}
 		return n.persistent.Start(cluster)
 	}, n.persistent.Close)
+	n.add("secret", func() error { return secrets.create(n.persistent) }, func() error { return nil })
 	boot, err := distro.NextBoot(cfg.bootFile())
 	if err != nil {
 		return n, err
@@ -183,10 +181,15 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	}
 	configs := appconfig.New(router, guard, int64(cfg.AppConfigLimit)<<20, n.log, metrics)
 	persistent.Listen(configs.Changed)
+	persistent.Listen(func(c consistency.ServiceChanged) { // after the guard's listener
+		if c.Collection == access.CollectionKeys {
+			configs.Reload()
+		}
+	})
 	clients := grpcapi.New(cfg.grpc(tls), n.grpc, n.registry, engine, configs, guard, n.log, metrics)
 	nodes := &peers.Operator{
 		Version: version, Address: cfg.address(), Persistent: n.persistent, Ephemeral: ephemeral, Presence: n.presence,
-		Registry: n.registry, Clients: clients, Cluster: cluster, Checker: checker,
+		Registry: n.registry, Clients: clients, Cluster: cluster, Checker: checker, Secrets: sealing{secrets, guard, configs},
 	}
 	if service != nil {
 		balancer := peers.NewBalancer(clients, cluster, n.presence, cfg.MoveRate)
@@ -205,9 +208,12 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	n.add("registry", func() error { return n.registry.Start(clients) }, n.registry.Close)
 	n.add("checks", checker.Start, checker.Close)
 	n.add("configurations", configs.Start, configs.Close)
+	n.add("secrets", func() error { return secrets.start(guard, configs) }, secrets.close)
+	faults := newFaultLog(nodes.Self, n.log, metrics)
+	n.add("fault log", faults.start, faults.close)
 	n.add("grpc", clients.Start, clients.Close)
 	metrics.MustRegister(newMonitor(n.registry, engine, checker))
-	operator := operator{nodes, peers.NewBackups(n.persistent, cfg.DataDir, cluster), n.lifecycle, levels, clients}
+	operator := operator{nodes, &backups{peers.NewBackups(n.persistent, cfg.DataDir, cluster), network, guard}, n.lifecycle, levels, clients}
 	web := httpapi.New(httpapi.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, Version: version, TLS: tls}, n.http, udp, n.registry, operator, engine, configs, guard, metrics, n.log)
 	n.add("http", web.Start, web.Close)
 	if n.lifecycle != nil {
@@ -299,13 +305,6 @@ func (n *Node) HTTPAddr() string { return n.http.Addr().String() }
 
 // GRPCAddr returns the address of gRPC for clients.
 func (n *Node) GRPCAddr() string { return n.grpc.Addr().String() }
-
-// InspectBackup reads a whole backup, verifies it and describes its content. The error is a
-// *naming.InvalidError for a file that this program cannot restore.
-func InspectBackup(r io.Reader) (wire.Backup, error) {
-	b, err := raftstore.Inspect(r)
-	return peers.DescribeBackup(b), err
-}
 
 // ignoreClosed drops the error of closing what a part has closed already.
 func ignoreClosed(err error) error {

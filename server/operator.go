@@ -9,7 +9,7 @@ import (
 // operator joins the parts of a node that serve the operator calls of the HTTP front end.
 type operator struct {
 	*peers.Operator
-	*peers.Backups
+	*backups
 	*peers.Lifecycle
 	*logLevels
 	*grpcapi.Server

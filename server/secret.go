@@ -2,6 +2,8 @@ package server
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -15,7 +17,11 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/consistency"
 	"rollcall/consistency/peernet"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
 )
 
 // secretInterval is the time between two looks at the secret file. Notices of the system miss
@@ -31,72 +37,115 @@ type secrets struct {
 	keys       []byte // of --gossip-key, in place of the file of a cluster; nil: none
 	network    *peernet.Network
 	log        *slog.Logger
-	content    []byte
-	stopCh     chan struct{}
-	wg         sync.WaitGroup
+	content    []byte // of the files in use; nil: a standalone node has no secret yet
+
+	ctx    context.Context // ends with close
+	cancel context.CancelFunc
+	wg     sync.WaitGroup
+
+	mu    sync.Mutex
+	fault error // of the last look at the files
 }
 
 func newSecrets(cfg Config, network *peernet.Network, log *slog.Logger) *secrets {
-	keys, _ := cfg.gossipSecrets() // Validate has read them
-	return &secrets{
-		keys: keys,
-		file: cfg.SecretFile, own: filepath.Join(cfg.DataDir, "secret"), standalone: !cfg.clustered(), network: network, log: log, stopCh: make(chan struct{}),
-	}
+	s := &secrets{file: cfg.SecretFile, own: filepath.Join(cfg.DataDir, "secret"), standalone: !cfg.clustered(), network: network, log: log}
+	s.keys, _ = cfg.gossipSecrets() // Validate has read them
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	return s
 }
 
-// read uses what the file has, if that is new. After an error the secrets stay as they were.
+// read uses what the files have, if that is new. After an error the secrets stay as they were.
 func (s *secrets) read() (changed bool, err error) {
 	own, err := os.ReadFile(s.own)
-	if errors.Is(err, fs.ErrNotExist) {
-		if err = nil; s.standalone && s.file == "" {
-			own = []byte(peernet.NewSecret() + "\n")
-			err = writePrivate(s.own, own)
-		}
-	}
-	content := own
-	switch {
-	case err != nil:
-		return false, fmt.Errorf("data-dir: %w", err)
+	path, content := s.own, own
+	switch missing := errors.Is(err, fs.ErrNotExist); {
+	case err != nil && !missing: // reported below
 	case s.file != "":
-		if content, err = os.ReadFile(s.file); err != nil {
-			return false, fmt.Errorf("secret-file: %w", err)
-		}
+		path = s.file
+		content, err = os.ReadFile(path)
 	case !s.standalone && s.keys != nil:
-		content = s.keys
+		content, err = s.keys, nil
 	case !s.standalone:
-		content = []byte("insecure")
+		content, err = []byte("insecure"), nil
+	case missing && s.content == nil:
+		return false, nil // see create
 	}
-	if bytes.Equal(content, s.content) {
+	var present []peernet.Secret
+	if err == nil {
+		present, err = peernet.ParseSecrets(content)
+	}
+	if err != nil {
+		return false, s.unusable(path, err)
+	}
+	if content = bytes.Join([][]byte{content, own}, []byte{0}); bytes.Equal(content, s.content) {
 		return false, nil
 	}
 	s.content = content
-	present, err := peernet.ParseSecrets(content)
-	if err != nil {
-		return false, fmt.Errorf("secret-file %s: %w", s.file, err)
-	}
 	former, _ := peernet.ParseSecrets(own) // there may be none
 	return true, s.network.Use(present, former...)
 }
 
-func (s *secrets) start() error {
+// unusable names a faulty secret file and the next step.
+func (s *secrets) unusable(path string, err error) error {
+	if ofPath, ok := errors.AsType[*fs.PathError](err); ok {
+		err = ofPath.Err
+	}
+	name := "secret-file"
+	if path == s.own {
+		name = "the secret file"
+	}
+	return fmt.Errorf("%s %s: %w. Put the file back from a copy or another node. For a new cluster, or if the secret is lost for good, "+
+		"move the file away and run `rollcall secret new --file %s`", name, path, err, path)
+}
+
+// storedRecords is the part of raftstore.Store that tells whether data is sealed.
+type storedRecords interface {
+	WaitConsistent(ctx context.Context) error
+	Records(svc naming.ServiceKey, collection string) []consistency.Record
+}
+
+// create makes the secret of a standalone node that has none, unless a secret has sealed its data.
+func (s *secrets) create(store storedRecords) error {
+	if s.content != nil {
+		return nil
+	}
+	// The end of the log is applied only after the election. If there is none, the rest has to tell.
+	_ = store.WaitConsistent(s.ctx)
+	if needed := access.SealedBy(store.Records(naming.ServiceKey{}, access.CollectionKeys)); len(needed) > 0 {
+		return fmt.Errorf("the secret file %s is missing, and the data beside it is sealed with %s. Put the file back, or name it with --secret-file. "+
+			"If the secret is lost for good, run `rollcall secret new --file %[1]s` and start the node: it then says how to drop the sealed data",
+			s.own, access.NameSecrets(needed))
+	}
+	if err := writePrivate(s.own, []byte(peernet.NewSecret()+"\n")); err != nil {
+		return fmt.Errorf("data-dir: %w", err)
+	}
+	if _, err := s.read(); err != nil {
+		return err
+	}
+	s.log.Info("secret created: keep a copy, backups need it", "file", s.own, "fingerprint", s.network.Fingerprints()[0])
+	return nil
+}
+
+// start watches the files, and tells the parts that decrypt stored data of new secrets.
+func (s *secrets) start(guard *access.Guard, configs *appconfig.Store) error {
 	s.wg.Go(func() {
 		ticker := time.NewTicker(secretInterval)
 		defer ticker.Stop()
-		for last := ""; ; {
+		for {
 			select {
-			case <-s.stopCh:
+			case <-s.ctx.Done():
 				return
 			case <-ticker.C:
 			}
 			changed, err := s.read()
+			s.mu.Lock()
+			s.fault = err
+			s.mu.Unlock()
 			if changed {
-				s.log.Info("new secrets of the cluster read", "file", s.file)
-			}
-			if text := fmt.Sprint(err); text != last {
-				last = text
-				if err != nil {
-					s.log.Error("the secrets stay as they were", "err", err)
-				}
+				guard.SecretsChanged()
+				configs.Reload()
+				guard.Reseal(s.ctx)
+				s.log.Info("new secrets of the cluster read", "file", cmp.Or(s.file, s.own), "fingerprints", s.network.Fingerprints())
 			}
 		}
 	})
@@ -104,9 +153,34 @@ func (s *secrets) start() error {
 }
 
 func (s *secrets) close() error {
-	close(s.stopCh)
+	s.cancel()
 	s.wg.Wait()
 	return nil
+}
+
+// sealing implements peers.Secrets.
+type sealing struct {
+	secrets *secrets
+	guard   *access.Guard
+	configs *appconfig.Store
+}
+
+func (s sealing) Fingerprints() []string { return s.secrets.network.Fingerprints() }
+
+func (s sealing) Undecryptable() error {
+	return cmp.Or(s.guard.Undecryptable(), s.configs.Undecryptable())
+}
+
+func (s sealing) Warnings() (out []string) {
+	if err := s.guard.UndecryptableLogins(); err != nil {
+		out = append(out, err.Error())
+	}
+	s.secrets.mu.Lock()
+	defer s.secrets.mu.Unlock()
+	if err := s.secrets.fault; err != nil {
+		out = append(out, strings.ToValidUTF8("the secrets stay as they were, but the node would not start again: "+err.Error(), "?"))
+	}
+	return out
 }
 
 // writePrivate replaces a file that only the user of this process can read.

@@ -12,6 +12,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/base64"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"math/big"
@@ -38,12 +39,29 @@ func NewSecret() string {
 	return base64.StdEncoding.EncodeToString(b)
 }
 
+// NoSecret is the fingerprint of the zero value.
+const NoSecret = "none"
+
+// Fingerprint returns a name of the secret that reveals nothing about it: 16 hexadecimal digits.
+func (s Secret) Fingerprint() string {
+	if s == (Secret{}) {
+		return NoSecret
+	}
+	return hex.EncodeToString(s.key("fingerprint")[:8])
+}
+
+// key derives the key for one use.
+func (s Secret) key(use string) []byte {
+	b, _ := hkdf.Key(sha256.New, []byte(s.text), nil, "rollcall "+use, secretBytes) // only fails for huge keys
+	return b
+}
+
 // ParseSecrets reads a file with one secret in each line. Nodes use the first one and accept
 // all, so that a secret can be replaced without an interruption.
 func ParseSecrets(file []byte) ([]Secret, error) {
 	var out []Secret
 	number := 0
-	for line := range strings.Lines(string(file)) {
+	for line := range strings.Lines(strings.TrimPrefix(string(file), "\uFEFF")) {
 		number++
 		line = strings.TrimSpace(line)
 		switch b, err := base64.StdEncoding.DecodeString(line); {
@@ -77,12 +95,8 @@ func derive(s Secret) (*keys, error) {
 	if s == (Secret{}) {
 		return k, nil
 	}
-	key := func(use string) []byte {
-		b, _ := hkdf.Key(sha256.New, []byte(s.text), nil, "rollcall "+use, secretBytes) // only fails for huge keys
-		return b
-	}
 	encryption := func(use string) (cipher.AEAD, error) {
-		block, err := aes.NewCipher(key(use))
+		block, err := aes.NewCipher(s.key(use))
 		if err != nil {
 			return nil, err
 		}
@@ -96,7 +110,7 @@ func derive(s Secret) (*keys, error) {
 	if k.stored, err = encryption("stored values"); err != nil {
 		return nil, err
 	}
-	k.signer = ed25519.NewKeyFromSeed(key("authority of nodes"))
+	k.signer = ed25519.NewKeyFromSeed(s.key("authority of nodes"))
 	template := certificate("authority of nodes")
 	template.IsCA, template.BasicConstraintsValid, template.KeyUsage = true, true, x509.KeyUsageCertSign
 	k.authority, err = sign(template, template, k.signer.Public(), k.signer)
@@ -255,22 +269,37 @@ func (n *Network) Protect(value []byte) []byte {
 	return append([]byte(insecure), value...)
 }
 
+// Plain reports whether a cluster without a secret has stored a value, so that any node can read it.
+func Plain(protected []byte) bool { return bytes.HasPrefix(protected, []byte(insecure)) }
+
 // Reveal returns a value that Protect has encrypted on any node. current is false if another secret
 // than the present one did.
 func (n *Network) Reveal(protected []byte) (value []byte, current, ok bool) {
 	credentials := n.credentials.Load()
+	if Plain(protected) {
+		return protected[len(insecure):], credentials.keys[0].stored == nil, true
+	}
 	for i, k := range slices.Concat(credentials.keys, credentials.former) {
 		if k.stored == nil {
-			value, ok = bytes.CutPrefix(protected, []byte(insecure))
-		} else {
-			b, err := k.stored.Open(nil, nil, protected, nil)
-			value, ok = b, err == nil
+			continue
 		}
-		if ok {
+		if value, err := k.stored.Open(nil, nil, protected, nil); err == nil {
 			return value, i == 0, true
 		}
 	}
 	return nil, false, false
+}
+
+// Fingerprints names the secrets that Reveal accepts. Protect uses the first one.
+func (n *Network) Fingerprints() []string {
+	credentials := n.credentials.Load()
+	var out []string
+	for _, k := range slices.Concat(credentials.keys, credentials.former) {
+		if f := k.Fingerprint(); !slices.Contains(out, f) {
+			out = append(out, f)
+		}
+	}
+	return out
 }
 
 // Overhead is the most that Seal adds to a packet.

@@ -51,9 +51,15 @@ type TLS struct {
 	files   []byte           // their content
 	checked time.Time
 
-	issuer atomic.Pointer[tls.Certificate]      // the authority; nil: not needed yet
+	issuer atomic.Pointer[issuer]               // nil: not needed yet
 	key    *ecdsa.PrivateKey                    // of all issued certificates
 	issued *lru.Cache[string, *tls.Certificate] // by the name that the client asked for
+}
+
+// issuer is the certificate of the authority with the seed of its key, which a restore can replace.
+type issuer struct {
+	*tls.Certificate
+	seed []byte
 }
 
 const (
@@ -149,10 +155,15 @@ func (t *TLS) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) 
 		}
 		return t.pair, nil
 	}
-	if c, ok := t.issued.Get(hello.ServerName); ok && time.Until(c.Leaf.NotAfter) > issuedLifetime-issuedRenewal {
+	authority, err := t.clusterAuthority(hello.Context())
+	if err != nil {
+		return nil, err
+	}
+	c, ok := t.issued.Get(hello.ServerName)
+	if ok && bytes.Equal(c.Certificate[1], authority.Certificate[0]) && time.Until(c.Leaf.NotAfter) > issuedLifetime-issuedRenewal {
 		return c, nil
 	}
-	c, err := t.issue(hello)
+	c, err = t.issue(hello, authority)
 	if err == nil {
 		t.issued.Add(hello.ServerName, c)
 	}
@@ -161,11 +172,7 @@ func (t *TLS) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) 
 
 // issue makes a certificate for the name that a client asks for. A client that trusts the authority
 // accepts any node of this cluster, under any name. Clients that use an address send no name.
-func (t *TLS) issue(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	issuer, err := t.clusterAuthority(hello.Context())
-	if err != nil {
-		return nil, err
-	}
+func (t *TLS) issue(hello *tls.ClientHelloInfo, issuer *tls.Certificate) (*tls.Certificate, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
 		return nil, err
@@ -199,12 +206,12 @@ func (t *TLS) issue(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 // clusterAuthority returns the authority. All nodes have the same key and name for it.
 func (t *TLS) clusterAuthority(ctx context.Context) (*tls.Certificate, error) {
-	if issuer := t.issuer.Load(); issuer != nil {
-		return issuer, nil
-	}
 	seed, made, err := t.authority(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("the authority for certificates: %w", err)
+	}
+	if known := t.issuer.Load(); known != nil && bytes.Equal(known.seed, seed) {
+		return known.Certificate, nil
 	}
 	key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), seed)
 	if err != nil {
@@ -224,9 +231,9 @@ func (t *TLS) clusterAuthority(ctx context.Context) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	issuer := &tls.Certificate{Certificate: [][]byte{b}, PrivateKey: key, Leaf: leaf}
-	t.issuer.Store(issuer)
-	return issuer, nil
+	authority := &tls.Certificate{Certificate: [][]byte{b}, PrivateKey: key, Leaf: leaf}
+	t.issuer.Store(&issuer{authority, seed})
+	return authority, nil
 }
 
 // Authority returns the certificate in PEM that clients have to trust.

@@ -14,6 +14,8 @@
 //   - Each node tells its own clients what has changed, from the log that all nodes apply. A notice has
 //     no content; the client compares checksums, so that a lost or repeated notice does no harm.
 //   - Contents are secrets. Records are encrypted with a key that only the secret of the cluster reveals.
+//     A node that cannot decrypt a record refuses to read it, and never says that it does not exist.
+//   - A restore can replace that key while a write is under way. The writer then writes again.
 //
 // # Decisions
 //

@@ -5,12 +5,9 @@ import (
 	"cmp"
 	"compress/flate"
 	"context"
-	"crypto/aes"
-	"crypto/cipher"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"io"
 	"log/slog"
@@ -69,6 +66,7 @@ type Store struct {
 	closed   bool
 	entries  map[naming.ServiceKey]*entry
 	size     int64
+	sealed   map[string]error // why a record cannot be read, by its name
 	joins    map[naming.ServiceKey]*joining
 	watches  int
 	told     []*watch // that may have to be told again
@@ -93,6 +91,7 @@ type stored struct {
 	Config
 	History []Config `json:"history,omitempty"` // the newest first
 	source  []byte   // the value that it was decoded from
+	lost    bool     // it stands for a value that nobody can decrypt
 }
 
 const (
@@ -108,7 +107,7 @@ const (
 func New(records Records, keys Keys, limit int64, log *slog.Logger, reg prometheus.Registerer) *Store {
 	s := &Store{
 		records: records, keys: keys, limit: limit, log: log.With("component", "appconfig"), notices: rate.NewLimiter(rate.Every(time.Minute), 1),
-		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining),
+		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_appconfig_unknown_total", Help: "Listeners with a configuration that was never here: it should be imported.",
 		}),
@@ -186,36 +185,20 @@ func (s *Store) Changed(e consistency.ServiceChanged) {
 	switch {
 	case e.Collection != Collection:
 	case e.Record != "":
-		if err := s.note(e.Record); err != nil {
-			s.log.Error("configuration cannot be read", "name", e.Record, "err", err)
-		}
+		s.note(e.Record)
 	default:
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.background(s.reload)
+		s.Reload()
 	}
 }
 
-// reload takes the present state of all records. Their key may come a moment later.
-func (s *Store) reload() {
-	for try := time.Duration(1); ; try++ {
-		err := s.noteAll()
-		if err == nil {
-			return
-		}
-		if try == 10 {
-			s.log.Error("configurations cannot be read", "err", err)
-			return
-		}
-		select {
-		case <-time.After(try * 20 * time.Millisecond):
-		case <-s.ctx.Done():
-			return
-		}
-	}
+// Reload reads all records again, in the background. Call it when their key may have changed.
+func (s *Store) Reload() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.background(s.noteAll)
 }
 
-func (s *Store) noteAll() error {
+func (s *Store) noteAll() {
 	names := make(map[string]bool)
 	for _, r := range s.records.Records(naming.ServiceKey{}, Collection) {
 		names[r.Name] = true
@@ -226,27 +209,30 @@ func (s *Store) noteAll() error {
 			names[recordKey(k).Name] = true
 		}
 	}
+	for name := range s.sealed {
+		names[name] = true
+	}
 	s.mu.Unlock()
 	for name := range names {
-		if err := s.note(name); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
+		s.note(name)
 	}
-	return nil
 }
 
-// note reads the present state of a record, and notifies its listeners.
-func (s *Store) note(name string) error {
+// note reads the present state of a record, and notifies its listeners. Those of a record that cannot
+// be read keep what they have.
+func (s *Store) note(name string) {
 	s.noteMu.Lock()
 	defer s.noteMu.Unlock()
 	r := s.records.Record(consistency.RecordKey{Collection: Collection, Name: name})
 	r.Name = name
 	h, _, err := s.head(r)
-	if err != nil {
-		return err
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if err != nil {
+		s.sealed[name] = err
+		return
+	}
+	delete(s.sealed, name)
 	e := s.enter(keyOf(name))
 	size := sizeOf(r.Value)
 	s.size += size - e.size
@@ -258,7 +244,6 @@ func (s *Store) note(name string) error {
 		}
 	}
 	s.leave(e)
-	return nil
 }
 
 // sizeOf returns what a value counts.
@@ -284,50 +269,6 @@ func (s *Store) leave(e *entry) {
 	if !e.stored && len(e.watches) == 0 {
 		delete(s.entries, e.key)
 	}
-}
-
-// head is the beginning of a record's value, which is read for each change.
-type head struct {
-	sum        sum   // zero: removed
-	modifiedMs int64 // of a removal
-}
-
-const (
-	headSize   = len(sum{}) + 8
-	sealedHead = headSize + 12 + 16 // with the nonce and the tag of GCM
-)
-
-// cipher returns the cipher of the values.
-func (s *Store) cipher() (cipher.AEAD, error) {
-	key, err := s.keys.Derive(Collection)
-	if err != nil {
-		return nil, err
-	}
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		return nil, err
-	}
-	return cipher.NewGCMWithRandomNonce(block)
-}
-
-// head reads the beginning of a value, and returns the rest.
-func (s *Store) head(r consistency.Record) (h head, rest []byte, err error) {
-	if r.Version == 0 {
-		return h, nil, nil
-	}
-	if len(r.Value) < sealedHead {
-		return h, nil, errors.New("the record is too short")
-	}
-	c, err := s.cipher()
-	if err != nil {
-		return h, nil, err
-	}
-	b, err := c.Open(nil, nil, r.Value[:sealedHead], []byte(r.Name))
-	if err != nil {
-		return h, nil, fmt.Errorf("it was encrypted with another secret of the cluster: %w", err)
-	}
-	h.modifiedMs = int64(binary.BigEndian.Uint64(b[copy(h.sum[:], b):])) //nolint:gosec // it was one
-	return h, r.Value[sealedHead:], nil
 }
 
 // load returns the record of a key and its decoded value, which is shared and must not be changed.
@@ -361,12 +302,13 @@ func (s *Store) decode(r consistency.Record) (*stored, error) {
 		return nil, err
 	}
 	b, err := c.Open(nil, nil, rest, []byte(r.Name))
-	if err == nil {
-		text := s.decompressors.Get()
-		defer s.decompressors.Put(text)
-		_ = text.(flate.Resetter).Reset(bytes.NewReader(b), nil) // never fails
-		b, err = io.ReadAll(text.(io.Reader))
+	if err != nil {
+		return nil, errOtherKey
 	}
+	text := s.decompressors.Get()
+	defer s.decompressors.Put(text)
+	_ = text.(flate.Resetter).Reset(bytes.NewReader(b), nil) // never fails
+	b, err = io.ReadAll(text.(io.Reader))
 	out := &stored{source: r.Value}
 	if err == nil {
 		err = json.Unmarshal(b, out)
@@ -375,8 +317,8 @@ func (s *Store) decode(r consistency.Record) (*stored, error) {
 }
 
 // encode returns the value of a record, with as much of the history as fits.
-func (s *Store) encode(name string, v *stored) ([]byte, error) {
-	c, err := s.cipher()
+func (s *Store) encode(key []byte, name string, v *stored) ([]byte, error) {
+	c, err := newCipher(key)
 	if err != nil {
 		return nil, err
 	}
@@ -488,7 +430,7 @@ func (s *Store) Remove(ctx context.Context, k naming.ServiceKey, user, from stri
 		return err
 	}
 	return s.change(ctx, k, func(old *stored) (*stored, error) {
-		if old.Content == "" {
+		if old.Content == "" && !old.lost {
 			return nil, nil //nolint:nilnil // nothing to write
 		}
 		return &stored{Config: Config{ModifiedMs: time.Now().UnixMilli(), User: user, From: from}, History: old.past()}, nil
@@ -499,9 +441,6 @@ func (s *Store) Remove(ctx context.Context, k naming.ServiceKey, user, from stri
 // if another write came in between.
 func (s *Store) change(ctx context.Context, k naming.ServiceKey, next func(old *stored) (*stored, error)) error {
 	key := recordKey(k)
-	if err := s.keys.MakeAuthority(ctx); err != nil {
-		return err
-	}
 	turn := s.turns[uint(crc32.ChecksumIEEE([]byte(key.Name)))%uint(len(s.turns))]
 	return s.records.UntilUnchanged(ctx, func() error {
 		select {
@@ -510,18 +449,31 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, next func(old *
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		r, old, err := s.load(k)
+		if err := s.keys.MakeAuthority(ctx); err != nil {
+			return err
+		}
+		secret, err := s.keys.Derive(Collection)
 		if err != nil {
 			return err
 		}
+		r, old, err := s.load(k)
+		if errors.Is(err, errOtherKey) { // unless this node is applying a restore, whose key it sees a moment later
+			if err := s.records.WaitConsistent(ctx); err != nil {
+				return err
+			}
+			r, old, err = s.load(k)
+		}
+		if err != nil && !errors.Is(err, errOtherKey) {
+			return err
+		}
 		if old == nil {
-			old = new(stored)
+			old = &stored{lost: err != nil}
 		}
 		v, err := next(old)
 		if err != nil || v == nil {
 			return err
 		}
-		value, err := s.encode(key.Name, v)
+		value, err := s.encode(secret, key.Name, v)
 		if err != nil {
 			return err
 		}
@@ -534,6 +486,9 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, next func(old *
 		err = s.records.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &r.Version})
 		if errors.Is(err, consistency.ErrConflict) { // the next writer must not read the same stale version
 			return cmp.Or(s.records.WaitConsistent(ctx), err)
+		}
+		if now, _ := s.keys.Derive(Collection); err == nil && !bytes.Equal(now, secret) {
+			return consistency.ErrConflict // a restore has replaced the key: encrypt again
 		}
 		return err
 	})
@@ -555,8 +510,9 @@ type Listed struct {
 	Version uint64 // increases with each change
 }
 
-// List returns the configurations that a filter accepts, sorted by their names.
-func (s *Store) List(accept func(naming.ServiceKey) bool) []Listed {
+// List returns the configurations that a filter accepts, sorted by their names. It fails if this node
+// cannot decrypt their key.
+func (s *Store) List(accept func(naming.ServiceKey) bool) ([]Listed, error) {
 	var out []Listed
 	for _, r := range s.records.Records(naming.ServiceKey{}, Collection) {
 		k := keyOf(r.Name)
@@ -564,13 +520,16 @@ func (s *Store) List(accept func(naming.ServiceKey) bool) []Listed {
 			continue
 		}
 		v, err := s.decode(r)
-		if err != nil {
+		switch {
+		case errors.Is(err, errOtherKey):
 			s.log.Error("configuration cannot be read", "name", r.Name, "err", err)
-		} else if v.Content != "" {
+		case err != nil:
+			return nil, err
+		case v.Content != "":
 			out = append(out, Listed{k, v.Config, r.Version})
 		}
 	}
-	return out
+	return out, nil
 }
 
 // clean deletes the marks of old removals. All nodes do so, and one of them succeeds.

@@ -200,9 +200,12 @@ func (s *Server) searchConfigs(q *request, patterns bool) (any, error) {
 	fits := func(value, wanted string) bool {
 		return wanted == "" || value == wanted || patterns && naming.Matches(wanted, value)
 	}
-	found := s.appConfigs.List(func(k naming.ServiceKey) bool {
+	found, err := s.appConfigs.List(func(k naming.ServiceKey) bool {
 		return k.Namespace == namespace && fits(k.Name, q.word("dataId")) && fits(k.Group, q.word("group")) && q.caller().May(access.ReadConfig, k)
 	})
+	if err != nil {
+		return nil, err
+	}
 	found = slices.DeleteFunc(found, func(c appconfig.Listed) bool {
 		tag := func(t string) bool { return slices.Contains(strings.Split(c.Tags, ","), t) }
 		return !fits(c.App, q.word("appName")) || q.word("types") != "" && !slices.Contains(strings.Split(q.word("types"), ","), c.Type) ||
@@ -358,12 +361,13 @@ func (s *Server) configVersions(q *request) (any, error) {
 func (s *Server) listConfigs(q *request) (any, error) {
 	namespace := q.text("namespaceId", naming.DefaultNamespace)
 	out := wire.Configs{Configs: []wire.ConfigState{}}
-	for _, c := range s.appConfigs.List(func(k naming.ServiceKey) bool {
+	found, err := s.appConfigs.List(func(k naming.ServiceKey) bool {
 		return k.Namespace == namespace && q.caller().May(access.ReadConfig, k)
-	}) {
+	})
+	for _, c := range found {
 		out.Configs = append(out.Configs, configState(c.ServiceKey, &c.Config))
 	}
-	return out, nil
+	return out, err
 }
 
 // addressOf returns an address without its port.

@@ -108,7 +108,7 @@ func schemaType(name string) string {
 	case "weight", "protectThreshold", "loaderFactor":
 		return "number"
 	case "healthy", "enabled", "enable", "ephemeral", "healthyOnly", "enabledOnly", "hasIpCount", "withInstances", "ignoreEmptyService",
-		"useInstancePort4Check", "onlyStatus", "debug", "detail", "reset", "aggregation", "consistent", "responsibleOnly", "heartBeat", "valid", "stale", "dryRun":
+		"useInstancePort4Check", "onlyStatus", "debug", "detail", "reset", "aggregation", "consistent", "responsibleOnly", "heartBeat", "valid", "stale", "dryRun", "withoutSealed":
 		return "boolean"
 	}
 	return "string"

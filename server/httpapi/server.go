@@ -76,7 +76,7 @@ type Operator interface {
 	Drain(on bool) error
 	Leave() error
 	Save(ctx context.Context, w io.Writer, stale bool) error
-	Restore(ctx context.Context, r io.Reader, dryRun bool) (wire.Restored, error)
+	Restore(ctx context.Context, r io.Reader, o wire.RestoreOptions) (wire.Restored, error)
 
 	Checks(ctx context.Context, svc naming.ServiceKey) wire.Checks
 	RemoteSubscribers(ctx context.Context, svc naming.ServiceKey) []push.Subscription
@@ -218,7 +218,8 @@ func (s *Server) shutdown(within time.Duration) error {
 }
 
 // readyz answers 200 also if there are warnings: registrations must reach a node that shows no lists
-// yet, and one node with a closed port must not take all others out of traffic.
+// yet or cannot use its persistent data, and one node with a closed port must not take all others out
+// of traffic.
 func (s *Server) readyz(*request) (any, error) {
 	if err := s.registry.Wanted(); err != nil {
 		return answer{http.StatusServiceUnavailable, plainText, []byte(err.Error() + "\n")}, nil //nolint:nilerr // the answer has the error
@@ -229,6 +230,11 @@ func (s *Server) readyz(*request) (any, error) {
 		_, _ = text.WriteString("warning: lists are not shown until clients had time to register again after a crash\n")
 	}
 	for _, n := range s.operator.Nodes() {
+		if n.Self {
+			for _, fault := range n.Faults() {
+				_, _ = fmt.Fprintf(&text, "warning: %s\n", fault)
+			}
+		}
 		if n.Unreachable != "" {
 			_, _ = fmt.Fprintf(&text, "warning: node %s %s\n", n.Name, n.Unreachable)
 		}

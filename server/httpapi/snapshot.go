@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"rollcall/naming"
+	"rollcall/server/wire"
 )
 
 const (
@@ -58,11 +60,18 @@ func (s *Server) restoreSnapshot(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	options := wire.RestoreOptions{DryRun: dryRun}
+	if options.WithoutSealed, err = q.ownFlag("withoutSealed"); err != nil {
+		return nil, err
+	}
+	for _, secrets := range q.Header.Values(wire.BackupSecretHeader) {
+		options.SecretFile = append(options.SecretFile, strings.ReplaceAll(secrets, ",", "\n")+"\n"...)
+	}
 	control, now := http.NewResponseController(q.w), time.Now()
 	if err := errors.Join(control.SetReadDeadline(now.Add(uploadTimeout)), control.SetWriteDeadline(now.Add(uploadTimeout+restoreTimeout))); err != nil {
 		s.log.Debug("extend the deadlines", "err", err)
 	}
-	restored, err := s.operator.Restore(q.Context(), http.MaxBytesReader(q.w, q.Body, maxSnapshot), dryRun)
+	restored, err := s.operator.Restore(q.Context(), http.MaxBytesReader(q.w, q.Body, maxSnapshot), options)
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		err = &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: fmt.Sprintf("the backup is larger than %d bytes", maxSnapshot)}
 	}

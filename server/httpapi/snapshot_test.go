@@ -23,6 +23,7 @@ type shelf struct {
 	stale   bool
 	dryRun  bool
 	took    string
+	options wire.RestoreOptions
 }
 
 func (s *shelf) Save(_ context.Context, w io.Writer, stale bool) error {
@@ -35,7 +36,9 @@ func (s *shelf) Save(_ context.Context, w io.Writer, stale bool) error {
 	return s.fault
 }
 
-func (s *shelf) Restore(_ context.Context, r io.Reader, dryRun bool) (wire.Restored, error) {
+func (s *shelf) Restore(_ context.Context, r io.Reader, o wire.RestoreOptions) (wire.Restored, error) {
+	dryRun := o.DryRun
+	s.options = o
 	b, err := io.ReadAll(r)
 	s.took, s.dryRun = string(b), dryRun
 	return wire.Restored{
@@ -90,10 +93,13 @@ func TestSnapshot_Restore(t *testing.T) {
 	require.Equal(t, "a=1", s.took)
 	require.True(t, s.dryRun)
 	require.JSONEq(t, `{"dryRun":true,"snapshot":{"bytes":0,"format":0,"index":0,"time":"1970-01-01T00:00:00Z","cluster":"",
-		"services":4,"instances":0,"settings":0,"overrides":0,"clusters":0,"recorded":0,"switches":0,"namespaces":{"public":4}},
+		"services":4,"instances":0,"settings":0,"overrides":0,"clusters":0,"recorded":0,"switches":0,"namespaces":{"public":4},
+		"users":0,"applications":0,"tokens":0,"roles":0,"configurations":0,"verdicts":0,"keys":0,"other":0,"secrets":null},
 		"change":{"added":1,"removed":2,"altered":3,"unchanged":4}}`, r.body)
 	n.do(t, "POST /rollcall/v1/snapshot", nil, url.Values{"a": {"1"}})
-	require.False(t, s.dryRun)
+	require.Zero(t, s.options)
+	n.do(t, "POST /rollcall/v1/snapshot?withoutSealed=true", nil, url.Values{"a": {"1"}})
+	require.True(t, s.options.WithoutSealed)
 	require.Equal(t, 400, n.do(t, "POST /rollcall/v1/snapshot?dryRun=2", nil, url.Values{"a": {"1"}}).status)
 	s.fault = errors.New("no leader")
 	r = n.do(t, "POST /rollcall/v1/snapshot", nil, url.Values{"a": {"1"}})

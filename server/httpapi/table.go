@@ -74,7 +74,7 @@ func (s *Server) table() []group {
 			{"GET", "appconfig", access.ReadConfig, s.listConfigs, "Configurations of applications, without their contents", "namespaceId"},
 			{"GET", "appconfig/versions", access.ReadConfig, s.configVersions, "Former versions of a configuration", "dataId! group! namespaceId"},
 			{"GET", "snapshot", access.Admin, s.saveSnapshot, "Save all persistent data", "stale"},
-			{"POST", "snapshot", access.Admin, s.restoreSnapshot, "Replace all persistent data", "dryRun"},
+			{"POST", "snapshot", access.Admin, s.restoreSnapshot, "Replace all persistent data; the header Rollcall-Backup-Secret has the secret of the backup", "dryRun withoutSealed"},
 			{"POST", "drain", access.Admin, s.drain, "Move all clients to other nodes", ""},
 			{"DELETE", "drain", access.Admin, s.drain, "Accept clients again", ""},
 			{"POST", "leave", access.Admin, s.leave, "Remove this node from the cluster permanently", ""},

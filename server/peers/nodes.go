@@ -24,8 +24,16 @@ type Operator struct {
 	Registry   *registry.Registry
 	Clients    Clients
 	Checker    *checks.Checker
+	Secrets    Secrets
 	Cluster    *Cluster  // nil on a standalone node
 	Balancer   *Balancer // the same
+}
+
+// Secrets describe the secrets of this node, and what they do not open.
+type Secrets interface {
+	Fingerprints() []string
+	Undecryptable() error // clients are affected
+	Warnings() []string   // they are not
 }
 
 // State returns the state that this node reports to the others.
@@ -45,6 +53,7 @@ func (n *Operator) State() *wire.StateReply {
 		Node: s.Node, RaftId: s.ID, Cluster: s.Cluster, Expect: int32(s.Expect), HasState: s.HasState, Format: s.Format,
 		Role: string(s.Role), Voter: s.Voter, Term: s.Term, LastIndex: s.LastIndex, AppliedIndex: s.AppliedIndex,
 		Leader: s.LeaderName, Version: n.Version, Stale: s.Stale, ReadOnly: errorText(s.ReadOnly),
+		NoLeader: n.noLeader(s), Undecryptable: errorText(n.Secrets.Undecryptable()), Warnings: n.Secrets.Warnings(), Secrets: n.Secrets.Fingerprints(),
 		Load: load, Cpu: min(load/float64(runtime.NumCPU()), 1),
 	}
 }
@@ -53,19 +62,30 @@ func errorText(err error) string {
 	if err == nil {
 		return ""
 	}
-	return err.Error()
+	return validText(err.Error())
 }
+
+// noLeader returns why this node has no leader, or "".
+func (n *Operator) noLeader(s raftstore.State) string {
+	return leaderless(s, func(node string) bool { return n.Cluster != nil && n.Cluster.states.Fresh(node) != nil })
+}
+
+// Self returns the state of this node.
+func (n *Operator) Self() wire.NodeState { return nodeState(n.State()) }
 
 // Nodes returns the state of all nodes as far as this one knows them, sorted by name.
 func (n *Operator) Nodes() []wire.NodeState {
 	s := n.Persistent.State()
-	self := nodeState(n.State())
+	self := n.Self()
 	self.Address, self.RaftAddress, self.Self, self.Alive, self.Draining = n.Address, s.Addr, true, true, n.Presence.Draining()
 	out := []wire.NodeState{self}
 	if n.Cluster != nil {
 		out = append(out, n.Cluster.list()...)
-		for _, server := range s.Servers { // in Raft, but not alive
-			if server.Name != "" && !slices.ContainsFunc(out, func(o wire.NodeState) bool { return o.Name == server.Name }) {
+		for _, server := range s.Servers {
+			switch k := slices.IndexFunc(out, func(o wire.NodeState) bool { return o.Name == server.Name }); {
+			case k >= 0 && out[k].Role == "unknown":
+				out[k].Voter = server.Voter
+			case k < 0 && server.Name != "": // in Raft, but not alive
 				out = append(out, wire.NodeState{Name: server.Name, Role: "unknown", Voter: server.Voter})
 			}
 		}
@@ -99,7 +119,7 @@ func (c *Cluster) list() []wire.NodeState {
 			continue
 		}
 		o := wire.NodeState{Name: m.Name, Role: "unknown", Version: m.Version}
-		if state := c.states.Last(m.Name); state != nil {
+		if state := c.states.Fresh(m.Name); state != nil { // gossip notices a death only seconds later
 			o = nodeState(state)
 		}
 		o.Address, o.RaftAddress, o.Alive, o.Draining = hostPort(m.IP, m.HTTPPort), hostPort(m.IP, m.RaftPort), true, m.Draining
@@ -113,6 +133,7 @@ func nodeState(s *wire.StateReply) wire.NodeState {
 		Name: s.GetNode(), Role: s.GetRole(), Voter: s.GetVoter(), Term: s.GetTerm(),
 		LastIndex: s.GetLastIndex(), AppliedIndex: s.GetAppliedIndex(), Version: s.GetVersion(), Cluster: s.GetCluster(), Ready: s.GetReady(),
 		Stale: s.GetStale(), ReadOnly: s.GetReadOnly(), NotReady: s.GetNotReady(),
+		NoLeader: s.GetNoLeader(), Undecryptable: s.GetUndecryptable(), Warnings: s.GetWarnings(), Secrets: s.GetSecrets(),
 		Leader: s.GetLeader(), Connections: int(s.GetConnections()), Load: s.GetLoad(), CPU: s.GetCpu(),
 	}
 	for _, h := range s.GetHoldings() {

@@ -1,6 +1,9 @@
 package wire
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Nodes is the answer to GET /rollcall/v1/nodes.
 type Nodes struct {
@@ -25,6 +28,14 @@ type NodeState struct {
 	Stale bool `json:"stale"`
 	// ReadOnly is the reason why the node's disk accepts no writes; empty: it does.
 	ReadOnly string `json:"readOnly"`
+	// NoLeader is the reason why the node has no leader, and so accepts no persistent writes.
+	NoLeader string `json:"noLeader,omitempty"`
+	// Undecryptable says which stored data the node cannot decrypt, and what to do.
+	Undecryptable string `json:"undecryptable,omitempty"`
+	// Warnings are faults that do not affect clients yet.
+	Warnings []string `json:"warnings,omitempty"`
+	// Secrets are the fingerprints of the node's secrets. The first one is in use.
+	Secrets []string `json:"secrets,omitempty"`
 
 	Version     string `json:"version"`
 	Cluster     string `json:"cluster"`  // id of the cluster that the node belongs to; empty: none yet
@@ -45,6 +56,12 @@ type NodeState struct {
 	Leader      string  `json:"leader,omitempty"`      // name of the leader, as this node knows it
 	Load        float64 `json:"load"`                  // load average of one minute
 	CPU         float64 `json:"cpu"`                   // used share of all processors
+}
+
+// Faults returns what the node reports to be wrong with it, apart from readiness.
+func (n NodeState) Faults() []string {
+	all := append([]string{n.NoLeader, n.ReadOnly, n.Undecryptable}, n.Warnings...)
+	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
 }
 
 // Replica is a node's copy of the ephemeral instances of one run of a node. Copies with
@@ -124,7 +141,32 @@ type Restored struct {
 	DryRun   bool         `json:"dryRun"`
 	Snapshot Backup       `json:"snapshot"`
 	Change   BackupChange `json:"change"`
+	// Secret is the fingerprint of the secret that seals the restored data; empty: it has no keys.
+	Secret  string `json:"secret,omitempty"`
+	LeftOut Sealed `json:"leftOut,omitzero"` // see RestoreOptions.WithoutSealed
 }
+
+// RestoreOptions are the parameters of POST /rollcall/v1/snapshot.
+type RestoreOptions struct {
+	DryRun bool // only report what would change
+	// SecretFile is the content of a secret file. Its secrets open what those of the cluster do not.
+	SecretFile []byte
+	// WithoutSealed leaves out what no secret opens, instead of refusing the backup.
+	WithoutSealed bool
+}
+
+// BackupSecretHeader carries RestoreOptions.SecretFile, with commas between the secrets.
+const BackupSecretHeader = "Rollcall-Backup-Secret" //nolint:gosec // the name of a header
+
+// Sealed is the part of a backup that the available secrets do not open.
+type Sealed struct {
+	Configurations []string `json:"configurations,omitempty"` // as namespace/group/dataId
+	Authority      bool     `json:"authority,omitempty"`      // the key of the certificate authority
+	TokenKeys      int      `json:"tokenKeys,omitempty"`      // keys that sign the tokens of logins
+}
+
+// UnknownSecret stands for the fingerprint of a secret that an earlier version has used.
+const UnknownSecret = "unknown"
 
 // Backup describes the content of a snapshot file; raftstore.Backup documents the
 // fields.
@@ -142,6 +184,18 @@ type Backup struct {
 	Clusters   int            `json:"clusters"`
 	Recorded   int            `json:"recorded"`
 	Namespaces map[string]int `json:"namespaces"`
+
+	Users        int `json:"users"`        // with a password
+	Applications int `json:"applications"` // users without a password
+	Tokens       int `json:"tokens"`       // of applications
+	Roles        int `json:"roles"`
+	// Configurations includes removed ones whose history is still kept.
+	Configurations int `json:"configurations"`
+	Verdicts       int `json:"verdicts"` // about the health of instances
+	Keys           int `json:"keys"`
+	Other          int `json:"other"` // records of all other kinds
+	// Secrets are the fingerprints of the secrets that a restore needs, or UnknownSecret.
+	Secrets []string `json:"secrets"`
 }
 
 // BackupChange counts the records that a restore adds, removes, alters and keeps.

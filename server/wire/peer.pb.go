@@ -456,6 +456,10 @@ type StateReply struct {
 	Load          float64                `protobuf:"fixed64,20,opt,name=load,proto3" json:"load,omitempty"`                       // load average of one minute
 	Cpu           float64                `protobuf:"fixed64,21,opt,name=cpu,proto3" json:"cpu,omitempty"`                         // used share of all processors
 	Format        uint32                 `protobuf:"varint,23,opt,name=format,proto3" json:"format,omitempty"`                    // newest format of Raft operations that the node reads
+	NoLeader      string                 `protobuf:"bytes,24,opt,name=no_leader,json=noLeader,proto3" json:"no_leader,omitempty"` // why the node has no leader; empty if it has one
+	Undecryptable string                 `protobuf:"bytes,25,opt,name=undecryptable,proto3" json:"undecryptable,omitempty"`       // which stored data the node cannot decrypt; empty if it can read all
+	Warnings      []string               `protobuf:"bytes,26,rep,name=warnings,proto3" json:"warnings,omitempty"`                 // faults that do not affect clients yet
+	Secrets       []string               `protobuf:"bytes,27,rep,name=secrets,proto3" json:"secrets,omitempty"`                   // fingerprints; the first one is in use
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -635,6 +639,34 @@ func (x *StateReply) GetFormat() uint32 {
 		return x.Format
 	}
 	return 0
+}
+
+func (x *StateReply) GetNoLeader() string {
+	if x != nil {
+		return x.NoLeader
+	}
+	return ""
+}
+
+func (x *StateReply) GetUndecryptable() string {
+	if x != nil {
+		return x.Undecryptable
+	}
+	return ""
+}
+
+func (x *StateReply) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *StateReply) GetSecrets() []string {
+	if x != nil {
+		return x.Secrets
+	}
+	return nil
 }
 
 // RebalanceRequest asks a node to move its surplus of gRPC clients to other nodes.
@@ -2092,7 +2124,7 @@ const file_server_wire_peer_proto_rawDesc = "" +
 	"last_index\x18\x02 \x01(\x04R\tlastIndex\x12\x1d\n" +
 	"\n" +
 	"contact_ms\x18\x03 \x01(\x12R\tcontactMs\"\x0e\n" +
-	"\fStateRequest\"\xb9\x04\n" +
+	"\fStateRequest\"\xb2\x05\n" +
 	"\n" +
 	"StateReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x17\n" +
@@ -2117,7 +2149,11 @@ const file_server_wire_peer_proto_rawDesc = "" +
 	"\vconnections\x18\x13 \x01(\x05R\vconnections\x12\x12\n" +
 	"\x04load\x18\x14 \x01(\x01R\x04load\x12\x10\n" +
 	"\x03cpu\x18\x15 \x01(\x01R\x03cpu\x12\x16\n" +
-	"\x06format\x18\x17 \x01(\rR\x06format\"*\n" +
+	"\x06format\x18\x17 \x01(\rR\x06format\x12\x1b\n" +
+	"\tno_leader\x18\x18 \x01(\tR\bnoLeader\x12$\n" +
+	"\rundecryptable\x18\x19 \x01(\tR\rundecryptable\x12\x1a\n" +
+	"\bwarnings\x18\x1a \x03(\tR\bwarnings\x12\x18\n" +
+	"\asecrets\x18\x1b \x03(\tR\asecrets\"*\n" +
 	"\x10RebalanceRequest\x12\x16\n" +
 	"\x06factor\x18\x01 \x01(\x01R\x06factor\"\x10\n" +
 	"\x0eRebalanceReply\"\x85\x01\n" +

@@ -1,0 +1,31 @@
+package raftstore
+
+import (
+	"io"
+
+	"rollcall/consistency"
+)
+
+// BackupFile is a verified backup in memory, whose records can be changed before a restore.
+type BackupFile struct {
+	Backup // describes the file as it was read
+	image  *image
+}
+
+// ReadBackup reads and verifies a whole backup. Its errors are those of [Inspect].
+func ReadBackup(r io.Reader) (*BackupFile, error) {
+	i, size, err := readBackup(r)
+	if err != nil {
+		return nil, err
+	}
+	return &BackupFile{i.describe(size), i}, nil
+}
+
+// Content returns all records. Instances are not among them.
+func (f *BackupFile) Content() []consistency.Record { return f.image.records }
+
+// SetContent replaces all records.
+func (f *BackupFile) SetContent(records []consistency.Record) { f.image.records = records }
+
+// Encode writes the backup in the format of this version.
+func (f *BackupFile) Encode(w io.Writer) error { return f.image.write(w) }

@@ -1,0 +1,189 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"rollcall/consistency"
+	"rollcall/consistency/peernet"
+	"rollcall/naming"
+	"rollcall/raftstore"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
+	"rollcall/server/peers"
+	"rollcall/server/wire"
+)
+
+// backups saves and restores persistent data, and makes sure that the cluster can decrypt what it restores.
+type backups struct {
+	store   *peers.Backups
+	network *peernet.Network
+	guard   *access.Guard
+}
+
+// Save is [peers.Backups.Save]. Unless it is stale, the backup needs only the present secret.
+func (b *backups) Save(ctx context.Context, w io.Writer, stale bool) error {
+	if !stale {
+		b.guard.Reseal(ctx)
+	}
+	return b.store.Save(ctx, w, stale)
+}
+
+// Restore is [peers.Backups.Restore] of the backup with its keys sealed for this cluster. If the
+// secrets do not open everything, nothing changes and the error is a *naming.InvalidError.
+func (b *backups) Restore(ctx context.Context, r io.Reader, o wire.RestoreOptions) (wire.Restored, error) {
+	file, err := readBackup(r)
+	if err != nil {
+		return wire.Restored{}, err
+	}
+	described := describeBackup(file)
+	keys, err := openBackup(file, b.network, o.SecretFile)
+	if err != nil {
+		return wire.Restored{}, err
+	}
+	if lost := nameSealed(keys.Sealed); lost != "" && !o.WithoutSealed {
+		text := "nothing was restored: " + whySealed(keys, lost) + "; this cluster has " + access.NameSecrets(b.network.Fingerprints())
+		if keys.given != nil {
+			text += ", and the given file has " + access.NameSecrets(keys.given)
+		}
+		text += ". Name the file with the secret of the backup with --secret-file (`rollcall secret fingerprint FILE` shows what a file has), " +
+			"or restore everything else with --without-sealed"
+		return wire.Restored{}, &naming.InvalidError{Fault: naming.FaultValue, Field: "snapshot", Text: text}
+	}
+	file.SetContent(keys.Records)
+	restored := wire.Restored{DryRun: o.DryRun, Snapshot: described, LeftOut: keys.Sealed}
+	if keys.Opened > 0 {
+		restored.Secret = b.network.Fingerprints()[0]
+	}
+	read, write := io.Pipe()
+	defer func() { _ = read.Close() }()
+	go func() { _ = write.CloseWithError(file.Encode(write)) }() // ends when all is read, or with Close
+	done, err := b.store.Restore(ctx, read, o.DryRun)
+	restored.Change = done.Change
+	return restored, err
+}
+
+// InspectBackup reads a whole backup, verifies it and describes its content. The error is a
+// *naming.InvalidError for a file that this program cannot restore.
+func InspectBackup(r io.Reader) (wire.Backup, error) {
+	file, err := readBackup(r)
+	if err != nil {
+		return wire.Backup{}, err
+	}
+	return describeBackup(file), nil
+}
+
+// VerifyBackup is [InspectBackup] that also fails unless the secrets in the content of a secret file
+// open the whole backup.
+func VerifyBackup(r io.Reader, secretFile []byte) (wire.Backup, error) {
+	file, err := readBackup(r)
+	if err != nil {
+		return wire.Backup{}, err
+	}
+	described := describeBackup(file)
+	keys, err := openBackup(file, peernet.New("", nil), secretFile)
+	if err != nil {
+		return described, err
+	}
+	if lost := nameSealed(keys.Sealed); lost != "" {
+		text := whySealed(keys, lost) + "; the given file has " + access.NameSecrets(keys.given)
+		return described, &naming.InvalidError{Fault: naming.FaultValue, Field: "secret-file", Text: text}
+	}
+	return described, nil
+}
+
+// readBackup tells a backup that does not arrive from one that is damaged.
+func readBackup(r io.Reader) (*raftstore.BackupFile, error) {
+	in := &notingReader{in: r}
+	file, err := raftstore.ReadBackup(in)
+	if in.err != nil {
+		return nil, fmt.Errorf("receive the backup: %w", in.err)
+	}
+	return file, err
+}
+
+// notingReader keeps the error of a reader, unless that is an end of the content.
+type notingReader struct {
+	in  io.Reader
+	err error
+}
+
+func (r *notingReader) Read(p []byte) (int, error) {
+	n, err := r.in.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+		r.err = err
+	}
+	return n, err
+}
+
+func describeBackup(file *raftstore.BackupFile) wire.Backup {
+	b := peers.DescribeBackup(file.Backup)
+	b.Secrets = access.SealedBy(file.Content())
+	for _, r := range file.Content() {
+		switch {
+		case access.Count(&b, r):
+		case r.Collection == appconfig.Collection:
+			b.Configurations++
+		case r.Collection == consistency.CollectionVerdicts:
+			b.Verdicts++
+		default:
+			b.Other++
+		}
+	}
+	b.Other -= b.Settings + b.Clusters + b.Overrides + b.Switches + b.Recorded
+	return b
+}
+
+// openedBackup is the readable part of a backup, and the names of the rest.
+type openedBackup struct {
+	*access.BackupKeys
+	given []string // fingerprints of the secret file; nil: there was none
+}
+
+// openBackup tries the secrets of a cluster and those in the content of a secret file, which may be nil.
+func openBackup(file *raftstore.BackupFile, cluster access.Sealer, secretFile []byte) (out openedBackup, err error) {
+	former := peernet.New("", nil)
+	if secretFile != nil {
+		secrets, err := peernet.ParseSecrets(secretFile)
+		if err != nil {
+			return out, &naming.InvalidError{Fault: naming.FaultValue, Field: "secret-file", Text: "the secret of the backup: " + err.Error()}
+		}
+		if err := former.Use(secrets); err != nil {
+			return out, err
+		}
+		out.given = former.Fingerprints()
+	}
+	if out.BackupKeys, err = access.OpenKeys(file.Content(), cluster, former); err != nil {
+		return out, err
+	}
+	key, _ := out.Derive(appconfig.Collection) // without it, all configurations are sealed
+	out.Records, out.Sealed.Configurations = appconfig.Readable(out.Records, key)
+	slices.Sort(out.Sealed.Configurations)
+	return out, nil
+}
+
+// nameSealed puts what stays sealed into words; empty: nothing does.
+func nameSealed(s wire.Sealed) string {
+	var parts []string
+	if n := len(s.Configurations); n > 0 {
+		parts = append(parts, fmt.Sprintf("%d configurations", n))
+	}
+	if s.Authority {
+		parts = append(parts, "the certificate authority")
+	}
+	if s.TokenKeys > 0 {
+		parts = append(parts, "the keys of logins")
+	}
+	return strings.Join(parts, ", ")
+}
+
+func whySealed(b openedBackup, lost string) string {
+	if len(b.Missing) == 0 {
+		return "the backup lacks the key of " + lost
+	}
+	return "the backup needs " + access.NameSecrets(b.Missing) + " for " + lost
+}

@@ -1,0 +1,35 @@
+package peers
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"rollcall/raftstore"
+)
+
+// leaderless returns why a store has no leader, or "". answers reports whether another node answers calls.
+func leaderless(s raftstore.State, answers func(node string) bool) string {
+	if s.Leader != "" && s.LastContact >= 0 && s.LastContact < contactTimeout {
+		return ""
+	}
+	voters := 0
+	var silent []string
+	for _, server := range s.Servers {
+		if !server.Voter {
+			continue
+		}
+		if voters++; server.ID != s.ID && !answers(server.Name) {
+			silent = append(silent, cmp.Or(server.Name, server.ID))
+		}
+	}
+	const effect = "persistent writes fail, ephemeral instances are served"
+	switch quorum := voters/2 + 1; {
+	case voters == 0:
+		return "no leader: this node is no member of a cluster yet; " + effect + ". Start all nodes of --bootstrap-expect, and check --join"
+	case voters-len(silent) < quorum:
+		return fmt.Sprintf("no quorum: %d of %d voting nodes are reachable and %d are needed; %s. Start or reconnect %s",
+			voters-len(silent), voters, quorum, effect, strings.Join(silent, ", "))
+	}
+	return "no leader: none is elected yet; " + effect + ". If this lasts, check the Raft ports and the disks of the nodes"
+}
