@@ -2,6 +2,7 @@ package integration
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
@@ -124,6 +125,11 @@ func WithoutSecret() Option {
 	return func(n *Node) { n.open = true }
 }
 
+// WithSecret gives the node a secret file with this content, instead of the secret that all others share.
+func WithSecret(content string) Option {
+	return func(n *Node) { n.secret = content }
+}
+
 // WithDataDir keeps the node's data in dir instead of a temporary folder.
 func WithDataDir(dir string) Option {
 	return func(n *Node) { n.dataDir = dir }
@@ -140,6 +146,7 @@ type Node struct {
 	prepare func() error // makes the namespace
 	program string       // the server's binary; empty: the one under test
 	open    bool         // it has no secret
+	secret  string       // content of its secret file; empty: commonSecret
 	dataDir string
 	args    []string
 	env     []string
@@ -382,7 +389,7 @@ func (n *Node) launch() (exited chan struct{}, err error) {
 	}, n.anonymous()...)
 	args = append(args, n.args...)
 	if !n.open {
-		if err := os.WriteFile(n.secretFile(), []byte(commonSecret()), 0o600); err != nil {
+		if err := os.WriteFile(n.secretFile(), []byte(cmp.Or(n.secret, commonSecret())), 0o600); err != nil {
 			return nil, err
 		}
 		args = append(args, "--secret-file", n.secretFile())

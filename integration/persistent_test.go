@@ -146,7 +146,7 @@ func TestPersistent_LostMajorityIsRestoredIntoNewNodes(t *testing.T) {
 	survivor.Kill(t)
 	require.NoError(t, survivor.Start()) // it serves its data
 	require.True(t, state(t, survivor, "").Stale)
-	require.Contains(t, survivor.RequireTool(t, "node", "list"), "stale")
+	require.Contains(t, failingNodes(t, survivor), "stale")
 	out := survivor.RequireTool(t, "snapshot", "save", path, "--stale")
 	require.Contains(t, out, "60 instances")
 	survivor.Stop(t)
@@ -245,7 +245,7 @@ func TestPersistent_FullDisk(t *testing.T) {
 		register(t, n, ephemeral.at("10.0.0.3", 80))
 		requireHosts(t, n, ephemeral, "10.0.0.3:80")
 		requireHosts(t, n, s, "10.0.0.1:80")
-		require.Contains(t, n.RequireTool(t, "node", "list"), "read-only")
+		require.Contains(t, failingNodes(t, n), "read-only")
 		require.Len(t, list(t, n, consistent(s.Params())).Hosts, 1)
 		out := n.RequireTool(t, "snapshot", "save", filepath.Join(t.TempDir(), "saved"))
 		require.Contains(t, out, "1 instances")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,13 +20,22 @@ func newNode() *cobra.Command {
 	c.AddCommand(&cobra.Command{
 		Use:   "list",
 		Short: "List all nodes",
-		Args:  cobra.NoArgs,
+		Long: `List all nodes as the server sees them. The last line is a verdict: ok, degraded or failing.
+The exit code is 1 if the cluster is failing: it accepts no persistent writes, or a node
+cannot decrypt stored data.`,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			nodes, err := t.nodes(c)
 			if err != nil {
 				return err
 			}
-			return t.print(c.OutOrStdout(), nodes, func(w io.Writer) { nodeTable(w, nodes) })
+			if err := t.print(c.OutOrStdout(), nodes, func(w io.Writer) { nodeTable(w, nodes) }); err != nil {
+				return err
+			}
+			if word, why := verdict(nodes); word == failing {
+				return fmt.Errorf("the cluster is failing: %s", why)
+			}
+			return nil
 		},
 	}, &cobra.Command{
 		Use:   "state [NODE]",
@@ -110,7 +120,7 @@ func nodeTable(w io.Writer, nodes []wire.NodeState) {
 			n.Name, n.Address, n.Alive, n.Ready, n.Draining, n.Role, n.Voter, known(n, n.Term), known(n, n.LastIndex), known(n, n.Lag), persistence(n), n.Instances, n.Differs, n.Connections, n.Version)
 	}
 	for _, n := range nodes {
-		for _, why := range []string{n.NotReady, n.ReadOnly} {
+		for _, why := range append([]string{n.NotReady}, n.Faults()...) {
 			if why != "" {
 				_, _ = fmt.Fprintf(w, "(%s: %s)\n", n.Name, why)
 			}
@@ -119,6 +129,8 @@ func nodeTable(w io.Writer, nodes []wire.NodeState) {
 			_, _ = fmt.Fprintf(w, "(%s %s)\n", n.Name, n.Unreachable)
 		}
 	}
+	word, why := verdict(nodes)
+	_, _ = fmt.Fprintf(w, "%s: %s\n", word, why)
 }
 
 // known formats a number that is unknown for an unreachable node.
@@ -136,8 +148,12 @@ func persistence(n wire.NodeState) string {
 		return "-"
 	case n.ReadOnly != "":
 		return "read-only"
+	case n.Undecryptable != "":
+		return "undecryptable"
 	case n.Stale:
 		return "stale"
+	case n.NoLeader != "":
+		return "no-leader"
 	}
 	return "ok"
 }
@@ -148,6 +164,7 @@ func nodeLines(w io.Writer, n wire.NodeState) {
 	line("address", n.Address)
 	line("version", n.Version)
 	line("cluster", n.Cluster)
+	line("secrets", strings.Join(n.Secrets, ", "))
 	line("alive", n.Alive)
 	line("ready", n.Ready)
 	line("draining", n.Draining)
@@ -158,7 +175,7 @@ func nodeLines(w io.Writer, n wire.NodeState) {
 	line("applied index", known(n, n.AppliedIndex))
 	line("lag", known(n, n.Lag))
 	line("persistent data", persistence(n))
-	for _, why := range []string{n.NotReady, n.ReadOnly, n.Unreachable} {
+	for _, why := range append([]string{n.NotReady, n.Unreachable}, n.Faults()...) {
 		if why != "" {
 			line("", why)
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 	"text/tabwriter"
 
@@ -15,6 +16,7 @@ func TestNode_StandaloneListAndState(t *testing.T) {
 	out, err := run(t, "node", "list", "--server", address)
 	require.NoError(t, err)
 	require.Regexp(t, `leader +true +\d+ +\d+ +0 +ok`, out)
+	require.True(t, strings.HasSuffix(out, "\nok: the cluster has a quorum, and all nodes are ready\n"), out)
 	out, err = run(t, "node", "state", "--server", address)
 	require.NoError(t, err)
 	require.Regexp(t, `(?m)^role +leader$`, out)

@@ -31,3 +31,27 @@ func TestSecret_New(t *testing.T) {
 	require.Equal(t, first, again)
 	require.NotEqual(t, string(first), create())
 }
+
+func TestSecret_Fingerprint(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "secret")
+	// Backups store fingerprints, so their derivation must never change.
+	const secret = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
+	require.NoError(t, os.WriteFile(file, []byte("# the present one\r\n"+secret+"\r\ninsecure"), 0o600))
+	out, err := run(t, "secret", "fingerprint", file)
+	require.NoError(t, err)
+	require.Equal(t, "2358625000c97de4\nnone\n", out)
+	_, err = run(t, "secret", "fingerprint", secret)
+	require.ErrorContains(t, err, "not the secret itself")
+	require.NotContains(t, err.Error(), secret)
+}
+
+func TestSecret_EmptyFileIsAnError(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "secret")
+	require.NoError(t, os.WriteFile(file, nil, 0o600))
+	for _, args := range [][]string{
+		{"secret", "fingerprint"}, {"secret", "new", "--file"}, {"snapshot", "inspect", "b", "--secret-file"}, {"snapshot", "restore", "b", "--secret-file"},
+	} {
+		_, err := run(t, append(args, file)...)
+		require.ErrorContains(t, err, file+": there is no secret", args)
+	}
+}

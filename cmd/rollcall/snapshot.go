@@ -23,8 +23,12 @@ func newSnapshot() *cobra.Command {
 		Use:   "snapshot",
 		Short: "Save, inspect and restore all persistent data",
 		Long: `Save, inspect and restore all persistent data of the cluster: persistent instances,
-settings of services, overrides and switches. A snapshot is one file with a checksum. It
-does not contain ephemeral instances, which their clients register again.`,
+settings of services, overrides, switches, users, roles and configurations. A snapshot is
+one file with a checksum. It does not contain ephemeral instances, which their clients
+register again.
+
+Configurations and keys in a snapshot are sealed with the secret of the cluster, which the
+snapshot does not contain: keep a copy of the secret file too.`,
 	}
 	t.flags(c)
 	c.AddCommand(newSnapshotSave(t), newSnapshotInspect(t), newSnapshotRestore(t))
@@ -121,7 +125,8 @@ func syncFolder(path string) error {
 }
 
 func newSnapshotInspect(t *tool) *cobra.Command {
-	return &cobra.Command{
+	var secretFile string
+	c := &cobra.Command{
 		Use:   "inspect FILE",
 		Short: "Verify a snapshot and show its content, without a server",
 		Args:  cobra.ExactArgs(1),
@@ -129,22 +134,49 @@ func newSnapshotInspect(t *tool) *cobra.Command {
 			if err := t.check(); err != nil {
 				return err
 			}
-			b, err := inspectFile(args[0])
+			secrets, err := secretOfBackup(c, secretFile)
 			if err != nil {
 				return err
 			}
-			return t.print(c.OutOrStdout(), backupOf(args[0], b), func(w io.Writer) { backupTable(w, args[0], b) })
+			b, err := verifyFile(args[0], secrets)
+			if err != nil {
+				return err
+			}
+			return t.print(c.OutOrStdout(), backupOf(args[0], b), func(w io.Writer) {
+				backupTable(w, args[0], b)
+				if secrets != nil {
+					_, _ = fmt.Fprintf(w, "verified\t%s opens the whole snapshot\n", secretFile)
+				}
+			})
 		},
 	}
+	c.Flags().StringVar(&secretFile, "secret-file", "", "fail unless the secrets in this file open the whole snapshot")
+	return c
 }
 
-func inspectFile(path string) (wire.Backup, error) {
+// secretOfBackup returns the content of the file of --secret-file; nil without the flag.
+func secretOfBackup(c *cobra.Command, path string) ([]byte, error) {
+	if !c.Flags().Changed("secret-file") {
+		return nil, nil
+	}
+	content, _, err := readSecretFile(path)
+	return content, err
+}
+
+func inspectFile(path string) (wire.Backup, error) { return verifyFile(path, nil) }
+
+// verifyFile describes a backup, and tries the content of a secret file unless that is nil.
+func verifyFile(path string, secrets []byte) (b wire.Backup, err error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return wire.Backup{}, err
+		return b, err
 	}
 	defer func() { _ = file.Close() }()
-	b, err := server.InspectBackup(file)
+	if secrets == nil {
+		b, err = server.InspectBackup(file)
+	} else {
+		b, err = server.VerifyBackup(file, secrets)
+	}
 	if err != nil {
 		return b, fmt.Errorf("%s: %w", path, err)
 	}
@@ -152,17 +184,24 @@ func inspectFile(path string) (wire.Backup, error) {
 }
 
 func newSnapshotRestore(t *tool) *cobra.Command {
-	var dryRun bool
+	var options wire.RestoreOptions
+	var secretFile string
 	c := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Replace all persistent data by a snapshot",
 		Long: `Replace all persistent data of a running cluster by a snapshot. The server can be any node,
 and the snapshot may come from another cluster. Data that is not in the snapshot is
-deleted; --dry-run shows the changes first. Subscribers are notified of all changes.`,
+deleted; --dry-run shows the changes first. Subscribers are notified of all changes.
+
+A snapshot that is sealed with another secret than that of the cluster is refused before any
+change. --secret-file opens it, and the cluster seals the data with its own secret.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, err := t.client()
 			if err != nil {
+				return err
+			}
+			if options.SecretFile, err = secretOfBackup(c, secretFile); err != nil {
 				return err
 			}
 			if _, err := inspectFile(args[0]); err != nil {
@@ -173,28 +212,50 @@ deleted; --dry-run shows the changes first. Subscribers are notified of all chan
 				return err
 			}
 			defer func() { _ = file.Close() }()
-			done, err := cl.RestoreSnapshot(c.Context(), file, dryRun)
+			done, err := cl.RestoreSnapshotWith(c.Context(), file, options)
 			if err != nil {
 				return fmt.Errorf("restore %s: %w", args[0], err)
 			}
 			type restored struct {
 				fileBackup
-				DryRun bool              `json:"dryRun"`
-				Change wire.BackupChange `json:"change"`
+				DryRun  bool              `json:"dryRun"`
+				Change  wire.BackupChange `json:"change"`
+				Secret  string            `json:"secret,omitempty"`
+				LeftOut wire.Sealed       `json:"leftOut,omitzero"`
 			}
-			b, change := done.Snapshot, done.Change
-			return t.print(c.OutOrStdout(), restored{backupOf(args[0], b), dryRun, change}, func(w io.Writer) {
-				backupTable(w, args[0], b)
-				verb := "changed"
-				if dryRun {
-					verb = "would change"
-				}
-				_, _ = fmt.Fprintf(w, "%s\t%d added, %d removed, %d altered, %d unchanged\n", verb, change.Added, change.Removed, change.Altered, change.Unchanged)
-			})
+			out := restored{backupOf(args[0], done.Snapshot), done.DryRun, done.Change, done.Secret, done.LeftOut}
+			return t.print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, args[0], done) })
 		},
 	}
-	c.Flags().BoolVar(&dryRun, "dry-run", false, "verify the snapshot and show the changes without making them")
+	c.Flags().BoolVar(&options.DryRun, "dry-run", false, "verify the snapshot, try the secrets, and show the changes without making them")
+	c.Flags().StringVar(&secretFile, "secret-file", "", "file with the secret that the cluster had when the snapshot was saved")
+	c.Flags().BoolVar(&options.WithoutSealed, "without-sealed", false, "if the secret is lost: restore what is readable, and name the rest")
 	return c
+}
+
+func restoredTable(w io.Writer, path string, done wire.Restored) {
+	line := func(name, format string, args ...any) {
+		_, _ = fmt.Fprintf(w, name+"\t"+format+"\n", args...)
+	}
+	backupTable(w, path, done.Snapshot)
+	changed, left, sealed := "changed", "left out", "now sealed with"
+	if done.DryRun {
+		changed, left, sealed = "would change", "would leave out", "would seal with"
+	}
+	for _, name := range done.LeftOut.Configurations {
+		line(left, "configuration %s", name)
+	}
+	if done.LeftOut.Authority {
+		line(left, "the certificate authority: clients with TLS need the new one from `rollcall ca`")
+	}
+	if done.LeftOut.TokenKeys > 0 {
+		line(left, "the keys of logins: users log in again with their passwords")
+	}
+	if done.Secret != "" && !slices.Equal(done.Snapshot.Secrets, []string{done.Secret}) {
+		line(sealed, "%s, the secret of this cluster", done.Secret)
+	}
+	c := done.Change
+	line(changed, "%d added, %d removed, %d altered, %d unchanged", c.Added, c.Removed, c.Altered, c.Unchanged)
 }
 
 // fileBackup is a backup with its file name.
@@ -218,9 +279,21 @@ func backupTable(w io.Writer, path string, b wire.Backup) {
 	line("cluster", "%s", b.Cluster)
 	line("content", "%d services, %d instances, %d settings, %d settings of clusters, %d overrides, %d switches, %d recorded namespaces",
 		b.Services, b.Instances, b.Settings, b.Clusters, b.Overrides, b.Switches, b.Recorded)
+	line("", "%d configurations, %d users, %d applications, %d tokens, %d roles, %d keys, %d health verdicts, %d other records",
+		b.Configurations, b.Users, b.Applications, b.Tokens, b.Roles, b.Keys, b.Verdicts, b.Other)
 	var namespaces []string
 	for _, name := range slices.Sorted(maps.Keys(b.Namespaces)) {
 		namespaces = append(namespaces, fmt.Sprintf("%s (%d)", name, b.Namespaces[name]))
 	}
 	line("namespaces", "%s", strings.Join(namespaces, ", "))
+	if len(b.Secrets) == 0 {
+		line("needs secret", "none")
+	}
+	for _, fingerprint := range b.Secrets {
+		if fingerprint == wire.UnknownSecret {
+			line("needs secret", "yes, but an earlier version recorded no fingerprint: try a file with `rollcall snapshot inspect --secret-file`")
+		} else {
+			line("needs secret", "%s: keep the secret file with this fingerprint, see `rollcall secret fingerprint`", fingerprint)
+		}
+	}
 }

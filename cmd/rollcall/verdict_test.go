@@ -1,0 +1,34 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/server/wire"
+)
+
+func TestVerdict(t *testing.T) {
+	type nodes = []wire.NodeState
+	dead := func(name string) wire.NodeState { return wire.NodeState{Name: name, Role: "unknown", Voter: true} }
+	for want, change := range map[string]func(n nodes){
+		"ok: the cluster has a quorum, and all nodes are ready":  func(nodes) {},
+		"degraded: the cluster has a quorum, but look at n3":     func(n nodes) { n[2] = dead("n3") },
+		"degraded: the cluster has a quorum, but look at n1":     func(n nodes) { n[0].ReadOnly = "full" },
+		"degraded: the cluster has a quorum, but look at n1, n2": func(n nodes) { n[0].Ready, n[1].Warnings = false, []string{"secret"} },
+		"failing: n2 cannot decrypt stored data":                 func(n nodes) { n[1].Undecryptable = "sealed" },
+		"failing: no leader; persistent writes fail":             func(n nodes) { n[0].NoLeader = "none is elected" },
+		"failing: no quorum, 1 of 3 voting nodes answer; persistent writes fail": func(n nodes) {
+			n[0].Leader, n[1], n[2] = "", dead("n2"), dead("n3")
+		},
+		"failing: 1 of 3 voting nodes can use their log; persistent writes fail": func(n nodes) { n[0].ReadOnly, n[2] = "full", dead("n3") },
+	} {
+		var all nodes
+		for _, name := range []string{"n1", "n2", "n3"} {
+			all = append(all, wire.NodeState{Name: name, Self: name == "n1", Alive: true, Ready: true, Voter: true, Role: "follower", Leader: "n2"})
+		}
+		change(all)
+		word, why := verdict(all)
+		require.Equal(t, want, word+": "+why)
+	}
+}
