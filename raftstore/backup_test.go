@@ -80,7 +80,7 @@ func TestBackup_Restore(t *testing.T) {
 	c.writeAll(c.leader(), 0, 10)
 	require.NoError(t, c.forward(t.Context(), c.leader(), putSwitch("a", "1")))
 	file, b := save(t, c.follower().Store)
-	want := content(c.leader().table)
+	want := values(c.leader().table)
 	cluster := c.leader().State().Cluster
 
 	c.writeAll(c.leader(), 5, 10)
@@ -105,7 +105,7 @@ func TestBackup_Restore(t *testing.T) {
 	require.Equal(t, change, again)
 	for _, n := range c.running() {
 		require.NoError(t, n.WaitConsistent(t.Context()))
-		require.ElementsMatch(t, want, content(n.table), n.name)
+		require.ElementsMatch(t, want, values(n.table), n.name)
 		require.Equal(t, "1", string(n.Records(naming.ServiceKey{}, "switches")[0].Value))
 		require.Equal(t, cluster, n.State().Cluster)
 	}
@@ -129,10 +129,10 @@ func TestBackup_Restore(t *testing.T) {
 	_, change, err = n.Restore(t.Context(), bytes.NewReader(file))
 	require.NoError(t, err)
 	require.Positive(t, change.Added)
-	require.ElementsMatch(t, want, content(n.table))
+	require.ElementsMatch(t, want, values(n.table))
 	require.Equal(t, own, n.State().Cluster, "it stays a cluster of its own")
 	require.NoError(t, fresh.publish(n, publication(service(2), host(55))))
-	require.Equal(t, "10.0.0.55", n.Published(service(2), "10.0.0.1:8080")[0].IP, "versions go on from those of the backup")
+	require.Equal(t, "10.0.0.55", n.Published(service(2), "10.0.0.1:8080")[0].IP, "a write is newer than the restored data")
 	fresh.start("m2", 0)
 	fresh.awaitConfigured("m1 m2")
 	fresh.same()

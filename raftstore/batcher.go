@@ -32,10 +32,11 @@ var errNotAccepted = errors.New("not accepted by the leader")
 type batcher struct {
 	apply func(command []byte, timeout time.Duration) raft.ApplyFuture
 
-	wakeCh chan struct{} // of capacity 1: an operation is waiting
-	roomCh chan struct{} // one value for each waiting operation
-	stopCh chan struct{} // closed: accept and send no more operations
-	goneCh chan struct{} // closed: there will be no more results
+	wakeCh  chan struct{} // of capacity 1: an operation is waiting
+	aloneCh chan func()   // work that needs the log for itself
+	roomCh  chan struct{} // one value for each waiting operation
+	stopCh  chan struct{} // closed: accept and send no more operations
+	goneCh  chan struct{} // closed: there will be no more results
 
 	mu      sync.Mutex
 	waiting []*write
@@ -51,10 +52,11 @@ type write struct {
 
 func newBatcher() *batcher {
 	return &batcher{
-		wakeCh: make(chan struct{}, 1),
-		roomCh: make(chan struct{}, maxWaiting),
-		stopCh: make(chan struct{}),
-		goneCh: make(chan struct{}),
+		wakeCh:  make(chan struct{}, 1),
+		aloneCh: make(chan func()),
+		roomCh:  make(chan struct{}, maxWaiting),
+		stopCh:  make(chan struct{}),
+		goneCh:  make(chan struct{}),
 	}
 }
 
@@ -149,11 +151,35 @@ func (b *batcher) run() {
 	for {
 		select {
 		case <-b.wakeCh:
+		case work := <-b.aloneCh:
+			work()
 		case <-b.stopCh:
 			return
 		}
-		for b.writeOne() {
+		if b.writeOne() {
+			wake(b.wakeCh)
 		}
+	}
+}
+
+// alone runs work between two entries, and returns its error. All operations wait meanwhile. If
+// ctx ends after work has begun, the error is ErrUnknownOutcome.
+func (b *batcher) alone(ctx context.Context, work func() error) error {
+	doneCh := make(chan error, 1)
+	select {
+	case b.aloneCh <- func() { doneCh <- work() }:
+	case <-b.stopCh:
+		return consistency.ErrClosed
+	case <-ctx.Done():
+		return fmt.Errorf("nothing was written: %w", ctx.Err())
+	}
+	select {
+	case err := <-doneCh:
+		return err
+	case <-ctx.Done():
+		return fmt.Errorf("%w: %w", consistency.ErrUnknownOutcome, ctx.Err())
+	case <-b.goneCh:
+		return fmt.Errorf("%w: the store is closed", consistency.ErrUnknownOutcome)
 	}
 }
 
@@ -204,7 +230,7 @@ func answer(writes []*write, future raft.ApplyFuture) {
 func outcome(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress),
-		errors.Is(err, raft.ErrEnqueueTimeout), errors.Is(err, raft.ErrAbortedByRestore):
+		errors.Is(err, raft.ErrEnqueueTimeout):
 		return fmt.Errorf("%w: %w", errNotAccepted, err)
 	}
 	return fmt.Errorf("%w: %w", consistency.ErrUnknownOutcome, err)

@@ -167,7 +167,6 @@ func TestBatcher_Outcomes(t *testing.T) {
 		{raft.ErrNotLeader, errNotAccepted},
 		{raft.ErrLeadershipTransferInProgress, errNotAccepted},
 		{raft.ErrEnqueueTimeout, errNotAccepted},
-		{raft.ErrAbortedByRestore, errNotAccepted},
 		{raft.ErrLeadershipLost, consistency.ErrUnknownOutcome},
 		{raft.ErrRaftShutdown, consistency.ErrUnknownOutcome},
 		{errors.New("disk full"), consistency.ErrUnknownOutcome},

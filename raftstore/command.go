@@ -18,8 +18,11 @@ import (
 )
 
 // newestFormat is the newest format of operations that this program reads; see
-// command.proto.
-const newestFormat = 2
+// command.proto. There is no format 3, because backups of the first release have that number.
+const newestFormat = 4
+
+// restoreFormat is the first format with restores in the log.
+const restoreFormat = 4
 
 // verdictFormat is the first format with verdicts. Nodes that cannot read them would show another health.
 const verdictFormat = 2
@@ -87,11 +90,17 @@ type command struct {
 	timeMs     uint64      // wall clock of the leader that made the entry
 }
 
+// restores returns whether the command is a part of a restore.
+func (c command) restores() bool {
+	_, ok := c.operations[0].change.(*restorePart)
+	return ok
+}
+
 // operation is a decoded write.
 type operation struct {
 	format  uint32
 	request []byte
-	change  any // consistency.Publication, consistency.Update or clusterID
+	change  any // consistency.Publication, consistency.Update, clusterID or *restorePart
 }
 
 // clusterID names the nodes that share a log.
@@ -125,6 +134,13 @@ func unmarshalCommand(body []byte) (command, error) {
 			return command{}, fmt.Errorf("operation %d: %w", n, err)
 		}
 		c.operations[n] = operation{op.GetFormat(), op.GetRequest(), decodeChange(op)}
+		if op.GetRestore() != nil {
+			part, err := decodeRestore(op.GetRestore())
+			if err != nil {
+				return command{}, err
+			}
+			c.operations[n].change = part
+		}
 	}
 	return c, nil
 }
@@ -241,7 +257,8 @@ func marked(b []byte, request string) []byte {
 	return protowire.AppendBytes(b, sum[:requestBytes])
 }
 
-// decodeChange returns the change of an operation that checkFormat accepts; see operation.
+// decodeChange returns the change of an operation that checkFormat accepts, or nil for a part of
+// a restore; see operation.
 func decodeChange(op *Operation) any {
 	switch c := op.GetChange().(type) {
 	case *Operation_Publish:

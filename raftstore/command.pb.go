@@ -90,6 +90,7 @@ type Operation struct {
 	//	*Operation_Publish
 	//	*Operation_Update
 	//	*Operation_SetCluster
+	//	*Operation_Restore
 	Change        isOperation_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -173,6 +174,15 @@ func (x *Operation) GetSetCluster() string {
 	return ""
 }
 
+func (x *Operation) GetRestore() *RestoreOp {
+	if x != nil {
+		if x, ok := x.Change.(*Operation_Restore); ok {
+			return x.Restore
+		}
+	}
+	return nil
+}
+
 type isOperation_Change interface {
 	isOperation_Change()
 }
@@ -189,11 +199,79 @@ type Operation_SetCluster struct {
 	SetCluster string `protobuf:"bytes,4,opt,name=set_cluster,json=setCluster,proto3,oneof"` // id of the nodes that share this log; the first one counts
 }
 
+type Operation_Restore struct {
+	Restore *RestoreOp `protobuf:"bytes,5,opt,name=restore,proto3,oneof"` // format 4
+}
+
 func (*Operation_Publish) isOperation_Change() {}
 
 func (*Operation_Update) isOperation_Change() {}
 
 func (*Operation_SetCluster) isOperation_Change() {}
+
+func (*Operation_Restore) isOperation_Change() {}
+
+// RestoreOp is one part of a restore, alone in its log entry. The last part replaces all data by
+// the records of all parts. Any other operation between two parts discards the earlier ones.
+type RestoreOp struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Part          uint32                 `protobuf:"varint,1,opt,name=part,proto3" json:"part,omitempty"` // the first one is 0
+	Last          bool                   `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	Records       []*SnapshotRecord      `protobuf:"bytes,3,rep,name=records,proto3" json:"records,omitempty"` // a version is the distance from that of the first part
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreOp) Reset() {
+	*x = RestoreOp{}
+	mi := &file_raftstore_command_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreOp) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreOp) ProtoMessage() {}
+
+func (x *RestoreOp) ProtoReflect() protoreflect.Message {
+	mi := &file_raftstore_command_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreOp.ProtoReflect.Descriptor instead.
+func (*RestoreOp) Descriptor() ([]byte, []int) {
+	return file_raftstore_command_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RestoreOp) GetPart() uint32 {
+	if x != nil {
+		return x.Part
+	}
+	return 0
+}
+
+func (x *RestoreOp) GetLast() bool {
+	if x != nil {
+		return x.Last
+	}
+	return false
+}
+
+func (x *RestoreOp) GetRecords() []*SnapshotRecord {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
 
 // PublishOp replaces the instances of the publisher in the service.
 type PublishOp struct {
@@ -208,7 +286,7 @@ type PublishOp struct {
 
 func (x *PublishOp) Reset() {
 	*x = PublishOp{}
-	mi := &file_raftstore_command_proto_msgTypes[2]
+	mi := &file_raftstore_command_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -220,7 +298,7 @@ func (x *PublishOp) String() string {
 func (*PublishOp) ProtoMessage() {}
 
 func (x *PublishOp) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[2]
+	mi := &file_raftstore_command_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -233,7 +311,7 @@ func (x *PublishOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishOp.ProtoReflect.Descriptor instead.
 func (*PublishOp) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{2}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PublishOp) GetService() *namingpb.ServiceKey {
@@ -280,7 +358,7 @@ type UpdateOp struct {
 
 func (x *UpdateOp) Reset() {
 	*x = UpdateOp{}
-	mi := &file_raftstore_command_proto_msgTypes[3]
+	mi := &file_raftstore_command_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -292,7 +370,7 @@ func (x *UpdateOp) String() string {
 func (*UpdateOp) ProtoMessage() {}
 
 func (x *UpdateOp) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[3]
+	mi := &file_raftstore_command_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -305,7 +383,7 @@ func (x *UpdateOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateOp.ProtoReflect.Descriptor instead.
 func (*UpdateOp) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{3}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *UpdateOp) GetCollection() string {
@@ -367,7 +445,7 @@ type Field struct {
 
 func (x *Field) Reset() {
 	*x = Field{}
-	mi := &file_raftstore_command_proto_msgTypes[4]
+	mi := &file_raftstore_command_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -379,7 +457,7 @@ func (x *Field) String() string {
 func (*Field) ProtoMessage() {}
 
 func (x *Field) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[4]
+	mi := &file_raftstore_command_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -392,7 +470,7 @@ func (x *Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Field.ProtoReflect.Descriptor instead.
 func (*Field) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{4}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Field) GetPath() []string {
@@ -422,7 +500,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_raftstore_command_proto_msgTypes[5]
+	mi := &file_raftstore_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -434,7 +512,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[5]
+	mi := &file_raftstore_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -447,7 +525,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{5}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -491,7 +569,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_raftstore_command_proto_msgTypes[6]
+	mi := &file_raftstore_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +581,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[6]
+	mi := &file_raftstore_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +594,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{6}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SnapshotRecord) GetVersion() uint64 {
@@ -549,15 +627,20 @@ const file_raftstore_command_proto_rawDesc = "" +
 	"\n" +
 	"operations\x18\x01 \x03(\v2\x1b.rollcall.raft.v2.OperationR\n" +
 	"operations\x12\x17\n" +
-	"\atime_ms\x18\x02 \x01(\x04R\x06timeMs\"\xdf\x01\n" +
+	"\atime_ms\x18\x02 \x01(\x04R\x06timeMs\"\x98\x02\n" +
 	"\tOperation\x12\x16\n" +
 	"\x06format\x18\x0e \x01(\rR\x06format\x12\x18\n" +
 	"\arequest\x18\x0f \x01(\fR\arequest\x127\n" +
 	"\apublish\x18\x01 \x01(\v2\x1b.rollcall.raft.v2.PublishOpH\x00R\apublish\x124\n" +
 	"\x06update\x18\x03 \x01(\v2\x1a.rollcall.raft.v2.UpdateOpH\x00R\x06update\x12!\n" +
 	"\vset_cluster\x18\x04 \x01(\tH\x00R\n" +
-	"setClusterB\b\n" +
-	"\x06changeJ\x04\b\x02\x10\x03\"\xb5\x01\n" +
+	"setCluster\x127\n" +
+	"\arestore\x18\x05 \x01(\v2\x1b.rollcall.raft.v2.RestoreOpH\x00R\arestoreB\b\n" +
+	"\x06changeJ\x04\b\x02\x10\x03\"o\n" +
+	"\tRestoreOp\x12\x12\n" +
+	"\x04part\x18\x01 \x01(\rR\x04part\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\bR\x04last\x12:\n" +
+	"\arecords\x18\x03 \x03(\v2 .rollcall.raft.v2.SnapshotRecordR\arecords\"\xb5\x01\n" +
 	"\tPublishOp\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x1c\n" +
 	"\tpublisher\x18\x02 \x01(\tR\tpublisher\x12:\n" +
@@ -601,32 +684,35 @@ func file_raftstore_command_proto_rawDescGZIP() []byte {
 	return file_raftstore_command_proto_rawDescData
 }
 
-var file_raftstore_command_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_raftstore_command_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_raftstore_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: rollcall.raft.v2.Command
 	(*Operation)(nil),           // 1: rollcall.raft.v2.Operation
-	(*PublishOp)(nil),           // 2: rollcall.raft.v2.PublishOp
-	(*UpdateOp)(nil),            // 3: rollcall.raft.v2.UpdateOp
-	(*Field)(nil),               // 4: rollcall.raft.v2.Field
-	(*SnapshotHeader)(nil),      // 5: rollcall.raft.v2.SnapshotHeader
-	(*SnapshotRecord)(nil),      // 6: rollcall.raft.v2.SnapshotRecord
-	(*namingpb.ServiceKey)(nil), // 7: rollcall.naming.v1.ServiceKey
-	(*namingpb.Instance)(nil),   // 8: rollcall.naming.v1.Instance
+	(*RestoreOp)(nil),           // 2: rollcall.raft.v2.RestoreOp
+	(*PublishOp)(nil),           // 3: rollcall.raft.v2.PublishOp
+	(*UpdateOp)(nil),            // 4: rollcall.raft.v2.UpdateOp
+	(*Field)(nil),               // 5: rollcall.raft.v2.Field
+	(*SnapshotHeader)(nil),      // 6: rollcall.raft.v2.SnapshotHeader
+	(*SnapshotRecord)(nil),      // 7: rollcall.raft.v2.SnapshotRecord
+	(*namingpb.ServiceKey)(nil), // 8: rollcall.naming.v1.ServiceKey
+	(*namingpb.Instance)(nil),   // 9: rollcall.naming.v1.Instance
 }
 var file_raftstore_command_proto_depIdxs = []int32{
-	1, // 0: rollcall.raft.v2.Command.operations:type_name -> rollcall.raft.v2.Operation
-	2, // 1: rollcall.raft.v2.Operation.publish:type_name -> rollcall.raft.v2.PublishOp
-	3, // 2: rollcall.raft.v2.Operation.update:type_name -> rollcall.raft.v2.UpdateOp
-	7, // 3: rollcall.raft.v2.PublishOp.service:type_name -> rollcall.naming.v1.ServiceKey
-	8, // 4: rollcall.raft.v2.PublishOp.instances:type_name -> rollcall.naming.v1.Instance
-	7, // 5: rollcall.raft.v2.UpdateOp.service:type_name -> rollcall.naming.v1.ServiceKey
-	4, // 6: rollcall.raft.v2.UpdateOp.set:type_name -> rollcall.raft.v2.Field
-	1, // 7: rollcall.raft.v2.SnapshotRecord.operation:type_name -> rollcall.raft.v2.Operation
-	8, // [8:8] is the sub-list for method output_type
-	8, // [8:8] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	1,  // 0: rollcall.raft.v2.Command.operations:type_name -> rollcall.raft.v2.Operation
+	3,  // 1: rollcall.raft.v2.Operation.publish:type_name -> rollcall.raft.v2.PublishOp
+	4,  // 2: rollcall.raft.v2.Operation.update:type_name -> rollcall.raft.v2.UpdateOp
+	2,  // 3: rollcall.raft.v2.Operation.restore:type_name -> rollcall.raft.v2.RestoreOp
+	7,  // 4: rollcall.raft.v2.RestoreOp.records:type_name -> rollcall.raft.v2.SnapshotRecord
+	8,  // 5: rollcall.raft.v2.PublishOp.service:type_name -> rollcall.naming.v1.ServiceKey
+	9,  // 6: rollcall.raft.v2.PublishOp.instances:type_name -> rollcall.naming.v1.Instance
+	8,  // 7: rollcall.raft.v2.UpdateOp.service:type_name -> rollcall.naming.v1.ServiceKey
+	5,  // 8: rollcall.raft.v2.UpdateOp.set:type_name -> rollcall.raft.v2.Field
+	1,  // 9: rollcall.raft.v2.SnapshotRecord.operation:type_name -> rollcall.raft.v2.Operation
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_raftstore_command_proto_init() }
@@ -638,15 +724,16 @@ func file_raftstore_command_proto_init() {
 		(*Operation_Publish)(nil),
 		(*Operation_Update)(nil),
 		(*Operation_SetCluster)(nil),
+		(*Operation_Restore)(nil),
 	}
-	file_raftstore_command_proto_msgTypes[3].OneofWrappers = []any{}
+	file_raftstore_command_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftstore_command_proto_rawDesc), len(file_raftstore_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

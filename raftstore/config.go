@@ -46,8 +46,8 @@ type Config struct {
 
 	// SnapshotBytes is the size of the log that triggers a snapshot; each entry counts 4 KB more
 	// than its own size. The entries themselves must also exceed the last snapshot by a quarter.
+	// The log reaches back to the older of two snapshots, so it holds up to twice as much.
 	SnapshotBytes int64
-	TrailingLogs  uint64 // entries kept before a snapshot, for slow followers
 }
 
 // DefaultConfig returns the settings of a production node, without Dir, Node and Bind.
@@ -60,7 +60,6 @@ func DefaultConfig() Config {
 		Interval:         time.Second,
 		DeadAfter:        72 * time.Hour,
 		SnapshotBytes:    16 << 20,
-		TrailingLogs:     1024,
 	}
 }
 

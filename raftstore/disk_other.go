@@ -2,7 +2,15 @@
 
 package raftstore
 
-import "math"
+import (
+	"io/fs"
+	"math"
+)
 
 // freeBytes is not implemented on this system.
-func (boltDisk) freeBytes() (uint64, error) { return math.MaxUint64, nil }
+func (*boltDisk) freeBytes() (uint64, error) { return math.MaxInt64, nil }
+
+func allocatedBytes(file fs.FileInfo) uint64 { return uint64(file.Size()) }
+
+// syncFolder does nothing, because this system cannot sync a folder.
+func syncFolder(string) error { return nil }

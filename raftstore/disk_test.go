@@ -2,8 +2,6 @@ package raftstore
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -204,32 +202,6 @@ func TestDisk_LeaderThatStallsIsReplaced(t *testing.T) {
 		require.ErrorIs(t, err, consistency.ErrUnknownOutcome)
 	}
 	c.same()
-}
-
-func TestCommitNote(t *testing.T) {
-	dir := t.TempDir()
-	index, err := readCommit(dir)
-	require.NoError(t, err)
-	require.Zero(t, index)
-	for _, want := range []uint64{1, 1 << 50, 77} {
-		require.NoError(t, writeCommit(dir, want))
-		index, err = readCommit(dir)
-		require.NoError(t, err)
-		require.Equal(t, want, index)
-	}
-	path := filepath.Join(dir, commitFile)
-	whole, err := os.ReadFile(path)
-	require.NoError(t, err)
-	for n := range whole {
-		damaged := append([]byte(nil), whole...)
-		damaged[n] ^= 1
-		for _, b := range [][]byte{damaged, whole[:n]} {
-			require.NoError(t, os.WriteFile(path, b, 0o600))
-			index, err = readCommit(dir)
-			require.NoError(t, err)
-			require.Contains(t, []uint64{0, 77}, index, "%q", b) // 77: a line without its end
-		}
-	}
 }
 
 // metric returns the value of a gauge or counter without labels.

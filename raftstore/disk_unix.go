@@ -2,12 +2,36 @@
 
 package raftstore
 
-import "golang.org/x/sys/unix"
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"syscall"
 
-func (d boltDisk) freeBytes() (uint64, error) {
+	"golang.org/x/sys/unix"
+)
+
+func (d *boltDisk) freeBytes() (uint64, error) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(d.dir, &st); err != nil {
 		return 0, err
 	}
 	return uint64(st.Bavail) * uint64(st.Bsize), nil //nolint:unconvert // the types differ between systems
+}
+
+// allocatedBytes returns the size of a file without its holes.
+func allocatedBytes(file fs.FileInfo) uint64 {
+	if st, ok := file.Sys().(*syscall.Stat_t); ok {
+		return uint64(st.Blocks) * 512
+	}
+	return uint64(file.Size())
+}
+
+// syncFolder syncs the names in a folder to disk.
+func syncFolder(path string) error {
+	folder, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(folder.Sync(), folder.Close())
 }

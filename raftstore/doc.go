@@ -29,6 +29,10 @@
 //     server that it is for.
 //   - The node can start from each of the two kept snapshots: the log is never deleted
 //     beyond the older one.
+//   - A restore is a sequence of log entries, and only its last one changes data. So all nodes
+//     have the restored state or all the former one, whichever node dies.
+//   - A node does not start if its log is missing, cut or altered. If that happens while it runs,
+//     it refuses writes and keeps serving what it has in memory.
 //
 // # Bootstrap and membership
 //
@@ -78,8 +82,8 @@
 //   - run (batcher) writes log entries and returns the results to the callers, until Close
 //     and the end of the last entry.
 //   - awaitReady makes the store ready once, then ends.
-//   - takeSnapshots takes a snapshot after many written bytes, until Close.
-//   - watchDisk detects stalls and a full disk, and stores the commit index, until Close.
+//   - compact takes a snapshot after many written bytes and shrinks the log, until Close.
+//   - watchDisk detects stalls, a damaged log and a full disk, until Close.
 //   - relay and sendCommits (pipeline) run for each follower while the leader sends entries
 //     to it.
 //   - readTable writes a backup from the table, until the reader is closed.
@@ -90,7 +94,8 @@
 //
 // The data folder holds raft.db (log, term, vote, id and cluster id, in bbolt by way
 // of raft-boltdb), snapshots (two are kept), damaged (unreadable snapshots) and commit (the
-// last known commit index).
+// index of the last applied command and the server id). On disk, the Extensions of an entry hold
+// a CRC-32C of its index, term, type and data. Release 7ef36c7 writes none and ignores it.
 //
 // A log entry is a CRC-32C in four bytes and the message Command of command.proto: one or
 // more operations and the leader's time. A snapshot is the line "rollcall snapshot", a
@@ -124,6 +129,15 @@
 //     RestoreCommittedLogs (v1.8.0), skips configurations.
 //   - While the disk fails, writes of terms and votes wait. The library panics on an error
 //     there. To the other nodes this one looks unreachable, which Raft can handle.
+//   - bbolt has no checksums for its pages, and crashes on some damaged ones. So the start checks
+//     the file's structure (package boltcheck), then each entry, then whether the log reaches the
+//     index in the file commit. That file is written before a write is acknowledged, and shows
+//     the loss of whole transactions.
+//   - The library keeps a number of entries before a snapshot, whatever their size. Here the log
+//     reaches back to the older snapshot instead, and snapshots are taken by bytes.
+//   - bbolt never shrinks its file. Free pages count as free space. When the disk is nearly full,
+//     or the file is far larger than the log needs, the store takes two snapshots, which empties
+//     the log, and copies the rest into a new file.
 //   - A snapshot copies references to all datums while Apply waits, about 60 ms for 100,000
 //     datums. A copy-on-write table would make this constant and each write more expensive.
 //   - A snapshot from the leader notifies listeners only of services that differ, so a node
@@ -134,11 +148,13 @@
 //   - A batcher puts concurrent operations into one entry. The library's group commit saves
 //     disk syncs, but not the work per entry. There is one entry at a time, because two
 //     would each have half as many operations.
+//   - A restore does not use the library's Restore. That stores a snapshot on the leader before any
+//     other node has agreed, so a leader that dies then keeps other data than the cluster.
 //   - The FSM does not implement BatchingFSM, because an entry already has many operations.
 //   - A leader sends the commit index to followers 1 ms after a write. The library sends it
 //     with the next entry or after its CommitTimeout, and a client that wrote through a
 //     follower waits for it.
-//   - There is no log cache: it gave no gain, and each of its entries can have 128 KB.
+//   - There is no log cache: it gave no gain, and each of its entries can have 1 MB.
 //
 // Reads:
 //
@@ -164,6 +180,8 @@
 //     nodes that swap addresses would need changes in the right order, and it changes the
 //     address of a running peer without a lock. The transport uses the current address from
 //     the membership, and the stored one if the membership does not know the server.
+//   - A request to a follower has at most 1 MB. The library bounds it only by its number of entries,
+//     and repeats a request that a slow link cannot carry within the timeout for ever.
 //   - After an error, entries for a follower wait until it answers a heartbeat. The library
 //     would retry after increasing delays, and a node that comes back would wait for up to
 //     ten seconds.

@@ -21,7 +21,9 @@ type fsm struct {
 	table   *consistency.DataStore
 	index   progress // the last command that was applied or restored
 	cluster atomic.Pointer[string]
-	format  atomic.Uint32 // the newest one among the operations that were applied
+	format  atomic.Uint32                 // the newest one among the operations that were applied
+	staged  atomic.Pointer[stagedRestore] // nil unless the last operation was a part of an incomplete restore
+	servers atomic.Pointer[configuration] // the last one that was applied since the start, or nil
 
 	// mu is held while an entry or a snapshot is applied, including the listeners of the table,
 	// so that an image is consistent.
@@ -43,6 +45,7 @@ type fsm struct {
 	failed func(error)
 
 	watch   *stopwatch // of Apply, may be nil
+	witness *witness   // may be nil
 	metrics *metrics   // may be nil
 	noticed func()     // called when the configuration or the name of the nodes changed; may be nil
 }
@@ -74,7 +77,6 @@ func (f *fsm) Apply(entry *raft.Log) any {
 	if err := f.failure(); err != nil {
 		return err
 	}
-	defer f.watch.start("applying a log entry")()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	results, err := f.apply(entry)
@@ -103,11 +105,17 @@ func (f *fsm) apply(entry *raft.Log) ([]result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !command.restores() { // a large restore takes long on every node, so another leader would not help
+		defer f.watch.start("applying a log entry")()
+	}
 	f.timeMs = max(f.timeMs, command.timeMs)
 	f.requests.expire(f.timeMs)
 	results := make([]result, len(command.operations))
 	for n, op := range command.operations {
 		f.format.Store(max(f.format.Load(), op.format))
+		if _, part := op.change.(*restorePart); !part {
+			f.staged.Store(nil)
+		}
 		v := versionAt(entry.Index, n)
 		results[n].index = entry.Index
 		if len(op.request) > 0 {
@@ -120,13 +128,14 @@ func (f *fsm) apply(entry *raft.Log) ([]result, error) {
 			f.requests.add(op.request, f.timeMs, v.Time)
 		}
 	}
+	f.witness.record(entry.Index) // before a client can learn of the entry
 	f.index.advance(entry.Index)
 	if f.metrics != nil {
 		f.metrics.applied.Add(float64(len(results)))
 		f.metrics.batch.Observe(float64(len(results)))
 	}
 	f.written, f.entries = f.written+int64(len(entry.Data)), f.entries+1
-	if f.written+f.entries*entryCost > f.limit && f.written > f.kept.Load()*5/4 {
+	if f.written+f.entries*entryCost > f.limit && f.written > f.kept.Load()*5/4 && f.staged.Load() == nil {
 		select {
 		case f.fullCh <- struct{}{}:
 		default:
@@ -145,6 +154,8 @@ func (f *fsm) change(change any, v consistency.Version) error {
 		return f.table.Update(c, v.Time)
 	case clusterID:
 		f.setCluster(string(c))
+	case *restorePart:
+		return f.restore(c, v)
 	}
 	return nil
 }
@@ -165,12 +176,18 @@ func (f *fsm) notice() {
 
 // StoreConfiguration implements raft.ConfigurationStore. Without it the library does not
 // count a configuration as applied, and takes no snapshot until the next write.
-func (f *fsm) StoreConfiguration(uint64, raft.Configuration) { f.notice() }
+func (f *fsm) StoreConfiguration(index uint64, c raft.Configuration) {
+	f.servers.Store(&configuration{c, index})
+	f.notice()
+}
 
 // Snapshot copies references to all data. Persist writes them while Apply continues.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.failure(); err != nil {
 		return nil, err
+	}
+	if f.staged.Load() != nil {
+		return nil, errRestoring
 	}
 	f.written, f.entries = 0, 0
 	s := &snapshot{image: f.image()}
@@ -212,6 +229,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.table.Replace(i.datums, i.records)
+	f.staged.Store(nil)
 	f.requests.replace(i.requests)
 	f.format.Store(max(f.format.Load(), i.format))
 	f.timeMs = i.timeMs
@@ -243,7 +261,8 @@ type progress struct {
 func (p *progress) init()        { p.movedCh = make(chan struct{}) }
 func (p *progress) load() uint64 { return p.index.Load() }
 
-// advance sets the index. It can decrease when a backup is restored.
+// advance sets the index. It can decrease with a snapshot in which release 7ef36c7 has
+// restored a backup.
 func (p *progress) advance(index uint64) {
 	p.index.Store(index)
 	if p.waiting.Load() == 0 {

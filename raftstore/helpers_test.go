@@ -1,11 +1,14 @@
 package raftstore
 
 import (
+	"crypto/sha256"
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -132,6 +135,28 @@ func content(table *consistency.DataStore) []string {
 		out = append(out, fmt.Sprintf("%+v %d %s", r.RecordKey, r.Version, r.Value))
 	}
 	return out
+}
+
+// values returns the content without versions, which a restore replaces.
+func values(table *consistency.DataStore) []string {
+	var out []string
+	datums, records := table.Datums()
+	for _, d := range datums {
+		out = append(out, fmt.Sprintf("%+v %+v", d.Key, *d.Instance))
+	}
+	for _, r := range records {
+		out = append(out, fmt.Sprintf("%+v %x", r.RecordKey, sha256.Sum256(r.Value)))
+	}
+	slices.Sort(out)
+	return out
+}
+
+// blob returns an update that stores a record of a size.
+func blob(n, size int) consistency.Update {
+	return consistency.Update{
+		RecordKey: consistency.RecordKey{Collection: "blobs", Name: strconv.Itoa(n)},
+		Value:     fmt.Appendf(nil, "%q", strings.Repeat("x", size)),
+	}
 }
 
 // takeSnapshot makes the store take a snapshot and returns the folder of it.

@@ -3,64 +3,23 @@ package raftstore
 import (
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"path/filepath"
+	"runtime"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
-	"go.etcd.io/bbolt"
-	bbolterrors "go.etcd.io/bbolt/errors"
 )
 
-const (
-	logFile     = "raft.db"
-	lockTimeout = time.Second
-	initialMmap = 64 << 20 // growing the map blocks readers for a moment
-	// compactionStep limits the entries that one transaction deletes. All writes wait for it.
-	compactionStep = 10_000
+// compactionStep limits the entries that one transaction deletes. All writes wait for it.
+const compactionStep = 10_000
 
-	keyCurrentTerm = "CurrentTerm" // the library's key
-)
+const keyCurrentTerm = "CurrentTerm" // the library's key
 
-// ErrInUse means that another process has the data folder open.
-var ErrInUse = errors.New("data folder is in use by another process")
-
-// disk is the storage of a data folder. Tests replace it by one that fails.
-type disk interface {
-	raft.LogStore
-	raft.StableStore
-	io.Closer
-	freeBytes() (uint64, error)
-}
-
-// boltDisk is a disk with log and stable store in a bbolt file.
-type boltDisk struct {
-	*raftboltdb.BoltStore
-	dir string
-}
-
-func openDisk(dir string) (disk, error) {
-	path := filepath.Join(dir, logFile)
-	store, err := raftboltdb.New(raftboltdb.Options{
-		Path: path,
-		BoltOptions: &bbolt.Options{
-			Timeout:         lockTimeout,
-			NoFreelistSync:  true,
-			FreelistType:    bbolt.FreelistMapType,
-			InitialMmapSize: initialMmap,
-		},
-		MsgpackUseNewTimeFormat: true,
-	})
-	switch {
-	case errors.Is(err, bbolterrors.ErrTimeout):
-		return nil, fmt.Errorf("%w: %s", ErrInUse, dir)
-	case err != nil:
-		return nil, fmt.Errorf("open %s: %w", path, err)
-	}
-	return boltDisk{store, dir}, nil
+// stableKeys returns all keys of the stable store: ours and the library's.
+func stableKeys() []string {
+	return []string{keyServerID, keyCluster, keyCurrentTerm, "LastVoteTerm", "LastVoteCand"}
 }
 
 // logStore is the library's log and stable store. It keeps the entries that the oldest
@@ -91,6 +50,15 @@ func (l *logStore) DeleteRange(from, to uint64) error {
 	}
 	if from > first || to >= last {
 		return l.disk.DeleteRange(from, to)
+	}
+	return l.dropPrefix(to)
+}
+
+// dropPrefix deletes the entries up to an index, or up to the oldest kept snapshot if that is older.
+func (l *logStore) dropPrefix(to uint64) error {
+	first, err := l.FirstIndex()
+	if err != nil {
+		return err
 	}
 	kept, err := oldestKept(l.snapshots)
 	if err != nil {
@@ -150,10 +118,17 @@ func (l *logStore) retry(key []byte, write func() error) error {
 // record runs a write and stores its result for writeError.
 func (l *logStore) record(write func() error) error {
 	defer l.watch.start("writing to disk")()
-	err := write()
+	return l.note(write())
+}
+
+// note stores the state of the log for writeError, and returns it.
+func (l *logStore) note(err error) error {
 	previous := l.writeError()
 	if err != nil && previous == nil {
 		failing := fmt.Errorf("write to %s: %w", filepath.Join(l.dir, logFile), err)
+		if errors.Is(err, errDamaged) {
+			failing = fmt.Errorf("%w. Before you stop the node, save what it has in memory: `rollcall snapshot save FILE --stale`", err)
+		}
 		l.failing.Store(&failing)
 		l.log.Error("persistent data is read-only", "err", failing)
 	} else if err == nil && previous != nil {
@@ -168,6 +143,31 @@ func (l *logStore) writeError() error { return pointed(l.failing.Load()) }
 
 // spaceError returns an error if there is too little free space.
 func (l *logStore) spaceError() error { return pointed(l.space.Load()) }
+
+// usableBytes returns the free space for further entries, outside and inside the log's file.
+func (l *logStore) usableBytes() (uint64, error) {
+	free, err := l.freeBytes()
+	_, reusable := l.logBytes()
+	return free + reusable, err
+}
+
+// libraryLog is the log as the library reads it.
+type libraryLog struct {
+	*logStore
+	s *Store
+}
+
+// GetLog reads an entry. The library panics if it cannot read one that it has to apply. So the
+// store fails instead, and the library's goroutine ends with Close.
+func (l libraryLog) GetLog(index uint64, entry *raft.Log) error {
+	err := l.logStore.GetLog(index, entry)
+	if node := l.s.running.Load(); errors.Is(err, errDamaged) && node != nil && index > node.AppliedIndex() {
+		l.s.fail(err)
+		<-l.stopCh
+		runtime.Goexit()
+	}
+	return err
+}
 
 func pointed(err *error) error {
 	if err == nil {

@@ -236,10 +236,11 @@ func (s *Store) bootstrapTogether() time.Duration {
 	return 0
 }
 
-// nameCluster writes the cluster id into the log unless it is there. Backups show it.
+// nameCluster writes the cluster id into the log unless it is there. Backups show it. Writing it
+// again discards the parts of a restore that the former leader did not complete.
 func (s *Store) nameCluster() error {
 	id := s.clusterID()
-	if *s.fsm.cluster.Load() == id {
+	if *s.fsm.cluster.Load() == id && s.fsm.staged.Load() == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), s.cfg.WriteTimeout)

@@ -126,7 +126,6 @@ func TestMembership_FiveNodesWithTwoDown(t *testing.T) {
 func TestMembership_WipedNodeCatchesUpBySnapshot(t *testing.T) {
 	c := startCluster(t, 3, func(cfg *Config) {
 		patient(cfg) // another leader would have the whole log
-		cfg.TrailingLogs = 1
 	})
 	lead := c.leader()
 	for n := range 3 {
@@ -160,9 +159,6 @@ func TestMembership_StoppedFollowerCatchesUp(t *testing.T) {
 			heard := make(map[string]map[naming.ServiceKey]bool)
 			c := newCluster(t, func(cfg *Config) {
 				patient(cfg)
-				if by == "snapshot" {
-					cfg.TrailingLogs = 1
-				}
 			})
 			c.prepare = func(name string, s *Store) {
 				s.Listen(func(changed consistency.ServiceChanged) {
@@ -239,7 +235,7 @@ func TestMembership_DeadNodeIsRemoved(t *testing.T) {
 // The autopilot decides to give a vote to a server that is removed at this moment.
 func TestPilot_RemovedServerGetsNoVote(t *testing.T) {
 	s := ready(t, start(t, testConfig(t.TempDir())))
-	require.ErrorContains(t, memberRaft{s.raft}.AddVoter("gone", "127.0.0.1:1", 0, wait).Error(), "the server was removed")
+	require.ErrorContains(t, memberRaft{s.raft, s.appliedConfiguration}.AddVoter("gone", "127.0.0.1:1", 0, wait).Error(), "the server was removed")
 	require.Len(t, s.servers(), 1)
 }
 

@@ -19,7 +19,7 @@ type metrics struct {
 	snapshotBytes prometheus.Gauge
 	snapshotIndex prometheus.Gauge
 	snapshotTime  prometheus.Gauge
-	lag           *prometheus.Desc
+	lag, delay    *prometheus.Desc
 }
 
 func newMetrics(s *Store) *metrics {
@@ -40,6 +40,7 @@ func newMetrics(s *Store) *metrics {
 		snapshotIndex: prometheus.NewGauge(prometheus.GaugeOpts{Name: "rollcall_raft_snapshot_index", Help: "Index of the newest snapshot; 0 if there is none."}),
 		snapshotTime:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "rollcall_raft_snapshot_timestamp_seconds", Help: "Unix time at which this node took or received the newest snapshot; 0 if there is none."}),
 		lag:           prometheus.NewDesc("rollcall_raft_peer_lag_entries", "Missing log entries of a node, known only on the leader.", []string{"peer"}, nil),
+		delay:         prometheus.NewDesc("rollcall_raft_peer_lag_seconds", "Age of the oldest log entry that a node lacks, known only on the leader.", []string{"peer"}, nil),
 	}
 }
 
@@ -56,6 +57,7 @@ func (m *metrics) Describe(ch chan<- *prometheus.Desc) {
 		ch <- g.desc()
 	}
 	ch <- m.lag
+	ch <- m.delay
 }
 
 // Collect implements prometheus.Collector.
@@ -67,6 +69,7 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 	for _, server := range st.Servers {
 		if st.Role == RoleLeader && server.LagKnown {
 			ch <- prometheus.MustNewConstMetric(m.lag, prometheus.GaugeValue, float64(server.Lag), cmp.Or(server.Name, server.ID))
+			ch <- prometheus.MustNewConstMetric(m.delay, prometheus.GaugeValue, server.Delay.Seconds(), cmp.Or(server.Name, server.ID))
 		}
 	}
 	for _, g := range gauges(st) {

@@ -27,29 +27,55 @@ type pilot struct {
 	running bool
 }
 
+// configuration is Raft's configuration with the index of its log entry. The library's
+// GetConfiguration (v1.8.0) returns 0 as the index.
+type configuration struct {
+	raft.Configuration
+	index uint64
+}
+
+// appliedConfiguration returns the newest configuration that this node has applied.
+func (s *Store) appliedConfiguration() (configuration, error) {
+	var c configuration
+	if applied := s.fsm.servers.Load(); applied != nil {
+		c = *applied
+	}
+	list, err := s.snapshots.List()
+	if len(list) > 0 && list[0].ConfigurationIndex > c.index {
+		c = configuration{list[0].Configuration, list[0].ConfigurationIndex}
+	}
+	return c, err
+}
+
 // memberRaft is Raft for the autopilot, which decides on a state that can be a second old. It
 // would add a server again that has been removed meanwhile.
-type memberRaft struct{ *raft.Raft }
+type memberRaft struct {
+	*raft.Raft
+	applied func() (configuration, error)
+}
 
 // AddVoter gives a vote to a server in Raft's configuration.
 func (r memberRaft) AddVoter(id raft.ServerID, address raft.ServerAddress, _ uint64, timeout time.Duration) raft.IndexFuture {
-	current := r.GetConfiguration()
-	if !slices.ContainsFunc(current.Configuration().Servers, func(o raft.Server) bool { return o.ID == id }) {
-		return removed{}
+	c, err := r.applied()
+	if err != nil {
+		return refused{err}
 	}
-	return r.Raft.AddVoter(id, address, current.Index(), timeout) // fails if the configuration has changed
+	if !slices.ContainsFunc(c.Servers, func(o raft.Server) bool { return o.ID == id }) {
+		return refused{errors.New("the server was removed")}
+	}
+	return r.Raft.AddVoter(id, address, c.index, timeout) // fails if the configuration has changed
 }
 
-// removed is the result of a change to a server that is not in Raft's configuration any more.
-type removed struct{}
+// refused is the result of a change that was not proposed.
+type refused struct{ err error }
 
-func (removed) Error() error  { return errors.New("the server was removed") }
-func (removed) Index() uint64 { return 0 }
+func (r refused) Error() error { return r.err }
+func (refused) Index() uint64  { return 0 }
 
 func newPilot(s *Store) *pilot {
 	p := &pilot{s: s}
 	if s.peers != nil {
-		p.auto = autopilot.New(memberRaft{s.raft}, p,
+		p.auto = autopilot.New(memberRaft{s.raft, s.appliedConfiguration}, p,
 			autopilot.WithPromoter(p),
 			autopilot.WithLogger(libraryLogger(s.log)),
 			autopilot.WithUpdateInterval(s.cfg.Interval),
@@ -72,6 +98,7 @@ func (p *pilot) stop() {
 		<-p.auto.Stop()
 		p.running = false
 		p.s.health.Store(nil)
+		p.s.lags.reset()
 	}
 }
 
@@ -87,7 +114,10 @@ func (p *pilot) AutopilotConfig() *autopilot.Config {
 }
 
 // NotifyState implements autopilot.ApplicationIntegration.
-func (p *pilot) NotifyState(state *autopilot.State) { p.s.health.Store(state) }
+func (p *pilot) NotifyState(state *autopilot.State) {
+	p.s.health.Store(state)
+	p.s.lags.update(time.Now(), state)
+}
 
 // KnownServers implements autopilot.ApplicationIntegration. It returns the servers of
 // Raft's configuration, because the library removes a server at once if it is missing

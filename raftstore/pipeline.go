@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +12,10 @@ import (
 // commitDelay is how long the next entry may take to carry the new commit index to a
 // follower, before the pipeline sends the index without an entry.
 const commitDelay = time.Millisecond
+
+// errBehind ends the pipeline to a follower that lacks more than one request holds. The library's
+// pipeline sends one request per new entry; without it, the library sends until the follower has all.
+var errBehind = errors.New("the follower is behind")
 
 // pipeline sends log entries to one follower, except during a stall of this node. It adds
 // two things to the library's pipeline.
@@ -63,6 +68,9 @@ func (p *pipeline) relay() {
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if err := p.s.stalled(); err != nil {
 		return nil, err
+	}
+	if n := len(args.Entries); n == maxAppendEntries || fitting(args.Entries) < n {
+		return nil, errBehind
 	}
 	future, err := p.AppendPipeline.AppendEntries(args, resp)
 	if err == nil {

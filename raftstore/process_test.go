@@ -53,7 +53,6 @@ func child(dir string) {
 func childConfig(dir string) Config {
 	cfg := tcpConfig(dir)
 	cfg.SnapshotBytes = 256 << 10
-	cfg.TrailingLogs = 16
 	return cfg
 }
 

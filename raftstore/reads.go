@@ -110,11 +110,8 @@ func (s *Store) verifiedIndex() (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := s.raft.VerifyLeader().Error(); err != nil {
-		if errors.Is(err, raft.ErrRaftShutdown) {
-			return 0, consistency.ErrClosed
-		}
-		return 0, fmt.Errorf("%w: %w", errNotAccepted, err)
+	if err := s.confirmLeadership(term); err != nil {
+		return 0, err
 	}
 	if s.raft.CurrentTerm() != term {
 		return 0, fmt.Errorf("%w: the leader is changing", errNotAccepted)
@@ -123,12 +120,17 @@ func (s *Store) verifiedIndex() (uint64, error) {
 }
 
 // lastCommand returns the index of the last command up to a committed index. Raft has other
-// entries too, which the FSM does not see.
+// entries too, which the FSM does not see. An entry that is not in the log is in a snapshot, which
+// the FSM has.
 func (s *Store) lastCommand(committed uint64) (uint64, error) {
 	applied := s.fsm.index.load()
 	for index := committed; index > applied; index-- {
 		var entry raft.Log
-		if err := s.logs.GetLog(index, &entry); err != nil {
+		err := s.logs.GetLog(index, &entry)
+		if errors.Is(err, raft.ErrLogNotFound) {
+			return s.fsm.index.load(), nil
+		}
+		if err != nil {
 			return 0, fmt.Errorf("read log entry %d: %w", index, err)
 		}
 		if entry.Type == raft.LogCommand {

@@ -1,22 +1,37 @@
 package raftstore
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"iter"
+	"slices"
+	"time"
 
-	"github.com/hashicorp/raft"
+	"google.golang.org/protobuf/proto"
 
 	"rollcall/consistency"
 )
 
-// Restore replaces the data of all nodes by a backup. The cluster keeps its id and Raft's
-// configuration, so the backup can come from another cluster. Only the leader restores;
-// other nodes return a *consistency.RedirectError. Concurrent writes wait and are applied to
-// the restored state. After ErrUnknownOutcome the restore may have taken place, and can be
-// repeated.
+// maxPartBytes is the size after which a part of a restore ends.
+const maxPartBytes = maxOperationBytes / 2
+
+// errInterrupted is the result of a part whose predecessor is not the previous operation in the log.
+var errInterrupted = fmt.Errorf("%w: another leader interrupted the restore", errNotAccepted)
+
+// errRestoring is why the FSM takes no snapshot between the parts of a restore: a node that
+// started from it would lack the earlier parts.
+var errRestoring = errors.New("a restore is in progress")
+
+// faultPoint is called at each step of a restore. Test builds replace it to kill the process there.
+var faultPoint = func(string) {} //nolint:gochecknoglobals // set only by an overlay of the build
+
+// Restore replaces the data of all nodes by a backup, or changes none. The cluster keeps its
+// id and Raft's configuration, so the backup can come from another cluster. Only the leader
+// restores; other nodes return a *consistency.RedirectError. Concurrent writes wait and are
+// applied to the restored state. After ErrUnknownOutcome the restore may have taken place, and
+// can be repeated; after other errors nothing has changed.
 func (s *Store) Restore(ctx context.Context, r io.Reader) (Backup, BackupChange, error) {
 	i, size, err := readBackup(r)
 	if err != nil {
@@ -24,41 +39,157 @@ func (s *Store) Restore(ctx context.Context, r io.Reader) (Backup, BackupChange,
 	}
 	b := i.describe(size)
 	change, err := s.compare(i)
+	if err == nil {
+		err = s.checkRestore(ctx, size)
+	}
 	if err != nil {
 		return b, change, err
 	}
+	s.log.Warn("all persistent data is replaced by a backup", "index", b.Index, "services", b.Services, "instances", b.Instances)
+	faultPoint("verified")
+	err = s.batcher.alone(ctx, func() error { return s.writeParts(ctx, i) })
+	if errors.Is(err, errNotAccepted) {
+		err = fmt.Errorf("%w: %w", consistency.ErrNoLeader, err)
+	}
+	faultPoint("committed")
+	return b, change, err
+}
+
+// checkRestore returns an error unless this node can commit a backup of a size now.
+func (s *Store) checkRestore(ctx context.Context, size int64) error {
 	if err := s.fsm.failure(); err != nil {
-		return b, change, fmt.Errorf("%w: %w", consistency.ErrNotReady, err)
+		return fmt.Errorf("%w: %w", consistency.ErrNotReady, err)
 	}
 	if err := s.awaitLeader(ctx, true); err != nil {
-		return b, change, err
+		return err
 	}
-	if err := s.checkMembers(i.format); err != nil {
-		return b, change, err
+	needed := uint64(2*size + minFreeBytes) // the log and the next snapshot
+	if free, err := s.logs.usableBytes(); err == nil && free < needed {
+		return fmt.Errorf("%w: the disk of %s on node %s has %d MB of free space, and this restore needs %d: free some and repeat it",
+			consistency.ErrReadOnly, s.cfg.Dir, s.cfg.Node, free>>20, needed>>20)
 	}
-	if i.cluster = s.clusterID(); i.cluster == "" {
-		return b, change, fmt.Errorf("%w: this node has just begun to lead", consistency.ErrNoLeader)
-	}
-	i.requests = nil // of another time
-	var file bytes.Buffer
-	if err := i.write(&file); err != nil {
-		return b, change, err
-	}
-	s.log.Warn("all persistent data is replaced by a backup", "index", b.Index, "services", b.Services, "instances", b.Instances)
-	// Raft gives it a new index, larger than all before.
-	meta := &raft.SnapshotMeta{Version: raft.SnapshotVersionMax, Index: b.Index, Term: 1, Size: int64(file.Len())}
-	if err := s.raft.Restore(meta, &file, s.cfg.WriteTimeout); err != nil {
-		if err = outcome(err); errors.Is(err, errNotAccepted) {
-			err = fmt.Errorf("%w: %w", consistency.ErrNoLeader, err)
+	return s.checkMembers(restoreFormat)
+}
+
+// writeParts commits an image, one part per log entry. Nothing else may be written meanwhile.
+func (s *Store) writeParts(ctx context.Context, i *image) error {
+	for part := range i.parts() {
+		err := errors.Join(ctx.Err(), s.logs.spaceError())
+		if s.closed() {
+			return consistency.ErrClosed
 		}
-		return b, change, err
+		if err == nil {
+			err = s.writeNow(&Operation{Format: restoreFormat, Change: &Operation_Restore{part}})
+			if err == nil {
+				faultPoint("part written")
+				continue
+			}
+			if errors.Is(err, consistency.ErrUnknownOutcome) {
+				if part.GetLast() {
+					return err
+				}
+				err = fmt.Errorf("%w: %s", errNotAccepted, err.Error()) // no part but the last changes the data
+			}
+		}
+		// Any other operation discards the parts. If this one fails, the next leader writes one.
+		_ = s.writeNow(&Operation{Change: &Operation_SetCluster{s.clusterID()}})
+		return fmt.Errorf("the restore was not completed, and the data is unchanged: %w", err)
 	}
-	// The image has the index of the backup. After one more command, every node that has
-	// applied that command has restored the image: see verifiedIndex.
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout)
-	defer cancel()
-	if err := s.submit(ctx, &Operation{Change: &Operation_SetCluster{i.cluster}}); err != nil {
-		return b, change, fmt.Errorf("%w: %w", consistency.ErrUnknownOutcome, err)
+	return nil
+}
+
+// writeNow writes an operation as a log entry of its own, on the goroutine of the batcher.
+func (s *Store) writeNow(op *Operation) error {
+	b, err := proto.Marshal(op)
+	if err != nil {
+		return fmt.Errorf("encode operation: %w", err)
 	}
-	return b, change, nil
+	w := &write{doneCh: make(chan result, 1)}
+	answer([]*write{w}, s.batcher.apply(encodeCommand([][]byte{b}, time.Now()), enqueueTimeout))
+	return (<-w.doneCh).err
+}
+
+// parts returns the instances and records of an image as the operations of a restore. The
+// version of each is replaced by its rank among all versions. A part has no more records than
+// its log entry has versions, so the entries of a restore have a version for each rank.
+func (i *image) parts() iter.Seq[*RestoreOp] {
+	versions := make([]uint64, 0, len(i.datums)+len(i.records))
+	for _, d := range i.datums {
+		versions = append(versions, d.Version.Time)
+	}
+	for _, r := range i.records {
+		versions = append(versions, r.Version)
+	}
+	slices.Sort(versions)
+	return func(yield func(*RestoreOp) bool) {
+		part, size := new(RestoreOp), 0
+		for _, r := range i.content() {
+			if size >= maxPartBytes || len(part.Records) == 1<<positionBits {
+				if !yield(part) {
+					return
+				}
+				part, size = &RestoreOp{Part: part.Part + 1}, 0
+			}
+			rank, _ := slices.BinarySearch(versions, r.Version)
+			r.Version = uint64(rank)
+			part.Records, size = append(part.Records, r), size+proto.Size(r)
+		}
+		part.Last = true
+		yield(part)
+	}
+}
+
+// restorePart is a decoded RestoreOp.
+type restorePart struct {
+	number  uint32
+	last    bool
+	content image // its versions are ranks
+}
+
+func decodeRestore(m *RestoreOp) (*restorePart, error) {
+	part := &restorePart{number: m.GetPart(), last: m.GetLast()}
+	for _, r := range m.GetRecords() {
+		if err := part.content.add(r); err != nil {
+			return nil, fmt.Errorf("part %d of a restore: %w", part.number, err)
+		}
+	}
+	return part, nil
+}
+
+// stagedRestore holds the parts of a restore until the last one arrives.
+type stagedRestore struct {
+	first   uint64 // version of the first part
+	parts   uint32
+	content image
+}
+
+// restore applies one part. The last one replaces the table. Restored data has higher versions
+// than all earlier data, in its former order, so a conditional write that was prepared before
+// the restore fails after it.
+func (f *fsm) restore(part *restorePart, v consistency.Version) error {
+	staged := f.staged.Swap(nil)
+	if part.number == 0 {
+		staged = &stagedRestore{first: v.Time}
+	}
+	if staged == nil || staged.parts != part.number {
+		return errInterrupted
+	}
+	staged.parts++
+	for _, d := range part.content.datums {
+		d.Version.Time += staged.first
+		staged.content.datums = append(staged.content.datums, d)
+	}
+	for _, r := range part.content.records {
+		r.Version += staged.first
+		staged.content.records = append(staged.content.records, r)
+	}
+	if !part.last {
+		f.staged.Store(staged)
+		faultPoint("part applied")
+		return nil
+	}
+	faultPoint("replacing")
+	f.table.Replace(staged.content.datums, staged.content.records)
+	faultPoint("replaced")
+	return nil
 }

@@ -177,7 +177,7 @@ func TestStart_NewerData_IsRefused(t *testing.T) {
 		last, err := s.logs.LastIndex()
 		require.NoError(t, err)
 		require.NoError(t, s.logs.StoreLog(&raft.Log{Index: last + 1, Term: 9, Data: newerEntry(t)}))
-		require.NoError(t, writeCommit(cfg.Dir, last+1))
+		s.witness.record(last + 1)
 		require.NoError(t, s.Close())
 		_, cfg.Transport = raft.NewInmemTransport("")
 		startRefused(t, cfg, fmt.Sprintf("it has format %d", newestFormat+1))
@@ -278,7 +278,6 @@ func TestSnapshot_OneThatCannotBeBegunLeavesNothing(t *testing.T) {
 func folderWithTwoSnapshots(t *testing.T) (cfg Config, older, newer string, want []string) {
 	t.Helper()
 	cfg = testConfig(t.TempDir())
-	cfg.TrailingLogs = 1
 	s, err := New(cfg)
 	require.NoError(t, err)
 	require.NoError(t, s.Start(nil))
@@ -409,27 +408,6 @@ func TestStart_CompletesAnInterruptedBootstrap(t *testing.T) {
 	require.NoError(t, s.Close())
 	_, cfg.Transport = raft.NewInmemTransport("")
 	writeAll(t, start(t, cfg), 0, 1)
-}
-
-// A bit of an entry has flipped on disk. That is found before anything is served.
-func TestStart_DamagedLogEntry_IsRefused(t *testing.T) {
-	cfg := testConfig(t.TempDir())
-	s := start(t, cfg)
-	writeAll(t, s, 0, 5)
-	last, err := s.logs.LastIndex()
-	require.NoError(t, err)
-	var entry raft.Log
-	require.NoError(t, s.logs.GetLog(last, &entry))
-	require.NoError(t, s.Close())
-	_, cfg.Transport = raft.NewInmemTransport("")
-	s, err = New(cfg)
-	require.NoError(t, err)
-	entry.Data[len(entry.Data)-10] ^= 1
-	require.NoError(t, s.logs.StoreLog(&entry))
-	err = s.Start(nil)
-	require.ErrorContains(t, err, fmt.Sprintf("log entry %d in %s is damaged", last, filepath.Join(cfg.Dir, logFile)))
-	require.ErrorContains(t, err, "if other nodes have the data")
-	require.NoError(t, s.Close())
 }
 
 // The node was killed while the cluster was created. No other node has its state, so it starts again.

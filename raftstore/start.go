@@ -95,17 +95,17 @@ func (s *Store) restoreState() error {
 		}
 		faults = append(faults, fmt.Errorf("snapshot %s is damaged: %w", path, err))
 	}
-	commit, err := readCommit(s.cfg.Dir)
+	seen, err := readWitness(s.cfg.Dir)
 	if err != nil {
 		return err
 	}
-	if err := s.replay(restored, newest, commit); err != nil {
+	if err := s.replay(restored, newest, seen.index); err != nil {
 		return errors.Join(append(faults, err)...)
 	}
-	for n, damaged := range list {
-		to := filepath.Join(s.cfg.Dir, damagedFolder, damaged.name)
+	for n, snapshot := range list {
+		to := filepath.Join(s.cfg.Dir, damagedFolder, snapshot.name)
 		s.log.Error("snapshot is damaged, started from an older state and the log", "index", restored, "moved", to, "err", faults[n])
-		if err := moveAside(filepath.Join(s.cfg.Dir, snapshotFolder, damaged.name), to); err != nil {
+		if err := moveAside(filepath.Join(s.cfg.Dir, snapshotFolder, snapshot.name), to); err != nil {
 			return err
 		}
 	}
@@ -151,8 +151,9 @@ func (s *Store) restoreSnapshot(name string) error {
 	return s.fsm.Restore(content)
 }
 
-// replay applies the committed entries after the restored index. It returns an error if
-// the log does not continue there, or ends before the newest index of a snapshot.
+// replay verifies the log and applies the committed entries after the restored index. It returns
+// an error if the log does not continue there, or ends before the commit index or the newest index
+// of a snapshot.
 func (s *Store) replay(restored, newest, commit uint64) error {
 	first, err := s.logs.FirstIndex()
 	if err != nil {
@@ -162,35 +163,54 @@ func (s *Store) replay(restored, newest, commit uint64) error {
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(s.cfg.Dir, logFile)
 	missing := func(from, to uint64) error {
-		return fmt.Errorf("changes %d to %d are neither in a readable snapshot nor in the log %s, which has %d to %d: "+
-			"restore a backup into an empty data folder, or move %s away to start without data", from, to, path, first, last, s.cfg.Dir)
+		return damaged(s.cfg.Dir, fmt.Errorf("changes %d to %d are neither in it nor in a readable snapshot", from, to))
 	}
-	if last < newest && restored < newest {
-		return missing(restored+1, newest)
+	if reached := max(restored, last); reached < max(newest, commit) {
+		return missing(reached+1, max(newest, commit))
 	}
 	if last > restored && first > restored+1 {
 		return missing(restored+1, first-1)
 	}
+	var entry raft.Log
+	for index := min(restored, last); ; index-- { // followers get these; a snapshot from the leader leaves a gap
+		if err := s.logs.GetLog(index, &entry); errors.Is(err, raft.ErrLogNotFound) {
+			break
+		} else if err != nil {
+			return err
+		}
+	}
+	var term uint64
 	for index := restored + 1; index <= last; index++ {
-		var entry raft.Log
-		if err := s.logs.GetLog(index, &entry); err != nil {
-			return fmt.Errorf("read log entry %d of %d to %d in %s: %w", index, first, last, path, err)
+		if err := s.logs.GetLog(index, &entry); errors.Is(err, raft.ErrLogNotFound) {
+			return missing(index, index)
+		} else if err != nil {
+			return err
 		}
-		if entry.Type != raft.LogCommand {
-			continue
+		if entry.Term < term {
+			return damaged(s.cfg.Dir, fmt.Errorf("entry %d has term %d after term %d", index, entry.Term, term))
 		}
-		if _, err := commandBody(entry.Data); errors.Is(err, errMalformed) {
-			return fmt.Errorf("log entry %d in %s is damaged: %w: if other nodes have the data, move %s away and start, "+
-				"and they will send it; otherwise restore a backup into an empty data folder", index, path, err, s.cfg.Dir)
-		}
-		if index <= commit {
+		if term = entry.Term; entry.Type == raft.LogCommand && index <= commit {
 			s.fsm.Apply(&entry)
 		}
 		if err := s.fsm.failure(); err != nil {
 			return err
 		}
+	}
+	return s.checkStable(term)
+}
+
+// checkStable returns an error if the stable store contradicts the log, whose last entry has a term.
+func (s *Store) checkStable(lastTerm uint64) error {
+	term, err := s.logs.GetUint64([]byte(keyCurrentTerm))
+	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return err
+	}
+	if term < lastTerm {
+		return damaged(s.cfg.Dir, fmt.Errorf("it has term %d, but an entry of term %d", term, lastTerm))
+	}
+	if stored, logged := s.clusterID(), *s.fsm.cluster.Load(); logged != "" && stored != logged {
+		return damaged(s.cfg.Dir, fmt.Errorf("it has the cluster id %q, but data of cluster %q", stored, logged))
 	}
 	return nil
 }

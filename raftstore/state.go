@@ -45,10 +45,11 @@ type State struct {
 type Server struct {
 	ID, Name, Addr string
 	Voter          bool
-	Alive          bool   // according to the membership
-	Healthy        bool   // alive and up to date; known only on the leader
-	LagKnown       bool   // Lag is valid
-	Lag            uint64 // missing log entries; known only on the leader
+	Alive          bool          // according to the membership
+	Healthy        bool          // alive and up to date; known only on the leader
+	LagKnown       bool          // Lag is valid
+	Lag            uint64        // missing log entries; known only on the leader
+	Delay          time.Duration // age of the oldest missing entry, in steps of Config.Interval; known only on the leader
 }
 
 // State returns the present state. It does not block. Before Start only the identity of
@@ -89,7 +90,8 @@ func (s *Store) State() State {
 		if health != nil {
 			if h := health.Servers[server.ID]; h != nil {
 				o.Healthy = h.Health.Healthy
-				o.LagKnown = h.Stats.LastIndex > 0
+				o.Delay = s.lags.delay(server.ID)
+				o.LagKnown = h.Stats.LastIndex > 0 || o.Delay > 0
 				o.Lag = max(st.LastIndex, h.Stats.LastIndex) - h.Stats.LastIndex
 			}
 		}

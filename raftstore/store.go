@@ -8,14 +8,12 @@ import (
 	"log/slog"
 	"math"
 	"net"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 	autopilot "github.com/hashicorp/raft-autopilot"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
@@ -27,19 +25,15 @@ const (
 	// same connections.
 	maxOperationBytes = 1 << 20
 
-	maxAppendEntries = 256
+	// One request to a follower has at most maxAppendBytes, or one entry. The library reads
+	// maxAppendEntries into memory for it, whatever their size.
+	maxAppendBytes   = maxOperationBytes
+	maxAppendEntries = 32
+
 	retryDelay       = 10 * time.Millisecond // before the next attempt after an error that passes soon
 	transportTimeout = 10 * time.Second
 	closeTimeout     = transportTimeout / 2 // of each step of Close
 	transportPool    = 3
-)
-
-const (
-	// keyServerID is the key of the server id in the stable store. The id is deleted
-	// together with the data: a node with an empty disk and its old id could vote twice
-	// in one term.
-	keyServerID = "RollcallServerID"
-	keyCluster  = "RollcallCluster" // key of the cluster id
 )
 
 // Store is the replicated table of persistent datums. It implements
@@ -57,6 +51,8 @@ type Store struct {
 	transport *peerTransport
 	id        raft.ServerID
 	batcher   *batcher
+	witness   *witness
+	lags      *lags
 	metrics   *metrics
 
 	ctx       context.Context // ends when Close begins
@@ -70,6 +66,7 @@ type Store struct {
 	callers   sync.WaitGroup // goroutines that wait for results from Raft
 	wg        sync.WaitGroup // all other goroutines
 
+	running     atomic.Pointer[raft.Raft] // raft, for callbacks of the library
 	membership  atomic.Pointer[view]
 	health      atomic.Pointer[autopilot.State] // nil unless this node leads
 	established atomic.Uint64                   // last term of this node's leadership in which it has applied all earlier entries
@@ -116,6 +113,7 @@ func New(cfg Config) (*Store, error) {
 	s.led, s.endLed = context.WithCancel(s.ctx)
 	s.membership.Store(new(view))
 	s.metrics = newMetrics(s)
+	s.lags = newLags(s.log, cfg.promoteAfter())
 	s.fsm = newFSM(s.table, cfg.SnapshotBytes)
 	s.fsm.watch, s.fsm.metrics, s.fsm.noticed = &stopwatch{log: s.log}, s.metrics, s.PeersChanged
 	if err := s.open(); err != nil {
@@ -129,81 +127,19 @@ func New(cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// fail is called by the FSM, once, with the error that ended its work.
+// fail is called with an error after which the node cannot apply the log.
 func (s *Store) fail(err error) {
 	s.log.Error("the node cannot apply persistent data any more", "err", err)
-	s.failedCh <- err
+	select {
+	case s.failedCh <- err:
+	default:
+	}
 }
 
 // Failed returns a channel that receives an error when the log or a snapshot from the
 // leader has content that this program cannot apply, such as an entry of a newer
 // version. The store applies nothing after that, and the process should end.
 func (s *Store) Failed() <-chan error { return s.failedCh }
-
-func (s *Store) open() error {
-	if err := os.MkdirAll(s.cfg.Dir, 0o750); err != nil {
-		return err
-	}
-	files, err := raft.NewFileSnapshotStoreWithLogger(s.cfg.Dir, keptSnapshots, libraryLogger(s.log))
-	if err != nil {
-		return err
-	}
-	s.snapshots = tidySnapshots{files, s.cfg.Dir}
-	disk, err := openDisk(s.cfg.Dir)
-	if err != nil {
-		return err
-	}
-	s.logs = &logStore{disk: disk, dir: s.cfg.Dir, snapshots: s.snapshots, log: s.log, watch: &stopwatch{log: s.log}}
-	if s.id, err = serverID(s.logs); err != nil {
-		return err
-	}
-	cluster, err := s.storedCluster()
-	if err != nil {
-		return err
-	}
-	s.cfg.Network.Identify(string(s.id), cluster, func(cluster string) error { return s.logs.Set([]byte(keyCluster), []byte(cluster)) })
-	if s.cfg.Bind == "" && s.cfg.Transport == nil {
-		_, s.cfg.Transport = raft.NewInmemTransport(raft.ServerAddress(s.cfg.Advertise))
-	}
-	if s.cfg.Transport != nil {
-		return nil
-	}
-	s.streams, err = listen(s.cfg.Network, s.cfg.Bind, s.cfg.Advertise)
-	return err
-}
-
-// storedCluster returns the id of the cluster that the data belongs to. Without data there is
-// none: a node that was stopped before it received any can join another cluster.
-func (s *Store) storedCluster() (string, error) {
-	if empty, err := s.empty(); err != nil || empty {
-		return "", err
-	}
-	id, err := s.logs.Get([]byte(keyCluster))
-	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
-		err = nil
-	}
-	return string(id), err
-}
-
-// empty returns whether there is neither a log entry nor a snapshot.
-func (s *Store) empty() (bool, error) {
-	last, err := s.logs.LastIndex()
-	if err != nil || last > 0 {
-		return false, err
-	}
-	list, err := s.snapshots.List()
-	return len(list) == 0, err
-}
-
-// serverID returns the id in the stable store. It creates one if the store is empty.
-func serverID(stable raft.StableStore) (raft.ServerID, error) {
-	id, err := stable.Get([]byte(keyServerID))
-	if err == nil && len(id) > 0 {
-		return raft.ServerID(id), nil
-	}
-	uuid := newUUID()
-	return raft.ServerID(uuid), stable.Set([]byte(keyServerID), []byte(uuid))
-}
 
 // Addr returns the address that other nodes dial.
 func (s *Store) Addr() string {
@@ -243,7 +179,7 @@ func (s *Store) startLocked() error {
 	if err := s.restoreState(); err != nil {
 		return err
 	}
-	s.fsm.failed = s.fail
+	s.fsm.failed, s.fsm.witness = s.fail, s.witness
 	if list, err := listSnapshots(s.cfg.Dir); err == nil && len(list) > 0 {
 		s.metrics.snapshotTime.Set(float64(list[0].takenMs) / 1000)
 	}
@@ -258,13 +194,13 @@ func (s *Store) startLocked() error {
 	conf.LeaderLeaseTimeout = s.cfg.leaseTimeout()
 	conf.CommitTimeout = s.cfg.HeartbeatTimeout / 2 // the pipeline sends the commit index earlier
 	conf.MaxAppendEntries = maxAppendEntries
-	conf.SnapshotThreshold = math.MaxUint64 // takeSnapshots does it
-	conf.TrailingLogs = s.cfg.TrailingLogs
+	conf.SnapshotThreshold = math.MaxUint64 // compact does it
+	conf.TrailingLogs = 1                   // logStore keeps more, by bytes
 	conf.ShutdownOnRemove = false
 	conf.NoLegacyTelemetry = true
 	conf.NoSnapshotRestoreOnStart = true // recovery has restored it
 
-	s.transport = &peerTransport{Transport: s.cfg.Transport, s: s, unreachable: make(map[raft.ServerID]chan struct{})}
+	s.transport = &peerTransport{Transport: s.cfg.Transport, s: s, confirmations: newConfirmations(), unreachable: make(map[raft.ServerID]chan struct{})}
 	if s.streams != nil {
 		s.transport.Transport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: s.streams, MaxPool: transportPool, Timeout: transportTimeout,
@@ -277,11 +213,12 @@ func (s *Store) startLocked() error {
 		}
 	}
 	s.logs.stopCh = s.stopCh
-	node, err := raft.NewRaft(conf, s.fsm, s.logs, s.logs, s.snapshots, s.transport)
+	node, err := raft.NewRaft(conf, s.fsm, libraryLog{s.logs, s}, s.logs, s.snapshots, s.transport)
 	if err != nil {
 		return errors.Join(err, s.transport.Close())
 	}
 	s.raft, s.blank = node, node.LastIndex() == 0
+	s.running.Store(node)
 	s.leaderlessSince = time.Now()
 	s.batcher.apply = node.Apply
 	s.log.Info("raft started", "id", s.id, "addr", s.Addr(), "index", s.fsm.index.load())
@@ -300,7 +237,7 @@ func (s *Store) startLocked() error {
 	s.wg.Go(s.asked.run)
 	s.wg.Go(func() { s.watch(observationCh) })
 	s.wg.Go(s.awaitReady)
-	s.wg.Go(s.takeSnapshots)
+	s.wg.Go(s.compact)
 	s.wg.Go(s.watchDisk)
 	return nil
 }
@@ -315,22 +252,6 @@ func (s *Store) bootstrapAlone(conf *raft.Config) error {
 	}
 	self := configured(raft.Voter, string(s.id), endpoint{s.cfg.Node, s.Addr()})
 	return raft.BootstrapCluster(conf, s.logs, s.logs, s.snapshots, s.transport, raft.Configuration{Servers: []raft.Server{self}})
-}
-
-// takeSnapshots takes a snapshot when the FSM signals that enough was written. The
-// library itself counts entries and ignores their size.
-func (s *Store) takeSnapshots() {
-	for {
-		select {
-		case <-s.fsm.fullCh:
-		case <-s.stopCh:
-			return
-		}
-		err := s.raft.Snapshot().Error()
-		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
-			s.log.Error("snapshot failed", "err", err)
-		}
-	}
 }
 
 // Close transfers leadership if this node leads, and stops the store. Waiting writes fail
@@ -409,7 +330,7 @@ func (s *Store) release() error {
 		}
 	}
 	if s.logs != nil {
-		errs = append(errs, s.logs.Close())
+		errs = append(errs, s.logs.Close(), s.witness.close())
 	}
 	return errors.Join(errs...)
 }

@@ -200,7 +200,6 @@ func TestStore_RefusesWhatItCannotStore(t *testing.T) {
 // A new node gets the state as a snapshot when the log no longer reaches back.
 func TestStore_SnapshotIsInstalledOnANewNode(t *testing.T) {
 	cfg := testConfig(t.TempDir())
-	cfg.TrailingLogs = 1
 	lead := ready(t, start(t, cfg))
 	for n := range 3 {
 		writeAll(t, lead, 10*n, 10)

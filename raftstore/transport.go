@@ -15,7 +15,8 @@ import (
 // would retry them less and less often, up to ten seconds apart.
 type peerTransport struct {
 	raft.Transport
-	s *Store
+	s             *Store
+	confirmations *confirmations
 
 	mu          sync.Mutex
 	unreachable map[raft.ServerID]chan struct{} // servers that did not answer the last heartbeat; closed by the next answer
@@ -54,7 +55,11 @@ func (t *peerTransport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAd
 func (t *peerTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	err := t.s.stalled()
 	if err == nil {
-		err = t.Transport.AppendEntries(id, t.address(id, to), args, resp)
+		bound(args)
+		round := t.confirmations.round.Load()
+		if err = t.Transport.AppendEntries(id, t.address(id, to), args, resp); err == nil && resp.Success {
+			t.confirmations.add(id, confirmation{args.Term, round})
+		}
 	}
 	if args.PrevLogEntry == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0 {
 		t.recordHeartbeat(id, err)
@@ -62,6 +67,27 @@ func (t *peerTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, a
 		t.awaitHeartbeat(id)
 	}
 	return err
+}
+
+// fitting returns how many of the entries fit into one request; at least one, if there is any.
+func fitting(entries []*raft.Log) int {
+	size := 0
+	for n, entry := range entries {
+		if size += len(entry.Data); size > maxAppendBytes && n > 0 {
+			return n
+		}
+	}
+	return len(entries)
+}
+
+// bound drops the entries that do not fit into a request. The library continues after the last
+// entry that the request has when it is answered.
+func bound(args *raft.AppendEntriesRequest) {
+	if n := fitting(args.Entries); n > 0 {
+		args.Entries = slices.Delete(args.Entries, n, len(args.Entries))
+		// The follower may have entries of another leader behind these.
+		args.LeaderCommitIndex = min(args.LeaderCommitIndex, args.Entries[n-1].Index)
+	}
 }
 
 // recordHeartbeat stores whether a server answered a heartbeat.

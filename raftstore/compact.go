@@ -1,0 +1,84 @@
+package raftstore
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// compact keeps the log small, until Close. It takes a snapshot when the FSM signals that enough
+// was written, because the library counts entries and ignores their size. When the log takes
+// space that the disk lacks or the log will not need again, it returns that space.
+func (s *Store) compact() {
+	ticker := time.NewTicker(diskInterval)
+	defer ticker.Stop()
+	var failed time.Time // of the last reclaim; zero if it succeeded
+	for {
+		select {
+		case <-s.fsm.fullCh:
+			if err := s.raft.Snapshot().Error(); s.unexpected(err) {
+				s.log.Error("snapshot failed", "err", err)
+			}
+		case now := <-ticker.C:
+			if now.Sub(failed) < s.cfg.staleAfter() || !s.wastesSpace() {
+				continue
+			}
+			err := s.reclaim()
+			if s.unexpected(err) && failed.IsZero() {
+				s.log.Error("the space of the log was not returned to the disk", "err", err)
+			}
+			if failed = now; err == nil {
+				failed = time.Time{}
+			}
+		case <-s.stopCh:
+			return
+		}
+	}
+}
+
+// unexpected returns whether the error of a snapshot is worth a line in the log.
+func (s *Store) unexpected(err error) bool {
+	return err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !s.closed() && s.fsm.staged.Load() == nil
+}
+
+// wastesSpace returns whether the log should return its space to the file system. The log needs
+// two cycles from one snapshot to the next, and each snapshot needs space outside the log.
+func (s *Store) wastesSpace() bool {
+	free, err := s.logs.freeBytes()
+	if err != nil || s.fsm.staged.Load() != nil {
+		return false
+	}
+	taken, _ := s.logs.logBytes()
+	snapshot := uint64(s.fsm.kept.Load())
+	cycle := max(uint64(s.cfg.SnapshotBytes), snapshot*5/4)
+	scarce := free < minFreeBytes+cycle+snapshot
+	return scarce && taken > max(cycle/4, minShrinkBytes) || taken > max(8*cycle, minShrinkBytes)
+}
+
+// minShrinkBytes is more than a log takes right after reclaim.
+const minShrinkBytes = 4 * maxOperationBytes
+
+// reclaim replaces the whole log by snapshots and shrinks its file.
+func (s *Store) reclaim() error {
+	before, _ := s.logs.logBytes()
+	if err := s.logs.dropPrefix(s.raft.LastIndex() - 1); err != nil { // this needs no space
+		return err
+	}
+	for range keptSnapshots {
+		if free, err := s.logs.freeBytes(); err == nil && free < uint64(s.fsm.kept.Load()) {
+			return fmt.Errorf("the disk of %s has %d bytes of free space, and a snapshot needs %d", s.cfg.Dir, free, s.fsm.kept.Load())
+		}
+		<-time.After(time.Millisecond) // the name of a snapshot has its index and the millisecond
+		if err := s.raft.Snapshot().Error(); err != nil {
+			return err
+		}
+	}
+	if err := s.logs.shrink(); err != nil {
+		return err
+	}
+	after, _ := s.logs.logBytes()
+	s.log.Info("space of the log returned to the disk", "bytes", before-min(before, after))
+	return nil
+}

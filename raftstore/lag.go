@@ -1,0 +1,98 @@
+package raftstore
+
+import (
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+	autopilot "github.com/hashicorp/raft-autopilot"
+)
+
+// lags measures on the leader how far each living follower is behind, in time, and logs when one
+// falls behind and catches up. A number of entries does not tell: entries differ in size.
+type lags struct {
+	log   *slog.Logger
+	limit time.Duration // a follower with this delay is behind
+
+	mu        sync.Mutex
+	followers map[raft.ServerID]*lag
+}
+
+type lag struct {
+	missing []sample // those that the follower had not reached at the last update, oldest first
+	delay   time.Duration
+	behind  bool
+}
+
+// sample is the leader's last index at one time.
+type sample struct {
+	index uint64
+	at    time.Time
+}
+
+func newLags(log *slog.Logger, limit time.Duration) *lags { return &lags{log: log, limit: limit} }
+
+// update takes the newest indexes of all servers.
+func (l *lags) update(now time.Time, state *autopilot.State) {
+	leader := state.Servers[state.Leader]
+	if leader == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	followers := make(map[raft.ServerID]*lag)
+	for id, server := range state.Servers {
+		if server.Server.NodeStatus != autopilot.NodeAlive {
+			continue
+		}
+		f := l.followers[id]
+		if f == nil {
+			f = new(lag)
+		}
+		followers[id] = f
+		if server.Stats.LastContact < 0 && server.Stats.LastIndex == 0 { // it did not answer
+			continue
+		}
+		f.advance(sample{leader.Stats.LastIndex, now}, server.Stats.LastIndex)
+		switch {
+		case f.delay >= l.limit && !f.behind:
+			f.behind = true
+			l.log.Warn("a node is behind with persistent data: check its disk and its network", "peer", server.Server.Name,
+				"delay", f.delay.Round(time.Millisecond), "entries", f.missing[len(f.missing)-1].index-server.Stats.LastIndex)
+		case f.delay == 0 && f.behind:
+			f.behind = false
+			l.log.Info("a node has caught up with persistent data", "peer", server.Server.Name)
+		}
+	}
+	l.followers = followers
+}
+
+// advance adds the newest sample and drops those that the follower has reached.
+func (f *lag) advance(newest sample, reached uint64) {
+	if n := len(f.missing); n == 0 || f.missing[n-1].index < newest.index {
+		f.missing = append(f.missing, newest)
+	}
+	for len(f.missing) > 0 && f.missing[0].index <= reached {
+		f.missing = f.missing[1:]
+	}
+	if f.delay = 0; len(f.missing) > 0 {
+		f.delay = newest.at.Sub(f.missing[0].at)
+	}
+}
+
+// delay returns for how long a follower has lacked its oldest missing entry.
+func (l *lags) delay(id raft.ServerID) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if f := l.followers[id]; f != nil {
+		return f.delay
+	}
+	return 0
+}
+
+func (l *lags) reset() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.followers = nil
+}
