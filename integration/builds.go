@@ -1,65 +1,55 @@
 package integration
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// PreviousBuild builds the server as it was at the last tag, or if there is none at the
-// commit before the present one, and returns the path and the revision.
-// ROLLCALL_TEST_PREVIOUS names another revision. Without the history the test is skipped.
+// LastRelease is the commit that upgrade tests start from, and that package gate compares with.
+const LastRelease = "7ef36c7"
+
+// PreviousBuild builds the server of [LastRelease], and returns the path and the revision.
+// ROLLCALL_TEST_PREVIOUS names another revision.
 func PreviousBuild(tb testing.TB) (path, revision string) {
+	tb.Helper()
+	revision = cmp.Or(os.Getenv("ROLLCALL_TEST_PREVIOUS"), LastRelease)
+	_, path = BuildRevision(tb, revision)
+	return path, revision
+}
+
+// BuildRevision returns the source tree of a revision, and the server built from it. It skips the
+// test in a copy of the source without the history.
+func BuildRevision(tb testing.TB, revision string) (source, path string) {
 	tb.Helper()
 	module, err := moduleDir()
 	require.NoError(tb, err)
 	git := func(args ...string) (string, error) {
 		cmd := exec.CommandContext(context.Background(), "git", args...)
 		cmd.Dir = module
-		out, err := cmd.Output()
+		out, err := cmd.CombinedOutput()
 		return strings.TrimSpace(string(out)), err
-	}
-	if revision = os.Getenv("ROLLCALL_TEST_PREVIOUS"); revision == "" {
-		if revision, err = git("describe", "--tags", "--abbrev=0", "HEAD~1"); err != nil {
-			revision = "HEAD~1"
-		}
-	}
-	commit, err := git("rev-parse", "--verify", "--quiet", revision+"^{commit}")
-	if err != nil {
-		tb.Skipf("SKIP: NO PREVIOUS BUILD: the history has no %s (a shallow clone?): %v", revision, err)
 	}
 	dir := tb.TempDir()
 	archive := filepath.Join(dir, "source.tar")
-	_, err = git("archive", "--output", archive, commit)
-	require.NoError(tb, err)
-	source := filepath.Join(dir, "source")
+	if out, err := git("archive", "--output", archive, revision); err != nil {
+		if shallow, _ := git("rev-parse", "--is-shallow-repository"); shallow != "false" {
+			tb.Skipf("SKIP: NO PREVIOUS BUILD: %s needs a clone with the whole history (git fetch --unshallow): %s", revision, out)
+		}
+		tb.Fatalf("git archive %s: %v: %s", revision, err, out)
+	}
+	source, path = filepath.Join(dir, "source"), filepath.Join(dir, "rollcall")
 	require.NoError(tb, os.Mkdir(source, 0o750))
 	require.NoError(tb, run("tar", "-xf", archive, "-C", source))
-	if was, is := formatsOf(tb, source), formatsOf(tb, module); was != is {
-		tb.Skipf("SKIP: NO PREVIOUS BUILD: %s has %q, the present build has %q, and neither reads what the other writes", revision, was, is)
-	}
-	path = filepath.Join(dir, "rollcall")
 	compile(tb, source, path)
-	return path, commit
-}
-
-// formatsOf returns the generations of the formats of stored data and of connections between
-// nodes in a source tree.
-func formatsOf(tb testing.TB, source string) string {
-	tb.Helper()
-	data, err := os.ReadFile(filepath.Join(source, "raftstore", "command.proto"))
-	require.NoError(tb, err)
-	connections, err := os.ReadFile(filepath.Join(source, "consistency", "peernet", "network.go"))
-	require.NoError(tb, err)
-	return regexp.MustCompile(`(?m)^package .*;$`).FindString(string(data)) +
-		regexp.MustCompile(`greetingMagic = .*`).FindString(string(connections))
+	return source, path
 }
 
 // skewEnv is how many seconds the clock of a SkewedBuild is ahead.

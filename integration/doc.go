@@ -30,7 +30,7 @@
 //	ROLLCALL_RACE=1         builds it with the race detector; a data race fails the test
 //	ROLLCALL_LONG=1         runs long tests, and others at full size
 //	ROLLCALL_TEST_FLEET     number of clients of each kind in large tests (300)
-//	ROLLCALL_TEST_PREVIOUS  revision to upgrade from (the last tag, or HEAD~1)
+//	ROLLCALL_TEST_PREVIOUS  revision to upgrade from (LastRelease)
 //	ROLLCALL_TEST_CHAOS     duration of TestChaos (10m)
 //	ROLLCALL_TEST_SEED      repeats the choices of a TestChaos
 //

@@ -42,14 +42,36 @@ func TestRolling_Restart(t *testing.T) {
 	f.RetriedOnce(t)
 }
 
-// The nodes of the previous build are replaced one after the other by those of the
-// present one, with the same data.
+// The nodes of the last release are replaced one after the other by those of the present build, with the
+// same data, under writes of instances and configurations. Logins of either build are valid on both.
 func TestRolling_Upgrade(t *testing.T) {
 	t.Parallel()
 	previous, revision := PreviousBuild(t)
 	t.Logf("the previous build is %s", revision)
-	c := StartCluster(t, 3, WithProgram(previous), WithoutSecret())
-	w := c.startWriters(t)
+	t.Run("with a secret", func(t *testing.T) { upgrade(t, WithProgram(previous)) })
+	if fullSize() {
+		t.Run("without a secret", func(t *testing.T) { upgrade(t, WithProgram(previous), WithoutSecret()) })
+	}
+}
+
+func upgrade(t *testing.T, options ...Option) {
+	t.Helper()
+	c := StartCluster(t, 3, append(options, WithArgs("--anonymous", "write"))...) // the fleet has no login
+	first := c.Nodes[0]
+	password := first.AddUser(t, "anna", "ROLE_ADMIN")
+	tokens := []string{first.AddApplication(t, "deploy", "ROLE_ADMIN")}
+	logIn := func() {
+		for _, node := range c.Nodes {
+			tokens = append(tokens, node.tokenOf(t, "anna", password))
+		}
+		for _, node := range c.Nodes {
+			for _, token := range tokens {
+				eventually(t, secs(30), func() error { return node.admits(token) })
+			}
+		}
+	}
+	logIn()
+	w, configs := c.startWriters(t), c.startConfigWriters(t)
 	f := watchedFleet(t, c, 60, 30, 15)
 	for _, node := range c.Nodes {
 		node.Stop(t)
@@ -57,10 +79,42 @@ func TestRolling_Upgrade(t *testing.T) {
 		require.NoError(t, node.Start())
 		f.Complete(t, 30*time.Second, c.Nodes...)
 		f.Holds(t, 3*time.Second, c.Nodes...)
+		logIn()
+		for _, one := range w.all {
+			one.goesOn(t, 10)
+		}
+		configs.goOn(t)
 	}
 	w.stop()
+	configs.stop()
 	c.Check(t, f, w.all...)
+	configs.check(t, c.Nodes...)
 	f.Unharmed(t)
+	require.Error(t, first.admits("no token"))
+}
+
+// tokenOf logs a user in.
+func (n *Node) tokenOf(t *testing.T, user, password string) string {
+	t.Helper()
+	var r Response
+	eventually(t, secs(30), func() error {
+		if r = n.Do(t, http.MethodPost, "/nacos/v1/auth/login", Params{"username": user, "password": password}, WithoutLogin()); r.Status != http.StatusOK {
+			return fmt.Errorf("login at %s: %d %s", n.name, r.Status, r.Body)
+		}
+		return nil
+	})
+	var login struct{ AccessToken string }
+	r.JSON(t, &login)
+	return login.AccessToken
+}
+
+// admits returns an error unless the token is that of an administrator.
+func (n *Node) admits(token string) error {
+	r, err := n.TryRaw(http.MethodGet, "/rollcall/v1/users", "", "", WithHeader("Authorization", "Bearer "+token))
+	if err == nil && r.Status != http.StatusOK {
+		err = fmt.Errorf("%s: %d %s", n.name, r.Status, r.Body)
+	}
+	return err
 }
 
 // A later version with a newer log format replaces the nodes one by one, under writes. It
