@@ -86,7 +86,7 @@ $(BENCHSTAT):
 ## Checks
 
 .PHONY: check
-check: fmt-check lint test race ## fmt-check, lint, test, race
+check: fmt-check lint test gate race ## fmt-check, lint, test, gate, race
 
 .PHONY: fmt
 fmt: $(GOLANGCI) ## format all Go files
@@ -103,6 +103,14 @@ lint: $(GOLANGCI) ## run the linters over both modules
 .PHONY: test
 test: ## the fast tests of both modules
 	$(call each-module,$(GO) test $(GOTESTFLAGS) ./...)
+
+.PHONY: gate
+gate: build ## fail when a Go identifier, command, setting, route, JSON field or metric of the last release is gone
+	cd integration && ROLLCALL_TEST_GATE=$@ ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -run '^TestGate$$' $(GOTESTFLAGS) ./gate
+
+.PHONY: gate-lists
+gate-lists: ## after a release: write the lists of the gate from LastRelease in integration/builds.go
+	cd integration && ROLLCALL_TEST_GATE=$@ $(GO) test -count=1 -run '^TestWriteLists$$' $(GOTESTFLAGS) ./gate
 
 # Tests without concurrency are left out.
 .PHONY: race
