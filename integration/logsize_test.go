@@ -67,7 +67,7 @@ func TestLogSize_AFullDiskRecovers(t *testing.T) {
 		publishSoon(t, n, "large", randomText(written+k, largeConfig))
 	}
 	n.Restart(t)
-	require.Equal(t, randomText(written+199, largeConfig), readConfig(t, n, "large"))
+	require.Equal(t, randomText(written+199, largeConfig), configAt(t, n, "large"))
 }
 
 func TestLogSize_AFollowerBehindASlowLinkCatchesUp(t *testing.T) {
@@ -92,7 +92,7 @@ func TestLogSize_AFollowerBehindASlowLinkCatchesUp(t *testing.T) {
 		leaderSteady, begin := leader.resident(t), time.Now()
 		require.NoError(t, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", leader.cmd.Process.Pid), []byte("5"), 0)) // resets the peak
 		require.NoError(t, slow.Start())
-		require.Equal(t, randomText(written, largeConfig), readConfig(t, slow, "large"))
+		require.Equal(t, randomText(written, largeConfig), configAt(t, slow, "large"))
 		t.Logf("%d writes behind: caught up in %s; follower %d MB, peak %d MB; leader %d MB, peak %d MB",
 			missed, time.Since(begin).Round(100*time.Millisecond), steady, slow.peakResident(t), leaderSteady, leader.peakResident(t))
 		require.LessOrEqual(t, slow.peakResident(t), 2*steady+64)

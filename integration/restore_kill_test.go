@@ -23,8 +23,8 @@ func randomText(seed, size int) string {
 	return base64.StdEncoding.EncodeToString(b)
 }
 
-// readConfig returns the content of a configuration from a consistent read, or "" if there is none.
-func readConfig(t *testing.T, n *Node, id string) (content string) {
+// configAt returns the content of a configuration from a consistent read, or "" if there is none.
+func configAt(t *testing.T, n *Node, id string) (content string) {
 	t.Helper()
 	eventually(t, secs(60), func() error {
 		r, err := n.TryRaw(http.MethodGet, "/nacos/v1/cs/configs", Params{"dataId": id, "group": configGroup, "consistent": "true"}.encode(), "")
@@ -112,15 +112,15 @@ func (r *restoreTrial) round(t *testing.T, at *Node, arm, kill func()) (restored
 	for _, n := range r.Nodes {
 		publishSoon(t, n, "afterwards", former+n.name)
 	}
-	restored = readConfig(t, r.Nodes[0], "a") == "saved"
+	restored = configAt(t, r.Nodes[0], "a") == "saved"
 	require.True(t, restored || !acknowledged, "the restore was acknowledged")
 	want := []string{former, former, former}
 	if restored {
 		want = []string{"saved", "", "saved"}
 	}
 	for _, n := range r.Nodes {
-		require.Equal(t, want, []string{readConfig(t, n, "a"), readConfig(t, n, "marker"), readConfig(t, n, "z")}, "round %d, node %s", r.rounds, n.name)
-		require.Equal(t, randomText(7, 200<<10), readConfig(t, n, "large-7"))
+		require.Equal(t, want, []string{configAt(t, n, "a"), configAt(t, n, "marker"), configAt(t, n, "z")}, "round %d, node %s", r.rounds, n.name)
+		require.Equal(t, randomText(7, 200<<10), configAt(t, n, "large-7"))
 	}
 	return restored
 }
