@@ -27,7 +27,7 @@ type packages struct {
 func loadPackages(tb testing.TB, source, module string) *packages {
 	tb.Helper()
 	var stderr strings.Builder
-	cmd := exec.CommandContext(tb.Context(), "go", "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", "./...")
+	cmd := exec.CommandContext(tb.Context(), "go", "list", "-e", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", "./...")
 	cmd.Dir, cmd.Stderr = source, &stderr
 	out, err := cmd.Output()
 	require.NoError(tb, err, "%s", &stderr)
@@ -38,7 +38,7 @@ func loadPackages(tb testing.TB, source, module string) *packages {
 	}
 	return &packages{module: module, Importer: importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
 		if files[path] == "" {
-			return nil, fmt.Errorf("package %s is gone", path)
+			return nil, fmt.Errorf("package %s is gone or does not compile", path)
 		}
 		return os.Open(files[path])
 	})}
