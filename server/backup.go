@@ -185,5 +185,5 @@ func whySealed(b openedBackup, lost string) string {
 	if len(b.Missing) == 0 {
 		return "the backup lacks the key of " + lost
 	}
-	return "the backup needs " + access.NameSecrets(b.Missing) + " for " + lost
+	return "the backup needs " + access.NameSecrets(b.Missing) + " (sealed: " + lost + ")"
 }

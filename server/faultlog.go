@@ -94,7 +94,7 @@ func (l *faultLog) look(now time.Time) {
 		reason := f.reason(state)
 		if reason == "" {
 			if f.logged != "" {
-				l.log.Info(f.ends, "after", now.Sub(f.since).Round(time.Second))
+				l.log.Info(f.ends, "after", now.Sub(f.since).Round(time.Second)) //nolint:sloglint // one constant for each fault
 			}
 			f.since, f.logged = time.Time{}, ""
 			continue
@@ -105,7 +105,7 @@ func (l *faultLog) look(now time.Time) {
 		// A reason with a figure in it, such as free space, can change at every look.
 		quiet := now.Sub(f.loggedAt)
 		if now.Sub(f.since) >= f.grace && (f.logged == "" || quiet >= faultReminder || reason != f.logged && quiet >= faultReminder/10) {
-			l.log.Warn(f.begins, "err", reason)
+			l.log.Warn(f.begins, "err", reason) //nolint:sloglint // one constant for each fault
 			f.logged, f.loggedAt = reason, now
 		}
 	}
