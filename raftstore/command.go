@@ -100,7 +100,7 @@ func (c command) restores() bool {
 type operation struct {
 	format  uint32
 	request []byte
-	change  any // consistency.Publication, consistency.Update, clusterID or *restorePart
+	change  any // consistency.Publication, consistency.Update, clusterID, *HealthOp or *restorePart
 }
 
 // clusterID names the nodes that share a log.
@@ -265,6 +265,8 @@ func decodeChange(op *Operation) any {
 		return decodePublish(c.Publish)
 	case *Operation_Update:
 		return decodeUpdate(c.Update)
+	case *Operation_SetHealth:
+		return c.SetHealth
 	case *Operation_SetCluster:
 		return clusterID(c.SetCluster)
 	}

@@ -88,6 +88,7 @@ type Operation struct {
 	// Types that are valid to be assigned to Change:
 	//
 	//	*Operation_Publish
+	//	*Operation_SetHealth
 	//	*Operation_Update
 	//	*Operation_SetCluster
 	//	*Operation_Restore
@@ -156,6 +157,15 @@ func (x *Operation) GetPublish() *PublishOp {
 	return nil
 }
 
+func (x *Operation) GetSetHealth() *HealthOp {
+	if x != nil {
+		if x, ok := x.Change.(*Operation_SetHealth); ok {
+			return x.SetHealth
+		}
+	}
+	return nil
+}
+
 func (x *Operation) GetUpdate() *UpdateOp {
 	if x != nil {
 		if x, ok := x.Change.(*Operation_Update); ok {
@@ -191,6 +201,10 @@ type Operation_Publish struct {
 	Publish *PublishOp `protobuf:"bytes,1,opt,name=publish,proto3,oneof"`
 }
 
+type Operation_SetHealth struct {
+	SetHealth *HealthOp `protobuf:"bytes,2,opt,name=set_health,json=setHealth,proto3,oneof"` // only read
+}
+
 type Operation_Update struct {
 	Update *UpdateOp `protobuf:"bytes,3,opt,name=update,proto3,oneof"`
 }
@@ -204,6 +218,8 @@ type Operation_Restore struct {
 }
 
 func (*Operation_Publish) isOperation_Change() {}
+
+func (*Operation_SetHealth) isOperation_Change() {}
 
 func (*Operation_Update) isOperation_Change() {}
 
@@ -342,6 +358,83 @@ func (x *PublishOp) GetCause() uint32 {
 	return 0
 }
 
+// HealthOp changes the health of a published instance. Programs wrote it until format 2.
+type HealthOp struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Service       *namingpb.ServiceKey   `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	Publisher     string                 `protobuf:"bytes,2,opt,name=publisher,proto3" json:"publisher,omitempty"`
+	Instance      *HealthOp_InstanceKey  `protobuf:"bytes,3,opt,name=instance,proto3" json:"instance,omitempty"`
+	Healthy       bool                   `protobuf:"varint,4,opt,name=healthy,proto3" json:"healthy,omitempty"`
+	Cause         uint32                 `protobuf:"varint,5,opt,name=cause,proto3" json:"cause,omitempty"` // consistency.Cause
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HealthOp) Reset() {
+	*x = HealthOp{}
+	mi := &file_raftstore_command_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HealthOp) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HealthOp) ProtoMessage() {}
+
+func (x *HealthOp) ProtoReflect() protoreflect.Message {
+	mi := &file_raftstore_command_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HealthOp.ProtoReflect.Descriptor instead.
+func (*HealthOp) Descriptor() ([]byte, []int) {
+	return file_raftstore_command_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *HealthOp) GetService() *namingpb.ServiceKey {
+	if x != nil {
+		return x.Service
+	}
+	return nil
+}
+
+func (x *HealthOp) GetPublisher() string {
+	if x != nil {
+		return x.Publisher
+	}
+	return ""
+}
+
+func (x *HealthOp) GetInstance() *HealthOp_InstanceKey {
+	if x != nil {
+		return x.Instance
+	}
+	return nil
+}
+
+func (x *HealthOp) GetHealthy() bool {
+	if x != nil {
+		return x.Healthy
+	}
+	return false
+}
+
+func (x *HealthOp) GetCause() uint32 {
+	if x != nil {
+		return x.Cause
+	}
+	return 0
+}
+
 // UpdateOp deletes a record, replaces its value, or sets fields of it.
 type UpdateOp struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -358,7 +451,7 @@ type UpdateOp struct {
 
 func (x *UpdateOp) Reset() {
 	*x = UpdateOp{}
-	mi := &file_raftstore_command_proto_msgTypes[4]
+	mi := &file_raftstore_command_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -370,7 +463,7 @@ func (x *UpdateOp) String() string {
 func (*UpdateOp) ProtoMessage() {}
 
 func (x *UpdateOp) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[4]
+	mi := &file_raftstore_command_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -383,7 +476,7 @@ func (x *UpdateOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateOp.ProtoReflect.Descriptor instead.
 func (*UpdateOp) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{4}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *UpdateOp) GetCollection() string {
@@ -445,7 +538,7 @@ type Field struct {
 
 func (x *Field) Reset() {
 	*x = Field{}
-	mi := &file_raftstore_command_proto_msgTypes[5]
+	mi := &file_raftstore_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -457,7 +550,7 @@ func (x *Field) String() string {
 func (*Field) ProtoMessage() {}
 
 func (x *Field) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[5]
+	mi := &file_raftstore_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -470,7 +563,7 @@ func (x *Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Field.ProtoReflect.Descriptor instead.
 func (*Field) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{5}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Field) GetPath() []string {
@@ -500,7 +593,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_raftstore_command_proto_msgTypes[6]
+	mi := &file_raftstore_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -512,7 +605,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[6]
+	mi := &file_raftstore_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -525,7 +618,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{6}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -569,7 +662,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_raftstore_command_proto_msgTypes[7]
+	mi := &file_raftstore_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -581,7 +674,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[7]
+	mi := &file_raftstore_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -594,7 +687,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{7}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SnapshotRecord) GetVersion() uint64 {
@@ -618,6 +711,66 @@ func (x *SnapshotRecord) GetOperation() *Operation {
 	return nil
 }
 
+type HealthOp_InstanceKey struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Ip            string                 `protobuf:"bytes,2,opt,name=ip,proto3" json:"ip,omitempty"`
+	Port          uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HealthOp_InstanceKey) Reset() {
+	*x = HealthOp_InstanceKey{}
+	mi := &file_raftstore_command_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HealthOp_InstanceKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HealthOp_InstanceKey) ProtoMessage() {}
+
+func (x *HealthOp_InstanceKey) ProtoReflect() protoreflect.Message {
+	mi := &file_raftstore_command_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HealthOp_InstanceKey.ProtoReflect.Descriptor instead.
+func (*HealthOp_InstanceKey) Descriptor() ([]byte, []int) {
+	return file_raftstore_command_proto_rawDescGZIP(), []int{4, 0}
+}
+
+func (x *HealthOp_InstanceKey) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *HealthOp_InstanceKey) GetIp() string {
+	if x != nil {
+		return x.Ip
+	}
+	return ""
+}
+
+func (x *HealthOp_InstanceKey) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
 var File_raftstore_command_proto protoreflect.FileDescriptor
 
 const file_raftstore_command_proto_rawDesc = "" +
@@ -627,16 +780,18 @@ const file_raftstore_command_proto_rawDesc = "" +
 	"\n" +
 	"operations\x18\x01 \x03(\v2\x1b.rollcall.raft.v2.OperationR\n" +
 	"operations\x12\x17\n" +
-	"\atime_ms\x18\x02 \x01(\x04R\x06timeMs\"\x98\x02\n" +
+	"\atime_ms\x18\x02 \x01(\x04R\x06timeMs\"\xcf\x02\n" +
 	"\tOperation\x12\x16\n" +
 	"\x06format\x18\x0e \x01(\rR\x06format\x12\x18\n" +
 	"\arequest\x18\x0f \x01(\fR\arequest\x127\n" +
-	"\apublish\x18\x01 \x01(\v2\x1b.rollcall.raft.v2.PublishOpH\x00R\apublish\x124\n" +
+	"\apublish\x18\x01 \x01(\v2\x1b.rollcall.raft.v2.PublishOpH\x00R\apublish\x12;\n" +
+	"\n" +
+	"set_health\x18\x02 \x01(\v2\x1a.rollcall.raft.v2.HealthOpH\x00R\tsetHealth\x124\n" +
 	"\x06update\x18\x03 \x01(\v2\x1a.rollcall.raft.v2.UpdateOpH\x00R\x06update\x12!\n" +
 	"\vset_cluster\x18\x04 \x01(\tH\x00R\n" +
 	"setCluster\x127\n" +
 	"\arestore\x18\x05 \x01(\v2\x1b.rollcall.raft.v2.RestoreOpH\x00R\arestoreB\b\n" +
-	"\x06changeJ\x04\b\x02\x10\x03\"o\n" +
+	"\x06change\"o\n" +
 	"\tRestoreOp\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\bR\x04last\x12:\n" +
@@ -645,7 +800,17 @@ const file_raftstore_command_proto_rawDesc = "" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x1c\n" +
 	"\tpublisher\x18\x02 \x01(\tR\tpublisher\x12:\n" +
 	"\tinstances\x18\x03 \x03(\v2\x1c.rollcall.naming.v1.InstanceR\tinstances\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\rR\x05cause\"\x93\x02\n" +
+	"\x05cause\x18\x04 \x01(\rR\x05cause\"\xa3\x02\n" +
+	"\bHealthOp\x128\n" +
+	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x1c\n" +
+	"\tpublisher\x18\x02 \x01(\tR\tpublisher\x12B\n" +
+	"\binstance\x18\x03 \x01(\v2&.rollcall.raft.v2.HealthOp.InstanceKeyR\binstance\x12\x18\n" +
+	"\ahealthy\x18\x04 \x01(\bR\ahealthy\x12\x14\n" +
+	"\x05cause\x18\x05 \x01(\rR\x05cause\x1aK\n" +
+	"\vInstanceKey\x12\x18\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x12\x0e\n" +
+	"\x02ip\x18\x02 \x01(\tR\x02ip\x12\x12\n" +
+	"\x04port\x18\x03 \x01(\rR\x04port\"\x93\x02\n" +
 	"\bUpdateOp\x12\x1e\n" +
 	"\n" +
 	"collection\x18\x01 \x01(\tR\n" +
@@ -684,35 +849,40 @@ func file_raftstore_command_proto_rawDescGZIP() []byte {
 	return file_raftstore_command_proto_rawDescData
 }
 
-var file_raftstore_command_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_raftstore_command_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_raftstore_command_proto_goTypes = []any{
-	(*Command)(nil),             // 0: rollcall.raft.v2.Command
-	(*Operation)(nil),           // 1: rollcall.raft.v2.Operation
-	(*RestoreOp)(nil),           // 2: rollcall.raft.v2.RestoreOp
-	(*PublishOp)(nil),           // 3: rollcall.raft.v2.PublishOp
-	(*UpdateOp)(nil),            // 4: rollcall.raft.v2.UpdateOp
-	(*Field)(nil),               // 5: rollcall.raft.v2.Field
-	(*SnapshotHeader)(nil),      // 6: rollcall.raft.v2.SnapshotHeader
-	(*SnapshotRecord)(nil),      // 7: rollcall.raft.v2.SnapshotRecord
-	(*namingpb.ServiceKey)(nil), // 8: rollcall.naming.v1.ServiceKey
-	(*namingpb.Instance)(nil),   // 9: rollcall.naming.v1.Instance
+	(*Command)(nil),              // 0: rollcall.raft.v2.Command
+	(*Operation)(nil),            // 1: rollcall.raft.v2.Operation
+	(*RestoreOp)(nil),            // 2: rollcall.raft.v2.RestoreOp
+	(*PublishOp)(nil),            // 3: rollcall.raft.v2.PublishOp
+	(*HealthOp)(nil),             // 4: rollcall.raft.v2.HealthOp
+	(*UpdateOp)(nil),             // 5: rollcall.raft.v2.UpdateOp
+	(*Field)(nil),                // 6: rollcall.raft.v2.Field
+	(*SnapshotHeader)(nil),       // 7: rollcall.raft.v2.SnapshotHeader
+	(*SnapshotRecord)(nil),       // 8: rollcall.raft.v2.SnapshotRecord
+	(*HealthOp_InstanceKey)(nil), // 9: rollcall.raft.v2.HealthOp.InstanceKey
+	(*namingpb.ServiceKey)(nil),  // 10: rollcall.naming.v1.ServiceKey
+	(*namingpb.Instance)(nil),    // 11: rollcall.naming.v1.Instance
 }
 var file_raftstore_command_proto_depIdxs = []int32{
 	1,  // 0: rollcall.raft.v2.Command.operations:type_name -> rollcall.raft.v2.Operation
 	3,  // 1: rollcall.raft.v2.Operation.publish:type_name -> rollcall.raft.v2.PublishOp
-	4,  // 2: rollcall.raft.v2.Operation.update:type_name -> rollcall.raft.v2.UpdateOp
-	2,  // 3: rollcall.raft.v2.Operation.restore:type_name -> rollcall.raft.v2.RestoreOp
-	7,  // 4: rollcall.raft.v2.RestoreOp.records:type_name -> rollcall.raft.v2.SnapshotRecord
-	8,  // 5: rollcall.raft.v2.PublishOp.service:type_name -> rollcall.naming.v1.ServiceKey
-	9,  // 6: rollcall.raft.v2.PublishOp.instances:type_name -> rollcall.naming.v1.Instance
-	8,  // 7: rollcall.raft.v2.UpdateOp.service:type_name -> rollcall.naming.v1.ServiceKey
-	5,  // 8: rollcall.raft.v2.UpdateOp.set:type_name -> rollcall.raft.v2.Field
-	1,  // 9: rollcall.raft.v2.SnapshotRecord.operation:type_name -> rollcall.raft.v2.Operation
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	4,  // 2: rollcall.raft.v2.Operation.set_health:type_name -> rollcall.raft.v2.HealthOp
+	5,  // 3: rollcall.raft.v2.Operation.update:type_name -> rollcall.raft.v2.UpdateOp
+	2,  // 4: rollcall.raft.v2.Operation.restore:type_name -> rollcall.raft.v2.RestoreOp
+	8,  // 5: rollcall.raft.v2.RestoreOp.records:type_name -> rollcall.raft.v2.SnapshotRecord
+	10, // 6: rollcall.raft.v2.PublishOp.service:type_name -> rollcall.naming.v1.ServiceKey
+	11, // 7: rollcall.raft.v2.PublishOp.instances:type_name -> rollcall.naming.v1.Instance
+	10, // 8: rollcall.raft.v2.HealthOp.service:type_name -> rollcall.naming.v1.ServiceKey
+	9,  // 9: rollcall.raft.v2.HealthOp.instance:type_name -> rollcall.raft.v2.HealthOp.InstanceKey
+	10, // 10: rollcall.raft.v2.UpdateOp.service:type_name -> rollcall.naming.v1.ServiceKey
+	6,  // 11: rollcall.raft.v2.UpdateOp.set:type_name -> rollcall.raft.v2.Field
+	1,  // 12: rollcall.raft.v2.SnapshotRecord.operation:type_name -> rollcall.raft.v2.Operation
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_raftstore_command_proto_init() }
@@ -722,18 +892,19 @@ func file_raftstore_command_proto_init() {
 	}
 	file_raftstore_command_proto_msgTypes[1].OneofWrappers = []any{
 		(*Operation_Publish)(nil),
+		(*Operation_SetHealth)(nil),
 		(*Operation_Update)(nil),
 		(*Operation_SetCluster)(nil),
 		(*Operation_Restore)(nil),
 	}
-	file_raftstore_command_proto_msgTypes[4].OneofWrappers = []any{}
+	file_raftstore_command_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftstore_command_proto_rawDesc), len(file_raftstore_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -152,6 +152,8 @@ func (f *fsm) change(change any, v consistency.Version) error {
 		f.table.Publish(c, v)
 	case consistency.Update:
 		return f.table.Update(c, v.Time)
+	case *HealthOp:
+		setHealth(f.table, c, v)
 	case clusterID:
 		f.setCluster(string(c))
 	case *restorePart:
