@@ -108,7 +108,7 @@ func (c *countingReader) Read(p []byte) (int, error) {
 
 func (i *image) describe(size int64) Backup {
 	b := Backup{
-		Bytes: size, Format: int(i.format), Index: i.index, Cluster: i.cluster, Instances: len(i.datums),
+		Bytes: size, Format: int(max(i.format, i.legacyFormat)), Index: i.index, Cluster: i.cluster, Instances: len(i.datums),
 		Records: make(map[string]int), Namespaces: make(map[string]int),
 	}
 	if i.timeMs > 0 {

@@ -18,6 +18,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/raftstore/internal/legacy"
 )
 
 const (
@@ -38,6 +39,15 @@ type image struct {
 	requests []request // oldest first
 	datums   []consistency.Datum
 	records  []consistency.Record
+
+	legacyFormat uint32 // of the file if the first release has written it, otherwise 0
+}
+
+// legacyImage returns the image of data of the first release. It fits the first format.
+func legacyImage(s *legacy.State) *image {
+	i := &image{format: 1, legacyFormat: s.Format, index: s.Index, timeMs: s.TimeMs, cluster: s.Cluster}
+	i.datums, i.records = s.Content()
+	return i
 }
 
 // snapshot is an image that Raft writes to disk.
@@ -120,9 +130,16 @@ func (i *image) content() iter.Seq2[any, *SnapshotRecord] {
 	}
 }
 
-// readSnapshot reads and verifies a whole snapshot.
+// readSnapshot reads and verifies a whole snapshot of any release.
 func readSnapshot(r io.Reader) (*image, error) {
 	in := &hashingReader{in: bufio.NewReaderSize(r, 64<<10), sum: sha256.New()}
+	if legacy.IsSnapshot(in.in) {
+		state, err := legacy.ReadSnapshot(in.in)
+		if err != nil {
+			return nil, err
+		}
+		return legacyImage(state), nil
+	}
 	magic := make([]byte, len(snapshotMagic))
 	if _, err := io.ReadFull(in, magic); err != nil {
 		return nil, fmt.Errorf("read snapshot: %w", unexpectedEOF(err))
