@@ -74,6 +74,9 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 			n = nil
 		}
 	}()
+	if err := convertFolder(cfg, n.log); err != nil {
+		return n, err
+	}
 
 	// Ports of clients.
 	if n.http, err = n.listen(listenTCP, cfg.Port, "port"); err != nil {

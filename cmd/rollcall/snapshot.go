@@ -31,7 +31,7 @@ Configurations and keys in a snapshot are sealed with the secret of the cluster,
 snapshot does not contain: keep a copy of the secret file too.`,
 	}
 	t.flags(c)
-	c.AddCommand(newSnapshotSave(t), newSnapshotInspect(t), newSnapshotRestore(t))
+	c.AddCommand(newSnapshotSave(t), newSnapshotExport(t), newSnapshotInspect(t), newSnapshotRestore(t))
 	return c
 }
 

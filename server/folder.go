@@ -1,0 +1,66 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"rollcall/raftstore"
+)
+
+// convertFolder converts the data folder of a standalone node of the first release, and refuses
+// that of a cluster. It must run before anything is written to the folder.
+func convertFolder(cfg Config, log *slog.Logger) error {
+	err := raftstore.Convert(cfg.raft(nil, log, nil))
+	if errors.Is(err, raftstore.ErrLegacyCluster) {
+		return fmt.Errorf("the data folder %s is intact and unchanged, but %w, which cannot be upgraded node by node. "+
+			"Keep the folder, and stop all nodes. Then run\n\n"+
+			"    rollcall snapshot export rollcall.backup --data-dir %s\n\n"+
+			"start the nodes with new, empty data folders, and run\n\n"+
+			"    rollcall snapshot restore rollcall.backup\n\n"+
+			"See docs/data-formats.md", cfg.DataDir, err, shellWord(cfg.DataDir))
+	}
+	if err != nil {
+		return fmt.Errorf("raftstore: %w", err)
+	}
+	return nil
+}
+
+// shellWord quotes a text for a shell if necessary.
+func shellWord(s string) string {
+	if regexp.MustCompile(`^[\w./:@+-]+$`).MatchString(s) {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}
+
+// ExportedLog describes the log that [ExportBackup] has read.
+type ExportedLog struct {
+	// Term and Index are those of the last entry in the backup. Among a majority of the nodes, the
+	// one with the highest term, and then index, has every acknowledged write.
+	Term  uint64 `json:"term"`
+	Index uint64 `json:"index"`
+	// Unconfirmed is the number of entries with writes that the node did not know to be committed.
+	Unconfirmed int `json:"unconfirmed"`
+}
+
+// ExportBackup writes a backup of the data folder of a stopped node of any release. It changes
+// nothing in the folder, and refuses one that is in use. The backup includes the writes that the
+// node did not know to be committed, unless committedOnly is set.
+func ExportBackup(dataDir string, committedOnly bool, w io.Writer) (ExportedLog, error) {
+	dir := filepath.Join(dataDir, "raft")
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		return ExportedLog{}, fmt.Errorf("data-dir is %q: it has no folder raft; name the data folder of a node", dataDir)
+	}
+	p, err := raftstore.Export(dir, committedOnly, w)
+	if errors.Is(err, raftstore.ErrInUse) {
+		err = fmt.Errorf(`%w: stop the node, or use "rollcall snapshot save", with --stale if there is no leader`, err)
+	}
+	return ExportedLog(p), err
+}

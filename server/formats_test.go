@@ -1,0 +1,386 @@
+package server
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math/rand/v2"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"rollcall/client"
+	"rollcall/naming"
+	"rollcall/raftstore"
+)
+
+// firstRelease is the format of the first release.
+const firstRelease = "3"
+
+// fixture is what scripts/make-fixture.sh has made for one format.
+type fixture struct {
+	format   string
+	Password string `json:"password"` // of the user admin
+	Parts    map[string]struct {
+		Token   string `json:"token"` // of an application; empty: the program had no users
+		Answers map[string]struct {
+			Status int `json:"status"`
+			Body   any `json:"body"`
+		} `json:"answers"`
+	} `json:"parts"`
+}
+
+func readFixture(t *testing.T, format string) *fixture {
+	t.Helper()
+	b, err := os.ReadFile(filepath.Join("testdata", "formats", format, "expected.json"))
+	require.NoError(t, err)
+	f := &fixture{format: format}
+	require.NoError(t, json.Unmarshal(b, f))
+	return f
+}
+
+// unpack returns the path of a new copy of a file or folder of the fixture. It is missing if
+// the fixture has none of this name.
+func (f *fixture) unpack(t *testing.T, name string) string {
+	t.Helper()
+	archive, err := os.ReadFile(filepath.Join("testdata", "formats", f.format, "data.tar.gz"))
+	require.NoError(t, err)
+	unzipped, err := gzip.NewReader(bytes.NewReader(archive))
+	require.NoError(t, err)
+	dir, files := t.TempDir(), tar.NewReader(unzipped)
+	for {
+		h, err := files.Next()
+		if errors.Is(err, io.EOF) {
+			return filepath.Join(dir, name)
+		}
+		require.NoError(t, err)
+		if h.Typeflag == tar.TypeDir || !strings.HasPrefix(h.Name+"/", name+"/") {
+			continue
+		}
+		path := filepath.Join(dir, filepath.FromSlash(h.Name))
+		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
+		require.NoError(t, err)
+		// raft.db is mostly zeros, which stay holes.
+		block, zeros := make([]byte, 64<<10), make([]byte, 64<<10)
+		for at := int64(0); at < h.Size; at += int64(len(block)) {
+			n, err := io.ReadFull(files, block[:min(int64(len(block)), h.Size-at)])
+			if err == nil && !bytes.Equal(block[:n], zeros[:n]) {
+				_, err = file.WriteAt(block[:n], at)
+			}
+			require.NoError(t, err)
+		}
+		require.NoError(t, errors.Join(file.Truncate(h.Size), file.Close()))
+	}
+}
+
+// secretFile returns the path of a secret of the fixture; empty if the program had none.
+func (f *fixture) secretFile(t *testing.T, name string) string {
+	t.Helper()
+	path := f.unpack(t, name)
+	if _, err := os.Stat(path); err != nil {
+		return ""
+	}
+	return path
+}
+
+// check waits until a node gives the answers of a part, and then writes to it. Answers may
+// have gained fields.
+func (f *fixture) check(t *testing.T, n *Node, name string) {
+	t.Helper()
+	part := f.Parts[name]
+	require.NotEmpty(t, part.Answers)
+	var login struct {
+		Token string `json:"accessToken"`
+	}
+	login.Token = OperatorToken(n.cfg.DataDir, n.HTTPAddr())
+	if part.Token != "" {
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			status, body := request(t, n, "GET", "/nacos/v1/ns/service/list", url.Values{
+				"accessToken": {part.Token}, "namespaceId": {"shop"}, "groupName": {"G1"}, "pageNo": {"1"}, "pageSize": {"9"},
+			})
+			require.Equal(c, 200, status, body)
+			require.Contains(c, body, "cache")
+		}, nodeWait, 10*time.Millisecond)
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			status, body := request(t, n, "POST", "/nacos/v1/auth/login", url.Values{"username": {"admin"}, "password": {f.Password}})
+			require.Equal(c, 200, status, body)
+			require.NoError(c, json.Unmarshal([]byte(body), &login))
+		}, nodeWait, 100*time.Millisecond)
+	}
+	call := func(method, target string) (int, string) {
+		path, query, _ := strings.Cut(target, "?")
+		params, err := url.ParseQuery(query)
+		require.NoError(t, err)
+		params.Set("accessToken", login.Token)
+		return request(t, n, method, path, params)
+	}
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		for target, want := range part.Answers {
+			status, body := call("GET", target)
+			require.Equal(c, want.Status, status, "%s: %s", target, body)
+			var got any = body
+			if _, isText := want.Body.(string); !isText && want.Body != nil {
+				require.NoError(c, json.Unmarshal([]byte(body), &got), target)
+			}
+			if want.Body != nil {
+				require.Equal(c, want.Body, withFieldsOf(want.Body, got), target)
+			}
+		}
+	}, nodeWait, 10*time.Millisecond)
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		status, body := call("POST", "/nacos/v1/console/namespaces?customNamespaceId=new&namespaceName=New")
+		require.Equal(c, 200, status, body)
+		_, body = call("DELETE", "/nacos/v1/console/namespaces?namespaceId=new")
+		require.Equal(c, "true", body)
+	}, nodeWait, 10*time.Millisecond)
+}
+
+// withFieldsOf returns a JSON value without the fields that the model lacks. Metadata stays whole.
+func withFieldsOf(model, value any) any {
+	switch v := value.(type) {
+	case map[string]any:
+		m, _ := model.(map[string]any)
+		for name := range v {
+			if _, ok := m[name]; !ok {
+				delete(v, name)
+			} else if name != "metadata" {
+				v[name] = withFieldsOf(m[name], v[name])
+			}
+		}
+	case []any:
+		m, _ := model.([]any)
+		for n := range min(len(m), len(v)) {
+			v[n] = withFieldsOf(m[n], v[n])
+		}
+	}
+	return value
+}
+
+// folderConfig returns the configuration of a standalone node that requires logins.
+func folderConfig(t *testing.T, dir string) Config {
+	t.Helper()
+	cfg := nodeConfig(t)
+	cfg.DataDir, cfg.Auth = dir, DefaultConfig().Auth
+	return cfg
+}
+
+// restoredNode returns a new node with the content of a backup.
+func restoredNode(t *testing.T, backup []byte, secretFile string) *Node {
+	t.Helper()
+	cfg := folderConfig(t, t.TempDir())
+	cfg.SecretFile = secretFile
+	n := runNode(t, cfg)
+	admin, err := client.NewAdmin(n.HTTPAddr(), OperatorToken(cfg.DataDir, n.HTTPAddr()), "test")
+	require.NoError(t, err)
+	described, err := InspectBackup(bytes.NewReader(backup))
+	require.NoError(t, err)
+	require.GreaterOrEqual(t, described.Instances, 5)
+	planned, err := admin.RestoreSnapshot(t.Context(), bytes.NewReader(backup), true)
+	require.NoError(t, err)
+	require.Greater(t, planned.Change.Added, described.Instances)
+	require.Zero(t, n.hosts("db"), "after a dry run")
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		_, err := admin.RestoreSnapshot(t.Context(), bytes.NewReader(backup), false)
+		require.NoError(c, err)
+	}, nodeWait, 10*time.Millisecond)
+	return n
+}
+
+// listing returns the name, time and content of all that a folder contains.
+func listing(t *testing.T, dir string) (lines []string) {
+	t.Helper()
+	require.NoError(t, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		require.NoError(t, err)
+		info, err := e.Info()
+		require.NoError(t, err)
+		sum := sha256.New()
+		if !e.IsDir() {
+			file, err := os.Open(path)
+			require.NoError(t, err)
+			defer file.Close()
+			_, err = io.Copy(sum, io.LimitReader(file, 1<<20)) // raft.db has no pages after that
+			require.NoError(t, err)
+		}
+		lines = append(lines, fmt.Sprintf("%s %d %v %x", strings.TrimPrefix(path, dir), info.Size(), info.ModTime(), sum.Sum(nil)))
+		return nil
+	}))
+	return lines
+}
+
+func TestFormats(t *testing.T) {
+	formats, err := os.ReadDir(filepath.Join("testdata", "formats"))
+	require.NoError(t, err)
+	require.GreaterOrEqual(t, len(formats), 4)
+	var clusters sync.WaitGroup // they wait for elections most of the time, so all run at once
+	defer clusters.Wait()
+	for _, format := range formats {
+		f := readFixture(t, format.Name())
+		run := func(name string, test func(*testing.T)) { t.Run(f.format+"/"+name, test) }
+		for _, part := range []string{"log", "snapshot", "restored"} {
+			run("start "+part, func(t *testing.T) { f.checkStart(t, part) })
+			run("export "+part, func(t *testing.T) { f.checkExport(t, part, part+"/secret", part) })
+		}
+		run("export n2", func(t *testing.T) { f.checkExport(t, "n2", "cluster-secret", "cluster") })
+		run("backup", f.checkBackup)
+		run("sdk-cache", f.checkCache)
+		if f.format != firstRelease { // see TestNew_ClusterOfTheFirstRelease_IsRefusedUnchanged
+			clusters.Go(func() { run("cluster", f.checkCluster) })
+		}
+	}
+}
+
+func (f *fixture) checkStart(t *testing.T, part string) {
+	t.Helper()
+	cfg := folderConfig(t, f.unpack(t, part))
+	original := listing(t, filepath.Join(cfg.DataDir, "raft"))
+	for range 2 {
+		n := runNode(t, cfg)
+		f.check(t, n, part)
+		require.NoError(t, n.Close())
+	}
+	if kept := filepath.Join(cfg.DataDir, "raft.first-release"); f.format == firstRelease {
+		require.Equal(t, original, listing(t, kept))
+	} else {
+		require.NoDirExists(t, kept)
+	}
+}
+
+func (f *fixture) checkExport(t *testing.T, folder, secret, part string) {
+	t.Helper()
+	dir := f.unpack(t, folder)
+	before := listing(t, dir)
+	var backup bytes.Buffer
+	log, err := ExportBackup(dir, false, &backup)
+	require.NoError(t, err)
+	require.Positive(t, log.Term)
+	require.Greater(t, log.Index, uint64(20))
+	require.Equal(t, before, listing(t, dir))
+	f.check(t, restoredNode(t, backup.Bytes(), f.secretFile(t, secret)), part)
+}
+
+func (f *fixture) checkBackup(t *testing.T) {
+	t.Helper()
+	backup, err := os.ReadFile(f.unpack(t, "backup"))
+	require.NoError(t, err)
+	f.check(t, restoredNode(t, backup, f.secretFile(t, "snapshot/secret")), "backup")
+	if f.format == firstRelease {
+		described, err := InspectBackup(bytes.NewReader(backup))
+		require.NoError(t, err)
+		require.Equal(t, 3, described.Format)
+	}
+	for at := len("rollcall snapshot\n"); at < len(backup); at += 1 + at/100 {
+		_, err := InspectBackup(bytes.NewReader(backup[:at]))
+		require.ErrorContains(t, err, "the backup is damaged", "cut at %d", at)
+		flipped := bytes.Clone(backup)
+		flipped[at] ^= 1 << (at % 8)
+		_, err = InspectBackup(bytes.NewReader(flipped))
+		require.ErrorContains(t, err, "the backup is damaged", "flipped at %d", at)
+	}
+}
+
+func (f *fixture) checkCluster(t *testing.T) {
+	t.Helper()
+	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
+	secret := f.secretFile(t, "cluster-secret")
+	var nodes []*Node
+	for _, k := range []string{"1", "2", "3"} {
+		cfg := DefaultConfig()
+		cfg.Node, cfg.DataDir, cfg.Bind, cfg.SecretFile = "n"+k, f.unpack(t, "n"+k), network+k, secret
+		cfg.BootstrapExpect, cfg.Join = 3, network+"1:7847,"+network+"2:7847,"+network+"3:7847"
+		cfg.ShutdownTimeout = time.Second
+		n, err := newNode(cfg)
+		if err != nil && strings.Contains(err.Error(), "assign requested address") {
+			t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
+		}
+		require.NoError(t, err)
+		t.Cleanup(func() { require.NoError(t, n.Close()) })
+		require.NoError(t, n.Start())
+		nodes = append(nodes, n)
+	}
+	for _, n := range nodes {
+		wait(t, func() bool { return n.Ready() == nil })
+		f.check(t, n, "cluster")
+	}
+}
+
+func (f *fixture) checkCache(t *testing.T) {
+	t.Helper()
+	silent, err := listenTCP("127.0.0.1:0")
+	require.NoError(t, err)
+	defer silent.Close()
+	cfg := client.DefaultConfig()
+	cfg.Servers = []string{fmt.Sprint("127.0.0.1:", silent.Addr().(*net.TCPAddr).Port-cfg.GRPCOffset)}
+	cfg.CacheDir, cfg.LoadCacheAtStart = f.unpack(t, "sdk-cache"), true
+	cfg.ConnectWait, cfg.CallTimeout = time.Millisecond, 10*time.Millisecond
+	c, err := client.New(t.Context(), cfg)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, c.Close()) }()
+	want := naming.NewInstance("127.1.0.1", 1)
+	want.Weight, want.Metadata = 3, map[string]string{"z": "ü"}
+	for _, name := range []string{"db", "..", "../../x", "a%41+b"} {
+		s, err := c.Instances(t.Context(), naming.ServiceKey{Name: name}, naming.Filter{})
+		require.NoError(t, err, name)
+		require.Len(t, s.Instances, 1, name)
+		want.ID = s.Instances[0].ID
+		require.True(t, want.Equal(s.Instances[0]), "%s: %+v", name, s.Instances[0])
+	}
+}
+
+func TestNew_ClusterOfTheFirstRelease_IsRefusedUnchanged(t *testing.T) {
+	f := readFixture(t, firstRelease)
+	for folder, expect := range map[string]int{"n1": 3, "n2": 1, "n3": 0} {
+		cfg := nodeConfig(t)
+		cfg.DataDir, cfg.BootstrapExpect = filepath.Join(cfg.DataDir, "Joe's data"), expect
+		if expect > 1 {
+			cfg.Port, cfg.Join = 8848, "127.0.0.1:7847" // never opened
+		}
+		require.NoError(t, os.Rename(f.unpack(t, folder), cfg.DataDir))
+		before := listing(t, cfg.DataDir)
+		_, err := newNode(cfg)
+		require.ErrorIs(t, err, raftstore.ErrLegacyCluster)
+		require.ErrorContains(t, err, "rollcall snapshot export rollcall.backup --data-dir '"+filepath.Dir(cfg.DataDir)+`/Joe'\''s data'`)
+		require.Equal(t, before, listing(t, cfg.DataDir))
+	}
+}
+
+func TestNew_DamagedFolderOfTheFirstRelease_IsRefusedUnchanged(t *testing.T) {
+	cfg := folderConfig(t, readFixture(t, firstRelease).unpack(t, "snapshot"))
+	log := filepath.Join(cfg.DataDir, "raft", "raft.db")
+	for _, damage := range []func() error{
+		func() error { return os.Truncate(log, 8<<10) },
+		func() error { return os.Truncate(log, 0) },
+		func() error { return os.Remove(log) },
+	} {
+		require.NoError(t, damage())
+		before := listing(t, cfg.DataDir)
+		_, err := newNode(cfg)
+		require.ErrorContains(t, err, log+" is missing or damaged")
+		require.ErrorContains(t, err, "state.bin is a backup")
+		require.Equal(t, before, listing(t, cfg.DataDir))
+	}
+}
+
+func TestExportBackup_Refusals(t *testing.T) {
+	cfg := nodeConfig(t)
+	_, err := ExportBackup(cfg.DataDir, false, io.Discard)
+	require.ErrorContains(t, err, "name the data folder of a node")
+	runNode(t, cfg)
+	_, err = ExportBackup(cfg.DataDir, false, io.Discard)
+	require.ErrorIs(t, err, raftstore.ErrInUse)
+	require.ErrorContains(t, err, "stop the node")
+}
