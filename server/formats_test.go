@@ -20,7 +20,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
@@ -98,56 +97,48 @@ func (f *fixture) secretFile(t *testing.T, name string) string {
 	return path
 }
 
-// check waits until a node gives the answers of a part, and then writes to it. Answers may
-// have gained fields.
+// check writes to a node, and compares its answers with those of a part. They may have gained
+// fields.
 func (f *fixture) check(t *testing.T, n *Node, name string) {
 	t.Helper()
 	part := f.Parts[name]
 	require.NotEmpty(t, part.Answers)
-	var login struct {
-		Token string `json:"accessToken"`
-	}
-	login.Token = OperatorToken(n.cfg.DataDir, n.HTTPAddr())
-	if part.Token != "" {
-		require.EventuallyWithT(t, func(c *assert.CollectT) {
-			status, body := request(t, n, "GET", "/nacos/v1/ns/service/list", url.Values{
-				"accessToken": {part.Token}, "namespaceId": {"shop"}, "groupName": {"G1"}, "pageNo": {"1"}, "pageSize": {"9"},
-			})
-			require.Equal(c, 200, status, body)
-			require.Contains(c, body, "cache")
-		}, nodeWait, 10*time.Millisecond)
-		require.EventuallyWithT(t, func(c *assert.CollectT) {
-			status, body := request(t, n, "POST", "/nacos/v1/auth/login", url.Values{"username": {"admin"}, "password": {f.Password}})
-			require.Equal(c, 200, status, body)
-			require.NoError(c, json.Unmarshal([]byte(body), &login))
-		}, nodeWait, 100*time.Millisecond)
-	}
-	call := func(method, target string) (int, string) {
+	token := OperatorToken(n.cfg.DataDir, n.HTTPAddr())
+	// call repeats a request until it has the status: a node reads restored users and keys a moment later.
+	call := func(method, target string, want int) (body string) {
 		path, query, _ := strings.Cut(target, "?")
 		params, err := url.ParseQuery(query)
 		require.NoError(t, err)
-		params.Set("accessToken", login.Token)
-		return request(t, n, method, path, params)
-	}
-	require.EventuallyWithT(t, func(c *assert.CollectT) {
-		for target, want := range part.Answers {
-			status, body := call("GET", target)
-			require.Equal(c, want.Status, status, "%s: %s", target, body)
-			var got any = body
-			if _, isText := want.Body.(string); !isText && want.Body != nil {
-				require.NoError(c, json.Unmarshal([]byte(body), &got), target)
+		params.Set("accessToken", token)
+		for begun, status := time.Now(), 0; ; time.Sleep(20 * time.Millisecond) {
+			if status, body = request(t, n, method, path, params); status == want {
+				return body
 			}
-			if want.Body != nil {
-				require.Equal(c, want.Body, withFieldsOf(want.Body, got), target)
-			}
+			require.Less(t, time.Since(begun), nodeWait, "%s %s: %d %s", method, target, status, body)
 		}
-	}, nodeWait, 10*time.Millisecond)
-	require.EventuallyWithT(t, func(c *assert.CollectT) {
-		status, body := call("POST", "/nacos/v1/console/namespaces?customNamespaceId=new&namespaceName=New")
-		require.Equal(c, 200, status, body)
-		_, body = call("DELETE", "/nacos/v1/console/namespaces?namespaceId=new")
-		require.Equal(c, "true", body)
-	}, nodeWait, 10*time.Millisecond)
+	}
+	if part.Token != "" {
+		token = part.Token
+		require.Contains(t, call("GET", "/nacos/v1/ns/service/list?namespaceId=shop&groupName=G1&pageNo=1&pageSize=9", 200), "cache")
+		var login struct {
+			Token string `json:"accessToken"`
+		}
+		require.NoError(t, json.Unmarshal([]byte(call("POST", "/nacos/v1/auth/login?username=admin&password="+f.Password, 200)), &login))
+		token = login.Token
+	}
+	// After this write, the node has applied its whole log.
+	require.Equal(t, "true", call("POST", "/nacos/v1/console/namespaces?customNamespaceId=new&namespaceName=New", 200))
+	require.Equal(t, "true", call("DELETE", "/nacos/v1/console/namespaces?namespaceId=new", 200))
+	for target, want := range part.Answers {
+		body := call("GET", target, want.Status)
+		var got any = body
+		if _, isText := want.Body.(string); !isText && want.Body != nil {
+			require.NoError(t, json.Unmarshal([]byte(body), &got), target)
+		}
+		if want.Body != nil {
+			require.Equal(t, want.Body, withFieldsOf(want.Body, got), target)
+		}
+	}
 }
 
 // withFieldsOf returns a JSON value without the fields that the model lacks. Metadata stays whole.
@@ -194,11 +185,12 @@ func restoredNode(t *testing.T, backup []byte, secretFile string) *Node {
 	require.NoError(t, err)
 	require.Greater(t, planned.Change.Added, described.Instances)
 	require.Zero(t, n.hosts("db"), "after a dry run")
-	require.EventuallyWithT(t, func(c *assert.CollectT) {
-		_, err := admin.RestoreSnapshot(t.Context(), bytes.NewReader(backup), false)
-		require.NoError(c, err)
-	}, nodeWait, 10*time.Millisecond)
-	return n
+	for begun := time.Now(); ; time.Sleep(20 * time.Millisecond) { // the node may have just begun to lead
+		if _, err := admin.RestoreSnapshot(t.Context(), bytes.NewReader(backup), false); err == nil || time.Since(begun) > nodeWait {
+			require.NoError(t, err)
+			return n
+		}
+	}
 }
 
 // listing returns the name, time and content of all that a folder contains.
@@ -212,9 +204,8 @@ func listing(t *testing.T, dir string) (lines []string) {
 		if !e.IsDir() {
 			file, err := os.Open(path)
 			require.NoError(t, err)
-			defer file.Close()
 			_, err = io.Copy(sum, io.LimitReader(file, 1<<20)) // raft.db has no pages after that
-			require.NoError(t, err)
+			require.NoError(t, errors.Join(err, file.Close()))
 		}
 		lines = append(lines, fmt.Sprintf("%s %d %v %x", strings.TrimPrefix(path, dir), info.Size(), info.ModTime(), sum.Sum(nil)))
 		return nil
@@ -226,20 +217,22 @@ func TestFormats(t *testing.T) {
 	formats, err := os.ReadDir(filepath.Join("testdata", "formats"))
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, len(formats), 4)
-	var clusters sync.WaitGroup // they wait for elections most of the time, so all run at once
-	defer clusters.Wait()
+	var running sync.WaitGroup // the tests wait most of the time, so more run at once than t.Parallel allows
+	defer running.Wait()
 	for _, format := range formats {
 		f := readFixture(t, format.Name())
 		run := func(name string, test func(*testing.T)) { t.Run(f.format+"/"+name, test) }
-		for _, part := range []string{"log", "snapshot", "restored"} {
-			run("start "+part, func(t *testing.T) { f.checkStart(t, part) })
-			run("export "+part, func(t *testing.T) { f.checkExport(t, part, part+"/secret", part) })
-		}
-		run("export n2", func(t *testing.T) { f.checkExport(t, "n2", "cluster-secret", "cluster") })
-		run("backup", f.checkBackup)
-		run("sdk-cache", f.checkCache)
+		running.Go(func() {
+			for _, part := range []string{"log", "snapshot", "restored"} {
+				run("start "+part, func(t *testing.T) { f.checkStart(t, part) })
+				run("export "+part, func(t *testing.T) { f.checkExport(t, part, part+"/secret", part) })
+			}
+			run("export n2", func(t *testing.T) { f.checkExport(t, "n2", "cluster-secret", "cluster") })
+			run("backup", f.checkBackup)
+			run("sdk-cache", f.checkCache)
+		})
 		if f.format != firstRelease { // see TestNew_ClusterOfTheFirstRelease_IsRefusedUnchanged
-			clusters.Go(func() { run("cluster", f.checkCluster) })
+			running.Go(func() { run("cluster", f.checkCluster) })
 		}
 	}
 }
@@ -322,7 +315,7 @@ func (f *fixture) checkCache(t *testing.T) {
 	t.Helper()
 	silent, err := listenTCP("127.0.0.1:0")
 	require.NoError(t, err)
-	defer silent.Close()
+	defer func() { require.NoError(t, silent.Close()) }()
 	cfg := client.DefaultConfig()
 	cfg.Servers = []string{fmt.Sprint("127.0.0.1:", silent.Addr().(*net.TCPAddr).Port-cfg.GRPCOffset)}
 	cfg.CacheDir, cfg.LoadCacheAtStart = f.unpack(t, "sdk-cache"), true

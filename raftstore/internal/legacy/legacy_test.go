@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-var db = &ServiceKey{Namespace: "public", Group: "g", Name: "db"}
+func db() *ServiceKey { return &ServiceKey{Namespace: "public", Group: "g", Name: "db"} }
 
 func entry(t testing.TB, timeMs uint64, ops ...*Operation) []byte {
 	t.Helper()
@@ -60,15 +60,15 @@ func TestState_RepeatedRequest_IsSkippedForTenMinutes(t *testing.T) {
 func TestState_Instances(t *testing.T) {
 	s := NewState()
 	publish := func(publisher string, instances ...*Instance) *Operation {
-		return &Operation{Change: &Operation_Publish{&PublishOp{Service: db, Publisher: publisher, Instances: instances}}}
+		return &Operation{Change: &Operation_Publish{&PublishOp{Service: db(), Publisher: publisher, Instances: instances}}}
 	}
 	require.NoError(t, s.Apply(2, entry(t, 0,
 		publish("a", &Instance{Ip: "replaced"}),
 		publish("a", &Instance{Ip: "twice", Weight: 1}, &Instance{Ip: "deleted"}, &Instance{Ip: "twice", Weight: 2}),
 		publish("b", &Instance{Ip: "withdrawn"}),
 		publish("b"),
-		&Operation{Change: &Operation_PutInstance{&InstanceOp{Service: db, Publisher: "a", Instance: &Instance{Ip: "added", Weight: 3}}}},
-		&Operation{Change: &Operation_Delete{&DeleteOp{Service: db, Kind: DatumKind_DATUM_KIND_INSTANCE, Publisher: "a", Instance: &InstanceKey{Ip: "deleted"}}}},
+		&Operation{Change: &Operation_PutInstance{&InstanceOp{Service: db(), Publisher: "a", Instance: &Instance{Ip: "added", Weight: 3}}}},
+		&Operation{Change: &Operation_Delete{&DeleteOp{Service: db(), Kind: DatumKind_DATUM_KIND_INSTANCE, Publisher: "a", Instance: &InstanceKey{Ip: "deleted"}}}},
 		&Operation{Change: &Operation_SetCluster{&ClusterOp{Id: "first"}}},
 		&Operation{Change: &Operation_SetCluster{&ClusterOp{Id: "second"}}},
 	)))
@@ -100,14 +100,14 @@ func TestState_MalformedEntry_IsAnError(t *testing.T) {
 		{},
 		{Request: []byte{1}, Change: setSwitch(1, "on").GetChange()},
 		{Change: &Operation_Publish{}},
-		{Change: &Operation_PutInstance{&InstanceOp{Service: db}}},
-		{Change: &Operation_PutSettings{&SettingsOp{Service: db}}},
-		{Change: &Operation_PutSettings{&SettingsOp{Service: db, Settings: &Settings{Kind: 9}}}},
-		{Change: &Operation_PutOverride{&OverrideOp{Service: db}}},
+		{Change: &Operation_PutInstance{&InstanceOp{Service: db()}}},
+		{Change: &Operation_PutSettings{&SettingsOp{Service: db()}}},
+		{Change: &Operation_PutSettings{&SettingsOp{Service: db(), Settings: &Settings{Kind: 9}}}},
+		{Change: &Operation_PutOverride{&OverrideOp{Service: db()}}},
 		{Change: &Operation_PutSwitch{}},
 		{Change: &Operation_PutNamespace{}},
-		{Change: &Operation_PutCluster{&ClusterSettingsOp{Service: db}}},
-		{Change: &Operation_Delete{&DeleteOp{Service: db}}},
+		{Change: &Operation_PutCluster{&ClusterSettingsOp{Service: db()}}},
+		{Change: &Operation_Delete{&DeleteOp{Service: db()}}},
 	} {
 		require.ErrorContains(t, NewState().Apply(2, entry(t, 0, op)), "operation 0", "%v", op)
 	}
