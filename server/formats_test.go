@@ -110,7 +110,7 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 		params, err := url.ParseQuery(query)
 		require.NoError(t, err)
 		params.Set("accessToken", token)
-		for begun, status := time.Now(), 0; ; time.Sleep(20 * time.Millisecond) {
+		for begun, status, retry := time.Now(), 0, time.Tick(20*time.Millisecond); ; <-retry {
 			if status, body = request(t, n, method, path, params); status == want {
 				return body
 			}
@@ -185,7 +185,7 @@ func restoredNode(t *testing.T, backup []byte, secretFile string) *Node {
 	require.NoError(t, err)
 	require.Greater(t, planned.Change.Added, described.Instances)
 	require.Zero(t, n.hosts("db"), "after a dry run")
-	for begun := time.Now(); ; time.Sleep(20 * time.Millisecond) { // the node may have just begun to lead
+	for begun, retry := time.Now(), time.Tick(20*time.Millisecond); ; <-retry { // the node may have just begun to lead
 		if _, err := admin.RestoreSnapshot(t.Context(), bytes.NewReader(backup), false); err == nil || time.Since(begun) > nodeWait {
 			require.NoError(t, err)
 			return n
