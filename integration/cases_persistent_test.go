@@ -275,7 +275,8 @@ func TestC171_TruncatedSnapshot(t *testing.T) {
 		before := len(n.Logs())
 		require.Error(t, n.Start(), "it must not start empty")
 		require.Equal(t, 1, n.ExitCode(t))
-		require.Contains(t, n.Logs()[before:], snapshot)
+		require.Contains(t, n.Logs()[before:], "raft.db is damaged: it is missing")
+		require.NotContains(t, n.Logs()[before:], "state.bin", "the empty snapshot is no way out")
 		require.FileExists(t, snapshot)
 	})
 }

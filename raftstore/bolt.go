@@ -50,9 +50,10 @@ type disk interface {
 // boltDisk is a disk with log and stable store in a bbolt file. It adds a checksum to each entry,
 // and turns bbolt's panics and memory faults into errors.
 type boltDisk struct {
-	dir   string
-	fault atomic.Pointer[error] // the first damage
-	size  atomic.Int64          // of the file at the last call of damage; bbolt never shortens it
+	dir      string
+	fault    atomic.Pointer[error] // the first damage
+	panicked atomic.Bool
+	size     atomic.Int64 // of the file at the last call of damage; bbolt never shortens it
 
 	mu    sync.RWMutex // held for reading during each call of store, so that shrink can replace it
 	store *raftboltdb.BoltStore
@@ -134,6 +135,7 @@ func (d *boltDisk) guarded(work func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if cause := recover(); cause != nil {
+			d.panicked.Store(true)
 			err = d.fail(fmt.Errorf("it cannot be read (%v)", cause))
 		}
 	}()
@@ -250,19 +252,14 @@ func (d *boltDisk) GetUint64(key []byte) (uint64, error) {
 	return read(d, func() (uint64, error) { return d.store.GetUint64(key) })
 }
 
-// Close closes the file. After a panic bbolt may hold its locks for ever, so Close does not wait
-// long for a damaged one.
-func (d *boltDisk) Close() (err error) {
-	closeStore := func() error {
-		d.mu.RLock()
-		defer d.mu.RUnlock()
-		return d.store.Close()
+// Close closes the file. After a panic it stays open, because bbolt may hold its locks for ever.
+func (d *boltDisk) Close() error {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	if d.panicked.Load() {
+		return nil
 	}
-	if d.fault.Load() == nil {
-		return closeStore()
-	}
-	within(lockTimeout, func() { _ = closeStore() })
-	return nil
+	return d.store.Close()
 }
 
 func (d *boltDisk) logBytes() (taken, reusable uint64) {

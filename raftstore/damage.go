@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -18,11 +19,29 @@ var errDamaged = errors.New("is damaged")
 // damaged returns the error about the log of a folder, with the next steps for the operator.
 func damaged(dir string, cause error) error {
 	fallback := ""
-	if list, _ := listSnapshots(dir); len(list) > 0 {
-		fallback = fmt.Sprintf(" (%s in the moved folder is one, of the changes up to %d)", filepath.Join(snapshotFolder, list[0].name, snapshotFile), list[0].index)
+	if path, index := readableSnapshot(dir); path != "" {
+		fallback = fmt.Sprintf(" (%s in the moved folder is one, of the changes up to %d)", path, index)
 	}
 	return fmt.Errorf("%s %w: %w. Move the folder %s away, keep the files beside it, and start the node: if other nodes have the data, they send it; "+
 		"otherwise restore a backup with `rollcall snapshot restore`%s", filepath.Join(dir, logFile), errDamaged, cause, dir, fallback)
+}
+
+// readableSnapshot returns the newest snapshot of a folder that is whole: its path in the folder,
+// or nothing, and its index.
+func readableSnapshot(dir string) (path string, index uint64) {
+	list, _ := listSnapshots(dir) // then there is none to name
+	for _, snapshot := range list {
+		path := filepath.Join(snapshotFolder, snapshot.name, snapshotFile)
+		file, err := os.Open(filepath.Join(dir, path))
+		if err != nil {
+			continue
+		}
+		_, err = readSnapshot(file)
+		if errors.Join(err, file.Close()) == nil {
+			return path, snapshot.index
+		}
+	}
+	return "", 0
 }
 
 // entrySum returns the checksum that an entry has on disk as its Extensions.

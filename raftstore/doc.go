@@ -113,6 +113,10 @@
 // contains an operation of a format, every member can read that format and there is no
 // further check.
 //
+// The first release has another encoding, which package legacy decodes. Its backups are read
+// directly, [Convert] replaces the folder of a standalone node, and [Export] makes a backup from
+// the folder of any stopped node.
+//
 // A connection starts with the handshake of package peernet. The library's messages follow.
 //
 // # Decisions

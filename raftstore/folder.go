@@ -87,8 +87,8 @@ func (f *folder) unreadable(err error) error {
 		return err
 	}
 	next := "use the folder of another node, or restore a backup into an empty data folder"
-	if len(f.snapshots) > 0 {
-		next += fmt.Sprintf("; %s is a backup up to log index %d", f.snapshotPath(f.snapshots[0], snapshotFile), f.snapshots[0].index)
+	if path, index := readableSnapshot(f.dir); path != "" {
+		next += fmt.Sprintf("; %s is a backup up to log index %d", filepath.Join(f.dir, path), index)
 	}
 	return fmt.Errorf("%s is missing or damaged: %w: %s", f.logPath(), err, next)
 }

@@ -225,7 +225,8 @@ func (c *credentials) by(authority *x509.Certificate) *keys {
 }
 
 // ErrSecret means that two nodes could not agree on a secret.
-var ErrSecret = errors.New("the nodes may have different secrets: all nodes of a cluster need the same --secret-file")
+var ErrSecret = errors.New("the nodes may have different secrets: all nodes of a cluster need the same --secret-file; " +
+	"or the other node runs the first release: keep its data folder, and see docs/data-formats.md")
 
 // label is what a packet without encryption begins with: a label as memberlist reads it, with the
 // cluster of the sender. Without a cluster there is none.
