@@ -3,9 +3,11 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -54,6 +56,11 @@ func (c *Admin) RestoreSnapshotWith(ctx context.Context, r io.Reader, o wire.Res
 		}
 	}
 	answer, err := c.streamWith(ctx, http.MethodPost, pathSnapshot, q, header, r)
+	if _, unanswered := errors.AsType[*url.Error](err); unanswered && !o.DryRun {
+		if op, ok := errors.AsType[*net.OpError](err); !ok || op.Op != "dial" {
+			err = fmt.Errorf("outcome unknown: the cluster has either the snapshot or its former data, so repeat the restore: %w", err)
+		}
+	}
 	if err != nil {
 		return done, err
 	}

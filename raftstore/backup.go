@@ -56,6 +56,9 @@ func (s *Store) newestState() (io.ReadCloser, error) {
 	if node == nil || s.closed() {
 		return nil, consistency.ErrClosed
 	}
+	if s.logs.damage() != nil || s.logs.writeError() != nil { // Raft may be waiting for the disk
+		return s.readTable(), nil
+	}
 	future := node.Snapshot()
 	if future.Error() == nil {
 		if _, content, err := future.Open(); err == nil {
@@ -89,7 +92,9 @@ func readBackup(r io.Reader) (*image, int64, error) {
 	switch {
 	case err == nil:
 		return i, counted.bytes, nil
-	case !errors.Is(err, errNewer) && !errors.Is(err, errNoSnapshot):
+	case errors.Is(err, errNoSnapshot):
+		err = fmt.Errorf("%w: if the file is compressed or encrypted, unpack it first", err)
+	case !errors.Is(err, errNewer):
 		err = fmt.Errorf("the backup is damaged: %w", err)
 	}
 	return nil, 0, &naming.InvalidError{Fault: naming.FaultValue, Field: "snapshot", Text: err.Error()}
@@ -130,13 +135,17 @@ func (i *image) describe(size int64) Backup {
 	return b
 }
 
-// DryRun verifies a backup and reports what Restore would change on this node.
+// DryRun verifies a backup and reports what Restore would change on this node, or why it would
+// be refused.
 func (s *Store) DryRun(r io.Reader) (Backup, BackupChange, error) {
 	i, size, err := readBackup(r)
 	if err != nil {
 		return Backup{}, BackupChange{}, err
 	}
 	change, err := s.compare(i)
+	if err == nil {
+		err = s.checkRestore(size)
+	}
 	return i.describe(size), change, err
 }
 

@@ -170,6 +170,9 @@ func TestDamage_WhileTheNodeRuns_RefusesWritesAndKeepsTheData(t *testing.T) {
 			err := s.Publish(t.Context(), publication(service(9), host(9)))
 			require.ErrorIs(t, err, consistency.ErrReadOnly)
 			require.ErrorContains(t, err, logFile+" is damaged")
+			if name == "cut" { // as a candidate, Raft waits for ever to store its term
+				require.Eventually(t, func() bool { return s.raft.State() == raft.Candidate }, wait, tick)
+			}
 			b, err := s.Save(new(bytes.Buffer))
 			require.NoError(t, err)
 			require.Equal(t, 3, b.Services)

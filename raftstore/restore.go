@@ -40,7 +40,10 @@ func (s *Store) Restore(ctx context.Context, r io.Reader) (Backup, BackupChange,
 	b := i.describe(size)
 	change, err := s.compare(i)
 	if err == nil {
-		err = s.checkRestore(ctx, size)
+		err = s.checkRestore(size)
+	}
+	if err == nil {
+		err = s.awaitLeader(ctx, true)
 	}
 	if err != nil {
 		return b, change, err
@@ -55,20 +58,21 @@ func (s *Store) Restore(ctx context.Context, r io.Reader) (Backup, BackupChange,
 	return b, change, err
 }
 
-// checkRestore returns an error unless this node can commit a backup of a size now.
-func (s *Store) checkRestore(ctx context.Context, size int64) error {
+// checkRestore returns an error if this node knows a reason against the restore of a backup of a size.
+func (s *Store) checkRestore(size int64) error {
 	if err := s.fsm.failure(); err != nil {
 		return fmt.Errorf("%w: %w", consistency.ErrNotReady, err)
 	}
-	if err := s.awaitLeader(ctx, true); err != nil {
+	// Also on a follower: a leader of release 7ef36c7 would restore without the log.
+	if err := s.checkMembers(restoreFormat); err != nil {
 		return err
 	}
 	needed := uint64(2*size + minFreeBytes) // the log and the next snapshot
 	if free, err := s.logs.usableBytes(); err == nil && free < needed {
-		return fmt.Errorf("%w: the disk of %s on node %s has %d MB of free space, and this restore needs %d: free some and repeat it",
-			consistency.ErrReadOnly, s.cfg.Dir, s.cfg.Node, free>>20, needed>>20)
+		return refusal{consistency.ErrReadOnly, fmt.Sprintf("nothing was restored: the disk of %s on node %s has %d MB of free space, "+
+			"and this restore needs %d: free some and repeat it", s.cfg.Dir, s.cfg.Node, free>>20, needed>>20)}
 	}
-	return s.checkMembers(restoreFormat)
+	return nil
 }
 
 // writeParts commits an image, one part per log entry. Nothing else may be written meanwhile.

@@ -384,6 +384,15 @@ func (s *Store) Write(ctx context.Context, operation []byte, request string) (in
 	return index, err
 }
 
+// refusal is an error of a kind whose own text would mislead.
+type refusal struct {
+	kind error
+	text string
+}
+
+func (r refusal) Error() string { return r.text }
+func (r refusal) Unwrap() error { return r.kind }
+
 // checkMembers returns an error that names a member of the cluster that cannot read a
 // format. It accepts a format that the log contains already. See doc.go.
 func (s *Store) checkMembers(format uint32) error {
@@ -393,8 +402,8 @@ func (s *Store) checkMembers(format uint32) error {
 	view := s.view()
 	for _, server := range s.servers() {
 		if id := string(server.ID); view.formats[id] < format {
-			return fmt.Errorf("%w: node %s cannot read this write, upgrade the node first, or remove it: it reads formats up to %d, the write has format %d",
-				consistency.ErrNotReady, cmp.Or(view.name(id), id), max(view.formats[id], 1), format)
+			return refusal{consistency.ErrNotReady, fmt.Sprintf("node %s cannot read this write, upgrade the node first, or remove it: "+
+				"it reads formats up to %d, the write has format %d", cmp.Or(view.name(id), id), max(view.formats[id], 1), format)}
 		}
 	}
 	return nil

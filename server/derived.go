@@ -58,6 +58,9 @@ func (c Config) raft(network *peernet.Network, log *slog.Logger, metrics prometh
 	out.Advertise = net.JoinHostPort(c.ip(), strconv.Itoa(c.RaftPort))
 	if c.clustered() {
 		out.Bind, out.Expect = net.JoinHostPort(c.Bind, strconv.Itoa(c.RaftPort)), c.BootstrapExpect
+		if out.Expect == 1 && exists(c.membersFile()) { // alone, it would found a second cluster beside its own
+			out.Expect = 0
+		}
 	}
 	out.Network, out.Logger, out.Metrics = network, log, metrics
 	return out
@@ -65,7 +68,7 @@ func (c Config) raft(network *peernet.Network, log *slog.Logger, metrics prometh
 
 func (c Config) members(network *peernet.Network, raftID, version string, boot uint64, log *slog.Logger, metrics prometheus.Registerer) distro.MembersConfig {
 	out := distro.DefaultMembersConfig()
-	out.PeerFile = filepath.Join(c.DataDir, "members.json")
+	out.PeerFile = c.membersFile()
 	out.Self = distro.Member{
 		Name: c.Node, ID: raftID, Boot: boot, IP: c.ip(), Version: version, Voter: true,
 		HTTPPort: c.Port, GRPCPort: c.GRPCPort, PeerPort: c.PeerPort, RaftPort: c.RaftPort,
@@ -90,6 +93,8 @@ func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Me
 		Logger: log, Metrics: metrics,
 	}
 }
+
+func (c Config) membersFile() string { return filepath.Join(c.DataDir, "members.json") }
 
 func (c Config) bootFile() string { return filepath.Join(c.DataDir, "boot") }
 

@@ -32,6 +32,25 @@ func convertFolder(cfg Config, log *slog.Logger) error {
 	return nil
 }
 
+// warnOfLostData logs a warning if a node has run on the data folder, and its persistent data is gone.
+// That is the repair of a damaged log, or a volume that is not mounted.
+func warnOfLostData(cfg Config, log *slog.Logger) {
+	dir := filepath.Join(cfg.DataDir, "raft")
+	if entries, _ := os.ReadDir(dir); len(entries) > 0 || !exists(cfg.bootFile()) {
+		return
+	}
+	next := "the node starts empty and without users: restore a backup with `rollcall snapshot restore`, or stop it and put the folder back"
+	if cfg.clustered() {
+		next = "the other nodes send the data. If none of them has it, start all nodes with empty data folders, and restore a backup"
+	}
+	log.Warn("the persistent data of the last run is missing", "folder", dir, "next", next)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
 // shellWord quotes a text for a shell if necessary.
 func shellWord(s string) string {
 	if regexp.MustCompile(`^[\w./:@+-]+$`).MatchString(s) {

@@ -107,6 +107,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	if _, err := secrets.read(); err != nil {
 		return n, err
 	}
+	warnOfLostData(cfg, n.log)
 	var cluster *peers.Cluster // nil on a standalone node
 	if n.persistent, err = raftstore.New(cfg.raft(network, n.log, metrics)); err != nil {
 		if op := (*net.OpError)(nil); errors.As(err, &op) {
@@ -216,7 +217,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	n.add("fault log", faults.start, faults.close)
 	n.add("grpc", clients.Start, clients.Close)
 	metrics.MustRegister(newMonitor(n.registry, engine, checker))
-	operator := operator{nodes, &backups{peers.NewBackups(n.persistent, cfg.DataDir, cluster), network, guard}, n.lifecycle, levels, clients}
+	operator := operator{nodes, &backups{peers.NewBackups(n.persistent, cluster), network, guard}, n.lifecycle, levels, clients}
 	web := httpapi.New(httpapi.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, Version: version, TLS: tls}, n.http, udp, n.registry, operator, engine, configs, guard, metrics, n.log)
 	n.add("http", web.Start, web.Close)
 	if n.lifecycle != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -42,14 +43,14 @@ func newSnapshotSave(t *tool) *cobra.Command {
 		Short: "Save all persistent data to a file",
 		Long: `Save all persistent data to a file. The server can be any node: the file contains every
 write that was acknowledged before. The file is created only after it is complete,
-verified and synced to disk.`,
+verified and synced to disk. The name - is standard output.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, err := t.client()
 			if err != nil {
 				return err
 			}
-			b, err := saveFile(args[0], force, func(w io.Writer) error { return cl.SaveSnapshot(c.Context(), w, stale) })
+			b, err := saveSnapshot(c, args[0], force, func(w io.Writer) error { return cl.SaveSnapshot(c.Context(), w, stale) })
 			if err != nil {
 				return err
 			}
@@ -61,10 +62,30 @@ verified and synced to disk.`,
 	return c
 }
 
+// saveSnapshot is saveFile, or with the path - writes the verified backup to standard output. What
+// the command prints afterwards then goes to standard error.
+func saveSnapshot(c *cobra.Command, path string, force bool, fetch func(io.Writer) error) (wire.Backup, error) {
+	if path != "-" {
+		return saveFile(path, force, fetch)
+	}
+	var content bytes.Buffer
+	if err := fetch(&content); err != nil {
+		return wire.Backup{}, err
+	}
+	b, err := server.InspectBackup(bytes.NewReader(content.Bytes()))
+	if err == nil {
+		_, err = content.WriteTo(c.OutOrStdout())
+	}
+	c.SetOut(c.ErrOrStderr())
+	return b, err
+}
+
 // saveFile calls fetch to write a file, verifies it, and renames it to path. On an error path
 // remains unchanged.
 func saveFile(path string, force bool, fetch func(io.Writer) error) (b wire.Backup, err error) {
-	if _, err := os.Stat(path); err == nil && !force {
+	if file, err := os.Stat(path); err == nil && !file.Mode().IsRegular() {
+		return b, fmt.Errorf("%s is no regular file: name a file, or - for standard output", path)
+	} else if err == nil && !force {
 		return b, fmt.Errorf("%s exists: choose another name, or replace it with --force", path)
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
@@ -103,7 +124,7 @@ func saveFile(path string, force bool, fetch func(io.Writer) error) (b wire.Back
 		err = os.Rename(file.Name(), path)
 	}
 	if err != nil {
-		return b, fmt.Errorf("save %s: %w", path, err)
+		return b, fmt.Errorf("%s was not written: %w", path, err)
 	}
 	return seen.backup, syncFolder(filepath.Dir(path))
 }
@@ -138,7 +159,7 @@ func newSnapshotInspect(t *tool) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			b, err := verifyFile(args[0], secrets)
+			_, b, err := readSnapshot(c, args[0], secrets)
 			if err != nil {
 				return err
 			}
@@ -163,24 +184,26 @@ func secretOfBackup(c *cobra.Command, path string) ([]byte, error) {
 	return content, err
 }
 
-func inspectFile(path string) (wire.Backup, error) { return verifyFile(path, nil) }
-
-// verifyFile describes a backup, and tries the content of a secret file unless that is nil.
-func verifyFile(path string, secrets []byte) (b wire.Backup, err error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return b, err
-	}
-	defer func() { _ = file.Close() }()
-	if secrets == nil {
-		b, err = server.InspectBackup(file)
+// readSnapshot reads and describes a backup, and tries the content of a secret file unless that is
+// nil. It reads the file once, so that may be a pipe; - is standard input.
+func readSnapshot(c *cobra.Command, path string, secrets []byte) (content []byte, b wire.Backup, err error) {
+	if path == "-" {
+		content, err = io.ReadAll(c.InOrStdin())
 	} else {
-		b, err = server.VerifyBackup(file, secrets)
+		content, err = os.ReadFile(path)
 	}
 	if err != nil {
-		return b, fmt.Errorf("%s: %w", path, err)
+		return nil, b, err
 	}
-	return b, nil
+	if secrets == nil {
+		b, err = server.InspectBackup(bytes.NewReader(content))
+	} else {
+		b, err = server.VerifyBackup(bytes.NewReader(content), secrets)
+	}
+	if err != nil {
+		return nil, b, fmt.Errorf("%s: %w", path, err)
+	}
+	return content, b, nil
 }
 
 func newSnapshotRestore(t *tool) *cobra.Command {
@@ -192,6 +215,7 @@ func newSnapshotRestore(t *tool) *cobra.Command {
 		Long: `Replace all persistent data of a running cluster by a snapshot. The server can be any node,
 and the snapshot may come from another cluster. Data that is not in the snapshot is
 deleted; --dry-run shows the changes first. Subscribers are notified of all changes.
+The name - is standard input.
 
 A snapshot that is sealed with another secret than that of the cluster is refused before any
 change. --secret-file opens it, and the cluster seals the data with its own secret.`,
@@ -204,15 +228,11 @@ change. --secret-file opens it, and the cluster seals the data with its own secr
 			if options.SecretFile, err = secretOfBackup(c, secretFile); err != nil {
 				return err
 			}
-			if _, err := inspectFile(args[0]); err != nil {
-				return err
-			}
-			file, err := os.Open(args[0])
+			content, _, err := readSnapshot(c, args[0], nil)
 			if err != nil {
 				return err
 			}
-			defer func() { _ = file.Close() }()
-			done, err := cl.RestoreSnapshotWith(c.Context(), file, options)
+			done, err := cl.RestoreSnapshotWith(c.Context(), bytes.NewReader(content), options)
 			if err != nil {
 				return fmt.Errorf("restore %s: %w", args[0], err)
 			}

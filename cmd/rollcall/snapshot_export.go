@@ -28,7 +28,7 @@ acknowledged write.`,
 				return err
 			}
 			var log server.ExportedLog
-			b, err := saveFile(args[0], force, func(w io.Writer) (err error) {
+			b, err := saveSnapshot(c, args[0], force, func(w io.Writer) (err error) {
 				log, err = server.ExportBackup(t.dataDir, committedOnly, w)
 				return err
 			})

@@ -151,3 +151,28 @@ func TestSaveFile_BrokenOff(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, left, 1)
 }
+
+func TestSnapshot_ThroughPipes(t *testing.T) {
+	from, to := startServer(t), startServer(t)
+	_, err := run(t, "instance", "register", "a", "--ip", "127.0.0.1", "--port", "1", "--ephemeral=false", "--server", from)
+	require.NoError(t, err)
+	var pipe, said bytes.Buffer
+	save := newRoot()
+	save.SetOut(&pipe)
+	save.SetErr(&said)
+	save.SetArgs([]string{"snapshot", "save", "-", "--server", from})
+	require.NoError(t, save.ExecuteContext(t.Context()))
+	require.Contains(t, said.String(), "1 instances")
+
+	restore := newRoot()
+	restore.SetIn(&pipe)
+	restore.SetOut(&said)
+	restore.SetArgs([]string{"snapshot", "restore", "-", "--server", to})
+	require.NoError(t, restore.ExecuteContext(t.Context()))
+	out, err := run(t, "instance", "list", "a", "--server", to)
+	require.NoError(t, err)
+	require.Contains(t, out, "127.0.0.1")
+
+	_, err = run(t, "snapshot", "save", t.TempDir(), "--force", "--server", from)
+	require.ErrorContains(t, err, "is no regular file")
+}

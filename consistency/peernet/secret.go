@@ -69,7 +69,8 @@ func ParseSecrets(file []byte) ([]Secret, error) {
 		case line == insecure:
 			out = append(out, Secret{})
 		case err != nil || len(b) != secretBytes:
-			return nil, fmt.Errorf("line %d is no secret: a secret is %d bytes in base64, as `rollcall secret new` prints it", number, secretBytes)
+			return nil, fmt.Errorf("line %d is no secret: a secret is %d bytes in base64, as `rollcall secret new` prints it "+
+				"(for a shorter gossip key, see docs/upgrade.md)", number, secretBytes)
 		default:
 			out = append(out, Secret{line})
 		}

@@ -1,14 +1,15 @@
 package peers
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"rollcall/consistency"
@@ -34,14 +35,12 @@ type leaders interface {
 // asked. Safe for concurrent use.
 type Backups struct {
 	store   archive
-	dir     string  // for the file that is being restored
 	leaders leaders // nil on a standalone node
 }
 
-// NewBackups returns the backups of a store. dir is a folder for temporary files; cluster is
-// nil on a standalone node.
-func NewBackups(store *raftstore.Store, dir string, cluster *Cluster) *Backups {
-	b := &Backups{store: store, dir: dir}
+// NewBackups returns the backups of a store. cluster is nil on a standalone node.
+func NewBackups(store *raftstore.Store, cluster *Cluster) *Backups {
+	b := &Backups{store: store}
 	if cluster != nil {
 		b.leaders = cluster.client
 	}
@@ -103,13 +102,8 @@ func DescribeBackup(b raftstore.Backup) wire.Backup {
 // replace makes a backup the persistent data of all nodes. It retries while leadership
 // changes.
 func (b *Backups) replace(ctx context.Context, r io.Reader) (saved raftstore.Backup, change raftstore.BackupChange, err error) {
-	file, err := os.CreateTemp(b.dir, "restore-*")
+	file, err := io.ReadAll(r)
 	if err != nil {
-		return saved, change, fmt.Errorf("create a temporary file for the backup: %w", err)
-	}
-	_ = os.Remove(file.Name()) // the open file stays usable, and nothing is left after a crash
-	defer func() { _ = file.Close() }()
-	if _, err = io.Copy(file, r); err != nil {
 		return saved, change, fmt.Errorf("receive the backup: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, restoreTimeout)
@@ -117,7 +111,10 @@ func (b *Backups) replace(ctx context.Context, r io.Reader) (saved raftstore.Bac
 	for {
 		saved, change, err = b.restore(ctx, file)
 		if err == nil {
-			return saved, change, b.store.WaitConsistent(ctx)
+			if err = b.store.WaitConsistent(ctx); err != nil {
+				err = fmt.Errorf("the backup is restored, but this node does not show it yet: %w", err)
+			}
+			return saved, change, err
 		}
 		if !errors.Is(err, consistency.ErrNoLeader) && !errors.Is(err, consistency.ErrUnreachable) {
 			return saved, change, err
@@ -131,19 +128,13 @@ func (b *Backups) replace(ctx context.Context, r io.Reader) (saved raftstore.Bac
 }
 
 // restore makes one attempt, on this node or on the leader.
-func (b *Backups) restore(ctx context.Context, file io.ReadSeeker) (raftstore.Backup, raftstore.BackupChange, error) {
-	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return raftstore.Backup{}, raftstore.BackupChange{}, err
-	}
-	saved, change, err := b.store.Restore(ctx, file)
+func (b *Backups) restore(ctx context.Context, file []byte) (raftstore.Backup, raftstore.BackupChange, error) {
+	saved, change, err := b.store.Restore(ctx, bytes.NewReader(file))
 	redirect, ok := errors.AsType[*consistency.RedirectError](err)
 	if !ok || b.leaders == nil {
 		return saved, change, err
 	}
-	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return saved, change, err
-	}
-	return saved, change, b.leaders.restoreOn(ctx, redirect.Node, file)
+	return saved, change, b.leaders.restoreOn(ctx, redirect.Node, bytes.NewReader(file))
 }
 
 // restoreOn has a node restore the content.
@@ -172,10 +163,14 @@ func (c *client) restoreOn(ctx context.Context, node string, content io.Reader) 
 			return err
 		}
 	}
-	if err := stream.RecvMsg(new(wire.RestoreReply)); err != nil {
+	switch err := stream.RecvMsg(new(wire.RestoreReply)); status.Code(err) { //nolint:exhaustive // the others are answers
+	case codes.OK:
+		return nil
+	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled:
+		return fmt.Errorf("%w: node %s did not answer: %s", consistency.ErrUnknownOutcome, node, status.Convert(err).Message())
+	default:
 		return callError(node, err)
 	}
-	return nil
 }
 
 // restore serves restoreOn of another node.

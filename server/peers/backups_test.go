@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"testing"
 
@@ -80,8 +79,7 @@ func TestBackups_RestoreFindsTheLeader(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var nodes, sent []string
 			s := &shelf{script: c.here}
-			dir := t.TempDir()
-			b := &Backups{store: s, dir: dir, leaders: restoreFunc(func(node string, content io.Reader) error {
+			b := &Backups{store: s, leaders: restoreFunc(func(node string, content io.Reader) error {
 				text, err := io.ReadAll(content)
 				nodes, sent = append(nodes, node), append(sent, string(text))
 				return errors.Join(err, c.there[len(nodes)-1])
@@ -100,9 +98,6 @@ func TestBackups_RestoreFindsTheLeader(t *testing.T) {
 				require.Equal(t, "content", text)
 			}
 			require.Empty(t, s.script)
-			left, err := os.ReadDir(dir)
-			require.NoError(t, err)
-			require.Empty(t, left)
 		})
 	}
 }
@@ -146,7 +141,7 @@ func TestRemoval_FindsTheLeader(t *testing.T) {
 
 func TestBackups_DryRunChangesNothing(t *testing.T) {
 	s := &shelf{}
-	done, err := (&Backups{store: s, dir: t.TempDir()}).Restore(t.Context(), strings.NewReader("content"), true)
+	done, err := (&Backups{store: s}).Restore(t.Context(), strings.NewReader("content"), true)
 	require.NoError(t, err)
 	require.Equal(t, wire.BackupChange{Added: 3}, done.Change)
 	require.Empty(t, s.restored)
@@ -155,7 +150,7 @@ func TestBackups_DryRunChangesNothing(t *testing.T) {
 
 func TestBackups_WithoutALeader(t *testing.T) {
 	s := &shelf{consistent: consistency.ErrNoLeader, saved: "old"}
-	b := &Backups{store: s, dir: t.TempDir()}
+	b := &Backups{store: s}
 	var out bytes.Buffer
 	err := b.Save(t.Context(), &out, false)
 	require.ErrorIs(t, err, consistency.ErrNoLeader)

@@ -25,6 +25,8 @@ func leaderless(s raftstore.State, answers func(node string) bool) string {
 	}
 	const effect = "persistent writes fail, ephemeral instances are served"
 	switch quorum := voters/2 + 1; {
+	case s.ReadOnly != nil && s.Leader != "":
+		return "this node does not follow the leader, because it cannot write to its log"
 	case voters == 0:
 		return "no leader: this node is no member of a cluster yet; " + effect + ". Start all nodes of --bootstrap-expect, and check --join"
 	case voters-len(silent) < quorum:
