@@ -7,43 +7,82 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
 	"time"
 
+	"rollcall/internal/address"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
 
 // Admin makes single calls to one server over HTTP, for the command line.
 type Admin struct {
-	base       *url.URL
+	at         address.Server
+	base       *url.URL // scheme and host
 	http       *http.Client
 	agent      string
 	token      string
 	consistent bool // see Consistent
 }
 
-// NewAdmin returns an Admin for a server, given as host:port or as an http URL. The token
-// authenticates the caller; it may be empty.
+// NewAdmin returns an Admin for a server, given as in [Config.Servers]. For a URL without a port it
+// tries the port of the scheme, then 8848. The token authenticates the caller; it may be empty.
 func NewAdmin(server, token, version string) (*Admin, error) {
-	if !strings.Contains(server, "://") {
-		server = "http://" + server
+	at, err := address.Parse(server)
+	if err != nil {
+		return nil, fmt.Errorf("server is %w", err)
 	}
-	base, err := url.Parse(server)
-	if err != nil || base.Host == "" {
-		return nil, fmt.Errorf("server is %q: it must be host:port or an http URL", server)
+	c := &Admin{at: at, base: &url.URL{Scheme: at.Scheme, Host: at.HostPort()}, agent: "Rollcall:v" + version, token: token}
+	if at.Web {
+		c.base.Host = strings.TrimSuffix(c.base.Host, ":"+strconv.Itoa(at.Port))
 	}
-	return &Admin{base: base, http: &http.Client{Timeout: 10 * time.Second}, agent: "Rollcall:v" + version, token: token}, nil
+	return c.WithTLS(nil), nil
 }
 
 // WithTLS returns an Admin that uses this configuration for https.
 func (c *Admin) WithTLS(cfg *tls.Config) *Admin {
 	other := *c
-	other.http = &http.Client{Timeout: c.http.Timeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: cfg}}
+	other.http = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: cfg, IdleConnTimeout: idleTimeout,
+		DialContext: dialServer(c.at, (&net.Dialer{Timeout: 4 * time.Second}).DialContext),
+	}}
 	return &other
+}
+
+type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// dialServer returns a function that tries the main port if the URL has no port and that of its scheme is closed.
+func dialServer(at address.Server, dial dialFunc) dialFunc {
+	return func(ctx context.Context, network, to string) (net.Conn, error) {
+		conn, err := dial(ctx, network, to)
+		if err != nil && at.Web && (to == net.JoinHostPort(at.Host, "80") || to == net.JoinHostPort(at.Host, "443")) {
+			return dial(ctx, network, at.HostPort())
+		}
+		return conn, err
+	}
+}
+
+// url returns the URL of an escaped path. The context path of the server replaces /nacos.
+func (c *Admin) url(path string) *url.URL {
+	u := *c.base
+	u.Path = c.at.Root()
+	if rest, ok := strings.CutPrefix(path, address.DefaultPath+"/"); ok {
+		u.Path, path = c.at.Path, "/"+rest
+	}
+	// JoinPath would resolve a name such as "..", and so call another route.
+	parts := strings.Split(path, "/")
+	for n, part := range parts {
+		if part == "." || part == ".." {
+			parts[n] = strings.Repeat("%2E", len(part))
+		}
+	}
+	u.RawPath = u.EscapedPath() + strings.Join(parts, "/")
+	u.Path, _ = url.PathUnescape(u.RawPath) // both parts are escaped
+	return &u
 }
 
 // Authority returns the certificate authority of the server in PEM.
@@ -242,7 +281,7 @@ func (c *Admin) call(ctx context.Context, method, path string, q url.Values, int
 	if c.consistent && method == http.MethodGet && q != nil {
 		q.Set("consistent", "true")
 	}
-	status, text, err := exchange(ctx, c.http, c.agent, c.token, method, *c.base.JoinPath(path), q, headers...)
+	status, text, err := exchange(ctx, c.http, c.agent, c.token, method, *c.url(path), q, headers...)
 	if err != nil {
 		return err
 	}
@@ -275,11 +314,15 @@ func (c *Admin) refusal(status int, text []byte) error {
 	body := struct {
 		Code    int
 		Message string
+		Data    any // v2 and v3 have the reason here
 	}{}
 	if json.Unmarshal(text, &body) != nil || body.Message == "" {
 		body.Message = string(bytes.TrimSpace(text))
 	}
-	if body.Message == "user not found!" {
+	if reason, _ := body.Data.(string); !strings.Contains(body.Message, reason) {
+		body.Message += ": " + reason
+	}
+	if strings.HasSuffix(body.Message, "user not found!") {
 		body.Message += " Log in with `rollcall login USER`"
 	}
 	return &refusedError{status, body.Code, fmt.Sprintf("%s answered %d %s: %s", c.base.Host, status, http.StatusText(status), body.Message)}

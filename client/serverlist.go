@@ -8,14 +8,11 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
-	"net/url"
 	"slices"
 	"strconv"
-	"strings"
-)
 
-// defaultPort is the main port of a server without a configured port (C14).
-const defaultPort = 8848
+	"rollcall/internal/address"
+)
 
 // server is one address of the registry.
 type server struct {
@@ -46,44 +43,14 @@ func (s server) at(ip string, port int) bool {
 
 // parseServer parses an entry of Config.Servers.
 func parseServer(text string) (server, error) {
-	bad := func(rule string) (server, error) {
-		return server{}, fmt.Errorf("field Servers has %q: %s; write host:port or http://host:port/nacos", text, rule)
+	a, err := address.Parse(text)
+	if err != nil {
+		return server{}, fmt.Errorf("field Servers has %w", err)
 	}
-	s := server{scheme: "http", path: "/nacos"}
-	rest := strings.TrimSpace(text)
-	if strings.Contains(rest, "://") {
-		u, err := url.Parse(rest)
-		if err != nil {
-			return bad("it is not a URL")
-		}
-		if s.scheme = u.Scheme; s.scheme != "http" && s.scheme != "https" {
-			return bad("its scheme must be http or https")
-		}
-		if p := strings.TrimSuffix(u.Path, "/"); p != "" {
-			s.path = p
-		}
-		rest = u.Host
+	s := server{scheme: a.Scheme, host: a.Host, port: a.Port, path: a.Path}
+	if _, err := netip.ParseAddr(a.Host); err == nil {
+		s.ip = a.Host
 	}
-	if rest == "" || strings.ContainsAny(rest, " \t/,;") {
-		return bad("there must be one host")
-	}
-	host, port, err := net.SplitHostPort(rest)
-	if err != nil { // without a port
-		host, port = strings.Trim(rest, "[]"), strconv.Itoa(defaultPort)
-		if _, err := netip.ParseAddr(host); err != nil && strings.Contains(host, ":") {
-			return bad("its port is invalid")
-		}
-	}
-	if s.port, err = strconv.Atoi(port); err != nil || s.port < 1 || s.port > 65535 {
-		return bad("its port must be from 1 to 65535")
-	}
-	if host == "" {
-		return bad("the host is missing")
-	}
-	if _, err := netip.ParseAddr(host); err == nil {
-		s.ip = host
-	}
-	s.host = host
 	return s, nil
 }
 

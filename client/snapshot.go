@@ -100,7 +100,7 @@ func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, b
 }
 
 func (c *Admin) streamWith(ctx context.Context, method, path string, q url.Values, header http.Header, body io.Reader) (*http.Response, error) {
-	u := c.base.JoinPath(path)
+	u := c.url(path)
 	u.RawQuery = q.Encode()
 	r, err := http.NewRequestWithContext(ctx, method, u.String(), body)
 	if err != nil {

@@ -24,6 +24,9 @@ func main() {
 			fmt.Fprintln(os.Stderr, "rollcall:", err)
 		}
 		stop()
+		if _, ok := errors.AsType[usageError](err); ok {
+			os.Exit(2) //nolint:gocritic // stop has been called
+		}
 		os.Exit(1) //nolint:gocritic // stop has been called
 	}
 }

@@ -52,7 +52,7 @@ func (t *tool) flags(c *cobra.Command) {
 // check validates the options.
 func (t *tool) check() error {
 	if t.output != "table" && t.output != "json" {
-		return fmt.Errorf("output is %q: it must be table or json", t.output)
+		return usagef("output is %q: it must be table or json", t.output)
 	}
 	return nil
 }
