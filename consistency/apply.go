@@ -92,7 +92,7 @@ func (d *DataStore) applyLocked(group []Change) {
 		delete(s.publishers, publisher)
 	} else {
 		s.publishers[publisher] = slices.Clip(records)
-		s.metadata = records[0].instance.Metadata
+		s.last = records[0].instance
 	}
-	d.countLocked(k, s, len(records)-len(old))
+	d.countLocked(s, len(records)-len(old), bytesOf(records)-bytesOf(old))
 }

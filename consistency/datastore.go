@@ -19,6 +19,7 @@ type DataStore struct {
 	services  map[naming.ServiceKey]*service
 	shared    map[string]*service            // the records that belong to no service, by collection
 	sorted    map[string][]naming.ServiceKey // by namespace; "" is all; missing: to be made
+	usage     map[string]Usage               // by namespace
 	instances int
 	records   int
 	listeners []func(ServiceChanged) // set before the first change
@@ -29,6 +30,7 @@ type service struct {
 	key        naming.ServiceKey
 	publishers map[string][]record // no entry is empty
 	instances  int
+	bytes      int                   // see Usage
 	records    map[string]collection // none is empty
 	// Decoded from records.
 	settings  *naming.Settings
@@ -38,8 +40,8 @@ type service struct {
 	// doubled is set when a reader found one address with several publishers: then an
 	// equal registration can still change which of them is shown.
 	doubled  bool
-	revision uint64            // raised with each publication
-	metadata map[string]string // of the instance that was published last
+	revision uint64           // raised with each publication
+	last     *naming.Instance // the one that was published last; nil if there was none
 }
 
 type record struct {
@@ -51,7 +53,7 @@ type record struct {
 func NewDataStore() *DataStore {
 	return &DataStore{
 		services: make(map[naming.ServiceKey]*service), shared: make(map[string]*service),
-		sorted: make(map[string][]naming.ServiceKey),
+		sorted: make(map[string][]naming.ServiceKey), usage: make(map[string]Usage),
 	}
 }
 
@@ -85,9 +87,9 @@ func (d *DataStore) publishLocked(p Publication, v Version) (changed bool) {
 		delete(s.publishers, p.Publisher)
 	} else {
 		s.publishers[p.Publisher] = records
-		s.metadata = records[0].instance.Metadata
+		s.last = records[0].instance
 	}
-	d.countLocked(p.Service, s, len(records)-len(old))
+	d.countLocked(s, len(records)-len(old), bytesOf(records)-bytesOf(old))
 	return changed
 }
 
@@ -95,18 +97,9 @@ func (d *DataStore) createLocked(k naming.ServiceKey) *service {
 	k = naming.ServiceKey{Namespace: strings.Clone(k.Namespace), Group: strings.Clone(k.Group), Name: strings.Clone(k.Name)}
 	s := &service{key: k, publishers: make(map[string][]record, 1)}
 	d.services[k] = s
+	d.useLocked(k.Namespace, Usage{Services: 1})
 	clear(d.sorted)
 	return s
-}
-
-// countLocked adds to the number of instances and drops a service that has become empty.
-func (d *DataStore) countLocked(k naming.ServiceKey, s *service, added int) {
-	s.instances += added
-	d.instances += added
-	if len(s.publishers) == 0 && len(s.records) == 0 {
-		delete(d.services, k)
-		clear(d.sorted)
-	}
 }
 
 func (d *DataStore) fire(c ServiceChanged) {
@@ -179,10 +172,11 @@ func (d *DataStore) Stat(k naming.ServiceKey) Stat {
 	if s == nil {
 		return Stat{}
 	}
-	return Stat{
-		Exists: true, Instances: s.instances, Overrides: len(s.overrides), Settings: s.settings,
-		Key: s.key, Metadata: s.metadata,
+	st := Stat{Exists: true, Instances: s.instances, Bytes: s.bytes, Overrides: len(s.overrides), Settings: s.settings, Key: s.key}
+	if s.last != nil {
+		st.Metadata, st.IP = s.last.Metadata, s.last.IP
 	}
+	return st
 }
 
 // Publications returns the publications of a service, sorted by publisher. The slice is the
@@ -265,6 +259,7 @@ func (d *DataStore) Replace(datums []Datum, records []Record) {
 	d.mu.Lock()
 	old, shared := d.services, d.shared
 	d.services, d.shared, d.instances, d.records = fresh.services, fresh.shared, fresh.instances, fresh.records
+	d.usage = fresh.usage
 	clear(d.sorted)
 	// Under the lock, because readers mark services in the new content.
 	changed := make(map[ServiceChanged]bool)

@@ -194,7 +194,7 @@ func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err er
 	}
 	s.read(u.RecordKey, value)
 	if u.Service != (naming.ServiceKey{}) {
-		d.countLocked(u.Service, s, 0)
+		d.countLocked(s, 0, RecordBytes(u.RecordKey, value)-RecordBytes(u.RecordKey, old.Value))
 	}
 	return (value == nil) != (old.Version == 0) || !bytes.Equal(value, old.Value), nil
 }
@@ -227,8 +227,14 @@ func (d *DataStore) loadLocked(records []Record) {
 		slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.name, b.name) })
 		s := d.holderLocked(k)
 		s.records[k.Collection] = paginate(entries)
+		bytes := 0
 		for _, e := range entries {
-			s.read(RecordKey{k.Collection, k.Service, e.name}, e.value)
+			key := RecordKey{k.Collection, k.Service, e.name}
+			s.read(key, e.value)
+			bytes += RecordBytes(key, e.value)
+		}
+		if k.Service != (naming.ServiceKey{}) {
+			d.countLocked(s, 0, bytes)
 		}
 		d.records += len(entries)
 	}

@@ -111,7 +111,7 @@ func TestRouter_StatReturnsKind(t *testing.T) {
 		if st.Exists {
 			stat.Key = routedKey()
 		}
-		st.Settings, st.Metadata = nil, nil
+		st.Settings, st.Metadata, st.Bytes, st.IP = nil, nil, 0, ""
 		require.Equal(t, stat, st)
 	}
 	check(naming.KindNone, consistency.Stat{})

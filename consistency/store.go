@@ -23,6 +23,8 @@ type Store interface {
 	Service(svc naming.ServiceKey) (s naming.Service, ok bool)
 	// Stat returns facts about a service in constant time; the zero value if it does not exist.
 	Stat(svc naming.ServiceKey) Stat
+	// Usage returns what a namespace holds, in constant time.
+	Usage(namespace string) Usage
 	// Services returns the sorted keys of the services of a namespace, or of all namespaces
 	// if it is empty. The caller must not modify the slice.
 	Services(namespace string) []naming.ServiceKey
@@ -58,6 +60,8 @@ type Persistent interface {
 type Stat struct {
 	Exists    bool             // there is an instance or a record
 	Instances int              // published instances, doubles by several publishers counted
+	Bytes     int              // see Usage
+	IP        string           // of the instance that was published last
 	Overrides int              // operator overrides
 	Settings  *naming.Settings // nil when there are none
 

@@ -341,6 +341,9 @@ func (s *Store) Service(svc naming.ServiceKey) (naming.Service, bool) { return s
 // Stat implements [consistency.Store].
 func (s *Store) Stat(svc naming.ServiceKey) consistency.Stat { return s.data.Stat(svc) }
 
+// Usage implements [consistency.Store].
+func (s *Store) Usage(namespace string) consistency.Usage { return s.data.Usage(namespace) }
+
 // Services implements [consistency.Store].
 func (s *Store) Services(namespace string) []naming.ServiceKey { return s.data.Services(namespace) }
 

@@ -455,6 +455,9 @@ func (s *Store) Service(svc naming.ServiceKey) (naming.Service, bool) { return s
 // Stat implements [consistency.Store].
 func (s *Store) Stat(svc naming.ServiceKey) consistency.Stat { return s.table.Stat(svc) }
 
+// Usage implements [consistency.Store].
+func (s *Store) Usage(namespace string) consistency.Usage { return s.table.Usage(namespace) }
+
 // Services implements [consistency.Store].
 func (s *Store) Services(namespace string) []naming.ServiceKey { return s.table.Services(namespace) }
 

@@ -77,6 +77,8 @@ type Config struct {
 
 	AppConfigLimit int `koanf:"appconfig-limit" doc:"maximum size of all configurations that applications store here, in MB"`
 
+	Limit Limits `koanf:"limit"`
+
 	Push push.Config `koanf:"push"`
 
 	// GossipKey has keys of 16, 24 or 32 bytes in base64, separated by commas. In a cluster without
@@ -128,7 +130,8 @@ func DefaultConfig() Config {
 		ShutdownTimeout: 10 * time.Second,
 		MoveRate:        100,
 		CheckRate:       5000, CheckInFlight: 4096, AppConfigLimit: 256,
-		Push: push.DefaultConfig(),
+		Limit: defaultLimits(),
+		Push:  push.DefaultConfig(),
 	}
 }
 
@@ -245,6 +248,11 @@ func (c Config) Validate() error {
 	for _, list := range []struct{ name, value string }{{"anonymous-from", c.AnonymousFrom}, {"check-allow", c.CheckAllow}, {"check-deny", c.CheckDeny}} {
 		if _, err := access.ParsePrefixes(list.value); err != nil {
 			bad("%s: %w", list.name, err)
+		}
+	}
+	for _, l := range c.Limit.flags() {
+		if l.value < 0 || l.value > maxLimit {
+			bad("%s is %d: it must be 0 for no limit, or up to %d", l.name, l.value, maxLimit)
 		}
 	}
 	if c.AppConfigLimit <= 0 {

@@ -320,7 +320,8 @@ func recordsOfService(f *fixture) {
 	override := consistency.OverrideKey(svc, i.Key())
 	f.update(consistency.Update{RecordKey: settings, Value: []byte(`{"kind":2,"protectThreshold":0.5}`)})
 	want := &naming.Settings{Kind: naming.KindPersistent, ProtectThreshold: 0.5}
-	require.Equal(f, consistency.Stat{Exists: true, Settings: want, Key: svc}, f.Stat(svc))
+	require.Equal(f, consistency.Stat{Exists: true, Bytes: 33, Settings: want, Key: svc}, f.Stat(svc))
+	require.Equal(f, consistency.Usage{Services: 1, Bytes: 33}, f.Usage(svc.Namespace))
 	require.Equal(f, []naming.ServiceKey{svc}, f.Services(""))
 	f.update(consistency.Update{RecordKey: override, Value: []byte(`{"weight":9,"metadata":{"by":"an operator"}}`)})
 	f.update(consistency.Update{RecordKey: cluster, Value: []byte(`{"checkPort":81}`)})

@@ -103,6 +103,9 @@ func (f *Fake) Service(svc naming.ServiceKey) (naming.Service, bool) { return f.
 // Stat implements [consistency.Store].
 func (f *Fake) Stat(svc naming.ServiceKey) consistency.Stat { return f.table.Stat(svc) }
 
+// Usage implements [consistency.Store].
+func (f *Fake) Usage(namespace string) consistency.Usage { return f.table.Usage(namespace) }
+
 // Publications implements [consistency.Store].
 func (f *Fake) Publications(svc naming.ServiceKey) []consistency.Publication {
 	return f.table.Publications(svc)

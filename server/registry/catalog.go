@@ -49,7 +49,7 @@ func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, clu
 		s, _ := r.router.Service(svc)
 		c.Checker.Password = s.ClusterOf(cluster).Checker.Password
 	}
-	return r.router.Set(ctx, consistency.RecordKey{Collection: consistency.CollectionClusters, Service: svc, Name: cluster}, nil, c)
+	return r.set(ctx, consistency.RecordKey{Collection: consistency.CollectionClusters, Service: svc, Name: cluster}, nil, c)
 }
 
 // SetHealth sets the health of a persistent instance in a cluster without health checks. It

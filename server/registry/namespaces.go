@@ -65,6 +65,9 @@ func (r *Registry) CreateNamespace(ctx context.Context, n naming.Namespace) erro
 	if n.ID == naming.DefaultNamespace {
 		return &naming.InvalidError{Fault: naming.FaultNamespaceExists, Field: "namespaceId", Text: "namespaceId [public] is default namespace id and already exist."}
 	}
+	if err := r.roomForNamespace(); err != nil {
+		return err
+	}
 	err := r.router.Set(ctx, namespaceKey(n.ID), new(uint64), namespace{n.Name, n.Description})
 	if errors.Is(err, consistency.ErrConflict) {
 		return &naming.InvalidError{Fault: naming.FaultNamespaceExists, Field: "namespaceId", Text: "namespaceId [" + n.ID + "] already exist."}

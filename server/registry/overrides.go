@@ -73,7 +73,7 @@ func (r *Registry) changeOverride(ctx context.Context, svc naming.ServiceKey, i 
 		if err != nil {
 			return err
 		}
-		return r.router.Update(ctx, u)
+		return r.update(ctx, u)
 	})
 }
 
@@ -116,6 +116,9 @@ func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, ke
 		return nil, err
 	}
 	if err := naming.CheckMetadata(set, r.cfg.MetadataLimit); err != nil {
+		return nil, err
+	}
+	if err := r.checkBatch(len(keys)); err != nil {
 		return nil, err
 	}
 	fields, err := metadataFields(set)

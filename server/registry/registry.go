@@ -32,6 +32,7 @@ type Config struct {
 	OverrideExpiry     time.Duration // how long an override outlives its instance
 	KeepOverrides      bool          // after an explicit deregistration too, until they expire
 	MetadataLimit      int           // characters of an instance's metadata
+	Limits             Limits
 }
 
 // PushEngine is what the registry needs of push.Engine.
@@ -111,6 +112,8 @@ type Registry struct {
 	log         *slog.Logger
 
 	views     *views
+	usage     *usage
+	refusals  *refusals
 	switches  atomic.Pointer[naming.Switches]
 	local     localSwitches
 	empty     emptyServices
@@ -144,8 +147,10 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, engi
 	r.absent.planned = make(map[naming.ServiceKey]bool)
 	r.verdicts.more = make(map[naming.ServiceKey]bool)
 	r.views = newViews(cluster.TimeMs, router.Service, engine.HasSubscribers, cfg.CacheTime.Milliseconds())
+	r.usage, r.refusals = newUsage(router), newRefusals()
 	r.loadSwitches()
 	router.Listen(r.changed)
+	reg.MustRegister(r.refusals.counts, newLimitMetrics(r))
 	gauge := func(name, help string, of func(naming.Counts) int) {
 		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(of(r.totals())) }))
 	}
@@ -190,6 +195,7 @@ func (r *Registry) changed(c consistency.ServiceChanged) {
 		return
 	}
 	r.views.changed(c.Service)
+	r.usage.changed(c.Service)
 	if r.running.Load() { // the changes before were read from the disk
 		r.planExpiry(c.Service, c.Cause)
 	}
@@ -294,7 +300,10 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 		}
 	}
 	before := r.router.Store(ephemeral).Published(p.Service, p.Publisher)
-	var err error
+	err := r.roomForInstances(p, st, before)
+	if err != nil {
+		return err
+	}
 	if p.Heartbeats {
 		err = r.clients.Register(ctx, p)
 	} else {

@@ -229,7 +229,7 @@ func TestCounts(t *testing.T) {
 	for _, m := range families {
 		got[m.GetName()] = m.GetMetric()[0].GetGauge().GetValue()
 	}
-	require.Equal(t, map[string]float64{"rollcall_services": 5, "rollcall_instances": 5, "rollcall_subscriptions": 2}, got)
+	require.Subset(t, got, map[string]float64{"rollcall_services": 5, "rollcall_instances": 5, "rollcall_subscriptions": 2})
 }
 
 func TestRefusal(t *testing.T) {

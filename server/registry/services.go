@@ -74,7 +74,7 @@ func (r *Registry) CreateService(ctx context.Context, svc naming.ServiceKey, s n
 // createSettings writes the first settings of a service. The error is ErrConflict if it has
 // some.
 func (r *Registry) createSettings(ctx context.Context, svc naming.ServiceKey, s naming.Settings) error {
-	return r.router.Set(ctx, settingsKey(svc), new(uint64), s)
+	return r.set(ctx, settingsKey(svc), new(uint64), s)
 }
 
 // UpdateService changes the settings of an existing service.
@@ -89,7 +89,7 @@ func (r *Registry) UpdateService(ctx context.Context, svc naming.ServiceKey, c n
 	if err := r.ensureSettings(ctx, svc); err != nil {
 		return err
 	}
-	return r.router.Set(ctx, settingsKey(svc), nil, c)
+	return r.set(ctx, settingsKey(svc), nil, c)
 }
 
 // ensureSettings creates the settings of an existing service if it has none. Its protection

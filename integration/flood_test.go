@@ -1,0 +1,63 @@
+//go:build !race
+
+package integration
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A faulty application registers ever new names, with the default limits.
+func TestLimits_AFloodIsRefusedInTime(t *testing.T) {
+	long(t)
+	metadata := metadataJSON(t, "text", strings.Repeat("x", 900))
+	for name, request := range map[string]func(k int64) Params{
+		"persistent services": func(k int64) Params {
+			return Params{"serviceName": fmt.Sprint("flood-", k), "ip": "127.0.0.9", "port": "1", "ephemeral": "false", "metadata": metadata}
+		},
+		"ephemeral instances": func(k int64) Params {
+			return Params{
+				"serviceName": fmt.Sprint("flood-", k%140_000), "ip": fmt.Sprintf("127.%d.%d.%d", 1+k>>16&127, k>>8&255, k&255), "port": "1",
+				"metadata": `{"preserved.heart.beat.timeout":"900000","preserved.ip.delete.timeout":"900000"}`,
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := StartNode(t)
+			begin := time.Now()
+			end := begin.Add(5 * time.Minute)
+			var sent, refused atomic.Int64
+			var first sync.Once
+			var floods sync.WaitGroup
+			for range 16 {
+				floods.Go(func() {
+					for time.Now().Before(end) {
+						k := sent.Add(1)
+						r, err := n.TryRaw(http.MethodPost, v1Instance, "", request(k).With(Params{"namespaceId": "faulty"}).encode())
+						if err == nil && r.Status == http.StatusBadRequest && strings.Contains(r.Body, "--limit-") {
+							refused.Add(1)
+							first.Do(func() { t.Logf("request %d, after %s: %s", k, time.Since(begin).Round(time.Second), r.Body) })
+						}
+					}
+				})
+			}
+			defer floods.Wait()
+			for k := 0; time.Now().Before(end); k++ {
+				s := Service{Namespace: "sound", Name: fmt.Sprint("service-", k)}
+				register(t, n, s.at("127.0.0.1", 80))
+				requireHosts(t, n, s, "127.0.0.1:80")
+				pause(t, time.Second)
+			}
+			t.Logf("%d requests, %d refused; peak of memory %d MB", sent.Load(), refused.Load(), n.peakResident(t))
+			require.Positive(t, refused.Load())
+			require.Less(t, n.peakResident(t), 4<<10)
+		})
+	}
+}
