@@ -14,11 +14,12 @@ import (
 	"syscall"
 	"time"
 
+	"rollcall/internal/neterr"
 	"rollcall/naming"
 )
 
 const (
-	maxAnswer = 64 << 10    // bytes that a probe reads, headers included
+	maxAnswer = 64 << 10    // bytes that a probe reads, without the body of an HTTP response
 	idleTime  = time.Minute // after which an unused connection is closed
 	maxIdle   = 2000        // connections that stay open between probes
 )
@@ -36,7 +37,7 @@ type socket interface {
 	// connect returns [errors.ErrUnsupported] if it has sent nothing. With request, the last packet of
 	// the handshake waits for the first write.
 	connect(to netip.AddrPort, deadline time.Time, request bool) error
-	// disconnect resets the connection and discards unread data.
+	// disconnect prepares the next connect. It fails unless the last connection has ended on both sides.
 	disconnect() error
 	ipv4() bool
 }
@@ -59,9 +60,9 @@ func (c *connection) close() {
 	_ = c.Close()
 }
 
-// dial opens a connection that Close resets, so that it leaves no socket in TIME_WAIT.
+// dial opens a connection to a permitted address.
 func (p *prober) dial(ctx context.Context, e endpoint) (net.Conn, error) {
-	d := net.Dialer{KeepAlive: -1, Control: func(_, address string, _ syscall.RawConn) error {
+	d := net.Dialer{KeepAlive: -1, Resolver: p.resolver, Control: func(_, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
 		if err != nil {
 			return err
@@ -69,14 +70,10 @@ func (p *prober) dial(ctx context.Context, e endpoint) (net.Conn, error) {
 		return p.permit(to, e.settings.Value().Type)
 	}}
 	conn, err := d.DialContext(ctx, "tcp", e.address())
-	if errors.Is(err, syscall.EADDRNOTAVAIL) && lacksSource(ctx, &d, e) {
+	if neterr.Is(err, syscall.EADDRNOTAVAIL) && lacksSource(ctx, &d, e) {
 		return nil, syscall.ENETUNREACH
 	}
-	if err != nil {
-		return nil, err
-	}
-	_ = conn.(*net.TCPConn).SetLinger(0)
-	return conn, nil
+	return conn, err
 }
 
 // lacksSource reports whether this node has no source address for an endpoint, as without IPv6. A
@@ -86,7 +83,7 @@ func lacksSource(ctx context.Context, d *net.Dialer, e endpoint) bool {
 	if err == nil {
 		_ = conn.Close()
 	}
-	return errors.Is(err, syscall.EADDRNOTAVAIL)
+	return neterr.Is(err, syscall.EADDRNOTAVAIL)
 }
 
 // connect opens a connection, with TLS if the settings require it.
@@ -108,6 +105,7 @@ func (p *prober) connect(a attempt) (*connection, error) {
 	}
 	secure := tls.Client(plain, a.tlsConfig())
 	if err := secure.HandshakeContext(ctx); err != nil {
+		hangUp(plain, a.deadline)
 		_ = plain.Close()
 		return nil, &reachedError{err}
 	}
@@ -120,7 +118,7 @@ func (e endpoint) tlsConfig() *tls.Config {
 	if !checker.TLS {
 		return nil
 	}
-	cfg := &tls.Config{ServerName: cmp.Or(checker.ServerName, e.ip), InsecureSkipVerify: !checker.Verify} //nolint:gosec // a probe tests liveness, not identity
+	cfg := &tls.Config{ServerName: cmp.Or(checker.ServerName, e.withoutZone().ip), InsecureSkipVerify: !checker.Verify} //nolint:gosec // a probe tests liveness, not identity
 	if checker.Type == naming.CheckGRPC {
 		cfg.NextProtos = []string{"h2"}
 	}
@@ -162,7 +160,7 @@ func (p *prober) takeSpare(ipv4 bool) (c *connection) {
 	return c
 }
 
-// release ends a connection, and keeps its socket if that can be reused.
+// release closes a connection after [hangUp], or keeps its socket if that can be reused.
 func (p *prober) release(c *connection) {
 	if s, ok := c.stream.(socket); !ok || s.disconnect() != nil || !p.keepSpare(c, s.ipv4()) {
 		c.close()
@@ -224,12 +222,14 @@ func (p *prober) run(a attempt, c *connection, do exchange) (Result, error) {
 	_ = c.SetDeadline(a.deadline) // a closed connection fails in the exchange
 	r, reuse, err := do(a.endpoint, c, b)
 	if err != nil {
+		hangUp(c.stream, a.deadline)
 		c.close()
 		return failure(err, true), err
 	}
 	_ = c.SetDeadline(time.Time{}) // its timer would wake the process
 	if !reuse || b.Buffered() > 0 || !p.keep(a.endpoint, c) {
 		c.grpc, c.expiry = nil, nil
+		hangUp(c.stream, a.deadline)
 		p.release(c)
 	}
 	return r, nil
@@ -262,6 +262,7 @@ func (p *prober) keep(e endpoint, c *connection) bool {
 	}
 	c.expiry = time.AfterFunc(idleTime, func() {
 		if c := p.take(e); c != nil {
+			hangUp(c.stream, time.Now().Add(hangUpTime))
 			c.close()
 		}
 	})

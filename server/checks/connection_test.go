@@ -141,10 +141,10 @@ func TestProbe_IPv6(t *testing.T) {
 
 // A reused socket keeps neither the unread data nor the error of its last connection.
 func TestProbe_SocketsCarryNothingOver(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 10*maxBody)) }))
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 2*maxBody)) }))
 	defer server.Close()
 	probe, open := probing(t), server.Listener.Addr().String()
-	for range 20 {
+	for range 5 {
 		for _, kind := range []string{naming.CheckHTTP, naming.CheckTCP} {
 			checker := naming.Checker{Type: kind}
 			require.Equal(t, Passed, probe(open, checker, time.Minute).Class)

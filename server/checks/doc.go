@@ -25,6 +25,7 @@
 //   - A node without a route abstains. If it is the owner, the results of its peers count.
 //   - No answer counts only if some node has ever had one: the registry may be in another network
 //     than the instance.
+//   - A name or a gRPC service that does not exist is a failure if it existed before; see [denial].
 //   - Three passed probes in a row make an instance healthy; one after a repeated registration.
 //   - After a pause of the process, results of the time before count for nothing.
 //
@@ -44,7 +45,10 @@
 // a limit. Such a connection belongs to one address with one set of settings, and is closed after
 // any error.
 //
-// On Linux, probes reuse a [socket]. That takes less than half the processor time of [net.Dialer].
+// Connections end in order, see [hangUp]: that leaves sockets in TIME_WAIT, but a reset would fill the
+// logs of targets.
+//
+// On Linux, probes reuse a [socket] whose connection has ended, which saves processor time.
 // Probes that can make an instance unhealthy use the dialer if they need a new connection.
 //
 // # Goroutines

@@ -70,7 +70,7 @@ func newGRPCClient(e endpoint) (*grpcClient, error) {
 	for _, h := range [...][2]string{
 		{":method", "POST"},
 		{":scheme", scheme},
-		{":authority", e.address()},
+		{":authority", e.withoutZone().address()},
 		{":path", grpc_health_v1.Health_Check_FullMethodName},
 		{"content-type", "application/grpc"},
 		{"te", "trailers"},
@@ -156,7 +156,7 @@ func grpcResult(status string, data []byte, service string) Result {
 	switch codes.Code(code) {
 	case codes.OK:
 	case codes.Unimplemented, codes.NotFound:
-		return Result{Class: Misconfigured, Text: fmt.Sprintf("gRPC status %v: the server does not report the health of %q", codes.Code(code), service)}
+		return Result{Class: Misconfigured, denied: deniedService, Text: fmt.Sprintf("gRPC status %v: the server does not report the health of %q", codes.Code(code), service)}
 	default:
 		return Result{Class: Degraded, Text: "gRPC status " + codes.Code(code).String()}
 	}

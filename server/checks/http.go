@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"strconv"
 	"strings"
 
@@ -18,7 +19,7 @@ import (
 )
 
 // maxBody is the part of a response body that a probe reads, in bytes.
-const maxBody = 4 << 10
+const maxBody = 1 << 20
 
 // errNoHTTP does not quote the response: readers of a service must not see it.
 var errNoHTTP = errors.New("no valid HTTP response")
@@ -62,7 +63,7 @@ func exchangeHTTP(e endpoint, c *connection, b *buffer) (r Result, reuse bool, e
 	s := e.settings.Value()
 	b.request = append(append(b.request[:0], s.request.head...), s.request.host...)
 	if s.request.host == "" {
-		b.request = e.appendAddress(b.request)
+		b.request = e.withoutZone().appendAddress(b.request)
 	}
 	b.request = append(b.request, "\r\n\r\n"...)
 	if _, err := c.Write(b.request); err != nil {
@@ -74,7 +75,15 @@ func exchangeHTTP(e endpoint, c *connection, b *buffer) (r Result, reuse bool, e
 			return Result{}, false, err
 		}
 	}
-	return httpResult(h.code, cmp.Or(s.ExpectedCode, http.StatusOK)), h.skipBody(b.Reader) && s.TLS, nil
+	b.limited.N += maxBody
+	r = httpResult(h.code, cmp.Or(s.ExpectedCode, http.StatusOK))
+	if reuse, err = h.skipBody(b.Reader); err != nil && r.Class == Passed && b.limited.N > 0 {
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			return Result{}, false, err
+		}
+		r = Result{Class: Degraded, Text: "the body of the response is incomplete"}
+	}
+	return r, reuse && s.TLS, nil
 }
 
 // httpHead is the status of a response and the framing of its body.
@@ -127,24 +136,26 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 	return line, err
 }
 
-// skipBody reads up to maxBody bytes, because servers log an error for a reset during a response.
-// It reports whether another request can follow.
-func (h httpHead) skipBody(r *bufio.Reader) bool {
+// skipBody reads up to maxBody bytes, and reports whether another request can follow. The error is
+// that of a body that breaks off before.
+func (h httpHead) skipBody(r *bufio.Reader) (reuse bool, err error) {
 	switch {
 	case h.code == http.StatusNoContent, h.code == http.StatusNotModified:
-		return !h.close
+		return !h.close, nil
 	case h.chunked:
 		if _, err := io.CopyN(io.Discard, httputil.NewChunkedReader(r), maxBody); !errors.Is(err, io.EOF) {
-			return false
+			return false, err
 		}
 		trailer, err := readLine(r)
-		return err == nil && len(trailer) == 0 && !h.close
-	case h.length < 0, h.length > maxBody:
-		_, _ = r.Discard(maxBody)
-		return false
+		return err == nil && len(trailer) == 0 && !h.close, err
+	case h.length < 0: // the body ends with the connection
+		if _, err := r.Discard(maxBody); !errors.Is(err, io.EOF) {
+			return false, err
+		}
+		return false, nil
 	}
-	_, err := r.Discard(h.length)
-	return err == nil && !h.close
+	_, err = r.Discard(min(h.length, maxBody))
+	return err == nil && h.length <= maxBody && !h.close, err
 }
 
 func httpResult(code, want int) Result {

@@ -32,7 +32,20 @@ type Result struct {
 	Class Class
 	Text  string // why; empty after a passed probe
 	Node  string
+
+	// Peers do not send these.
+	denied  denial // of a misconfigured probe
+	warning string // of a passed probe: the check can harm the target
 }
+
+// denial is a definite answer that something does not exist. It shows wrong settings if the thing
+// has never existed, and a failure otherwise.
+type denial uint8
+
+const (
+	deniedName    denial = iota + 1 // by DNS
+	deniedService                   // by a gRPC server
+)
 
 // health is the verdict that is stored.
 type health uint8

@@ -1,8 +1,11 @@
 package checks
 
 import (
+	"bufio"
+	"bytes"
 	"context"
 	"database/sql/driver"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +15,19 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
+const (
+	mysqlPort    = 3306
+	mysqlWarning = "MySQL blocks hosts that connect without a login: use the check type MYSQL for a MySQL server"
+)
+
+// Of the MySQL client/server protocol.
+const (
+	mysqlHeader   = 4 // bytes before a packet: its length in three, then its number
+	mysqlProtocol = 10
+	mysqlError    = 0xff
+	mysqlTLS      = 0x0800 // CLIENT_SSL
+)
+
 // refusedLogins has the errors with which a working MySQL or MariaDB server refuses this client
 // (manuals: server error message reference).
 //
@@ -19,7 +35,8 @@ import (
 var refusedLogins = map[uint16]string{
 	1044: "access denied", 1045: "access denied", 1698: "access denied",
 	1049: "unknown database",
-	1129: "this node is blocked", 1130: "this node may not connect",
+	1129: "this node is blocked; run FLUSH HOSTS, or TRUNCATE performance_schema.host_cache",
+	1130: "this node may not connect",
 	1226: "the account has reached a limit",
 	1251: "unknown authentication method", 1524: "unknown authentication method",
 	1820: "the password has expired", 1862: "the password has expired",
@@ -27,48 +44,97 @@ var refusedLogins = map[uint16]string{
 	3159: "the server requires TLS",
 }
 
-// mysql logs in, runs the command and logs out: a server blocks hosts that only connect.
+// isMySQLGreeting reports whether the first five bytes from a server are those of MySQL.
+func isMySQLGreeting(head []byte) bool {
+	return head[0] > 0 && head[1]|head[2]|head[3] == 0 && (head[mysqlHeader] == mysqlProtocol || head[mysqlHeader] == mysqlError)
+}
+
+// peekedConn is a connection whose first bytes are in a buffer.
+type peekedConn struct {
+	net.Conn
+	r *bufio.Reader
+}
+
+func (c peekedConn) Read(b []byte) (int, error) { return c.r.Read(b) }
+
+// lacksTLS reports whether the greeting of a server offers no TLS. It leaves errors to the driver.
+func lacksTLS(r *bufio.Reader) bool {
+	head, err := r.Peek(mysqlHeader + 1)
+	if err != nil || !isMySQLGreeting(head) || head[mysqlHeader] != mysqlProtocol {
+		return false
+	}
+	packet, _ := r.Peek(mysqlHeader + int(head[0]))
+	const flags = 13 // after the version: the id of the connection, a salt and a filler
+	_, rest, _ := bytes.Cut(packet[mysqlHeader:], []byte{0})
+	return len(rest) >= flags+2 && binary.LittleEndian.Uint16(rest[flags:])&mysqlTLS == 0
+}
+
+// mysql logs in, runs the command and logs out: a server blocks hosts that break off handshakes.
 func (p *prober) mysql(a attempt) Result {
 	ctx, cancel := context.WithDeadline(p.ctx, a.deadline)
 	defer cancel()
+	plain, err := p.dial(ctx, a.endpoint)
+	if err != nil {
+		return failure(err, false)
+	}
+	defer p.watch(plain).close()
+	_ = plain.SetDeadline(a.deadline) // a closed connection fails in the handshake
+	peeked := peekedConn{plain, bufio.NewReader(plain)}
 	cfg, checker := mysql.NewConfig(), a.settings.Value()
 	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.Logger = checker.User, checker.Password, "tcp", a.address(), &mysql.NopLogger{}
 	cfg.TLS = a.tlsConfig()
-	connected := false
-	cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
-		conn, err := p.dial(ctx, a.endpoint)
-		connected = err == nil
-		return conn, err
+	cfg.DialFunc = func(context.Context, string, string) (net.Conn, error) { return peeked, nil }
+	noTLS := checker.TLS && lacksTLS(peeked.r)
+	if noTLS { // a refused login completes the handshake, and sends no credentials in the clear
+		cfg.User, cfg.Passwd, cfg.TLS = "rollcall-needs-tls", "", nil
 	}
 	connector, err := mysql.NewConnector(cfg)
 	if err != nil {
 		return failure(&badSettings{err}, false)
 	}
 	conn, err := connector.Connect(ctx)
-	if err != nil {
-		return mysqlFailure(err, connected)
+	if err == nil {
+		defer func() { _ = conn.Close() }()
 	}
-	defer func() { _ = conn.Close() }()
-	if strings.TrimSpace(checker.Command) == "" {
+	switch {
+	case noTLS:
+		return mysqlFailure(mysql.ErrNoTLS)
+	case err != nil:
+		return mysqlFailure(err)
+	case strings.TrimSpace(checker.Command) == "":
 		return Result{Class: Passed}
 	}
-	rows, err := conn.(driver.QueryerContext).QueryContext(ctx, checker.Command, nil)
+	return runMySQL(ctx, conn.(driver.QueryerContext), checker.Command)
+}
+
+// runMySQL runs a command and reads all its rows: an error can follow any of them.
+func runMySQL(ctx context.Context, conn driver.QueryerContext, command string) Result {
+	rows, err := conn.QueryContext(ctx, command, nil)
 	if err != nil {
-		return mysqlFailure(err, true)
+		return mysqlFailure(err)
 	}
-	defer func() { _ = rows.Close() }()
-	row := make([]driver.Value, len(rows.Columns()))
-	if err := rows.Next(row); err != nil && !errors.Is(err, io.EOF) {
-		return mysqlFailure(err, true)
+	r, row := Result{Class: Passed}, make([]driver.Value, len(rows.Columns()))
+	for err = rows.Next(row); err == nil; err = rows.Next(row) {
+		if showsReadOnly(row) {
+			r = Result{Class: Failed, Text: "read_only is ON"}
+		}
 	}
-	if len(row) == 2 && fmt.Sprintf("%s %s", row[0], row[1]) == "read_only ON" {
-		return Result{Class: Failed, Text: "read_only is ON"}
+	if closed := rows.Close(); errors.Is(err, io.EOF) { // Close reads the further results of a procedure
+		err = closed
 	}
-	return Result{Class: Passed}
+	if err != nil {
+		return mysqlFailure(err)
+	}
+	return r
+}
+
+// showsReadOnly reports whether a row of SHOW VARIABLES has the variable read_only with the value ON.
+func showsReadOnly(row []driver.Value) bool {
+	return len(row) == 2 && strings.EqualFold(fmt.Sprintf("%s %s", row[0], row[1]), "read_only ON")
 }
 
 // mysqlFailure returns the result for an error. It omits the server's message, which can contain data.
-func mysqlFailure(err error, connected bool) Result {
+func mysqlFailure(err error) Result {
 	if errors.Is(err, mysql.ErrUnknownPlugin) || errors.Is(err, mysql.ErrCleartextPassword) || errors.Is(err, mysql.ErrOldPassword) {
 		return Result{Class: Misconfigured, Text: "the authentication method of the account is not supported"}
 	}
@@ -77,7 +143,7 @@ func mysqlFailure(err error, connected bool) Result {
 	}
 	answer, ok := errors.AsType[*mysql.MySQLError](err)
 	if !ok {
-		return failure(err, connected)
+		return failure(err, true)
 	}
 	text := fmt.Sprint("MySQL error ", answer.Number)
 	if why, ok := refusedLogins[answer.Number]; ok {

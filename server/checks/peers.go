@@ -108,7 +108,7 @@ func (c *Checker) Probe(ctx context.Context, instances []Instance) []Result {
 			results[n].Text = "this node does not know the instance"
 			continue
 		}
-		e := endpoint{i.IP, checkedPort(instance, cluster), settingsOf(cluster.Checker)}
+		e := endpoint{hostOf(i.IP), checkedPort(instance, cluster), settingsOf(cluster.Checker)}
 		probes.Go(func() { results[n] = c.probe(ctx, e, false) })
 	}
 	probes.Wait()

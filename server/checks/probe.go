@@ -9,15 +9,17 @@ import (
 	"syscall"
 	"time"
 
+	"rollcall/internal/neterr"
 	"rollcall/naming"
 )
 
 // prober makes single probes. Safe for concurrent use.
 type prober struct {
-	permit  func(netip.AddrPort, string) error // see guard
-	maxIdle int                                // connections and spare sockets
-	ctx     context.Context                    // ends with close
-	cancel  context.CancelFunc
+	permit   func(netip.AddrPort, string) error // see guard
+	maxIdle  int                                // connections and spare sockets
+	ctx      context.Context                    // ends with close
+	cancel   context.CancelFunc
+	resolver *net.Resolver // nil: that of the system
 
 	mu    sync.Mutex
 	idle  map[endpoint]*connection // TLS and gRPC connections, which are expensive; nil after close
@@ -81,7 +83,11 @@ func (p *prober) tcp(a attempt) Result {
 	if err != nil {
 		return failure(err, false)
 	}
+	greeted := hangUp(c.stream, a.deadline)
 	p.release(c)
+	if greeted || a.port == mysqlPort {
+		return Result{Class: Passed, warning: mysqlWarning}
+	}
 	return Result{Class: Passed}
 }
 
@@ -96,20 +102,15 @@ func failure(err error, reached bool) Result {
 		timeout = timeout || n.Timeout()
 	}
 	_, settings := errors.AsType[*badSettings](err)
-	_, dns := errors.AsType[*net.DNSError](err)
+	lookup, dns := errors.AsType[*net.DNSError](err)
 	_, after := errors.AsType[*reachedError](err)
-	is := func(all ...error) bool {
-		for _, e := range all {
-			if errors.Is(err, e) {
-				return true
-			}
-		}
-		return false
-	}
+	is := func(names ...syscall.Errno) bool { return neterr.Is(err, names...) }
 	switch {
+	case dns && lookup.IsNotFound:
+		r.Class, r.Text, r.denied = Misconfigured, "the name "+lookup.Name+" does not exist", deniedName
 	case settings, dns:
 		r.Class = Misconfigured
-	case is(syscall.EMFILE, syscall.ENFILE, syscall.EADDRNOTAVAIL, syscall.ENOBUFS, syscall.ENOMEM, context.Canceled):
+	case is(syscall.EMFILE, syscall.ENFILE, syscall.EADDRNOTAVAIL, syscall.ENOBUFS, syscall.ENOMEM), errors.Is(err, context.Canceled):
 		r.Class = Inconclusive
 	case is(syscall.ENETUNREACH, syscall.ENETDOWN, syscall.EAFNOSUPPORT, syscall.EACCES, syscall.EPERM):
 		r.Class = NoRoute

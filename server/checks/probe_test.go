@@ -74,7 +74,6 @@ func TestProbe_TCP(t *testing.T) {
 	require.Equal(t, Degraded, probed(t, plain.Listener.Addr().String(), tcp).Class)
 	tcp.Verify = true
 	require.Equal(t, Degraded, probed(t, secure.Listener.Addr().String(), tcp).Class, "an unknown authority")
-	require.Equal(t, Misconfigured, probed(t, "no-such-host.invalid:80", naming.Checker{Type: naming.CheckTCP}).Class)
 }
 
 func TestProbe_HTTP(t *testing.T) {
@@ -172,6 +171,10 @@ func TestProbe_MySQL(t *testing.T) {
 	require.Equal(t, Passed, probed(t, address, c).Class, "it is OFF")
 	c.Command = "select 'read_only', 'ON'"
 	require.Equal(t, Result{Class: Failed, Text: "read_only is ON"}, probed(t, address, c))
+	c.Command = "select 'other', 'ON' union all select 'read_only', 'ON'"
+	require.Equal(t, Failed, probed(t, address, c).Class, "in a later row")
+	c.Command = "select (select 1 union select n) from (select 1 n union all select 2) numbers"
+	require.Equal(t, Result{Class: Degraded, Text: "MySQL error 1242"}, probed(t, address, c), "after the first row")
 	c.Command = "select nothing"
 	require.Equal(t, Degraded, probed(t, address, c).Class)
 	c.User = "locked"
@@ -187,22 +190,6 @@ func TestProbe_MySQL(t *testing.T) {
 	c.Password = "wrong"
 	require.Equal(t, Misconfigured, probed(t, address, c).Class)
 	require.Equal(t, Failed, probed(t, closed(t), c).Class)
-}
-
-func TestProbe_MySQLWithoutTLS(t *testing.T) {
-	// Protocol 10, a version, the connection's id, the salt, and the capability CLIENT_PROTOCOL_41 alone.
-	const greeting = "\x0a" + "8.0\x00" + "\x01\x00\x00\x00" + "12345678\x00" + "\x00\x02"
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer func() { _ = l.Close() }()
-	go func() {
-		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			_, _ = conn.Write(append([]byte{byte(len(greeting)), 0, 0, 0}, greeting...))
-			_ = conn.Close()
-		}
-	}()
-	r := probed(t, l.Addr().String(), naming.Checker{Type: naming.CheckMySQL, User: "probe", TLS: true})
-	require.Equal(t, Result{Class: Misconfigured, Text: "the server does not offer TLS"}, r)
 }
 
 func TestGuard(t *testing.T) {

@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -66,6 +67,8 @@ func (c *Checker) judgeLocked(r *round) outcome {
 		return outcome{next: r.rules.interval}
 	}
 	switch class := r.own.Class; {
+	case t.lost(r.own.denied, r.rules):
+		r.own.Class = Failed
 	case class == NoAnswer && r.last == Passed:
 		c.alarmLocked(t, r.began)
 	case class != NoAnswer && class.counts() && r.plan.own:
@@ -77,10 +80,16 @@ func (c *Checker) judgeLocked(r *round) outcome {
 		c.log.Warn("a health check does not count as usual", "why", events[out.event].why, "event", "check-"+events[out.event].state,
 			"service", r.use.service.Value().String(), "instance", r.use.instance.Key().Address(), "result", r.own.Text, "helper", t.judge.helper)
 	}
-	t.known = t.known || r.own.Class == Passed
+	if r.own.warning != "" && !t.warned && c.notices.Allow() {
+		t.warned = true
+		c.log.Warn("a health check can harm its target", "why", r.own.warning, "event", "check-harmful",
+			"service", r.use.service.Value().String(), "instance", r.use.instance.Key().Address())
+	}
+	t.served = t.served || r.own.Class == Passed
+	t.known = t.known || t.served
 	t.event, t.class, t.tookMs, t.at = out.event, r.own.Class, int32(now.sub(r.began).Milliseconds()), now
 	if r.plan.own {
-		t.reason = unique.Make(r.own.Text)
+		t.reason = unique.Make(cmp.Or(r.own.Text, r.own.warning))
 	}
 	return out
 }

@@ -2,10 +2,13 @@ package checks
 
 import (
 	"cmp"
+	"net/netip"
 	"strconv"
 	"strings"
 	"time"
 	"unique"
+
+	"golang.org/x/net/idna"
 
 	"rollcall/naming"
 )
@@ -36,6 +39,31 @@ type endpoint struct {
 	ip       string
 	port     uint16
 	settings unique.Handle[settings]
+}
+
+// hostOf returns the host of an instance as dialers take it: an IP address without brackets, or a
+// name in ASCII.
+func hostOf(ip string) string {
+	if strings.HasPrefix(ip, "[") && strings.HasSuffix(ip, "]") {
+		ip = ip[1 : len(ip)-1]
+	}
+	if address, err := netip.ParseAddr(ip); err == nil {
+		if address.Is4In6() {
+			return address.Unmap().String()
+		}
+		return ip
+	}
+	if name, err := idna.Lookup.ToASCII(ip); err == nil {
+		return name
+	}
+	return ip // such as a name with an underscore, which resolvers accept
+}
+
+// withoutZone returns the endpoint as its target knows it: the zone of an IPv6 address names an
+// interface of this node.
+func (e endpoint) withoutZone() endpoint {
+	e.ip, _, _ = strings.Cut(e.ip, "%")
+	return e
 }
 
 func (e endpoint) address() string { return string(e.appendAddress(nil)) }

@@ -40,7 +40,7 @@ type linuxSocket struct {
 	deadline time.Time
 }
 
-// newSocket returns a socket that Close resets, or nil after an error.
+// newSocket returns a socket, or nil after an error.
 func newSocket(ipv4 bool) socket {
 	s := &linuxSocket{family: unix.AF_INET6}
 	if ipv4 {
@@ -52,9 +52,8 @@ func newSocket(ipv4 bool) socket {
 	}
 	s.File, s.step, s.move = os.NewFile(uintptr(fd), "socket"), s.advance, s.transfer
 	s.raw, err = s.SyscallConn()
-	lingerErr := unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
 	noDelayErr := unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
-	if cmp.Or(err, lingerErr, noDelayErr) != nil {
+	if cmp.Or(err, noDelayErr) != nil {
 		_ = s.Close()
 		return nil
 	}
@@ -91,7 +90,24 @@ func (s *linuxSocket) deferAck(on bool) (err error) {
 	return cmp.Or(closed, err)
 }
 
+// CloseWrite ends the sending side.
+func (s *linuxSocket) CloseWrite() (err error) {
+	closed := s.raw.Control(func(fd uintptr) { err = unix.Shutdown(int(fd), unix.SHUT_WR) })
+	return cmp.Or(closed, err)
+}
+
 func (s *linuxSocket) disconnect() error {
+	ended := false
+	err := s.raw.Control(func(fd uintptr) {
+		state, err := unix.GetsockoptByte(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO) // its first field
+		ended = err == nil && state == unix.BPF_TCP_CLOSE
+	})
+	if !ended { // the kernel would reset the connection
+		return cmp.Or(err, error(unix.EISCONN))
+	}
+	if err := s.SetDeadline(time.Time{}); err != nil {
+		return err
+	}
 	binary.NativeEndian.PutUint16(s.address[0:], unix.AF_UNSPEC)
 	return s.call()
 }

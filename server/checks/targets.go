@@ -44,6 +44,8 @@ type target struct {
 	position int32 // in its queue, starting at 1; 0 while it is being probed
 	urgent   bool  // selects the queue
 	known    bool  // it has passed a probe
+	served   bool  // it has passed a probe with these settings since this node took it over
+	warned   bool  // the warning of a result is logged
 	reserved bool  // it waits for its slot; see host.free
 	again    bool  // another probe follows the running one at once
 }
@@ -96,6 +98,11 @@ func (x index) siblings(t *target) iter.Seq[*target] {
 		x.DescendLessOrEqual(t, step)
 		x.AscendGreaterOrEqual(t, step)
 	}
+}
+
+// lost reports whether a denial is of something that the target had before.
+func (t *target) lost(d denial, r rules) bool {
+	return d == deniedName && (t.judge.reached || r.strict) || d == deniedService && (t.served || r.strict)
 }
 
 // summarize tells the judge the verdicts of all uses.
@@ -164,7 +171,7 @@ func (c *Checker) assign(s *naming.Service) {
 		if _, ok := clusters[i.Cluster]; !ok {
 			clusters[i.Cluster] = settingsOf(cluster.Checker)
 		}
-		t, e := old[k].target, endpoint{i.IP, checkedPort(i, cluster), clusters[i.Cluster]}
+		t, e := old[k].target, endpoint{hostOf(i.IP), checkedPort(i, cluster), clusters[i.Cluster]}
 		if t == nil || t.endpoint() != e {
 			t = c.targets.at(e)
 		}

@@ -1,0 +1,217 @@
+package checks
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/net/dns/dnsmessage"
+
+	"rollcall/naming"
+)
+
+// serving handles each connection to a loopback port, and returns the address.
+func serving(t *testing.T, handle func(*net.TCPConn)) string {
+	t.Helper()
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = l.Close() })
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			handle(conn.(*net.TCPConn))
+			_ = conn.Close()
+		}
+	}()
+	return l.Addr().String()
+}
+
+func skipRequest(c net.Conn) {
+	for lines := bufio.NewScanner(c); lines.Scan(); {
+		if lines.Text() == "" {
+			return
+		}
+	}
+}
+
+func TestProbe_ClosesInOrder(t *testing.T) {
+	for name, c := range map[string]struct{ kind, sends string }{
+		"silent":    {naming.CheckTCP, ""},
+		"banner":    {naming.CheckTCP, "220 ready\r\n"},
+		"response":  {naming.CheckHTTP, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"},
+		"long body": {naming.CheckHTTP, "HTTP/1.1 200 OK\r\nContent-Length: 300000\r\n\r\n" + strings.Repeat("x", 300_000)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ends := make(chan error, 3)
+			address := serving(t, func(conn *net.TCPConn) {
+				_, err := io.WriteString(conn, c.sends)
+				if err == nil {
+					_, err = io.Copy(io.Discard, conn)
+				}
+				ends <- err
+			})
+			require.Equal(t, Result{Class: Passed}, probed(t, address, naming.Checker{Type: c.kind}))
+			for range cap(ends) {
+				require.NoError(t, <-ends)
+			}
+		})
+	}
+}
+
+func TestProbe_HTTPBodyThatBreaksOffDoesNotPass(t *testing.T) {
+	for response, reset := range map[string]bool{
+		"Content-Length: 10\r\n\r\nok":                                 false,
+		"Content-Length: 9000\r\n\r\n" + strings.Repeat("x", 8000):     false,
+		"Transfer-Encoding: chunked\r\n\r\n2\r\nok\r\n":                false,
+		"Transfer-Encoding: chunked\r\n\r\nhidden-word is no size\r\n": false,
+		"\r\nok": true,
+	} {
+		address := serving(t, func(c *net.TCPConn) {
+			skipRequest(c)
+			_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\n"+response)
+			if reset {
+				_ = c.SetLinger(0)
+			}
+		})
+		r := probed(t, address, naming.Checker{Type: naming.CheckHTTP})
+		require.Equal(t, Degraded, r.Class, naming.Clip(response))
+		require.NotContains(t, r.Text, "hidden-word")
+	}
+}
+
+// fakeResolver knows the name known.test, fails for broken.test, and denies all others.
+func fakeResolver(t *testing.T) *net.Resolver {
+	t.Helper()
+	server, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = server.Close() })
+	go func() {
+		b := make([]byte, 1500)
+		for n, from, err := server.ReadFrom(b); err == nil; n, from, err = server.ReadFrom(b) {
+			var m dnsmessage.Message
+			if m.Unpack(b[:n]) != nil {
+				continue
+			}
+			m.Response, m.RecursionAvailable = true, true
+			switch q := m.Questions[0]; {
+			case q.Name.String() == "broken.test.":
+				m.RCode = dnsmessage.RCodeServerFailure
+			case q.Name.String() != "known.test." && q.Name.String() != "xn--bcher-kva.test.":
+				m.RCode = dnsmessage.RCodeNameError
+			case q.Type == dnsmessage.TypeA:
+				m.Answers = []dnsmessage.Resource{{
+					Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}, Body: &dnsmessage.AResource{A: [4]byte{127, 0, 0, 1}},
+				}}
+			}
+			answer, _ := m.Pack()
+			_, _ = server.WriteTo(answer, from)
+		}
+	}()
+	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "udp", server.LocalAddr().String())
+	}}
+}
+
+func TestProbe_Hosts(t *testing.T) {
+	p := newProber(anywhere, 1)
+	defer p.close()
+	p.resolver = fakeResolver(t)
+	port := netip.MustParseAddrPort(serving(t, func(*net.TCPConn) {})).Port()
+	probe := func(ip string) Result {
+		return p.probe(endpoint{hostOf(ip), port, settingsOf(naming.Checker{Type: naming.CheckTCP, Timeout: time.Minute})}, true)
+	}
+	for _, ip := range []string{"127.0.0.1", "[127.0.0.1]", "::ffff:127.0.0.1", "[::FFFF:7f00:1]", "known.test", "KNOWN.test.", "bücher.test"} {
+		require.Equal(t, Result{Class: Passed}, probe(ip), ip)
+	}
+	require.Equal(t, Result{Class: Misconfigured, Text: "the name gone.test does not exist", denied: deniedName}, probe("gone.test"))
+	broken := probe("broken.test")
+	require.Equal(t, Misconfigured, broken.Class)
+	require.Zero(t, broken.denied)
+}
+
+// answering is a prober with one result for all targets.
+type answering struct {
+	*fixture
+	result Result
+}
+
+func (a *answering) probe(endpoint, bool) (r Result) {
+	a.locked(func() { r = a.result })
+	return r
+}
+
+// answerWith makes all probes of this node return a result, and returns the function that changes it.
+func (f *fixture) answerWith(first Result) func(Result) {
+	a := &answering{f, first}
+	f.checker.prober = a
+	return func(r Result) { f.locked(func() { a.result = r }) }
+}
+
+func TestChecker_DenialCountsIfTheTargetExisted(t *testing.T) {
+	for _, d := range []denial{deniedName, deniedService, 0} {
+		withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+			denied := Result{Class: Misconfigured, denied: d}
+			answer := f.answerWith(denied)
+			i := f.register(instanceAt("db", "db.test", 80))
+			f.set(f.peer, Misconfigured, i)
+			time.Sleep(time.Minute)
+			require.Empty(t, f.unhealthy(i), "it has never existed")
+			answer(Result{Class: Passed})
+			time.Sleep(time.Minute)
+			answer(denied)
+			time.Sleep(5 * time.Second)
+			require.Equal(t, d != 0, len(f.unhealthy(i)) == 1, d)
+		})
+	}
+}
+
+func TestChecker_ProbesAnAddressInBrackets(t *testing.T) {
+	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+		i := f.register(instanceAt("db", "[::1]", 80))
+		f.locked(func() { f.own["[::1]:80"] = Failed })
+		time.Sleep(10 * time.Second)
+		require.Len(t, f.unhealthy(i), 1)
+	})
+}
+
+func TestChecker_ShowsAndLogsAWarningOnce(t *testing.T) {
+	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
+		f.answerWith(Result{Class: Passed, warning: mysqlWarning})
+		i := f.hosts(1)[0]
+		time.Sleep(time.Minute)
+		require.Equal(t, mysqlWarning, f.checker.States(i.Service)[0].Reason)
+		f.locked(func() { require.Equal(t, 1, strings.Count(strings.Join(f.log, ""), "check-harmful")) })
+	})
+}
+
+// greetWithoutTLS sends protocol 10, a version, the connection's id, the salt, and the capability
+// CLIENT_PROTOCOL_41 alone.
+func greetWithoutTLS(c net.Conn) {
+	const greeting = "\x0a" + "8.0\x00" + "\x01\x00\x00\x00" + "12345678\x00" + "\x00\x02"
+	_, _ = c.Write(append([]byte{byte(len(greeting)), 0, 0, 0}, greeting...))
+}
+
+func TestProbe_TCPWarnsOfMySQL(t *testing.T) {
+	address, probe := serving(t, func(c *net.TCPConn) { greetWithoutTLS(c) }), probing(t)
+	require.Eventually(t, func() bool { // on a busy machine the greeting can be late
+		return probe(address, naming.Checker{Type: naming.CheckTCP}, time.Minute) == Result{Class: Passed, warning: mysqlWarning}
+	}, time.Minute, time.Millisecond)
+}
+
+func TestProbe_MySQLWithoutTLSCompletesTheHandshake(t *testing.T) {
+	logins := make(chan string, 1)
+	address := serving(t, func(c *net.TCPConn) {
+		greetWithoutTLS(c)
+		login := make([]byte, 1024)
+		n, _ := c.Read(login)
+		logins <- string(login[:n])
+	})
+	r := probing(t)(address, naming.Checker{Type: naming.CheckMySQL, User: "anna", Password: "word", TLS: true}, time.Minute)
+	require.Equal(t, Result{Class: Misconfigured, Text: "the server does not offer TLS"}, r)
+	require.Contains(t, <-logins, "rollcall-needs-tls\x00\x00", "another user, and no password")
+}
