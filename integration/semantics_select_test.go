@@ -127,7 +127,7 @@ func TestS3_ProtectionThreshold(t *testing.T) {
 			}
 		})
 	}
-	t.Run("a record comes by a cluster update", func(t *testing.T) {
+	t.Run("a cluster update sets no threshold", func(t *testing.T) {
 		t.Parallel()
 		s := newService(t)
 		register(t, n, s.at("10.0.0.1", 1).With(Params{"healthy": "false"}))
@@ -135,6 +135,8 @@ func TestS3_ProtectionThreshold(t *testing.T) {
 		requireOK(t, n.Do(t, http.MethodPut, v1Cluster, s.Params().With(Params{
 			"clusterName": "DEFAULT", "checkPort": "80", "useInstancePort4Check": "true", "healthChecker": `{"type":"TCP"}`,
 		})))
+		require.False(t, onlyHost(t, list(t, n, s.Params())).Healthy)
+		requireOK(t, n.Do(t, http.MethodPut, v1Service, s.Params().With(Params{"protectThreshold": "0"})))
 		info := list(t, n, s.Params())
 		require.True(t, info.Protected)
 		require.True(t, onlyHost(t, info).Healthy)

@@ -18,6 +18,7 @@
 //     Nacos 2.3 and later accept both, and 10.0.0.999 then appears in every client's list.
 //   - Heartbeat times below [MinBeatTime] count as that minimum: users wrote seconds instead of
 //     milliseconds, and lost their instances at once.
+//   - Settings of a cluster, or metadata of a service, do not turn protection on.
 //   - The metadata key [MetaProtection] with the value "off" disables protection (the
 //     threshold) for a service. A negative threshold cannot do that, because it counts as 0, as
 //     in Nacos.

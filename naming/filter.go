@@ -46,15 +46,6 @@ func (f Filter) View(s *Service) *ServiceInfo {
 	return info
 }
 
-// protects reports whether protection is active (semantics S3). It requires settings and at least
-// one host.
-func (s *Service) protects(healthy, all int) bool {
-	if s.Settings == nil || all == 0 || s.Settings.Metadata[MetaProtection] == "off" {
-		return false
-	}
-	return float64(healthy)/float64(all) <= max(s.Settings.ProtectThreshold, 0)
-}
-
 // clusterSet returns a function that reports whether a comma separated list contains a cluster. A
 // blank list contains every cluster.
 func clusterSet(list string) func(string) bool {

@@ -32,6 +32,9 @@ type Settings struct {
 	ProtectThreshold float64           `json:"protectThreshold"`
 	Metadata         map[string]string `json:"metadata"`
 	Selector         Selector          `json:"selector"`
+	// NoThreshold turns protection off: the settings were created for another purpose, such as a
+	// health check, and no operator has set a threshold since.
+	NoThreshold bool `json:"-"`
 }
 
 // Selector filters instances by labels of a CMDB. Rollcall has no CMDB, so every selector matches
@@ -69,7 +72,7 @@ const (
 	CheckMySQL = "MYSQL"
 )
 
-// HiddenPassword is shown in place of a checker's password. In an update it keeps the stored one.
+// HiddenPassword is shown in place of a checker's credentials. In an update it keeps the stored one.
 const HiddenPassword = "******"
 
 // Checker configures the health checks for the persistent instances of a cluster. Nacos lacks the

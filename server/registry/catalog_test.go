@@ -49,7 +49,7 @@ func TestUpdateCluster(t *testing.T) {
 	require.NoError(t, f.UpdateCluster(t.Context(), service("a"), "c_1", c))
 	s, _ = f.Service(service("a"))
 	require.Equal(t, map[string]*naming.Cluster{"c_1": &c}, s.Clusters)
-	require.Equal(t, &naming.Settings{Kind: naming.KindPersistent, Selector: naming.Selector{Type: "none"}}, s.Settings, "protection holds from now on")
+	require.Equal(t, &naming.Settings{Kind: naming.KindPersistent, NoThreshold: true, Selector: naming.Selector{Type: "none"}}, s.Settings)
 
 	require.NoError(t, f.DeregisterAddress(t.Context(), service("a"), false, naming.InstanceKey{IP: "10.0.0.1", Port: 80}))
 	require.NoError(t, f.DeleteService(t.Context(), service("a")))

@@ -92,8 +92,8 @@ func (r *Registry) UpdateService(ctx context.Context, svc naming.ServiceKey, c n
 	return r.set(ctx, settingsKey(svc), nil, c)
 }
 
-// ensureSettings creates the settings of an existing service if it has none. Its protection
-// threshold applies from then on.
+// ensureSettings creates the settings of an existing service if it has none. They have no
+// protection threshold.
 func (r *Registry) ensureSettings(ctx context.Context, svc naming.ServiceKey) error {
 	if err := r.AwaitConsistent(ctx); err != nil {
 		return err
@@ -105,7 +105,7 @@ func (r *Registry) ensureSettings(ctx context.Context, svc naming.ServiceKey) er
 	if st.Settings != nil {
 		return nil
 	}
-	err := r.createSettings(ctx, svc, naming.Settings{Kind: kind, Selector: naming.Selector{Type: "none"}})
+	err := r.createSettings(ctx, svc, naming.Settings{Kind: kind, NoThreshold: true, Selector: naming.Selector{Type: "none"}})
 	if errors.Is(err, consistency.ErrConflict) {
 		return nil
 	}
