@@ -1,18 +1,25 @@
 package httpapi
 
 import (
+	"encoding/json"
 	"fmt"
+	"maps"
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/agnivade/levenshtein"
 
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
 
-// checkerJSON encodes a checker for operators (http.md 9.4), without its password. Of the settings that
+// checkerJSON encodes a checker for operators (http.md 9.4), without its credentials. Of the settings that
 // Nacos lacks, it has those that are set.
 func checkerJSON(c naming.Checker) raw {
+	c = c.Masked()
 	fields := []any{"type", c.Type}
 	add := func(name string, value any, set bool) {
 		if set {
@@ -23,9 +30,6 @@ func checkerJSON(c naming.Checker) raw {
 	case naming.CheckHTTP:
 		fields = append(fields, "path", c.Path, "headers", c.Headers, "expectedResponseCode", c.ExpectedCode)
 	case naming.CheckMySQL:
-		if c.Password != "" {
-			c.Password = naming.HiddenPassword
-		}
 		fields = append(fields, "user", c.User, "pwd", c.Password, "cmd", c.Command)
 	case naming.CheckGRPC:
 		fields = append(fields, "service", c.Service)
@@ -44,8 +48,9 @@ func checkerJSON(c naming.Checker) raw {
 // checkers are the types of checkers with their fields (http.md 2.5).
 const checkers = `{"TCP":{},"HTTP":{"path":"","headers":"","expectedResponseCode":200},"MYSQL":{"user":null,"pwd":null,"cmd":null},"NONE":{}}`
 
-// maxChecker is the maximum length of a checker's JSON in bytes.
-const maxChecker = 16 << 10
+// maxChecker is the maximum length of a checker's JSON in bytes. It has room for the longest texts
+// that the registry accepts, with every character escaped.
+const maxChecker = 256 << 10
 
 // checkerFields is the JSON of a checker in a request.
 type checkerFields struct {
@@ -72,6 +77,34 @@ type checkerFields struct {
 	RemoveAfter wire.Str  `json:"removeAfter"`
 }
 
+// unknownCheckerKey describes the first key of a JSON object that no checker has, or returns "". Keys of
+// other types are valid: the console of Nacos keeps them when the type changes.
+func unknownCheckerKey(object string) string {
+	var given map[string]json.RawMessage
+	if err := json.Unmarshal([]byte(object), &given); err != nil {
+		return err.Error()
+	}
+	var known []string
+	for f := range reflect.TypeFor[checkerFields]().Fields() {
+		known = append(known, f.Tag.Get("json"))
+	}
+	for _, key := range slices.Sorted(maps.Keys(given)) {
+		if slices.ContainsFunc(known, func(k string) bool { return strings.EqualFold(k, key) }) {
+			continue
+		}
+		why := "there is no key '" + clipText(key) + "'"
+		distance := func(k string) int {
+			return levenshtein.ComputeDistance(strings.ToLower(clipText(key)), strings.ToLower(k))
+		}
+		near := slices.MinFunc(known, func(a, b string) int { return distance(a) - distance(b) })
+		if distance(near) <= max(2, len(near)/3) {
+			return why + "; the nearest one is '" + near + "'"
+		}
+		return why + "; the keys are " + strings.Join(known[:len(known)-2], ", ") // the last two are not supported
+	}
+	return ""
+}
+
 // checker reads the healthChecker of a request. It refuses an unknown type: Nacos reads one as
 // NONE, so that a misspelt type turns all checks off.
 func (q *request) checker() (naming.Checker, error) {
@@ -91,6 +124,9 @@ func (q *request) checker() (naming.Checker, error) {
 	}
 	if given == nil {
 		return bad("it is null")
+	}
+	if why := unknownCheckerKey(raw); why != "" {
+		return bad(why)
 	}
 	c := naming.Checker{
 		Type: string(given.Type), TLS: given.TLS.Value, ServerName: string(given.ServerName), Verify: given.Verify.Value,

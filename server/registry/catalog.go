@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"strings"
 
 	"rollcall/consistency"
@@ -28,7 +29,7 @@ func (r *Registry) Search(q naming.Search) []naming.ServiceKey {
 }
 
 // UpdateCluster changes the settings of one cluster of an existing service. Metadata that are
-// nil do not change, and neither does a password that is [naming.HiddenPassword].
+// nil do not change, and neither do credentials that are [naming.HiddenPassword].
 func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster) error {
 	if err := naming.CheckKey(svc); err != nil {
 		return err
@@ -42,14 +43,45 @@ func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, clu
 	if err := naming.CheckMetadata(c.Metadata, maxServiceMetadata); err != nil {
 		return err
 	}
+	if err := r.AwaitConsistent(ctx); err != nil {
+		return err
+	}
+	s, _ := r.router.Service(svc)
+	var err error
+	if c.Checker, err = c.Checker.Unmasked(s.ClusterOf(cluster).Checker); err != nil {
+		return err
+	}
+	if err := checkLengths(c.Checker); err != nil {
+		return err
+	}
 	if err := r.ensureSettings(ctx, svc); err != nil {
 		return err
 	}
-	if c.Checker.Password == naming.HiddenPassword {
-		s, _ := r.router.Service(svc)
-		c.Checker.Password = s.ClusterOf(cluster).Checker.Password
-	}
 	return r.set(ctx, consistency.RecordKey{Collection: consistency.CollectionClusters, Service: svc, Name: cluster}, nil, c)
+}
+
+// checkLengths bounds the texts of a checker, in bytes.
+func checkLengths(c naming.Checker) error {
+	for _, f := range []struct {
+		name, text string
+		max        int
+	}{
+		{"headers", c.Headers, 16 << 10},
+		{"path", c.Path, 8 << 10},
+		{"cmd", c.Command, 8 << 10},
+		{"user", c.User, 1 << 10},
+		{"pwd", c.Password, 1 << 10},
+		{"service", c.Service, 1 << 10},
+		{"serverName", c.ServerName, 1 << 10},
+	} {
+		if len(f.text) > f.max {
+			return &naming.InvalidError{
+				Fault: naming.FaultValue, Field: "healthChecker",
+				Text: fmt.Sprintf("Param 'healthChecker' is illegal, %s has %d bytes, the limit is %d; shorten it.", f.name, len(f.text), f.max),
+			}
+		}
+	}
+	return nil
 }
 
 // SetHealth sets the health of a persistent instance in a cluster without health checks. It

@@ -1,0 +1,99 @@
+package naming
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// secretName matches a part of the name of a header or parameter that holds a credential.
+const secretName = `auth|cookie|token|key|secret|pass|pwd|credential|session|sig|jwt|bearer`
+
+// Each pattern has two groups: the name of a credential, and its value.
+var (
+	secretHeader = regexp.MustCompile(`(?i)(?:^|\|)([^|:=]*(?:` + secretName + `)[^|:=]*)[:=]\s*([^|]+)`)
+	secretScheme = regexp.MustCompile(`(?i)(?:^|\|)([^|:]*):\s*((?:basic|bearer|digest)\s[^|]+|\*{6})`)
+	secretQuery  = regexp.MustCompile(`(?i)[?&;]([^?&;=|]*(?:` + secretName + `)[^?&;=|]*)=([^&|]+)`)
+	secretUser   = regexp.MustCompile(`(//)([^/?#|]+)@`)
+)
+
+// secretField is a field of a checker with the patterns of its credentials.
+type secretField struct {
+	name     string
+	text     *string
+	patterns []*regexp.Regexp
+}
+
+func (c *Checker) secretFields() [2]secretField {
+	return [...]secretField{
+		{"headers", &c.Headers, []*regexp.Regexp{secretHeader, secretScheme, secretQuery, secretUser}},
+		{"path", &c.Path, []*regexp.Regexp{secretQuery, secretUser}},
+	}
+}
+
+// Masked returns the checker with [HiddenPassword] in place of each credential: the password, headers
+// and query parameters with names such as Authorization, Cookie or token, and the user of a URL.
+func (c Checker) Masked() Checker {
+	if c.Password != "" {
+		c.Password = HiddenPassword
+	}
+	for _, f := range c.secretFields() {
+		*f.text = f.replace(func(string, string) string { return HiddenPassword })
+	}
+	return c
+}
+
+// Unmasked reverses [Checker.Masked]: it takes each hidden value from the stored checker, by its name.
+// The error is an [*InvalidError] if a hidden value in the headers or the path is not stored.
+func (c Checker) Unmasked(stored Checker) (Checker, error) {
+	if c.Password == HiddenPassword {
+		c.Password = stored.Password
+	}
+	for n, f := range c.secretFields() {
+		values, missing := make(map[string][]string), ""
+		stored.secretFields()[n].replace(func(name, value string) string {
+			values[name] = append(values[name], value)
+			return value
+		})
+		*f.text = f.replace(func(name, value string) string {
+			old := ""
+			if len(values[name]) > 0 {
+				old, values[name] = values[name][0], values[name][1:]
+			}
+			if strings.TrimSpace(value) != HiddenPassword {
+				return value
+			}
+			if old == "" {
+				missing = cmp.Or(name, "a header without a name")
+			}
+			return old
+		})
+		if missing != "" {
+			return Checker{}, &InvalidError{FaultValue, "healthChecker", "Param 'healthChecker' is illegal, " + f.name + " has " + HiddenPassword +
+				" for '" + Clip(missing) + "', but this cluster has no such value to keep; send the real value."}
+		}
+	}
+	return c, nil
+}
+
+// replace returns the text of the field with each credential replaced, from left to right. The names
+// are in lower case.
+func (f secretField) replace(with func(name, value string) string) string {
+	text := *f.text
+	matches := make([][][]int, len(f.patterns))
+	for n, p := range f.patterns {
+		matches[n] = p.FindAllStringSubmatchIndex(text, -1)
+	}
+	all := slices.Concat(matches...)
+	slices.SortStableFunc(all, func(a, b []int) int { return cmp.Compare(a[4], b[4]) })
+	var out strings.Builder
+	done := 0
+	for _, m := range all {
+		if from, to := m[4], m[5]; from >= done { // otherwise it is part of another one
+			out.WriteString(text[done:from] + with(strings.ToLower(strings.TrimSpace(text[m[2]:m[3]])), text[from:to]))
+			done = to
+		}
+	}
+	return out.String() + text[done:]
+}

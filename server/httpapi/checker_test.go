@@ -1,0 +1,51 @@
+package httpapi
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+
+	"rollcall/naming"
+)
+
+func TestCluster_RefusesBadCheckers(t *testing.T) {
+	n := start(t)
+	n.set(t, host("10.0.0.1"))
+	for checker, want := range map[string]string{
+		`{"type":"TCP","intervall":"5s"}`:                               "no key 'intervall'; the nearest one is 'interval'",
+		`{"type":"TCP","zzzzzzzzzzzz":1}`:                               "no key 'zzzzzzzzzzzz'; the keys are type, path",
+		`{"type":"MYSQL","password":"hidden-word"}`:                     "no key 'password'",
+		`{"type":"HTTP","headers":{"Cookie":"hidden-word"}}`:            "want a text",
+		`{"type":"HTTP","headers":"Cookie:******"}`:                     "send the real value",
+		`{"type":"GRPC","service":"` + strings.Repeat("x", 1025) + `"}`: "service has 1025 bytes, the limit is 1024",
+	} {
+		body := n.putChecker(t, http.StatusBadRequest, checker)
+		require.Contains(t, body, want)
+		require.NotContains(t, body, "hidden-word")
+	}
+	for _, checker := range []string{
+		`{"type":"TCP","path":"","headers":"","expectedResponseCode":200}`, // from the console of Nacos
+		`{"type":"HTTP","path":"` + strings.Repeat(`\u0061`, 8000) + `"}`,
+	} {
+		n.putChecker(t, http.StatusOK, checker)
+	}
+}
+
+func TestCluster_HidesAndKeepsCredentials(t *testing.T) {
+	n := start(t)
+	n.set(t, host("10.0.0.1"))
+	n.putChecker(t, http.StatusOK, `{"type":"HTTP","path":"/?token=hidden-word","headers":"Authorization:Bearer hidden-word|X-Env:dev"}`)
+	for _, path := range []string{"v1/ns/service", "v2/ns/service", "v3/admin/ns/service", "v1/ns/catalog/service"} {
+		body := n.do(t, "GET /nacos/"+path+"?serviceName=s&groupName=g", nil, nil).body
+		require.Contains(t, body, "Authorization:******|X-Env:dev", path)
+		require.NotContains(t, body, "hidden-word", path)
+	}
+	shown := gjson.Get(n.do(t, "GET /nacos/v1/ns/service?serviceName=s&groupName=g", nil, nil).body, "clusters.0.healthChecker").Raw
+	n.putChecker(t, http.StatusOK, shown)
+	s, _ := n.registry.Service(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"})
+	c := s.ClusterOf("DEFAULT").Checker
+	require.Equal(t, []string{"/?token=hidden-word", "Authorization:Bearer hidden-word|X-Env:dev"}, []string{c.Path, c.Headers})
+}
