@@ -1,5 +1,5 @@
 # `make image` builds the static binary, lays it and an empty data folder into
-# bin/image, and builds from there.
+# bin/image, and builds from there. Root certificates are in the binary.
 FROM scratch
 LABEL org.opencontainers.image.title="rollcall" \
       org.opencontainers.image.licenses="Apache-2.0"

@@ -84,6 +84,9 @@ spec:
             - {name: ROLLCALL_JOIN, value: "rollcall-peers:7847"}
             - {name: ROLLCALL_SECRET_FILE, value: /secret/secret}
             - {name: ROLLCALL_SHUTDOWN_TIMEOUT, value: 25s}
+          resources:
+            requests: {cpu: 250m, memory: 1Gi}
+            limits: {memory: 1Gi}
           ports:
             - {name: http, containerPort: 8848}
             - {name: grpc, containerPort: 9848}
