@@ -254,9 +254,27 @@ func TestAppConfig_ReaderOfOneConfiguration(t *testing.T) {
 	require.Equal(t, "app.yaml%02DEFAULT_GROUP%01", strings.TrimSpace(r.Body))
 }
 
+func TestAppConfig_LongPollAnswersOncePermitted(t *testing.T) {
+	t.Parallel()
+	n := StartNode(t)
+	n.RequireTool(t, "role", "allow", "shop", "r", "public:DEFAULT_GROUP:config/a")
+	token := n.AddApplication(t, "shop", "shop")
+	publishConfig(t, n, "b", "1")
+	granted := make(chan struct{})
+	defer func() { <-granted }()
+	go func() {
+		defer close(granted)
+		n.RequireTool(t, "role", "allow", "shop", "r", "public:DEFAULT_GROUP:config/b")
+	}()
+	r := n.Do(t, http.MethodPost, "/nacos/v1/cs/configs/listener",
+		Params{"accessToken": token, "Listening-Configs": "a\x02DEFAULT_GROUP\x02\x01b\x02DEFAULT_GROUP\x02\x01"},
+		WithoutLogin(), WithHeader("Long-Pulling-Timeout", "30000"))
+	require.Equal(t, "b%02DEFAULT_GROUP%01", strings.TrimSpace(r.Body))
+}
+
 func TestAppConfig_OversizedContentIsNamed(t *testing.T) {
 	t.Parallel()
-	r, err := StartNode(t).TryRaw(http.MethodPost, "/nacos/v1/cs/configs", "dataId=a&group=g", "content="+strings.Repeat("x", 2<<20))
+	r, err := StartNode(t).TryRaw(http.MethodPost, "/nacos/v1/cs/configs", "dataId=a&group=g", "content="+strings.Repeat("x", 2<<20+1))
 	require.NoError(t, err)
 	require.Equal(t, http.StatusRequestEntityTooLarge, r.Status)
 	require.Contains(t, r.Body, "content")

@@ -33,7 +33,7 @@ func BenchmarkListeners(b *testing.B) {
 	before := heap()
 	watchers := make([]*Watcher, clients)
 	for k := range watchers {
-		watchers[k] = s.Watch(func() {})
+		watchers[k] = s.Watch(func() {}, nil)
 		watchers[k].Listen(b.Context(), known(k))
 	}
 	bytes := (heap() - before) / (clients * each)

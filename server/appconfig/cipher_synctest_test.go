@@ -68,7 +68,7 @@ func TestStore_KeyComesLate_ListenersAreTold(t *testing.T) {
 		require.NoError(t, start(t, r, 1<<20).Set(t.Context(), id("a"), Config{Content: "1"}, ""))
 		_, err := late.List(func(naming.ServiceKey) bool { return true })
 		require.Error(t, err, "an empty list would say that there is none")
-		w := late.Watch(func() {})
+		w := late.Watch(func() {}, nil)
 		require.Empty(t, w.Listen(t.Context(), []Known{{Key: id("a")}}))
 		time.Sleep(time.Hour / 2)
 		key.Store(secret("a"))

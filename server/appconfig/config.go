@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"rollcall/naming"
 )
@@ -19,6 +21,10 @@ type Config struct {
 	App         string `json:"app,omitempty"`
 	Tags        string `json:"tags,omitempty"`    // separated by commas
 	DataKey     string `json:"dataKey,omitempty"` // of a client that encrypts its contents
+	// Notes of Nacos's console, which are only stored.
+	Use    string `json:"use,omitempty"`
+	Effect string `json:"effect,omitempty"`
+	Schema string `json:"schema,omitempty"`
 
 	CreatedMs  int64  `json:"createdMs,omitempty"`
 	ModifiedMs int64  `json:"modifiedMs"`
@@ -31,7 +37,8 @@ func (c *Config) MD5() string { return sumOf(c.Content).String() }
 
 // same reports whether an update changes nothing.
 func (c *Config) same(o *Config) bool {
-	return c.Content == o.Content && c.Type == o.Type && c.Description == o.Description && c.App == o.App && c.Tags == o.Tags && c.DataKey == o.DataKey
+	return c.Content == o.Content && c.Type == o.Type && c.Description == o.Description && c.App == o.App && c.Tags == o.Tags && c.DataKey == o.DataKey &&
+		c.Use == o.Use && c.Effect == o.Effect && c.Schema == o.Schema
 }
 
 // sum is the MD5 of a content; zero: there is none.
@@ -62,13 +69,19 @@ func parseSum(text string) sum {
 // ErrChanged means that the stored content is not the one that a client expected.
 var ErrChanged = errors.New("Cas publish fail, server md5 may have changed.") //nolint:staticcheck // the words of the protocol
 
+// ErrMissing means that a configuration does not exist.
+var ErrMissing = errors.New("the configuration does not exist")
+
 // NoReleases is the answer to changes that are meant for some clients only.
 const NoReleases = "betaIps and tag are not supported: the change would count for every client. Use another dataId"
 
-// types are the formats that clients know.
-//
-//nolint:gochecknoglobals // constants
-var types = []string{"text", "json", "xml", "yaml", "html", "properties", "toml", "unset"}
+// Types returns the formats that clients know.
+func Types() []string {
+	return []string{"text", "json", "xml", "yaml", "html", "properties", "toml", "unset"}
+}
+
+// MaxContent is the size of the largest content in bytes.
+const MaxContent = 2 << 20
 
 const (
 	maxID          = 256
@@ -76,7 +89,10 @@ const (
 	maxDescription = 128
 	maxTags        = 5
 	maxTag         = 64
-	maxText        = 2 << 20
+	maxApp         = 128
+	maxNote        = 128
+	maxSchema      = 32 << 10
+	maxDataKey     = 4 << 10 // it has to fit into the headers that proxies and clients accept
 	// maxRecord is the size of a stored record, below the limit of a persistent write.
 	maxRecord = 1<<20 - 4<<10
 )
@@ -92,7 +108,7 @@ func CheckKey(k naming.ServiceKey) error {
 		most        int
 	}{{"dataId", k.Name, maxID}, {"group", k.Group, maxGroup}} {
 		if strings.TrimSpace(f.value) == "" {
-			return invalid(f.name, "invalid %s : %s", f.name, f.value)
+			return invalid(f.name, "invalid %s : %s", f.name, naming.Clip(f.value))
 		}
 		text := ""
 		if len(f.value) > f.most {
@@ -111,23 +127,59 @@ func nameRune(r rune) bool {
 	return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_:.", r)
 }
 
+// CheckSize refuses a content that is larger than [MaxContent].
+func CheckSize(content string) error {
+	if len(content) > MaxContent {
+		return invalid("content", "content has %d bytes: the limit is %d. Divide it into several configurations", len(content), MaxContent)
+	}
+	return nil
+}
+
+// KeyFitsHeader reports whether an HTTP header can carry the data key. Stored keys can be older than that rule.
+func (c *Config) KeyFitsHeader() bool {
+	return len(c.DataKey) <= maxDataKey && !strings.ContainsFunc(c.DataKey, unicode.IsControl)
+}
+
 // check refuses a configuration that is not allowed, and brings its type into the protocol's form.
 func (c *Config) check() error {
-	if !slices.Contains(types, c.Type) {
+	if !slices.Contains(Types(), c.Type) { // SDKs pass on any text, and rely on this
 		c.Type = "text"
+	}
+	if err := CheckSize(c.Content); err != nil {
+		return err
 	}
 	tags := strings.Split(c.Tags, ",")
 	switch {
 	case strings.TrimSpace(c.Content) == "":
-		return invalid("content", "content is blank : %s", c.Content)
-	case len(c.Content) > maxText:
-		return invalid("content", "content has %d bytes: the limit is %d. Divide it into several configurations", len(c.Content), maxText)
-	case len([]rune(c.Description)) > maxDescription:
+		return invalid("content", "content is blank : %s", naming.Clip(c.Content))
+	case utf8.RuneCountInString(c.Description) > maxDescription:
 		return invalid("desc", "too long desc, over %d", maxDescription)
 	case len(tags) > maxTags:
 		return invalid("config_tags", "too much config_tags, over %d", maxTags)
-	case slices.ContainsFunc(tags, func(t string) bool { return len([]rune(t)) > maxTag }):
+	case slices.ContainsFunc(tags, func(t string) bool { return utf8.RuneCountInString(t) > maxTag }):
 		return invalid("config_tags", "too long tag, over %d", maxTag)
+	case !c.KeyFitsHeader():
+		return invalid("encryptedDataKey", "encryptedDataKey must have at most %d bytes and no control characters, and has %d bytes. Encode it as Base64 on one line", maxDataKey, len(c.DataKey))
+	}
+	for _, f := range [...]struct {
+		name, value string
+		most        int // characters; 0: checked above
+	}{
+		{"content", c.Content, 0},
+		{"desc", c.Description, 0},
+		{"config_tags", c.Tags, 0},
+		{"encryptedDataKey", c.DataKey, 0},
+		{"appName", c.App, maxApp},
+		{"use", c.Use, maxNote},
+		{"effect", c.Effect, maxNote},
+		{"schema", c.Schema, maxSchema},
+	} {
+		if !utf8.ValidString(f.value) {
+			return invalid(f.name, "%s is not UTF-8. Convert it, for example with iconv", f.name)
+		}
+		if f.most > 0 && utf8.RuneCountInString(f.value) > f.most {
+			return invalid(f.name, "%s has %d characters: the limit is %d. Shorten it", f.name, utf8.RuneCountInString(f.value), f.most)
+		}
 	}
 	return nil
 }

@@ -13,6 +13,7 @@
 //     processes publish the same at their start.
 //   - Each node tells its own clients what has changed, from the log that all nodes apply. A notice has
 //     no content; the client compares checksums, so that a lost or repeated notice does no harm.
+//   - A client may listen to what it may not read. Its notices are withheld until it gets the permission.
 //   - Contents are secrets. Records are encrypted with a key that only the secret of the cluster reveals.
 //     A node that cannot decrypt a record refuses to read it, and never says that it does not exist.
 //   - A restore can replace that key while a write is under way. The writer then writes again.

@@ -94,7 +94,7 @@ func (s *Store) writeJoins(k naming.ServiceKey, j *joining) {
 			}
 			c := b.config
 			c.Content = strings.Join(all, ",")
-			return old.with(c), nil
+			return old.with(c), CheckSize(c.Content)
 		})
 		close(b.doneCh)
 	}

@@ -50,6 +50,7 @@ type Store struct {
 	log     *slog.Logger
 	unknown prometheus.Counter
 	notices *rate.Limiter
+	skips   *skips
 
 	compressors   sync.Pool // of *flate.Writer, which take 600 KB each
 	decompressors sync.Pool // 40 KB each
@@ -69,9 +70,10 @@ type Store struct {
 	sealed   map[string]error // why a record cannot be read, by its name
 	joins    map[naming.ServiceKey]*joining
 	watches  int
-	told     []*watch // that may have to be told again
-	doubtful []*watch // that differ from what this node has, while there was no leader
-	timing   bool     // remind will run
+	told     []*watch            // that may have to be told again
+	doubtful []*watch            // that differ from what this node has, while there was no leader
+	withheld map[*watch]struct{} // that differ, while their clients may not read them
+	timing   bool                // remind will run
 }
 
 // entry is the part of a record that stays in memory. An entry without a record has watches.
@@ -108,6 +110,7 @@ func New(records Records, keys Keys, limit int64, log *slog.Logger, reg promethe
 	s := &Store{
 		records: records, keys: keys, limit: limit, log: log.With("component", "appconfig"), notices: rate.NewLimiter(rate.Every(time.Minute), 1),
 		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
+		withheld: make(map[*watch]struct{}), skips: newSkips(),
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_appconfig_unknown_total", Help: "Listeners with a configuration that was never here: it should be imported.",
 		}),
@@ -129,7 +132,7 @@ func New(records Records, keys Keys, limit int64, log *slog.Logger, reg promethe
 				return float64(value())
 			})
 		}
-		reg.MustRegister(s.unknown,
+		reg.MustRegister(s.unknown, s.skips.total,
 			gauge("rollcall_appconfig_bytes", "Size of the configurations of applications; appconfig-limit is the most.", func() int64 { return s.size }),
 			gauge("rollcall_appconfig_listeners", "Configurations that the clients of this node listen to.", func() int64 { return int64(s.watches) }))
 	}
@@ -165,6 +168,13 @@ func (s *Store) Close() error {
 
 func recordKey(k naming.ServiceKey) consistency.RecordKey {
 	return consistency.RecordKey{Collection: Collection, Name: k.Namespace + "/" + k.Group + "/" + k.Name}
+}
+
+// ID returns the number by which Nacos's answers identify a configuration. It follows from the name, and
+// is small enough for JavaScript.
+func ID(k naming.ServiceKey) uint64 {
+	h := sumOf(recordKey(k).Name)
+	return binary.BigEndian.Uint64(h[:]) >> 11
 }
 
 func keyOf(record string) (k naming.ServiceKey) {
@@ -407,6 +417,11 @@ func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, ifMD5 st
 // with returns the value after an update; nil if that changes nothing.
 func (v *stored) with(c Config) *stored {
 	c.Tags = cmp.Or(c.Tags, v.Tags)
+	return v.replaced(c)
+}
+
+// replaced returns the value in which c has replaced every field; nil if that changes nothing.
+func (v *stored) replaced(c Config) *stored {
 	if v.same(&c) {
 		return nil
 	}
@@ -426,13 +441,23 @@ func (v *stored) past() []Config {
 
 // Remove removes a configuration, if there is one.
 func (s *Store) Remove(ctx context.Context, k naming.ServiceKey, user, from string) error {
+	if err := s.RemoveExisting(ctx, k, user, from); !errors.Is(err, ErrMissing) {
+		return err
+	}
+	return nil
+}
+
+// RemoveExisting removes a configuration. It fails with [ErrMissing] if there is none.
+func (s *Store) RemoveExisting(ctx context.Context, k naming.ServiceKey, user, from string) error {
 	if err := CheckKey(k); err != nil {
 		return err
 	}
+	missing := ErrMissing
 	return s.change(ctx, k, func(old *stored) (*stored, error) {
 		if old.Content == "" && !old.lost {
-			return nil, nil //nolint:nilnil // nothing to write
+			return nil, missing
 		}
+		missing = nil // a repetition may find the removal of this attempt
 		return &stored{Config: Config{ModifiedMs: time.Now().UnixMilli(), User: user, From: from}, History: old.past()}, nil
 	})
 }
@@ -494,20 +519,10 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, next func(old *
 	})
 }
 
-// History returns the former versions of a configuration, the newest first, also after its removal.
-func (s *Store) History(k naming.ServiceKey) ([]Config, error) {
-	_, v, err := s.load(k)
-	if v == nil || err != nil {
-		return nil, err
-	}
-	return slices.Clone(v.History), nil
-}
-
 // Listed is a configuration in a list.
 type Listed struct {
 	naming.ServiceKey
 	Config
-	Version uint64 // increases with each change
 }
 
 // List returns the configurations that a filter accepts, sorted by their names. It fails if this node
@@ -526,7 +541,7 @@ func (s *Store) List(accept func(naming.ServiceKey) bool) ([]Listed, error) {
 		case err != nil:
 			return nil, err
 		case v.Content != "":
-			out = append(out, Listed{k, v.Config, r.Version})
+			out = append(out, Listed{k, v.Config})
 		}
 	}
 	return out, nil

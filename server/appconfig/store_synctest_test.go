@@ -237,7 +237,7 @@ func TestStore_Limits(t *testing.T) {
 		for text, c := range map[string]Config{
 			"content is blank": {Content: " "}, "too long desc": {Content: "x", Description: strings.Repeat("x", 129)},
 			"too much config_tags": {Content: "x", Tags: "a,b,c,d,e,f"}, "too long tag": {Content: "x", Tags: strings.Repeat("x", 65)},
-			"the limit is": {Content: strings.Repeat("x", maxText+1)},
+			"the limit is": {Content: strings.Repeat("x", MaxContent+1)},
 		} {
 			require.ErrorContains(t, s.Set(t.Context(), id("e"), c, ""), text)
 		}
@@ -290,7 +290,7 @@ type listener struct {
 	seq uint64
 }
 
-func (s *Store) listener() *listener { return &listener{Watcher: s.Watch(func() {})} }
+func (s *Store) listener() *listener { return &listener{Watcher: s.Watch(func() {}, nil)} }
 
 func (l *listener) has(t *testing.T, k naming.ServiceKey, content string) bool {
 	t.Helper()

@@ -12,6 +12,7 @@ import (
 type Watcher struct {
 	store *Store
 	wake  func()
+	may   func(naming.ServiceKey) bool
 	// The mutex of the store guards the rest.
 	watches  map[*entry]*watch
 	queue    []*watch
@@ -36,10 +37,11 @@ type watch struct {
 type state uint8
 
 const (
-	silent state = iota
-	queued       // for the connection
-	told         // and the client has not listened again
-	acked        // the same, but it has the notice
+	silent   state = iota
+	queued         // for the connection
+	told           // and the client has not listened again
+	acked          // the same, but it has the notice
+	withheld       // until the client may read the configuration
 )
 
 const (
@@ -54,15 +56,17 @@ type Known struct {
 	Public bool // the client calls the default namespace public, and not by a blank name
 	MD5    string
 	Unsure bool // the client does not know what it has
+	Denied bool // the client may not read it at present
 }
 
 // Watch returns a watcher for one client. wake is called, with a lock held, when Next has something.
-func (s *Store) Watch(wake func()) *Watcher {
-	return &Watcher{store: s, wake: wake, watches: make(map[*entry]*watch), inFlight: make(map[uint64]*watch)}
+// may reports whether the client may read a configuration by now; it is asked for withheld notices.
+func (s *Store) Watch(wake func(), may func(naming.ServiceKey) bool) *Watcher {
+	return &Watcher{store: s, wake: wake, may: may, watches: make(map[*entry]*watch), inFlight: make(map[uint64]*watch)}
 }
 
 // Listen starts to watch configurations, or updates the client's checksums of watched ones. It returns
-// those that differ.
+// those that differ. Of a denied one the client is notified once it may read it.
 func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 	s := w.store
 	s.mu.Lock()
@@ -74,7 +78,12 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 			break
 		}
 		x := w.add(s.enter(k.Key), k)
-		if _, twice := at[x]; !twice && (x.sum != x.entry.sum || k.Unsure) {
+		_, twice := at[x]
+		switch {
+		case twice || x.sum == x.entry.sum && !k.Unsure:
+		case k.Denied:
+			s.withhold(x)
+		default:
 			differ, at[x] = append(differ, x), k
 		}
 	}
@@ -124,15 +133,22 @@ func (w *Watcher) add(e *entry, k Known) *watch {
 		e.watches = append(e.watches, x)
 		w.store.watches++
 	}
+	delete(w.store.withheld, x)
 	x.sum, x.public, x.state, x.dirty, x.again = parseSum(k.MD5), k.Public, silent, false, false
 	return x
 }
 
-// Len returns the number of configurations that are watched.
-func (w *Watcher) Len() int {
+// LenWith returns the number of configurations that would be watched after Listen.
+func (w *Watcher) LenWith(known []Known) int {
 	w.store.mu.Lock()
 	defer w.store.mu.Unlock()
-	return len(w.watches)
+	n := len(w.watches)
+	for _, k := range known {
+		if w.watches[w.store.entries[k.Key]] == nil {
+			n++
+		}
+	}
+	return n
 }
 
 // Forget ends watches.
@@ -149,6 +165,7 @@ func (w *Watcher) Forget(known []Known) {
 func (w *Watcher) end(x *watch) {
 	delete(w.watches, x.entry)
 	delete(w.inFlight, x.seq)
+	delete(w.store.withheld, x)
 	all, last := x.entry.watches, len(x.entry.watches)-1
 	all[x.place], all[last].place = all[last], x.place
 	all[last], x.entry.watches = nil, all[:last]
@@ -211,7 +228,7 @@ func (w *Watcher) Ack(seq uint64) bool {
 // tell queues a notice, unless the client has one already and has not looked yet.
 func (s *Store) tell(x *watch, now time.Time) {
 	switch {
-	case x.sum == x.entry.sum || x.state == queued:
+	case x.sum == x.entry.sum || x.state == queued || x.state == withheld:
 		return
 	case x.state != silent && now.Sub(time.UnixMilli(x.toldAt)) < tellInterval:
 		x.dirty = true
@@ -238,6 +255,7 @@ func (s *Store) remindLater() {
 
 // remind repeats notices, and looks again at what was doubtful without a leader.
 func (s *Store) remind() {
+	s.release()
 	s.mu.Lock()
 	doubtful := s.doubtful
 	s.doubtful = nil
@@ -274,7 +292,7 @@ func (s *Store) remind() {
 		}
 		return true
 	})
-	if s.timing = false; len(s.told)+len(s.doubtful) > 0 {
+	if s.timing = false; len(s.told)+len(s.doubtful)+len(s.withheld) > 0 {
 		s.remindLater()
 	}
 }

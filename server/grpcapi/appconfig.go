@@ -3,6 +3,7 @@ package grpcapi
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 
@@ -13,6 +14,9 @@ import (
 	"rollcall/server/appconfig"
 	"rollcall/server/wire"
 )
+
+// maxListeners is the number of configurations that one connection may listen to.
+const maxListeners = 200_000
 
 func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Payload {
 	var q wire.ConfigName
@@ -50,6 +54,9 @@ func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.
 	if text == "" && q.Content == nil {
 		text = "content is blank : null"
 	}
+	if text == "" && !wire.IsUnicode(body) {
+		text = "content or another field is not UTF-8. Convert it, for example with iconv"
+	}
 	if text != "" {
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest, text)
 	}
@@ -59,7 +66,7 @@ func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.
 	k := q.Key()
 	err := s.configs.Set(ctx, k, appconfig.Config{
 		Content: string(*q.Content), Type: q.More["type"], Description: q.More["desc"], App: q.More["appName"], Tags: q.More["config_tags"],
-		DataKey: q.More["encryptedDataKey"], User: c.caller.Name, From: c.ip(),
+		DataKey: q.More["encryptedDataKey"], Use: q.More["use"], Effect: q.More["effect"], Schema: q.More["schema"], User: c.caller.Name, From: c.ip(),
 	}, string(q.CasMD5))
 	s.guard.Audit("publish configuration", c.caller.Name, c.from, k.String(), err)
 	if err != nil {
@@ -113,25 +120,12 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 	if answer := s.decode(c, body, &q); answer != nil {
 		return answer
 	}
-	var known []appconfig.Known
-	for _, x := range q.Contexts {
-		k := x.Key()
-		if text := x.Lacks(); text != "" {
-			return wire.ConfigRefused(c.answer, http.StatusBadRequest, text)
-		}
-		if err := appconfig.CheckKey(k); err != nil {
-			return s.refuseConfig(c, err)
-		}
-		if s.deny(c, k) != nil { // without what the client may not read
-			continue
-		}
-		one := appconfig.Known{Key: k, Public: x.Tenant != nil && *x.Tenant == naming.DefaultNamespace, Unsure: x.MD5 == nil}
-		if x.MD5 != nil {
-			one.MD5 = string(*x.MD5)
-		}
-		known = append(known, one)
+	known, refusal := s.listened(c, q.Contexts)
+	if refusal != nil {
+		return refusal
 	}
-	w, err := c.configWatcher(len(known))
+	c.reader.Store(c.caller)
+	w, err := c.configWatcher()
 	if err != nil {
 		return s.refuseConfig(c, err)
 	}
@@ -139,12 +133,38 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 		w.Forget(known)
 		return wire.ConfigChanged(nil)
 	}
-	c.reader.Store(c.caller)
+	if n := w.LenWith(known); n > maxListeners {
+		return wire.ConfigRefused(c.answer, http.StatusBadRequest,
+			fmt.Sprintf("this connection would listen to %d configurations: the limit of listeners is %d. Remove some, or open another connection", n, maxListeners))
+	}
 	var changed []naming.ServiceKey
 	for _, k := range w.Listen(ctx, known) {
 		changed = append(changed, spelled(k))
 	}
 	return wire.ConfigChanged(changed)
+}
+
+// listened returns the valid members of a listen request, or a refusal if it has only invalid ones.
+func (s *Server) listened(c *call, members []wire.ConfigKnown) (known []appconfig.Known, refusal *wire.Payload) {
+	for _, x := range members {
+		k := x.Key()
+		if err := appconfig.CheckKey(k); err != nil {
+			s.configs.Skip(k, c.from, err)
+			if refusal == nil {
+				refusal = s.refuseConfig(c, err)
+			}
+			continue
+		}
+		one := appconfig.Known{Key: k, Public: x.Tenant != nil && *x.Tenant == naming.DefaultNamespace, Unsure: x.MD5 == nil, Denied: s.deny(c, k) != nil}
+		if x.MD5 != nil {
+			one.MD5 = string(*x.MD5)
+		}
+		known = append(known, one)
+	}
+	if len(known) > 0 {
+		return known, nil
+	}
+	return nil, refusal
 }
 
 // spelled returns a name with the namespace as the client writes it.
@@ -156,17 +176,14 @@ func spelled(k appconfig.Known) naming.ServiceKey {
 }
 
 // configWatcher returns the watcher of the connection's configurations.
-func (c *conn) configWatcher(more int) (*appconfig.Watcher, error) {
+func (c *conn) configWatcher() (*appconfig.Watcher, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		return nil, errGone
 	}
 	if c.configs == nil {
-		c.configs = c.server.configs.Watch(c.wake)
-	}
-	if c.configs.Len()+more > 2*maxServices {
-		return nil, errServices
+		c.configs = c.server.configs.Watch(c.wake, func(k naming.ServiceKey) bool { return c.reader.Load().May(access.ReadConfig, k) })
 	}
 	return c.configs, nil
 }
@@ -185,6 +202,7 @@ func (c *conn) writeConfigNotices(ss grpc.ServerStream) error {
 			return nil
 		}
 		if !c.reader.Load().May(access.ReadConfig, k.Key) && c.server.guard.Refuse(c.reader.Load(), c.attempt(access.ReadConfig, k.Key)) != nil {
+			w.Withhold(k.Key)
 			continue
 		}
 		if err := c.write(ss, wire.NotifyConfig(c.server.cfg.IP, seq, spelled(k))); err != nil {

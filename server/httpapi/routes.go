@@ -130,6 +130,10 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 		(&filterError{http.StatusForbidden, "This server requires TLS: use https://" + r.Host}).answer(r.URL.Path).write(w)
 		return
 	}
+	if part, ok := absentQuery(r); ok { // before the body, which can be a zip file
+		absentAnswer(r, part).write(w)
+		return
+	}
 	if e.permission.Writes() && crossOrigin(r) {
 		s.refusals.Add("write of a page of another site", r.RemoteAddr)
 		(&filterError{http.StatusForbidden, "A page of another site may not make this request."}).answer(r.URL.Path).write(w)
@@ -227,6 +231,9 @@ func (s *Server) result(e *entry, q *request) (result any, err error) {
 		if err != nil {
 			return nil, err
 		}
+	}
+	if part, ok := absentCall(q.URL.Path, q.params); ok {
+		return absentAnswer(q.Request, part), nil
 	}
 	for _, p := range e.parameters {
 		if p.required && !q.has(p) {

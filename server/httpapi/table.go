@@ -72,6 +72,7 @@ func (s *Server) table() []group {
 			{"GET", "checks", read, s.checks, "Health checks of persistent instances", "serviceName groupName namespaceId state"},
 			{"DELETE", "instance", write, s.removeInstance, "Deregister an instance, or fail if that has no effect", address},
 			{"GET", "appconfig", access.ReadConfig, s.listConfigs, "Configurations of applications, without their contents", "namespaceId"},
+			{"DELETE", "appconfig", access.WriteConfig, s.dropConfig, "Remove a configuration, or fail if there is none", "dataId! group! namespaceId"},
 			{"GET", "appconfig/versions", access.ReadConfig, s.configVersions, "Former versions of a configuration", "dataId! group! namespaceId"},
 			{"GET", "snapshot", access.Admin, s.saveSnapshot, "Save all persistent data", "stale"},
 			{"POST", "snapshot", access.Admin, s.restoreSnapshot, "Replace all persistent data; the header Rollcall-Backup-Secret has the secret of the backup", "dryRun withoutSealed"},
@@ -205,6 +206,9 @@ func (s *Server) table() []group {
 			{"GET", "service/selector/types", access.LoggedIn, succeed(selectorTypes), "Types of selectors", ""},
 		}},
 		// Configurations of applications (config.md).
+		{dialect{version: 3, results: line, errors: line, missing: missingField}, "/rollcall/v1/", []route{
+			{"POST", "appconfig/restore", access.WriteConfig, s.restoreConfig, "Publish a former version of a configuration again; 1 is the newest", "dataId! group! version! namespaceId"},
+		}},
 		{v1, "/nacos/v1/cs/", []route{
 			{"GET", "configs", access.ReadConfig, s.configs, "Content of a configuration, or a search", "dataId= group= tenant namespaceId show beta search pageNo pageSize appName config_tags types"},
 			{"POST", "configs", access.WriteConfig, s.publishConfig, "Publish a configuration", config + " tenant"},

@@ -90,6 +90,11 @@ type ConfigState struct {
 	User       string `json:"user,omitempty"` // who wrote it
 	From       string `json:"from"`           // from which address
 	Content    string `json:"content,omitempty"`
+
+	Description string `json:"description,omitempty"`
+	App         string `json:"app,omitempty"`
+	Tags        string `json:"tags,omitempty"`    // separated by commas
+	DataKey     string `json:"dataKey,omitempty"` // of an encrypted content; only beside the content
 }
 
 // Checks is the answer to GET /rollcall/v1/checks.
