@@ -1,10 +1,15 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
+	"unicode/utf8"
 
 	"rollcall/naming"
 	"rollcall/server/wire"
@@ -21,16 +26,77 @@ func configQuery(k naming.ServiceKey) url.Values {
 func (c *Admin) Config(ctx context.Context, k naming.ServiceKey) (string, error) {
 	var out struct{ Data string }
 	err := c.call(ctx, http.MethodGet, configPath, configQuery(k), &out)
+	if isMissing(err) {
+		err = missingConfig(k)
+	}
 	return out.Data, err
 }
 
-// SetConfig publishes a configuration.
+func missingConfig(k naming.ServiceKey) error {
+	return &refusedError{
+		status: http.StatusNotFound, code: wire.CodeNotFound,
+		text: fmt.Sprintf("there is no configuration %s in group %s of namespace %s: see rollcall appconfig list", k.Name, k.Group, cmp.Or(k.Namespace, naming.DefaultNamespace)),
+	}
+}
+
+// ConfigDetails is a configuration with all the fields that a publication sets.
+type ConfigDetails struct {
+	Content     string `json:"content"`
+	Type        string `json:"type"`
+	Description string `json:"desc"`
+	App         string `json:"appName"`
+	Tags        string `json:"configTags"`       // separated by commas; a publication without any keeps the stored ones
+	DataKey     string `json:"encryptedDataKey"` // of a client that encrypts its contents
+	Use         string `json:"use"`
+	Effect      string `json:"effect"`
+	Schema      string `json:"schema"`
+}
+
+// ConfigDetails returns a configuration with all its fields. It has no content if it does not exist.
+func (c *Admin) ConfigDetails(ctx context.Context, k naming.ServiceKey) (ConfigDetails, error) {
+	var out ConfigDetails
+	var text []byte
+	q := url.Values{"tenant": {k.Namespace}, "group": {k.Group}, "dataId": {k.Name}, "show": {"all"}}
+	if k.Namespace == naming.DefaultNamespace { // Nacos 2 finds nothing under that name
+		q.Del("tenant")
+	}
+	err := c.call(ctx, http.MethodGet, "/nacos/v1/cs/configs", q, &text)
+	if err == nil && len(text) > 0 {
+		err = json.Unmarshal(text, &out)
+	}
+	return out, err
+}
+
+// SetConfig publishes a configuration without further fields; see [Admin.PublishConfig].
 func (c *Admin) SetConfig(ctx context.Context, k naming.ServiceKey, content, contentType, description string) error {
+	return c.PublishConfig(ctx, k, ConfigDetails{Content: content, Type: contentType, Description: description})
+}
+
+// PublishConfig replaces a configuration with all its fields.
+func (c *Admin) PublishConfig(ctx context.Context, k naming.ServiceKey, d ConfigDetails) error {
 	q := configQuery(k)
-	q.Set("content", content)
-	q.Set("type", contentType)
-	q.Set("desc", description)
+	for name, value := range map[string]string{
+		"content": d.Content, "type": d.Type, "desc": d.Description, "appName": d.App, "config_tags": d.Tags,
+		"encryptedDataKey": d.DataKey, "use": d.Use, "effect": d.Effect, "schema": d.Schema,
+	} {
+		if !utf8.ValidString(value) {
+			return fmt.Errorf("%s is not UTF-8: convert it, for example with iconv", name)
+		}
+		q.Set(name, value)
+	}
 	return c.call(ctx, http.MethodPost, configPath, q, nil)
+}
+
+// RestoreConfig publishes a former version again, with all its fields. Version 1 is the first of
+// [Admin.ConfigVersions]. Only Rollcall supports it.
+func (c *Admin) RestoreConfig(ctx context.Context, k naming.ServiceKey, version int) error {
+	q := configQuery(k)
+	q.Set("version", strconv.Itoa(version))
+	err := c.call(ctx, http.MethodPost, "/rollcall/v1/appconfig/restore", q, nil)
+	if isMissing(err) {
+		return missingConfig(k)
+	}
+	return err
 }
 
 // isMissing reports whether a server says that a configuration does not exist. Other answers with status 404
@@ -40,7 +106,23 @@ func isMissing(err error) bool {
 	return ok && refused.code == wire.CodeNotFound
 }
 
-// RemoveConfig removes a configuration.
+// RemoveExistingConfig removes a configuration, and fails if there is none.
+func (c *Admin) RemoveExistingConfig(ctx context.Context, k naming.ServiceKey) error {
+	err := c.call(ctx, http.MethodDelete, "/rollcall/v1/appconfig", configQuery(k), nil)
+	if isMissing(err) {
+		return missingConfig(k)
+	}
+	if refused, ok := errors.AsType[*refusedError](err); !ok || refused.status != http.StatusNotFound && refused.status != http.StatusMethodNotAllowed {
+		return err
+	}
+	// Nacos and older nodes lack that call.
+	if _, err := c.Config(ctx, k); isMissing(err) {
+		return err
+	}
+	return c.RemoveConfig(ctx, k)
+}
+
+// RemoveConfig removes a configuration, if there is one.
 func (c *Admin) RemoveConfig(ctx context.Context, k naming.ServiceKey) error {
 	return c.call(ctx, http.MethodDelete, configPath, configQuery(k), nil)
 }

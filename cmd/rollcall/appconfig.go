@@ -3,8 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -39,30 +38,11 @@ settings of the server itself.)
 			return run(c, cl, naming.ServiceKey{Namespace: t.namespace, Group: t.group, Name: args[0]}, args[1:])
 		}}
 	}
-	var kind, description string
-	set := one("set DATAID [FILE]", "Publish the content of a file, or of standard input", cobra.RangeArgs(1, 2), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, args []string) error {
-		in := c.InOrStdin()
-		if len(args) == 1 && args[0] != "-" {
-			f, err := os.Open(args[0])
-			if err != nil {
-				return err
-			}
-			defer func() { _ = f.Close() }()
-			in = f
-		}
-		content, err := io.ReadAll(in)
-		if err != nil {
-			return err
-		}
-		if kind == "" {
-			kind = typeOf(k.Name)
-		}
-		return done(c, "published", k, cl.SetConfig(c.Context(), k, string(content), kind, description))
-	})
-	set.Flags().StringVar(&kind, "type", "", "text, json, xml, yaml, html, properties or toml; empty: by the end of the name")
-	set.Flags().StringVar(&description, "description", "", "what the configuration is for")
+	var publication configPublication
+	set := one("set DATAID [FILE]", "Publish the content of a file, or of standard input", cobra.RangeArgs(1, 2), publication.run)
+	publication.flags(set)
 	c.AddCommand(
-		&cobra.Command{Use: "list", Aliases: []string{"ls"}, Short: "List the configurations of a namespace", Args: cobra.NoArgs, RunE: func(c *cobra.Command, _ []string) error {
+		&cobra.Command{Use: "list", Aliases: []string{"ls"}, Short: "List the configurations of a namespace; with --group those of one group", Args: cobra.NoArgs, RunE: func(c *cobra.Command, _ []string) error {
 			cl, err := t.client()
 			if err != nil {
 				return err
@@ -70,6 +50,9 @@ settings of the server itself.)
 			all, err := cl.Configs(c.Context(), t.namespace)
 			if err != nil {
 				return err
+			}
+			if c.Flags().Changed("group") {
+				all = slices.DeleteFunc(all, func(s wire.ConfigState) bool { return s.Group != t.group })
 			}
 			return t.print(c.OutOrStdout(), all, func(w io.Writer) {
 				_, _ = fmt.Fprintln(w, "DATAID\tGROUP\tTYPE\tBYTES\tCHANGED\tBY")
@@ -87,10 +70,13 @@ settings of the server itself.)
 		}),
 		set,
 		one("remove DATAID", "Remove a configuration", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) error {
-			return done(c, "removed", k, cl.RemoveConfig(c.Context(), k))
+			return done(c, "removed", k, cl.RemoveExistingConfig(c.Context(), k))
 		}),
 		one("history DATAID", "List the former versions of a configuration, also after its removal", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) error {
 			all, err := cl.ConfigVersions(c.Context(), k)
+			if err == nil && len(all) == 0 {
+				_, err = cl.Config(c.Context(), k) // tells a mistyped name from a first version
+			}
 			if err != nil {
 				return err
 			}
@@ -101,16 +87,12 @@ settings of the server itself.)
 				}
 			})
 		}),
-		one("restore DATAID VERSION", "Publish a former version again; history has the numbers", cobra.ExactArgs(2), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, args []string) error {
-			all, err := cl.ConfigVersions(c.Context(), k)
-			if err != nil {
-				return err
-			}
+		one("restore DATAID VERSION", "Publish a former version again; 1 is the newest in the history", cobra.ExactArgs(2), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, args []string) error {
 			n, err := strconv.Atoi(args[0])
-			if err != nil || n < 1 || n > len(all) {
-				return fmt.Errorf("version is %q: it must be a number from 1 to %d, see rollcall appconfig history %s", args[0], len(all), k.Name)
+			if err != nil {
+				return usagef("version is %q: it must be a number, see rollcall appconfig history %s", args[0], k.Name)
 			}
-			return done(c, "restored", k, cl.SetConfig(c.Context(), k, all[n-1].Content, all[n-1].Type, ""))
+			return done(c, "restored", k, cl.RestoreConfig(c.Context(), k, n))
 		}),
 		newConfigImport(t),
 	)
@@ -129,11 +111,3 @@ func changedAt(s wire.ConfigState) string {
 	return time.UnixMilli(s.ModifiedMs).Format(time.DateTime)
 }
 
-// typeOf returns the type that a name ends with.
-func typeOf(name string) string {
-	end := strings.TrimPrefix(filepath.Ext(name), ".")
-	if end == "yml" {
-		return "yaml"
-	}
-	return end
-}
