@@ -9,7 +9,8 @@
 // content type, the recorded headers, the body. In bodies
 //
 //   - placeholders (`${ms}`, `${service}`) stand for a shape or for a value that
-//     the run made up or was told before ([Names]);
+//     the run made up or was told before ([Names]); `${int}` is a JSON number,
+//     `${string int}` a string of digits;
 //   - numbers are compared by value, the order of keys is free, null is not the
 //     same as absent;
 //   - arrays that a real server builds from hash sets are sets, others are not;

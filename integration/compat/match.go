@@ -153,7 +153,7 @@ func (w *walk) compareString(at place, want string, got any) {
 				return
 			}
 		case known && s.number:
-			w.comparePlaceholderNumber(at, want, name, got)
+			w.comparePlaceholderNumber(at, want, got)
 			return
 		}
 	}
@@ -167,20 +167,14 @@ func (w *walk) compareString(at place, want string, got any) {
 	}
 }
 
-func (w *walk) comparePlaceholderNumber(at place, want, name string, got any) {
-	value, bound := w.Names.Value(name)
-	switch got := got.(type) {
-	case json.Number:
-		if wanted, ok := w.Names.MatchText(want, got.String()); !ok {
-			w.differ(at, wanted+" (a number)", show(got))
-		}
-	case string:
-		// Some answers carry a port as a text; a free number is never one.
-		if !bound || got != value {
-			w.differ(at, want+" (a number)", show(got))
-		}
-	default:
+func (w *walk) comparePlaceholderNumber(at place, want string, got any) {
+	number, ok := got.(json.Number)
+	if !ok {
 		w.differ(at, want+" (a number)", show(got))
+		return
+	}
+	if wanted, ok := w.Names.MatchText(want, number.String()); !ok {
+		w.differ(at, wanted+" (a number)", show(got))
 	}
 }
 

@@ -31,7 +31,7 @@ func NewNames(bound map[string]string) *Names {
 func (n *Names) Bind(name, value string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.bound[name] = value
+	n.bound[strings.TrimPrefix(name, asString)] = value
 }
 
 // Unbind forgets a value.
@@ -44,6 +44,7 @@ func (n *Names) Unbind(name string) {
 // Value returns the value of `${name}`. Random names and repeated letters always have one, the others once
 // they are bound.
 func (n *Names) Value(name string) (string, bool) {
+	name = strings.TrimPrefix(name, asString)
 	if m := repeatPattern.FindStringSubmatch(name); m != nil {
 		times, err := strconv.Atoi(m[2])
 		return strings.Repeat(m[1], times), err == nil
@@ -83,10 +84,18 @@ type shape struct {
 	bind    bool // the first value seen is kept
 }
 
+// asString begins the name of a number that servers write as a JSON string: ${string int} is "7", ${int} is 7.
+const asString = "string "
+
 // shapeOf returns the shape of a placeholder by the part of its name before a
 // colon. ${text} and ${any} appear in readings alone: a text that is not blank,
 // and any JSON value.
 func shapeOf(name string) (shape, bool) {
+	if number, ok := strings.CutPrefix(name, asString); ok {
+		s, known := shapeOf(number)
+		s.number = false
+		return s, known
+	}
 	kind, _, named := strings.Cut(name, ":")
 	switch kind {
 	case "ms":
@@ -106,7 +115,7 @@ func shapeOf(name string) (shape, bool) {
 	case "uuid":
 		return shape{`[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`, "01234567-89ab-cdef-0123-456789abcdef", false, false}, true
 	case "configId", "nid":
-		return shape{`[0-9]+`, "7", true, true}, true
+		return shape{`[0-9]+`, "7", false, true}, true
 	case "snowflake":
 		return shape{`[0-9]{10,20}`, "7300000000000000000", false, false}, true
 	case "token":

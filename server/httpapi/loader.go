@@ -45,15 +45,21 @@ func (s *Server) load(q *request) (any, error) {
 		}
 	}
 	average := float64(total) / float64(len(alive)) // this node is alive
+	// Nacos writes some of these numbers as strings, and typed clients depend on which.
+	decimal := func(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 	detail := array(alive, func(n wire.NodeState) raw {
-		metric := []any{"sdkConCount", n.Connections, "conCount", n.Connections, "load", n.Load, "cpu", n.CPU}
 		if q.third() {
-			return object(append([]any{"address", n.Address}, metric...)...)
+			return object("address", n.Address, "sdkConCount", n.Connections, "conCount", n.Connections, "load", decimal(n.Load), "cpu", decimal(n.CPU))
 		}
-		return object("address", n.Address, "metric", object(metric...))
+		count := strconv.Itoa(n.Connections)
+		return object("address", n.Address, "metric", object("sdkConCount", count, "conCount", count, "load", decimal(n.Load), "cpu", decimal(n.CPU)))
 	})
+	threshold := any(average * (1 + loaderFactor))
+	if q.third() {
+		threshold = decimal(average * (1 + loaderFactor))
+	}
 	return object("detail", detail, "memberCount", len(nodes), "metricsCount", len(alive), "total", total, "min", least, "max", most,
-		"avg", int(average), "threshold", average*(1+loaderFactor), "completed", len(nodes) == len(alive)), nil
+		"avg", int(average), "threshold", threshold, "completed", len(nodes) == len(alive)), nil
 }
 
 // destination returns the node of this cluster that clients are to move to; an empty ip means any.
