@@ -17,7 +17,7 @@ func PEM(path string) ([]byte, error) {
 	begun, whole := 0, 0
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line) // a block that was copied from YAML is indented
-		if strings.HasPrefix(line, "-----BEGIN ") {
+		if strings.HasPrefix(line, "-----") && strings.Contains(line, "-----BEGIN ") {
 			begun++
 		}
 		out = append(append(out, line...), '\n')
