@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 
+	"rollcall/internal/textfile"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -161,10 +162,11 @@ func readLists(dir, namespace string, log *slog.Logger) map[naming.ServiceKey]*S
 
 // readList reads a file with a list or with one instance per line.
 func readList(path string) (*Service, error) {
-	b, err := os.ReadFile(path)
+	text, err := textfile.Read(path)
 	if err != nil {
 		return nil, err
 	}
+	b := []byte(text)
 	s, err := decodeService(b, nil)
 	if err == nil && (s.Instances != nil || s.Key.Name != "") {
 		return s, nil

@@ -160,12 +160,13 @@ func TestFailover_SwitchedOnAndOff(t *testing.T) {
 	put("DEFAULT_GROUP%40%40orders", `{"name":"orders","groupName":"DEFAULT_GROUP","hosts":[{"ip":"10.9.9.8","port":9}]}`)
 	touch()
 	w.await(naming.NewInstance("10.9.9.8", 9))
-	put(switchFile, "0\n")
+	put(switchFile, "\uFEFF0\r")
 	touch()
 	w.await(host(1), host(2))
-	put(switchFile, "1\n")
+	put("DEFAULT_GROUP%40%40orders", "\uFEFF"+`{"ip":"127.0.0.7","port":9}`+"\r"+`{"ip":"127.0.0.8","port":9}`)
+	put(switchFile, "\xff\xfe1\x00\r\x00\n\x00") // `echo 1 > FILE` in Windows PowerShell
 	touch()
-	w.await(naming.NewInstance("10.9.9.8", 9))
+	w.await(naming.NewInstance("127.0.0.7", 9), naming.NewInstance("127.0.0.8", 9))
 	require.NoError(t, os.Remove(filepath.Join(folder, switchFile)))
 	w.await(host(1), host(2))
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"rollcall/internal/textfile"
 )
 
 // failoverSwitch is the name of the file that switches failover on with a line 1 and off
@@ -67,16 +69,16 @@ func (f *failover) check() {
 	case err == nil && info.ModTime().Equal(f.modified):
 		return
 	}
-	var text []byte
+	var text string
 	if err == nil {
-		text, err = os.ReadFile(path)
+		text, err = textfile.ASCII(path)
 	}
 	if err != nil {
 		f.log.Warn("read the failover switch", "err", err)
 		return
 	}
 	f.modified = info.ModTime()
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line == "0" || line == "1" {
 			f.set(line == "1")
 			return
