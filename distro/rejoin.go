@@ -1,6 +1,7 @@
 package distro
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -203,7 +204,7 @@ func (m *Members) round(a *attempts) time.Duration {
 			default:
 				if refused {
 					stray = fmt.Errorf("the node at %s is not in the cluster of this node: %w; to join its cluster, start this node with an empty data folder", addr, err)
-				} else if errors.Is(err, peernet.ErrSecret) {
+				} else if errors.Is(err, peernet.ErrSecret) || errors.Is(err, errClientPort) {
 					stray = err
 				}
 				m.logFailure(a, addr, err)
@@ -227,6 +228,9 @@ func (m *Members) enter(addr string, configured bool) error {
 	refused, ok := errors.AsType[*peernet.RefusedError](err)
 	if ok && configured && refused.Cluster != "" && m.cfg.Network.Cluster() == "" {
 		return m.cfg.Network.Join(refused.Cluster)
+	}
+	if configured && errors.Is(err, peernet.ErrSecret) {
+		return cmp.Or(m.clientPort(addr), err)
 	}
 	return err
 }
@@ -307,11 +311,19 @@ func (m *Members) targets(a *attempts, all bool) (found []string, configured map
 
 // logFailure logs why an address could not be joined, at most once per logInterval.
 func (m *Members) logFailure(a *attempts, addr string, err error) {
-	if time.Since(a.logged[addr]) < logInterval {
+	key, wrongPort := addr, errors.Is(err, errClientPort)
+	if wrongPort { // also right after the line about a node that had not started yet
+		key += " port"
+	}
+	if time.Since(a.logged[key]) < logInterval {
 		m.log.Debug("join failed", "address", addr, "err", err)
 		return
 	}
-	a.logged[addr] = time.Now()
+	a.logged[key] = time.Now()
+	if wrongPort {
+		m.log.Warn("an address to join has the wrong port", "address", addr, "err", err)
+		return
+	}
 	for _, offline := range []string{"refused", "timeout", "deadline exceeded", "unreachable", "no route", "lookup", "no such host"} {
 		if strings.Contains(err.Error(), offline) {
 			m.log.Info("no node answers at an address to join", "address", addr, "err", err)

@@ -118,8 +118,8 @@ func derive(s Secret) (*keys, error) {
 	return k, err
 }
 
-// nodeName is a name that only the certificates of nodes have.
-const nodeName = "node.rollcall.internal"
+// NodeName is a name that only the certificates of nodes have.
+const NodeName = "node.rollcall.internal"
 
 // anytime returns the time that all nodes use to verify certificates. So certificates never expire,
 // and clocks may differ. An expiry would not improve security: a process with the secret can issue
@@ -148,7 +148,7 @@ func (k *keys) issue(server string) (*tls.Certificate, error) {
 		return nil, err
 	}
 	template := certificate(server)
-	template.DNSNames = []string{nodeName}
+	template.DNSNames = []string{NodeName}
 	template.KeyUsage = x509.KeyUsageDigitalSignature
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	leaf, err := sign(template, k.authority, public, k.signer)
@@ -188,9 +188,9 @@ func (n *Network) Use(secrets []Secret, former ...Secret) error {
 				MinVersion: tls.VersionTLS13, Time: anytime, SessionTicketsDisabled: true,
 				GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return own() },
 				GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own() },
-				RootCAs:              authorities, ServerName: nodeName,
+				RootCAs:              authorities, ServerName: NodeName,
 				ClientCAs: authorities, ClientAuth: tls.RequireAndVerifyClientCert,
-				VerifyConnection: func(s tls.ConnectionState) error { return s.PeerCertificates[0].VerifyHostname(nodeName) },
+				VerifyConnection: func(s tls.ConnectionState) error { return s.PeerCertificates[0].VerifyHostname(NodeName) },
 			}
 		}
 	}

@@ -16,13 +16,14 @@ import (
 	"log/slog"
 	"math/big"
 	"net"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"rollcall/consistency/peernet"
 )
 
 // Values of TLSConfig.Mode.
@@ -48,7 +49,6 @@ type TLS struct {
 
 	mu      sync.Mutex
 	pair    *tls.Certificate // from the files
-	files   []byte           // their content
 	checked time.Time
 
 	issuer atomic.Pointer[issuer]               // nil: not needed yet
@@ -95,26 +95,13 @@ func NewTLS(cfg TLSConfig, g *Guard, reg prometheus.Registerer) (*TLS, error) {
 	return t, nil
 }
 
-// readFiles reads the certificate again if its files have changed. After an error the old one stays.
+// readFiles reads the certificate again. After an error the old one stays.
 func (t *TLS) readFiles() error {
-	cert, err := os.ReadFile(t.cfg.Cert)
-	if err != nil {
-		return fmt.Errorf("tls-cert: %w", err)
+	pair, err := ReadKeyPair(t.cfg.Cert, t.cfg.Key)
+	if err == nil {
+		t.pair = pair
 	}
-	key, err := os.ReadFile(t.cfg.Key)
-	if err != nil {
-		return fmt.Errorf("tls-key: %w", err)
-	}
-	content := append(cert, key...)
-	if bytes.Equal(content, t.files) {
-		return nil
-	}
-	pair, err := tls.X509KeyPair(cert, key)
-	if err != nil {
-		return fmt.Errorf("tls-cert %s with tls-key %s: %w", t.cfg.Cert, t.cfg.Key, err)
-	}
-	t.pair, t.files = &pair, content
-	return nil
+	return err
 }
 
 // Wrap returns the connection to read from and write to: conn itself for plain text, or one that
@@ -144,6 +131,9 @@ func isLoopback(a net.Addr) bool {
 }
 
 func (t *TLS) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if hello.ServerName == peernet.NodeName { // it would wait for an authority that needs its vote
+		return nil, errors.New("another node uses this port of clients: its join must name the gossip port")
+	}
 	if t.cfg.Cert != "" {
 		t.mu.Lock()
 		defer t.mu.Unlock()
