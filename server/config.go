@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -17,9 +18,17 @@ import (
 // Config is the configuration of a node. The doc tags are the help texts of the flags and of
 // docs/configuration.md. The koanf tags name flags, environment variables and YAML keys. A
 // field with a successor tag is deprecated: its doc tag is part of the warning.
+//
+// A setting is a string, a bool, a signed integer or a duration, and a struct is a group of
+// settings. Further tags say how people may write a value:
+//
+//   - kind:"list": also as a YAML sequence or a repeated flag; the field has commas.
+//   - kind:"path": with ~ for the home folder.
+//   - words:"a b": these words in any letter case.
+//   - unit:"MB": a size in B, KB, MB or GB, also with another one of these units.
 type Config struct {
 	Node    string `koanf:"node" doc:"name of this node, unique in the cluster; empty: the host name"`
-	DataDir string `koanf:"data-dir" doc:"folder for persistent data, created if it does not exist"`
+	DataDir string `koanf:"data-dir" kind:"path" doc:"folder for persistent data, created if it does not exist"`
 
 	Bind      string `koanf:"bind" doc:"IP address to listen on"`
 	Advertise string `koanf:"advertise" doc:"IP address of this node for clients and other nodes; empty: bind, or the first address of the host"`
@@ -28,25 +37,25 @@ type Config struct {
 	PeerPort  int    `koanf:"peer-port" doc:"port for gRPC between nodes; 0: port + 1001"`
 	RaftPort  int    `koanf:"raft-port" doc:"port for Raft; 0: port - 1000"`
 
-	Join            string `koanf:"join" doc:"gossip addresses of other nodes, host:port, separated by commas; names are resolved again for each attempt"`
+	Join            string `koanf:"join" kind:"list" doc:"gossip addresses of other nodes, host:port, separated by commas; names are resolved again for each attempt"`
 	BootstrapExpect int    `koanf:"bootstrap-expect" doc:"number of new nodes that form a new cluster together; 0: join the cluster of the nodes in join, or without join run a standalone node"`
 	Cluster         string `koanf:"cluster" doc:"name of the cluster, equal on all nodes"`
 	GossipPort      int    `koanf:"gossip-port" doc:"port for gossip over TCP and UDP; 0: port - 1001"`
-	SecretFile      string `koanf:"secret-file" doc:"file with the secret of the cluster, equal on all nodes; made by rollcall secret new. Of several lines the first is used and all are accepted; the file is read again when it changes"`
+	SecretFile      string `koanf:"secret-file" kind:"path" doc:"file with the secret of the cluster, equal on all nodes; made by rollcall secret new. Of several lines the first is used and all are accepted; the file is read again when it changes"`
 	InsecurePeers   bool   `koanf:"insecure-peers" doc:"run a cluster without a secret: any host that can connect to the ports between nodes can read, change and delete all data"`
 
-	Auth          string        `koanf:"auth" doc:"enforce, or observe: serve every request, and report those without a login or permission"`
-	Anonymous     string        `koanf:"anonymous" doc:"what callers without a login may do with services and configurations of applications: none, read or write; auto: write until the first user exists, then none"`
-	AnonymousFrom string        `koanf:"anonymous-from" doc:"addresses of callers that anonymous applies to, separated by commas"`
+	Auth          string        `koanf:"auth" words:"enforce observe" doc:"enforce, or observe: serve every request, and report those without a login or permission"`
+	Anonymous     string        `koanf:"anonymous" words:"auto none read write" doc:"what callers without a login may do with services and configurations of applications: none, read or write; auto: write until the first user exists, then none"`
+	AnonymousFrom string        `koanf:"anonymous-from" kind:"list" doc:"addresses of callers that anonymous applies to, separated by commas"`
 	TokenTTL      time.Duration `koanf:"token-ttl" doc:"lifetime of the token that a client gets for its login; clients renew it"`
-	AuditLog      string        `koanf:"audit-log" doc:"file for a log of logins, refused requests and what operators do, as lines of JSON; -: standard output; empty: none"`
+	AuditLog      string        `koanf:"audit-log" kind:"path" doc:"file for a log of logins, refused requests and what operators do, as lines of JSON; -: standard output; empty: none"`
 
-	TLS     string `koanf:"tls" doc:"encryption between clients and this node: optional, require (plain text only from this machine) or off"`
-	TLSCert string `koanf:"tls-cert" doc:"PEM file with the certificate for clients, read again when it changes; empty: the authority of the cluster issues one, see rollcall ca"`
-	TLSKey  string `koanf:"tls-key" doc:"PEM file with the key of tls-cert"`
+	TLS     string `koanf:"tls" words:"optional require off" doc:"encryption between clients and this node: optional, require (plain text only from this machine) or off"`
+	TLSCert string `koanf:"tls-cert" kind:"path" doc:"PEM file with the certificate for clients, read again when it changes; empty: the authority of the cluster issues one, see rollcall ca"`
+	TLSKey  string `koanf:"tls-key" kind:"path" doc:"PEM file with the key of tls-cert"`
 
-	LogLevel  string `koanf:"log-level" doc:"debug, info, warn or error"`
-	LogFormat string `koanf:"log-format" doc:"text or json"`
+	LogLevel  string `koanf:"log-level" words:"debug info warn error" doc:"debug, info, warn or error"`
+	LogFormat string `koanf:"log-format" words:"text json" doc:"text or json"`
 
 	Pprof string `koanf:"pprof" doc:"host:port for profiles of this process at /debug/pprof/, without access control: use 127.0.0.1; empty: disabled"`
 
@@ -72,10 +81,10 @@ type Config struct {
 
 	CheckRate     int    `koanf:"check-rate" doc:"maximum number of health checks of persistent instances that this node makes in a second; more instances are checked less often"`
 	CheckInFlight int    `koanf:"check-in-flight" doc:"maximum number of health checks that this node makes at once, and never more than half of the files that it may open"`
-	CheckAllow    string `koanf:"check-allow" doc:"networks whose addresses are checked, separated by commas; empty: all but those that are never checked, such as 169.254.0.0/16"`
-	CheckDeny     string `koanf:"check-deny" doc:"networks whose addresses are not checked, separated by commas"`
+	CheckAllow    string `koanf:"check-allow" kind:"list" doc:"networks whose addresses are checked, separated by commas; empty: all but those that are never checked, such as 169.254.0.0/16"`
+	CheckDeny     string `koanf:"check-deny" kind:"list" doc:"networks whose addresses are not checked, separated by commas"`
 
-	AppConfigLimit int `koanf:"appconfig-limit" doc:"maximum size of all configurations that applications store here, in MB"`
+	AppConfigLimit int `koanf:"appconfig-limit" unit:"MB" doc:"maximum size of all configurations that applications store here, in MB"`
 
 	Limit Limits `koanf:"limit"`
 
@@ -167,6 +176,15 @@ func (c Config) joins() []string {
 	return out
 }
 
+// hostAndPort splits host:port.
+func hostAndPort(address string) (host string, port int, ok bool) {
+	host, text, err := net.SplitHostPort(address)
+	if err == nil {
+		port, err = net.DefaultResolver.LookupPort(context.Background(), "tcp", text)
+	}
+	return host, port, err == nil
+}
+
 // onThisMachine reports whether the node talks only to others on the same machine.
 func (c Config) onThisMachine() bool {
 	hosts := []string{c.Bind, cmp.Or(c.Advertise, c.Bind)}
@@ -199,7 +217,10 @@ func (c Config) Validate() error {
 	if c.clustered() {
 		ports = append(ports, named{"raft-port", c.RaftPort}, named{"peer-port", c.PeerPort}, named{"gossip-port", c.GossipPort})
 	}
-	for _, p := range ports {
+	for n, p := range ports {
+		if same := slices.IndexFunc(ports[:n], func(o named) bool { return o.port == p.port }); same >= 0 && p.port != 0 {
+			bad("%s and %s are both %d: each needs its own port", ports[same].name, p.name, p.port)
+		}
 		if p.port < 0 || p.port > 65535 {
 			bad("%s is %d: it must be from 0 to 65535; set it, or choose another --port", p.name, p.port)
 		}
@@ -211,8 +232,8 @@ func (c Config) Validate() error {
 		bad("cluster has %d bytes: it must have at most %d", len(c.Cluster), maxClusterName)
 	}
 	for _, address := range c.joins() {
-		if _, _, err := net.SplitHostPort(address); err != nil {
-			bad("join has %q: it must be host:port", address)
+		if host, port, ok := hostAndPort(address); !ok || host == "" || port == 0 {
+			bad("join has %q: it must be host:port with the gossip port of a node, which is 7847 by default", address)
 		}
 	}
 	if c.clustered() && c.Port == 0 {
@@ -285,7 +306,7 @@ func (c Config) Validate() error {
 	if c.MetadataLimit <= 0 || c.MetadataLimit > maxMetadataLimit {
 		bad("metadata-limit is %d: it must be from 1 to %d", c.MetadataLimit, maxMetadataLimit)
 	}
-	if _, _, err := net.SplitHostPort(c.Pprof); c.Pprof != "" && err != nil {
+	if _, _, ok := hostAndPort(c.Pprof); c.Pprof != "" && !ok {
 		bad("pprof is %q: it must be host:port, such as 127.0.0.1:6060", c.Pprof)
 	}
 	if err := c.Push.Validate(); err != nil {

@@ -19,6 +19,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
+	"rollcall/internal/textfile"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
@@ -56,13 +57,13 @@ func newSecrets(cfg Config, network *peernet.Network, log *slog.Logger) *secrets
 
 // read uses what the files have, if that is new. After an error the secrets stay as they were.
 func (s *secrets) read() (changed bool, err error) {
-	own, err := os.ReadFile(s.own)
+	own, err := readSecrets(s.own)
 	path, content := s.own, own
 	switch missing := errors.Is(err, fs.ErrNotExist); {
 	case err != nil && !missing: // reported below
 	case s.file != "":
 		path = s.file
-		content, err = os.ReadFile(path)
+		content, err = readSecrets(path)
 	case !s.standalone && s.keys != nil:
 		content, err = s.keys, nil
 	case !s.standalone:
@@ -83,6 +84,11 @@ func (s *secrets) read() (changed bool, err error) {
 	s.content = content
 	former, _ := peernet.ParseSecrets(own) // there may be none
 	return true, s.network.Use(present, former...)
+}
+
+func readSecrets(path string) ([]byte, error) {
+	text, err := textfile.ASCII(path)
+	return []byte(text), err
 }
 
 // unusable names a faulty secret file and the next step.

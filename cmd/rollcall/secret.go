@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/consistency/peernet"
+	"rollcall/internal/textfile"
 )
 
 func newSecret() *cobra.Command {
@@ -64,10 +65,11 @@ func readSecretFile(path string) ([]byte, []peernet.Secret, error) {
 	if _, err := peernet.ParseSecrets([]byte(path)); err == nil && strings.HasSuffix(path, "=") {
 		return nil, nil, errors.New("secret file: give the name of a file, not the secret itself")
 	}
-	content, err := os.ReadFile(path)
+	text, err := textfile.ASCII(path)
 	if err != nil {
 		return nil, nil, fmt.Errorf("secret file: %w", err)
 	}
+	content := []byte(text)
 	secrets, err := peernet.ParseSecrets(content)
 	if err != nil {
 		return nil, nil, fmt.Errorf("secret file %s: %w", path, err)

@@ -1,0 +1,155 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"rollcall/internal/textfile"
+)
+
+// fileValues reads a YAML file of settings. Without a path there are none.
+func fileValues(path string) (givenValues, error) {
+	if path == "" {
+		return givenValues{}, nil
+	}
+	var text string
+	var err error
+	if !pathExists(path) {
+		path, err = expandHome(path)
+	}
+	if err == nil {
+		text, err = textfile.Read(path)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("config: %w", err)
+	}
+	return yamlValues(path, text)
+}
+
+// yamlValues reads each value from its text. The types of YAML would turn the name 010 into 8.
+func yamlValues(name, text string) (givenValues, error) {
+	f := settingsFile{name: name, all: accepted(), values: make(givenValues), lines: make(map[string]int)}
+	decoder := yaml.NewDecoder(strings.NewReader(text))
+	for found := false; ; {
+		var document yaml.Node
+		switch err := decoder.Decode(&document); {
+		case errors.Is(err, io.EOF):
+			return f.values, errors.Join(f.errs...)
+		case err != nil:
+			return nil, fmt.Errorf("%s is not YAML: %s; %s", name, strings.TrimPrefix(err.Error(), "yaml: "), yamlAdvice(text))
+		}
+		switch root := document.Content[0]; {
+		case isYAMLNull(root):
+		case found:
+			return nil, fmt.Errorf("%s, line %d: a second YAML document begins; remove the line --- and give each key once", name, document.Line)
+		case root.Kind != yaml.MappingNode:
+			return nil, fmt.Errorf("%s is not YAML with keys and values; %s", name, yamlAdvice(text))
+		default:
+			found = true
+			f.readGroup("", root)
+		}
+	}
+}
+
+var (
+	clusterConfLine = regexp.MustCompile(`(?m)^([\w-]+(\.[\w-]+)+|localhost|\[[\w:]+\])(:\d+)? *$`)
+	propertiesLine  = regexp.MustCompile(`(?m)^[\w.-]+ *= *[^\s=]`)
+)
+
+// yamlAdvice names the likely mistake. It quotes nothing, because the file may be a secret.
+func yamlAdvice(text string) string {
+	switch {
+	case propertiesLine.MatchString(text):
+		return "write `key: value` in place of `key=value`. The application.properties of Nacos is not read: `rollcall config defaults` lists all keys"
+	case clusterConfLine.MatchString(text):
+		return "the nodes of a cluster.conf belong into the key join, with their gossip ports: `join: [host1:7847, host2:7847]`"
+	case strings.Contains(text, "\n\t"):
+		return "indent with blanks, not with tabs"
+	}
+	return "write one `key: value` in each line, with a blank after the colon"
+}
+
+func isYAMLNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
+
+// settingsFile collects the values and all faults of a file.
+type settingsFile struct {
+	name   string
+	all    []setting
+	values givenValues
+	lines  map[string]int // of the values
+	errs   []error
+}
+
+func (f *settingsFile) fail(at *yaml.Node, format string, args ...any) {
+	f.errs = append(f.errs, fmt.Errorf("%s, line %d: %w", f.name, at.Line, fmt.Errorf(format, args...)))
+}
+
+// readGroup reads a mapping whose keys continue prefix.
+func (f *settingsFile) readGroup(prefix string, mapping *yaml.Node) {
+	var members map[string]yaml.Node
+	if err := mapping.Decode(&members); err != nil { // it applies merge keys and refuses repeated ones
+		if several, ok := errors.AsType[*yaml.TypeError](err); ok {
+			err = errors.New(strings.Join(several.Errors, "; "))
+		}
+		f.errs = append(f.errs, fmt.Errorf("%s: %w; each key must be a name, and stand once", f.name, err))
+		return
+	}
+	names := slices.Sorted(maps.Keys(members))
+	slices.SortStableFunc(names, func(a, b string) int { return members[a].Line - members[b].Line })
+	for _, name := range names {
+		key, node := prefix+name, new(members[name])
+		if node.Kind == yaml.AliasNode {
+			node = node.Alias
+		}
+		exact := slices.IndexFunc(f.all, func(s setting) bool { return s.key == key })
+		below := slices.IndexFunc(f.all, func(s setting) bool { return strings.HasPrefix(s.key, key+".") })
+		switch {
+		case exact >= 0:
+			f.readValue(f.all[exact], node)
+		case below < 0:
+			f.fail(node, "unknown key %q; %s", key, suggestSetting(key, func(s setting) string { return s.key }))
+		case node.Kind == yaml.MappingNode:
+			f.readGroup(key+".", node)
+		case !isYAMLNull(node):
+			f.fail(node, "%s is a group of keys, such as %s: it has no value of its own", key, f.all[below].key)
+		}
+	}
+}
+
+func (f *settingsFile) readValue(s setting, node *yaml.Node) {
+	if line, twice := f.lines[s.key]; twice {
+		f.fail(node, "%s is also set in line %d: remove one of them", s.key, line)
+		return
+	}
+	f.lines[s.key], f.values[s.key] = node.Line, nil
+	var text string
+	var items []string
+	switch {
+	case isYAMLNull(node):
+		return
+	case s.isList() && node.Kind == yaml.SequenceNode && node.Decode(&items) == nil:
+		text = strings.Join(items, ",")
+	case node.Kind == yaml.ScalarNode && node.Decode(&text) == nil:
+	case s.isList():
+		f.fail(node, "%s must be a list of single values, such as [a, b]; put a value with brackets or a blank after a colon in quotes", s.key)
+		return
+	default:
+		f.fail(node, "%s must be a single value, not a list or a group of keys; put a value with brackets in quotes", s.key)
+		return
+	}
+	if text == "" && !s.isText() {
+		return
+	}
+	value, err := s.parse(text)
+	if err != nil {
+		f.fail(node, "%s is %q: %w", s.key, text, err)
+	}
+	f.values[s.key] = value
+}

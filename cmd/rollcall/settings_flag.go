@@ -1,0 +1,64 @@
+package main
+
+import (
+	"fmt"
+	"reflect"
+	"time"
+
+	"github.com/spf13/pflag"
+)
+
+// addSettings adds a flag for each setting.
+func addSettings(flags *pflag.FlagSet) {
+	flags.String("config", "", "YAML file with settings")
+	for _, s := range accepted() {
+		f := flags.VarPF(&settingFlag{setting: s, value: s.def}, s.flag(), "", s.doc)
+		f.Hidden = s.successor != ""
+		if f.Value.Type() == "bool" {
+			f.NoOptDefVal = "true"
+		}
+	}
+}
+
+// flagValues returns the values of the flags that were given.
+func flagValues(flags *pflag.FlagSet) givenValues {
+	out := make(givenValues)
+	flags.Visit(func(f *pflag.Flag) {
+		if given, ok := f.Value.(*settingFlag); ok {
+			out[given.key] = given.value
+		}
+	})
+	return out
+}
+
+// settingFlag implements pflag.Value, so that a flag reads its value as files and variables do.
+type settingFlag struct {
+	setting
+	value any
+	given bool
+}
+
+// Set adds to a list, unless text is empty. It replaces any other value.
+func (f *settingFlag) Set(text string) error {
+	if f.isList() && f.given && text != "" {
+		text = f.String() + "," + text
+	}
+	value, err := f.parse(text)
+	if err == nil {
+		f.value, f.given = value, true
+	}
+	return err
+}
+
+func (f *settingFlag) String() string { return fmt.Sprint(f.value) }
+
+// Type names the value in the help.
+func (f *settingFlag) Type() string {
+	if _, ok := f.def.(time.Duration); ok {
+		return "duration"
+	}
+	if reflect.ValueOf(f.def).CanInt() {
+		return "int"
+	}
+	return reflect.TypeOf(f.def).Kind().String()
+}

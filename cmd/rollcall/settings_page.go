@@ -1,0 +1,82 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+)
+
+// settingsExample is the file that the page shows.
+const settingsExample = `node: n1
+data-dir: ~/rollcall
+bind: 127.0.0.1
+bootstrap-expect: 3
+join: [127.0.0.1:7847, 127.0.0.2:7847, 127.0.0.3:7847]
+grace: 45s
+push:
+  cpu: 50   # or in one line, push.cpu: 50
+`
+
+// settingsIntroduction has ´ for each backtick.
+const settingsIntroduction = `# Configuration
+
+Write the settings of a node into a YAML file, such as ´node.yaml´:
+
+´´´yaml
+` + settingsExample + `´´´
+
+´´´sh
+rollcall config validate --config node.yaml
+rollcall server --config node.yaml
+´´´
+
+Flags override environment variables, which override the file of ´--config´ (or ´ROLLCALL_CONFIG´).
+An unknown key or variable is an error. [upgrade.md](upgrade.md#replace-deprecated-settings) lists the deprecated settings.
+
+´config validate´ checks the values, the address of ´bind´, the secret, the certificate with its key, and that
+´data-dir´ and ´audit-log´ can be written. Run it on the machine and as the user of the node. It neither takes the
+node's ports nor opens its stored data, so the node may be running.
+
+## Values
+
+A value means the same in the file, in a variable and in a flag.
+
+| kind | how to write it |
+|---|---|
+| duration | with its unit: ´500ms´, ´10s´, ´1h30m´ |
+| number | ´5000´ or ´5_000´; ´5.000´, ´5,000´ and ´010´ are refused as ambiguous |
+| size | a number in the unit of the setting, or with ´KB´, ´MB´ or ´GB´; 1 KB is 1024 bytes |
+| truth value | ´true´, ´yes´, ´on´, ´1´, or ´false´, ´no´, ´off´, ´0´; as a flag ´--leave-on-stop´ or ´--leave-on-stop=no´ |
+| word, such as ´enforce´ | in any letter case |
+| list | ´a,b´, a YAML sequence, or a repeated flag; it replaces the list of a weaker source |
+| path | a leading ´~/´ is the home folder; a relative path begins in the working folder |
+
+Of any other repeated flag the last one holds. An empty variable is unset, and so is a key without a value or with a
+lone ´~´. To clear a text or a list, write ´key: ""´ or ´--key=´.
+
+## Files
+
+Settings, secrets, certificates and keys may be UTF-8, or UTF-16 or UTF-32 with a byte order mark, with the line ends of
+any system. Other encodings, such as GBK, are refused, except in the comments of secrets and PEM files. A file of settings
+has one YAML document. The key of a certificate must not have a passphrase.
+
+## All settings
+
+´rollcall config defaults --markdown´ generates this page.
+
+| YAML key | flag | environment | default | meaning |
+|---|---|---|---|---|
+`
+
+// settingsMarkdown returns docs/configuration.md.
+func settingsMarkdown() string {
+	var b strings.Builder
+	b.WriteString(strings.ReplaceAll(settingsIntroduction, "´", "`"))
+	for _, s := range settings() {
+		def := fmt.Sprint(s.def)
+		if def != "" {
+			def = "`" + def + "`"
+		}
+		fmt.Fprintf(&b, "| `%s` | `--%s` | `%s` | %s | %s |\n", s.key, s.flag(), s.env(), def, s.doc)
+	}
+	return b.String()
+}

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+)
+
+// parse reads a value, whatever its source is. The error states the rule; the caller adds the name and the text.
+func (s setting) parse(text string) (any, error) {
+	word, def := strings.ToLower(strings.TrimSpace(text)), reflect.ValueOf(s.def)
+	switch _, isDuration := s.def.(time.Duration); {
+	case isDuration:
+		return parseSettingDuration(word)
+	case def.Kind() == reflect.Bool:
+		return parseSettingBool(word)
+	case def.CanInt():
+		n, err := parseSettingSize(word, s.tag.Get("unit"))
+		if err == nil && def.OverflowInt(n) {
+			err = errSettingRange
+		}
+		return n, err
+	case s.isList():
+		return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }), ","), nil
+	case s.isPath() && strings.ContainsFunc(text, unicode.IsControl):
+		return nil, errors.New("a path must not have a line end or another control character")
+	}
+	for known := range strings.FieldsSeq(s.tag.Get("words")) {
+		if word == known {
+			return known, nil
+		}
+	}
+	return text, nil // server.Config.Validate quotes a wrong word as it was written
+}
+
+func parseSettingBool(word string) (bool, error) {
+	switch word {
+	case "true", "t", "yes", "y", "on", "1":
+		return true, nil
+	case "false", "f", "no", "n", "off", "0":
+		return false, nil
+	}
+	return false, errors.New("it must be true or false; yes, no, on, off, 1 and 0 also work")
+}
+
+var (
+	blankAtUnit     = regexp.MustCompile(`(\d) +([a-zµ])|([a-z]) +(\d)`)
+	plainNumber     = regexp.MustCompile(`^[-+]?\d+(\.\d+)?$`)
+	groupedNumber   = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}([.,' \x{a0}\x{202f}]\d{3})+$`)
+	sizeWithUnit    = regexp.MustCompile(`^([\d.,_]+) *(?:([kmg])(?:i?b|i)?|b)$`)
+	errSettingRange = errors.New("the number is too large")
+)
+
+func parseSettingDuration(word string) (time.Duration, error) {
+	d, err := time.ParseDuration(blankAtUnit.ReplaceAllString(word, "$1$2$3$4"))
+	switch {
+	case err == nil:
+		return d, nil
+	case plainNumber.MatchString(word):
+		return 0, fmt.Errorf("a duration needs its unit, such as %ss or %[1]sms", word)
+	}
+	return 0, errors.New("it must be a duration with the unit ms, s, m or h, such as 500ms, 1.5s or 1h30m")
+}
+
+// parseSettingSize returns a number of units, which are B, KB, MB or GB. The text may name another one
+// of them. Without a unit the setting is a plain number.
+func parseSettingSize(word, unit string) (int64, error) {
+	m := sizeWithUnit.FindStringSubmatch(word)
+	if unit == "" || m == nil {
+		return parseSettingNumber(word)
+	}
+	bytesOf := map[string]int64{"B": 1, "KB": 1 << 10, "MB": 1 << 20, "GB": 1 << 30}
+	from, to := bytesOf[strings.ToUpper(m[2])+"B"], bytesOf[unit]
+	n, err := parseSettingNumber(m[1])
+	switch {
+	case err != nil:
+		return 0, err
+	case n > math.MaxInt64/from:
+		return 0, errSettingRange
+	case n*from%to != 0:
+		return 0, fmt.Errorf("it must be a whole number of %s", unit)
+	}
+	return n * from / to, nil
+}
+
+// parseSettingNumber accepts the notations of YAML for a whole number, unless people read them in two ways.
+func parseSettingNumber(word string) (int64, error) {
+	if groupedNumber.MatchString(word) {
+		return 0, errors.New("write a whole number without separators, such as 5000")
+	}
+	n, err := strconv.ParseInt(word, 0, 64)
+	f, errFloat := strconv.ParseFloat(strings.ReplaceAll(word, "_", ""), 64)
+	switch {
+	case err == nil && errFloat == nil && float64(n) != f:
+		return 0, fmt.Errorf("with a leading zero it can mean %d or %.0f: write one of them", n, f)
+	case err == nil:
+		return n, nil
+	case errFloat != nil || f != math.Trunc(f):
+		return 0, errors.New("it must be a whole number")
+	case math.Abs(f) >= 1<<53: // beyond it a float is not exact
+		return 0, errSettingRange
+	}
+	return int64(f), nil
+}
+
+// expandHome replaces a leading ~, which a shell leaves in files, in quotes and in --flag=~/path.
+func expandHome(path string) (string, error) {
+	rest, ok := strings.CutPrefix(path, "~")
+	if !ok {
+		return path, nil
+	}
+	if rest != "" && !os.IsPathSeparator(rest[0]) {
+		return "", fmt.Errorf("%q names the home folder of another user: write the whole path, or ./%s", path, path)
+	}
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return "", fmt.Errorf("%q begins with ~, but %w: write the whole path", path, err)
+	}
+	return filepath.Join(home, rest), nil
+}

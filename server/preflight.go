@@ -1,0 +1,96 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"rollcall/consistency/peernet"
+	"rollcall/server/access"
+)
+
+// Preflight returns what would keep a node from starting on this machine: the errors of Validate, or
+// else those of its address and files. It neither takes the node's ports nor opens its stored data, so
+// the node may be running.
+func (c Config) Preflight() error {
+	if err := c.Validate(); err != nil {
+		return err
+	}
+	var errs []error
+	if l, err := listenTCP(net.JoinHostPort(c.Bind, "0")); err != nil {
+		errs = append(errs, fmt.Errorf("bind is %q: %w; it must be an address of this machine, or 0.0.0.0", c.Bind, err))
+	} else {
+		errs = append(errs, l.Close())
+	}
+	if err := canCreateIn(c.DataDir); err != nil {
+		errs = append(errs, fmt.Errorf("data-dir is %q: %w; name a folder that this user can write", c.DataDir, err))
+	} else {
+		secrets := newSecrets(c, peernet.New(c.Cluster, nil), slog.New(slog.DiscardHandler))
+		_, err := secrets.read()
+		errs = append(errs, err, secrets.close())
+	}
+	if c.clustered() {
+		d := c.withDerived()
+		d.Node = cmp.Or(d.Node, "host") // stands for the name of the host
+		errs = append(errs, d.members(peernet.New(c.Cluster, nil), "id", "", 1, nil, nil).Validate())
+	}
+	if c.TLSCert != "" {
+		_, err := access.ReadKeyPair(c.TLSCert, c.TLSKey)
+		errs = append(errs, err)
+	}
+	if err := c.canAudit(); err != nil {
+		errs = append(errs, fmt.Errorf("audit-log is %q: %w; name a file that this user can write", c.AuditLog, err))
+	}
+	return errors.Join(errs...)
+}
+
+// canCreateIn returns an error unless files can be made in a folder, or the folder itself.
+func canCreateIn(dir string) error {
+	for {
+		if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == filepath.Dir(dir) {
+			break
+		}
+		dir = filepath.Dir(dir)
+	}
+	file, err := os.CreateTemp(dir, ".rollcall-validate-*")
+	if ofPath, ok := errors.AsType[*fs.PathError](err); ok {
+		return fmt.Errorf("%s: %w", dir, ofPath.Err)
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Close(), os.Remove(file.Name()))
+}
+
+// canAudit returns an error unless the audit log can be opened.
+func (c Config) canAudit() error {
+	if c.AuditLog == "" || c.AuditLog == "-" {
+		return nil
+	}
+	info, err := os.Stat(c.AuditLog)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		dir, _ := filepath.Abs(filepath.Dir(c.AuditLog)) // without a working folder, the check below fails
+		data, _ := filepath.Abs(c.DataDir)
+		const separator = string(filepath.Separator)
+		if !exists(dir) && !strings.HasPrefix(data+separator, dir+separator) { // a start makes only the data folder
+			return fmt.Errorf("the folder %s does not exist", dir)
+		}
+		return canCreateIn(dir)
+	case err != nil:
+		return err
+	case !info.Mode().IsRegular() && !info.IsDir(): // the opening of a pipe would wait for its reader
+		return nil
+	}
+	file, err := os.OpenFile(c.AuditLog, os.O_APPEND|os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	return file.Close()
+}
