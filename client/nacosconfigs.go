@@ -6,41 +6,18 @@ import (
 	"crypto/md5" //nolint:gosec // the protocol's checksum
 	"encoding/hex"
 	"encoding/json"
-	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
 	"rollcall/naming"
 )
 
-// ErrChangedHere means that the configuration was changed since it was copied from the other server.
-var ErrChangedHere = errors.New("it is different here")
-
-// CopyConfig publishes a configuration of another server, or removes it if it has no content there. before
-// is the checksum of the last copy, empty if there is none. It reports whether it changed anything.
-func (c *Admin) CopyConfig(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) (bool, error) {
-	here, err := c.Config(ctx, k)
-	switch {
-	case err != nil && !isMissing(err):
-		return false, err
-	case here == from.Content:
-		return false, nil
-	case k.Group == "mapping" && from.Content != "": // the server adds Dubbo's names to those that are there
-	case (NacosConfig{Content: here}).Checksum() != before:
-		return false, ErrChangedHere
-	case from.Content == "":
-		return true, c.RemoveConfig(ctx, k)
-	}
-	q := configQuery(k)
-	for name, value := range map[string]string{
-		"content": from.Content, "type": from.Type, "desc": from.Description, "config_tags": from.Tags, "appName": from.App, "encryptedDataKey": from.DataKey,
-	} {
-		q.Set(name, value)
-	}
-	return true, c.call(ctx, http.MethodPost, configPath, q, nil, "casMd5", cmp.Or(before, "none"))
-}
+const (
+	nacosConfigsV1 = "/nacos/v1/cs/configs"
+	nacosConfigsV3 = "/nacos/v3/admin/cs/config"
+)
 
 // NacosConfig is a configuration of a Nacos server.
 type NacosConfig struct {
@@ -53,6 +30,8 @@ type NacosConfig struct {
 	Tags        string `json:"configTags"`
 	App         string `json:"appName"`
 	DataKey     string `json:"encryptedDataKey"`
+	MD5         string `json:"md5"` // of the content that Nacos has stored
+	Stamp       string `json:"-"`   // see [NacosReader.List]
 }
 
 // Checksum returns the checksum of the content, empty if there is none.
@@ -64,84 +43,172 @@ func (n NacosConfig) Checksum() string {
 	return hex.EncodeToString(sum[:])
 }
 
-// nacosNamespace returns the name that Nacos's old paths know: 2.x finds nothing under "public".
-func nacosNamespace(namespace string) string {
-	if namespace == naming.DefaultNamespace {
+// NacosReader reads the configurations of one namespace of a Nacos server. Call List first, and not
+// concurrently with other methods: it finds out which paths the server has.
+type NacosReader struct {
+	admin     *Admin
+	namespace string
+	v3        bool
+	listed    bool
+}
+
+// NacosReader returns a reader for a namespace.
+func (c *Admin) NacosReader(namespace string) *NacosReader {
+	patient, h := *c, *c.http
+	h.Timeout, patient.http = nacosTimeout, &h
+	return &NacosReader{admin: &patient, namespace: namespace}
+}
+
+// tenant returns the namespace as all versions know it: 2.x finds nothing under "public".
+func (r *NacosReader) tenant() string {
+	if r.namespace == naming.DefaultNamespace {
 		return ""
 	}
-	return namespace
+	return r.namespace
+}
+
+func (r *NacosReader) query(k naming.ServiceKey) url.Values {
+	if r.v3 {
+		return url.Values{"namespaceId": {r.tenant()}, "dataId": {k.Name}, "groupName": {k.Group}}
+	}
+	return url.Values{"tenant": {r.tenant()}, "dataId": {k.Name}, "group": {k.Group}}
+}
+
+// stamp returns what both a list and a single read tell of a content: v1 lists no checksums, v3 no contents.
+func (r *NacosReader) stamp(c NacosConfig) string {
+	if r.v3 {
+		return c.MD5
+	}
+	return c.Checksum()
+}
+
+// List returns the configurations, each with a stamp that changes with its content. The first list is
+// complete. Later ones are cheaper, and can miss a configuration while others are added or removed.
+func (r *NacosReader) List(ctx context.Context) (map[naming.ServiceKey]string, error) {
+	key := func(c NacosConfig) naming.ServiceKey {
+		return naming.ServiceKey{Namespace: r.namespace, Group: cmp.Or(c.GroupName, c.Group), Name: c.DataID}
+	}
+	var all []NacosConfig
+	at := func(v3 bool) func() error {
+		return func() (err error) {
+			r.v3 = v3
+			l := nacosList[NacosConfig, naming.ServiceKey]{r.admin, nacosConfigsV1, r.query(naming.ServiceKey{}), key}
+			if v3 {
+				l.path = nacosConfigsV3 + "/list"
+			}
+			if r.listed {
+				all, _, _, err = l.pass(ctx, nacosPageSize)
+			} else {
+				all, err = l.all(ctx)
+			}
+			return err
+		}
+	}
+	was := r.v3
+	if _, err := eitherPath(at(was), at(!was)); err != nil {
+		r.v3 = was
+		return nil, listFault("configurations", err)
+	}
+	r.listed = true
+	out := make(map[naming.ServiceKey]string, len(all))
+	for _, c := range all {
+		out[key(c)] = r.stamp(c)
+	}
+	return out, nil
+}
+
+// Read returns a configuration as clients get it, an encrypted one as cipher text with its key. The result
+// has no content if the configuration does not exist.
+func (r *NacosReader) Read(ctx context.Context, k naming.ServiceKey) (NacosConfig, error) {
+	c, err := r.detail(ctx, k)
+	if hasStatus(err, http.StatusInternalServerError) { // as for a content that its plugin cannot decrypt
+		return NacosConfig{}, fmt.Errorf("%w: %w", ErrConfigRefused, err)
+	} else if err != nil {
+		return NacosConfig{}, configFault(err)
+	}
+	c.Stamp = r.stamp(c)
+	// With an encryption plugin, the calls for administrators decrypt both content and key.
+	if !strings.HasPrefix(k.Name, "cipher-") || c.Content == "" || c.Checksum() == c.MD5 {
+		return c, nil
+	}
+	stored, err := r.cipherText(ctx, k)
+	switch {
+	case err != nil:
+		return NacosConfig{}, fmt.Errorf("%w: read its cipher text: %w", ErrConfigRefused, err)
+	case stored.Checksum() != c.MD5 || stored.Content == "":
+		return NacosConfig{}, fmt.Errorf("%w: Nacos serves another cipher text than it has stored: try again", ErrConfigRefused)
+	}
+	c.Content, c.DataKey = stored.Content, stored.DataKey
+	return c, nil
+}
+
+// detail reads a configuration from the database of Nacos, never a gray release.
+func (r *NacosReader) detail(ctx context.Context, k naming.ServiceKey) (NacosConfig, error) {
+	var out struct{ Data NacosConfig }
+	q := r.query(k)
+	if r.v3 {
+		err := r.admin.call(ctx, http.MethodGet, nacosConfigsV3, q, &out)
+		if isMissing(err) {
+			return NacosConfig{}, nil
+		}
+		return out.Data, cmp.Or(err, r.checkDetail(out.Data))
+	}
+	q.Set("show", "all")
+	var text []byte
+	if err := r.admin.call(ctx, http.MethodGet, nacosConfigsV1, q, &text); err != nil || len(text) == 0 {
+		return NacosConfig{}, err
+	}
+	err := json.Unmarshal(text, &out.Data)
+	return out.Data, cmp.Or(r.checkDetail(out.Data), err)
+}
+
+// checkDetail keeps an answer of something else, such as a proxy, from counting as a removal.
+func (r *NacosReader) checkDetail(c NacosConfig) error {
+	if c.DataID == "" {
+		return fmt.Errorf("the answer of %s is no configuration", r.admin.base.Host)
+	}
+	return nil
+}
+
+// Beta returns the addresses of the clients that get a gray release of a configuration, empty if it has
+// none. Nacos has no call that finds the releases for tags.
+func (r *NacosReader) Beta(ctx context.Context, k naming.ServiceKey) (string, error) {
+	path, q := nacosConfigsV3+"/beta", r.query(k)
+	if !r.v3 {
+		path = nacosConfigsV1
+		q.Set("beta", "true")
+	}
+	var out struct {
+		Data *struct{ BetaIPs, GrayRule string }
+	}
+	err := r.admin.call(ctx, http.MethodGet, path, q, &out)
+	if isMissing(err) || err == nil && out.Data == nil {
+		return "", nil
+	} else if err != nil {
+		return "", configFault(fmt.Errorf("look for a gray release: %w", err))
+	}
+	var rule struct{ Expr string }
+	_ = json.Unmarshal([]byte(out.Data.GrayRule), &rule) // v1 has no rule
+	return cmp.Or(out.Data.BetaIPs, rule.Expr, "some clients"), nil
 }
 
 // NacosConfigs reads the configurations of a namespace of a Nacos server that are not known yet, and calls
 // fn for each.
 func (c *Admin) NacosConfigs(ctx context.Context, namespace string, known map[naming.ServiceKey]string, fn func(naming.ServiceKey, NacosConfig)) error {
-	var all []NacosConfig
-	old := url.Values{"tenant": {nacosNamespace(namespace)}, "dataId": {""}, "group": {""}}
-	v3 := url.Values{"namespaceId": {nacosNamespace(namespace)}, "dataId": {""}, "groupName": {""}}
-	if err := pages(ctx, c, "configurations", "/nacos/v1/cs/configs", old, "/nacos/v3/admin/cs/config/list", v3, &all); err != nil {
+	r := c.NacosReader(namespace)
+	all, err := r.List(ctx)
+	if err != nil {
 		return err
 	}
-	for _, one := range all {
-		k := naming.ServiceKey{Namespace: namespace, Group: cmp.Or(one.GroupName, one.Group), Name: one.DataID}
+	for k := range all {
 		if _, ok := known[k]; ok {
 			continue
 		}
-		one, err := c.nacosConfig(ctx, k, one.GroupName != "")
+		one, err := r.Read(ctx, k)
 		if err != nil {
 			return err
 		}
 		fn(k, one)
-	}
-	return nil
-}
-
-// nacosConfig reads a configuration; the result has no content if it does not exist.
-func (c *Admin) nacosConfig(ctx context.Context, k naming.ServiceKey, v3 bool) (NacosConfig, error) {
-	if !v3 {
-		var out NacosConfig
-		var text []byte
-		err := c.call(ctx, http.MethodGet, "/nacos/v1/cs/configs", url.Values{"tenant": {nacosNamespace(k.Namespace)}, "dataId": {k.Name}, "group": {k.Group}, "show": {"all"}}, &text)
-		if err == nil && len(text) > 0 {
-			err = json.Unmarshal(text, &out)
-		}
-		if refused, ok := errors.AsType[*refusedError](err); !ok || refused.status != http.StatusGone { // 3.x has closed this path
-			return out, err
-		}
-	}
-	var out struct{ Data NacosConfig }
-	err := c.call(ctx, http.MethodGet, "/nacos/v3/admin/cs/config", url.Values{"namespaceId": {nacosNamespace(k.Namespace)}, "dataId": {k.Name}, "groupName": {k.Group}}, &out)
-	if isMissing(err) {
-		return NacosConfig{}, nil
-	}
-	return out.Data, err
-}
-
-// ChangedNacosConfigs waits until configurations of a Nacos server have other checksums than known, but not
-// for more than ten seconds, and calls fn for each.
-func (c *Admin) ChangedNacosConfigs(ctx context.Context, namespace string, known map[naming.ServiceKey]string, fn func(naming.ServiceKey, NacosConfig)) error {
-	var list strings.Builder
-	for k, sum := range known {
-		_, _ = list.WriteString(k.Name + "\x02" + k.Group + "\x02" + sum + "\x02" + nacosNamespace(namespace) + "\x01")
-	}
-	patient := *c
-	patient.http = &http.Client{Transport: c.http.Transport, Timeout: time.Minute}
-	var text []byte
-	err := patient.call(ctx, http.MethodPost, "/nacos/v1/cs/configs/listener", url.Values{"Listening-Configs": {list.String()}}, &text, "Long-Pulling-Timeout", "10000")
-	if err != nil {
-		return err
-	}
-	lines, err := url.QueryUnescape(strings.TrimSpace(string(text)))
-	for line := range strings.SplitSeq(lines, "\x01") {
-		f := strings.Split(line, "\x02")
-		if err != nil || len(f) < 2 {
-			return err
-		}
-		k := naming.ServiceKey{Namespace: namespace, Group: f[1], Name: f[0]}
-		changed, err := c.nacosConfig(ctx, k, false)
-		if err != nil {
-			return err
-		}
-		fn(k, changed)
 	}
 	return nil
 }

@@ -1,11 +1,13 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -17,13 +19,16 @@ import (
 
 // newConfigImport returns the command that copies the configurations of a Nacos server.
 func newConfigImport(t *tool) *cobra.Command {
-	var user, file string
+	var source nacosSource
 	var dryRun, follow bool
 	c := &cobra.Command{
 		Use: "import NACOS", Short: "Copy the configurations of a namespace from a Nacos server", Args: cobra.ExactArgs(1),
 		Long: `Copy the configurations of a namespace from a running Nacos server, given as host:port or URL, with
-their types, descriptions and tags. What exists here already stays as it is. Import before you move the
-clients that read them.
+their types, descriptions and tags; with --group only those of one group. Files are not read. What exists
+here already stays as it is. Import before you move the clients that read them.
+
+The command names each configuration that is different here, is refused, or has a gray release, and then
+exits with 1.
 
 With --follow, the command then copies each change at the Nacos server until you stop it, so that clients
 can move one by one. What was changed here too stays as it is, and the command names it.`,
@@ -32,114 +37,221 @@ can move one by one. What was changed here too stays as it is, and the command n
 			if err != nil {
 				return err
 			}
-			nacos, err := client.NewAdmin(args[0], "", versionText())
+			nacos, err := source.open(c, args[0])
 			if err != nil {
 				return err
 			}
-			if user != "" {
-				password, err := readPassword(c, file, "password of "+user+" at "+args[0]+": ")
-				if err != nil {
-					return err
-				}
-				token, _, err := nacos.Login(c.Context(), user, password)
-				if err != nil {
-					return err
-				}
-				nacos = nacos.WithToken(token)
+			i := &configImport{
+				from: nacos.NacosReader(t.namespace), to: cl, dryRun: dryRun, known: make(map[naming.ServiceKey]imported),
+				note: func(format string, args ...any) { importNote(c, format, args...) },
 			}
-			i := &configImport{to: cl, namespace: t.namespace, dryRun: dryRun, known: make(map[naming.ServiceKey]string), report: c.PrintErrf}
-			err = i.copyAll(c.Context(), nacos.NacosConfigs)
-			if _, fault := fmt.Fprintf(c.OutOrStdout(), "copied %d of %d configurations\n", i.copied, i.all); fault != nil || !follow || i.all == 0 {
-				return cmp.Or(err, fault)
+			where := "the namespace " + t.namespace
+			if c.Flags().Changed("group") {
+				i.group, where = t.group, "the group "+t.group+" of "+where
 			}
-			var wg sync.WaitGroup
-			wg.Go(func() { i.follow(c.Context(), nacos.NacosConfigs, listRest) })
-			i.follow(c.Context(), nacos.ChangedNacosConfigs, 0)
-			wg.Wait()
-			return nil
+			keys, err := i.outdated(c.Context())
+			if err != nil {
+				return source.explain(err, "may read "+where)
+			}
+			if len(keys) == 0 {
+				if !follow {
+					return fmt.Errorf("%s has no configuration in %s: --namespace takes the id of a namespace, not its name", args[0], where)
+				}
+				i.note("%s has no configuration in %s yet", args[0], where)
+			}
+			failed := i.copyAll(c.Context(), keys)
+			result := i.result(len(keys))
+			if err := errors.Join(failed, t.print(c.OutOrStdout(), result, result.write)); err != nil {
+				return fmt.Errorf("the import is incomplete: %w", err)
+			}
+			if follow {
+				if err := i.follow(c.Context()); err != nil {
+					return fmt.Errorf("changes are no longer copied: %w", err)
+				}
+			}
+			return i.result(len(keys)).incomplete()
 		},
 	}
 	c.Flags().BoolVar(&follow, "follow", false, "then copy each change, until you stop the command")
-	c.Flags().StringVar(&user, "username", "", "user of the Nacos server; empty: it needs no login")
-	c.Flags().BoolVar(&dryRun, "dry-run", false, "only count them")
+	c.Flags().StringVar(&source.user, "username", "", "user of the Nacos server; empty: it needs no login")
+	c.Flags().BoolVar(&dryRun, "dry-run", false, "only say what would be copied")
 	c.MarkFlagsMutuallyExclusive("dry-run", "follow")
-	passwordFlag(c, &file)
+	passwordFlag(c, &source.passwordFile)
 	return c
 }
 
-// configImport copies configurations from a Nacos server.
+// configImport copies configurations from a Nacos server, in rounds. A round copies each one at most once, so
+// that an older content never replaces a newer one.
 type configImport struct {
-	to        *client.Admin
-	namespace string
-	dryRun    bool
-	report    func(format string, args ...any)
+	from   *client.NacosReader
+	to     *client.Admin
+	group  string // empty: all
+	dryRun bool
+	note   func(format string, args ...any)
 
-	// One configuration is copied at a time, so that an older content never replaces a newer one. The lock
-	// is held during these calls, which have a time limit.
-	mu          sync.Mutex
-	known       map[naming.ServiceKey]string // last checksum of each configuration at the Nacos server
-	copied, all int
+	mu      sync.Mutex // for the workers of a round
+	known   map[naming.ServiceKey]imported
+	changes int // new contents that were seen at Nacos
 }
 
-// source calls a function for configurations of the Nacos server that differ from known.
-type source func(ctx context.Context, namespace string, known map[naming.ServiceKey]string, fn func(naming.ServiceKey, client.NacosConfig)) error
+// imported is what became of a configuration.
+type imported struct {
+	stamp  string // of the last content at Nacos; empty: unknown
+	sum    string // checksum of the last content at Nacos
+	base   string // checksum of the last content that both servers had
+	copied bool
+	fault  string // why the content is not here
+	beta   string // the clients of its gray release
 
-// copyAll copies what a source has. It fails if the source does, or if something could not be copied.
-func (i *configImport) copyAll(ctx context.Context, from source) error {
-	i.mu.Lock()
-	known := maps.Clone(i.known)
-	i.mu.Unlock()
-	var failed error
-	err := from(ctx, i.namespace, known, func(k naming.ServiceKey, c client.NacosConfig) {
-		if err := i.copy(ctx, k, c); err != nil {
-			failed = fmt.Errorf("%s in group %s is not copied: %w", k.Name, k.Group, err)
-			i.report("%v\n", failed)
-		}
-	})
-	return cmp.Or(err, failed)
+	retryAt time.Time // after a fault
 }
 
-func (i *configImport) copy(ctx context.Context, k naming.ServiceKey, from client.NacosConfig) error {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	i.all++
-	changed, err := i.dryRun, error(nil)
-	if !i.dryRun {
-		changed, err = i.to.CopyConfig(ctx, k, from, i.known[k])
+const (
+	importWorkers = 4                // configurations that are copied at a time
+	importRetry   = 30 * time.Second // of one that was left out, if it does not change
+)
+
+// outdated lists the configurations of Nacos, and returns those that are new, changed or gone.
+func (i *configImport) outdated(ctx context.Context) ([]naming.ServiceKey, error) {
+	listed, err := i.from.List(ctx)
+	if err != nil {
+		return nil, err
 	}
-	if errors.Is(err, client.ErrChangedHere) {
-		i.report("%s in group %s stays as it is: %v\n", k.Name, k.Group, err)
-	} else if err != nil {
+	for k := range i.known {
+		if _, ok := listed[k]; !ok {
+			listed[k] = ""
+		}
+	}
+	maps.DeleteFunc(listed, func(k naming.ServiceKey, stamp string) bool {
+		c := i.known[k]
+		if c.fault != "" {
+			return time.Now().Before(c.retryAt) && (c.stamp == "" || c.stamp == stamp)
+		}
+		return i.group != "" && k.Group != i.group || stamp != "" && stamp == c.stamp
+	})
+	return slices.SortedFunc(maps.Keys(listed), func(a, b naming.ServiceKey) int {
+		return strings.Compare(a.Group+" "+a.Name, b.Group+" "+b.Name)
+	}), nil
+}
+
+// copyAll is one round. It stops at the first error that concerns more than one configuration.
+func (i *configImport) copyAll(ctx context.Context, keys []naming.ServiceKey) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var wg sync.WaitGroup
+	for first := range importWorkers {
+		wg.Go(func() {
+			for n := first; n < len(keys) && ctx.Err() == nil; n += importWorkers {
+				if err := i.copy(ctx, keys[n]); err != nil {
+					fail(fmt.Errorf("%s in group %s: %w", keys[n].Name, keys[n].Group, err))
+				}
+			}
+		})
+	}
+	wg.Wait()
+	return context.Cause(ctx)
+}
+
+// copy copies one configuration, and says once what keeps it from being the same here.
+func (i *configImport) copy(ctx context.Context, k naming.ServiceKey) error {
+	i.mu.Lock()
+	was := i.known[k]
+	i.mu.Unlock()
+	now, err := i.transfer(ctx, k, was)
+	switch {
+	case errors.Is(err, client.ErrChangedHere):
+		now.fault = "stays as it is: " + err.Error()
+	case errors.Is(err, client.ErrConfigRefused):
+		now.fault = "is " + err.Error()
+	case err != nil:
 		return err
 	}
-	i.known[k] = from.Checksum()
-	if changed {
-		i.copied++
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if now.sum != was.sum {
+		i.changes++
+	}
+	if now.fault != "" && (now.fault != was.fault || now.sum != was.sum) {
+		i.note("%s in group %s %s", k.Name, k.Group, now.fault)
+	}
+	if now.beta != "" && now.beta != was.beta {
+		i.note("%s in group %s has a gray release for %s, which is left out: all clients get the main content here", k.Name, k.Group, now.beta)
+	}
+	i.known[k] = now
+	if now.sum == "" && now.fault == "" {
+		delete(i.known, k)
 	}
 	return nil
 }
 
-// follow copies from a source until the context ends. After each round it waits for rest times as long as the
-// round took; 0: the source itself waits for changes.
-func (i *configImport) follow(ctx context.Context, from source, rest int) {
-	for ctx.Err() == nil {
-		began := time.Now()
-		err := i.copyAll(ctx, from)
-		if err == nil && rest == 0 {
-			continue
-		}
-		wait := max(followPause, time.Since(began)*time.Duration(rest))
-		if err != nil && ctx.Err() == nil {
-			i.report("try again in %v: %v\n", wait, err)
-		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-		}
+func (i *configImport) transfer(ctx context.Context, k naming.ServiceKey, was imported) (imported, error) {
+	now := imported{base: was.base, copied: was.copied, retryAt: time.Now().Add(importRetry)}
+	from, err := i.from.Read(ctx, k)
+	if err == nil && from.Content != "" {
+		now.beta, err = i.from.Beta(ctx, k)
 	}
+	if err != nil || from.Content == "" && was.base == "" { // what was never copied is not removed
+		return now, err
+	}
+	now.stamp, now.sum = from.Stamp, from.Checksum()
+	write := i.to.CopyConfig
+	if i.dryRun {
+		write = i.to.WouldCopyConfig
+	}
+	changed, err := write(ctx, k, from, was.base)
+	if err == nil {
+		now.base, now.copied = now.sum, now.copied || changed
+	}
+	return now, err
 }
 
-const (
-	followPause = 5 * time.Second // after a failure, and between two looks for new configurations
-	listRest    = 10              // to list thousands keeps a Nacos server busy for seconds
-)
+// configResult counts the configurations of an import.
+type configResult struct {
+	DryRun    bool `json:"dryRun"`
+	All       int  `json:"all"`
+	Copied    int  `json:"copied"`
+	Same      int  `json:"same"`
+	NotCopied int  `json:"notCopied"`
+	Gray      int  `json:"grayReleases"`
+}
+
+func (i *configImport) result(all int) configResult {
+	r := configResult{DryRun: i.dryRun, All: all}
+	for _, c := range i.known {
+		switch {
+		case c.fault != "":
+			r.NotCopied++
+		case c.copied:
+			r.Copied++
+		default:
+			r.Same++
+		}
+		if c.beta != "" {
+			r.Gray++
+		}
+	}
+	return r
+}
+
+func (r configResult) write(w io.Writer) {
+	verb, same := "copied", ""
+	if r.DryRun {
+		verb = "would copy"
+	}
+	if r.Same > 0 {
+		same = fmt.Sprintf("; the same here already: %d", r.Same)
+	}
+	_, _ = fmt.Fprintf(w, "%s %d of %d configurations%s\n", verb, r.Copied, r.All, same)
+}
+
+// incomplete returns an error if some client would get another content here than at Nacos.
+func (r configResult) incomplete() error {
+	if r.NotCopied+r.Gray == 0 {
+		return nil
+	}
+	verb := "is"
+	if r.DryRun {
+		verb = "would be"
+	}
+	return fmt.Errorf("the import %s incomplete (configurations left out: %d, gray releases left out: %d): see the lines above", verb, r.NotCopied, r.Gray)
+}

@@ -108,5 +108,5 @@ func TestAppConfig_ImportFollows(t *testing.T) {
 	join(from, "a,c")
 	mapping("a,b,c")
 	stop()
-	require.NoError(t, <-ended)
+	require.ErrorContains(t, <-ended, "configurations left out: 1", "ours.yaml is still different")
 }

@@ -1,57 +1,161 @@
 package main
 
 import (
+	"context"
 	"fmt"
+	"io"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/crypto/bcrypt"
 
 	"rollcall/client"
+	"rollcall/server/wire"
 )
 
 // newImport returns the command that copies the accounts of a Nacos server.
 func newImport(t *tool) *cobra.Command {
-	var admin, file string
-	c := t.act("import NACOS", "Copy users, roles and permissions from a Nacos server", `Copy users, roles and permissions from a running Nacos server, given as host:port or URL. Users keep
-their passwords. What exists here already stays as it is.`,
-		cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			password, err := readPassword(c, file, "password of "+admin+" at "+args[0]+": ")
+	var source nacosSource
+	c := &cobra.Command{
+		Use: "import NACOS", Short: "Copy users, roles and permissions from a Nacos server", Args: cobra.ExactArgs(1),
+		Long: `Copy users, roles and permissions from a running Nacos server, given as host:port or URL. Files are
+not read. What exists here already stays as it is, and nobody gains a right: a role whose name has
+another meaning here gets the prefix nacos-.
+
+Users keep their passwords, except users of LDAP and those with the default password of Nacos. The
+command names what it leaves out, and then exits with 1.`,
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, err := t.client()
 			if err != nil {
-				return "", err
+				return err
 			}
-			nacos, err := client.NewAdmin(args[0], "", versionText())
+			nacos, err := source.open(c, args[0])
 			if err != nil {
-				return "", err
+				return err
 			}
-			token, _, err := nacos.Login(c.Context(), admin, password)
-			if err != nil {
-				return "", err
+			i := &userImport{to: cl, note: func(format string, args ...any) { importNote(c, format, args...) }}
+			if i.from, err = nacos.Nacos(c.Context()); err != nil {
+				return source.explain(err, "is an administrator")
 			}
-			from, err := nacos.WithToken(token).Nacos(c.Context())
-			if err != nil {
-				return "", err
+			if len(i.from.Users) == 0 {
+				return fmt.Errorf("%s has no users", args[0])
 			}
-			for _, p := range from.Permissions {
-				if err := cl.AddRule(c.Context(), p.Role, p.Rule); err != nil {
-					c.PrintErrf("not copied: %s %s for %s: %v\n", p.Action, p.Resource, p.Role, err)
-				}
+			if err := i.run(c.Context()); err != nil {
+				return err
 			}
-			copied := 0
-			for _, u := range from.Users {
-				var roles []string
-				for _, r := range from.Roles {
-					if r.User == u.Name {
-						roles = append(roles, r.Name)
-					}
-				}
-				if err := cl.AddUser(c.Context(), u.Name, "", u.Hash, roles, true); err != nil {
-					c.PrintErrf("not copied: %s: %v\n", u.Name, err)
-					continue
-				}
-				copied++
+			if err := t.print(c.OutOrStdout(), i.result, i.result.write); err != nil || i.result.LeftOut == 0 {
+				return err
 			}
-			return fmt.Sprintf("copied %d of %d users", copied, len(from.Users)), nil
-		})
-	c.Flags().StringVar(&admin, "username", "nacos", "administrator of the Nacos server")
-	passwordFlag(c, &file)
+			return fmt.Errorf("the import is incomplete (users, passwords and rules left out: %d): see the lines above", i.result.LeftOut)
+		},
+	}
+	c.Flags().StringVar(&source.user, "username", "nacos", "administrator of the Nacos server")
+	passwordFlag(c, &source.passwordFile)
 	return c
+}
+
+// userImport copies the accounts of a Nacos server.
+type userImport struct {
+	from   client.NacosAccounts
+	to     *client.Admin
+	note   func(format string, args ...any)
+	users  []wire.User // here, before the import
+	result userResult
+}
+
+// userResult counts the users of an import.
+type userResult struct {
+	All     int `json:"all"`
+	Copied  int `json:"copied"`
+	Same    int `json:"same"`
+	LeftOut int `json:"leftOut"` // users, passwords and rules
+}
+
+func (r userResult) write(w io.Writer) {
+	same := ""
+	if r.Same > 0 {
+		same = fmt.Sprintf("; here already with their roles: %d", r.Same)
+	}
+	_, _ = fmt.Fprintf(w, "copied %d of %d users%s\n", r.Copied, r.All, same)
+}
+
+func (i *userImport) leaveOut(format string, args ...any) {
+	i.result.LeftOut++
+	i.note(format, args...)
+}
+
+func (i *userImport) run(ctx context.Context) (err error) {
+	if i.users, err = i.to.Users(ctx); err != nil {
+		return err
+	}
+	roles, err := i.copyRoles(ctx)
+	if err != nil {
+		return err
+	}
+	i.result.All = len(i.from.Users)
+	for _, u := range i.from.Users {
+		var own []importedRole
+		for _, r := range i.from.Roles {
+			if r.User == u.Name {
+				own = append(own, roles[r.Name])
+			}
+		}
+		i.copyUser(ctx, u.Name, u.Hash, own)
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (i *userImport) copyUser(ctx context.Context, name, hash string, own []importedRole) {
+	why := unusablePassword(name, hash)
+	if why != "" {
+		hash = ""
+	}
+	var roles, withRights []string
+	for _, r := range own {
+		roles = append(roles, r.name)
+		if !r.empty {
+			withRights = append(withRights, r.name)
+		}
+	}
+	if at := slices.IndexFunc(i.users, func(u wire.User) bool { return u.Name == name }); at >= 0 {
+		if missing := slices.DeleteFunc(withRights, func(r string) bool { return slices.Contains(i.users[at].Roles, r) }); len(missing) > 0 {
+			i.leaveOut("user %s exists here and stays as it is, without the roles %s: see `rollcall user grant`", name, strings.Join(missing, ", "))
+		} else {
+			i.result.Same++
+		}
+		return
+	}
+	if hash == "" { // the server then accepts only roles that exist
+		roles = withRights
+	}
+	if strings.TrimSpace(name) != name { // the server would trim it to the name of somebody else
+		i.leaveOut("user %q is left out: its name has blanks", name)
+		return
+	}
+	if err := i.to.AddUser(ctx, name, "", hash, roles, true); err != nil {
+		i.leaveOut("user %s is left out: %v", name, err)
+		return
+	}
+	i.result.Copied++
+	if why != "" {
+		i.leaveOut("user %s has no password here, because %s: set one with `rollcall user password %[1]s`", name, why)
+	}
+}
+
+// unusablePassword returns why the password of a user must not be copied, or nothing.
+func unusablePassword(name, hash string) string {
+	const slowest = 14 // Nacos uses the cost 10; each step doubles the time of a login
+	switch cost, err := bcrypt.Cost([]byte(hash)); {
+	case strings.HasPrefix(name, "LDAP_"): // Nacos stores the same placeholder for all of them
+		return "it logs in through LDAP, which Rollcall does not have"
+	case err != nil || cost > slowest:
+		return "Nacos gives no usable hash of it"
+	case bcrypt.CompareHashAndPassword([]byte(hash), []byte("nacos")) == nil:
+		return "it has the default password of Nacos, which everybody knows"
+	}
+	return ""
 }

@@ -1,0 +1,64 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"rollcall/naming"
+)
+
+var (
+	// ErrChangedHere means that the configuration was changed since it was copied from the other server.
+	ErrChangedHere = errors.New("it is different here")
+	// ErrConfigRefused means that one configuration cannot be read or stored, while others can.
+	ErrConfigRefused = errors.New("left out")
+)
+
+// CopyConfig publishes a configuration of another server, or removes it if it has no content there. before
+// is the checksum of the last copy, empty if there is none. It reports whether it changed anything.
+func (c *Admin) CopyConfig(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) (bool, error) {
+	if needed, err := c.WouldCopyConfig(ctx, k, from, before); !needed {
+		return false, err
+	}
+	q := configQuery(k)
+	method := http.MethodDelete
+	if from.Content != "" {
+		method = http.MethodPost
+		for name, value := range map[string]string{
+			"content": from.Content, "type": from.Type, "desc": from.Description, "config_tags": from.Tags, "appName": from.App, "encryptedDataKey": from.DataKey,
+		} {
+			q.Set(name, value)
+		}
+	}
+	err := c.call(ctx, method, configPath, q, nil, "casMd5", cmp.Or(before, "none"))
+	if hasStatus(err, http.StatusConflict) {
+		return false, ErrChangedHere
+	}
+	return err == nil, configFault(err)
+}
+
+// WouldCopyConfig reports whether [Admin.CopyConfig] would write, and writes nothing.
+func (c *Admin) WouldCopyConfig(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) (bool, error) {
+	here, err := c.Config(ctx, k)
+	switch {
+	case err != nil && !isMissing(err):
+		return false, configFault(err)
+	case here == from.Content:
+		return false, nil
+	case k.Group == "mapping" && from.Content != "": // the server adds Dubbo's names to those that are there
+	case (NacosConfig{Content: here}).Checksum() != before:
+		return false, ErrChangedHere
+	}
+	return true, nil
+}
+
+// configFault tells the refusal of one configuration from that of the caller.
+func configFault(err error) error {
+	if hasStatus(err, http.StatusBadRequest, http.StatusRequestEntityTooLarge) {
+		return fmt.Errorf("%w: %w", ErrConfigRefused, err)
+	}
+	return denied(err)
+}

@@ -1,0 +1,131 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+)
+
+// ErrNotAllowed means that a server refuses the login of a copy from Nacos, or that the login lacks a right.
+var ErrNotAllowed = errors.New("access denied")
+
+// nacosTimeout bounds a call to Nacos: a long poll, or a page of a list with large contents.
+const nacosTimeout = time.Minute
+
+// WithNacosLogin logs in at a Nacos server. The Admin that it returns logs in again before its token
+// ends, and when the server refuses the token.
+func (c *Admin) WithNacosLogin(ctx context.Context, name, password string) (*Admin, error) {
+	l := &nacosLogin{plain: c.WithToken(""), form: url.Values{"username": {name}, "password": {password}}}
+	other := *c
+	other.http = &http.Client{Timeout: nacosTimeout, Transport: l, CheckRedirect: func(r *http.Request, via []*http.Request) error {
+		if r.URL.Host != via[0].URL.Host || r.URL.Scheme != via[0].URL.Scheme || len(via) > 5 {
+			return http.ErrUseLastResponse // the token is for this server only
+		}
+		return nil
+	}}
+	_, err := l.token(ctx, "")
+	return &other, err
+}
+
+// nacosLogin is a transport that adds a valid token to each request.
+type nacosLogin struct {
+	plain *Admin
+	form  url.Values
+
+	mu      sync.Mutex // held during a login, so that concurrent calls share it
+	current string
+	renewAt time.Time // zero: the server named no lifetime
+}
+
+// token returns a token that is neither old nor the refused one.
+func (l *nacosLogin) token(ctx context.Context, refused string) (string, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.current != "" && l.current != refused && (l.renewAt.IsZero() || time.Now().Before(l.renewAt)) {
+		return l.current, nil
+	}
+	var answer struct {
+		Token string `json:"accessToken"`
+		TTL   int64  `json:"tokenTtl"`
+	}
+	// v3 is first, because 3.x hides the reason of a refusal at its old path.
+	_, err := eitherPath(
+		func() error { return l.plain.call(ctx, http.MethodPost, "/nacos/v3/auth/user/login", l.form, &answer) },
+		func() error {
+			return l.plain.call(ctx, http.MethodPost, "/nacos/v1/auth/users/login", l.form, &answer)
+		})
+	switch name := l.form.Get("username"); {
+	case hasStatus(err, http.StatusUnauthorized, http.StatusForbidden), err == nil && answer.Token == "":
+		return "", fmt.Errorf("%w: %s refuses the login of %s: check the name and the password", ErrNotAllowed, l.plain.base.Host, name)
+	case err != nil:
+		return "", fmt.Errorf("log in at Nacos as %s: %w", name, err)
+	}
+	l.current, l.renewAt = answer.Token, time.Time{}
+	if answer.TTL > 0 {
+		l.renewAt = time.Now().Add(time.Duration(answer.TTL) * time.Second / 2)
+	}
+	return l.current, nil
+}
+
+func (l *nacosLogin) RoundTrip(r *http.Request) (*http.Response, error) {
+	next := l.plain.http.Transport
+	if next == nil {
+		next = http.DefaultTransport
+	}
+	for refused := ""; ; {
+		token, err := l.token(r.Context(), refused)
+		if err != nil {
+			return nil, err
+		}
+		try := r.Clone(r.Context())
+		if r.GetBody != nil {
+			if try.Body, err = r.GetBody(); err != nil {
+				return nil, err
+			}
+		}
+		authorize(try, token)
+		answer, err := next.RoundTrip(try)
+		if err != nil || refused != "" || answer.StatusCode != http.StatusForbidden && answer.StatusCode != http.StatusUnauthorized {
+			return answer, err
+		}
+		_ = answer.Body.Close()
+		refused = token
+	}
+}
+
+// hasStatus reports whether a server has answered with one of the statuses.
+func hasStatus(err error, statuses ...int) bool {
+	refused, ok := errors.AsType[*refusedError](err)
+	return ok && slices.Contains(statuses, refused.status)
+}
+
+// notServed reports whether the server lacks a path, or has turned it off.
+func notServed(err error) bool {
+	return hasStatus(err, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone, http.StatusNotImplemented)
+}
+
+// eitherPath makes a call at the path of one version of Nacos, and if the server refuses it, at that of
+// another. The error is that of the path which the server has.
+func eitherPath(first, second func() error) (usedSecond bool, err error) {
+	err = first()
+	if _, answered := errors.AsType[*refusedError](err); !answered {
+		return false, err
+	}
+	if other := second(); other == nil || notServed(err) {
+		return true, other
+	}
+	return false, err
+}
+
+// denied marks the refusal of a login or right as [ErrNotAllowed].
+func denied(err error) error {
+	if hasStatus(err, http.StatusUnauthorized, http.StatusForbidden) && !errors.Is(err, ErrNotAllowed) {
+		return fmt.Errorf("%w: %w", ErrNotAllowed, err)
+	}
+	return err
+}

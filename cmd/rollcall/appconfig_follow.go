@@ -1,0 +1,108 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+const (
+	followPause  = time.Second // after a poll without a new content; doubles after each failure
+	longestPause = 30 * time.Second
+	listPause    = 2 * time.Second // least time between two lists
+	listRest     = 10              // to list thousands keeps Nacos busy, so rest this many times as long
+	maxDenials   = 3               // in a row; Nacos refuses valid users for moments while it starts
+)
+
+// configFollower copies the changes of a Nacos server. Long polls find changes at once. Lists find new
+// configurations, and all changes if the server has no long polls.
+type configFollower struct {
+	*configImport
+	nextList time.Time
+	noPolls  bool
+}
+
+// follow copies changes until the context ends. It fails if a server keeps refusing the login.
+func (i *configImport) follow(ctx context.Context) error {
+	f := &configFollower{configImport: i, nextList: time.Now().Add(listPause)}
+	failures, denials := 0, 0
+	for {
+		err := f.round(ctx)
+		switch {
+		case ctx.Err() != nil:
+			return nil //nolint:nilerr // the user has stopped the command
+		case err == nil:
+			if failures > 0 {
+				i.note("changes are copied again")
+			}
+			failures, denials = 0, 0
+			continue
+		case errors.Is(err, client.ErrNotAllowed):
+			if denials++; denials == maxDenials {
+				return err
+			}
+		}
+		wait := min(followPause<<min(failures, 5), longestPause)
+		failures++
+		i.note("try again in %v: %v", wait, err)
+		pauseImport(ctx, wait)
+		f.nextList = time.Time{} // a list finds all that was missed
+	}
+}
+
+func (f *configFollower) round(ctx context.Context) error {
+	began := time.Now()
+	if !began.Before(f.nextList) {
+		keys, err := f.outdated(ctx)
+		if err != nil {
+			return err
+		}
+		f.nextList = time.Now().Add(max(listPause, listRest*time.Since(began)))
+		return f.copyAll(ctx, keys)
+	}
+	before := f.changes
+	if err := f.copyAll(ctx, f.poll(ctx)); err != nil {
+		return err
+	}
+	if f.changes == before { // Nacos answers at once while its cache differs from its database
+		pauseImport(ctx, min(followPause, time.Until(f.nextList)))
+	}
+	return nil
+}
+
+// poll waits for changes until the next list is due. After a failure it leaves them to that list.
+func (f *configFollower) poll(ctx context.Context) []naming.ServiceKey {
+	ctx, cancel := context.WithDeadline(ctx, f.nextList)
+	defer cancel()
+	sums := make(map[naming.ServiceKey]string, len(f.known))
+	for k, c := range f.known {
+		if c.fault == "" { // one name that Nacos refuses would fail the whole poll
+			sums[k] = c.sum
+		}
+	}
+	keys, err := f.from.Changed(ctx, sums)
+	if ctx.Err() != nil {
+		return nil
+	}
+	if err != nil && !f.noPolls {
+		if errors.Is(err, errors.ErrUnsupported) {
+			f.note("Nacos has no long polls: changes are found by comparing lists")
+		} else {
+			f.note("changes are found by comparing lists while long polls fail: %v", err)
+		}
+	}
+	if f.noPolls = err != nil; f.noPolls {
+		<-ctx.Done()
+	}
+	return keys
+}
+
+func pauseImport(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
