@@ -62,6 +62,8 @@ func (l *nacosLogin) token(ctx context.Context, refused string) (string, error) 
 	switch name := l.form.Get("username"); {
 	case hasStatus(err, http.StatusUnauthorized, http.StatusForbidden), err == nil && answer.Token == "":
 		return "", fmt.Errorf("%w: %s refuses the login of %s: check the name and the password", ErrNotAllowed, l.plain.base.Host, name)
+	case hasStatus(err, http.StatusInternalServerError): // the answer of 3.0 to a wrong password
+		return "", fmt.Errorf("%w: log in at Nacos as %s: %w; check the name and the password", ErrNotAllowed, name, err)
 	case err != nil:
 		return "", fmt.Errorf("log in at Nacos as %s: %w", name, err)
 	}

@@ -43,7 +43,8 @@ func (s *nacosSource) explain(err error, right string) error {
 	if !errors.Is(err, client.ErrNotAllowed) {
 		return err
 	}
-	return fmt.Errorf("%w; name a user of Nacos with --username that %s", err, right)
+	reason, _, _ := strings.Cut(err.Error(), " Log in with") // that advice is for Rollcall
+	return fmt.Errorf("%s; name a user of Nacos with --username that %s", strings.TrimRight(reason, ".!"), right)
 }
 
 // namesFile reports whether the source of an import is meant as a file. A folder may have the name of a host.

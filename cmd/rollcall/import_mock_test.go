@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -18,8 +20,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
 
 	"rollcall/client"
+	"rollcall/server/wire"
 )
 
 // mockNacos answers as Nacos 2.5.1 or 3.0.3 does, for a user of the namespace shop.
@@ -44,9 +48,35 @@ func (m *mockNacos) start(t *testing.T) string {
 	if m.contextPath == "" {
 		m.contextPath = "/nacos"
 	}
-	s := httptest.NewServer(http.StripPrefix(m.contextPath, m))
-	t.Cleanup(s.Close)
-	return s.URL
+	for { // until the port of gRPC is free, too
+		s := httptest.NewServer(http.StripPrefix(m.contextPath, m))
+		t.Cleanup(s.Close)
+		port := netip.MustParseAddrPort(s.Listener.Addr().String()).Port()
+		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", fmt.Sprint("127.0.0.1:", int(port)+1000))
+		if err == nil {
+			g := grpc.NewServer(grpc.ForceServerCodecV2(wire.Codec{}), grpc.UnknownServiceHandler(m.query))
+			go func() { _ = g.Serve(l) }()
+			t.Cleanup(g.Stop)
+			return s.URL
+		}
+	}
+}
+
+// query serves the stored content over gRPC.
+func (m *mockNacos) query(_ any, stream grpc.ServerStream) error {
+	p := new(wire.Payload)
+	if err := stream.RecvMsg(p); err != nil || p.Type == wire.TypeConnectionSetup {
+		return err
+	}
+	var q struct{ DataID string }
+	if err := json.Unmarshal(p.JSON(), &q); err != nil {
+		return err
+	}
+	var body []byte
+	m.with(func() {
+		body = fmt.Appendf(nil, `{"content":%q,"encryptedDataKey":"wrapped key"}`, m.configs[q.DataID])
+	})
+	return stream.SendMsg(&wire.Payload{Type: "ConfigQueryResponse", Body: [][]byte{body}})
 }
 
 func (m *mockNacos) with(change func()) {
@@ -84,7 +114,7 @@ func (m *mockNacos) answer(r *http.Request) (int, any) {
 		m.token = "token" + strconv.Itoa(m.logins)
 		return http.StatusOK, mockObject{"accessToken": m.token, "tokenTtl": 18000}
 	case m.token == "" || r.Header.Get("Authorization") != "Bearer "+m.token:
-		return http.StatusForbidden, "token expired!"
+		return http.StatusForbidden, "user not found!"
 	case strings.Contains(path, "/auth/"):
 		return m.data(mockPage(r, m.accounts[strings.TrimSuffix(strings.Split(path, "/")[3], "s")]))
 	case r.FormValue("tenant")+r.FormValue("namespaceId") != "shop":

@@ -101,6 +101,7 @@ func TestImport_NamesWhatIsWrongWithTheSource(t *testing.T) {
 	} {
 		_, err := runImport(t, c.password, append(strings.Fields(c.args), "--server", "127.0.0.1:1")...)
 		require.ErrorContains(t, err, c.want, c.args)
+		require.NotContains(t, err.Error(), "rollcall login")
 		require.Equal(t, c.usage, errors.As(err, new(usageError)), c.args)
 	}
 }
@@ -147,12 +148,14 @@ func TestConfigImport_TellsWhatHappened(t *testing.T) {
 func TestConfigImport_CopiesCipherTextWithItsKey(t *testing.T) {
 	t.Parallel()
 	to := startImportTarget(t)
-	m := &mockNacos{v3: true, configs: map[string]string{"cipher-aes-db": "c2VjcmV0"}}
-	_, err := runImport(t, "secret", to.configArgs(m.start(t))...)
-	require.NoError(t, err)
-	served := to.served(t, "shop", "cipher-aes-db")
-	require.Contains(t, served, `"c2VjcmV0"`)
-	require.Contains(t, served, `"wrapped key"`)
+	for id, v3 := range map[string]bool{"cipher-aes-2": false, "cipher-aes-3": true} {
+		m := &mockNacos{v3: v3, configs: map[string]string{id: "c2VjcmV0"}}
+		_, err := runImport(t, "secret", to.configArgs(m.start(t))...)
+		require.NoError(t, err)
+		served := to.served(t, "shop", id)
+		require.Contains(t, served, `"c2VjcmV0"`)
+		require.Contains(t, served, `"wrapped key"`)
+	}
 }
 
 func TestNacosReader_ListsAndPollsThousands(t *testing.T) {
