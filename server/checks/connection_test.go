@@ -149,7 +149,7 @@ func TestProbe_SocketsCarryNothingOver(t *testing.T) {
 			checker := naming.Checker{Type: kind}
 			require.Equal(t, Passed, probe(open, checker, time.Minute).Class)
 			require.Equal(t, Passed, probe(open, checker, time.Minute).Class)
-			require.Equal(t, Failed, probe("127.0.0.1:1", checker, time.Minute).Class)
+			require.Equal(t, Failed, probe(closed(t), checker, time.Minute).Class)
 		}
 	}
 }

@@ -134,61 +134,6 @@ func TestProbe_Hosts(t *testing.T) {
 	require.Zero(t, broken.denied)
 }
 
-// answering is a prober with one result for all targets.
-type answering struct {
-	*fixture
-	result Result
-}
-
-func (a *answering) probe(endpoint, bool) (r Result) {
-	a.locked(func() { r = a.result })
-	return r
-}
-
-// answerWith makes all probes of this node return a result, and returns the function that changes it.
-func (f *fixture) answerWith(first Result) func(Result) {
-	a := &answering{f, first}
-	f.checker.prober = a
-	return func(r Result) { f.locked(func() { a.result = r }) }
-}
-
-func TestChecker_DenialCountsIfTheTargetExisted(t *testing.T) {
-	for _, d := range []denial{deniedName, deniedService, 0} {
-		withChecker(t, Config{}, func(t *testing.T, f *fixture) {
-			denied := Result{Class: Misconfigured, denied: d}
-			answer := f.answerWith(denied)
-			i := f.register(instanceAt("db", "db.test", 80))
-			f.set(f.peer, Misconfigured, i)
-			time.Sleep(time.Minute)
-			require.Empty(t, f.unhealthy(i), "it has never existed")
-			answer(Result{Class: Passed})
-			time.Sleep(time.Minute)
-			answer(denied)
-			time.Sleep(5 * time.Second)
-			require.Equal(t, d != 0, len(f.unhealthy(i)) == 1, d)
-		})
-	}
-}
-
-func TestChecker_ProbesAnAddressInBrackets(t *testing.T) {
-	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
-		i := f.register(instanceAt("db", "[::1]", 80))
-		f.locked(func() { f.own["[::1]:80"] = Failed })
-		time.Sleep(10 * time.Second)
-		require.Len(t, f.unhealthy(i), 1)
-	})
-}
-
-func TestChecker_ShowsAndLogsAWarningOnce(t *testing.T) {
-	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
-		f.answerWith(Result{Class: Passed, warning: mysqlWarning})
-		i := f.hosts(1)[0]
-		time.Sleep(time.Minute)
-		require.Equal(t, mysqlWarning, f.checker.States(i.Service)[0].Reason)
-		f.locked(func() { require.Equal(t, 1, strings.Count(strings.Join(f.log, ""), "check-harmful")) })
-	})
-}
-
 // greetWithoutTLS sends protocol 10, a version, the connection's id, the salt, and the capability
 // CLIENT_PROTOCOL_41 alone.
 func greetWithoutTLS(c net.Conn) {

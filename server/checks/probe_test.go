@@ -217,8 +217,9 @@ func TestGuard(t *testing.T) {
 	}
 	p := newProber((&guard{}).permit, 0)
 	defer p.close()
+	port := netip.MustParseAddrPort(closed(t)).Port()
 	for _, host := range []string{"localhost", "127.0.0.1"} { // the address is refused, not the name
-		r := p.probe(endpoint{host, 80, settingsOf(naming.Checker{Type: naming.CheckTCP})}, true)
+		r := p.probe(endpoint{host, port, settingsOf(naming.Checker{Type: naming.CheckTCP})}, true)
 		require.Equal(t, Misconfigured, r.Class, r.Text)
 	}
 }
