@@ -14,8 +14,8 @@
 //
 // # Differences from Nacos, for problems that its users reported
 //
-//   - A text of digits and dots that is not an IPv4 address is invalid; host names are valid.
-//     Nacos 2.3 and later accept both, and 10.0.0.999 then appears in every client's list.
+//   - An ip must be an IP address or a host name. Nacos 2.3 and later accept any text, and
+//     10.0.0.999 or 10.0.0.1:80 then appears in every client's list.
 //   - Heartbeat times below [MinBeatTime] count as that minimum: users wrote seconds instead of
 //     milliseconds, and lost their instances at once.
 //   - Settings of a cluster, or metadata of a service, do not turn protection on.

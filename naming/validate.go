@@ -3,7 +3,6 @@ package naming
 import (
 	"fmt"
 	"math"
-	"net/netip"
 	"strconv"
 	"strings"
 	"unicode"
@@ -26,6 +25,11 @@ const (
 
 func illegal(field string) error {
 	return &InvalidError{FaultParam, field, "Param '" + field + "' is illegal, illegal characters should not appear in the param."}
+}
+
+// padded is the error for a value that is valid without the blanks around it.
+func padded(field, value string) error {
+	return &InvalidError{FaultParam, field, "Param '" + field + "' is illegal, '" + value + "' should have no blanks around it."}
 }
 
 func tooLong(field string, limit int) error {
@@ -99,30 +103,11 @@ func checkCluster(name string) error {
 	if textLen(name) > maxClusterLen {
 		return tooLong(field, maxClusterLen)
 	}
-	if name == "" || !all(name, func(c byte) bool { return wordByte(c) || c == '-' }) {
+	switch trimmed := strings.Trim(name, " "); {
+	case trimmed == "" || !all(trimmed, func(c byte) bool { return wordByte(c) || c == '-' }):
 		return illegal(field)
-	}
-	return nil
-}
-
-// CheckIP validates an IPv4 address, an IPv6 address or a host name. White space, Chinese
-// characters, more than 128 characters, and digits and dots that are not an IPv4 address are
-// invalid.
-func CheckIP(s string) error {
-	const field = "ip"
-	if textLen(s) > maxIPLen {
-		return tooLong(field, maxIPLen)
-	}
-	if s == "" {
-		return &InvalidError{FaultParam, field, "Param 'ip' is required."}
-	}
-	if !cleanText(s) {
-		return illegal(field)
-	}
-	if all(s, func(c byte) bool { return c == '.' || c >= '0' && c <= '9' }) {
-		if a, err := netip.ParseAddr(s); err != nil || !a.Is4() {
-			return &InvalidError{FaultParam, field, "Param 'ip' is illegal, '" + s + "' is neither an IP address nor a host name."}
-		}
+	case trimmed != name:
+		return padded(field, name)
 	}
 	return nil
 }
@@ -139,9 +124,9 @@ func badPort() error {
 	return &InvalidError{FaultParam, "port", "Param 'port' is illegal, the value should be between 0 and 65535."}
 }
 
-// ParsePort parses and validates a port.
+// ParsePort parses and validates a port, which may have white space around it.
 func ParsePort(s string) (int, error) {
-	p, err := strconv.Atoi(s)
+	p, err := strconv.Atoi(strings.TrimSpace(s))
 	if err != nil {
 		return 0, badPort()
 	}

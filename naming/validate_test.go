@@ -146,7 +146,7 @@ func TestCheckClusters(t *testing.T) {
 		{"a,,b", illegal},
 		{",a", illegal},
 		{"a,", illegal},
-		{"a, b", illegal},
+		{"a, b", "' b' should have no blanks around it."},
 		{"a.b", illegal},
 		{"é", illegal},
 	})
@@ -171,8 +171,8 @@ func TestCheckIP(t *testing.T) {
 		{"::1", ""},
 		{"fe80::1%eth0", ""},
 		{"[::1]", ""},
-		{"10.0.0.1 ", illegal},
-		{" 10.0.0.1", illegal},
+		{"10.0.0.1 ", "'10.0.0.1 ' should have no blanks around it."},
+		{" 10.0.0.1", "' 10.0.0.1' should have no blanks around it."},
 		{"a\tb", illegal},
 		{"主机", illegal},
 		{"a\xffb", illegal},
@@ -196,7 +196,7 @@ func TestCheckPort(t *testing.T) {
 		_, err := naming.ParsePort(strconv.Itoa(p))
 		require.EqualError(t, err, says)
 	}
-	for _, text := range []string{"", " 80", "80 ", "0x50", "8e1", "80.0", "99999999999999999999"} {
+	for _, text := range []string{"", "8 0", "0x50", "8e1", "80.0", "99999999999999999999"} {
 		_, err := naming.ParsePort(text)
 		require.EqualError(t, err, says, text)
 	}

@@ -120,6 +120,7 @@ const (
 	asOwn        = -5 // in the handler's own type, as it stands
 	asError      = -6 // at connection level
 	asMissing    = -7 // at connection level, with the result code of a missing value
+	asNoText     = -8 // at connection level, with the name of a field that is not UTF-8
 )
 
 const badUnreadable = "errCode: 101, errMsg: Nacos deserialize failed.  "
@@ -128,6 +129,11 @@ const badUnreadable = "errCode: 101, errMsg: Nacos deserialize failed.  "
 // of the handler's answers.
 func requireRefusedRPC(t *testing.T, a badAnswer, own string, want bad) {
 	t.Helper()
+	if want.fault == asNoText {
+		require.Equal(t, 400, a.ErrorCode, a.Body)
+		require.Regexp(t, `the field '\w+' is not valid UTF-8`, a.Message)
+		return
+	}
 	typ, result, code, text := own, 500, 400, want.text
 	switch want.fault {
 	case asParam:
@@ -195,26 +201,26 @@ func badFields(kind string, weights, behaviour int) []bad {
 		return badTexts(asBlank, text, "", "null", `""`, `" "`, `"\t\r\n "`)
 	}
 	required := badTexts(asParam, "Param 'ip' is required.", "", "null", `""`)
-	surrogate := func(field string) []bad { return badChars(field, `"\ud800"`, `"a\udc00"`, `"\ud800\ud800"`) }
+	broken := badTexts(asNoText, "", `"\ud800"`, `"a\udc00"`, `"\ud800\ud800"`, "\"\xff\"")
 	switch kind {
 	case "namespace":
-		return slices.Concat(noText, badQuoted(badValues("namespaceId"), 0), badChars("namespaceId/tenant", `" "`, "1.5", `"\u0000"`), surrogate("namespaceId/tenant"))
+		return slices.Concat(noText, badQuoted(badValues("namespaceId"), 0), badChars("namespaceId/tenant", `" "`, "1.5", `"\u0000"`), broken)
 	case "serviceName":
 		return slices.Concat(badFields("name", 0, 0), blank("Param 'serviceName' is illegal, serviceName is blank"))
 	case "name": // where a blank one is no fault
-		return slices.Concat(noText, badQuoted(badValues("nameV2"), 0), surrogate("serviceName"))
+		return slices.Concat(noText, badQuoted(badValues("nameV2"), 0), broken)
 	case "groupName":
 		return slices.Concat(badFields("group", 0, 0), blank("Param 'groupName' is illegal, groupName is blank"))
 	case "group":
-		return slices.Concat(noText, badQuoted(badValues("groupName"), 0), surrogate("group"))
+		return slices.Concat(noText, badQuoted(badValues("groupName"), 0), broken)
 	case "clusters":
-		return slices.Concat(noText, badQuoted(badValues("clusters"), 0), surrogate("cluster"))
+		return slices.Concat(noText, badQuoted(badValues("clusters"), 0), broken)
 	case "clusterName":
-		return slices.Concat(noText, badQuoted(badValues("newCluster"), behaviour), surrogate("cluster"))
+		return slices.Concat(noText, badQuoted(badValues("newCluster"), behaviour), broken)
 	case "ip":
 		return slices.Concat(badFields("address", 0, 0), required)
 	case "address": // where a missing one is no fault
-		return slices.Concat(noText, badQuoted(badValues("ip"), 0), surrogate("ip"), badTexts(asParam, "Param 'ip' is illegal, '{}' is neither an IP address nor a host name.", "10", "1.5"))
+		return slices.Concat(noText, badQuoted(badValues("ip"), 0), broken, badTexts(asParam, "Param 'ip' is illegal, '{}' is neither an IP address nor a host name.", "10", "1.5"))
 	case "port":
 		return slices.Concat(
 			badTexts(asUnreadable, "", "{}", "[]", "true", `"x"`, "1.5", `"80.5"`, `" 80"`, `"80 "`, `"0x50"`, `"8_0"`, "1e400", "9223372036854775808", `"NaN"`, `"Infinity"`, "080", "+80", "1e", "NaN"),
@@ -234,7 +240,8 @@ func badFields(kind string, weights, behaviour int) []bad {
 	case "metadata":
 		return slices.Concat(
 			badTexts(asUnreadable, "", "[]", `"x"`, `""`, "1", "true", `{"a":{}}`, `{"a":["b"]}`, `{"a":NaN}`, `{"a":"\x"}`, `{"a"}`, `{1:"a"}`, badDeep(), badRepeat("[", 20_000)),
-			badLength("Metadata", 1024, `{"k":"`+badRepeat("v", 1024)+`"}`, `{"k":"`+badRepeat("é", 1024)+`"}`, `{"k":"`+badRepeat(`\ud800`, 1024)+`"}`, `{"k":"`+badRepeat("v", 1_000_000)+`"}`, `{"k":`+badRepeat("9", 1024)+`}`),
+			badLength("Metadata", 1024, `{"k":"`+badRepeat("v", 1024)+`"}`, `{"k":"`+badRepeat("é", 1024)+`"}`, `{"k":"`+badRepeat("v", 1_000_000)+`"}`, `{"k":`+badRepeat("9", 1024)+`}`),
+			badTexts(asNoText, "", `{"\ud800":"x"}`, "{\"k\":\"\xff\"}"),
 			badTexts(behaviour, badTimes, `{"preserved.heart.beat.interval":"40000"}`, `{"preserved.heart.beat.interval":16000}`, `{"preserved.heart.beat.timeout":1}`),
 			badTexts(behaviour, "Metadata 'preserved.instance.id.generator' is illegal, 'other' is neither simple nor snowflake.", `{"preserved.instance.id.generator":"other"}`),
 		)
@@ -629,12 +636,10 @@ func TestBadInput_GRPC_Accepted(t *testing.T) {
 		{"nulls", `{"ip":"10.0.0.9","port":null,"weight":null,"clusterName":null,"metadata":null,"healthy":null,"enabled":null,"instanceId":null}`, `"port":0,"weight":1.0,"healthy":true,"enabled":true,"ephemeral":true,"clusterName":"DEFAULT"`},
 		{"empty texts", `{"ip":"10.0.0.9","port":"","weight":"","clusterName":"","healthy":"","enabled":"","instanceId":""}`, `"port":0,"weight":1.0,"healthy":true,"enabled":true,`},
 		{"a key twice", `{"ip":"10.0.0.8","ip":"10.0.0.9","port":1,"port":2}`, `"ip":"10.0.0.9","port":2,`},
-		{"unknown fields of every type", `{"ip":"10.0.0.9","a":{},"b":[[1]],"c":null,"d":"\ud800","ephemeral":"maybe","serviceName":{},"instanceIdGenerator":[]}`, `"ephemeral":true,`},
+		{"unknown fields of every type", `{"ip":"10.0.0.9","a":{},"b":[[1]],"c":null,"d":"x","ephemeral":"maybe","serviceName":{},"instanceIdGenerator":[]}`, `"ephemeral":true,`},
 		{"an id of one's own", `{"ip":"10.0.0.9","instanceId":"a \u0000\"\\\u4e2d"}`, `"instanceId":"a \u0000\"\\中"`},
 		{"the longest id", `{"ip":"10.0.0.9","instanceId":"` + badRepeat("é", 512) + `"}`, `"instanceId":"` + badRepeat("é", 512) + `"`},
 		{"metadata of every type", `{"ip":"10.0.0.9","metadata":{"a":1,"b":false,"c":null,"d":"\ud83d\ude00\u0000","e":1.50,"f":-0,"g":1e400}}`, `"metadata":{"a":"1","b":"false","d":"😀\u0000","e":"1.50","f":"-0","g":"1e400"}`},
-		{"metadata with lone surrogates", `{"ip":"10.0.0.9","metadata":{"\ud800":"\udc00x"}}`, `"metadata":{"` + "\ufffd" + `":"` + "\ufffd" + `x"}`},
-		{"metadata with bytes that are no text", "{\"ip\":\"10.0.0.9\",\"metadata\":{\"k\":\"\xff\xfe\"}}", `"metadata":{"k":"` + "\ufffd\ufffd" + `"}`},
 		{"metadata with a key twice", `{"ip":"10.0.0.9","metadata":{"a":"1","a":"2"}}`, `"metadata":{"a":"2"}`},
 		{"metadata with other writing", `{"ip":"10.0.0.9","metadata":{"k":"gr\u00fcn 中文 \u2028\u007f<&>"}}`, `"metadata":{"k":"grün 中文 ` + "\u2028\x7f" + `<&>"}`},
 		{"metadata that clients keep for themselves", `{"ip":"10.0.0.9","metadata":{"publishInstanceEnable":"x","publishInstanceWeight":"x","customInstanceId":"x"}}`, `"metadata":{"customInstanceId":"x","publishInstanceEnable":"x","publishInstanceWeight":"x"}`},
@@ -667,11 +672,11 @@ func TestBadInput_GRPC_Accepted(t *testing.T) {
 		{"a namespace that is missing", "ServiceListRequest", `{"groupName":"G1","pageNo":1,"pageSize":10}`, `"count":0,"serviceNames":[]`},
 		{"an empty namespace", "ServiceListRequest", `{"namespace":"","groupName":"G1","pageNo":1,"pageSize":10}`, `"count":0,"serviceNames":[]`},
 		{"a blank group", "ServiceListRequest", `{"namespace":"odd","groupName":" ","pageNo":1,"pageSize":10}`, `"count":0,"serviceNames":[]`},
-		{"no page numbers", "ServiceListRequest", `{"namespace":"odd","groupName":"G1"}`, `"count":51,"serviceNames":[]`},
-		{"a page far away", "ServiceListRequest", `{"namespace":"odd","groupName":"G1","pageNo":9223372036854775807,"pageSize":9223372036854775806}`, `"count":51,"serviceNames":["`},
-		{"a page far away of one", "ServiceListRequest", `{"namespace":"odd","groupName":"G1","pageNo":9223372036854775807,"pageSize":1}`, `"count":51,"serviceNames":[]`},
-		{"a page before the first", "ServiceListRequest", `{"namespace":"odd","groupName":"G1","pageNo":-9223372036854775808,"pageSize":1}`, `"count":51,"serviceNames":["service-0-0"]`},
-		{"a selector that is none", "ServiceListRequest", `{"namespace":"odd","groupName":"G1","pageNo":1,"pageSize":0,"selector":{"x":[]}}`, `"count":51,`},
+		{"no page numbers", "ServiceListRequest", `{"namespace":"odd","groupName":"G1"}`, `"count":45,"serviceNames":[]`},
+		{"a page far away", "ServiceListRequest", `{"namespace":"odd","groupName":"G1","pageNo":9223372036854775807,"pageSize":9223372036854775806}`, `"count":45,"serviceNames":["`},
+		{"a page far away of one", "ServiceListRequest", `{"namespace":"odd","groupName":"G1","pageNo":9223372036854775807,"pageSize":1}`, `"count":45,"serviceNames":[]`},
+		{"a page before the first", "ServiceListRequest", `{"namespace":"odd","groupName":"G1","pageNo":-9223372036854775808,"pageSize":1}`, `"count":45,"serviceNames":["service-0-0"]`},
+		{"a selector that is none", "ServiceListRequest", `{"namespace":"odd","groupName":"G1","pageNo":1,"pageSize":0,"selector":{"x":[]}}`, `"count":45,`},
 		{"a query for nothing", "ServiceQueryRequest", `{}`, `"serviceInfo":{"name":"","groupName":"","clusters":"","cacheMillis":10000,"hosts":[]`},
 		{"a query with nulls", "ServiceQueryRequest", `{"namespace":null,"serviceName":null,"groupName":null,"cluster":null,"healthyOnly":null}`, `"hosts":[]`},
 		{"a query for a blank name", "ServiceQueryRequest", `{"namespace":"a b","serviceName":" ","groupName":"G 1","cluster":"a b"}`, `"hosts":[]`},

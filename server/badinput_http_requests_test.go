@@ -36,9 +36,11 @@ func TestBadInput_HTTP_Requests(t *testing.T) {
 		good      = "namespaceId=bad&serviceName=new&ip=10.0.0.1&port=80"
 		noService = "Param 'serviceName' is required."
 		noIP      = "Param 'ip' is required."
-		noPort    = "Param 'port' is required."
-		noMeta    = "Param 'metadata' is required."
 	)
+	unreadable := bad{fault: 20002, text: "The form in the body cannot be read, …"}
+	escape := func(name string) bad {
+		return bad{fault: 20002, text: "Param '" + name + "' is illegal, it has a % without two hexadecimal digits: …"}
+	}
 	missing := func(text string) bad { return bad{fault: 10000, text: text} }
 	form, formType := badMultipart(t, "namespaceId", "bad", "serviceName", "new", "ip", "10.0.0.1", "port", "80")
 	nonText, nonTextType := badMultipart(t, "namespaceId", "bad", "serviceName", "\xff", "ip", "10.0.0.1", "port", "80")
@@ -52,12 +54,11 @@ func TestBadInput_HTTP_Requests(t *testing.T) {
 		{"a text body", "POST", register, "", text, good, missing(noService)},
 		{"no content type", "POST", register, "", "", good, missing(noService)},
 		{"an unreadable content type", "POST", register, "", "/;;", good, missing(noService)},
-		{"a multipart form in a PUT", "PUT", register, "", formType, form, missing(noService)},
-		{"a multipart form without a boundary", "POST", register, "", "multipart/form-data", form, missing(noService)},
-		{"a multipart form with another boundary", "POST", register, "", "multipart/form-data; boundary=x", form, missing(noService)},
-		{"half a multipart form", "POST", register, "", formType, form[:len(form)/2], missing(noService)},
-		{"a multipart form that is none", "POST", register, "", formType, good, missing(noService)},
-		{"a multipart form with a name that is no text", "POST", register, "", nonTextType, nonText, badChars("serviceName", "")[0]},
+		{"a multipart form without a boundary", "POST", register, "", "multipart/form-data", form, unreadable},
+		{"a multipart form with another boundary", "POST", register, "", "multipart/form-data; boundary=x", form, unreadable},
+		{"half a multipart form", "POST", register, "", formType, form[:len(form)/2], unreadable},
+		{"a multipart form that is none", "POST", register, "", formType, good, unreadable},
+		{"a multipart form with a name that is no text", "POST", register, "", nonTextType, nonText, bad{fault: 20002, text: "Param 'serviceName' is illegal, it is not valid UTF-8: …"}},
 		{"a form of 2 MB of parameters", "POST", register, "", urlencoded, badRepeat("&x=1", 500_000) + "&serviceName=new", missing(noIP)},
 		{"a name of 2 MB", "POST", register, "", urlencoded, "ip=10.0.0.1&port=80&serviceName=" + badRepeat("a", 2_000_000), badLength("serviceName", 512, "")[0]},
 		{"metadata of 2 MB", "POST", register, "", urlencoded, good + "&metadata=a=" + badRepeat("v", 2_000_000), badLength("Metadata", 1024, "")[0]},
@@ -67,11 +68,11 @@ func TestBadInput_HTTP_Requests(t *testing.T) {
 		{"a body without names", "POST", register, "", urlencoded, "=new&=80", missing(noService)},
 		{"names in another case", "POST", register, "servicename=new&IP=10.0.0.1&Port=80", "", "", missing(noService)},
 		{"semicolons", "POST", register, "serviceName=new;ip=10.0.0.1;port=80", "", "", missing(noIP)},
-		{"a cut escape", "POST", register, "", urlencoded, "namespaceId=bad&serviceName=new&ip=10.0.0.1&port=80%", missing(noPort)},
-		{"an escape that is none", "POST", register, "", urlencoded, "namespaceId=bad&serviceName=%zz&ip=10.0.0.1&port=80", missing(noService)},
-		{"an escape of another kind", "POST", register, "", urlencoded, "namespaceId=bad&serviceName=%u0041&ip=10.0.0.1&port=80", missing(noService)},
-		{"an escape that is none, in a name", "POST", register, "", urlencoded, "namespaceId=bad&serviceName%=new&ip=10.0.0.1&port=80", missing(noService)},
-		{"metadata that is dropped", "PUT", "/nacos/v1/ns/instance/metadata/batch", "", urlencoded, "namespaceId=fixtures&serviceName=ephemeral&metadata=a=100%", missing(noMeta)},
+		{"a cut escape", "POST", register, "", urlencoded, "namespaceId=bad&serviceName=new&ip=10.0.0.1&port=80%", escape("port")},
+		{"an escape that is none", "POST", register, "", urlencoded, "namespaceId=bad&serviceName=%zz&ip=10.0.0.1&port=80", escape("serviceName")},
+		{"an escape of another kind", "POST", register, "", urlencoded, "namespaceId=bad&serviceName=%u0041&ip=10.0.0.1&port=80", escape("serviceName")},
+		{"an escape that is none, in a name", "POST", register, "", urlencoded, "namespaceId=bad&serviceName%=new&ip=10.0.0.1&port=80", escape("serviceName%")},
+		{"metadata with a bare percent sign", "PUT", "/nacos/v1/ns/instance/metadata/batch", "", urlencoded, "namespaceId=fixtures&serviceName=ephemeral&metadata=a=100%", escape("metadata")},
 		{"a query that hides a good body", "POST", register, "port=x", urlencoded, good, badTexts(asParam, badPort, "")[0]},
 		{"a blank in the query hides the body", "POST", register, "ip=%20", urlencoded, good, missing(noIP)},
 		{"an empty value in the query hides the body", "POST", register, "serviceName", urlencoded, good, missing(noService)},
@@ -81,7 +82,7 @@ func TestBadInput_HTTP_Requests(t *testing.T) {
 		{"a group with the character of the separator", "POST", register, good + "&groupName=@g@", "", "", badChars("serviceName", "")[0]},
 		{"a group in the name, a bad one beside it", "POST", register, "namespaceId=bad&serviceName=G%201@@new&ip=10.0.0.1&port=80&groupName=G1", "", "", badChars("group", "")[0]},
 		{"a beat that an ampersand cuts", "PUT", register + "/beat", "", urlencoded, `namespaceId=bad&serviceName=G1@@new&beat={"ip":"10.0.0.1","port":80,"metadata":{"a":"x&y=1"}}`, bad{fault: 20002, text: badBeat}},
-		{"a beat whose parameter is no address", "PUT", register + "/beat", "namespaceId=bad&serviceName=new&ip=10.0.0.1%20", urlencoded, `beat={"ip":"10.0.0.1","port":80}`, badChars("ip", "")[0]},
+		{"a beat whose parameter is no address", "PUT", register + "/beat", "namespaceId=bad&serviceName=new&ip=10.0.0.1%20", urlencoded, `beat={"ip":"10.0.0.1","port":80}`, bad{fault: asParam, text: "Param 'ip' is illegal, '10.0.0.1 ' should have no blanks around it."}},
 		{"a switch without its value", "PUT", "/nacos/v1/ns/operator/switches", "entry=lightBeatEnabled", "", "", missing("Parameter 'value' is missing")},
 		{"a switch without anything", "PUT", "/nacos/v1/ns/operator/switches", "", "", "", missing("Parameter 'entry' is missing")},
 	} {
@@ -159,9 +160,9 @@ func TestBadInput_HTTP_Lines(t *testing.T) {
 		{"a negative length", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n", "", 400, ""},
 		{"a length and chunks", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n", "0\r\n\r\n", 400, "Param 'serviceName' is required."},
 		{"another encoding", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: gzip\r\n", "", 501, ""},
-		{"broken chunks", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nTransfer-Encoding: chunked\r\n", "zz\r\nserviceName=new&ip=10.0.0.1&port=80", 400, "Param 'serviceName' is required."},
-		{"a body that ends early", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 100\r\n", "namespaceId=bad&serviceName=new&ip=10.0.0.1&port=80", 400, "Param 'serviceName' is required."},
-		{"a compressed body", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Encoding: gzip\r\nContent-Length: 4\r\n", "\x1f\x8b\x08\x00", 400, "Param 'serviceName' is required."},
+		{"broken chunks", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nTransfer-Encoding: chunked\r\n", "zz\r\nserviceName=new&ip=10.0.0.1&port=80", 400, "The form in the body cannot be read"},
+		{"a body that ends early", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 100\r\n", "namespaceId=bad&serviceName=new&ip=10.0.0.1&port=80", 400, "The form in the body cannot be read"},
+		{"a compressed body", "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Encoding: gzip\r\nContent-Length: 4\r\n", "\x1f\x8b\x08\x00", 400, "is not valid UTF-8"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", n.http)

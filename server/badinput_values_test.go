@@ -64,12 +64,12 @@ func badValues(kind string) []bad {
 	switch kind {
 	case "namespaceId":
 		return slices.Concat(
-			badChars("namespaceId/tenant", "a b", "a ", " a", "a.b", "a/b", "a@@b", "a#b", "é", "中", "a\x00", "a\n", "\xff", "\u202e", "[]", "{}"),
+			badChars("namespaceId/tenant", "a b", "a ", " a", "a.b", "a/b", "a@@b", "a#b", "é", "中", "a\x00", "a\n", "\u202e", "[]", "{}"),
 			badLength("namespaceId/tenant", 64, badRepeat("a", 65), badRepeat("é", 65), badRepeat("a", 100_000)),
 		)
 	case "groupName":
 		return slices.Concat(
-			badChars("group", "G 1", " G1", "G1 ", "G$1", "*", "G/1", "é", "中", "G\x00", "\xff", "{}"),
+			badChars("group", "G 1", " G1", "G1 ", "G$1", "*", "G/1", "é", "中", "G\x00", "{}"),
 			badLength("group", 128, badRepeat("a", 129), badRepeat("a", 100_000)),
 		)
 	case "serviceName": // of v1
@@ -82,7 +82,7 @@ func badValues(kind string) []bad {
 		)
 	case "plainName":
 		return slices.Concat(
-			badChars("serviceName", "@s", "a b", " s", "s ", "a\tb", "a\nb", "s\x00", "\x00", "s\x7f", "s\x1b[0m", "\xff", "s\xc3", "\xed\xa0\x80", "中", "s中", "s\u00a0", "s\u3000", "s\ufffd", "G1@@a@@b", "G1@@ s"),
+			badChars("serviceName", "@s", "a b", " s", "s ", "a\tb", "a\nb", "s\x00", "\x00", "s\x7f", "s\x1b[0m", "中", "s中", "s\u00a0", "s\u3000", "s\ufffd", "G1@@a@@b", "G1@@ s"),
 			badLength("serviceName", 512, badRepeat("a", 513), badRepeat("é", 513), badRepeat("😀", 257), badRepeat("a", 100_000), badRepeat(" ", 600)+"s"),
 		)
 	case "nameV2":
@@ -90,7 +90,7 @@ func badValues(kind string) []bad {
 	case "groupedName": // where v2 wants the grouped form
 		return slices.Concat(
 			badTexts(20002, badName, "s", "@@s", "G1@@", "@@", "G1@s", "\x00"),
-			badChars("serviceName", "G1@@a b", "G1@@@s", "G1@@a@@b", "G1@@s\x00", "G1@@\xff"),
+			badChars("serviceName", "G1@@a b", "G1@@@s", "G1@@a@@b", "G1@@s\x00"),
 			badChars("group", "G 1@@s", "*@@s"),
 			badLength("serviceName", 512, "G1@@"+badRepeat("a", 513)),
 		)
@@ -103,7 +103,8 @@ func badValues(kind string) []bad {
 		)
 	case "clusterName", "cluster", "clusters":
 		return slices.Concat(
-			badChars("cluster", "a b", "a ", ",", "a,", ",a", "a,,b", "a,b c", "a@b", "a.b", "é", "中", "a\x00", "\xff", "{}"),
+			badChars("cluster", "a b", ",", "a,", ",a", "a,,b", "a,b c", "a@b", "a.b", "é", "中", "a\x00", "{}"),
+			badTexts(asParam, "Param 'cluster' is illegal, ' b' should have no blanks around it.", " b"),
 			badLength("cluster", 64, badRepeat("a", 65), "a,"+badRepeat("b", 65), badRepeat("a", 100_000)),
 		)
 	case "newCluster":
@@ -111,12 +112,14 @@ func badValues(kind string) []bad {
 			badTexts(21004, "Instance 'clusterName' should be characters with only 0-9a-zA-Z-. (current: {})", "a_b", "_"))
 	case "ip":
 		return slices.Concat(
-			badChars("ip", " 10.0.0.1", "10.0.0.1 ", "10.0 .0.1", "10.0.0.1\n", "10.0.0.1\x00", "\xff", "中", "a\u00a0b"),
+			badTexts(asParam, "Param 'ip' is illegal, '{}' should have no blanks around it.", " 10.0.0.1", "10.0.0.1 "),
+			badTexts(asParam, "Param 'ip' is illegal, '{}' is neither an IP address nor a host name. Give the host alone, without scheme, port or path.", "127.0.0.1:80", "http://127.0.0.1"),
+			badChars("ip", "10.0 .0.1", "10.0.0.1\n", "10.0.0.1\x00", "中", "a\u00a0b"),
 			badLength("ip", 128, badRepeat("a", 129), badRepeat("1", 129), badRepeat("a", 100_000)),
 			badTexts(asParam, "Param 'ip' is illegal, '{}' is neither an IP address nor a host name.", "999.1.1.1", "10.0.0.256", "1.2.3", "1.2.3.4.5", "1", "...", "010.0.0.1", "1.2.3.4."),
 		)
 	case "port":
-		return badTexts(asParam, badPort, "abc", "-1", "65536", "80.5", "80.0", "1e3", "0x50", "80 ", " 80", "8_0", "٣", "NaN", "true", "null", "{}", "80\x00", "80\n", "\xff", "2147483648", "-9223372036854775809", badRepeat("9", 100_000))
+		return badTexts(asParam, badPort, "abc", "-1", "65536", "80.5", "80.0", "1e3", "0x50", "8_0", "٣", "NaN", "true", "null", "{}", "80\x00", "2147483648", "-9223372036854775809", badRepeat("9", 100_000))
 	case "username", "password": // any will do
 	case "newUser":
 		return badTexts(20002, "caused: username is '{}': it must have 1 to 128 characters, without blanks, colons and slashes;", "a b", "a:b", "a/b", "a\x00", "a\u202e")
@@ -129,12 +132,7 @@ func badValues(kind string) []bad {
 		return badTexts(20002, "caused: user {} not exist!;", "nobody", "a b", "中")
 	case "userWithoutRole":
 		return badTexts(20002, "caused: user '{}' not found!;", "nobody", "a b", "中")
-	case "weight": // of v1
-		return slices.Concat(
-			badTexts(20002, `For input string: "{}"`, "abc", "1,5", "--1", "1_0", "0x", "0x1p3", "true", "null", "{}", "1\x00", "1 2"),
-			badValues("weightRange"),
-		)
-	case "weightV2":
+	case "weight", "weightV2":
 		return slices.Concat(
 			badTexts(20002, "Param 'weight' is illegal, '{}' should be a number.", "abc", "1,5", "--1", "1_0", "0x", "0x1p3", "true", "null", "{}", "1\x00", "1 2"),
 			[]bad{{badRepeat("x", 65), 20002, "Param 'weight' is illegal, '" + badRepeat("x", 64) + "...' should be a number."}},
@@ -147,7 +145,7 @@ func badValues(kind string) []bad {
 			badTexts(21002, badMetadata,
 				"justtext", "a=b=c", "a=b,", ",", "=b", "a=b,c", "{bad", "{", "[]", `["a"]`, `["a=b"]`, `"x"`, `"a=b"`, "1", "true", "nul", "NaN",
 				`{"a":{"b":"c"}}`, `{"a":{"b":"c=d"}}`, `{"a":["b"]}`, `{"a":"b"`, `{"a":"x=y"`, `{"a":"b"}x`, `{"a":"b"}{}`, `{"a":01}`, `{a:"b"}`, `{'a':'b'}`,
-				`{"a":NaN}`, "{\"a\":\"\x01\"}", `{"a":"\x"}`, `{"a":"\u12"}`, "\ufeff{}", "/**/{}", badDeep(), badRepeat("[", 100_000)),
+				`{"a":NaN}`, `{"a":"\ud800"}`, "{\"a\":\"\x01\"}", `{"a":"\x"}`, `{"a":"\u12"}`, "\ufeff{}", "/**/{}", badDeep(), badRepeat("[", 100_000)),
 			badLength("Metadata", 1024, "k="+badRepeat("v", 1024), `{"k":"`+badRepeat("é", 1024)+`"}`, `{"k":"`+badRepeat("😀", 512)+`"}`, `{"`+badRepeat("k", 1025)+`":null,"a":"`+badRepeat("v", 1024)+`"}`, "k="+badRepeat("v", 100_000)),
 		)
 	case "behaviour": // metadata that says how the registry treats the instance
@@ -163,7 +161,7 @@ func badValues(kind string) []bad {
 		return append(badValues("removed"), badLength("Metadata", 64<<10, "k="+badRepeat("v", 64<<10), "k="+badRepeat("v", 1<<20))...)
 	case "healthy", "enabled", "ephemeral", "healthyOnly", "onlyStatus", "enabledOnly", "hasIpCount", "withInstances", "ignoreEmptyService",
 		"aggregation", "heartBeat", "detail", "reset", "debug", "useInstancePort4Check": // of v2
-		return badTexts(20002, "Param '"+kind+"' is illegal, '{}' should be true or false.", "maybe", "2", "tru", "y", "t", "null", "NaN", "{}", "true\x00", "true false")
+		return badTexts(20002, "Param '"+kind+"' is illegal, '{}' should be true or false.", "maybe", "2", "tru", "null", "NaN", "{}", "true\x00", "true false")
 	case "protectThreshold":
 		return slices.Concat(
 			badTexts(20002, "Param 'protectThreshold' is illegal, '{}' should be a number.", "abc", "0,5", "0x", "0x1p-1", "--1", "true", "null", "{}", "0.5\x00"),
@@ -178,7 +176,7 @@ func badValues(kind string) []bad {
 			badLength("selector", 64<<10, `{"type":"none","x":"`+badRepeat("x", 64<<10)+`"}`, badRepeat("x", 1<<20)),
 		)
 	case "udpPort":
-		return badTexts(20002, `For input string: "{}"`, "abc", "1.5", "0x1", "1e3", "true", "NaN", "{}", "9223372036854775808", "1\x00")
+		return badTexts(20002, "Param 'udpPort' is illegal, '{}' should be an integer.", "abc", "1.5", "0x1", "1e3", "true", "NaN", "{}", "9223372036854775808", "1\x00")
 	case "portV2": // of a UDP subscriber
 		return badTexts(20002, "Param 'port' is illegal, '{}' should be an integer.", "abc", "1.5", "0x1", "1e3", "true", "NaN", "{}", "9223372036854775808")
 	case "pageNo", "pageSize": // of v2
@@ -196,8 +194,8 @@ func badValues(kind string) []bad {
 				`{"ip":"10.0.0.9","port":"x"}`, `{"ip":"10.0.0.9","port":{}}`, `{"ip":"10.0.0.9","port":80.5}`, `{"ip":"10.0.0.9","port":1e400}`, `{"ip":"10.0.0.9","port":true}`,
 				`{"ip":"10.0.0.9","weight":"heavy"}`, `{"ip":"10.0.0.9","weight":{}}`, `{"ip":"10.0.0.9","weight":NaN}`, `{"ip":"10.0.0.9","metadata":"x"}`, `{"ip":"10.0.0.9","metadata":[]}`,
 				`{"ip":"10.0.0.9","metadata":{"a":{}}}`, `{"ip":"10.0.0.9","cluster":{}}`, `{"ip":"10.0.0.9","ephemeral":false}`, `{"ip":"10.0.0.9","ephemeral":"maybe"}`,
-				`{"ip":"10.0.0.9","port":80`, `{"ip":"10.0.0.9"}}`, "{\"ip\":\"10.0.0.9\",\"x\":\"\n\"}", badDeep()),
-			badChars("ip", `{"ip":"10.0 .0.1","port":80}`, `{"ip":"a\u0000","port":80}`, `{"ip":"\ud800","port":80}`, "{\"ip\":\"\xff\",\"port\":80}", `{"ip":" ","port":80}`),
+				`{"ip":"\ud800","port":80}`, `{"ip":"10.0.0.9","port":80`, `{"ip":"10.0.0.9"}}`, "{\"ip\":\"10.0.0.9\",\"x\":\"\n\"}", badDeep()),
+			badChars("ip", `{"ip":"10.0 .0.1","port":80}`, `{"ip":"a\u0000","port":80}`, `{"ip":" ","port":80}`),
 			badLength("ip", 128, `{"ip":"`+badRepeat("a", 129)+`","port":80}`),
 			badTexts(asParam, "Param 'ip' is illegal, '999.1.1.1' is neither an IP address nor a host name.", `{"ip":"999.1.1.1","port":80}`, `{"ip":"10.0.0.9","port":80,"ip":"999.1.1.1"}`),
 			badTexts(asParam, badPort, `{"ip":"10.0.0.9","port":70000}`, `{"ip":"10.0.0.9","port":-1}`, `{"ip":"10.0.0.9","port":1e9}`, `{"ip":"10.0.0.9","port":"65536"}`),

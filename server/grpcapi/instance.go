@@ -29,8 +29,8 @@ func (s *Server) instance(ctx context.Context, c *call, body []byte) *wire.Paylo
 	case wire.DeregisterInstance:
 		var k naming.InstanceKey
 		if q.Instance != nil {
-			k.IP, k.Port = string(q.Instance.IP), int(q.Instance.Port)
-			if err := checkNamed(q.Instance); err != nil {
+			var err error
+			if k, err = s.deregistered(svc, q.Instance); err != nil {
 				return s.refuse(c, wire.TypeInstanceAnswer, err, nil)
 			}
 		}
@@ -43,17 +43,19 @@ func (s *Server) instance(ctx context.Context, c *call, body []byte) *wire.Paylo
 	return wire.InstanceAnswer(wire.TypeInstanceAnswer, string(q.Type))
 }
 
-// checkNamed checks the address and cluster of a deregistration, which may be missing.
-func checkNamed(i *wire.Instance) error {
+// deregistered returns the address that a deregistration names, spelled as it is registered. Address
+// and cluster may be missing.
+func (s *Server) deregistered(svc naming.ServiceKey, i *wire.Instance) (k naming.InstanceKey, err error) {
+	k.Port = int(i.Port)
 	if i.IP != "" {
-		if err := naming.CheckIP(string(i.IP)); err != nil {
-			return err
+		if k.IP, err = naming.RegisteredIP(s.registry, svc, string(i.IP), k.Port); err != nil {
+			return k, err
 		}
 	}
-	if err := naming.CheckPort(int(i.Port)); err != nil {
-		return err
+	if err := naming.CheckPort(k.Port); err != nil {
+		return k, err
 	}
-	return naming.CheckClusters(string(i.ClusterName))
+	return k, naming.CheckClusters(string(i.ClusterName))
 }
 
 // refuseInstance returns the answer to a refused registration. Only an invalid parameter or
@@ -128,11 +130,12 @@ func (s *Server) persistentInstance(ctx context.Context, c *call, body []byte) *
 		return wire.ErrorAnswer(500, 400, "Param 'instance' is required.")
 	}
 	i := q.Instance.Naming(false)
+	var k naming.InstanceKey
 	var err error
 	if q.Type == wire.RegisterInstance {
 		err = s.registry.RegisterAddress(ctx, svc, i)
-	} else if err = checkNamed(q.Instance); err == nil {
-		err = s.registry.DeregisterAddress(ctx, svc, false, naming.InstanceKey{IP: i.IP, Port: i.Port})
+	} else if k, err = s.deregistered(svc, q.Instance); err == nil {
+		err = s.registry.DeregisterAddress(ctx, svc, false, k)
 	}
 	s.guard.Audit(string(q.Type), c.caller.Name, c.from, svc.String()+" "+i.Key().Address(), err)
 	if err != nil {

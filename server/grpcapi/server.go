@@ -26,6 +26,7 @@ import (
 
 // Registry is the part of the registry that the front end calls.
 type Registry interface {
+	naming.Services
 	Register(ctx context.Context, svc naming.ServiceKey, connection string, i *naming.Instance) error
 	RegisterBatch(ctx context.Context, svc naming.ServiceKey, connection string, instances []*naming.Instance) error
 	RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error

@@ -165,7 +165,10 @@ func (s *Server) decode(c *call, body []byte, request any) *wire.Payload {
 	if string(body) == "null" {
 		return wire.ErrorAnswer(500, 502, "Invalid request")
 	}
-	if err := wire.Unmarshal(body, request); err != nil {
+	if err := wire.UnmarshalRequest(body, request); err != nil {
+		if text, ok := errors.AsType[*wire.TextError](err); ok {
+			return wire.ErrorAnswer(400, 400, "Invalid request: "+text.Error()+"; convert it to UTF-8.")
+		}
 		s.log.Debug("unreadable request", "conn", c.id, "err", err)
 		return wire.ErrorAnswer(500, 502, "errCode: 101, errMsg: Nacos deserialize failed.  ")
 	}

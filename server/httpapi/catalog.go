@@ -237,9 +237,13 @@ func (s *Server) subscribersV1(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	no, _ := q.integer("pageNo", 1)
+	no, _ := q.integer("pageNo", 1) // as in Nacos, a page without numbers is empty
 	size, _ := q.integer("pageSize", 1000)
-	all := s.subscribers(q, svc, !strings.EqualFold(q.params["aggregation"], "false"))
+	everywhere, err := q.boolean("aggregation", true)
+	if err != nil {
+		return nil, err
+	}
+	all := s.subscribers(q, svc, everywhere)
 	return object("count", len(all), "subscribers", array(paged(all, max(no, 1), size), func(p push.Subscription) raw {
 		return object("addrStr", clientAddress(p.Client), "agent", p.Agent, "app", p.App, "ip", p.IP, "port", p.Port,
 			"namespaceId", svc.Namespace, "serviceName", svc.Grouped(), "cluster", p.Clusters)

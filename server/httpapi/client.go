@@ -112,13 +112,13 @@ func (q *request) serviceAndAddress() (svc naming.ServiceKey, ip string, port in
 	if svc, err = q.service(); err != nil {
 		return svc, "", 0, err
 	}
-	if ip = q.text("ip", ""); ip != "" {
-		if err = naming.CheckIP(ip); err != nil {
+	if text := q.text("port", ""); text != "" {
+		if port, err = naming.ParsePort(text); err != nil {
 			return svc, "", 0, err
 		}
 	}
-	if text := q.text("port", ""); text != "" {
-		port, err = naming.ParsePort(text)
+	if ip = q.text("ip", ""); ip != "" {
+		ip, err = naming.RegisteredIP(q.services, svc, ip, port)
 	}
 	return svc, ip, port, err
 }
@@ -172,6 +172,6 @@ func (s *Server) subscribingClients(q *request) (any, error) {
 
 // owner names the node that owns the instances of a client.
 func (s *Server) owner(q *request) (any, error) {
-	k, err := q.instanceKey()
+	k, err := q.instanceKey(naming.ServiceKey{})
 	return object("responsibleServer", s.registry.Responsible(k.IP, k.Port)), err
 }

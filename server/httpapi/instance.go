@@ -61,8 +61,9 @@ func (q *request) groupedService(field string) (naming.ServiceKey, error) {
 	return k, q.allow(q.route.permission, k)
 }
 
-// instanceKey reads the address and the cluster of an instance.
-func (q *request) instanceKey() (naming.InstanceKey, error) {
+// instanceKey reads the address and the cluster of an instance. The ip is spelled as it is registered
+// in the service.
+func (q *request) instanceKey(svc naming.ServiceKey) (naming.InstanceKey, error) {
 	k := naming.InstanceKey{Cluster: q.text("clusterName", ""), IP: q.text("ip", "")}
 	if k.Cluster == "" && q.results == bare && q.Method != "GET" {
 		k.Cluster = q.text("cluster", "")
@@ -74,7 +75,7 @@ func (q *request) instanceKey() (naming.InstanceKey, error) {
 	if k.Port, err = naming.ParsePort(q.text("port", "")); err != nil {
 		return k, err
 	}
-	if err = naming.CheckIP(k.IP); err != nil {
+	if k.IP, err = naming.RegisteredIP(q.services, svc, k.IP, k.Port); err != nil {
 		return k, err
 	}
 	return k, naming.CheckClusters(k.Cluster)
@@ -86,32 +87,16 @@ func (q *request) target() (naming.ServiceKey, naming.InstanceKey, error) {
 	if err != nil {
 		return svc, naming.InstanceKey{}, err
 	}
-	k, err := q.instanceKey()
+	k, err := q.instanceKey(svc)
 	return svc, k, err
 }
 
 func (q *request) weight() (float64, error) {
 	w, err := q.number("weight", 1)
 	if err != nil {
-		if q.version == 1 {
-			err = numberFormat("weight", q.text("weight", ""))
-		}
 		return 0, err
 	}
 	return w, naming.CheckWeight(w)
-}
-
-// numberFormat is the error of v1 for a number that cannot be read.
-func numberFormat(field, value string) error {
-	return &naming.InvalidError{Fault: naming.FaultValue, Field: field, Text: `For input string: "` + value + `"`}
-}
-
-// setting reads a boolean of an instance; v1 is lenient about it.
-func (q *request) setting(name string, def bool) (bool, error) {
-	if q.version == 1 {
-		return q.flag(name, def), nil
-	}
-	return q.boolean(name, def)
 }
 
 func (q *request) metadata() (map[string]string, error) {
@@ -150,7 +135,7 @@ func (q *request) described(ephemeral bool) (naming.ServiceKey, *naming.Instance
 		into *bool
 		def  bool
 	}{{"healthy", &i.Healthy, true}, {enabled, &i.Enabled, true}, {"ephemeral", &i.Ephemeral, ephemeral}} {
-		if *f.into, err = q.setting(f.name, f.def); err != nil {
+		if *f.into, err = q.boolean(f.name, f.def); err != nil {
 			return svc, nil, err
 		}
 	}
@@ -161,6 +146,9 @@ func (s *Server) register(q *request) (any, error) {
 	svc, i, err := q.described(s.registry.Switches().DefaultInstanceEphemeral)
 	if err != nil {
 		return nil, err
+	}
+	if sent := q.params["ip"]; sent != i.IP { // a registration keeps its own spelling
+		i.IP = strings.Clone(sent)
 	}
 	q.lasting = !i.Ephemeral
 	return "ok", s.registry.RegisterAddress(q.Context(), svc, i)
@@ -242,7 +230,7 @@ func (s *Server) patchGrouped(q *request) (any, error) {
 
 // change changes the given settings of an instance's override.
 func (s *Server) change(q *request, svc naming.ServiceKey) (any, error) {
-	k, err := q.instanceKey()
+	k, err := q.instanceKey(svc)
 	if err != nil {
 		return nil, err
 	}
@@ -255,7 +243,7 @@ func (s *Server) change(q *request, svc naming.ServiceKey) (any, error) {
 		c.Weight = &w
 	}
 	if q.word("enabled") != "" {
-		enabled, err := q.setting("enabled", true)
+		enabled, err := q.boolean("enabled", true)
 		if err != nil {
 			return nil, err
 		}
@@ -339,15 +327,12 @@ func (s *Server) view(q *request, svc naming.ServiceKey) (*naming.ServiceInfo, e
 	if q.version != 1 {
 		clusters, ip, port = "clusterName", "ip", "port"
 	}
-	f := naming.Filter{Clusters: q.params[clusters], HealthyOnly: q.isTrue("healthyOnly")}
+	f := naming.Filter{Clusters: q.params[clusters]}
 	to, err := q.integer(port, 0)
-	switch {
-	case err != nil && q.version == 1:
-		return nil, numberFormat(port, q.text(port, ""))
-	case err == nil && q.version != 1:
-		f.HealthyOnly, err = q.boolean("healthyOnly", false)
-	}
 	if err != nil {
+		return nil, err
+	}
+	if f.HealthyOnly, err = q.boolean("healthyOnly", false); err != nil {
 		return nil, err
 	}
 	if err := naming.CheckClusters(f.Clusters); err != nil {
@@ -404,6 +389,11 @@ func (s *Server) changeMetadata(q *request) (any, error) {
 			return nil, err
 		}
 	}
+	for n, k := range keys {
+		if keys[n].IP, err = naming.RegisteredIP(q.services, svc, k.IP, k.Port); err != nil {
+			return nil, err
+		}
+	}
 	var remove []string
 	if q.Method == "DELETE" {
 		for k := range set {
@@ -432,7 +422,7 @@ func instanceKeys(text string) ([]naming.InstanceKey, error) {
 	bad := func(why string) error {
 		return &naming.InvalidError{Fault: naming.FaultValue, Field: "instances", Text: "Param 'instances' is illegal, it should be a JSON list of objects with ip and port: " + why + "."}
 	}
-	if err := wire.Unmarshal([]byte(text), &list); err != nil {
+	if err := wire.UnmarshalRequest([]byte(text), &list); err != nil {
 		return nil, bad(err.Error())
 	}
 	keys := make([]naming.InstanceKey, 0, len(list))
@@ -491,12 +481,15 @@ func (s *Server) heartbeat(q *request, svc naming.ServiceKey) (any, error) {
 		}
 	}
 	if ip != "" {
-		if err := naming.CheckIP(ip); err != nil {
+		if ip, err = naming.RegisteredIP(q.services, svc, ip, port); err != nil {
 			return nil, err
 		}
 	}
 	if beat := q.text("beat", ""); beat != "" {
 		if full, err = beatInstance(beat, svc.Name, q.text("clusterName", naming.DefaultCluster)); err != nil {
+			return nil, err
+		}
+		if full.IP, err = naming.RegisteredIP(q.services, svc, full.IP, full.Port); err != nil {
 			return nil, err
 		}
 		ip, port = full.IP, full.Port
@@ -521,7 +514,7 @@ func beatInstance(beat, service, cluster string) (*naming.Instance, error) {
 		return nil, bad("it is null")
 	}
 	var info wire.Beat
-	if err := wire.Unmarshal([]byte(beat), &info); err != nil {
+	if err := wire.UnmarshalRequest([]byte(beat), &info); err != nil {
 		return nil, bad(err.Error())
 	}
 	switch {

@@ -52,9 +52,10 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, query, contentType, body string) {
 		p := parsed(fuzzRequest("POST", query, contentType, body))
-		fromQuery, fromBody := params{}, params{}
-		fromQuery.add(query)
-		fromBody.add(body)
+		fromQuery, fromBody := parsed(fuzzRequest("GET", query, "", "")), parsed(fuzzRequest("PUT", "", fuzzForm, body))
+		if p == nil || fromQuery == nil || strings.Contains(strings.ToLower(contentType), "charset") || p["encoding"]+fromBody["encoding"] != "" {
+			return // refused, or converted
+		}
 		for k, v := range p {
 			require.NotEmpty(t, k)
 			require.True(t, utf8.ValidString(k) && utf8.ValidString(v), "%q: %q", k, v)
@@ -63,9 +64,10 @@ func FuzzParse(f *testing.F) {
 			require.Equal(t, v, p[k], "the query wins: %q", k)
 		}
 		form := parsed(fuzzRequest("PUT", query, fuzzForm, body))
-		want := maps.Clone(fromBody)
-		maps.Copy(want, fromQuery)
-		require.Equal(t, want, form)
+		if want := maps.Clone(fromBody); want != nil {
+			maps.Copy(want, fromQuery)
+			require.Equal(t, want, form)
+		}
 
 		// Written as a form and read again it is the same, from either place.
 		values := url.Values{}
@@ -78,7 +80,7 @@ func FuzzParse(f *testing.F) {
 		if library, err := url.ParseQuery(query); err == nil && utf8.ValidString(query) {
 			for k, v := range library {
 				if k != "" && utf8.ValidString(k) {
-					require.Equal(t, strings.ToValidUTF8(v[0], "\ufffd"), fromQuery[k])
+					require.Equal(t, v[0], fromQuery[k])
 				}
 			}
 			delete(library, "")
@@ -86,6 +88,10 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+type noServices struct{}
+
+func (noServices) Service(naming.ServiceKey) (naming.Service, bool) { return naming.Service{}, false }
 
 // Every reader of parameters answers or refuses with an error of its own.
 func FuzzReaders(f *testing.F) {
@@ -99,8 +105,7 @@ func FuzzReaders(f *testing.F) {
 	}
 	guard := access.New(access.Config{Observe: true}, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), nil, slog.New(slog.DiscardHandler), nil)
 	f.Fuzz(func(t *testing.T, query string) {
-		p := params{}
-		p.add(query)
+		p, err := parse(fuzzRequest("GET", query, "", ""), nil)
 		own := func(err error) bool {
 			var invalid *naming.InvalidError
 			var filter *filterError
@@ -117,6 +122,9 @@ func FuzzReaders(f *testing.F) {
 			}
 			return false
 		}
+		if !own(err) {
+			return
+		}
 		shown := func(svc naming.ServiceKey, i *naming.Instance, err error) {
 			if !own(err) || naming.CheckKey(svc) != nil || naming.CheckInstance(i, naming.DefaultMetadataLimit) != nil {
 				return
@@ -125,7 +133,7 @@ func FuzzReaders(f *testing.F) {
 			require.True(t, json.Valid(wire.ServiceInfoHTTP(info)), "%s", wire.ServiceInfoHTTP(info))
 		}
 		for version := range 3 {
-			q := &request{Request: fuzzRequest("GET", query, "", ""), params: p, dialect: dialect{version: version}, guard: guard, route: new(route)}
+			q := &request{Request: fuzzRequest("GET", query, "", ""), params: p, dialect: dialect{version: version}, guard: guard, services: noServices{}, route: new(route)}
 			svc, i, err := q.described(true)
 			shown(svc, i, err)
 			_, err = q.groupedService("serviceName")
@@ -147,7 +155,7 @@ func FuzzReaders(f *testing.F) {
 			_, _, _, err = q.serviceAndAddress()
 			own(err)
 		}
-		_, err := instanceKeys(p["instances"])
+		_, err = instanceKeys(p["instances"])
 		own(err)
 		for _, name := range []string{"pageNo", "pageSize", "healthy"} {
 			_, err = p.integer(name, 1)

@@ -34,25 +34,19 @@ func TestParse(t *testing.T) {
 			`namespaceId=public&serviceName=G@@s&beat={"ip":"10.0.0.1","port":80,"metadata":{"a":"x,y"}}`,
 			params{"namespaceId": "public", "serviceName": "G@@s", "beat": `{"ip":"10.0.0.1","port":80,"metadata":{"a":"x,y"}}`},
 		},
-		"only the first = separates":    {"GET", "metadata=a=b,c=d", "", "", params{"metadata": "a=b,c=d"}},
-		"; is part of a value":          {"GET", "a=1;b=2&c=3", "", "", params{"a": "1;b=2", "c": "3"}},
-		"no value":                      {"GET", "a&b=&c", "", "", params{"a": "", "b": "", "c": ""}},
-		"no name":                       {"GET", "=1&&a=2&=", "", "", params{"a": "2"}},
-		"a malformed escape is dropped": {"GET", "a=100%&b=2&c%zz=3&d=%4", "", "", params{"b": "2"}},
-		"so is one in a raw body":       {"POST", "", form, "metadata=a=100%&b=2", params{"b": "2"}},
-		"a malformed one leaves room":   {"GET", "a=%zz&a=2", "", "", params{"a": "2"}},
-		"no UTF-8":                      {"GET", "a=%ff&b=x%c3y", "", "", params{"a": "\ufffd", "b": "x\ufffdy"}},
-		"no UTF-8, raw":                 {"POST", "", form, "a=\xff&\xff=1", params{"a": "\ufffd", "\ufffd": "1"}},
-		"UTF-8":                         {"GET", "a=%E6%9C%8D%E5%8A%A1", "", "", params{"a": "服务"}},
-		"blanks stay":                   {"GET", "a=%20x%20", "", "", params{"a": " x "}},
-		"JSON is no form":               {"POST", "a=1", "application/json", `{"b":2}`, params{"a": "1"}},
-		"text is no form":               {"POST", "a=1", "text/plain", "b=2", params{"a": "1"}},
-		"no content type":               {"POST", "a=1", "", "b=2", params{"a": "1"}},
-		"content type that is none":     {"POST", "a=1", ";;", "b=2", params{"a": "1"}},
-		"content type in capitals":      {"POST", "", "Application/X-WWW-Form-Urlencoded; charset=UTF-8", "b=2", params{"b": "2"}},
-		"malformed attribute":           {"POST", "", form + "; charset=", "b=2", params{"b": "2"}},
-		"multipart without a boundary":  {"POST", "a=1", "multipart/form-data", "b=2", params{"a": "1"}},
-		"at the limit":                  {"POST", "a=1", form, "b=" + strings.Repeat("x", maxForm-2), params{"a": "1", "b": strings.Repeat("x", maxForm-2)}},
+		"only the first = separates": {"GET", "metadata=a=b,c=d", "", "", params{"metadata": "a=b,c=d"}},
+		"; is part of a value":       {"GET", "a=1;b=2&c=3", "", "", params{"a": "1;b=2", "c": "3"}},
+		"no value":                   {"GET", "a&b=&c", "", "", params{"a": "", "b": "", "c": ""}},
+		"no name":                    {"GET", "=1&&a=2&=", "", "", params{"a": "2"}},
+		"UTF-8":                      {"GET", "a=%E6%9C%8D%E5%8A%A1", "", "", params{"a": "服务"}},
+		"blanks stay":                {"GET", "a=%20x%20", "", "", params{"a": " x "}},
+		"JSON is no form":            {"POST", "a=1", "application/json", `{"b":2}`, params{"a": "1"}},
+		"text is no form":            {"POST", "a=1", "text/plain", "b=2", params{"a": "1"}},
+		"no content type":            {"POST", "a=1", "", "b=2", params{"a": "1"}},
+		"content type that is none":  {"POST", "a=1", ";;", "b=2", params{"a": "1"}},
+		"content type in capitals":   {"POST", "", "Application/X-WWW-Form-Urlencoded; charset=UTF-8", "b=2", params{"b": "2"}},
+		"malformed attribute":        {"POST", "", form + "; charset=", "b=2", params{"b": "2"}},
+		"at the limit":               {"POST", "a=1", form, "b=" + strings.Repeat("x", maxForm-2), params{"a": "1", "b": strings.Repeat("x", maxForm-2)}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := httptest.NewRequestWithContext(t.Context(), c.method, "/", strings.NewReader(c.body))
@@ -72,7 +66,7 @@ func TestParse_Multipart(t *testing.T) {
 		require.NoError(t, w.WriteField("a", "body"))
 		require.NoError(t, w.WriteField("b", "first"))
 		require.NoError(t, w.WriteField("b", "second"))
-		require.NoError(t, w.WriteField("bad", "\xff"))
+		require.NoError(t, w.WriteField("c", "中"))
 		file, err := w.CreateFormFile("file", "name")
 		require.NoError(t, err)
 		_, err = file.Write(make([]byte, large))
@@ -86,9 +80,9 @@ func TestParse_Multipart(t *testing.T) {
 		cut    bool
 		want   params
 	}{
-		"post":         {"POST", 10, false, params{"a": "query", "b": "first", "bad": "\ufffd"}},
-		"put is none":  {"PUT", 10, false, params{"a": "query"}},
-		"cut in parts": {"POST", 10, true, params{"a": "query"}},
+		"post":         {"POST", 10, false, params{"a": "query", "b": "first", "c": "中"}},
+		"put":          {"PUT", 10, false, params{"a": "query", "b": "first", "c": "中"}},
+		"cut in parts": {"POST", 10, true, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			contentType, b := body(c.large)
@@ -105,7 +99,8 @@ func TestParse_Multipart(t *testing.T) {
 func TestParse_ABodyThatBreaksOff(t *testing.T) {
 	r := httptest.NewRequestWithContext(t.Context(), "POST", "/?a=1", io.MultiReader(strings.NewReader("b=2"), iotest.ErrReader(errors.New("gone"))))
 	r.Header.Set("Content-Type", form)
-	require.Equal(t, params{"a": "1"}, parsed(r))
+	_, err := parse(r, nil)
+	require.ErrorContains(t, err, "incomplete")
 }
 
 func TestParams_Text(t *testing.T) {
@@ -119,37 +114,23 @@ func TestParams_Text(t *testing.T) {
 }
 
 func TestParams_Booleans(t *testing.T) {
-	for _, c := range []struct {
-		value   string
-		v1      bool // with default false
-		v2, bad bool
-	}{
-		{"true", true, true, false},
-		{"TRUE", true, true, false},
-		{" true ", true, true, false},
-		{"yes", true, true, false},
-		{"on", true, true, false},
-		{"y", true, false, true},
-		{"t", true, false, true},
-		{"1", false, true, false},
-		{"false", false, false, false},
-		{"no", false, false, false},
-		{"off", false, false, false},
-		{"0", false, false, false},
-		{"nonsense", false, false, true},
+	for want, values := range map[bool][]string{
+		true:  {"true", "TRUE", " true ", "yes", "on", "y", "T", "1"},
+		false: {"false", "False", "no", "off", "n", "f", "0"},
 	} {
-		p := params{"b": c.value}
-		require.Equal(t, c.v1, p.flag("b", false), c.value)
-		require.Equal(t, c.v1, p.flag("b", true), "a value that is there counts: %q", c.value)
-		got, err := p.boolean("b", !c.v2)
-		require.Equal(t, c.bad, err != nil, c.value)
-		if !c.bad {
-			require.Equal(t, c.v2, got, c.value)
+		for _, value := range values {
+			got, err := params{"b": value}.boolean("b", !want)
+			require.NoError(t, err, value)
+			require.Equal(t, want, got, value)
+			got, err = params{"b": value}.ownFlag("b")
+			require.NoError(t, err, value)
+			require.Equal(t, want, got, value)
 		}
 	}
+	_, err := params{"b": "ture"}.boolean("b", false)
+	require.EqualError(t, err, "Param 'b' is illegal, 'ture' should be true or false.")
 	for _, value := range []string{"", "  "} {
 		p := params{"b": value}
-		require.True(t, p.flag("b", true))
 		got, err := p.boolean("b", true)
 		require.NoError(t, err)
 		require.True(t, got)
@@ -183,10 +164,10 @@ func TestParams_Numbers(t *testing.T) {
 	require.ErrorContains(t, badValue("x", strings.Repeat("é", 100), "short"), "'"+strings.Repeat("é", 32)+"...' should be short.")
 }
 
-// parsed is parse for a body within the limit.
+// parsed is parse with nil for a refused request.
 func parsed(r *http.Request) params {
-	p, fits := parse(r)
-	if !fits {
+	p, err := parse(r, nil)
+	if err != nil {
 		return nil
 	}
 	return p

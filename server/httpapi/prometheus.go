@@ -2,8 +2,10 @@ package httpapi
 
 import (
 	"maps"
+	"net"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"rollcall/naming"
@@ -30,13 +32,39 @@ func (s *Server) targets(q *request) (any, error) {
 }
 
 func target(i *naming.Instance) raw {
-	labels := []any{"__meta_clusterName", i.Cluster}
-	for _, key := range slices.Sorted(maps.Keys(i.Metadata)) {
-		if name := labelName(key); !slices.Contains(labels, any(name)) { // two keys can have one name: the first counts
-			labels = append(labels, name, i.Metadata[key])
+	address := net.JoinHostPort(naming.WithoutBrackets(i.IP), strconv.Itoa(i.Port))
+	return object("targets", []string{address}, "labels", object(append([]any{"__meta_clusterName", i.Cluster}, metadataLabels(i.Metadata)...)...))
+}
+
+// metadataLabels returns the name and the value of a label for each key. Of the keys with one name, the
+// first keeps it and the others get a number. Names that begin with __ get a prefix: they would
+// tell Prometheus where and how to scrape.
+func metadataLabels(metadata map[string]string) []any {
+	var labels []any
+	var renamed []string
+	taken := make(map[string]bool, len(metadata))
+	for _, key := range slices.Sorted(maps.Keys(metadata)) {
+		name := labelName(key)
+		if taken[name] || strings.HasPrefix(name, "__") {
+			renamed = append(renamed, key)
+			continue
 		}
+		taken[name] = true
+		labels = append(labels, name, metadata[key])
 	}
-	return object("targets", []string{i.Key().Address()}, "labels", object(labels...))
+	for _, key := range renamed {
+		base := labelName(key)
+		if strings.HasPrefix(base+"_", "__") { // with a number, _ would be reserved too
+			base = "metadata" + base
+		}
+		name := base
+		for n := 2; taken[name]; n++ {
+			name = base + "_" + strconv.Itoa(n)
+		}
+		taken[name] = true
+		labels = append(labels, name, metadata[key])
+	}
+	return labels
 }
 
 // labelName turns a metadata key into a label name. Prometheus rejects a whole list for one

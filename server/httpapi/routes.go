@@ -22,6 +22,8 @@ type request struct {
 	guard *access.Guard
 	known *access.Caller // see caller
 	route *route
+	// services finds the spelling in which an address is registered.
+	services naming.Services
 	// observed is true after a refusal that the settings only report.
 	observed bool
 	// lasting is set by a handler that changes persistent data, for the audit log.
@@ -142,20 +144,10 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 	if len(r.TransferEncoding) > 0 { // a proxy may see another end of the body
 		w.Header().Set("Connection", "close")
 	}
-	q := &request{Request: r, dialect: e.dialect, w: w, guard: s.guard, route: &e.route}
-	if e.version == 0 {
-		q.params = make(params) // the body can be a snapshot
-		q.add(r.URL.RawQuery)
-	} else {
-		var fits bool
-		if q.params, fits = parse(r); !fits {
-			text := "The body is larger than " + strconv.Itoa(maxForm) + " bytes."
-			if e.permission == access.WriteConfig {
-				text += " Divide the parameter content into several configurations."
-			}
-			(&filterError{http.StatusRequestEntityTooLarge, text}).answer(r.URL.Path).write(w)
-			return
-		}
+	q := &request{Request: r, dialect: e.dialect, w: w, guard: s.guard, services: s.registry, route: &e.route}
+	if err := q.read(); err != nil {
+		s.refuse(e.dialect, err, r.URL.Path).write(w)
+		return
 	}
 	result, err := s.result(e, q)
 	if _, refused := access.Refused(err); !refused && (e.permission.Audited() || q.lasting) { // refusals are in the log
@@ -171,6 +163,26 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 	case result != any(written{}):
 		e.answer(result).write(w)
 	}
+}
+
+// read reads the parameters of a request.
+func (q *request) read() (err error) {
+	switch {
+	case q.version == 0: // the body can be a snapshot
+		q.params, err = parseQuery(q.Request)
+	case q.route.permission == access.WriteConfig:
+		q.params, err = parse(q.Request, func(first params) bool { // strangers must not make the node hold more
+			q.params = first
+			return q.caller().May(access.WriteConfig, naming.ServiceKey{}) || q.guard.Knows(q.caller())
+		})
+		q.known = nil // the rest of the body may have a login
+		if size := len(q.params["content"]); size > maxForm {
+			return &filterError{http.StatusRequestEntityTooLarge, "The parameter content has " + strconv.Itoa(size) + " bytes: the limit is " + strconv.Itoa(maxForm) + ". Divide it into several configurations."}
+		}
+	default:
+		q.params, err = parse(q.Request, nil)
+	}
+	return err
 }
 
 // crossOrigin reports whether a browser makes a request for a page of another site. Some requests
@@ -263,18 +275,19 @@ func (q *request) has(p parameter) bool {
 
 // ownFlag reads a boolean parameter that Nacos does not have; without it, it is false.
 func (p params) ownFlag(name string) (bool, error) {
-	switch text := p[name]; text {
-	case "", "true", "false":
-		return text == "true", nil
-	default:
-		return false, &naming.InvalidError{Fault: naming.FaultValue, Field: name, Text: name + " is " + strconv.Quote(text) + ": it must be true or false"}
+	value, err := p.boolean(name, false)
+	if err != nil {
+		return false, &naming.InvalidError{Fault: naming.FaultValue, Field: name, Text: name + " is " + strconv.Quote(clipText(p[name])) + ": it must be true or false"}
 	}
+	return value, nil
 }
 
 // screen answers requests that no handler should see: those for unknown and unclean paths, and
 // all of the protocol while the node is not ready.
 func (s *Server) screen(mux *http.ServeMux) http.Handler {
+	nosniff := []string{"nosniff"} // answers repeat texts of clients, which a browser must not take for a page
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header()["X-Content-Type-Options"] = nosniff
 		protocol := strings.HasPrefix(r.URL.Path, "/nacos") || third(r.URL.Path)
 		if protocol {
 			if a, refused := s.shut(r); refused {

@@ -191,7 +191,7 @@ func TestRefusals(t *testing.T) {
 		v1, v2  string // content type, status and body
 	}{
 		"parameter":            {"POST instance?serviceName=g@@s&ip=10.0.0.1&port=80&namespaceId=a.b", illegal, illegal},
-		"value":                {"POST instance?serviceName=g@@s&ip=10.0.0.1&port=80&weight=x", `[text/plain;charset=UTF-8] 400 For input string: "x"`, `[application/json] 400 {"code":20002,"message":"parameter validate error","data":"Param 'weight' is illegal, 'x' should be a number."}`},
+		"value":                {"POST instance?serviceName=g@@s&ip=10.0.0.1&port=80&weight=x", `[text/plain;charset=UTF-8] 400 Param 'weight' is illegal, 'x' should be a number.`, `[application/json] 400 {"code":20002,"message":"parameter validate error","data":"Param 'weight' is illegal, 'x' should be a number."}`},
 		"kind":                 {"POST instance?serviceName=g@@s&ip=10.0.0.1&port=80&ephemeral=false", "[text/plain;charset=UTF-8] 400 errCode: 400, errMsg: Current service g@@s is ephemeral service, can't register persistent instance. ", `[application/json] 400 {"code":30000,"message":"server error","data":"errCode: 400, errMsg: Current service g@@s is ephemeral service, can't register persistent instance. "}`},
 		"unknown":              {"GET instance?serviceName=g@@s&ip=10.0.0.2&port=80", "[text/plain;charset=UTF-8] 404 no matched ip found!", `[application/json] 404 {"code":20004,"message":"resource not found","data":"no matched ip found!"}`},
 		"no service":           {"GET service?serviceName=g@@none", "[text/plain;charset=UTF-8] 400 service not found, namespace: public, serviceName: g@@none", `[application/json] 400 {"code":21008,"message":"service not exist","data":"service not found, namespace: public, serviceName: g@@none"}`},

@@ -87,16 +87,16 @@ func parseSelector(text string) (naming.Selector, error) {
 	if text == "" {
 		return naming.Selector{Type: "none"}, nil
 	}
-	if len(text) > maxSelector {
-		return naming.Selector{}, &naming.InvalidError{Fault: naming.FaultParam, Field: "selector", Text: "Param 'selector' is illegal, the param length should not exceed " + strconv.Itoa(maxSelector) + "."}
-	}
 	if strings.HasPrefix(text, "%") {
 		if plain, err := url.QueryUnescape(text); err == nil {
 			text = plain
 		}
 	}
+	if len(text) > maxSelector {
+		return naming.Selector{}, &naming.InvalidError{Fault: naming.FaultParam, Field: "selector", Text: "Param 'selector' is illegal, the param length should not exceed " + strconv.Itoa(maxSelector) + "."}
+	}
 	var given selectorJSON
-	if err := wire.Unmarshal([]byte(text), &given); err != nil {
+	if err := wire.UnmarshalRequest([]byte(text), &given); err != nil {
 		return naming.Selector{}, selectorFault("Param 'selector' is illegal, it should be a JSON object with type and expression: " + err.Error() + ".")
 	}
 	switch given.Type {
@@ -121,7 +121,7 @@ func listSelector(text string) (string, error) {
 	var given selectorJSON
 	why := "it is longer than " + strconv.Itoa(maxSelector) + " bytes"
 	if len(text) <= maxSelector {
-		err := wire.Unmarshal([]byte(text), &given)
+		err := wire.UnmarshalRequest([]byte(text), &given)
 		switch {
 		case err != nil:
 			why = err.Error()

@@ -235,7 +235,7 @@ func (m *Metadata) UnmarshalJSON(b []byte) error {
 }
 
 // ParseMetadata reads a metadata parameter: a flat JSON object, null, or pairs k=v
-// separated by commas. A blank text is nil.
+// separated by commas. White space around k and v is no part of them. A blank text is nil.
 func ParseMetadata(s string) (map[string]string, error) {
 	if strings.TrimSpace(s) == "" {
 		return nil, nil
@@ -245,7 +245,7 @@ func ParseMetadata(s string) (map[string]string, error) {
 		return m, nil
 	}
 	m = nil
-	err := json.Unmarshal([]byte(s), &m)
+	err := UnmarshalRequest([]byte(s), &m)
 	if err == nil {
 		return m, nil
 	}
@@ -255,6 +255,7 @@ func ParseMetadata(s string) (map[string]string, error) {
 	out := make(map[string]string)
 	for pair := range strings.SplitSeq(s, ",") {
 		k, v, ok := strings.Cut(pair, "=")
+		k, v = strings.TrimSpace(k), strings.TrimSpace(v)
 		if !ok || k == "" || strings.Contains(v, "=") {
 			return nil, err
 		}

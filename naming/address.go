@@ -1,0 +1,104 @@
+package naming
+
+import (
+	"net/netip"
+	"strings"
+)
+
+// CheckIP validates an IPv4 address, an IPv6 address with or without brackets and zone, or a host
+// name in ASCII with or without a last dot. It may have 128 characters.
+func CheckIP(s string) error {
+	const field = "ip"
+	switch {
+	case textLen(s) > maxIPLen:
+		return tooLong(field, maxIPLen)
+	case s == "":
+		return &InvalidError{FaultParam, field, "Param 'ip' is required."}
+	case isHost(s):
+		return nil
+	case isHost(strings.Trim(s, " ")):
+		return padded(field, s)
+	case !cleanText(s):
+		return illegal(field)
+	}
+	text := "Param 'ip' is illegal, '" + s + "' is neither an IP address nor a host name."
+	switch {
+	case strings.ContainsAny(s, ":/"):
+		text += " Give the host alone, without scheme, port or path."
+	case !all(s, func(c byte) bool { return c < 0x7f }):
+		text += " Write it in ASCII, an international name in Punycode."
+	}
+	return &InvalidError{FaultParam, field, text}
+}
+
+func isHost(s string) bool {
+	if strings.Contains(s, ":") {
+		a, err := netip.ParseAddr(WithoutBrackets(s))
+		return err == nil && all(a.Zone(), func(c byte) bool { return wordByte(c) || c == '-' || c == '.' })
+	}
+	if numeric(s) {
+		_, err := netip.ParseAddr(s)
+		return err == nil
+	}
+	for label := range strings.SplitSeq(strings.TrimSuffix(s, "."), ".") {
+		if label == "" || label[0] == '-' || !all(label, func(c byte) bool { return wordByte(c) || c == '-' }) {
+			return false
+		}
+	}
+	return true
+}
+
+// numeric reports whether s has only digits and dots.
+func numeric(s string) bool {
+	return all(s, func(c byte) bool { return c == '.' || c >= '0' && c <= '9' })
+}
+
+// WithoutBrackets returns the ip of an instance without the brackets that an IPv6 address may have.
+func WithoutBrackets(ip string) string {
+	if len(ip) > 2 && ip[0] == '[' && ip[len(ip)-1] == ']' {
+		return ip[1 : len(ip)-1]
+	}
+	return ip
+}
+
+// canonicalHost returns the same text for all spellings of a host.
+func canonicalHost(ip string) string {
+	if !strings.Contains(ip, ":") {
+		return strings.ToLower(strings.TrimSuffix(ip, "."))
+	}
+	if a, err := netip.ParseAddr(WithoutBrackets(ip)); err == nil {
+		return a.String()
+	}
+	return ip
+}
+
+// Services returns services by their keys.
+type Services interface {
+	Service(svc ServiceKey) (Service, bool)
+}
+
+// RegisteredIP returns the spelling in which ip is registered with port in a service, or ip itself if
+// it is not registered. The error is that of [CheckIP], unless an instance has exactly this ip: stored
+// instances stay removable whatever their address is.
+func RegisteredIP(services Services, svc ServiceKey, ip string, port int) (string, error) {
+	err := CheckIP(ip)
+	if err == nil && numeric(ip) { // an IPv4 address has one spelling
+		return ip, nil
+	}
+	s, _ := services.Service(svc)
+	for _, i := range s.Instances {
+		if i.Port == port && i.IP == ip {
+			return ip, nil
+		}
+	}
+	if err != nil {
+		return ip, err
+	}
+	host := canonicalHost(ip)
+	for _, i := range s.Instances {
+		if i.Port == port && canonicalHost(i.IP) == host {
+			return i.IP, nil
+		}
+	}
+	return ip, nil
+}

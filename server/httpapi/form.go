@@ -1,0 +1,196 @@
+package httpapi
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"maps"
+	"mime"
+	"mime/multipart"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"rollcall/naming"
+)
+
+// Sizes of a form in bytes.
+const (
+	// smallForm is the size up to which the buffer is allocated by the declared length.
+	smallForm = 4 << 10
+	maxForm   = 2 << 20
+	// maxConfigForm holds a content of maxForm bytes with every byte escaped, and the other parameters.
+	maxConfigForm = 7 << 20
+)
+
+const (
+	formType      = "application/x-www-form-urlencoded"
+	multipartType = "multipart/form-data"
+)
+
+// parse merges the query and a form body; the first value of a name wins. A body may have maxForm
+// bytes, or maxConfigForm if larger is not nil and accepts the parameters at its beginning.
+func parse(r *http.Request, larger func(params) bool) (params, error) {
+	p := make(params, 8)
+	// The Go SDK of Nacos escapes neither the bodies of PUT nor, in version 1, queries (http.md 1.2).
+	unescaped := strings.HasPrefix(agent(r), "Nacos-Go-Client:")
+	if err := p.add(r.URL.RawQuery, unescaped); err != nil {
+		return nil, err
+	}
+	media, attributes := formType, map[string]string(nil)
+	if text := r.Header.Get("Content-Type"); text != formType { // the usual case
+		media, attributes, _ = mime.ParseMediaType(text) // an unreadable type is empty
+	}
+	if r.Body != nil && r.ContentLength != 0 && (media == formType || media == multipartType) {
+		add := func(p params, body []byte) error {
+			if media == multipartType {
+				return p.addParts(body, attributes["boundary"])
+			}
+			return p.add(string(body), unescaped && r.Method == http.MethodPut)
+		}
+		if err := p.addBody(r, add, larger); err != nil {
+			return nil, err
+		}
+	}
+	return p, p.decode(attributes["charset"], agent(r))
+}
+
+// parseQuery reads the query alone, and leaves the body to the handler.
+func parseQuery(r *http.Request) (params, error) {
+	p := make(params)
+	if err := p.add(r.URL.RawQuery, false); err != nil {
+		return nil, err
+	}
+	return p, p.decode("", "")
+}
+
+// addBody reads the body within its limit, and passes it to add.
+func (p params) addBody(r *http.Request, add func(params, []byte) error, larger func(params) bool) error {
+	body, err := readForm(r)
+	if err == nil && len(body) > maxForm {
+		if larger == nil {
+			return tooLarge(maxForm, "")
+		}
+		first := maps.Clone(p)
+		_ = add(first, body) // the last value is incomplete
+		if !larger(first) {
+			return tooLarge(maxForm, " A larger one needs a login in a header, in the query or before the parameter content.")
+		}
+		rest := bytes.NewBuffer(body)
+		_, err = rest.ReadFrom(io.LimitReader(r.Body, maxConfigForm-maxForm))
+		if body = rest.Bytes(); len(body) > maxConfigForm {
+			return tooLarge(maxConfigForm, " Divide the parameter content into several configurations.")
+		}
+	}
+	if err != nil {
+		return badBody("it is incomplete: " + err.Error())
+	}
+	return add(p, body)
+}
+
+// readForm reads a body up to one byte beyond maxForm.
+func readForm(r *http.Request) ([]byte, error) {
+	if r.ContentLength <= 0 || r.ContentLength > smallForm {
+		return io.ReadAll(io.LimitReader(r.Body, maxForm+1))
+	}
+	body := make([]byte, r.ContentLength)
+	_, err := io.ReadFull(r.Body, body)
+	return body, err
+}
+
+func tooLarge(limit int, advice string) error {
+	return &filterError{http.StatusRequestEntityTooLarge, "The body is larger than " + strconv.Itoa(limit) + " bytes." + advice}
+}
+
+func badBody(why string) error {
+	return &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: "The form in the body cannot be read, " + why + "."}
+}
+
+// badParam returns the error for a parameter that cannot be read. It omits the value, which may be a
+// password.
+func badParam(name, why string) error {
+	name = printable(name)
+	return &naming.InvalidError{Fault: naming.FaultValue, Field: name, Text: "Param '" + name + "' is illegal, " + why + "."}
+}
+
+// printable prepares arbitrary bytes of a request for an error.
+func printable(s string) string {
+	return strings.Map(func(r rune) rune {
+		if r == unicode.ReplacementChar || !unicode.IsPrint(r) {
+			return '?'
+		}
+		return r
+	}, clipText(s))
+}
+
+// add reads pairs from a query or an URL-encoded body. If the sender is known to leave values
+// unescaped, JSON and values that cannot be unescaped are taken as they are.
+func (p params) add(raw string, unescaped bool) error {
+	large := len(raw) > smallForm
+	for raw != "" {
+		var pair string
+		pair, raw, _ = strings.Cut(raw, "&")
+		sentName, sent, _ := strings.Cut(pair, "=")
+		name, ok := unescape(sentName)
+		if !ok {
+			return badEscape(sentName)
+		}
+		value, ok := unescape(sent)
+		switch {
+		case unescaped && (!ok || strings.HasPrefix(sent, "{")):
+			value = sent
+		case !ok:
+			return badEscape(name)
+		}
+		if large { // a stored name must not keep the whole body in memory
+			value = strings.Clone(value)
+		}
+		p.set(name, value)
+	}
+	return nil
+}
+
+// unescape decodes a part of a form; ok is false for a malformed escape.
+func unescape(s string) (text string, ok bool) {
+	if strings.IndexByte(s, '%') < 0 && strings.IndexByte(s, '+') < 0 {
+		return s, true
+	}
+	text, err := url.QueryUnescape(s)
+	return text, err == nil
+}
+
+func badEscape(name string) error {
+	return badParam(name, "it has a % without two hexadecimal digits: write % as %25, or use curl --data-urlencode")
+}
+
+// addParts reads a multipart form. It skips the upload named file, which is an archive and no text.
+func (p params) addParts(body []byte, boundary string) error {
+	parts := multipart.NewReader(bytes.NewReader(body), boundary)
+	for {
+		part, err := parts.NextPart()
+		if err == io.EOF { //nolint:errorlint // a wrapped one reports a missing last boundary
+			return nil
+		}
+		var value []byte
+		if err == nil {
+			value, err = io.ReadAll(part)
+		}
+		switch {
+		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+			return badBody("it ends before its last boundary")
+		case err != nil:
+			return badBody(printable(err.Error()))
+		case part.FormName() != "file":
+			p.set(part.FormName(), string(value))
+		}
+	}
+}
+
+// set keeps the first value of a name.
+func (p params) set(name, value string) {
+	if _, ok := p[name]; !ok && name != "" {
+		p[name] = value
+	}
+}
