@@ -60,12 +60,19 @@ func yamlValues(name, text string) (givenValues, error) {
 
 var (
 	clusterConfLine = regexp.MustCompile(`(?m)^([\w-]+(\.[\w-]+)+|localhost|\[[\w:]+\])(:\d+)? *$`)
+	fullWidthColon  = regexp.MustCompile(`(?m)^ *[\w.-]+\x{ff1a}`)
 	propertiesLine  = regexp.MustCompile(`(?m)^[\w.-]+ *= *[^\s=]`)
 )
 
 // yamlAdvice names the likely mistake. It quotes nothing, because the file may be a secret.
 func yamlAdvice(text string) string {
 	switch {
+	case strings.HasPrefix(text, "```") || strings.Contains(text, "\n```"):
+		return "remove the lines with ```, which belong to Markdown"
+	case strings.Contains(text, ":\u00a0") || strings.Contains(text, "\n\u00a0"):
+		return "it has no-break spaces (U+00A0), as text from a web page does: replace them with blanks"
+	case fullWidthColon.MatchString(text):
+		return "a key ends with a full-width colon (U+FF1A): write : and a blank"
 	case propertiesLine.MatchString(text):
 		return "write `key: value` in place of `key=value`. The application.properties of Nacos is not read: `rollcall config defaults` lists all keys"
 	case clusterConfLine.MatchString(text):

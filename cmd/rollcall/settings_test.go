@@ -181,6 +181,9 @@ func TestSettings_FaultOfAFileNamesItsCause(t *testing.T) {
 		"# nodes\n127.0.0.1:8848\n":          "belong into the key join",
 		"server.port=8848\nnacos.x=a: b\n":   "application.properties",
 		"push:\n\tcpu: 5":                    "not with tabs",
+		"```yaml\nport: 1\n```":              "Markdown",
+		"port:\u00a01\nnode: a":              "no-break spaces",
+		"port\uff1a1":                        "full-width colon",
 		"port:8848":                          "a blank after the colon",
 		"# \xd5\xc5\xc8\xfd\nport: 9000":     "not UTF-8: line 1",
 		"port: 9000\ngrpc-port: 9000":        "port and grpc-port are both 9000",
@@ -246,7 +249,9 @@ func TestConfigValidate_ChecksWhatAStartWould(t *testing.T) {
 	require.NoError(t, err)
 	key, err := x509.MarshalPKCS8PrivateKey(private)
 	require.NoError(t, err)
-	block := func(kind string, b []byte) string { return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: b})) }
+	block := func(kind string, b []byte) string {
+		return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: b}))
+	}
 	t.Chdir(t.TempDir())
 	files := map[string]string{
 		"cert": "\uFEFF" + block("CERTIFICATE", cert), "key": savedByPowerShell(block("PRIVATE KEY", key)), "der": string(cert),
