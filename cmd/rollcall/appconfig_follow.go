@@ -13,7 +13,7 @@ const (
 	followPause  = time.Second // after a poll without a new content; doubles after each failure
 	longestPause = 30 * time.Second
 	listPause    = 2 * time.Second // least time between two lists
-	listRest     = 10              // to list thousands keeps Nacos busy, so rest this many times as long
+	listRest     = 10              // to list thousands keeps Nacos busy, so rest this many times as long, up to longestPause
 	maxDenials   = 3               // in a row; Nacos refuses valid users for moments while it starts
 )
 
@@ -60,7 +60,8 @@ func (f *configFollower) round(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		f.nextList = time.Now().Add(max(listPause, listRest*time.Since(began)))
+		took := time.Since(began)
+		f.nextList = time.Now().Add(max(listPause, took, min(listRest*took, longestPause)))
 		return f.copyAll(ctx, keys)
 	}
 	before := f.changes
