@@ -127,7 +127,7 @@ func (r *NacosReader) Read(ctx context.Context, k naming.ServiceKey) (NacosConfi
 		return NacosConfig{}, configFault(err)
 	}
 	c.Stamp = r.stamp(c)
-	// With an encryption plugin, the calls for administrators decrypt both content and key.
+	// With an encryption plugin, the calls for administrators decrypt the content.
 	if !strings.HasPrefix(k.Name, "cipher-") || c.Content == "" || c.Checksum() == c.MD5 {
 		return c, nil
 	}
