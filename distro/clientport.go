@@ -25,7 +25,7 @@ func (m *Members) clientPort(addr string) error {
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return nil //nolint:nilerr // nothing answers there
+		return nil // nothing answers there
 	}
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	// After an error the head is no answer of either protocol.

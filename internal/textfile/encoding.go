@@ -19,16 +19,18 @@ type wide struct {
 }
 
 // wides has UTF-32 first, because its mark begins like that of UTF-16.
-var wides = []wide{
-	{"UTF-32LE", "\xff\xfe\x00\x00", 4, binary.LittleEndian},
-	{"UTF-32BE", "\x00\x00\xfe\xff", 4, binary.BigEndian},
-	{"UTF-16LE", "\xff\xfe", 2, binary.LittleEndian},
-	{"UTF-16BE", "\xfe\xff", 2, binary.BigEndian},
+func wides() []wide {
+	return []wide{
+		{"UTF-32LE", "\xff\xfe\x00\x00", 4, binary.LittleEndian},
+		{"UTF-32BE", "\x00\x00\xfe\xff", 4, binary.BigEndian},
+		{"UTF-16LE", "\xff\xfe", 2, binary.LittleEndian},
+		{"UTF-16BE", "\xfe\xff", 2, binary.BigEndian},
+	}
 }
 
 // marked returns the encoding whose byte order mark raw begins with.
 func marked(raw []byte) (wide, bool) {
-	for _, e := range wides {
+	for _, e := range wides() {
 		if bytes.HasPrefix(raw, []byte(e.mark)) {
 			return e, true
 		}
@@ -87,7 +89,7 @@ func foreignFormat(raw []byte) string {
 	case bytes.HasPrefix(raw, []byte("\x1f\x8b")):
 		return "a gzip file"
 	}
-	for _, e := range wides {
+	for _, e := range wides() {
 		if e.mostlyASCII(raw) {
 			return e.name + " without a byte order mark"
 		}

@@ -12,8 +12,6 @@ import (
 // maxSize ends the reading of a device or a pipe that has no end.
 const maxSize = 128 << 20
 
-var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-
 // Read returns the text of a file in UTF-8, without a byte order mark and with \n for each line end.
 func Read(path string) (string, error) { return open(path, ReadFrom) }
 
@@ -110,5 +108,5 @@ func readUnicode(name string, r io.Reader) (string, error) {
 	if foreignFormat(raw) != "" {
 		return "", notUTF8(name, raw)
 	}
-	return lineEnds.Replace(string(bytes.TrimPrefix(raw, []byte(utf8Mark)))), nil
+	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(bytes.TrimPrefix(raw, []byte(utf8Mark)))), nil
 }
