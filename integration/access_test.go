@@ -41,7 +41,7 @@ func (n *Node) awaitStatus(t *testing.T, status int, login Params) {
 func TestAccess_Newcomer(t *testing.T) {
 	t.Parallel()
 	network := StartNetwork(t)
-	n := StartNode(t, network.On(), WithArgs("--bind", "0.0.0.0", "--anonymous", "auto", "--anonymous-from", "127.0.0.0/8"))
+	n := StartNode(t, network.On(), WithArgs("--bind", "0.0.0.0", "--anonymous", "auto", "--anonymous-from=", "--anonymous-from", "127.0.0.0/8"))
 	program, err := binary.get()
 	require.NoError(t, err)
 	there := func(input string, command ...string) string { // on the machine of the node
