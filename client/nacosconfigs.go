@@ -138,7 +138,8 @@ func (r *NacosReader) Read(ctx context.Context, k naming.ServiceKey) (NacosConfi
 	case stored.Checksum() != c.MD5 || stored.Content == "":
 		return NacosConfig{}, fmt.Errorf("%w: Nacos serves another cipher text than it has stored: try again", ErrConfigRefused)
 	}
-	c.Content, c.DataKey = stored.Content, stored.DataKey
+	// After a restart, the cache of 3.0 can lack the key that its database has.
+	c.Content, c.DataKey = stored.Content, cmp.Or(stored.DataKey, c.DataKey)
 	return c, nil
 }
 

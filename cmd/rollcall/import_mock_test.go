@@ -142,7 +142,7 @@ func mockPage[T any](r *http.Request, all []T) mockObject {
 func (m *mockNacos) shown(id string) mockObject {
 	c := mockObject{"dataId": id, "group": "DEFAULT_GROUP", "content": m.configs[id], "md5": mockSum(m.configs[id])}
 	if strings.HasPrefix(id, "cipher-") {
-		c["content"], c["encryptedDataKey"] = "plain text", "plain key"
+		c["content"], c["encryptedDataKey"] = "plain text", "wrapped key"
 	}
 	return c
 }
@@ -172,7 +172,7 @@ func (m *mockNacos) config(r *http.Request) (int, any) {
 	case m.configs[id] == "":
 		return http.StatusOK, ""
 	case r.URL.Path == "/v3/client/cs/config":
-		return m.data(mockObject{"content": m.configs[id], "encryptedDataKey": "wrapped key"})
+		return m.data(mockObject{"content": m.configs[id], "encryptedDataKey": ""}) // as after a restart
 	}
 	return m.data(m.shown(id))
 }
