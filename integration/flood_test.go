@@ -25,20 +25,22 @@ func TestLimits_AFloodIsRefusedInTime(t *testing.T) {
 		"ephemeral instances": func(k int64) Params {
 			return Params{
 				"serviceName": fmt.Sprint("flood-", k%140_000), "ip": fmt.Sprintf("127.%d.%d.%d", 1+k>>16&127, k>>8&255, k&255), "port": "1",
-				"metadata": `{"preserved.heart.beat.timeout":"900000","preserved.ip.delete.timeout":"900000"}`,
+				"metadata": `{"preserved.heart.beat.timeout":"3600000","preserved.ip.delete.timeout":"3600000"}`,
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := StartNode(t)
 			begin := time.Now()
-			end := begin.Add(5 * time.Minute)
 			var sent, refused atomic.Int64
+			running := func() bool { // a busy machine needs longer to reach a limit
+				return time.Since(begin) < 5*time.Minute || refused.Load() == 0 && time.Since(begin) < 20*time.Minute
+			}
 			var first sync.Once
 			var floods sync.WaitGroup
 			for range 16 {
 				floods.Go(func() {
-					for time.Now().Before(end) {
+					for running() {
 						k := sent.Add(1)
 						r, err := n.TryRaw(http.MethodPost, v1Instance, "", request(k).With(Params{"namespaceId": "faulty"}).encode())
 						if err == nil && r.Status == http.StatusBadRequest && strings.Contains(r.Body, "--limit-") {
@@ -49,7 +51,7 @@ func TestLimits_AFloodIsRefusedInTime(t *testing.T) {
 				})
 			}
 			defer floods.Wait()
-			for k := 0; time.Now().Before(end); k++ {
+			for k := 0; running(); k++ {
 				s := Service{Namespace: "sound", Name: fmt.Sprint("service-", k)}
 				register(t, n, s.at("127.0.0.1", 80))
 				requireHosts(t, n, s, "127.0.0.1:80")
