@@ -208,7 +208,7 @@ func badValues(kind string) []bad {
 	case "entry":
 		return badTexts(20002, "Param 'entry' is illegal, there is no switch '{}'.", "nonsense", "LIGHTBEATENABLED", "null", "a\x00", "中")
 	case "switchFlag":
-		return badTexts(20002, "Param 'value' is illegal, the switch lightBeatEnabled should be true or false.", "", " ", "maybe", "1", "yes", "null", "true\x00", badRepeat("x", 100_000))
+		return badTexts(20002, "Param 'value' is illegal, the switch lightBeatEnabled should be true or false.", "", " ", "maybe", "2", "yes", "null", "true\x00", badRepeat("x", 100_000))
 	case "switchNumber":
 		return slices.Concat(
 			badTexts(20002, "Param 'value' is illegal, the switch clientBeatInterval should be a number of milliseconds from 1 to 2147483647.", "0", "-1", "2147483648", "9223372036854775807"),

@@ -17,6 +17,7 @@ import (
 
 	"rollcall/consistency/peernet"
 	"rollcall/distro"
+	"rollcall/internal/neterr"
 	"rollcall/raftstore"
 	"rollcall/server/access"
 	"rollcall/server/checks"
@@ -88,7 +89,7 @@ func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Me
 				_ = conn.Close()
 			}
 			_, replaced := errors.AsType[*peernet.RefusedError](err)
-			return replaced || errors.Is(err, syscall.ECONNREFUSED)
+			return replaced || neterr.Is(err, syscall.ECONNREFUSED)
 		},
 		Logger: log, Metrics: metrics,
 	}

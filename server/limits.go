@@ -6,7 +6,7 @@ type Limits struct {
 	Namespaces int `koanf:"namespaces" doc:"maximum number of namespaces; 0: unlimited"`
 	Services   int `koanf:"services" doc:"maximum number of services in a namespace; 0: unlimited"`
 	Instances  int `koanf:"instances" doc:"maximum number of instances in a namespace; 0: unlimited"`
-	MetadataMB int `koanf:"metadata-mb" doc:"maximum size of the metadata of all instances and services in a namespace, in MB; 0: unlimited"`
+	MetadataMB int `koanf:"metadata-mb" unit:"MB" doc:"maximum size of the metadata of all instances and services in a namespace, in MB; 0: unlimited"`
 	Batch      int `koanf:"batch" doc:"maximum number of instances in one request; 0: unlimited"`
 }
 
@@ -24,7 +24,10 @@ type limitFlag struct {
 
 func (l Limits) flags() []limitFlag {
 	return []limitFlag{
-		{"limit-namespaces", l.Namespaces}, {"limit-services", l.Services}, {"limit-instances", l.Instances},
-		{"limit-metadata-mb", l.MetadataMB}, {"limit-batch", l.Batch},
+		{"limit-namespaces", l.Namespaces},
+		{"limit-services", l.Services},
+		{"limit-instances", l.Instances},
+		{"limit-metadata-mb", l.MetadataMB},
+		{"limit-batch", l.Batch},
 	}
 }

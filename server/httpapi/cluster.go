@@ -119,7 +119,7 @@ func (q *request) checker() (naming.Checker, error) {
 		return bad("it is longer than " + strconv.Itoa(maxChecker) + " bytes")
 	}
 	var given *checkerFields
-	if err := wire.Unmarshal([]byte(raw), &given); err != nil {
+	if err := wire.UnmarshalRequest([]byte(raw), &given); err != nil {
 		return bad(err.Error())
 	}
 	if given == nil {

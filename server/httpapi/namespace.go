@@ -56,8 +56,11 @@ func (s *Server) visibleNamespace(q *request) (naming.Namespace, error) {
 
 // namespacesV1 has three results, which parameters select.
 func (s *Server) namespacesV1(q *request) (any, error) {
+	check, err := q.boolean("checkNamespaceIdExist", false)
 	switch {
-	case q.isTrue("checkNamespaceIdExist"):
+	case err != nil:
+		return nil, err
+	case check:
 		if err := q.allow(access.LoggedIn, naming.ServiceKey{}); err != nil {
 			return nil, err
 		}

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"io"
 	"runtime"
-	"strings"
 
 	"rollcall/naming"
 	"rollcall/server/access"
@@ -18,9 +17,6 @@ func (s *Server) counts(q *request) (any, error) {
 		status = "UP"
 	}
 	onlyStatus, err := q.boolean("onlyStatus", true)
-	if q.version == 1 {
-		onlyStatus, err = strings.EqualFold(q.text("onlyStatus", "true"), "true"), nil
-	}
 	if err != nil || onlyStatus {
 		return object("status", status), err
 	}
@@ -81,7 +77,7 @@ func (s *Server) setCoreLogLevel(q *request) (any, error) {
 	}
 	body, err := io.ReadAll(io.LimitReader(q.Body, smallForm))
 	if err == nil {
-		err = wire.Unmarshal(body, &given)
+		err = wire.UnmarshalRequest(body, &given)
 	}
 	if err != nil {
 		return nil, &naming.InvalidError{Fault: naming.FaultMissing, Field: "body", Text: "the body is no JSON object with logName and logLevel: " + err.Error()}

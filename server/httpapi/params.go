@@ -22,12 +22,6 @@ func (p params) text(name, def string) string {
 // word returns a trimmed value, empty where it is missing.
 func (p params) word(name string) string { return strings.TrimSpace(p[name]) }
 
-// isTrue reports whether a parameter has one of the words for true.
-func (p params) isTrue(name string) bool {
-	value, _ := p.boolean(name, false)
-	return value
-}
-
 // boolean reads a boolean; other texts are an error.
 func (p params) boolean(name string, def bool) (bool, error) {
 	switch v := p.word(name); strings.ToLower(v) {

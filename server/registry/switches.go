@@ -105,9 +105,9 @@ func switchValue(text string) error {
 func setSwitch(s *naming.Switches, entry, value string) error {
 	if into := flagSwitch(s, entry); into != nil {
 		switch strings.ToLower(value) {
-		case "true":
+		case "true", "1":
 			*into = true
-		case "false":
+		case "false", "0":
 			*into = false
 		default:
 			return switchValue("Param 'value' is illegal, the switch " + entry + " should be true or false.")
