@@ -1,0 +1,51 @@
+// Package printable escapes the characters with which a text of a client could forge a line of a table or
+// a log, or control a terminal.
+package printable
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Text escapes control characters, line separators, marks of direction, and bytes that are not UTF-8.
+func Text(s string) string { return escape(s, "") }
+
+// Writer returns a writer that escapes what [Text] does, except tabs and line feeds. JSON keeps its
+// meaning. Each write must hold whole characters.
+func Writer(w io.Writer) io.Writer { return writer{w} }
+
+type writer struct{ to io.Writer }
+
+func (w writer) Write(p []byte) (int, error) {
+	if _, err := io.WriteString(w.to, escape(string(p), "\t\n")); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+func escape(s, keep string) string {
+	var out strings.Builder
+	out.Grow(len(s))
+	for len(s) > 0 {
+		r, size := utf8.DecodeRuneInString(s)
+		switch {
+		case r == utf8.RuneError && size == 1:
+			_, _ = fmt.Fprintf(&out, `\x%02x`, s[0])
+		case !unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control), strings.ContainsRune(keep, r):
+			out.WriteString(s[:size])
+		case r == '\n':
+			out.WriteString(`\n`)
+		case r == '\t':
+			out.WriteString(`\t`)
+		case r == '\r':
+			out.WriteString(`\r`)
+		default:
+			_, _ = fmt.Fprintf(&out, `\u%04x`, r)
+		}
+		s = s[size:]
+	}
+	return out.String()
+}
