@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -25,13 +26,25 @@ func (c *Admin) Login(ctx context.Context, name, password string) (token string,
 	}
 	form := url.Values{"username": {name}, "password": {password}}
 	err = c.call(ctx, http.MethodPost, "/nacos/v1/auth/users/login", form, &answer)
-	if err != nil { // 3.x without the old paths
-		if c.call(ctx, http.MethodPost, "/nacos/v3/auth/user/login", form, &answer) == nil {
-			err = nil
+	if v1, ok := errors.AsType[*refusedError](err); ok && !wrongLogin(v1) { // 3.x without the old paths
+		v3 := c.call(ctx, http.MethodPost, "/nacos/v3/auth/user/login", form, &answer)
+		if v3 == nil || v1.status == http.StatusNotFound || v1.status == http.StatusGone || v1.status == http.StatusNotImplemented {
+			err = v3
 		}
+	}
+	if refused, ok := errors.AsType[*refusedError](err); ok && wrongLogin(refused) {
+		refused.text = strings.Replace(strings.TrimSuffix(refused.text, loginAdvice), unknownUser, "wrong user or password.", 1)
 	}
 	return answer.Token, answer.TTL, err
 }
+
+// unknownUser is what servers answer to a wrong password, an unknown user, and a request without a login.
+const (
+	unknownUser = "user not found!"
+	loginAdvice = " Log in with `rollcall login USER`"
+)
+
+func wrongLogin(e *refusedError) bool { return strings.Contains(e.text, unknownUser) }
 
 // WithToken returns an Admin with another token.
 func (c *Admin) WithToken(token string) *Admin {

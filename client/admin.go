@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"rollcall/internal/address"
+	"rollcall/internal/printable"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -322,8 +323,8 @@ func (c *Admin) refusal(status int, text []byte) error {
 	if reason, _ := body.Data.(string); !strings.Contains(body.Message, reason) {
 		body.Message += ": " + reason
 	}
-	if strings.HasSuffix(body.Message, "user not found!") {
-		body.Message += " Log in with `rollcall login USER`"
+	if strings.HasSuffix(body.Message, unknownUser) {
+		body.Message += loginAdvice
 	}
-	return &refusedError{status, body.Code, fmt.Sprintf("%s answered %d %s: %s", c.base.Host, status, http.StatusText(status), body.Message)}
+	return &refusedError{status, body.Code, fmt.Sprintf("%s answered %d %s: %s", c.base.Host, status, http.StatusText(status), printable.Text(body.Message))}
 }

@@ -28,8 +28,8 @@ const (
 
 // Config is the configuration of a [Client]. Start from [DefaultConfig].
 type Config struct {
-	// Servers are the registry's servers: host, host:port or a URL
-	// http://host:port/context. The default of the port, the main port, is 8848. The
+	// Servers are the registry's servers: [scheme://]host[:port][/context]. The
+	// defaults are http, the main port 8848, and /nacos. The
 	// client uses all addresses of a host name, and resolves it again whenever it looks
 	// for a server. https selects TLS for HTTP calls.
 	Servers []string

@@ -18,6 +18,7 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/distro"
 	"rollcall/internal/neterr"
+	"rollcall/internal/printable"
 	"rollcall/raftstore"
 	"rollcall/server/access"
 	"rollcall/server/checks"
@@ -106,7 +107,7 @@ func (c Config) access(operatorToken string, audit io.Writer) access.Config {
 		Observe: c.Auth == authObserve, Anonymous: c.Anonymous, AnonymousFrom: from, TokenTTL: c.TokenTTL, OperatorToken: operatorToken,
 	}
 	if audit != nil {
-		out.Audit = slog.New(slog.NewJSONHandler(audit, nil)).With("node", c.Node)
+		out.Audit = slog.New(slog.NewJSONHandler(printable.Writer(audit), nil)).With("node", c.Node)
 	}
 	return out
 }

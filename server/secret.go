@@ -23,6 +23,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/wire"
 )
 
 // secretInterval is the time between two looks at the secret file. Notices of the system miss
@@ -216,7 +217,7 @@ const operatorTokenFile = "operator-token"
 
 // newOperatorToken writes a new token with all permissions, for the command line on the same machine.
 func newOperatorToken(dataDir, address string) (string, error) {
-	token := operatorTokenStart(address) + rand.Text() + rand.Text()
+	token := operatorTokenStart(address) + wire.ProvenToken + rand.Text() + rand.Text()
 	if err := writePrivate(filepath.Join(dataDir, operatorTokenFile), []byte(token)); err != nil {
 		return "", fmt.Errorf("data-dir: %w", err)
 	}

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -8,15 +9,18 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/crypto/bcrypt"
 
 	"rollcall/consistency"
+	"rollcall/internal/printable"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -95,13 +99,29 @@ func invalid(field, text string) error {
 	return &naming.InvalidError{Fault: naming.FaultAccount, Field: field, Text: text}
 }
 
-// maxName is the maximum length of the name of a user or role in bytes.
-const maxName = 128
+// Limits of what is stored. They do not apply to removals.
+const (
+	maxName     = 128    // bytes of the name of a user or role
+	maxResource = 2048   // bytes; the longest namespace, group and service fit
+	maxRoles    = 1000   // of a user
+	maxRules    = 10_000 // of a role
+	hashLength  = 60     // of bcrypt
+)
 
 func checkName(field, name string) error {
 	bad := func(r rune) bool { return r == ':' || r == '/' || unicode.IsSpace(r) || !unicode.IsPrint(r) }
-	if name == "" || len(name) > maxName || strings.ContainsFunc(name, bad) {
+	if name == "" || len(name) > maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, bad) {
 		return invalid(field, field+" is '"+naming.Clip(name)+"': it must have 1 to 128 characters, without blanks, colons and slashes")
+	}
+	if name == "." || name == ".." {
+		return invalid(field, field+" is '"+name+"', which cannot be part of a URL: choose another name")
+	}
+	return nil
+}
+
+func checkRoleCount(count int) error {
+	if count > maxRoles {
+		return invalid("role", fmt.Sprintf("a user can have %d roles: put the rules into fewer", maxRoles))
 	}
 	return nil
 }
@@ -156,8 +176,8 @@ func (a *Accounts) AddUser(ctx context.Context, name, password string, roles ...
 
 // ImportUser creates a user with a password hash of Nacos.
 func (a *Accounts) ImportUser(ctx context.Context, name, hash string, roles ...string) error {
-	if _, err := bcrypt.Cost([]byte(hash)); err != nil {
-		return invalid("hash", "hash is no bcrypt hash: it must begin with $2a$ or $2b$")
+	if _, err := bcrypt.Cost([]byte(hash)); err != nil || len(hash) != hashLength {
+		return invalid("hash", "hash is no bcrypt hash: it must have 60 characters and begin with $2a$ or $2b$")
 	}
 	return a.add(ctx, name, userRecord{Password: hash, Logins: random()}, roles)
 }
@@ -166,8 +186,14 @@ func (a *Accounts) add(ctx context.Context, name string, u userRecord, roles []s
 	if err := checkName("username", name); err != nil {
 		return err
 	}
+	if err := checkRoleCount(len(roles)); err != nil {
+		return err
+	}
 	u.Roles = make(map[string]bool)
 	for _, role := range roles {
+		if err := checkName("role", role); err != nil {
+			return err
+		}
 		u.Roles[role] = true
 	}
 	err := a.router.Set(ctx, userKey(name), new(uint64), u)
@@ -261,7 +287,7 @@ func (a *Accounts) Grant(ctx context.Context, name, role string) error {
 		if u.Roles[role] {
 			return nil, invalid("role", "user '"+name+"' already bound to the role '"+role+"'!")
 		}
-		return []consistency.Field{field(true, "roles", role)}, checkName("role", role)
+		return []consistency.Field{field(true, "roles", role)}, cmp.Or(checkName("role", role), checkRoleCount(len(u.Roles)+1))
 	})
 }
 
@@ -280,11 +306,23 @@ func (a *Accounts) AddRule(ctx context.Context, role, resource, action string) e
 	if _, err := parseRule(resource, action); err != nil {
 		return err
 	}
+	if len(resource) > maxResource || printable.Text(resource) != resource {
+		return invalid("resource", fmt.Sprintf("resource is %q: it must have at most %d bytes, and no control characters", naming.Clip(resource), maxResource))
+	}
+	if rules := decode[roleRecord](a.router.Record(roleKey(role))).Rules; len(rules) >= maxRules && !rules[action+" "+resource] {
+		return invalid("role", fmt.Sprintf("role %s has %d rules, which is the limit: replace some by one with *", role, len(rules)))
+	}
 	return a.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{field(true, "rules", action+" "+resource)}})
 }
 
 // RemoveRule removes a rule of a role. An unknown one is no error.
 func (a *Accounts) RemoveRule(ctx context.Context, role, resource, action string) error {
+	if err := a.router.WaitConsistent(ctx); err != nil {
+		return err
+	}
+	if !decode[roleRecord](a.router.Record(roleKey(role))).Rules[action+" "+resource] {
+		return nil // the update would create the role
+	}
 	return a.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{{Path: []string{"rules", action + " " + resource}}}})
 }
 

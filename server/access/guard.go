@@ -66,6 +66,15 @@ type Credentials struct {
 	Relayed            bool   // the sender may be a proxy, or a browser with a page of another site
 }
 
+// Bearer returns the token in the value of an Authorization header. The scheme may have any case (RFC 9110).
+func Bearer(header string) (token string, ok bool) {
+	scheme, token, ok := strings.Cut(header, " ")
+	if !ok || !strings.EqualFold(scheme, "Bearer") {
+		return "", false
+	}
+	return strings.TrimSpace(token), true
+}
+
 // maxLogins is the number of logins that a node remembers, so that they cost no cryptography.
 const maxLogins = 100_000
 
@@ -248,6 +257,15 @@ func (g *Guard) Knows(c *Caller) bool {
 // ServesAnonymous reports whether callers without a login have rights only as long as there is no user.
 func (g *Guard) ServesAnonymous() bool {
 	return g.cfg.Anonymous == AnonymousAuto && len(g.records(collectionUsers)) == 0
+}
+
+// Observes reports whether the guard serves what it would refuse.
+func (g *Guard) Observes() bool { return g.cfg.Observe }
+
+// Secured reports whether clients are expected to log in.
+func (g *Guard) Secured() bool {
+	closed := g.cfg.Anonymous == AnonymousNone || g.cfg.Anonymous == AnonymousRead
+	return !g.cfg.Observe && (closed || len(g.records(collectionUsers)) > 0)
 }
 
 // MayCreateAdmin reports whether a caller may create the first administrator.

@@ -81,5 +81,14 @@ func (g *Guard) Audit(request, user, from string, about any, err error) {
 	if err != nil {
 		result = err.Error()
 	}
-	g.cfg.Audit.Info("audit", "request", request, "caller", user, "from", from, "about", about, "result", result)
+	g.cfg.Audit.Info("audit", "request", clipAudited(request), "caller", clipAudited(user), "from", from, "about", about, "result", clipAudited(result))
+}
+
+// clipAudited shortens a text that is longer than any valid name or path.
+func clipAudited(s string) string {
+	const limit = 512
+	if len(s) <= limit {
+		return s
+	}
+	return strings.ToValidUTF8(s[:limit], "") + "..."
 }

@@ -120,7 +120,7 @@ func loginOf(p *wire.Payload, from string) access.Credentials {
 	out := access.Credentials{From: from}
 	if len(p.Headers) > 0 {
 		var bearer bool
-		if out.Token, bearer = strings.CutPrefix(p.Header("Authorization"), "Bearer "); !bearer {
+		if out.Token, bearer = access.Bearer(p.Header("Authorization")); !bearer {
 			out.Token = p.Header("accessToken")
 		}
 		out.Username, out.Password = p.Header("username"), p.Header("password")

@@ -113,7 +113,7 @@ func (s *Server) grant(q *request) (any, error) {
 		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "role", Text: "role '" + role + "' is not permitted to create!"}
 	}
 	if !slices.ContainsFunc(s.guard.Users(), func(u wire.User) bool { return u.Name == name }) {
-		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "username", Text: "user '" + name + "' not found!"}
+		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "username", Text: "user '" + naming.Clip(name) + "' not found!"}
 	}
 	return "add role ok!", s.guard.Grant(q.Context(), name, role)
 }
@@ -217,7 +217,7 @@ func (s *Server) addUser(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c := s.registry.Counts(); !force && s.guard.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
+	if c := s.registry.Counts(); !force && !s.guard.Observes() && s.guard.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
 		return answer{http.StatusConflict, plainText, []byte("clients without a login use this server, and will be refused from the first user on: " +
 			"repeat the command with --force (the call with force=true), or start the server with --anonymous write until they have a login\n")}, nil
 	}
@@ -240,7 +240,20 @@ func (s *Server) changeUser(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if password := q.params["password"]; password != "" {
+	password, newPassword := q.params["password"]
+	disabled, err := q.ownFlag("disabled")
+	switch {
+	case err != nil:
+		return nil, err
+	case newPassword && password == "":
+		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "password", Text: "password is empty: the former one stays"}
+	case !newPassword && !logout && q.word("disabled") == "":
+		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "password", Text: "nothing to change: set password, disabled or logout=true"}
+	}
+	if err := s.guard.HasUser(q.Context(), name); err != nil {
+		return nil, err
+	}
+	if newPassword {
 		if err := access.CheckPassword(name, password); err != nil {
 			return nil, err
 		}
@@ -249,11 +262,7 @@ func (s *Server) changeUser(q *request) (any, error) {
 		}
 	}
 	if q.word("disabled") != "" {
-		disabled, err := q.ownFlag("disabled")
-		if err == nil {
-			err = s.guard.Disable(q.Context(), name, disabled)
-		}
-		if err != nil {
+		if err := s.guard.Disable(q.Context(), name, disabled); err != nil {
 			return nil, err
 		}
 	}
@@ -264,12 +273,21 @@ func (s *Server) changeUser(q *request) (any, error) {
 }
 
 func (s *Server) dropUser(q *request) (any, error) {
+	if err := s.guard.HasUser(q.Context(), q.params["user"]); err != nil {
+		return nil, err
+	}
 	return "ok\n", s.guard.DeleteUser(q.Context(), q.params["user"])
 }
 
 func (s *Server) setRole(q *request) (any, error) {
 	if q.Method == http.MethodDelete {
+		if err := s.guard.HasGrant(q.Context(), q.params["user"], q.params["role"]); err != nil {
+			return nil, err
+		}
 		return "ok\n", s.guard.Revoke(q.Context(), q.params["user"], q.params["role"])
+	}
+	if err := s.guard.HasUser(q.Context(), q.params["user"]); err != nil {
+		return nil, err
 	}
 	if err := s.guard.CheckRole(q.params["role"]); err != nil {
 		return nil, err
@@ -292,8 +310,14 @@ func (s *Server) addRule(q *request) (any, error) {
 
 // removeRules removes one rule of a role, or the whole role.
 func (s *Server) removeRules(q *request) (any, error) {
-	if resource := q.text("resource", ""); resource != "" {
-		return "ok\n", s.guard.RemoveRule(q.Context(), q.params["role"], resource, q.text("action", ""))
+	if r := (wire.Rule{Resource: q.text("resource", ""), Action: q.text("action", "")}); r != (wire.Rule{}) {
+		if err := s.guard.HasRule(q.Context(), q.params["role"], r); err != nil {
+			return nil, err
+		}
+		return "ok\n", s.guard.RemoveRule(q.Context(), q.params["role"], r.Resource, r.Action)
+	}
+	if err := s.guard.HasOwnRole(q.Context(), q.params["role"]); err != nil {
+		return nil, err
 	}
 	return "ok\n", s.guard.DeleteRole(q.Context(), q.params["role"])
 }

@@ -15,9 +15,11 @@ func (s *Server) serverSettings(q *request) (any, error) {
 	if len(s.operator.Nodes()) > 1 {
 		mode = "cluster"
 	}
+	secured := s.guard.Secured()
 	return object(
 		"version", q.toUsers(q.protocolVersion()), "startup_mode", mode, "function_mode", nil, "server_port", port,
-		"auth_enabled", "false", "auth_system_type", "nacos", "auth_admin_request", "false", "login_page_enabled", "false",
+		"auth_enabled", strconv.FormatBool(secured), "login_page_enabled", strconv.FormatBool(secured), "auth_system_type", "nacos",
+		"auth_admin_request", strconv.FormatBool(secured && len(s.guard.Admins()) == 0),
 		"console_ui_enabled", "true", "datasource_platform", "", "plugin_datasource_log_enabled", "false",
 		"config_retention_days", "30", "notifyConnectTimeout", "100", "notifySocketTimeout", "200",
 		"isHealthCheck", "true", "maxHealthCheckFailCount", "12", "maxContent", "10485760",

@@ -1,10 +1,12 @@
 package httpapi
 
 import (
+	"context"
 	"net"
 	"net/http"
 	"net/netip"
 	"strings"
+	"time"
 
 	"rollcall/naming"
 	"rollcall/server/access"
@@ -22,7 +24,7 @@ func (q *request) caller() *access.Caller {
 func (q *request) credentials() access.Credentials {
 	out := access.Credentials{From: q.RemoteAddr}
 	var bearer bool
-	if out.Token, bearer = strings.CutPrefix(q.Header.Get("Authorization"), "Bearer "); bearer {
+	if out.Token, bearer = access.Bearer(q.Header.Get("Authorization")); bearer {
 		return out
 	}
 	if out.Token = q.params["accessToken"]; out.Token == "" {
@@ -116,4 +118,21 @@ func (s *Server) login(q *request) (any, error) {
 	}
 	q.w.Header().Set("Authorization", "Bearer "+t.Text)
 	return object("accessToken", t.Text, "tokenTtl", int64(t.TTL.Seconds()), "globalAdmin", t.Admin, "username", name), nil
+}
+
+// prove shows the command line that this node may see a token; see wire.Proof. The first caller with a
+// login makes the key.
+func (s *Server) prove(q *request) (any, error) {
+	if q.Header.Get("Authorization") != "" && q.caller().Name != "" {
+		ctx, cancel := context.WithTimeout(q.Context(), 3*time.Second)
+		defer cancel()
+		if err := s.guard.MakeAuthority(ctx); err != nil {
+			s.log.Warn("a login holds at one address only", "err", err)
+		}
+	}
+	var at string
+	if local, ok := q.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
+		at = local.String()
+	}
+	return s.guard.Prove(q.params["nonce"], at), nil
 }

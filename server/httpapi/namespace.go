@@ -16,7 +16,7 @@ func faulty(err error, faults ...naming.Fault) bool {
 }
 
 // namespaceJSON encodes a namespace. v3 has another id for the default one, and other types.
-func namespaceJSON(n naming.Namespace, v3 bool) raw {
+func namespaceJSON(n naming.Namespace, configs map[string]int, v3 bool) raw {
 	id, kind := n.ID, 2
 	if v3 {
 		kind = 1
@@ -28,7 +28,7 @@ func namespaceJSON(n naming.Namespace, v3 bool) raw {
 		}
 	}
 	const quota = 200 // of configurations, which tools read (http.md 2.9)
-	return object("namespace", id, "namespaceShowName", n.Name, "namespaceDesc", nullable(n.Description), "quota", quota, "configCount", 0, "type", kind)
+	return object("namespace", id, "namespaceShowName", n.Name, "namespaceDesc", nullable(n.Description), "quota", quota, "configCount", configs[n.ID], "type", kind)
 }
 
 // namespaces lists those in which the caller may read something.
@@ -37,12 +37,13 @@ func (s *Server) namespaces(q *request) (any, error) {
 	if visible != nil {
 		list = slices.DeleteFunc(list, func(n naming.Namespace) bool { return !visible(naming.ServiceKey{Namespace: n.ID}) })
 	}
-	return array(list, func(n naming.Namespace) raw { return namespaceJSON(n, q.third()) }), nil
+	configs := s.appConfigs.Counts()
+	return array(list, func(n naming.Namespace) raw { return namespaceJSON(n, configs, q.third()) }), nil
 }
 
 func (s *Server) namespace(q *request) (any, error) {
 	n, err := s.visibleNamespace(q)
-	return namespaceJSON(n, q.third()), err
+	return namespaceJSON(n, s.appConfigs.Counts(), q.third()), err
 }
 
 // visibleNamespace returns the namespace that a request names.
@@ -76,7 +77,7 @@ func (s *Server) namespacesV1(q *request) (any, error) {
 			return nil, q.lacks("namespaceId")
 		}
 		n, err := s.visibleNamespace(q)
-		return namespaceJSON(n, q.third() && id != ""), err // an empty id is answered with one
+		return namespaceJSON(n, s.appConfigs.Counts(), q.third() && id != ""), err // an empty id is answered with one
 	}
 	all, err := s.namespaces(q)
 	if q.third() {

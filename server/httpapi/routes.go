@@ -295,7 +295,11 @@ func (s *Server) screen(mux *http.ServeMux) http.Handler {
 				return
 			}
 		}
-		if cleaned := path.Clean(r.URL.Path); cleaned == r.URL.Path || cleaned+"/" == r.URL.Path {
+		sent := r.URL.Path
+		if strings.HasPrefix(sent, "/rollcall/") { // a stored name may be "..", which callers escape
+			sent = r.URL.EscapedPath()
+		}
+		if cleaned := path.Clean(sent); cleaned == sent || cleaned+"/" == sent {
 			switch h, pattern := mux.Handler(r); {
 			case strings.Contains(pattern, "{"): // only the mux itself sets the values in the path
 				mux.ServeHTTP(w, r)

@@ -67,6 +67,7 @@ func (s *Server) table() []group {
 		}},
 		{own, "/rollcall/v1/", []route{
 			{"GET", "ca", access.Open, s.certificateAuthority, "The authority of the cluster, which clients with TLS have to trust", ""},
+			{"GET", "proof", access.Open, s.prove, "Proof that this is a node of the cluster, before a token is sent", "nonce!"},
 			{"GET", "nodes", see, s.nodes, "State of all nodes", ""},
 			{"DELETE", "nodes/{node}", access.Admin, s.removeNode, "Remove a dead node from Raft", ""},
 			{"GET", "checks", read, s.checks, "Health checks of persistent instances", "serviceName groupName namespaceId state"},

@@ -1,0 +1,57 @@
+package client
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"encoding/json"
+	"net/http"
+	"net/http/httptrace"
+	"net/netip"
+	"net/url"
+
+	"rollcall/server/wire"
+)
+
+// Identity is what a server has proved about itself. It is empty for Nacos and for older nodes.
+type Identity struct {
+	// Cluster is the public key that all nodes of the server's cluster share. A cluster has none until
+	// a caller with a login has asked.
+	Cluster []byte
+	// Node is the address at which the node accepted the connection.
+	Node netip.AddrPort
+	// Direct is set if that is the address that was called. Otherwise a proxy or a mapped port is in
+	// between, or a stranger that passes on the proof of a node.
+	Direct bool
+
+	proof wire.Proof
+	nonce string
+}
+
+// Operates reports whether a text is the operator's token of the node.
+func (i Identity) Operates(token string) bool {
+	return hmac.Equal(i.proof.Operator, i.proof.OperatorMAC(i.nonce, token))
+}
+
+// Identify lets the server prove which cluster it belongs to. It needs no token, so it can decide
+// whether the server may see one. It fails only if the server does not answer.
+func (c *Admin) Identify(ctx context.Context) (Identity, error) {
+	var called netip.AddrPort
+	var connections int // a redirect must not count as direct
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+		if connections++; connections == 1 {
+			called, _ = netip.ParseAddrPort(got.Conn.RemoteAddr().String())
+		}
+	}})
+	i := Identity{nonce: rand.Text()}
+	status, text, err := exchange(ctx, c.http, c.agent, c.token, http.MethodGet, *c.url("/rollcall/v1/proof"), url.Values{"nonce": {i.nonce}})
+	if err != nil || status != http.StatusOK || json.Unmarshal(text, &i.proof) != nil {
+		return Identity{}, err
+	}
+	if i.proof.Signed(i.nonce) {
+		i.Cluster = i.proof.Key
+	}
+	i.Node, _ = netip.ParseAddrPort(i.proof.Address)
+	i.Direct = called.IsValid() && called.Port() == i.Node.Port() && called.Addr().WithZone("") == i.Node.Addr().WithZone("")
+	return i, nil
+}
