@@ -57,7 +57,7 @@ settings of the server itself.)
 			return t.print(c.OutOrStdout(), all, func(w io.Writer) {
 				_, _ = fmt.Fprintln(w, "DATAID\tGROUP\tTYPE\tBYTES\tCHANGED\tBY")
 				for _, s := range all {
-					_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%s\t%s\n", s.DataID, s.Group, s.Type, s.Bytes, changedAt(s), strings.TrimSpace(s.User+" "+s.From))
+					printf(w, "%s\t%s\t%s\t%d\t%s\t%s\n", s.DataID, s.Group, s.Type, s.Bytes, changedAt(s), strings.TrimSpace(s.User+" "+s.From))
 				}
 			})
 		}},
@@ -83,7 +83,7 @@ settings of the server itself.)
 			return t.print(c.OutOrStdout(), all, func(w io.Writer) {
 				_, _ = fmt.Fprintln(w, "VERSION\tBYTES\tMD5\tPUBLISHED\tBY")
 				for n, s := range all {
-					_, _ = fmt.Fprintf(w, "%d\t%d\t%s\t%s\t%s\n", n+1, s.Bytes, s.MD5, changedAt(s), strings.TrimSpace(s.User+" "+s.From))
+					printf(w, "%d\t%d\t%s\t%s\t%s\n", n+1, s.Bytes, s.MD5, changedAt(s), strings.TrimSpace(s.User+" "+s.From))
 				}
 			})
 		}),
@@ -110,4 +110,3 @@ func done(c *cobra.Command, what string, k naming.ServiceKey, err error) error {
 func changedAt(s wire.ConfigState) string {
 	return time.UnixMilli(s.ModifiedMs).Format(time.DateTime)
 }
-

@@ -241,7 +241,7 @@ func (r configResult) write(w io.Writer) {
 	if r.Same > 0 {
 		same = fmt.Sprintf("; the same here already: %d", r.Same)
 	}
-	_, _ = fmt.Fprintf(w, "%s %d of %d configurations%s\n", verb, r.Copied, r.All, same)
+	printf(w, "%s %d of %d configurations%s\n", verb, r.Copied, r.All, same)
 }
 
 // incomplete returns an error if some client would get another content here than at Nacos.

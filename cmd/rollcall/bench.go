@@ -28,15 +28,21 @@ func newBench() *cobra.Command {
 			if !quiet {
 				cfg.Progress = os.Stderr
 			}
+			if err := cfg.Validate(); err != nil {
+				return usageError{err}
+			}
 			r, err := bench.Run(c.Context(), cfg)
 			if err != nil {
 				return err
 			}
-			return t.print(c.OutOrStdout(), r, func(w io.Writer) { printResult(w, r) })
+			if err := t.print(c.OutOrStdout(), r, func(w io.Writer) { printResult(w, r) }); err != nil || r.Errors == 0 {
+				return err
+			}
+			return fmt.Errorf("%d calls failed, such as: %s", r.Errors, r.Error)
 		},
 	}
 	f := c.Flags()
-	f.StringSliceVar(&cfg.Servers, "server", cfg.Servers, "HTTP addresses of the servers, [TOKEN@][https://]host:port, separated by commas")
+	f.StringSliceVar(&cfg.Servers, "server", cfg.Servers, "HTTP addresses of the servers, each host, host:port or URL, with TOKEN@ before it for a login, separated by commas")
 	f.StringSliceVar(&cfg.Beside, "beside", nil, "HTTP addresses of other servers to compare with, each measured in turn with the first")
 	f.StringVarP(&t.output, "output", "o", t.output, "table or json")
 	f.IntVar(&cfg.Connections, "connections", cfg.Connections, "connections, distributed over the servers")
@@ -74,7 +80,7 @@ func scenarios() string {
 }
 
 func printResult(w io.Writer, r *bench.Result) {
-	row := func(format string, args ...any) { _, _ = fmt.Fprintf(w, format+"\n", args...) }
+	row := func(format string, args ...any) { printf(w, format+"\n", args...) }
 	all := append([]*bench.Result{r}, r.Beside...)
 	if r.Limit != nil {
 		all = append(all, r.Limit)

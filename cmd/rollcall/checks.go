@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,7 +35,10 @@ namespace. An instance whose state is neither up nor down keeps the health that 
 			if err != nil {
 				return err
 			}
-			return t.print(c.OutOrStdout(), all, func(w io.Writer) { checkTable(w, all) })
+			if err := t.print(c.OutOrStdout(), all, func(w io.Writer) { checkTable(w, all) }); err != nil || len(all.Silent) == 0 {
+				return err
+			}
+			return fmt.Errorf("the list is incomplete: no answer from %s", strings.Join(all.Silent, ", "))
 		},
 	}
 	t.flags(c)
@@ -48,10 +52,10 @@ func checkTable(w io.Writer, all wire.Checks) {
 		if s.Reason != "" {
 			result += ": " + s.Reason
 		}
-		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%d ms\t%s\n", naming.ServiceKey{Group: s.Group, Name: s.Service}.Grouped(),
+		printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%d ms\t%s\n", naming.ServiceKey{Group: s.Group, Name: s.Service}.Grouped(),
 			naming.Address(s.IP, s.Port), s.Cluster, s.Type, s.State, result, (time.Duration(s.AgoMs) * time.Millisecond).Round(100*time.Millisecond), s.TookMs, s.Node)
 	}
 	for _, node := range all.Silent {
-		_, _ = fmt.Fprintf(w, "(no answer from %s: its checks are missing here)\n", node)
+		printf(w, "(no answer from %s: its checks are missing here)\n", node)
 	}
 }

@@ -111,7 +111,7 @@ func TestServer_GossipKeyStartsAClosedCluster(t *testing.T) {
 	require.NotContains(t, nodes, "n3")
 }
 
-// With --ephemeral the command removes only an instance of that kind, and an unknown one is no error.
+// With --ephemeral the command removes only an instance of that kind.
 func TestInstance_DeregisterWithEphemeral(t *testing.T) {
 	address := clienttest.Start(t).Addr()
 	tool := func(command, kind string) (listed, warnings string) {
@@ -121,13 +121,13 @@ func TestInstance_DeregisterWithEphemeral(t *testing.T) {
 	}
 	_, warnings := tool("register", "false")
 	require.Empty(t, warnings)
-	listed, warnings := tool("deregister", "true")
-	require.Contains(t, listed, "127.0.0.1:1")
+	_, err := run(t, "instance", "deregister", "db", "--ip", "127.0.0.1", "--port", "1", "--server", address, "--ephemeral=true")
+	require.ErrorContains(t, err, "has ephemeral=false and stays")
+	listed, warnings := tool("deregister", "false")
+	require.NotContains(t, listed, "127.0.0.1:1")
 	require.Contains(t, warnings, "--ephemeral is deprecated")
-	for range 2 {
-		listed, _ = tool("deregister", "false")
-		require.NotContains(t, listed, "127.0.0.1:1")
-	}
+	_, err = run(t, "instance", "deregister", "db", "--ip", "127.0.0.1", "--port", "1", "--server", address, "--ephemeral=false")
+	require.ErrorContains(t, err, "instance not found")
 	help, _ := runWarned(t, "instance", "deregister", "--help")
 	require.NotContains(t, help, "--ephemeral")
 }

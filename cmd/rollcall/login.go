@@ -1,92 +1,43 @@
 package main
 
 import (
-	"bufio"
-	"encoding/json"
+	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
+
+	"rollcall/internal/address"
+	"rollcall/internal/textfile"
 )
 
-// login is the token of a login at one server.
-type login struct {
-	Token string    `json:"token"`
-	Ends  time.Time `json:"ends"`
-}
-
-// valid returns the token, or nothing if it has expired.
-func (l login) valid() string {
-	if time.Now().After(l.Ends) {
-		return ""
-	}
-	return l.Token
-}
-
-// loginsFile is where the command line keeps its logins.
-func loginsFile() (string, error) {
-	dir, err := os.UserConfigDir()
-	return filepath.Join(dir, "rollcall", "logins.json"), err
-}
-
-// savedLogins returns the logins by server.
-func savedLogins() map[string]login {
-	out := make(map[string]login)
-	if path, err := loginsFile(); err == nil {
-		if b, err := os.ReadFile(path); err == nil {
-			_ = json.Unmarshal(b, &out) // a broken file holds no login
-		}
-	}
-	return out
-}
-
-func saveLogin(server string, l login) error {
-	path, err := loginsFile()
-	if err != nil {
-		return err
-	}
-	all := savedLogins()
-	all[server] = l
-	b, err := json.Marshal(all)
-	if err == nil {
-		err = os.MkdirAll(filepath.Dir(path), 0o700)
-	}
-	if err == nil {
-		err = os.WriteFile(path, b, 0o600)
-	}
-	return err
-}
-
 // readPassword reads a password from a file, from standard input if the file is -, or without a file from
-// the terminal.
+// the terminal. It is never empty.
 func readPassword(c *cobra.Command, file, prompt string) (string, error) {
-	switch file {
-	case "":
-		if !term.IsTerminal(int(os.Stdin.Fd())) {
-			return "", errors.New("this is no terminal to ask for the password: name a file with --password-file, or - for standard input")
-		}
-		c.PrintErr(prompt)
-		b, err := term.ReadPassword(int(os.Stdin.Fd()))
-		c.PrintErrln()
-		return string(b), err
-	case "-":
-		line, err := bufio.NewReader(c.InOrStdin()).ReadString('\n')
-		if line == "" && err != nil {
-			return "", fmt.Errorf("read the password: %w", err)
-		}
-		return strings.TrimRight(line, "\r\n"), nil
+	terminal := c.InOrStdin() == os.Stdin && term.IsTerminal(int(os.Stdin.Fd()))
+	switch {
+	case file != "" && file != "-":
+		return textfile.Line(file)
+	case file == "-" && !terminal:
+		return textfile.LineFrom("standard input", c.InOrStdin())
+	case !terminal:
+		return "", usagef("this is no terminal to ask for the password: name a file with --password-file, or - for standard input")
 	}
-	b, err := os.ReadFile(file)
-	return strings.TrimRight(string(b), "\r\n"), err
+	c.PrintErr(prompt)
+	b, err := term.ReadPassword(int(os.Stdin.Fd()))
+	c.PrintErrln()
+	if err == nil && len(b) == 0 {
+		err = errors.New("the password is empty")
+	}
+	return string(b), err
 }
 
 func passwordFlag(c *cobra.Command, into *string) {
-	c.Flags().StringVar(into, "password-file", "", "file with the password; -: standard input; empty: ask")
+	c.Flags().StringVar(into, "password-file", "", "file with the password as its only line; -: standard input; empty: ask")
 }
 
 func newLogin() *cobra.Command {
@@ -94,13 +45,14 @@ func newLogin() *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "login USER",
-		Short: "Log in at the server for the next commands",
-		Long: `Log in at the server given by --server. The following commands use the login until it ends,
-by default after five hours. On the machine of the server, commands that can read its data folder
-need no login.`,
+		Short: "Log in to the cluster for the next commands",
+		Long: `Log in at the server given by --server. The following commands use the login at every node of
+its cluster until it ends, by default after five hours. An address of a proxy or a mapped port
+needs a login of its own. On the machine of the server, commands that can read its data folder
+need no login. The variable ROLLCALL_TOKEN, if set, is used instead of both.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			cl, err := t.client()
+			cl, err := t.anonymous()
 			if err != nil {
 				return err
 			}
@@ -108,19 +60,62 @@ need no login.`,
 			if err != nil {
 				return err
 			}
-			token, ttl, err := cl.WithToken("").Login(c.Context(), args[0], password)
+			token, ttl, err := cl.Login(c.Context(), args[0], password)
 			if err != nil {
 				return err
 			}
-			ends := time.Now().Add(time.Duration(ttl) * time.Second)
-			if err := saveLogin(t.server, login{token, ends}); err != nil {
+			id, err := cl.WithToken(token).Identify(c.Context())
+			if err != nil {
 				return err
 			}
-			c.Printf("logged in at %s until %s\n", t.server, ends.Format(time.DateTime))
+			at, _ := address.Parse(t.server) // anonymous has checked it
+			l, all := login{token, time.Now(), time.Now().Add(time.Duration(ttl) * time.Second), id.Cluster}, savedLogins()
+			maps.DeleteFunc(all, func(madeAt string, _ login) bool { return sameServer(madeAt, at) })
+			all[t.server] = l
+			if err := saveLogins(all); err != nil {
+				return err
+			}
+			printf(c.OutOrStdout(), "logged in at %s until %s\n", t.server, l.Ends.Format(time.DateTime))
+			if os.Getenv("ROLLCALL_TOKEN") != "" {
+				c.PrintErrln("warning: commands use ROLLCALL_TOKEN instead of this login until you unset it")
+			}
 			return nil
 		},
 	}
 	t.flags(c)
 	passwordFlag(c, &file)
+	return c
+}
+
+func newLogout() *cobra.Command {
+	t := new(tool)
+	c := &cobra.Command{
+		Use:   "logout",
+		Short: "Forget the saved login for the cluster",
+		Long:  `Forget the saved login for the cluster of --server. "rollcall user logout" ends all logins of a user.`,
+		Args:  cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			cl, err := t.anonymous()
+			if err != nil {
+				return err
+			}
+			at, _ := address.Parse(t.server) // anonymous has checked it
+			id, unreachable := cl.Identify(c.Context())
+			all := savedLogins()
+			before := len(all)
+			maps.DeleteFunc(all, func(madeAt string, l login) bool {
+				return sameServer(madeAt, at) || len(l.Cluster) > 0 && bytes.Equal(l.Cluster, id.Cluster)
+			})
+			if len(all) == before {
+				return errors.Join(fmt.Errorf("no login is saved for %s", t.server), unreachable)
+			}
+			if err := saveLogins(all); err != nil {
+				return err
+			}
+			c.Println("logged out")
+			return nil
+		},
+	}
+	t.flags(c)
 	return c
 }

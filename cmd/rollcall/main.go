@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"rollcall/internal/printable"
 )
 
 // version is set by the build.
@@ -18,29 +20,36 @@ var version = ""
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := newRoot().ExecuteContext(ctx); err != nil {
-		if !errors.Is(err, context.Canceled) {
-			fmt.Fprintln(os.Stderr, "rollcall:", err)
-		}
-		stop()
-		if _, ok := errors.AsType[usageError](err); ok {
-			os.Exit(2) //nolint:gocritic // stop has been called
-		}
-		os.Exit(1) //nolint:gocritic // stop has been called
+	err := newRoot().ExecuteContext(ctx)
+	stop()
+	if err != nil && !errors.Is(err, context.Canceled) {
+		_, _ = fmt.Fprintln(printable.Writer(os.Stderr), "rollcall:", err)
 	}
+	os.Exit(exitCode(err))
 }
 
 func newRoot() *cobra.Command {
 	root := &cobra.Command{
-		Use:           "rollcall",
-		Short:         "A service registry for Nacos clients",
-		Long:          "Rollcall is a service registry for unmodified Nacos clients. This program is the server and its command line tool.",
+		Use:   "rollcall",
+		Short: "A service registry for Nacos clients",
+		Long: `Rollcall is a service registry for unmodified Nacos clients. This program is the server and its command line tool.
+
+A command exits with 0 if it did all that was asked, with 1 if it failed, matched nothing or did
+only a part, and with 2 after a mistake in the command line.`,
+		Version:       versionText(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
+	root.SetVersionTemplate("{{.Version}}\n")
 	root.SetOut(os.Stdout)
-	root.AddCommand(newServer(), newConfig(), newSecret(), newService(), newInstance(), newWatch(), newChecks(), newAppConfig(), newNode(), newSnapshot(), newLogin(), newUser(), newRole(), newToken(), newAuth(), newCA(), newHealthcheck(), newBench(), newBenchLimit(), newVersion())
+	root.SetErr(printable.Writer(os.Stderr))
+	root.AddCommand(newServer(), newConfig(), newSecret(), newService(), newInstance(), newWatch(), newChecks(), newAppConfig(), newNode(), newSnapshot(), newLogin(), newLogout(), newUser(), newRole(), newToken(), newAuth(), newCA(), newHealthcheck(), newBench(), newBenchLimit(), newVersion())
+	root.InitDefaultCompletionCmd()
+	root.InitDefaultHelpCmd()
+	if help, _, err := root.Find([]string{"help"}); err == nil {
+		help.Args = checkHelpTopic
+	}
+	checkUsage(root)
 	return root
 }
 

@@ -69,7 +69,7 @@ hours, or when a healthy node has the same name or address.`,
 			if err := cl.RemoveNode(c.Context(), args[0]); err != nil {
 				return err
 			}
-			c.Println("removed", args[0])
+			printf(c.OutOrStdout(), "removed %s\n", args[0])
 			return nil
 		},
 	})
@@ -116,21 +116,21 @@ func (t *tool) nodes(c *cobra.Command) ([]wire.NodeState, error) {
 func nodeTable(w io.Writer, nodes []wire.NodeState) {
 	_, _ = fmt.Fprintln(w, "NODE\tADDRESS\tALIVE\tREADY\tDRAINING\tROLE\tVOTER\tTERM\tINDEX\tLAG\tPERSISTENT\tINSTANCES\tDIFFERS\tCONNECTIONS\tVERSION")
 	for _, n := range nodes {
-		_, _ = fmt.Fprintf(w, "%s\t%s\t%t\t%t\t%t\t%s\t%t\t%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\n",
+		printf(w, "%s\t%s\t%t\t%t\t%t\t%s\t%t\t%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\n",
 			n.Name, n.Address, n.Alive, n.Ready, n.Draining, n.Role, n.Voter, known(n, n.Term), known(n, n.LastIndex), known(n, n.Lag), persistence(n), n.Instances, n.Differs, n.Connections, n.Version)
 	}
 	for _, n := range nodes {
 		for _, why := range append([]string{n.NotReady}, n.Faults()...) {
 			if why != "" {
-				_, _ = fmt.Fprintf(w, "(%s: %s)\n", n.Name, why)
+				printf(w, "(%s: %s)\n", n.Name, why)
 			}
 		}
 		if n.Unreachable != "" {
-			_, _ = fmt.Fprintf(w, "(%s %s)\n", n.Name, n.Unreachable)
+			printf(w, "(%s %s)\n", n.Name, n.Unreachable)
 		}
 	}
 	word, why := verdict(nodes)
-	_, _ = fmt.Fprintf(w, "%s: %s\n", word, why)
+	printf(w, "%s: %s\n", word, why)
 }
 
 // known formats a number that is unknown for an unreachable node.
@@ -159,7 +159,7 @@ func persistence(n wire.NodeState) string {
 }
 
 func nodeLines(w io.Writer, n wire.NodeState) {
-	line := func(name string, value any) { _, _ = fmt.Fprintf(w, "%s\t%v\n", name, value) }
+	line := func(name string, value any) { printf(w, "%s\t%v\n", name, value) }
 	line("node", n.Name)
 	line("address", n.Address)
 	line("version", n.Version)

@@ -12,6 +12,7 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 
+	"rollcall/internal/printable"
 	"rollcall/server"
 )
 
@@ -100,9 +101,9 @@ func newLogger(level, format string) (*slog.Logger, error) {
 	opts := &slog.HandlerOptions{Level: l}
 	switch format {
 	case "text":
-		return slog.New(slog.NewTextHandler(os.Stderr, opts)), nil
+		return slog.New(slog.NewTextHandler(printable.Writer(os.Stderr), opts)), nil
 	case "json":
-		return slog.New(slog.NewJSONHandler(os.Stderr, opts)), nil
+		return slog.New(slog.NewJSONHandler(printable.Writer(os.Stderr), opts)), nil
 	}
 	return nil, fmt.Errorf("log-format is %q: it must be text or json", format)
 }

@@ -166,7 +166,7 @@ func newSnapshotInspect(t *tool) *cobra.Command {
 			return t.print(c.OutOrStdout(), backupOf(args[0], b), func(w io.Writer) {
 				backupTable(w, args[0], b)
 				if secrets != nil {
-					_, _ = fmt.Fprintf(w, "verified\t%s opens the whole snapshot\n", secretFile)
+					printf(w, "verified\t%s opens the whole snapshot\n", secretFile)
 				}
 			})
 		},
@@ -255,7 +255,7 @@ change. --secret-file opens it, and the cluster seals the data with its own secr
 
 func restoredTable(w io.Writer, path string, done wire.Restored) {
 	line := func(name, format string, args ...any) {
-		_, _ = fmt.Fprintf(w, name+"\t"+format+"\n", args...)
+		printf(w, name+"\t"+format+"\n", args...)
 	}
 	backupTable(w, path, done.Snapshot)
 	changed, left, sealed := "changed", "left out", "now sealed with"
@@ -288,7 +288,7 @@ func backupOf(path string, b wire.Backup) fileBackup { return fileBackup{path, b
 
 func backupTable(w io.Writer, path string, b wire.Backup) {
 	line := func(name, format string, args ...any) {
-		_, _ = fmt.Fprintf(w, name+"\t"+format+"\n", args...)
+		printf(w, name+"\t"+format+"\n", args...)
 	}
 	line("file", "%s, %d bytes, format %d, checksum verified", path, b.Bytes, b.Format)
 	written := "unknown"

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -41,7 +40,7 @@ acknowledged write.`,
 			}
 			return t.print(c.OutOrStdout(), exported{backupOf(args[0], b), log}, func(w io.Writer) {
 				backupTable(w, args[0], b)
-				_, _ = fmt.Fprintf(w, "log\tterm %d, index %d\n", log.Term, log.Index)
+				printf(w, "log\tterm %d, index %d\n", log.Term, log.Index)
 				if log.Unconfirmed == 0 {
 					return
 				}
@@ -49,7 +48,7 @@ acknowledged write.`,
 				if committedOnly {
 					fate = "left out"
 				}
-				_, _ = fmt.Fprintf(w, "unconfirmed\t%d log entries that the node did not know to be committed are %s\n", log.Unconfirmed, fate)
+				printf(w, "unconfirmed\t%d log entries that the node did not know to be committed are %s\n", log.Unconfirmed, fate)
 			})
 		},
 	}

@@ -9,17 +9,17 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
-	"net"
 	"os"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/client"
+	"rollcall/internal/address"
+	"rollcall/internal/printable"
+	"rollcall/internal/textfile"
 	"rollcall/naming"
 	"rollcall/server"
 )
@@ -29,6 +29,7 @@ const defaultServer = "127.0.0.1:8848"
 
 // tool has the common options of the commands that call a server.
 type tool struct {
+	command    *cobra.Command // that has the flags
 	server     string
 	dataDir    string
 	ca         string
@@ -39,8 +40,9 @@ type tool struct {
 }
 
 func (t *tool) flags(c *cobra.Command) {
+	t.command = c
 	f := c.PersistentFlags()
-	f.StringVar(&t.server, "server", cmp.Or(os.Getenv("ROLLCALL_SERVER"), defaultServer), "address of a server, host:port (environment: ROLLCALL_SERVER)")
+	f.StringVar(&t.server, "server", cmp.Or(os.Getenv("ROLLCALL_SERVER"), defaultServer), "address of a server: host, host:port or URL (environment: ROLLCALL_SERVER)")
 	f.StringVar(&t.dataDir, "data-dir", cmp.Or(os.Getenv("ROLLCALL_DATA_DIR"), server.DefaultConfig().DataDir),
 		"data folder of a server on this machine; commands that can read it need no login")
 	f.StringVar(&t.ca, "ca", os.Getenv("ROLLCALL_CA"), "PEM file with the authority that a server with https:// is trusted by, see rollcall ca (environment: ROLLCALL_CA)")
@@ -57,13 +59,14 @@ func (t *tool) check() error {
 	return nil
 }
 
-func (t *tool) client() (*client.Admin, error) {
+// anonymous returns a client without a token.
+func (t *tool) anonymous() (*client.Admin, error) {
 	if err := t.check(); err != nil {
 		return nil, err
 	}
-	cl, err := client.NewAdmin(t.server, t.token(), versionText())
+	cl, err := client.NewAdmin(t.server, "", versionText())
 	if err != nil {
-		return nil, err
+		return nil, usageError{err}
 	}
 	trusted, err := t.trusted()
 	if err != nil {
@@ -76,13 +79,23 @@ func (t *tool) client() (*client.Admin, error) {
 	return cl, nil
 }
 
+// client returns a client with the token that the server may see. It may call the server.
+func (t *tool) client() (*client.Admin, error) {
+	cl, err := t.anonymous()
+	if err != nil {
+		return nil, err
+	}
+	token, err := t.token(t.command.Root().Context(), cl)
+	return cl.WithToken(token), err
+}
+
 // trusted returns which certificates of servers are trusted: those of --ca, or else of the system.
 func (t *tool) trusted() (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
 	if t.ca == "" {
 		return cfg, nil
 	}
-	pem, err := os.ReadFile(t.ca)
+	pem, err := textfile.PEM(t.ca)
 	if err != nil {
 		return nil, fmt.Errorf("ca: %w", err)
 	}
@@ -93,55 +106,25 @@ func (t *tool) trusted() (*tls.Config, error) {
 	return cfg, nil
 }
 
-// token returns what proves the caller: the variable ROLLCALL_TOKEN, the last login at the server, or on
-// its own machine the operator's token. It may be empty.
-func (t *tool) token() string {
-	if token := os.Getenv("ROLLCALL_TOKEN"); token != "" {
-		return token
-	}
-	if token := savedLogins()[t.server].valid(); token != "" {
-		return token
-	}
-	address := strings.TrimPrefix(strings.TrimPrefix(t.server, "http://"), "https://")
-	host, _, err := net.SplitHostPort(address)
-	if err != nil || !ofThisMachine(host) { // others must not see the token
-		return ""
-	}
-	return server.OperatorToken(t.dataDir, address)
-}
-
-func ofThisMachine(host string) bool {
-	ip := net.ParseIP(host)
-	if host == "localhost" || ip.IsLoopback() {
-		return true
-	}
-	own, _ := net.InterfaceAddrs() // without them only the loopback counts
-	return slices.ContainsFunc(own, func(a net.Addr) bool {
-		n, ok := a.(*net.IPNet)
-		return ok && n.IP.Equal(ip)
-	})
-}
-
 // service parses a service name, with or without a group: group@@name.
 func (t *tool) service(name string) (naming.ServiceKey, error) {
 	k := naming.ServiceKey{Namespace: t.namespace, Group: t.group, Name: name}
 	if group, plain, ok := naming.SplitGrouped(name); ok {
 		k.Group, k.Name = group, plain
 	}
-	return k, naming.CheckKey(k)
+	if err := naming.CheckKey(k); err != nil {
+		return k, usagef("service %q in namespace %q: %w", k.Grouped(), k.Namespace, err)
+	}
+	return k, nil
 }
 
-// print writes v as JSON, or calls fill to write a table.
-func (t *tool) print(w io.Writer, v any, fill func(io.Writer)) error {
-	if t.output == "json" {
-		e := json.NewEncoder(w)
-		e.SetIndent("", "  ")
-		e.SetEscapeHTML(false)
-		return e.Encode(v)
+// clusterList returns the value of --clusters without blanks around its names.
+func clusterList(text string) string {
+	names := strings.Split(text, ",")
+	for n := range names {
+		names[n] = strings.TrimSpace(names[n])
 	}
-	table := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	fill(table)
-	return table.Flush()
+	return strings.Join(slices.DeleteFunc(names, func(name string) bool { return name == "" }), ",")
 }
 
 func (t *tool) consistentFlag(c *cobra.Command) {
@@ -158,6 +141,9 @@ func newService() *cobra.Command {
 		Short: "List the services of a group",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
+			if page < 1 || size < 1 {
+				return usagef("page is %d and size is %d: they must be 1 or more", page, size)
+			}
 			cl, err := t.client()
 			if err != nil {
 				return err
@@ -172,10 +158,10 @@ func newService() *cobra.Command {
 			return t.print(c.OutOrStdout(), map[string]any{"count": count, "services": names}, func(w io.Writer) {
 				_, _ = fmt.Fprintln(w, "SERVICE")
 				for _, n := range names {
-					_, _ = fmt.Fprintln(w, n)
+					printf(w, "%s\n", n)
 				}
 				if len(names) < count {
-					_, _ = fmt.Fprintf(w, "(%d of %d; --page and --size show more)\n", len(names), count)
+					printf(w, "(%d of %d; --page and --size show more)\n", len(names), count)
 				}
 			})
 		},
@@ -203,7 +189,7 @@ func newInstance() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s, err := cl.Instances(c.Context(), svc, clusters, healthy)
+			s, err := cl.Instances(c.Context(), svc, clusterList(clusters), healthy)
 			if err != nil {
 				return err
 			}
@@ -229,13 +215,16 @@ A persistent instance (--ephemeral=false) remains until it is deregistered.`,
 			if err != nil {
 				return err
 			}
+			if !(i.Weight >= 0 && i.Weight <= 10000) { // the server would store the nearest limit
+				return usagef("weight is %g: it must be from 0 to 10000", i.Weight)
+			}
 			if i.Metadata, err = pairs(metadata); err != nil {
 				return err
 			}
 			if err := cl.Register(c.Context(), svc, i); err != nil {
 				return err
 			}
-			c.Println("registered", i.Key().Address(), "in", svc.Grouped())
+			printf(c.OutOrStdout(), "registered %s in %s\n", i.Key().Address(), svc.Grouped())
 			if !keep {
 				return nil
 			}
@@ -255,14 +244,14 @@ still sends heartbeats registers it again.`,
 			}
 			if c.Flags().Changed("ephemeral") {
 				c.PrintErrln("warning:", ephemeralWarning)
-				err = cl.DeregisterInstance(c.Context(), svc, i)
+				err = deregisterKind(c.Context(), cl, svc, i)
 			} else {
 				err = cl.Deregister(c.Context(), svc, i.Key())
 			}
 			if err != nil {
 				return err
 			}
-			c.Println("deregistered", i.Key().Address(), "from", svc.Grouped())
+			printf(c.OutOrStdout(), "deregistered %s from %s\n", i.Key().Address(), svc.Grouped())
 			return nil
 		},
 	}
@@ -278,7 +267,7 @@ still sends heartbeats registers it again.`,
 	_ = deregister.Flags().MarkHidden("ephemeral") // MarkDeprecated would warn on standard output
 	register.Flags().BoolVar(&i.Ephemeral, "ephemeral", true, "the instance expires without heartbeats; false: it remains until it is deregistered")
 	register.Flags().Float64Var(&i.Weight, "weight", 1, "share of the traffic, 0 to 10000")
-	register.Flags().StringArrayVar(&metadata, "metadata", nil, "key=value; can be repeated")
+	register.Flags().StringArrayVar(&metadata, "metadata", nil, "key=value, several with commas, or a JSON object; can be repeated")
 	register.Flags().BoolVar(&keep, "keep", false, "send heartbeats until interrupted, then deregister")
 	c.AddCommand(list, register, deregister)
 	return c
@@ -293,19 +282,18 @@ func (t *tool) ask(service string) (*client.Admin, naming.ServiceKey, error) {
 	return cl, svc, err
 }
 
-func pairs(list []string) (map[string]string, error) {
-	if len(list) == 0 {
-		return nil, nil
+// deregisterKind deregisters an instance unless it is of another kind than i.Ephemeral names. The server
+// can be Nacos, whose call succeeds without an instance.
+func deregisterKind(ctx context.Context, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
+	list, _ := cl.Instances(ctx, svc, i.Cluster, false) // the caller may have no right to read
+	n := slices.IndexFunc(list.Hosts, func(h client.ListedInstance) bool { return h.IP == i.IP && h.Port == i.Port })
+	switch {
+	case n >= 0 && list.Hosts[n].Ephemeral != i.Ephemeral:
+		return fmt.Errorf("%s has ephemeral=%t and stays: repeat the command without --ephemeral", i.Key().Address(), !i.Ephemeral)
+	case n >= 0 && cl.Ready(ctx) != nil:
+		return cl.DeregisterInstance(ctx, svc, i)
 	}
-	out := make(map[string]string, len(list))
-	for _, p := range list {
-		k, v, ok := strings.Cut(p, "=")
-		if !ok || k == "" {
-			return nil, fmt.Errorf("metadata is %q: it must be key=value", p)
-		}
-		out[k] = v
-	}
-	return out, nil
+	return cl.Deregister(ctx, svc, i.Key())
 }
 
 // beat sends heartbeats until the command is interrupted, and then deregisters the instance.
@@ -333,11 +321,7 @@ func beat(c *cobra.Command, cl *client.Admin, svc naming.ServiceKey, i naming.In
 func instanceTable(w io.Writer, s client.Listing) {
 	_, _ = fmt.Fprintln(w, "ADDRESS\tCLUSTER\tHEALTHY\tWEIGHT\tEPHEMERAL\tMETADATA")
 	for _, i := range s.Hosts {
-		var metadata []string
-		for _, k := range slices.Sorted(maps.Keys(i.Metadata)) {
-			metadata = append(metadata, k+"="+i.Metadata[k])
-		}
-		_, _ = fmt.Fprintf(w, "%s\t%s\t%t\t%g\t%t\t%s\n", naming.Address(i.IP, i.Port), i.Cluster, i.Healthy, i.Weight, i.Ephemeral, strings.Join(metadata, " "))
+		printf(w, "%s\t%s\t%t\t%g\t%t\t%s\n", naming.Address(i.IP, i.Port), i.Cluster, i.Healthy, i.Weight, i.Ephemeral, metadataText(i.Metadata))
 	}
 	if s.ReachedProtection {
 		_, _ = fmt.Fprintln(w, "(protection: too few are healthy, so all are shown as healthy)")
@@ -352,13 +336,21 @@ func newWatch() *cobra.Command {
 		Short: "Print the instances of a service now and after each change",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			_, svc, err := t.ask(args[0]) // also validates the options
+			admin, err := t.anonymous()
 			if err != nil {
 				return err
 			}
+			svc, err := t.service(args[0])
+			if err != nil {
+				return err
+			}
+			clusters = clusterList(clusters)
 			cfg := client.DefaultConfig()
-			cfg.Servers, cfg.Namespace, cfg.Token = []string{t.server}, svc.Namespace, t.token()
-			if strings.HasPrefix(t.server, "https://") {
+			cfg.Servers, cfg.Namespace = []string{t.server}, svc.Namespace
+			if cfg.Token, err = t.token(c.Context(), admin); err != nil {
+				return err
+			}
+			if at, _ := address.Parse(t.server); at.Scheme == "https" {
 				if cfg.TLS, err = t.trusted(); err != nil {
 					return err
 				}
@@ -393,11 +385,11 @@ func (t *tool) printService(c *cobra.Command, s client.Listing) {
 	if t.output == "json" {
 		b, err := json.Marshal(s)
 		if err == nil {
-			c.Println(string(b))
+			_, _ = fmt.Fprintln(printable.Writer(c.OutOrStdout()), string(b))
 		}
 		return
 	}
-	c.Printf("%s  %s%s%s  %d instances\n", time.UnixMilli(s.LastRefTimeMs).Format(time.RFC3339Nano), s.Group, naming.Separator, s.Name, len(s.Hosts))
+	printf(c.OutOrStdout(), "%s  %s%s%s  %d instances\n", time.UnixMilli(s.LastRefTimeMs).Format(time.RFC3339Nano), s.Group, naming.Separator, s.Name, len(s.Hosts))
 	_ = t.print(c.OutOrStdout(), s, func(w io.Writer) { instanceTable(w, s) })
 }
 
@@ -408,7 +400,7 @@ func newHealthcheck() *cobra.Command {
 		Short: "Exit with status 0 if the server is ready, for containers",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			cl, err := t.client()
+			cl, err := t.anonymous()
 			if err != nil {
 				return err
 			}

@@ -18,18 +18,18 @@ func TestInstance_Deregister(t *testing.T) {
 	c, err := client.New(t.Context(), cfg)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
-	require.NoError(t, c.Register(t.Context(), naming.ServiceKey{Name: "connected"}, naming.NewInstance("10.0.0.1", 80)))
+	require.NoError(t, c.Register(t.Context(), naming.ServiceKey{Name: "connected"}, naming.NewInstance("127.0.0.1", 80)))
 	tool := func(command, service string, more ...string) (string, error) {
-		return run(t, append([]string{"instance", command, service, "--ip", "10.0.0.1", "--port", "80", "--server", address}, more...)...)
+		return run(t, append([]string{"instance", command, service, "--ip", "127.0.0.1", "--port", "80", "--server", address}, more...)...)
 	}
 	for _, kind := range []string{"true", "false"} {
 		_, err = tool("register", kind, "--ephemeral="+kind)
 		require.NoError(t, err)
 		out, err := tool("deregister", kind)
 		require.NoError(t, err)
-		require.Contains(t, out, "deregistered 10.0.0.1:80 from DEFAULT_GROUP@@"+kind)
+		require.Contains(t, out, "deregistered 127.0.0.1:80 from DEFAULT_GROUP@@"+kind)
 		_, err = tool("deregister", kind)
-		require.ErrorContains(t, err, "instance not found: 10.0.0.1:80")
+		require.ErrorContains(t, err, "instance not found: 127.0.0.1:80")
 	}
 	_, err = tool("deregister", "connected")
 	require.ErrorContains(t, err, "curl -X PATCH")

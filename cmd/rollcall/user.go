@@ -1,15 +1,20 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/client"
+	"rollcall/internal/address"
+	"rollcall/server/access"
 	"rollcall/server/wire"
 )
 
@@ -34,7 +39,7 @@ func (t *tool) act(use, short, long string, args cobra.PositionalArgs, call func
 			}
 			done, err := call(c, cl, args)
 			if err == nil {
-				c.Println(done)
+				printf(c.OutOrStdout(), "%s\n", done)
 			}
 			return err
 		},
@@ -105,13 +110,17 @@ others. From the first user on, all need a login, unless --anonymous says otherw
 	}
 	grant := func(use, short string, on bool) *cobra.Command {
 		return t.act(use+" NAME ROLE", short, "", cobra.ExactArgs(2), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			return "changed " + args[0], cl.Grant(c.Context(), args[0], roleName(args[1]), on)
+			err := cl.Grant(c.Context(), args[0], roleName(args[1]), on)
+			if err != nil && !on && roleName(args[1]) != args[1] && cl.Grant(c.Context(), args[0], args[1], false) == nil {
+				err = nil // a stored role has the very name
+			}
+			return "changed " + args[0], err
 		})
 	}
 	c.AddCommand(
 		list(t, "List all users", "USER\tROLES\tDISABLED\tPASSWORD", func(c *cobra.Command, cl *client.Admin) ([]wire.User, error) { return cl.Users(c.Context()) },
 			func(w io.Writer, u wire.User) {
-				_, _ = fmt.Fprintf(w, "%s\t%s\t%t\t%t\n", u.Name, strings.Join(u.Roles, ","), u.Disabled, u.Password)
+				printf(w, "%s\t%s\t%t\t%t\n", u.Name, strings.Join(u.Roles, ","), u.Disabled, u.Password)
 			}),
 		add, password,
 		change("disable", "Refuse a user until it is enabled", "disabled", "disabled", "true"),
@@ -143,24 +152,62 @@ NAMESPACE:GROUP:naming/SERVICE, in which * stands for any text:
 	c.AddCommand(
 		list(t, "List all roles with their rules", "ROLE\tACTION\tRESOURCE", func(c *cobra.Command, cl *client.Admin) ([]wire.Role, error) { return cl.Roles(c.Context()) },
 			func(w io.Writer, r wire.Role) {
-				if len(r.Rules) == 0 {
-					_, _ = fmt.Fprintf(w, "%s\t\t\n", r.Name)
+				if rights := access.BuiltIn(r.Name); rights != "" {
+					printf(w, "%s\t\t(built in: %s)\n", r.Name, rights)
+				} else if len(r.Rules) == 0 {
+					printf(w, "%s\t\t\n", r.Name)
 				}
 				for _, x := range r.Rules {
-					_, _ = fmt.Fprintf(w, "%s\t%s\t%s\n", r.Name, x.Action, x.Resource)
+					printf(w, "%s\t%s\t%s\n", r.Name, x.Action, x.Resource)
 				}
 			}),
 		t.act("allow ROLE ACTION RESOURCE", "Add a rule to a role, and create the role if needed", "", cobra.ExactArgs(3), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
+			if roleName(args[0]) == access.RoleAdmin {
+				return "", fmt.Errorf("the role %s may do everything already: choose another name", args[0])
+			}
 			return "changed " + args[0], cl.AddRule(c.Context(), args[0], rule(args))
 		}),
-		t.act("deny ROLE ACTION RESOURCE", "Remove a rule from a role", "", cobra.ExactArgs(3), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			return "changed " + args[0], cl.RemoveRule(c.Context(), args[0], rule(args))
-		}),
+		t.act("deny ROLE ACTION RESOURCE", "Remove a rule from a role", `Remove a rule from a role, given as "role list" shows it. Rules only allow, so this command cannot
+make an exception from a wider rule. It fails if the role has no such rule, or keeps the right.`,
+			cobra.ExactArgs(3), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
+				return "changed " + args[0], deny(c.Context(), cl, args[0], rule(args))
+			}),
 		t.act("remove ROLE", "Delete a role, and take it from all users", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			return "removed " + args[0], cl.RemoveRule(c.Context(), roleName(args[0]), wire.Rule{})
+			role, err := findRole(c.Context(), cl, args[0])
+			if err != nil {
+				return "", err
+			}
+			return "removed " + args[0], cl.RemoveRule(c.Context(), role.Name, wire.Rule{})
 		}),
 	)
 	return c
+}
+
+// findRole returns a role by its stored name, or else by the name that the command line has for it.
+func findRole(ctx context.Context, cl *client.Admin, name string) (wire.Role, error) {
+	roles, err := cl.Roles(ctx)
+	for _, want := range []string{name, roleName(name)} {
+		if n := slices.IndexFunc(roles, func(r wire.Role) bool { return r.Name == want }); n >= 0 {
+			return roles[n], nil
+		}
+	}
+	return wire.Role{Name: name}, err // the server knows whether it has just been made
+}
+
+// deny removes a rule, and fails if the role still has the right.
+func deny(ctx context.Context, cl *client.Admin, name string, r wire.Rule) error {
+	role, err := findRole(ctx, cl, name)
+	if err != nil {
+		return err
+	}
+	if err := cl.RemoveRule(ctx, role.Name, r); err != nil {
+		return err
+	}
+	role.Rules = slices.DeleteFunc(role.Rules, func(x wire.Rule) bool { return x == r })
+	if by := access.AllowedBy(role, r); by != "" {
+		return fmt.Errorf("the rule is removed, but the role %s keeps the right by %s", name, by)
+	}
+	return nil
 }
 
 func newToken() *cobra.Command {
@@ -179,12 +226,13 @@ it everywhere, and then remove the old one.`,
 		if err != nil {
 			return "", err
 		}
-		known := false
-		for _, u := range users {
-			known = known || u.Name == args[0]
-		}
 		for n := range roles {
 			roles[n] = roleName(roles[n])
+		}
+		at := slices.IndexFunc(users, func(u wire.User) bool { return u.Name == args[0] })
+		known := at >= 0
+		if known {
+			roles = slices.DeleteFunc(roles, func(role string) bool { return slices.Contains(users[at].Roles, role) })
 		}
 		if !known {
 			err = cl.AddUser(c.Context(), args[0], "", "", roles, force)
@@ -202,7 +250,7 @@ it everywhere, and then remove the old one.`,
 	c.AddCommand(
 		list(t, "List all tokens, without their texts", "ID\tAPPLICATION\tMADE", func(c *cobra.Command, cl *client.Admin) ([]wire.Secret, error) { return cl.Secrets(c.Context()) },
 			func(w io.Writer, s wire.Secret) {
-				_, _ = fmt.Fprintf(w, "%.12s\t%s\t%s\n", s.ID, s.User, s.Made.Format(time.DateTime))
+				printf(w, "%.12s\t%s\t%s\n", s.ID, s.User, s.Made.Format(time.DateTime))
 			}),
 		add,
 		t.act("remove ID", "Remove a token", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
@@ -234,7 +282,7 @@ permission. Nodes with --auth observe have served them: when the list stays empt
 	return c
 }
 
-// report prints the refused callers of all nodes. A node may refuse the operator's token of another one.
+// report prints the refused callers of all nodes. The operator's token counts at one node only.
 func (t *tool) report(c *cobra.Command) error {
 	nodes, err := t.nodes(c)
 	if err != nil {
@@ -245,28 +293,31 @@ func (t *tool) report(c *cobra.Command) error {
 		wire.Refused
 	}
 	all := []refused{}
+	var missing []error
+	at, _ := address.Parse(t.server) // nodes has checked it
 	for _, n := range nodes {
-		address := n.Address
-		if n.Self {
-			address = t.server
+		other := *t
+		if !n.Self {
+			other.server = at.Scheme + "://" + n.Address
 		}
-		cl, err := client.NewAdmin(address, t.token(), versionText())
-		if err != nil {
-			return err
+		var found []wire.Refused
+		cl, err := other.client()
+		if err == nil {
+			found, err = cl.Refused(c.Context())
 		}
-		found, err := cl.Refused(c.Context())
 		if err != nil {
-			c.PrintErrf("node %s is missing: %v\n", n.Name, err)
+			missing = append(missing, fmt.Errorf("node %s is missing in the report: %w", n.Name, err))
 		}
 		for _, r := range found {
 			all = append(all, refused{n.Name, r})
 		}
 	}
-	return t.print(c.OutOrStdout(), all, func(w io.Writer) {
+	err = t.print(c.OutOrStdout(), all, func(w io.Writer) {
 		_, _ = fmt.Fprintln(w, "LAST\tCOUNT\tSINCE\tADDRESS\tCLIENT\tUSER\tREASON\tPERMISSION\tSERVICE\tNODE")
 		for _, r := range all {
-			_, _ = fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", r.Last.Format(time.DateTime), r.Count, r.Since.Format(time.DateTime),
+			printf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", r.Last.Format(time.DateTime), r.Count, r.Since.Format(time.DateTime),
 				r.Address, r.Agent, r.User, r.Reason, r.Permission, r.Service, r.Node)
 		}
 	})
+	return errors.Join(append(missing, err)...)
 }

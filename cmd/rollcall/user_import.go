@@ -77,7 +77,7 @@ func (r userResult) write(w io.Writer) {
 	if r.Same > 0 {
 		same = fmt.Sprintf("; here already with their roles: %d", r.Same)
 	}
-	_, _ = fmt.Fprintf(w, "copied %d of %d users%s\n", r.Copied, r.All, same)
+	printf(w, "copied %d of %d users%s\n", r.Copied, r.All, same)
 }
 
 func (i *userImport) leaveOut(format string, args ...any) {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"rollcall/internal/address"
 )
 
 // Config is the configuration of a measurement. Start from [DefaultConfig].
@@ -63,6 +65,11 @@ func (c Config) Validate() error {
 		check(c.Rate == 0 || !s.unpaced, "rate is %d: scenario %s does not support it; remove --rate", c.Rate, c.Scenario)
 	}
 	check(len(c.Servers) > 0, "servers are missing: set host:port")
+	for _, server := range slices.Concat(c.Servers, c.Beside) {
+		_, plain := splitToken(server)
+		_, err := address.Parse(plain)
+		check(err == nil, "server is %v", err)
+	}
 	check(c.Connections > 0, "connections is %d: it must be above zero", c.Connections)
 	check(c.Workers > 0, "workers is %d: it must be above zero", c.Workers)
 	most := 100_000

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"rollcall/internal/address"
 	"rollcall/server/wire"
 )
 
@@ -49,8 +50,8 @@ func (c countingConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// address returns the token and the address in a server's text: [TOKEN@][https://]host:port.
-func address(server string) (token, plain string) {
+// splitToken returns the token and the address in a server's text: [TOKEN@]ADDRESS.
+func splitToken(server string) (token, plain string) {
 	token, plain, found := strings.Cut(server, "@")
 	if !found {
 		return "", server
@@ -62,7 +63,7 @@ func address(server string) (token, plain string) {
 func shown(servers []string) []string {
 	out := make([]string, len(servers))
 	for n, s := range servers {
-		token, plain := address(s)
+		token, plain := splitToken(s)
 		if out[n] = plain; token != "" {
 			out[n] = "login@" + plain
 		}
@@ -72,27 +73,22 @@ func shown(servers []string) []string {
 
 // dial opens a connection to a port at an offset from the main port.
 func dial(server string, offset int) (*conn, error) {
-	_, server = address(server)
-	server, secure := strings.CutPrefix(server, "https://")
+	_, server = splitToken(server)
+	at, err := address.Parse(server)
+	if err != nil {
+		return nil, fmt.Errorf("server is %w", err)
+	}
 	transport := insecure.NewCredentials()
-	if secure {
+	if at.Scheme == "https" {
 		transport = credentials.NewTLS(nil)
 	}
-	host, port, err := net.SplitHostPort(server)
-	if err != nil {
-		return nil, fmt.Errorf("server %q: %w; use host:port", server, err)
-	}
-	n, err := strconv.Atoi(port)
-	if err != nil {
-		return nil, fmt.Errorf("server %q: the port is not a number", server)
-	}
 	c := &conn{cancel: func() {}}
-	c.cc, err = grpc.NewClient("passthrough:///"+net.JoinHostPort(host, strconv.Itoa(n+offset)),
+	c.cc, err = grpc.NewClient("passthrough:///"+net.JoinHostPort(at.Host, strconv.Itoa(at.Port+offset)),
 		grpc.WithTransportCredentials(transport), grpc.WithIdleTimeout(0),
 		// Dynamic windows cost a ping for each message, and the generator may share the server's processors.
 		grpc.WithStaticStreamWindowSize(1<<20), grpc.WithStaticConnWindowSize(1<<20),
-		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-			raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		grpc.WithContextDialer(func(ctx context.Context, to string) (net.Conn, error) {
+			raw, err := new(net.Dialer).DialContext(ctx, "tcp", to)
 			return countingConn{raw, &c.received}, err
 		}),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{}), grpc.MaxCallRecvMsgSize(256<<20)))
@@ -105,7 +101,7 @@ func connect(ctx context.Context, server string) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if token, _ := address(server); token != "" {
+	if token, _ := splitToken(server); token != "" {
 		c.login = []wire.Header{{Name: "accessToken", Value: token}}
 	}
 	if err := c.setUp(ctx); err != nil {

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strings"
 
+	"rollcall/internal/address"
 	"rollcall/server/wire"
 )
 
@@ -99,12 +100,18 @@ func subscribeLoad(ctx context.Context, cfg Config) (*load, error) {
 func webLoad(ctx context.Context, cfg Config, method, path string, next func(c int) func(n int) url.Values) (*load, error) {
 	web := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: cfg.Connections, DisableCompression: true}}
 	l := &load{kind: bareHTTP, web: web}
-	one := func(ctx context.Context, server string, params url.Values) ([]byte, error) {
-		token, at := address(server)
-		if !strings.HasPrefix(at, "https://") {
-			at = "http://" + at
+	targets := make(map[string]string)
+	for _, server := range cfg.Servers {
+		_, plain := splitToken(server)
+		at, err := address.Parse(plain)
+		if err != nil {
+			return nil, fmt.Errorf("server is %w", err)
 		}
-		target, body := at+path, ""
+		targets[server] = at.String() + strings.TrimPrefix(path, address.DefaultPath)
+	}
+	one := func(ctx context.Context, server string, params url.Values) ([]byte, error) {
+		token, _ := splitToken(server)
+		target, body := targets[server], ""
 		if method == http.MethodGet {
 			target += "?" + params.Encode()
 		} else {

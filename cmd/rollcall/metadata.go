@@ -1,0 +1,56 @@
+package main
+
+import (
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// nextPair matches a comma with which another key=value begins. Other commas are part of a value.
+var nextPair = regexp.MustCompile(`,\s*([\pL\pN_./-]+\s*=)`)
+
+// pairs reads the values of --metadata: key=value, several with commas, or a JSON object.
+func pairs(list []string) (map[string]string, error) {
+	if len(list) == 0 {
+		return nil, nil
+	}
+	out := make(map[string]string, len(list))
+	for _, text := range list {
+		if strings.HasPrefix(strings.TrimSpace(text), "{") {
+			if err := json.Unmarshal([]byte(text), &out); err != nil {
+				return nil, usagef("metadata is %q: it must be a JSON object of strings: %w", text, err)
+			}
+			continue
+		}
+		parts := strings.Split(nextPair.ReplaceAllString(text, "\x00$1"), "\x00") // no argument can hold a NUL
+		for _, p := range parts {
+			k, v, ok := strings.Cut(p, "=")
+			if k = strings.TrimSpace(k); !ok || k == "" || strings.Contains(k, ",") {
+				return nil, usagef("metadata is %q: it must be key=value", text)
+			}
+			if len(parts) > 1 && strings.Contains(v, "=") {
+				return nil, usagef(`metadata is %q, which may be one pair or several: repeat --metadata, or write {"key":"value"}`, text)
+			}
+			out[k] = v
+		}
+	}
+	return out, nil
+}
+
+// metadataText returns the pairs for a table, with quotes around what could be taken for several.
+func metadataText(metadata map[string]string) string {
+	quoted := func(s string) string {
+		if strings.ContainsAny(s, ` ="`) {
+			return strconv.Quote(s)
+		}
+		return s
+	}
+	var out []string
+	for _, k := range slices.Sorted(maps.Keys(metadata)) {
+		out = append(out, quoted(k)+"="+quoted(metadata[k]))
+	}
+	return strings.Join(out, " ")
+}
