@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -76,6 +75,7 @@ func TestAppConfig_SetStoresBytesOrRefuses(t *testing.T) {
 	}
 	for name, content := range map[string]string{
 		"windows": "\uFEFFa: 张三\r\n", "escapes": "a=100%+%41&b=\\ud800\uFFFD",
+		"largest": strings.Repeat("中", appconfig.MaxContent/3) + `"{`,
 	} {
 		require.NoError(t, c.set(t, name, content), name)
 		got, err := c.run(t, "get", name)
@@ -129,7 +129,7 @@ func TestAppConfig_NothingMatchedFails(t *testing.T) {
 	for _, args := range [][]string{{"get", "b"}, {"remove", "b"}, {"history", "b"}, {"restore", "b", "1"}} {
 		_, err := c.run(t, args...)
 		require.ErrorContains(t, err, "no configuration b in group DEFAULT_GROUP of namespace public", args)
-		require.False(t, errors.As(err, new(usageError)), args)
+		require.NotErrorAs(t, err, new(usageError), args)
 	}
 	_, err := c.run(t, "restore", "a", "1")
 	require.ErrorContains(t, err, "no former version")

@@ -20,9 +20,9 @@ func listenTo(ids ...string) string {
 	return `{"configListenContexts":[{"group":"g","md5":"","dataId":"` + strings.Join(ids, `"},{"group":"g","md5":"","dataId":"`) + `"}]}`
 }
 
-func (n *node) publishConfig(t *testing.T, id, content string) {
+func (n *node) publishConfig(t *testing.T, id string) {
 	t.Helper()
-	require.NoError(t, n.configs.Set(t.Context(), naming.ServiceKey{Namespace: "public", Group: "g", Name: id}, appconfig.Config{Content: content}, ""))
+	require.NoError(t, n.configs.Set(t.Context(), naming.ServiceKey{Namespace: "public", Group: "g", Name: id}, appconfig.Config{Content: "1"}, ""))
 }
 
 // configNotices returns the notices about configurations of the next second.
@@ -42,7 +42,7 @@ func TestConfigListen_SkipsInvalidMembers(t *testing.T) {
 		n := start(t)
 		c := n.join(t)
 		require.Contains(t, c.call(t, wire.TypeConfigListen, listenTo("规则.yaml", "good", "")), `"success":true`)
-		n.publishConfig(t, "good", "1")
+		n.publishConfig(t, "good")
 		require.Contains(t, c.configNotices(), `"good"`)
 		require.Contains(t, c.call(t, wire.TypeConfigListen, listenTo("规则.yaml")), `"errorCode":400`)
 	})
@@ -57,15 +57,15 @@ func TestConfigListen_NotifiesOncePermitted(t *testing.T) {
 		require.NoError(t, n.guard.AddUser(ctx, "shop", "", "team"))
 		secret, err := n.guard.AddSecret(ctx, "shop")
 		require.NoError(t, err)
-		n.publishConfig(t, "before", "1")
+		n.publishConfig(t, "before")
 		c := n.join(t)
 		code, _ := c.with(t, map[string]string{"accessToken": secret}, wire.TypeConfigListen, listenTo("a", "before", "meanwhile", "after"))
 		require.Zero(t, code)
-		n.publishConfig(t, "meanwhile", "1")
+		n.publishConfig(t, "meanwhile")
 		require.Empty(t, c.configNotices())
 
 		require.NoError(t, n.guard.AddRule(ctx, "team", "public:g:config/*", "r"))
-		n.publishConfig(t, "after", "1")
+		n.publishConfig(t, "after")
 		notices := c.configNotices()
 		for _, id := range []string{"before", "meanwhile", "after"} {
 			require.Contains(t, notices, id)
