@@ -149,6 +149,8 @@ func withFieldsOf(model, value any) any {
 		for name := range v {
 			if _, ok := m[name]; !ok {
 				delete(v, name)
+			} else if name == "configCount" { // earlier programs answered with a constant
+				v[name] = m[name]
 			} else if name != "metadata" {
 				v[name] = withFieldsOf(m[name], v[name])
 			}

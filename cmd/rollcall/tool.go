@@ -56,6 +56,13 @@ func (t *tool) check() error {
 	if t.output != "table" && t.output != "json" {
 		return usagef("output is %q: it must be table or json", t.output)
 	}
+	if pathExists(t.dataDir) {
+		return nil
+	}
+	var err error
+	if t.dataDir, err = expandHome(t.dataDir); err != nil { // as the server reads it
+		return usagef("data-dir: %s", err.Error())
+	}
 	return nil
 }
 

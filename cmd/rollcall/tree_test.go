@@ -103,7 +103,7 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 	}
 	password := filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(password, []byte("correct horse battery\n"), 0o600))
-	for flag, value := range map[string]string{"ip": "127.0.0.1", "port": "1", "password-file": password} {
+	for flag, value := range map[string]string{"ip": "127.0.0.1", "port": "1", "password-file": password, "username": "nosuch"} {
 		if c.Flags().Lookup(flag) != nil {
 			path = append(path, "--"+flag, value)
 		}
