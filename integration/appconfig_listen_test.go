@@ -260,16 +260,17 @@ func TestAppConfig_LongPollAnswersOncePermitted(t *testing.T) {
 	n.RequireTool(t, "role", "allow", "shop", "r", "public:DEFAULT_GROUP:config/a")
 	token := n.AddApplication(t, "shop", "shop")
 	publishConfig(t, n, "b", "1")
-	granted := make(chan struct{})
-	defer func() { <-granted }()
+	answerCh := make(chan string, 1)
 	go func() {
-		defer close(granted)
-		n.RequireTool(t, "role", "allow", "shop", "r", "public:DEFAULT_GROUP:config/b")
+		form := Params{"accessToken": token, "Listening-Configs": "a\x02DEFAULT_GROUP\x02\x01b\x02DEFAULT_GROUP\x02\x01"}
+		r, err := n.TryRaw(http.MethodPost, "/nacos/v1/cs/configs/listener", "", form.encode(), WithoutLogin(), WithHeader("Long-Pulling-Timeout", "30000"))
+		if err != nil {
+			r.Body = err.Error()
+		}
+		answerCh <- r.Body
 	}()
-	r := n.Do(t, http.MethodPost, "/nacos/v1/cs/configs/listener",
-		Params{"accessToken": token, "Listening-Configs": "a\x02DEFAULT_GROUP\x02\x01b\x02DEFAULT_GROUP\x02\x01"},
-		WithoutLogin(), WithHeader("Long-Pulling-Timeout", "30000"))
-	require.Equal(t, "b%02DEFAULT_GROUP%01", strings.TrimSpace(r.Body))
+	n.RequireTool(t, "role", "allow", "shop", "r", "public:DEFAULT_GROUP:config/b")
+	require.Equal(t, "b%02DEFAULT_GROUP%01", strings.TrimSpace(<-answerCh))
 }
 
 func TestAppConfig_OversizedContentIsNamed(t *testing.T) {

@@ -56,7 +56,7 @@ func (s *Store) newestState() (io.ReadCloser, error) {
 	if node == nil || s.closed() {
 		return nil, consistency.ErrClosed
 	}
-	if s.logs.damage() != nil || s.logs.writeError() != nil { // Raft may be waiting for the disk
+	if usable := s.logs.damage() == nil && s.logs.writeError() == nil; !usable { // Raft may be waiting for the disk
 		return s.readTable(), nil
 	}
 	future := node.Snapshot()

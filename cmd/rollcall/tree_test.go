@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -63,8 +62,8 @@ func TestCommandTree_MistakesExitWith2(t *testing.T) {
 	eachCommand(newRoot(), func(c *cobra.Command, path []string) {
 		refused := func(want string, args ...[]string) {
 			code, message := exitOf(t, slices.Concat(args...)...)
-			assert.Equal(t, 2, code, "%q: %s", args, message)
-			assert.Contains(t, message, want, args)
+			require.Equal(t, 2, code, "%q: %s", args, message)
+			require.Contains(t, message, want, args)
 		}
 		refused("did you mean --help", path, []string{"--hlep"})
 		if c.IsAvailableCommand() && c.HasParent() {
@@ -132,7 +131,7 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 		}
 		args := nothingThere(t, c, path, nacos.URL)
 		code, message := exitOf(t, args...)
-		assert.Equal(t, want, code, "%q: %s", args, message)
+		require.Equal(t, want, code, "%q: %s", args, message)
 	})
 }
 
@@ -150,7 +149,7 @@ func TestCommandTree_RefusalsExitWith1AndShowTheReason(t *testing.T) {
 		}
 		args := nothingThere(t, c, path, server.URL)
 		code, message := exitOf(t, args...)
-		assert.Equal(t, 1, code, "%q: %s", args, message)
-		assert.Contains(t, message, `the disk is full\n\u001b[2J`, args)
+		require.Equal(t, 1, code, "%q: %s", args, message)
+		require.Contains(t, message, `the disk is full\n\u001b[2J`, args)
 	})
 }

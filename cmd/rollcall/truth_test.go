@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -58,8 +57,8 @@ func TestAccounts_SuccessMeansThatItHappened(t *testing.T) {
 		{"node list --server a,b", 2, "one host"},
 	} {
 		code, message := exitOf(t, strings.Fields(step.line)...)
-		assert.Equal(t, step.code, code, "%.80s: %s", step.line, message)
-		assert.Contains(t, message, step.want, "%.80s", step.line)
+		require.Equal(t, step.code, code, "%.80s: %s", step.line, message)
+		require.Contains(t, message, step.want, "%.80s", step.line)
 	}
 }
 

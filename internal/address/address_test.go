@@ -9,7 +9,7 @@ import (
 	"rollcall/internal/address"
 )
 
-var spellings = map[string]string{
+var spellings = map[string]string{ //nolint:gochecknoglobals // shared with the fuzz target
 	"host":                            "http://host:8848/nacos",
 	" Host:1\r\n":                     "http://host:1/nacos",
 	"host:1/":                         "http://host:1/nacos",
@@ -23,7 +23,7 @@ var spellings = map[string]string{
 	"http://[fe80::1%25eth0]:1/a%20b": "http://[fe80::1%25eth0]:1/a%20b",
 }
 
-var mistakes = map[string]string{
+var mistakes = map[string]string{ //nolint:gochecknoglobals // shared with the fuzz target
 	"":                    "the host is missing",
 	":8848":               "the host is missing",
 	"8848":                "no IP address",

@@ -163,7 +163,7 @@ func (c *client) restoreOn(ctx context.Context, node string, content io.Reader) 
 			return err
 		}
 	}
-	switch err := stream.RecvMsg(new(wire.RestoreReply)); status.Code(err) { //nolint:exhaustive // the others are answers
+	switch err := stream.RecvMsg(new(wire.RestoreReply)); status.Code(err) {
 	case codes.OK:
 		return nil
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled:
