@@ -205,10 +205,10 @@ func TestS7_HealthyOnly(t *testing.T) {
 	for _, info := range lists(t, n, s, "", true) {
 		require.Equal(t, []string{"10.0.0.1:2"}, info.Addrs())
 	}
-	for _, text := range []string{"yes", "1", "on"} { // only true is true here
-		require.Len(t, list(t, n, s.Params().With(Params{"healthyOnly": text})).Hosts, 2, text)
+	for _, text := range []string{"yes", "1", "on", "TRUE"} {
+		require.Len(t, list(t, n, s.Params().With(Params{"healthyOnly": text})).Hosts, 1, text)
 	}
-	require.Len(t, list(t, n, s.Params().With(Params{"healthyOnly": "TRUE"})).Hosts, 1)
+	require.Len(t, list(t, n, s.Params().With(Params{"healthyOnly": "0"})).Hosts, 2)
 	// Python's misspelling has no effect.
 	c := Connect(t, n.GRPCAddr())
 	reply := c.Call(t, "ServiceQueryRequest", s.fields().With(Fields{"cluster": "", "healthOnly": true})).OK(t)

@@ -134,4 +134,6 @@ func TestLimits_NamespacesAndBatches(t *testing.T) {
 	requireLimit(t, f.RegisterBatch(ctx, in("a", "s"), "c", three), "the batch has 3 instances, the limit is 2", "--limit-batch")
 	_, err := f.ChangeMetadata(ctx, in("a", "s"), make([]naming.InstanceKey, 3), map[string]string{"k": "v"}, nil)
 	requireLimit(t, err, "--limit-batch")
+	_, err = f.ChangeMetadata(ctx, in("a", "s"), make([]naming.InstanceKey, 3), nil, []string{"k"})
+	require.NoError(t, err)
 }

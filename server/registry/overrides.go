@@ -118,8 +118,10 @@ func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, ke
 	if err := naming.CheckMetadata(set, r.cfg.MetadataLimit); err != nil {
 		return nil, err
 	}
-	if err := r.checkBatch(len(keys)); err != nil {
-		return nil, err
+	if len(set) > 0 { // removals always work
+		if err := r.checkBatch(len(keys)); err != nil {
+			return nil, err
+		}
 	}
 	fields, err := metadataFields(set)
 	if err != nil {
