@@ -157,6 +157,17 @@ func (c *Admin) Instances(ctx context.Context, svc naming.ServiceKey, clusters s
 	return s, err
 }
 
+// Instance returns an instance with the overrides of operators, also a disabled one.
+func (c *Admin) Instance(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (ListedInstance, error) {
+	q := serviceQuery(svc)
+	q.Set("ip", k.IP)
+	q.Set("port", strconv.Itoa(k.Port))
+	q.Set("clusterName", k.Cluster)
+	var answer struct{ Data ListedInstance }
+	err := c.call(ctx, http.MethodGet, "/nacos/v3/admin/ns/instance", q, &answer)
+	return answer.Data, err
+}
+
 // Services returns one page of the names of a group's services, and the total number of
 // services. The first page is 1.
 func (c *Admin) Services(ctx context.Context, namespace, group string, page, size int) (names []string, count int, err error) {
@@ -293,6 +304,9 @@ func (c *Admin) call(ctx context.Context, method, path string, q url.Values, int
 		*raw = text
 		return nil
 	}
+	if isPage(text) {
+		return fmt.Errorf("%s answered with a web page instead of data: %s", c.base.Host, c.pathAdvice())
+	}
 	if into == nil {
 		return nil
 	}
@@ -300,6 +314,17 @@ func (c *Admin) call(ctx context.Context, method, path string, q url.Values, int
 		return fmt.Errorf("decode the answer of %s: %w", c.base.Host, err)
 	}
 	return nil
+}
+
+// isPage reports whether an answer is HTML or XML, which no call of the API returns.
+func isPage(text []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(text), []byte("<")) }
+
+// pathAdvice returns the next step after a call that the server does not know.
+func (c *Admin) pathAdvice() string {
+	if c.at.Path != address.DefaultPath {
+		return fmt.Sprintf("check the context path %q in the address; without one, %s is used", c.at.Path, address.DefaultPath)
+	}
+	return "check the port and the context path in the address; a node of an earlier release may need an upgrade"
 }
 
 // refusedError is an answer other than 200.
@@ -315,10 +340,17 @@ func (c *Admin) refusal(status int, text []byte) error {
 	body := struct {
 		Code    int
 		Message string
-		Data    any // v2 and v3 have the reason here
+		Data    any    // v2 and v3 have the reason here
+		Path    string // only in the general error of a web server
 	}{}
 	if json.Unmarshal(text, &body) != nil || body.Message == "" {
 		body.Message = string(bytes.TrimSpace(text))
+	}
+	switch {
+	case status == http.StatusNotFound && (isPage(text) || body.Path != "" || body.Message == "" || body.Message == "404 page not found"):
+		body.Message = "it has no such call: " + c.pathAdvice()
+	case isPage(text):
+		body.Message = "a web page, probably of a proxy: check the address, and whether the server behind it runs"
 	}
 	if reason, _ := body.Data.(string); !strings.Contains(body.Message, reason) {
 		body.Message += ": " + reason

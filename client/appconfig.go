@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"rollcall/naming"
@@ -88,7 +89,8 @@ func (c *Admin) PublishConfig(ctx context.Context, k naming.ServiceKey, d Config
 }
 
 // RestoreConfig publishes a former version again, with all its fields. Version 1 is the first of
-// [Admin.ConfigVersions]. Only Rollcall supports it.
+// [Admin.ConfigVersions]. Only Rollcall supports it. A node of an earlier release restores the content and the
+// type, keeps the other fields, and cannot restore an encrypted content.
 func (c *Admin) RestoreConfig(ctx context.Context, k naming.ServiceKey, version int) error {
 	q := configQuery(k)
 	q.Set("version", strconv.Itoa(version))
@@ -96,7 +98,33 @@ func (c *Admin) RestoreConfig(ctx context.Context, k naming.ServiceKey, version 
 	if isMissing(err) {
 		return missingConfig(k)
 	}
+	if notServed(err) {
+		return c.republishConfig(ctx, k, version)
+	}
 	return err
+}
+
+// republishConfig restores a version at a node whose history shows only contents and types.
+func (c *Admin) republishConfig(ctx context.Context, k naming.ServiceKey, version int) error {
+	all, err := c.ConfigVersions(ctx, k)
+	if err != nil {
+		return err
+	}
+	d, err := c.ConfigDetails(ctx, k)
+	switch {
+	case err != nil:
+		return err
+	case len(all) == 0 && d.Content == "":
+		return missingConfig(k)
+	case len(all) == 0:
+		return fmt.Errorf("version is %d, but %s has no former version", version, k.Name)
+	case version < 1 || version > len(all):
+		return fmt.Errorf("version is %d: it must be a number from 1 to %d, see rollcall appconfig history %s", version, len(all), k.Name)
+	case d.DataKey != "" || strings.HasPrefix(k.Name, "cipher-"): // clients encrypt what has this prefix
+		return fmt.Errorf("%s is encrypted, and %s cannot restore the key of a former version: upgrade that node, or call one that is upgraded", k.Name, c.base.Host)
+	}
+	d.Content, d.Type = all[version-1].Content, all[version-1].Type
+	return c.PublishConfig(ctx, k, d)
 }
 
 // isMissing reports whether a server says that a configuration does not exist. Other answers with status 404

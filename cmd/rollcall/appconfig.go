@@ -38,7 +38,7 @@ settings of the server itself.)
 			return run(c, cl, naming.ServiceKey{Namespace: t.namespace, Group: t.group, Name: args[0]}, args[1:])
 		}}
 	}
-	var publication configPublication
+	publication := configPublication{tool: t}
 	set := one("set DATAID [FILE]", "Publish the content of a file, or of standard input", cobra.RangeArgs(1, 2), publication.run)
 	publication.flags(set)
 	c.AddCommand(
@@ -51,9 +51,12 @@ settings of the server itself.)
 			if err != nil {
 				return err
 			}
+			what := "configuration"
 			if c.Flags().Changed("group") {
+				what += " in the group " + t.group
 				all = slices.DeleteFunc(all, func(s wire.ConfigState) bool { return s.Group != t.group })
 			}
+			t.noteEmpty(c, len(all), what)
 			return t.print(c.OutOrStdout(), all, func(w io.Writer) {
 				_, _ = fmt.Fprintln(w, "DATAID\tGROUP\tTYPE\tBYTES\tCHANGED\tBY")
 				for _, s := range all {
@@ -70,7 +73,7 @@ settings of the server itself.)
 		}),
 		set,
 		one("remove DATAID", "Remove a configuration", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) error {
-			return done(c, "removed", k, cl.RemoveExistingConfig(c.Context(), k))
+			return t.done(c, "removed", k, cl.RemoveExistingConfig(c.Context(), k))
 		}),
 		one("history DATAID", "List the former versions of a configuration, also after its removal", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) error {
 			all, err := cl.ConfigVersions(c.Context(), k)
@@ -92,7 +95,7 @@ settings of the server itself.)
 			if err != nil {
 				return usagef("version is %q: it must be a number, see rollcall appconfig history %s", args[0], k.Name)
 			}
-			return done(c, "restored", k, cl.RestoreConfig(c.Context(), k, n))
+			return t.done(c, "restored", k, cl.RestoreConfig(c.Context(), k, n))
 		}),
 		newConfigImport(t),
 	)
@@ -100,11 +103,11 @@ settings of the server itself.)
 }
 
 // done returns err, or prints a line that confirms the change.
-func done(c *cobra.Command, what string, k naming.ServiceKey, err error) error {
-	if err == nil {
-		_, err = fmt.Fprintf(c.OutOrStdout(), "%s %s in group %s\n", what, k.Name, k.Group)
+func (t *tool) done(c *cobra.Command, what string, k naming.ServiceKey, err error) error {
+	if err != nil {
+		return err
 	}
-	return err
+	return t.confirm(c, what+" "+k.Name+" in group "+k.Group, map[string]string{"result": what, "namespace": k.Namespace, "group": k.Group, "dataId": k.Name})
 }
 
 func changedAt(s wire.ConfigState) string {

@@ -54,6 +54,9 @@ can move one by one. What was changed here too stays as it is, and the command n
 				return source.explain(err, "may read "+where)
 			}
 			if len(keys) == 0 {
+				if !follow && i.listed > 0 {
+					return fmt.Errorf("%s has no configuration in %s, but %d in other groups: check --group", args[0], where, i.listed)
+				}
 				if !follow {
 					return fmt.Errorf("%s has no configuration in %s: --namespace takes the id of a namespace, not its name", args[0], where)
 				}
@@ -86,6 +89,7 @@ type configImport struct {
 	from   *client.NacosReader
 	to     *client.Admin
 	group  string // empty: all
+	listed int    // configurations of all groups in the last list
 	dryRun bool
 	note   func(format string, args ...any)
 
@@ -117,6 +121,7 @@ func (i *configImport) outdated(ctx context.Context) ([]naming.ServiceKey, error
 	if err != nil {
 		return nil, err
 	}
+	i.listed = len(listed)
 	for k := range i.known {
 		if _, ok := listed[k]; !ok {
 			listed[k] = ""

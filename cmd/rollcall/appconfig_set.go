@@ -17,6 +17,7 @@ import (
 
 // configPublication has the options of appconfig set.
 type configPublication struct {
+	tool                       *tool
 	kind, description, dataKey string
 }
 
@@ -55,7 +56,7 @@ func (p *configPublication) run(c *cobra.Command, cl *client.Admin, k naming.Ser
 	if err == nil && unread != nil {
 		c.PrintErrln("warning: the former version could not be read, so its type, description and data key were not kept:", unread)
 	}
-	return done(c, "published", k, err)
+	return p.tool.done(c, "published", k, err)
 }
 
 // configContent reads the file that args name, or standard input.

@@ -35,6 +35,9 @@ namespace. An instance whose state is neither up nor down keeps the health that 
 			if err != nil {
 				return err
 			}
+			if len(all.Silent) == 0 {
+				t.noteEmpty(c, len(all.Checks), strings.Join(append([]string{"persistent instance with a health check"}, args...), " in the service "))
+			}
 			if err := t.print(c.OutOrStdout(), all, func(w io.Writer) { checkTable(w, all) }); err != nil || len(all.Silent) == 0 {
 				return err
 			}
@@ -53,7 +56,7 @@ func checkTable(w io.Writer, all wire.Checks) {
 			result += ": " + s.Reason
 		}
 		printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%d ms\t%s\n", naming.ServiceKey{Group: s.Group, Name: s.Service}.Grouped(),
-			naming.Address(s.IP, s.Port), s.Cluster, s.Type, s.State, result, (time.Duration(s.AgoMs) * time.Millisecond).Round(100*time.Millisecond), s.TookMs, s.Node)
+			hostPort(s.IP, s.Port), s.Cluster, s.Type, s.State, result, (time.Duration(s.AgoMs) * time.Millisecond).Round(100*time.Millisecond), s.TookMs, s.Node)
 	}
 	for _, node := range all.Silent {
 		printf(w, "(no answer from %s: its checks are missing here)\n", node)

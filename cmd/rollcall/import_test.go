@@ -289,7 +289,8 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	}
 
 	out, err = runImport(t, "secret", args...)
-	require.ErrorContains(t, err, "left out: 2", out)
+	require.ErrorContains(t, err, "left out: 4", out)
+	require.Contains(t, out, "user dora has no password here")
 	require.Contains(t, out, "copied 0 of 12 users; here already with their roles: 12")
 	again, err := to.Roles(ctx)
 	require.NoError(t, err)

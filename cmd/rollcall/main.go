@@ -20,7 +20,7 @@ var version = ""
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := newRoot().ExecuteContext(ctx)
+	err := execute(ctx, newRoot())
 	stop()
 	if err != nil && !errors.Is(err, context.Canceled) {
 		_, _ = fmt.Fprintln(printable.Writer(os.Stderr), "rollcall:", err)

@@ -159,6 +159,7 @@ func newService() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			t.noteEmpty(c, count, "service in the group "+t.group)
 			if names == nil {
 				names = []string{}
 			}
@@ -200,6 +201,11 @@ func newInstance() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if clusters == "" && !healthy {
+				t.noteEmpty(c, len(s.Hosts), "enabled instance of "+svc.Grouped())
+			} else {
+				t.noteEmpty(c, len(s.Hosts), "enabled instance of "+svc.Grouped()+" that passes --clusters and --healthy")
+			}
 			return t.print(c.OutOrStdout(), s, func(w io.Writer) { instanceTable(w, s) })
 		},
 	}
@@ -231,9 +237,10 @@ A persistent instance (--ephemeral=false) remains until it is deregistered.`,
 			if err := cl.Register(c.Context(), svc, i); err != nil {
 				return err
 			}
-			printf(c.OutOrStdout(), "registered %s in %s\n", i.Key().Address(), svc.Grouped())
+			err = t.confirm(c, "registered "+hostPort(i.IP, i.Port)+" in "+svc.Grouped(), nil)
+			warnOfOverride(c, cl, svc, i)
 			if !keep {
-				return nil
+				return err
 			}
 			return beat(c, cl, svc, i)
 		},
@@ -258,8 +265,7 @@ still sends heartbeats registers it again.`,
 			if err != nil {
 				return err
 			}
-			printf(c.OutOrStdout(), "deregistered %s from %s\n", i.Key().Address(), svc.Grouped())
-			return nil
+			return t.confirm(c, "deregistered "+hostPort(i.IP, i.Port)+" from "+svc.Grouped(), nil)
 		},
 	}
 	for _, c := range []*cobra.Command{register, deregister} {
@@ -296,7 +302,7 @@ func deregisterKind(ctx context.Context, cl *client.Admin, svc naming.ServiceKey
 	n := slices.IndexFunc(list.Hosts, func(h client.ListedInstance) bool { return h.IP == i.IP && h.Port == i.Port })
 	switch {
 	case n >= 0 && list.Hosts[n].Ephemeral != i.Ephemeral:
-		return fmt.Errorf("%s has ephemeral=%t and stays: repeat the command without --ephemeral", i.Key().Address(), !i.Ephemeral)
+		return fmt.Errorf("%s has ephemeral=%t and stays: repeat the command without --ephemeral", hostPort(i.IP, i.Port), !i.Ephemeral)
 	case n >= 0 && cl.Ready(ctx) != nil:
 		return cl.DeregisterInstance(ctx, svc, i)
 	}
@@ -328,7 +334,7 @@ func beat(c *cobra.Command, cl *client.Admin, svc naming.ServiceKey, i naming.In
 func instanceTable(w io.Writer, s client.Listing) {
 	_, _ = fmt.Fprintln(w, "ADDRESS\tCLUSTER\tHEALTHY\tWEIGHT\tEPHEMERAL\tMETADATA")
 	for _, i := range s.Hosts {
-		printf(w, "%s\t%s\t%t\t%g\t%t\t%s\n", naming.Address(i.IP, i.Port), i.Cluster, i.Healthy, i.Weight, i.Ephemeral, metadataText(i.Metadata))
+		printf(w, "%s\t%s\t%t\t%g\t%t\t%s\n", hostPort(i.IP, i.Port), i.Cluster, i.Healthy, i.Weight, i.Ephemeral, metadataText(i.Metadata))
 	}
 	if s.ReachedProtection {
 		_, _ = fmt.Fprintln(w, "(protection: too few are healthy, so all are shown as healthy)")

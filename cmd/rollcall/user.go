@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -28,7 +27,7 @@ func roleName(name string) string {
 
 const rolesHelp = "role: admin, operator, monitor, reader, writer, or a role that you have made; can be repeated"
 
-// act returns a command that makes calls to the server and prints what was done.
+// act returns a command that makes calls to the server and prints what was done, unless that is empty.
 func (t *tool) act(use, short, long string, args cobra.PositionalArgs, call func(*cobra.Command, *client.Admin, []string) (done string, err error)) *cobra.Command {
 	return &cobra.Command{
 		Use: use, Short: short, Long: long, Args: args,
@@ -38,10 +37,10 @@ func (t *tool) act(use, short, long string, args cobra.PositionalArgs, call func
 				return err
 			}
 			done, err := call(c, cl, args)
-			if err == nil {
-				printf(c.OutOrStdout(), "%s\n", done)
+			if err != nil || done == "" {
+				return err
 			}
-			return err
+			return t.confirm(c, done, nil)
 		},
 	}
 }
@@ -110,11 +109,10 @@ others. From the first user on, all need a login, unless --anonymous says otherw
 	}
 	grant := func(use, short string, on bool) *cobra.Command {
 		return t.act(use+" NAME ROLE", short, "", cobra.ExactArgs(2), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			err := cl.Grant(c.Context(), args[0], roleName(args[1]), on)
-			if err != nil && !on && roleName(args[1]) != args[1] && cl.Grant(c.Context(), args[0], args[1], false) == nil {
-				err = nil // a stored role has the very name
+			if on {
+				return "changed " + args[0], cl.Grant(c.Context(), args[0], roleName(args[1]), true)
 			}
-			return "changed " + args[0], err
+			return "changed " + args[0], revoke(c.Context(), cl, args[0], args[1])
 		})
 	}
 	c.AddCommand(
@@ -129,7 +127,7 @@ others. From the first user on, all need a login, unless --anonymous says otherw
 		grant("grant", "Give a role to a user", true),
 		grant("revoke", "Take a role from a user", false),
 		t.act("remove NAME", "Delete a user with its tokens", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			return "removed " + args[0], cl.RemoveUser(c.Context(), args[0])
+			return "removed " + args[0], removeUser(c.Context(), cl, args[0])
 		}),
 		newImport(t),
 	)
@@ -162,52 +160,18 @@ NAMESPACE:GROUP:naming/SERVICE, in which * stands for any text:
 				}
 			}),
 		t.act("allow ROLE ACTION RESOURCE", "Add a rule to a role, and create the role if needed", "", cobra.ExactArgs(3), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			if roleName(args[0]) == access.RoleAdmin {
-				return "", fmt.Errorf("the role %s may do everything already: choose another name", args[0])
-			}
-			return "changed " + args[0], cl.AddRule(c.Context(), args[0], rule(args))
+			return allow(c.Context(), cl, args[0], rule(args))
 		}),
 		t.act("deny ROLE ACTION RESOURCE", "Remove a rule from a role", `Remove a rule from a role, given as "role list" shows it. Rules only allow, so this command cannot
 make an exception from a wider rule. It fails if the role has no such rule, or keeps the right.`,
 			cobra.ExactArgs(3), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-				return "changed " + args[0], deny(c.Context(), cl, args[0], rule(args))
+				return "changed " + args[0], deny(c, cl, args[0], rule(args))
 			}),
 		t.act("remove ROLE", "Delete a role, and take it from all users", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			role, err := findRole(c.Context(), cl, args[0])
-			if err != nil {
-				return "", err
-			}
-			return "removed " + args[0], cl.RemoveRule(c.Context(), role.Name, wire.Rule{})
+			return "removed " + args[0], removeRole(c.Context(), cl, args[0])
 		}),
 	)
 	return c
-}
-
-// findRole returns a role by its stored name, or else by the name that the command line has for it.
-func findRole(ctx context.Context, cl *client.Admin, name string) (wire.Role, error) {
-	roles, err := cl.Roles(ctx)
-	for _, want := range []string{name, roleName(name)} {
-		if n := slices.IndexFunc(roles, func(r wire.Role) bool { return r.Name == want }); n >= 0 {
-			return roles[n], nil
-		}
-	}
-	return wire.Role{Name: name}, err // the server knows whether it has just been made
-}
-
-// deny removes a rule, and fails if the role still has the right.
-func deny(ctx context.Context, cl *client.Admin, name string, r wire.Rule) error {
-	role, err := findRole(ctx, cl, name)
-	if err != nil {
-		return err
-	}
-	if err := cl.RemoveRule(ctx, role.Name, r); err != nil {
-		return err
-	}
-	role.Rules = slices.DeleteFunc(role.Rules, func(x wire.Rule) bool { return x == r })
-	if by := access.AllowedBy(role, r); by != "" {
-		return fmt.Errorf("the rule is removed, but the role %s keeps the right by %s", name, by)
-	}
-	return nil
 }
 
 func newToken() *cobra.Command {
@@ -243,7 +207,11 @@ it everywhere, and then remove the old one.`,
 		if err != nil {
 			return "", err
 		}
-		return cl.AddSecret(c.Context(), args[0])
+		token, err := cl.AddSecret(c.Context(), args[0])
+		if err != nil {
+			return "", err
+		}
+		return "", t.confirm(c, token, map[string]string{"application": args[0], "token": token})
 	})
 	add.Flags().StringArrayVar(&roles, "role", nil, rolesHelp)
 	add.Flags().BoolVar(&force, "force", false, "create the first user although clients without a login use the server")

@@ -127,6 +127,9 @@ func (i *userImport) copyUser(ctx context.Context, name, hash string, own []impo
 		} else {
 			i.result.Same++
 		}
+		if !i.users[at].Password {
+			i.noPassword(name, why)
+		}
 		return
 	}
 	if hash == "" { // the server then accepts only roles that exist
@@ -141,6 +144,11 @@ func (i *userImport) copyUser(ctx context.Context, name, hash string, own []impo
 		return
 	}
 	i.result.Copied++
+	i.noPassword(name, why)
+}
+
+// noPassword names a user whose password was not copied, if there is a reason.
+func (i *userImport) noPassword(name, why string) {
 	if why != "" {
 		i.leaveOut("user %s has no password here, because %s: set one with `rollcall user password %[1]s`", name, why)
 	}
