@@ -41,6 +41,9 @@ func execute(ctx context.Context, root *cobra.Command) error {
 		return nil
 	}
 	if next := advice(c, err); next != "" {
+		if text, _, binary := strings.Cut(err.Error(), ` "\x00`); binary { // the frames of gRPC tell a reader nothing
+			err = errors.New(text)
+		}
 		return fmt.Errorf("%w\n%s", err, next)
 	}
 	return err

@@ -154,7 +154,7 @@ func TestExecute_WrongAddressOrLoginNamesTheNextStep(t *testing.T) {
 		}
 	}))
 	defer frames.Close()
-	executeLine(t, "service list --server "+frames.URL, 1, "gRPC port")
+	require.NotContains(t, executeLine(t, "service list --server "+frames.URL, 1, "gRPC port"), `\x00`)
 	executeLine(t, "appconfig import "+frames.URL, 1, "gRPC port")
 	require.Contains(t, advice(newRoot(), &client.ServerError{Message: "token invalid!"}), "rollcall logout")
 	t.Setenv("ROLLCALL_TOKEN", "ended")
