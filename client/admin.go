@@ -182,6 +182,9 @@ func (c *Admin) Services(ctx context.Context, namespace, group string, page, siz
 // Register registers an instance over HTTP. An ephemeral instance expires without calls of
 // Beat.
 func (c *Admin) Register(ctx context.Context, svc naming.ServiceKey, i naming.Instance) error {
+	if err := checkEncoding(i.Metadata); err != nil {
+		return err
+	}
 	q := serviceQuery(svc)
 	setInstance(q, i)
 	return c.call(ctx, http.MethodPost, "/nacos"+pathInstance, q, nil)
@@ -208,6 +211,9 @@ func (c *Admin) DeregisterInstance(ctx context.Context, svc naming.ServiceKey, i
 // Beat sends a heartbeat for an ephemeral instance, which also registers an unknown one. It
 // returns the time until the next heartbeat.
 func (c *Admin) Beat(ctx context.Context, svc naming.ServiceKey, i naming.Instance) (time.Duration, error) {
+	if err := checkEncoding(i.Metadata); err != nil {
+		return 0, err
+	}
 	q := serviceQuery(svc)
 	q.Set("beat", heartbeatJSON(svc, i, i.BeatInterval(naming.DefaultBeatInterval)))
 	var answer struct {

@@ -62,6 +62,9 @@ func (c *Client) ServiceSettings(ctx context.Context, svc naming.ServiceKey) (Se
 
 func (c *Client) maintain(ctx context.Context, verb, method string, svc naming.ServiceKey, s *Settings, into any) error {
 	key, err := c.key(svc)
+	if err == nil && s != nil {
+		err = checkEncoding(s.Metadata)
+	}
 	if err != nil {
 		return fmt.Errorf("%s service %s: %w", verb, svc.Grouped(), err)
 	}
@@ -95,6 +98,9 @@ func (c *Client) maintain(ctx context.Context, verb, method string, svc naming.S
 // The instance must exist. ChangeInstance blocks and fails like the operations on services.
 func (c *Client) ChangeInstance(ctx context.Context, svc naming.ServiceKey, i naming.InstanceKey, change naming.Change) error {
 	key, err := c.key(svc)
+	if err == nil {
+		err = checkEncoding(change.Metadata)
+	}
 	if err != nil {
 		return fmt.Errorf("change %s in %s: %w", i.Address(), svc.Grouped(), err)
 	}
