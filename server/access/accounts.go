@@ -146,13 +146,19 @@ func CheckPassword(name, password string) error {
 	for _, r := range password {
 		different[r] = true
 	}
+	easy := func(rule string) error { return invalid("password", "password is easy to guess: "+rule) }
 	lower := strings.ToLower(password)
-	easy := len(different) < 6 || name != "" && strings.Contains(lower, strings.ToLower(name))
-	for _, word := range [...]string{"password", "12345", "54321", "qwert", "asdfg", "abcde", "letmein", "iloveyou", "admin", "nacos", "rollcall"} {
-		easy = easy || strings.Contains(lower, word)
+	switch {
+	case len([]rune(password)) < 10:
+		return easy("it must have 10 characters or more")
+	case len(different) < 6:
+		return easy("it must have 6 different characters or more")
+	case name != "" && strings.Contains(lower, strings.ToLower(name)):
+		return easy("it must not contain the name of the user")
 	}
-	if len([]rune(password)) < 10 || easy {
-		return invalid("password", "password is easy to guess: it must have 10 characters or more, 6 of them different, and no name or common word")
+	common := []string{"password", "12345", "54321", "qwert", "asdfg", "abcde", "letmein", "iloveyou", "admin", "nacos", "rollcall"}
+	if slices.ContainsFunc(common, func(word string) bool { return strings.Contains(lower, word) }) {
+		return easy("it must contain none of " + strings.Join(common, ", ")) // naming the one would reveal a part
 	}
 	return nil
 }
