@@ -58,6 +58,7 @@ func TestBackup_SaveAndInspect(t *testing.T) {
 	for content, why := range map[string]string{
 		"":                                 "the file is cut short",
 		string(files[0][:100]):             "the file is cut short",
+		"hello\n":                          "no snapshot of Rollcall",
 		"some other file, long enough":     "no snapshot of Rollcall",
 		string(ofNewerFormat(t, files[0])): "start that version",
 		string(append(files[0], " "...)):   "behind the checksum",

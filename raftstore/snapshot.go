@@ -141,11 +141,12 @@ func readSnapshot(r io.Reader) (*image, error) {
 		return legacyImage(state), nil
 	}
 	magic := make([]byte, len(snapshotMagic))
-	if _, err := io.ReadFull(in, magic); err != nil {
-		return nil, fmt.Errorf("read snapshot: %w", unexpectedEOF(err))
-	}
-	if string(magic) != snapshotMagic {
+	got, err := io.ReadFull(in, magic)
+	if string(magic[:got]) != snapshotMagic[:got] {
 		return nil, errNoSnapshot
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read snapshot: %w", unexpectedEOF(err))
 	}
 	var header SnapshotHeader
 	options := protodelim.UnmarshalOptions{MaxSize: maxRecord}
