@@ -209,6 +209,9 @@ func (c Config) Validate() error {
 	if c.Advertise != "" && net.ParseIP(c.Advertise) == nil {
 		bad("advertise is %q: it must be an IP address or empty", c.Advertise)
 	}
+	if alone := (Config{Bind: "localhost", Join: c.Join}); net.ParseIP(c.Advertise).IsUnspecified() && !alone.onThisMachine() {
+		bad("advertise is %q: it must be an address at which the other nodes reach this one, or empty", c.Advertise)
+	}
 	type named struct {
 		name string
 		port int
@@ -258,6 +261,8 @@ func (c Config) Validate() error {
 	} {
 		if d.d <= 0 {
 			bad("%s is %v: it must be above zero", d.name, d.d)
+		} else if d.d < time.Millisecond && (d.name == "beat-interval" || d.name == "cache-time") {
+			bad("%s is %v: it must be at least 1ms, because clients get it in milliseconds", d.name, d.d)
 		}
 	}
 	if c.Auth != authEnforce && c.Auth != authObserve {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,6 +35,15 @@ func readPassword(c *cobra.Command, file, prompt string) (string, error) {
 		err = errors.New("the password is empty")
 	}
 	return string(b), err
+}
+
+// readNewPassword is readPassword with a warning about blanks at the ends, which an editor does not show.
+func readNewPassword(c *cobra.Command, file string) (string, error) {
+	password, err := readPassword(c, file, "new password: ")
+	if err == nil && password != strings.TrimSpace(password) {
+		c.PrintErrln("warning: the password begins or ends with a blank, which every login must have too; if that is not meant, set it again with `rollcall user password`")
+	}
+	return password, err
 }
 
 func passwordFlag(c *cobra.Command, into *string) {

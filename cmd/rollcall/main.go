@@ -50,6 +50,7 @@ only a part, and with 2 after a mistake in the command line.`,
 		help.Args = checkHelpTopic
 	}
 	checkUsage(root)
+	readAsSettings(root)
 	return root
 }
 

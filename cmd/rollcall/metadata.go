@@ -12,6 +12,12 @@ import (
 // nextPair matches a comma with which another key=value begins. Other commas are part of a value.
 var nextPair = regexp.MustCompile(`,\s*([\pL\pN_./-]+\s*=)`)
 
+// Package json would replace half of a surrogate pair by U+FFFD.
+var (
+	wholeEscape   = regexp.MustCompile(`(?i)\\\\|\\ud[89ab]..\\ud[c-f]..`)
+	halfCharacter = regexp.MustCompile(`(?i)\\ud[89a-f]`)
+)
+
 // pairs reads the values of --metadata: key=value, several with commas, or a JSON object.
 func pairs(list []string) (map[string]string, error) {
 	if len(list) == 0 {
@@ -22,6 +28,9 @@ func pairs(list []string) (map[string]string, error) {
 		if strings.HasPrefix(strings.TrimSpace(text), "{") {
 			if err := json.Unmarshal([]byte(text), &out); err != nil {
 				return nil, usagef("metadata is %q: it must be a JSON object of strings: %w", text, err)
+			}
+			if halfCharacter.MatchString(wholeEscape.ReplaceAllString(text, "")) {
+				return nil, usagef(`metadata is %q: an escape from \ud800 to \udfff is half a character, and needs its other half`, text)
 			}
 			continue
 		}

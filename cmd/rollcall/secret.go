@@ -36,7 +36,7 @@ start the nodes with --secret-file. Anybody with the secret can read and change 
 				return nil
 			}
 			if err != nil {
-				return err
+				return notCreated(file, err)
 			}
 			_, err = fmt.Fprintln(f, peernet.NewSecret())
 			return errors.Join(err, f.Sync(), f.Close())

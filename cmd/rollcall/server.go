@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -46,7 +47,11 @@ func serve(ctx context.Context, cfg server.Config, warnings []string) error {
 		return err
 	}
 	for _, text := range warnings {
-		log.Warn("deprecated setting", "advice", text)
+		if strings.Contains(text, "deprecated") {
+			log.Warn("deprecated setting", "advice", text)
+		} else {
+			log.Warn("doubtful setting", "advice", text)
+		}
 	}
 	limitMemory(log)
 	node, err := server.New(cfg, versionText(), log)

@@ -68,17 +68,32 @@ func settingsOf(prefix string, parent []int, v reflect.Value) []setting {
 type givenValues map[string]any
 
 // loadConfig reads the configuration. Flags override environment variables, which override the
-// file, which overrides defaults. An unknown key is an error, a deprecated one a warning.
-func loadConfig(flags *pflag.FlagSet) (cfg server.Config, warnings []string, err error) {
-	cfg = server.DefaultConfig()
+// file, which overrides defaults. An unknown key is an error, a deprecated one a warning. A fault
+// that the flags cause is a [usageError].
+func loadConfig(flags *pflag.FlagSet) (server.Config, []string, error) {
 	path, _ := flags.GetString("config")
 	file, errFile := fileValues(cmp.Or(path, os.Getenv(envPrefix+"CONFIG")))
 	variables, errVariables := variableValues(os.Environ())
 	if err := errors.Join(errFile, errVariables); err != nil {
-		return cfg, nil, err
+		return server.DefaultConfig(), nil, err
 	}
+	cfg, warnings, err := mergeSettings(file, variables, flagValues(flags))
+	if err != nil {
+		_, _, without := mergeSettings(file, variables, nil)
+		for fault := range strings.SplitSeq(err.Error(), "\n") {
+			if without == nil || !strings.Contains(without.Error(), fault) {
+				return cfg, warnings, usageError{err}
+			}
+		}
+	}
+	return cfg, warnings, err
+}
+
+// mergeSettings returns the validated configuration of three sources.
+func mergeSettings(file, variables, flags givenValues) (cfg server.Config, warnings []string, err error) {
+	cfg = server.DefaultConfig()
 	given := make(map[string]bool)
-	sources := []givenValues{file, variables, flagValues(flags)}
+	sources := []givenValues{file, variables, flags}
 	var errs []error
 	for _, s := range accepted() {
 		field := s.field(&cfg)
@@ -89,12 +104,14 @@ func loadConfig(flags *pflag.FlagSet) (cfg server.Config, warnings []string, err
 				field.Set(reflect.ValueOf(value).Convert(field.Type()))
 			}
 		}
-		if text, set := os.LookupEnv(s.env()); set && text == "" && s.isText() && !field.IsZero() && !flags.Changed(s.flag()) {
+		if text, set := os.LookupEnv(s.env()); set && text == "" && s.isText() && !field.IsZero() && flags[s.key] == nil {
 			warnings = append(warnings, fmt.Sprintf("%s is empty, which means unset, so %s keeps its value: remove the variable, or clear the setting with --%s=", s.env(), s.key, s.flag()))
 		}
 		if !s.isPath() {
 			continue
 		}
+		doubts, err := checkVariable(s.key, field.String())
+		warnings, errs = append(warnings, doubts...), append(errs, err)
 		switch path, err := expandHome(field.String()); {
 		case path != field.String() && pathExists(field.String()): // a node may have its data there
 			warnings = append(warnings, fmt.Sprintf("%s is %q, which exists in the working folder and is used in place of the home folder: write ./%[2]s, or move it", s.key, field.String()))
@@ -105,6 +122,7 @@ func loadConfig(flags *pflag.FlagSet) (cfg server.Config, warnings []string, err
 		}
 	}
 	warnings = append(warnings, applyDeprecated(&cfg, func(key string) bool { return given[key] })...)
+	warnings = append(warnings, doubtfulSettings(cfg)...)
 	_, errLog := newLogger(cfg.LogLevel, cfg.LogFormat)
 	return cfg, warnings, errors.Join(append(errs, cfg.Validate(), errLog)...)
 }

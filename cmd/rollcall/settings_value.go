@@ -12,12 +12,15 @@ import (
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 )
 
 // parse reads a value, whatever its source is. The error states the rule; the caller adds the name and the text.
 func (s setting) parse(text string) (any, error) {
 	word, def := strings.ToLower(strings.TrimSpace(text)), reflect.ValueOf(s.def)
 	switch _, isDuration := s.def.(time.Duration); {
+	case !s.isPath() && !utf8.ValidString(text):
+		return nil, errNotUTF8
 	case isDuration:
 		return parseSettingDuration(word)
 	case def.Kind() == reflect.Bool:
@@ -53,21 +56,39 @@ func parseSettingBool(word string) (bool, error) {
 
 var (
 	blankAtUnit     = regexp.MustCompile(`(\d) +([a-zµ])|([a-z]) +(\d)`)
+	daysOrWeeks     = regexp.MustCompile(`[\d.]+[dw]`)
 	plainNumber     = regexp.MustCompile(`^[-+]?\d+(\.\d+)?$`)
 	groupedNumber   = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}([.,' \x{a0}\x{202f}]\d{3})+$`)
 	sizeWithUnit    = regexp.MustCompile(`^([\d.,_]+) *(?:([kmg])(?:i?b|i)?|b)$`)
 	errSettingRange = errors.New("the number is too large")
 )
 
+// minNanoseconds is the least duration that may be a plain number, as programs in Go write it. A smaller
+// number is more likely meant as seconds or milliseconds.
+const minNanoseconds = 100 * time.Millisecond
+
 func parseSettingDuration(word string) (time.Duration, error) {
-	d, err := time.ParseDuration(blankAtUnit.ReplaceAllString(word, "$1$2$3$4"))
+	inHours := daysOrWeeks.ReplaceAllStringFunc(blankAtUnit.ReplaceAllString(word, "$1$2$3$4"), func(part string) string {
+		n, err := strconv.ParseFloat(part[:len(part)-1], 64)
+		if err != nil {
+			return part
+		}
+		if strings.HasSuffix(part, "w") {
+			n *= 7
+		}
+		return strconv.FormatFloat(n*24, 'f', -1, 64) + "h"
+	})
+	d, err := time.ParseDuration(inHours)
+	ns, errNumber := parseSettingNumber(word)
 	switch {
 	case err == nil:
 		return d, nil
+	case errNumber == nil && time.Duration(ns) >= minNanoseconds && time.Duration(ns)%time.Millisecond == 0:
+		return time.Duration(ns), nil
 	case plainNumber.MatchString(word):
 		return 0, fmt.Errorf("a duration needs its unit, such as %ss or %[1]sms", word)
 	}
-	return 0, errors.New("it must be a duration with the unit ms, s, m or h, such as 500ms, 1.5s or 1h30m")
+	return 0, errors.New("it must be a duration with the unit ms, s, m, h, d or w, such as 500ms, 1.5s or 1h30m")
 }
 
 // parseSettingSize returns a number of units, which are B, KB, MB or GB. The text may name another one

@@ -90,7 +90,7 @@ func saveFile(path string, force bool, fetch func(io.Writer) error) (b wire.Back
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {
-		return b, err
+		return b, notCreated(path, err)
 	}
 	defer func() {
 		if err != nil {
@@ -127,6 +127,17 @@ func saveFile(path string, force bool, fetch func(io.Writer) error) (b wire.Back
 		return b, fmt.Errorf("%s was not written: %w", path, err)
 	}
 	return seen.backup, syncFolder(filepath.Dir(path))
+}
+
+// notCreated explains why no file can be made in the folder of path. err may name a temporary file.
+func notCreated(path string, err error) error {
+	if errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("%s was not written: the folder %s does not exist; create it first", path, filepath.Dir(path))
+	}
+	if cause, ok := errors.AsType[*os.PathError](err); ok {
+		err = cause.Err
+	}
+	return fmt.Errorf("%s was not written: folder %s: %w", path, filepath.Dir(path), err)
 }
 
 func ignoreClosed(err error) error {

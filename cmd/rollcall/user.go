@@ -82,7 +82,7 @@ others. From the first user on, all need a login, unless --anonymous says otherw
 	var roles []string
 	var force bool
 	add := t.act("add NAME", "Create a user", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-		password, err := readPassword(c, file, "new password: ")
+		password, err := readNewPassword(c, file)
 		if err != nil {
 			return "", err
 		}
@@ -95,7 +95,7 @@ others. From the first user on, all need a login, unless --anonymous says otherw
 	add.Flags().BoolVar(&force, "force", false, "create the first user although clients without a login use the server")
 	passwordFlag(add, &file)
 	password := t.act("password NAME", "Replace the password of a user, which ends its logins", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-		password, err := readPassword(c, file, "new password: ")
+		password, err := readNewPassword(c, file)
 		if err != nil {
 			return "", err
 		}
