@@ -2,6 +2,7 @@ package naming
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 )
 
@@ -70,6 +71,28 @@ func canonicalHost(ip string) string {
 		return a.String()
 	}
 	return ip
+}
+
+// SameHost reports whether two ips are spellings of one host.
+func SameHost(a, b string) bool { return a == b || canonicalHost(a) == canonicalHost(b) }
+
+// Spellings returns all spellings in which ip is registered with port in a service, or ip itself if
+// it is not registered.
+func Spellings(services Services, svc ServiceKey, ip string, port int) []string {
+	if numeric(ip) {
+		return []string{ip}
+	}
+	var out []string
+	s, _ := services.Service(svc)
+	for _, i := range s.Instances {
+		if i.Port == port && SameHost(i.IP, ip) && !slices.Contains(out, i.IP) {
+			out = append(out, i.IP)
+		}
+	}
+	if out == nil {
+		return []string{ip}
+	}
+	return out
 }
 
 // Services returns services by their keys.

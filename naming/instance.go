@@ -96,6 +96,17 @@ func (i *Instance) DeleteTimeout() time.Duration {
 // (enableClientBeat=true).
 func (i *Instance) BeatsChecked() bool { return i.Metadata[MetaClientBeat] != "true" }
 
+// IgnoredTime returns the key of a heartbeat time in the metadata that is no number of milliseconds, or
+// "" if there is none.
+func (i *Instance) IgnoredTime() string {
+	for _, key := range [...]string{MetaBeatInterval, MetaBeatTimeout, MetaDeleteTimeout} {
+		if _, ok := i.Metadata[key]; ok && i.duration(key, -1) < 0 {
+			return key
+		}
+	}
+	return ""
+}
+
 func (i *Instance) duration(key string, def time.Duration) time.Duration {
 	text, ok := i.Metadata[key]
 	if !ok {

@@ -111,19 +111,20 @@ type Registry struct {
 	connections Connections // set by Start
 	log         *slog.Logger
 
-	views     *views
-	usage     *usage
-	refusals  *refusals
-	switches  atomic.Pointer[naming.Switches]
-	local     localSwitches
-	empty     emptyServices
-	absent    overriddenInstances
-	verdicts  recentVerdicts
-	started   time.Time
-	running   atomic.Bool   // Start was called
-	returning atomic.Bool   // see Complete
-	readyAt   time.Time     // Ready returned nil; only awaitClients uses it
-	ids       atomic.Uint64 // of the snowflake generator
+	views       *views
+	usage       *usage
+	refusals    *refusals
+	switches    atomic.Pointer[naming.Switches]
+	local       localSwitches
+	empty       emptyServices
+	absent      overriddenInstances
+	verdicts    recentVerdicts
+	started     time.Time
+	running     atomic.Bool               // Start was called
+	returning   atomic.Bool               // see Complete
+	readyAt     time.Time                 // Ready returned nil; only awaitClients uses it
+	ids         atomic.Uint64             // of the snowflake generator
+	timesWarned atomic.Pointer[time.Time] // see warnOfTimes
 
 	cleanCh chan func(context.Context)
 	ctx     context.Context // ends with Close
@@ -313,6 +314,7 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 		return err
 	}
 	r.clients.Lost(p.Service, before, published)
+	r.warnOfTimes(p.Service, published)
 	if !ephemeral {
 		r.lookAgain(ctx, p.Service, published)
 	}
@@ -350,8 +352,19 @@ func (r *Registry) Deregister(ctx context.Context, svc naming.ServiceKey, connec
 	return r.deregister(ctx, consistency.Publication{Service: svc, Publisher: connection}, true, k)
 }
 
-// DeregisterAddress is Deregister for an instance that belongs to its ip:port.
+// DeregisterAddress is Deregister for an instance that belongs to its ip:port, in every spelling.
 func (r *Registry) DeregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error {
+	for _, ip := range naming.Spellings(r.router, svc, k.IP, k.Port) {
+		k.IP = ip
+		if err := r.deregisterSpelling(ctx, svc, ephemeral, k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deregisterSpelling deregisters one spelling of an address. Each has an owner of its own.
+func (r *Registry) deregisterSpelling(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error {
 	if owner := r.cluster.Owner(k.Address()); owner != nil && ephemeral {
 		if err := naming.CheckKey(svc); err != nil {
 			return err

@@ -39,7 +39,7 @@ func (r *Registry) Remove(ctx context.Context, svc naming.ServiceKey, k naming.I
 func (r *Registry) holder(svc naming.ServiceKey, k naming.InstanceKey) (i *naming.Instance, connected bool) {
 	r.publications(svc, func(c naming.Client, p consistency.Publication) {
 		for _, found := range p.Instances {
-			if found.IP == k.IP && found.Port == k.Port && (k.Cluster == "" || found.Cluster == k.Cluster) {
+			if found.Port == k.Port && naming.SameHost(found.IP, k.IP) && (k.Cluster == "" || found.Cluster == k.Cluster) {
 				i, connected = found, connected || c.Connection
 			}
 		}
