@@ -16,24 +16,56 @@ var (
 	secretScheme = regexp.MustCompile(`(?i)(?:^|\|)([^|:]*):\s*((?:basic|bearer|digest)\s[^|]+|\*{6})`)
 	secretQuery  = regexp.MustCompile(`(?i)[?&;]([^?&;=|]*(?:` + secretName + `)[^?&;=|]*)=([^&|]+)`)
 	secretUser   = regexp.MustCompile(`(//)([^/?#|]+)@`)
+
+	// These find credentials within the value of another header.
+	innerHeader = regexp.MustCompile(`(?i)(?:[,;]|[^:|\s]\s)\s*([\w-]*(?:` + secretName + `)[\w-]*)\s*:\s*([^|]+)`)
+	innerPair   = regexp.MustCompile(`(?i)[:,\s]([\w-]*(?:` + secretName + `)[\w-]*)=([^|]+)`)
+	innerScheme = regexp.MustCompile(`(?i)\b(basic|bearer|digest)\s+([^|]+)`)
 )
 
-// secretField is a field of a checker with the patterns of its credentials.
+var (
+	headerEntry = regexp.MustCompile(`()([^|\s][^|]*)`)
+	headerName  = regexp.MustCompile("^[\\w!#$%&'*+.^`~-]+\\s*:")
+)
+
+// malformedHeaders finds the entries that are not name:value. Any part of them may be a credential.
+func malformedHeaders(text string) [][]int {
+	return slices.DeleteFunc(headerEntry.FindAllStringSubmatchIndex(text, -1), func(m []int) bool {
+		return headerName.MatchString(text[m[0]:m[1]])
+	})
+}
+
+// matching returns a function that finds the matches of patterns.
+func matching(patterns ...*regexp.Regexp) func(string) [][]int {
+	return func(text string) (all [][]int) {
+		for _, p := range patterns {
+			all = append(all, p.FindAllStringSubmatchIndex(text, -1)...)
+		}
+		return all
+	}
+}
+
+func headerSecrets(text string) [][]int {
+	return append(malformedHeaders(text), matching(secretHeader, secretScheme, secretQuery, secretUser, innerHeader, innerPair, innerScheme)(text)...)
+}
+
+// secretField is a field of a checker that can hold credentials.
 type secretField struct {
-	name     string
-	text     *string
-	patterns []*regexp.Regexp
+	name string
+	text *string
+	find func(string) [][]int // the positions of each match, its name and its value
 }
 
 func (c *Checker) secretFields() [2]secretField {
 	return [...]secretField{
-		{"headers", &c.Headers, []*regexp.Regexp{secretHeader, secretScheme, secretQuery, secretUser}},
-		{"path", &c.Path, []*regexp.Regexp{secretQuery, secretUser}},
+		{"headers", &c.Headers, headerSecrets},
+		{"path", &c.Path, matching(secretQuery, secretUser)},
 	}
 }
 
 // Masked returns the checker with [HiddenPassword] in place of each credential: the password, headers
-// and query parameters with names such as Authorization, Cookie or token, and the user of a URL.
+// and query parameters with names such as Authorization, Cookie or token, the user of a URL, and headers
+// that are not name:value.
 func (c Checker) Masked() Checker {
 	if c.Password != "" {
 		c.Password = HiddenPassword
@@ -81,11 +113,7 @@ func (c Checker) Unmasked(stored Checker) (Checker, error) {
 // are in lower case.
 func (f secretField) replace(with func(name, value string) string) string {
 	text := *f.text
-	matches := make([][][]int, len(f.patterns))
-	for n, p := range f.patterns {
-		matches[n] = p.FindAllStringSubmatchIndex(text, -1)
-	}
-	all := slices.Concat(matches...)
+	all := f.find(text)
 	slices.SortStableFunc(all, func(a, b []int) int { return cmp.Compare(a[4], b[4]) })
 	var out strings.Builder
 	done := 0
