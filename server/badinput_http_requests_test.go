@@ -50,7 +50,6 @@ func TestBadInput_HTTP_Requests(t *testing.T) {
 		name, method, path, query, contentType, body string
 		want                                         bad
 	}{
-		{"a JSON body", "POST", register, "", jsonType, `{"serviceName":"new","ip":"10.0.0.1","port":80}`, missing(noService)},
 		{"a text body", "POST", register, "", text, good, missing(noService)},
 		{"no content type", "POST", register, "", "", good, missing(noService)},
 		{"an unreadable content type", "POST", register, "", "/;;", good, missing(noService)},

@@ -47,15 +47,17 @@ func (q *request) configFault(err error) error {
 
 // configs serves the path of v1 that both reads a configuration and searches for some.
 func (s *Server) configs(q *request) (any, error) {
-	if search := q.params["search"]; search == "accurate" || search == "blur" {
+	search, searchErr := q.choice("search", "accurate", "blur")
+	if search != "" {
 		return s.searchConfigs(q, search == "blur")
 	}
 	k, err := q.configKey()
 	if err != nil {
 		return nil, err
 	}
+	show, showErr := q.choice("show", "all")
 	beta, err := q.boolean("beta", false)
-	if err != nil {
+	if err = cmp.Or(searchErr, showErr, err); err != nil {
 		return nil, q.configFault(err)
 	}
 	if beta {
@@ -65,7 +67,7 @@ func (s *Server) configs(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.params["show"] == "all" {
+	if show != "" {
 		if c == nil {
 			return answer{http.StatusOK, jsonText, nil}, nil
 		}
@@ -152,11 +154,15 @@ func (s *Server) publishConfig(q *request) (any, error) {
 	if err := appconfig.CheckSize(q.params["content"]); err != nil {
 		return nil, &filterError{http.StatusRequestEntityTooLarge, err.Error()}
 	}
+	expected := q.Header.Get("casMd5")
+	if q.version != 1 { // v1 of Nacos is known to ignore the parameter
+		expected = cmp.Or(expected, q.word("casMd5"))
+	}
 	err = s.appConfigs.Set(q.Context(), k, appconfig.Config{
 		Content: q.params["content"], Type: q.params["type"], Description: q.params["desc"], App: q.params["appName"],
 		Tags: cmp.Or(q.params["config_tags"], q.params["configTags"]), DataKey: q.params["encryptedDataKey"],
 		Use: q.params["use"], Effect: q.params["effect"], Schema: q.params["schema"], User: q.caller().Name, From: addressOf(q.RemoteAddr),
-	}, q.Header.Get("casMd5"))
+	}, expected)
 	switch {
 	case errors.Is(err, appconfig.ErrChanged) && q.version == 1:
 		return answer{http.StatusConflict, plainText, []byte("caused: " + err.Error() + ";")}, nil
@@ -222,9 +228,11 @@ func (s *Server) searchConfigs(q *request, patterns bool) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	detail := "*" + q.text("config_detail", "") + "*"
 	found = slices.DeleteFunc(found, func(c appconfig.Listed) bool {
 		tag := func(t string) bool { return slices.Contains(strings.Split(c.Tags, ","), t) }
-		return !fits(c.App, q.word("appName")) || q.word("types") != "" && !slices.Contains(strings.Split(q.word("types"), ","), c.Type) ||
+		return !fits(c.App, q.word("appName")) || !naming.Matches(detail, c.Content) ||
+			q.word("types") != "" && !slices.Contains(strings.Split(q.word("types"), ","), c.Type) ||
 			q.word("config_tags") != "" && !slices.ContainsFunc(strings.Split(q.word("config_tags"), ","), tag)
 	})
 	key := nullable

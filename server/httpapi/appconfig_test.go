@@ -99,3 +99,27 @@ func TestConfigs_LongPollSkipsInvalidMembersAndNamesItsLimit(t *testing.T) {
 	require.Equal(t, 200, poll(strings.Repeat(good, maxListened)).status)
 	require.Contains(t, poll(strings.Repeat(good, maxListened+1)).body, "the limit of listeners in one long poll is 10000")
 }
+
+func TestConfigs_CasMD5AsAParameter(t *testing.T) {
+	n := start(t)
+	for id, path := range map[string]string{"a": "v2/cs/config", "b": "v3/admin/cs/config"} {
+		n.publishConfigs(t, id)
+		publish := "POST /nacos/" + path + "?group=g&groupName=g&content=2&dataId=" + id
+		require.Equal(t, http.StatusConflict, n.do(t, publish+"&casMd5=0", nil, nil).status)
+		require.Equal(t, http.StatusConflict, n.do(t, publish, nil, url.Values{"casMd5": {"0"}}).status)
+		require.Equal(t, http.StatusOK, n.do(t, publish+"&casMd5=c4ca4238a0b923820dcc509a6f75849b", nil, nil).status)
+	}
+}
+
+func TestConfigs_SearchInContentsAndInAnyLetterCase(t *testing.T) {
+	n := start(t)
+	n.publishConfigs(t, "a")
+	require.Equal(t, "true", n.do(t, "POST"+configsOfGroup+"&dataId=b&content=one+two+three", nil, nil).body)
+	for detail, count := range map[string]string{"": "2", "two": "1", "*one*three*": "1", "four": "0"} {
+		require.Contains(t, n.do(t, "GET"+configsOfGroup+"&dataId=&search=Blur&pageNo=1&pageSize=9&config_detail="+detail, nil, nil).body, `"totalCount":`+count, detail)
+	}
+	require.Contains(t, n.do(t, "GET"+configsOfGroup+"&dataId=a&show=ALL", nil, nil).body, `"dataId":"a"`)
+	for _, query := range []string{"search=fuzzy", "show=some"} {
+		require.Equal(t, http.StatusBadRequest, n.do(t, "GET"+configsOfGroup+"&dataId=a&"+query, nil, nil).status, query)
+	}
+}

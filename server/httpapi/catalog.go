@@ -72,7 +72,7 @@ func (s *Server) instancesOfCluster(q *request) (svc naming.ServiceKey, list []*
 			list = append(list, i)
 		}
 	}
-	if len(list) == 0 {
+	if len(list) == 0 && in.Clusters[cluster] == nil {
 		err = catalogUnknown("clusterName", "cluster "+cluster)
 	}
 	return svc, list, err

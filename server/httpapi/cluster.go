@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/url"
 	"reflect"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/agnivade/levenshtein"
+	"golang.org/x/net/http/httpguts"
 
 	"rollcall/naming"
 	"rollcall/server/wire"
@@ -142,8 +144,8 @@ func (q *request) checker() (naming.Checker, error) {
 		if c.ExpectedCode < 100 || c.ExpectedCode > 599 {
 			return bad("expectedResponseCode is " + strconv.Itoa(c.ExpectedCode) + ", which is no HTTP status")
 		}
-		if strings.ContainsAny(c.Headers+c.Path, "\r\n") {
-			return bad("headers and path may not have line breaks")
+		if why := unsendable(c); why != "" {
+			return bad(why)
 		}
 	case naming.CheckGRPC:
 		c.Service = string(given.Service)
@@ -153,7 +155,7 @@ func (q *request) checker() (naming.Checker, error) {
 			c.Password = string(*given.Password)
 		}
 	default:
-		return bad("there is no type '" + clipText(c.Type) + "'")
+		return bad("there is no type '" + clipText(c.Type) + "'; types are written in capitals")
 	}
 	for _, d := range []struct {
 		name     string
@@ -177,12 +179,32 @@ func (q *request) checker() (naming.Checker, error) {
 		return bad(fmt.Sprintf("rise is %d, it must be from 1 to %d", c.Rise, maxTries))
 	case c.Fall < 0 || c.Fall > maxTries:
 		return bad(fmt.Sprintf("fall is %d, it must be from 1 to %d", c.Fall, maxTries))
+	case c.Verify && !c.TLS:
+		return bad("verify is true without tls, so there is no certificate to verify; set tls to true, or omit verify")
 	case given.Ephemeral.Value:
 		return bad("ephemeral is not supported, only persistent instances are checked; omit it")
 	case given.RemoveAfter != "":
 		return bad("removeAfter is not supported, checks never deregister an instance; omit it")
 	}
 	return c, nil
+}
+
+// unsendable describes why a probe cannot send the path or a header of a checker, or returns "". It
+// quotes neither, since they may hold credentials. An entry that is one word passes, as in Nacos.
+func unsendable(c naming.Checker) string {
+	if strings.ContainsAny(c.Headers+c.Path, "\r\n") {
+		return "headers and path may not have line breaks"
+	}
+	if _, err := url.Parse("http://host/" + strings.TrimPrefix(c.Path, "/")); err != nil {
+		return "path is not valid in a URL; write % as %25, and escape control characters"
+	}
+	for n, entry := range strings.Split(c.Headers, "|") {
+		name, value, _ := strings.Cut(entry, ":")
+		if strings.TrimSpace(entry) != "" && (!httpguts.ValidHeaderFieldName(strings.TrimSpace(name)) || !httpguts.ValidHeaderFieldValue(value)) {
+			return "entry " + strconv.Itoa(n+1) + " of headers is not name:value; write them like Accept:text/plain|X-Env:dev"
+		}
+	}
+	return ""
 }
 
 // maxTries is the largest number of equal results that a change of health can need.

@@ -108,6 +108,15 @@ func badBody(why string) error {
 	return &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: "The form in the body cannot be read, " + why + "."}
 }
 
+// withBodyHint turns the error for a missing parameter into 415 if the body is JSON, which is not read.
+func (q *request) withBodyHint(err error) error {
+	invalid, ok := errors.AsType[*naming.InvalidError](err)
+	if !ok || q.ContentLength == 0 || !strings.Contains(strings.ToLower(q.Header.Get("Content-Type")), "json") {
+		return err
+	}
+	return &filterError{http.StatusUnsupportedMediaType, strings.TrimSuffix(invalid.Text, ".") + ". A body in JSON is not read: send the parameters in the query, or as a form."}
+}
+
 // badParam returns the error for a parameter that cannot be read. It omits the value, which may be a
 // password.
 func badParam(name, why string) error {

@@ -104,10 +104,22 @@ func (q *request) metadata() (map[string]string, error) {
 	if err != nil {
 		return nil, &naming.InvalidError{
 			Fault: naming.FaultMetadata, Field: "metadata",
-			Text: "Param 'metadata' is illegal, it should be a flat JSON object of strings or k=v pairs separated by commas: " + err.Error() + ".",
+			Text: "Param 'metadata' is illegal, it should be a flat JSON object of strings or k=v pairs separated by commas: " + metadataFault(q.word("metadata"), err) + ".",
 		}
 	}
 	return m, nil
+}
+
+// metadataFault names the first part of metadata that is no pair. For JSON it returns the text of err.
+func metadataFault(text string, err error) string {
+	if strings.IndexAny(text, `{["`) != 0 {
+		for pair := range strings.SplitSeq(text, ",") {
+			if m, _ := wire.ParseMetadata(pair); len(m) == 0 {
+				return "'" + printable(pair) + "' is not k=v; use JSON for a value with a comma or an equals sign"
+			}
+		}
+	}
+	return err.Error()
 }
 
 // described reads a service and an instance with all its settings.

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -34,6 +35,15 @@ func (p params) boolean(name string, def bool) (bool, error) {
 	default:
 		return false, badValue(name, v, "true or false")
 	}
+}
+
+// choice reads one of some words in any letter case. It returns "" where the value is missing.
+func (p params) choice(name string, words ...string) (string, error) {
+	v := strings.ToLower(p.word(name))
+	if v != "" && !slices.Contains(words, v) {
+		return "", badValue(name, p.word(name), strings.Join(words, " or "))
+	}
+	return v, nil
 }
 
 func badValue(name, value, rule string) error {

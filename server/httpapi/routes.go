@@ -249,7 +249,7 @@ func (s *Server) result(e *entry, q *request) (result any, err error) {
 	}
 	for _, p := range e.parameters {
 		if p.required && !q.has(p) {
-			return nil, e.lacks(p.name)
+			return nil, q.withBodyHint(e.lacks(p.name))
 		}
 	}
 	return e.serve(q)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -233,7 +234,7 @@ func settingsFields(s *naming.Settings) []any {
 	return []any{"protectThreshold", s.ProtectThreshold, "metadata", s.Metadata, "selector", selector}
 }
 
-// clusterNames returns the sorted names of the clusters that have instances.
+// clusterNames returns the sorted names of the clusters that have instances or settings.
 func clusterNames(s naming.Service) []string {
 	var out []string
 	for _, i := range s.Instances { // sorted by cluster
@@ -241,7 +242,9 @@ func clusterNames(s naming.Service) []string {
 			out = append(out, i.Cluster)
 		}
 	}
-	return out
+	out = slices.AppendSeq(out, maps.Keys(s.Clusters))
+	slices.Sort(out)
+	return slices.Compact(out)
 }
 
 // serviceNames returns a page of the names of a group's services.

@@ -96,3 +96,28 @@ func TestTarget_KeepsEveryKeyAndPassesNoReservedOne(t *testing.T) {
 			"metadata__address__":"4","metadata__meta_clusterName":"5","metadata__":"6","metadata_":"7","_":"8"}}`, string(got))
 	}
 }
+
+func TestDeregister_RemovesEverySpelling(t *testing.T) {
+	for _, kind := range []string{"true", "false"} {
+		n := start(t)
+		at := " /nacos/v1/ns/instance?serviceName=g@@s&port=80&ephemeral=" + kind + "&ip="
+		for _, ip := range []string{"[::1]", "::1", "0:0:0:0:0:0:0:1", "127.0.0.1"} {
+			require.Equal(t, "ok", n.do(t, "POST"+at+url.QueryEscape(ip), nil, nil).body)
+		}
+		require.Equal(t, "ok", n.do(t, "DELETE"+at+"::1", nil, nil).body)
+		s, _ := n.registry.Service(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"})
+		require.Len(t, s.Instances, 1)
+		require.Equal(t, "127.0.0.1", s.Instances[0].IP)
+	}
+}
+
+func TestRefusals_NameThePairAndTheUnreadJSON(t *testing.T) {
+	n := start(t)
+	const register = "POST /nacos/v1/ns/instance?ip=127.0.0.1&port=80"
+	require.Contains(t, n.do(t, register+"&serviceName=s&metadata=a=b,c", nil, nil).body, "'c' is not k=v")
+	asJSON := http.Header{"Content-Type": {"application/json"}}
+	a := n.do(t, register, asJSON, url.Values{"serviceName": {"s"}})
+	require.Equal(t, http.StatusUnsupportedMediaType, a.status)
+	require.Contains(t, a.body, "Param 'serviceName' is required. A body in JSON is not read")
+	require.NotContains(t, n.do(t, register, asJSON, nil).body, "JSON")
+}

@@ -211,7 +211,7 @@ func (s *Server) table() []group {
 			{"POST", "appconfig/restore", access.WriteConfig, s.restoreConfig, "Publish a former version of a configuration again; 1 is the newest", "dataId! group! version! namespaceId"},
 		}},
 		{v1, "/nacos/v1/cs/", []route{
-			{"GET", "configs", access.ReadConfig, s.configs, "Content of a configuration, or a search", "dataId= group= tenant namespaceId show beta search pageNo pageSize appName config_tags types"},
+			{"GET", "configs", access.ReadConfig, s.configs, "Content of a configuration, or a search", "dataId= group= tenant namespaceId show beta search pageNo pageSize appName config_tags config_detail types"},
 			{"POST", "configs", access.WriteConfig, s.publishConfig, "Publish a configuration", config + " tenant"},
 			{"DELETE", "configs", access.WriteConfig, s.removeConfig, "Remove a configuration", "dataId= group= tenant namespaceId tag beta"},
 			{"POST", "configs/listener", access.ReadConfig, s.listenConfigs, "Wait until a configuration differs from what the client has", "Listening-Configs tenant"},
@@ -221,13 +221,13 @@ func (s *Server) table() []group {
 			{"DELETE", "config", access.WriteConfig, s.removeConfig, "Remove a configuration", "dataId= group= namespaceId"},
 		}},
 		{formV2, "/nacos/v2/cs/", []route{
-			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", strings.Replace(config, "content=", "content!", 1)},
+			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", strings.Replace(config, "content=", "content!", 1) + " casMd5"},
 		}},
 		{dialect{2, envelope, bare, "caused: " + missingForm + ";"}, "/nacos/v3/client/cs/", []route{
 			{"GET", "config", access.ReadConfig, s.configV3, "A configuration", "dataId= groupName= namespaceId"},
 		}},
 		{formV2, "/nacos/v3/admin/cs/", []route{
-			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", "dataId= groupName= content! namespaceId type desc appName configTags encryptedDataKey"},
+			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", "dataId= groupName= content! namespaceId type desc appName configTags encryptedDataKey casMd5"},
 			{"DELETE", "config", access.WriteConfig, s.removeConfig, "Remove a configuration", "dataId= groupName= namespaceId"},
 		}},
 
