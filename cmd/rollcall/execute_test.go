@@ -17,7 +17,6 @@ import (
 
 	"rollcall/client"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // executeLine runs a command line as main does, and requires its exit code and a text in its outputs or error.
@@ -110,9 +109,8 @@ func TestExecute_NodeOfAnEarlierRelease(t *testing.T) {
 }
 
 func TestExecute_SaysWhatHappened(t *testing.T) {
-	cl, at := startNodeForLines(t)
-	executeLine(t, "role allow reader w shop:*:*", 1, "built in")
-	require.NoError(t, cl.AddRule(t.Context(), "reader", wire.Rule{Resource: "shop:*:*", Action: "rw"}))
+	_, at := startNodeForLines(t)
+	executeLine(t, "role allow reader rw shop:*:*", 0, "every user with this role gains the right")
 	executeLine(t, "role deny reader rw shop:*:*", 0, "keeps what is built in")
 	executeLine(t, "role allow shop r shop:*:*", 0, "changed shop")
 	executeLine(t, "role allow shop r shop:*:*", 0, "unchanged")

@@ -87,19 +87,20 @@ func removeRole(ctx context.Context, cl *client.Admin, name string) error {
 	return cl.RemoveRule(ctx, role.Name, wire.Rule{})
 }
 
-// allow adds a rule to a role that is not built in, and says whether the role has changed.
+// allow adds a rule to a role, and says whether the role has changed.
 func allow(ctx context.Context, cl *client.Admin, name string, r wire.Rule) (done string, err error) {
-	switch stored := roleName(strings.TrimSpace(name)); {
-	case stored == access.RoleAdmin:
+	stored := roleName(strings.TrimSpace(name))
+	if stored == access.RoleAdmin {
 		return "", fmt.Errorf("the role %s may do everything already: choose another name", name)
-	case access.BuiltIn(stored) != "":
-		return "", fmt.Errorf("the role %s is built in, and a rule would widen it for all its users: choose another name, and give that role with `rollcall user grant`", name)
 	}
 	roles, err := cl.Roles(ctx)
 	if err != nil {
 		return "", err
 	}
 	done = "changed " + name
+	if access.BuiltIn(stored) != "" {
+		done += ", which is built in: every user with this role gains the right"
+	}
 	if slices.ContainsFunc(roles, func(x wire.Role) bool { return x.Name == name && slices.Contains(x.Rules, r) }) {
 		done = "unchanged: " + name + " has this rule already"
 	}
