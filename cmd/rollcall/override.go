@@ -20,14 +20,19 @@ func warnOfOverride(c *cobra.Command, cl *client.Admin, svc naming.ServiceKey, i
 	var hidden []string
 	for try := range tries {
 		if try > 0 {
-			time.Sleep(pause)
+			select {
+			case <-time.After(pause):
+			case <-c.Context().Done():
+				return
+			}
 		}
 		shown, err := cl.Instance(c.Context(), svc, i.Key())
 		if hidden = differences(i, shown); err != nil || len(hidden) == 0 {
 			return
 		}
 	}
-	printf(c.ErrOrStderr(), "warning: an operator's override hides what was registered: %s. Change it in the console, or deregister the instance first\n", strings.Join(hidden, ", "))
+	printf(c.ErrOrStderr(), "warning: an operator's override hides what was registered: %s. "+
+		"Change it with PUT /nacos/v1/ns/instance, or deregister the instance first\n", strings.Join(hidden, ", "))
 }
 
 func differences(i naming.Instance, shown client.ListedInstance) (out []string) {
