@@ -132,11 +132,22 @@ func (d *boltDisk) guarded(work func() error) (err error) {
 	if err := pointed(d.fault.Load()); err != nil {
 		return err
 	}
+	if err = catchFaults(work); errors.Is(err, errPanic) {
+		d.panicked.Store(true)
+		return d.fail(err)
+	}
+	return err
+}
+
+// errPanic is in the errors that catchFaults makes.
+var errPanic = errors.New("its pages cannot be read")
+
+// catchFaults turns the panics and memory faults of bbolt on a damaged file into errors.
+func catchFaults(work func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if cause := recover(); cause != nil {
-			d.panicked.Store(true)
-			err = d.fail(fmt.Errorf("it cannot be read (%v)", cause))
+			err = fmt.Errorf("%w (%v)", errPanic, cause)
 		}
 	}()
 	return work()

@@ -10,7 +10,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
@@ -91,17 +90,6 @@ func (f *folder) unreadable(err error) error {
 		next += fmt.Sprintf("; %s is a backup up to log index %d", filepath.Join(f.dir, path), index)
 	}
 	return fmt.Errorf("%s is missing or damaged: %w: %s", f.logPath(), err, next)
-}
-
-// catchFaults turns the panics and memory faults of bbolt on a damaged file into errors.
-func catchFaults(read func() error) (err error) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	defer func() {
-		if fault := recover(); fault != nil {
-			err = fmt.Errorf("its pages cannot be read (%v)", fault)
-		}
-	}()
-	return read()
 }
 
 func (f *folder) entry(index uint64) (*raft.Log, error) {

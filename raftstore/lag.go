@@ -16,7 +16,7 @@ type lags struct {
 	limit time.Duration // a follower with this delay is behind
 
 	mu        sync.Mutex
-	followers map[raft.ServerID]*lag
+	followers map[raft.ServerID]lag // replaced, never modified
 }
 
 type lag struct {
@@ -33,28 +33,24 @@ type sample struct {
 
 func newLags(log *slog.Logger, limit time.Duration) *lags { return &lags{log: log, limit: limit} }
 
-// update takes the newest indexes of all servers.
+// update takes the newest indexes of all servers. One goroutine calls it.
 func (l *lags) update(now time.Time, state *autopilot.State) {
 	leader := state.Servers[state.Leader]
 	if leader == nil {
 		return
 	}
 	l.mu.Lock()
-	defer l.mu.Unlock()
-	followers := make(map[raft.ServerID]*lag)
+	previous := l.followers
+	l.mu.Unlock()
+	followers := make(map[raft.ServerID]lag)
 	for id, server := range state.Servers {
 		if server.Server.NodeStatus != autopilot.NodeAlive {
 			continue
 		}
-		f := l.followers[id]
-		if f == nil {
-			f = new(lag)
+		f := previous[id]
+		if answered := server.Stats.LastContact >= 0 || server.Stats.LastIndex > 0; answered {
+			f.advance(sample{leader.Stats.LastIndex, now}, server.Stats.LastIndex)
 		}
-		followers[id] = f
-		if server.Stats.LastContact < 0 && server.Stats.LastIndex == 0 { // it did not answer
-			continue
-		}
-		f.advance(sample{leader.Stats.LastIndex, now}, server.Stats.LastIndex)
 		switch {
 		case f.delay >= l.limit && !f.behind:
 			f.behind = true
@@ -64,7 +60,10 @@ func (l *lags) update(now time.Time, state *autopilot.State) {
 			f.behind = false
 			l.log.Info("a node has caught up with persistent data", "peer", server.Server.Name)
 		}
+		followers[id] = f
 	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.followers = followers
 }
 
@@ -85,10 +84,7 @@ func (f *lag) advance(newest sample, reached uint64) {
 func (l *lags) delay(id raft.ServerID) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if f := l.followers[id]; f != nil {
-		return f.delay
-	}
-	return 0
+	return l.followers[id].delay
 }
 
 func (l *lags) reset() {
