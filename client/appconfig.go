@@ -104,7 +104,8 @@ func (c *Admin) RestoreConfig(ctx context.Context, k naming.ServiceKey, version 
 	return err
 }
 
-// republishConfig restores a version at a node whose history shows only contents and types.
+// republishConfig restores a version by publishing it again. Release 7ef36c7 has no call for a
+// restore, and its history returns only content and type.
 func (c *Admin) republishConfig(ctx context.Context, k naming.ServiceKey, version int) error {
 	all, err := c.ConfigVersions(ctx, k)
 	if err != nil {
@@ -120,7 +121,7 @@ func (c *Admin) republishConfig(ctx context.Context, k naming.ServiceKey, versio
 		return fmt.Errorf("version is %d, but %s has no former version", version, k.Name)
 	case version < 1 || version > len(all):
 		return fmt.Errorf("version is %d: it must be a number from 1 to %d, see rollcall appconfig history %s", version, len(all), k.Name)
-	case d.DataKey != "" || strings.HasPrefix(k.Name, "cipher-"): // clients encrypt what has this prefix
+	case d.DataKey != "" || strings.HasPrefix(k.Name, "cipher-"): // the prefix of encrypted configurations
 		return fmt.Errorf("%s is encrypted, and %s cannot restore the key of a former version: upgrade that node, or call one that is upgraded", k.Name, c.base.Host)
 	}
 	d.Content, d.Type = all[version-1].Content, all[version-1].Type

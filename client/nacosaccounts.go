@@ -20,7 +20,7 @@ type NacosAccounts struct {
 		Role string `json:"role"`
 		wire.Rule
 	}
-	V3 bool // the server is Nacos 3.x, whose rules can call the default namespace public
+	V3 bool // the server is Nacos 3.x; there, "public" in a rule means the default namespace
 }
 
 // Nacos reads the accounts of a Nacos server. The token must be that of its administrator.

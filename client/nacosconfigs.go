@@ -74,7 +74,7 @@ func (r *NacosReader) query(k naming.ServiceKey) url.Values {
 	return url.Values{"tenant": {r.tenant()}, "dataId": {k.Name}, "group": {k.Group}}
 }
 
-// stamp returns what both a list and a single read tell of a content: v1 lists no checksums, v3 no contents.
+// stamp identifies a content in both lists and single reads. Lists of v1 have no checksums, and those of v3 no contents.
 func (r *NacosReader) stamp(c NacosConfig) string {
 	if r.v3 {
 		return c.MD5

@@ -49,7 +49,7 @@ func legacyFolder(t *testing.T, dir string, switches int, servers ...string) Con
 
 func setCommit(t *testing.T, dir string, index uint64) {
 	t.Helper()
-	w, err := openWitness(dir, testimony{index, "a"})
+	w, err := openWitness(dir, checkpoint{index, "a"})
 	require.NoError(t, err)
 	require.NoError(t, w.close())
 }

@@ -77,7 +77,7 @@ func (s *Store) openFolder() error {
 	if used && seen.server != "" && seen.server != s.id {
 		return damaged(dir, fmt.Errorf("it has the server id %q, but the folder belongs to %q", s.id, seen.server))
 	}
-	s.witness, err = openWitness(dir, testimony{seen.index, s.id})
+	s.witness, err = openWitness(dir, checkpoint{seen.index, s.id})
 	return err
 }
 

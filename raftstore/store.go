@@ -384,7 +384,7 @@ func (s *Store) Write(ctx context.Context, operation []byte, request string) (in
 	return index, err
 }
 
-// refusal is an error of a kind whose own text would mislead.
+// refusal matches a sentinel error with errors.Is, but leaves out its text.
 type refusal struct {
 	kind error
 	text string

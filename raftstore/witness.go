@@ -17,8 +17,8 @@ import (
 // server id; each ends with its CRC-32.
 const commitFile = "commit"
 
-// testimony is what a folder knows about its log apart from the log. A zero field is unknown.
-type testimony struct {
+// checkpoint is the content of the commit file. A zero field is unknown.
+type checkpoint struct {
 	index  uint64 // committed, and on this node's disk
 	server raft.ServerID
 }
@@ -28,18 +28,18 @@ type testimony struct {
 type witness struct{ file *os.File }
 
 // readWitness returns what the commit file says. A missing file or a damaged line says nothing.
-func readWitness(dir string) (testimony, error) {
+func readWitness(dir string) (checkpoint, error) {
 	content, err := os.ReadFile(filepath.Join(dir, commitFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return testimony{}, err
+		return checkpoint{}, err
 	}
 	first, second, _ := strings.Cut(string(content), "\n")
 	index, _ := strconv.ParseUint(checkedText(first+"\n"), 10, 64)
-	return testimony{index, raft.ServerID(checkedText(second))}, nil
+	return checkpoint{index, raft.ServerID(checkedText(second))}, nil
 }
 
-// openWitness writes a testimony. It overwrites the file in place, which works on a full disk.
-func openWitness(dir string, t testimony) (*witness, error) {
+// openWitness writes a checkpoint. It overwrites the file in place, which works on a full disk.
+func openWitness(dir string, t checkpoint) (*witness, error) {
 	file, err := os.OpenFile(filepath.Join(dir, commitFile), os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, err

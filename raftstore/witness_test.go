@@ -12,18 +12,18 @@ import (
 
 func TestWitness_SaysTheTruthOrNothing(t *testing.T) {
 	dir := t.TempDir()
-	says := func() testimony {
+	says := func() checkpoint {
 		seen, err := readWitness(dir)
 		require.NoError(t, err)
 		return seen
 	}
 	require.Zero(t, says())
-	w, err := openWitness(dir, testimony{3, "server"})
+	w, err := openWitness(dir, checkpoint{3, "server"})
 	require.NoError(t, err)
-	require.Equal(t, testimony{3, "server"}, says())
+	require.Equal(t, checkpoint{3, "server"}, says())
 	for _, index := range []uint64{1 << 50, 77} {
 		w.record(index)
-		require.Equal(t, testimony{index, "server"}, says())
+		require.Equal(t, checkpoint{index, "server"}, says())
 	}
 	require.NoError(t, w.close())
 
@@ -41,5 +41,5 @@ func TestWitness_SaysTheTruthOrNothing(t *testing.T) {
 	}
 
 	require.NoError(t, os.WriteFile(path, []byte(checkedLine("77")), 0o600))
-	require.Equal(t, testimony{index: 77}, says(), "release 7ef36c7 writes one short line")
+	require.Equal(t, checkpoint{index: 77}, says(), "release 7ef36c7 writes one short line")
 }

@@ -166,7 +166,7 @@ func openBackup(file *raftstore.BackupFile, cluster access.Sealer, secretFile []
 	return out, nil
 }
 
-// nameSealed puts what stays sealed into words; empty: nothing does.
+// nameSealed describes the data that stays sealed. It returns "" if there is none.
 func nameSealed(s wire.Sealed) string {
 	var parts []string
 	if n := len(s.Configurations); n > 0 {

@@ -98,7 +98,7 @@ type configImport struct {
 	changes int // new contents that were seen at Nacos
 }
 
-// imported is what became of a configuration.
+// imported is the result of the import of one configuration.
 type imported struct {
 	stamp  string // of the last content at Nacos; empty: unknown
 	sum    string // checksum of the last content at Nacos
@@ -157,7 +157,7 @@ func (i *configImport) copyAll(ctx context.Context, keys []naming.ServiceKey) er
 	return context.Cause(ctx)
 }
 
-// copy copies one configuration, and says once what keeps it from being the same here.
+// copy copies one configuration, and reports once why the copy differs from the source.
 func (i *configImport) copy(ctx context.Context, k naming.ServiceKey) error {
 	i.mu.Lock()
 	was := i.known[k]
@@ -195,7 +195,7 @@ func (i *configImport) transfer(ctx context.Context, k naming.ServiceKey, was im
 	if err == nil && from.Content != "" {
 		now.beta, err = i.from.Beta(ctx, k)
 	}
-	if err != nil || from.Content == "" && was.base == "" { // what was never copied is not removed
+	if err != nil || from.Content == "" && was.base == "" { // the import removes only its own copies
 		return now, err
 	}
 	now.stamp, now.sum = from.Stamp, from.Checksum()

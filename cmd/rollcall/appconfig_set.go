@@ -38,7 +38,7 @@ func (p *configPublication) run(c *cobra.Command, cl *client.Admin, k naming.Ser
 	if err != nil {
 		return err
 	}
-	d, unread := cl.ConfigDetails(c.Context(), k) // a user may be allowed to write only, or replace what nobody can decrypt
+	d, unread := cl.ConfigDetails(c.Context(), k) // fails for a write-only user, and for a content that cannot be decrypted
 	switch {
 	case c.Flags().Changed("data-key"):
 		d.DataKey = p.dataKey
@@ -48,7 +48,7 @@ func (p *configPublication) run(c *cobra.Command, cl *client.Admin, k naming.Ser
 	if c.Flags().Changed("description") {
 		d.Description = p.description
 	}
-	if d.Type == "text" { // also what a publication without a type leaves
+	if d.Type == "text" { // also the default of a publication without a type
 		d.Type = ""
 	}
 	d.Content, d.Type = content, cmp.Or(kind, d.Type, configType(strings.TrimPrefix(filepath.Ext(k.Name), ".")), "text")

@@ -111,7 +111,7 @@ func TestExecute_NodeOfAnEarlierRelease(t *testing.T) {
 func TestExecute_SaysWhatHappened(t *testing.T) {
 	_, at := startNodeForLines(t)
 	executeLine(t, "role allow reader rw shop:*:*", 0, "every user with this role gains the right")
-	executeLine(t, "role deny reader rw shop:*:*", 0, "keeps what is built in")
+	executeLine(t, "role deny reader rw shop:*:*", 0, "keeps its built-in rights")
 	executeLine(t, "role allow shop r shop:*:*", 0, "changed shop")
 	executeLine(t, "role allow shop r shop:*:*", 0, "unchanged")
 	for _, line := range []string{"instance list nosuch", "checks nosuch", "service list --namespace typo", "appconfig list --namespace typo"} {

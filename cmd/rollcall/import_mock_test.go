@@ -177,7 +177,7 @@ func (m *mockNacos) config(r *http.Request) (int, any) {
 	return m.data(m.shown(id))
 }
 
-// poll answers at once; without a change that is like a poll whose time is over.
+// poll answers at once. An empty answer is that of a long poll that timed out.
 func (m *mockNacos) poll(r *http.Request) (int, any) {
 	m.polls = append(m.polls, time.Now())
 	lines := strings.Split(strings.TrimSuffix(r.FormValue("Listening-Configs"), "\x01"), "\x01")

@@ -49,7 +49,7 @@ func pairs(list []string) (map[string]string, error) {
 	return out, nil
 }
 
-// metadataText returns the pairs for a table, with quotes around what could be taken for several.
+// metadataText returns the pairs for a table, with quotes around ambiguous keys and values.
 func metadataText(metadata map[string]string) string {
 	quoted := func(s string) string {
 		if strings.ContainsAny(s, ` ="`) {

@@ -35,7 +35,7 @@ func (t *tool) confirm(c *cobra.Command, text string, fields map[string]string) 
 	return t.print(c.OutOrStdout(), fields, func(w io.Writer) { printf(w, "%s\n", text) })
 }
 
-// noteEmpty says above an empty table what was looked for, because a mistyped name is no error for a server.
+// noteEmpty prints the query above an empty table. A server answers a mistyped name with an empty list.
 func (t *tool) noteEmpty(c *cobra.Command, found int, what string) {
 	if found == 0 && t.output != "json" {
 		printf(c.ErrOrStderr(), "note: the namespace %s has no %s: check the spelling, --namespace (an id, not a name) and --group\n", t.namespace, what)

@@ -62,8 +62,8 @@ verified and synced to disk. The name - is standard output.`,
 	return c
 }
 
-// saveSnapshot is saveFile, or with the path - writes the verified backup to standard output. What
-// the command prints afterwards then goes to standard error.
+// saveSnapshot is saveFile, or with the path - writes the verified backup to standard output. The
+// command's further output then goes to standard error.
 func saveSnapshot(c *cobra.Command, path string, force bool, fetch func(io.Writer) error) (wire.Backup, error) {
 	if path != "-" {
 		return saveFile(path, force, fetch)

@@ -129,7 +129,7 @@ func deny(c *cobra.Command, cl *client.Admin, name string, r wire.Rule) error {
 		return fmt.Errorf("the rule is removed, but the role %s keeps the right by %s", name, by)
 	}
 	if rights := access.BuiltIn(role.Name); rights != "" {
-		printf(c.ErrOrStderr(), "note: the role %s keeps what is built in: %s\n", name, rights)
+		printf(c.ErrOrStderr(), "note: the role %s keeps its built-in rights: %s\n", name, rights)
 	}
 	return nil
 }

@@ -78,7 +78,7 @@ func (e wide) mostlyASCII(raw []byte) bool {
 	return ascii > 1 && 2*ascii > len(raw)/e.unit
 }
 
-// foreignFormat names what raw is if it is plainly not UTF-8, even though its bytes may be valid.
+// foreignFormat names the format of raw if it is plainly not UTF-8, even though its bytes may be valid.
 func foreignFormat(raw []byte) string {
 	if e, ok := marked(raw); ok {
 		return e.name
@@ -97,7 +97,7 @@ func foreignFormat(raw []byte) string {
 	return ""
 }
 
-// notUTF8 says what raw is instead.
+// notUTF8 describes the encoding of invalid UTF-8.
 func notUTF8(name string, raw []byte) error {
 	if format := foreignFormat(raw); format != "" {
 		return fmt.Errorf("%s is not UTF-8 text, but %s: give a text file that is saved as UTF-8", name, format)

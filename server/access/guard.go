@@ -259,7 +259,7 @@ func (g *Guard) ServesAnonymous() bool {
 	return g.cfg.Anonymous == AnonymousAuto && len(g.records(collectionUsers)) == 0
 }
 
-// Observes reports whether the guard serves what it would refuse.
+// Observes reports whether the guard only records refusals, and serves every request.
 func (g *Guard) Observes() bool { return g.cfg.Observe }
 
 // Secured reports whether clients are expected to log in.

@@ -93,7 +93,7 @@ type stored struct {
 	Config
 	History []Config `json:"history,omitempty"` // the newest first
 	source  []byte   // the value that it was decoded from
-	lost    bool     // it stands for a value that nobody can decrypt
+	lost    bool     // the stored value cannot be decrypted
 }
 
 const (

@@ -12,8 +12,8 @@
 //
 // # Parameters
 //
-// Query and form are one set of parameters, in which the query wins. They are parsed leniently,
-// because clients send forms that are not escaped: see [parse].
+// Query and form are one set of parameters, in which the query wins. Malformed escapes and invalid
+// text are refused, except in the forms that official SDKs send unescaped: see [parse].
 //
 // # Answers
 //

@@ -19,6 +19,12 @@
 // A change of persistent data that depends on stored data first waits until this node shows
 // all acknowledged writes.
 //
+// # Limits
+//
+// [Limits] refuse only writes that add data. The stores count the usage of each namespace, so a
+// check takes constant time. Each node checks its own copy before it writes, and the FSM checks
+// nothing: stored and restored data always opens, and concurrent writes can exceed a limit slightly.
+//
 // # Decisions
 //
 //   - Overrides by operators are applied when an instance is read, so they survive a repeated
