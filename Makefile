@@ -63,7 +63,7 @@ build: ## build the static binary bin/rollcall
 proto: ## generate Go code from the .proto files
 	@command -v protoc >/dev/null || { echo 'protoc is missing: apt-get install protobuf-compiler' >&2; exit 1; }
 	$(GO) build -o bin/protoc-gen-go google.golang.org/protobuf/cmd/protoc-gen-go
-	@shopt -s nullglob; files=(naming/namingpb/*.proto server/wire/*.proto raftstore/*.proto raftstore/internal/*/*.proto); \
+	@shopt -s nullglob; files=(naming/namingpb/*.proto server/peers/internal/peerpb/*.proto raftstore/*.proto raftstore/internal/*/*.proto); \
 	  [ $${#files[@]} -gt 0 ] || { echo 'no .proto files'; exit 0; }; \
 	  protoc --plugin=protoc-gen-go=bin/protoc-gen-go --proto_path=. --go_out=. --go_opt=paths=source_relative "$${files[@]}"; \
 	  printf 'generated from %s\n' "$${files[@]}"

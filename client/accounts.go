@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"rollcall/server/wire"
+	"rollcall/api"
 )
 
 // Paths of Rollcall's own API for accounts.
@@ -54,7 +54,7 @@ func (c *Admin) WithToken(token string) *Admin {
 }
 
 // Users returns all users.
-func (c *Admin) Users(ctx context.Context) (list []wire.User, err error) {
+func (c *Admin) Users(ctx context.Context) (list []api.User, err error) {
 	return list, c.call(ctx, http.MethodGet, pathUsers, nil, &list)
 }
 
@@ -87,26 +87,26 @@ func (c *Admin) Grant(ctx context.Context, name, role string, on bool) error {
 }
 
 // Roles returns all roles with their rules.
-func (c *Admin) Roles(ctx context.Context) (list []wire.Role, err error) {
+func (c *Admin) Roles(ctx context.Context) (list []api.Role, err error) {
 	return list, c.call(ctx, http.MethodGet, pathRoles, nil, &list)
 }
 
 // AddRule adds a rule to a role, which it creates if needed.
-func (c *Admin) AddRule(ctx context.Context, role string, r wire.Rule) error {
+func (c *Admin) AddRule(ctx context.Context, role string, r api.Rule) error {
 	return c.call(ctx, http.MethodPut, pathRoles+"/"+url.PathEscape(role), ruleQuery(r), nil)
 }
 
 // RemoveRule removes a rule of a role, or the whole role if the rule is empty.
-func (c *Admin) RemoveRule(ctx context.Context, role string, r wire.Rule) error {
+func (c *Admin) RemoveRule(ctx context.Context, role string, r api.Rule) error {
 	return c.call(ctx, http.MethodDelete, pathRoles+"/"+url.PathEscape(role), ruleQuery(r), nil)
 }
 
-func ruleQuery(r wire.Rule) url.Values {
+func ruleQuery(r api.Rule) url.Values {
 	return url.Values{"resource": {r.Resource}, "action": {r.Action}}
 }
 
 // Secrets returns the secrets of all applications without their texts.
-func (c *Admin) Secrets(ctx context.Context) (list []wire.Secret, err error) {
+func (c *Admin) Secrets(ctx context.Context) (list []api.Secret, err error) {
 	return list, c.call(ctx, http.MethodGet, pathSecrets, nil, &list)
 }
 
@@ -130,6 +130,6 @@ func (c *Admin) ReplaceKey(ctx context.Context, now bool) error {
 }
 
 // Refused returns the callers that the server has refused.
-func (c *Admin) Refused(ctx context.Context) (list []wire.Refused, err error) {
+func (c *Admin) Refused(ctx context.Context) (list []api.Refused, err error) {
 	return list, c.call(ctx, http.MethodGet, "/rollcall/v1/refused", nil, &list)
 }

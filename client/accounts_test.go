@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/client"
-	"rollcall/server/wire"
 )
 
 // The accounts of Nacos 2.x and 3.x come in pages, with and without an envelope.
@@ -51,6 +51,6 @@ func TestAdmin_ReadsTheAccountsOfNacos(t *testing.T) {
 		require.Len(t, got.Users, 2)
 		require.Equal(t, []string{"anna", "$2a$10$y"}, []string{got.Users[1].Name, got.Users[1].Hash})
 		require.Equal(t, []string{"team", "anna"}, []string{got.Roles[0].Name, got.Roles[0].User})
-		require.Equal(t, wire.Rule{Resource: "shop:*:*", Action: "rw"}, got.Permissions[0].Rule)
+		require.Equal(t, api.Rule{Resource: "shop:*:*", Action: "rw"}, got.Permissions[0].Rule)
 	}
 }

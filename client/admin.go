@@ -14,10 +14,10 @@ import (
 	"strings"
 	"time"
 
+	"rollcall/api"
 	"rollcall/internal/address"
 	"rollcall/internal/printable"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // Admin makes single calls to one server over HTTP, for the command line.
@@ -224,22 +224,22 @@ func (c *Admin) Beat(ctx context.Context, svc naming.ServiceKey, i naming.Instan
 }
 
 // Nodes returns the states of all nodes. Only Rollcall supports it.
-func (c *Admin) Nodes(ctx context.Context) ([]wire.NodeState, error) {
-	var list wire.Nodes
+func (c *Admin) Nodes(ctx context.Context) ([]api.NodeState, error) {
+	var list api.Nodes
 	err := c.call(ctx, http.MethodGet, "/rollcall/v1/nodes", nil, &list)
 	return list.Nodes, err
 }
 
 // Checks returns what the nodes know of the persistent instances that they probe. An empty name
 // selects all services of a namespace, an empty key all. Only Rollcall supports it.
-func (c *Admin) Checks(ctx context.Context, svc naming.ServiceKey) (wire.Checks, error) {
+func (c *Admin) Checks(ctx context.Context, svc naming.ServiceKey) (api.Checks, error) {
 	q := url.Values{}
 	if svc.Name != "" {
 		q = serviceQuery(svc)
 	} else if svc.Namespace != "" {
 		q.Set("namespaceId", svc.Namespace)
 	}
-	var out wire.Checks
+	var out api.Checks
 	err := c.call(ctx, http.MethodGet, "/rollcall/v1/checks", q, &out)
 	return out, err
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -157,15 +158,15 @@ func (c *Admin) RemoveConfig(ctx context.Context, k naming.ServiceKey) error {
 }
 
 // Configs lists the configurations of a namespace without their contents. Only Rollcall supports it.
-func (c *Admin) Configs(ctx context.Context, namespace string) ([]wire.ConfigState, error) {
-	var out wire.Configs
+func (c *Admin) Configs(ctx context.Context, namespace string) ([]api.ConfigState, error) {
+	var out api.Configs
 	err := c.call(ctx, http.MethodGet, "/rollcall/v1/appconfig", url.Values{"namespaceId": {namespace}}, &out)
 	return out.Configs, err
 }
 
 // ConfigVersions returns the former versions of a configuration, the newest first. Only Rollcall supports it.
-func (c *Admin) ConfigVersions(ctx context.Context, k naming.ServiceKey) ([]wire.ConfigState, error) {
-	var out wire.Configs
+func (c *Admin) ConfigVersions(ctx context.Context, k naming.ServiceKey) ([]api.ConfigState, error) {
+	var out api.Configs
 	err := c.call(ctx, http.MethodGet, "/rollcall/v1/appconfig/versions", configQuery(k), &out)
 	return out.Configs, err
 }

@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"rollcall/server/wire"
+	"rollcall/api"
 )
 
 // NacosAccounts are the users of a Nacos server with their roles and permissions.
@@ -18,7 +18,7 @@ type NacosAccounts struct {
 	}
 	Permissions []struct {
 		Role string `json:"role"`
-		wire.Rule
+		api.Rule
 	}
 	V3 bool // the server is Nacos 3.x; there, "public" in a rule means the default namespace
 }

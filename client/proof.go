@@ -10,7 +10,7 @@ import (
 	"net/netip"
 	"net/url"
 
-	"rollcall/server/wire"
+	"rollcall/api"
 )
 
 // Identity is what a server has proved about itself. It is empty for Nacos and for older nodes.
@@ -24,7 +24,7 @@ type Identity struct {
 	// between, or a stranger that passes on the proof of a node.
 	Direct bool
 
-	proof wire.Proof
+	proof api.Proof
 	nonce string
 }
 

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"rollcall/server/wire"
+	"rollcall/api"
 )
 
 const pathSnapshot = "/rollcall/v1/snapshot"
@@ -36,19 +36,19 @@ func (c *Admin) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) error
 // RestoreSnapshot replaces all persistent data by the snapshot in r. It returns the content of
 // the snapshot and the changes; with dryRun it changes nothing. It blocks until the data is
 // restored.
-func (c *Admin) RestoreSnapshot(ctx context.Context, r io.Reader, dryRun bool) (done wire.Restored, err error) {
-	return c.RestoreSnapshotWith(ctx, r, wire.RestoreOptions{DryRun: dryRun})
+func (c *Admin) RestoreSnapshot(ctx context.Context, r io.Reader, dryRun bool) (done api.Restored, err error) {
+	return c.RestoreSnapshotWith(ctx, r, api.RestoreOptions{DryRun: dryRun})
 }
 
 // RestoreSnapshotWith is [Admin.RestoreSnapshot] for a snapshot that may be sealed with another secret than
 // that of the cluster. The secrets are sent in a header: use TLS, or a node on this machine.
-func (c *Admin) RestoreSnapshotWith(ctx context.Context, r io.Reader, o wire.RestoreOptions) (done wire.Restored, err error) {
+func (c *Admin) RestoreSnapshotWith(ctx context.Context, r io.Reader, o api.RestoreOptions) (done api.Restored, err error) {
 	q, header := url.Values{"dryRun": {strconv.FormatBool(o.DryRun)}}, make(http.Header)
 	if o.WithoutSealed {
 		q.Set("withoutSealed", "true")
 	}
 	if o.SecretFile != nil {
-		header.Set(wire.BackupSecretHeader, secretLines(o.SecretFile))
+		header.Set(api.BackupSecretHeader, secretLines(o.SecretFile))
 	}
 	if o.WithoutSealed || o.SecretFile != nil {
 		if err := c.opensBackups(ctx); err != nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/naming"
@@ -15,7 +16,6 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/peers"
-	"rollcall/server/wire"
 )
 
 // backups saves and restores persistent data, and makes sure that the cluster can decrypt what it restores.
@@ -35,15 +35,15 @@ func (b *backups) Save(ctx context.Context, w io.Writer, stale bool) error {
 
 // Restore is [peers.Backups.Restore] of the backup with its keys sealed for this cluster. If the
 // secrets do not open everything, nothing changes and the error is a *naming.InvalidError.
-func (b *backups) Restore(ctx context.Context, r io.Reader, o wire.RestoreOptions) (wire.Restored, error) {
+func (b *backups) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (api.Restored, error) {
 	file, err := readBackup(r)
 	if err != nil {
-		return wire.Restored{}, err
+		return api.Restored{}, err
 	}
 	described := describeBackup(file)
 	keys, err := openBackup(file, b.network, o.SecretFile)
 	if err != nil {
-		return wire.Restored{}, err
+		return api.Restored{}, err
 	}
 	if lost := nameSealed(keys.Sealed); lost != "" && !o.WithoutSealed {
 		text := "nothing was restored: " + whySealed(keys, lost) + "; this cluster has " + access.NameSecrets(b.network.Fingerprints())
@@ -52,10 +52,10 @@ func (b *backups) Restore(ctx context.Context, r io.Reader, o wire.RestoreOption
 		}
 		text += ". Name the file with the secret of the backup with --secret-file (`rollcall secret fingerprint FILE` shows what a file has), " +
 			"or restore everything else with --without-sealed"
-		return wire.Restored{}, &naming.InvalidError{Fault: naming.FaultValue, Field: "snapshot", Text: text}
+		return api.Restored{}, &naming.InvalidError{Fault: naming.FaultValue, Field: "snapshot", Text: text}
 	}
 	file.SetContent(keys.Records)
-	restored := wire.Restored{DryRun: o.DryRun, Snapshot: described, LeftOut: keys.Sealed}
+	restored := api.Restored{DryRun: o.DryRun, Snapshot: described, LeftOut: keys.Sealed}
 	if keys.Opened > 0 {
 		restored.Secret = b.network.Fingerprints()[0]
 	}
@@ -69,20 +69,20 @@ func (b *backups) Restore(ctx context.Context, r io.Reader, o wire.RestoreOption
 
 // InspectBackup reads a whole backup, verifies it and describes its content. The error is a
 // *naming.InvalidError for a file that this program cannot restore.
-func InspectBackup(r io.Reader) (wire.Backup, error) {
+func InspectBackup(r io.Reader) (api.Backup, error) {
 	file, err := readBackup(r)
 	if err != nil {
-		return wire.Backup{}, err
+		return api.Backup{}, err
 	}
 	return describeBackup(file), nil
 }
 
 // VerifyBackup is [InspectBackup] that also fails unless the secrets in the content of a secret file
 // open the whole backup.
-func VerifyBackup(r io.Reader, secretFile []byte) (wire.Backup, error) {
+func VerifyBackup(r io.Reader, secretFile []byte) (api.Backup, error) {
 	file, err := readBackup(r)
 	if err != nil {
-		return wire.Backup{}, err
+		return api.Backup{}, err
 	}
 	described := describeBackup(file)
 	keys, err := openBackup(file, peernet.New("", nil), secretFile)
@@ -120,7 +120,7 @@ func (r *notingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func describeBackup(file *raftstore.BackupFile) wire.Backup {
+func describeBackup(file *raftstore.BackupFile) api.Backup {
 	b := peers.DescribeBackup(file.Backup)
 	b.Secrets = access.SealedBy(file.Content())
 	for _, r := range file.Content() {
@@ -167,7 +167,7 @@ func openBackup(file *raftstore.BackupFile, cluster access.Sealer, secretFile []
 }
 
 // nameSealed describes the data that stays sealed. It returns "" if there is none.
-func nameSealed(s wire.Sealed) string {
+func nameSealed(s api.Sealed) string {
 	var parts []string
 	if n := len(s.Configurations); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d configurations", n))

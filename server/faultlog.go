@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"rollcall/server/wire"
+	"rollcall/api"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 
 // faultLog logs when the node cannot do its job, and when it can again.
 type faultLog struct {
-	state  func() wire.NodeState
+	state  func() api.NodeState
 	log    *slog.Logger
 	faults []*fault
 	stopCh chan struct{}
@@ -31,13 +31,13 @@ type faultLog struct {
 type fault struct {
 	begins, ends string // messages
 	grace        time.Duration
-	reason       func(wire.NodeState) string // empty: there is no fault
+	reason       func(api.NodeState) string // empty: there is no fault
 
 	since, loggedAt time.Time
 	logged          string
 }
 
-func newFaultLog(state func() wire.NodeState, log *slog.Logger, reg prometheus.Registerer) *faultLog {
+func newFaultLog(state func() api.NodeState, log *slog.Logger, reg prometheus.Registerer) *faultLog {
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "rollcall_undecryptable", Help: "1 if this node has stored data that it cannot decrypt; /readyz says which.",
 	}, func() float64 {
@@ -49,19 +49,19 @@ func newFaultLog(state func() wire.NodeState, log *slog.Logger, reg prometheus.R
 	return &faultLog{state: state, log: log, stopCh: make(chan struct{}), faults: []*fault{
 		{
 			begins: "this node has no leader", ends: "this node has a leader again", grace: electionGrace,
-			reason: func(n wire.NodeState) string { return n.NoLeader },
+			reason: func(n api.NodeState) string { return n.NoLeader },
 		},
 		{
 			begins: "this node cannot use its log", ends: "this node can use its log again",
-			reason: func(n wire.NodeState) string { return n.ReadOnly },
+			reason: func(n api.NodeState) string { return n.ReadOnly },
 		},
 		{
 			begins: "stored data cannot be decrypted", ends: "all stored data can be decrypted again",
-			reason: func(n wire.NodeState) string { return n.Undecryptable },
+			reason: func(n api.NodeState) string { return n.Undecryptable },
 		},
 		{
 			begins: "the secrets need attention", ends: "the secrets are in order again",
-			reason: func(n wire.NodeState) string { return strings.Join(n.Warnings, "; ") },
+			reason: func(n api.NodeState) string { return strings.Join(n.Warnings, "; ") },
 		},
 	}}
 }

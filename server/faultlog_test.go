@@ -10,15 +10,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"rollcall/server/wire"
+	"rollcall/api"
 )
 
 func TestFaultLog_LogsBeginningAndEndOnce(t *testing.T) {
 	var out bytes.Buffer
-	var state wire.NodeState
-	l := newFaultLog(func() wire.NodeState { return state }, slog.New(slog.NewTextHandler(&out, nil)), prometheus.NewRegistry())
+	var state api.NodeState
+	l := newFaultLog(func() api.NodeState { return state }, slog.New(slog.NewTextHandler(&out, nil)), prometheus.NewRegistry())
 	now := time.Now()
-	during := func(d time.Duration, s wire.NodeState) string {
+	during := func(d time.Duration, s api.NodeState) string {
 		state = s
 		out.Reset()
 		for end := now.Add(d); now.Before(end); now = now.Add(faultInterval) {
@@ -26,13 +26,13 @@ func TestFaultLog_LogsBeginningAndEndOnce(t *testing.T) {
 		}
 		return out.String()
 	}
-	require.Empty(t, during(electionGrace, wire.NodeState{NoLeader: "an election"}))
-	require.Empty(t, during(time.Minute, wire.NodeState{}))
-	broken := wire.NodeState{NoLeader: "first", ReadOnly: "second", Undecryptable: "third"}
+	require.Empty(t, during(electionGrace, api.NodeState{NoLeader: "an election"}))
+	require.Empty(t, during(time.Minute, api.NodeState{}))
+	broken := api.NodeState{NoLeader: "first", ReadOnly: "second", Undecryptable: "third"}
 	logged := during(faultReminder, broken)
 	for _, reason := range broken.Faults() {
 		require.Equal(t, 1, strings.Count(logged, "err="+reason), logged)
 	}
 	require.Equal(t, 3, strings.Count(during(time.Minute, broken), "level=WARN"), "a reminder")
-	require.Equal(t, 3, strings.Count(during(time.Minute, wire.NodeState{}), " again"))
+	require.Equal(t, 3, strings.Count(during(time.Minute, api.NodeState{}), " again"))
 }

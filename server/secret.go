@@ -17,13 +17,13 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/internal/textfile"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/wire"
 )
 
 // secretInterval is the time between two looks at the secret file. Notices of the system miss
@@ -217,7 +217,7 @@ const operatorTokenFile = "operator-token"
 
 // newOperatorToken writes a new token with all permissions, for the command line on the same machine.
 func newOperatorToken(dataDir, address string) (string, error) {
-	token := operatorTokenStart(address) + wire.ProvenToken + rand.Text() + rand.Text()
+	token := operatorTokenStart(address) + api.ProvenToken + rand.Text() + rand.Text()
 	if err := writePrivate(filepath.Join(dataDir, operatorTokenFile), []byte(token)); err != nil {
 		return "", fmt.Errorf("data-dir: %w", err)
 	}

@@ -14,9 +14,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/consistency/peernet"
-	"rollcall/server/wire"
 )
 
 const configPath = "/nacos/v1/cs/configs"
@@ -171,9 +171,9 @@ func TestSecret_LostForGood_SealedDataCanBeDropped(t *testing.T) {
 	admin := adminOf(t, n)
 	var saved bytes.Buffer
 	require.NoError(t, admin.SaveSnapshot(t.Context(), &saved, false))
-	done, err := admin.RestoreSnapshotWith(t.Context(), &saved, wire.RestoreOptions{WithoutSealed: true})
+	done, err := admin.RestoreSnapshotWith(t.Context(), &saved, api.RestoreOptions{WithoutSealed: true})
 	require.NoError(t, err)
-	require.Equal(t, wire.Sealed{Configurations: []string{"public/g/app.yaml"}, Authority: true}, done.LeftOut)
+	require.Equal(t, api.Sealed{Configurations: []string{"public/g/app.yaml"}, Authority: true}, done.LeftOut)
 	require.Equal(t, "ok\n", readyz(t, n))
 	status, body := request(t, n, "POST", configPath, appYAML("a: 2"))
 	require.Equal(t, http.StatusOK, status, body)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 func newAppConfig() *cobra.Command {
@@ -54,7 +54,7 @@ settings of the server itself.)
 			what := "configuration"
 			if c.Flags().Changed("group") {
 				what += " in the group " + t.group
-				all = slices.DeleteFunc(all, func(s wire.ConfigState) bool { return s.Group != t.group })
+				all = slices.DeleteFunc(all, func(s api.ConfigState) bool { return s.Group != t.group })
 			}
 			t.noteEmpty(c, len(all), what)
 			return t.print(c.OutOrStdout(), all, func(w io.Writer) {
@@ -110,6 +110,6 @@ func (t *tool) done(c *cobra.Command, what string, k naming.ServiceKey, err erro
 	return t.confirm(c, what+" "+k.Name+" in group "+k.Group, map[string]string{"result": what, "namespace": k.Namespace, "group": k.Group, "dataId": k.Name})
 }
 
-func changedAt(s wire.ConfigState) string {
+func changedAt(s api.ConfigState) string {
 	return time.UnixMilli(s.ModifiedMs).Format(time.DateTime)
 }

@@ -12,10 +12,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
-	"rollcall/server/wire"
 )
 
 // configTool runs appconfig commands against a node of its own.
@@ -104,7 +104,7 @@ func TestAppConfig_SetAndRestoreLoseNoField(t *testing.T) {
 	require.NoError(t, c.admin.PublishConfig(t.Context(), configNamed(name), second))
 	out, err := c.run(t, "history", name, "-o", "json")
 	require.NoError(t, err)
-	var history []wire.ConfigState
+	var history []api.ConfigState
 	require.NoError(t, json.Unmarshal([]byte(out), &history))
 	require.Equal(t, []string{"one", "d", "shop", "key1"}, []string{history[0].Content, history[0].Description, history[0].App, history[0].DataKey})
 	_, err = c.run(t, "restore", name, "1")

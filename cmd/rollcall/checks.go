@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 func newChecks() *cobra.Command {
@@ -48,7 +48,7 @@ namespace. An instance whose state is neither up nor down keeps the health that 
 	return c
 }
 
-func checkTable(w io.Writer, all wire.Checks) {
+func checkTable(w io.Writer, all api.Checks) {
 	_, _ = fmt.Fprintln(w, "SERVICE\tINSTANCE\tCLUSTER\tTYPE\tSTATE\tLAST RESULT\tAGO\tTOOK\tNODE")
 	for _, s := range all.Checks {
 		result := s.Result

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"time"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/internal/address"
 	"rollcall/server"
-	"rollcall/server/wire"
 )
 
 // login is a saved token.
@@ -121,7 +121,7 @@ func (t *tool) token(ctx context.Context, cl *client.Admin) (string, error) {
 	}
 	// A node in a container has an address that is not of this machine.
 	itself := id.Operates(operator) && (id.Direct || !ofThisMachine(id.Node.Addr().String()))
-	if itself || !strings.Contains(operator, wire.ProvenToken) {
+	if itself || !strings.Contains(operator, api.ProvenToken) {
 		return operator, nil
 	}
 	return "", nil

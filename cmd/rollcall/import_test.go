@@ -17,10 +17,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/bcrypt"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/naming"
 	"rollcall/server"
-	"rollcall/server/wire"
 )
 
 // importTarget is a node that enforces rights, with a client of its operator.
@@ -266,7 +266,7 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 		add("permission", map[string]string{"role": c.role, "resource": c.resource, "action": "r"})
 	}
 	to, ctx := startImportTarget(t), t.Context()
-	own := wire.Rule{Resource: "prod:*:*", Action: "rw"}
+	own := api.Rule{Resource: "prod:*:*", Action: "rw"}
 	require.NoError(t, errors.Join(to.AddRule(ctx, "wide", own), to.AddRule(ctx, "held", own), to.AddUser(ctx, "local", "", "", []string{"held"}, true)))
 	args := append([]string{"user", "import", m.start(t) + "/nacos/"}, to.flags...)
 
@@ -277,13 +277,13 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	require.NoError(t, err)
 	roles, err := to.Roles(ctx)
 	require.NoError(t, err)
-	require.Contains(t, roles, wire.Role{Name: "held", Rules: []wire.Rule{own}})
+	require.Contains(t, roles, api.Role{Name: "held", Rules: []api.Rule{own}})
 	for _, c := range cases {
 		require.Contains(t, out, c.wantLine)
-		require.Contains(t, users, wire.User{Name: c.user, Roles: []string{c.wantRole}, Password: c.password == "own"})
-		want := wire.Role{Name: c.wantRole, Rules: []wire.Rule{}}
+		require.Contains(t, users, api.User{Name: c.user, Roles: []string{c.wantRole}, Password: c.password == "own"})
+		want := api.Role{Name: c.wantRole, Rules: []api.Rule{}}
 		if !strings.Contains(out, c.resource+" of role "+c.role+" is left out") {
-			want.Rules = append(want.Rules, wire.Rule{Resource: c.resource, Action: "r"})
+			want.Rules = append(want.Rules, api.Rule{Resource: c.resource, Action: "r"})
 		}
 		require.Contains(t, roles, want)
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
-	"rollcall/server/wire"
 )
 
 func newNode() *cobra.Command {
@@ -105,7 +105,7 @@ func (t *tool) nodeAction(use, short, long, done string, call func(context.Conte
 	}
 }
 
-func (t *tool) nodes(c *cobra.Command) ([]wire.NodeState, error) {
+func (t *tool) nodes(c *cobra.Command) ([]api.NodeState, error) {
 	cl, err := t.client()
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (t *tool) nodes(c *cobra.Command) ([]wire.NodeState, error) {
 	return cl.Nodes(c.Context())
 }
 
-func nodeTable(w io.Writer, nodes []wire.NodeState) {
+func nodeTable(w io.Writer, nodes []api.NodeState) {
 	_, _ = fmt.Fprintln(w, "NODE\tADDRESS\tALIVE\tREADY\tDRAINING\tROLE\tVOTER\tTERM\tINDEX\tLAG\tPERSISTENT\tINSTANCES\tDIFFERS\tCONNECTIONS\tVERSION")
 	for _, n := range nodes {
 		printf(w, "%s\t%s\t%t\t%t\t%t\t%s\t%t\t%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\n",
@@ -134,7 +134,7 @@ func nodeTable(w io.Writer, nodes []wire.NodeState) {
 }
 
 // known formats a number that is unknown for an unreachable node.
-func known(n wire.NodeState, number uint64) string {
+func known(n api.NodeState, number uint64) string {
 	if n.Role == "unknown" {
 		return "-"
 	}
@@ -142,7 +142,7 @@ func known(n wire.NodeState, number uint64) string {
 }
 
 // persistence returns the state of a node's persistent data.
-func persistence(n wire.NodeState) string {
+func persistence(n api.NodeState) string {
 	switch {
 	case n.Role == "unknown":
 		return "-"
@@ -158,7 +158,7 @@ func persistence(n wire.NodeState) string {
 	return "ok"
 }
 
-func nodeLines(w io.Writer, n wire.NodeState) {
+func nodeLines(w io.Writer, n api.NodeState) {
 	line := func(name string, value any) { printf(w, "%s\t%v\n", name, value) }
 	line("node", n.Name)
 	line("address", n.Address)

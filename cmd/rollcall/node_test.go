@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/server/wire"
+	"rollcall/api"
 )
 
 func TestNode_StandaloneListAndState(t *testing.T) {
@@ -30,7 +30,7 @@ func TestNode_StandaloneListAndState(t *testing.T) {
 func TestNodeTable_SaysWhatIsWrong(t *testing.T) {
 	var out bytes.Buffer
 	w := tabwriter.NewWriter(&out, 0, 4, 1, ' ', 0)
-	nodeTable(w, []wire.NodeState{
+	nodeTable(w, []api.NodeState{
 		{Name: "n1", Role: "follower", Term: 3, LastIndex: 7, Lag: 2, NotReady: "no vote yet"},
 		{Name: "n2", Role: "leader", ReadOnly: "disk full"},
 		{Name: "n3", Role: "follower", Stale: true},

@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/server"
-	"rollcall/server/wire"
 )
 
 func newSnapshot() *cobra.Command {
@@ -64,13 +64,13 @@ verified and synced to disk. The name - is standard output.`,
 
 // saveSnapshot is saveFile, or with the path - writes the verified backup to standard output. The
 // command's further output then goes to standard error.
-func saveSnapshot(c *cobra.Command, path string, force bool, fetch func(io.Writer) error) (wire.Backup, error) {
+func saveSnapshot(c *cobra.Command, path string, force bool, fetch func(io.Writer) error) (api.Backup, error) {
 	if path != "-" {
 		return saveFile(path, force, fetch)
 	}
 	var content bytes.Buffer
 	if err := fetch(&content); err != nil {
-		return wire.Backup{}, err
+		return api.Backup{}, err
 	}
 	b, err := server.InspectBackup(bytes.NewReader(content.Bytes()))
 	if err == nil {
@@ -82,7 +82,7 @@ func saveSnapshot(c *cobra.Command, path string, force bool, fetch func(io.Write
 
 // saveFile calls fetch to write a file, verifies it, and renames it to path. On an error path
 // remains unchanged.
-func saveFile(path string, force bool, fetch func(io.Writer) error) (b wire.Backup, err error) {
+func saveFile(path string, force bool, fetch func(io.Writer) error) (b api.Backup, err error) {
 	if file, err := os.Stat(path); err == nil && !file.Mode().IsRegular() {
 		return b, fmt.Errorf("%s is no regular file: name a file, or - for standard output", path)
 	} else if err == nil && !force {
@@ -99,7 +99,7 @@ func saveFile(path string, force bool, fetch func(io.Writer) error) (b wire.Back
 	}()
 	read, write := io.Pipe()
 	type inspected struct {
-		backup wire.Backup
+		backup api.Backup
 		err    error
 	}
 	inspectedCh := make(chan inspected, 1)
@@ -197,7 +197,7 @@ func secretOfBackup(c *cobra.Command, path string) ([]byte, error) {
 
 // readSnapshot reads and describes a backup, and tries the content of a secret file unless that is
 // nil. It reads the file once, so that may be a pipe; - is standard input.
-func readSnapshot(c *cobra.Command, path string, secrets []byte) (content []byte, b wire.Backup, err error) {
+func readSnapshot(c *cobra.Command, path string, secrets []byte) (content []byte, b api.Backup, err error) {
 	if path == "-" {
 		content, err = io.ReadAll(c.InOrStdin())
 	} else {
@@ -218,7 +218,7 @@ func readSnapshot(c *cobra.Command, path string, secrets []byte) (content []byte
 }
 
 func newSnapshotRestore(t *tool) *cobra.Command {
-	var options wire.RestoreOptions
+	var options api.RestoreOptions
 	var secretFile string
 	c := &cobra.Command{
 		Use:   "restore FILE",
@@ -249,10 +249,10 @@ change. --secret-file opens it, and the cluster seals the data with its own secr
 			}
 			type restored struct {
 				fileBackup
-				DryRun  bool              `json:"dryRun"`
-				Change  wire.BackupChange `json:"change"`
-				Secret  string            `json:"secret,omitempty"`
-				LeftOut wire.Sealed       `json:"leftOut,omitzero"`
+				DryRun  bool             `json:"dryRun"`
+				Change  api.BackupChange `json:"change"`
+				Secret  string           `json:"secret,omitempty"`
+				LeftOut api.Sealed       `json:"leftOut,omitzero"`
 			}
 			out := restored{backupOf(args[0], done.Snapshot), done.DryRun, done.Change, done.Secret, done.LeftOut}
 			return t.print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, args[0], done) })
@@ -264,7 +264,7 @@ change. --secret-file opens it, and the cluster seals the data with its own secr
 	return c
 }
 
-func restoredTable(w io.Writer, path string, done wire.Restored) {
+func restoredTable(w io.Writer, path string, done api.Restored) {
 	line := func(name, format string, args ...any) {
 		printf(w, name+"\t"+format+"\n", args...)
 	}
@@ -292,12 +292,12 @@ func restoredTable(w io.Writer, path string, done wire.Restored) {
 // fileBackup is a backup with its file name.
 type fileBackup struct {
 	File string `json:"file"`
-	wire.Backup
+	api.Backup
 }
 
-func backupOf(path string, b wire.Backup) fileBackup { return fileBackup{path, b} }
+func backupOf(path string, b api.Backup) fileBackup { return fileBackup{path, b} }
 
-func backupTable(w io.Writer, path string, b wire.Backup) {
+func backupTable(w io.Writer, path string, b api.Backup) {
 	line := func(name, format string, args ...any) {
 		printf(w, name+"\t"+format+"\n", args...)
 	}
@@ -321,7 +321,7 @@ func backupTable(w io.Writer, path string, b wire.Backup) {
 		line("needs secret", "none")
 	}
 	for _, fingerprint := range b.Secrets {
-		if fingerprint == wire.UnknownSecret {
+		if fingerprint == api.UnknownSecret {
 			line("needs secret", "yes, but an earlier version recorded no fingerprint: try a file with `rollcall snapshot inspect --secret-file`")
 		} else {
 			line("needs secret", "%s: keep the secret file with this fingerprint, see `rollcall secret fingerprint`", fingerprint)

@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/server"
-	"rollcall/server/wire"
 )
 
 // run runs a command line and returns its output.
@@ -64,9 +64,9 @@ func TestSnapshot_SaveInspectRestore(t *testing.T) {
 	require.NoError(t, err)
 	var file struct {
 		File string `json:"file"`
-		wire.Backup
-		DryRun bool              `json:"dryRun"`
-		Change wire.BackupChange `json:"change"`
+		api.Backup
+		DryRun bool             `json:"dryRun"`
+		Change api.BackupChange `json:"change"`
 	}
 	require.NoError(t, json.Unmarshal([]byte(inspected), &file))
 	require.Equal(t, path, file.File)
@@ -80,7 +80,7 @@ func TestSnapshot_SaveInspectRestore(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal([]byte(out), &file))
 	require.True(t, file.DryRun)
-	require.Equal(t, wire.BackupChange{Added: 2}, file.Change)
+	require.Equal(t, api.BackupChange{Added: 2}, file.Change)
 	listed, err := run(t, "instance", "list", "a", "--server", to)
 	require.NoError(t, err)
 	require.NotContains(t, listed, "10.0.0.1")

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/internal/address"
 	"rollcall/server/access"
-	"rollcall/server/wire"
 )
 
 // roleName returns the name of a role as servers know it.
@@ -116,8 +116,8 @@ others. From the first user on, all need a login, unless --anonymous says otherw
 		})
 	}
 	c.AddCommand(
-		list(t, "List all users", "USER\tROLES\tDISABLED\tPASSWORD", func(c *cobra.Command, cl *client.Admin) ([]wire.User, error) { return cl.Users(c.Context()) },
-			func(w io.Writer, u wire.User) {
+		list(t, "List all users", "USER\tROLES\tDISABLED\tPASSWORD", func(c *cobra.Command, cl *client.Admin) ([]api.User, error) { return cl.Users(c.Context()) },
+			func(w io.Writer, u api.User) {
 				printf(w, "%s\t%s\t%t\t%t\n", u.Name, strings.Join(u.Roles, ","), u.Disabled, u.Password)
 			}),
 		add, password,
@@ -146,10 +146,10 @@ NAMESPACE:GROUP:naming/SERVICE, in which * stands for any text:
   rollcall user grant anna shop-team`,
 	}
 	t.flags(c)
-	rule := func(args []string) wire.Rule { return wire.Rule{Resource: args[2], Action: args[1]} }
+	rule := func(args []string) api.Rule { return api.Rule{Resource: args[2], Action: args[1]} }
 	c.AddCommand(
-		list(t, "List all roles with their rules", "ROLE\tACTION\tRESOURCE", func(c *cobra.Command, cl *client.Admin) ([]wire.Role, error) { return cl.Roles(c.Context()) },
-			func(w io.Writer, r wire.Role) {
+		list(t, "List all roles with their rules", "ROLE\tACTION\tRESOURCE", func(c *cobra.Command, cl *client.Admin) ([]api.Role, error) { return cl.Roles(c.Context()) },
+			func(w io.Writer, r api.Role) {
 				if rights := access.BuiltIn(r.Name); rights != "" {
 					printf(w, "%s\t\t(built in: %s)\n", r.Name, rights)
 				} else if len(r.Rules) == 0 {
@@ -193,7 +193,7 @@ it everywhere, and then remove the old one.`,
 		for n := range roles {
 			roles[n] = roleName(roles[n])
 		}
-		at := slices.IndexFunc(users, func(u wire.User) bool { return u.Name == args[0] })
+		at := slices.IndexFunc(users, func(u api.User) bool { return u.Name == args[0] })
 		known := at >= 0
 		if known {
 			roles = slices.DeleteFunc(roles, func(role string) bool { return slices.Contains(users[at].Roles, role) })
@@ -216,8 +216,8 @@ it everywhere, and then remove the old one.`,
 	add.Flags().StringArrayVar(&roles, "role", nil, rolesHelp)
 	add.Flags().BoolVar(&force, "force", false, "create the first user although clients without a login use the server")
 	c.AddCommand(
-		list(t, "List all tokens, without their texts", "ID\tAPPLICATION\tMADE", func(c *cobra.Command, cl *client.Admin) ([]wire.Secret, error) { return cl.Secrets(c.Context()) },
-			func(w io.Writer, s wire.Secret) {
+		list(t, "List all tokens, without their texts", "ID\tAPPLICATION\tMADE", func(c *cobra.Command, cl *client.Admin) ([]api.Secret, error) { return cl.Secrets(c.Context()) },
+			func(w io.Writer, s api.Secret) {
 				printf(w, "%.12s\t%s\t%s\n", s.ID, s.User, s.Made.Format(time.DateTime))
 			}),
 		add,
@@ -258,7 +258,7 @@ func (t *tool) report(c *cobra.Command) error {
 	}
 	type refused struct {
 		Node string `json:"node"`
-		wire.Refused
+		api.Refused
 	}
 	all := []refused{}
 	var missing []error
@@ -268,7 +268,7 @@ func (t *tool) report(c *cobra.Command) error {
 		if !n.Self {
 			other.server = at.Scheme + "://" + n.Address
 		}
-		var found []wire.Refused
+		var found []api.Refused
 		cl, err := other.client()
 		if err == nil {
 			found, err = cl.Refused(c.Context())

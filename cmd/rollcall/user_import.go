@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/crypto/bcrypt"
 
+	"rollcall/api"
 	"rollcall/client"
-	"rollcall/server/wire"
 )
 
 // newImport returns the command that copies the accounts of a Nacos server.
@@ -60,7 +60,7 @@ type userImport struct {
 	from   client.NacosAccounts
 	to     *client.Admin
 	note   func(format string, args ...any)
-	users  []wire.User // here, before the import
+	users  []api.User // here, before the import
 	result userResult
 }
 
@@ -121,7 +121,7 @@ func (i *userImport) copyUser(ctx context.Context, name, hash string, own []impo
 			withRights = append(withRights, r.name)
 		}
 	}
-	if at := slices.IndexFunc(i.users, func(u wire.User) bool { return u.Name == name }); at >= 0 {
+	if at := slices.IndexFunc(i.users, func(u api.User) bool { return u.Name == name }); at >= 0 {
 		if missing := slices.DeleteFunc(withRights, func(r string) bool { return slices.Contains(i.users[at].Roles, r) }); len(missing) > 0 {
 			i.leaveOut("user %s exists here and stays as it is, without the roles %s: see `rollcall user grant`", name, strings.Join(missing, ", "))
 		} else {

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/access"
-	"rollcall/server/wire"
 )
 
 var (
@@ -59,10 +59,10 @@ func (i *userImport) copyRoles(ctx context.Context) (map[string]importedRole, er
 }
 
 // nacosRules returns the rules that can be copied, for each role but that of administrators. No list is nil.
-func (i *userImport) nacosRules() map[string][]wire.Rule {
-	rules := make(map[string][]wire.Rule)
+func (i *userImport) nacosRules() map[string][]api.Rule {
+	rules := make(map[string][]api.Rule)
 	for _, r := range i.from.Roles {
-		rules[r.Name] = []wire.Rule{}
+		rules[r.Name] = []api.Rule{}
 	}
 	for _, p := range i.from.Permissions {
 		if why := unusableRule(p.Rule, i.from.V3); why == "" {
@@ -76,7 +76,7 @@ func (i *userImport) nacosRules() map[string][]wire.Rule {
 }
 
 // unusableRule returns why a rule of Nacos would mean something else here, or nothing.
-func unusableRule(r wire.Rule, v3 bool) string {
+func unusableRule(r api.Rule, v3 bool) string {
 	namespace, _, _ := strings.Cut(r.Resource, ":")
 	switch {
 	case strings.ContainsAny(r.Resource, `\|?+^$()[]{}`):
@@ -90,28 +90,28 @@ func unusableRule(r wire.Rule, v3 bool) string {
 }
 
 // fits reports whether a role can get these rules under a name, without a new right for anybody.
-func (i *userImport) fits(name string, rules []wire.Rule, here []wire.Role) bool {
+func (i *userImport) fits(name string, rules []api.Rule, here []api.Role) bool {
 	builtIn := []string{access.RoleAdmin, access.RoleOperator, access.RoleMonitor, access.RoleReader, access.RoleWriter}
 	if name == "" || notOfRoleName.MatchString(name) || slices.Contains(builtIn, roleName(name)) {
 		return false
 	}
-	at := slices.IndexFunc(here, func(r wire.Role) bool { return r.Name == name })
+	at := slices.IndexFunc(here, func(r api.Role) bool { return r.Name == name })
 	if at < 0 {
 		return true
 	}
-	held := slices.ContainsFunc(i.users, func(u wire.User) bool { return slices.Contains(u.Roles, name) })
+	held := slices.ContainsFunc(i.users, func(u api.User) bool { return slices.Contains(u.Roles, name) })
 	return hasRules(rules, here[at].Rules) && (!held || hasRules(here[at].Rules, rules))
 }
 
 // hasRules reports whether all has each action of some on the same resource.
-func hasRules(all, some []wire.Rule) bool {
-	spelled := func(r wire.Rule) string {
+func hasRules(all, some []api.Rule) bool {
+	spelled := func(r api.Rule) string {
 		namespace, rest, _ := strings.Cut(r.Resource, ":")
 		return cmp.Or(namespace, naming.DefaultNamespace) + ":" + rest
 	}
 	for _, r := range some {
 		for _, action := range r.Action {
-			if !slices.ContainsFunc(all, func(x wire.Rule) bool { return spelled(x) == spelled(r) && strings.ContainsRune(x.Action, action) }) {
+			if !slices.ContainsFunc(all, func(x api.Rule) bool { return spelled(x) == spelled(r) && strings.ContainsRune(x.Action, action) }) {
 				return false
 			}
 		}

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/server/access"
-	"rollcall/server/wire"
 )
 
 // confirmsAnyRemoval reports whether the server is a node of an earlier release, which answers ok to a removal
@@ -21,15 +21,15 @@ func confirmsAnyRemoval(ctx context.Context, cl *client.Admin) bool {
 }
 
 // findUser returns a user, or an error if there is none.
-func findUser(ctx context.Context, cl *client.Admin, name string) (wire.User, error) {
+func findUser(ctx context.Context, cl *client.Admin, name string) (api.User, error) {
 	users, err := cl.Users(ctx)
 	if err != nil {
-		return wire.User{}, err
+		return api.User{}, err
 	}
-	if n := slices.IndexFunc(users, func(u wire.User) bool { return u.Name == name }); n >= 0 {
+	if n := slices.IndexFunc(users, func(u api.User) bool { return u.Name == name }); n >= 0 {
 		return users[n], nil
 	}
-	return wire.User{}, fmt.Errorf("user %s does not exist: see `rollcall user list`", name)
+	return api.User{}, fmt.Errorf("user %s does not exist: see `rollcall user list`", name)
 }
 
 func removeUser(ctx context.Context, cl *client.Admin, name string) error {
@@ -63,17 +63,17 @@ func revoke(ctx context.Context, cl *client.Admin, name, role string) error {
 }
 
 // findRole returns a role by its stored name, or else by the name that the command line has for it.
-func findRole(ctx context.Context, cl *client.Admin, name string) (wire.Role, error) {
+func findRole(ctx context.Context, cl *client.Admin, name string) (api.Role, error) {
 	roles, err := cl.Roles(ctx)
 	for _, want := range []string{name, roleName(name)} {
-		if n := slices.IndexFunc(roles, func(r wire.Role) bool { return r.Name == want }); n >= 0 {
+		if n := slices.IndexFunc(roles, func(r api.Role) bool { return r.Name == want }); n >= 0 {
 			return roles[n], nil
 		}
 	}
 	if err == nil && confirmsAnyRemoval(ctx, cl) {
 		err = fmt.Errorf("role %s not found: see `rollcall role list`", name)
 	}
-	return wire.Role{Name: name}, err // the server knows whether it has just been made
+	return api.Role{Name: name}, err // the server knows whether it has just been made
 }
 
 func removeRole(ctx context.Context, cl *client.Admin, name string) error {
@@ -84,11 +84,11 @@ func removeRole(ctx context.Context, cl *client.Admin, name string) error {
 	if access.BuiltIn(role.Name) != "" {
 		return fmt.Errorf("role %s is built in and stays: take it from a user with `rollcall user revoke`, or remove a stored rule with `rollcall role deny`", name)
 	}
-	return cl.RemoveRule(ctx, role.Name, wire.Rule{})
+	return cl.RemoveRule(ctx, role.Name, api.Rule{})
 }
 
 // allow adds a rule to a role, and says whether the role has changed.
-func allow(ctx context.Context, cl *client.Admin, name string, r wire.Rule) (done string, err error) {
+func allow(ctx context.Context, cl *client.Admin, name string, r api.Rule) (done string, err error) {
 	stored := roleName(strings.TrimSpace(name))
 	if stored == access.RoleAdmin {
 		return "", fmt.Errorf("the role %s may do everything already: choose another name", name)
@@ -101,14 +101,14 @@ func allow(ctx context.Context, cl *client.Admin, name string, r wire.Rule) (don
 	if access.BuiltIn(stored) != "" {
 		done += ", which is built in: every user with this role gains the right"
 	}
-	if slices.ContainsFunc(roles, func(x wire.Role) bool { return x.Name == name && slices.Contains(x.Rules, r) }) {
+	if slices.ContainsFunc(roles, func(x api.Role) bool { return x.Name == name && slices.Contains(x.Rules, r) }) {
 		done = "unchanged: " + name + " has this rule already"
 	}
 	return done, cl.AddRule(ctx, name, r) // in any case, because the list can lag behind a removal
 }
 
 // deny removes a rule, and fails if the role still has the right by another one.
-func deny(c *cobra.Command, cl *client.Admin, name string, r wire.Rule) error {
+func deny(c *cobra.Command, cl *client.Admin, name string, r api.Rule) error {
 	ctx := c.Context()
 	role, err := findRole(ctx, cl, name)
 	if err != nil {
@@ -124,7 +124,7 @@ func deny(c *cobra.Command, cl *client.Admin, name string, r wire.Rule) error {
 	if err := cl.RemoveRule(ctx, role.Name, r); err != nil {
 		return err
 	}
-	others := wire.Role{Rules: slices.DeleteFunc(role.Rules, func(x wire.Rule) bool { return x == r })}
+	others := api.Role{Rules: slices.DeleteFunc(role.Rules, func(x api.Rule) bool { return x == r })}
 	if by := access.AllowedBy(others, r); by != "" {
 		return fmt.Errorf("the rule is removed, but the role %s keeps the right by %s", name, by)
 	}

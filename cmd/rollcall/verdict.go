@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"rollcall/server/wire"
+	"rollcall/api"
 )
 
 // The verdicts about a cluster.
@@ -15,7 +15,7 @@ const (
 )
 
 // verdict judges a cluster as the node that answered sees it.
-func verdict(nodes []wire.NodeState) (word, why string) {
+func verdict(nodes []api.NodeState) (word, why string) {
 	var voters, answering, writable int
 	var leaderless bool
 	var sealed, impaired []string

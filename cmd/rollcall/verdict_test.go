@@ -5,12 +5,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/server/wire"
+	"rollcall/api"
 )
 
 func TestVerdict(t *testing.T) {
-	type nodes = []wire.NodeState
-	dead := func(name string) wire.NodeState { return wire.NodeState{Name: name, Role: "unknown", Voter: true} }
+	type nodes = []api.NodeState
+	dead := func(name string) api.NodeState { return api.NodeState{Name: name, Role: "unknown", Voter: true} }
 	for want, change := range map[string]func(n nodes){
 		"ok: the cluster has a quorum, and all nodes are ready":  func(nodes) {},
 		"degraded: the cluster has a quorum, but look at n3":     func(n nodes) { n[2] = dead("n3") },
@@ -25,7 +25,7 @@ func TestVerdict(t *testing.T) {
 	} {
 		var all nodes
 		for _, name := range []string{"n1", "n2", "n3"} {
-			all = append(all, wire.NodeState{Name: name, Self: name == "n1", Alive: true, Ready: true, Voter: true, Role: "follower", Leader: "n2"})
+			all = append(all, api.NodeState{Name: name, Self: name == "n1", Alive: true, Ready: true, Voter: true, Role: "follower", Leader: "n2"})
 		}
 		change(all)
 		word, why := verdict(all)

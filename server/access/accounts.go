@@ -19,10 +19,10 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/printable"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // Collections of persistent records.
@@ -211,7 +211,7 @@ func (a *Accounts) add(ctx context.Context, name string, u userRecord, roles []s
 
 // CheckRole returns an error for the name of a role that does not exist.
 func (a *Accounts) CheckRole(name string) error {
-	if slices.ContainsFunc(a.Roles(), func(r wire.Role) bool { return r.Name == name }) {
+	if slices.ContainsFunc(a.Roles(), func(r api.Role) bool { return r.Name == name }) {
 		return nil
 	}
 	return invalid("role", "role "+naming.Clip(name)+" not found!")
@@ -365,7 +365,7 @@ func (a *Accounts) RemoveSecret(ctx context.Context, id string) error {
 	if err := a.router.WaitConsistent(ctx); err != nil {
 		return err
 	}
-	found := slices.DeleteFunc(a.Secrets(), func(s wire.Secret) bool { return !strings.HasPrefix(s.ID, id) })
+	found := slices.DeleteFunc(a.Secrets(), func(s api.Secret) bool { return !strings.HasPrefix(s.ID, id) })
 	if len(found) != 1 || id == "" {
 		return invalid("id", "id is '"+naming.Clip(id)+"': it must be the beginning of the id of one token, see `rollcall token list`")
 	}
@@ -377,13 +377,13 @@ func (a *Accounts) records(collection string) []consistency.Record {
 }
 
 // Users returns all users, sorted by name.
-func (a *Accounts) Users() []wire.User {
-	out := []wire.User{}
+func (a *Accounts) Users() []api.User {
+	out := []api.User{}
 	for _, r := range a.records(collectionUsers) {
 		u := decode[userRecord](r)
 		roles := slices.AppendSeq([]string{}, maps.Keys(u.Roles))
 		slices.Sort(roles)
-		out = append(out, wire.User{Name: r.Name, Roles: roles, Disabled: u.Disabled, Password: u.Password != ""})
+		out = append(out, api.User{Name: r.Name, Roles: roles, Disabled: u.Disabled, Password: u.Password != ""})
 	}
 	return out
 }
@@ -400,8 +400,8 @@ func (a *Accounts) Admins() (out []string) {
 
 // Roles returns all roles with their rules, sorted by name: those that are built in, have rules, or
 // belong to a user.
-func (a *Accounts) Roles() []wire.Role {
-	rules := map[string][]wire.Rule{RoleAdmin: nil, RoleOperator: nil, RoleMonitor: nil, RoleReader: nil, RoleWriter: nil}
+func (a *Accounts) Roles() []api.Role {
+	rules := map[string][]api.Rule{RoleAdmin: nil, RoleOperator: nil, RoleMonitor: nil, RoleReader: nil, RoleWriter: nil}
 	for _, u := range a.Users() {
 		for _, role := range u.Roles {
 			rules[role] = nil
@@ -411,24 +411,24 @@ func (a *Accounts) Roles() []wire.Role {
 		rules[r.Name] = nil
 		for text := range decode[roleRecord](r).Rules {
 			resource, action := splitRule(text)
-			rules[r.Name] = append(rules[r.Name], wire.Rule{Resource: resource, Action: action})
+			rules[r.Name] = append(rules[r.Name], api.Rule{Resource: resource, Action: action})
 		}
 	}
-	out := make([]wire.Role, 0, len(rules))
+	out := make([]api.Role, 0, len(rules))
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
-		list := append([]wire.Rule{}, rules[name]...)
-		slices.SortFunc(list, func(a, b wire.Rule) int { return strings.Compare(a.Resource+a.Action, b.Resource+b.Action) })
-		out = append(out, wire.Role{Name: name, Rules: list})
+		list := append([]api.Rule{}, rules[name]...)
+		slices.SortFunc(list, func(a, b api.Rule) int { return strings.Compare(a.Resource+a.Action, b.Resource+b.Action) })
+		out = append(out, api.Role{Name: name, Rules: list})
 	}
 	return out
 }
 
 // Secrets returns the secrets of all applications without their texts.
-func (a *Accounts) Secrets() []wire.Secret {
-	out := []wire.Secret{}
+func (a *Accounts) Secrets() []api.Secret {
+	out := []api.Secret{}
 	for _, r := range a.records(collectionSecrets) {
 		s := decode[secretRecord](r)
-		out = append(out, wire.Secret{ID: r.Name, User: s.User, Made: time.UnixMilli(s.MadeMs)})
+		out = append(out, api.Secret{ID: r.Name, User: s.User, Made: time.UnixMilli(s.MadeMs)})
 	}
 	return out
 }

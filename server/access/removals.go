@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // The calls of Nacos succeed when there is nothing to remove. Our own calls make these checks first. They
@@ -46,12 +46,12 @@ func (a *Accounts) HasOwnRole(ctx context.Context, role string) error {
 }
 
 // HasRule returns an error unless a role has exactly this rule.
-func (a *Accounts) HasRule(ctx context.Context, role string, r wire.Rule) error {
+func (a *Accounts) HasRule(ctx context.Context, role string, r api.Rule) error {
 	if err := a.router.WaitConsistent(ctx); err != nil {
 		return err
 	}
 	roles := a.Roles()
-	n := slices.IndexFunc(roles, func(x wire.Role) bool { return x.Name == role })
+	n := slices.IndexFunc(roles, func(x api.Role) bool { return x.Name == role })
 	if n < 0 {
 		return a.CheckRole(role)
 	}
@@ -77,7 +77,7 @@ func BuiltIn(role string) string {
 }
 
 // AllowedBy names what gives a role one of the actions of a rule on its whole resource; empty if nothing does.
-func AllowedBy(role wire.Role, r wire.Rule) string {
+func AllowedBy(role api.Role, r api.Rule) string {
 	want, err := parseRule(r.Resource, r.Action)
 	if err != nil {
 		return ""

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // maxReport is the number of entries of a report. Those that come later are not in it.
@@ -19,7 +19,7 @@ const maxReport = 10_000
 // report lists the callers that were refused, or would be if the node did not only observe.
 type report struct {
 	mu sync.Mutex
-	by map[wire.Refused]*span
+	by map[api.Refused]*span
 }
 
 // span is when and how often something happened.
@@ -30,7 +30,7 @@ type span struct {
 
 func (r *report) add(user, reason string, a Attempt) {
 	ip, _, _ := net.SplitHostPort(a.From)
-	k := wire.Refused{User: user, Address: ip, Agent: naming.Clip(a.Agent), Reason: reason, Permission: string(a.Permission), Service: a.about()}
+	k := api.Refused{User: user, Address: ip, Agent: naming.Clip(a.Agent), Reason: reason, Permission: string(a.Permission), Service: a.about()}
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -40,7 +40,7 @@ func (r *report) add(user, reason string, a Attempt) {
 			return
 		}
 		if r.by == nil {
-			r.by = make(map[wire.Refused]*span)
+			r.by = make(map[api.Refused]*span)
 		}
 		x = &span{since: now}
 		r.by[k] = x
@@ -50,15 +50,15 @@ func (r *report) add(user, reason string, a Attempt) {
 }
 
 // Report returns the refused callers since the start of this node, the last one first.
-func (g *Guard) Report() []wire.Refused {
+func (g *Guard) Report() []api.Refused {
 	g.report.mu.Lock()
 	defer g.report.mu.Unlock()
-	out := make([]wire.Refused, 0, len(g.report.by))
+	out := make([]api.Refused, 0, len(g.report.by))
 	for k, x := range g.report.by {
 		k.Since, k.Last, k.Count = x.since, x.last, x.count
 		out = append(out, k)
 	}
-	slices.SortFunc(out, func(a, b wire.Refused) int {
+	slices.SortFunc(out, func(a, b api.Refused) int {
 		if c := b.Last.Compare(a.Last); c != 0 {
 			return c
 		}

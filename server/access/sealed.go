@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
-	"rollcall/server/wire"
 )
 
 // CollectionKeys holds the only records that the secret of the cluster seals. Other encrypted data
@@ -51,7 +51,7 @@ func (k keyRecord) fingerprint() string {
 	case peernet.Plain(k.Secret):
 		return peernet.NoSecret
 	case k.SealedBy == "" || k.SealedSum != crc32.ChecksumIEEE(k.Secret):
-		return wire.UnknownSecret
+		return api.UnknownSecret
 	}
 	return k.SealedBy
 }
@@ -84,7 +84,7 @@ func NameSecrets(fingerprints []string) string {
 	names := make([]string, len(fingerprints))
 	for n, f := range fingerprints {
 		switch f {
-		case wire.UnknownSecret:
+		case api.UnknownSecret:
 			names[n] = "a secret whose fingerprint an earlier version did not record"
 		case peernet.NoSecret:
 			names[n] = "no secret"
@@ -131,7 +131,7 @@ type BackupKeys struct {
 	Records   []consistency.Record // all records but the keys that stay sealed
 	Opened    int                  // keys in Records
 	Missing   []string             // fingerprints of the secrets that would open the others
-	Sealed    wire.Sealed          // the others
+	Sealed    api.Sealed           // the others
 	authority []byte
 }
 
@@ -185,7 +185,7 @@ func (k *BackupKeys) Derive(label string) ([]byte, error) {
 }
 
 // Count adds a record to the description of a backup. It reports whether the record is one of this package.
-func Count(b *wire.Backup, r consistency.Record) bool {
+func Count(b *api.Backup, r consistency.Record) bool {
 	switch r.Collection {
 	case collectionUsers:
 		if decode[userRecord](r).Password == "" {

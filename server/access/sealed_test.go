@@ -5,10 +5,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/consistency/storetest"
-	"rollcall/server/wire"
 )
 
 func emptyRouter() *consistency.Router {
@@ -25,7 +25,7 @@ func TestSealedBy_DistrustsAFingerprintOfOtherContent(t *testing.T) {
 
 	k := g.allKeys()[0]
 	require.NoError(t, g.router.Set(t.Context(), keyKey(authorityKey), nil, map[string]any{"madeMs": k.made.UnixMilli(), "secret": next.Protect(k.secret)}))
-	require.Equal(t, []string{wire.UnknownSecret}, SealedBy(g.records(collectionKeys)))
+	require.Equal(t, []string{api.UnknownSecret}, SealedBy(g.records(collectionKeys)))
 	guardOf(t, g.router, next).Reseal(t.Context())
 	require.Equal(t, next.Fingerprints()[:1], SealedBy(g.records(collectionKeys)))
 }

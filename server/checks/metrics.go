@@ -6,8 +6,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 type metrics struct {
@@ -72,11 +72,11 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 	m.checker.mu.Unlock()
 	ch <- prometheus.MustNewConstMetric(m.interval, prometheus.GaugeValue, interval.Seconds())
 	withholds := 0.0
-	if count[wire.CheckFrozen] > 0 || time.Since(m.checker.timers.Restarted()) < defaultInterval {
+	if count[api.CheckFrozen] > 0 || time.Since(m.checker.timers.Restarted()) < defaultInterval {
 		withholds = 1
 	}
 	ch <- prometheus.MustNewConstMetric(m.frozen, prometheus.GaugeValue, withholds)
-	for _, state := range wire.CheckStates() {
+	for _, state := range api.CheckStates() {
 		ch <- prometheus.MustNewConstMetric(m.targets, prometheus.GaugeValue, float64(count[state]), state)
 	}
 }

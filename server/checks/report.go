@@ -4,20 +4,20 @@ import (
 	"cmp"
 	"slices"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // events has the state of a target and a text for the log, by event.
 //
 //nolint:gochecknoglobals // constants
 var events = [...]struct{ state, why string }{
-	disputed:      {wire.CheckDisputed, "another node reaches an instance that this node does not reach; it stays healthy"},
-	unreachable:   {wire.CheckUnreachable, "an instance was never reached; it is shown as registered"},
-	misconfigured: {wire.CheckMisconfigured, "an instance cannot be checked with these settings"},
-	flapping:      {wire.CheckFlapping, "an instance changes its health often; it has to pass more probes"},
-	frozen:        {wire.CheckFrozen, "this node cannot confirm a failure and may be partitioned; the health stays the same"},
+	disputed:      {api.CheckDisputed, "another node reaches an instance that this node does not reach; it stays healthy"},
+	unreachable:   {api.CheckUnreachable, "an instance was never reached; it is shown as registered"},
+	misconfigured: {api.CheckMisconfigured, "an instance cannot be checked with these settings"},
+	flapping:      {api.CheckFlapping, "an instance changes its health often; it has to pass more probes"},
+	frozen:        {api.CheckFrozen, "this node cannot confirm a failure and may be partitioned; the health stays the same"},
 }
 
 func (t *target) state() string {
@@ -25,11 +25,11 @@ func (t *target) state() string {
 	case t.event != noEvent:
 		return events[t.event].state
 	case t.judge.shown == healthy:
-		return wire.CheckUp
+		return api.CheckUp
 	case t.judge.shown == unhealthy:
-		return wire.CheckDown
+		return api.CheckDown
 	}
-	return wire.CheckWaiting
+	return api.CheckWaiting
 }
 
 // explain returns the reason of the last result, with both sides of a dispute.
@@ -42,7 +42,7 @@ func (t *target) explain(node string) string {
 
 // States returns what this node probes, sorted. An empty name selects all services of a namespace, an
 // empty key all.
-func (c *Checker) States(svc naming.ServiceKey) []wire.CheckState {
+func (c *Checker) States(svc naming.ServiceKey) []api.CheckState {
 	out := c.states(svc)
 	for n, s := range out {
 		key := consistency.VerdictKey(naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.Service},
@@ -56,10 +56,10 @@ func (c *Checker) States(svc naming.ServiceKey) []wire.CheckState {
 }
 
 // states returns the states without the times of their verdicts, unsorted.
-func (c *Checker) states(svc naming.ServiceKey) []wire.CheckState {
+func (c *Checker) states(svc naming.ServiceKey) []api.CheckState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var out []wire.CheckState
+	var out []api.CheckState
 	now := present()
 	for k, instances := range c.services {
 		if svc.Name != "" && k != svc || svc.Namespace != "" && k.Namespace != svc.Namespace {
@@ -67,7 +67,7 @@ func (c *Checker) states(svc naming.ServiceKey) []wire.CheckState {
 		}
 		for _, x := range instances {
 			i, t := x.instance, x.target
-			s := wire.CheckState{
+			s := api.CheckState{
 				Namespace: k.Namespace, Group: k.Group, Service: k.Name, Cluster: i.Cluster, IP: i.IP, Port: i.Port,
 				Type: t.settings.Value().Type, State: t.state(), Node: c.cfg.Node,
 				Passed: int(t.judge.passed), Failed: int(t.judge.failed + t.judge.bad), NextMs: max(0, c.schedule.next(t).sub(now).Milliseconds()),
@@ -82,7 +82,7 @@ func (c *Checker) states(svc naming.ServiceKey) []wire.CheckState {
 }
 
 // Compare orders states by their services and addresses.
-func Compare(a, b wire.CheckState) int {
+func Compare(a, b api.CheckState) int {
 	return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Group, b.Group),
 		cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.IP, b.IP), cmp.Compare(a.Port, b.Port))
 }

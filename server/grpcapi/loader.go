@@ -5,20 +5,20 @@ import (
 	"net"
 	"strconv"
 
-	"rollcall/server/wire"
+	"rollcall/api"
 )
 
 // ConnectionList returns all connections after their setup, in no particular order.
-func (s *Server) ConnectionList() []wire.Connection {
+func (s *Server) ConnectionList() []api.Connection {
 	_, localPort, _ := net.SplitHostPort(s.listener.Addr().String())
 	local, _ := strconv.Atoi(localPort)
-	var out []wire.Connection
+	var out []api.Connection
 	for _, c := range s.all() {
 		c.mu.Lock()
 		if c.registered && !c.closed {
 			ip, port, _ := net.SplitHostPort(c.raw.RemoteAddr().String())
 			remote, _ := strconv.Atoi(port)
-			x := wire.Connection{
+			x := api.Connection{
 				ID: c.id, ClientIP: c.client.IP, RemoteIP: ip, RemotePort: remote, LocalPort: local,
 				Version: c.client.Agent, App: c.client.App, Tenant: string(c.setup.Tenant),
 				Labels: make(map[string]string, len(c.setup.Labels)), Created: c.opened, Active: c.lastActive(),

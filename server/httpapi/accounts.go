@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/access"
-	"rollcall/server/wire"
 )
 
 // The calls of Nacos for users, roles and permissions (security.md 5).
@@ -84,8 +84,8 @@ func (s *Server) deleteUser(q *request) (any, error) {
 }
 
 func (s *Server) users(q *request) (any, error) {
-	list := slices.DeleteFunc(s.guard.Users(), func(u wire.User) bool { return !q.selects("username", u.Name) })
-	return accountPage(q, list, func(u wire.User) raw { return object("username", u.Name, "password", "") })
+	list := slices.DeleteFunc(s.guard.Users(), func(u api.User) bool { return !q.selects("username", u.Name) })
+	return accountPage(q, list, func(u api.User) raw { return object("username", u.Name, "password", "") })
 }
 
 // searchNames lists the names that contain a text.
@@ -112,7 +112,7 @@ func (s *Server) grant(q *request) (any, error) {
 	if role == access.RoleAdmin {
 		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "role", Text: "role '" + role + "' is not permitted to create!"}
 	}
-	if !slices.ContainsFunc(s.guard.Users(), func(u wire.User) bool { return u.Name == name }) {
+	if !slices.ContainsFunc(s.guard.Users(), func(u api.User) bool { return u.Name == name }) {
 		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "username", Text: "user '" + naming.Clip(name) + "' not found!"}
 	}
 	return "add role ok!", s.guard.Grant(q.Context(), name, role)
@@ -171,7 +171,7 @@ func (s *Server) removePermission(q *request) (any, error) {
 // permission is a rule of a role.
 type permission struct {
 	role string
-	wire.Rule
+	api.Rule
 }
 
 func (s *Server) rules() (out []permission) {
@@ -195,7 +195,7 @@ func (s *Server) permissions(q *request) (any, error) {
 }
 
 func (s *Server) hasPermission(q *request) (any, error) {
-	want := permission{q.text("role", ""), wire.Rule{Resource: q.text("resource", ""), Action: q.text("action", "")}}
+	want := permission{q.text("role", ""), api.Rule{Resource: q.text("resource", ""), Action: q.text("action", "")}}
 	return slices.Contains(s.rules(), want), nil
 }
 
@@ -310,7 +310,7 @@ func (s *Server) addRule(q *request) (any, error) {
 
 // removeRules removes one rule of a role, or the whole role.
 func (s *Server) removeRules(q *request) (any, error) {
-	if r := (wire.Rule{Resource: q.text("resource", ""), Action: q.text("action", "")}); r != (wire.Rule{}) {
+	if r := (api.Rule{Resource: q.text("resource", ""), Action: q.text("action", "")}); r != (api.Rule{}) {
 		if err := s.guard.HasRule(q.Context(), q.params["role"], r); err != nil {
 			return nil, err
 		}

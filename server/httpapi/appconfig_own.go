@@ -5,14 +5,15 @@ import (
 	"fmt"
 	"net/http"
 
+	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/wire"
 )
 
 // configState describes a configuration.
-func configState(k naming.ServiceKey, c *appconfig.Config) wire.ConfigState {
-	return wire.ConfigState{
+func configState(k naming.ServiceKey, c *appconfig.Config) api.ConfigState {
+	return api.ConfigState{
 		Namespace: k.Namespace, Group: k.Group, DataID: k.Name, Type: c.Type, MD5: c.MD5(), Bytes: len(c.Content), ModifiedMs: c.ModifiedMs, User: c.User, From: c.From,
 		Description: c.Description, App: c.App, Tags: c.Tags,
 	}
@@ -24,7 +25,7 @@ func (s *Server) configVersions(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := wire.Configs{Configs: []wire.ConfigState{}}
+	out := api.Configs{Configs: []api.ConfigState{}}
 	history, err := s.appConfigs.History(k)
 	for _, c := range history {
 		state := configState(k, &c)
@@ -37,7 +38,7 @@ func (s *Server) configVersions(q *request) (any, error) {
 // listConfigs returns the configurations of a namespace, without their contents.
 func (s *Server) listConfigs(q *request) (any, error) {
 	namespace := q.text("namespaceId", naming.DefaultNamespace)
-	out := wire.Configs{Configs: []wire.ConfigState{}}
+	out := api.Configs{Configs: []api.ConfigState{}}
 	found, err := s.appConfigs.List(func(k naming.ServiceKey) bool {
 		return k.Namespace == namespace && s.guard.ListsConfig(q.caller(), k)
 	})

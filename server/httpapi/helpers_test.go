@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/consistency/storetest"
@@ -26,7 +27,6 @@ import (
 	"rollcall/server/appconfig"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
-	"rollcall/server/wire"
 )
 
 const wait = 20 * time.Second
@@ -76,12 +76,12 @@ func serve(t *testing.T, o Operator, adjust ...func(*push.Config)) *node {
 // operator is the only node of its cluster. Tests embed it and add the calls that they make.
 type operator struct{ Operator }
 
-func (operator) Nodes() []wire.NodeState {
-	return []wire.NodeState{{Name: "n1", Self: true}, {Name: "n2", Unreachable: "does not answer calls"}}
+func (operator) Nodes() []api.NodeState {
+	return []api.NodeState{{Name: "n1", Self: true}, {Name: "n2", Unreachable: "does not answer calls"}}
 }
 
-func (operator) Checks(context.Context, naming.ServiceKey) wire.Checks {
-	return wire.Checks{Checks: []wire.CheckState{{Namespace: "public", Group: "g", Service: "db"}}}
+func (operator) Checks(context.Context, naming.ServiceKey) api.Checks {
+	return api.Checks{Checks: []api.CheckState{{Namespace: "public", Group: "g", Service: "db"}}}
 }
 
 func (operator) RemoteSubscribers(context.Context, naming.ServiceKey) []push.Subscription {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // connections lists the gRPC connections of this node by id (grpc.md 2.8).
@@ -36,7 +36,7 @@ const loaderFactor = 0.1
 func (s *Server) load(q *request) (any, error) {
 	nodes := s.operator.Nodes()
 	total, least, most := 0, math.MaxInt, 0
-	var alive []wire.NodeState
+	var alive []api.NodeState
 	for _, n := range nodes {
 		if n.Alive {
 			alive = append(alive, n)
@@ -47,7 +47,7 @@ func (s *Server) load(q *request) (any, error) {
 	average := float64(total) / float64(len(alive)) // this node is alive
 	// Nacos writes some of these numbers as strings, and typed clients depend on which.
 	decimal := func(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
-	detail := array(alive, func(n wire.NodeState) raw {
+	detail := array(alive, func(n api.NodeState) raw {
 		if q.third() {
 			return object("address", n.Address, "sdkConCount", n.Connections, "conCount", n.Connections, "load", decimal(n.Load), "cpu", decimal(n.CPU))
 		}
@@ -69,7 +69,7 @@ func (s *Server) destination(q *request) (ip string, port int, err error) {
 		return "", 0, err
 	}
 	address := net.JoinHostPort(ip, strconv.Itoa(port))
-	if !slices.ContainsFunc(s.operator.Nodes(), func(n wire.NodeState) bool { return n.Address == address }) {
+	if !slices.ContainsFunc(s.operator.Nodes(), func(n api.NodeState) bool { return n.Address == address }) {
 		return "", 0, badValue("redirectAddress", address, "the address of a node, as `rollcall node list` shows it")
 	}
 	return ip, port, nil

@@ -120,7 +120,7 @@ func (s *Server) login(q *request) (any, error) {
 	return object("accessToken", t.Text, "tokenTtl", int64(t.TTL.Seconds()), "globalAdmin", t.Admin, "username", name), nil
 }
 
-// prove shows the command line that this node may see a token; see wire.Proof. The first caller with a
+// prove shows the command line that this node may see a token; see api.Proof. The first caller with a
 // login makes the key.
 func (s *Server) prove(q *request) (any, error) {
 	if q.Header.Get("Authorization") != "" && q.caller().Name != "" {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // protocolVersion is the version of Nacos whose answers a path gives: tools decide by it which
@@ -24,7 +24,7 @@ func (q *request) protocolVersion() string {
 }
 
 // member encodes a node (http.md 2.11). The Raft groups of Nacos are one group here.
-func (q *request) member(n wire.NodeState, all []wire.NodeState) raw {
+func (q *request) member(n api.NodeState, all []api.NodeState) raw {
 	var leader string
 	var servers []string
 	for _, o := range all {
@@ -58,7 +58,7 @@ func (q *request) member(n wire.NodeState, all []wire.NodeState) raw {
 		"grpcReportEnabled", true)
 }
 
-func memberState(n wire.NodeState) string {
+func memberState(n api.NodeState) string {
 	if n.Alive {
 		return "UP"
 	}
@@ -66,9 +66,9 @@ func memberState(n wire.NodeState) string {
 }
 
 // nodeList returns all nodes, sorted by address.
-func (s *Server) nodeList() []wire.NodeState {
+func (s *Server) nodeList() []api.NodeState {
 	nodes := s.operator.Nodes()
-	slices.SortFunc(nodes, func(a, b wire.NodeState) int { return strings.Compare(a.Address, b.Address) })
+	slices.SortFunc(nodes, func(a, b api.NodeState) int { return strings.Compare(a.Address, b.Address) })
 	return nodes
 }
 
@@ -91,10 +91,10 @@ func (s *Server) members(q *request) (any, error) {
 		return nil, &naming.InvalidError{Fault: naming.FaultState, Field: "state", Text: "Illegal state: " + clipText(state)}
 	}
 	all, prefix := s.nodeList(), q.text("address", q.word("keyword"))
-	found := slices.DeleteFunc(slices.Clone(all), func(n wire.NodeState) bool {
+	found := slices.DeleteFunc(slices.Clone(all), func(n api.NodeState) bool {
 		return !strings.HasPrefix(n.Address, prefix) || state != "" && !strings.EqualFold(state, memberState(n))
 	})
-	return array(found, func(n wire.NodeState) raw { return q.member(n, all) }), nil
+	return array(found, func(n api.NodeState) raw { return q.member(n, all) }), nil
 }
 
 func (s *Server) addresses() []string {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
@@ -70,17 +71,17 @@ type Registry interface {
 // Operator has the calls of operators that concern nodes instead of services. Packages peers
 // and grpcapi document them.
 type Operator interface {
-	Nodes() []wire.NodeState
-	CompareNodes(nodes []wire.NodeState)
+	Nodes() []api.NodeState
+	CompareNodes(nodes []api.NodeState)
 	RemoveNode(ctx context.Context, node string) error
 	Drain(on bool) error
 	Leave() error
 	Save(ctx context.Context, w io.Writer, stale bool) error
-	Restore(ctx context.Context, r io.Reader, o wire.RestoreOptions) (wire.Restored, error)
+	Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (api.Restored, error)
 
-	Checks(ctx context.Context, svc naming.ServiceKey) wire.Checks
+	Checks(ctx context.Context, svc naming.ServiceKey) api.Checks
 	RemoteSubscribers(ctx context.Context, svc naming.ServiceKey) []push.Subscription
-	ConnectionList() []wire.Connection
+	ConnectionList() []api.Connection
 	Reset(connection, ip string, port int) bool
 	Shed(keep int, ip string, port int) int
 	Rebalance(ctx context.Context, factor float64) error
@@ -246,7 +247,7 @@ func (s *Server) readyz(*request) (any, error) {
 func (s *Server) nodes(q *request) (any, error) {
 	nodes := s.operator.Nodes()
 	s.operator.CompareNodes(nodes)
-	return wire.Nodes{Nodes: nodes}, nil
+	return api.Nodes{Nodes: nodes}, nil
 }
 
 // checks returns the state of the instances that the nodes probe.
@@ -259,15 +260,15 @@ func (s *Server) checks(q *request) (any, error) {
 		}
 	}
 	state := q.word("state")
-	if state != "" && !slices.Contains(wire.CheckStates(), state) {
-		return nil, badValue("state", state, "one of "+strings.Join(wire.CheckStates(), ", "))
+	if state != "" && !slices.Contains(api.CheckStates(), state) {
+		return nil, badValue("state", state, "one of "+strings.Join(api.CheckStates(), ", "))
 	}
 	out := s.operator.Checks(q.Context(), svc)
 	if state != "" {
-		out.Checks = slices.DeleteFunc(out.Checks, func(c wire.CheckState) bool { return c.State != state })
+		out.Checks = slices.DeleteFunc(out.Checks, func(c api.CheckState) bool { return c.State != state })
 	}
 	if visible := s.guard.Visible(q.caller()); visible != nil {
-		out.Checks = slices.DeleteFunc(out.Checks, func(c wire.CheckState) bool {
+		out.Checks = slices.DeleteFunc(out.Checks, func(c api.CheckState) bool {
 			return !visible(naming.ServiceKey{Namespace: c.Namespace, Group: c.Group, Name: c.Service})
 		})
 	}

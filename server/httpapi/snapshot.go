@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 const (
@@ -60,11 +60,11 @@ func (s *Server) restoreSnapshot(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := wire.RestoreOptions{DryRun: dryRun}
+	options := api.RestoreOptions{DryRun: dryRun}
 	if options.WithoutSealed, err = q.ownFlag("withoutSealed"); err != nil {
 		return nil, err
 	}
-	for _, secrets := range q.Header.Values(wire.BackupSecretHeader) {
+	for _, secrets := range q.Header.Values(api.BackupSecretHeader) {
 		options.SecretFile = append(options.SecretFile, strings.ReplaceAll(secrets, ",", "\n")+"\n"...)
 	}
 	control, now := http.NewResponseController(q.w), time.Now()

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/wire"
 )
 
 // shelf plays the backups of a node.
@@ -23,7 +23,7 @@ type shelf struct {
 	stale   bool
 	dryRun  bool
 	took    string
-	options wire.RestoreOptions
+	options api.RestoreOptions
 }
 
 func (s *shelf) Save(_ context.Context, w io.Writer, stale bool) error {
@@ -36,14 +36,14 @@ func (s *shelf) Save(_ context.Context, w io.Writer, stale bool) error {
 	return s.fault
 }
 
-func (s *shelf) Restore(_ context.Context, r io.Reader, o wire.RestoreOptions) (wire.Restored, error) {
+func (s *shelf) Restore(_ context.Context, r io.Reader, o api.RestoreOptions) (api.Restored, error) {
 	dryRun := o.DryRun
 	s.options = o
 	b, err := io.ReadAll(r)
 	s.took, s.dryRun = string(b), dryRun
-	return wire.Restored{
-		DryRun: dryRun, Snapshot: wire.Backup{Services: 4, Time: time.UnixMilli(0).UTC(), Namespaces: map[string]int{"public": 4}},
-		Change: wire.BackupChange{Added: 1, Removed: 2, Altered: 3, Unchanged: 4},
+	return api.Restored{
+		DryRun: dryRun, Snapshot: api.Backup{Services: 4, Time: time.UnixMilli(0).UTC(), Namespaces: map[string]int{"public": 4}},
+		Change: api.BackupChange{Added: 1, Removed: 2, Altered: 3, Unchanged: 4},
 	}, errors.Join(err, s.fault)
 }
 

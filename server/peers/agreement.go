@@ -1,15 +1,17 @@
 package peers
 
-import "rollcall/server/wire"
+import (
+	"rollcall/server/peers/internal/peerpb"
+)
 
 // differing compares the nodes' replicas of each other's instances. It returns how many differ
 // from their originals, by node. A shorter replica is only late.
-func differing(states []*wire.StateReply) map[string]int {
+func differing(states []*peerpb.StateReply) map[string]int {
 	type origin struct {
 		node string
 		boot uint64
 	}
-	originals := make(map[origin]*wire.Holding)
+	originals := make(map[origin]*peerpb.Holding)
 	for _, s := range states {
 		for _, h := range s.GetHoldings() {
 			if h.GetNode() == s.GetNode() && h.GetGone() == "" {

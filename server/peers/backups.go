@@ -12,10 +12,11 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/raftstore"
+	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/registry"
-	"rollcall/server/wire"
 )
 
 // archive saves and restores persistent data; see raftstore.Store.
@@ -75,9 +76,9 @@ func (b *Backups) Save(ctx context.Context, w io.Writer, stale bool) error {
 // shows it. With dryRun it only reports what would change. A damaged file changes nothing;
 // the error is a *naming.InvalidError then. Restore blocks while r is read, and for two
 // minutes at most after that.
-func (b *Backups) Restore(ctx context.Context, r io.Reader, dryRun bool) (wire.Restored, error) {
+func (b *Backups) Restore(ctx context.Context, r io.Reader, dryRun bool) (api.Restored, error) {
 	if err := b.store.WaitConsistent(ctx); err != nil {
-		return wire.Restored{}, err
+		return api.Restored{}, err
 	}
 	restore := b.replace
 	if dryRun {
@@ -86,12 +87,12 @@ func (b *Backups) Restore(ctx context.Context, r io.Reader, dryRun bool) (wire.R
 		}
 	}
 	saved, change, err := restore(ctx, r)
-	return wire.Restored{DryRun: dryRun, Snapshot: DescribeBackup(saved), Change: wire.BackupChange(change)}, err
+	return api.Restored{DryRun: dryRun, Snapshot: DescribeBackup(saved), Change: api.BackupChange(change)}, err
 }
 
 // DescribeBackup returns the description of a backup for operators.
-func DescribeBackup(b raftstore.Backup) wire.Backup {
-	return wire.Backup{
+func DescribeBackup(b raftstore.Backup) api.Backup {
+	return api.Backup{
 		Bytes: b.Bytes, Format: b.Format, Index: b.Index, Time: b.Time, Cluster: b.Cluster,
 		Services: b.Services, Instances: b.Instances, Namespaces: b.Namespaces,
 		Settings: b.Records[consistency.CollectionSettings], Clusters: b.Records[consistency.CollectionClusters],
@@ -152,7 +153,7 @@ func (c *client) restoreOn(ctx context.Context, node string, content io.Reader) 
 	chunk := make([]byte, restoreChunk)
 	for {
 		n, err := io.ReadFull(content, chunk)
-		if n > 0 && stream.SendMsg(&wire.RestoreChunk{Content: chunk[:n]}) != nil {
+		if n > 0 && stream.SendMsg(&peerpb.RestoreChunk{Content: chunk[:n]}) != nil {
 			break // RecvMsg returns the reason
 		}
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
@@ -163,7 +164,7 @@ func (c *client) restoreOn(ctx context.Context, node string, content io.Reader) 
 			return err
 		}
 	}
-	switch err := stream.RecvMsg(new(wire.RestoreReply)); status.Code(err) {
+	switch err := stream.RecvMsg(new(peerpb.RestoreReply)); status.Code(err) {
 	case codes.OK:
 		return nil
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled:
@@ -178,7 +179,7 @@ func (s *Service) restore(_ any, stream grpc.ServerStream) error {
 	if _, _, err := s.Persistent.Restore(stream.Context(), &chunks{stream: stream}); err != nil {
 		return statusOf(err)
 	}
-	return stream.SendMsg(&wire.RestoreReply{})
+	return stream.SendMsg(&peerpb.RestoreReply{})
 }
 
 // chunks is the content that another node sends, as an io.Reader.
@@ -190,7 +191,7 @@ type chunks struct {
 // Read implements io.Reader.
 func (c *chunks) Read(p []byte) (int, error) {
 	for len(c.rest) == 0 {
-		chunk := new(wire.RestoreChunk)
+		chunk := new(peerpb.RestoreChunk)
 		if err := c.stream.RecvMsg(chunk); err != nil {
 			return 0, err
 		}

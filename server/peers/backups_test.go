@@ -12,10 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/raftstore"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // shelf is an archive with scripted results of restores, one error for each attempt.
@@ -92,7 +93,7 @@ func TestBackups_RestoreFindsTheLeader(t *testing.T) {
 				require.ErrorIs(t, err, c.want)
 			}
 			require.EqualValues(t, 7, done.Snapshot.Bytes)
-			require.Equal(t, wire.BackupChange{Added: 2}, done.Change)
+			require.Equal(t, api.BackupChange{Added: 2}, done.Change)
 			require.Equal(t, c.nodes, nodes)
 			for _, text := range append(sent, s.restored...) {
 				require.Equal(t, "content", text)
@@ -124,7 +125,7 @@ func TestRemoval_FindsTheLeader(t *testing.T) {
 		return err
 	})
 	elsewhere := callFunc(func(_ context.Context, to, method string, request, _ proto.Message) error {
-		require.Equal(t, "n2 Remove n3", to+" "+method+" "+request.(*wire.RemoveRequest).GetNode())
+		require.Equal(t, "n2 Remove n3", to+" "+method+" "+request.(*peerpb.RemoveRequest).GetNode())
 		err := there[0]
 		there = there[1:]
 		return err
@@ -143,7 +144,7 @@ func TestBackups_DryRunChangesNothing(t *testing.T) {
 	s := &shelf{}
 	done, err := (&Backups{store: s}).Restore(t.Context(), strings.NewReader("content"), true)
 	require.NoError(t, err)
-	require.Equal(t, wire.BackupChange{Added: 3}, done.Change)
+	require.Equal(t, api.BackupChange{Added: 3}, done.Change)
 	require.Empty(t, s.restored)
 	require.Equal(t, 1, s.waits, "it compares with what all have acknowledged")
 }

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"
-	"rollcall/server/wire"
 )
 
 // Balancer moves gRPC clients to other nodes: all of them while this node is drained, and
@@ -181,7 +181,7 @@ func (n *Operator) Rebalance(ctx context.Context, factor float64) error {
 	n.Balancer.rebalance(factor)
 	var errs []error
 	for _, node := range others(n.Cluster.members) {
-		errs = append(errs, n.Cluster.caller.Call(ctx, node, "Rebalance", &wire.RebalanceRequest{Factor: factor}, new(wire.RebalanceReply)))
+		errs = append(errs, n.Cluster.caller.Call(ctx, node, "Rebalance", &peerpb.RebalanceRequest{Factor: factor}, new(peerpb.RebalanceReply)))
 	}
 	return errors.Join(errs...)
 }

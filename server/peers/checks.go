@@ -7,10 +7,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/naming/namingpb"
 	"rollcall/server/checks"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // Probes implements checks.Cluster. All instances of a host have the same node.
@@ -37,9 +38,9 @@ func (c *Cluster) Others() (nodes []string, quorum bool) {
 
 // Probe implements checks.Cluster.
 func (c *Cluster) Probe(ctx context.Context, node string, instances []checks.Instance) []checks.Result {
-	request, reply := new(wire.ProbeRequest), new(wire.ProbeReply)
+	request, reply := new(peerpb.ProbeRequest), new(peerpb.ProbeReply)
 	for _, i := range instances {
-		request.Instances = append(request.Instances, &wire.ProbedInstance{
+		request.Instances = append(request.Instances, &peerpb.ProbedInstance{
 			Service: namingpb.FromKey(i.Service), Cluster: i.Cluster, Ip: i.IP, Port: int32(i.Port),
 		})
 	}
@@ -57,14 +58,14 @@ func (c *Cluster) Probe(ctx context.Context, node string, instances []checks.Ins
 
 // Checks returns what all nodes probe, sorted. An empty name selects all services of a namespace, an
 // empty key all.
-func (n *Operator) Checks(ctx context.Context, svc naming.ServiceKey) wire.Checks {
-	out := wire.Checks{Checks: n.Checker.States(svc)}
+func (n *Operator) Checks(ctx context.Context, svc naming.ServiceKey) api.Checks {
+	out := api.Checks{Checks: n.Checker.States(svc)}
 	if n.Cluster == nil {
 		return out
 	}
 	out.Silent = others(n.Cluster.members)
-	callOthers(ctx, n.Cluster.members, n.Cluster.caller, pollInterval, "Checks", &wire.ChecksRequest{Service: namingpb.FromKey(svc)}, func(reply *wire.ChecksReply) {
-		var more wire.Checks
+	callOthers(ctx, n.Cluster.members, n.Cluster.caller, pollInterval, "Checks", &peerpb.ChecksRequest{Service: namingpb.FromKey(svc)}, func(reply *peerpb.ChecksReply) {
+		var more api.Checks
 		if json.Unmarshal(reply.GetChecks(), &more) == nil {
 			out.Checks = append(out.Checks, more.Checks...)
 			out.Silent = slices.DeleteFunc(out.Silent, func(node string) bool { return node == reply.GetNode() })
@@ -74,20 +75,20 @@ func (n *Operator) Checks(ctx context.Context, svc naming.ServiceKey) wire.Check
 	return out
 }
 
-func (s *Service) probe(ctx context.Context, q *wire.ProbeRequest) (proto.Message, error) {
+func (s *Service) probe(ctx context.Context, q *peerpb.ProbeRequest) (proto.Message, error) {
 	instances := make([]checks.Instance, len(q.GetInstances()))
 	for n, i := range q.GetInstances() {
 		k := naming.InstanceKey{Cluster: i.GetCluster(), IP: i.GetIp(), Port: int(i.GetPort())}
 		instances[n] = checks.Instance{Service: i.GetService().Key(), InstanceKey: k}
 	}
-	reply := new(wire.ProbeReply)
+	reply := new(peerpb.ProbeReply)
 	for _, r := range s.Checker.Probe(ctx, instances) {
-		reply.Results = append(reply.Results, &wire.ProbeResult{Class: uint32(r.Class), Text: r.Text})
+		reply.Results = append(reply.Results, &peerpb.ProbeResult{Class: uint32(r.Class), Text: r.Text})
 	}
 	return reply, nil
 }
 
-func (s *Service) checks(_ context.Context, q *wire.ChecksRequest) (proto.Message, error) {
-	b, err := json.Marshal(wire.Checks{Checks: s.Checker.States(q.GetService().Key())})
-	return &wire.ChecksReply{Node: s.Nodes.State().GetNode(), Checks: b}, err
+func (s *Service) checks(_ context.Context, q *peerpb.ChecksRequest) (proto.Message, error) {
+	b, err := json.Marshal(api.Checks{Checks: s.Checker.States(q.GetService().Key())})
+	return &peerpb.ChecksReply{Node: s.Nodes.State().GetNode(), Checks: b}, err
 }

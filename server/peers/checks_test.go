@@ -9,7 +9,7 @@ import (
 
 	"rollcall/raftstore"
 	"rollcall/server/checks"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // threeVoters is the store of n1 in a cluster in which n4 has no vote.
@@ -32,10 +32,10 @@ func TestCluster_OnlyVotersFormAQuorum(t *testing.T) {
 }
 
 // probeResults is a peer that answers each call with these results.
-type probeResults []*wire.ProbeResult
+type probeResults []*peerpb.ProbeResult
 
 func (r probeResults) Call(_ context.Context, _, _ string, _, reply proto.Message) error {
-	reply.(*wire.ProbeReply).Results = r
+	reply.(*peerpb.ProbeReply).Results = r
 	return nil
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"rollcall/consistency/peernet"
 	"rollcall/distro"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // refusing returns a port that closes each connection, and the number of connections.
@@ -46,7 +46,7 @@ func TestClient_DialsNoFormerAddress(t *testing.T) {
 	c := newClient(members, peernet.New("c", nil))
 	t.Cleanup(func() { require.NoError(t, c.close()) })
 	call := func() {
-		require.Error(t, c.Call(t.Context(), "n2", "State", &wire.StateRequest{}, new(wire.StateReply)))
+		require.Error(t, c.Call(t.Context(), "n2", "State", &peerpb.StateRequest{}, new(peerpb.StateReply)))
 	}
 	again := func(dialed *atomic.Int64) {
 		before := dialed.Load()
@@ -63,7 +63,7 @@ func TestClient_DialsNoFormerAddress(t *testing.T) {
 	require.Equal(t, before, dialedFormer.Load(), "the node has another address")
 	c.drop("n2")
 	members["n3"] = distro.Member{Name: "n3", IP: "127.0.0.1", PeerPort: former, Alive: true}
-	_ = c.Call(t.Context(), "n3", "State", &wire.StateRequest{}, new(wire.StateReply))
+	_ = c.Call(t.Context(), "n3", "State", &peerpb.StateRequest{}, new(peerpb.StateReply))
 	again(dialedFormer)
 	before = dialed.Load()
 	again(dialedFormer)

@@ -19,8 +19,8 @@ import (
 	"rollcall/distro"
 	"rollcall/distro/replica"
 	"rollcall/raftstore"
+	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/registry"
-	"rollcall/server/wire"
 )
 
 // Cluster connects this node's parts to the other nodes. It implements registry.Cluster
@@ -199,7 +199,7 @@ func (c *Cluster) Leads() uint64 {
 // clients have. A firewall may close the port for gossip only.
 func (c *Cluster) knows(node string) bool {
 	state := c.states.Fresh(node)
-	return state != nil && !slices.ContainsFunc(state.GetHoldings(), func(h *wire.Holding) bool {
+	return state != nil && !slices.ContainsFunc(state.GetHoldings(), func(h *peerpb.Holding) bool {
 		mark := distro.Mark{Origin: replica.Origin{Node: h.GetNode(), Boot: h.GetBoot()}, Length: h.GetLength()}
 		return mark.Node == node && mark.Length > 0 && !c.ephemeral.Has(mark)
 	})
@@ -222,7 +222,7 @@ func (c *Cluster) Peers() []raftstore.Peer {
 }
 
 // raftPeer returns the part of a node's state that Raft needs.
-func raftPeer(s *wire.StateReply) raftstore.Peer {
+func raftPeer(s *peerpb.StateReply) raftstore.Peer {
 	return raftstore.Peer{
 		ID: s.GetRaftId(), Expect: int(s.GetExpect()), HasState: s.GetHasState(),
 		ReadOnly: s.GetReadOnly() != "", Format: s.GetFormat(),
@@ -235,15 +235,15 @@ func (c *Cluster) Stats(ctx context.Context, id string) (term, lastIndex uint64,
 	if !ok {
 		return 0, 0, 0, fmt.Errorf("%w: no live node has the id %s", consistency.ErrUnreachable, id)
 	}
-	reply := new(wire.StatsReply)
-	err = c.caller.Call(ctx, m.Name, "Stats", &wire.StatsRequest{}, reply)
+	reply := new(peerpb.StatsReply)
+	err = c.caller.Call(ctx, m.Name, "Stats", &peerpb.StatsRequest{}, reply)
 	return reply.GetTerm(), reply.GetLastIndex(), time.Duration(reply.GetContactMs()) * time.Millisecond, err
 }
 
 // ReadIndex implements raftstore.Peers.
 func (c *Cluster) ReadIndex(ctx context.Context, node string) (uint64, error) {
-	reply := new(wire.ReadIndexReply)
-	err := c.caller.Call(ctx, node, "ReadIndex", &wire.ReadIndexRequest{}, reply)
+	reply := new(peerpb.ReadIndexReply)
+	err := c.caller.Call(ctx, node, "ReadIndex", &peerpb.ReadIndexRequest{}, reply)
 	return reply.GetIndex(), err
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // sharedErrors pairs the errors that nodes tell each other with their codes.
@@ -37,7 +37,7 @@ func statusOf(err error) error {
 		return status.Error(codes.FailedPrecondition, err.Error())
 	}
 	if invalid, ok := errors.AsType[*naming.InvalidError](err); ok {
-		st, detailErr := status.New(codes.InvalidArgument, invalid.Text).WithDetails(&wire.Invalid{
+		st, detailErr := status.New(codes.InvalidArgument, invalid.Text).WithDetails(&peerpb.Invalid{
 			Fault: int32(invalid.Fault), Field: validText(invalid.Field), Text: validText(invalid.Text),
 		})
 		if detailErr != nil {
@@ -57,7 +57,7 @@ func statusOf(err error) error {
 func callError(node string, err error) error {
 	code := status.Code(err)
 	for _, detail := range status.Convert(err).Details() {
-		if x, ok := detail.(*wire.Invalid); ok {
+		if x, ok := detail.(*peerpb.Invalid); ok {
 			return &naming.InvalidError{Fault: naming.Fault(x.GetFault()), Field: x.GetField(), Text: x.GetText()}
 		}
 	}
@@ -70,17 +70,17 @@ func callError(node string, err error) error {
 }
 
 // faultOf is statusOf for one write of several.
-func faultOf(err error) *wire.Fault {
+func faultOf(err error) *peerpb.Fault {
 	st := status.Convert(statusOf(err))
-	f := &wire.Fault{Code: int32(st.Code()), Text: validText(st.Message())}
+	f := &peerpb.Fault{Code: int32(st.Code()), Text: validText(st.Message())}
 	for _, detail := range st.Details() {
-		f.Invalid, _ = detail.(*wire.Invalid)
+		f.Invalid, _ = detail.(*peerpb.Invalid)
 	}
 	return f
 }
 
 // faultError is the reverse of faultOf.
-func faultError(f *wire.Fault) error {
+func faultError(f *peerpb.Fault) error {
 	st := status.New(codes.Code(f.GetCode()), f.GetText())
 	if f.GetInvalid() != nil {
 		if detailed, err := st.WithDetails(f.GetInvalid()); err == nil {

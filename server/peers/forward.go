@@ -9,7 +9,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/raftstore"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // forwarding makes the persistent store writable on every node: it forwards a write to the
@@ -28,7 +28,7 @@ type replicated interface {
 
 // sender makes a write on another node and returns the index of its log entry.
 type sender interface {
-	send(ctx context.Context, node string, q *wire.WriteRequest) (uint64, error)
+	send(ctx context.Context, node string, q *peerpb.WriteRequest) (uint64, error)
 }
 
 // Publish implements [consistency.Store].
@@ -73,7 +73,7 @@ func (f *forwarding) write(ctx context.Context, operation []byte, id string) err
 		_, err := f.Write(trying, operation, id)
 		again := errors.Is(err, consistency.ErrUnknownOutcome)
 		if redirect, ok := errors.AsType[*consistency.RedirectError](err); ok {
-			err = f.forward(trying, redirect.Node, &wire.WriteRequest{Operation: operation, Request: id})
+			err = f.forward(trying, redirect.Node, &peerpb.WriteRequest{Operation: operation, Request: id})
 			again = !errors.Is(err, consistency.ErrReadOnly) && !errors.Is(err, consistency.ErrNotReady) && !errors.Is(err, consistency.ErrConflict)
 		}
 		if err == nil {
@@ -105,7 +105,7 @@ func (f *forwarding) write(ctx context.Context, operation []byte, id string) err
 
 // forward makes a write on another node and waits until this node shows it. The error is
 // ErrUnknownOutcome unless the other node has certainly not written.
-func (f *forwarding) forward(ctx context.Context, node string, q *wire.WriteRequest) error {
+func (f *forwarding) forward(ctx context.Context, node string, q *peerpb.WriteRequest) error {
 	index, err := f.leader.send(ctx, node, q)
 	if err == nil {
 		err = f.WaitShown(ctx, index)

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // scripted is a persistent store with scripted results of writes, one for each attempt on any node.
@@ -42,7 +42,7 @@ func (s *scripted) WaitShown(_ context.Context, index uint64) error {
 	return nil
 }
 
-func (s *scripted) send(_ context.Context, node string, q *wire.WriteRequest) (uint64, error) {
+func (s *scripted) send(_ context.Context, node string, q *peerpb.WriteRequest) (uint64, error) {
 	return s.try(node, q.GetRequest())
 }
 

@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/api"
 	"rollcall/distro"
 	"rollcall/raftstore"
 	"rollcall/server/checks"
+	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
-	"rollcall/server/wire"
 )
 
 // Operator serves the calls of operators that concern nodes.
@@ -37,18 +38,18 @@ type Secrets interface {
 }
 
 // State returns the state that this node reports to the others.
-func (n *Operator) State() *wire.StateReply {
+func (n *Operator) State() *peerpb.StateReply {
 	s := n.Persistent.State()
 	logs := n.Ephemeral.State().Logs
-	holdings := make([]*wire.Holding, len(logs))
+	holdings := make([]*peerpb.Holding, len(logs))
 	for k, l := range logs {
-		holdings[k] = &wire.Holding{
+		holdings[k] = &peerpb.Holding{
 			Node: l.Node, Boot: l.Boot, Instances: int64(l.Instances), Length: l.Length, Digest: l.Digest, Gone: l.Death.String(),
 		}
 	}
 	load, _ := Machine()
 	notReady := n.Registry.Wanted()
-	return &wire.StateReply{
+	return &peerpb.StateReply{
 		Holdings: holdings, Ready: notReady == nil, NotReady: errorText(notReady), Connections: int32(n.Clients.Staying()),
 		Node: s.Node, RaftId: s.ID, Cluster: s.Cluster, Expect: int32(s.Expect), HasState: s.HasState, Format: s.Format,
 		Role: string(s.Role), Voter: s.Voter, Term: s.Term, LastIndex: s.LastIndex, AppliedIndex: s.AppliedIndex,
@@ -71,22 +72,22 @@ func (n *Operator) noLeader(s raftstore.State) string {
 }
 
 // Self returns the state of this node.
-func (n *Operator) Self() wire.NodeState { return nodeState(n.State()) }
+func (n *Operator) Self() api.NodeState { return nodeState(n.State()) }
 
 // Nodes returns the state of all nodes as far as this one knows them, sorted by name.
-func (n *Operator) Nodes() []wire.NodeState {
+func (n *Operator) Nodes() []api.NodeState {
 	s := n.Persistent.State()
 	self := n.Self()
 	self.Address, self.RaftAddress, self.Self, self.Alive, self.Draining = n.Address, s.Addr, true, true, n.Presence.Draining()
-	out := []wire.NodeState{self}
+	out := []api.NodeState{self}
 	if n.Cluster != nil {
 		out = append(out, n.Cluster.list()...)
 		for _, server := range s.Servers {
-			switch k := slices.IndexFunc(out, func(o wire.NodeState) bool { return o.Name == server.Name }); {
+			switch k := slices.IndexFunc(out, func(o api.NodeState) bool { return o.Name == server.Name }); {
 			case k >= 0 && out[k].Role == "unknown":
 				out[k].Voter = server.Voter
 			case k < 0 && server.Name != "": // in Raft, but not alive
-				out = append(out, wire.NodeState{Name: server.Name, Role: "unknown", Voter: server.Voter})
+				out = append(out, api.NodeState{Name: server.Name, Role: "unknown", Voter: server.Voter})
 			}
 		}
 	}
@@ -107,18 +108,18 @@ func (n *Operator) Nodes() []wire.NodeState {
 			out[k].Lag = max(last, o.AppliedIndex) - o.AppliedIndex
 		}
 	}
-	slices.SortFunc(out, func(a, b wire.NodeState) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(out, func(a, b api.NodeState) int { return strings.Compare(a.Name, b.Name) })
 	return out
 }
 
 // list returns the other live nodes.
-func (c *Cluster) list() []wire.NodeState {
-	var out []wire.NodeState
+func (c *Cluster) list() []api.NodeState {
+	var out []api.NodeState
 	for _, m := range c.members.Alive() {
 		if m.Name == c.members.Self().Name {
 			continue
 		}
-		o := wire.NodeState{Name: m.Name, Role: "unknown", Version: m.Version}
+		o := api.NodeState{Name: m.Name, Role: "unknown", Version: m.Version}
 		if state := c.states.Fresh(m.Name); state != nil { // gossip notices a death only seconds later
 			o = nodeState(state)
 		}
@@ -128,8 +129,8 @@ func (c *Cluster) list() []wire.NodeState {
 	return out
 }
 
-func nodeState(s *wire.StateReply) wire.NodeState {
-	o := wire.NodeState{
+func nodeState(s *peerpb.StateReply) api.NodeState {
+	o := api.NodeState{
 		Name: s.GetNode(), Role: s.GetRole(), Voter: s.GetVoter(), Term: s.GetTerm(),
 		LastIndex: s.GetLastIndex(), AppliedIndex: s.GetAppliedIndex(), Version: s.GetVersion(), Cluster: s.GetCluster(), Ready: s.GetReady(),
 		Stale: s.GetStale(), ReadOnly: s.GetReadOnly(), NotReady: s.GetNotReady(),
@@ -143,8 +144,8 @@ func nodeState(s *wire.StateReply) wire.NodeState {
 }
 
 // CompareNodes adds to the nodes whether they agree about ephemeral instances.
-func (n *Operator) CompareNodes(nodes []wire.NodeState) {
-	states := []*wire.StateReply{n.State()}
+func (n *Operator) CompareNodes(nodes []api.NodeState) {
+	states := []*peerpb.StateReply{n.State()}
 	if n.Cluster != nil {
 		for _, node := range others(n.Cluster.members) {
 			if s := n.Cluster.states.Last(node); s != nil {
@@ -153,7 +154,7 @@ func (n *Operator) CompareNodes(nodes []wire.NodeState) {
 		}
 	}
 	differs := differing(states)
-	byNode := make(map[string]*wire.StateReply)
+	byNode := make(map[string]*peerpb.StateReply)
 	for _, s := range states {
 		byNode[s.GetNode()] = s
 	}
@@ -161,7 +162,7 @@ func (n *Operator) CompareNodes(nodes []wire.NodeState) {
 		o := &nodes[k]
 		o.Differs = differs[o.Name]
 		for _, h := range byNode[o.Name].GetHoldings() {
-			o.Replicas = append(o.Replicas, wire.Replica{
+			o.Replicas = append(o.Replicas, api.Replica{
 				Node: h.GetNode(), Instances: int(h.GetInstances()), Digest: fmt.Sprintf("%016x", h.GetDigest()), Gone: h.GetGone(),
 			})
 		}

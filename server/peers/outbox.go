@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"rollcall/consistency"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 const (
@@ -42,7 +42,7 @@ type lane struct {
 
 // outgoing is one write on its way to another node.
 type outgoing struct {
-	*wire.WriteRequest
+	*peerpb.WriteRequest
 	doneCh chan written // of capacity 1
 }
 
@@ -58,7 +58,7 @@ func newOutbox(caller Caller, leadership leadership) *outbox {
 
 // send makes a write on another node and returns the index of its log entry. The error
 // is consistency.ErrUnreachable when nothing has left this node.
-func (o *outbox) send(ctx context.Context, node string, q *wire.WriteRequest) (uint64, error) {
+func (o *outbox) send(ctx context.Context, node string, q *peerpb.WriteRequest) (uint64, error) {
 	w := &outgoing{WriteRequest: q, doneCh: make(chan written, 1)}
 	o.mu.Lock()
 	l := o.lanes[node]
@@ -125,7 +125,7 @@ func (o *outbox) call(node string, writes []*outgoing) {
 	defer cancel()
 	ctx, done := o.leadership.WhileLeads(ctx, node)
 	defer done()
-	request, reply := &wire.WritesRequest{Writes: make([]*wire.WriteRequest, len(writes))}, new(wire.WritesReply)
+	request, reply := &peerpb.WritesRequest{Writes: make([]*peerpb.WriteRequest, len(writes))}, new(peerpb.WritesReply)
 	for n, w := range writes {
 		request.Writes[n] = w.WriteRequest
 	}
@@ -143,7 +143,7 @@ func (o *outbox) call(node string, writes []*outgoing) {
 }
 
 // writtenAs is the answer of a node to one of several writes.
-func writtenAs(node string, reply *wire.WriteReply) written {
+func writtenAs(node string, reply *peerpb.WriteReply) written {
 	if f := reply.GetFault(); f != nil {
 		return written{err: callError(node, faultError(f))}
 	}

@@ -17,18 +17,18 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/naming"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // desk is a node that takes calls and answers when it is told to.
 type desk struct {
 	mu    sync.Mutex
-	calls []*wire.WritesRequest
+	calls []*peerpb.WritesRequest
 	goCh  chan struct{} // a value, or its end, lets a call be answered
 }
 
 func (d *desk) Call(ctx context.Context, _, _ string, request, reply proto.Message) error {
-	q := request.(*wire.WritesRequest)
+	q := request.(*peerpb.WritesRequest)
 	d.mu.Lock()
 	d.calls = append(d.calls, q)
 	d.mu.Unlock()
@@ -38,8 +38,8 @@ func (d *desk) Call(ctx context.Context, _, _ string, request, reply proto.Messa
 		return ctx.Err()
 	}
 	for _, w := range q.GetWrites() {
-		r := reply.(*wire.WritesReply)
-		r.Writes = append(r.Writes, &wire.WriteReply{Index: uint64(len(w.GetOperation()))})
+		r := reply.(*peerpb.WritesReply)
+		r.Writes = append(r.Writes, &peerpb.WriteReply{Index: uint64(len(w.GetOperation()))})
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func TestOutbox_WhatWaitsGoesInOneCall(t *testing.T) {
 		var writers sync.WaitGroup
 		for n := range maxCalls + maxWrites + 3 {
 			writers.Go(func() {
-				index, err := o.send(t.Context(), "n2", &wire.WriteRequest{Operation: make([]byte, n+1)})
+				index, err := o.send(t.Context(), "n2", &peerpb.WriteRequest{Operation: make([]byte, n+1)})
 				require.NoError(t, err)
 				require.EqualValues(t, n+1, index, "its own answer")
 			})
@@ -100,7 +100,7 @@ func TestOutbox_LargeWritesAreSplit(t *testing.T) {
 		d := &desk{goCh: make(chan struct{})}
 		o := newOutbox(d, forever{})
 		for _, size := range []int{1, 1, 1, 1, maxWriteBytes / 2, maxWriteBytes / 2, maxWriteBytes * 2, 1} {
-			go func() { _, _ = o.send(t.Context(), "n2", &wire.WriteRequest{Operation: make([]byte, size)}) }()
+			go func() { _, _ = o.send(t.Context(), "n2", &peerpb.WriteRequest{Operation: make([]byte, size)}) }()
 			synctest.Wait()
 		}
 		close(d.goCh)
@@ -120,7 +120,7 @@ func TestOutbox_WhatWasNotSentIsTakenBack(t *testing.T) {
 		errs := make([]error, maxCalls+1)
 		var writers sync.WaitGroup
 		for n := range errs {
-			writers.Go(func() { _, errs[n] = o.send(ctx, "n2", &wire.WriteRequest{Operation: []byte("op")}) })
+			writers.Go(func() { _, errs[n] = o.send(ctx, "n2", &peerpb.WriteRequest{Operation: []byte("op")}) })
 			synctest.Wait()
 		}
 		writers.Wait()
@@ -143,7 +143,7 @@ func TestOutbox_ACallEndsWithTheLeader(t *testing.T) {
 		leading, resign := context.WithCancel(t.Context())
 		o := newOutbox(d, until{leading})
 		go resign()
-		_, err := o.send(t.Context(), "n2", &wire.WriteRequest{})
+		_, err := o.send(t.Context(), "n2", &peerpb.WriteRequest{})
 		require.ErrorIs(t, err, context.Canceled)
 		o.wg.Wait()
 	})
@@ -180,9 +180,9 @@ func TestOutbox_EachWriteHasItsOwnError(t *testing.T) {
 	p := newClient(nodes{"n2": {Name: "n2", IP: "127.0.0.1", PeerPort: l.Addr().(*net.TCPAddr).Port}}, peernet.New("", nil))
 	defer func() { require.NoError(t, p.close()) }()
 
-	requests := []*wire.WriteRequest{{Operation: []byte("fine")}}
+	requests := []*peerpb.WriteRequest{{Operation: []byte("fine")}}
 	for operation := range answers {
-		requests = append(requests, &wire.WriteRequest{Operation: []byte(operation)})
+		requests = append(requests, &peerpb.WriteRequest{Operation: []byte(operation)})
 	}
 	o := newOutbox(p, forever{})
 	writes := make([]*outgoing, len(requests))

@@ -12,7 +12,7 @@ import (
 	"rollcall/distro/replica"
 	"rollcall/naming"
 	"rollcall/naming/namingpb"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // owner is another node that keeps the heartbeat timer of an HTTP client. It implements
@@ -29,7 +29,7 @@ const ownerTimeout = time.Second
 // changeReply is the answer of an owner to a change.
 type changeReply interface {
 	proto.Message
-	GetChange() *wire.ChangeReply
+	GetChange() *peerpb.ChangeReply
 }
 
 // call makes a call to the owner and waits until this node shows the change.
@@ -51,23 +51,23 @@ func (o owner) call(ctx context.Context, method string, request proto.Message, r
 
 // Register implements registry.Owner.
 func (o owner) Register(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) (done bool, err error) {
-	return o.call(ctx, "Register", &wire.RegisterRequest{Service: namingpb.FromKey(svc), Instance: namingpb.FromInstance(i)}, new(wire.OwnedReply))
+	return o.call(ctx, "Register", &peerpb.RegisterRequest{Service: namingpb.FromKey(svc), Instance: namingpb.FromInstance(i)}, new(peerpb.OwnedReply))
 }
 
 // Deregister implements registry.Owner.
 func (o owner) Deregister(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (done bool, err error) {
-	return o.call(ctx, "Deregister", &wire.DeregisterRequest{
+	return o.call(ctx, "Deregister", &peerpb.DeregisterRequest{
 		Service: namingpb.FromKey(svc), Ip: k.IP, Port: int32(k.Port), Cluster: k.Cluster,
-	}, new(wire.OwnedReply))
+	}, new(peerpb.OwnedReply))
 }
 
 // Beat implements registry.Owner.
 func (o owner) Beat(ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Instance) (answer naming.BeatAnswer, done bool, err error) {
-	request := &wire.BeatRequest{Service: namingpb.FromKey(svc), Ip: ip, Port: int32(port)}
+	request := &peerpb.BeatRequest{Service: namingpb.FromKey(svc), Ip: ip, Port: int32(port)}
 	if full != nil {
 		request.Instance = namingpb.FromInstance(full)
 	}
-	reply := new(wire.BeatReply)
+	reply := new(peerpb.BeatReply)
 	if done, err = o.call(ctx, "Beat", request, reply); err != nil {
 		return naming.BeatAnswer{}, done, err
 	}
@@ -184,13 +184,13 @@ func (r *renewals) take() map[string]map[renewalKey]time.Time {
 func (r *renewals) send(node string, keys map[renewalKey]time.Time) {
 	ctx, cancel := context.WithTimeout(r.ctx, ownerTimeout)
 	defer cancel()
-	request := &wire.RenewRequest{Renewals: make([]*wire.Renewal, 0, len(keys))}
+	request := &peerpb.RenewRequest{Renewals: make([]*peerpb.Renewal, 0, len(keys))}
 	for k, at := range keys {
-		request.Renewals = append(request.Renewals, &wire.Renewal{
+		request.Renewals = append(request.Renewals, &peerpb.Renewal{
 			Service: namingpb.FromKey(k.service), Publisher: k.publisher, AgoMs: time.Since(at).Milliseconds(),
 		})
 	}
-	err := r.cluster.caller.Call(ctx, node, "Renew", request, new(wire.RenewReply))
+	err := r.cluster.caller.Call(ctx, node, "Renew", request, new(peerpb.RenewReply))
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.busy, node)

@@ -23,9 +23,9 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/raftstore"
+	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
-	"rollcall/server/wire"
 )
 
 func service() naming.ServiceKey {
@@ -125,13 +125,13 @@ func (n *node) answer(ctx context.Context, ephemeral *distro.Store, method strin
 	var got proto.Message
 	var err error
 	switch q := request.(type) {
-	case *wire.RegisterRequest:
+	case *peerpb.RegisterRequest:
 		got, err = s.register(ctx, q)
-	case *wire.DeregisterRequest:
+	case *peerpb.DeregisterRequest:
 		got, err = s.deregister(ctx, q)
-	case *wire.BeatRequest:
+	case *peerpb.BeatRequest:
 		got, err = s.beat(ctx, q)
-	case *wire.RenewRequest:
+	case *peerpb.RenewRequest:
 		got, err = s.renew(ctx, q)
 	default:
 		err = errors.New(method)

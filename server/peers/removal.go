@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"rollcall/consistency"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // remover removes a server from Raft; see raftstore.Store.
@@ -46,5 +46,5 @@ func remove(ctx context.Context, persistent remover, caller Caller, node string)
 
 // removeOn asks the leader to remove a node.
 func removeOn(ctx context.Context, caller Caller, leader, node string) error {
-	return caller.Call(ctx, leader, "Remove", &wire.RemoveRequest{Node: node}, new(wire.RemoveReply))
+	return caller.Call(ctx, leader, "Remove", &peerpb.RemoveRequest{Node: node}, new(peerpb.RemoveReply))
 }

@@ -18,9 +18,9 @@ import (
 	"rollcall/raftstore"
 	"rollcall/server/access"
 	"rollcall/server/checks"
+	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
-	"rollcall/server/wire"
 )
 
 const serviceName = "rollcall.peer.v1.Peer"
@@ -33,7 +33,7 @@ type Handlers struct {
 	// Ephemeral marks how far the changes of this node go.
 	Ephemeral interface{ Mark() distro.Mark }
 	Nodes     interface {
-		State() *wire.StateReply
+		State() *peerpb.StateReply
 	}
 	Subscribers interface {
 		Subscribers(svc naming.ServiceKey) []push.Subscription
@@ -142,13 +142,13 @@ func (s *Service) Close() error {
 }
 
 // writes makes several writes at once, so that they can share a log entry.
-func (s *Service) writes(ctx context.Context, q *wire.WritesRequest) (proto.Message, error) {
-	reply := &wire.WritesReply{Writes: make([]*wire.WriteReply, len(q.GetWrites()))}
+func (s *Service) writes(ctx context.Context, q *peerpb.WritesRequest) (proto.Message, error) {
+	reply := &peerpb.WritesReply{Writes: make([]*peerpb.WriteReply, len(q.GetWrites()))}
 	var each sync.WaitGroup
 	for n, w := range q.GetWrites() {
 		each.Go(func() {
 			index, err := s.Persistent.Write(ctx, w.GetOperation(), w.GetRequest())
-			reply.Writes[n] = &wire.WriteReply{Index: index}
+			reply.Writes[n] = &peerpb.WriteReply{Index: index}
 			if err != nil {
 				reply.Writes[n].Fault = faultOf(err)
 			}
@@ -158,72 +158,72 @@ func (s *Service) writes(ctx context.Context, q *wire.WritesRequest) (proto.Mess
 	return reply, nil
 }
 
-func (s *Service) readIndex(ctx context.Context, _ *wire.ReadIndexRequest) (proto.Message, error) {
+func (s *Service) readIndex(ctx context.Context, _ *peerpb.ReadIndexRequest) (proto.Message, error) {
 	index, err := s.Persistent.ReadIndex(ctx)
-	return &wire.ReadIndexReply{Index: index}, err
+	return &peerpb.ReadIndexReply{Index: index}, err
 }
 
-func (s *Service) stats(context.Context, *wire.StatsRequest) (proto.Message, error) {
+func (s *Service) stats(context.Context, *peerpb.StatsRequest) (proto.Message, error) {
 	term, last, contact := s.Persistent.Stats()
-	return &wire.StatsReply{Term: term, LastIndex: last, ContactMs: contact.Milliseconds()}, nil
+	return &peerpb.StatsReply{Term: term, LastIndex: last, ContactMs: contact.Milliseconds()}, nil
 }
 
-func (s *Service) state(_ context.Context, _ *wire.StateRequest) (proto.Message, error) {
+func (s *Service) state(_ context.Context, _ *peerpb.StateRequest) (proto.Message, error) {
 	return s.Nodes.State(), nil
 }
 
 // Register, Deregister, Beat and Renew are requests of HTTP clients that this node owns
 // according to the node that received them.
 
-func (s *Service) register(ctx context.Context, q *wire.RegisterRequest) (proto.Message, error) {
+func (s *Service) register(ctx context.Context, q *peerpb.RegisterRequest) (proto.Message, error) {
 	i := q.GetInstance().Instance()
 	if i == nil {
 		return nil, errors.New("register without an instance")
 	}
 	err := s.Registry.RegisterForwarded(ctx, q.GetService().Key(), i)
-	return &wire.OwnedReply{Change: s.change()}, err
+	return &peerpb.OwnedReply{Change: s.change()}, err
 }
 
-func (s *Service) deregister(ctx context.Context, q *wire.DeregisterRequest) (proto.Message, error) {
+func (s *Service) deregister(ctx context.Context, q *peerpb.DeregisterRequest) (proto.Message, error) {
 	k := naming.InstanceKey{Cluster: q.GetCluster(), IP: q.GetIp(), Port: int(q.GetPort())}
 	err := s.Registry.DeregisterForwarded(ctx, q.GetService().Key(), true, k)
-	return &wire.OwnedReply{Change: s.change()}, err
+	return &peerpb.OwnedReply{Change: s.change()}, err
 }
 
-func (s *Service) beat(ctx context.Context, q *wire.BeatRequest) (proto.Message, error) {
+func (s *Service) beat(ctx context.Context, q *peerpb.BeatRequest) (proto.Message, error) {
 	answer, err := s.Registry.BeatForwarded(ctx, q.GetService().Key(), q.GetIp(), int(q.GetPort()), q.GetInstance().Instance())
-	return &wire.BeatReply{Change: s.change(), Known: answer.Known, IntervalMs: answer.Interval.Milliseconds()}, err
+	return &peerpb.BeatReply{Change: s.change(), Known: answer.Known, IntervalMs: answer.Interval.Milliseconds()}, err
 }
 
-func (s *Service) renew(ctx context.Context, q *wire.RenewRequest) (proto.Message, error) {
+func (s *Service) renew(ctx context.Context, q *peerpb.RenewRequest) (proto.Message, error) {
 	for _, x := range q.GetRenewals() {
 		svc, ago := x.GetService().Key(), time.Duration(x.GetAgoMs())*time.Millisecond
 		if _, err := s.Presence.Heartbeat(svc, x.GetPublisher(), ago); err != nil {
 			s.log.Debug("take a forwarded heartbeat", "service", svc, "instance", x.GetPublisher(), "err", err)
 		}
 	}
-	return &wire.RenewReply{}, nil
+	return &peerpb.RenewReply{}, nil
 }
 
 // change says up to where the caller must have this node's changes to show the newest one.
-func (s *Service) change() *wire.ChangeReply {
+func (s *Service) change() *peerpb.ChangeReply {
 	m := s.Ephemeral.Mark()
-	return &wire.ChangeReply{Node: m.Node, Boot: m.Boot, Length: m.Length}
+	return &peerpb.ChangeReply{Node: m.Node, Boot: m.Boot, Length: m.Length}
 }
 
-func (s *Service) remove(ctx context.Context, q *wire.RemoveRequest) (proto.Message, error) {
-	return &wire.RemoveReply{}, s.Persistent.Remove(ctx, q.GetNode())
+func (s *Service) remove(ctx context.Context, q *peerpb.RemoveRequest) (proto.Message, error) {
+	return &peerpb.RemoveReply{}, s.Persistent.Remove(ctx, q.GetNode())
 }
 
-func (s *Service) rebalance(_ context.Context, q *wire.RebalanceRequest) (proto.Message, error) {
+func (s *Service) rebalance(_ context.Context, q *peerpb.RebalanceRequest) (proto.Message, error) {
 	s.Balancer.rebalance(q.GetFactor())
-	return &wire.RebalanceReply{}, nil
+	return &peerpb.RebalanceReply{}, nil
 }
 
-func (s *Service) subscribers(_ context.Context, q *wire.SubscribersRequest) (proto.Message, error) {
-	reply := new(wire.SubscribersReply)
+func (s *Service) subscribers(_ context.Context, q *peerpb.SubscribersRequest) (proto.Message, error) {
+	reply := new(peerpb.SubscribersReply)
 	for _, p := range s.Subscribers.Subscribers(q.GetService().Key()) {
-		reply.Subscribers = append(reply.Subscribers, &wire.PeerSubscriber{
+		reply.Subscribers = append(reply.Subscribers, &peerpb.PeerSubscriber{
 			Id: p.ID, Ip: p.IP, Port: int32(p.Port), Agent: p.Agent, App: p.App, Clusters: p.Clusters,
 		})
 	}

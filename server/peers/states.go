@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"rollcall/raftstore"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // states polls the other nodes for their state and keeps the last answer of each. Safe for
@@ -35,7 +35,7 @@ type raftMembership interface {
 
 // answer is the last state of a node.
 type answer struct {
-	state *wire.StateReply
+	state *peerpb.StateReply
 	at    time.Time // when it arrived
 }
 
@@ -74,7 +74,7 @@ func (s *states) Poll() {
 }
 
 // Last returns the last state of a node, nil if it never answered. Do not alter it.
-func (s *states) Last(node string) *wire.StateReply {
+func (s *states) Last(node string) *peerpb.StateReply {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if a := s.byNode[node]; a != nil {
@@ -84,7 +84,7 @@ func (s *states) Last(node string) *wire.StateReply {
 }
 
 // Fresh is Last for a node that has answered recently; otherwise nil.
-func (s *states) Fresh(node string) *wire.StateReply {
+func (s *states) Fresh(node string) *peerpb.StateReply {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if a := s.byNode[node]; a != nil && time.Since(a.at) <= staleAfter {
@@ -122,8 +122,8 @@ func (s *states) poll() {
 	var calls sync.WaitGroup
 	for _, node := range others(s.members) {
 		calls.Go(func() {
-			state := new(wire.StateReply)
-			if err := s.caller.Call(ctx, node, "State", &wire.StateRequest{}, state); err != nil {
+			state := new(peerpb.StateReply)
+			if err := s.caller.Call(ctx, node, "State", &peerpb.StateRequest{}, state); err != nil {
 				s.missed(node, asked, err)
 			} else if s.answered(node, state) {
 				s.store.PeersChanged()
@@ -186,7 +186,7 @@ func (s *states) missed(node string, asked time.Time, err error) {
 
 // answered stores a state. It reports whether the state changed in a way that matters to
 // Raft.
-func (s *states) answered(node string, state *wire.StateReply) bool {
+func (s *states) answered(node string, state *peerpb.StateReply) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()

@@ -16,7 +16,7 @@ import (
 
 	"rollcall/distro"
 	"rollcall/raftstore"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // pass lets time pass and everything happen that is due.
@@ -31,8 +31,8 @@ type questions struct {
 	mu     sync.Mutex
 	asks   map[string][]time.Time
 	silent map[string]bool
-	state  *wire.StateReply // of every node, but for its name
-	told   atomic.Int32     // calls of PeersChanged
+	state  *peerpb.StateReply // of every node, but for its name
+	told   atomic.Int32       // calls of PeersChanged
 }
 
 func (q *questions) PeersChanged() { q.told.Add(1) }
@@ -44,7 +44,7 @@ func (q *questions) State() raftstore.State {
 
 func startStates(t *testing.T) *questions {
 	t.Helper()
-	q := &questions{asks: make(map[string][]time.Time), silent: make(map[string]bool), state: new(wire.StateReply)}
+	q := &questions{asks: make(map[string][]time.Time), silent: make(map[string]bool), state: new(peerpb.StateReply)}
 	members := nodes{"n2": {Name: "n2", IP: "10.0.0.2", PeerPort: 9849, Alive: true}, "n3": {Name: "n3", Alive: true}}
 	q.states = newStates(members, callFunc(func(ctx context.Context, node, _ string, _, reply proto.Message) error {
 		q.mu.Lock()
@@ -56,7 +56,7 @@ func startStates(t *testing.T) *questions {
 			<-ctx.Done()
 			return errors.New("no answer")
 		}
-		reply.(*wire.StateReply).Node = node
+		reply.(*peerpb.StateReply).Node = node
 		return nil
 	}), q, slog.New(slog.DiscardHandler))
 	q.wg.Go(q.run)
@@ -74,7 +74,7 @@ func (q *questions) count(node string) int {
 	return len(q.asks[node])
 }
 
-func (q *questions) change(f func(*wire.StateReply)) {
+func (q *questions) change(f func(*peerpb.StateReply)) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	f(q.state)
@@ -147,10 +147,10 @@ func TestStates_RaftIsToldOnlyOfWhatItNeeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := startStates(t)
 		require.EqualValues(t, 2, q.told.Load(), "the first answers of both nodes")
-		q.change(func(s *wire.StateReply) { s.Term, s.LastIndex, s.Connections, s.Load = 2, 7, 100, 0.5 })
+		q.change(func(s *peerpb.StateReply) { s.Term, s.LastIndex, s.Connections, s.Load = 2, 7, 100, 0.5 })
 		pass(2 * pollInterval)
 		require.EqualValues(t, 2, q.told.Load())
-		q.change(func(s *wire.StateReply) { s.HasState = true })
+		q.change(func(s *peerpb.StateReply) { s.HasState = true })
 		pass(2 * pollInterval)
 		require.EqualValues(t, 4, q.told.Load())
 	})
@@ -178,8 +178,8 @@ func TestLeads_OnlyWithTheInstancesOfAllNodes(t *testing.T) {
 	require.NoError(t, err)
 	c := newCluster(nodes{"n2": {Name: "n2"}}, nil, leader{}, ephemeral, slog.New(slog.DiscardHandler))
 	require.Zero(t, c.Leads(), "n2 has not answered")
-	holding := &wire.Holding{Node: "n2", Boot: 1}
-	c.states.answered("n2", &wire.StateReply{Holdings: []*wire.Holding{holding, {Node: "dead", Boot: 1, Length: 5}}})
+	holding := &peerpb.Holding{Node: "n2", Boot: 1}
+	c.states.answered("n2", &peerpb.StateReply{Holdings: []*peerpb.Holding{holding, {Node: "dead", Boot: 1, Length: 5}}})
 	require.EqualValues(t, 1, c.Leads(), "n2 has no clients")
 	holding.Length = 1
 	require.Zero(t, c.Leads())

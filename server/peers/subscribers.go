@@ -6,7 +6,7 @@ import (
 	"rollcall/naming"
 	"rollcall/naming/namingpb"
 	"rollcall/push"
-	"rollcall/server/wire"
+	"rollcall/server/peers/internal/peerpb"
 )
 
 // RemoteSubscribers returns the subscribers of a service on all other live nodes, as far
@@ -22,8 +22,8 @@ func (n *Operator) RemoteSubscribers(ctx context.Context, svc naming.ServiceKey)
 // does not answer within a second is left out.
 func (c *Cluster) subscribers(ctx context.Context, svc naming.ServiceKey) []push.Subscription {
 	var out []push.Subscription
-	callOthers(ctx, c.members, c.caller, pollInterval, "Subscribers", &wire.SubscribersRequest{Service: namingpb.FromKey(svc)},
-		func(reply *wire.SubscribersReply) {
+	callOthers(ctx, c.members, c.caller, pollInterval, "Subscribers", &peerpb.SubscribersRequest{Service: namingpb.FromKey(svc)},
+		func(reply *peerpb.SubscribersReply) {
 			for _, s := range reply.GetSubscribers() {
 				out = append(out, push.Subscription{Clusters: s.GetClusters(), Client: push.Client{
 					ID: s.GetId(), IP: s.GetIp(), Port: int(s.GetPort()), Agent: s.GetAgent(), App: s.GetApp(),

@@ -2,11 +2,11 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        v3.21.12
-// source: server/wire/peer.proto
+// source: server/peers/internal/peerpb/peer.proto
 
 // The calls between nodes, over gRPC on the main port + 1001.
 
-package wire
+package peerpb
 
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
@@ -35,7 +35,7 @@ type WriteRequest struct {
 
 func (x *WriteRequest) Reset() {
 	*x = WriteRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[0]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -47,7 +47,7 @@ func (x *WriteRequest) String() string {
 func (*WriteRequest) ProtoMessage() {}
 
 func (x *WriteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[0]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -60,7 +60,7 @@ func (x *WriteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRequest.ProtoReflect.Descriptor instead.
 func (*WriteRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{0}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *WriteRequest) GetOperation() []byte {
@@ -87,7 +87,7 @@ type WriteReply struct {
 
 func (x *WriteReply) Reset() {
 	*x = WriteReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[1]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -99,7 +99,7 @@ func (x *WriteReply) String() string {
 func (*WriteReply) ProtoMessage() {}
 
 func (x *WriteReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[1]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -112,7 +112,7 @@ func (x *WriteReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteReply.ProtoReflect.Descriptor instead.
 func (*WriteReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{1}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *WriteReply) GetIndex() uint64 {
@@ -139,7 +139,7 @@ type WritesRequest struct {
 
 func (x *WritesRequest) Reset() {
 	*x = WritesRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[2]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -151,7 +151,7 @@ func (x *WritesRequest) String() string {
 func (*WritesRequest) ProtoMessage() {}
 
 func (x *WritesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[2]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -164,7 +164,7 @@ func (x *WritesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesRequest.ProtoReflect.Descriptor instead.
 func (*WritesRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{2}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *WritesRequest) GetWrites() []*WriteRequest {
@@ -183,7 +183,7 @@ type WritesReply struct {
 
 func (x *WritesReply) Reset() {
 	*x = WritesReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[3]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -195,7 +195,7 @@ func (x *WritesReply) String() string {
 func (*WritesReply) ProtoMessage() {}
 
 func (x *WritesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[3]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -208,7 +208,7 @@ func (x *WritesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesReply.ProtoReflect.Descriptor instead.
 func (*WritesReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{3}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WritesReply) GetWrites() []*WriteReply {
@@ -227,7 +227,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[4]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -239,7 +239,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[4]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -252,7 +252,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{4}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{4}
 }
 
 type ReadIndexReply struct {
@@ -264,7 +264,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[5]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -276,7 +276,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[5]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -289,7 +289,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{5}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -308,7 +308,7 @@ type StatsRequest struct {
 
 func (x *StatsRequest) Reset() {
 	*x = StatsRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[6]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -320,7 +320,7 @@ func (x *StatsRequest) String() string {
 func (*StatsRequest) ProtoMessage() {}
 
 func (x *StatsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[6]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -333,7 +333,7 @@ func (x *StatsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatsRequest.ProtoReflect.Descriptor instead.
 func (*StatsRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{6}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{6}
 }
 
 type StatsReply struct {
@@ -347,7 +347,7 @@ type StatsReply struct {
 
 func (x *StatsReply) Reset() {
 	*x = StatsReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[7]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -359,7 +359,7 @@ func (x *StatsReply) String() string {
 func (*StatsReply) ProtoMessage() {}
 
 func (x *StatsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[7]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -372,7 +372,7 @@ func (x *StatsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatsReply.ProtoReflect.Descriptor instead.
 func (*StatsReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{7}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StatsReply) GetTerm() uint64 {
@@ -405,7 +405,7 @@ type StateRequest struct {
 
 func (x *StateRequest) Reset() {
 	*x = StateRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[8]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -417,7 +417,7 @@ func (x *StateRequest) String() string {
 func (*StateRequest) ProtoMessage() {}
 
 func (x *StateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[8]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -430,7 +430,7 @@ func (x *StateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateRequest.ProtoReflect.Descriptor instead.
 func (*StateRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{8}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{8}
 }
 
 type StateReply struct {
@@ -466,7 +466,7 @@ type StateReply struct {
 
 func (x *StateReply) Reset() {
 	*x = StateReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[9]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -478,7 +478,7 @@ func (x *StateReply) String() string {
 func (*StateReply) ProtoMessage() {}
 
 func (x *StateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[9]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -491,7 +491,7 @@ func (x *StateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateReply.ProtoReflect.Descriptor instead.
 func (*StateReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{9}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StateReply) GetNode() string {
@@ -679,7 +679,7 @@ type RebalanceRequest struct {
 
 func (x *RebalanceRequest) Reset() {
 	*x = RebalanceRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[10]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -691,7 +691,7 @@ func (x *RebalanceRequest) String() string {
 func (*RebalanceRequest) ProtoMessage() {}
 
 func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[10]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -704,7 +704,7 @@ func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceRequest.ProtoReflect.Descriptor instead.
 func (*RebalanceRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{10}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RebalanceRequest) GetFactor() float64 {
@@ -722,7 +722,7 @@ type RebalanceReply struct {
 
 func (x *RebalanceReply) Reset() {
 	*x = RebalanceReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[11]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -734,7 +734,7 @@ func (x *RebalanceReply) String() string {
 func (*RebalanceReply) ProtoMessage() {}
 
 func (x *RebalanceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[11]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -747,7 +747,7 @@ func (x *RebalanceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceReply.ProtoReflect.Descriptor instead.
 func (*RebalanceReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{11}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{11}
 }
 
 // RegisterRequest asks the owner of an HTTP client to register its instance.
@@ -761,7 +761,7 @@ type RegisterRequest struct {
 
 func (x *RegisterRequest) Reset() {
 	*x = RegisterRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[12]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -773,7 +773,7 @@ func (x *RegisterRequest) String() string {
 func (*RegisterRequest) ProtoMessage() {}
 
 func (x *RegisterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[12]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -786,7 +786,7 @@ func (x *RegisterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterRequest.ProtoReflect.Descriptor instead.
 func (*RegisterRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{12}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RegisterRequest) GetService() *namingpb.ServiceKey {
@@ -816,7 +816,7 @@ type DeregisterRequest struct {
 
 func (x *DeregisterRequest) Reset() {
 	*x = DeregisterRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[13]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -828,7 +828,7 @@ func (x *DeregisterRequest) String() string {
 func (*DeregisterRequest) ProtoMessage() {}
 
 func (x *DeregisterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[13]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -841,7 +841,7 @@ func (x *DeregisterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeregisterRequest.ProtoReflect.Descriptor instead.
 func (*DeregisterRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{13}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DeregisterRequest) GetService() *namingpb.ServiceKey {
@@ -881,7 +881,7 @@ type OwnedReply struct {
 
 func (x *OwnedReply) Reset() {
 	*x = OwnedReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[14]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -893,7 +893,7 @@ func (x *OwnedReply) String() string {
 func (*OwnedReply) ProtoMessage() {}
 
 func (x *OwnedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[14]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -906,7 +906,7 @@ func (x *OwnedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnedReply.ProtoReflect.Descriptor instead.
 func (*OwnedReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{14}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OwnedReply) GetChange() *ChangeReply {
@@ -929,7 +929,7 @@ type ChangeReply struct {
 
 func (x *ChangeReply) Reset() {
 	*x = ChangeReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[15]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +941,7 @@ func (x *ChangeReply) String() string {
 func (*ChangeReply) ProtoMessage() {}
 
 func (x *ChangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[15]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +954,7 @@ func (x *ChangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeReply.ProtoReflect.Descriptor instead.
 func (*ChangeReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{15}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ChangeReply) GetNode() string {
@@ -991,7 +991,7 @@ type BeatRequest struct {
 
 func (x *BeatRequest) Reset() {
 	*x = BeatRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[16]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1003,7 @@ func (x *BeatRequest) String() string {
 func (*BeatRequest) ProtoMessage() {}
 
 func (x *BeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[16]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1016,7 @@ func (x *BeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeatRequest.ProtoReflect.Descriptor instead.
 func (*BeatRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{16}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BeatRequest) GetService() *namingpb.ServiceKey {
@@ -1058,7 +1058,7 @@ type BeatReply struct {
 
 func (x *BeatReply) Reset() {
 	*x = BeatReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[17]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1070,7 +1070,7 @@ func (x *BeatReply) String() string {
 func (*BeatReply) ProtoMessage() {}
 
 func (x *BeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[17]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1083,7 +1083,7 @@ func (x *BeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeatReply.ProtoReflect.Descriptor instead.
 func (*BeatReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{17}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BeatReply) GetChange() *ChangeReply {
@@ -1117,7 +1117,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[18]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1129,7 +1129,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[18]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1142,7 +1142,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{18}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RenewRequest) GetRenewals() []*Renewal {
@@ -1163,7 +1163,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_server_wire_peer_proto_msgTypes[19]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1175,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[19]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1188,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{19}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Renewal) GetService() *namingpb.ServiceKey {
@@ -1220,7 +1220,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[20]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1232,7 +1232,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[20]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1245,7 +1245,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{20}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{20}
 }
 
 // SubscribersRequest asks for the subscribers of a service on one node.
@@ -1258,7 +1258,7 @@ type SubscribersRequest struct {
 
 func (x *SubscribersRequest) Reset() {
 	*x = SubscribersRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[21]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1270,7 @@ func (x *SubscribersRequest) String() string {
 func (*SubscribersRequest) ProtoMessage() {}
 
 func (x *SubscribersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[21]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1283,7 @@ func (x *SubscribersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersRequest.ProtoReflect.Descriptor instead.
 func (*SubscribersRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{21}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SubscribersRequest) GetService() *namingpb.ServiceKey {
@@ -1302,7 +1302,7 @@ type SubscribersReply struct {
 
 func (x *SubscribersReply) Reset() {
 	*x = SubscribersReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[22]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1314,7 +1314,7 @@ func (x *SubscribersReply) String() string {
 func (*SubscribersReply) ProtoMessage() {}
 
 func (x *SubscribersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[22]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1327,7 +1327,7 @@ func (x *SubscribersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersReply.ProtoReflect.Descriptor instead.
 func (*SubscribersReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{22}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SubscribersReply) GetSubscribers() []*PeerSubscriber {
@@ -1351,7 +1351,7 @@ type PeerSubscriber struct {
 
 func (x *PeerSubscriber) Reset() {
 	*x = PeerSubscriber{}
-	mi := &file_server_wire_peer_proto_msgTypes[23]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1363,7 +1363,7 @@ func (x *PeerSubscriber) String() string {
 func (*PeerSubscriber) ProtoMessage() {}
 
 func (x *PeerSubscriber) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[23]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1376,7 +1376,7 @@ func (x *PeerSubscriber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerSubscriber.ProtoReflect.Descriptor instead.
 func (*PeerSubscriber) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{23}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PeerSubscriber) GetId() string {
@@ -1433,7 +1433,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_server_wire_peer_proto_msgTypes[24]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1445,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[24]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1458,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{24}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Fault) GetCode() int32 {
@@ -1494,7 +1494,7 @@ type Invalid struct {
 
 func (x *Invalid) Reset() {
 	*x = Invalid{}
-	mi := &file_server_wire_peer_proto_msgTypes[25]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1506,7 +1506,7 @@ func (x *Invalid) String() string {
 func (*Invalid) ProtoMessage() {}
 
 func (x *Invalid) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[25]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1519,7 +1519,7 @@ func (x *Invalid) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invalid.ProtoReflect.Descriptor instead.
 func (*Invalid) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{25}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Invalid) GetFault() int32 {
@@ -1559,7 +1559,7 @@ type Holding struct {
 
 func (x *Holding) Reset() {
 	*x = Holding{}
-	mi := &file_server_wire_peer_proto_msgTypes[26]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1571,7 @@ func (x *Holding) String() string {
 func (*Holding) ProtoMessage() {}
 
 func (x *Holding) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[26]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1584,7 @@ func (x *Holding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holding.ProtoReflect.Descriptor instead.
 func (*Holding) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{26}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Holding) GetNode() string {
@@ -1639,7 +1639,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[27]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1651,7 +1651,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[27]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1664,7 +1664,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{27}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RemoveRequest) GetNode() string {
@@ -1682,7 +1682,7 @@ type RemoveReply struct {
 
 func (x *RemoveReply) Reset() {
 	*x = RemoveReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[28]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1694,7 +1694,7 @@ func (x *RemoveReply) String() string {
 func (*RemoveReply) ProtoMessage() {}
 
 func (x *RemoveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[28]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1707,7 +1707,7 @@ func (x *RemoveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReply.ProtoReflect.Descriptor instead.
 func (*RemoveReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{28}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{28}
 }
 
 // RestoreChunk is a part of the snapshot that the leader has to restore.
@@ -1720,7 +1720,7 @@ type RestoreChunk struct {
 
 func (x *RestoreChunk) Reset() {
 	*x = RestoreChunk{}
-	mi := &file_server_wire_peer_proto_msgTypes[29]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1732,7 +1732,7 @@ func (x *RestoreChunk) String() string {
 func (*RestoreChunk) ProtoMessage() {}
 
 func (x *RestoreChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[29]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1745,7 +1745,7 @@ func (x *RestoreChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreChunk.ProtoReflect.Descriptor instead.
 func (*RestoreChunk) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{29}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RestoreChunk) GetContent() []byte {
@@ -1763,7 +1763,7 @@ type RestoreReply struct {
 
 func (x *RestoreReply) Reset() {
 	*x = RestoreReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[30]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1775,7 +1775,7 @@ func (x *RestoreReply) String() string {
 func (*RestoreReply) ProtoMessage() {}
 
 func (x *RestoreReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[30]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +1788,7 @@ func (x *RestoreReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreReply.ProtoReflect.Descriptor instead.
 func (*RestoreReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{30}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{30}
 }
 
 // ProbeRequest asks a node to probe persistent instances.
@@ -1801,7 +1801,7 @@ type ProbeRequest struct {
 
 func (x *ProbeRequest) Reset() {
 	*x = ProbeRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[31]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1813,7 +1813,7 @@ func (x *ProbeRequest) String() string {
 func (*ProbeRequest) ProtoMessage() {}
 
 func (x *ProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[31]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1826,7 +1826,7 @@ func (x *ProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeRequest.ProtoReflect.Descriptor instead.
 func (*ProbeRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{31}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ProbeRequest) GetInstances() []*ProbedInstance {
@@ -1848,7 +1848,7 @@ type ProbedInstance struct {
 
 func (x *ProbedInstance) Reset() {
 	*x = ProbedInstance{}
-	mi := &file_server_wire_peer_proto_msgTypes[32]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1860,7 +1860,7 @@ func (x *ProbedInstance) String() string {
 func (*ProbedInstance) ProtoMessage() {}
 
 func (x *ProbedInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[32]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1873,7 +1873,7 @@ func (x *ProbedInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbedInstance.ProtoReflect.Descriptor instead.
 func (*ProbedInstance) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{32}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ProbedInstance) GetService() *namingpb.ServiceKey {
@@ -1913,7 +1913,7 @@ type ProbeReply struct {
 
 func (x *ProbeReply) Reset() {
 	*x = ProbeReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[33]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1925,7 +1925,7 @@ func (x *ProbeReply) String() string {
 func (*ProbeReply) ProtoMessage() {}
 
 func (x *ProbeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[33]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1938,7 +1938,7 @@ func (x *ProbeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeReply.ProtoReflect.Descriptor instead.
 func (*ProbeReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{33}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ProbeReply) GetResults() []*ProbeResult {
@@ -1958,7 +1958,7 @@ type ProbeResult struct {
 
 func (x *ProbeResult) Reset() {
 	*x = ProbeResult{}
-	mi := &file_server_wire_peer_proto_msgTypes[34]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1970,7 +1970,7 @@ func (x *ProbeResult) String() string {
 func (*ProbeResult) ProtoMessage() {}
 
 func (x *ProbeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[34]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1983,7 +1983,7 @@ func (x *ProbeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeResult.ProtoReflect.Descriptor instead.
 func (*ProbeResult) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{34}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ProbeResult) GetClass() uint32 {
@@ -2010,7 +2010,7 @@ type ChecksRequest struct {
 
 func (x *ChecksRequest) Reset() {
 	*x = ChecksRequest{}
-	mi := &file_server_wire_peer_proto_msgTypes[35]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2022,7 @@ func (x *ChecksRequest) String() string {
 func (*ChecksRequest) ProtoMessage() {}
 
 func (x *ChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[35]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2035,7 @@ func (x *ChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksRequest.ProtoReflect.Descriptor instead.
 func (*ChecksRequest) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{35}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ChecksRequest) GetService() *namingpb.ServiceKey {
@@ -2055,7 +2055,7 @@ type ChecksReply struct {
 
 func (x *ChecksReply) Reset() {
 	*x = ChecksReply{}
-	mi := &file_server_wire_peer_proto_msgTypes[36]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2067,7 +2067,7 @@ func (x *ChecksReply) String() string {
 func (*ChecksReply) ProtoMessage() {}
 
 func (x *ChecksReply) ProtoReflect() protoreflect.Message {
-	mi := &file_server_wire_peer_proto_msgTypes[36]
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2080,7 +2080,7 @@ func (x *ChecksReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksReply.ProtoReflect.Descriptor instead.
 func (*ChecksReply) Descriptor() ([]byte, []int) {
-	return file_server_wire_peer_proto_rawDescGZIP(), []int{36}
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ChecksReply) GetChecks() []byte {
@@ -2097,11 +2097,11 @@ func (x *ChecksReply) GetNode() string {
 	return ""
 }
 
-var File_server_wire_peer_proto protoreflect.FileDescriptor
+var File_server_peers_internal_peerpb_peer_proto protoreflect.FileDescriptor
 
-const file_server_wire_peer_proto_rawDesc = "" +
+const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x16server/wire/peer.proto\x12\x10rollcall.peer.v1\x1a\x1cnaming/namingpb/naming.proto\"F\n" +
+	"'server/peers/internal/peerpb/peer.proto\x12\x10rollcall.peer.v1\x1a\x1cnaming/namingpb/naming.proto\"F\n" +
 	"\fWriteRequest\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\fR\toperation\x12\x18\n" +
 	"\arequest\x18\x02 \x01(\tR\arequest\"Q\n" +
@@ -2239,22 +2239,22 @@ const file_server_wire_peer_proto_rawDesc = "" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\"9\n" +
 	"\vChecksReply\x12\x16\n" +
 	"\x06checks\x18\x01 \x01(\fR\x06checks\x12\x12\n" +
-	"\x04node\x18\x02 \x01(\tR\x04nodeB\x16Z\x14rollcall/server/wireb\x06proto3"
+	"\x04node\x18\x02 \x01(\tR\x04nodeB'Z%rollcall/server/peers/internal/peerpbb\x06proto3"
 
 var (
-	file_server_wire_peer_proto_rawDescOnce sync.Once
-	file_server_wire_peer_proto_rawDescData []byte
+	file_server_peers_internal_peerpb_peer_proto_rawDescOnce sync.Once
+	file_server_peers_internal_peerpb_peer_proto_rawDescData []byte
 )
 
-func file_server_wire_peer_proto_rawDescGZIP() []byte {
-	file_server_wire_peer_proto_rawDescOnce.Do(func() {
-		file_server_wire_peer_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_server_wire_peer_proto_rawDesc), len(file_server_wire_peer_proto_rawDesc)))
+func file_server_peers_internal_peerpb_peer_proto_rawDescGZIP() []byte {
+	file_server_peers_internal_peerpb_peer_proto_rawDescOnce.Do(func() {
+		file_server_peers_internal_peerpb_peer_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_server_peers_internal_peerpb_peer_proto_rawDesc), len(file_server_peers_internal_peerpb_peer_proto_rawDesc)))
 	})
-	return file_server_wire_peer_proto_rawDescData
+	return file_server_peers_internal_peerpb_peer_proto_rawDescData
 }
 
-var file_server_wire_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
-var file_server_wire_peer_proto_goTypes = []any{
+var file_server_peers_internal_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_server_peers_internal_peerpb_peer_proto_goTypes = []any{
 	(*WriteRequest)(nil),        // 0: rollcall.peer.v1.WriteRequest
 	(*WriteReply)(nil),          // 1: rollcall.peer.v1.WriteReply
 	(*WritesRequest)(nil),       // 2: rollcall.peer.v1.WritesRequest
@@ -2295,7 +2295,7 @@ var file_server_wire_peer_proto_goTypes = []any{
 	(*namingpb.ServiceKey)(nil), // 37: rollcall.naming.v1.ServiceKey
 	(*namingpb.Instance)(nil),   // 38: rollcall.naming.v1.Instance
 }
-var file_server_wire_peer_proto_depIdxs = []int32{
+var file_server_peers_internal_peerpb_peer_proto_depIdxs = []int32{
 	24, // 0: rollcall.peer.v1.WriteReply.fault:type_name -> rollcall.peer.v1.Fault
 	0,  // 1: rollcall.peer.v1.WritesRequest.writes:type_name -> rollcall.peer.v1.WriteRequest
 	1,  // 2: rollcall.peer.v1.WritesReply.writes:type_name -> rollcall.peer.v1.WriteReply
@@ -2323,26 +2323,26 @@ var file_server_wire_peer_proto_depIdxs = []int32{
 	0,  // [0:20] is the sub-list for field type_name
 }
 
-func init() { file_server_wire_peer_proto_init() }
-func file_server_wire_peer_proto_init() {
-	if File_server_wire_peer_proto != nil {
+func init() { file_server_peers_internal_peerpb_peer_proto_init() }
+func file_server_peers_internal_peerpb_peer_proto_init() {
+	if File_server_peers_internal_peerpb_peer_proto != nil {
 		return
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_server_wire_peer_proto_rawDesc), len(file_server_wire_peer_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_server_peers_internal_peerpb_peer_proto_rawDesc), len(file_server_peers_internal_peerpb_peer_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_server_wire_peer_proto_goTypes,
-		DependencyIndexes: file_server_wire_peer_proto_depIdxs,
-		MessageInfos:      file_server_wire_peer_proto_msgTypes,
+		GoTypes:           file_server_peers_internal_peerpb_peer_proto_goTypes,
+		DependencyIndexes: file_server_peers_internal_peerpb_peer_proto_depIdxs,
+		MessageInfos:      file_server_peers_internal_peerpb_peer_proto_msgTypes,
 	}.Build()
-	File_server_wire_peer_proto = out.File
-	file_server_wire_peer_proto_goTypes = nil
-	file_server_wire_peer_proto_depIdxs = nil
+	File_server_peers_internal_peerpb_peer_proto = out.File
+	file_server_peers_internal_peerpb_peer_proto_goTypes = nil
+	file_server_peers_internal_peerpb_peer_proto_depIdxs = nil
 }

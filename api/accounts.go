@@ -1,0 +1,44 @@
+package api
+
+import "time"
+
+// User is a person or an application that can log in.
+type User struct {
+	Name     string   `json:"name"`
+	Roles    []string `json:"roles"`
+	Disabled bool     `json:"disabled"`
+	Password bool     `json:"password"` // it has one; otherwise it logs in with secrets only
+}
+
+// Role is a role with its rules.
+type Role struct {
+	Name  string `json:"name"`
+	Rules []Rule `json:"rules"`
+}
+
+// Rule allows reading (r), writing (w) or both (rw) to the services that match a resource:
+// NAMESPACE:GROUP:naming/SERVICE with * for any text.
+type Rule struct {
+	Resource string `json:"resource"`
+	Action   string `json:"action"`
+}
+
+// Secret is the secret of an application. Its text is known only to the application.
+type Secret struct {
+	ID   string    `json:"id"`
+	User string    `json:"user"`
+	Made time.Time `json:"made"`
+}
+
+// Refused is a caller with requests that a node has refused, or would have if it did not only observe.
+type Refused struct {
+	User       string    `json:"user"` // empty: without a valid login
+	Address    string    `json:"address"`
+	Agent      string    `json:"agent"`
+	Reason     string    `json:"reason"`
+	Permission string    `json:"permission"` // that the request needs
+	Service    string    `json:"service"`
+	Since      time.Time `json:"since"`
+	Last       time.Time `json:"last"`
+	Count      int       `json:"count"`
+}

@@ -1,0 +1,73 @@
+package api
+
+import "time"
+
+// Restored is the answer to POST /rollcall/v1/snapshot.
+type Restored struct {
+	DryRun   bool         `json:"dryRun"`
+	Snapshot Backup       `json:"snapshot"`
+	Change   BackupChange `json:"change"`
+	// Secret is the fingerprint of the secret that seals the restored data; empty: it has no keys.
+	Secret  string `json:"secret,omitempty"`
+	LeftOut Sealed `json:"leftOut,omitzero"` // see RestoreOptions.WithoutSealed
+}
+
+// RestoreOptions are the parameters of POST /rollcall/v1/snapshot.
+type RestoreOptions struct {
+	DryRun bool // only report what would change
+	// SecretFile is the content of a secret file. Its secrets open what those of the cluster do not.
+	SecretFile []byte
+	// WithoutSealed leaves out what no secret opens, instead of refusing the backup.
+	WithoutSealed bool
+}
+
+// BackupSecretHeader carries RestoreOptions.SecretFile, with commas between the secrets.
+const BackupSecretHeader = "Rollcall-Backup-Secret" //nolint:gosec // the name of a header
+
+// Sealed is the part of a backup that the available secrets do not open.
+type Sealed struct {
+	Configurations []string `json:"configurations,omitempty"` // as namespace/group/dataId
+	Authority      bool     `json:"authority,omitempty"`      // the key of the certificate authority
+	TokenKeys      int      `json:"tokenKeys,omitempty"`      // keys that sign the tokens of logins
+}
+
+// UnknownSecret stands for the fingerprint of a secret that an earlier version has used.
+const UnknownSecret = "unknown"
+
+// Backup describes the content of a snapshot file; raftstore.Backup documents the
+// fields.
+type Backup struct {
+	Bytes      int64          `json:"bytes"`
+	Format     int            `json:"format"`
+	Index      uint64         `json:"index"`
+	Time       time.Time      `json:"time,omitzero"`
+	Cluster    string         `json:"cluster"`
+	Services   int            `json:"services"`
+	Instances  int            `json:"instances"`
+	Settings   int            `json:"settings"`
+	Overrides  int            `json:"overrides"`
+	Switches   int            `json:"switches"`
+	Clusters   int            `json:"clusters"`
+	Recorded   int            `json:"recorded"`
+	Namespaces map[string]int `json:"namespaces"`
+
+	Users        int `json:"users"`        // with a password
+	Applications int `json:"applications"` // users without a password
+	Tokens       int `json:"tokens"`       // of applications
+	Roles        int `json:"roles"`
+	// Configurations includes removed ones whose history is still kept.
+	Configurations int `json:"configurations"`
+	Verdicts       int `json:"verdicts"` // about the health of instances
+	Keys           int `json:"keys"`
+	Other          int `json:"other"` // records of all other kinds
+	// Secrets are the fingerprints of the secrets that a restore needs, or UnknownSecret.
+	Secrets []string `json:"secrets"`
+}
+
+// BackupChange counts the records that a restore adds, removes, alters and keeps.
+type BackupChange struct {
+	Added     int `json:"added"`
+	Removed   int `json:"removed"`
+	Altered   int `json:"altered"`
+	Unchanged int `json:"unchanged"`
+}

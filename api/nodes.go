@@ -1,0 +1,71 @@
+package api
+
+import "slices"
+
+// Nodes is the answer to GET /rollcall/v1/nodes.
+type Nodes struct {
+	Nodes []NodeState `json:"nodes"`
+}
+
+// NodeState is the state of one node, as the node that answers knows it.
+type NodeState struct {
+	Name         string `json:"name"`
+	Address      string `json:"address"` // of HTTP
+	Self         bool   `json:"self"`    // the node that answers
+	Alive        bool   `json:"alive"`
+	Role         string `json:"role"` // leader, follower, candidate; unknown: the node does not respond
+	Voter        bool   `json:"voter"`
+	Term         uint64 `json:"term"`
+	LastIndex    uint64 `json:"lastIndex"`
+	AppliedIndex uint64 `json:"appliedIndex"`
+	Lag          uint64 `json:"lag"` // log entries that the leader has and this node has not applied
+
+	// Stale reports that the node has had no leader since its start, so that its
+	// persistent data may be out of date.
+	Stale bool `json:"stale"`
+	// ReadOnly is the reason why the node's disk accepts no writes; empty: it does.
+	ReadOnly string `json:"readOnly"`
+	// NoLeader is the reason why the node has no leader, and so accepts no persistent writes.
+	NoLeader string `json:"noLeader,omitempty"`
+	// Undecryptable says which stored data the node cannot decrypt, and what to do.
+	Undecryptable string `json:"undecryptable,omitempty"`
+	// Warnings are faults that do not affect clients yet.
+	Warnings []string `json:"warnings,omitempty"`
+	// Secrets are the fingerprints of the node's secrets. The first one is in use.
+	Secrets []string `json:"secrets,omitempty"`
+
+	Version     string `json:"version"`
+	Cluster     string `json:"cluster"`  // id of the cluster that the node belongs to; empty: none yet
+	NotReady    string `json:"notReady"` // why clients should not use the node; empty: they may
+	Ready       bool   `json:"ready"`
+	Unreachable string `json:"unreachable,omitempty"` // why the node that answers has not reached this one for a minute; empty: it has
+	Draining    bool   `json:"draining"`
+	Connections int    `json:"connections"` // of gRPC clients
+	Instances   int    `json:"instances"`   // ephemeral ones
+
+	// Differs is the number of nodes whose ephemeral instances this node has received
+	// completely, but holds in another state than they do. It is 0 unless there is a fault;
+	// the node fetches them again.
+	Differs  int       `json:"differs"`
+	Replicas []Replica `json:"holds,omitempty"` // by node and start, sorted
+
+	RaftAddress string  `json:"raftAddress,omitempty"` // empty: unknown
+	Leader      string  `json:"leader,omitempty"`      // name of the leader, as this node knows it
+	Load        float64 `json:"load"`                  // load average of one minute
+	CPU         float64 `json:"cpu"`                   // used share of all processors
+}
+
+// Faults returns what the node reports to be wrong with it, apart from readiness.
+func (n NodeState) Faults() []string {
+	all := append([]string{n.NoLeader, n.ReadOnly, n.Undecryptable}, n.Warnings...)
+	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
+}
+
+// Replica is a node's copy of the ephemeral instances of one run of a node. Copies with
+// equal digests are equal.
+type Replica struct {
+	Node      string `json:"node"`
+	Instances int    `json:"instances"`
+	Digest    string `json:"digest"`         // 16 hexadecimal digits
+	Gone      string `json:"gone,omitempty"` // why that node is gone: left, restarted, refused or silent
+}

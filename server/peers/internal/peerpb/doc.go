@@ -1,0 +1,2 @@
+// Package peerpb holds the messages of the calls between nodes, generated from peer.proto.
+package peerpb
