@@ -1,6 +1,9 @@
 package registry
 
-import "time"
+import (
+	"errors"
+	"time"
+)
 
 // After a crash, only the clients can restore their instances. For one heartbeat interval the
 // registry takes registrations and heartbeats, but shows and pushes no lists, which would be too
@@ -28,3 +31,20 @@ func (r *Registry) awaitClients(now time.Time) {
 		r.clients.At(now.Add(returnCheck), r.awaitClients)
 	}
 }
+
+// Ready returns nil once the node can serve, otherwise the reason why not.
+func (r *Registry) Ready() error { return errors.Join(r.router.Ready(), r.cluster.Ready()) }
+
+// Wanted returns nil if clients should use this node, otherwise the reason why not. A node
+// that is drained or waits for its vote still serves its clients.
+func (r *Registry) Wanted() error {
+	if r.clients.Draining() {
+		return errDraining
+	}
+	if err := r.Ready(); err != nil {
+		return err
+	}
+	return r.cluster.Voting()
+}
+
+var errDraining = errors.New("draining: this node takes no new clients")

@@ -1,0 +1,115 @@
+package registry
+
+import (
+	"context"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// Deregister removes what a connection has in a service. Of a batch only the instance at the
+// key's ip and port is removed; a single instance is removed whatever its address. An instance
+// in another cluster than the key's stays, unless the key names none. It is no error if there
+// is nothing to remove.
+func (r *Registry) Deregister(ctx context.Context, svc naming.ServiceKey, connection string, k naming.InstanceKey) error {
+	return r.deregister(ctx, consistency.Publication{Service: svc, Publisher: connection}, true, k)
+}
+
+// DeregisterAddress is Deregister for an instance that belongs to its ip:port, in every spelling.
+func (r *Registry) DeregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error {
+	for _, ip := range naming.Spellings(r.router, svc, k.IP, k.Port) {
+		k.IP = ip
+		if err := r.deregisterSpelling(ctx, svc, ephemeral, k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deregisterSpelling deregisters one spelling of an address. Each has an owner of its own.
+func (r *Registry) deregisterSpelling(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error {
+	if owner := r.cluster.Owner(k.Address()); owner != nil && ephemeral {
+		if err := naming.CheckKey(svc); err != nil {
+			return err
+		}
+		done, err := owner.Deregister(ctx, svc, k)
+		if done {
+			return err
+		}
+		r.log.Debug("owner did not answer, deregistering here", "instance", k.Address(), "err", err)
+	}
+	return r.DeregisterForwarded(ctx, svc, ephemeral, k)
+}
+
+// DeregisterForwarded is DeregisterAddress for a request that another node has forwarded.
+func (r *Registry) DeregisterForwarded(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error {
+	return r.deregister(ctx, consistency.Publication{Service: svc, Publisher: k.Address(), Heartbeats: ephemeral}, ephemeral, k)
+}
+
+func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ephemeral bool, k naming.InstanceKey) error {
+	svc := p.Service
+	if err := naming.CheckKey(svc); err != nil {
+		return err
+	}
+	if !ephemeral {
+		if err := r.AwaitConsistent(ctx); err != nil {
+			return err
+		}
+	}
+	var kept, gone []*naming.Instance
+	published := r.router.Store(ephemeral).Published(svc, p.Publisher)
+	for _, i := range published {
+		if len(published) > 1 && (i.IP != k.IP || i.Port != k.Port) || k.Cluster != "" && i.Cluster != k.Cluster {
+			kept = append(kept, i)
+		} else {
+			gone = append(gone, i)
+		}
+	}
+	if len(gone) == 0 {
+		if p.Publisher != k.Address() || r.explain(svc, k) || len(published) > 0 || !ephemeral {
+			return nil
+		}
+		// Another node may have taken the registration a moment ago.
+		cluster := k.Cluster
+		if cluster == "" {
+			cluster = naming.DefaultCluster
+		}
+		p.Gone, p.Cause = []*naming.Instance{{Cluster: cluster, IP: k.IP, Port: k.Port}}, consistency.CauseClient
+		return r.router.Publish(ctx, ephemeral, p)
+	}
+	p.Instances, p.Cause = kept, consistency.CauseClient
+	if err := r.router.Publish(ctx, ephemeral, p); err != nil {
+		return err
+	}
+	r.clients.Deregistered(svc, p.Publisher, gone)
+	if !ephemeral {
+		r.dropVerdicts(ctx, svc, gone)
+	}
+	if !r.cfg.KeepOverrides {
+		r.dropOverrides(ctx, svc, gone)
+	}
+	return nil
+}
+
+// dropOverrides removes the overrides of deregistered instances: a new process on the old
+// address must not inherit them. If that cannot be written now, they expire.
+func (r *Registry) dropOverrides(ctx context.Context, svc naming.ServiceKey, gone []*naming.Instance) {
+	if st, _ := r.router.Stat(svc); st.Overrides == 0 {
+		return
+	}
+	s, _ := r.router.Service(svc)
+	for _, i := range gone {
+		if s.Overrides[i.Key()] == nil || s.Find(i.Key()) != nil { // another publisher still has it
+			continue
+		}
+		if err := r.router.Update(ctx, consistency.Update{RecordKey: consistency.OverrideKey(svc, i.Key()), Delete: true}); err != nil {
+			r.log.Warn("override stays until it expires", "service", svc.String(), "instance", i.Key().Address(), "err", err)
+		}
+	}
+}
+
+// ConnectionLost says that the gRPC connection of a publisher has closed; see
+// [presence.Tracker.ConnectionLost].
+func (r *Registry) ConnectionLost(publisher string, services []naming.ServiceKey, moved bool) {
+	r.clients.ConnectionLost(publisher, services, moved)
+}

@@ -1,0 +1,43 @@
+package registry
+
+import (
+	"math"
+	"time"
+
+	"rollcall/naming"
+)
+
+// ServiceInfo returns what a client sees of a service through a filter; an unknown service
+// has no hosts. It implements push.Source.
+func (r *Registry) ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo {
+	return r.views.get(svc, f, math.MaxInt64)
+}
+
+// List is ServiceInfo for an answer to a client that may have a list from another node. The time of
+// the list is less than age ago: clients drop those that are older than their own.
+func (r *Registry) List(svc naming.ServiceKey, f naming.Filter, age time.Duration) *naming.ServiceInfo {
+	return r.views.get(svc, f, age)
+}
+
+// Service returns a service with everything that is stored about it.
+func (r *Registry) Service(svc naming.ServiceKey) (naming.Service, bool) {
+	s, ok := r.router.Service(svc)
+	return s, ok || r.empty.has(svc)
+}
+
+// Instance returns one instance with its override applied. If there is none with that
+// cluster, ip and port, the error is of FaultResourceUnknown.
+func (r *Registry) Instance(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Instance, error) {
+	if err := naming.CheckKey(svc); err != nil {
+		return nil, err
+	}
+	s, _ := r.router.Service(svc)
+	if i := s.Find(k); i != nil {
+		return i, nil
+	}
+	text := "no matched ip found!"
+	if len(s.Instances) == 0 {
+		text = "no ips found for cluster " + k.Cluster + " in service " + svc.Grouped()
+	}
+	return nil, &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "ip", Text: text}
+}

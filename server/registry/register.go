@@ -1,0 +1,112 @@
+package registry
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// Register makes an ephemeral instance everything that a connection has in a service.
+func (r *Registry) Register(ctx context.Context, svc naming.ServiceKey, connection string, i *naming.Instance) error {
+	return r.publish(ctx, consistency.Publication{Service: svc, Publisher: connection, Instances: []*naming.Instance{i}}, true, false)
+}
+
+// RegisterBatch is Register for any number of instances.
+func (r *Registry) RegisterBatch(ctx context.Context, svc naming.ServiceKey, connection string, instances []*naming.Instance) error {
+	return r.publish(ctx, consistency.Publication{Service: svc, Publisher: connection, Instances: instances}, true, true)
+}
+
+// RegisterAddress registers an instance that belongs to no connection but to its ip:port. If it
+// is ephemeral, it must send heartbeats from now on.
+func (r *Registry) RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error {
+	if owner := r.cluster.Owner(i.Key().Address()); owner != nil && i.Ephemeral {
+		if err := r.check(svc, i); err != nil {
+			return err
+		}
+		done, err := owner.Register(ctx, svc, i)
+		if done {
+			return err
+		}
+		r.log.Debug("owner did not answer, registering here", "instance", i.Key().Address(), "err", err)
+	}
+	return r.RegisterForwarded(ctx, svc, i)
+}
+
+// RegisterForwarded is RegisterAddress for a request that another node has forwarded.
+func (r *Registry) RegisterForwarded(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error {
+	p := consistency.Publication{Service: svc, Publisher: i.Key().Address(), Instances: []*naming.Instance{i}, Heartbeats: i.Ephemeral}
+	return r.publish(ctx, p, i.Ephemeral, false)
+}
+
+func (r *Registry) check(svc naming.ServiceKey, i *naming.Instance) error {
+	if err := naming.CheckKey(svc); err != nil {
+		return err
+	}
+	return naming.CheckInstance(i, r.cfg.MetadataLimit)
+}
+
+func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephemeral, batch bool) error {
+	if err := naming.CheckKey(p.Service); err != nil {
+		return err
+	}
+	published := make([]*naming.Instance, len(p.Instances))
+	for n, i := range p.Instances {
+		if err := naming.CheckInstance(i, r.cfg.MetadataLimit); err != nil {
+			if batch {
+				return elementError(n, err)
+			}
+			return err
+		}
+		published[n] = r.identified(p.Service, i)
+	}
+	p.Instances = published
+	st, kind := r.router.Stat(p.Service)
+	if err := r.admit(ctx, p.Service, kind, ephemeral, batch); err != nil {
+		return err
+	}
+	if st.Exists { // share the texts that are kept anyway
+		p.Service = st.Key
+		for n, i := range published {
+			if maps.Equal(i.Metadata, st.Metadata) {
+				published[n] = i.With(func(c *naming.Instance) { c.Metadata = st.Metadata })
+			}
+		}
+	}
+	before := r.router.Store(ephemeral).Published(p.Service, p.Publisher)
+	err := r.roomForInstances(p, st, before)
+	if err != nil {
+		return err
+	}
+	if p.Heartbeats {
+		err = r.clients.Register(ctx, p)
+	} else {
+		err = r.router.Publish(ctx, ephemeral, p)
+	}
+	if err != nil {
+		return err
+	}
+	r.clients.Lost(p.Service, before, published)
+	r.warnOfTimes(p.Service, published)
+	if !ephemeral {
+		r.lookAgain(ctx, p.Service, published)
+	}
+	return nil
+}
+
+// elementError names the element of a batch that was refused.
+func elementError(n int, err error) error {
+	var invalid *naming.InvalidError
+	if !errors.As(err, &invalid) {
+		return err
+	}
+	return &naming.InvalidError{Fault: invalid.Fault, Field: invalid.Field, Text: fmt.Sprintf("%s (instances[%d])", invalid.Text, n)}
+}
+
+// Publishes reports whether a connection has an instance in a service.
+func (r *Registry) Publishes(connection string, svc naming.ServiceKey) bool {
+	return len(r.router.Store(true).Published(svc, connection)) > 0
+}
