@@ -313,9 +313,7 @@ func sameRecords(a, b *service) bool {
 		return (a == nil || len(a.records) == 0) && (b == nil || len(b.records) == 0)
 	}
 	return maps.EqualFunc(a.records, b.records, func(a, b collection) bool {
-		return slices.EqualFunc(slices.Collect(a.all), slices.Collect(b.all), func(x, y entry) bool {
-			return x.name == y.name && bytes.Equal(x.value, y.value)
-		})
+		return maps.EqualFunc(a, b, func(x, y entry) bool { return bytes.Equal(x.value, y.value) })
 	})
 }
 

@@ -67,8 +67,8 @@ func (s *service) record(collection, name string) Record {
 // allRecords iterates over the records in no particular order.
 func (s *service) allRecords(yield func(Record) bool) {
 	for collection, records := range s.records {
-		for e := range records.all {
-			if !yield(Record{RecordKey{collection, s.key, e.name}, e.version, e.value}) {
+		for name, e := range records {
+			if !yield(Record{RecordKey{collection, s.key, name}, e.version, e.value}) {
 				return
 			}
 		}
@@ -188,7 +188,7 @@ func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err er
 		d.records--
 	}
 	s := d.holderLocked(u.RecordKey)
-	s.records[u.Collection] = s.records[u.Collection].with(entry{u.Name, version, value})
+	s.records[u.Collection] = s.records[u.Collection].with(u.Name, version, value)
 	if len(s.records[u.Collection]) == 0 {
 		delete(s.records, u.Collection)
 	}
@@ -215,28 +215,19 @@ func (d *DataStore) holderLocked(k RecordKey) *service {
 	return s
 }
 
-// loadLocked adds records with different keys to a table that has none. It encodes each page once.
+// loadLocked adds records with different keys to a table that has none.
 func (d *DataStore) loadLocked(records []Record) {
-	collections := make(map[RecordKey][]entry)
 	for _, r := range records {
-		if k := (RecordKey{Collection: r.Collection, Service: r.Service}); r.Value != nil {
-			collections[k] = append(collections[k], entry{r.Name, r.Version, r.Value})
+		if r.Value == nil {
+			continue
 		}
-	}
-	for k, entries := range collections {
-		slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.name, b.name) })
-		s := d.holderLocked(k)
-		s.records[k.Collection] = paginate(entries)
-		bytes := 0
-		for _, e := range entries {
-			key := RecordKey{k.Collection, k.Service, e.name}
-			s.read(key, e.value)
-			bytes += RecordBytes(key, e.value)
+		s := d.holderLocked(r.RecordKey)
+		s.records[r.Collection] = s.records[r.Collection].with(r.Name, r.Version, r.Value)
+		s.read(r.RecordKey, r.Value)
+		if r.Service != (naming.ServiceKey{}) {
+			d.countLocked(s, 0, RecordBytes(r.RecordKey, r.Value))
 		}
-		if k.Service != (naming.ServiceKey{}) {
-			d.countLocked(s, 0, bytes)
-		}
-		d.records += len(entries)
+		d.records++
 	}
 }
 
