@@ -103,7 +103,7 @@ func TestGuard_FirstStart(t *testing.T) {
 	require.Empty(t, g.with(t, Credentials{Token: "operator", From: "[::1]:5000"}))
 	require.NotEmpty(t, g.with(t, Credentials{Token: "operator"}), "from a stolen copy of the data folder")
 	local := g.Identify(t.Context(), Credentials{From: loopback})
-	for _, p := range []Permission{WriteOperator, Admin, Member, ""} {
+	for _, p := range []Permission{WriteOperator, Admin, ""} {
 		require.False(t, local.May(p, naming.ServiceKey{}), p)
 	}
 	require.True(t, g.MayCreateAdmin(local))

@@ -18,7 +18,6 @@ const (
 	ReadIDs       Permission = "id read"        // see the generator of instance ids, which Nacos shows to no mere reader
 	WriteOperator Permission = "operator write" // change switches, log levels, connections
 	Admin         Permission = "admin"          // users, namespaces, backups, cluster membership
-	Member        Permission = "member"         // another node of the cluster
 )
 
 // Writes reports whether requests with this permission change something.

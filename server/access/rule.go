@@ -112,7 +112,6 @@ func (r *rights) allow(p Permission, k naming.ServiceKey) bool {
 		return r.operate
 	case Admin:
 		return r.admin
-	case Member: // nodes have a port of their own
 	}
 	return false
 }

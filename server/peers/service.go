@@ -16,7 +16,6 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/raftstore"
-	"rollcall/server/access"
 	"rollcall/server/checks"
 	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"
@@ -68,28 +67,23 @@ func NewService(l net.Listener, log *slog.Logger) *Service {
 	}
 }
 
-// call is an entry of the table of calls.
-type call struct {
-	permission access.Permission
-	grpc.MethodDesc
-}
-
 // calls returns every call that other nodes can make, but for Restore, which is a stream.
-func (s *Service) calls() []call {
-	return []call{
-		unary("Writes", access.Member, s.writes),
-		unary("ReadIndex", access.Member, s.readIndex),
-		unary("Stats", access.Member, s.stats),
-		unary("State", access.Member, s.state),
-		unary("Register", access.Member, s.register),
-		unary("Deregister", access.Member, s.deregister),
-		unary("Beat", access.Member, s.beat),
-		unary("Renew", access.Member, s.renew),
-		unary("Remove", access.Member, s.remove),
-		unary("Rebalance", access.Member, s.rebalance),
-		unary("Subscribers", access.Member, s.subscribers),
-		unary("Probe", access.Member, s.probe),
-		unary("Checks", access.Member, s.checks),
+// The calls check no permission: the listener admits only nodes that have the cluster's secret.
+func (s *Service) calls() []grpc.MethodDesc {
+	return []grpc.MethodDesc{
+		unary("Writes", s.writes),
+		unary("ReadIndex", s.readIndex),
+		unary("Stats", s.stats),
+		unary("State", s.state),
+		unary("Register", s.register),
+		unary("Deregister", s.deregister),
+		unary("Beat", s.beat),
+		unary("Renew", s.renew),
+		unary("Remove", s.remove),
+		unary("Rebalance", s.rebalance),
+		unary("Subscribers", s.subscribers),
+		unary("Probe", s.probe),
+		unary("Checks", s.checks),
 	}
 }
 
@@ -97,9 +91,9 @@ func (s *Service) calls() []call {
 func unary[Q any, P interface {
 	*Q
 	proto.Message
-}](name string, permission access.Permission, serve func(context.Context, P) (proto.Message, error),
-) call {
-	return call{permission, grpc.MethodDesc{MethodName: name, Handler: func(_ any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
+}](name string, serve func(context.Context, P) (proto.Message, error),
+) grpc.MethodDesc {
+	return grpc.MethodDesc{MethodName: name, Handler: func(_ any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		request := P(new(Q))
 		if err := decode(request); err != nil {
 			return nil, err
@@ -109,18 +103,15 @@ func unary[Q any, P interface {
 			return nil, statusOf(err)
 		}
 		return reply, nil
-	}}}
+	}}
 }
 
 // Start starts to serve.
 func (s *Service) Start(h Handlers) error {
 	s.Handlers = h
 	desc := &grpc.ServiceDesc{
-		ServiceName: serviceName, HandlerType: (*any)(nil),
+		ServiceName: serviceName, HandlerType: (*any)(nil), Methods: s.calls(),
 		Streams: []grpc.StreamDesc{{StreamName: "Restore", ClientStreams: true, Handler: s.restore}},
-	}
-	for _, c := range s.calls() {
-		desc.Methods = append(desc.Methods, c.MethodDesc)
 	}
 	s.grpc.RegisterService(desc, s)
 	s.wg.Go(func() {
