@@ -150,6 +150,12 @@ linters:
         access:
           files: ["${config-path}/server/access/*.go"]
           deny: *front-ends
+        core-protocols:
+          files: ["${config-path}/server/registry/*.go", "${config-path}/server/presence/*.go", "${config-path}/server/appconfig/*.go"]
+          deny:
+            - {pkg: net/http, desc: statuses belong to the front ends}
+            - {pkg: rollcall/server/wire, desc: formats and codes belong to the front ends}
+            - {pkg: rollcall/server/internal/nacos, desc: only the front ends translate errors}
         # The front ends reach the server through small interfaces of their own.
         httpapi:
           files: ["${config-path}/server/httpapi/**.go"]

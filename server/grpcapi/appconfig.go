@@ -12,6 +12,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
 
@@ -103,7 +104,7 @@ func (s *Server) refuseConfig(c *call, err error) *wire.Payload {
 	if errors.Is(err, appconfig.ErrChanged) {
 		return wire.ConfigRefused(c.answer, http.StatusInternalServerError, err.Error())
 	}
-	r := s.registry.Refusal(err)
+	r := nacos.Refusal(err)
 	if r.Param {
 		r.Text = "Param check invalid:" + r.Text
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"rollcall/naming"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
 
@@ -14,7 +15,7 @@ func (s *Server) refuse(c *call, typ string, err error, extra []byte) *wire.Payl
 	if errors.Is(err, errGone) {
 		return wire.ErrorAnswer(-401, -401, "errCode: -401, errMsg: Client ["+c.id+"] connection already disconnect, can't register ephemeral instance. ")
 	}
-	r := s.registry.Refusal(err)
+	r := nacos.Refusal(err)
 	switch {
 	case r.Param:
 		return wire.Failed(typ, "Param check invalid:"+r.Text, extra)

@@ -38,7 +38,6 @@ type Registry interface {
 	ConnectionLost(publisher string, services []naming.ServiceKey, moved bool)
 	Ready() error
 	Complete() bool
-	Refusal(err error) wire.Refusal
 }
 
 // Config configures the front end.

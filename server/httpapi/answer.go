@@ -8,6 +8,7 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
 
@@ -121,7 +122,7 @@ func (s *Server) refuse(d dialect, err error, path string) answer {
 	if why, refused := access.Refused(err); refused {
 		return refusal(d, why, path)
 	}
-	r := s.registry.Refusal(err)
+	r := nacos.Refusal(err)
 	switch {
 	case d.errors == line:
 		return answer{r.Status, plainText, []byte(r.Text + "\n")}

@@ -20,7 +20,6 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/wire"
 )
 
 // Registry is the part of registry.Registry that the front end calls.
@@ -65,7 +64,6 @@ type Registry interface {
 	Ready() error
 	Complete() bool
 	Wanted() error
-	Refusal(err error) wire.Refusal
 }
 
 // Operator has the calls of operators that concern nodes instead of services. Packages peers

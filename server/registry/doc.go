@@ -37,8 +37,7 @@
 //     see expire. They stay if the client has not been seen since a start or a restore, or was
 //     lost together with its node: it may return much later.
 //   - Front ends do not import this package: they declare the calls that they use. Errors of
-//     requests are in package naming, and [Registry.Refusal] is the only place that turns
-//     errors into codes.
+//     requests are in package naming, and the front ends turn them into statuses and codes.
 //
 // # Goroutines
 //

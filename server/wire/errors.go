@@ -57,15 +57,3 @@ var codeMessages = map[int]string{ //nolint:gochecknoglobals // a constant table
 
 // CodeMessage returns the text of a result code.
 func CodeMessage(code int) string { return codeMessages[code] }
-
-// Refusal describes the answer to a failed request.
-type Refusal struct {
-	Status int    // HTTP status
-	Code   int    // result code of v2 and v3
-	Text   string // for the client
-	// Param reports an invalid parameter. HTTP answers it in plain text on every path, gRPC
-	// in the response type of the request.
-	Param bool
-	// Wrapped is the text in the form that the protocol uses for runtime errors.
-	Wrapped string
-}
