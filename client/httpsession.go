@@ -29,7 +29,7 @@ const (
 // codeUnknownInstance is the answer to a heartbeat of an unknown instance (http.md 6.2).
 const codeUnknownInstance = 20404
 
-// maxPollPause is the longest pause between two polls (C12).
+// maxPollPause is the longest pause between two polls (semantics.md C12).
 const maxPollPause = time.Minute
 
 // scheduleWorkers is the number of heartbeats and polls that are sent at once.

@@ -28,7 +28,7 @@ const (
 	codeFuzzyMatches = 50311 // the pattern matches more services than the server reports
 )
 
-// fullSync is the interval at which a watch is compared with the server (C20).
+// fullSync is the interval at which a watch is compared with the server (semantics.md C20).
 const fullSync = 3 * time.Minute
 
 // ServicesChange is a change of the services that a watch matches. Its slices are sorted.

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Sections B and C of the cases: addresses, ports, clusters, weight.
+// Addresses, ports, clusters and weights.
 
 func TestC023_IPv6Instance(t *testing.T) {
 	t.Parallel()

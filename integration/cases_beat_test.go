@@ -10,9 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Section G of the cases: heartbeats over HTTP.
-//
-// Left: C099 (several nodes).
+// Heartbeats over HTTP.
 
 // beating sends a beat every interval until the test ends. longest is the longest time
 // that has passed so far between the beginnings of two, or since the last one.

@@ -10,8 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Sections B, D and E of the cases where they ask the catalog, the operators' lists
-// and the namespaces, in every version of the API.
+// The catalog, the operators' lists and the namespaces, in every version of the API.
 
 // search is one way to look for services: by a part of the name and of the group, from
 // a page. It returns the grouped names on the page, and how many fit.

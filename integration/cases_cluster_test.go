@@ -13,11 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Section K of the cases: ephemeral data on several nodes.
-//
-// C137 is TestEphemeral_WrittenOnOneReadOnAll. C149, a jump of the wall clock, is
-// left to the simulator of package distro and to the timers' own tests: the clock of
-// a process cannot be set from outside.
+// Ephemeral data on several nodes. The simulator of package distro and the tests of the timers
+// cover a jump of the wall clock.
 
 func TestC099_BeatsSprayedOverThreeNodes(t *testing.T) {
 	t.Parallel()

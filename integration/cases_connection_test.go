@@ -18,10 +18,7 @@ import (
 	"rollcall/integration/wire"
 )
 
-// Section J of the cases: the life of a gRPC connection.
-//
-// Left: C133 (several nodes; that an identical registration pushes nothing is
-// TestO2a).
+// The life of a gRPC connection.
 
 // runChild is a client in a process of its own: it registers an instance and
 // waits to be killed.

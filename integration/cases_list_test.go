@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Section D of the cases: listing, filters, protection threshold. Tests of the catalog and
-// of operators' lists are in cases_catalog_test.go.
+// Lists, filters and the protection threshold. Tests of the catalog and of operators' lists
+// are in cases_catalog_test.go.
 
 // unhealthyPair registers two instances without heartbeats and waits until both are
 // unhealthy. They are not removed during the test.

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Section A of the cases: names, groups, namespaces, encoding. Tests of searches and of
-// namespace records are in cases_catalog_test.go.
+// Names, groups, namespaces and encodings. Tests of searches and of namespace records are in
+// cases_catalog_test.go.
 
 // texts that a double decoding, a split or a charset would change.
 func awkwardTexts() []string {

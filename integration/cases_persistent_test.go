@@ -18,10 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Section L of the cases: persistent data through Raft; and C105 and C107 of section
-// H, which take several nodes.
-//
-// Left: C175 and C177, health checks by the server.
+// Persistent data through Raft, and overrides on several nodes.
 
 // manyWrites makes n persistent writes through a node, eight at once; form makes the
 // query of each.

@@ -10,9 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Section I of the cases: subscribe and push.
-//
-// Left: C115 and C125 (several nodes).
+// Subscriptions and pushes.
 
 func TestC111_SubscribeBeforeTheServiceExists(t *testing.T) {
 	t.Parallel()

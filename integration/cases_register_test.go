@@ -10,8 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Section F of the cases: register, deregister, update. C103 and C109 of section H are
-// here, too; C105 and C107 need several nodes and are in cases_persistent_test.go.
+// Register, deregister and update. Cases with several nodes are in cases_persistent_test.go.
 
 func TestC063_SecondRegistrationFromTheSameConnection(t *testing.T) {
 	t.Parallel()
@@ -571,7 +570,7 @@ func TestC087_SeveralEndpointsOfOneProcess(t *testing.T) {
 	})
 	t.Run("one address in two clusters over HTTP", func(t *testing.T) {
 		t.Parallel()
-		// Over HTTP the publisher is ip:port, so the newer one replaces the older (O9).
+		// Over HTTP the publisher is ip:port, so the newer one replaces the older (semantics.md O9).
 		s := newService(t)
 		register(t, n, s.at("10.0.0.1", 8000).With(Params{"clusterName": "c1"}))
 		register(t, n, s.at("10.0.0.1", 8000).With(Params{"clusterName": "c2"}))

@@ -201,7 +201,7 @@ func TestSDKv2_Batch(t *testing.T) {
 	}
 	batch(1, 3)
 	w.await(t, soon, has("10.0.0.1:1", "10.0.0.1:3"))
-	// This SDK's deregistration names one member (C067).
+	// This SDK's deregistration names one member (cases.md C067).
 	require.NoError(t, sdkV2{c}.deregister(sdkInstance{service: s.Name, ip: "10.0.0.1", port: 1}))
 	w.await(t, soon, has("10.0.0.1:3"))
 }

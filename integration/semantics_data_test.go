@@ -9,10 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Rules D and O: the data model, ownership and registration.
-//
-// Not tested: D8 (the order of a list means nothing; no test relies on one), O14
-// (the 1.x model without owners, which Rollcall doesn't have).
+// The data model, ownership and registration.
 
 func TestD1_DefaultsOfNamespaceGroupAndCluster(t *testing.T) {
 	t.Parallel()
@@ -116,7 +113,7 @@ func TestD3_KindBelongsToService(t *testing.T) {
 		require.Equal(t, http.StatusBadRequest, resp.Status, resp.Body)
 		register(t, n, ephemeral.at("127.0.0.1", 1))
 	})
-	// Deviation: an empty service that came into being by itself has no kind (C079);
+	// Deviation: an empty service that came into being by itself has no kind (cases.md C079);
 	// on Nacos it keeps it until it is cleaned.
 }
 
@@ -354,7 +351,7 @@ func TestO5_DeregisterComparesNoAddress(t *testing.T) {
 	require.Empty(t, sub.NextPush(t, soon).Hosts)
 	c.Deregister(t, s, Instance("10.0.0.1", 1)).OK(t)
 	sub.Quiet(t, secs(1))
-	// Deviation: only the named member of a batch is removed (C067).
+	// Deviation: only the named member of a batch is removed (cases.md C067).
 }
 
 func TestO6_HTTPAndGRPCOwnersAreApart(t *testing.T) {

@@ -8,9 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Rules L and H: losing an owner, heartbeats over HTTP.
-//
-// Not tested: L5 (several nodes).
+// The loss of an owner, and heartbeats over HTTP.
 
 const linger = 500 * time.Millisecond
 

@@ -13,10 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Rules P: push.
-//
-// Not tested: P7 beyond one node (clocks of several), P10 (an exception inside the
-// server).
+// Pushes.
 
 func TestP1_WhatIsPushed(t *testing.T) {
 	t.Parallel()
@@ -474,7 +471,7 @@ func TestP7_AnswersAndPushesAgree(t *testing.T) {
 	require.InDelta(t, last, all[len(all)-1].weight, 0)
 }
 
-// Deviation: on Nacos the later subscription replaces the earlier (C117).
+// Deviation: on Nacos the later subscription replaces the earlier (cases.md C117).
 func TestP8_SubscriptionsWithOtherClustersLiveTogether(t *testing.T) {
 	t.Parallel()
 	n := sharedNode(t)

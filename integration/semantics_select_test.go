@@ -7,9 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Rules S: selecting.
-//
-// Left: S6 (label selectors).
+// The selection of instances for a list.
 
 // lists returns the service's list as every road shows it: v1, v2, the query and a
 // fresh subscription over gRPC. A push is among them unless healthyOnly is set,
@@ -155,7 +153,7 @@ func TestS4_HealthyOnlyUnderProtection(t *testing.T) {
 	for _, info := range lists(t, n, s, "", true) {
 		requireHealth(t, info, false, "10.0.0.1:1")
 	}
-	// Deviation: where not one is healthy, protection answers healthyOnly, too (C041);
+	// Deviation: where not one is healthy, protection answers healthyOnly, too (cases.md C041);
 	// on Nacos the list is empty then.
 	register(t, n, s.at("10.0.0.1", 1).With(sick))
 	for _, info := range lists(t, n, s, "", true) {

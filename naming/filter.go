@@ -13,7 +13,7 @@ type Filter struct {
 }
 
 // View returns the list for a client: the enabled instances of the clusters, with HealthyOnly
-// reduced to the healthy ones, then protection (semantics S1 to S4). If no instance is healthy,
+// reduced to the healthy ones, then protection (semantics.md S1 to S4). If no instance is healthy,
 // HealthyOnly has no effect while protection is active. Hosts keep the order of s.
 func (f Filter) View(s *Service) *ServiceInfo {
 	info := &ServiceInfo{Key: s.Key, Clusters: f.Clusters}

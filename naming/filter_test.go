@@ -143,7 +143,7 @@ func TestView_S4_HealthyOnlyCutsBeforeProtection(t *testing.T) {
 	require.Equal(t, []string{"a3"}, words(info.Hosts))
 }
 
-// Rollcall differs from S4 here, see the documentation of the package.
+// Rollcall differs from semantics.md S4 here, see the documentation of the package.
 func TestView_S4_HealthyOnlyWithNoneHealthyAnswersTheProtectedList(t *testing.T) {
 	s := &naming.Service{Key: svc(), Settings: threshold(0), Instances: hosts("a1-", "a2-", "b1")}
 	info := naming.Filter{HealthyOnly: true, Clusters: "a"}.View(s)

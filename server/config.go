@@ -107,7 +107,7 @@ const (
 	authObserve = "observe"
 )
 
-// minTokenTTL is the shortest lifetime of a token that all clients can renew (security.md 1).
+// minTokenTTL is the shortest lifetime of a token that all clients can renew (protocol/security.md 1).
 const minTokenTTL = time.Minute
 
 // portOffset is the difference between the main port and the ports of gRPC (above) and Raft

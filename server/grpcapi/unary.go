@@ -115,7 +115,7 @@ func (s *Server) answer(ctx context.Context, c *call, p *wire.Payload) (answer *
 	return c.serve(ctx, c, p.JSON())
 }
 
-// loginOf reads the login of a request (security.md 1).
+// loginOf reads the login of a request (protocol/security.md 1).
 func loginOf(p *wire.Payload, from string) access.Credentials {
 	out := access.Credentials{From: from}
 	if len(p.Headers) > 0 {

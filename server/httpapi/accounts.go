@@ -11,7 +11,7 @@ import (
 	"rollcall/server/access"
 )
 
-// The calls of Nacos for users, roles and permissions (security.md 5).
+// The calls of Nacos for users, roles and permissions (protocol/security.md 5).
 
 // firstAdmin is the user that Nacos's calls create as the first administrator.
 const firstAdmin = "nacos"

@@ -20,7 +20,7 @@ func (q *request) caller() *access.Caller {
 	return q.known
 }
 
-// credentials reads the login of a request (security.md 1).
+// credentials reads the login of a request (protocol/security.md 1).
 func (q *request) credentials() access.Credentials {
 	out := access.Credentials{From: q.RemoteAddr}
 	var bearer bool
@@ -83,7 +83,7 @@ func (q *request) toUsers(s string) string {
 // visible returns which services a list may show; nil: all.
 func (q *request) visible() func(naming.ServiceKey) bool { return q.guard.Visible(q.caller()) }
 
-// refusal encodes a refusal as clients of the path know it (security.md 3).
+// refusal encodes a refusal as clients of the path know it (protocol/security.md 3).
 func refusal(d dialect, why *access.RefusedError, path string) answer {
 	status, message := http.StatusForbidden, why.Text
 	switch {
@@ -103,7 +103,7 @@ func refusal(d dialect, why *access.RefusedError, path string) answer {
 }
 
 // login returns a token for a name and a password. A refusal must not be 404 or 501: clients would try
-// another path (security.md 1).
+// another path (protocol/security.md 1).
 func (s *Server) login(q *request) (any, error) {
 	name := q.text("username", "")
 	t, err := s.guard.Login(q.Context(), name, q.params["password"], q.RemoteAddr)

@@ -158,7 +158,7 @@ func TestKind_TheInstancesDecide(t *testing.T) {
 	f := newFixture(t)
 	require.NoError(t, f.Register(t.Context(), service("a"), "conn", host("10.0.0.1")))
 
-	// C079: an empty service that nobody created has no kind.
+	// An empty service that nobody created has no kind (cases.md C079).
 	require.NoError(t, f.Deregister(t.Context(), service("a"), "conn", naming.InstanceKey{}))
 	_, listed := f.Service(service("a"))
 	require.True(t, listed, "it is not cleaned yet")
