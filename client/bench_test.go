@@ -18,7 +18,7 @@ func full(tb testing.TB, services, hosts int) *Client {
 	for n := range services {
 		key := naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: fmt.Sprintf("service-%d", n)}
 		e := c.cache.get(key)
-		m, err := decodeMessage(bigPush(hosts, 0), nil)
+		m, err := decodeMessage(bigPush(hosts, 0))
 		require.NoError(tb, err)
 		e.push(m.service, 1)
 		for _, clusters := range []string{"", "DEFAULT"} {
@@ -60,13 +60,13 @@ func TestSelect_DoesNotAllocate(t *testing.T) {
 // with nacos-sdk-go is in package integration.
 func BenchmarkPush10000(b *testing.B) {
 	bodies := [2][]byte{bigPush(10000, 1), bigPush(10000, 2)}
-	first, err := decodeMessage(bodies[1], nil)
+	first, err := decodeMessage(bodies[1])
 	require.NoError(b, err)
 	known := first.service
 	b.SetBytes(int64(len(bodies[0])))
 	b.ReportAllocs()
 	for n := 0; b.Loop(); n++ {
-		m, err := decodeMessage(bodies[n%2], func(string, string) *Service { return known })
+		m, err := decodeMessage(bodies[n%2])
 		if err != nil {
 			b.Fatal(err)
 		}

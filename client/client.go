@@ -203,7 +203,7 @@ func (c *Client) key(svc naming.ServiceKey) (naming.ServiceKey, error) {
 
 // pushed handles a list that a server pushed over gRPC.
 func (c *Client) pushed(number uint64, body []byte) error {
-	m, err := decodeMessage(body, c.known)
+	m, err := decodeMessage(body)
 	switch {
 	case err != nil:
 		c.redo.refreshAll() // the service of the push is unknown
@@ -212,16 +212,6 @@ func (c *Client) pushed(number uint64, body []byte) error {
 		return errNoList
 	}
 	c.update(number, m.service)
-	return nil
-}
-
-// known returns the current list of a service, nil if there is none.
-func (c *Client) known(group, name string) *Service {
-	if e := c.cache.find(naming.ServiceKey{Namespace: c.cfg.Namespace, Group: group, Name: name}); e != nil {
-		e.mu.Lock()
-		defer e.mu.Unlock()
-		return e.live
-	}
 	return nil
 }
 

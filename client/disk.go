@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -167,7 +168,7 @@ func readList(path string) (*Service, error) {
 		return nil, err
 	}
 	b := []byte(text)
-	s, err := decodeService(b, nil)
+	s, err := decodeService(b)
 	if err == nil && (s.Instances != nil || s.Key.Name != "") {
 		return s, nil
 	}
@@ -176,12 +177,11 @@ func readList(path string) (*Service, error) {
 		if len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
-		i := new(naming.Instance)
-		d := hostDecoder{parser: &parser{b: line}}
-		if e := errors.Join(d.host(i), d.end()); e != nil || i.IP == "" {
+		var h hostJSON
+		if e := json.Unmarshal(line, &h); e != nil || h.IP == "" {
 			return nil, errors.Join(err, e, errors.New("the file has neither a list nor one instance per line"))
 		}
-		s.Instances = append(s.Instances, i)
+		s.Instances = append(s.Instances, h.instance(s.Key))
 	}
 	s.Instances = normal(s.Instances)
 	return s, nil

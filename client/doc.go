@@ -87,6 +87,4 @@
 //   - After a reconnect, missing instances stay listed for [Config.GracePeriod]: a restarted
 //     server has lost all ephemeral instances, and their providers are reconnecting. Real
 //     removals show up late during that time.
-//   - The JSON parser (parse.go) shares unchanged values with the previous list. encoding/json
-//     would allocate each string again.
 package client

@@ -196,12 +196,12 @@ func (s *grpcSession) invoke(ctx context.Context, typ string, body request, opti
 		return nil, fmt.Errorf("%s: %w", typ, err)
 	}
 	s.answered()
-	answer, err := decodeMessage(p.JSON(), s.client.known)
+	answer, err := decodeMessage(p.JSON())
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("decode the answer to %s: %w", typ, err)
 	case answer.resultCode != 200:
-		return nil, &ServerError{Server: s.server.String(), Request: typ, Code: answer.code(), Message: answer.text}
+		return nil, &ServerError{Server: s.server.String(), Request: typ, Code: answer.code, Message: answer.text}
 	case p.Type != answerTo(typ):
 		return nil, fmt.Errorf("answer to %s has type %q, not %s", typ, p.Type, answerTo(typ))
 	}

@@ -328,7 +328,7 @@ func (s *httpSession) list(ctx context.Context, svc naming.ServiceKey, f naming.
 	if err := s.call(ctx, http.MethodGet, pathList, q, &body); err != nil {
 		return nil, err
 	}
-	list, err := decodeService(body, s.client.known)
+	list, err := decodeService(body)
 	if err != nil {
 		return nil, fmt.Errorf("decode the list of %s: %w", svc.Grouped(), err)
 	}

@@ -2,11 +2,9 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -283,7 +281,7 @@ const sample = `{"headers":{},"requestId":"42","serviceInfo":{"name":"demo","gro
  "lastRefTime":1700000001000,"checksum":"","allIps":false,"reachProtectionThreshold":true,"valid":true},"module":"naming"}`
 
 func TestDecode_Sample(t *testing.T) {
-	m, err := decodeMessage([]byte(sample), nil)
+	m, err := decodeMessage([]byte(sample))
 	require.NoError(t, err)
 	want := naming.NewInstance("10.0.0.7", 8080)
 	want.Metadata = map[string]string{"v": "1", "é\n": "ü"}
@@ -291,9 +289,6 @@ func TestDecode_Sample(t *testing.T) {
 		Key: naming.ServiceKey{Group: "g", Name: "demo"}, Instances: []*naming.Instance{&want},
 		LastRefTimeMs: 1700000001000, CacheMs: 10000, ReachedProtection: true,
 	}, m.service)
-	again, err := decodeMessage([]byte(sample), func(string, string) *Service { return m.service })
-	require.NoError(t, err)
-	require.Equal(t, m.service, again.service)
 }
 
 func TestDecode_Variants(t *testing.T) {
@@ -317,13 +312,13 @@ func TestDecode_Variants(t *testing.T) {
 		string(host(`"healthy":"false","enabled":null`)):       func(m *message) bool { return !one(m).Healthy && one(m).Enabled },
 		string(host(`"weight":"NaN"`)):                         func(m *message) bool { return math.IsNaN(one(m).Weight) },
 		string(host(`"x":{"y":[1,{"z":null}]}`)):               func(m *message) bool { return one(m).Cluster == naming.DefaultCluster },
-		`{"resultCode":"500","errorCode":null,"message":"no"}`: func(m *message) bool { return m.code() == 500 && m.text == "no" },
+		`{"resultCode":"500","errorCode":null,"message":"no"}`: func(m *message) bool { return m.code == 500 && m.text == "no" },
 		// The last one of each address.
 		string(in(`{"name":"s","hosts":[{"ip":"b","port":1},{"ip":"a","port":1,"weight":1},{"ip":"a","port":1,"weight":2}]}`)): func(m *message) bool {
 			return len(m.service.Instances) == 2 && one(m).IP == "a" && one(m).Weight == 2
 		},
 	} {
-		m, err := decodeMessage([]byte(text), nil)
+		m, err := decodeMessage([]byte(text))
 		require.NoError(t, err, text)
 		require.True(t, check(m), text)
 	}
@@ -331,74 +326,53 @@ func TestDecode_Variants(t *testing.T) {
 		``, `{`, `[]`, `7`, `{"serviceInfo":[]}`, `{"serviceInfo":{"hosts":{}}}`, `{"serviceInfo":{"hosts":[7]}}`, `{"serviceInfo":{"lastRefTime":"x"}}`,
 		`{"serviceInfo":{"lastRefTime":1.5}}`, string(host(`"port":{}`)), string(host(`"healthy":7`)), string(host(`"metadata":[]`)),
 		string(host(`"metadata":{"a":{}}`)), `{"a":tru}`, `{"a":01x}`, `{"a":"` + "\n" + `"}`, `{"a":"\x"}`, `{"a" 1}`, `{"a":1,}`, `{} {}`,
-		strings.Repeat(`{"a":`, 100) + "1" + strings.Repeat("}", 100),
+		strings.Repeat(`{"a":`, 20000) + "1" + strings.Repeat("}", 20000),
 	} {
-		_, err := decodeMessage([]byte(text), nil)
+		_, err := decodeMessage([]byte(text))
 		require.Error(t, err, text)
 	}
 	for cut := range len(sample) {
-		_, err := decodeMessage([]byte(sample[:cut]), nil)
+		_, err := decodeMessage([]byte(sample[:cut]))
 		require.Error(t, err, "cut at %d", cut)
 	}
 }
 
-// The parser agrees with encoding/json on valid lists, and does not panic.
+// A decoded list is sorted, has no duplicates, and reads back from the disk cache's format unchanged.
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte(sample))
 	f.Add([]byte(`{"resultCode":500,"message":"\ud83d\ude00"}`))
-	f.Add([]byte(`{"serviceInfo":{"name":"s","hosts":[{"ip":"a","port":1e2}]}}`))
+	f.Add([]byte(`{"serviceInfo":{"name":"s","hosts":[{"ip":"b","port":1e2},null,{"ip":"a","instanceId":7},{"ip":"b","port":"100"}]}}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		m, err := decodeMessage(b, nil)
-		if err != nil {
+		m, err := decodeMessage(b)
+		if err != nil || m.service == nil {
 			return
 		}
-		var plain struct {
-			ResultCode  *wire.Int
-			Message     wire.Str
-			ServiceInfo *struct {
-				LastRefTime wire.Int
-				Hosts       []*wire.Instance
-			}
+		hosts := m.service.Instances
+		for n := 1; n < len(hosts); n++ {
+			require.Negative(t, hosts[n-1].Key().Compare(hosts[n].Key()))
 		}
-		if json.Unmarshal(b, &plain) != nil || !json.Valid(b) {
-			return
+		if slices.ContainsFunc(hosts, func(i *naming.Instance) bool { return math.IsNaN(i.Weight) || math.IsInf(i.Weight, 0) }) {
+			return // JSON has no such numbers
 		}
-		if plain.ServiceInfo == nil || m.service == nil {
-			return
+		if strings.Contains(m.service.Key.Name, naming.Separator) {
+			return // no valid name
 		}
-		seen := map[naming.InstanceKey]bool{}
-		for _, i := range plain.ServiceInfo.Hosts {
-			if i != nil {
-				seen[i.Naming(true).Key()] = true
-			}
-		}
-		if strings.Contains(strings.ToLower(string(b)), `"hosts"`) && strings.Count(string(b), `osts`) == 1 && len(seen) < len(m.service.Instances) {
-			t.Fatalf("%d instances, encoding/json has %d", len(m.service.Instances), len(seen))
-		}
-		again, err := decodeMessage(b, func(string, string) *Service { return m.service })
-		if err != nil {
-			t.Fatal(err)
-		}
-		if added, removed, changed := diff(m.service.Instances, again.service.Instances); len(added)+len(removed)+len(changed) > 0 && !strings.Contains(strings.ToLower(string(b)), "nan") {
-			t.Fatalf("read twice it differs: %v %v %v", added, removed, changed)
-		}
+		again, err := decodeService(wire.ServiceInfoGRPC(&naming.ServiceInfo{Key: m.service.Key, Hosts: hosts}))
+		require.NoError(t, err)
+		require.Equal(t, hosts, again.Instances)
 	})
 }
 
-func TestDecode_SharesUnchangedValues(t *testing.T) {
-	body := bigPush(1000, -1)
-	first, err := decodeMessage(body, nil)
+func TestDecode_OneChangeInALargeList(t *testing.T) {
+	first, err := decodeMessage(bigPush(1000, -1))
 	require.NoError(t, err)
 	require.Len(t, first.service.Instances, 1000)
-	allocations := testing.AllocsPerRun(10, func() {
-		_, err = decodeMessage(body, func(string, string) *Service { return first.service })
-	})
+	second, err := decodeMessage(bigPush(1000, 417))
 	require.NoError(t, err)
-	require.Less(t, allocations, 100.0, "for 1,000 instances")
-	changed, err := decodeMessage(bigPush(1000, rand.IntN(1000)), func(string, string) *Service { return first.service })
-	require.NoError(t, err)
-	_, _, changes := diff(first.service.Instances, changed.service.Instances)
-	require.Len(t, changes, 1)
+	added, removed, changed := diff(first.service.Instances, second.service.Instances)
+	require.Empty(t, added)
+	require.Empty(t, removed)
+	require.Len(t, changed, 1)
 }
 
 // bigPush is a push of n instances; one of them, if not below zero, is unhealthy.

@@ -86,7 +86,7 @@ func (u *udpReceiver) datagram(b []byte) (answer []byte, err error) {
 	ack := map[string]string{"type": "unknown-ack", "lastRefTime": string(push.Seq), "data": ""}
 	switch push.Type {
 	case "dom", "service":
-		list, err := decodeService([]byte(push.Data), u.client.known)
+		list, err := decodeService([]byte(push.Data))
 		if err != nil {
 			return nil, err
 		}
