@@ -2,6 +2,7 @@ package presence
 
 import (
 	"context"
+	"encoding/json"
 	"hash/maphash"
 	"sync"
 	"sync/atomic"
@@ -273,17 +274,17 @@ func (t *Tracker) Published(svc naming.ServiceKey, publisher string) *naming.Ins
 }
 
 // Effective returns the instance with an operator's override applied: its heartbeat
-// timeouts count.
+// timeouts count. The cost does not depend on the size of the service.
 func (t *Tracker) Effective(svc naming.ServiceKey, i *naming.Instance) *naming.Instance {
-	if st, _ := t.router.Stat(svc); st.Overrides == 0 {
+	record := t.router.Record(consistency.OverrideKey(svc, i.Key()))
+	if record.Version == 0 {
 		return i
 	}
-	if s, ok := t.router.Service(svc); ok {
-		if o := s.Overrides[i.Key()]; o != nil {
-			return o.Apply(i)
-		}
+	var o naming.Override
+	if json.Unmarshal(record.Value, &o) != nil { // views ignore an unreadable override too
+		return i
 	}
-	return i
+	return o.Apply(i)
 }
 
 // checked reports whether a client that sends no heartbeats expires.

@@ -142,9 +142,9 @@ func (p *pushes) noticed() []naming.ServiceKey {
 }
 
 // newFixture returns a registry without goroutines and timers.
-func newFixture(t *testing.T, adjust ...func(*config)) *fixture {
-	t.Helper()
-	f := open(t, storetest.NewFake(), adjust...)
+func newFixture(tb testing.TB, adjust ...func(*config)) *fixture {
+	tb.Helper()
+	f := open(tb, storetest.NewFake(), adjust...)
 	f.running.Store(true)
 	return f
 }
@@ -157,8 +157,8 @@ type config struct {
 	ephemeral distro.Config
 }
 
-func open(t *testing.T, persistent *storetest.Fake, adjust ...func(*config)) *fixture {
-	t.Helper()
+func open(tb testing.TB, persistent *storetest.Fake, adjust ...func(*config)) *fixture {
+	tb.Helper()
 	cfg := config{
 		Config: Config{
 			Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
@@ -172,7 +172,7 @@ func open(t *testing.T, persistent *storetest.Fake, adjust ...func(*config)) *fi
 	}
 	cfg.presence.Remember = cfg.OverrideExpiry
 	ephemeral, err := distro.New(cfg.ephemeral)
-	require.NoError(t, err)
+	require.NoError(tb, err)
 	f := &fixture{
 		pushes: new(pushes), connections: &connections{connected: 3},
 		ephemeral: ephemeral, persistent: persistent, others: &others{Standalone: Standalone{ephemeral}}, metrics: prometheus.NewRegistry(),
@@ -181,8 +181,8 @@ func open(t *testing.T, persistent *storetest.Fake, adjust ...func(*config)) *fi
 	router, log := consistency.NewRouter(ephemeral, persistent), slog.New(slog.DiscardHandler)
 	tracker := presence.New(cfg.presence, router, ephemeral, log)
 	f.Registry = New(cfg.Config, router, tracker, f.pushes, f.others, log, f.metrics)
-	require.NoError(t, ephemeral.Start(tracker))
-	t.Cleanup(func() { require.NoError(t, ephemeral.Close()) })
+	require.NoError(tb, ephemeral.Start(tracker))
+	tb.Cleanup(func() { require.NoError(tb, ephemeral.Close()) })
 	return f
 }
 
