@@ -24,6 +24,8 @@ import (
 	"rollcall/server/checks"
 	"rollcall/server/grpcapi"
 	"rollcall/server/httpapi"
+	"rollcall/server/internal/drain"
+	"rollcall/server/internal/timers"
 	"rollcall/server/peers"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
@@ -38,6 +40,7 @@ type Node struct {
 
 	persistent *raftstore.Store
 	presence   *presence.Tracker
+	drain      drain.State
 	registry   *registry.Registry
 	lifecycle  *peers.Lifecycle // nil on a standalone node
 
@@ -158,7 +161,8 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	if err != nil {
 		return n, err
 	}
-	n.presence = presence.New(cfg.presence(), router, ephemeral, n.log)
+	wheel := timers.New(n.log)
+	n.presence = presence.New(cfg.presence(), router, ephemeral, wheel, &n.drain, n.log)
 	audit, err := n.openAudit()
 	if err != nil {
 		return n, err
@@ -173,12 +177,12 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	if err != nil {
 		return n, err
 	}
-	n.registry = registry.New(cfg.registry(), router, n.presence, engine, others, n.log, metrics)
+	n.registry = registry.New(cfg.registry(), router, n.presence, wheel, &n.drain, engine, others, n.log, metrics)
 	nodesThatProbe := checks.Cluster(checks.Alone{})
 	if cluster != nil {
 		nodesThatProbe = cluster
 	}
-	checker := checks.New(cfg.checks(members), persistent, nodesThatProbe, n.presence, n.registry.Switches, guard.Last, n.log, metrics)
+	checker := checks.New(cfg.checks(members), persistent, nodesThatProbe, wheel, n.registry.Switches, guard.Last, n.log, metrics)
 	persistent.Listen(checker.Changed)
 	if members != nil {
 		members.Listen(func(distro.Event) { checker.Moved() })
@@ -192,11 +196,11 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	})
 	clients := grpcapi.New(cfg.grpc(tls), n.grpc, n.registry, engine, configs, guard, n.log, metrics)
 	nodes := &peers.Operator{
-		Version: version, Address: cfg.address(), Persistent: n.persistent, Ephemeral: ephemeral, Presence: n.presence,
+		Version: version, Address: cfg.address(), Persistent: n.persistent, Ephemeral: ephemeral, DrainState: &n.drain,
 		Registry: n.registry, Clients: clients, Cluster: cluster, Checker: checker, Secrets: sealing{secrets, guard, configs},
 	}
 	if service != nil {
-		balancer := peers.NewBalancer(clients, cluster, n.presence, cfg.MoveRate)
+		balancer := peers.NewBalancer(clients, cluster, &n.drain, cfg.MoveRate)
 		nodes.Balancer = balancer
 		n.add("peer service", func() error {
 			return service.Start(peers.Handlers{
@@ -204,11 +208,11 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 				Subscribers: engine, Balancer: balancer, Checker: checker,
 			})
 		}, service.Close)
-		n.lifecycle = peers.NewLifecycle(cluster, members, n.persistent, ephemeral, n.presence, balancer, cfg.ShutdownTimeout, n.log)
+		n.lifecycle = peers.NewLifecycle(cluster, members, n.persistent, ephemeral, &n.drain, balancer, cfg.ShutdownTimeout, n.log)
 		n.add("permanent removal", nil, n.lifecycle.End) // after the front ends: see there
 	}
 	n.add("push", func() error { return engine.Start(n.registry) }, engine.Close)
-	n.add("presence", n.presence.Start, n.presence.Close)
+	n.add("timers", wheel.Start, wheel.Close)
 	n.add("registry", func() error { return n.registry.Start(clients) }, n.registry.Close)
 	n.add("checks", checker.Start, checker.Close)
 	n.add("configurations", configs.Start, configs.Close)
@@ -286,9 +290,7 @@ func (n *Node) Close() error {
 		return nil
 	}
 	n.closed = true
-	if n.presence != nil {
-		n.presence.Stop()
-	}
+	n.drain.Stop()
 	if n.lifecycle != nil && n.cfg.LeaveOnStop {
 		n.lifecycle.LeaveOnClose()
 	}

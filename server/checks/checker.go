@@ -60,7 +60,7 @@ func (Alone) Probe(_ context.Context, _ string, instances []Instance) []Result {
 	return make([]Result, len(instances))
 }
 
-// Timers call functions; see presence.Tracker.
+// Timers call functions; see timers.Wheel.
 type Timers interface {
 	At(when time.Time, fn func(now time.Time))
 	Restarted() time.Time // silence before does not count

@@ -53,8 +53,8 @@
 //
 // # Goroutines
 //
-//   - One worker for each round of probes in progress, and some idle ones. The timers of package
-//     presence start them. Without targets there are none.
+//   - One worker for each round of probes in progress, and some idle ones. The node's timers
+//     start them. Without targets there are none.
 //   - One for each call to a peer, and for each probe that a peer has asked for.
 //   - One reviews the services and verdicts that have changed.
 //   - One for each service with obsolete verdicts, and one for each deletion in progress.

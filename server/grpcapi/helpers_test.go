@@ -25,6 +25,8 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/drain"
+	"rollcall/server/internal/timers"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
 	"rollcall/server/wire"
@@ -131,24 +133,25 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	n.engine, err = push.New(push.DefaultConfig(), log, n.metrics)
 	require.NoError(t, err)
 	router := consistency.NewRouter(ephemeral, n.persistent)
-	tracker := presence.New(presence.Config{Grace: grace, MoveGrace: moveGrace}, router, ephemeral, log)
+	wheel, state := timers.New(log), new(drain.State)
+	tracker := presence.New(presence.Config{Grace: grace, MoveGrace: moveGrace}, router, ephemeral, wheel, state, log)
 	n.registry = &interrupted{Registry: registry.New(registry.Config{
 		BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second, EmptyServiceExpiry: time.Minute,
 		MetadataLimit: naming.DefaultMetadataLimit,
-	}, router, tracker, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)}
+	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)}
 	n.router = router
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
 	configs := appconfig.New(router, guard, 1<<20, log, nil)
 	n.persistent.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
 	n.Server = New(cfg, l, n.registry, n.engine, configs, guard, log, n.metrics)
-	require.NoError(t, tracker.Start())
+	require.NoError(t, wheel.Start())
 	require.NoError(t, ephemeral.Start(tracker))
 	require.NoError(t, n.engine.Start(n.registry))
 	require.NoError(t, n.registry.Start(n.Server))
 	require.NoError(t, n.Start())
 	t.Cleanup(func() {
-		for _, c := range []io.Closer{n.Server, n.registry, n.engine, ephemeral, tracker} {
+		for _, c := range []io.Closer{n.Server, n.registry, n.engine, ephemeral, wheel} {
 			require.NoError(t, c.Close())
 		}
 	})

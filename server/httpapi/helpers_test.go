@@ -25,6 +25,8 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/drain"
+	"rollcall/server/internal/timers"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
 )
@@ -102,13 +104,14 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
 	log, router := slog.New(slog.DiscardHandler), consistency.NewRouter(ephemeral, n.persistent)
-	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, log)
+	wheel, state := timers.New(log), new(drain.State)
+	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log)
 	n.registry = registry.New(registry.Config{
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
 		EmptyServiceExpiry: time.Hour, OverrideExpiry: time.Hour, MetadataLimit: naming.DefaultMetadataLimit,
-	}, router, tracker, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)
+	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)
 	require.NoError(t, n.engine.Start(n.registry))
-	require.NoError(t, tracker.Start())
+	require.NoError(t, wheel.Start())
 	require.NoError(t, ephemeral.Start(tracker))
 	require.NoError(t, n.registry.Start(connections{
 		{ID: "1_10.0.0.7_5", Ephemeral: true, Connection: true, App: "shop", Agent: "Nacos-Java-Client:v2.2.0", IP: "10.0.9.9", Port: 5},
@@ -116,7 +119,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	t.Cleanup(func() {
 		require.NoError(t, n.registry.Close())
 		require.NoError(t, ephemeral.Close())
-		require.NoError(t, tracker.Close())
+		require.NoError(t, wheel.Close())
 		require.NoError(t, n.engine.Close())
 	})
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")

@@ -6,18 +6,18 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/server/internal/drain"
 	"rollcall/server/peers/internal/peerpb"
-	"rollcall/server/presence"
 )
 
 // Balancer moves gRPC clients to other nodes: all of them while this node is drained, and
 // some while it has clearly more than its share, because another node has joined or come
 // back.
 type Balancer struct {
-	clients  Clients
-	cluster  targets
-	presence *presence.Tracker
-	rate     int // clients moved in a second; 0: only those of a drained node
+	clients Clients
+	cluster targets
+	state   *drain.State
+	rate    int // clients moved in a second; 0: only those of a drained node
 
 	stopCh chan struct{}
 	once   sync.Once
@@ -80,8 +80,8 @@ const (
 
 // NewBalancer returns a Balancer that is not started. rate is the number of clients that it
 // moves in a second.
-func NewBalancer(clients Clients, cluster targets, tracker *presence.Tracker, rate int) *Balancer {
-	return &Balancer{clients: clients, cluster: cluster, presence: tracker, rate: rate, stopCh: make(chan struct{})}
+func NewBalancer(clients Clients, cluster targets, state *drain.State, rate int) *Balancer {
+	return &Balancer{clients: clients, cluster: cluster, state: state, rate: rate, stopCh: make(chan struct{})}
 }
 
 // Start starts the goroutine.
@@ -106,7 +106,7 @@ func (b *Balancer) run() {
 			return
 		case <-timer.C:
 		}
-		if b.presence.Draining() {
+		if b.state.Draining() {
 			b.drain(max(b.rate, minDrainRate) / int(time.Second/drainInterval))
 			timer.Reset(drainInterval)
 			continue

@@ -11,7 +11,7 @@ import (
 	"rollcall/distro"
 	"rollcall/naming"
 	"rollcall/raftstore"
-	"rollcall/server/presence"
+	"rollcall/server/internal/drain"
 )
 
 // errStandalone refuses the calls that need other nodes.
@@ -24,7 +24,7 @@ type Lifecycle struct {
 	members    *distro.Members
 	persistent *raftstore.Store
 	ephemeral  *distro.Store
-	presence   *presence.Tracker
+	drain      *drain.State
 	balancer   *Balancer
 	timeout    time.Duration // of a graceful shutdown
 	log        *slog.Logger
@@ -47,10 +47,10 @@ const LeaveTimeout = time.Minute
 
 // NewLifecycle returns the lifecycle of a node. timeout bounds its graceful shutdown.
 func NewLifecycle(cluster *Cluster, members *distro.Members, persistent *raftstore.Store, ephemeral *distro.Store,
-	tracker *presence.Tracker, balancer *Balancer, timeout time.Duration, log *slog.Logger,
+	state *drain.State, balancer *Balancer, timeout time.Duration, log *slog.Logger,
 ) *Lifecycle {
 	return &Lifecycle{
-		cluster: cluster, members: members, persistent: persistent, ephemeral: ephemeral, presence: tracker, balancer: balancer,
+		cluster: cluster, members: members, persistent: persistent, ephemeral: ephemeral, drain: state, balancer: balancer,
 		timeout: timeout, log: log.With("component", "peers"), leaveCh: make(chan struct{}),
 	}
 }
@@ -65,7 +65,7 @@ func (l *Lifecycle) Drain(on bool) error {
 	if l == nil {
 		return errStandalone
 	}
-	if !l.presence.SetDraining(on) {
+	if !l.drain.Set(on) {
 		return nil
 	}
 	l.ephemeral.Drain(on)

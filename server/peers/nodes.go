@@ -10,8 +10,8 @@ import (
 	"rollcall/distro"
 	"rollcall/raftstore"
 	"rollcall/server/checks"
+	"rollcall/server/internal/drain"
 	"rollcall/server/peers/internal/peerpb"
-	"rollcall/server/presence"
 	"rollcall/server/registry"
 )
 
@@ -21,7 +21,7 @@ type Operator struct {
 	Address    string // host:port of this node's HTTP
 	Persistent *raftstore.Store
 	Ephemeral  *distro.Store
-	Presence   *presence.Tracker
+	DrainState *drain.State
 	Registry   *registry.Registry
 	Clients    Clients
 	Checker    *checks.Checker
@@ -78,7 +78,7 @@ func (n *Operator) Self() api.NodeState { return nodeState(n.State()) }
 func (n *Operator) Nodes() []api.NodeState {
 	s := n.Persistent.State()
 	self := n.Self()
-	self.Address, self.RaftAddress, self.Self, self.Alive, self.Draining = n.Address, s.Addr, true, true, n.Presence.Draining()
+	self.Address, self.RaftAddress, self.Self, self.Alive, self.Draining = n.Address, s.Addr, true, true, n.DrainState.Draining()
 	out := []api.NodeState{self}
 	if n.Cluster != nil {
 		out = append(out, n.Cluster.list()...)

@@ -23,6 +23,8 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/raftstore"
+	"rollcall/server/internal/drain"
+	"rollcall/server/internal/timers"
 	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
@@ -165,19 +167,20 @@ func (p *pair) start(t *testing.T, self string, ephemeral *distro.Store, persist
 	n := &node{cluster: newCluster(nodes{"n2": {Name: "n2"}}, s, leader{}, s, log)}
 	n.cluster.client = newClient(nodes{}, peernet.New("", nil))
 	router := consistency.NewRouter(s, persistent)
-	n.tracker = presence.New(presence.Config{Remember: time.Minute}, router, s, log)
+	wheel, state := timers.New(log), new(drain.State)
+	n.tracker = presence.New(presence.Config{Remember: time.Minute}, router, s, wheel, state, log)
 	engine, err := push.New(push.DefaultConfig(), log, metrics)
 	require.NoError(t, err)
 	n.Registry = registry.New(registry.Config{
 		BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second, EmptyServiceExpiry: time.Minute,
 		OverrideExpiry: time.Minute, MetadataLimit: naming.DefaultMetadataLimit,
-	}, router, n.tracker, engine, n.cluster, log, metrics)
+	}, router, n.tracker, wheel, state, engine, n.cluster, log, metrics)
 	require.NoError(t, n.cluster.Start())
-	require.NoError(t, n.tracker.Start())
+	require.NoError(t, wheel.Start())
 	require.NoError(t, n.Start(nil))
 	synctest.Wait()
 	t.Cleanup(func() {
-		for _, c := range []io.Closer{n.Registry, n.tracker, n.cluster} {
+		for _, c := range []io.Closer{n.Registry, wheel, n.cluster} {
 			require.NoError(t, c.Close())
 		}
 	})

@@ -19,11 +19,11 @@
 //
 // # Goroutines
 //
-//   - One runs the timers (Tracker.Start). Due work must not wait for disk or network.
+// None of its own: timeouts run on the goroutine of package timers, and must not wait for disk or
+// network.
 //
 // # Decisions
 //
-//   - All timeouts use one structure with slots of a tenth of a second. A heartbeat only
-//     stores a time; its slot is examined when the timeout could have passed. Nothing
-//     scans all instances.
+//   - A heartbeat only stores a time, which is examined when the timeout could have passed.
+//     Nothing scans all instances.
 package presence

@@ -152,7 +152,7 @@ func (t *Tracker) Forwarded(svc naming.ServiceKey, publisher string) {
 // Adopt starts the heartbeat timer of a client that this node now owns. It does not block.
 func (t *Tracker) Adopt(svc naming.ServiceKey, publisher string, i *naming.Instance) {
 	adopted := time.Now()
-	t.timers.at(adopted, func(time.Time) {
+	t.timers.At(adopted, func(time.Time) {
 		h := t.lock(key{svc, publisher})
 		defer h.mu.Unlock()
 		h.adopted = int64(adopted.Sub(t.begin))
@@ -204,7 +204,7 @@ func (h *heartbeat) planLocked(when time.Time) {
 		return
 	}
 	h.planned = at
-	h.tracker.timers.at(when, func(now time.Time) { h.examine(now, at) })
+	h.tracker.timers.At(when, func(now time.Time) { h.examine(now, at) })
 }
 
 func unhealthyAfter(i *naming.Instance) time.Duration {
@@ -222,7 +222,7 @@ func firstTimeout(i *naming.Instance) time.Duration {
 }
 
 // retryInterval is the time between two examinations of a client that waits to be removed.
-const retryInterval = 10 * tick
+const retryInterval = time.Second
 
 // examine reports a client as unhealthy or expired when its timeout has passed and this node owns it.
 // planned identifies the newest call: older ones do nothing.
@@ -240,7 +240,7 @@ func (h *heartbeat) examine(now time.Time, planned int64) {
 		return
 	}
 	last := h.last.Load()
-	since := t.begin.Add(time.Duration(max(last, h.adopted, t.restartedAt.Load())))
+	since := t.begin.Add(time.Duration(max(last, h.adopted, int64(t.timers.Restarted().Sub(t.begin)))))
 	silent := now.Sub(since)
 	effective := t.Effective(h.key.service, i)
 	unhealthy, deleted := unhealthyAfter(effective), deletedAfter(effective)

@@ -9,11 +9,11 @@ import (
 // a grace period, so that subscribers notice nothing when its client reconnects, here or at
 // another node. moved says that this node had asked the client to move.
 func (t *Tracker) ConnectionLost(publisher string, services []naming.ServiceKey, moved bool) {
-	if t.stopping.Load() {
+	if t.drain.Stopping() { // the node closes the connections itself
 		return
 	}
 	stay := t.cfg.Grace
-	if moved || t.draining.Load() {
+	if moved || t.drain.Draining() {
 		stay = t.cfg.MoveGrace
 	}
 	for _, svc := range services {

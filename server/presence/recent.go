@@ -34,7 +34,7 @@ func (t *Tracker) Lost(svc naming.ServiceKey, before, after []*naming.Instance) 
 	}
 	for _, i := range before {
 		if k := (instanceKey{svc, i.Key()}); !has[i.Key()] && t.recent.add(k, i) {
-			t.timers.at(time.Now().Add(t.cfg.Remember), func(time.Time) { t.recent.remove(k, i) })
+			t.timers.At(time.Now().Add(t.cfg.Remember), func(time.Time) { t.recent.remove(k, i) })
 		}
 	}
 }

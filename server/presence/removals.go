@@ -13,13 +13,13 @@ import (
 func (t *Tracker) Removed(svc naming.ServiceKey, i *naming.Instance, cause consistency.Cause) {
 	t.Lost(svc, []*naming.Instance{i}, nil)
 	if t.removals.add(cause, svc, i) {
-		t.timers.at(time.Now().Add(logInterval), func(time.Time) { t.removals.log(t.log) })
+		t.timers.At(time.Now().Add(logInterval), func(time.Time) { t.removals.log(t.log) })
 	}
 }
 
 const (
-	logInterval = 10 * tick // removals of this time are logged together
-	maxLogged   = 10        // of one cause that get a line each; of more there is one line with their number
+	logInterval = time.Second // removals of this time are logged together
+	maxLogged   = 10          // of one cause that get a line each; of more there is one line with their number
 )
 
 // removals are the instances that were removed since the last log lines.

@@ -14,6 +14,12 @@ import (
 	"rollcall/naming"
 )
 
+// pass lets time pass and everything happen that is due.
+func pass(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
 // One removed instance is a log line with its cause; many at once are one line.
 func TestTracker_LogsRemovalsWithTheirCause(t *testing.T) {
 	for clients, want := range map[int][]string{
@@ -25,14 +31,14 @@ func TestTracker_LogsRemovalsWithTheirCause(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var log bytes.Buffer
 			f := newFixture(t, slog.New(slog.NewTextHandler(&log, nil)))
-			require.NoError(t, f.Start())
+			require.NoError(t, f.timers.Start())
 			for n := range clients {
 				f.register(t, service("a"), fmt.Sprint("10.0.0.", n))
 			}
 			f.register(t, service("a"), "10.0.1.1")
 			f.deregister(t, service("a"), "10.0.1.1")
 			pass(naming.DefaultDeleteTimeout + 2*time.Second)
-			require.NoError(t, f.Close())
+			require.NoError(t, f.timers.Close())
 			lines := strings.Split(strings.TrimSpace(log.String()), "\n")
 			require.Len(t, lines, len(want), "a requested removal is not logged")
 			for k, line := range lines {
@@ -46,8 +52,8 @@ func TestTracker_LogsRemovalsWithTheirCause(t *testing.T) {
 func TestTracker_AdoptedClientHasAFullPeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, slog.New(slog.DiscardHandler))
-		require.NoError(t, f.Start())
-		defer func() { require.NoError(t, f.Close()) }()
+		require.NoError(t, f.timers.Start())
+		defer func() { require.NoError(t, f.timers.Close()) }()
 		p := publication(service("a"), "10.0.0.1")
 		require.NoError(t, f.store.Publish(t.Context(), p))
 		pass(time.Minute)

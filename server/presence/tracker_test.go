@@ -12,6 +12,8 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
 	"rollcall/naming"
+	"rollcall/server/internal/drain"
+	"rollcall/server/internal/timers"
 )
 
 func service(name string) naming.ServiceKey {
@@ -26,7 +28,7 @@ func newFixture(t *testing.T, log *slog.Logger) *fixture {
 	t.Helper()
 	store, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
-	f := &fixture{New(Config{}, consistency.NewRouter(store, storetest.NewFake()), store, log)}
+	f := &fixture{New(Config{}, consistency.NewRouter(store, storetest.NewFake()), store, timers.New(log), new(drain.State), log)}
 	require.NoError(t, store.Start(f))
 	t.Cleanup(func() { require.NoError(t, store.Close()) })
 	return f

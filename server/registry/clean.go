@@ -91,13 +91,13 @@ func (r *Registry) planExpiry(k naming.ServiceKey, cause consistency.Cause) {
 		if nodeLost {
 			e.records = func() []consistency.Record { return nil }
 		}
-		r.clients.At(now, func(time.Time) { r.expire(e) }) // not here: the store may be locked
+		r.timers.At(now, func(time.Time) { r.expire(e) }) // not here: the store may be locked
 	}
 	if !st.Exists && !r.engine.HasSubscribers(k) {
 		r.views.drop(k)
 	}
 	if r.absent.plan(k, st.Overrides, nodeLost) {
-		r.clients.At(now.Add(overrideDelay), func(time.Time) { r.watchOverrides(k) })
+		r.timers.At(now.Add(overrideDelay), func(time.Time) { r.watchOverrides(k) })
 	}
 }
 
@@ -204,10 +204,10 @@ type expiry struct {
 func (r *Registry) expire(e *expiry) {
 	begin, term, records := time.Now(), r.cluster.Leads(), e.records()
 	certain := func() bool {
-		return term != 0 && r.cluster.Leads() == term && !r.clients.Restarted().After(begin) && e.gone() &&
+		return term != 0 && r.cluster.Leads() == term && !r.timers.Restarted().After(begin) && e.gone() &&
 			slices.EqualFunc(records, e.records(), func(a, b consistency.Record) bool { return a.RecordKey == b.RecordKey && a.Version == b.Version })
 	}
-	r.clients.At(begin.Add(e.after), func(time.Time) {
+	r.timers.At(begin.Add(e.after), func(time.Time) {
 		switch {
 		case !e.gone():
 		case len(e.records()) == 0:
@@ -251,7 +251,7 @@ func (r *Registry) later(write func(context.Context)) {
 	select {
 	case r.cleanCh <- write:
 	default:
-		r.clients.At(time.Now().Add(time.Second), func(time.Time) { r.later(write) })
+		r.timers.At(time.Now().Add(time.Second), func(time.Time) { r.later(write) })
 	}
 }
 

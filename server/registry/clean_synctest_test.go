@@ -246,7 +246,7 @@ func TestRecords_PauseOrNewNode_TimeStartsAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		f.lose(t)
 		pass(50 * time.Second)
-		f.clients.Restart()
+		f.timers.Restart()
 		pass(50 * time.Second)
 		require.Equal(t, 1, f.overrides(service("a")))
 		require.True(t, f.listed(service("a")))

@@ -262,7 +262,7 @@ func TestBeats_APausedProcessGivesAFullPeriod(t *testing.T) {
 		f.register(t, service("a"), host("10.0.0.1"))
 		f.register(t, service("a"), host("10.0.0.2"))
 		pass(10 * time.Second)
-		f.clients.At(time.Now(), func(time.Time) { time.Sleep(time.Hour) }) // the sweeper stands still
+		f.timers.At(time.Now(), func(time.Time) { time.Sleep(time.Hour) }) // the sweeper stands still
 		pass(time.Hour + time.Second)
 		require.Equal(t, []string{"0s 10.0.0.1", "0s 10.0.0.1 10.0.0.2"}, s.since())
 
@@ -293,7 +293,7 @@ func TestBeats_AfterAPauseTheUnhealthyAreNotRemovedAtOnce(t *testing.T) {
 		s := tell(f, service("a"))
 		f.register(t, service("a"), host("10.0.0.1"))
 		pass(20 * time.Second)
-		f.clients.At(time.Now(), func(time.Time) { time.Sleep(time.Hour) })
+		f.timers.At(time.Now(), func(time.Time) { time.Sleep(time.Hour) })
 		pass(time.Hour + 10*time.Minute)
 		require.Equal(t, []string{"0s 10.0.0.1", "15s 10.0.0.1-", "1h0m50s"}, roundSeconds(t, s.since()))
 	})

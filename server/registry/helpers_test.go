@@ -15,6 +15,8 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
 	"rollcall/naming"
+	"rollcall/server/internal/drain"
+	"rollcall/server/internal/timers"
 	"rollcall/server/presence"
 )
 
@@ -179,8 +181,9 @@ func open(tb testing.TB, persistent *storetest.Fake, adjust ...func(*config)) *f
 	}
 	f.others.term.Store(1)
 	router, log := consistency.NewRouter(ephemeral, persistent), slog.New(slog.DiscardHandler)
-	tracker := presence.New(cfg.presence, router, ephemeral, log)
-	f.Registry = New(cfg.Config, router, tracker, f.pushes, f.others, log, f.metrics)
+	wheel, state := timers.New(log), new(drain.State)
+	tracker := presence.New(cfg.presence, router, ephemeral, wheel, state, log)
+	f.Registry = New(cfg.Config, router, tracker, wheel, state, f.pushes, f.others, log, f.metrics)
 	require.NoError(tb, ephemeral.Start(tracker))
 	tb.Cleanup(func() { require.NoError(tb, ephemeral.Close()) })
 	return f
@@ -206,11 +209,11 @@ func (f *fixture) reopen(t *testing.T, adjust ...func(*config)) *fixture {
 // begin starts the registry and closes it at the end of the test.
 func (f *fixture) begin(t *testing.T) {
 	t.Helper()
-	require.NoError(t, f.clients.Start())
+	require.NoError(t, f.timers.Start())
 	require.NoError(t, f.Start(f.connections))
 	t.Cleanup(func() {
 		require.NoError(t, f.Close())
-		require.NoError(t, f.clients.Close())
+		require.NoError(t, f.timers.Close())
 	})
 }
 

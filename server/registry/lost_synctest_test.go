@@ -98,7 +98,7 @@ func TestMoving_BatchReturnsOneByOne(t *testing.T) {
 func TestMoving_DrainedNode(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		require.NoError(t, f.Wanted())
-		f.clients.SetDraining(true)
+		f.drain.Set(true)
 		require.Error(t, f.Wanted())
 		require.NoError(t, f.Ready(), "the clients that it has are served")
 		require.NoError(t, f.Register(t.Context(), service("a"), "conn1", host("10.0.0.1")))
@@ -115,7 +115,7 @@ func TestMoving_DrainedNode(t *testing.T) {
 func TestMoving_StoppingNode(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		require.NoError(t, f.Register(t.Context(), service("a"), "conn1", host("10.0.0.1")))
-		f.clients.Stop()
+		f.drain.Stop()
 		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, false)
 		pass(time.Hour)
 		require.Equal(t, []string{"10.0.0.1"}, f.hosts(service("a")))

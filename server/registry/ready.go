@@ -28,7 +28,7 @@ func (r *Registry) awaitClients(now time.Time) {
 		r.loadSwitches() // turns pushes off or on
 	}
 	if returning {
-		r.clients.At(now.Add(returnCheck), r.awaitClients)
+		r.timers.At(now.Add(returnCheck), r.awaitClients)
 	}
 }
 
@@ -38,7 +38,7 @@ func (r *Registry) Ready() error { return errors.Join(r.router.Ready(), r.cluste
 // Wanted returns nil if clients should use this node, otherwise the reason why not. A node
 // that is drained or waits for its vote still serves its clients.
 func (r *Registry) Wanted() error {
-	if r.clients.Draining() {
+	if r.drain.Draining() {
 		return errDraining
 	}
 	if err := r.Ready(); err != nil {

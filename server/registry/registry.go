@@ -12,6 +12,8 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/drain"
+	"rollcall/server/internal/timers"
 	"rollcall/server/presence"
 )
 
@@ -49,6 +51,8 @@ type Registry struct {
 	cfg         Config
 	router      *consistency.Router
 	clients     *presence.Tracker
+	timers      *timers.Wheel
+	drain       *drain.State
 	engine      PushEngine
 	cluster     Cluster
 	connections Connections // set by Start
@@ -76,11 +80,11 @@ type Registry struct {
 }
 
 // New returns a registry that is not started. It registers its metrics with reg.
-func New(cfg Config, router *consistency.Router, clients *presence.Tracker, engine PushEngine, cluster Cluster,
-	log *slog.Logger, reg prometheus.Registerer,
+func New(cfg Config, router *consistency.Router, clients *presence.Tracker, wheel *timers.Wheel, state *drain.State,
+	engine PushEngine, cluster Cluster, log *slog.Logger, reg prometheus.Registerer,
 ) *Registry {
 	r := &Registry{
-		cfg: cfg, router: router, clients: clients, engine: engine, cluster: cluster,
+		cfg: cfg, router: router, clients: clients, timers: wheel, drain: state, engine: engine, cluster: cluster,
 		log: log.With("component", "registry"), started: time.Now(), cleanCh: make(chan func(context.Context), cleanQueue),
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
@@ -147,7 +151,7 @@ func (r *Registry) changed(c consistency.ServiceChanged) {
 	case c.Collection == consistency.CollectionVerdicts:
 		r.notifyVerdict(svc)
 	case strings.HasPrefix(svc.Name, shenYuPrefix):
-		r.clients.At(time.Now().Add(shenYuDelay), func(time.Time) { r.engine.Notify(svc) })
+		r.timers.At(time.Now().Add(shenYuDelay), func(time.Time) { r.engine.Notify(svc) })
 	default:
 		r.engine.Notify(svc)
 	}

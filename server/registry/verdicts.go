@@ -30,7 +30,7 @@ func (r *Registry) notifyVerdict(svc naming.ServiceKey) {
 		return
 	}
 	r.engine.Notify(svc)
-	r.clients.At(time.Now().Add(verdictDelay), func(time.Time) {
+	r.timers.At(time.Now().Add(verdictDelay), func(time.Time) {
 		v.mu.Lock()
 		more := v.more[svc]
 		delete(v.more, svc)

@@ -1,8 +1,8 @@
-package presence
+package timers
 
 import (
+	"log/slog"
 	"math/rand/v2"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,36 +20,26 @@ func pass(d time.Duration) {
 
 // runTimers returns timers that run until the end of the test, begun a while after
 // they were made.
-func runTimers(t *testing.T, after time.Duration, gap func(time.Duration)) *timers {
+func runTimers(t *testing.T, after time.Duration) *Wheel {
 	t.Helper()
-	x := newTimers(gap)
+	x := New(slog.New(slog.DiscardHandler))
 	time.Sleep(after)
-	done := make(chan struct{})
-	var wg sync.WaitGroup
-	wg.Go(func() { x.run(done) })
-	t.Cleanup(func() {
-		close(done)
-		wg.Wait()
-	})
+	require.NoError(t, x.Start())
+	t.Cleanup(func() { require.NoError(t, x.Close()) })
 	return x
-}
-
-func noGap(t *testing.T) func(time.Duration) {
-	t.Helper()
-	return func(d time.Duration) { t.Errorf("a pause of %v that was none", d) }
 }
 
 func TestTimers_NeverEarlyAndATickLateAtMost(t *testing.T) {
 	for n, after := range []time.Duration{0, 1 * ms, 37 * ms, 99 * ms, 250 * ms} {
 		synctest.Test(t, func(t *testing.T) {
-			x := runTimers(t, after, noGap(t))
+			x := runTimers(t, after)
 			random := rand.New(rand.NewPCG(1, 2))
 			planned, ran := 0, 0
 			pause := []time.Duration{50 * ms, 2 * time.Second}[n%2] // something is always due soon, or seldom
 			for range 500 {
 				when := time.Now().Add(time.Duration(random.Int64N(int64(20 * time.Second))))
 				planned++
-				x.at(when, func(now time.Time) {
+				x.At(when, func(now time.Time) {
 					ran++
 					require.Equal(t, time.Now(), now)
 					require.False(t, now.Before(when), "early by %v", when.Sub(now))
@@ -60,13 +50,14 @@ func TestTimers_NeverEarlyAndATickLateAtMost(t *testing.T) {
 			pass(21 * time.Second)
 			require.Equal(t, planned, ran)
 			require.Empty(t, x.slots, "nothing is kept")
+			require.Equal(t, x.start, x.Restarted(), "no pause")
 		})
 	}
 }
 
 func TestTimers_WhatIsDueAlreadyRunsWithTheNextTick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		x := runTimers(t, 0, noGap(t))
+		x := runTimers(t, 0)
 		pass(10*time.Second + 30*ms)
 		start := time.Now()
 		var order []int
@@ -74,11 +65,11 @@ func TestTimers_WhatIsDueAlreadyRunsWithTheNextTick(t *testing.T) {
 		run := func(n int) func(time.Time) {
 			return func(now time.Time) { order, at = append(order, n), append(at, now.Sub(start)) }
 		}
-		x.at(start.Add(-time.Hour), run(1))
-		x.at(start, run(2))
-		x.at(start.Add(70*ms), func(now time.Time) {
+		x.At(start.Add(-time.Hour), run(1))
+		x.At(start, run(2))
+		x.At(start.Add(70*ms), func(now time.Time) {
 			run(3)(now)
-			x.at(now, run(4)) // planned by a task for now: the tick after
+			x.At(now, run(4)) // planned by a task for now: the tick after
 		})
 		pass(time.Second)
 		require.Equal(t, []int{1, 2, 3, 4}, order, "in the order of planning")
@@ -96,21 +87,20 @@ func TestTimers_ReportPauseBeforeTasksRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var paused time.Duration
-				x := runTimers(t, 0, func(d time.Duration) { paused = d })
+				x := runTimers(t, 0)
 				ran := false
-				x.at(time.Now().Add(time.Second), func(time.Time) { time.Sleep(c.blocked) })
-				x.at(time.Now().Add(1100*ms), func(now time.Time) {
+				x.At(time.Now().Add(time.Second), func(time.Time) { time.Sleep(c.blocked) })
+				x.At(time.Now().Add(1100*ms), func(now time.Time) {
 					ran = true
-					require.Equal(t, c.told, paused > 0)
+					require.Equal(t, c.told, x.Restarted().After(x.start))
 				})
 				pass(time.Second + c.blocked)
 				require.True(t, ran || c.blocked < tick)
 				pass(time.Minute)
 				if c.told {
-					require.InDelta(t, c.blocked, paused, float64(tick))
+					require.Equal(t, x.start.Add(time.Second+c.blocked), x.Restarted())
 				} else {
-					require.Zero(t, paused)
+					require.Equal(t, x.start, x.Restarted())
 				}
 			})
 		})

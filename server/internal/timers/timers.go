@@ -1,0 +1,135 @@
+// Package timers runs the timeouts of a node on one goroutine, and notices when the process was paused.
+package timers
+
+import (
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Wheel runs functions at given times, to a resolution of a tenth of a second. Adding one costs
+// the same however many there are. They are not removed: a function finds out itself
+// whether it is still needed. Safe for concurrent use.
+type Wheel struct {
+	log       *slog.Logger
+	start     time.Time
+	restarted atomic.Int64 // duration since start
+
+	stopCh    chan struct{}
+	wg        sync.WaitGroup
+	earlierCh chan struct{} // signals a function that is due before run wakes up
+
+	mu    sync.Mutex
+	slots map[int64][]func(now time.Time) // by tick
+	ran   int64                           // the last tick that ran
+	next  int64                           // the tick that run sleeps until
+}
+
+const (
+	tick = 100 * time.Millisecond
+	// idleTicks is how many ticks run sleeps at most. A longer sleep would hide a longer
+	// pause of the process.
+	idleTicks = 5
+	// pause is how late a tick must run to count as a pause of the process.
+	pause = 10 * tick
+)
+
+// New returns a wheel that is not started.
+func New(log *slog.Logger) *Wheel {
+	return &Wheel{
+		log:   log.With("component", "presence"), // a pause concerns the liveness of clients
+		start: time.Now(), stopCh: make(chan struct{}), earlierCh: make(chan struct{}, 1), slots: make(map[int64][]func(time.Time)),
+	}
+}
+
+// Start starts the goroutine that calls the functions.
+func (w *Wheel) Start() error {
+	w.wg.Go(w.run)
+	return nil
+}
+
+// Close returns when the goroutine has ended. Call it once.
+func (w *Wheel) Close() error {
+	close(w.stopCh)
+	w.wg.Wait()
+	return nil
+}
+
+// Restart sets the time that Restarted returns. After a pause of the process, the wheel calls it
+// before any function.
+func (w *Wheel) Restart() { w.restarted.Store(int64(time.Since(w.start))) }
+
+// Restarted returns the time of the last Restart, or of New. Timeouts count from then at the
+// earliest: before, this node may have missed what clients did.
+func (w *Wheel) Restarted() time.Time { return w.start.Add(time.Duration(w.restarted.Load())) }
+
+// At plans a call of fn, which runs up to one tick late and never early. fn must not
+// wait for disk or network.
+func (w *Wheel) At(when time.Time, fn func(now time.Time)) {
+	slot := max(w.slot(when), w.slot(time.Now()))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	slot = max(slot, w.ran+1)
+	w.slots[slot] = append(w.slots[slot], fn)
+	if slot < w.next {
+		w.next = slot
+		select {
+		case w.earlierCh <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// slot returns the first tick that is not before a time.
+func (w *Wheel) slot(when time.Time) int64 { return int64((when.Sub(w.start) + tick - 1) / tick) }
+
+// run calls the functions when they are due, until Close.
+func (w *Wheel) run() {
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	now := time.Now()
+	for {
+		for _, fn := range w.take(now) {
+			fn(now)
+		}
+		next := w.start.Add(tick * time.Duration(w.nextTick()))
+		timer.Reset(time.Until(next))
+		select {
+		case <-w.stopCh:
+			return
+		case <-w.earlierCh:
+		case <-timer.C:
+		}
+		now = time.Now()
+		if late := now.Sub(next); late > pause {
+			w.Restart()
+			w.log.Warn("this process was paused; clients get a full heartbeat period before they expire", "paused", late)
+		}
+	}
+}
+
+// take returns the functions of the ticks that have ended.
+func (w *Wheel) take(now time.Time) (due []func(time.Time)) {
+	ended := int64(now.Sub(w.start) / tick)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for ; w.ran < ended && len(w.slots) > 0; w.ran++ {
+		due = append(due, w.slots[w.ran+1]...)
+		delete(w.slots, w.ran+1)
+	}
+	w.ran = max(w.ran, ended)
+	return due
+}
+
+// nextTick returns the tick to sleep until: the first one with work, at most idleTicks
+// from now.
+func (w *Wheel) nextTick() int64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.next = w.ran + 1
+	for w.next < w.ran+idleTicks && w.slots[w.next] == nil {
+		w.next++
+	}
+	return w.next
+}
