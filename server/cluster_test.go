@@ -57,7 +57,7 @@ func startPair(t *testing.T) (leader, follower *Node) {
 		nodes[k] = n
 	}
 	for _, n := range nodes {
-		wait(t, func() bool { return n.registry.Wanted() == nil })
+		wait(t, func() bool { return n.registry.AcceptsClients() == nil })
 	}
 	wait(t, func() bool { return nodes[0].persistent.State().LeaderName != "" })
 	if nodes[0].persistent.State().LeaderName == "n2" {

@@ -194,7 +194,8 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 			configs.Reload()
 		}
 	})
-	clients := grpcapi.New(cfg.grpc(tls), n.grpc, n.registry, engine, configs, guard, n.log, metrics)
+	grpcGate := access.NewGate(guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: configs})
+	clients := grpcapi.New(cfg.grpc(tls), n.grpc, grpcGate, n.registry, engine, guard, n.log, metrics)
 	nodes := &peers.Operator{
 		Version: version, Address: cfg.address(), Persistent: n.persistent, Ephemeral: ephemeral, DrainState: &n.drain,
 		Registry: n.registry, Clients: clients, Cluster: cluster, Checker: checker, Secrets: sealing{secrets, guard, configs},
@@ -222,7 +223,8 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	n.add("grpc", clients.Start, clients.Close)
 	metrics.MustRegister(newMonitor(n.registry, engine, checker))
 	operator := operator{nodes, &backups{peers.NewBackups(n.persistent, cluster), network, guard}, n.lifecycle, levels, clients}
-	web := httpapi.New(httpapi.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, Version: version, TLS: tls}, n.http, udp, n.registry, operator, engine, configs, guard, metrics, n.log)
+	httpGate := access.NewGate(guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: operator, Configs: configs})
+	web := httpapi.New(httpapi.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, Version: version, TLS: tls}, n.http, udp, httpGate, n.registry, engine, guard, metrics, n.log)
 	n.add("http", web.Start, web.Close)
 	if n.lifecycle != nil {
 		n.add("lifecycle", n.lifecycle.Start, n.lifecycle.HandOver)

@@ -13,7 +13,7 @@ func TestAudit_ClipsWhatACallerSends(t *testing.T) {
 	var log bytes.Buffer
 	g := &Guard{cfg: Config{Audit: slog.New(slog.NewJSONHandler(&log, nil))}, auditLimit: newAuditLimit()}
 	long := strings.Repeat("x", 1<<20)
-	g.Audit("DELETE /"+long, long, "127.0.0.1:1", nil, invalid("username", long))
+	g.audit("DELETE /"+long, long, "127.0.0.1:1", nil, invalid("username", long))
 	require.Less(t, log.Len(), 2000)
 	require.Contains(t, log.String(), `"caller":"xxx`)
 }

@@ -1,8 +1,8 @@
 // Package access identifies the caller of each request and decides about its rights.
 //
-// Each entry of a request table names the [Permission] that it needs. A front end gives the
-// credentials of a request to [Guard.Identify], and asks the [Caller] whether it may. If not, it
-// passes the request to [Guard.Refuse], which knows the answer. A caller without a valid login has
+// Each entry of a request table names the [Permission] that it needs. A front end gets a [Gate]
+// instead of the registry. The gate checks readiness, identifies the caller, checks the permission and
+// writes the audit log; only a request that passes it gets the backend. A caller without a valid login has
 // no rights, or those that the settings give to its address.
 //
 // Users, roles, secrets of applications and the keys that sign tokens are persistent records

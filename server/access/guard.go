@@ -145,9 +145,9 @@ func (g *Guard) Close() error {
 	return nil
 }
 
-// Identify returns the caller of a request. It blocks only to check a new password. A caller
+// identify returns the caller of a request. It blocks only to check a new password. A caller
 // with a wrong login has no rights, even where one without a login has some.
-func (g *Guard) Identify(ctx context.Context, c Credentials) *Caller {
+func (g *Guard) identify(ctx context.Context, c Credentials) *Caller {
 	switch {
 	case c.Token != "":
 		return g.byToken(c.Token, c.From)
@@ -245,7 +245,7 @@ func (g *Guard) Refuse(c *Caller, a Attempt) error {
 		return nil
 	}
 	g.refusals.Add(reason, a.From)
-	g.Audit(string(a.Permission), c.Name, a.From, a.about(), why)
+	g.audit(string(a.Permission), c.Name, a.From, a.about(), why)
 	return why
 }
 

@@ -47,7 +47,7 @@ func (g *Guard) with(t *testing.T, c Credentials) string {
 	if c.From == "" {
 		c.From = elsewhere
 	}
-	if err := g.allow(g.Identify(t.Context(), c), Attempt{Permission: Publish, Service: service("shop", "g", "orders"), From: c.From}); err != nil {
+	if err := g.allow(g.identify(t.Context(), c), Attempt{Permission: Publish, Service: service("shop", "g", "orders"), From: c.From}); err != nil {
 		return err.Error()
 	}
 	return ""
@@ -102,12 +102,12 @@ func TestGuard_FirstStart(t *testing.T) {
 	require.Contains(t, g.with(t, Credentials{}), "rollcall user add")
 	require.Empty(t, g.with(t, Credentials{Token: "operator", From: "[::1]:5000"}))
 	require.NotEmpty(t, g.with(t, Credentials{Token: "operator"}), "from a stolen copy of the data folder")
-	local := g.Identify(t.Context(), Credentials{From: loopback})
+	local := g.identify(t.Context(), Credentials{From: loopback})
 	for _, p := range []Permission{WriteOperator, Admin, ""} {
 		require.False(t, local.May(p, naming.ServiceKey{}), p)
 	}
 	require.True(t, g.MayCreateAdmin(local))
-	require.False(t, g.MayCreateAdmin(g.Identify(t.Context(), Credentials{From: elsewhere})))
+	require.False(t, g.MayCreateAdmin(g.identify(t.Context(), Credentials{From: elsewhere})))
 
 	require.NoError(t, g.AddUser(t.Context(), "anna", password, RoleAdmin))
 	require.Equal(t, "user not found!", g.with(t, Credentials{From: loopback}))
@@ -140,7 +140,7 @@ func TestGuard_FirstStart_OwnMachineReadsTheState(t *testing.T) {
 				cfg.Anonymous, cfg.AnonymousFrom = c.mode, []netip.Prefix{netip.MustParsePrefix(c.trusted)}
 			})
 			g.own.Store(&ownAddresses{map[netip.Addr]bool{netip.MustParseAddr("10.0.0.1"): true}, time.Now().Add(time.Hour)})
-			caller := g.Identify(t.Context(), c.caller)
+			caller := g.identify(t.Context(), c.caller)
 			may := func(p Permission) bool { return caller.May(p, naming.ServiceKey{}) }
 			require.Equal(t, []bool{c.reads, c.reads, false, false}, []bool{may(ReadOperator), may(ReadIDs), may(WriteOperator), may(Admin)})
 			if name == "own address" {
@@ -161,7 +161,7 @@ func TestGuard_Anonymous(t *testing.T) {
 		require.Equal(t, says, g.with(t, Credentials{From: loopback}), mode)
 		require.Equal(t, "user not found!", g.with(t, Credentials{}), mode)
 		require.Equal(t, "token invalid!", g.with(t, Credentials{From: loopback, Token: "x"}), mode)
-		require.Equal(t, mode != AnonymousNone, g.Identify(t.Context(), Credentials{From: loopback}).May(ReadService, naming.ServiceKey{}))
+		require.Equal(t, mode != AnonymousNone, g.identify(t.Context(), Credentials{From: loopback}).May(ReadService, naming.ServiceKey{}))
 	}
 }
 
@@ -186,7 +186,7 @@ func TestGuard_Login(t *testing.T) {
 		require.Equal(t, "user not found!", g.with(t, Credentials{Username: c[0], Password: c[1]}))
 	}
 
-	caller := g.Identify(ctx, Credentials{Token: token.Text})
+	caller := g.identify(ctx, Credentials{Token: token.Text})
 	require.False(t, caller.May(ReadService, service("public", "g", "orders")))
 	visible := g.Visible(caller)
 	require.True(t, visible(service("shop", "g", "orders")))
@@ -305,10 +305,10 @@ func TestGuard_Observe(t *testing.T) {
 	require.NoError(t, g.AddUser(t.Context(), "anna", password))
 	attempt := Attempt{Permission: Publish, Service: service("shop", "g", "orders"), From: elsewhere, Agent: "Nacos-Java-Client:v1.4.7"}
 	for range 3 {
-		require.NoError(t, g.allow(g.Identify(t.Context(), Credentials{From: elsewhere}), attempt))
+		require.NoError(t, g.allow(g.identify(t.Context(), Credentials{From: elsewhere}), attempt))
 	}
-	require.NoError(t, g.allow(g.Identify(t.Context(), Credentials{From: elsewhere, Username: "anna", Password: password}), attempt))
-	require.Nil(t, g.Visible(g.Identify(t.Context(), Credentials{From: elsewhere})))
+	require.NoError(t, g.allow(g.identify(t.Context(), Credentials{From: elsewhere, Username: "anna", Password: password}), attempt))
+	require.Nil(t, g.Visible(g.identify(t.Context(), Credentials{From: elsewhere})))
 	report := g.Report()
 	require.Len(t, report, 2)
 	require.Equal(t, []string{"anna", "10.0.0.7", "no permission", "shop##g@@orders"}, []string{report[0].User, report[0].Address, report[0].Reason, report[0].Service})

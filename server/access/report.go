@@ -70,9 +70,9 @@ func (g *Guard) Report() []api.Refused {
 // newAuditLimit returns the limit of strangers in the audit log, which they must not fill.
 func newAuditLimit() *rate.Limiter { return rate.NewLimiter(rate.Every(6*time.Second), 100) }
 
-// Audit writes a line to the audit log. about describes what the request concerns, and err is why it was
+// audit writes a line to the audit log. about describes what the request concerns, and err is why it was
 // refused or failed.
-func (g *Guard) Audit(request, user, from string, about any, err error) {
+func (g *Guard) audit(request, user, from string, about any, err error) {
 	why, refused := Refused(err)
 	if g.cfg.Audit == nil || refused && !why.Known && !g.auditLimit.Allow() {
 		return

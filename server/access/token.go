@@ -39,14 +39,14 @@ func (g *Guard) Login(ctx context.Context, name, password, from string) (Token, 
 	r := c.rights()
 	if !r.why.Known {
 		g.refusals.Add("wrong user or password", from)
-		g.Audit("login", name, from, nil, r.why)
+		g.audit("login", name, from, nil, r.why)
 		select {
 		case <-time.After(time.Until(time.Now().Truncate(refusalInterval).Add(refusalInterval))):
 		case <-ctx.Done():
 		}
 		return Token{}, r.why
 	}
-	g.Audit("login", name, from, nil, nil)
+	g.audit("login", name, from, nil, nil)
 	keys := g.keys()
 	if len(keys) == 0 {
 		if err := g.NewKey(ctx); err != nil {

@@ -34,7 +34,7 @@ func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Pa
 	if err := appconfig.CheckKey(k); err != nil {
 		return s.refuseConfig(c, err)
 	}
-	config, err := s.configs.Get(ctx, k)
+	config, err := c.store.Get(ctx, k)
 	switch {
 	case err != nil:
 		s.log.Debug("configuration is not certain", "conn", c.id, "dataId", k.Name, "err", err)
@@ -65,11 +65,11 @@ func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest, appconfig.NoReleases)
 	}
 	k := q.Key()
-	err := s.configs.Set(ctx, k, appconfig.Config{
+	err := c.store.Set(ctx, k, appconfig.Config{
 		Content: string(*q.Content), Type: q.More["type"], Description: q.More["desc"], App: q.More["appName"], Tags: q.More["config_tags"],
-		DataKey: q.More["encryptedDataKey"], Use: q.More["use"], Effect: q.More["effect"], Schema: q.More["schema"], User: c.caller.Name, From: c.ip(),
+		DataKey: q.More["encryptedDataKey"], Use: q.More["use"], Effect: q.More["effect"], Schema: q.More["schema"], User: c.pass.Caller().Name, From: c.ip(),
 	}, string(q.CasMD5))
-	s.guard.Audit("publish configuration", c.caller.Name, c.from, k.String(), err)
+	c.audit("publish configuration", k.String(), err)
 	if err != nil {
 		return s.refuseConfig(c, err)
 	}
@@ -88,8 +88,8 @@ func (s *Server) configRemove(ctx context.Context, c *call, body []byte) *wire.P
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest, appconfig.NoReleases)
 	}
 	k := q.Key()
-	err := s.configs.Remove(ctx, k, c.caller.Name, c.ip())
-	s.guard.Audit("remove configuration", c.caller.Name, c.from, k.String(), err)
+	err := c.store.Remove(ctx, k, c.pass.Caller().Name, c.ip())
+	c.audit("remove configuration", k.String(), err)
 	if invalid, ok := errors.AsType[*naming.InvalidError](err); ok && invalid.Fault == naming.FaultValue {
 		return wire.ConfigRefused(c.answer, 0, invalid.Text)
 	}
@@ -125,8 +125,8 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 	if refusal != nil {
 		return refusal
 	}
-	c.reader.Store(c.caller)
-	w, err := c.configWatcher()
+	c.reader.Store(c.pass.Caller())
+	w, err := c.configWatcher(c.store)
 	if err != nil {
 		return s.refuseConfig(c, err)
 	}
@@ -150,13 +150,13 @@ func (s *Server) listened(c *call, members []wire.ConfigKnown) (known []appconfi
 	for _, x := range members {
 		k := x.Key()
 		if err := appconfig.CheckKey(k); err != nil {
-			s.configs.Skip(k, c.from, err)
+			c.store.Skip(k, c.from, err)
 			if refusal == nil {
 				refusal = s.refuseConfig(c, err)
 			}
 			continue
 		}
-		one := appconfig.Known{Key: k, Public: x.Tenant != nil && *x.Tenant == naming.DefaultNamespace, Unsure: x.MD5 == nil, Denied: s.deny(c, k) != nil}
+		one := appconfig.Known{Key: k, Public: x.Tenant != nil && *x.Tenant == naming.DefaultNamespace, Unsure: x.MD5 == nil, Denied: c.deny(k) != nil}
 		if x.MD5 != nil {
 			one.MD5 = string(*x.MD5)
 		}
@@ -177,14 +177,14 @@ func spelled(k appconfig.Known) naming.ServiceKey {
 }
 
 // configWatcher returns the watcher of the connection's configurations.
-func (c *conn) configWatcher() (*appconfig.Watcher, error) {
+func (c *conn) configWatcher(store *appconfig.Store) (*appconfig.Watcher, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		return nil, errGone
 	}
 	if c.configs == nil {
-		c.configs = c.server.configs.Watch(c.wake, func(k naming.ServiceKey) bool { return c.reader.Load().May(access.ReadConfig, k) })
+		c.configs = store.Watch(c.wake, func(k naming.ServiceKey) bool { return c.reader.Load().May(access.ReadConfig, k) })
 	}
 	return c.configs, nil
 }

@@ -52,7 +52,7 @@ func TestConfigListen_NotifiesOncePermitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t)
 		ctx := t.Context()
-		n.guard = access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", nil), n.log, nil)
+		n.useGuard(access.New(access.Config{Anonymous: access.AnonymousNone, TokenTTL: time.Hour}, n.router, peernet.New("", nil), n.log, nil))
 		require.NoError(t, n.guard.AddRule(ctx, "team", "public:g:config/a", "r"))
 		require.NoError(t, n.guard.AddUser(ctx, "shop", "", "team"))
 		secret, err := n.guard.AddSecret(ctx, "shop")
@@ -81,7 +81,7 @@ func TestConfigListen_LimitSparesRenewalsAndRemovals(t *testing.T) {
 		for i := range known {
 			known[i].Key.Name = strconv.Itoa(i)
 		}
-		w, err := c.n.all()[0].configWatcher()
+		w, err := c.n.all()[0].configWatcher(c.n.configs)
 		require.NoError(t, err)
 		w.Listen(t.Context(), known)
 		require.Contains(t, c.call(t, wire.TypeConfigListen, listenTo("b")), "the limit of listeners is 200000")

@@ -164,13 +164,13 @@ func (c *conn) change(svc naming.ServiceKey, call func() error) error {
 	c.mu.Unlock()
 	err := call()
 	c.mu.Lock()
-	if c.services[svc]--; c.services[svc] == 0 && !c.server.registry.Publishes(c.id, svc) {
+	if c.services[svc]--; c.services[svc] == 0 && !c.server.clients.Publishes(c.id, svc) {
 		delete(c.services, svc)
 	}
 	closed := c.closed
 	c.mu.Unlock()
 	if err == nil && closed {
-		c.server.registry.ConnectionLost(c.id, []naming.ServiceKey{svc}, false)
+		c.server.clients.ConnectionLost(c.id, []naming.ServiceKey{svc}, false)
 		return errGone
 	}
 	return err
@@ -279,7 +279,7 @@ func (c *conn) cleanUp() {
 	}
 	c.server.forget(c, admitted)
 	c.server.log.Debug("connection ended", "conn", c.id, "services", len(services))
-	c.server.registry.ConnectionLost(c.id, services, moved)
+	c.server.clients.ConnectionLost(c.id, services, moved)
 }
 
 // stream serves BiRequestStream/requestBiStream and is the only writer of the stream.

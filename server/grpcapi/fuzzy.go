@@ -76,10 +76,10 @@ func (s *Server) fuzzyWatch(_ context.Context, c *call, body []byte) *wire.Paylo
 	if !ok {
 		return wire.ErrorAnswer(400, 400, "Param 'groupKeyPattern' is illegal, it should be namespace>>group>>service with * for any text.")
 	}
-	if denied := s.deny(c, naming.ServiceKey(p)); denied != nil {
+	if denied := c.deny(naming.ServiceKey(p)); denied != nil {
 		return denied
 	}
-	c.reader.Store(c.caller)
+	c.reader.Store(c.pass.Caller())
 	if q.WatchType == wire.CancelWatchFuzzy {
 		w.replace(text, nil)
 		return wire.FuzzyAnswer()

@@ -37,6 +37,7 @@ const ms = time.Millisecond
 // node is a front end that serves in memory, over a real registry. Its ephemeral store is that
 // of a standalone node, the persistent one is a fake.
 type node struct {
+	configs *appconfig.Store
 	*Server
 	registry   *interrupted
 	persistent *storetest.Fake
@@ -141,10 +142,10 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)}
 	n.router = router
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
-	configs := appconfig.New(router, guard, 1<<20, log, nil)
-	n.persistent.Listen(configs.Changed)
-	t.Cleanup(func() { require.NoError(t, configs.Close()) })
-	n.Server = New(cfg, l, n.registry, n.engine, configs, guard, log, n.metrics)
+	n.configs = appconfig.New(router, guard, 1<<20, log, nil)
+	n.persistent.Listen(n.configs.Changed)
+	t.Cleanup(func() { require.NoError(t, n.configs.Close()) })
+	n.Server = New(cfg, l, access.NewGate(guard, n.registry, Backend{n.registry, n.configs}), n.registry, n.engine, guard, log, n.metrics)
 	require.NoError(t, wheel.Start())
 	require.NoError(t, ephemeral.Start(tracker))
 	require.NoError(t, n.engine.Start(n.registry))
@@ -279,4 +280,9 @@ func (n *node) counter(t *testing.T, name string) int {
 	}
 	t.Fatalf("no metric %s", name)
 	return 0
+}
+
+// useGuard replaces the guard, which only observes.
+func (n *node) useGuard(guard *access.Guard) {
+	n.guard, n.gate = guard, access.NewGate(guard, n.registry, Backend{n.registry, n.configs})
 }

@@ -23,18 +23,18 @@ func (s *Server) instance(ctx context.Context, c *call, body []byte) *wire.Paylo
 		if q.Instance == nil {
 			return wire.ErrorAnswer(400, 400, "Instance can not be null.")
 		}
-		if err := c.change(svc, func() error { return s.registry.Register(ctx, svc, c.id, q.Instance.Naming(true)) }); err != nil {
+		if err := c.change(svc, func() error { return c.registry.Register(ctx, svc, c.id, q.Instance.Naming(true)) }); err != nil {
 			return s.refuseInstance(c, err)
 		}
 	case wire.DeregisterInstance:
 		var k naming.InstanceKey
 		if q.Instance != nil {
 			var err error
-			if k, err = s.deregistered(svc, q.Instance); err != nil {
+			if k, err = c.deregistered(svc, q.Instance); err != nil {
 				return s.refuse(c, wire.TypeInstanceAnswer, err, nil)
 			}
 		}
-		if err := c.change(svc, func() error { return s.registry.Deregister(ctx, svc, c.id, k) }); err != nil {
+		if err := c.change(svc, func() error { return c.registry.Deregister(ctx, svc, c.id, k) }); err != nil {
 			return s.refuse(c, wire.TypeInstanceAnswer, err, nil)
 		}
 	default:
@@ -45,10 +45,10 @@ func (s *Server) instance(ctx context.Context, c *call, body []byte) *wire.Paylo
 
 // deregistered returns the address that a deregistration names, spelled as it is registered. Address
 // and cluster may be missing.
-func (s *Server) deregistered(svc naming.ServiceKey, i *wire.Instance) (k naming.InstanceKey, err error) {
+func (c *call) deregistered(svc naming.ServiceKey, i *wire.Instance) (k naming.InstanceKey, err error) {
 	k.Port = int(i.Port)
 	if i.IP != "" {
-		if k.IP, err = naming.RegisteredIP(s.registry, svc, string(i.IP), k.Port); err != nil {
+		if k.IP, err = naming.RegisteredIP(c.registry, svc, string(i.IP), k.Port); err != nil {
 			return k, err
 		}
 	}
@@ -97,7 +97,7 @@ func (s *Server) batchInstance(ctx context.Context, c *call, body []byte) *wire.
 		}
 		instances = append(instances, i.Naming(true))
 	}
-	err := c.change(svc, func() error { return s.registry.RegisterBatch(ctx, svc, c.id, instances) })
+	err := c.change(svc, func() error { return c.registry.RegisterBatch(ctx, svc, c.id, instances) })
 	if err != nil {
 		return s.refuseOwn(c, wire.TypeBatchAnswer, err)
 	}
@@ -133,11 +133,11 @@ func (s *Server) persistentInstance(ctx context.Context, c *call, body []byte) *
 	var k naming.InstanceKey
 	var err error
 	if q.Type == wire.RegisterInstance {
-		err = s.registry.RegisterAddress(ctx, svc, i)
-	} else if k, err = s.deregistered(svc, q.Instance); err == nil {
-		err = s.registry.DeregisterAddress(ctx, svc, false, k)
+		err = c.registry.RegisterAddress(ctx, svc, i)
+	} else if k, err = c.deregistered(svc, q.Instance); err == nil {
+		err = c.registry.DeregisterAddress(ctx, svc, false, k)
 	}
-	s.guard.Audit(string(q.Type), c.caller.Name, c.from, svc.String()+" "+i.Key().Address(), err)
+	c.audit(string(q.Type), svc.String()+" "+i.Key().Address(), err)
 	if err != nil {
 		return s.refuseOwn(c, wire.TypeInstanceAnswer, err)
 	}

@@ -32,12 +32,20 @@ type Registry interface {
 	RegisterAddress(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) error
 	Deregister(ctx context.Context, svc naming.ServiceKey, connection string, k naming.InstanceKey) error
 	DeregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error
-	List(svc naming.ServiceKey, f naming.Filter, age time.Duration) *naming.ServiceInfo
+	List(svc naming.ServiceKey, f naming.Filter, age time.Duration) (*naming.ServiceInfo, error)
 	ServicePage(namespace, group, selector string, no, size int64, visible func(naming.ServiceKey) bool) (names []string, count int, err error)
+}
+
+// Backend is everything that a request can call once it has passed the gate.
+type Backend struct {
+	Registry Registry
+	Configs  *appconfig.Store
+}
+
+// Clients is the part of the registry that follows connections, which outlive their requests.
+type Clients interface {
 	Publishes(connection string, svc naming.ServiceKey) bool
 	ConnectionLost(publisher string, services []naming.ServiceKey, moved bool)
-	Ready() error
-	Complete() bool
 }
 
 // Config configures the front end.
@@ -66,9 +74,9 @@ const window = 1 << 20
 // Server is the front end. Use [New].
 type Server struct {
 	cfg       Config
-	registry  Registry
+	gate      *access.Gate[Backend]
+	clients   Clients
 	engine    *push.Engine
-	configs   *appconfig.Store
 	guard     *access.Guard
 	log       *slog.Logger
 	listener  net.Listener
@@ -93,9 +101,9 @@ type Server struct {
 
 // New returns a server that owns the listener and is not started. The registerer gets its
 // metrics; nil means none.
-func New(cfg Config, l net.Listener, registry Registry, engine *push.Engine, configs *appconfig.Store, guard *access.Guard, log *slog.Logger, reg prometheus.Registerer) *Server {
+func New(cfg Config, l net.Listener, gate *access.Gate[Backend], clients Clients, engine *push.Engine, guard *access.Guard, log *slog.Logger, reg prometheus.Registerer) *Server {
 	s := &Server{
-		cfg: cfg, registry: registry, engine: engine, configs: configs, guard: guard, log: log.With("component", "grpc"),
+		cfg: cfg, gate: gate, clients: clients, engine: engine, guard: guard, log: log.With("component", "grpc"),
 		listener: l, started: time.Now(), conns: make(map[*conn]struct{}), admits: make(map[string]int), callers: access.NewAddresses(),
 		ejected: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_connections_ejected_total", Help: "gRPC connections that the server closed.",

@@ -14,12 +14,15 @@ func (s *Server) serviceQuery(_ context.Context, c *call, body []byte) *wire.Pay
 	}
 	svc, filter := q.Key(), naming.Filter{Clusters: string(q.Cluster), HealthyOnly: q.HealthyOnly.Value}
 	if isBlank(svc.Name) || isBlank(svc.Group) { // answered like an unknown service
-		return wire.QueryAnswer(s.registry.List(svc, naming.Filter{}, 0))
+		filter = naming.Filter{}
+	} else if err := check(svc, filter); err != nil {
+		return s.refuse(c, wire.TypeQueryAnswer, err, wire.WithServiceInfo(c.nothing(svc)))
 	}
-	if err := check(svc, filter); err != nil {
-		return s.refuse(c, wire.TypeQueryAnswer, err, wire.WithServiceInfo(s.nothing(svc)))
+	list, err := c.registry.List(svc, filter, c.age())
+	if err != nil {
+		return wire.Starting(wire.TypeError, nil)
 	}
-	return wire.QueryAnswer(s.registry.List(svc, filter, c.age()))
+	return wire.QueryAnswer(list)
 }
 
 func check(svc naming.ServiceKey, f naming.Filter) error {
@@ -30,8 +33,11 @@ func check(svc naming.ServiceKey, f naming.Filter) error {
 }
 
 // nothing returns a service without instances, for refused queries and subscriptions.
-func (s *Server) nothing(svc naming.ServiceKey) *naming.ServiceInfo {
-	unknown := s.registry.List(naming.ServiceKey{}, naming.Filter{}, 0)
+func (c *call) nothing(svc naming.ServiceKey) *naming.ServiceInfo {
+	unknown, err := c.registry.List(naming.ServiceKey{}, naming.Filter{}, 0)
+	if err != nil {
+		return &naming.ServiceInfo{Key: svc}
+	}
 	return &naming.ServiceInfo{Key: svc, CacheMs: unknown.CacheMs, LastRefTimeMs: unknown.LastRefTimeMs}
 }
 
@@ -41,7 +47,7 @@ func (s *Server) subscribeService(_ context.Context, c *call, body []byte) *wire
 		return answer
 	}
 	svc, filter := q.Key(), naming.Filter{Clusters: string(q.Clusters)}
-	none := func() []byte { return wire.WithServiceInfo(s.nothing(svc)) }
+	none := func() []byte { return wire.WithServiceInfo(c.nothing(svc)) }
 	for _, f := range [...]struct{ name, value string }{{"serviceName", svc.Name}, {"groupName", svc.Group}} {
 		if isBlank(f.value) {
 			return wire.Failed(wire.TypeError, "Param '"+f.name+"' is illegal, "+f.name+" is blank", none())
@@ -58,17 +64,18 @@ func (s *Server) subscribeService(_ context.Context, c *call, body []byte) *wire
 		return s.refuse(c, wire.TypeSubscribeAnswer, errServices, none())
 	}
 	if q.Subscribe.Value {
-		c.reader.Store(c.caller)
+		c.reader.Store(c.pass.Caller())
 		subscriber.Subscribe(svc, filter) // before reading the answer, so that no change is lost
 	} else {
 		subscriber.Unsubscribe(svc, filter)
 	}
-	if !s.registry.Complete() {
+	list, err := c.registry.List(svc, filter, c.age())
+	if err != nil {
 		// The subscription stays, and its first push has the complete list: some SDKs subscribe
 		// only once after a reconnect. They ignore a list without a time.
 		return wire.Starting(wire.TypeSubscribeAnswer, wire.WithServiceInfo(&naming.ServiceInfo{Key: svc, Clusters: filter.Clusters}))
 	}
-	return wire.SubscribeAnswer(s.registry.List(svc, filter, c.age()))
+	return wire.SubscribeAnswer(list)
 }
 
 func (s *Server) serviceList(_ context.Context, c *call, body []byte) *wire.Payload {
@@ -93,7 +100,7 @@ func (s *Server) serviceList(_ context.Context, c *call, body []byte) *wire.Payl
 	if err != nil {
 		return s.refuse(c, wire.TypeListAnswer, err, wire.NoServices())
 	}
-	names, count, err := s.registry.ServicePage(svc.Namespace, svc.Group, q.Expression(), int64(q.PageNo), int64(q.PageSize), s.guard.Visible(c.caller))
+	names, count, err := c.registry.ServicePage(svc.Namespace, svc.Group, q.Expression(), int64(q.PageNo), int64(q.PageSize), c.pass.Visible())
 	if err != nil {
 		return wire.Failed(wire.TypeListAnswer, err.Error(), wire.NoServices())
 	}

@@ -1,15 +1,16 @@
 package grpcapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"runtime/debug"
 	"strings"
 
 	"google.golang.org/grpc"
 
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/appconfig"
 	"rollcall/server/wire"
 )
 
@@ -28,9 +29,32 @@ type requestType struct {
 type call struct {
 	*conn
 	requestType
-	caller *access.Caller // nil if the type is open
-	// observed is true after a refusal that the settings only report.
-	observed bool
+	payload *wire.Payload
+
+	// Set when the request has passed the gate.
+	pass     *access.Pass[Backend]
+	registry Registry
+	store    *appconfig.Store
+
+	// For the audit log.
+	name, about string
+	outcome     error
+}
+
+// errNotStored is the outcome of a request that ended before it reached a store.
+var errNotStored = errors.New("invalid request")
+
+// audit adds the request to the audit log.
+func (c *call) audit(name, about string, outcome error) {
+	c.name, c.about, c.outcome = name, about, outcome
+	c.pass.Audit()
+}
+
+// describe returns the request for reports and the audit log.
+func (c *call) describe() access.Description {
+	var named wire.ServiceName
+	_ = wire.Unmarshal(c.payload.JSON(), &named) // an unreadable request names no service
+	return access.Description{Name: cmp.Or(c.name, c.payload.Type), Agent: c.agent(), Service: named.Key(), About: c.about}
 }
 
 // requestTypes returns the table of request types. Other types are refused.
@@ -66,8 +90,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		return nil, err
 	}
 	c.touch()
-	s.guard.Note(c.from)
-	if notReady := s.registry.Ready(); notReady != nil {
+	if s.gate.Ready() != nil { // also for requests that do not get as far as the gate
 		return wire.Starting(wire.TypeError, nil), nil //nolint:nilerr // the answer reports it
 	}
 	typ, ok := s.requests[p.Type]
@@ -80,39 +103,36 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		}
 		return wire.Unregistered(), nil
 	}
-	if typ.permission == access.ReadService && p.Type != wire.TypeSubscribeService && !s.registry.Complete() {
-		return wire.Starting(wire.TypeError, nil), nil
-	}
-	q := &call{conn: c, requestType: typ}
-	if typ.permission != access.Open {
-		q.caller = s.guard.Identify(ctx, loginOf(p, c.from))
-		if !q.caller.May(typ.permission, naming.ServiceKey{}) {
-			var named wire.ServiceName
-			_ = wire.Unmarshal(p.JSON(), &named) // for the report
-			if denied := s.deny(q, named.Key()); denied != nil {
-				return denied, nil
-			}
-		}
-		if !c.stranger.allowed.Load() {
-			c.allow()
-		}
-	}
-	answer := s.answer(ctx, q, p)
+	answer := s.answer(ctx, &call{conn: c, requestType: typ, payload: p, outcome: errNotStored})
 	if answer.HasLargeList() && useGzip(ctx) {
 		return answer.Gzip(), nil
 	}
 	return answer, nil
 }
 
-// answer calls the handler. A panic ends the request, and not the node with all its clients.
-func (s *Server) answer(ctx context.Context, c *call, p *wire.Payload) (answer *wire.Payload) {
-	defer func() {
-		if fault := recover(); fault != nil {
-			s.log.Error("panic while serving a request", "type", p.Type, "client", c.from, "fault", fault, "stack", string(debug.Stack()))
-			answer = wire.ErrorAnswer(500, 500, "internal error: the log of this node has the details")
+// answer passes a request through the gate to its handler.
+func (s *Server) answer(ctx context.Context, c *call) (answer *wire.Payload) {
+	asked := access.Request{
+		Permission: c.permission, Credentials: loginOf(c.payload, c.from),
+		Subscribes: c.payload.Type == wire.TypeSubscribeService, Describe: c.describe,
+	}
+	err := s.gate.Serve(ctx, asked, func(ctx context.Context, pass *access.Pass[Backend]) error {
+		if c.permission != access.Open && !c.stranger.allowed.Load() {
+			c.allow()
 		}
-	}()
-	return c.serve(ctx, c, p.JSON())
+		c.pass, c.registry, c.store = pass, pass.Backend.Registry, pass.Backend.Configs
+		answer = c.serve(ctx, c, c.payload.JSON())
+		return c.outcome
+	})
+	switch {
+	case answer != nil:
+		return answer
+	case errors.Is(err, access.ErrStarting):
+		return wire.Starting(wire.TypeError, nil)
+	case errors.Is(err, access.ErrPanic):
+		return wire.ErrorAnswer(500, 500, err.Error())
+	}
+	return c.denied(err)
 }
 
 // loginOf reads the login of a request (protocol/security.md 1).
@@ -129,22 +149,26 @@ func loginOf(p *wire.Payload, from string) access.Credentials {
 }
 
 // deny returns the answer to a caller that lacks the permission for a service, else nil.
-func (s *Server) deny(c *call, svc naming.ServiceKey) *wire.Payload {
-	if c.observed || c.caller.May(c.permission, svc) {
-		return nil
+func (c *call) deny(svc naming.ServiceKey) *wire.Payload {
+	if err := c.pass.Allow(svc); err != nil {
+		c.outcome = err
+		return c.denied(err)
 	}
-	if err := s.guard.Refuse(c.caller, c.attempt(c.permission, svc)); err != nil {
-		return wire.Denied(c.answer, err.Error())
-	}
-	c.observed = true
 	return nil
 }
 
-// attempt describes a refused request.
+func (c *call) denied(err error) *wire.Payload { return wire.Denied(c.answer, err.Error()) }
+
+// attempt describes a refused push.
 func (c *conn) attempt(p access.Permission, svc naming.ServiceKey) access.Attempt {
+	return access.Attempt{Permission: p, Service: svc, From: c.from, Agent: c.agent()}
+}
+
+// agent names the SDK and the application of the client.
+func (c *conn) agent() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return access.Attempt{Permission: p, Service: svc, From: c.from, Agent: strings.TrimSpace(c.client.Agent + " " + c.client.App)}
+	return strings.TrimSpace(c.client.Agent + " " + c.client.App)
 }
 
 func (s *Server) serverCheck(_ context.Context, c *call, _ []byte) *wire.Payload {
@@ -173,7 +197,7 @@ func (s *Server) decode(c *call, body []byte, request any) *wire.Payload {
 		return wire.ErrorAnswer(500, 502, "errCode: 101, errMsg: Nacos deserialize failed.  ")
 	}
 	if named, ok := request.(interface{ Key() naming.ServiceKey }); ok {
-		return s.deny(c, named.Key())
+		return c.deny(named.Key())
 	}
 	return nil
 }

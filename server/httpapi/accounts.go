@@ -47,8 +47,8 @@ func (s *Server) createAdmin(q *request) (any, error) {
 		}
 		return jsonBody(object("code", http.StatusConflict, "message", nil, "data", text)), nil
 	}
-	if !s.guard.MayCreateAdmin(q.caller()) {
-		return nil, q.allow(access.Admin, naming.ServiceKey{})
+	if !s.guard.MayCreateAdmin(q.pass.Caller()) {
+		return nil, q.pass.Require(access.Admin, naming.ServiceKey{})
 	}
 	password := q.text("password", "")
 	if password == "" {
@@ -71,8 +71,8 @@ func (s *Server) createUser(q *request) (any, error) {
 // changePassword is for administrators, and for users themselves.
 func (s *Server) changePassword(q *request) (any, error) {
 	name := q.text("username", "")
-	if name != q.caller().Name {
-		if err := q.allow(access.Admin, naming.ServiceKey{}); err != nil {
+	if name != q.pass.Caller().Name {
+		if err := q.pass.Require(access.Admin, naming.ServiceKey{}); err != nil {
 			return nil, err
 		}
 	}
@@ -217,7 +217,7 @@ func (s *Server) addUser(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c := s.registry.Counts(); !force && !s.guard.Observes() && s.guard.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
+	if c := q.registry.Counts(); !force && !s.guard.Observes() && s.guard.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
 		return answer{http.StatusConflict, plainText, []byte("clients without a login use this server, and will be refused from the first user on: " +
 			"repeat the command with --force (the call with force=true), or start the server with --anonymous write until they have a login\n")}, nil
 	}

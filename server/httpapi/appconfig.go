@@ -29,7 +29,7 @@ func (q *request) configKey() (naming.ServiceKey, error) {
 	if err := appconfig.CheckKey(k); err != nil {
 		return k, q.configFault(err)
 	}
-	return k, q.allow(q.route.permission, k)
+	return k, q.pass.Allow(k)
 }
 
 // configFault returns an error in the form that clients of the path know.
@@ -84,7 +84,7 @@ func (s *Server) configs(q *request) (any, error) {
 
 // config returns a configuration, nil if there is none, and describes it in the header.
 func (s *Server) config(q *request, k naming.ServiceKey) (*appconfig.Config, error) {
-	c, err := s.appConfigs.Get(q.Context(), k)
+	c, err := q.configs.Get(q.Context(), k)
 	if c == nil || err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (s *Server) configV3(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := s.appConfigs.Get(q.Context(), k)
+	c, err := q.configs.Get(q.Context(), k)
 	switch {
 	case err != nil:
 		return nil, err
@@ -158,10 +158,10 @@ func (s *Server) publishConfig(q *request) (any, error) {
 	if q.version != 1 { // v1 of Nacos is known to ignore the parameter
 		expected = cmp.Or(expected, q.word("casMd5"))
 	}
-	err = s.appConfigs.Set(q.Context(), k, appconfig.Config{
+	err = q.configs.Set(q.Context(), k, appconfig.Config{
 		Content: q.params["content"], Type: q.params["type"], Description: q.params["desc"], App: q.params["appName"],
 		Tags: cmp.Or(q.params["config_tags"], q.params["configTags"]), DataKey: q.params["encryptedDataKey"],
-		Use: q.params["use"], Effect: q.params["effect"], Schema: q.params["schema"], User: q.caller().Name, From: addressOf(q.RemoteAddr),
+		Use: q.params["use"], Effect: q.params["effect"], Schema: q.params["schema"], User: q.pass.Caller().Name, From: addressOf(q.RemoteAddr),
 	}, expected)
 	switch {
 	case errors.Is(err, appconfig.ErrChanged) && q.version == 1:
@@ -189,7 +189,7 @@ func (s *Server) removeConfig(q *request) (any, error) {
 	if q.params["tag"] != "" {
 		return nil, q.configFault(errTag)
 	}
-	if err := s.appConfigs.Remove(q.Context(), k, q.caller().Name, addressOf(q.RemoteAddr)); err != nil {
+	if err := q.configs.Remove(q.Context(), k, q.pass.Caller().Name, addressOf(q.RemoteAddr)); err != nil {
 		return nil, q.configFault(err)
 	}
 	return configDone(q), nil
@@ -222,8 +222,8 @@ func (s *Server) searchConfigs(q *request, patterns bool) (any, error) {
 	fits := func(value, wanted string) bool {
 		return wanted == "" || value == wanted || patterns && naming.Matches(wanted, value)
 	}
-	found, err := s.appConfigs.List(func(k naming.ServiceKey) bool {
-		return k.Namespace == namespace && fits(k.Name, q.word("dataId")) && fits(k.Group, q.word("group")) && s.guard.ListsConfig(q.caller(), k)
+	found, err := q.configs.List(func(k naming.ServiceKey) bool {
+		return k.Namespace == namespace && fits(k.Name, q.word("dataId")) && fits(k.Group, q.word("group")) && s.guard.ListsConfig(q.pass.Caller(), k)
 	})
 	if err != nil {
 		return nil, err

@@ -48,11 +48,11 @@ func (s *Server) listened(q *request) ([]appconfig.Known, error) {
 	for line := range strings.SplitSeq(text, listenLine) {
 		k, err := knownOf(line)
 		if err != nil {
-			s.appConfigs.Skip(k.Key, q.RemoteAddr, err)
+			q.configs.Skip(k.Key, q.RemoteAddr, err)
 			first = cmp.Or(first, err)
 			continue
 		}
-		k.Denied = q.allow(access.ReadConfig, k.Key) != nil
+		k.Denied = q.pass.Require(access.ReadConfig, k.Key) != nil
 		out = append(out, k)
 	}
 	if len(out) == 0 {
@@ -83,9 +83,9 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 	if err != nil {
 		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "Long-Pulling-Timeout", Text: `For input string: "` + clipText(timeout) + `"`}
 	}
-	caller := q.caller()
+	caller := q.pass.Caller()
 	wakeCh := make(chan struct{}, 1)
-	w := s.appConfigs.Watch(func() {
+	w := q.configs.Watch(func() {
 		select {
 		case wakeCh <- struct{}{}:
 		default:
@@ -133,7 +133,7 @@ func (q *request) nextChanged(w *appconfig.Watcher) []appconfig.Known {
 		if !ok {
 			return nil
 		}
-		if q.allow(access.ReadConfig, k.Key) == nil {
+		if q.pass.Require(access.ReadConfig, k.Key) == nil {
 			return []appconfig.Known{k}
 		}
 		w.Withhold(k.Key)

@@ -26,7 +26,7 @@ func (s *Server) configVersions(q *request) (any, error) {
 		return nil, err
 	}
 	out := api.Configs{Configs: []api.ConfigState{}}
-	history, err := s.appConfigs.History(k)
+	history, err := q.configs.History(k)
 	for _, c := range history {
 		state := configState(k, &c)
 		state.Content, state.DataKey = c.Content, c.DataKey
@@ -39,8 +39,8 @@ func (s *Server) configVersions(q *request) (any, error) {
 func (s *Server) listConfigs(q *request) (any, error) {
 	namespace := q.text("namespaceId", naming.DefaultNamespace)
 	out := api.Configs{Configs: []api.ConfigState{}}
-	found, err := s.appConfigs.List(func(k naming.ServiceKey) bool {
-		return k.Namespace == namespace && s.guard.ListsConfig(q.caller(), k)
+	found, err := q.configs.List(func(k naming.ServiceKey) bool {
+		return k.Namespace == namespace && s.guard.ListsConfig(q.pass.Caller(), k)
 	})
 	for _, c := range found {
 		out.Configs = append(out.Configs, configState(c.ServiceKey, &c.Config))
@@ -54,7 +54,7 @@ func (s *Server) dropConfig(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return configChanged(k, s.appConfigs.RemoveExisting(q.Context(), k, q.caller().Name, addressOf(q.RemoteAddr)))
+	return configChanged(k, q.configs.RemoveExisting(q.Context(), k, q.pass.Caller().Name, addressOf(q.RemoteAddr)))
 }
 
 // restoreConfig publishes a former version again.
@@ -67,7 +67,7 @@ func (s *Server) restoreConfig(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return configChanged(k, s.appConfigs.Restore(q.Context(), k, version, q.caller().Name, addressOf(q.RemoteAddr)))
+	return configChanged(k, q.configs.Restore(q.Context(), k, version, q.pass.Caller().Name, addressOf(q.RemoteAddr)))
 }
 
 // configChanged returns the answer to a change. A missing configuration has a code, which tells it from a

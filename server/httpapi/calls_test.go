@@ -13,7 +13,6 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/access"
 )
 
 // values reads "a=1&b=2".
@@ -252,7 +251,7 @@ func TestCounts(t *testing.T) {
 	for _, kind := range []string{"true", "false"} {
 		require.Equal(t, 200, n.do(t, "POST /nacos/v1/ns/instance?ip=10.0.0.1&port=80&serviceName="+kind+"&ephemeral="+kind, nil, nil).status)
 	}
-	n.udp.subscribe(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}, naming.Filter{}, "127.0.0.1", 5555, "127.0.0.1:1", javaClient, "", n.guard.Identify(t.Context(), access.Credentials{}))
+	n.udp.subscribe(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}, naming.Filter{}, "127.0.0.1", 5555, "127.0.0.1:1", javaClient, "", n.anonymous(t))
 	var v1 map[string]any
 	require.NoError(t, json.Unmarshal([]byte(n.do(t, "GET /nacos/v1/ns/operator/metrics?onlyStatus=false", nil, nil).body), &v1))
 	var v2 struct {

@@ -11,8 +11,8 @@ import (
 )
 
 // findInCatalog is find with the error of the catalog.
-func (s *Server) findInCatalog(svc naming.ServiceKey) (naming.Service, error) {
-	in, ok := s.registry.Service(svc)
+func (q *request) findInCatalog(svc naming.ServiceKey) (naming.Service, error) {
+	in, ok := q.registry.Service(svc)
 	if !ok {
 		return in, catalogUnknown("serviceName", "service "+svc.Grouped())
 	}
@@ -31,7 +31,7 @@ func (s *Server) catalogService(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, err := s.findInCatalog(svc)
+	in, err := q.findInCatalog(svc)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (s *Server) instancesOfCluster(q *request) (svc naming.ServiceKey, list []*
 	if err = naming.CheckClusters(cluster); err != nil {
 		return svc, nil, err
 	}
-	in, err := s.findInCatalog(svc)
+	in, err := q.findInCatalog(svc)
 	if err != nil {
 		return svc, nil, err
 	}
@@ -88,7 +88,7 @@ func (s *Server) catalogInstancesV2(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, _ := s.registry.Service(svc)
+	in, _ := q.registry.Service(svc)
 	list := slices.Clone(in.Effective())
 	for _, name := range [...]string{"healthyOnly", "enabledOnly"} {
 		if q.word(name) == "" {
@@ -139,7 +139,7 @@ func (s *Server) instancesV3(q *request) (naming.ServiceKey, []*naming.Instance,
 func (s *Server) search(q *request, notEmpty string) (keys []naming.ServiceKey, withInstances bool, err error) {
 	search := naming.Search{
 		Namespace: q.text("namespaceId", naming.DefaultNamespace), Name: q.word("serviceNameParam"), Group: q.word("groupNameParam"),
-		Visible: q.visible(),
+		Visible: q.pass.Visible(),
 	}
 	if err = naming.CheckNamespace(search.Namespace); err != nil {
 		return nil, false, err
@@ -150,7 +150,7 @@ func (s *Server) search(q *request, notEmpty string) (keys []naming.ServiceKey, 
 	if withInstances, err = q.boolean("withInstances", false); err != nil {
 		return nil, false, err
 	}
-	return s.registry.Search(search), withInstances, nil
+	return q.registry.Search(search), withInstances, nil
 }
 
 // catalogServices returns a page of v1 of the services that match a search.
@@ -164,9 +164,9 @@ func (s *Server) catalogServices(q *request) (any, error) {
 		return nil, err
 	}
 	if withInstances {
-		return array(paged(keys, no, size), func(k naming.ServiceKey) raw { return s.serviceWithInstances(k, false) }), nil
+		return array(paged(keys, no, size), func(k naming.ServiceKey) raw { return q.serviceWithInstances(k, false) }), nil
 	}
-	return object("count", len(keys), "serviceList", array(paged(keys, no, size), s.summary)), nil
+	return object("count", len(keys), "serviceList", array(paged(keys, no, size), q.summary)), nil
 }
 
 // catalogPage returns a page of v3 of the services that match a search.
@@ -176,14 +176,14 @@ func (s *Server) catalogPage(q *request) (any, error) {
 		return nil, err
 	}
 	if withInstances {
-		return pageV3(q, keys, func(k naming.ServiceKey) raw { return s.serviceWithInstances(k, true) })
+		return pageV3(q, keys, func(k naming.ServiceKey) raw { return q.serviceWithInstances(k, true) })
 	}
-	return pageV3(q, keys, s.summary)
+	return pageV3(q, keys, q.summary)
 }
 
 // summary encodes one line of the search for services.
-func (s *Server) summary(k naming.ServiceKey) raw {
-	in, _ := s.registry.Service(k)
+func (q *request) summary(k naming.ServiceKey) raw {
+	in, _ := q.registry.Service(k)
 	healthy, all := 0, in.Effective()
 	for _, i := range all {
 		if i.Healthy {
@@ -200,8 +200,8 @@ func (s *Server) summary(k naming.ServiceKey) raw {
 }
 
 // serviceWithInstances encodes a service with its instances. Nacos leaves many fields null.
-func (s *Server) serviceWithInstances(k naming.ServiceKey, v3 bool) raw {
-	in, _ := s.registry.Service(k)
+func (q *request) serviceWithInstances(k naming.ServiceKey, v3 bool) raw {
+	in, _ := q.registry.Service(k)
 	var clusters []any
 	for rest := in.Effective(); len(rest) > 0; {
 		n := slices.IndexFunc(rest, func(i *naming.Instance) bool { return i.Cluster != rest[0].Cluster })
@@ -270,7 +270,7 @@ func (s *Server) subscribersV3(q *request) (any, error) {
 func (s *Server) subscribers(q *request, svc naming.ServiceKey, everywhere bool) []push.Subscription {
 	all := s.udp.engine.Subscribers(svc)
 	if everywhere {
-		all = append(all, s.operator.RemoteSubscribers(q.Context(), svc)...)
+		all = append(all, q.operator.RemoteSubscribers(q.Context(), svc)...)
 	}
 	slices.SortFunc(all, func(a, b push.Subscription) int {
 		return strings.Compare(naming.Address(a.IP, a.Port), naming.Address(b.IP, b.Port))

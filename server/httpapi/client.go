@@ -10,10 +10,10 @@ import (
 )
 
 // clients returns the ids of all clients: those of the registry and the UDP subscribers.
-func (s *Server) clients(*request) (any, error) {
+func (s *Server) clients(q *request) (any, error) {
 	ids := []string{}
 	seen := make(map[string]bool)
-	for _, c := range append(s.registry.Clients(), s.udp.list()...) {
+	for _, c := range append(q.registry.Clients(), s.udp.list()...) {
 		if !seen[c.ID] {
 			ids = append(ids, c.ID)
 		}
@@ -25,7 +25,7 @@ func (s *Server) clients(*request) (any, error) {
 // namedClient returns the client that a request names.
 func (s *Server) namedClient(q *request) (naming.Client, error) {
 	id := q.text("clientId", "")
-	c, known := s.registry.Client(id)
+	c, known := q.registry.Client(id)
 	for _, u := range s.udp.list() { // a client can publish and subscribe
 		if u.ID == id && (!known || c.Updated.Before(u.Updated)) {
 			c, known = u, true
@@ -65,7 +65,7 @@ func (s *Server) client(q *request) (any, error) {
 // published lists the instances that a client registered.
 func (s *Server) published(q *request) (any, error) {
 	c, err := s.namedClient(q)
-	return array(s.registry.PublishedBy(c.ID), func(p naming.Published) raw {
+	return array(q.registry.PublishedBy(c.ID), func(p naming.Published) raw {
 		if q.third() {
 			return serviceOfClient(p.Service, publisherJSON("", p.Instance), nil)
 		}
@@ -118,7 +118,7 @@ func (q *request) serviceAndAddress() (svc naming.ServiceKey, ip string, port in
 		}
 	}
 	if ip = q.text("ip", ""); ip != "" {
-		ip, err = naming.RegisteredIP(q.services, svc, ip, port)
+		ip, err = naming.RegisteredIP(q.registry, svc, ip, port)
 	}
 	return svc, ip, port, err
 }
@@ -134,7 +134,7 @@ func (s *Server) publishers(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := slices.DeleteFunc(s.registry.Publishers(svc), func(p naming.Published) bool {
+	list := slices.DeleteFunc(q.registry.Publishers(svc), func(p naming.Published) bool {
 		if q.third() {
 			return ip != "" && p.Instance.IP != ip || port != 0 && p.Instance.Port != port
 		}
@@ -173,5 +173,5 @@ func (s *Server) subscribingClients(q *request) (any, error) {
 // owner names the node that owns the instances of a client.
 func (s *Server) owner(q *request) (any, error) {
 	k, err := q.instanceKey(naming.ServiceKey{})
-	return object("responsibleServer", s.registry.Responsible(k.IP, k.Port)), err
+	return object("responsibleServer", q.registry.Responsible(k.IP, k.Port)), err
 }

@@ -232,7 +232,7 @@ func (s *Server) updateCluster(q *request) (any, error) {
 	if c.Checker, err = q.checker(); err != nil {
 		return nil, err
 	}
-	err = s.registry.UpdateCluster(q.Context(), svc, name, c)
+	err = q.registry.UpdateCluster(q.Context(), svc, name, c)
 	if faulty(err, naming.FaultServiceUnknown) {
 		text := "service not found:" + svc.Grouped()
 		if q.version != 1 {

@@ -12,7 +12,7 @@ import (
 func (s *Server) serverSettings(q *request) (any, error) {
 	_, port, _ := net.SplitHostPort(s.listener.Addr().String())
 	mode := "standalone"
-	if len(s.operator.Nodes()) > 1 {
+	if len(q.operator.Nodes()) > 1 {
 		mode = "cluster"
 	}
 	secured := s.guard.Secured()
@@ -37,10 +37,10 @@ func (s *Server) serverState(q *request) (any, error) {
 // notReady returns the reason why the node does not serve, in the words of the protocol; empty
 // if it does.
 func (s *Server) notReady() string {
-	if err := s.registry.Ready(); err != nil {
+	if err := s.node.Ready(); err != nil {
 		return "naming not in readiness: " + err.Error()
 	}
-	if status := s.registry.Switches().OverriddenStatus; status != "" && status != "UP" {
+	if status := s.node.Switches().OverriddenStatus; status != "" && status != "UP" {
 		return "naming not in readiness: the switch overriddenServerStatus is " + status
 	}
 	return ""
@@ -66,9 +66,9 @@ func (s *Server) readiness(q *request) (any, error) {
 }
 
 // greeting answers health checks of v1.
-func (s *Server) greeting(*request) (any, error) {
+func (s *Server) greeting(q *request) (any, error) {
 	_, port, _ := net.SplitHostPort(s.listener.Addr().String())
-	return object("msg", "Hello! I am Nacos-Naming and healthy! total services: "+strconv.Itoa(s.registry.Counts().Services)+", local port:"+port), nil
+	return object("msg", "Hello! I am Nacos-Naming and healthy! total services: "+strconv.Itoa(q.registry.Counts().Services)+", local port:"+port), nil
 }
 
 // actuator encodes an answer of Spring's actuator.
@@ -83,7 +83,7 @@ func (s *Server) actuatorHealth(*request) (any, error) {
 	return actuator(http.StatusOK, object("status", "UP")), nil
 }
 
-func (s *Server) actuatorMetrics(*request) (any, error) {
+func (s *Server) actuatorMetrics(q *request) (any, error) {
 	families, err := s.metrics.Gather() // sorted by name
 	names := make([]string, len(families))
 	for n, f := range families {

@@ -16,7 +16,7 @@ func oldDNS(agent string) bool {
 
 // domNames lists the names of services by namespace.
 func (s *Server) domNames(q *request) (any, error) {
-	keys := s.registry.Search(naming.Search{Visible: q.visible()})
+	keys := q.registry.Search(naming.Search{Visible: q.pass.Visible()})
 	name := func(k naming.ServiceKey) string { return k.Name }
 	if !oldDNS(agent(q.Request)) {
 		return object("count", len(keys), "doms", byNamespace(keys, name)), nil
@@ -38,7 +38,7 @@ func (s *Server) domList(q *request) (any, error) {
 	if err := naming.CheckKey(svc); err != nil {
 		return nil, err
 	}
-	if err := q.allow(q.route.permission, svc); err != nil {
+	if err := q.pass.Allow(svc); err != nil {
 		return nil, err
 	}
 	info, err := s.view(q, svc)

@@ -36,6 +36,7 @@ const wait = 20 * time.Second
 // node is a front end on the loopback, over a real registry. Its ephemeral store is that of a
 // standalone node, the persistent one is a fake.
 type node struct {
+	backend Backend
 	*Server
 	registry   *registry.Registry
 	persistent *replica
@@ -131,7 +132,8 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	configs := appconfig.New(router, n.guard, 1<<20, log, nil)
 	n.persistent.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
-	n.Server = New(cfg, l, socket, n.registry, o, n.engine, configs, n.guard, n.metrics, log)
+	n.backend = Backend{n.registry, o, configs}
+	n.Server = New(cfg, l, socket, access.NewGate(n.guard, n.registry, n.backend), n.registry, n.engine, n.guard, n.metrics, log)
 	return n
 }
 
@@ -176,4 +178,19 @@ func host(ip string, change ...func(*naming.Instance)) *naming.Instance {
 		c(&i)
 	}
 	return &i
+}
+
+// anonymous returns a caller without a login.
+func (n *node) anonymous(t *testing.T) (caller *access.Caller) {
+	t.Helper()
+	require.NoError(t, n.gate.Serve(t.Context(), access.Request{Permission: access.Open}, func(_ context.Context, p *access.Pass[Backend]) error {
+		caller = p.Caller()
+		return nil
+	}))
+	return caller
+}
+
+// useGuard replaces the guard, which only observes.
+func (n *node) useGuard(guard *access.Guard) {
+	n.guard, n.Server.guard, n.gate = guard, guard, access.NewGate(guard, n.registry, n.backend)
 }

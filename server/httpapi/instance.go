@@ -18,7 +18,7 @@ func (q *request) service() (naming.ServiceKey, error) {
 	if err != nil {
 		return k, err
 	}
-	return k, q.allow(q.route.permission, k)
+	return k, q.pass.Allow(k)
 }
 
 // serviceKey reads the key of a service: by its grouped name, or with its group in another parameter.
@@ -58,7 +58,7 @@ func (q *request) groupedService(field string) (naming.ServiceKey, error) {
 	if err := naming.CheckKey(k); err != nil {
 		return k, err
 	}
-	return k, q.allow(q.route.permission, k)
+	return k, q.pass.Allow(k)
 }
 
 // instanceKey reads the address and the cluster of an instance. The ip is spelled as it is registered
@@ -75,7 +75,7 @@ func (q *request) instanceKey(svc naming.ServiceKey) (naming.InstanceKey, error)
 	if k.Port, err = naming.ParsePort(q.text("port", "")); err != nil {
 		return k, err
 	}
-	if k.IP, err = naming.RegisteredIP(q.services, svc, k.IP, k.Port); err != nil {
+	if k.IP, err = naming.RegisteredIP(q.registry, svc, k.IP, k.Port); err != nil {
 		return k, err
 	}
 	return k, naming.CheckClusters(k.Cluster)
@@ -155,15 +155,17 @@ func (q *request) described(ephemeral bool) (naming.ServiceKey, *naming.Instance
 }
 
 func (s *Server) register(q *request) (any, error) {
-	svc, i, err := q.described(s.registry.Switches().DefaultInstanceEphemeral)
+	svc, i, err := q.described(q.registry.Switches().DefaultInstanceEphemeral)
 	if err != nil {
 		return nil, err
 	}
 	if sent := q.params["ip"]; sent != i.IP { // a registration keeps its own spelling
 		i.IP = strings.Clone(sent)
 	}
-	q.lasting = !i.Ephemeral
-	return "ok", s.registry.RegisterAddress(q.Context(), svc, i)
+	if !i.Ephemeral {
+		q.pass.Audit()
+	}
+	return "ok", q.registry.RegisterAddress(q.Context(), svc, i)
 }
 
 // registerOrBeat also takes heartbeats. The answer to one of an unknown instance has an error
@@ -180,7 +182,7 @@ func (s *Server) registerOrBeat(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	result, err := s.registry.Beat(q.Context(), svc, i.IP, i.Port, nil)
+	result, err := q.registry.Beat(q.Context(), svc, i.IP, i.Port, nil)
 	if err == nil && !result.Known {
 		return jsonBody(codeResult(wire.CodeInstanceUnknown, nil)), nil
 	}
@@ -188,16 +190,18 @@ func (s *Server) registerOrBeat(q *request) (any, error) {
 }
 
 func (s *Server) deregister(q *request) (any, error) {
-	svc, i, err := q.described(s.registry.Switches().DefaultInstanceEphemeral)
+	svc, i, err := q.described(q.registry.Switches().DefaultInstanceEphemeral)
 	if err != nil {
 		return nil, err
 	}
-	q.lasting = !i.Ephemeral
+	if !i.Ephemeral {
+		q.pass.Audit()
+	}
 	k := i.Key()
 	if q.word("clusterName") == "" && q.word("cluster") == "" {
 		k.Cluster = "" // any
 	}
-	return "ok", s.registry.DeregisterAddress(q.Context(), svc, i.Ephemeral, k)
+	return "ok", q.registry.DeregisterAddress(q.Context(), svc, i.Ephemeral, k)
 }
 
 func (s *Server) removeInstance(q *request) (any, error) {
@@ -205,7 +209,7 @@ func (s *Server) removeInstance(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return "ok\n", s.registry.Remove(q.Context(), svc, k)
+	return "ok\n", q.registry.Remove(q.Context(), svc, k)
 }
 
 // update replaces the whole override of an instance.
@@ -217,7 +221,7 @@ func (s *Server) update(q *request) (any, error) {
 	if i.Metadata == nil {
 		i.Metadata = map[string]string{}
 	}
-	err = s.registry.ChangeInstance(q.Context(), svc, i.Key(), naming.Change{Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata})
+	err = q.registry.ChangeInstance(q.Context(), svc, i.Key(), naming.Change{Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata})
 	if invalid := (*naming.InvalidError)(nil); q.version != 1 && errors.As(err, &invalid) && invalid.Fault == naming.FaultServiceUnknown {
 		err = &naming.InvalidError{Fault: naming.FaultInstance, Field: invalid.Field, Text: invalid.Text}
 	}
@@ -269,9 +273,9 @@ func (s *Server) change(q *request, svc naming.ServiceKey) (any, error) {
 			c.Metadata = map[string]string{}
 		}
 	}
-	err = s.registry.ChangeInstance(q.Context(), svc, k, c)
+	err = q.registry.ChangeInstance(q.Context(), svc, k, c)
 	if faulty(err, naming.FaultServiceUnknown, naming.FaultInstanceUnknown) { // here it is the error of GET
-		if _, unknown := s.registry.Instance(svc, k); unknown != nil {
+		if _, unknown := q.registry.Instance(svc, k); unknown != nil {
 			err = unknown
 		}
 	}
@@ -283,7 +287,7 @@ func (s *Server) instance(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	i, err := s.registry.Instance(svc, k)
+	i, err := q.registry.Instance(svc, k)
 	if err != nil {
 		return nil, err
 	}
@@ -350,10 +354,10 @@ func (s *Server) view(q *request, svc naming.ServiceKey) (*naming.ServiceInfo, e
 	if err := naming.CheckClusters(f.Clusters); err != nil {
 		return nil, err
 	}
-	if now := s.registry.Switches(); to > 0 && now.PushEnabled && pushable(agent(q.Request), now) {
-		s.udp.subscribe(svc, f, q.text(ip, ""), to, q.RemoteAddr, agent(q.Request), q.text("app", ""), q.caller())
+	if now := q.registry.Switches(); to > 0 && now.PushEnabled && pushable(agent(q.Request), now) {
+		s.udp.subscribe(svc, f, q.text(ip, ""), to, q.RemoteAddr, agent(q.Request), q.text("app", ""), q.pass.Caller())
 	}
-	return s.registry.List(svc, f, s.udp.cacheTime()), nil // clients ask again after that time
+	return q.registry.List(svc, f, s.udp.cacheTime()) // clients ask again after that time
 }
 
 // hosts returns the instances alone. Without a cluster, it lists those of the default one.
@@ -369,7 +373,11 @@ func (s *Server) hosts(q *request) (any, error) {
 	if err := naming.CheckClusters(f.Clusters); err != nil {
 		return nil, err
 	}
-	return raw(wire.AppendInstances(nil, s.registry.List(svc, f, s.udp.cacheTime()).Hosts, svc)), nil
+	list, err := q.registry.List(svc, f, s.udp.cacheTime())
+	if err != nil {
+		return nil, err
+	}
+	return raw(wire.AppendInstances(nil, list.Hosts, svc)), nil
 }
 
 func (s *Server) statuses(q *request) (any, error) {
@@ -377,7 +385,7 @@ func (s *Server) statuses(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, _ := s.registry.Service(svc)
+	in, _ := q.registry.Service(svc)
 	list := make([]string, 0, len(in.Instances))
 	for _, i := range in.Effective() {
 		list = append(list, i.Key().Address()+"_"+strconv.FormatBool(i.Healthy))
@@ -402,7 +410,7 @@ func (s *Server) changeMetadata(q *request) (any, error) {
 		}
 	}
 	for n, k := range keys {
-		if keys[n].IP, err = naming.RegisteredIP(q.services, svc, k.IP, k.Port); err != nil {
+		if keys[n].IP, err = naming.RegisteredIP(q.registry, svc, k.IP, k.Port); err != nil {
 			return nil, err
 		}
 	}
@@ -413,7 +421,7 @@ func (s *Server) changeMetadata(q *request) (any, error) {
 		}
 		set = nil
 	}
-	changed, err := s.registry.ChangeMetadata(q.Context(), svc, keys, set, remove)
+	changed, err := q.registry.ChangeMetadata(q.Context(), svc, keys, set, remove)
 	if err != nil {
 		return nil, err
 	}
@@ -456,7 +464,7 @@ func (s *Server) setHealth(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return "ok", s.registry.SetHealth(q.Context(), svc, k, healthy)
+	return "ok", q.registry.SetHealth(q.Context(), svc, k, healthy)
 }
 
 // Codes of the answer to a heartbeat (http.md 6.2).
@@ -493,7 +501,7 @@ func (s *Server) heartbeat(q *request, svc naming.ServiceKey) (any, error) {
 		}
 	}
 	if ip != "" {
-		if ip, err = naming.RegisteredIP(q.services, svc, ip, port); err != nil {
+		if ip, err = naming.RegisteredIP(q.registry, svc, ip, port); err != nil {
 			return nil, err
 		}
 	}
@@ -501,12 +509,12 @@ func (s *Server) heartbeat(q *request, svc naming.ServiceKey) (any, error) {
 		if full, err = beatInstance(beat, svc.Name, q.text("clusterName", naming.DefaultCluster)); err != nil {
 			return nil, err
 		}
-		if full.IP, err = naming.RegisteredIP(q.services, svc, full.IP, full.Port); err != nil {
+		if full.IP, err = naming.RegisteredIP(q.registry, svc, full.IP, full.Port); err != nil {
 			return nil, err
 		}
 		ip, port = full.IP, full.Port
 	}
-	result, err := s.registry.Beat(q.Context(), svc, ip, port, full)
+	result, err := q.registry.Beat(q.Context(), svc, ip, port, full)
 	if err != nil {
 		return nil, err
 	}
@@ -514,7 +522,7 @@ func (s *Server) heartbeat(q *request, svc naming.ServiceKey) (any, error) {
 	if result.Known {
 		code = beatKnown
 	}
-	return object("clientBeatInterval", result.Interval.Milliseconds(), "code", code, "lightBeatEnabled", s.registry.Switches().LightBeatEnabled), nil
+	return object("clientBeatInterval", result.Interval.Milliseconds(), "code", code, "lightBeatEnabled", q.registry.Switches().LightBeatEnabled), nil
 }
 
 // beatInstance reads the JSON of a heartbeat for a service.

@@ -17,7 +17,7 @@ func (s *Server) connections(q *request) (any, error) {
 		tenant = "namespaceId"
 	}
 	var out []any
-	for _, c := range s.operator.ConnectionList() {
+	for _, c := range q.operator.ConnectionList() {
 		app := object("ClientVersion", c.Version, "AppName", c.App)
 		out = append(out, c.ID, object("traced", false, "abilityTable", c.Abilities, "metaInfo", object(
 			"connectType", "GRPC", "clientIp", c.ClientIP, "remoteIp", c.RemoteIP, "remotePort", c.RemotePort, "localPort", c.LocalPort,
@@ -34,7 +34,7 @@ const loaderFactor = 0.1
 
 // load returns the number of connections of all nodes.
 func (s *Server) load(q *request) (any, error) {
-	nodes := s.operator.Nodes()
+	nodes := q.operator.Nodes()
 	total, least, most := 0, math.MaxInt, 0
 	var alive []api.NodeState
 	for _, n := range nodes {
@@ -69,7 +69,7 @@ func (s *Server) destination(q *request) (ip string, port int, err error) {
 		return "", 0, err
 	}
 	address := net.JoinHostPort(ip, strconv.Itoa(port))
-	if !slices.ContainsFunc(s.operator.Nodes(), func(n api.NodeState) bool { return n.Address == address }) {
+	if !slices.ContainsFunc(q.operator.Nodes(), func(n api.NodeState) bool { return n.Address == address }) {
 		return "", 0, badValue("redirectAddress", address, "the address of a node, as `rollcall node list` shows it")
 	}
 	return ip, port, nil
@@ -107,7 +107,7 @@ func (s *Server) resetConnection(q *request) (any, error) {
 		return nil, err
 	}
 	id := q.text("connectionId", "")
-	if !s.operator.Reset(id, ip, port) && q.third() {
+	if !q.operator.Reset(id, ip, port) && q.third() {
 		return nil, &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "connectionId", Text: "there is no connection " + clipText(id) + " on this node"}
 	}
 	return q.moved(), nil
@@ -125,7 +125,7 @@ func (s *Server) shed(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.operator.Shed(int(count), ip, port)
+	q.operator.Shed(int(count), ip, port)
 	return q.moved(), nil
 }
 
@@ -137,5 +137,5 @@ func (s *Server) rebalance(q *request) (any, error) {
 	if !(factor >= 0 && factor <= 1) {
 		return nil, badValue("loaderFactor", q.word("loaderFactor"), "a number from 0 to 1")
 	}
-	return q.moved(), s.operator.Rebalance(q.Context(), factor)
+	return q.moved(), q.operator.Rebalance(q.Context(), factor)
 }

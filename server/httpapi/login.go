@@ -8,17 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"rollcall/naming"
 	"rollcall/server/access"
 )
-
-// caller returns the caller of the request.
-func (q *request) caller() *access.Caller {
-	if q.known == nil {
-		q.known = q.guard.Identify(q.Context(), q.credentials())
-	}
-	return q.known
-}
 
 // credentials reads the login of a request (protocol/security.md 1).
 func (q *request) credentials() access.Credentials {
@@ -59,29 +50,13 @@ func relayed(r *http.Request) bool {
 	return crossOrigin(r)
 }
 
-// allow returns an error unless the caller has a permission. For those of services, an empty part of
-// the key means any.
-func (q *request) allow(p access.Permission, svc naming.ServiceKey) error {
-	if q.observed || q.caller().May(p, svc) {
-		return nil
-	}
-	if err := q.guard.Refuse(q.caller(), access.Attempt{Permission: p, Service: svc, From: q.RemoteAddr, Agent: agent(q.Request)}); err != nil {
-		return err
-	}
-	q.observed = true
-	return nil
-}
-
 // toUsers returns a text for callers with some permission, and for strangers an empty one.
 func (q *request) toUsers(s string) string {
-	if !q.guard.Knows(q.caller()) {
+	if !q.guard.Knows(q.pass.Caller()) {
 		return ""
 	}
 	return s
 }
-
-// visible returns which services a list may show; nil: all.
-func (q *request) visible() func(naming.ServiceKey) bool { return q.guard.Visible(q.caller()) }
 
 // refusal encodes a refusal as clients of the path know it (protocol/security.md 3).
 func refusal(d dialect, why *access.RefusedError, path string) answer {
@@ -123,7 +98,7 @@ func (s *Server) login(q *request) (any, error) {
 // prove shows the command line that this node may see a token; see api.Proof. The first caller with a
 // login makes the key.
 func (s *Server) prove(q *request) (any, error) {
-	if q.Header.Get("Authorization") != "" && q.caller().Name != "" {
+	if q.Header.Get("Authorization") != "" && q.pass.Caller().Name != "" {
 		ctx, cancel := context.WithTimeout(q.Context(), 3*time.Second)
 		defer cancel()
 		if err := s.guard.MakeAuthority(ctx); err != nil {

@@ -21,10 +21,9 @@ import (
 func guarded(t *testing.T) (n *node, token func(name string) http.Header) {
 	t.Helper()
 	n = open(t, Config{ShutdownTimeout: wait, Version: "1.2.3"}, operator{})
-	n.guard = access.New(access.Config{
+	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
-	}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil)
-	n.Server.guard = n.guard
+	}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil))
 	require.NoError(t, n.Start())
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	ctx := t.Context()
@@ -76,9 +75,9 @@ func TestRoutes_DenyByDefault(t *testing.T) {
 // backup, and it changes nothing that an operator changes.
 func TestRoutes_FirstStart(t *testing.T) {
 	n := open(t, Config{ShutdownTimeout: wait}, operator{})
-	n.Server.guard = access.New(access.Config{
+	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
-	}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil)
+	}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil))
 	require.NoError(t, n.Start())
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	for path, entries := range n.paths() {
@@ -164,9 +163,9 @@ func TestRoutes_NoWayAround(t *testing.T) {
 // A request that a proxy passes on, or a browser makes for another site, is not one of this machine.
 func TestRoutes_RelayedRequestsNeedALogin(t *testing.T) {
 	n := open(t, Config{ShutdownTimeout: wait}, operator{})
-	n.Server.guard = access.New(access.Config{
+	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
-	}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil)
+	}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil))
 	require.NoError(t, n.Start())
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	const list = "GET /nacos/v1/ns/instance/list?serviceName=s"

@@ -33,26 +33,26 @@ func namespaceJSON(n naming.Namespace, configs map[string]int, v3 bool) raw {
 
 // namespaces lists those in which the caller may read something.
 func (s *Server) namespaces(q *request) (any, error) {
-	list, visible := s.registry.Namespaces(), q.visible()
+	list, visible := q.registry.Namespaces(), q.pass.Visible()
 	if visible != nil {
 		list = slices.DeleteFunc(list, func(n naming.Namespace) bool { return !visible(naming.ServiceKey{Namespace: n.ID}) })
 	}
-	configs := s.appConfigs.Counts()
+	configs := q.configs.Counts()
 	return array(list, func(n naming.Namespace) raw { return namespaceJSON(n, configs, q.third()) }), nil
 }
 
 func (s *Server) namespace(q *request) (any, error) {
 	n, err := s.visibleNamespace(q)
-	return namespaceJSON(n, s.appConfigs.Counts(), q.third()), err
+	return namespaceJSON(n, q.configs.Counts(), q.third()), err
 }
 
 // visibleNamespace returns the namespace that a request names.
 func (s *Server) visibleNamespace(q *request) (naming.Namespace, error) {
 	id := q.text("namespaceId", naming.DefaultNamespace)
-	if err := q.allow(access.ReadService, naming.ServiceKey{Namespace: id}); err != nil {
+	if err := q.pass.Require(access.ReadService, naming.ServiceKey{Namespace: id}); err != nil {
 		return naming.Namespace{}, err
 	}
-	return s.registry.Namespace(id)
+	return q.registry.Namespace(id)
 }
 
 // namespacesV1 has three results, which parameters select.
@@ -62,14 +62,14 @@ func (s *Server) namespacesV1(q *request) (any, error) {
 	case err != nil:
 		return nil, err
 	case check:
-		if err := q.allow(access.LoggedIn, naming.ServiceKey{}); err != nil {
+		if err := q.pass.Require(access.LoggedIn, naming.ServiceKey{}); err != nil {
 			return nil, err
 		}
 		id, ok := q.params["customNamespaceId"]
 		if !ok {
 			return nil, q.lacks("customNamespaceId")
 		}
-		_, err := s.registry.Namespace(id)
+		_, err := q.registry.Namespace(id)
 		return err == nil && id != naming.DefaultNamespace, nil
 	case q.word("show") == "all":
 		id, ok := q.params["namespaceId"]
@@ -77,7 +77,7 @@ func (s *Server) namespacesV1(q *request) (any, error) {
 			return nil, q.lacks("namespaceId")
 		}
 		n, err := s.visibleNamespace(q)
-		return namespaceJSON(n, s.appConfigs.Counts(), q.third() && id != ""), err // an empty id is answered with one
+		return namespaceJSON(n, q.configs.Counts(), q.third() && id != ""), err // an empty id is answered with one
 	}
 	all, err := s.namespaces(q)
 	if q.third() {
@@ -93,7 +93,7 @@ func (q *request) namespaceForm(id, name string) naming.Namespace {
 }
 
 func (s *Server) createNamespaceV1(q *request) (any, error) {
-	err := s.registry.CreateNamespace(q.Context(), q.namespaceForm("customNamespaceId", "namespaceName"))
+	err := q.registry.CreateNamespace(q.Context(), q.namespaceForm("customNamespaceId", "namespaceName"))
 	if faulty(err, naming.FaultNamespaceExists) {
 		return false, nil
 	}
@@ -105,7 +105,7 @@ func (s *Server) updateNamespaceV1(q *request) (any, error) {
 	if naming.CheckNamespaceName(n.Name) != nil {
 		return false, nil //nolint:nilerr // the protocol reports the error in this way
 	}
-	err := s.registry.UpdateNamespace(q.Context(), n)
+	err := q.registry.UpdateNamespace(q.Context(), n)
 	if faulty(err, naming.FaultNamespaceUnknown, naming.FaultNamespace) {
 		return false, nil
 	}
@@ -130,7 +130,7 @@ func (s *Server) createNamespace(q *request) (any, error) {
 			return nil, invalid("namespaceName", "namespaceName ["+clipText(n.Name)+"] contains illegal char")
 		}
 	}
-	err := s.registry.CreateNamespace(q.Context(), n)
+	err := q.registry.CreateNamespace(q.Context(), n)
 	if strings.Contains(q.URL.Path, "/v2/") && faulty(err, naming.FaultNamespaceExists) && n.ID != naming.DefaultNamespace {
 		err = invalid("namespaceId", "the namespaceId is existed, namespaceId: "+n.ID)
 	}
@@ -138,21 +138,21 @@ func (s *Server) createNamespace(q *request) (any, error) {
 }
 
 func (s *Server) updateNamespace(q *request) (any, error) {
-	return true, s.registry.UpdateNamespace(q.Context(), q.namespaceForm("namespaceId", "namespaceName"))
+	return true, q.registry.UpdateNamespace(q.Context(), q.namespaceForm("namespaceId", "namespaceName"))
 }
 
 func (s *Server) deleteNamespace(q *request) (any, error) {
-	return true, s.registry.DeleteNamespace(q.Context(), q.text("namespaceId", ""))
+	return true, q.registry.DeleteNamespace(q.Context(), q.text("namespaceId", ""))
 }
 
 func (s *Server) countNamespace(q *request) (any, error) {
-	if _, err := s.registry.Namespace(q.text("namespaceId", "")); err != nil {
+	if _, err := q.registry.Namespace(q.text("namespaceId", "")); err != nil {
 		return 0, nil //nolint:nilerr // that it is unknown is the answer
 	}
 	return 1, nil
 }
 
 func (s *Server) namespaceExists(q *request) (any, error) {
-	_, err := s.registry.Namespace(q.text("customNamespaceId", ""))
+	_, err := q.registry.Namespace(q.text("customNamespaceId", ""))
 	return err == nil, nil
 }

@@ -66,14 +66,14 @@ func memberState(n api.NodeState) string {
 }
 
 // nodeList returns all nodes, sorted by address.
-func (s *Server) nodeList() []api.NodeState {
-	nodes := s.operator.Nodes()
+func (q *request) nodeList() []api.NodeState {
+	nodes := q.operator.Nodes()
 	slices.SortFunc(nodes, func(a, b api.NodeState) int { return strings.Compare(a.Address, b.Address) })
 	return nodes
 }
 
 func (s *Server) self(q *request) (any, error) {
-	all := s.nodeList()
+	all := q.nodeList()
 	for _, n := range all {
 		if n.Self {
 			return q.member(n, all), nil
@@ -90,26 +90,26 @@ func (s *Server) members(q *request) (any, error) {
 	default:
 		return nil, &naming.InvalidError{Fault: naming.FaultState, Field: "state", Text: "Illegal state: " + clipText(state)}
 	}
-	all, prefix := s.nodeList(), q.text("address", q.word("keyword"))
+	all, prefix := q.nodeList(), q.text("address", q.word("keyword"))
 	found := slices.DeleteFunc(slices.Clone(all), func(n api.NodeState) bool {
 		return !strings.HasPrefix(n.Address, prefix) || state != "" && !strings.EqualFold(state, memberState(n))
 	})
 	return array(found, func(n api.NodeState) raw { return q.member(n, all) }), nil
 }
 
-func (s *Server) addresses() []string {
+func (q *request) addresses() []string {
 	var out []string
-	for _, n := range s.nodeList() {
+	for _, n := range q.nodeList() {
 		out = append(out, n.Address)
 	}
 	return out
 }
 
-func (s *Server) memberAddresses(*request) (any, error) { return s.addresses(), nil }
+func (s *Server) memberAddresses(q *request) (any, error) { return q.addresses(), nil }
 
 // serverList serves clients that are configured with an endpoint. All of them can read these
 // line ends (http.md 10.5).
-func (s *Server) serverList(*request) (any, error) { return strings.Join(s.addresses(), "\r\n"), nil }
+func (s *Server) serverList(q *request) (any, error) { return strings.Join(q.addresses(), "\r\n"), nil }
 
 // jsonRequest refuses a body that is not declared as JSON.
 func jsonRequest(r *http.Request) error {
@@ -177,7 +177,7 @@ func refuseLeave(q *request) (any, error) {
 // ids returns the state of the generator of instance ids.
 func (s *Server) ids(q *request) (any, error) {
 	const resource = "naming-instance-id"
-	current, worker := s.registry.IDs()
+	current, worker := q.registry.IDs()
 	state := object("currentId", current, "workerId", worker)
 	if q.version == 1 {
 		return object(resource, state), nil

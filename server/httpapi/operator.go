@@ -12,7 +12,7 @@ import (
 
 // counts returns the status that the node reports, and figures (http.md 2.6).
 func (s *Server) counts(q *request) (any, error) {
-	status := s.registry.Switches().OverriddenStatus
+	status := q.registry.Switches().OverriddenStatus
 	if status == "" {
 		status = "UP"
 	}
@@ -20,10 +20,10 @@ func (s *Server) counts(q *request) (any, error) {
 	if err != nil || onlyStatus {
 		return object("status", status), err
 	}
-	if err := q.allow(access.ReadOperator, naming.ServiceKey{}); err != nil {
+	if err := q.pass.Require(access.ReadOperator, naming.ServiceKey{}); err != nil {
 		return nil, err
 	}
-	c := s.registry.Counts()
+	c := q.registry.Counts()
 	udp := s.udp.clients()
 	clients := c.Connections + c.EphemeralPublishers + c.PersistentPublishers + udp
 	fields := []any{"status", status, "serviceCount", c.Services, "instanceCount", c.Instances, "subscribeCount", c.Subscriptions}
@@ -63,7 +63,7 @@ func (s *Server) pushState(q *request) (any, error) {
 }
 
 func (s *Server) setLogLevel(q *request) (any, error) {
-	return "ok", s.operator.SetLogLevel(q.word("logName"), q.word("logLevel"))
+	return "ok", q.operator.SetLogLevel(q.word("logName"), q.word("logLevel"))
 }
 
 // setCoreLogLevel reads a JSON body instead of parameters.
@@ -89,5 +89,5 @@ func (s *Server) setCoreLogLevel(q *request) (any, error) {
 	case string(given.Level):
 		return nil, d.lacks("logLevel")
 	}
-	return nil, s.operator.SetLogLevel(string(given.Name), string(given.Level))
+	return nil, q.operator.SetLogLevel(string(given.Name), string(given.Level))
 }

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -89,7 +90,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-type noServices struct{}
+type noServices struct{ Registry }
 
 func (noServices) Service(naming.ServiceKey) (naming.Service, bool) { return naming.Service{}, false }
 
@@ -104,6 +105,9 @@ func FuzzReaders(f *testing.F) {
 		f.Add(s)
 	}
 	guard := access.New(access.Config{Observe: true}, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), nil, slog.New(slog.DiscardHandler), nil)
+	var pass *access.Pass[Backend]
+	require.NoError(f, access.NewGate(guard, nil, Backend{}).Serve(f.Context(), access.Request{Permission: access.Open, Anytime: true},
+		func(_ context.Context, p *access.Pass[Backend]) error { pass = p; return nil }))
 	f.Fuzz(func(t *testing.T, query string) {
 		p, err := parse(fuzzRequest("GET", query, "", ""), nil)
 		own := func(err error) bool {
@@ -133,7 +137,7 @@ func FuzzReaders(f *testing.F) {
 			require.True(t, json.Valid(wire.ServiceInfoHTTP(info)), "%s", wire.ServiceInfoHTTP(info))
 		}
 		for version := range 3 {
-			q := &request{Request: fuzzRequest("GET", query, "", ""), params: p, dialect: dialect{version: version}, guard: guard, services: noServices{}, route: new(route)}
+			q := &request{Request: fuzzRequest("GET", query, "", ""), params: p, dialect: dialect{version: version}, guard: guard, pass: pass, registry: noServices{}, entry: &entry{route: route{permission: access.Open}}}
 			svc, i, err := q.described(true)
 			shown(svc, i, err)
 			_, err = q.groupedService("serviceName")

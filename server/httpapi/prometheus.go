@@ -14,7 +14,7 @@ import (
 // targets lists all instances for Prometheus (http.md 4.6), including unhealthy and disabled
 // ones, so that their failed scrapes are visible.
 func (s *Server) targets(q *request) (any, error) {
-	search := naming.Search{Namespace: q.params["namespaceId"], NotEmpty: true, Visible: q.visible()}
+	search := naming.Search{Namespace: q.params["namespaceId"], NotEmpty: true, Visible: q.pass.Visible()}
 	if search.Namespace != "" {
 		if err := naming.CheckNamespace(search.Namespace); err != nil {
 			return nil, err
@@ -22,9 +22,9 @@ func (s *Server) targets(q *request) (any, error) {
 	}
 	name := q.params["serviceName"]
 	var instances []*naming.Instance
-	for _, k := range s.registry.Search(search) {
+	for _, k := range q.registry.Search(search) {
 		if name == "" || k.Name == name {
-			in, _ := s.registry.Service(k)
+			in, _ := q.registry.Service(k)
 			instances = append(instances, in.Effective()...)
 		}
 	}

@@ -1,16 +1,17 @@
 package httpapi
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"path"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
 
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/appconfig"
 )
 
 // request is a request with its parameters.
@@ -20,14 +21,13 @@ type request struct {
 	dialect
 	w     http.ResponseWriter
 	guard *access.Guard
-	known *access.Caller // see caller
-	route *route
-	// services finds the spelling in which an address is registered.
-	services naming.Services
-	// observed is true after a refusal that the settings only report.
-	observed bool
-	// lasting is set by a handler that changes persistent data, for the audit log.
-	lasting bool
+	entry *entry
+
+	// Set when the request has passed the gate.
+	pass     *access.Pass[Backend]
+	registry Registry
+	operator Operator
+	configs  *appconfig.Store
 }
 
 // written is the result of a handler that has written its response.
@@ -38,6 +38,9 @@ type written struct{}
 func third(path string) bool {
 	return strings.HasPrefix(path, "/nacos/v3/") || strings.HasPrefix(path, "/v3/") || strings.HasPrefix(path, "/v1/console/") || strings.HasPrefix(path, "/v2/console/")
 }
+
+// isNacos reports whether a path belongs to the imitation of Nacos.
+func isNacos(path string) bool { return strings.HasPrefix(path, "/nacos") || third(path) }
 
 func (q *request) third() bool { return third(q.URL.Path) }
 
@@ -126,7 +129,6 @@ func (s *Server) methods(path string, entries map[string]entry) http.Handler {
 }
 
 func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
-	s.guard.Note(r.RemoteAddr)
 	if plain(r, e.permission) {
 		s.refusals.Add("request without TLS", r.RemoteAddr)
 		(&filterError{http.StatusForbidden, "This server requires TLS: use https://" + r.Host}).answer(r.URL.Path).write(w)
@@ -144,16 +146,24 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 	if len(r.TransferEncoding) > 0 { // a proxy may see another end of the body
 		w.Header().Set("Connection", "close")
 	}
-	q := &request{Request: r, dialect: e.dialect, w: w, guard: s.guard, services: s.registry, route: &e.route}
-	if err := q.read(); err != nil {
+	q := &request{Request: r, dialect: e.dialect, w: w, guard: s.guard, entry: e}
+	if err := q.read(s.gate); err != nil {
 		s.refuse(e.dialect, err, r.URL.Path).write(w)
 		return
 	}
-	result, err := s.result(e, q)
-	if _, refused := access.Refused(err); !refused && (e.permission.Audited() || q.lasting) { // refusals are in the log
-		s.guard.Audit(e.method+" "+r.URL.Path, q.caller().Name, r.RemoteAddr, q.audited(e.parameters), err)
-	}
+	var result any
+	asked := access.Request{Permission: e.permission, Credentials: q.credentials(), Anytime: !isNacos(r.URL.Path), Describe: q.describe}
+	err := s.gate.Serve(r.Context(), asked, func(ctx context.Context, pass *access.Pass[Backend]) (err error) {
+		if ctx != r.Context() {
+			q.Request = r.WithContext(ctx)
+		}
+		q.pass, q.registry, q.operator, q.configs = pass, pass.Backend.Registry, pass.Backend.Operator, pass.Backend.Configs
+		result, err = q.result()
+		return err
+	})
 	switch {
+	case errors.Is(err, access.ErrStarting):
+		unavailable("STARTING").write(w)
 	case err != nil:
 		a := s.refuse(e.dialect, err, r.URL.Path)
 		if strings.HasPrefix(r.URL.Path, "/nacos/v1/cs/") && a.contentType != plainText {
@@ -166,16 +176,15 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 }
 
 // read reads the parameters of a request.
-func (q *request) read() (err error) {
+func (q *request) read(gate *access.Gate[Backend]) (err error) {
 	switch {
 	case q.version == 0: // the body can be a snapshot
 		q.params, err = parseQuery(q.Request)
-	case q.route.permission == access.WriteConfig:
+	case q.entry.permission == access.WriteConfig:
 		q.params, err = parse(q.Request, func(first params) bool { // strangers must not make the node hold more
 			q.params = first
-			return q.caller().May(access.WriteConfig, naming.ServiceKey{}) || q.guard.Knows(q.caller())
+			return gate.Knows(q.Context(), q.credentials())
 		})
-		q.known = nil // the rest of the body may have a login
 		if size := len(q.params["content"]); size > maxForm {
 			return &filterError{http.StatusRequestEntityTooLarge, "The parameter content has " + strconv.Itoa(size) + " bytes: the limit is " + strconv.Itoa(maxForm) + ". Divide it into several configurations."}
 		}
@@ -196,10 +205,10 @@ func crossOrigin(r *http.Request) bool {
 	return new(http.CrossOriginProtection).Check(&post) != nil
 }
 
-// audited returns the parameters of a request for the audit log, without passwords.
-func (q *request) audited(parameters []parameter) map[string]string {
+// describe returns the request for the audit log, without passwords.
+func (q *request) describe() access.Description {
 	out := make(map[string]string)
-	for _, p := range parameters {
+	for _, p := range q.entry.parameters {
 		value, given := q.params[p.name]
 		switch lower := strings.ToLower(p.name); {
 		case !given:
@@ -209,36 +218,18 @@ func (q *request) audited(parameters []parameter) map[string]string {
 			out[p.name] = naming.Clip(value)
 		}
 	}
-	return out
+	svc, _ := q.serviceKey()
+	return access.Description{Name: q.entry.method + " " + q.URL.Path, Agent: agent(q.Request), Service: svc, About: out}
 }
 
-// result calls the handler if the caller has the permission of the route for any service. For a
-// single service the request has to check it when it reads the key. A read with consistent=true first
-// waits until this node has all writes that any node has acknowledged.
-func (s *Server) result(e *entry, q *request) (result any, err error) {
-	defer func() {
-		fault := recover()
-		if aborted, ok := fault.(error); ok && errors.Is(aborted, http.ErrAbortHandler) {
-			panic(fault)
-		}
-		if fault != nil {
-			s.log.Error("panic while serving a request", "path", q.URL.Path, "client", q.RemoteAddr, "fault", fault, "stack", string(debug.Stack()))
-			result, err = nil, errors.New("internal error: the log of this node has the details")
-		}
-	}()
-	if e.permission != access.Open && !q.caller().May(e.permission, naming.ServiceKey{}) {
-		svc, _ := q.serviceKey() // for the report
-		if err := q.allow(e.permission, svc); err != nil {
-			return nil, err
-		}
-	}
-	if e.permission == access.ReadService && !s.registry.Complete() {
-		return unavailable("STARTING"), nil
-	}
+// result calls the handler. A read with consistent=true first waits until this node has all writes
+// that any node has acknowledged.
+func (q *request) result() (any, error) {
+	e := q.entry
 	if e.method == http.MethodGet && e.version > 0 {
 		consistent, err := q.ownFlag("consistent")
 		if err == nil && consistent {
-			err = s.registry.AwaitConsistent(q.Context())
+			err = q.registry.AwaitConsistent(q.Context())
 		}
 		if err != nil {
 			return nil, err
@@ -288,7 +279,7 @@ func (s *Server) screen(mux *http.ServeMux) http.Handler {
 	nosniff := []string{"nosniff"} // answers repeat texts of clients, which a browser must not take for a page
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header()["X-Content-Type-Options"] = nosniff
-		protocol := strings.HasPrefix(r.URL.Path, "/nacos") || third(r.URL.Path)
+		protocol := isNacos(r.URL.Path)
 		if protocol {
 			if a, refused := s.shut(r); refused {
 				a.write(w)

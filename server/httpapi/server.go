@@ -32,7 +32,7 @@ type Registry interface {
 	Instance(svc naming.ServiceKey, k naming.InstanceKey) (*naming.Instance, error)
 	Beat(ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Instance) (naming.BeatAnswer, error)
 
-	List(svc naming.ServiceKey, f naming.Filter, age time.Duration) *naming.ServiceInfo
+	List(svc naming.ServiceKey, f naming.Filter, age time.Duration) (*naming.ServiceInfo, error)
 	Service(svc naming.ServiceKey) (naming.Service, bool)
 	ServicePage(namespace, group, selector string, no, size int64, visible func(naming.ServiceKey) bool) (names []string, count int, err error)
 	CreateService(ctx context.Context, svc naming.ServiceKey, s naming.Settings) error
@@ -61,9 +61,21 @@ type Registry interface {
 	Counts() naming.Counts
 	Switches() naming.Switches
 	ChangeSwitch(ctx context.Context, entry, value string, here bool) error
+	ListsReady() error
+	AcceptsClients() error
+}
+
+// Node is the state of this node, which the front end reads before a request has passed the gate.
+type Node interface {
 	Ready() error
-	Complete() bool
-	Wanted() error
+	Switches() naming.Switches
+}
+
+// Backend is everything that a request can call once it has passed the gate.
+type Backend struct {
+	Registry Registry
+	Operator Operator
+	Configs  *appconfig.Store
 }
 
 // Operator has the calls of operators that concern nodes instead of services. Packages peers
@@ -95,31 +107,30 @@ type Config struct {
 
 // Server is the front end. Use [New].
 type Server struct {
-	cfg        Config
-	registry   Registry
-	operator   Operator
-	guard      *access.Guard
-	appConfigs *appconfig.Store
-	closingCh  chan struct{} // closed when the server begins to close
-	metrics    prometheus.Gatherer
-	log        *slog.Logger
-	listener   net.Listener
-	http       *http.Server
-	abort      context.CancelFunc // ends the contexts of all requests
-	udp        *udp
-	callers    *access.Addresses
-	refused    sync.Map // connections that callers did not count
-	refusals   *access.Refusals
-	wg         sync.WaitGroup
-	once       sync.Once
-	closeErr   error
+	cfg       Config
+	gate      *access.Gate[Backend]
+	node      Node
+	guard     *access.Guard
+	closingCh chan struct{} // closed when the server begins to close
+	metrics   prometheus.Gatherer
+	log       *slog.Logger
+	listener  net.Listener
+	http      *http.Server
+	abort     context.CancelFunc // ends the contexts of all requests
+	udp       *udp
+	callers   *access.Addresses
+	refused   sync.Map // connections that callers did not count
+	refusals  *access.Refusals
+	wg        sync.WaitGroup
+	once      sync.Once
+	closeErr  error
 }
 
 // New returns a server on a listener and a UDP socket, which it owns. It does not serve yet.
-func New(cfg Config, l net.Listener, socket net.PacketConn, registry Registry, operator Operator, engine *push.Engine, configs *appconfig.Store, guard *access.Guard, metrics prometheus.Gatherer, log *slog.Logger) *Server {
-	s := &Server{cfg: cfg, registry: registry, operator: operator, guard: guard, appConfigs: configs, metrics: metrics, log: log.With("component", "http"), listener: l, callers: access.NewAddresses(), closingCh: make(chan struct{})}
+func New(cfg Config, l net.Listener, socket net.PacketConn, gate *access.Gate[Backend], node Node, engine *push.Engine, guard *access.Guard, metrics prometheus.Gatherer, log *slog.Logger) *Server {
+	s := &Server{cfg: cfg, gate: gate, node: node, guard: guard, metrics: metrics, log: log.With("component", "http"), listener: l, callers: access.NewAddresses(), closingCh: make(chan struct{})}
 	s.refusals = access.NewRefusals(s.log)
-	cacheTime := func() time.Duration { return time.Duration(registry.Switches().PushCacheMs) * time.Millisecond }
+	cacheTime := func() time.Duration { return time.Duration(node.Switches().PushCacheMs) * time.Millisecond }
 	s.udp = newUDP(socket, engine, guard, cacheTime, log.With("component", "udp"))
 	if cfg.TLS != nil {
 		s.listener = cfg.TLS.Listen(l, "http/1.1")
@@ -219,16 +230,16 @@ func (s *Server) shutdown(within time.Duration) error {
 // readyz answers 200 also if there are warnings: registrations must reach a node that shows no lists
 // yet or cannot use its persistent data, and one node with a closed port must not take all others out
 // of traffic.
-func (s *Server) readyz(*request) (any, error) {
-	if err := s.registry.Wanted(); err != nil {
+func (s *Server) readyz(q *request) (any, error) {
+	if err := q.registry.AcceptsClients(); err != nil {
 		return answer{http.StatusServiceUnavailable, plainText, []byte(err.Error() + "\n")}, nil //nolint:nilerr // the answer has the error
 	}
 	var text strings.Builder
 	_, _ = text.WriteString("ok\n")
-	if !s.registry.Complete() {
+	if q.registry.ListsReady() != nil {
 		_, _ = text.WriteString("warning: lists are not shown until clients had time to register again after a crash\n")
 	}
-	for _, n := range s.operator.Nodes() {
+	for _, n := range q.operator.Nodes() {
 		if n.Self {
 			for _, fault := range n.Faults() {
 				_, _ = fmt.Fprintf(&text, "warning: %s\n", fault)
@@ -243,8 +254,8 @@ func (s *Server) readyz(*request) (any, error) {
 
 // nodes returns the state of all nodes, and whether they agree.
 func (s *Server) nodes(q *request) (any, error) {
-	nodes := s.operator.Nodes()
-	s.operator.CompareNodes(nodes)
+	nodes := q.operator.Nodes()
+	q.operator.CompareNodes(nodes)
 	return api.Nodes{Nodes: nodes}, nil
 }
 
@@ -261,11 +272,11 @@ func (s *Server) checks(q *request) (any, error) {
 	if state != "" && !slices.Contains(api.CheckStates(), state) {
 		return nil, badValue("state", state, "one of "+strings.Join(api.CheckStates(), ", "))
 	}
-	out := s.operator.Checks(q.Context(), svc)
+	out := q.operator.Checks(q.Context(), svc)
 	if state != "" {
 		out.Checks = slices.DeleteFunc(out.Checks, func(c api.CheckState) bool { return c.State != state })
 	}
-	if visible := s.guard.Visible(q.caller()); visible != nil {
+	if visible := q.pass.Visible(); visible != nil {
 		out.Checks = slices.DeleteFunc(out.Checks, func(c api.CheckState) bool {
 			return !visible(naming.ServiceKey{Namespace: c.Namespace, Group: c.Group, Name: c.Service})
 		})
@@ -274,15 +285,15 @@ func (s *Server) checks(q *request) (any, error) {
 }
 
 func (s *Server) removeNode(q *request) (any, error) {
-	return "ok\n", s.operator.RemoveNode(q.Context(), q.params["node"])
+	return "ok\n", q.operator.RemoveNode(q.Context(), q.params["node"])
 }
 
 // drain and leave return before the node has done what they ask for.
 func (s *Server) drain(q *request) (any, error) {
-	return begun(s.operator.Drain(q.Method == http.MethodPost))
+	return begun(q.operator.Drain(q.Method == http.MethodPost))
 }
 
-func (s *Server) leave(*request) (any, error) { return begun(s.operator.Leave()) }
+func (s *Server) leave(q *request) (any, error) { return begun(q.operator.Leave()) }
 
 func begun(err error) (any, error) {
 	if err != nil {

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/server/access"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -247,10 +249,10 @@ func TestLoader_ClientsMoveOnlyToNodes(t *testing.T) {
 func TestServer_APanicIsAnErrorInTheLog(t *testing.T) {
 	var log bytes.Buffer
 	n := open(t, Config{ShutdownTimeout: wait}, operator{}) // which cannot drain
-	n.log = slog.New(slog.NewTextHandler(&log, nil))
+	n.useGuard(access.New(access.Config{Observe: true}, n.router, nil, slog.New(slog.NewTextHandler(&log, nil)), nil))
 	require.NoError(t, n.Start())
 	a := n.do(t, "POST /rollcall/v1/drain", nil, nil)
 	require.Equal(t, http.StatusInternalServerError, a.status, a.body)
 	require.NoError(t, n.Close())
-	require.Regexp(t, `level=ERROR .*path=/rollcall/v1/drain .*stack=.*Drain`, log.String())
+	require.Regexp(t, `level=ERROR .*request="POST /rollcall/v1/drain" .*stack=.*Drain`, log.String())
 }

@@ -26,7 +26,7 @@ func (s *Server) createService(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return "ok", s.registry.CreateService(q.Context(), svc, settings)
+	return "ok", q.registry.CreateService(q.Context(), svc, settings)
 }
 
 func (s *Server) updateService(q *request) (any, error) {
@@ -42,7 +42,7 @@ func (s *Server) updateService(q *request) (any, error) {
 	if q.word("protectThreshold") != "" {
 		change.ProtectThreshold = &settings.ProtectThreshold
 	}
-	return "ok", s.registry.UpdateService(q.Context(), svc, change)
+	return "ok", q.registry.UpdateService(q.Context(), svc, change)
 }
 
 func (s *Server) deleteService(q *request) (any, error) {
@@ -50,7 +50,7 @@ func (s *Server) deleteService(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return "ok", s.registry.DeleteService(q.Context(), svc)
+	return "ok", q.registry.DeleteService(q.Context(), svc)
 }
 
 // settings reads the settings of a service.
@@ -158,8 +158,8 @@ func selectorLabels(expression string) ([]string, bool) {
 }
 
 // find returns a service that must exist.
-func (s *Server) find(svc naming.ServiceKey) (naming.Service, error) {
-	in, ok := s.registry.Service(svc)
+func (q *request) find(svc naming.ServiceKey) (naming.Service, error) {
+	in, ok := q.registry.Service(svc)
 	if !ok {
 		return in, &naming.InvalidError{
 			Fault: naming.FaultServiceUnknown, Field: "serviceName",
@@ -175,7 +175,7 @@ func (s *Server) service(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, err := s.find(svc)
+	in, err := q.find(svc)
 	if err != nil {
 		return nil, err
 	}
@@ -195,7 +195,7 @@ func (s *Server) consoleService(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, err := s.findInCatalog(svc)
+	in, err := q.findInCatalog(svc)
 	return serviceJSON(&in, true), err
 }
 
@@ -277,7 +277,7 @@ func (s *Server) serviceNames(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	names, count, err := s.registry.ServicePage(namespace, group, selector, no, size, q.visible())
+	names, count, err := q.registry.ServicePage(namespace, group, selector, no, size, q.pass.Visible())
 	return object("count", count, name, names), err
 }
 
@@ -289,7 +289,7 @@ func (s *Server) groupedNames(q *request) (any, error) {
 			return nil, err
 		}
 	}
-	keys := s.registry.Search(naming.Search{Namespace: namespace, Visible: q.visible()})
+	keys := q.registry.Search(naming.Search{Namespace: namespace, Visible: q.pass.Visible()})
 	expr := q.word("expr")
 	keys = slices.DeleteFunc(keys, func(k naming.ServiceKey) bool { return !strings.Contains(k.Grouped(), expr) })
 	names := byNamespace(keys, naming.ServiceKey.Grouped)

@@ -26,7 +26,7 @@ func (s *Server) saveSnapshot(q *request) (any, error) {
 		return nil, err
 	}
 	out := &download{w: q.w, control: http.NewResponseController(q.w)}
-	err = s.operator.Save(q.Context(), out, stale)
+	err = q.operator.Save(q.Context(), out, stale)
 	if err != nil && out.begun {
 		s.log.Warn("a snapshot was not sent completely", "err", err)
 		panic(http.ErrAbortHandler)
@@ -71,7 +71,7 @@ func (s *Server) restoreSnapshot(q *request) (any, error) {
 	if err := errors.Join(control.SetReadDeadline(now.Add(uploadTimeout)), control.SetWriteDeadline(now.Add(uploadTimeout+restoreTimeout))); err != nil {
 		s.log.Debug("extend the deadlines", "err", err)
 	}
-	restored, err := s.operator.Restore(q.Context(), http.MaxBytesReader(q.w, q.Body, maxSnapshot), options)
+	restored, err := q.operator.Restore(q.Context(), http.MaxBytesReader(q.w, q.Body, maxSnapshot), options)
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		err = &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: fmt.Sprintf("the backup is larger than %d bytes", maxSnapshot)}
 	}

@@ -49,7 +49,7 @@ type pushVersions3 struct {
 }
 
 func (s *Server) switches(q *request) (any, error) {
-	now := s.registry.Switches()
+	now := s.node.Switches()
 	d := switchDomain{
 		Name: "00-00---000-NACOS_SWITCH_DOMAIN-000---00-00", AdWeightMap: map[string]int{},
 		DefaultCache: 3000, DistroThreshold: 0.7, DistroEnabled: true, EnableStandalone: true,
@@ -82,16 +82,16 @@ func (s *Server) changeSwitch(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return "ok", s.registry.ChangeSwitch(q.Context(), entry, value, here)
+	return "ok", q.registry.ChangeSwitch(q.Context(), entry, value, here)
 }
 
 // shut returns the answer to a request that the node does not serve now, because it is starting
 // or because of a switch. Changes of switches are always served.
 func (s *Server) shut(r *http.Request) (answer, bool) {
-	if s.registry.Ready() != nil {
+	if s.node.Ready() != nil {
 		return unavailable("STARTING"), true
 	}
-	now := s.registry.Switches()
+	now := s.node.Switches()
 	if len(now.LimitedURLs) == 0 && now.OverriddenStatus == "" || r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/switches") {
 		return answer{}, false
 	}

@@ -18,7 +18,6 @@ import (
 
 	"rollcall/naming"
 	"rollcall/push"
-	"rollcall/server/access"
 )
 
 func TestPushable(t *testing.T) {
@@ -369,6 +368,6 @@ func TestUDP_ManyClientsAndServices(t *testing.T) {
 	require.NoError(t, n.Close())
 	require.Zero(t, n.udp.clients())
 	require.Zero(t, n.engine.Subscriptions())
-	n.udp.subscribe(naming.ServiceKey{Name: "late"}, naming.Filter{}, "127.0.0.1", 5555, "127.0.0.1:1", javaClient, "", n.guard.Identify(t.Context(), access.Credentials{}))
+	n.udp.subscribe(naming.ServiceKey{Name: "late"}, naming.Filter{}, "127.0.0.1", 5555, "127.0.0.1:1", javaClient, "", n.anonymous(t))
 	require.Zero(t, n.udp.clients())
 }

@@ -48,7 +48,7 @@ func (n *Operator) State() *peerpb.StateReply {
 		}
 	}
 	load, _ := Machine()
-	notReady := n.Registry.Wanted()
+	notReady := n.Registry.AcceptsClients()
 	return &peerpb.StateReply{
 		Holdings: holdings, Ready: notReady == nil, NotReady: errorText(notReady), Connections: int32(n.Clients.Staying()),
 		Node: s.Node, RaftId: s.ID, Cluster: s.Cluster, Expect: int32(s.Expect), HasState: s.HasState, Format: s.Format,

@@ -29,7 +29,7 @@ func (r *Registry) admit(ctx context.Context, svc naming.ServiceKey, kind naming
 		case kind != naming.KindNone:
 		case r.router.Record(refused).Version > 0:
 			kind = naming.KindEphemeral
-		case !r.Complete():
+		case r.ListsReady() != nil:
 			return fmt.Errorf("%w: after a crash, %s may have ephemeral instances that register again; try again in some seconds", consistency.ErrNotReady, svc.Grouped())
 		}
 	}

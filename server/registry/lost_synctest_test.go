@@ -97,9 +97,9 @@ func TestMoving_BatchReturnsOneByOne(t *testing.T) {
 // While a node is drained, every connection that ends counts as one that moves.
 func TestMoving_DrainedNode(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
-		require.NoError(t, f.Wanted())
+		require.NoError(t, f.AcceptsClients())
 		f.drain.Set(true)
-		require.Error(t, f.Wanted())
+		require.Error(t, f.AcceptsClients())
 		require.NoError(t, f.Ready(), "the clients that it has are served")
 		require.NoError(t, f.Register(t.Context(), service("a"), "conn1", host("10.0.0.1")))
 		f.ConnectionLost("conn1", []naming.ServiceKey{service("a")}, false)

@@ -14,9 +14,13 @@ func (r *Registry) ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.S
 }
 
 // List is ServiceInfo for an answer to a client that may have a list from another node. The time of
-// the list is less than age ago: clients drop those that are older than their own.
-func (r *Registry) List(svc naming.ServiceKey, f naming.Filter, age time.Duration) *naming.ServiceInfo {
-	return r.views.get(svc, f, age)
+// the list is less than age ago: clients drop those that are older than their own. It fails
+// while the list may be incomplete.
+func (r *Registry) List(svc naming.ServiceKey, f naming.Filter, age time.Duration) (*naming.ServiceInfo, error) {
+	if err := r.ListsReady(); err != nil {
+		return nil, err
+	}
+	return r.views.get(svc, f, age), nil
 }
 
 // Service returns a service with everything that is stored about it.

@@ -2,7 +2,10 @@ package registry
 
 import (
 	"errors"
+	"fmt"
 	"time"
+
+	"rollcall/consistency"
 )
 
 // After a crash, only the clients can restore their instances. For one heartbeat interval the
@@ -12,9 +15,16 @@ import (
 // returnCheck is the time between two checks whether clients had the time to register again.
 const returnCheck = 100 * time.Millisecond
 
-// Complete reports whether lists can be shown. They may lack living instances while clients
+var errListsIncomplete = fmt.Errorf("%w: lists are not shown until clients had time to register again after a crash", consistency.ErrNotReady)
+
+// ListsReady returns nil if lists can be shown. They may lack living instances while clients
 // register again after a crash.
-func (r *Registry) Complete() bool { return !r.returning.Load() }
+func (r *Registry) ListsReady() error {
+	if r.returning.Load() {
+		return errListsIncomplete
+	}
+	return nil
+}
 
 // awaitClients runs until lists are complete.
 func (r *Registry) awaitClients(now time.Time) {
@@ -35,9 +45,9 @@ func (r *Registry) awaitClients(now time.Time) {
 // Ready returns nil once the node can serve, otherwise the reason why not.
 func (r *Registry) Ready() error { return errors.Join(r.router.Ready(), r.cluster.Ready()) }
 
-// Wanted returns nil if clients should use this node, otherwise the reason why not. A node
+// AcceptsClients returns nil if clients should use this node, otherwise the reason why not. A node
 // that is drained or waits for its vote still serves its clients.
-func (r *Registry) Wanted() error {
+func (r *Registry) AcceptsClients() error {
 	if r.drain.Draining() {
 		return errDraining
 	}

@@ -68,7 +68,7 @@ type Registry struct {
 	verdicts    recentVerdicts
 	started     time.Time
 	running     atomic.Bool               // Start was called
-	returning   atomic.Bool               // see Complete
+	returning   atomic.Bool               // see ListsReady
 	readyAt     time.Time                 // Ready returned nil; only awaitClients uses it
 	ids         atomic.Uint64             // of the snowflake generator
 	timesWarned atomic.Pointer[time.Time] // see warnOfTimes

@@ -1,0 +1,170 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"runtime/debug"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// Readiness is the state of the node that decides whether a request can be served.
+type Readiness interface {
+	// Ready returns nil once the node can serve, otherwise the reason why not.
+	Ready() error
+	// ListsReady returns nil unless lists may lack living instances.
+	ListsReady() error
+}
+
+// Errors of [Gate.Serve], besides a [*RefusedError].
+var (
+	ErrStarting = errors.New("this node is starting")
+	ErrPanic    = errors.New("internal error: the log of this node has the details")
+)
+
+// Request describes a request to a [Gate].
+type Request struct {
+	Permission  Permission
+	Credentials Credentials
+	// Anytime serves the request also before the node is ready, as operators and monitors need it.
+	Anytime bool
+	// Subscribes serves a request with ReadService also while lists are incomplete. The handler
+	// gets an error if it reads one.
+	Subscribes bool
+	// Describe is called only for refusals and for the audit log.
+	Describe func() Description
+}
+
+// Description is a request as logs and reports show it.
+type Description struct {
+	Name    string            // such as the method and the path
+	Agent   string            // the program of the caller
+	Service naming.ServiceKey // zero: the request names none
+	About   any               // its parameters, without passwords and contents
+}
+
+// Gate is the only way from a front end to its backend B. The wiring gives a front end the gate
+// instead of the backend, so a front end cannot omit readiness, login, permission or audit.
+type Gate[B any] struct {
+	guard   *Guard
+	node    Readiness
+	backend B
+}
+
+// NewGate returns the gate of one front end.
+func NewGate[B any](guard *Guard, node Readiness, backend B) *Gate[B] {
+	return &Gate[B]{guard, node, backend}
+}
+
+// Ready returns an error that is [ErrStarting] until the node can serve.
+func (g *Gate[B]) Ready() error { return starting(g.node.Ready()) }
+
+func starting(reason error) error {
+	if reason == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", ErrStarting, reason)
+}
+
+// Knows reports whether credentials have any permission. A front end asks before it reads a large
+// request.
+func (g *Gate[B]) Knows(ctx context.Context, c Credentials) bool {
+	return g.guard.Knows(g.guard.identify(ctx, c))
+}
+
+// Serve calls the handler if the node is ready and the caller has the permission for at least one
+// service; the handler checks the service itself with [Pass.Allow]. The context of a write names its
+// actor. Serve audits the request with the handler's error, and returns that error. A panic ends the
+// request with [ErrPanic], and not the node with all its clients.
+func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Context, *Pass[B]) error) (err error) {
+	g.guard.Note(r.Credentials.From)
+	if !r.Anytime {
+		if err := g.Ready(); err != nil {
+			return err
+		}
+	}
+	p := &Pass[B]{Backend: g.backend, guard: g.guard, ctx: ctx, request: r, audited: r.Permission.Audited()}
+	defer func() {
+		fault := recover()
+		if aborted, ok := fault.(error); ok && errors.Is(aborted, http.ErrAbortHandler) {
+			panic(fault) // the way of net/http to break off an answer
+		}
+		if fault != nil {
+			g.guard.log.Error("panic while serving a request", "request", r.Describe().Name, "client", r.Credentials.From, "fault", fault, "stack", string(debug.Stack()))
+			err = ErrPanic
+		}
+		if _, refused := Refused(err); p.audited && !refused { // Guard.Refuse has audited a refusal
+			d := r.Describe()
+			g.guard.audit(d.Name, p.Caller().Name, r.Credentials.From, d.About, err)
+		}
+	}()
+	if r.Permission != Open && !p.Caller().May(r.Permission, naming.ServiceKey{}) {
+		if err := p.Allow(r.Describe().Service); err != nil {
+			return err
+		}
+	}
+	if r.Permission == ReadService && !r.Subscribes {
+		if err := starting(g.node.ListsReady()); err != nil {
+			return err
+		}
+	}
+	if r.Permission.Writes() {
+		ctx = consistency.WithActor(ctx, p.Actor())
+	}
+	return handler(ctx, p)
+}
+
+// Pass belongs to one request that has passed a [Gate]. It is not safe for concurrent use.
+type Pass[B any] struct {
+	Backend B
+
+	guard    *Guard
+	ctx      context.Context // of the request
+	request  Request
+	caller   *Caller
+	audited  bool
+	observed bool // a refusal was only reported: the rest of the request is served
+}
+
+// Caller returns the caller. An open request checks its login only when this is called.
+func (p *Pass[B]) Caller() *Caller {
+	if p.caller == nil {
+		p.caller = p.guard.identify(p.ctx, p.request.Credentials)
+	}
+	return p.caller
+}
+
+// Actor names the caller in changes: user@ip, or the ip alone without a login.
+func (p *Pass[B]) Actor() string {
+	ip, _, _ := net.SplitHostPort(p.request.Credentials.From)
+	if name := p.Caller().Name; name != "" {
+		return name + "@" + ip
+	}
+	return ip
+}
+
+// Allow returns a [*RefusedError] unless the caller has the permission of the request for a service or
+// a configuration. An empty part of the key stands for any.
+func (p *Pass[B]) Allow(k naming.ServiceKey) error { return p.Require(p.request.Permission, k) }
+
+// Require is Allow for a further permission.
+func (p *Pass[B]) Require(permission Permission, k naming.ServiceKey) error {
+	if p.observed || p.Caller().May(permission, k) {
+		return nil
+	}
+	attempt := Attempt{Permission: permission, Service: k, From: p.request.Credentials.From, Agent: p.request.Describe().Agent}
+	err := p.guard.Refuse(p.Caller(), attempt)
+	p.observed = err == nil
+	return err
+}
+
+// Visible returns the filter for the services that a list may show to the caller; nil: all.
+func (p *Pass[B]) Visible() func(naming.ServiceKey) bool { return p.guard.Visible(p.Caller()) }
+
+// Audit adds the request to the audit log although its permission does not ask for that: a client
+// changes persistent data.
+func (p *Pass[B]) Audit() { p.audited = true }
