@@ -6,11 +6,15 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 )
 
 // countedPool counts the buffers in use.
@@ -102,4 +106,28 @@ func TestReadyConn_OnlyForTCP(t *testing.T) {
 	defer func() { require.NoError(t, server.Close()); require.NoError(t, client.Close()) }()
 	tracked := &trackedConn{Conn: server}
 	require.Same(t, tracked, whenReady(tracked))
+}
+
+// ReadOnReady implements an internal interface of grpc-go, which an upgrade can change without an
+// error from the compiler. Each idle connection would then hold a read buffer.
+func TestReadyConn_LibraryWaitsWithoutABuffer(t *testing.T) {
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	serve(t, Config{IP: "127.0.0.1", Idle: time.Hour, Detect: time.Hour, SetupWait: time.Hour, Workers: 1}, l)
+	client, err := grpc.NewClient(l.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	require.NoError(t, err)
+	defer func() { require.NoError(t, client.Close()) }()
+	client.Connect()
+
+	var reader string // the stack of the library's goroutine that waits for the next frame
+	require.Eventually(t, func() bool {
+		stacks := make([]byte, 1<<20)
+		for reader = range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
+			if strings.Contains(reader, "[IO wait") && strings.Contains(reader, "grpc.(*Server).serveStreams") {
+				return true
+			}
+		}
+		return false
+	}, time.Minute, 10*time.Millisecond, "no goroutine of the library waits for the connection")
+	require.Contains(t, reader, "(*readyConn).ReadOnReady", "grpc-go no longer calls the method: see its package internal/transport/readyreader")
 }
