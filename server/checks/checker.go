@@ -13,7 +13,11 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/checks/internal/probe"
 )
+
+// maxIdle limits the connections that stay open between probes.
+const maxIdle = 2000
 
 // Config of a Checker.
 type Config struct {
@@ -76,8 +80,8 @@ type Checker struct {
 	remote   func() time.Time // last request of a client on another machine
 	log      *slog.Logger
 	prober   interface {
-		probe(e endpoint, routine bool) Result
-		close()
+		Probe(e probe.Endpoint) Result
+		Close()
 	}
 	metrics  *metrics
 	seed     maphash.Seed
@@ -106,10 +110,10 @@ type Checker struct {
 // starts. remote returns when a client on another machine last made a request.
 func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func() naming.Switches, remote func() time.Time, log *slog.Logger, reg prometheus.Registerer) *Checker {
 	_, alone := cluster.(Alone)
-	g := &guard{allow: cfg.Allow, deny: cfg.Deny, loopback: cfg.Loopback, alone: alone, nodes: cfg.NodePort}
+	g := &probe.Guard{Allow: cfg.Allow, Deny: cfg.Deny, Loopback: cfg.Loopback, Alone: alone, NodePort: cfg.NodePort}
 	c := &Checker{
 		cfg: cfg, store: store, cluster: cluster, timers: timers, switches: switches, remote: remote, log: log.With("component", "checks"),
-		prober: newProber(g.permit, min(maxIdle, cfg.InFlight/2)), seed: maphash.MakeSeed(), flightCh: make(chan struct{}, cfg.InFlight),
+		prober: probe.New(g.Permit, min(maxIdle, cfg.InFlight/2)), seed: maphash.MakeSeed(), flightCh: make(chan struct{}, cfg.InFlight),
 		notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst), writeCh: make(chan struct{}, maxWrites),
 		reviews:   reviews{services: make(map[naming.ServiceKey]bool), verdicts: make(map[Instance]bool)},
 		questions: questions{open: make(map[batchKey]*batch)},
@@ -137,7 +141,7 @@ func (c *Checker) Close() error {
 	c.schedule.endIdle(1)
 	c.mu.Unlock()
 	c.cancel()
-	c.prober.close()
+	c.prober.Close()
 	c.wg.Wait()
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
+	"rollcall/server/checks/internal/probe"
 )
 
 const tick = 100 * time.Millisecond
@@ -55,7 +56,7 @@ func withChecker(t *testing.T, cfg Config, test func(*testing.T, *fixture)) {
 		}
 		cfg.Node, cfg.Rate, cfg.InFlight = "n1", cmp.Or(cfg.Rate, 5000), cmp.Or(cfg.InFlight, 4096)
 		f.checker = New(cfg, f, f, f, naming.DefaultSwitches, f.Restarted, slog.New(slog.NewTextHandler(f, nil)), nil)
-		f.checker.prober = f
+		f.checker.prober = ownProbes{f}
 		f.Listen(f.checker.Changed)
 		require.NoError(t, f.checker.Start())
 		defer func() { require.NoError(t, f.checker.Close()) }()
@@ -128,16 +129,19 @@ func (f *fixture) Probe(_ context.Context, _ string, instances []Instance) (resu
 	return results
 }
 
-func (f *fixture) probe(e endpoint, _ bool) (r Result) {
+// ownProbes is the prober of a fixture.
+type ownProbes struct{ *fixture }
+
+func (f ownProbes) Probe(e probe.Endpoint) (r Result) {
 	f.locked(func() {
-		f.probed[e.address()]++
-		r.Class = classAt(e.address(), f.own)
+		f.probed[e.Address()]++
+		r.Class = classAt(e.Address(), f.own)
 	})
 	f.spend(&f.probes, durationOf(r.Class))
 	return r
 }
 
-func (f *fixture) close() {}
+func (ownProbes) Close() {}
 
 // classAt returns the first result that is set for an address, or Passed.
 func classAt(address string, results ...map[string]Class) Class {

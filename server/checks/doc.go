@@ -5,6 +5,8 @@
 // seconds longer. So one bad result is never enough, and a result that this node may have caused
 // itself counts for nothing.
 //
+// This package schedules probes and judges their results. Package probe makes them.
+//
 // # Model
 //
 // Each live node owns some hosts and probes their instances; all nodes agree which. It probes those
@@ -25,7 +27,7 @@
 //   - A node without a route abstains. If it is the owner, the results of its peers count.
 //   - No answer counts only if some node has ever had one: the registry may be in another network
 //     than the instance.
-//   - A name or a gRPC service that does not exist is a failure if it existed before; see [denial].
+//   - A name or a gRPC service that does not exist is a failure if it existed before; see [probe.Denial].
 //   - Three passed probes in a row make an instance healthy; one after a repeated registration.
 //   - After a pause of the process, results of the time before count for nothing.
 //
@@ -38,18 +40,6 @@
 // Probes that may change a verdict go first and ignore the rate. When thousands of targets fail,
 // verdicts take longer, and the rest of the node keeps working: a [pacer] shares the processor, one
 // call asks a peer about many targets, and writes and reviews have limits.
-//
-// # Connections
-//
-// TCP, HTTP and MySQL probes open a connection each time. TLS and gRPC connections stay open, up to
-// a limit. Such a connection belongs to one address with one set of settings, and is closed after
-// any error.
-//
-// Connections end in order, see [hangUp]: that leaves sockets in TIME_WAIT, but a reset would fill the
-// logs of targets.
-//
-// On Linux, probes reuse a [socket] whose connection has ended, which saves processor time.
-// Probes that can make an instance unhealthy use the dialer if they need a new connection.
 //
 // # Goroutines
 //

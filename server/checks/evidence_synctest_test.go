@@ -5,31 +5,33 @@ import (
 	"testing"
 	"time"
 
+	"rollcall/server/checks/internal/probe"
+
 	"github.com/stretchr/testify/require"
 )
 
 // answering is a prober with one result for all targets.
 type answering struct {
-	*fixture
+	ownProbes
 	result Result
 }
 
-func (a *answering) probe(endpoint, bool) (r Result) {
+func (a *answering) Probe(probe.Endpoint) (r Result) {
 	a.locked(func() { r = a.result })
 	return r
 }
 
 // answerWith makes all probes of this node return a result, and returns the function that changes it.
 func (f *fixture) answerWith(first Result) func(Result) {
-	a := &answering{f, first}
+	a := &answering{ownProbes{f}, first}
 	f.checker.prober = a
 	return func(r Result) { f.locked(func() { a.result = r }) }
 }
 
 func TestChecker_DenialCountsIfTheTargetExisted(t *testing.T) {
-	for _, d := range []denial{deniedName, deniedService, 0} {
+	for _, d := range []probe.Denial{probe.DeniedName, probe.DeniedService, 0} {
 		withChecker(t, Config{}, func(t *testing.T, f *fixture) {
-			denied := Result{Class: Misconfigured, denied: d}
+			denied := Result{Class: Misconfigured, Denied: d}
 			answer := f.answerWith(denied)
 			i := f.register(instanceAt("db", "db.test", 80))
 			f.set(f.peer, Misconfigured, i)
@@ -55,10 +57,11 @@ func TestChecker_ProbesAnAddressInBrackets(t *testing.T) {
 
 func TestChecker_ShowsAndLogsAWarningOnce(t *testing.T) {
 	withChecker(t, Config{}, func(t *testing.T, f *fixture) {
-		f.answerWith(Result{Class: Passed, warning: mysqlWarning})
+		const warning = "the check harms its target"
+		f.answerWith(Result{Class: Passed, Warning: warning})
 		i := f.hosts(1)[0]
 		time.Sleep(time.Minute)
-		require.Equal(t, mysqlWarning, f.checker.States(i.Service)[0].Reason)
+		require.Equal(t, warning, f.checker.States(i.Service)[0].Reason)
 		f.locked(func() { require.Equal(t, 1, strings.Count(strings.Join(f.log, ""), "check-harmful")) })
 	})
 }

@@ -5,48 +5,6 @@ import (
 	"time"
 )
 
-// Class is the kind of a probe's result.
-type Class uint8
-
-// The classes.
-const (
-	Inconclusive  Class = iota // nothing: a local error, or another node did not answer
-	Misconfigured              // nothing, because of the settings
-	Passed
-	Failed   // the target says that it does not serve
-	Degraded // it is reached and gives no valid answer
-	NoAnswer // it is not reached
-	NoRoute  // nothing: the node cannot send to that network
-)
-
-// counts reports whether a result says something about the target.
-func (c Class) counts() bool { return c >= Passed && c <= NoAnswer }
-
-// String returns the word for logs, metrics and operators.
-func (c Class) String() string {
-	return [...]string{"inconclusive", "misconfigured", "passed", "failed", "degraded", "no-answer", "no-route"}[c]
-}
-
-// Result is what one node found.
-type Result struct {
-	Class Class
-	Text  string // why; empty after a passed probe
-	Node  string
-
-	// Peers do not send these.
-	denied  denial // of a misconfigured probe
-	warning string // of a passed probe: the check can harm the target
-}
-
-// denial is a definite answer that something does not exist. It shows wrong settings if the thing
-// has never existed, and a failure otherwise.
-type denial uint8
-
-const (
-	deniedName    denial = iota + 1 // by DNS
-	deniedService                   // by a gRPC server
-)
-
 // health is the verdict that is stored.
 type health uint8
 
@@ -142,12 +100,12 @@ func (j *judge) take(now instant, r rules, p plan, own Result, others []Result, 
 		confirmed = confirmed && o.Class != Inconclusive
 		if o.Class == Passed {
 			witness = o.Node
-		} else if own.Class == NoRoute && o.Class.counts() {
+		} else if own.Class == NoRoute && o.Class.Counts() {
 			own = o
 		}
 	}
 	switch {
-	case !p.own && !own.Class.counts(): // the helper is gone
+	case !p.own && !own.Class.Counts(): // the helper is gone
 		j.askedAt = 0
 	case own.Class == Passed:
 		if p.own {

@@ -8,6 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/checks/internal/probe"
 )
 
 type metrics struct {
@@ -72,7 +73,7 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 	m.checker.mu.Unlock()
 	ch <- prometheus.MustNewConstMetric(m.interval, prometheus.GaugeValue, interval.Seconds())
 	withholds := 0.0
-	if count[api.CheckFrozen] > 0 || time.Since(m.checker.timers.Restarted()) < defaultInterval {
+	if count[api.CheckFrozen] > 0 || time.Since(m.checker.timers.Restarted()) < probe.DefaultInterval {
 		withholds = 1
 	}
 	ch <- prometheus.MustNewConstMetric(m.frozen, prometheus.GaugeValue, withholds)

@@ -8,6 +8,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/checks/internal/probe"
 )
 
 const (
@@ -108,7 +109,7 @@ func (c *Checker) Probe(ctx context.Context, instances []Instance) []Result {
 			results[n].Text = "this node does not know the instance"
 			continue
 		}
-		e := endpoint{hostOf(i.IP), checkedPort(instance, cluster), settingsOf(cluster.Checker)}
+		e := probe.Endpoint{Host: probe.HostOf(i.IP), Port: checkedPort(instance, cluster), Settings: probe.SettingsOf(cluster.Checker)}
 		probes.Go(func() { results[n] = c.probe(ctx, e, false) })
 	}
 	probes.Wait()

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"unique"
+
+	"rollcall/server/checks/internal/probe"
 )
 
 const noticeBurst = 20
@@ -67,11 +69,11 @@ func (c *Checker) judgeLocked(r *round) outcome {
 		return outcome{next: r.rules.interval}
 	}
 	switch class := r.own.Class; {
-	case t.lost(r.own.denied, r.rules):
+	case t.lost(r.own.Denied, r.rules):
 		r.own.Class = Failed
 	case class == NoAnswer && r.last == Passed:
 		c.alarmLocked(t, r.began)
-	case class != NoAnswer && class.counts() && r.plan.own:
+	case class != NoAnswer && class.Counts() && r.plan.own:
 		c.noteContactLocked(t.ip, now)
 	}
 	r.standing.calm = now.sub(restarted) < r.rules.interval
@@ -80,22 +82,22 @@ func (c *Checker) judgeLocked(r *round) outcome {
 		c.log.Warn("a health check does not count as usual", "why", events[out.event].why, "event", "check-"+events[out.event].state,
 			"service", r.use.service.Value().String(), "instance", r.use.instance.Key().Address(), "result", r.own.Text, "helper", t.judge.helper)
 	}
-	if r.own.warning != "" && !t.warned && c.notices.Allow() {
+	if r.own.Warning != "" && !t.warned && c.notices.Allow() {
 		t.warned = true
-		c.log.Warn("a health check can harm its target", "why", r.own.warning, "event", "check-harmful",
+		c.log.Warn("a health check can harm its target", "why", r.own.Warning, "event", "check-harmful",
 			"service", r.use.service.Value().String(), "instance", r.use.instance.Key().Address())
 	}
 	t.served = t.served || r.own.Class == Passed
 	t.known = t.known || t.served
 	t.event, t.class, t.tookMs, t.at = out.event, r.own.Class, int32(now.sub(r.began).Milliseconds()), now
 	if r.plan.own {
-		t.reason = unique.Make(cmp.Or(r.own.Text, r.own.warning))
+		t.reason = unique.Make(cmp.Or(r.own.Text, r.own.Warning))
 	}
 	return out
 }
 
 // probe probes an endpoint once. ctx limits only the wait for its turn.
-func (c *Checker) probe(ctx context.Context, e endpoint, routine bool) Result {
+func (c *Checker) probe(ctx context.Context, e probe.Endpoint, routine bool) Result {
 	queued := len(c.flightCh) == cap(c.flightCh)
 	if !acquire(ctx, c.flightCh) {
 		return Result{Text: "this node has too many probes in progress"}
@@ -103,10 +105,10 @@ func (c *Checker) probe(ctx context.Context, e endpoint, routine bool) Result {
 	if queued || !routine { // other probes have just passed the pacer; see take
 		c.pacer.wait()
 	}
-	r := c.prober.probe(e, routine)
+	r := c.prober.Probe(e)
 	<-c.flightCh
 	r.Node = c.cfg.Node
-	c.metrics.count(e.settings.Value().Type, r.Class)
+	c.metrics.count(e.Settings.Value().Type, r.Class)
 	return r
 }
 

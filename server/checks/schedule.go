@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"rollcall/server/checks/internal/probe"
 )
 
 const (
@@ -112,7 +114,7 @@ func (c *Checker) hurryLocked(t *target, now instant) {
 // alarmLocked has the other targets of a host probed at once if they passed their last probe before
 // one stopped answering. It does this once in an interval.
 func (c *Checker) alarmLocked(silent *target, since instant) {
-	if since < silent.host.alarmAt.add(defaultInterval) {
+	if since < silent.host.alarmAt.add(probe.DefaultInterval) {
 		return
 	}
 	silent.host.alarmAt = since

@@ -13,6 +13,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/checks/internal/probe"
 )
 
 // firstProbe is the time from a registration to its first probe: many register while they start.
@@ -29,7 +30,7 @@ type host struct {
 type target struct {
 	ip       string
 	host     *host
-	settings unique.Handle[settings]
+	settings unique.Handle[probe.Settings]
 	uses     []use // empty after its removal
 	judge    judge
 
@@ -50,7 +51,9 @@ type target struct {
 	again    bool  // another probe follows the running one at once
 }
 
-func (t *target) endpoint() endpoint { return endpoint{t.ip, t.port, t.settings} }
+func (t *target) endpoint() probe.Endpoint {
+	return probe.Endpoint{Host: t.ip, Port: t.port, Settings: t.settings}
+}
 
 // index has targets in the order of their addresses. A map of hosts, each with a slice of its
 // targets, takes twice the memory if most hosts have one target.
@@ -67,8 +70,8 @@ func newIndex() index {
 }
 
 // at returns the target at an endpoint. It adds a missing one.
-func (x index) at(e endpoint) *target {
-	t := &target{ip: e.ip, port: e.port, settings: e.settings}
+func (x index) at(e probe.Endpoint) *target {
+	t := &target{ip: e.Host, port: e.Port, settings: e.Settings}
 	if found, ok := x.Get(t); ok {
 		return found
 	}
@@ -101,8 +104,8 @@ func (x index) siblings(t *target) iter.Seq[*target] {
 }
 
 // lost reports whether a denial is of something that the target had before.
-func (t *target) lost(d denial, r rules) bool {
-	return d == deniedName && (t.judge.reached || r.strict) || d == deniedService && (t.served || r.strict)
+func (t *target) lost(d probe.Denial, r rules) bool {
+	return d == probe.DeniedName && (t.judge.reached || r.strict) || d == probe.DeniedService && (t.served || r.strict)
 }
 
 // summarize tells the judge the verdicts of all uses.
@@ -162,16 +165,16 @@ func (c *Checker) assign(s *naming.Service) {
 	for _, x := range c.services[s.Key] {
 		old[x.instance.Key()] = x
 	}
-	current, clusters := make([]check, 0, len(old)), make(map[string]unique.Handle[settings])
+	current, clusters := make([]check, 0, len(old)), make(map[string]unique.Handle[probe.Settings])
 	for _, i := range s.Instances {
 		k, cluster := i.Key(), s.ClusterOf(i.Cluster)
 		if i.Ephemeral || cluster.Checker.Type == naming.CheckNone || !c.cluster.Probes(i.IP) {
 			continue
 		}
 		if _, ok := clusters[i.Cluster]; !ok {
-			clusters[i.Cluster] = settingsOf(cluster.Checker)
+			clusters[i.Cluster] = probe.SettingsOf(cluster.Checker)
 		}
-		t, e := old[k].target, endpoint{hostOf(i.IP), checkedPort(i, cluster), clusters[i.Cluster]}
+		t, e := old[k].target, probe.Endpoint{Host: probe.HostOf(i.IP), Port: checkedPort(i, cluster), Settings: clusters[i.Cluster]}
 		if t == nil || t.endpoint() != e {
 			t = c.targets.at(e)
 		}

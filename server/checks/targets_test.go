@@ -10,14 +10,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
+	"rollcall/server/checks/internal/probe"
 )
 
 func TestIndex_AgreesWithAMap(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 0)) //nolint:gosec // repeatable
-	kinds := []unique.Handle[settings]{settingsOf(naming.Checker{Type: naming.CheckTCP}), settingsOf(naming.Checker{Type: naming.CheckHTTP})}
-	x, model := newIndex(), make(map[endpoint]*target)
+	kinds := []unique.Handle[probe.Settings]{probe.SettingsOf(naming.Checker{Type: naming.CheckTCP}), probe.SettingsOf(naming.Checker{Type: naming.CheckHTTP})}
+	x, model := newIndex(), make(map[probe.Endpoint]*target)
 	for range 2000 {
-		e := endpoint{fmt.Sprint("10.0.0.", rnd.IntN(30)), uint16(rnd.IntN(5)), kinds[rnd.IntN(len(kinds))]}
+		e := probe.Endpoint{Host: fmt.Sprint("10.0.0.", rnd.IntN(30)), Port: uint16(rnd.IntN(5)), Settings: kinds[rnd.IntN(len(kinds))]}
 		got := x.at(e)
 		require.Equal(t, e, got.endpoint())
 		if want := model[e]; want != nil {
@@ -25,8 +26,8 @@ func TestIndex_AgreesWithAMap(t *testing.T) {
 		}
 		siblings := slices.Collect(x.siblings(got))
 		for _, o := range model {
-			require.Equal(t, o.ip == e.ip, o.host == got.host)
-			require.Equal(t, o.ip == e.ip && o != got, slices.Contains(siblings, o))
+			require.Equal(t, o.ip == e.Host, o.host == got.host)
+			require.Equal(t, o.ip == e.Host && o != got, slices.Contains(siblings, o))
 		}
 		if model[e] = got; rnd.IntN(2) == 0 {
 			x.Delete(got)

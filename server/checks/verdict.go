@@ -37,7 +37,7 @@ func (r *round) verdict(out outcome) naming.Verdict {
 	v := naming.Verdict{Healthy: out.want == healthy, SinceMs: time.Now().UnixMilli()}
 	var nodes []string
 	for _, o := range append([]Result{r.own}, r.others...) {
-		if o.Class.counts() && (o.Class == Passed) == v.Healthy {
+		if o.Class.Counts() && (o.Class == Passed) == v.Healthy {
 			nodes, v.Reason = append(nodes, o.Node), cmp.Or(v.Reason, naming.Clip(o.Text))
 		}
 	}

@@ -1,4 +1,4 @@
-package checks
+package probe
 
 import (
 	"bufio"
@@ -118,20 +118,20 @@ func fakeResolver(t *testing.T) *net.Resolver {
 }
 
 func TestProbe_Hosts(t *testing.T) {
-	p := newProber(anywhere, 1)
-	defer p.close()
+	p := New(anywhere, 1)
+	defer p.Close()
 	p.resolver = fakeResolver(t)
 	port := netip.MustParseAddrPort(serving(t, func(*net.TCPConn) {})).Port()
 	probe := func(ip string) Result {
-		return p.probe(endpoint{hostOf(ip), port, settingsOf(naming.Checker{Type: naming.CheckTCP, Timeout: time.Minute})}, true)
+		return p.Probe(Endpoint{HostOf(ip), port, SettingsOf(naming.Checker{Type: naming.CheckTCP, Timeout: time.Minute})})
 	}
 	for _, ip := range []string{"127.0.0.1", "[127.0.0.1]", "::ffff:127.0.0.1", "[::FFFF:7f00:1]", "known.test", "KNOWN.test.", "bücher.test"} {
 		require.Equal(t, Result{Class: Passed}, probe(ip), ip)
 	}
-	require.Equal(t, Result{Class: Misconfigured, Text: "the name gone.test does not exist", denied: deniedName}, probe("gone.test"))
+	require.Equal(t, Result{Class: Misconfigured, Text: "the name gone.test does not exist", Denied: DeniedName}, probe("gone.test"))
 	broken := probe("broken.test")
 	require.Equal(t, Misconfigured, broken.Class)
-	require.Zero(t, broken.denied)
+	require.Zero(t, broken.Denied)
 }
 
 // greetWithoutTLS sends protocol 10, a version, the connection's id, the salt, and the capability
@@ -144,7 +144,7 @@ func greetWithoutTLS(c net.Conn) {
 func TestProbe_TCPWarnsOfMySQL(t *testing.T) {
 	address, probe := serving(t, func(c *net.TCPConn) { greetWithoutTLS(c) }), probing(t)
 	require.Eventually(t, func() bool { // on a busy machine the greeting can be late
-		return probe(address, naming.Checker{Type: naming.CheckTCP}, time.Minute) == Result{Class: Passed, warning: mysqlWarning}
+		return probe(address, naming.Checker{Type: naming.CheckTCP}, time.Minute) == Result{Class: Passed, Warning: mysqlWarning}
 	}, time.Minute, time.Millisecond)
 }
 

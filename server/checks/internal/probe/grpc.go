@@ -1,4 +1,4 @@
-package checks
+package probe
 
 import (
 	"bufio"
@@ -42,7 +42,7 @@ type grpcClient struct {
 }
 
 // exchangeGRPC calls grpc.health.v1.Health/Check.
-func exchangeGRPC(e endpoint, c *connection, b *buffer) (r Result, reuse bool, err error) {
+func exchangeGRPC(e Endpoint, c *connection, b *buffer) (r Result, reuse bool, err error) {
 	if c.grpc == nil {
 		if c.grpc, err = newGRPCClient(e); err != nil {
 			return Result{}, false, &badSettings{err}
@@ -52,11 +52,11 @@ func exchangeGRPC(e endpoint, c *connection, b *buffer) (r Result, reuse bool, e
 	if err != nil {
 		return Result{}, false, err
 	}
-	return grpcResult(status, data, e.settings.Value().Service), c.grpc.window > maxFrame, nil
+	return grpcResult(status, data, e.Settings.Value().Service), c.grpc.window > maxFrame, nil
 }
 
-func newGRPCClient(e endpoint) (*grpcClient, error) {
-	checker, scheme := e.settings.Value(), "http"
+func newGRPCClient(e Endpoint) (*grpcClient, error) {
+	checker, scheme := e.Settings.Value(), "http"
 	if checker.TLS {
 		scheme = "https"
 	}
@@ -70,7 +70,7 @@ func newGRPCClient(e endpoint) (*grpcClient, error) {
 	for _, h := range [...][2]string{
 		{":method", "POST"},
 		{":scheme", scheme},
-		{":authority", e.withoutZone().address()},
+		{":authority", e.withoutZone().Address()},
 		{":path", grpc_health_v1.Health_Check_FullMethodName},
 		{"content-type", "application/grpc"},
 		{"te", "trailers"},
@@ -156,7 +156,7 @@ func grpcResult(status string, data []byte, service string) Result {
 	switch codes.Code(code) {
 	case codes.OK:
 	case codes.Unimplemented, codes.NotFound:
-		return Result{Class: Misconfigured, denied: deniedService, Text: fmt.Sprintf("gRPC status %v: the server does not report the health of %q", codes.Code(code), service)}
+		return Result{Class: Misconfigured, Denied: DeniedService, Text: fmt.Sprintf("gRPC status %v: the server does not report the health of %q", codes.Code(code), service)}
 	default:
 		return Result{Class: Degraded, Text: "gRPC status " + codes.Code(code).String()}
 	}

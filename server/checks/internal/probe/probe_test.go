@@ -1,4 +1,4 @@
-package checks
+package probe
 
 import (
 	"crypto/x509"
@@ -25,24 +25,22 @@ import (
 
 func anywhere(netip.AddrPort, string) error { return nil }
 
-// probing returns a function that probes host:port, with room for one idle connection. It
-// reuses sockets from the second probe on.
+// probing returns a function that probes host:port, with room for one idle connection.
 func probing(t *testing.T) func(address string, checker naming.Checker, timeout time.Duration) Result {
 	t.Helper()
-	p, routine := newProber(anywhere, 1), false
-	t.Cleanup(p.close)
+	p := New(anywhere, 1)
+	t.Cleanup(p.Close)
 	return func(address string, checker naming.Checker, timeout time.Duration) Result {
 		host, text, err := net.SplitHostPort(address)
 		require.NoError(t, err)
 		port, err := strconv.Atoi(text)
 		require.NoError(t, err)
-		defer func() { routine = true }()
 		checker.Timeout = timeout
-		return p.probe(endpoint{host, uint16(port), settingsOf(checker)}, routine)
+		return p.Probe(Endpoint{host, uint16(port), SettingsOf(checker)})
 	}
 }
 
-// probed probes host:port with the dialer, a new socket and a reused one. All must agree.
+// probed probes host:port three times, so that a kept connection is used too. All results must agree.
 func probed(t *testing.T, address string, checker naming.Checker) Result {
 	t.Helper()
 	probe := probing(t)
@@ -81,7 +79,7 @@ func TestProbe_HTTP(t *testing.T) {
 	serve := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		last.Store(r.Clone(r.Context()))
 		code, _ := strconv.Atoi(r.URL.Query().Get("code"))
-		w.Header().Set("Location", "http://169.254.169.254/")
+		w.Header().Set("Location", "/ping?code=200")
 		w.WriteHeader(code)
 	})
 	plain, secure := httptest.NewServer(serve), httptest.NewTLSServer(serve)
@@ -190,36 +188,4 @@ func TestProbe_MySQL(t *testing.T) {
 	c.Password = "wrong"
 	require.Equal(t, Misconfigured, probed(t, address, c).Class)
 	require.Equal(t, Failed, probed(t, closed(t), c).Class)
-}
-
-func TestGuard(t *testing.T) {
-	for name, c := range map[string]struct {
-		guard
-		to, typ string
-		allowed bool
-	}{
-		"ordinary":             {guard{}, "10.0.0.1:80", naming.CheckHTTP, true},
-		"metadata of a cloud":  {guard{loopback: true}, "169.254.169.254:80", naming.CheckHTTP, false},
-		"the same over IPv6":   {guard{}, "[::ffff:169.254.169.254]:80", naming.CheckHTTP, false},
-		"link-local":           {guard{}, "[fe80::1%eth0]:80", naming.CheckTCP, false},
-		"loopback in clusters": {guard{}, "127.0.0.1:80", naming.CheckTCP, false},
-		"loopback alone":       {guard{alone: true}, "127.0.0.1:80", naming.CheckTCP, true},
-		"loopback with HTTP":   {guard{alone: true}, "127.0.0.1:80", naming.CheckHTTP, false},
-		"bound to loopback":    {guard{loopback: true}, "127.0.0.1:80", naming.CheckHTTP, true},
-		"others from there":    {guard{loopback: true}, "10.0.0.1:80", naming.CheckTCP, false},
-		"denied":               {guard{deny: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}}, "10.0.0.1:80", naming.CheckTCP, false},
-		"allowed":              {guard{allow: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}}, "10.0.0.1:80", naming.CheckTCP, true},
-		"not allowed":          {guard{allow: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}}, "11.0.0.1:80", naming.CheckTCP, false},
-		"port between nodes":   {guard{nodes: func(a netip.AddrPort) bool { return a.Port() == 7848 }}, "10.0.0.1:7848", naming.CheckTCP, false},
-	} {
-		err := c.permit(netip.MustParseAddrPort(c.to), c.typ)
-		require.Equal(t, c.allowed, err == nil, "%s: %v", name, err)
-	}
-	p := newProber((&guard{}).permit, 0)
-	defer p.close()
-	port := netip.MustParseAddrPort(closed(t)).Port()
-	for _, host := range []string{"localhost", "127.0.0.1"} { // the address is refused, not the name
-		r := p.probe(endpoint{host, port, settingsOf(naming.Checker{Type: naming.CheckTCP})}, true)
-		require.Equal(t, Misconfigured, r.Class, r.Text)
-	}
 }

@@ -1,4 +1,4 @@
-package checks
+package probe
 
 import (
 	"bufio"
@@ -70,18 +70,18 @@ func lacksTLS(r *bufio.Reader) bool {
 }
 
 // mysql logs in, runs the command and logs out: a server blocks hosts that break off handshakes.
-func (p *prober) mysql(a attempt) Result {
+func (p *Prober) mysql(a attempt) Result {
 	ctx, cancel := context.WithDeadline(p.ctx, a.deadline)
 	defer cancel()
-	plain, err := p.dial(ctx, a.endpoint)
+	plain, err := p.dial(ctx, a.Endpoint)
 	if err != nil {
 		return failure(err, false)
 	}
 	defer p.watch(plain).close()
 	_ = plain.SetDeadline(a.deadline) // a closed connection fails in the handshake
 	peeked := peekedConn{plain, bufio.NewReader(plain)}
-	cfg, checker := mysql.NewConfig(), a.settings.Value()
-	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.Logger = checker.User, checker.Password, "tcp", a.address(), &mysql.NopLogger{}
+	cfg, checker := mysql.NewConfig(), a.Settings.Value()
+	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.Logger = checker.User, checker.Password, "tcp", a.Address(), &mysql.NopLogger{}
 	cfg.TLS = a.tlsConfig()
 	cfg.DialFunc = func(context.Context, string, string) (net.Conn, error) { return peeked, nil }
 	noTLS := checker.TLS && lacksTLS(peeked.r)

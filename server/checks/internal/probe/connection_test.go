@@ -1,4 +1,4 @@
-package checks
+package probe
 
 import (
 	"crypto/tls"
@@ -136,20 +136,5 @@ func TestProbe_IPv6(t *testing.T) {
 	defer func() { _ = server.Close() }()
 	for _, kind := range []string{naming.CheckTCP, naming.CheckHTTP} {
 		require.Equal(t, Result{Class: Passed}, probed(t, l.Addr().String(), naming.Checker{Type: kind}))
-	}
-}
-
-// A reused socket keeps neither the unread data nor the error of its last connection.
-func TestProbe_SocketsCarryNothingOver(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 2*maxBody)) }))
-	defer server.Close()
-	probe, open := probing(t), server.Listener.Addr().String()
-	for range 5 {
-		for _, kind := range []string{naming.CheckHTTP, naming.CheckTCP} {
-			checker := naming.Checker{Type: kind}
-			require.Equal(t, Passed, probe(open, checker, time.Minute).Class)
-			require.Equal(t, Passed, probe(open, checker, time.Minute).Class)
-			require.Equal(t, Failed, probe(closed(t), checker, time.Minute).Class)
-		}
 	}
 }

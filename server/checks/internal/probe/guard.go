@@ -1,4 +1,4 @@
-package checks
+package probe
 
 import (
 	"fmt"
@@ -8,12 +8,14 @@ import (
 	"rollcall/naming"
 )
 
-// guard decides which addresses are probed: registrations make this node open connections.
-type guard struct {
-	allow, deny []netip.Prefix // allow: empty for all
-	loopback    bool           // this node serves only its own machine, and probes no other; otherwise it probes its own only with TCP, and if it is alone
-	alone       bool
-	nodes       func(netip.AddrPort) bool // a port between nodes
+// Guard decides which addresses are probed: registrations make this node open connections.
+type Guard struct {
+	Allow, Deny []netip.Prefix // Allow: empty for all
+	// Loopback is set if this node serves only its own machine, and probes no other. Otherwise it
+	// probes its own machine only with TCP, and only if it is Alone.
+	Loopback bool
+	Alone    bool
+	NodePort func(netip.AddrPort) bool // reports a port between nodes; may be nil
 }
 
 // forbidden is never probed: addresses that name no single machine, the metadata services of clouds,
@@ -35,24 +37,24 @@ var forbidden = []netip.Prefix{
 	netip.MustParsePrefix("fd00:ec2::254/128"),
 }
 
-// permit returns an error for an address that a check of a type must not connect to. It is asked for
+// Permit returns an error for an address that a check of a type must not connect to. It is asked for
 // the address behind a name, not for the name.
-func (g *guard) permit(to netip.AddrPort, checkType string) error {
+func (g *Guard) Permit(to netip.AddrPort, checkType string) error {
 	ip := to.Addr().Unmap().WithZone("")
 	in := func(p netip.Prefix) bool { return p.Contains(ip) }
 	why := ""
 	switch {
 	case slices.ContainsFunc(forbidden, in):
 		why = "such addresses are never probed"
-	case ip.IsLoopback() && !g.loopback && (!g.alone || checkType != naming.CheckTCP):
+	case ip.IsLoopback() && !g.Loopback && (!g.Alone || checkType != naming.CheckTCP):
 		why = "it is the registry's own machine; --bind 127.0.0.1 permits it"
-	case g.loopback && !ip.IsLoopback():
+	case g.Loopback && !ip.IsLoopback():
 		why = "with --bind 127.0.0.1, this node probes only its own machine"
-	case slices.ContainsFunc(g.deny, in):
+	case slices.ContainsFunc(g.Deny, in):
 		why = "check-deny has it"
-	case len(g.allow) > 0 && !slices.ContainsFunc(g.allow, in):
+	case len(g.Allow) > 0 && !slices.ContainsFunc(g.Allow, in):
 		why = "check-allow does not have it"
-	case g.nodes != nil && g.nodes(netip.AddrPortFrom(ip, to.Port())):
+	case g.NodePort != nil && g.NodePort(netip.AddrPortFrom(ip, to.Port())):
 		why = "it is a port between nodes"
 	default:
 		return nil

@@ -1,8 +1,9 @@
-package checks
+package probe
 
 import (
 	"crypto/tls"
 	"io"
+	"net"
 	"time"
 )
 
@@ -12,7 +13,7 @@ const hangUpTime = 200 * time.Millisecond
 // hangUp ends the sending side of a connection, and reads until the target ends its own, at most
 // until the deadline. Closing with unread data would reset the connection, which targets log as an
 // error. It reports whether the unread data was the greeting of a MySQL server.
-func hangUp(s stream, deadline time.Time) (mysql bool) {
+func hangUp(s net.Conn, deadline time.Time) (mysql bool) {
 	if secure, ok := s.(*tls.Conn); ok {
 		_ = secure.CloseWrite() // the connection ends in any case
 		s = secure.NetConn()
