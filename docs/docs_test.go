@@ -29,7 +29,7 @@ func read(t *testing.T, patterns ...string) map[string]string {
 }
 
 func TestLinks_LeadToFilesAndHeadings(t *testing.T) {
-	for page, text := range read(t, "*.md", "../*.md") {
+	for page, text := range read(t, "*.md", "protocol/*.md", "../*.md") {
 		for _, link := range regexp.MustCompile(`\]\(([^)#:]*)#?([^):]*)\)`).FindAllStringSubmatch(text, -1) {
 			target := page
 			if link[1] != "" {

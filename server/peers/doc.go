@@ -5,7 +5,7 @@
 // # Calls
 //
 // Nodes find each other through distro.Members and call each other over gRPC; the messages
-// are in server/wire/peer.proto, all calls in one table (Service.calls). A connection names the
+// are in internal/peerpb/peer.proto, all calls in one table (Service.calls). A connection names the
 // server that it is for, so that a call never reaches another node that has got its address.
 //
 // Every node polls the state of the others each second. raftstore decides about membership in
