@@ -34,6 +34,9 @@ type simNode struct {
 	shown    map[string]int                       // address: newest registration that was ever read
 	spoilt   map[string]bool
 	beats    map[beatOf]time.Duration
+	closed   map[string]time.Duration // connection: when this node lost it
+	received map[string]datum         // connection: the newest entry that the network delivered
+	isolated time.Duration            // when it last had no contact to a leader
 }
 
 type beatOf struct {
@@ -82,6 +85,7 @@ func (n *simNode) boots() {
 	n.pumps = make(map[string]*simPump)
 	n.rows, n.shown, n.spoilt = make(map[naming.ServiceKey]map[string]int), make(map[string]int), make(map[string]bool)
 	n.beats = make(map[beatOf]time.Duration)
+	n.closed, n.received, n.isolated = make(map[string]time.Duration), make(map[string]datum), 0
 	cfg.Adopt = func(svc naming.ServiceKey, publisher string, _ *naming.Instance) {
 		n.log("%s adopts %s", n.name, publisher)
 		n.beats[beatOf{svc, publisher}] = n.now
@@ -148,6 +152,9 @@ func (n *simNode) do(run int, fn func()) {
 
 func (n *simNode) tick() {
 	if n.working() {
+		if !n.contact() {
+			n.isolated = n.now
+		}
 		for n.core.Tick(n.time()) {
 		}
 		n.expire()
@@ -269,9 +276,21 @@ func (n *simNode) pump(name string, p *simPump) {
 					n.fail("%s sent what cannot be read: %v", n.name, err)
 					return
 				}
+				to.receive(m)
 				to.core.Handle(to.time(), n.name, m)
 			})
 		})
+	}
+}
+
+// receive notes the entries of a message.
+func (n *simNode) receive(m *Message) {
+	for _, p := range m.parts {
+		for _, d := range p.data {
+			if d.seq >= n.received[d.publisher].seq {
+				n.received[d.publisher] = d
+			}
+		}
 	}
 }
 
@@ -343,9 +362,7 @@ func (n *simNode) changed(c consistency.ServiceChanged) {
 		gen, _ := strconv.Atoi(i.Metadata["gen"])
 		rows[i.IP] = gen
 		n.shown[i.IP] = max(n.shown[i.IP], gen)
-		// Without a leader a node shows a client as unhealthy that closed its connection to it.
-		left := slices.ContainsFunc(n.core.at(n.core.service(c.Service).at(i.Key())), func(e *entry) bool { return e.state == absent })
-		if cl := n.byAddr[i.IP]; !i.Healthy && cl.alive && cl.wanted && !left && !n.excused(cl) {
+		if cl := n.byAddr[i.IP]; !i.Healthy && cl.alive && cl.wanted && !n.abandonedBy(cl) && !n.excused(cl) {
 			n.traceRow(cl)
 			n.fail("%s shows %s as unhealthy, whose client is alive", n.name, i.IP)
 		}
@@ -356,6 +373,19 @@ func (n *simNode) changed(c consistency.ServiceChanged) {
 		}
 	}
 	n.rows[c.Service] = rows
+}
+
+// abandonedBy reports whether a node may show a client as unhealthy although it is alive. The node must
+// have lost a connection of the client, and have had no leader a grace period later. The excuse ends
+// three grace periods after the leader is back: the node looks again after one, and waits for its peers.
+func (n *simNode) abandonedBy(c *simClient) bool {
+	grace := DefaultConfig().Grace
+	for conn, at := range n.closed {
+		if strings.Contains(conn, "_"+c.ip+"_") && n.isolated >= at+grace-Tick && n.now-max(n.isolated, n.resumed) < 3*grace {
+			return true
+		}
+	}
+	return false
 }
 
 // gone judges whether an instance may go from the view of a node.
@@ -408,15 +438,8 @@ func (n *simNode) toldBy(c *simClient, home *simNode) bool {
 // that still shows the former home does not count.
 func (n *simNode) hearsOf(c *simClient) bool {
 	return slices.ContainsFunc(n.nodes, func(o *simNode) bool {
-		if o == n || !o.working() || !n.linked(n, o) || o.core.services[c.svc] == nil {
-			return false
-		}
-		for _, e := range o.core.at(o.core.services[c.svc].at(c.instance().Key())) {
-			if e.publisher == c.conn && !e.state.tombstone() {
-				return true
-			}
-		}
-		return false
+		d, ok := o.received[c.conn]
+		return o != n && o.working() && n.linked(n, o) && ok && !d.tombstone
 	})
 }
 
@@ -449,6 +472,7 @@ func (n *simNode) dropConn(run int, svc naming.ServiceKey, conn string, moved bo
 	}
 	n.do(run, func() {
 		n.log("%s loses %s", n.name, conn)
+		n.closed[conn] = n.now
 		n.core.Lose(n.time(), svc, conn, stay, consistency.CauseConnectionClosed)
 	})
 }
