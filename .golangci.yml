@@ -81,22 +81,16 @@ linters:
             - {pkg: rollcall/server, desc: imports only point down}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
+        api:
+          list-mode: strict
+          files: ["${config-path}/api/*.go", "!$test"]
+          allow: [$gostd]
         client:
+          list-mode: lax
           files: ["${config-path}/client/**.go", "!${config-path}/client/clienttest/**.go", "!$test"]
+          allow: [rollcall/api$, rollcall/internal/, rollcall/naming$, rollcall/server/wire$]
           deny:
-            - {pkg: rollcall/client/clienttest, desc: a node is for tests only}
-            - {pkg: rollcall/consistency, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/distro, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/raftstore, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/push, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/server$, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/server/httpapi, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/server/grpcapi, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/server/peers, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/server/registry, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/server/presence, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/server/access, desc: the client knows server/wire and naming only}
-            - {pkg: rollcall/cmd, desc: imports only point down}
+            - {pkg: rollcall/, desc: "the client knows api, naming and Nacos's formats only"}
         # The one room under client that has a node in it, for users' tests.
         clienttest:
           files: ["${config-path}/client/clienttest/**.go"]

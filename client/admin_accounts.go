@@ -46,13 +46,6 @@ const (
 
 func wrongLogin(e *refusedError) bool { return strings.Contains(e.text, unknownUser) }
 
-// WithToken returns an Admin with another token.
-func (c *Admin) WithToken(token string) *Admin {
-	other := *c
-	other.token = token
-	return &other
-}
-
 // Users returns all users.
 func (c *Admin) Users(ctx context.Context) (list []api.User, err error) {
 	return list, c.call(ctx, http.MethodGet, pathUsers, nil, &list)

@@ -142,7 +142,7 @@ func (c *Admin) RemoveExistingConfig(ctx context.Context, k naming.ServiceKey) e
 	if isMissing(err) {
 		return missingConfig(k)
 	}
-	if refused, ok := errors.AsType[*refusedError](err); !ok || refused.status != http.StatusNotFound && refused.status != http.StatusMethodNotAllowed {
+	if !hasStatus(err, http.StatusNotFound, http.StatusMethodNotAllowed) {
 		return err
 	}
 	// Nacos and older nodes lack that call.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -22,7 +21,7 @@ const pathSnapshot = "/rollcall/v1/snapshot"
 // this node, which needs no leader. It blocks until the snapshot is complete. After an error
 // the written data is incomplete.
 func (c *Admin) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) error {
-	answer, err := c.stream(ctx, http.MethodGet, pathSnapshot, url.Values{"stale": {strconv.FormatBool(stale)}}, nil)
+	answer, err := c.stream(ctx, http.MethodGet, pathSnapshot, url.Values{"stale": {strconv.FormatBool(stale)}}, nil, nil)
 	if err != nil {
 		return err
 	}
@@ -55,7 +54,7 @@ func (c *Admin) RestoreSnapshotWith(ctx context.Context, r io.Reader, o api.Rest
 			return done, err
 		}
 	}
-	answer, err := c.streamWith(ctx, http.MethodPost, pathSnapshot, q, header, r)
+	answer, err := c.stream(ctx, http.MethodPost, pathSnapshot, q, header, r)
 	if _, unanswered := errors.AsType[*url.Error](err); unanswered && !o.DryRun {
 		if op, ok := errors.AsType[*net.OpError](err); !ok || op.Op != "dial" {
 			err = fmt.Errorf("outcome unknown: the cluster has either the snapshot or its former data, so repeat the restore: %w", err)
@@ -91,37 +90,4 @@ func (c *Admin) opensBackups(ctx context.Context) error {
 		}
 	}
 	return err
-}
-
-// stream makes a call and leaves its answer to the caller, without the time limit of other calls. The caller
-// closes the body.
-func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, body io.Reader) (*http.Response, error) {
-	return c.streamWith(ctx, method, path, q, nil, body)
-}
-
-func (c *Admin) streamWith(ctx context.Context, method, path string, q url.Values, header http.Header, body io.Reader) (*http.Response, error) {
-	u := c.url(path)
-	u.RawQuery = q.Encode()
-	r, err := http.NewRequestWithContext(ctx, method, u.String(), body)
-	if err != nil {
-		return nil, err
-	}
-	maps.Copy(r.Header, header)
-	r.Header.Set("User-Agent", c.agent)
-	authorize(r, c.token)
-	if body != nil {
-		r.Header.Set("Content-Type", "application/octet-stream")
-	}
-	unlimited := *c.http
-	unlimited.Timeout = 0
-	answer, err := unlimited.Do(r)
-	if err != nil {
-		return nil, fmt.Errorf("ask %s: %w", c.base.Host, err)
-	}
-	if answer.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10))
-		_ = answer.Body.Close()
-		return nil, c.refusal(answer.StatusCode, text)
-	}
-	return answer, nil
 }

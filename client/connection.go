@@ -29,7 +29,7 @@ type connection interface {
 	query(ctx context.Context, svc naming.ServiceKey, f naming.Filter) (*Service, error)
 	services(ctx context.Context, group string, page, size int) (names []string, count int, err error)
 	// persistent registers or deregisters a persistent instance. It returns
-	// ErrUnsupported if the server accepts that over HTTP only (semantics.md C17).
+	// ErrUnsupported if the server accepts that over HTTP only, as those before 2.3 do.
 	persistent(ctx context.Context, operation string, svc naming.ServiceKey, i naming.Instance) error
 
 	// health checks that the server answers and knows the connection.

@@ -92,7 +92,7 @@ func inClusters(list, cluster string) bool {
 	return false
 }
 
-// selectable reports whether Select may return an instance (semantics.md C18).
+// selectable reports whether Select may return an instance. A weight of NaN is selectable.
 func selectable(i *naming.Instance) bool {
 	return i.Healthy && i.Enabled && i.Weight != 0 && !(i.Weight < 0)
 }

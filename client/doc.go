@@ -7,9 +7,16 @@
 //	sub, err := c.Subscribe(ctx, other, naming.Filter{}, func(change client.Change) { ... })
 //	instance, err := c.Select(ctx, other, "")        // one, by weight
 //
-// [Admin] is separate: it makes single calls over HTTP, for the command line.
+// The package has two more parts, both for the command line. They use no [Client].
 //
-// # Parts
+//   - [Admin] (admin*.go) makes single calls to one server over HTTP. The answers of Rollcall's own API
+//     have the types of package api.
+//   - The importer (import*.go) reads accounts and configurations from a Nacos server and copies
+//     them: [Admin.Nacos], [NacosReader], [Admin.CopyConfig].
+//
+// Of the server, the package links only server/wire, for Nacos's formats.
+//
+// # Parts of the SDK
 //
 // The names of the corresponding parts in the Java SDK are in brackets.
 //

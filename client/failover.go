@@ -14,7 +14,7 @@ import (
 )
 
 // failoverSwitch is the name of the file that switches failover on with a line 1 and off
-// with a line 0 (semantics.md C10).
+// with a line 0. Other SDKs use the same name.
 const failoverSwitch = "00-00---000-VIPSRV_FAILOVER_SWITCH-000---00-00"
 
 // failover shows lists from files in place of the lists of servers while an operator has

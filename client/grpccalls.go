@@ -65,7 +65,7 @@ func (s *grpcSession) persistent(ctx context.Context, operation string, svc nami
 }
 
 // subscribe subscribes to all clusters, and the client filters: a server keeps only one
-// subscription for each connection and service (semantics.md P8, C19).
+// subscription for each connection and service.
 func (s *grpcSession) subscribe(ctx context.Context, e *entry) error {
 	return e.update(s.number, func() (*Service, error) {
 		return s.list(ctx, wire.TypeSubscribeService, e.key, request{"subscribe": true, "clusters": ""})

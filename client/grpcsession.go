@@ -280,8 +280,8 @@ func (s *grpcSession) handle(p *wire.Payload) (ack string, err error) {
 		return "ConnectResetResponse", s.reset(p.JSON())
 	case wire.TypeSetupAck:
 		return "", s.acked(p.JSON())
-	case typeFuzzySync, typeFuzzyChange:
-		return typeFuzzyAck, s.client.watched(s.number, p.Type, p.JSON())
+	case wire.TypeFuzzySync, wire.TypeFuzzyChange:
+		return wire.TypeFuzzyAck, s.client.watched(s.number, p.Type, p.JSON())
 	}
 	s.log.Debug("unknown message type", "type", p.Type)
 	return "", nil

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net"
@@ -29,7 +28,7 @@ const (
 // codeUnknownInstance is the answer to a heartbeat of an unknown instance (http.md 6.2).
 const codeUnknownInstance = 20404
 
-// maxPollPause is the longest pause between two polls (semantics.md C12).
+// maxPollPause is the longest pause between two polls.
 const maxPollPause = time.Minute
 
 // scheduleWorkers is the number of heartbeats and polls that are sent at once.
@@ -120,19 +119,6 @@ func (s *httpSession) health(ctx context.Context) error {
 	return err
 }
 
-func serviceQuery(svc naming.ServiceKey) url.Values {
-	return url.Values{"namespaceId": {svc.Namespace}, "groupName": {svc.Group}, "serviceName": {svc.Grouped()}}
-}
-
-// instanceQuery returns the parameters of a registration, including "enable", the name of
-// "enabled" in older servers.
-func instanceQuery(svc naming.ServiceKey, i naming.Instance) url.Values {
-	q := serviceQuery(svc)
-	setInstance(q, i)
-	q.Set("enable", strconv.FormatBool(i.Enabled))
-	return q
-}
-
 func (s *httpSession) register(ctx context.Context, svc naming.ServiceKey, list []naming.Instance) error {
 	for key, h := range s.heartbeatsOf(svc) {
 		if !slices.ContainsFunc(list, func(i naming.Instance) bool { return i.Key() == key }) {
@@ -216,10 +202,7 @@ func (h *heartbeat) send(ctx context.Context) time.Duration {
 	s, i := h.session, h.instance
 	log := s.log.With("service", h.svc.Grouped(), "instance", i.Key().Address())
 	interval := i.BeatInterval(s.client.cfg.BeatInterval)
-	q := serviceQuery(h.svc)
-	q.Set("clusterName", i.Cluster)
-	q.Set("ip", i.IP)
-	q.Set("port", strconv.Itoa(i.Port))
+	q := addressQuery(h.svc, i.Key())
 	if !h.light {
 		q.Set("beat", heartbeatJSON(h.svc, i, interval))
 	}
@@ -247,14 +230,6 @@ func (h *heartbeat) send(ctx context.Context) time.Duration {
 		return max(d, s.client.cfg.BackoffMin)
 	}
 	return interval
-}
-
-func heartbeatJSON(svc naming.ServiceKey, i naming.Instance, interval time.Duration) string {
-	b, _ := json.Marshal(map[string]any{ // a valid weight always encodes
-		"ip": i.IP, "port": i.Port, "cluster": i.Cluster, "weight": i.Weight, "metadata": i.Metadata,
-		"serviceName": svc.Grouped(), "scheduled": false, "stopped": false, "period": interval.Milliseconds(),
-	})
-	return string(b)
 }
 
 func (s *httpSession) subscribe(ctx context.Context, e *entry) error {
@@ -318,9 +293,7 @@ func (s *httpSession) query(ctx context.Context, svc naming.ServiceKey, f naming
 
 // list queries a list, and subscribes to pushes over UDP if udpPort is not 0.
 func (s *httpSession) list(ctx context.Context, svc naming.ServiceKey, f naming.Filter, udpPort int) (*Service, error) {
-	q := serviceQuery(svc)
-	q.Set("clusters", f.Clusters)
-	q.Set("healthyOnly", strconv.FormatBool(f.HealthyOnly))
+	q := listQuery(svc, f)
 	q.Set("udpPort", strconv.Itoa(udpPort))
 	q.Set("clientIP", s.ip)
 	q.Set("app", s.client.cfg.App)
@@ -343,10 +316,6 @@ func (s *httpSession) services(ctx context.Context, group string, page, size int
 	}
 	err = s.call(ctx, http.MethodGet, pathServices, pageQuery(s.client.cfg.Namespace, group, page, size), &list)
 	return texts(list.Names), int(list.Count), err
-}
-
-func pageQuery(namespace, group string, page, size int) url.Values {
-	return url.Values{"namespaceId": {namespace}, "groupName": {group}, "pageNo": {strconv.Itoa(page)}, "pageSize": {strconv.Itoa(size)}}
 }
 
 // persistent leaves the call to [Client.persistent].

@@ -69,7 +69,7 @@ func (r *NacosReader) queryGRPC(ctx context.Context, at string, k naming.Service
 	if err := stream.SendMsg(payload(wire.TypeConnectionSetup, setup)); err != nil {
 		return out, err
 	}
-	query := payload("ConfigQueryRequest", request{"module": "config", "tenant": r.tenant(), "group": k.Group, "dataId": k.Name})
+	query := payload(wire.TypeConfigQuery, request{"module": "config", "tenant": r.tenant(), "group": k.Group, "dataId": k.Name})
 	for retry := time.Tick(20 * time.Millisecond); ; <-retry { // until the server has processed the setup
 		p := new(wire.Payload)
 		if err := conn.Invoke(ctx, callPath, query, p); err != nil {

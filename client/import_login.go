@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"sync"
 	"time"
 )
@@ -98,17 +97,6 @@ func (l *nacosLogin) RoundTrip(r *http.Request) (*http.Response, error) {
 		_ = answer.Body.Close()
 		refused = token
 	}
-}
-
-// hasStatus reports whether a server has answered with one of the statuses.
-func hasStatus(err error, statuses ...int) bool {
-	refused, ok := errors.AsType[*refusedError](err)
-	return ok && slices.Contains(statuses, refused.status)
-}
-
-// notServed reports whether the server lacks a path, or has turned it off.
-func notServed(err error) bool {
-	return hasStatus(err, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone, http.StatusNotImplemented)
 }
 
 // eitherPath makes a call at the path of one version of Nacos, and if the server refuses it, at that of

@@ -389,6 +389,9 @@ func bigPush(n, sick int) []byte {
 }
 
 func TestPattern_Matches(t *testing.T) {
+	matches := func(pattern, name string) bool {
+		return newPattern(naming.ServiceKey{Name: pattern}, DefaultConfig(), newNotifier()).matches(naming.ServiceKey{Name: name})
+	}
 	for pattern, texts := range map[string][2]string{
 		"*": {"a  ab", ""}, "a": {"a", "ab ba b"}, "a*": {"a ab", "ba b"}, "*a": {"a ba", "ab b"}, "*a*": {"a ab ba bab", "b"},
 	} {
@@ -405,10 +408,10 @@ func TestPattern_Matches(t *testing.T) {
 	require.False(t, p.matches(naming.ServiceKey{Namespace: "other", Group: "g", Name: "s1"}))
 }
 
-func TestWatchedKey(t *testing.T) {
-	key, err := watchedKey("public@@g@@a@@b")
-	require.NoError(t, err)
+func TestWatched_RefusesAKeyWithoutNamespace(t *testing.T) {
+	key, ok := wire.ParseServiceKey("public@@g@@a@@b")
+	require.True(t, ok)
 	require.Equal(t, naming.ServiceKey{Namespace: "public", Group: "g", Name: "a@@b"}, key)
-	_, err = watchedKey("g@@s")
-	require.ErrorContains(t, err, "serviceKey")
+	err := new(Client).watched(1, wire.TypeFuzzyChange, []byte(`{"serviceKey":"g@@s"}`))
+	require.ErrorContains(t, err, `serviceKey is "g@@s"`)
 }

@@ -202,7 +202,7 @@ func (c *Client) request(ctx context.Context, call func(context.Context, connect
 }
 
 // persistent makes one call for a persistent instance: over gRPC if the server supports
-// that, else over HTTP (semantics.md C17).
+// that, else over HTTP.
 func (c *Client) persistent(ctx context.Context, operation string, svc naming.ServiceKey, i naming.Instance) error {
 	return c.request(ctx, func(ctx context.Context, conn connection) error {
 		err := conn.persistent(ctx, operation, svc, i)

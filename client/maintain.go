@@ -72,11 +72,7 @@ func (c *Client) maintain(ctx context.Context, verb, method string, svc naming.S
 	if s != nil {
 		q.Set("protectThreshold", strconv.FormatFloat(s.ProtectThreshold, 'g', -1, 64))
 		q.Set("ephemeral", strconv.FormatBool(s.Ephemeral))
-		b, _ := json.Marshal(s.Metadata) // a map of strings always encodes
-		if s.Metadata == nil {
-			b = []byte("{}")
-		}
-		q.Set("metadata", string(b))
+		q.Set("metadata", metadataParam(s.Metadata))
 	}
 	err = c.request(ctx, func(ctx context.Context, conn connection) error {
 		to := conn.state().server
@@ -107,10 +103,7 @@ func (c *Client) ChangeInstance(ctx context.Context, svc naming.ServiceKey, i na
 	if i.Cluster == "" {
 		i.Cluster = naming.DefaultCluster
 	}
-	q := serviceQuery(key)
-	q.Set("ip", i.IP)
-	q.Set("port", strconv.Itoa(i.Port))
-	q.Set("clusterName", i.Cluster)
+	q := addressQuery(key, i)
 	if change.Weight != nil {
 		q.Set("weight", strconv.FormatFloat(*change.Weight, 'g', -1, 64))
 	}
@@ -118,8 +111,7 @@ func (c *Client) ChangeInstance(ctx context.Context, svc naming.ServiceKey, i na
 		q.Set("enabled", strconv.FormatBool(*change.Enabled))
 	}
 	if change.Metadata != nil {
-		b, _ := json.Marshal(change.Metadata) // a map of strings always encodes
-		q.Set("metadata", string(b))
+		q.Set("metadata", metadataParam(change.Metadata))
 	}
 	err = c.request(ctx, func(ctx context.Context, conn connection) error {
 		to := conn.state().server

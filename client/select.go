@@ -18,7 +18,7 @@ type table struct {
 	sums      []float64
 }
 
-// maxWeight replaces larger weights, including infinity (semantics.md C18).
+// maxWeight replaces larger weights, including infinity. Servers have the same limit.
 const maxWeight = 10000
 
 func newTable(list []*naming.Instance) *table {

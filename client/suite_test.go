@@ -18,7 +18,7 @@ import (
 // suite. Only a failed suite leaves persistent instances behind.
 const nacosEnv = "ROLLCALL_TEST_NACOS"
 
-// lag is the time limit for the lists of a real server (semantics.md O13, P2).
+// lag is the time limit for the lists of a real server.
 const lag = 15 * time.Second
 
 func TestSuite_Rollcall(t *testing.T) {

@@ -14,21 +14,7 @@ import (
 	"rollcall/server/wire"
 )
 
-// Names of fuzzy watch (grpc.md 3.11).
-const (
-	typeFuzzyWatch  = "NamingFuzzyWatchRequest"
-	typeFuzzySync   = "NamingFuzzyWatchSyncRequest"
-	typeFuzzyChange = "NamingFuzzyWatchChangeNotifyRequest"
-	typeFuzzyAck    = "NamingFuzzyWatchChangeNotifyResponse"
-
-	fuzzyWatchOn     = "WATCH"
-	fuzzyWatchOff    = "CANCEL_WATCH"
-	fuzzyFinished    = "FINISH_FUZZY_WATCH_INIT_NOTIFY"
-	fuzzyDeleted     = "DELETE_SERVICE"
-	codeFuzzyMatches = 50311 // the pattern matches more services than the server reports
-)
-
-// fullSync is the interval at which a watch is compared with the server (semantics.md C20).
+// fullSync is the interval at which a watch is compared with the server.
 const fullSync = 3 * time.Minute
 
 // ServicesChange is a change of the services that a watch matches. Its slices are sorted.
@@ -156,24 +142,7 @@ func (p *pattern) String() string { return p.key.Namespace + ">>" + p.key.Group 
 
 // matches reports whether the pattern matches a service.
 func (p *pattern) matches(svc naming.ServiceKey) bool {
-	return svc.Namespace == p.key.Namespace && matches(p.key.Group, svc.Group) && matches(p.key.Name, svc.Name)
-}
-
-func matches(pattern, text string) bool {
-	rest, before := strings.CutPrefix(pattern, "*")
-	if pattern == "*" {
-		return true
-	}
-	rest, after := strings.CutSuffix(rest, "*")
-	switch {
-	case before && after:
-		return strings.Contains(text, rest)
-	case before:
-		return strings.HasSuffix(text, rest)
-	case after:
-		return strings.HasPrefix(text, rest)
-	}
-	return text == pattern
+	return svc.Namespace == p.key.Namespace && naming.Matches(p.key.Group, svc.Group) && naming.Matches(p.key.Name, svc.Name)
 }
 
 func (p *pattern) attach(w *Watch) {
@@ -288,8 +257,8 @@ func (s *grpcSession) watch(ctx context.Context, p *pattern) error {
 	}
 	p.begin(s.number)
 	keys, complete := p.received()
-	err := s.fuzzyWatch(ctx, p, request{"watchType": fuzzyWatchOn, "initializing": !complete, "receivedGroupKeys": keys})
-	if refusal, ok := errors.AsType[*ServerError](err); ok && refusal.Code == codeFuzzyMatches {
+	err := s.fuzzyWatch(ctx, p, request{"watchType": wire.WatchFuzzy, "initializing": !complete, "receivedGroupKeys": keys})
+	if refusal, ok := errors.AsType[*ServerError](err); ok && refusal.Code == wire.CodeTooManyMatches {
 		s.log.Warn("watch matches more services than the server reports", "pattern", p.String(), "err", err)
 		return nil
 	}
@@ -300,12 +269,12 @@ func (s *grpcSession) unwatch(ctx context.Context, p *pattern) error {
 	if !s.abilities[abilityFuzzyWatch] {
 		return nil
 	}
-	return s.fuzzyWatch(ctx, p, request{"watchType": fuzzyWatchOff, "initializing": false, "receivedGroupKeys": []string{}})
+	return s.fuzzyWatch(ctx, p, request{"watchType": wire.CancelWatchFuzzy, "initializing": false, "receivedGroupKeys": []string{}})
 }
 
 func (s *grpcSession) fuzzyWatch(ctx context.Context, p *pattern, q request) error {
 	q["namespace"], q["groupKeyPattern"], q["module"] = p.key.Namespace, p.String(), "naming"
-	_, err := s.call(ctx, typeFuzzyWatch, q)
+	_, err := s.call(ctx, wire.TypeFuzzyWatch, q)
 	return err
 }
 
@@ -325,18 +294,18 @@ func (c *Client) watched(number uint64, typ string, body []byte) error {
 		return err
 	}
 	changes := update.Contexts
-	if typ == typeFuzzyChange {
+	if typ == wire.TypeFuzzyChange {
 		changes = []change{update.change}
 	}
 	var key naming.ServiceKey
 	var added, removed []naming.ServiceKey
 	for _, ch := range changes {
-		var err error
-		key, err = watchedKey(string(ch.Service))
+		var ok bool
+		key, ok = wire.ParseServiceKey(string(ch.Service))
 		switch {
-		case err != nil:
-			return err
-		case ch.Type == fuzzyDeleted:
+		case !ok:
+			return fmt.Errorf("serviceKey is %q: it must be namespace@@group@@service", naming.Clip(string(ch.Service)))
+		case ch.Type == wire.FuzzyDeleted:
 			removed = append(removed, key)
 		default:
 			added = append(added, key)
@@ -344,22 +313,13 @@ func (c *Client) watched(number uint64, typ string, body []byte) error {
 	}
 	for _, p := range c.redo.patterns() {
 		switch {
-		case typ == typeFuzzyChange: // has one service and no pattern
+		case typ == wire.TypeFuzzyChange: // has one service and no pattern
 			if p.matches(key) {
 				p.update(number, added, removed, false)
 			}
 		case string(update.Pattern) == p.String():
-			p.update(number, added, removed, update.Sync == fuzzyFinished)
+			p.update(number, added, removed, update.Sync == wire.FuzzyFinish)
 		}
 	}
 	return nil
-}
-
-// watchedKey parses namespace@@group@@service.
-func watchedKey(text string) (naming.ServiceKey, error) {
-	parts := strings.SplitN(text, naming.Separator, 3)
-	if len(parts) != 3 {
-		return naming.ServiceKey{}, fmt.Errorf("serviceKey is %q: it must be namespace@@group@@service", naming.Clip(text))
-	}
-	return naming.ServiceKey{Namespace: parts[0], Group: parts[1], Name: parts[2]}, nil
 }

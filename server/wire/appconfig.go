@@ -35,11 +35,7 @@ type ConfigName struct {
 
 // Key returns the name of the configuration. A missing or blank namespace means public.
 func (n ConfigName) Key() naming.ServiceKey {
-	k := naming.ServiceKey{Namespace: text(n.Tenant), Group: text(n.Group), Name: text(n.DataID)}
-	if k.Namespace == "" {
-		k.Namespace = naming.DefaultNamespace
-	}
-	return k
+	return ServiceName{Namespace: n.Tenant, GroupName: n.Group, ServiceName: n.DataID}.Key()
 }
 
 // Lacks returns the protocol's text for a missing data id or group; empty: both are there.

@@ -13,11 +13,13 @@ const (
 	TypeFuzzyAnswer  = "NamingFuzzyWatchResponse"
 	TypeFuzzySync    = "NamingFuzzyWatchSyncRequest"
 	TypeFuzzyChange  = "NamingFuzzyWatchChangeNotifyRequest"
+	TypeFuzzyAck     = "NamingFuzzyWatchChangeNotifyResponse"
 	WatchFuzzy       = "WATCH"
 	CancelWatchFuzzy = "CANCEL_WATCH"
 	FuzzyInit        = "FUZZY_WATCH_INIT_NOTIFY"
 	FuzzyFinish      = "FINISH_FUZZY_WATCH_INIT_NOTIFY"
 	FuzzyDiff        = "FUZZY_WATCH_DIFF_SYNC_NOTIFY"
+	FuzzyDeleted     = "DELETE_SERVICE"
 	fuzzyChanged     = "FUZZY_WATCH_RESOURCE_CHANGED"
 )
 
@@ -56,7 +58,7 @@ func ParseServiceKey(s string) (k naming.ServiceKey, ok bool) {
 
 func appendFuzzyContext(b []byte, c FuzzyContext) []byte {
 	b = AppendString(append(b, `"serviceKey":`...), c.Service.Namespace+naming.Separator+c.Service.Grouped())
-	change := "DELETE_SERVICE"
+	change := FuzzyDeleted
 	if c.Exists {
 		change = "ADD_SERVICE"
 	}

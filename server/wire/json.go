@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"rollcall/naming"
+
 	"github.com/tidwall/gjson"
 )
 
@@ -145,7 +147,7 @@ func (i *Int) UnmarshalJSON(b []byte) error {
 	if err != nil {
 		f, ok := ParseNumber(text)
 		if !ok || f != math.Trunc(f) || math.Abs(f) > 1<<53 {
-			return &typeError{"an integer", clip(text)}
+			return &typeError{"an integer", naming.Clip(text)}
 		}
 		n = int64(f)
 	}
@@ -161,7 +163,7 @@ func (f *Float) UnmarshalJSON(b []byte) error {
 	}
 	n, ok := ParseNumber(text)
 	if !ok {
-		return &typeError{"a number", clip(text)}
+		return &typeError{"a number", naming.Clip(text)}
 	}
 	*f = Float{n, true}
 	return nil
@@ -189,7 +191,7 @@ func (v *Bool) UnmarshalJSON(b []byte) error {
 	case "false", "0":
 		*v = Bool{false, true}
 	default:
-		return &typeError{"a boolean", clip(text)}
+		return &typeError{"a boolean", naming.Clip(text)}
 	}
 	return nil
 }
@@ -214,7 +216,7 @@ func (f Float) Or(def float64) float64 {
 func (m *Metadata) UnmarshalJSON(b []byte) error {
 	var raw map[string]json.RawMessage
 	if err := json.Unmarshal(b, &raw); err != nil {
-		return &typeError{"a flat object of strings", clip(string(b))}
+		return &typeError{"a flat object of strings", naming.Clip(string(b))}
 	}
 	if raw == nil {
 		return nil
@@ -224,7 +226,7 @@ func (m *Metadata) UnmarshalJSON(b []byte) error {
 		if isNull(v) {
 			continue
 		}
-		text, err := scalar(v, "a text for the key '"+clip(k)+"'")
+		text, err := scalar(v, "a text for the key '"+naming.Clip(k)+"'")
 		if err != nil {
 			return err
 		}
@@ -286,12 +288,3 @@ func scalar(b []byte, want string) (string, error) {
 }
 
 func isNull(b []byte) bool { return string(b) == "null" }
-
-// clip shortens a client's text for an error.
-func clip(s string) string {
-	const limit = 64
-	if len(s) <= limit {
-		return s
-	}
-	return strings.ToValidUTF8(s[:limit], "") + "..."
-}

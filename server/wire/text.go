@@ -6,6 +6,8 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"rollcall/naming"
+
 	"github.com/tidwall/gjson"
 )
 
@@ -48,7 +50,7 @@ func checkText(data []byte) error {
 			return true
 		}
 		if utf8.ValidString(k.Str) {
-			err.Field = clip(k.Str)
+			err.Field = naming.Clip(k.Str)
 		}
 		return false
 	})

@@ -1,0 +1,90 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"rollcall/internal/address"
+)
+
+// url returns the URL of an escaped path. The context path of the server replaces /nacos.
+func (c *Admin) url(path string) *url.URL {
+	u := *c.base
+	u.Path = c.at.Root()
+	if rest, ok := strings.CutPrefix(path, address.DefaultPath+"/"); ok {
+		u.Path, path = c.at.Path, "/"+rest
+	}
+	// JoinPath would resolve a name such as "..", and so call another route.
+	parts := strings.Split(path, "/")
+	for n, part := range parts {
+		if part == "." || part == ".." {
+			parts[n] = strings.Repeat("%2E", len(part))
+		}
+	}
+	u.RawPath = u.EscapedPath() + strings.Join(parts, "/")
+	u.Path, _ = url.PathUnescape(u.RawPath) // both parts are escaped
+	return &u
+}
+
+// call makes one request and decodes the answer into into, unless it is nil. headers are names and values.
+func (c *Admin) call(ctx context.Context, method, path string, q url.Values, into any, headers ...string) error {
+	if c.consistent && method == http.MethodGet && q != nil {
+		q.Set("consistent", "true")
+	}
+	status, text, err := exchange(ctx, c.http, c.agent, c.token, method, *c.url(path), q, headers...)
+	if err != nil {
+		return err
+	}
+	if status != http.StatusOK {
+		return c.refusal(status, text)
+	}
+	if raw, ok := into.(*[]byte); ok {
+		*raw = text
+		return nil
+	}
+	if isPage(text) {
+		return fmt.Errorf("%s answered with a web page instead of data: %s", c.base.Host, c.pathAdvice())
+	}
+	if into == nil {
+		return nil
+	}
+	if err := json.Unmarshal(text, into); err != nil {
+		return fmt.Errorf("decode the answer of %s: %w", c.base.Host, err)
+	}
+	return nil
+}
+
+// stream makes a call and leaves its answer to the caller, without the time limit of other calls. The caller
+// closes the body.
+func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, header http.Header, body io.Reader) (*http.Response, error) {
+	u := c.url(path)
+	u.RawQuery = q.Encode()
+	r, err := http.NewRequestWithContext(ctx, method, u.String(), body)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(r.Header, header)
+	r.Header.Set("User-Agent", c.agent)
+	authorize(r, c.token)
+	if body != nil {
+		r.Header.Set("Content-Type", "application/octet-stream")
+	}
+	unlimited := *c.http
+	unlimited.Timeout = 0
+	answer, err := unlimited.Do(r)
+	if err != nil {
+		return nil, fmt.Errorf("ask %s: %w", c.base.Host, err)
+	}
+	if answer.StatusCode != http.StatusOK {
+		text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10))
+		_ = answer.Body.Close()
+		return nil, c.refusal(answer.StatusCode, text)
+	}
+	return answer, nil
+}
