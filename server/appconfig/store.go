@@ -63,17 +63,17 @@ type Store struct {
 
 	noteMu sync.Mutex // one reads a record at a time, so that the last one has the newest
 
-	mu       sync.Mutex
-	closed   bool
-	entries  map[naming.ServiceKey]*entry
-	size     int64
-	sealed   map[string]error // why a record cannot be read, by its name
-	joins    map[naming.ServiceKey]*joining
-	watches  int
-	told     []*watch            // that may have to be told again
-	doubtful []*watch            // that differ from what this node has, while there was no leader
-	withheld map[*watch]struct{} // that differ, while their clients may not read them
-	timing   bool                // remind will run
+	mu         sync.Mutex
+	closed     bool
+	entries    map[naming.ServiceKey]*entry
+	size       int64
+	sealed     map[string]error // why a record cannot be read, by its name
+	joins      map[naming.ServiceKey]*joining
+	watches    int
+	told       []*watch            // that may have to be told again
+	unverified map[*watch]struct{} // that differ, until the leader confirms that this node is up to date
+	withheld   map[*watch]struct{} // that differ, while their clients may not read them
+	timing     bool                // remind will run
 }
 
 // entry is the part of a record that stays in memory. An entry without a record has watches.
@@ -110,7 +110,7 @@ func New(records Records, keys Keys, limit int64, log *slog.Logger, reg promethe
 	s := &Store{
 		records: records, keys: keys, limit: limit, log: log.With("component", "appconfig"), notices: rate.NewLimiter(rate.Every(time.Minute), 1),
 		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
-		withheld: make(map[*watch]struct{}), skips: newSkips(),
+		unverified: make(map[*watch]struct{}), withheld: make(map[*watch]struct{}), skips: newSkips(),
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_appconfig_unknown_total", Help: "Listeners with a configuration that was never here: it should be imported.",
 		}),

@@ -2,6 +2,7 @@ package appconfig
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -98,10 +99,10 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 		k := at[x]
 		switch {
 		case k.Unsure && err == nil:
-		case x.sum == x.entry.sum || w.closed:
+		case x.sum == x.entry.sum || w.watches[x.entry] != x: // equal by now, or ended
 			continue
-		case err != nil: // look again when there is a leader
-			s.doubtful = append(s.doubtful, x)
+		case err != nil: // compare again when there is a leader
+			s.unverified[x] = struct{}{}
 			s.remindLater()
 			continue
 		case s.missing(x):
@@ -166,6 +167,7 @@ func (w *Watcher) end(x *watch) {
 	delete(w.watches, x.entry)
 	delete(w.inFlight, x.seq)
 	delete(w.store.withheld, x)
+	delete(w.store.unverified, x)
 	all, last := x.entry.watches, len(x.entry.watches)-1
 	all[x.place], all[last].place = all[last], x.place
 	all[last], x.entry.watches = nil, all[:last]
@@ -253,28 +255,23 @@ func (s *Store) remindLater() {
 	}
 }
 
-// remind repeats notices, and looks again at what was doubtful without a leader.
+// remind repeats notices, and compares the unverified watches again once there is a leader.
 func (s *Store) remind() {
 	s.release()
 	s.mu.Lock()
-	doubtful := s.doubtful
-	s.doubtful = nil
+	unverified := slices.Collect(maps.Keys(s.unverified))
 	s.mu.Unlock()
-	var err error
-	if len(doubtful) > 0 {
-		err = s.certain(s.ctx)
+	if len(unverified) > 0 && s.certain(s.ctx) != nil {
+		unverified = nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if err != nil {
-		s.doubtful = append(s.doubtful, doubtful...)
-	} else {
-		for _, x := range doubtful {
-			if x.sum != x.entry.sum && !s.missing(x) {
-				s.tell(x, now)
-			}
+	for _, x := range unverified {
+		if _, open := s.unverified[x]; open && x.sum != x.entry.sum && !s.missing(x) {
+			s.tell(x, now)
 		}
+		delete(s.unverified, x)
 	}
 	s.told = slices.DeleteFunc(s.told, func(x *watch) bool {
 		since := now.Sub(time.UnixMilli(x.toldAt))
@@ -292,7 +289,7 @@ func (s *Store) remind() {
 		}
 		return true
 	})
-	if s.timing = false; len(s.told)+len(s.doubtful)+len(s.withheld) > 0 {
+	if s.timing = false; len(s.told)+len(s.unverified)+len(s.withheld) > 0 {
 		s.remindLater()
 	}
 }

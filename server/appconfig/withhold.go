@@ -38,7 +38,7 @@ func (s *Store) release() {
 		if x.state == withheld {
 			delete(s.withheld, x)
 			x.state = silent
-			s.doubtful = append(s.doubtful, x)
+			s.unverified[x] = struct{}{}
 		}
 	}
 }
