@@ -215,25 +215,49 @@ type ServiceInfo struct {
 	// in LastRefTimeMs.
 	ChangedMs int64
 
-	mu        sync.Mutex // held while a slot is filled
-	encodings [Encodings]atomic.Pointer[[]byte]
+	mu        sync.Mutex // held while an encoding is added
+	encodings atomic.Pointer[encoded]
+}
+
+// encoded is an immutable element of the list of a [ServiceInfo]'s encodings.
+type encoded struct {
+	key   any
+	bytes []byte
+	next  *encoded
+}
+
+// Encoded returns an encoding of a list, and calls encode the first time for each key. As with the keys
+// of a context, a package defines a key type of its own and has few keys. Concurrent callers wait for
+// encode, so it must not ask for an encoding of the same list. The bytes are shared: do not change them.
+func Encoded[K comparable](s *ServiceInfo, key K, encode func(*ServiceInfo) []byte) []byte {
+	if e := findEncoded(s, key); e != nil {
+		return e.bytes
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := findEncoded(s, key)
+	if e == nil {
+		e = &encoded{key, encode(s), s.encodings.Load()}
+		s.encodings.Store(e)
+	}
+	return e.bytes
+}
+
+func findEncoded[K comparable](s *ServiceInfo, key K) *encoded {
+	for e := s.encodings.Load(); e != nil; e = e.next {
+		if k, ok := e.key.(K); ok && k == key {
+			return e
+		}
+	}
+	return nil
 }
 
 // Encodings is the number of slots of [ServiceInfo.Encoding].
 const Encodings = 6
 
-// Encoding returns the bytes in a slot, and calls encode if it is empty. Concurrent callers wait
-// for it, so encode must not call Encoding. The bytes are shared: do not change them.
+// Encoding is [Encoded] with a slot as the key. All packages share the slots.
 func (s *ServiceInfo) Encoding(slot int, encode func(*ServiceInfo) []byte) []byte {
-	if b := s.encodings[slot].Load(); b != nil {
-		return *b
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.encodings[slot].Load() == nil {
-		s.encodings[slot].Store(new(encode(s)))
-	}
-	return *s.encodings[slot].Load()
+	return Encoded(s, slot, encode)
 }
 
 // At returns the list with a later time.

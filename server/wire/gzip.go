@@ -35,9 +35,12 @@ var compressors = sync.Pool{New: func() any {
 // the same bytes.
 func IsGzip(b []byte) bool { return bytes.HasPrefix(b, []byte(gzipHeader)) }
 
-// deflated returns the DEFLATE blocks of plain, which is the encoding of a list in a slot.
-func deflated(info *naming.ServiceInfo, slot int, plain []byte) []byte {
-	return info.Encoding(plainSlots+slot, func(*naming.ServiceInfo) []byte {
+// deflatedFormat is the key of the compressed form of an encoding.
+type deflatedFormat format
+
+// deflated returns the DEFLATE blocks of plain, which is the encoding of a list in a format.
+func deflated(info *naming.ServiceInfo, f format, plain []byte) []byte {
+	return naming.Encoded(info, deflatedFormat(f), func(*naming.ServiceInfo) []byte {
 		var out bytes.Buffer
 		w := compressors.Get().(*flate.Writer)
 		defer compressors.Put(w)
@@ -90,7 +93,7 @@ func (g *Gzipped) marshal() mem.Buffer {
 		return mem.SliceBuffer(appendGzip(nil, head, nil, nil, p.JSON()))
 	}
 	head = append(head, p.Body[0]...)
-	blocks, pool := deflated(p.list, slotGRPC, p.Body[1]), mem.DefaultBufferPool()
+	blocks, pool := deflated(p.list, formatGRPC, p.Body[1]), mem.DefaultBufferPool()
 	b := pool.Get(len(head) + len(blocks) + len(p.Body[2]) + gzipFraming)
 	*b = appendGzip((*b)[:0], head, p.Body[1], blocks, p.Body[2])
 	return mem.NewBuffer(b, pool)
@@ -103,5 +106,5 @@ func GzipHTTP(head string, info *naming.ServiceInfo, tail string) []byte {
 	if len(list) < largeList {
 		return nil
 	}
-	return appendGzip(nil, []byte(head), list, deflated(info, slotHTTP, list), []byte(tail))
+	return appendGzip(nil, []byte(head), list, deflated(info, formatHTTP, list), []byte(tail))
 }

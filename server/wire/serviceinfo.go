@@ -11,34 +11,35 @@ import (
 
 func sortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }
 
-// Slots of naming.ServiceInfo.Encoding.
+// format is the key of an encoding of a list; see [naming.Encoded].
+type format uint8
+
 const (
-	slotGRPC = iota
-	slotHTTP
-	slotUDP
-	plainSlots // the compressed forms follow in the same order
+	formatGRPC format = iota
+	formatHTTP
+	formatUDP
 )
 
 // ServiceInfoGRPC returns the JSON of queries and pushes over gRPC, with the plain name and
 // the group. The caller must not change it.
 func ServiceInfoGRPC(s *naming.ServiceInfo) []byte {
-	return s.Encoding(slotGRPC, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, slotGRPC) })
+	return naming.Encoded(s, formatGRPC, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, formatGRPC) })
 }
 
 // ServiceInfoHTTP returns the JSON of lists over HTTP, with the grouped name, the group, and all
 // fields of instances. The caller must not change it.
 func ServiceInfoHTTP(s *naming.ServiceInfo) []byte {
-	return s.Encoding(slotHTTP, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, slotHTTP) })
+	return naming.Encoded(s, formatHTTP, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, formatHTTP) })
 }
 
-// encodeServiceInfo encodes a list for the protocol of a slot. It writes allIPs in both spellings,
+// encodeServiceInfo encodes a list in a format. It writes allIPs in both spellings,
 // since clients of version 3 read the other one.
-func encodeServiceInfo(s *naming.ServiceInfo, slot int) []byte {
-	name, full, hostSize := s.Key.Grouped(), slot != slotUDP, 240
-	switch slot {
-	case slotGRPC:
+func encodeServiceInfo(s *naming.ServiceInfo, f format) []byte {
+	name, full, hostSize := s.Key.Grouped(), f != formatUDP, 240
+	switch f {
+	case formatGRPC:
 		name = s.Key.Name
-	case slotHTTP:
+	case formatHTTP:
 		hostSize = 360
 	}
 	size := 256 + len(name)
@@ -61,7 +62,7 @@ func encodeServiceInfo(s *naming.ServiceInfo, slot int) []byte {
 		if n > 0 {
 			b = append(b, ',')
 		}
-		if slot == slotHTTP {
+		if f == formatHTTP {
 			b = appendInstance(b, i, s.Key, grouped)
 		} else {
 			b = append(appendHost(b, i, s.Key, grouped), '}')

@@ -14,14 +14,14 @@ const largeDatagram = 1024
 // group, and a protection flag that is always false. The acknowledgement repeats seq, which must
 // be below 2^53, since some clients read it as a double.
 func Datagram(seq uint64, info *naming.ServiceInfo) []byte {
-	shared := info.Encoding(slotUDP, func(s *naming.ServiceInfo) []byte {
-		return AppendString([]byte(`{"type":"dom","data":`), string(encodeServiceInfo(s, slotUDP)))
+	shared := naming.Encoded(info, formatUDP, func(s *naming.ServiceInfo) []byte {
+		return AppendString([]byte(`{"type":"dom","data":`), string(encodeServiceInfo(s, formatUDP)))
 	})
 	tail := append(strconv.AppendUint([]byte(`,"lastRefTime":`), seq, 10), '}')
 	if len(shared)+len(tail) < largeDatagram {
 		return slices.Concat(shared, tail)
 	}
-	return appendGzip(nil, nil, shared, deflated(info, slotUDP, shared), tail)
+	return appendGzip(nil, nil, shared, deflated(info, formatUDP, shared), tail)
 }
 
 // DatagramChallenge returns a datagram without a list. Clients acknowledge it as one of a type that
