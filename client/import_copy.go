@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"rollcall/internal/quirks"
 	"rollcall/naming"
 )
 
@@ -48,7 +49,7 @@ func (c *Admin) WouldCopyConfig(ctx context.Context, k naming.ServiceKey, from N
 		return false, configFault(err)
 	case here == from.Content:
 		return false, nil
-	case k.Group == "mapping" && from.Content != "": // the server adds Dubbo's names to those that are there
+	case quirks.IsDubboMapping(k) && from.Content != "": // the server adds Dubbo's names to those that are there
 	case (NacosConfig{Content: here}).Checksum() != before:
 		return false, ErrChangedHere
 	}

@@ -23,12 +23,7 @@
 //   - Any node writes, with the condition that the record has not changed since it was read. A lock at the
 //     leader would save some repetitions, and need a call between nodes. Within a node the writers of a
 //     record take turns, because a write that loses a conflict takes a log entry too.
-//   - Dubbo's mappings from interfaces to applications are sets that clients write as texts, all at once
-//     when a fleet starts. Names that arrive at a node during a write go into the next one together, and
-//     are added instead of refused. If an operator removes a name in that moment, it may come back.
-//   - Each Dubbo process publishes the definitions of its interfaces with its own process id, address and
-//     start time, under a name that all processes share. A definition that differs only in these counts as
-//     unchanged, so the first process stays in it instead of the last. Compare-and-set stores it as it is.
+//   - [Store.Set] treats Dubbo's mappings and definitions specially; see package quirks.
 //   - A client may listen to a configuration that was never stored in this cluster, because it has not been
 //     imported yet. The client gets no notification and keeps its copy. A removal, in contrast, is recorded
 //     for 30 days and clients are notified of it.

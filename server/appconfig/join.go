@@ -6,19 +6,9 @@ import (
 	"strings"
 
 	"rollcall/consistency"
+	"rollcall/internal/quirks"
 	"rollcall/naming"
 )
-
-// mappings is the group in which Dubbo keeps the applications that provide an interface.
-const mappings = "mapping"
-
-// namesOf reads a list of application names.
-func namesOf(content string) (names []string, ok bool) {
-	names = strings.Split(content, ",")
-	return names, !slices.ContainsFunc(names, func(name string) bool {
-		return name == "" || strings.ContainsFunc(name, func(r rune) bool { return !nameRune(r) })
-	})
-}
 
 // joining are the names that wait for the next write of one mapping.
 type joining struct {
@@ -35,7 +25,8 @@ type batch struct {
 	err    error
 }
 
-// join adds names to a mapping. Those that come while it is written are written together.
+// join adds names to a mapping; see [quirks.IsDubboMapping]. Names that arrive during a write go into
+// the next one together.
 func (s *Store) join(ctx context.Context, k naming.ServiceKey, c Config, names []string, ifMD5 string) error {
 	s.mu.Lock()
 	if s.closed {
@@ -79,7 +70,7 @@ func (s *Store) writeJoins(k naming.ServiceKey, j *joining) {
 		b.err = s.change(s.ctx, k, func(old *stored) (*stored, error) {
 			all, ok := []string(nil), true
 			if old.Content != "" {
-				all, ok = namesOf(old.Content)
+				all, ok = quirks.DubboApplications(old.Content)
 			}
 			if !ok && b.ifMD5 != old.MD5() {
 				return nil, ErrChanged

@@ -27,7 +27,7 @@ func TestStore_RecordsThatBreakARuleOpenAndGo(t *testing.T) {
 func TestStore_MergedMappingKeepsTheContentLimit(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, _ *records) {
 		k := id("a")
-		k.Group = mappings
+		k.Group = "mapping"
 		require.NoError(t, s.Set(t.Context(), k, Config{Content: strings.Repeat("x", MaxContent)}, "0"))
 		require.ErrorContains(t, s.Set(t.Context(), k, Config{Content: "y"}, "0"), "the limit is")
 	})

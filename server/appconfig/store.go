@@ -21,6 +21,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"rollcall/consistency"
+	"rollcall/internal/quirks"
 	"rollcall/naming"
 )
 
@@ -397,8 +398,8 @@ func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, ifMD5 st
 	if err := cmp.Or(CheckKey(k), c.check()); err != nil {
 		return err
 	}
-	if k.Group == mappings && ifMD5 != "" {
-		if names, ok := namesOf(c.Content); ok {
+	if quirks.IsDubboMapping(k) && ifMD5 != "" {
+		if names, ok := quirks.DubboApplications(c.Content); ok {
 			return s.join(ctx, k, c, names, ifMD5)
 		}
 	}
@@ -407,7 +408,7 @@ func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, ifMD5 st
 			return nil, ErrChanged
 		}
 		next := c
-		if ifMD5 == "" && sameDefinition(k, old.Content, c.Content) {
+		if ifMD5 == "" && quirks.SameDubboDefinition(k, old.Content, c.Content) {
 			next.Content = old.Content
 		}
 		return old.with(next), nil

@@ -264,7 +264,7 @@ func TestStore_ForgetsOldRemovals(t *testing.T) {
 // All applications of a fleet join one mapping at once, as Dubbo does it.
 func TestStore_MappingsAreJoined(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, r *records) {
-		k := naming.ServiceKey{Namespace: "public", Group: mappings, Name: "com.acme.Api"}
+		k := naming.ServiceKey{Namespace: "public", Group: "mapping", Name: "com.acme.Api"}
 		began := time.Now()
 		var wg sync.WaitGroup
 		for n := range 200 {

@@ -3,7 +3,6 @@ package registry
 import (
 	"context"
 	"log/slog"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/consistency"
+	"rollcall/internal/quirks"
 	"rollcall/naming"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/timers"
@@ -150,8 +150,8 @@ func (r *Registry) changed(c consistency.ServiceChanged) {
 	switch svc := c.Service; {
 	case c.Collection == consistency.CollectionVerdicts:
 		r.notifyVerdict(svc)
-	case strings.HasPrefix(svc.Name, shenYuPrefix):
-		r.timers.At(time.Now().Add(shenYuDelay), func(time.Time) { r.engine.Notify(svc) })
+	case quirks.IsShenYuBackend(svc):
+		r.timers.At(time.Now().Add(quirks.ShenYuPushDelay), func(time.Time) { r.engine.Notify(svc) })
 	default:
 		r.engine.Notify(svc)
 	}

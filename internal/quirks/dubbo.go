@@ -1,0 +1,49 @@
+package quirks
+
+import (
+	"slices"
+	"strings"
+
+	"rollcall/naming"
+)
+
+// IsDubboMapping reports whether a configuration lists the applications that provide an interface.
+//
+// Dubbo 3 (seen with 3.3.6) writes this set as a text with compare-and-set, from all processes at once
+// when a fleet starts. A conditional write of names therefore adds them instead of being refused.
+// If an operator removes a name in that moment, it may come back.
+func IsDubboMapping(k naming.ServiceKey) bool { return k.Group == "mapping" }
+
+// DubboApplications reads the content of a mapping. ok is false if it is no list of names.
+func DubboApplications(content string) (names []string, ok bool) {
+	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_:."
+	names = strings.Split(content, ",")
+	return names, !slices.ContainsFunc(names, func(name string) bool { return name == "" || strings.Trim(name, allowed) != "" })
+}
+
+// SameDubboDefinition reports whether two contents define an interface, and differ at most in the
+// process that published them. The data id of a definition is INTERFACE:VERSION:GROUP:provider:APP.
+//
+// Each process of Dubbo 3 (seen with 3.3.6) publishes its definitions with its own process id, address
+// and start time, under a name that all share. Such a write counts as unchanged, so the first process
+// stays in the definition instead of the last. Compare-and-set stores it as it is.
+func SameDubboDefinition(k naming.ServiceKey, a, b string) bool {
+	parts := strings.Split(k.Name, ":")
+	return len(parts) == 5 && parts[3] == "provider" && withoutProcess(a) == withoutProcess(b)
+}
+
+// withoutProcess blanks the parameters of a definition that describe its process. It does not parse the
+// JSON, which is large; Dubbo writes it without spaces.
+func withoutProcess(definition string) string {
+	head, rest, ok := strings.Cut(definition, `"parameters":{`)
+	if !ok {
+		return definition
+	}
+	for _, field := range []string{`"pid":"`, `"timestamp":"`, `"bind.ip":"`, `"bind.port":"`, `"ipv6":"`} {
+		before, value, _ := strings.Cut(rest, field)
+		if end := strings.IndexByte(value, '"'); end >= 0 {
+			rest = before + field + value[end:]
+		}
+	}
+	return head + `"parameters":{` + rest
+}
