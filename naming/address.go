@@ -9,27 +9,28 @@ import (
 // CheckIP validates an IPv4 address, an IPv6 address with or without brackets and zone, or a host
 // name in ASCII with or without a last dot. It may have 128 characters.
 func CheckIP(s string) error {
-	const field = "ip"
+	const field, must = "ip", "be an IP address or a host name"
 	switch {
 	case textLen(s) > maxIPLen:
-		return tooLong(field, maxIPLen)
+		return tooLong(field, textLen(s), maxIPLen)
 	case s == "":
-		return &InvalidError{FaultParam, field, "Param 'ip' is required."}
+		return badValue(FaultParam, RuleRequired, field, s, must)
 	case isHost(s):
 		return nil
 	case isHost(strings.Trim(s, " ")):
 		return padded(field, s)
 	case !cleanText(s):
-		return illegal(field)
+		return illegal(field, s, must)
 	}
-	text := "Param 'ip' is illegal, '" + s + "' is neither an IP address nor a host name."
+	err := badValue(FaultParam, RuleFormat, field, s, must)
 	switch {
 	case strings.ContainsAny(s, ":/"):
-		text += " Give the host alone, without scheme, port or path."
+		err.Detail = "Give the host alone, without scheme, port or path."
 	case !all(s, func(c byte) bool { return c < 0x7f }):
-		text += " Write it in ASCII, an international name in Punycode."
+		err.Detail = "Write it in ASCII, an international name in Punycode."
 	}
-	return &InvalidError{FaultParam, field, text}
+	err.Text = strings.TrimSpace(err.Text + ". " + err.Detail)
+	return err
 }
 
 func isHost(s string) bool {

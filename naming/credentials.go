@@ -102,8 +102,8 @@ func (c Checker) Unmasked(stored Checker) (Checker, error) {
 			return old
 		})
 		if missing != "" {
-			return Checker{}, &InvalidError{FaultValue, "healthChecker", "Param 'healthChecker' is illegal, " + f.name + " has " + HiddenPassword +
-				" for '" + Clip(missing) + "', but this cluster has no such value to keep; send the real value."}
+			text := f.name + " has " + HiddenPassword + " for '" + Clip(missing) + "', but this cluster has no such value to keep; send the real value"
+			return Checker{}, &InvalidError{Fault: FaultValue, Field: "healthChecker", Rule: RuleRequired, Text: text}
 		}
 	}
 	return c, nil

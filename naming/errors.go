@@ -2,7 +2,7 @@ package naming
 
 import "strings"
 
-// Fault is the rule that an invalid request violates. Front ends derive the code and the format
+// Fault is the class of an invalid request. Front ends derive the status, the code and the format
 // of the answer from it.
 type Fault uint8
 
@@ -33,15 +33,45 @@ const (
 	FaultOther                         // any other error in the request
 )
 
-// InvalidError is returned for an invalid request, which has changed nothing. The text is in the
-// words of the protocol and names the field.
+// Rule is the kind of check that a field has failed. Rule and field together identify a check.
+type Rule string
+
+// The rules. Nodes exchange these texts: do not change them.
+const (
+	RuleRequired   Rule = "required"   // the value is missing or blank
+	RuleLength     Rule = "length"     // the value is too long; Detail is the limit
+	RuleCount      Rule = "count"      // the list has too many elements; Detail is the limit
+	RuleCharacters Rule = "characters" // the value has a character that is not allowed
+	RuleBlanks     Rule = "blanks"     // the value is valid without the blanks around it
+	RuleNumber     Rule = "number"     // the value is no number
+	RuleRange      Rule = "range"      // the number is too small or too large
+	RuleFormat     Rule = "format"     // the value has another syntax error
+	RuleUnknown    Rule = "unknown"    // the value names nothing that exists
+	RuleEmpty      Rule = "empty"      // the same, in a service without instances
+	RuleExists     Rule = "exists"     // the value names something that exists already
+	RuleReserved   Rule = "reserved"   // only the server or another client may change this
+	RuleConflict   Rule = "conflict"   // the value contradicts stored data or another value
+	RuleSwitch     Rule = "switch"     // the switch in Field takes only the values in Detail
+	RuleNoEffect   Rule = "no-effect"  // the switch in Field has no effect
+)
+
+// InvalidError is returned for an invalid request, which has changed nothing. Text is complete by
+// itself. The fields after it let a front end write the sentence of its own protocol; they are
+// empty if no protocol has one.
 type InvalidError struct {
 	Fault Fault
 	Field string // name of the parameter in the protocol
-	Text  string
+	Text  string // for people: the field, the value, the rule and the next step
+
+	Rule     Rule
+	Value    string      // of the field, if the sentence of a protocol has it
+	Detail   string      // the limit, or another fact that the rule refers to
+	Service  ServiceKey  // that the request names
+	Instance InstanceKey // that the request names
+	Element  string      // place in a batch, such as instances[2]
 }
 
-// Error returns the text for the client.
+// Error returns the text for people.
 func (e *InvalidError) Error() string { return e.Text }
 
 // Clip shortens a text of a request for an error message.

@@ -39,7 +39,7 @@ func FuzzNames(f *testing.F) {
 				require.ErrorAs(t, rule.err, &invalid)
 				require.Equal(t, naming.FaultParam, invalid.Fault)
 				require.Equal(t, rule.field, invalid.Field)
-				require.Contains(t, invalid.Text, "Param '"+rule.field+"' is ")
+				require.NotEmpty(t, invalid.Rule)
 				continue
 			}
 			require.NotEmpty(t, s)

@@ -17,10 +17,10 @@ const maxNamespaceText = 256
 func CheckNamespaceName(s string) error {
 	const field = "namespaceShowName"
 	if textLen(s) > maxNamespaceText {
-		return tooLong(field, maxNamespaceText)
+		return tooLong(field, textLen(s), maxNamespaceText)
 	}
 	if strings.ContainsAny(s, "@#$%^&*") {
-		return illegal(field)
+		return illegal(field, s, "have none of the characters @#$%^&*")
 	}
 	return nil
 }
@@ -28,7 +28,7 @@ func CheckNamespaceName(s string) error {
 // CheckNamespaceDescription refuses a description over 256 long.
 func CheckNamespaceDescription(s string) error {
 	if textLen(s) > maxNamespaceText {
-		return tooLong("namespaceDesc", maxNamespaceText)
+		return tooLong("namespaceDesc", textLen(s), maxNamespaceText)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package naming
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -23,27 +24,39 @@ const (
 	DefaultMetadataLimit = 1024
 )
 
-func illegal(field string) error {
-	return &InvalidError{FaultParam, field, "Param '" + field + "' is illegal, illegal characters should not appear in the param."}
+// badValue returns the error for a value that breaks a rule. must completes the sentence "it must".
+func badValue(fault Fault, rule Rule, field, value, must string) *InvalidError {
+	return &InvalidError{Fault: fault, Field: field, Rule: rule, Value: value, Text: fmt.Sprintf("%s is %q: it must %s", label(field), Clip(value), must)}
+}
+
+// label returns the name of a field for people.
+func label(field string) string {
+	plain := map[string]string{"namespaceId/tenant": "namespace", "namespaceShowName": "namespaceName", "Metadata": "metadata"}
+	return cmp.Or(plain[field], field)
+}
+
+func illegal(field, value, must string) error {
+	return badValue(FaultParam, RuleCharacters, field, value, must)
 }
 
 // padded is the error for a value that is valid without the blanks around it.
 func padded(field, value string) error {
-	return &InvalidError{FaultParam, field, "Param '" + field + "' is illegal, '" + value + "' should have no blanks around it."}
+	return badValue(FaultParam, RuleBlanks, field, value, "have no blanks around it")
 }
 
-func tooLong(field string, limit int) error {
-	return &InvalidError{FaultParam, field, "Param '" + field + "' is illegal, the param length should not exceed " + strconv.Itoa(limit) + "."}
+func tooLong(field string, length, limit int) error {
+	text := fmt.Sprintf("%s has %d characters: the limit is %d. Shorten it", label(field), length, limit)
+	return &InvalidError{Fault: FaultParam, Field: field, Rule: RuleLength, Detail: strconv.Itoa(limit), Text: text}
 }
 
 // CheckNamespace validates a namespace id: letters, digits, _ and -, at most 64.
 func CheckNamespace(s string) error {
 	const field = "namespaceId/tenant"
 	if textLen(s) > maxNamespaceLen {
-		return tooLong(field, maxNamespaceLen)
+		return tooLong(field, textLen(s), maxNamespaceLen)
 	}
 	if s == "" || !all(s, func(c byte) bool { return wordByte(c) || c == '-' }) {
-		return illegal(field)
+		return illegal(field, s, "consist of ASCII letters, digits, _ and -")
 	}
 	return nil
 }
@@ -53,10 +66,10 @@ func CheckNamespace(s string) error {
 func CheckService(s string) error {
 	const field = "serviceName"
 	if textLen(s) > maxServiceLen {
-		return tooLong(field, maxServiceLen)
+		return tooLong(field, textLen(s), maxServiceLen)
 	}
 	if s == "" || s[0] == '@' || strings.Contains(s, Separator) || !cleanText(s) {
-		return illegal(field)
+		return illegal(field, s, "be a name in UTF-8 without white space, control characters, Chinese characters, @@ or a leading @")
 	}
 	return nil
 }
@@ -65,10 +78,10 @@ func CheckService(s string) error {
 func CheckGroup(s string) error {
 	const field = "group"
 	if textLen(s) > maxGroupLen {
-		return tooLong(field, maxGroupLen)
+		return tooLong(field, textLen(s), maxGroupLen)
 	}
 	if s == "" || !all(s, func(c byte) bool { return wordByte(c) || c == '-' || c == ':' || c == '.' }) {
-		return illegal(field)
+		return illegal(field, s, "consist of ASCII letters, digits and the signs _ - . :")
 	}
 	return nil
 }
@@ -101,11 +114,11 @@ func CheckClusters(list string) error {
 func checkCluster(name string) error {
 	const field = "cluster"
 	if textLen(name) > maxClusterLen {
-		return tooLong(field, maxClusterLen)
+		return tooLong(field, textLen(name), maxClusterLen)
 	}
 	switch trimmed := strings.Trim(name, " "); {
 	case trimmed == "" || !all(trimmed, func(c byte) bool { return wordByte(c) || c == '-' }):
-		return illegal(field)
+		return illegal(field, name, "consist of ASCII letters, digits and -")
 	case trimmed != name:
 		return padded(field, name)
 	}
@@ -115,20 +128,20 @@ func checkCluster(name string) error {
 // CheckPort validates a port: 0 to 65535.
 func CheckPort(p int) error {
 	if p < 0 || p > math.MaxUint16 {
-		return badPort()
+		return badPort(strconv.Itoa(p))
 	}
 	return nil
 }
 
-func badPort() error {
-	return &InvalidError{FaultParam, "port", "Param 'port' is illegal, the value should be between 0 and 65535."}
+func badPort(value string) error {
+	return badValue(FaultParam, RuleRange, "port", value, "be a number from 0 to 65535")
 }
 
 // ParsePort parses and validates a port, which may have white space around it.
 func ParsePort(s string) (int, error) {
 	p, err := strconv.Atoi(strings.TrimSpace(s))
 	if err != nil {
-		return 0, badPort()
+		return 0, badPort(s)
 	}
 	return p, CheckPort(p)
 }
@@ -138,7 +151,7 @@ func CheckWeight(w float64) error {
 	if w >= 0 && w <= maxWeight {
 		return nil
 	}
-	return &InvalidError{FaultWeight, "weight", "instance format invalid: The weights range from 0.0 to 10000.0"}
+	return badValue(FaultWeight, RuleRange, "weight", fmt.Sprint(w), "be a number from 0 to 10000")
 }
 
 // CheckMetadata validates metadata: UTF-8, with at most limit characters in all keys and values.
@@ -147,12 +160,13 @@ func CheckMetadata(m map[string]string, limit int) error {
 	n := 0
 	for k, v := range m {
 		if !utf8.ValidString(k) || !utf8.ValidString(v) {
-			return illegal(field)
+			text := fmt.Sprintf("metadata has the entry %q: its key and its value must be UTF-8", Clip(k))
+			return &InvalidError{Fault: FaultParam, Field: field, Rule: RuleCharacters, Text: text}
 		}
 		n += textLen(k) + textLen(v)
 	}
 	if n > limit {
-		return tooLong(field, limit)
+		return tooLong(field, n, limit)
 	}
 	return nil
 }
@@ -170,16 +184,16 @@ func CheckInstance(i *Instance, metadataLimit int) error {
 		return err
 	}
 	if !utf8.ValidString(i.ID) {
-		return illegal("instanceId")
+		return illegal("instanceId", i.ID, "be UTF-8")
 	}
 	if textLen(i.ID) > maxServiceLen {
-		return tooLong("instanceId", maxServiceLen)
+		return tooLong("instanceId", textLen(i.ID), maxServiceLen)
 	}
 	if err := checkCluster(i.Cluster); err != nil {
 		return err
 	}
 	if !all(i.Cluster, func(c byte) bool { return wordByte(c) && c != '_' || c == '-' }) {
-		return &InvalidError{FaultInstance, "clusterName", fmt.Sprintf("Instance 'clusterName' should be characters with only 0-9a-zA-Z-. (current: %s)", i.Cluster)}
+		return badValue(FaultInstance, RuleCharacters, "clusterName", i.Cluster, "consist of ASCII letters, digits and -")
 	}
 	if err := CheckWeight(i.Weight); err != nil {
 		return err
@@ -211,10 +225,11 @@ func CheckOverride(o *Override, i *Instance, metadataLimit int) error {
 func checkBehaviour(i *Instance) error {
 	interval := i.BeatInterval(DefaultBeatInterval)
 	if i.BeatTimeout() < interval || i.DeleteTimeout() < interval {
-		return &InvalidError{FaultInstance, MetaBeatInterval, "Instance 'heart beat interval' must less than 'heart beat timeout' and 'ip delete timeout'."}
+		return badValue(FaultInstance, RuleConflict, MetaBeatInterval, fmt.Sprint(interval.Milliseconds()), fmt.Sprintf(
+			"be at most %s (%d) and %s (%d)", MetaBeatTimeout, i.BeatTimeout().Milliseconds(), MetaDeleteTimeout, i.DeleteTimeout().Milliseconds()))
 	}
 	if g := i.Metadata[MetaIDGenerator]; g != "" && g != "simple" && g != "snowflake" {
-		return &InvalidError{FaultInstance, MetaIDGenerator, fmt.Sprintf("Metadata '%s' is illegal, '%s' is neither simple nor snowflake.", MetaIDGenerator, g)}
+		return badValue(FaultInstance, RuleUnknown, MetaIDGenerator, g, "be simple or snowflake")
 	}
 	return nil
 }

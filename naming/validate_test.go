@@ -1,6 +1,7 @@
 package naming_test
 
 import (
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -12,7 +13,7 @@ import (
 )
 
 const (
-	illegal = "illegal characters should not appear in the param."
+	illegal = `": it must `
 	emoji   = "\U0001F600" // two UTF-16 units, four bytes
 )
 
@@ -39,13 +40,14 @@ func checkRules(t *testing.T, field string, check func(string) error, rules []ru
 			require.ErrorAs(t, err, &invalid)
 			require.Equal(t, naming.FaultParam, invalid.Fault)
 			require.Equal(t, field, invalid.Field)
-			require.Equal(t, "Param '"+field+"' is illegal, "+r.says, err.Error())
+			require.ErrorContains(t, err, r.says)
+			require.Equal(t, r.says == illegal, invalid.Rule == naming.RuleCharacters)
 		})
 	}
 }
 
 func tooLong(limit int) string {
-	return "the param length should not exceed " + strconv.Itoa(limit) + "."
+	return "characters: the limit is " + strconv.Itoa(limit) + ". Shorten it"
 }
 
 func TestCheckNamespace(t *testing.T) {
@@ -146,33 +148,33 @@ func TestCheckClusters(t *testing.T) {
 		{"a,,b", illegal},
 		{",a", illegal},
 		{"a,", illegal},
-		{"a, b", "' b' should have no blanks around it."},
+		{"a, b", `" b": it must have no blanks around it`},
 		{"a.b", illegal},
 		{"é", illegal},
 	})
 }
 
 func TestCheckIP(t *testing.T) {
-	const neither = "' is neither an IP address nor a host name."
+	const neither = `": it must be an IP address or a host name.`
 	checkRules(t, "ip", naming.CheckIP, []rule{
 		{"10.0.0.1", ""},
 		{"0.0.0.0", ""},
 		{"255.255.255.255", ""},
-		{"10.0.0.999", "'10.0.0.999" + neither},
-		{"10.0.0.256", "'10.0.0.256" + neither},
-		{"10.0.0", "'10.0.0" + neither},
-		{"10.0.0.1.2", "'10.0.0.1.2" + neither},
-		{"10.0.0.01", "'10.0.0.01" + neither},
-		{"1", "'1" + neither},
-		{"...", "'..." + neither},
+		{"10.0.0.999", "10.0.0.999" + neither},
+		{"10.0.0.256", "10.0.0.256" + neither},
+		{"10.0.0", "10.0.0" + neither},
+		{"10.0.0.1.2", "10.0.0.1.2" + neither},
+		{"10.0.0.01", "10.0.0.01" + neither},
+		{"1", "1" + neither},
+		{"...", "..." + neither},
 		{"10.0.0.1a", ""}, // a host name
 		{"host.example", ""},
 		{"host_1-a", ""},
 		{"::1", ""},
 		{"fe80::1%eth0", ""},
 		{"[::1]", ""},
-		{"10.0.0.1 ", "'10.0.0.1 ' should have no blanks around it."},
-		{" 10.0.0.1", "' 10.0.0.1' should have no blanks around it."},
+		{"10.0.0.1 ", `"10.0.0.1 ": it must have no blanks around it`},
+		{" 10.0.0.1", `" 10.0.0.1": it must have no blanks around it`},
 		{"a\tb", illegal},
 		{"主机", illegal},
 		{"a\xffb", illegal},
@@ -180,11 +182,11 @@ func TestCheckIP(t *testing.T) {
 		{strings.Repeat("h", 129), tooLong(128)},
 	})
 	err := naming.CheckIP("")
-	require.EqualError(t, err, "Param 'ip' is required.")
+	require.EqualError(t, err, `ip is "": it must be an IP address or a host name`)
 }
 
 func TestCheckPort(t *testing.T) {
-	const says = "Param 'port' is illegal, the value should be between 0 and 65535."
+	const says = `port is %q: it must be a number from 0 to 65535`
 	for _, p := range []int{0, 1, 8080, 65535} {
 		require.NoError(t, naming.CheckPort(p))
 		parsed, err := naming.ParsePort(strconv.Itoa(p))
@@ -192,13 +194,13 @@ func TestCheckPort(t *testing.T) {
 		require.Equal(t, p, parsed)
 	}
 	for _, p := range []int{-1, 65536, math.MaxInt, math.MinInt} {
-		require.EqualError(t, naming.CheckPort(p), says)
+		require.EqualError(t, naming.CheckPort(p), fmt.Sprintf(says, strconv.Itoa(p)))
 		_, err := naming.ParsePort(strconv.Itoa(p))
-		require.EqualError(t, err, says)
+		require.EqualError(t, err, fmt.Sprintf(says, strconv.Itoa(p)))
 	}
 	for _, text := range []string{"", "8 0", "0x50", "8e1", "80.0", "99999999999999999999"} {
 		_, err := naming.ParsePort(text)
-		require.EqualError(t, err, says, text)
+		require.EqualError(t, err, fmt.Sprintf(says, text))
 	}
 }
 
@@ -210,7 +212,7 @@ func TestCheckWeight_S5(t *testing.T) {
 		var invalid *naming.InvalidError
 		require.ErrorAs(t, naming.CheckWeight(w), &invalid)
 		require.Equal(t, naming.FaultWeight, invalid.Fault)
-		require.EqualError(t, invalid, "instance format invalid: The weights range from 0.0 to 10000.0")
+		require.EqualError(t, invalid, fmt.Sprintf(`weight is "%v": it must be a number from 0 to 10000`, w))
 	}
 }
 
@@ -225,17 +227,17 @@ func TestCheckMetadata(t *testing.T) {
 	}{
 		{"none", nil, limit, ""},
 		{"at the limit", fill("v", 1023), limit, ""},
-		{"beyond the limit", fill("v", 1024), limit, "Param 'Metadata' is illegal, the param length should not exceed 1024."},
+		{"beyond the limit", fill("v", 1024), limit, "metadata has 1025 characters: the limit is 1024. Shorten it"},
 		{"keys and values add up", map[string]string{strings.Repeat("a", 512): "", strings.Repeat("b", 256): strings.Repeat("c", 256)}, limit, ""},
-		{"keys and values add up to too much", map[string]string{strings.Repeat("a", 513): "", strings.Repeat("b", 256): strings.Repeat("c", 256)}, limit, "Param 'Metadata' is illegal, the param length should not exceed 1024."},
+		{"keys and values add up to too much", map[string]string{strings.Repeat("a", 513): "", strings.Repeat("b", 256): strings.Repeat("c", 256)}, limit, "metadata has 1025 characters: the limit is 1024. Shorten it"},
 		{"characters, not bytes", fill("é", 1023), limit, ""},
 		{"UTF-16 units", fill(emoji, 511), limit, ""},
-		{"UTF-16 units beyond the limit", fill(emoji, 512), limit, "Param 'Metadata' is illegal, the param length should not exceed 1024."},
+		{"UTF-16 units beyond the limit", fill(emoji, 512), limit, "metadata has 1025 characters: the limit is 1024. Shorten it"},
 		{"another limit", fill("v", 9), 10, ""},
-		{"another limit, beyond", fill("v", 10), 10, "Param 'Metadata' is illegal, the param length should not exceed 10."},
+		{"another limit, beyond", fill("v", 10), 10, "metadata has 11 characters: the limit is 10. Shorten it"},
 		{"any text", map[string]string{"": "", "服务": "a\nb\x00\u2028"}, limit, ""},
-		{"value that is no text", map[string]string{"k": "\xff"}, limit, "Param 'Metadata' is illegal, " + illegal},
-		{"key that is no text", map[string]string{"\xff": "v"}, limit, "Param 'Metadata' is illegal, " + illegal},
+		{"value that is no text", map[string]string{"k": "\xff"}, limit, `metadata has the entry "k": its key and its value must be UTF-8`},
+		{"key that is no text", map[string]string{"\xff": "v"}, limit, `metadata has the entry "\xff": its key and its value must be UTF-8`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := naming.CheckMetadata(c.m, c.limit)
@@ -261,7 +263,7 @@ func TestCheckInstance(t *testing.T) {
 			}
 		}
 	}
-	const beatText = "Instance 'heart beat interval' must less than 'heart beat timeout' and 'ip delete timeout'."
+	const beatText = "it must be at most " + naming.MetaBeatTimeout
 	for _, c := range []struct {
 		name   string
 		change func(*naming.Instance)
@@ -269,21 +271,21 @@ func TestCheckInstance(t *testing.T) {
 		says   string
 	}{
 		{"as made", func(*naming.Instance) {}, 0, ""},
-		{"ip", func(i *naming.Instance) { i.IP = "10.0.0.999" }, naming.FaultParam, "'10.0.0.999' is neither"},
-		{"no ip", func(i *naming.Instance) { i.IP = "" }, naming.FaultParam, "'ip' is required"},
-		{"port", func(i *naming.Instance) { i.Port = 65536 }, naming.FaultParam, "'port' is illegal"},
-		{"metadata", func(i *naming.Instance) { i.Metadata = map[string]string{"k": strings.Repeat("v", 1024)} }, naming.FaultParam, "should not exceed 1024"},
-		{"weight", func(i *naming.Instance) { i.Weight = 10001 }, naming.FaultWeight, "weights range"},
+		{"ip", func(i *naming.Instance) { i.IP = "10.0.0.999" }, naming.FaultParam, `ip is "10.0.0.999"`},
+		{"no ip", func(i *naming.Instance) { i.IP = "" }, naming.FaultParam, `ip is ""`},
+		{"port", func(i *naming.Instance) { i.Port = 65536 }, naming.FaultParam, `port is "65536"`},
+		{"metadata", func(i *naming.Instance) { i.Metadata = map[string]string{"k": strings.Repeat("v", 1024)} }, naming.FaultParam, "the limit is 1024"},
+		{"weight", func(i *naming.Instance) { i.Weight = 10001 }, naming.FaultWeight, `weight is "10001"`},
 		{"id", func(i *naming.Instance) { i.ID = strings.Repeat("x", 512) }, 0, ""},
-		{"long id", func(i *naming.Instance) { i.ID = strings.Repeat("x", 513) }, naming.FaultParam, "should not exceed 512"},
-		{"id that is no text", func(i *naming.Instance) { i.ID = "\xff" }, naming.FaultParam, "'instanceId' is illegal"},
+		{"long id", func(i *naming.Instance) { i.ID = strings.Repeat("x", 513) }, naming.FaultParam, "the limit is 512"},
+		{"id that is no text", func(i *naming.Instance) { i.ID = "\xff" }, naming.FaultParam, "must be UTF-8"},
 
-		{"no cluster", func(i *naming.Instance) { i.Cluster = "" }, naming.FaultParam, "'cluster' is illegal"},
+		{"no cluster", func(i *naming.Instance) { i.Cluster = "" }, naming.FaultParam, `cluster is "`},
 		{"cluster", func(i *naming.Instance) { i.Cluster = "a-B9" }, 0, ""},
-		{"long cluster", func(i *naming.Instance) { i.Cluster = strings.Repeat("c", 65) }, naming.FaultParam, "should not exceed 64"},
-		{"cluster with a dot", func(i *naming.Instance) { i.Cluster = "a.b" }, naming.FaultParam, "'cluster' is illegal"},
-		{"underscore", func(i *naming.Instance) { i.Cluster = "bad_name" }, naming.FaultInstance, "Instance 'clusterName' should be characters with only 0-9a-zA-Z-. (current: bad_name)"},
-		{"two clusters", func(i *naming.Instance) { i.Cluster = "a,b" }, naming.FaultParam, "'cluster' is illegal"},
+		{"long cluster", func(i *naming.Instance) { i.Cluster = strings.Repeat("c", 65) }, naming.FaultParam, "the limit is 64"},
+		{"cluster with a dot", func(i *naming.Instance) { i.Cluster = "a.b" }, naming.FaultParam, `cluster is "`},
+		{"underscore", func(i *naming.Instance) { i.Cluster = "bad_name" }, naming.FaultInstance, `clusterName is "bad_name": it must consist of ASCII letters, digits and -`},
+		{"two clusters", func(i *naming.Instance) { i.Cluster = "a,b" }, naming.FaultParam, `cluster is "`},
 
 		{"beat times", beats("5000", "5000", "5000"), 0, ""},
 		{"defaults", beats("", "", ""), 0, ""},
@@ -298,7 +300,7 @@ func TestCheckInstance(t *testing.T) {
 		{"simple ids", func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaIDGenerator: "simple"} }, 0, ""},
 		{"snowflake ids", func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaIDGenerator: "snowflake"} }, 0, ""},
 		{"no generator", func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaIDGenerator: ""} }, 0, ""},
-		{"other ids", func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaIDGenerator: "uuid"} }, naming.FaultInstance, "'uuid' is neither simple nor snowflake"},
+		{"other ids", func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaIDGenerator: "uuid"} }, naming.FaultInstance, `"uuid": it must be simple or snowflake`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			i := naming.NewInstance("10.0.0.1", 80)

@@ -99,6 +99,17 @@ func invalid(field, text string) error {
 	return &naming.InvalidError{Fault: naming.FaultAccount, Field: field, Text: text}
 }
 
+// nameError returns the error for the name of a user or a role. The text continues the name.
+func nameError(rule naming.Rule, field, name, text string) *naming.InvalidError {
+	return &naming.InvalidError{Fault: naming.FaultAccount, Field: field, Rule: rule, Value: name, Text: fmt.Sprintf("%s is %q: %s", field, naming.Clip(name), text)}
+}
+
+func userUnknown(name string) *naming.InvalidError {
+	return nameError(naming.RuleUnknown, "username", name, "there is no such user. "+seeUsers)
+}
+
+const seeUsers = "See `rollcall user list`"
+
 // Limits of what is stored. They do not apply to removals.
 const (
 	maxName     = 128    // bytes of the name of a user or role
@@ -204,7 +215,7 @@ func (a *Accounts) add(ctx context.Context, name string, u userRecord, roles []s
 	}
 	err := a.router.Set(ctx, userKey(name), new(uint64), u)
 	if errors.Is(err, consistency.ErrConflict) {
-		return invalid("username", "user '"+name+"' already exist!")
+		return nameError(naming.RuleExists, "username", name, "that user exists. Choose another name")
 	}
 	return err
 }
@@ -214,7 +225,7 @@ func (a *Accounts) CheckRole(name string) error {
 	if slices.ContainsFunc(a.Roles(), func(r api.Role) bool { return r.Name == name }) {
 		return nil
 	}
-	return invalid("role", "role "+naming.Clip(name)+" not found!")
+	return nameError(naming.RuleUnknown, "role", name, "there is no such role. See `rollcall role list`")
 }
 
 // change sets fields of a user that exists.
@@ -222,7 +233,7 @@ func (a *Accounts) change(ctx context.Context, name string, fields func(userReco
 	return a.router.UntilUnchanged(ctx, func() error {
 		r := a.router.Record(userKey(name))
 		if r.Version == 0 {
-			return invalid("username", "user "+naming.Clip(name)+" not exist!")
+			return userUnknown(name)
 		}
 		set, err := fields(decode[userRecord](r))
 		if err != nil {
@@ -271,7 +282,7 @@ func (a *Accounts) DeleteUser(ctx context.Context, name string) error {
 	}
 	admins := a.Admins()
 	if len(admins) == 1 && admins[0] == name {
-		return invalid("username", "cannot delete admin: "+name)
+		return nameError(naming.RuleReserved, "username", name, "the last administrator stays. Make another user an administrator first")
 	}
 	for _, s := range a.Secrets() {
 		if s.User == name {
@@ -291,7 +302,9 @@ func (a *Accounts) delete(ctx context.Context, k consistency.RecordKey) error {
 func (a *Accounts) Grant(ctx context.Context, name, role string) error {
 	return a.change(ctx, name, func(u userRecord) ([]consistency.Field, error) {
 		if u.Roles[role] {
-			return nil, invalid("role", "user '"+name+"' already bound to the role '"+role+"'!")
+			err := nameError(naming.RuleExists, "role", role, "user "+name+" has it already")
+			err.Detail = name
+			return nil, err
 		}
 		return []consistency.Field{field(true, "roles", role)}, cmp.Or(checkName("role", role), checkRoleCount(len(u.Roles)+1))
 	})
@@ -354,7 +367,7 @@ func (a *Accounts) AddSecret(ctx context.Context, name string) (string, error) {
 		return "", err
 	}
 	if a.router.Record(userKey(name)).Version == 0 {
-		return "", invalid("username", "user "+naming.Clip(name)+" not exist!")
+		return "", userUnknown(name)
 	}
 	secret := secretPrefix + random()
 	return secret, a.router.Set(ctx, secretKey(secretID(secret)), nil, secretRecord{name, time.Now().UnixMilli()})

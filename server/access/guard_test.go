@@ -98,7 +98,7 @@ func TestGuard_FirstStart(t *testing.T) {
 	g := guarded(t)
 	require.Empty(t, g.with(t, Credentials{From: loopback}))
 	require.Contains(t, g.with(t, Credentials{From: loopback, Relayed: true}), "rollcall user add")
-	require.Contains(t, g.with(t, Credentials{}), "user not found! ")
+	require.Contains(t, g.with(t, Credentials{}), errNoUsers.Text)
 	require.Contains(t, g.with(t, Credentials{}), "rollcall user add")
 	require.Empty(t, g.with(t, Credentials{Token: "operator", From: "[::1]:5000"}))
 	require.NotEmpty(t, g.with(t, Credentials{Token: "operator"}), "from a stolen copy of the data folder")
@@ -110,8 +110,8 @@ func TestGuard_FirstStart(t *testing.T) {
 	require.False(t, g.MayCreateAdmin(g.identify(t.Context(), Credentials{From: elsewhere})))
 
 	require.NoError(t, g.AddUser(t.Context(), "anna", password, RoleAdmin))
-	require.Equal(t, "user not found!", g.with(t, Credentials{From: loopback}))
-	require.Equal(t, "user not found!", g.with(t, Credentials{}))
+	require.Equal(t, errLogin.Text, g.with(t, Credentials{From: loopback}))
+	require.Equal(t, errLogin.Text, g.with(t, Credentials{}))
 	require.False(t, g.MayCreateAdmin(local))
 }
 
@@ -154,13 +154,13 @@ func TestGuard_FirstStart_OwnMachineReadsTheState(t *testing.T) {
 }
 
 func TestGuard_Anonymous(t *testing.T) {
-	for mode, says := range map[string]string{AnonymousNone: "user not found!", AnonymousRead: "user not found!", AnonymousWrite: ""} {
+	for mode, says := range map[string]string{AnonymousNone: errLogin.Text, AnonymousRead: errLogin.Text, AnonymousWrite: ""} {
 		g := guarded(t, func(c *Config) { c.Anonymous = mode })
 		require.Equal(t, says, g.with(t, Credentials{From: loopback, Relayed: true}))
 		require.NoError(t, g.AddUser(t.Context(), "anna", password))
 		require.Equal(t, says, g.with(t, Credentials{From: loopback}), mode)
-		require.Equal(t, "user not found!", g.with(t, Credentials{}), mode)
-		require.Equal(t, "token invalid!", g.with(t, Credentials{From: loopback, Token: "x"}), mode)
+		require.Equal(t, errLogin.Text, g.with(t, Credentials{}), mode)
+		require.Equal(t, errToken.Text, g.with(t, Credentials{From: loopback, Token: "x"}), mode)
 		require.Equal(t, mode != AnonymousNone, g.identify(t.Context(), Credentials{From: loopback}).May(ReadService, naming.ServiceKey{}))
 	}
 }
@@ -170,20 +170,20 @@ func TestGuard_Login(t *testing.T) {
 	ctx := t.Context()
 	require.NoError(t, g.AddRule(ctx, "team", "shop:*:*", "rw"))
 	require.NoError(t, g.AddUser(ctx, "anna", password, "team"))
-	require.ErrorContains(t, g.AddUser(ctx, "anna", password), "already exist")
-	require.ErrorContains(t, g.AddUser(ctx, "berta", password, "taem"), "role taem not found")
+	require.ErrorContains(t, g.AddUser(ctx, "anna", password), "that user exists")
+	require.ErrorContains(t, g.AddUser(ctx, "berta", password, "taem"), `"taem": there is no such role`)
 	token, err := g.Login(ctx, "anna", password, elsewhere)
 	require.NoError(t, err)
 	require.False(t, token.Admin)
 	require.Regexp(t, `^[A-Za-z0-9._-]+$`, token.Text)
 	require.Empty(t, g.with(t, Credentials{Token: token.Text}))
 	require.Empty(t, g.with(t, Credentials{Username: "anna", Password: password}))
-	require.Equal(t, "Invalid signature", g.with(t, Credentials{Token: token.Text + "x"}))
-	require.Equal(t, "token invalid!", g.with(t, Credentials{Token: "garbage"}))
+	require.Equal(t, errSignature.Text, g.with(t, Credentials{Token: token.Text + "x"}))
+	require.Equal(t, errToken.Text, g.with(t, Credentials{Token: "garbage"}))
 	for _, c := range [][2]string{{"anna", "wrong"}, {"anna", ""}, {"nobody", password}} {
 		_, err := g.Login(ctx, c[0], c[1], elsewhere)
-		require.EqualError(t, err, "user not found!")
-		require.Equal(t, "user not found!", g.with(t, Credentials{Username: c[0], Password: c[1]}))
+		require.EqualError(t, err, errLogin.Text)
+		require.Equal(t, errLogin.Text, g.with(t, Credentials{Username: c[0], Password: c[1]}))
 	}
 
 	caller := g.identify(ctx, Credentials{Token: token.Text})
@@ -194,12 +194,12 @@ func TestGuard_Login(t *testing.T) {
 
 	// A change counts for callers that are known already.
 	require.NoError(t, g.RemoveRule(ctx, "team", "shop:*:*", "rw"))
-	require.Equal(t, "authorization failed!", g.with(t, Credentials{Token: token.Text}))
+	require.Equal(t, errRights.Text, g.with(t, Credentials{Token: token.Text}))
 	require.False(t, caller.May(ReadService, service("shop", "g", "orders")))
 	require.NoError(t, g.AddRule(ctx, "team", "shop:*:*", "rw"))
 	require.True(t, caller.May(ReadService, service("shop", "g", "orders")))
 	require.NoError(t, g.Disable(ctx, "anna", true))
-	require.Equal(t, "token invalid!", g.with(t, Credentials{Token: token.Text}))
+	require.Equal(t, errToken.Text, g.with(t, Credentials{Token: token.Text}))
 	require.NoError(t, g.Disable(ctx, "anna", false))
 	require.Empty(t, g.with(t, Credentials{Token: token.Text}))
 
@@ -215,14 +215,14 @@ func TestGuard_Login(t *testing.T) {
 		require.NotEmpty(t, g.with(t, Credentials{Token: token.Text}))
 	}
 	require.NoError(t, g.AddUser(ctx, "anna", password, "team"))
-	require.Equal(t, "token invalid!", g.with(t, Credentials{Token: token.Text}), "of another user with the name")
+	require.Equal(t, errToken.Text, g.with(t, Credentials{Token: token.Text}), "of another user with the name")
 }
 
 func TestGuard_Applications(t *testing.T) {
 	g := guarded(t)
 	ctx := t.Context()
 	_, err := g.AddSecret(ctx, "orders")
-	require.ErrorContains(t, err, "not exist")
+	require.ErrorContains(t, err, "no such user")
 	require.NoError(t, g.AddUser(ctx, "orders", "", RoleWriter))
 	one, err := g.AddSecret(ctx, "orders")
 	require.NoError(t, err)
@@ -233,8 +233,8 @@ func TestGuard_Applications(t *testing.T) {
 	for _, c := range []Credentials{{Token: token.Text}, {Token: one}, {Token: two}, {Username: "orders", Password: one}} {
 		require.Empty(t, g.with(t, c))
 	}
-	require.Equal(t, "user not found!", g.with(t, Credentials{Username: "other", Password: one}))
-	require.Equal(t, "user not found!", g.with(t, Credentials{Username: "orders", Password: ""}))
+	require.Equal(t, errLogin.Text, g.with(t, Credentials{Username: "other", Password: one}))
+	require.Equal(t, errLogin.Text, g.with(t, Credentials{Username: "orders", Password: ""}))
 
 	require.ErrorContains(t, g.RemoveSecret(ctx, ""), "beginning of the id")
 	require.NoError(t, g.RemoveSecret(ctx, secretID(one)[:12]))
@@ -251,7 +251,7 @@ func TestAccounts_LastAdministratorStays(t *testing.T) {
 	g := guarded(t)
 	ctx := t.Context()
 	require.NoError(t, g.AddUser(ctx, "anna", password, RoleAdmin))
-	require.ErrorContains(t, g.DeleteUser(ctx, "anna"), "cannot delete admin: anna")
+	require.ErrorContains(t, g.DeleteUser(ctx, "anna"), "the last administrator stays")
 	require.NoError(t, g.AddUser(ctx, "berta", password, RoleAdmin))
 	require.NoError(t, g.DeleteUser(ctx, "anna"))
 	require.NoError(t, g.DeleteUser(ctx, "nobody"))
@@ -282,10 +282,10 @@ func TestGuard_GuessesAreSlowed(t *testing.T) {
 	require.NoError(t, g.ImportUser(ctx, "berta", cheap(t, "other"), RoleWriter))
 	require.Empty(t, g.with(t, Credentials{Username: "anna", Password: "right"}))
 	for range 3 * guessBurst { // the same wrong one counts once
-		require.Equal(t, "user not found!", g.with(t, Credentials{Username: "anna", Password: "old"}))
+		require.Equal(t, errLogin.Text, g.with(t, Credentials{Username: "anna", Password: "old"}))
 	}
 	for n := range guessBurst - 1 {
-		require.Equal(t, "user not found!", g.with(t, Credentials{Username: "anna", Password: strings.Repeat("x", n+1)}))
+		require.Equal(t, errLogin.Text, g.with(t, Credentials{Username: "anna", Password: strings.Repeat("x", n+1)}))
 	}
 	require.Contains(t, g.with(t, Credentials{Username: "berta", Password: "other"}), "Too many wrong passwords")
 	require.Empty(t, g.with(t, Credentials{Username: "anna", Password: "right"}))

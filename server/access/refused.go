@@ -1,24 +1,38 @@
 package access
 
-// RefusedError says why a request is refused, in the words of Nacos that clients log.
+// Reason says why a request is refused.
+type Reason uint8
+
+// The reasons. Zero stands for any other.
+const (
+	ReasonLogin     Reason = iota + 1 // no login, or a wrong name or password
+	ReasonAddress                     // the same, and the text names a rule for the caller's address
+	ReasonToken                       // malformed or revoked token
+	ReasonSignature                   // token of another cluster
+	ReasonExpired                     // expired token
+	ReasonRights                      // missing permission
+)
+
+// RefusedError is returned for a caller that may not make a request.
 type RefusedError struct {
-	Text  string
-	Known bool // the caller has logged in, and lacks the permission
-	Busy  bool // the caller should try again
+	Reason Reason
+	Text   string // for people, with the next step
+	Known  bool   // the caller has logged in, and lacks the permission
+	Busy   bool   // the caller should try again
 }
 
 func (e *RefusedError) Error() string { return e.Text }
 
-// The reasons for refusals.
+// The refusals.
 var (
-	errLogin     = &RefusedError{Text: "user not found!"}
-	errToken     = &RefusedError{Text: "token invalid!"}
-	errSignature = &RefusedError{Text: "Invalid signature"}
-	errExpired   = &RefusedError{Text: "token expired!"}
-	errRights    = &RefusedError{Text: "authorization failed!", Known: true}
+	errLogin     = &RefusedError{Reason: ReasonLogin, Text: "the login is missing or wrong: log in with the name and password of a user, or with a token"}
+	errToken     = &RefusedError{Reason: ReasonToken, Text: "the token is not valid: log in again"}
+	errSignature = &RefusedError{Reason: ReasonSignature, Text: "the token has no signature of this cluster: log in again"}
+	errExpired   = &RefusedError{Reason: ReasonExpired, Text: "the token has expired: log in again"}
+	errRights    = &RefusedError{Reason: ReasonRights, Text: "no role of this user allows the request: ask an administrator, see `rollcall role list`", Known: true}
 	errBusy      = &RefusedError{Text: "too many passwords to check: try again", Busy: true}
-	errGuesses   = &RefusedError{Text: "user not found! Too many wrong passwords came from this address: try again in a minute"}
-	errLocal     = &RefusedError{Text: "user not found! Without a login, this machine may only use services and read the state of nodes: run `rollcall` where it can read the data folder of the server (--data-dir), or log in"}
-	errNoUsers   = &RefusedError{Text: "user not found! This server has no users yet, and serves only its own machine without a login: " +
+	errGuesses   = &RefusedError{Reason: ReasonAddress, Text: "Too many wrong passwords came from this address: try again in a minute"}
+	errLocal     = &RefusedError{Reason: ReasonAddress, Text: "Without a login, this machine may only use services and read the state of nodes: run `rollcall` where it can read the data folder of the server (--data-dir), or log in"}
+	errNoUsers   = &RefusedError{Reason: ReasonAddress, Text: "This server has no users yet, and serves only its own machine without a login: " +
 		"run `rollcall user add NAME` there, or start it with --anonymous write --anonymous-from ADDRESSES"}
 )

@@ -18,7 +18,9 @@ func (a *Accounts) HasUser(ctx context.Context, name string) error {
 		return err
 	}
 	if a.router.Record(userKey(name)).Version == 0 {
-		return invalid("username", "user "+naming.Clip(name)+" not exist! See `rollcall user list`")
+		err := userUnknown(name)
+		err.Detail = seeUsers
+		return err
 	}
 	return nil
 }

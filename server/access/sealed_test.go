@@ -59,5 +59,5 @@ func TestGuard_TokenEndsWhenAnotherKeyTakesItsNumber(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, g.with(t, Credentials{Token: token.Text}))
 	require.NoError(t, g.router.Set(t.Context(), keyKey(1), nil, seal(n, 1, make([]byte, 32))))
-	require.Equal(t, "Invalid signature", g.with(t, Credentials{Token: token.Text}))
+	require.Equal(t, errSignature.Text, g.with(t, Credentials{Token: token.Text}))
 }

@@ -57,7 +57,7 @@ func TestGuard_KeysAreReplacedWithoutRefusal(t *testing.T) {
 		}
 		require.Less(t, len(a.records(collectionKeys)), 5, "keys without valid tokens")
 		time.Sleep(time.Minute)
-		require.Equal(t, "token expired!", a.with(t, Credentials{Token: token.Text}))
+		require.Equal(t, errExpired.Text, a.with(t, Credentials{Token: token.Text}))
 		require.NoError(t, a.ReplaceKeys(t.Context()))
 		require.Len(t, a.records(collectionKeys), 1)
 	})
@@ -79,7 +79,7 @@ func TestGuard_TokensOutliveTheSecretOfTheCluster(t *testing.T) {
 
 		require.Empty(t, guardOf(t, router, network(t, next)).with(t, Credentials{Token: token.Text}))
 		stranger := guardOf(t, router, network(t, former))
-		require.Equal(t, "Invalid signature", stranger.with(t, Credentials{Token: token.Text}))
+		require.Equal(t, errSignature.Text, stranger.with(t, Credentials{Token: token.Text}))
 		for _, r := range router.Records(naming.ServiceKey{}, collectionKeys) {
 			require.NotContains(t, string(r.Value), "insecure")
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -67,7 +68,7 @@ func parseSum(text string) sum {
 }
 
 // ErrChanged means that the stored content is not the one that a client expected.
-var ErrChanged = errors.New("Cas publish fail, server md5 may have changed.") //nolint:staticcheck // the words of the protocol
+var ErrChanged = errors.New("the configuration has changed since it was read: read it again, and repeat the change")
 
 // ErrMissing means that a configuration does not exist.
 var ErrMissing = errors.New("the configuration does not exist")
@@ -101,23 +102,31 @@ func invalid(field, format string, args ...any) error {
 	return &naming.InvalidError{Fault: naming.FaultValue, Field: field, Text: fmt.Sprintf(format, args...)}
 }
 
-// CheckKey refuses names that clients cannot use. Its errors are in the words of the protocol.
+// blank returns the error for a value that has only white space.
+func blank(field, value string) error {
+	return &naming.InvalidError{Fault: naming.FaultValue, Field: field, Rule: naming.RuleRequired, Value: value, Text: field + " is blank: give it a value"}
+}
+
+// tooMuch returns the error for an amount above its limit. what describes the amount.
+func tooMuch(fault naming.Fault, rule naming.Rule, field, what string, limit int) error {
+	text := fmt.Sprintf("%s has %s: the limit is %d. Shorten it", field, what, limit)
+	return &naming.InvalidError{Fault: fault, Field: field, Rule: rule, Detail: strconv.Itoa(limit), Text: text}
+}
+
+// CheckKey refuses names that clients cannot use.
 func CheckKey(k naming.ServiceKey) error {
 	for _, f := range [...]struct {
 		name, value string
 		most        int
 	}{{"dataId", k.Name, maxID}, {"group", k.Group, maxGroup}} {
-		if strings.TrimSpace(f.value) == "" {
-			return invalid(f.name, "invalid %s : %s", f.name, naming.Clip(f.value))
-		}
-		text := ""
-		if len(f.value) > f.most {
-			text = fmt.Sprintf("the param length should not exceed %d.", f.most)
-		} else if strings.ContainsFunc(f.value, func(r rune) bool { return !nameRune(r) }) {
-			text = "illegal characters should not appear in the param."
-		}
-		if text != "" {
-			return &naming.InvalidError{Fault: naming.FaultParam, Field: f.name, Text: "Param '" + f.name + "' is illegal, " + text}
+		switch {
+		case strings.TrimSpace(f.value) == "":
+			return blank(f.name, f.value)
+		case len(f.value) > f.most:
+			return tooMuch(naming.FaultParam, naming.RuleLength, f.name, fmt.Sprint(len(f.value), " bytes"), f.most)
+		case strings.ContainsFunc(f.value, func(r rune) bool { return !nameRune(r) }):
+			text := fmt.Sprintf("%s is %q: it must consist of ASCII letters, digits and the signs _ - . :", f.name, naming.Clip(f.value))
+			return &naming.InvalidError{Fault: naming.FaultParam, Field: f.name, Rule: naming.RuleCharacters, Text: text}
 		}
 	}
 	return naming.CheckNamespace(k.Namespace)
@@ -151,13 +160,13 @@ func (c *Config) check() error {
 	tags := strings.Split(c.Tags, ",")
 	switch {
 	case strings.TrimSpace(c.Content) == "":
-		return invalid("content", "content is blank : %s", naming.Clip(c.Content))
+		return blank("content", c.Content)
 	case utf8.RuneCountInString(c.Description) > maxDescription:
-		return invalid("desc", "too long desc, over %d", maxDescription)
+		return tooMuch(naming.FaultValue, naming.RuleLength, "desc", fmt.Sprint(utf8.RuneCountInString(c.Description), " characters"), maxDescription)
 	case len(tags) > maxTags:
-		return invalid("config_tags", "too much config_tags, over %d", maxTags)
+		return tooMuch(naming.FaultValue, naming.RuleCount, "config_tags", fmt.Sprint(len(tags), " tags"), maxTags)
 	case slices.ContainsFunc(tags, func(t string) bool { return utf8.RuneCountInString(t) > maxTag }):
-		return invalid("config_tags", "too long tag, over %d", maxTag)
+		return tooMuch(naming.FaultValue, naming.RuleLength, "config_tags", "a tag with too many characters", maxTag)
 	case !c.KeyFitsHeader():
 		return invalid("encryptedDataKey", "encryptedDataKey must have at most %d bytes and no control characters, and has %d bytes. Encode it as Base64 on one line", maxDataKey, len(c.DataKey))
 	}

@@ -43,7 +43,7 @@ func TestStore_LogNamesEachSkippedListenerOnceAMinute(t *testing.T) {
 			}
 			time.Sleep(skipInterval)
 		}
-		require.Equal(t, 2, strings.Count(log.String(), "规则.yaml"))
-		require.Equal(t, 2, strings.Count(log.String(), "a/b"))
+		require.Equal(t, 2, strings.Count(log.String(), "dataId=规则.yaml"))
+		require.Equal(t, 2, strings.Count(log.String(), "dataId=a/b"))
 	})
 }

@@ -235,8 +235,8 @@ func TestStore_Limits(t *testing.T) {
 		require.ErrorContains(t, err, "--appconfig-limit")
 		require.NoError(t, s.Remove(t.Context(), id("a"), "", ""))
 		for text, c := range map[string]Config{
-			"content is blank": {Content: " "}, "too long desc": {Content: "x", Description: strings.Repeat("x", 129)},
-			"too much config_tags": {Content: "x", Tags: "a,b,c,d,e,f"}, "too long tag": {Content: "x", Tags: strings.Repeat("x", 65)},
+			"content is blank": {Content: " "}, "desc has 129 characters": {Content: "x", Description: strings.Repeat("x", 129)},
+			"config_tags has 6 tags": {Content: "x", Tags: "a,b,c,d,e,f"}, "a tag with too many characters": {Content: "x", Tags: strings.Repeat("x", 65)},
 			"the limit is": {Content: strings.Repeat("x", MaxContent+1)},
 		} {
 			require.ErrorContains(t, s.Set(t.Context(), id("e"), c, ""), text)

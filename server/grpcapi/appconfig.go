@@ -39,7 +39,7 @@ func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Pa
 	case err != nil:
 		s.log.Debug("configuration is not certain", "conn", c.id, "dataId", k.Name, "err", err)
 		// With this code clients keep their copy. A missing configuration would end it.
-		return wire.ConfigRefused(c.answer, http.StatusBadRequest, err.Error())
+		return wire.ConfigRefused(c.answer, http.StatusBadRequest, nacos.Text(err))
 	case config == nil:
 		return wire.ConfigMissing()
 	}
@@ -91,7 +91,7 @@ func (s *Server) configRemove(ctx context.Context, c *call, body []byte) *wire.P
 	err := c.store.Remove(ctx, k, c.pass.Caller().Name, c.ip())
 	c.audit("remove configuration", k.String(), err)
 	if invalid, ok := errors.AsType[*naming.InvalidError](err); ok && invalid.Fault == naming.FaultValue {
-		return wire.ConfigRefused(c.answer, 0, invalid.Text)
+		return wire.ConfigRefused(c.answer, 0, nacos.Text(invalid))
 	}
 	if err != nil {
 		return s.refuseConfig(c, err)
@@ -102,7 +102,7 @@ func (s *Server) configRemove(ctx context.Context, c *call, body []byte) *wire.P
 // refuseConfig answers in the type of the request.
 func (s *Server) refuseConfig(c *call, err error) *wire.Payload {
 	if errors.Is(err, appconfig.ErrChanged) {
-		return wire.ConfigRefused(c.answer, http.StatusInternalServerError, err.Error())
+		return wire.ConfigRefused(c.answer, http.StatusInternalServerError, nacos.Text(err))
 	}
 	r := nacos.Refusal(err)
 	if r.Param {

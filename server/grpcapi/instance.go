@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"rollcall/naming"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
 
@@ -63,7 +64,7 @@ func (c *call) deregistered(svc naming.ServiceKey, i *wire.Instance) (k naming.I
 func (s *Server) refuseInstance(c *call, err error) *wire.Payload {
 	var invalid *naming.InvalidError
 	if errors.As(err, &invalid) && invalid.Fault == naming.FaultWeight {
-		return wire.Failed(wire.TypeInstanceAnswer, invalid.Text, nil)
+		return wire.Failed(wire.TypeInstanceAnswer, nacos.Text(invalid), nil)
 	}
 	return s.refuse(c, wire.TypeInstanceAnswer, err, nil)
 }
@@ -109,7 +110,7 @@ func (s *Server) batchInstance(ctx context.Context, c *call, body []byte) *wire.
 func (s *Server) refuseOwn(c *call, typ string, err error) *wire.Payload {
 	var invalid *naming.InvalidError
 	if errors.As(err, &invalid) && invalid.Fault != naming.FaultKind && invalid.Fault != naming.FaultParam {
-		return wire.Failed(typ, invalid.Text, nil)
+		return wire.Failed(typ, nacos.Text(invalid), nil)
 	}
 	return s.refuse(c, typ, err, nil)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"rollcall/naming"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
 
@@ -100,9 +101,9 @@ func (s *Server) serviceList(_ context.Context, c *call, body []byte) *wire.Payl
 	if err != nil {
 		return s.refuse(c, wire.TypeListAnswer, err, wire.NoServices())
 	}
-	names, count, err := c.registry.ServicePage(svc.Namespace, svc.Group, q.Expression(), int64(q.PageNo), int64(q.PageSize), c.pass.Visible())
+	names, count, err := c.registry.ServicePage(svc.Namespace, svc.Group, q.Expression(), nacos.ServicePage(int64(q.PageNo), int64(q.PageSize)), int64(q.PageSize), c.pass.Visible())
 	if err != nil {
-		return wire.Failed(wire.TypeListAnswer, err.Error(), wire.NoServices())
+		return wire.Failed(wire.TypeListAnswer, nacos.Text(err), wire.NoServices())
 	}
 	return wire.ListAnswer(count, names)
 }

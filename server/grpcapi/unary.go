@@ -11,6 +11,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
 
@@ -157,7 +158,7 @@ func (c *call) deny(svc naming.ServiceKey) *wire.Payload {
 	return nil
 }
 
-func (c *call) denied(err error) *wire.Payload { return wire.Denied(c.answer, err.Error()) }
+func (c *call) denied(err error) *wire.Payload { return wire.Denied(c.answer, nacos.Text(err)) }
 
 // attempt describes a refused push.
 func (c *conn) attempt(p access.Permission, svc naming.ServiceKey) access.Attempt {

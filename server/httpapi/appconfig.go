@@ -12,6 +12,7 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
 
@@ -34,15 +35,10 @@ func (q *request) configKey() (naming.ServiceKey, error) {
 
 // configFault returns an error in the form that clients of the path know.
 func (q *request) configFault(err error) error {
-	invalid, ok := errors.AsType[*naming.InvalidError](err)
-	if !ok || q.version != 1 {
-		return err
+	if q.version == 1 && faulty(err, naming.FaultValue) {
+		return nacos.Refusal(err).Thrown()
 	}
-	out := *invalid
-	if out.Fault == naming.FaultValue {
-		out.Fault = naming.FaultAccount // for the wording
-	}
-	return &out
+	return err
 }
 
 // configs serves the path of v1 that both reads a configuration and searches for some.
@@ -165,9 +161,9 @@ func (s *Server) publishConfig(q *request) (any, error) {
 	}, expected)
 	switch {
 	case errors.Is(err, appconfig.ErrChanged) && q.version == 1:
-		return answer{http.StatusConflict, plainText, []byte("caused: " + err.Error() + ";")}, nil
+		return answer{http.StatusConflict, plainText, []byte(nacos.Refusal(err).Thrown().Wrapped)}, nil
 	case errors.Is(err, appconfig.ErrChanged):
-		return answer{http.StatusConflict, jsonType, codeResult(wire.CodeConflict, err.Error())}, nil
+		return answer{http.StatusConflict, jsonType, codeResult(wire.CodeConflict, nacos.Text(err))}, nil
 	case err != nil:
 		return nil, q.configFault(err)
 	}

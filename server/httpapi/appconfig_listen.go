@@ -12,6 +12,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/nacos"
 )
 
 // Separators in the list of a long poll, and how the answer encodes them.
@@ -25,7 +26,11 @@ const (
 )
 
 // errPoll is for a list that is cut or malformed.
-var errPoll = &naming.InvalidError{Fault: naming.FaultAccount, Field: "Listening-Configs", Text: "invalid probeModify"}
+var errPoll = pollError("Listening-Configs", "invalid probeModify")
+
+func pollError(field, text string) error {
+	return nacos.Refusal(&naming.InvalidError{Fault: naming.FaultValue, Field: field, Text: text}).Thrown()
+}
 
 // listened reads the configurations that a client knows. It skips invalid ones, and fails if there are no others.
 func (s *Server) listened(q *request) ([]appconfig.Known, error) {
@@ -34,10 +39,8 @@ func (s *Server) listened(q *request) ([]appconfig.Known, error) {
 		text = again
 	}
 	if n := strings.Count(text, listenLine); n > maxListened {
-		return nil, &naming.InvalidError{
-			Fault: naming.FaultAccount, Field: "Listening-Configs",
-			Text: fmt.Sprintf("Listening-Configs names %d configurations: the limit of listeners in one long poll is %d. Divide them among several polls", n, maxListened),
-		}
+		return nil, pollError("Listening-Configs",
+			fmt.Sprintf("Listening-Configs names %d configurations: the limit of listeners in one long poll is %d. Divide them among several polls", n, maxListened))
 	}
 	text, complete := strings.CutSuffix(text, listenLine)
 	if !complete {
@@ -81,7 +84,7 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 	timeout := q.Header.Get("Long-Pulling-Timeout")
 	ms, err := strconv.Atoi(cmp.Or(timeout, "0"))
 	if err != nil {
-		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "Long-Pulling-Timeout", Text: `For input string: "` + clipText(timeout) + `"`}
+		return nil, pollError("Long-Pulling-Timeout", `For input string: "`+clipText(timeout)+`"`)
 	}
 	caller := q.pass.Caller()
 	wakeCh := make(chan struct{}, 1)

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"rollcall/naming"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
 
@@ -234,11 +235,12 @@ func (s *Server) updateCluster(q *request) (any, error) {
 	}
 	err = q.registry.UpdateCluster(q.Context(), svc, name, c)
 	if faulty(err, naming.FaultServiceUnknown) {
-		text := "service not found:" + svc.Grouped()
+		a := nacos.Refusal(err)
+		a.Code, a.Text = wire.CodeServerError, "service not found:"+svc.Grouped()
 		if q.version != 1 {
-			text = "service not found groupName: " + svc.Group + ",serviceName: " + svc.Name
+			a.Text = "service not found groupName: " + svc.Group + ",serviceName: " + svc.Name
 		}
-		err = &naming.InvalidError{Fault: naming.FaultOther, Field: "serviceName", Text: text}
+		err = a
 	}
 	return "ok", err
 }

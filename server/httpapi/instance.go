@@ -1,11 +1,12 @@
 package httpapi
 
 import (
-	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 
 	"rollcall/naming"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
 
@@ -222,8 +223,13 @@ func (s *Server) update(q *request) (any, error) {
 		i.Metadata = map[string]string{}
 	}
 	err = q.registry.ChangeInstance(q.Context(), svc, i.Key(), naming.Change{Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata})
-	if invalid := (*naming.InvalidError)(nil); q.version != 1 && errors.As(err, &invalid) && invalid.Fault == naming.FaultServiceUnknown {
-		err = &naming.InvalidError{Fault: naming.FaultInstance, Field: invalid.Field, Text: invalid.Text}
+	if faulty(err, naming.FaultServiceUnknown) {
+		a := nacos.Refusal(err)
+		a.Text = fmt.Sprintf("service not found, namespace: %s, service: Service{namespace='%[1]s', group='%s', name='%s', ephemeral=true, revision=0}", svc.Namespace, svc.Group, svc.Name)
+		if q.version != 1 {
+			a.Code = wire.CodeInstance
+		}
+		err = a
 	}
 	return "ok", err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rollcall/server/access"
+	"rollcall/server/internal/nacos"
 )
 
 // credentials reads the login of a request (protocol/security.md 1).
@@ -60,7 +61,7 @@ func (q *request) toUsers(s string) string {
 
 // refusal encodes a refusal as clients of the path know it (protocol/security.md 3).
 func refusal(d dialect, why *access.RefusedError, path string) answer {
-	status, message := http.StatusForbidden, why.Text
+	status, message := http.StatusForbidden, nacos.Text(why)
 	switch {
 	case why.Busy:
 		status = http.StatusServiceUnavailable
@@ -69,7 +70,7 @@ func refusal(d dialect, why *access.RefusedError, path string) answer {
 	case strings.Contains(path, "/v3/") && why.Known:
 		message = "Code: 403, Message: " + message + "."
 	case strings.Contains(path, "/v3/"):
-		if message == "user not found!" {
+		if why.Reason == access.ReasonLogin {
 			message = "User not found! Please check user exist or password is right!"
 		}
 		message = "Code: 401, Message: " + message + "."
@@ -84,9 +85,9 @@ func (s *Server) login(q *request) (any, error) {
 	t, err := s.guard.Login(q.Context(), name, q.params["password"], q.RemoteAddr)
 	if why, refused := access.Refused(err); refused && !why.Busy {
 		if q.third() {
-			return nil, &filterError{http.StatusForbidden, why.Text}
+			return nil, &filterError{http.StatusForbidden, nacos.Text(why)}
 		}
-		return answer{http.StatusForbidden, plainText, []byte(why.Text)}, nil
+		return answer{http.StatusForbidden, plainText, []byte(nacos.Text(why))}, nil
 	}
 	if err != nil {
 		return nil, err

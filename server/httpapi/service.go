@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"rollcall/naming"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
 
@@ -277,7 +278,7 @@ func (s *Server) serviceNames(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	names, count, err := q.registry.ServicePage(namespace, group, selector, no, size, q.pass.Visible())
+	names, count, err := q.registry.ServicePage(namespace, group, selector, nacos.ServicePage(no, size), size, q.pass.Visible())
 	return object("count", count, name, names), err
 }
 

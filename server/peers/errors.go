@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/peers/internal/peerpb"
 )
 
@@ -37,8 +39,9 @@ func statusOf(err error) error {
 		return status.Error(codes.FailedPrecondition, err.Error())
 	}
 	if invalid, ok := errors.AsType[*naming.InvalidError](err); ok {
+		whole, _ := json.Marshal(invalid) // it has only texts and numbers
 		st, detailErr := status.New(codes.InvalidArgument, invalid.Text).WithDetails(&peerpb.Invalid{
-			Fault: int32(invalid.Fault), Field: validText(invalid.Field), Text: validText(invalid.Text),
+			Fault: int32(invalid.Fault), Field: validText(invalid.Field), Text: validText(nacos.Text(invalid)), Json: whole,
 		})
 		if detailErr != nil {
 			return detailErr
@@ -58,6 +61,9 @@ func callError(node string, err error) error {
 	code := status.Code(err)
 	for _, detail := range status.Convert(err).Details() {
 		if x, ok := detail.(*peerpb.Invalid); ok {
+			if whole := new(naming.InvalidError); json.Unmarshal(x.GetJson(), whole) == nil {
+				return whole
+			}
 			return &naming.InvalidError{Fault: naming.Fault(x.GetFault()), Field: x.GetField(), Text: x.GetText()}
 		}
 	}

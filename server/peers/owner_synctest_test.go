@@ -24,6 +24,7 @@ import (
 	"rollcall/push"
 	"rollcall/raftstore"
 	"rollcall/server/internal/drain"
+	"rollcall/server/internal/nacos"
 	"rollcall/server/internal/timers"
 	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"
@@ -267,7 +268,8 @@ func TestOwner_FaultsOfRequestsPassTheBorder(t *testing.T) {
 		durable.Ephemeral = false
 		p.n2.register(t, service(), durable)
 		err := p.n1.RegisterAddress(t.Context(), service(), host("10.0.0.1"))
-		require.Equal(t, "Current service g@@a is persistent service, can't register ephemeral instance.", err.Error())
+		require.Equal(t, "Current service g@@a is persistent service, can't register ephemeral instance.", nacos.Text(err))
+		require.ErrorContains(t, err, "takes no ephemeral instances")
 		require.ErrorAs(t, err, new(*naming.InvalidError))
 	})
 }

@@ -35,7 +35,7 @@ func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, clu
 		return err
 	}
 	if strings.Contains(cluster, ",") || strings.TrimSpace(cluster) == "" {
-		return &naming.InvalidError{Fault: naming.FaultParam, Field: "cluster", Text: "Param 'cluster' is illegal, illegal characters should not appear in the param."}
+		return valueError(naming.FaultParam, naming.RuleCharacters, "cluster", cluster, "it must be the name of one cluster")
 	}
 	if err := naming.CheckClusters(cluster); err != nil {
 		return err
@@ -76,8 +76,8 @@ func checkLengths(c naming.Checker) error {
 	} {
 		if len(f.text) > f.max {
 			return &naming.InvalidError{
-				Fault: naming.FaultValue, Field: "healthChecker",
-				Text: fmt.Sprintf("Param 'healthChecker' is illegal, %s has %d bytes, the limit is %d; shorten it.", f.name, len(f.text), f.max),
+				Fault: naming.FaultValue, Field: "healthChecker", Rule: naming.RuleLength,
+				Text: fmt.Sprintf("%s has %d bytes, the limit is %d; shorten it", f.name, len(f.text), f.max),
 			}
 		}
 	}
@@ -95,10 +95,8 @@ func (r *Registry) SetHealth(ctx context.Context, svc naming.ServiceKey, k namin
 	}
 	s, _ := r.router.Service(svc)
 	if c := s.Clusters[k.Cluster]; c == nil || c.Checker.Type != naming.CheckNone {
-		return &naming.InvalidError{
-			Fault: naming.FaultHealthChecked, Field: "healthy",
-			Text: "health check is still working, service: " + svc.Grouped() + ", cluster: " + k.Cluster,
-		}
+		return instanceError(naming.FaultHealthChecked, naming.RuleConflict, "healthy", svc, k,
+			"has a health check in cluster "+k.Cluster+", which decides on health: set the checker of the cluster to NONE first")
 	}
 	shown := s.Find(k)
 	switch {
@@ -108,10 +106,8 @@ func (r *Registry) SetHealth(ctx context.Context, svc naming.ServiceKey, k namin
 			Text: "instance not found: " + k.Address() + " in cluster " + k.Cluster + " of service " + svc.Grouped() + "; register it first",
 		}
 	case shown.Ephemeral:
-		return &naming.InvalidError{
-			Fault: naming.FaultHealthChecked, Field: "healthy",
-			Text: "health check is still working, service: " + svc.Grouped() + ", cluster: " + k.Cluster + ": " + k.Address() + " is ephemeral, and its client says whether it is alive",
-		}
+		return instanceError(naming.FaultHealthChecked, naming.RuleReserved, "healthy", svc, k,
+			"has "+k.Address()+" as an ephemeral instance, whose client decides on its health: disable it to take it out of traffic")
 	}
 	verdict, err := json.Marshal(naming.Verdict{Healthy: healthy, SinceMs: r.cluster.TimeMs(), Operator: true})
 	if err != nil {

@@ -46,9 +46,11 @@ func (r *Registry) admit(ctx context.Context, svc naming.ServiceKey, kind naming
 			}
 		}
 	}
-	verb := "register"
+	field := "ephemeral"
 	if batch {
-		verb = "batch register"
+		field = "instances"
 	}
-	return &naming.InvalidError{Fault: naming.FaultKind, Field: "ephemeral", Text: "Current service " + svc.Grouped() + " is " + has + " service, can't " + verb + " " + wants + " instance."}
+	err := serviceError(naming.FaultKind, naming.RuleConflict, field, svc, "is "+has+" and takes no "+wants+" instances: register them as "+has+", or in another service")
+	err.Value, err.Detail = wants, has
+	return err
 }

@@ -19,7 +19,7 @@ func TestKind_WrongProviderDoesNotTakeAServiceOver(t *testing.T) {
 	refused := func(t *testing.T, f *fixture) {
 		t.Helper()
 		err := f.RegisterAddress(t.Context(), service("a"), wrong)
-		require.Equal(t, "Current service g@@a is ephemeral service, can't register persistent instance.", fault(t, naming.FaultKind, err))
+		require.Contains(t, fault(t, naming.FaultKind, err), "is ephemeral and takes no persistent instances")
 	}
 	for name, away := range map[string]func(t *testing.T, f *fixture) *fixture{
 		"crash of all nodes": func(t *testing.T, f *fixture) *fixture {

@@ -48,7 +48,7 @@ func (r *Registry) Namespace(id string) (naming.Namespace, error) {
 }
 
 func namespaceUnknown(id string) error {
-	return &naming.InvalidError{Fault: naming.FaultNamespaceUnknown, Field: "namespaceId", Text: "namespaceId [ " + id + " ] not exist"}
+	return valueError(naming.FaultNamespaceUnknown, naming.RuleUnknown, "namespaceId", id, "there is no such namespace. Check the id, or create it")
 }
 
 // CreateNamespace creates a namespace, with a random id if it has none.
@@ -63,14 +63,14 @@ func (r *Registry) CreateNamespace(ctx context.Context, n naming.Namespace) erro
 		return err
 	}
 	if n.ID == naming.DefaultNamespace {
-		return &naming.InvalidError{Fault: naming.FaultNamespaceExists, Field: "namespaceId", Text: "namespaceId [public] is default namespace id and already exist."}
+		return valueError(naming.FaultNamespaceExists, naming.RuleReserved, "namespaceId", n.ID, "the default namespace always exists. Choose another id")
 	}
 	if err := r.roomForNamespace(); err != nil {
 		return err
 	}
 	err := r.router.Set(ctx, namespaceKey(n.ID), new(uint64), namespace{n.Name, n.Description})
 	if errors.Is(err, consistency.ErrConflict) {
-		return &naming.InvalidError{Fault: naming.FaultNamespaceExists, Field: "namespaceId", Text: "namespaceId [" + n.ID + "] already exist."}
+		return valueError(naming.FaultNamespaceExists, naming.RuleExists, "namespaceId", n.ID, "that namespace exists. Choose another id")
 	}
 	return err
 }

@@ -23,10 +23,7 @@ func (r *Registry) ChangeInstance(ctx context.Context, svc naming.ServiceKey, k 
 	}
 	s, ok := r.Service(svc)
 	if !ok {
-		return &naming.InvalidError{
-			Fault: naming.FaultServiceUnknown, Field: "serviceName",
-			Text: fmt.Sprintf("service not found, namespace: %s, service: Service{namespace='%s', group='%s', name='%s', ephemeral=true, revision=0}", svc.Namespace, svc.Namespace, svc.Group, svc.Name),
-		}
+		return serviceUnknown(svc)
 	}
 	i := s.Find(k)
 	if i == nil {

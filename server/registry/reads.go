@@ -39,9 +39,9 @@ func (r *Registry) Instance(svc naming.ServiceKey, k naming.InstanceKey) (*namin
 	if i := s.Find(k); i != nil {
 		return i, nil
 	}
-	text := "no matched ip found!"
+	rule := naming.RuleUnknown
 	if len(s.Instances) == 0 {
-		text = "no ips found for cluster " + k.Cluster + " in service " + svc.Grouped()
+		rule = naming.RuleEmpty
 	}
-	return nil, &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "ip", Text: text}
+	return nil, instanceError(naming.FaultResourceUnknown, rule, "ip", svc, k, "has no instance "+k.Address()+" in cluster "+k.Cluster+": see `rollcall instance list`")
 }

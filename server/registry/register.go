@@ -103,7 +103,10 @@ func elementError(n int, err error) error {
 	if !errors.As(err, &invalid) {
 		return err
 	}
-	return &naming.InvalidError{Fault: invalid.Fault, Field: invalid.Field, Text: fmt.Sprintf("%s (instances[%d])", invalid.Text, n)}
+	out := *invalid
+	out.Element = fmt.Sprintf("instances[%d]", n)
+	out.Text += " (" + out.Element + ")"
+	return &out
 }
 
 // Publishes reports whether a connection has an instance in a service.

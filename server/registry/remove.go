@@ -2,7 +2,6 @@ package registry
 
 import (
 	"context"
-	"net/url"
 	"strconv"
 
 	"rollcall/consistency"
@@ -29,7 +28,7 @@ func (r *Registry) Remove(ctx context.Context, svc naming.ServiceKey, k naming.I
 			Text: "instance not found: " + k.Address() + " in cluster " + k.Cluster + " of service " + svc.Grouped() + "; see rollcall instance list",
 		}
 	case connected:
-		return &naming.InvalidError{Fault: naming.FaultOther, Field: "ip", Text: r.connectedText(svc, i)}
+		return r.connectedError(svc, i)
 	}
 	return r.DeregisterAddress(ctx, svc, i.Ephemeral, k)
 }
@@ -47,15 +46,13 @@ func (r *Registry) holder(svc naming.ServiceKey, k naming.InstanceKey) (i *namin
 	return i, connected
 }
 
-// connectedText explains how to take an instance of a gRPC connection out of traffic, since it cannot be
-// deregistered by others.
-func (r *Registry) connectedText(svc naming.ServiceKey, i *naming.Instance) string {
-	q := url.Values{
-		"namespaceId": {svc.Namespace}, "groupName": {svc.Group}, "serviceName": {svc.Name},
-		"clusterName": {i.Cluster}, "ip": {i.IP}, "port": {strconv.Itoa(i.Port)}, "enabled": {"false"},
-	}
-	return i.Key().Address() + " is registered over gRPC, and only its client can deregister it; take it out of traffic: " +
-		"curl -X PATCH 'http://" + r.cfg.Address + "/nacos/v1/ns/instance?" + q.Encode() + "'"
+// connectedError explains how to take an instance of a gRPC connection out of traffic, since it cannot be
+// deregistered by others. Its detail is the address of this node.
+func (r *Registry) connectedError(svc naming.ServiceKey, i *naming.Instance) error {
+	err := instanceError(naming.FaultOther, naming.RuleReserved, "ip", svc, i.Key(),
+		"has "+i.Key().Address()+" from a gRPC client, and only that client can deregister it: set enabled=false to take it out of traffic")
+	err.Detail = r.cfg.Address
+	return err
 }
 
 // explain logs why the deregistration of an address had no effect. It returns false if there is no
@@ -67,7 +64,7 @@ func (r *Registry) explain(svc naming.ServiceKey, k naming.InstanceKey) bool {
 	}
 	why := "the instance has ephemeral=" + strconv.FormatBool(i.Ephemeral) + ", and the request must have it too"
 	if connected {
-		why = r.connectedText(svc, i)
+		why = r.connectedError(svc, i).Error()
 	}
 	r.log.Warn("deregistration had no effect", "service", svc.String(), "instance", k.Address(), "err", why)
 	return true

@@ -19,7 +19,7 @@ func TestRemove_FailsWithoutEffect(t *testing.T) {
 	remove := func(k naming.ServiceKey, i *naming.Instance) error { return f.Remove(t.Context(), k, i.Key()) }
 
 	text := fault(t, naming.FaultOther, remove(service("a"), host("10.0.0.2")))
-	require.Contains(t, text, "curl -X PATCH 'http://10.0.1.1:8848/nacos/v1/ns/instance?clusterName=DEFAULT&enabled=false&groupName=g&ip=10.0.0.2&namespaceId=public&port=80&serviceName=a'")
+	require.Contains(t, text, "has 10.0.0.2:80 from a gRPC client")
 	for _, i := range []*naming.Instance{host("10.0.0.3"), host("10.0.0.1", cluster("c"))} {
 		require.Contains(t, fault(t, naming.FaultInstanceUnknown, remove(service("a"), i)), i.Key().Address())
 	}

@@ -56,10 +56,8 @@ func selects(terms []term, s *naming.Service) bool {
 func (r *Registry) selected(expression string) (func(naming.ServiceKey) bool, error) {
 	terms, ok := parseTerms(expression)
 	if !ok {
-		return nil, &naming.InvalidError{
-			Fault: naming.FaultSelector, Field: "selector",
-			Text: "Selector parses failed: the expression should be INSTANCE.metadata.x = 'y' or SERVICE.metadata.x = 'y', joined by &.",
-		}
+		return nil, valueError(naming.FaultSelector, naming.RuleFormat, "selector", expression,
+			"it must have terms such as INSTANCE.metadata.x = 'y' or SERVICE.metadata.x = 'y', joined by &")
 	}
 	if len(terms) == 0 {
 		return nil, nil

@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 
@@ -32,20 +33,12 @@ func (r *Registry) ServicePage(namespace, group, selector string, no, size int64
 	if err != nil {
 		return nil, 0, err
 	}
-	first := max(no, 1) - 1
-	switch {
-	case no >= math.MaxInt32 && size >= math.MaxInt32: // everything, as in Nacos, because its offset overflows
-		first = 0
-	case size > 0 && first > math.MaxInt64/size:
-		first = math.MaxInt64
-	default:
-		first *= max(size, 0)
-	}
+	skipped := max(no, 1) - 1 // pages
 	for _, k := range r.serviceKeys(namespace) {
 		if k.Group != group || fits != nil && !fits(k) || visible != nil && !visible(k) {
 			continue
 		}
-		if int64(count) >= first && int64(len(names)) < size {
+		if size > 0 && int64(count)/size == skipped {
 			names = append(names, k.Name)
 		}
 		count++
@@ -66,7 +59,7 @@ func (r *Registry) CreateService(ctx context.Context, svc naming.ServiceKey, s n
 		err = r.createSettings(ctx, svc, s)
 	}
 	if errors.Is(err, consistency.ErrConflict) {
-		return &naming.InvalidError{Fault: naming.FaultServiceExists, Field: "serviceName", Text: "specified service " + svc.Grouped() + " already exists!"}
+		return serviceError(naming.FaultServiceExists, naming.RuleExists, "serviceName", svc, "exists already: update it, or choose another name")
 	}
 	return err
 }
@@ -125,7 +118,7 @@ func (r *Registry) DeleteService(ctx context.Context, svc naming.ServiceKey) err
 		return serviceUnknown(svc)
 	}
 	if len(s.Instances) > 0 {
-		return &naming.InvalidError{Fault: naming.FaultServiceNotEmpty, Field: "serviceName", Text: "Service " + svc.Grouped() + " is not empty, can't be delete. Please unregister instance first"}
+		return serviceError(naming.FaultServiceNotEmpty, naming.RuleConflict, "serviceName", svc, "still has instances: deregister them before you delete it")
 	}
 	if err := r.deleteRecords(ctx, svc); err != nil {
 		return err
@@ -156,11 +149,11 @@ func checkSettings(svc naming.ServiceKey, s *naming.Settings) error {
 		return err
 	}
 	if math.IsNaN(s.ProtectThreshold) || math.IsInf(s.ProtectThreshold, 0) || s.ProtectThreshold > 1 {
-		return &naming.InvalidError{Fault: naming.FaultValue, Field: "protectThreshold", Text: "Param 'protectThreshold' is illegal, the value should be a number from 0 to 1."}
+		return valueError(naming.FaultValue, naming.RuleRange, "protectThreshold", fmt.Sprint(s.ProtectThreshold), "it must be a number from 0 to 1")
 	}
 	return naming.CheckMetadata(s.Metadata, maxServiceMetadata)
 }
 
 func serviceUnknown(svc naming.ServiceKey) error {
-	return &naming.InvalidError{Fault: naming.FaultServiceUnknown, Field: "serviceName", Text: "service " + svc.Grouped() + " not found!"}
+	return serviceError(naming.FaultServiceUnknown, naming.RuleUnknown, "serviceName", svc, "does not exist: see `rollcall service list`")
 }

@@ -45,8 +45,8 @@ func TestServicePage(t *testing.T) {
 		{3, math.MaxInt64, nil},
 		{math.MaxInt64, 2, nil},
 		{math.MaxInt64, 1, nil},
-		{math.MaxInt32, math.MaxInt32, all}, // as the original, whose offset overflows
-		{math.MaxInt64, math.MaxInt64, all},
+		{math.MaxInt32, math.MaxInt32, nil},
+		{math.MaxInt64, math.MaxInt64, nil},
 	} {
 		names, count, err := f.ServicePage("public", "g", "", c.no, c.size, nil)
 		require.NoError(t, err)
@@ -79,7 +79,7 @@ func TestService_CreateUpdateDelete(t *testing.T) {
 	fault(t, naming.FaultServiceUnknown, f.DeleteService(ctx, service("a")))
 
 	require.NoError(t, f.CreateService(ctx, service("a"), naming.Settings{ProtectThreshold: 0.5}))
-	require.Equal(t, "specified service g@@a already exists!", fault(t, naming.FaultServiceExists, f.CreateService(ctx, service("a"), naming.Settings{})))
+	require.Equal(t, "service a in group g of namespace public exists already: update it, or choose another name", fault(t, naming.FaultServiceExists, f.CreateService(ctx, service("a"), naming.Settings{})))
 	s, ok := f.Service(service("a"))
 	require.True(t, ok)
 	require.InDelta(t, 0.5, s.Settings.ProtectThreshold, 0)
@@ -89,7 +89,7 @@ func TestService_CreateUpdateDelete(t *testing.T) {
 	require.Equal(t, "v", s.Settings.Metadata["k"])
 
 	f.register(t, service("a"), host("10.0.0.1"))
-	require.Contains(t, fault(t, naming.FaultServiceNotEmpty, f.DeleteService(ctx, service("a"))), "is not empty")
+	require.Contains(t, fault(t, naming.FaultServiceNotEmpty, f.DeleteService(ctx, service("a"))), "still has instances")
 	require.NoError(t, f.DeregisterAddress(ctx, service("a"), true, naming.InstanceKey{IP: "10.0.0.1", Port: 80}))
 	require.NoError(t, f.DeleteService(ctx, service("a")))
 	_, ok = f.Service(service("a"))

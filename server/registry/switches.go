@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"math"
 	"regexp"
@@ -96,9 +97,11 @@ func (r *Registry) ChangeSwitch(ctx context.Context, entry, value string, here b
 	return nil
 }
 
-// switchValue returns the error for an invalid value.
-func switchValue(text string) error {
-	return &naming.InvalidError{Fault: naming.FaultValue, Field: "value", Text: text}
+// switchValue returns the error for an invalid value of a switch, or of a part of one.
+func switchValue(rule naming.Rule, field, value, allowed string) error {
+	err := valueError(naming.FaultValue, rule, field, value, "it must be "+allowed)
+	err.Detail = allowed
+	return err
 }
 
 // setSwitch sets one switch from its text (http.md 2.6).
@@ -110,33 +113,33 @@ func setSwitch(s *naming.Switches, entry, value string) error {
 		case "false", "0":
 			*into = false
 		default:
-			return switchValue("Param 'value' is illegal, the switch " + entry + " should be true or false.")
+			return switchValue(naming.RuleSwitch, entry, value, "true or false")
 		}
 		return nil
 	}
 	switch entry {
 	case "clientBeatInterval":
-		ms, err := switchNumber(value)
+		ms, err := switchNumber(entry, value)
 		if err == nil && (ms <= 0 || ms > math.MaxInt32) {
-			err = switchValue("Param 'value' is illegal, the switch " + entry + " should be a number of milliseconds from 1 to " + strconv.Itoa(math.MaxInt32) + ".")
+			err = switchValue(naming.RuleSwitch, entry, value, "a number of milliseconds from 1 to "+strconv.Itoa(math.MaxInt32))
 		}
 		if err == nil {
 			s.ClientBeatIntervalMs = ms
 		}
 		return err
 	case "pushCacheMillis":
-		ms, err := switchNumber(value)
+		ms, err := switchNumber(entry, value)
 		if err == nil && ms < 10_000 {
-			err = switchValue("min cache time for http or tcp is too small(<10000)")
+			err = switchValue(naming.RuleRange, entry, value, "at least 10000")
 		}
 		if err == nil {
 			s.PushCacheMs = ms
 		}
 		return err
 	case "healthCheckTimes":
-		n, err := switchNumber(value)
+		n, err := switchNumber(entry, value)
 		if err == nil && (n < 1 || n > 1000) {
-			err = switchValue("Param 'value' is illegal, the switch " + entry + " should be a number from 1 to 1000.")
+			err = switchValue(naming.RuleSwitch, entry, value, "a number from 1 to 1000")
 		}
 		if err == nil {
 			s.CheckTimes = int(n)
@@ -155,7 +158,7 @@ func setSwitch(s *naming.Switches, entry, value string) error {
 	case "pushVersion":
 		kind, version, ok := strings.Cut(value, ":")
 		if !ok {
-			return switchValue("Param 'value' is illegal, the switch pushVersion should be a kind of client and its lowest version, such as java:1.0.0.")
+			return switchValue(naming.RuleSwitch, entry, value, "a kind of client and its lowest version, such as java:1.0.0")
 		}
 		return setPushVersion(s, kind, version)
 	}
@@ -182,10 +185,10 @@ func flagSwitch(s *naming.Switches, entry string) *bool {
 	return nil
 }
 
-func switchNumber(value string) (int64, error) {
+func switchNumber(entry, value string) (int64, error) {
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil {
-		return 0, switchValue(`For input string: "` + value + `"`)
+		return 0, switchValue(naming.RuleNumber, entry, value, "a whole number")
 	}
 	return n, nil
 }
@@ -193,17 +196,17 @@ func switchNumber(value string) (int64, error) {
 func setCheckTimes(into *naming.CheckTimes, value string) error {
 	var given *naming.CheckTimes
 	if err := json.Unmarshal([]byte(value), &given); err != nil || given == nil {
-		return switchValue("json param invalid.")
+		return switchValue(naming.RuleFormat, "value", value, `a JSON object such as {"min":1000,"max":5000,"factor":0.75}`)
 	}
 	switch {
 	case given.MinMs < 500:
-		return switchValue("min check time for http or tcp is too small(<500)")
+		return switchValue(naming.RuleRange, "min", strconv.Itoa(given.MinMs), "at least 500")
 	case given.MaxMs < 3000 || given.MaxMs > math.MaxInt32:
-		return switchValue("max check time for http or tcp is too small(<3000)")
+		return switchValue(naming.RuleRange, "max", strconv.Itoa(given.MaxMs), "from 3000 to "+strconv.Itoa(math.MaxInt32))
 	case !(given.Factor >= 0 && given.Factor <= 1):
-		return switchValue("malformed factor")
+		return switchValue(naming.RuleRange, "factor", fmt.Sprint(given.Factor), "from 0 to 1")
 	case given.MinMs > given.MaxMs:
-		return switchValue("min check time " + strconv.Itoa(given.MinMs) + " is above max check time " + strconv.Itoa(given.MaxMs))
+		return &naming.InvalidError{Fault: naming.FaultValue, Field: "min", Text: fmt.Sprintf("min check time %d is above max check time %d", given.MinMs, given.MaxMs)}
 	}
 	*into = *given
 	return nil
@@ -216,7 +219,7 @@ func setLimited(s *naming.Switches, value string) error {
 		path, text, ok := strings.Cut(strings.TrimSpace(pair), ":")
 		status, err := strconv.Atoi(text)
 		if !ok || err != nil || !strings.HasPrefix(path, "/") || status < 200 || status > 599 {
-			return switchValue("invalid input for limited urls")
+			return switchValue(naming.RuleFormat, "limitedUrlMap", value, "a list such as /path:503,/other:429, with statuses from 200 to 599")
 		}
 		limited[path] = status
 	}
@@ -231,7 +234,7 @@ func setStatus(s *naming.Switches, value string) error {
 	case "UP", "DOWN", "STARTING", "PAUSED", "WRITE_ONLY", "READ_ONLY":
 		s.OverriddenStatus = value
 	default:
-		return switchValue("Param 'value' is illegal, the switch overriddenServerStatus should be UP, DOWN, STARTING, PAUSED, WRITE_ONLY, READ_ONLY or null.")
+		return switchValue(naming.RuleSwitch, "overriddenServerStatus", value, "UP, DOWN, STARTING, PAUSED, WRITE_ONLY, READ_ONLY or null")
 	}
 	s.StatusChanged = true
 	return nil
@@ -240,48 +243,25 @@ func setStatus(s *naming.Switches, value string) error {
 func setPushVersion(s *naming.Switches, kind, version string) error {
 	into := map[string]*string{"java": &s.PushJava, "go": &s.PushGo, "python": &s.PushDNS, "c": &s.PushC, "csharp": &s.PushCSharp}[kind]
 	if into == nil {
-		return switchValue("unsupported client type: " + kind)
+		return switchValue(naming.RuleUnknown, "pushVersion", kind, "for the clients java, go, python, c or csharp")
 	}
-	const pattern = `[0-9]+\.[0-9]+\.[0-9]+`
-	if len(version) > 64 || !regexp.MustCompile("^"+pattern+"$").MatchString(version) {
-		return switchValue("illegal version, must match: " + pattern)
+	if len(version) > 64 || !regexp.MustCompile(`^[0-9]+\.[0-9]+\.[0-9]+$`).MatchString(version) {
+		return switchValue(naming.RuleFormat, "pushVersion", version, "a version of three numbers, such as 1.0.0")
 	}
 	*into = version
 	return nil
 }
 
-// withoutEffect returns the error for a switch of Nacos that has no effect in Rollcall. An
-// invalid value gets the same error as from Nacos.
+// withoutEffect returns the error for a switch of Nacos that has no effect in Rollcall.
 func withoutEffect(entry, value string) error {
-	atLeast := func(least int64, text string) error {
-		n, err := switchNumber(value)
-		if err == nil && n < least {
-			err = switchValue(text)
-		}
-		return err
-	}
-	var err error
 	why := ""
 	switch entry {
 	case "distroThreshold":
 		why = "nodes agree by gossip, which knows no share of nodes that must live"
-		if f, parsed := strconv.ParseFloat(value, 64); parsed != nil {
-			err = switchValue(`For input string: "` + value + `"`)
-		} else if !(f > 0) {
-			err = switchValue("distroThreshold can not be zero or negative: " + strconv.FormatFloat(f, 'f', 1, 64))
-		}
 	case "defaultCacheMillis":
 		why = "no list says it, see pushCacheMillis"
-		err = atLeast(1000, "min default cache time  is too small(<1000)")
-	case "serverStatusSynchronizationPeriodMillis":
+	case "serverStatusSynchronizationPeriodMillis", "serviceStatusSynchronizationPeriodMillis", "distroServerExpiredMillis":
 		why = "gossip has its own times"
-		err = atLeast(1000, "serverStatusSynchronizationPeriodMillis is too small(<15000)")
-	case "serviceStatusSynchronizationPeriodMillis":
-		why = "gossip has its own times"
-		err = atLeast(5000, "serviceStatusSynchronizationPeriodMillis is too small(<5000)")
-	case "distroServerExpiredMillis":
-		why = "gossip has its own times"
-		err = atLeast(math.MinInt64, "")
 	case "distro":
 		why = "nodes always share ephemeral data"
 	case "masters":
@@ -289,10 +269,7 @@ func withoutEffect(entry, value string) error {
 	case "enableStandalone", "disableAddIP", "sendBeatOnly":
 		why = "it has had none since version 2 of the protocol"
 	default:
-		return &naming.InvalidError{Fault: naming.FaultValue, Field: "entry", Text: "Param 'entry' is illegal, there is no switch '" + naming.Clip(entry) + "'."}
+		return valueError(naming.FaultValue, naming.RuleUnknown, "entry", entry, "there is no such switch. Read the switches for their names")
 	}
-	if err != nil {
-		return err
-	}
-	return &naming.InvalidError{Fault: naming.FaultValue, Field: "entry", Text: "the switch " + entry + " has no effect here: " + why}
+	return &naming.InvalidError{Fault: naming.FaultValue, Field: entry, Rule: naming.RuleNoEffect, Value: value, Text: "the switch " + entry + " has no effect here: " + why}
 }

@@ -10,7 +10,8 @@ import (
 	"rollcall/server/wire"
 )
 
-// Answer describes the answer to a failed request.
+// Answer describes the answer to a failed request. A handler whose route answers differently from
+// the others changes the result of [Refusal] and returns it as its error.
 type Answer struct {
 	Status int    // HTTP status
 	Code   int    // result code of v2 and v3
@@ -20,6 +21,14 @@ type Answer struct {
 	Param bool
 	// Wrapped is the text in the form that the protocol uses for runtime errors.
 	Wrapped string
+}
+
+func (a Answer) Error() string { return a.Text }
+
+// Thrown returns the answer in the form of an exception that no handler of Nacos catches.
+func (a Answer) Thrown() Answer {
+	a.Wrapped = "caused: " + a.Text + ";"
+	return a
 }
 
 var faults = map[naming.Fault]struct{ status, code int }{ //nolint:gochecknoglobals // a constant table
@@ -47,9 +56,10 @@ var faults = map[naming.Fault]struct{ status, code int }{ //nolint:gochecknoglob
 
 // Refusal translates an error of the core into the answer to the client.
 func Refusal(err error) Answer {
-	out := Answer{Status: http.StatusInternalServerError, Code: wire.CodeServerError, Text: err.Error()}
+	out := Answer{Status: http.StatusInternalServerError, Code: wire.CodeServerError, Text: Text(err)}
 	var invalid *naming.InvalidError
 	switch {
+	case errors.As(err, &out):
 	case errors.As(err, &invalid):
 		out.Status, out.Code, out.Param = http.StatusBadRequest, wire.CodeParameterInvalid, invalid.Fault == naming.FaultParam
 		if f, ok := faults[invalid.Fault]; ok {
@@ -59,7 +69,7 @@ func Refusal(err error) Answer {
 			out.Wrapped = "errCode: 400, errMsg: " + out.Text + " "
 		}
 		if invalid.Fault == naming.FaultAccount {
-			out.Wrapped = "caused: " + out.Text + ";"
+			out = out.Thrown()
 		}
 	case errors.Is(err, consistency.ErrNoLeader), errors.Is(err, consistency.ErrReadOnly), errors.Is(err, consistency.ErrNotReady),
 		errors.Is(err, consistency.ErrClosed), errors.Is(err, consistency.ErrUnknownOutcome),

@@ -1487,7 +1487,8 @@ type Invalid struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Fault         int32                  `protobuf:"varint,1,opt,name=fault,proto3" json:"fault,omitempty"`
 	Field         string                 `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
-	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // the sentence for clients of Nacos: older nodes pass it on unchanged
+	Json          []byte                 `protobuf:"bytes,4,opt,name=json,proto3" json:"json,omitempty"` // the whole error; older nodes do not send it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1541,6 +1542,13 @@ func (x *Invalid) GetText() string {
 		return x.Text
 	}
 	return ""
+}
+
+func (x *Invalid) GetJson() []byte {
+	if x != nil {
+		return x.Json
+	}
+	return nil
 }
 
 // Holding describes a replica of the ephemeral instances that one run of a node owns. Replicas
@@ -2204,11 +2212,12 @@ const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"\x05Fault\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\x05R\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x123\n" +
-	"\ainvalid\x18\x03 \x01(\v2\x19.rollcall.peer.v1.InvalidR\ainvalid\"I\n" +
+	"\ainvalid\x18\x03 \x01(\v2\x19.rollcall.peer.v1.InvalidR\ainvalid\"]\n" +
 	"\aInvalid\x12\x14\n" +
 	"\x05fault\x18\x01 \x01(\x05R\x05fault\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\"\x93\x01\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
+	"\x04json\x18\x04 \x01(\fR\x04json\"\x93\x01\n" +
 	"\aHolding\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12\x1c\n" +
