@@ -251,28 +251,29 @@ func TestChecks_HTTPS(t *testing.T) {
 	}
 }
 
-// Neither a registration, nor a name, nor a redirect makes a node contact the metadata service of a cloud.
+// Neither a registration, nor a name, nor a redirect makes a node contact a link-local address, where
+// clouds have their metadata services. No cloud uses this one, and only the node's namespace has a route to it.
 func TestChecks_ForbiddenAddress(t *testing.T) {
 	t.Parallel()
-	const metadata = "169.254.169.254"
+	const forbidden = "169.254.77.77"
 	network := StartNetwork(t)
 	n, bridge := StartNode(t, network.On(), network.Named("node.test")), network.address(testHost)
-	require.NoError(t, os.WriteFile(filepath.Join("/etc/netns", n.netns, "hosts"), []byte(metadata+" metadata.test\n"), 0o600))
-	require.NoError(t, run("ip", "-n", n.netns, "route", "add", metadata, "dev", "eth0"))
-	network.rule(t, n, "-A OUTPUT -d "+metadata+" -j DROP")
+	require.NoError(t, os.WriteFile(filepath.Join("/etc/netns", n.netns, "hosts"), []byte(forbidden+" forbidden.test\n"), 0o600))
+	require.NoError(t, run("ip", "-n", n.netns, "route", "add", forbidden, "dev", "eth0"))
+	network.rule(t, n, "-A OUTPUT -d "+forbidden+" -j DROP")
 	packets := func() string {
 		out, err := exec.CommandContext(t.Context(), "ip", "netns", "exec", n.netns, "iptables", "-w", "-nvL", "OUTPUT", "1").Output()
 		require.NoError(t, err)
 		return strings.Fields(string(out))[0]
 	}
 	l := listenAt(t, bridge, 0)
-	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.RedirectHandler("http://"+metadata+"/", http.StatusFound)}
+	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.RedirectHandler("http://"+forbidden+"/", http.StatusFound)}
 	go func() { _ = server.Serve(l) }()
 	t.Cleanup(func() { _ = server.Close() })
 	for _, target := range []struct{ host, state, reason string }{
-		{metadata, "misconfigured", "never probed"},
+		{forbidden, "misconfigured", "never probed"},
 		{bridge, "down", "HTTP status 302"},
-		{"metadata.test", "misconfigured", "never probed"},
+		{"forbidden.test", "misconfigured", "never probed"},
 	} {
 		s := newService(t)
 		register(t, n, persistent(s.at(target.host, portOf(l))))
@@ -280,7 +281,7 @@ func TestChecks_ForbiddenAddress(t *testing.T) {
 		require.Contains(t, checkIs(t, target.state, n, s).Reason, target.reason)
 	}
 	require.Equal(t, "0", packets())
-	require.Error(t, run("ip", "netns", "exec", n.netns, "curl", "-s", "--noproxy", "*", "-m", "1", "http://"+metadata))
+	require.Error(t, run("ip", "netns", "exec", n.netns, "curl", "-s", "--noproxy", "*", "-m", "1", "http://"+forbidden))
 	require.NotEqual(t, "0", packets(), "the rule must count")
 }
 
