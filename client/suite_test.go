@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -115,6 +116,19 @@ func suite(t *testing.T, address string, mode client.Mode) {
 
 	t.Run("watch", func(t *testing.T) {
 		provider, consumer := newClient(t), newClient(t)
+		if mode == client.ModeHTTP {
+			_, err := consumer.Watch(bounded(t), "", base, new(names).take)
+			require.ErrorIs(t, err, client.ErrUnsupported)
+			return
+		}
+		if address == os.Getenv(nacosEnv) {
+			probe, err := consumer.Watch(bounded(t), "", base, new(names).take)
+			if errors.Is(err, client.ErrUnsupported) {
+				t.Skip("Nacos has fuzzy watches from 3.0 on")
+			}
+			require.NoError(t, err)
+			probe.Close()
+		}
 		one, two := name("watched-1"), name("watched-2")
 		require.NoError(t, provider.Register(bounded(t), one, host(1)))
 		seen, w := watching(t, consumer, one.Group, base+"-watched*")

@@ -1,7 +1,6 @@
 package client_test
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -65,14 +64,11 @@ func (n *names) await(t *testing.T, want ...string) {
 	require.Empty(t, n.faults)
 }
 
-// watching starts a watch, or skips the test if the server does not support it.
+// watching starts a watch that ends with the test.
 func watching(t *testing.T, c *client.Client, group, service string) (*names, *client.Watch) {
 	t.Helper()
 	n := new(names)
 	w, err := c.Watch(bounded(t), group, service, n.take)
-	if errors.Is(err, client.ErrUnsupported) {
-		t.Skip("the server offers no fuzzy watch yet")
-	}
 	require.NoError(t, err)
 	t.Cleanup(w.Close)
 	return n, w

@@ -82,16 +82,6 @@ func readSkew() (seconds int64) {
 // one does nothing, and a time namespace does not shift the wall clock.
 func SkewedBuild(tb testing.TB) (path string) {
 	tb.Helper()
-	path, missing := skewedBuild(tb)
-	if missing != "" {
-		tb.Skip("SKIP: " + missing)
-	}
-	return path
-}
-
-// skewedBuild returns the binary of SkewedBuild, or the reason why it cannot be built.
-func skewedBuild(tb testing.TB) (path, missing string) {
-	tb.Helper()
 	const reads = "sec, nsec, mono := runtimeNow()\n"
 	root, err := exec.CommandContext(context.Background(), "go", "env", "GOROOT").Output()
 	require.NoError(tb, err)
@@ -99,12 +89,10 @@ func skewedBuild(tb testing.TB) (path, missing string) {
 	original := filepath.Join(folder, "time.go")
 	text, err := os.ReadFile(original)
 	require.NoError(tb, err)
-	if strings.Count(string(text), "func Now() Time {\n\t"+reads) != 1 {
-		return "", "package time of this Go release reads the clock in another way than the test knows"
-	}
+	require.Equal(tb, 1, strings.Count(string(text), "func Now() Time {\n\t"+reads), "%s reads the clock in another way: adapt SkewedBuild", original)
 	return overlaid(tb, map[string]string{
 		original: strings.Replace(string(text), reads, reads+"\tsec += skew\n", 1), filepath.Join(folder, "skew.go"): skewed,
-	}), ""
+	})
 }
 
 // nextUpdate wraps the function of package raftstore that encodes the change of a record.

@@ -15,7 +15,7 @@ import (
 func TestC111_SubscribeBeforeTheServiceExists(t *testing.T) {
 	t.Parallel()
 	n := sharedNode(t)
-	for _, w := range waysOf(t, n) {
+	for _, w := range ways() {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()
 			within(t, secs(1), func() time.Duration {

@@ -170,8 +170,8 @@ func (c *chaos) equip(t *testing.T) (options []Option) {
 			n.dataDir = filepath.Join(smallDisk(t, 256), "data")
 		})
 	}
-	c.skewed, missing = skewedBuild(t)
-	have(ofClocks, "clocks", missing)
+	c.skewed = SkewedBuild(t)
+	c.can |= ofClocks
 	return options
 }
 

@@ -158,8 +158,8 @@ func TestL4_ReconnectIsNoFlap(t *testing.T) {
 	t.Run("new after old", func(t *testing.T) {
 		t.Parallel()
 		// A Go client reconnects after some 100 ms, within the grace period. A busy machine
-		// may need another attempt.
-		for range 5 {
+		// may need more attempts.
+		for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 			s := newService(t)
 			sub := subscriber(t, n, s, "")
 			old := Connect(t, n.GRPCAddr())
@@ -176,7 +176,7 @@ func TestL4_ReconnectIsNoFlap(t *testing.T) {
 			requireHosts(t, n, s, "10.0.0.1:1")
 			return
 		}
-		t.Skip("the machine is too slow to reconnect within the linger")
+		t.Fatal("for a minute, no reconnect ended within the grace period")
 	})
 	t.Run("changed while away", func(t *testing.T) {
 		t.Parallel()

@@ -498,9 +498,6 @@ func TestP9_PushSwitchHoldsPushes(t *testing.T) {
 	}
 	s := newService(t)
 	sub := subscriber(t, n, s, "")
-	if resp := n.Query(t, http.MethodPut, v1Switches, Params{"entry": "pushEnabled", "value": "true"}); resp.Status != http.StatusOK {
-		t.Skip("no switch pushEnabled yet")
-	}
 	set("false")
 	register(t, n, s.at("10.0.0.1", 1))
 	register(t, n, s.at("10.0.0.1", 2))
