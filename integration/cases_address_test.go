@@ -104,8 +104,11 @@ func TestC031_PortOutOfRange(t *testing.T) {
 	t.Parallel()
 	eachWay(t, func(t *testing.T, n *Node, w way) {
 		s := newNamespace(t)
-		for _, port := range []any{-1, 65536, 70000, "abc", "80.5", "8080x", "99999999999999999999", "0x50"} {
+		for _, port := range []any{-1, 65536, 70000} {
 			w.send(t, n, s, Instance("127.0.0.1", port)).refused(t)
+		}
+		for _, port := range []any{"abc", "80.5", "8080x", "99999999999999999999", "0x50"} {
+			w.send(t, n, s, Instance("127.0.0.1", port)).malformed(t, w)
 		}
 		if !w.grpc && w.name != "beat" {
 			w.send(t, n, s, Instance("127.0.0.1", "")).refused(t)
@@ -212,7 +215,11 @@ func TestC037_WeightNaN(t *testing.T) {
 		w.send(t, n, s, Instance("127.0.0.1", 1)).accepted(t)
 		sub.PushUntil(t, soon, has("127.0.0.1:1"))
 		for _, weight := range bad {
-			w.send(t, n, s, Instance("127.0.0.1", 2, Fields{"weight": weight})).refused(t)
+			if o := w.send(t, n, s, Instance("127.0.0.1", 2, Fields{"weight": weight})); weight == "abc" {
+				o.malformed(t, w)
+			} else {
+				o.refused(t)
+			}
 		}
 		requireHosts(t, n, s, "127.0.0.1:1")
 		w.send(t, n, s, Instance("127.0.0.1", 3)).accepted(t)
@@ -242,7 +249,7 @@ func TestC037_WeightNaN(t *testing.T) {
 		body := `{"namespace":"public","groupName":"DEFAULT_GROUP","serviceName":"` + s.Name +
 			`","type":"registerInstance","instance":{"ip":"10.0.0.1","port":1,"weight":NaN}}`
 		reply := c.Call(t, "InstanceRequest", body)
-		require.Contains(t, []int{400, 502}, reply.ErrorCode, reply.Body)
+		require.Equal(t, 502, reply.ErrorCode, reply.Body)
 		resp := n.Do(t, http.MethodPut, v1Beat, s.Params().With(Params{"beat": `{"ip":"10.0.0.1","port":1,"weight":NaN}`}))
 		require.Equal(t, http.StatusBadRequest, resp.Status, resp.Body)
 		requireHosts(t, n, s)

@@ -119,7 +119,7 @@ func TestC091_BeatForAnUnknownInstance(t *testing.T) {
 	// An instance over gRPC sends no heartbeats: HTTP does not know its address.
 	viaGRPC := newService(t)
 	Connect(t, n.GRPCAddr()).Register(t, viaGRPC, Instance("10.0.0.1", 8080)).OK(t)
-	require.Contains(t, []int{10200, 20404}, beat(t, n, viaGRPC.at("10.0.0.1", 8080)).Code)
+	require.Equal(t, 20404, beat(t, n, viaGRPC.at("10.0.0.1", 8080)).Code)
 	requireHosts(t, n, viaGRPC, "10.0.0.1:8080")
 }
 

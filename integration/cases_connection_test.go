@@ -198,35 +198,35 @@ func TestC135_GarbageOnTheGRPCPort(t *testing.T) {
 	json := []byte(`{"headers":{},"module":"internal"}`)
 	for name, garbage := range map[string]struct {
 		message any
-		codes   []int
+		code    int
 	}{
-		"unknown type":        {&wire.Payload{Type: "NoSuchRequest", Body: json}, []int{302}},
-		"no type":             {&wire.Payload{Body: json}, []int{302}},
-		"no metadata":         {&wire.Payload{NoMetadata: true, Body: json}, []int{302}},
-		"nothing at all":      {[]byte{}, []int{302}},
-		"a response":          {&wire.Payload{Type: "InstanceResponse", Body: json}, []int{302}},
-		"a full class name":   {&wire.Payload{Type: "com.alibaba.nacos.api.naming.remote.request.InstanceRequest", Body: json}, []int{302}},
-		"a peer's request":    {&wire.Payload{Type: "DistroDataRequest", Body: json}, []int{302, 502}},
-		"empty body":          {&wire.Payload{Type: "InstanceRequest"}, []int{502}},
-		"no JSON":             {&wire.Payload{Type: "InstanceRequest", Body: []byte("{bad")}, []int{502}},
-		"binary":              {&wire.Payload{Type: "InstanceRequest", Body: []byte{0, 1, 2, 0xff, 0xfe}}, []int{502}},
-		"null":                {&wire.Payload{Type: "InstanceRequest", Body: []byte("null")}, []int{502}},
-		"an array":            {&wire.Payload{Type: "InstanceRequest", Body: []byte("[]")}, []int{502}},
-		"a text":              {&wire.Payload{Type: "SubscribeServiceRequest", Body: []byte(`"x"`)}, []int{502}},
-		"a number":            {&wire.Payload{Type: "BatchInstanceRequest", Body: []byte("7")}, []int{502}},
-		"an empty object":     {&wire.Payload{Type: "InstanceRequest", Body: []byte("{}")}, []int{400}},
-		"empty batch object":  {&wire.Payload{Type: "BatchInstanceRequest", Body: []byte("{}")}, []int{400}},
-		"wrong field types":   {&wire.Payload{Type: "InstanceRequest", Body: []byte(`{"serviceName":{},"groupName":[],"instance":7}`)}, []int{400, 502}},
-		"null instance":       {&wire.Payload{Type: "InstanceRequest", Body: []byte(`{"serviceName":"x","groupName":"g","namespace":"n","type":"registerInstance","instance":null}`)}, []int{400}},
-		"null in a batch":     {&wire.Payload{Type: "BatchInstanceRequest", Body: []byte(`{"serviceName":"x","groupName":"g","namespace":"n","type":"batchRegisterInstance","instances":[null]}`)}, []int{400, 502}},
-		"deeply nested":       {&wire.Payload{Type: "InstanceRequest", Body: []byte(strings.Repeat(`{"a":`, 9000) + "1" + strings.Repeat("}", 9000))}, []int{400, 502}},
-		"no JSON health":      {&wire.Payload{Type: "HealthCheckRequest", Body: []byte("{bad")}, []int{502}},
-		"invalid UTF-8 names": {&wire.Payload{Type: "InstanceRequest", Body: []byte("{\"serviceName\":\"\xff\xfe\",\"groupName\":\"g\",\"namespace\":\"n\",\"type\":\"registerInstance\",\"instance\":{\"ip\":\"10.0.0.1\",\"port\":1}}")}, []int{400, 502}},
+		"unknown type":        {&wire.Payload{Type: "NoSuchRequest", Body: json}, 302},
+		"no type":             {&wire.Payload{Body: json}, 302},
+		"no metadata":         {&wire.Payload{NoMetadata: true, Body: json}, 302},
+		"nothing at all":      {[]byte{}, 302},
+		"a response":          {&wire.Payload{Type: "InstanceResponse", Body: json}, 302},
+		"a full class name":   {&wire.Payload{Type: "com.alibaba.nacos.api.naming.remote.request.InstanceRequest", Body: json}, 302},
+		"a peer's request":    {&wire.Payload{Type: "DistroDataRequest", Body: json}, 302},
+		"empty body":          {&wire.Payload{Type: "InstanceRequest"}, 502},
+		"no JSON":             {&wire.Payload{Type: "InstanceRequest", Body: []byte("{bad")}, 502},
+		"binary":              {&wire.Payload{Type: "InstanceRequest", Body: []byte{0, 1, 2, 0xff, 0xfe}}, 502},
+		"null":                {&wire.Payload{Type: "InstanceRequest", Body: []byte("null")}, 502},
+		"an array":            {&wire.Payload{Type: "InstanceRequest", Body: []byte("[]")}, 502},
+		"a text":              {&wire.Payload{Type: "SubscribeServiceRequest", Body: []byte(`"x"`)}, 502},
+		"a number":            {&wire.Payload{Type: "BatchInstanceRequest", Body: []byte("7")}, 502},
+		"an empty object":     {&wire.Payload{Type: "InstanceRequest", Body: []byte("{}")}, 400},
+		"empty batch object":  {&wire.Payload{Type: "BatchInstanceRequest", Body: []byte("{}")}, 400},
+		"wrong field types":   {&wire.Payload{Type: "InstanceRequest", Body: []byte(`{"serviceName":{},"groupName":[],"instance":7}`)}, 502},
+		"null instance":       {&wire.Payload{Type: "InstanceRequest", Body: []byte(`{"serviceName":"x","groupName":"g","namespace":"n","type":"registerInstance","instance":null}`)}, 400},
+		"null in a batch":     {&wire.Payload{Type: "BatchInstanceRequest", Body: []byte(`{"serviceName":"x","groupName":"g","namespace":"n","type":"batchRegisterInstance","instances":[null]}`)}, 400},
+		"deeply nested":       {&wire.Payload{Type: "InstanceRequest", Body: []byte(strings.Repeat(`{"a":`, 9000) + "1" + strings.Repeat("}", 9000))}, 400},
+		"no JSON health":      {&wire.Payload{Type: "HealthCheckRequest", Body: []byte("{bad")}, 502},
+		"invalid UTF-8 names": {&wire.Payload{Type: "InstanceRequest", Body: []byte("{\"serviceName\":\"\xff\xfe\",\"groupName\":\"g\",\"namespace\":\"n\",\"type\":\"registerInstance\",\"instance\":{\"ip\":\"10.0.0.1\",\"port\":1}}")}, 400},
 	} {
 		for range 100 {
 			reply, err := c.Invoke(garbage.message)
 			require.NoError(t, err, name)
-			require.Contains(t, garbage.codes, reply.ErrorCode, "%s: %s %s", name, reply.Type, reply.Body)
+			require.Equal(t, garbage.code, reply.ErrorCode, "%s: %s %s", name, reply.Type, reply.Body)
 			require.NotEqual(t, 200, reply.ResultCode, "%s: %s", name, reply.Body)
 			require.False(t, reply.Success, name)
 		}

@@ -207,7 +207,7 @@ func TestC049_DetailOfUnknownInstance(t *testing.T) {
 		require.NotEmpty(t, resp.Body)
 		resp = n.Do(t, http.MethodGet, v2Instance, p)
 		require.Equal(t, http.StatusNotFound, resp.Status, "%s: %s", name, resp.Body)
-		require.Contains(t, []int{20004, 21003}, resp.Result(t).Code, "%s: %s", name, resp.Body)
+		require.Equal(t, 20004, resp.Result(t).Code, "%s: %s", name, resp.Body)
 	}
 	require.Empty(t, serviceNames(t, n, unknown), "asking creates nothing")
 }
@@ -250,7 +250,7 @@ func TestC051_DisabledInstance(t *testing.T) {
 
 	// Registered as disabled.
 	hidden := newService(t)
-	for _, w := range waysOf(t, n) {
+	for _, w := range ways() {
 		if w.persistent || w.name == "beat" { // a beat has no such field
 			continue
 		}

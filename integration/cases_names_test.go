@@ -196,10 +196,10 @@ func TestC007_NestedMetadata(t *testing.T) {
 		t.Parallel()
 		s := newService(t)
 		bad := Instance("127.0.0.1", 8080, Fields{"metadata": Fields{"a": Fields{"b": "c"}}})
-		for _, w := range waysOf(t, n) {
+		for _, w := range ways() {
 			if w.grpc || w.name == "beat" {
-				w.send(t, n, s, bad).refused(t)
-				w.send(t, n, s, bad.With(Fields{"metadata": []string{"a"}})).refused(t)
+				w.send(t, n, s, bad).malformed(t, w)
+				w.send(t, n, s, bad.With(Fields{"metadata": []string{"a"}})).malformed(t, w)
 			}
 		}
 		requireNothing(t, n, s)
@@ -327,7 +327,7 @@ func TestC021_MetadataSizeLimitConfigured(t *testing.T) {
 	n := StartNode(t, WithEnv("ROLLCALL_METADATA_LIMIT=65536"))
 	metadata := map[string]string{"big": repeated(60<<10 - 3)}
 	over := map[string]string{"big": repeated(65536 - 2)}
-	for _, w := range waysOf(t, n) {
+	for _, w := range ways() {
 		t.Run(w.name, func(t *testing.T) {
 			s := newService(t)
 			if strings.HasSuffix(w.name, "query") {

@@ -432,15 +432,18 @@ func TestC083_UpdatingWhatIsNotThere(t *testing.T) {
 		"unknown cluster": s.at("10.0.0.1", 8080).With(Params{"clusterName": "c9"}),
 	} {
 		p = p.With(Params{"weight": "2", "metadata": metadataJSON(t, "a", "b")})
-		for _, method := range []string{http.MethodPut, http.MethodPatch} {
+		status, code := http.StatusNotFound, 21003
+		if name == "unknown service" { // as in Nacos
+			status, code = http.StatusBadRequest, 21004
+		}
+		for method, want := range map[string]int{http.MethodPut: status, http.MethodPatch: http.StatusNotFound} {
 			resp := n.Do(t, method, v1Instance, p)
-			require.Contains(t, []int{400, 404}, resp.Status, "%s %s: %s", method, name, resp.Body)
+			require.Equal(t, want, resp.Status, "%s %s: %s", method, name, resp.Body)
 			require.NotEmpty(t, resp.Body)
 		}
 		resp := n.Do(t, http.MethodPut, v2Instance, p)
-		require.Contains(t, []int{400, 404}, resp.Status, "%s: %s", name, resp.Body)
-		// Nacos answers 21004 for an unknown service.
-		require.Contains(t, []int{21003, 21004, 21008, 20004}, resp.Result(t).Code, "%s: %s", name, resp.Body)
+		require.Equal(t, status, resp.Status, "%s: %s", name, resp.Body)
+		require.Equal(t, code, resp.Result(t).Code, "%s: %s", name, resp.Body)
 	}
 	for _, sub := range subs {
 		sub.Quiet(t, secs(1))

@@ -25,10 +25,20 @@ func (o outcome) accepted(t *testing.T) {
 }
 
 // refused requires the refusal of a bad value: 400 over HTTP, error code 400 over
-// gRPC. A JSON value of the wrong type may also be refused as malformed, 502.
+// gRPC.
 func (o outcome) refused(t *testing.T) {
 	t.Helper()
-	require.Contains(t, []int{http.StatusBadRequest, 502}, o.code, "%s\nsent: %s", o.text, o.sent)
+	require.Equal(t, http.StatusBadRequest, o.code, "%s\nsent: %s", o.text, o.sent)
+}
+
+// malformed requires the refusal of a value of the wrong type: 400 over HTTP, error code 502 over gRPC.
+func (o outcome) malformed(t *testing.T, w way) {
+	t.Helper()
+	want := http.StatusBadRequest
+	if w.grpc {
+		want = 502
+	}
+	require.Equal(t, want, o.code, "%s\nsent: %s", o.text, o.sent)
 }
 
 // way is one road by which a registration reaches the server. A rule about values
@@ -93,21 +103,11 @@ func ways() []way {
 	}
 }
 
-// waysOf lists the ways that the node has: the v3 client API may be missing.
-func waysOf(t *testing.T, n *Node) []way {
-	t.Helper()
-	all := ways()
-	if n.Do(t, http.MethodPost, v3Instance, nil).Status != http.StatusNotFound {
-		return all
-	}
-	return slices.DeleteFunc(all, func(w way) bool { return w.name == "v3 form" })
-}
-
 // eachWay runs a parallel subtest for every way.
 func eachWay(t *testing.T, run func(t *testing.T, n *Node, w way)) {
 	t.Helper()
 	n := sharedNode(t)
-	for _, w := range waysOf(t, n) {
+	for _, w := range ways() {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()
 			run(t, n, w)

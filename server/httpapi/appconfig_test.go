@@ -57,7 +57,7 @@ func TestConfigs_CallsThatParametersSelectAreNotServed(t *testing.T) {
 			n.do(t, x[0]+configsOfGroup+"&dataId=a&content=2&"+selector, nil, nil),
 			n.do(t, x[0]+configsOfGroup+"&dataId=a&content=2", nil, url.Values{x[1]: {x[2]}}),
 		} {
-			require.Contains(t, []int{404, 410}, r.status, x)
+			require.Equal(t, map[string]int{"GET": 404, "POST": 410, "DELETE": 410}[x[0]], r.status, x)
 			require.Contains(t, r.body, selector+" is not served")
 		}
 	}

@@ -144,7 +144,11 @@ func TestRoutes_NoWayAround(t *testing.T) {
 		"/nacos/v1/ns/instance/list/", "/nacos/v1/ns/instance/list;x=1", "/nacos/v1/ns/Instance/list", "/nacos/v1/ns/instance/%6cist", "/nacos/v1/ns%2finstance/list", "/nacos/v1/ns/%2e/instance/list",
 	} {
 		a := n.do(t, "GET "+path+"?serviceName=s", nil, nil)
-		require.True(t, a.status == 403 || a.status == 404, "%s: %d %s", path, a.status, a.body)
+		want := 404
+		if path == "/nacos/v1/ns/instance/%6cist" { // the route itself, with an escaped letter
+			want = 403
+		}
+		require.Equal(t, want, a.status, "%s: %s", path, a.body)
 	}
 	for request, status := range map[string]int{
 		`PUT /nacos/v1/ns/instance/beat?namespaceId=shop&serviceName=s&beat={"ip":"10.0.0.1","port":80,"serviceName":"DEFAULT_GROUP@@other"}`: 400,
