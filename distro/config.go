@@ -20,15 +20,11 @@ import (
 // [DefaultMembersConfig].
 type MembersConfig struct {
 	// Self describes this node to the others. Its GossipPort and
-	// Alive are filled in; its IP is where the others reach this node, unless
-	// Advertise says so.
+	// Alive are filled in; its IP is where the others reach this node. An
+	// empty IP means Bind.
 	Self Member
 	Bind string // IP address to listen on, TCP and UDP
 	Port int    // for both; 0 takes a free one
-	// Advertise is where other nodes reach this node: an IP address or a host name,
-	// which is resolved once; with a port where that differs from Port. Empty:
-	// Self.IP, else Bind.
-	Advertise string
 	// Join are the addresses, host:port, where other nodes may be found. Names are
 	// resolved anew at each attempt, and all their addresses are tried. This
 	// node's own address among them does no harm.
@@ -112,7 +108,7 @@ func (c MembersConfig) Validate() error {
 	check(c.Transport != nil || validIP(c.Bind), "bind is %q: it must be an IP address, such as 0.0.0.0 or 127.0.0.1", c.Bind)
 	check(validPort(c.Port), "the port is %d: it must be between 0 and 65535", c.Port)
 	if c.Transport == nil && validIP(c.Bind) {
-		check(c.Advertise != "" || c.Self.IP != "" || !netip.MustParseAddr(c.Bind).IsUnspecified(),
+		check(c.Self.IP != "" || !netip.MustParseAddr(c.Bind).IsUnspecified(),
 			"the address that other nodes reach this node at is missing, and bind is %q", c.Bind)
 	}
 	for _, seed := range c.Join {

@@ -143,27 +143,9 @@ func NewMembers(cfg MembersConfig) (*Members, error) {
 
 // advertised returns the address that other nodes dial.
 func (m *Members) advertised() (ip string, port int, err error) {
-	host := cmp.Or(m.cfg.Advertise, m.cfg.Self.IP)
-	if h, p, err := net.SplitHostPort(host); err == nil {
-		if port, err = strconv.Atoi(p); err != nil || !validPort(port) {
-			return "", 0, fmt.Errorf("the port of the advertised address %q is not a number", host)
-		}
-		host = h
-	}
-	if host == "" && m.streams != nil {
-		host = m.cfg.Bind
-	}
-	if host != "" && !validIP(host) {
-		ctx, cancel := context.WithTimeout(m.ctx, m.cfg.DialTimeout)
-		defer cancel()
-		found, err := m.lookup(ctx, host)
-		if err != nil {
-			return "", 0, fmt.Errorf("the advertised address: %w", err)
-		}
-		host = found[0].String()
-	}
-	if port == 0 && m.streams != nil {
-		port = m.streams.GetAutoBindPort()
+	host := m.cfg.Self.IP
+	if m.streams != nil {
+		host, port = cmp.Or(host, m.cfg.Bind), m.streams.GetAutoBindPort()
 	}
 	addr, port, err := m.transport.FinalAdvertiseAddr(host, port)
 	if err != nil {

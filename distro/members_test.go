@@ -220,23 +220,12 @@ func TestMembers_SeedsAreResolvedAgain(t *testing.T) {
 	})
 }
 
-func TestMembers_HostNamesAreTakenEverywhere(t *testing.T) {
+func TestMembers_JoinsByHostName(t *testing.T) {
 	t.Parallel()
-	cfg := fast("n1", 1)
-	cfg.Advertise = "localhost"
-	first := start(t, cfg)
-	require.True(t, validIP(first.Self().IP))
-	cfg = fast("n2", 2)
+	first := start(t, fast("n1", 1))
+	cfg := fast("n2", 2)
 	cfg.Join = []string{fmt.Sprintf("localhost:%d", first.streams.GetAutoBindPort())}
 	agree(t, soon, first, start(t, cfg))
-}
-
-func TestMembers_AdvertisedPort(t *testing.T) {
-	t.Parallel()
-	cfg := fast("n1", 1)
-	cfg.Advertise = "192.0.2.1:17847"
-	n := start(t, cfg)
-	require.Equal(t, "192.0.2.1:17847", n.Self().gossip())
 }
 
 // of returns the configuration of a node with the id of a cluster; empty: it has no data.
@@ -503,7 +492,7 @@ func TestMembers_OwnAddressAmongTheSeeds(t *testing.T) {
 	t.Parallel()
 	reg := prometheus.NewRegistry()
 	cfg := fast("n1", 1)
-	cfg.Bind, cfg.Advertise = "0.0.0.0", "127.0.0.2"
+	cfg.Bind, cfg.Self.IP = "0.0.0.0", "127.0.0.2"
 	cfg.Metrics = reg
 	n := open(t, cfg)
 	n.cfg.Join = []string{n.Self().gossip(), fmt.Sprintf("127.0.0.1:%d", n.Self().GossipPort)}

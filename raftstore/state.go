@@ -43,13 +43,13 @@ type State struct {
 
 // Server is one node in Raft's configuration.
 type Server struct {
-	ID, Name, Addr string
-	Voter          bool
-	Alive          bool          // according to the membership
-	Healthy        bool          // alive and up to date; known only on the leader
-	LagKnown       bool          // Lag is valid
-	Lag            uint64        // missing log entries; known only on the leader
-	Delay          time.Duration // age of the oldest missing entry, in steps of Config.Interval; known only on the leader
+	ID, Name string
+	Voter    bool
+	Alive    bool          // according to the membership
+	Healthy  bool          // alive and up to date; known only on the leader
+	LagKnown bool          // Lag is valid
+	Lag      uint64        // missing log entries; known only on the leader
+	Delay    time.Duration // age of the oldest missing entry, in steps of Config.Interval; known only on the leader
 }
 
 // State returns the present state. It does not block. Before Start only the identity of
@@ -81,7 +81,7 @@ func (s *Store) State() State {
 	view, health := s.view(), s.health.Load()
 	for _, server := range s.servers() {
 		o := Server{
-			ID: string(server.ID), Name: view.name(string(server.ID)), Addr: string(s.address(server.ID, server.Address)),
+			ID: string(server.ID), Name: view.name(string(server.ID)),
 			Voter: server.Suffrage == raft.Voter, Alive: view.byID[string(server.ID)].Alive,
 		}
 		if server.ID == s.id {

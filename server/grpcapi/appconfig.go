@@ -55,9 +55,6 @@ func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.
 	if text == "" && q.Content == nil {
 		text = "content is blank : null"
 	}
-	if text == "" && !wire.IsUnicode(body) {
-		text = "content or another field is not UTF-8. Convert it, for example with iconv"
-	}
 	if text != "" {
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest, text)
 	}

@@ -1,11 +1,7 @@
 package wire
 
 import (
-	"bytes"
-	"encoding/hex"
 	"strconv"
-	"unicode/utf16"
-	"unicode/utf8"
 
 	"rollcall/naming"
 )
@@ -55,42 +51,6 @@ type ConfigPublishRequest struct {
 	Content *Str     `json:"content"`
 	CasMD5  Str      `json:"casMd5"`
 	More    Metadata `json:"additionMap"`
-}
-
-// IsUnicode reports whether the strings of valid JSON can be decoded without loss. Decoders replace bytes
-// that are not UTF-8, and escapes of half a surrogate pair.
-func IsUnicode(b []byte) bool {
-	if !utf8.Valid(b) {
-		return false
-	}
-	for {
-		at := bytes.IndexByte(b, '\\')
-		if at < 0 || at+2 > len(b) {
-			return true
-		}
-		r, skip := escapedRune(b[at:]), 2
-		if utf16.IsSurrogate(r) {
-			if utf16.DecodeRune(r, escapedRune(b[at+escapeSize:])) == utf8.RuneError {
-				return false
-			}
-			skip = 2 * escapeSize
-		}
-		b = b[at+skip:]
-	}
-}
-
-const escapeSize = len(`\u0000`)
-
-// escapedRune returns the code of the escape \uXXXX that b begins with; 0: there is none.
-func escapedRune(b []byte) rune {
-	var code [2]byte
-	if len(b) < escapeSize || !bytes.HasPrefix(b, []byte(`\u`)) {
-		return 0
-	}
-	if _, err := hex.Decode(code[:], b[2:escapeSize]); err != nil {
-		return 0
-	}
-	return rune(code[0])<<8 | rune(code[1])
 }
 
 // ConfigRemoveRequest removes a configuration.

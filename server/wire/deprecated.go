@@ -3,6 +3,8 @@ package wire
 import "rollcall/api"
 
 // Names that programs written for earlier releases use.
+//
+//nolint:revive // package api describes each type
 type (
 	Nodes        = api.Nodes        // Deprecated: use [api.Nodes].
 	NodeState    = api.NodeState    // Deprecated: use [api.NodeState].
