@@ -4,16 +4,15 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
+	"net/http/httptest"
+	"sync"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/encoding/gzip"
 
 	"rollcall/server/wire"
 )
-
-//nolint:gochecknoinits // the library accepts compressors only during initialization
-func init() { encoding.RegisterCompressor(gzipOnce{encoding.GetCompressor(gzip.Name)}) }
 
 // useGzip selects gzip for the answers to a call, and returns false if the client does not accept it.
 func useGzip(ctx context.Context) bool { return grpc.SetSendCompressor(ctx, gzip.Name) == nil }
@@ -21,40 +20,51 @@ func useGzip(ctx context.Context) bool { return grpc.SetSendCompressor(ctx, gzip
 // gzipStream sends each payload as [wire.Gzipped].
 type gzipStream struct{ grpc.ServerStream }
 
-func (s gzipStream) SendMsg(m any) error { return s.ServerStream.SendMsg(m.(*wire.Payload).Gzip()) }
-
-// gzipOnce is the library's gzip compressor, except that it leaves [wire.Gzipped] messages
-// unchanged. The library would compress a list again for each subscriber.
-type gzipOnce struct{ encoding.Compressor }
-
-func (g gzipOnce) Compress(w io.Writer) (io.WriteCloser, error) {
-	return &gzipWriter{library: g.Compressor, out: w}, nil
-}
-
-// gzipWriter writes one message. A [wire.Gzipped] message arrives in a single call of Write.
-type gzipWriter struct {
-	library encoding.Compressor
-	out     io.Writer
-	zip     io.WriteCloser // nil unless the message is plain
-}
-
-func (w *gzipWriter) Write(p []byte) (n int, err error) {
-	if w.zip == nil {
-		if wire.IsGzip(p) {
-			return w.out.Write(p)
-		}
-		if w.zip, err = w.library.Compress(w.out); err != nil {
-			return 0, err
-		}
+func (s gzipStream) SendMsg(m any) error {
+	prepared, err := gzipped(m.(*wire.Payload))
+	if err != nil {
+		return err
 	}
-	return w.zip.Write(p)
+	return s.ServerStream.SendMsg(prepared)
 }
 
-func (w *gzipWriter) Close() error {
-	if w.zip == nil {
-		return nil
-	}
-	return w.zip.Close()
+// gzipped returns a message that the library sends as [wire.Gzipped], marked as compressed. The
+// library's compressor would compress a list again for each subscriber.
+func gzipped(p *wire.Payload) (*grpc.PreparedMsg, error) {
+	prepared := new(grpc.PreparedMsg)
+	return prepared, prepared.Encode(gzipTemplate(), p.Gzip())
+}
+
+// gzipTemplate returns an ended stream that lends its codec and its compressor to prepared messages.
+// It comes from a server without a listener, because the library has only two places for a compressor:
+// the registry of the process, and a server that then uses it for clients without gzip too.
+//
+//nolint:gochecknoglobals // it is immutable
+var gzipTemplate = sync.OnceValue(func() (template grpc.ServerStream) {
+	s := grpc.NewServer(
+		grpc.ForceServerCodecV2(wire.Codec{}),
+		grpc.RPCCompressor(precompressed{}), //nolint:staticcheck // its replacement applies to the whole process
+		grpc.UnknownServiceHandler(func(_ any, ss grpc.ServerStream) error {
+			template = ss
+			return nil
+		}),
+	)
+	defer s.Stop()
+	r := httptest.NewRequestWithContext(context.Background(), http.MethodPost, "/gzip/template", nil)
+	r.ProtoMajor = 2
+	r.Header.Set("Content-Type", "application/grpc")
+	s.ServeHTTP(httptest.NewRecorder(), r)
+	return template
+})
+
+// precompressed is the compressor for messages that are gzip streams already.
+type precompressed struct{}
+
+func (precompressed) Type() string { return gzip.Name }
+
+func (precompressed) Do(w io.Writer, p []byte) error {
+	_, err := w.Write(p)
+	return err
 }
 
 // plainRequests refuses compressed requests. No SDK sends them, and they would multiply the memory

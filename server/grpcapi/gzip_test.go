@@ -2,13 +2,18 @@ package grpcapi
 
 import (
 	"bytes"
+	"compress/gzip"
+	"fmt"
 	"io"
+	"reflect"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/encoding"
 
+	"rollcall/naming"
 	"rollcall/server/wire"
 )
 
@@ -17,23 +22,47 @@ func TestGzip_CompressedRequestsAreRefused(t *testing.T) {
 	require.ErrorContains(t, err, "compressed requests are not supported")
 }
 
-// Other gRPC services and clients in the process use the same compressor.
-func TestGzip_OtherMessagesAreCompressedAsUsual(t *testing.T) {
-	var zipped bytes.Buffer
-	compressor := encoding.GetCompressor("gzip")
-	w, err := compressor.Compress(&zipped)
-	require.NoError(t, err)
-	inner, err := wire.Codec{}.Marshal(new(wire.Payload).Gzip())
-	require.NoError(t, err)
-	pieces := [][]byte{[]byte("a message that contains "), inner.Materialize()}
-	for _, piece := range pieces {
-		_, err = w.Write(piece)
-		require.NoError(t, err)
+// Other gRPC servers and clients in the process use the registered compressor.
+func TestGzip_TheLibrarysCompressorStaysRegistered(t *testing.T) {
+	compressor := reflect.Indirect(reflect.ValueOf(encoding.GetCompressor("gzip")))
+	require.Equal(t, "google.golang.org/grpc/encoding/gzip", compressor.Type().PkgPath())
+}
+
+// gzipRecorder decompresses messages, and passes on their bytes as they were sent.
+type gzipRecorder chan []byte
+
+func (gzipRecorder) Type() string { return "gzip" }
+
+func (g gzipRecorder) Do(r io.Reader) ([]byte, error) {
+	var sent bytes.Buffer
+	z, err := gzip.NewReader(io.TeeReader(r, &sent))
+	if err != nil {
+		return nil, err
 	}
-	require.NoError(t, w.Close())
-	r, err := compressor.Decompress(&zipped)
-	require.NoError(t, err)
-	plain, err := io.ReadAll(r)
-	require.NoError(t, err)
-	require.Equal(t, bytes.Join(pieces, nil), plain)
+	defer func() { g <- sent.Bytes() }()
+	return io.ReadAll(z)
+}
+
+// The library's compressor would leave no text readable: only the list is compressed, and only once.
+func TestGzip_AnswersAndPushesAreSentAsWireCompressedThem(t *testing.T) {
+	n, sent := start(t), make(gzipRecorder, 16)
+	var hosts []*naming.Instance
+	for k := range 50 {
+		hosts = append(hosts, host(fmt.Sprint("10.0.0.", k+1)))
+	}
+	n.set(t, service("s"), hosts...)
+	c := n.dial(t, grpc.WithDecompressor(sent)) //nolint:staticcheck // its replacement applies to the whole process
+	c.open(t)
+	c.say(t, wire.TypeConnectionSetup, "{}")
+	require.Contains(t, c.call(t, wire.TypeSubscribeService, named("s")+`,"subscribe":true}`), `"ip":"10.0.0.50"`)
+	n.set(t, service("s"), hosts[1:]...)
+	for _, typ := range []string{"SubscribeServiceResponse", "NotifySubscriberRequest"} {
+		select {
+		case message := <-sent:
+			require.Contains(t, string(message), typ)
+			require.NotContains(t, string(message), `"ip":"10.0.0.50"`)
+		case <-time.After(time.Minute):
+			require.Fail(t, "no compressed "+typ)
+		}
+	}
 }

@@ -171,15 +171,14 @@ type client struct {
 }
 
 // dial returns a connection without a setup.
-func (n *node) dial(t *testing.T) *client {
+func (n *node) dial(t *testing.T, options ...grpc.DialOption) *client {
 	t.Helper()
-	conn, err := grpc.NewClient(
-		"passthrough:///node",
+	conn, err := grpc.NewClient("passthrough:///node", append(options,
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return n.listener.DialContext(ctx) }),
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})),
 		grpc.WithStaticStreamWindowSize(64<<10), // tests fill it
-	)
+	)...)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	return &client{ClientConn: conn, n: n}

@@ -106,7 +106,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 	}
 	answer := s.answer(ctx, &call{conn: c, requestType: typ, payload: p, outcome: errNotStored})
 	if answer.HasLargeList() && useGzip(ctx) {
-		return answer.Gzip(), nil
+		return gzipped(answer)
 	}
 	return answer, nil
 }

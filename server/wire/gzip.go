@@ -31,10 +31,6 @@ var compressors = sync.Pool{New: func() any {
 	return w
 }}
 
-// IsGzip reports whether this package has compressed a message. No protobuf message begins with
-// the same bytes.
-func IsGzip(b []byte) bool { return bytes.HasPrefix(b, []byte(gzipHeader)) }
-
 // deflatedFormat is the key of the compressed form of an encoding.
 type deflatedFormat format
 

@@ -15,10 +15,12 @@ import (
 	"rollcall/server/wire"
 )
 
+func isGzip(b []byte) bool { return bytes.HasPrefix(b, []byte("\x1f\x8b")) }
+
 // gunzip returns the content of a single gzip stream, and other bytes unchanged.
 func gunzip(t *testing.T, b []byte) []byte {
 	t.Helper()
-	if !wire.IsGzip(b) {
+	if !isGzip(b) {
 		return b
 	}
 	r, err := gzip.NewReader(bytes.NewReader(b))
@@ -54,7 +56,7 @@ func TestPayload_GzipHasTheSameContent(t *testing.T) {
 	for _, p := range payloads {
 		plain, err := wire.Codec{}.Marshal(p)
 		require.NoError(t, err)
-		require.True(t, wire.IsGzip(marshal(t, p.Gzip())))
+		require.True(t, isGzip(marshal(t, p.Gzip())))
 		require.Equal(t, plain.Materialize(), gunzip(t, marshal(t, p.Gzip())))
 	}
 	require.Less(t, len(marshal(t, wire.NotifySubscriber("10.0.0.1", 1, listOf(50)).Gzip())), 1000)
