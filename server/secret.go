@@ -4,20 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"log/slog"
-	"net"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 
-	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/internal/textfile"
@@ -26,7 +21,7 @@ import (
 	"rollcall/server/appconfig"
 )
 
-// secretInterval is the time between two looks at the secret file. Notices of the system miss
+// secretInterval is the time between two reads of the secret file. File notifications miss
 // changes of mounted files.
 const secretInterval = 5 * time.Second
 
@@ -46,7 +41,7 @@ type secrets struct {
 	wg     sync.WaitGroup
 
 	mu    sync.Mutex
-	fault error // of the last look at the files
+	fault error // of the last read of the files
 }
 
 func newSecrets(cfg Config, network *peernet.Network, log *slog.Logger) *secrets {
@@ -188,69 +183,4 @@ func (s sealing) Warnings() (out []string) {
 		out = append(out, strings.ToValidUTF8("the secrets stay as they were, but the node would not start again: "+err.Error(), "?"))
 	}
 	return out
-}
-
-// writePrivate replaces a file that only the user of this process can read.
-func writePrivate(path string, content []byte) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(content)
-	if err == nil {
-		err = file.Sync() // after a power failure an empty secret would keep the node from starting
-	}
-	if err = errors.Join(err, file.Close()); err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	return nil
-}
-
-// operatorTokenFile is in the data folder of a running node.
-const operatorTokenFile = "operator-token"
-
-// newOperatorToken writes a new token with all permissions, for the command line on the same machine.
-func newOperatorToken(dataDir, address string) (string, error) {
-	token := operatorTokenStart(address) + api.ProvenToken + rand.Text() + rand.Text()
-	if err := writePrivate(filepath.Join(dataDir, operatorTokenFile), []byte(token)); err != nil {
-		return "", fmt.Errorf("data-dir: %w", err)
-	}
-	return token, nil
-}
-
-// OperatorToken returns the token with all permissions for the node on this machine with a data folder and
-// an HTTP address; empty: it is another node's folder, or cannot be read.
-func OperatorToken(dataDir, address string) string {
-	token, err := os.ReadFile(filepath.Join(dataDir, operatorTokenFile))
-	if err != nil || !strings.HasPrefix(string(token), operatorTokenStart(address)) {
-		return ""
-	}
-	return string(token)
-}
-
-func operatorTokenStart(address string) string {
-	_, port, _ := net.SplitHostPort(address)
-	return "operator-" + port + "-"
-}
-
-// openAudit opens the audit log; nil: there is none.
-func (n *Node) openAudit() (io.Writer, error) {
-	switch n.cfg.AuditLog {
-	case "":
-		return nil, nil
-	case "-":
-		return os.Stdout, nil
-	}
-	file, err := os.OpenFile(n.cfg.AuditLog, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return nil, fmt.Errorf("audit-log: %w", err)
-	}
-	n.add("audit log", nil, file.Close)
-	return file, nil
 }
