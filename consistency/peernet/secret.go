@@ -1,7 +1,6 @@
 package peernet
 
 import (
-	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/ed25519"
@@ -10,16 +9,13 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"math/big"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 )
 
 // Secret proves that a node belongs to a cluster. Every node has it, and derives all keys from
@@ -118,46 +114,6 @@ func derive(s Secret) (*keys, error) {
 	return k, err
 }
 
-// NodeName is a name that only the certificates of nodes have.
-const NodeName = "node.rollcall.internal"
-
-// anytime returns the time that all nodes use to verify certificates. So certificates never expire,
-// and clocks may differ. An expiry would not improve security: a process with the secret can issue
-// new certificates at any time.
-func anytime() time.Time { return time.Unix(1<<30, 0) }
-
-func certificate(name string) *x509.Certificate {
-	return &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name},
-		NotBefore: anytime().Add(-time.Hour), NotAfter: anytime().Add(time.Hour),
-	}
-}
-
-func sign(template, authority *x509.Certificate, key any, signer ed25519.PrivateKey) (*x509.Certificate, error) {
-	b, err := x509.CreateCertificate(rand.Reader, template, authority, key, signer)
-	if err != nil {
-		return nil, err
-	}
-	return x509.ParseCertificate(b)
-}
-
-// issue returns a certificate for a server. Its key never leaves the memory of this process.
-func (k *keys) issue(server string) (*tls.Certificate, error) {
-	public, private, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	template := certificate(server)
-	template.DNSNames = []string{NodeName}
-	template.KeyUsage = x509.KeyUsageDigitalSignature
-	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
-	leaf, err := sign(template, k.authority, public, k.signer)
-	if err != nil {
-		return nil, err
-	}
-	return &tls.Certificate{Certificate: [][]byte{leaf.Raw}, PrivateKey: private, Leaf: leaf}, nil
-}
-
 // credentials are how this node and others prove that they belong to the cluster.
 type credentials struct {
 	keys   []*keys     // the first is used, all are accepted
@@ -185,7 +141,7 @@ func (n *Network) Use(secrets []Secret, former ...Secret) error {
 		if c.tls == nil {
 			own := sync.OnceValues(func() (*tls.Certificate, error) { return k.issue(n.identity()) })
 			c.tls = &tls.Config{
-				MinVersion: tls.VersionTLS13, Time: anytime, SessionTicketsDisabled: true,
+				MinVersion: tls.VersionTLS13, Time: verifyTime, SessionTicketsDisabled: true,
 				GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return own() },
 				GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own() },
 				RootCAs:              authorities, ServerName: NodeName,
@@ -229,69 +185,6 @@ func (c *credentials) by(authority *x509.Certificate) *keys {
 var ErrSecret = errors.New("the nodes may have different secrets: all nodes of a cluster need the same --secret-file; " +
 	"or the other node runs the first release: keep its data folder, and see docs/data-formats.md")
 
-// label is what a packet without encryption begins with: a label as memberlist reads it, with the
-// cluster of the sender. Without a cluster there is none.
-func label(cluster []byte) []byte {
-	if len(cluster) == 0 {
-		return nil
-	}
-	return append([]byte{244, byte(len(cluster))}, cluster...)
-}
-
-// Seal returns a packet for another node of the cluster.
-func (n *Network) Seal(packet []byte) []byte {
-	cluster := []byte(n.Cluster())
-	if k := n.credentials.Load().keys[0]; k.packets != nil {
-		return k.packets.Seal(nil, nil, packet, cluster)
-	}
-	return append(label(cluster), packet...)
-}
-
-// Unseal returns the content of a packet that Seal has made on another node of the cluster.
-func (n *Network) Unseal(packet []byte) ([]byte, bool) {
-	cluster := []byte(n.Cluster())
-	for _, k := range n.credentials.Load().keys {
-		if k.packets != nil {
-			if b, err := k.packets.Open(nil, nil, packet, cluster); err == nil {
-				return b, true
-			}
-		} else if b, ok := bytes.CutPrefix(packet, label(cluster)); ok {
-			return b, true
-		}
-	}
-	return nil, false
-}
-
-// Protect encrypts a value that is stored, so that it cannot be read without the secret of the cluster.
-// A cluster without a secret stores it as it is.
-func (n *Network) Protect(value []byte) []byte {
-	if k := n.credentials.Load().keys[0]; k.stored != nil {
-		return k.stored.Seal(nil, nil, value, nil)
-	}
-	return append([]byte(insecure), value...)
-}
-
-// Plain reports whether a cluster without a secret has stored a value, so that any node can read it.
-func Plain(protected []byte) bool { return bytes.HasPrefix(protected, []byte(insecure)) }
-
-// Reveal returns a value that Protect has encrypted on any node. current is false if another secret
-// than the present one did.
-func (n *Network) Reveal(protected []byte) (value []byte, current, ok bool) {
-	credentials := n.credentials.Load()
-	if Plain(protected) {
-		return protected[len(insecure):], credentials.keys[0].stored == nil, true
-	}
-	for i, k := range slices.Concat(credentials.keys, credentials.former) {
-		if k.stored == nil {
-			continue
-		}
-		if value, err := k.stored.Open(nil, nil, protected, nil); err == nil {
-			return value, i == 0, true
-		}
-	}
-	return nil, false, false
-}
-
 // Fingerprints names the secrets that Reveal accepts. Protect uses the first one.
 func (n *Network) Fingerprints() []string {
 	credentials := n.credentials.Load()
@@ -303,6 +196,3 @@ func (n *Network) Fingerprints() []string {
 	}
 	return out
 }
-
-// Overhead is the most that Seal adds to a packet.
-const Overhead = 2 + 36
