@@ -44,7 +44,7 @@ type Search struct {
 }
 
 // Client is a publisher or subscriber in the API for operators. Its id is the id of the gRPC
-// connection, or for HTTP and UDP "ip:port#true", with #false for persistent instances.
+// connection, or "ip:port" for HTTP and UDP. One address can be an ephemeral and a persistent client.
 type Client struct {
 	ID         string
 	Ephemeral  bool

@@ -20,7 +20,7 @@ func TestCalls(t *testing.T) {
 		durable    = `"namespace":"public","groupName":"g","serviceName":"p"`
 		unknown    = `"namespace":"public","groupName":"g","serviceName":"none"`
 		ephemeral  = `s ID 10.0.0.7:80 DEFAULT w=1 healthy=true enabled=true map[]`
-		persistent = `p 10.0.0.8:80#false 10.0.0.8:80 DEFAULT w=1 healthy=true enabled=true map[]`
+		persistent = `p 10.0.0.8:80 10.0.0.8:80 DEFAULT w=1 healthy=true enabled=true map[]`
 		ok         = `{"resultCode":200,"errorCode":0,`
 		empty      = `"groupName":"g","clusters":"","cacheMillis":10000,"hosts":[],"lastRefTime":946684799999`
 		rest       = `,"checksum":"","allIPs":false,"allIps":false,"reachProtectionThreshold":false,"valid":true}`

@@ -9,11 +9,27 @@ import (
 	"rollcall/push"
 )
 
+// clientID returns Nacos's id of a client without a connection.
+func clientID(address string, ephemeral bool) string {
+	return address + "#" + strconv.FormatBool(ephemeral)
+}
+
+// nacosClients gives clients of the registry the ids of Nacos, and sorts them by these.
+func nacosClients(all []naming.Client) []naming.Client {
+	for n, c := range all {
+		if !c.Connection {
+			all[n].ID = clientID(c.ID, c.Ephemeral)
+		}
+	}
+	slices.SortFunc(all, func(a, b naming.Client) int { return strings.Compare(a.ID, b.ID) })
+	return all
+}
+
 // clients returns the ids of all clients: those of the registry and the UDP subscribers.
 func (s *Server) clients(q *request) (any, error) {
 	ids := []string{}
 	seen := make(map[string]bool)
-	for _, c := range append(q.registry.Clients(), s.udp.list()...) {
+	for _, c := range append(nacosClients(q.registry.Clients()), s.udp.list()...) {
 		if !seen[c.ID] {
 			ids = append(ids, c.ID)
 		}
@@ -25,8 +41,8 @@ func (s *Server) clients(q *request) (any, error) {
 // namedClient returns the client that a request names.
 func (s *Server) namedClient(q *request) (naming.Client, error) {
 	id := q.text("clientId", "")
-	c, known := q.registry.Client(id)
-	for _, u := range s.udp.list() { // a client can publish and subscribe
+	c, known := naming.Client{}, false
+	for _, u := range append(nacosClients(q.registry.Clients()), s.udp.list()...) { // a client can publish and subscribe
 		if u.ID == id && (!known || c.Updated.Before(u.Updated)) {
 			c, known = u, true
 		}
@@ -65,7 +81,8 @@ func (s *Server) client(q *request) (any, error) {
 // published lists the instances that a client registered.
 func (s *Server) published(q *request) (any, error) {
 	c, err := s.namedClient(q)
-	return array(q.registry.PublishedBy(c.ID), func(p naming.Published) raw {
+	id := strings.TrimSuffix(c.ID, clientID("", c.Ephemeral))
+	return array(q.registry.PublishedBy(id, c.Ephemeral), func(p naming.Published) raw {
 		if q.third() {
 			return serviceOfClient(p.Service, publisherJSON("", p.Instance), nil)
 		}
@@ -141,6 +158,9 @@ func (s *Server) publishers(q *request) (any, error) {
 		return p.Instance.IP != ip || p.Instance.Port != port || p.Instance.Ephemeral != ephemeral
 	})
 	return array(list, func(p naming.Published) raw {
+		if p.Client == p.Instance.Key().Address() {
+			p.Client = clientID(p.Client, p.Instance.Ephemeral)
+		}
 		if q.third() {
 			return publisherJSON(p.Client, p.Instance)
 		}

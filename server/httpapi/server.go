@@ -46,8 +46,7 @@ type Registry interface {
 	Search(q naming.Search) []naming.ServiceKey
 
 	Clients() []naming.Client
-	Client(id string) (naming.Client, bool)
-	PublishedBy(id string) []naming.Published
+	PublishedBy(id string, ephemeral bool) []naming.Published
 	Publishers(svc naming.ServiceKey) []naming.Published
 	Responsible(ip string, port int) string
 

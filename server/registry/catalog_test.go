@@ -1,7 +1,10 @@
 package registry
 
 import (
+	"fmt"
 	"log/slog"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -136,31 +139,27 @@ func TestClients(t *testing.T) {
 	require.NoError(t, f.RegisterAddress(t.Context(), service("p"), host("10.0.0.2", persistent)))
 	require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "1_10.0.0.7_5", []*naming.Instance{host("10.0.0.3"), host("10.0.0.4")}))
 	require.NoError(t, f.Register(t.Context(), service("a"), "2_10.0.0.8_6", host("10.0.0.5")), "of another node")
+	require.NoError(t, f.RegisterAddress(t.Context(), service("p"), host("10.0.0.1", persistent)))
 
-	var ids []string
+	all := make(map[string]naming.Client)
 	for _, c := range f.Clients() {
-		ids = append(ids, c.ID)
+		all[fmt.Sprint(c.ID, " ", c.Ephemeral)] = c
 	}
-	require.Equal(t, []string{"10.0.0.1:80#true", "10.0.0.2:80#false", "1_10.0.0.7_5", "2_10.0.0.8_6"}, ids)
-	c, ok := f.Client("10.0.0.1:80#true")
-	require.True(t, ok)
+	require.Equal(t, []string{"10.0.0.1:80 false", "10.0.0.1:80 true", "10.0.0.2:80 false", "1_10.0.0.7_5 true", "2_10.0.0.8_6 true"}, slices.Sorted(maps.Keys(all)))
+	c := all["10.0.0.1:80 true"]
 	require.False(t, c.Updated.Before(before.Add(-time.Second)))
-	require.Equal(t, []any{true, false, "10.0.0.1", 80}, []any{c.Ephemeral, c.Connection, c.IP, c.Port})
-	c, _ = f.Client("1_10.0.0.7_5")
-	require.Equal(t, "shop", c.App)
-	c, ok = f.Client("2_10.0.0.8_6")
-	require.True(t, ok && c.Connection)
-	_, ok = f.Client("nobody")
-	require.False(t, ok)
+	require.Equal(t, []any{false, "10.0.0.1", 80}, []any{c.Connection, c.IP, c.Port})
+	require.Equal(t, "shop", all["1_10.0.0.7_5 true"].App)
+	require.True(t, all["2_10.0.0.8_6 true"].Connection)
 
 	require.Len(t, f.Publishers(service("a")), 4)
 	var services []string
-	for _, p := range f.PublishedBy("10.0.0.1:80#true") {
+	for _, p := range f.PublishedBy("10.0.0.1:80", true) {
 		services = append(services, p.Service.Name+" "+p.Instance.IP)
 	}
 	require.Equal(t, []string{"a 10.0.0.1", "b 10.0.0.1"}, services)
-	require.Len(t, f.PublishedBy("1_10.0.0.7_5"), 2)
-	require.Empty(t, f.PublishedBy("nobody"))
+	require.Len(t, f.PublishedBy("1_10.0.0.7_5", true), 2)
+	require.Empty(t, f.PublishedBy("nobody", true))
 }
 
 // A client that was asked to move deregisters over its new connection. The instance is gone at

@@ -3,48 +3,39 @@ package registry
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"rollcall/consistency"
 	"rollcall/naming"
 )
 
-// Clients returns all publishers and gRPC connections, sorted by id. The HTTP front end adds
+// Clients returns all publishers and gRPC connections, in any order. The HTTP front end adds
 // the subscribers over UDP. It examines every service.
 func (r *Registry) Clients() []naming.Client {
-	found := make(map[string]naming.Client)
+	type key struct {
+		id        string
+		ephemeral bool
+	}
+	found := make(map[key]naming.Client)
 	for _, c := range r.connections.Clients() {
-		found[c.ID] = c
+		found[key{c.ID, c.Ephemeral}] = c
 	}
 	for _, svc := range r.router.Services("") {
 		r.publications(svc, func(c naming.Client, _ consistency.Publication) {
-			if had, ok := found[c.ID]; !ok || !had.Connection && had.Updated.Before(c.Updated) {
-				found[c.ID] = c
+			if had, ok := found[key{c.ID, c.Ephemeral}]; !ok || !had.Connection && had.Updated.Before(c.Updated) {
+				found[key{c.ID, c.Ephemeral}] = c
 			}
 		})
 	}
-	out := slices.Collect(maps.Values(found))
-	slices.SortFunc(out, func(a, b naming.Client) int { return strings.Compare(a.ID, b.ID) })
-	return out
-}
-
-// Client returns the client with the id; see [Registry.Clients].
-func (r *Registry) Client(id string) (naming.Client, bool) {
-	all := r.Clients()
-	n, ok := slices.BinarySearchFunc(all, id, func(c naming.Client, id string) int { return strings.Compare(c.ID, id) })
-	if !ok {
-		return naming.Client{}, false
-	}
-	return all[n], true
+	return slices.Collect(maps.Values(found))
 }
 
 // PublishedBy returns the instances of one client, sorted by service. It examines every
 // service.
-func (r *Registry) PublishedBy(id string) []naming.Published {
+func (r *Registry) PublishedBy(id string, ephemeral bool) []naming.Published {
 	var out []naming.Published
 	for _, svc := range r.router.Services("") {
 		for _, p := range r.Publishers(svc) {
-			if p.Client == id {
+			if p.Client == id && p.Instance.Ephemeral == ephemeral {
 				out = append(out, p)
 			}
 		}
@@ -70,9 +61,9 @@ func (r *Registry) publications(svc naming.ServiceKey, fn func(naming.Client, co
 		for _, p := range r.router.Store(ephemeral).Publications(svc) {
 			c := naming.Client{ID: p.Publisher, Ephemeral: ephemeral, Connection: true}
 			if i := p.Instances[0]; p.Publisher == i.Key().Address() {
-				c = naming.Client{ID: p.Publisher + "#true", Ephemeral: true, IP: i.IP, Port: i.Port, Updated: r.clients.LastHeartbeat(svc, p.Publisher)}
-				if !ephemeral {
-					c.ID, c.Ephemeral, c.Updated = p.Publisher+"#false", false, r.started
+				c.Connection, c.IP, c.Port, c.Updated = false, i.IP, i.Port, r.started
+				if ephemeral {
+					c.Updated = r.clients.LastHeartbeat(svc, p.Publisher)
 				}
 			}
 			fn(c, p)

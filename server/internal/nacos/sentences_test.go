@@ -63,7 +63,7 @@ func TestServicePage_LargestNumberAndSizeSelectAll(t *testing.T) {
 
 // The strings of the core contain no part of a translated sentence, and no typical words of other ones.
 func TestCore_HasNoSentenceOfNacos(t *testing.T) {
-	banned := []string{"Param '", "is illegal", "not found!", "not exist!", "already exist!", "too small(<", "Service{", "curl ", "caused: ", "errCode"}
+	banned := []string{"Param '", "is illegal", "not found!", "not exist!", "already exist!", "too small(<", "Service{", "curl ", "#true", "caused: ", "errCode"}
 	for _, sentence := range slices.Concat(slices.Collect(maps.Values(sentences)), slices.Collect(maps.Values(refusals)), []string{changed}) {
 		for _, part := range regexp.MustCompile(`\{ ?[a-z]+\}`).Split(sentence, -1) {
 			if part = strings.TrimSpace(part); len(part) >= len("token invalid!") {
