@@ -6,6 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -37,6 +41,31 @@ func serveChecks(b *testing.B, kind string) int {
 	return portOf(l)
 }
 
+// ranInOwnNetwork runs a benchmark again in a new network namespace, and reports its metrics. It
+// returns false within that namespace. On a machine with a stateful firewall, thousands of probes
+// in a second fill the connection tracking table, and the kernel then drops packets, also on loopback.
+func ranInOwnNetwork(b *testing.B) bool {
+	b.Helper()
+	const variable = "ROLLCALL_TEST_OWN_NETWORK"
+	if os.Getenv(variable) != "" {
+		return false
+	}
+	cmd := exec.CommandContext(b.Context(), "unshare", "--map-root-user", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh",
+		os.Args[0], "-test.run=^$", "-test.benchtime=1x", "-test.bench=^"+strings.ReplaceAll(b.Name(), "/", "$/^")+"$")
+	cmd.Env = append(os.Environ(), variable+"=1")
+	output, err := cmd.CombinedOutput()
+	require.NoError(b, err, "%s", output)
+	result := regexp.MustCompile(`(?m)^` + b.Name() + `\S*\s+1\s+(.+)$`).FindSubmatch(output)
+	require.NotNil(b, result, "%s", output)
+	b.ReportMetric(0, "ns/op")
+	for metric := range slices.Chunk(strings.Fields(string(result[1])), 2) {
+		value, err := strconv.ParseFloat(metric[0], 64)
+		require.NoError(b, err)
+		b.ReportMetric(value, metric[1])
+	}
+	return true
+}
+
 // BenchmarkChecks_Cost measures the processor time of one check at 5,000 checks per second, and
 // with as many as the machine can make.
 func BenchmarkChecks_Cost(b *testing.B) {
@@ -52,6 +81,9 @@ func BenchmarkChecks_Cost(b *testing.B) {
 		{"HTTP-unlimited", "HTTP", "500ms", 10_000, 1_000_000},
 	} {
 		b.Run(x.name, func(b *testing.B) {
+			if ranInOwnNetwork(b) {
+				return
+			}
 			const during = 20 * time.Second
 			n, s := StartNode(b, WithArgs("--bind", "127.0.0.1", "--check-rate", fmt.Sprint(x.rate))), Service{Name: "targets"}
 			port := serveChecks(b, x.kind)
@@ -88,6 +120,9 @@ func BenchmarkChecks_Cost(b *testing.B) {
 func BenchmarkChecks_Memory(b *testing.B) {
 	for _, kind := range []string{"NONE", "TCP"} {
 		b.Run(kind, func(b *testing.B) {
+			if ranInOwnNetwork(b) {
+				return
+			}
 			const count, each = 100_000, 1000
 			c := StartCluster(b, 3)
 			var services []Service

@@ -81,7 +81,7 @@ func BenchmarkProbe_Cost(b *testing.B) {
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(float64(own.Microseconds())/count, "µs/probe")
 			b.ReportMetric(float64(plain.Microseconds())/count, "µs/plain")
-			b.ReportMetric(float64(own)/float64(plain), "probe/plain")
+			b.ReportMetric(float64(own)/float64(plain), "cpu-ratio")
 		})
 	}
 }
