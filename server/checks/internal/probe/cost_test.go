@@ -48,7 +48,7 @@ func BenchmarkProbe_Cost(b *testing.B) {
 		plain func(Endpoint) error
 	}{
 		{naming.CheckTCP, func(e Endpoint) error {
-			conn, err := dialer.Dial("tcp", e.Address()) //nolint:noctx // the plainest loop
+			conn, err := dialer.Dial("tcp", e.Address())
 			if err != nil {
 				return err
 			}
