@@ -6,35 +6,39 @@ import (
 	"rollcall/naming"
 )
 
-// Change stores one published instance, or removes it if Instance is nil.
-type Change struct {
+// Write stores one published instance, or removes it if Instance is nil. [Change] describes its fields.
+type Write struct {
 	Datum
-	Cause Cause
-	Quiet bool // every client sees what it saw before
+	Actor  string
+	Step   Step
+	Cause  Cause
+	Source Source
+	Quiet  bool // every client sees what it saw before
+
+	before *naming.Instance // set by Apply
 }
 
-// Apply makes all changes at once: readers see none of them or all. Then it fires
-// ServiceChanged once for each service with a change that is not quiet. Changes of one
+// Apply makes all writes at once: readers see none of them or all. Then it emits the changes, and
+// fires ServiceChanged once for each service with a write that is not quiet. Writes of one
 // publisher in one service should be adjacent; of two with one key the later counts. The
 // slice may be reused.
-func (d *DataStore) Apply(changes []Change) {
+func (d *DataStore) Apply(writes []Write) {
 	var loud []ServiceChanged
 	var known map[naming.ServiceKey]bool
 	d.mu.Lock()
-	for start := 0; start < len(changes); {
+	for start := 0; start < len(writes); {
 		end := start + 1
-		for end < len(changes) && changes[end].Publisher == changes[start].Publisher && changes[end].Service == changes[start].Service {
+		for end < len(writes) && writes[end].Publisher == writes[start].Publisher && writes[end].Service == writes[start].Service {
 			end++
 		}
-		group := changes[start:end]
+		group := writes[start:end]
 		d.applyLocked(group)
 		k := group[0].Service
-		first := slices.IndexFunc(group, func(c Change) bool { return !c.Quiet })
-		if start = end; first < 0 || known[k] {
+		if start = end; known[k] || !slices.ContainsFunc(group, func(w Write) bool { return !w.Quiet }) {
 			continue
 		}
-		loud = append(loud, ServiceChanged{Service: k, Cause: group[first].Cause})
-		if end < len(changes) {
+		loud = append(loud, ServiceChanged{Service: k})
+		if end < len(writes) {
 			if known == nil {
 				known = make(map[naming.ServiceKey]bool)
 			}
@@ -42,17 +46,25 @@ func (d *DataStore) Apply(changes []Change) {
 		}
 	}
 	d.mu.Unlock()
+	for n := 0; n < len(writes) && len(d.watchers) > 0; n++ {
+		w := &writes[n]
+		d.emit(Change{
+			Key: w.Key, Before: w.before, After: w.Instance,
+			Version: ChangeVersion{w.Version, w.Step}, Cause: w.Cause, Actor: w.Actor, Source: w.Source,
+		})
+		w.before = nil
+	}
 	for _, c := range loud {
 		d.fire(c)
 	}
 }
 
-// applyLocked applies the changes of one publisher in one service.
-func (d *DataStore) applyLocked(group []Change) {
+// applyLocked applies the writes of one publisher in one service.
+func (d *DataStore) applyLocked(group []Write) {
 	k, publisher := group[0].Service, group[0].Publisher
 	s := d.services[k]
 	if s == nil {
-		if !slices.ContainsFunc(group, func(c Change) bool { return c.Instance != nil }) {
+		if !slices.ContainsFunc(group, func(c Write) bool { return c.Instance != nil }) {
 			return
 		}
 		s = d.createLocked(k)
@@ -68,12 +80,15 @@ func (d *DataStore) applyLocked(group []Change) {
 			at[r.instance.Key()] = n
 		}
 	}
-	for _, c := range group {
+	for g, c := range group {
 		n := -1
 		if at == nil {
 			n = indexOf(records, c.Key.Instance)
 		} else if found, ok := at[c.Key.Instance]; ok {
 			n = found
+		}
+		if n >= 0 {
+			group[g].before = records[n].instance
 		}
 		switch {
 		case n >= 0 && c.Instance == nil && at == nil:

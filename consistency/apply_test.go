@@ -13,8 +13,8 @@ import (
 	"rollcall/naming"
 )
 
-func changeOf(svc, publisher string, i *naming.Instance, version uint64, remove bool) consistency.Change {
-	c := consistency.Change{Datum: consistency.Datum{
+func changeOf(svc, publisher string, i *naming.Instance, version uint64, remove bool) consistency.Write {
+	c := consistency.Write{Datum: consistency.Datum{
 		Key: consistency.Key{
 			Service:   naming.ServiceKey{Namespace: "public", Group: "g", Name: svc},
 			Publisher: publisher, Instance: i.Key(),
@@ -33,7 +33,7 @@ func TestDataStore_ApplyStoresAndRemoves(t *testing.T) {
 		d, model := consistency.NewDataStore(), make(map[consistency.Key]consistency.Datum)
 		version := uint64(0)
 		for range 300 {
-			var batch []consistency.Change
+			var batch []consistency.Write
 			for range 1 + random.IntN(size) {
 				version++
 				i := instance("10.0.0."+strconv.Itoa(random.IntN(20)), true, float64(random.IntN(3)))
@@ -57,11 +57,10 @@ func TestDataStore_ApplyGivesOneNoticeForEachService(t *testing.T) {
 	heard := make(map[string]int)
 	d.Listen(func(c consistency.ServiceChanged) {
 		require.Equal(t, 2, d.Stat(c.Service).Instances, "all changes are made before the first notice")
-		require.Equal(t, consistency.CauseConnectionClosed, c.Cause)
 		heard[c.Service.Name]++
 	})
 	i, j := instance("10.0.0.1", true, 1), instance("10.0.0.2", true, 1)
-	var batch []consistency.Change
+	var batch []consistency.Write
 	for _, svc := range []string{"a", "b", "a", "b", "quiet"} {
 		if len(batch) > 1 {
 			i = j
@@ -69,9 +68,6 @@ func TestDataStore_ApplyGivesOneNoticeForEachService(t *testing.T) {
 		batch = append(batch, changeOf(svc, "p", i, 1, false))
 	}
 	batch[4].Quiet = true
-	for n := range batch {
-		batch[n].Cause = consistency.CauseConnectionClosed
-	}
 	d.Apply(batch)
 	require.Equal(t, map[string]int{"a": 1, "b": 1}, heard)
 	d.Apply(nil)

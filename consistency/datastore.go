@@ -1,19 +1,19 @@
 package consistency
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"rollcall/naming"
 )
 
 // DataStore is the in-memory table of a store: published instances and records, indexed by
 // service. Readers may call it from any goroutine; changes come from one writer at a time,
-// the store that owns it. The writer's goroutine calls the listeners after each change,
-// without a lock held.
+// the store that owns it. The writer's goroutine calls the watchers and listeners after each
+// write, without the table's lock.
 type DataStore struct {
 	mu        sync.RWMutex
 	services  map[naming.ServiceKey]*service
@@ -22,7 +22,12 @@ type DataStore struct {
 	usage     map[string]Usage               // by namespace
 	instances int
 	records   int
-	listeners []func(ServiceChanged) // set before the first change
+
+	// Set before the first change.
+	watchers  []func(Change)
+	listeners []func(ServiceChanged)
+
+	source atomic.Uint32 // see SetSource
 }
 
 // service is the content of the table for one service. It is dropped when it is empty.
@@ -57,32 +62,29 @@ func NewDataStore() *DataStore {
 	}
 }
 
-// Listen adds a listener; call it before the first change.
-func (d *DataStore) Listen(fn func(ServiceChanged)) { d.listeners = append(d.listeners, fn) }
-
-// Publish applies a publication with the given version and fires ServiceChanged, unless no
-// client would see a difference.
+// Publish applies a publication with the given version and emits its changes. Then it fires
+// ServiceChanged, unless no client would see a difference.
 func (d *DataStore) Publish(p Publication, v Version) {
+	records := recordsOf(p.Instances, v)
 	d.mu.Lock()
-	changed := d.publishLocked(p, v)
+	old, doubled := d.publishLocked(p, records)
 	d.mu.Unlock()
-	if changed {
-		d.fire(ServiceChanged{Service: p.Service, Cause: p.Cause})
+	c := Change{Key: Key{Service: p.Service, Publisher: p.Publisher}, Version: ChangeVersion{Version: v}, Cause: p.Cause, Actor: p.Actor}
+	if d.emitPublication(c, old, records) || doubled {
+		d.fire(ServiceChanged{Service: p.Service})
 	}
 }
 
-func (d *DataStore) publishLocked(p Publication, v Version) (changed bool) {
+func (d *DataStore) publishLocked(p Publication, records []record) (old []record, doubled bool) {
 	s := d.services[p.Service]
 	if s == nil {
 		if len(p.Instances) == 0 {
-			return false
+			return nil, false
 		}
 		s = d.createLocked(p.Service)
 	}
 	s.revision++
-	old := s.publishers[p.Publisher]
-	records := recordsOf(p.Instances, v)
-	changed = s.doubled || !slices.EqualFunc(old, records, func(a, b record) bool { return a.instance.Equal(b.instance) })
+	old = s.publishers[p.Publisher]
 	if len(records) == 0 {
 		delete(s.publishers, p.Publisher)
 	} else {
@@ -90,7 +92,7 @@ func (d *DataStore) publishLocked(p Publication, v Version) (changed bool) {
 		s.last = records[0].instance
 	}
 	d.countLocked(s, len(records)-len(old), bytesOf(records)-bytesOf(old))
-	return changed
+	return old, s.doubled
 }
 
 func (d *DataStore) createLocked(k naming.ServiceKey) *service {
@@ -100,12 +102,6 @@ func (d *DataStore) createLocked(k naming.ServiceKey) *service {
 	d.useLocked(k.Namespace, Usage{Services: 1})
 	clear(d.sorted)
 	return s
-}
-
-func (d *DataStore) fire(c ServiceChanged) {
-	for _, fn := range d.listeners {
-		fn(c)
-	}
 }
 
 // Published returns the instances of a publisher in a service; nil if it has none.
@@ -244,77 +240,6 @@ func (d *DataStore) Datums() ([]Datum, []Record) {
 		}
 	}
 	return datums, records
-}
-
-// Replace makes the given instances and records the whole content, then fires
-// ServiceChanged for each service and each collection without a service that differ.
-func (d *DataStore) Replace(datums []Datum, records []Record) {
-	fresh := NewDataStore()
-	changes := make([]Change, len(datums))
-	for n, dt := range datums {
-		changes[n].Datum = dt
-	}
-	fresh.Apply(changes)
-	fresh.loadLocked(records) // no other goroutine knows the table
-	d.mu.Lock()
-	old, shared := d.services, d.shared
-	d.services, d.shared, d.instances, d.records = fresh.services, fresh.shared, fresh.instances, fresh.records
-	d.usage = fresh.usage
-	clear(d.sorted)
-	// Under the lock, because readers mark services in the new content.
-	changed := make(map[ServiceChanged]bool)
-	for k, s := range old {
-		if now := fresh.services[k]; now == nil || !s.looksLike(now) {
-			changed[ServiceChanged{Service: k}] = true
-		}
-	}
-	for k := range fresh.services {
-		if old[k] == nil {
-			changed[ServiceChanged{Service: k}] = true
-		}
-	}
-	for _, collections := range [...]map[string]*service{shared, fresh.shared} {
-		for name := range collections {
-			if !sameRecords(shared[name], fresh.shared[name]) {
-				changed[ServiceChanged{Collection: name}] = true
-			}
-		}
-	}
-	d.mu.Unlock()
-	for c := range changed {
-		d.fire(c)
-	}
-}
-
-// looksLike returns whether clients see no difference. It may return false for equal
-// services if several publishers have one address, as then versions decide.
-func (s *service) looksLike(o *service) bool {
-	if s.instances != o.instances || len(s.publishers) != len(o.publishers) || s.doubled || !sameRecords(s, o) {
-		return false
-	}
-	for publisher, records := range s.publishers {
-		others := o.publishers[publisher]
-		if len(records) != len(others) {
-			return false
-		}
-		for _, r := range records {
-			n := indexOf(others, r.instance.Key())
-			if n < 0 || !r.instance.Equal(others[n].instance) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// sameRecords reports whether two services, which may be nil, have the same records.
-func sameRecords(a, b *service) bool {
-	if a == nil || b == nil {
-		return (a == nil || len(a.records) == 0) && (b == nil || len(b.records) == 0)
-	}
-	return maps.EqualFunc(a.records, b.records, func(a, b collection) bool {
-		return maps.EqualFunc(a, b, func(x, y entry) bool { return bytes.Equal(x.value, y.value) })
-	})
 }
 
 // recordsOf returns one record per key; of two instances with one key the later one wins.

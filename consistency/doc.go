@@ -15,11 +15,13 @@
 //     set stay unset, and fields that this version does not know are kept. A change whose
 //     validity depends on the stored value has a condition, and is repeated after
 //     [ErrConflict].
-//   - A write carries its [Cause] and its request id. A context only carries deadline and
-//     cancellation.
-//   - The state changes first, then listeners of [ServiceChanged] are notified. They receive
-//     keys and read the newest state, so a lost, repeated or reordered notice cannot deliver
-//     old data.
+//   - A write carries its [Cause], its actor and its request id. A context carries deadline,
+//     cancellation and the caller's identity, which is copied into the write.
+//   - The table emits each [Change] on every node that applies it. That is the only source of
+//     what happened to an instance or a record, and why. It stores neither cause nor actor.
+//   - The state changes first, then watchers get the changes, then listeners get
+//     [ServiceChanged]. Listeners receive keys and read the newest state, so a lost, repeated
+//     or reordered notice cannot deliver old data.
 //   - Each store owns one [DataStore] and is its only writer.
 //   - Stored values are immutable, because readers share them.
 //

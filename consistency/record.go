@@ -1,8 +1,8 @@
 package consistency
 
 import (
-	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -90,6 +90,20 @@ type Update struct {
 	// Untracked saves the memory with which nodes recognize a retry of the update. Use it only with
 	// IfVersion: a retry then fails with [ErrConflict] although the update was applied.
 	Untracked bool
+
+	Cause Cause  // CauseNone: see [Update.By]
+	Actor string // set by the store
+}
+
+// By returns the update with the actor of a request, whose cause is CauseOperator unless it has
+// one. Outside a request the actor is the node. A store calls it before it passes the update on.
+func (u Update) By(ctx context.Context, node string) Update {
+	if u.Actor = ActorOf(ctx); u.Actor == "" {
+		u.Actor = node
+	} else if u.Cause == CauseNone {
+		u.Cause = CauseOperator
+	}
+	return u
 }
 
 // Field is a value within a JSON object.
@@ -158,29 +172,32 @@ func setField(object json.RawMessage, path []string, value json.RawMessage) (jso
 	return json.Marshal(fields)
 }
 
-// Update changes a record, gives it the version and fires ServiceChanged if its value is
-// another one now. After an error nothing has changed.
+// Update changes a record and gives it the version. If its value is another one now, it emits the
+// change and fires ServiceChanged. After an error nothing has changed.
 func (d *DataStore) Update(u Update, version uint64) error {
 	d.mu.Lock()
-	changed, err := d.updateLocked(u, version)
+	before, after, err := d.updateLocked(u, version)
 	d.mu.Unlock()
-	if changed {
+	if d.emit(Change{
+		Key: Key{Service: u.Service}, Collection: u.Collection, Name: u.Name, Old: before, New: after,
+		Version: ChangeVersion{Version: Version{Time: version}}, Cause: u.Cause, Actor: u.Actor,
+	}) {
 		d.fire(ServiceChanged{Service: u.Service, Collection: u.Collection, Record: u.Name})
 	}
 	return err
 }
 
-func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err error) {
+func (d *DataStore) updateLocked(u Update, version uint64) (before, after []byte, err error) {
 	var old Record
 	if s := d.recordsOf(u.Service, u.Collection); s != nil {
 		old = s.record(u.Collection, u.Name)
 	}
 	if u.IfVersion != nil && *u.IfVersion != old.Version {
-		return false, fmt.Errorf("%w: record %s/%s", ErrConflict, u.Collection, u.Name)
+		return nil, nil, fmt.Errorf("%w: record %s/%s", ErrConflict, u.Collection, u.Name)
 	}
 	value, err := u.Apply(old.Value)
 	if err != nil || value == nil && old.Version == 0 {
-		return false, err
+		return nil, nil, err
 	}
 	if old.Version == 0 {
 		d.records++
@@ -196,7 +213,7 @@ func (d *DataStore) updateLocked(u Update, version uint64) (changed bool, err er
 	if u.Service != (naming.ServiceKey{}) {
 		d.countLocked(s, 0, RecordBytes(u.RecordKey, value)-RecordBytes(u.RecordKey, old.Value))
 	}
-	return (value == nil) != (old.Version == 0) || !bytes.Equal(value, old.Value), nil
+	return old.Value, value, nil
 }
 
 // holderLocked returns the service that holds a record. It adds a missing one.

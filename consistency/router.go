@@ -97,6 +97,12 @@ func (r *Router) Services(namespace string) []naming.ServiceKey {
 	return slices.Compact(out)
 }
 
+// Watch adds a receiver of the changes of both stores, which call it concurrently; see [Store.Watch].
+func (r *Router) Watch(fn func(Change)) {
+	r.persistent.Watch(fn)
+	r.ephemeral.Watch(fn)
+}
+
 // Listen adds a listener to both stores; see [Store.Listen].
 func (r *Router) Listen(fn func(ServiceChanged)) {
 	r.persistent.Listen(fn)

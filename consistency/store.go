@@ -31,8 +31,9 @@ type Store interface {
 	// Publications returns the publications of the service, sorted by publisher. The slice is
 	// the caller's.
 	Publications(svc naming.ServiceKey) []Publication
-	// Listen adds a listener; call it before Start. The goroutine that has made a change calls
-	// fn after it. fn must not block.
+	// Watch adds a receiver of each change; call it before Start. See [DataStore.Watch].
+	Watch(fn func(Change))
+	// Listen adds a receiver of notices, under the same rules.
 	Listen(fn func(ServiceChanged))
 	// Ready returns nil once local data is complete, otherwise the reason why it is not.
 	Ready() error
@@ -78,17 +79,17 @@ type Ephemeral interface {
 	// Lose says that a client is gone: its connection closed, or its heartbeats expired. Its
 	// instances stay listed for some time, so that it can come back, here or elsewhere.
 	Lose(svc naming.ServiceKey, publisher string, stay time.Duration, cause Cause)
-	// Silent says that an HTTP client has sent no heartbeats for so long that its instance is
+	// MarkUnhealthy says that an HTTP client has sent no heartbeats for so long that its instance is
 	// to be marked unhealthy.
-	Silent(svc naming.ServiceKey, publisher string)
-	// Heartbeat takes a heartbeat of an HTTP client. It cancels what Lose and Silent began,
+	MarkUnhealthy(svc naming.ServiceKey, publisher string)
+	// Heartbeat takes a heartbeat of an HTTP client. It cancels what Lose and MarkUnhealthy began,
 	// makes the instance healthy and returns it; nil if the client is not registered. It fails
 	// only if the store does not run.
 	Heartbeat(svc naming.ServiceKey, publisher string) (*naming.Instance, error)
-	// Keeps reports whether this node keeps the heartbeat timer of an HTTP client.
-	Keeps(svc naming.ServiceKey, publisher string) bool
-	// Forgot reports whether the instances were lost, so that clients have to register them
+	// OwnsTimer reports whether this node keeps the heartbeat timer of an HTTP client.
+	OwnsTimer(svc naming.ServiceKey, publisher string) bool
+	// LostState reports whether the instances were lost, so that clients have to register them
 	// again: the last run of this node crashed, and no other node has been running for longer
 	// than within.
-	Forgot(within time.Duration) bool
+	LostState(within time.Duration) bool
 }

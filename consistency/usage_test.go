@@ -35,7 +35,7 @@ func TestUsage_FollowsEveryKindOfChange(t *testing.T) {
 		i := new(naming.NewInstance("127.0.0.1", random.IntN(2)))
 		i.Metadata = map[string]string{"k": strings.Repeat("v", random.IntN(9))}
 		record := RecordKey{Collection: []string{CollectionSettings, CollectionVerdicts}[random.IntN(2)], Service: svc}
-		change := Change{Datum: Datum{Key: Key{Service: svc, Publisher: "p", Instance: i.Key()}}}
+		change := Write{Datum: Datum{Key: Key{Service: svc, Publisher: "p", Instance: i.Key()}}}
 		switch random.IntN(9) {
 		case 0:
 			d.Publish(Publication{Service: svc, Publisher: "p", Instances: []*naming.Instance{i}}, Version{Time: step})
@@ -43,9 +43,9 @@ func TestUsage_FollowsEveryKindOfChange(t *testing.T) {
 			d.Publish(Publication{Service: svc, Publisher: "p"}, Version{Time: step})
 		case 3:
 			change.Instance = i
-			d.Apply([]Change{change})
+			d.Apply([]Write{change})
 		case 4:
-			d.Apply([]Change{change})
+			d.Apply([]Write{change})
 		case 5:
 			require.NoError(t, d.Update(Update{RecordKey: record, Value: fmt.Append(nil, step)}, step+1))
 		case 6, 7:

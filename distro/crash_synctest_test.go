@@ -18,12 +18,12 @@ func TestStore_ForgetsInstancesOnlyByACrash(t *testing.T) {
 		return s
 	}
 	first := start()
-	require.False(t, first.Forgot(0), "the data folder was empty")
+	require.False(t, first.LostState(0), "the data folder was empty")
 	second := start() // the first one has saved nothing
-	require.True(t, second.Forgot(0))
+	require.True(t, second.LostState(0))
 	require.NoError(t, second.Close())
 	third := start()
-	require.False(t, third.Forgot(0), "the second one was closed in order")
+	require.False(t, third.LostState(0), "the second one was closed in order")
 	require.NoError(t, third.Close())
 	require.NoError(t, first.Close())
 }
@@ -46,12 +46,12 @@ func TestCluster_ForgetsInstancesOnlyIfAllNodesCrash(t *testing.T) {
 		crash(a)
 		a = start("n1")
 		eventually(t, func() bool { return a.Ready() == nil && len(a.node.Alive()) == 2 })
-		require.False(t, a.Forgot(interval), "the other node has all")
+		require.False(t, a.LostState(interval), "the other node has all")
 		crash(a)
 		crash(b)
 		a, b = start("n1"), start("n2")
 		eventually(t, func() bool { return a.Ready() == nil && len(a.node.Alive()) == 2 })
-		require.True(t, a.Forgot(interval))
-		require.True(t, b.Forgot(interval))
+		require.True(t, a.LostState(interval))
+		require.True(t, b.LostState(interval))
 	})
 }

@@ -69,8 +69,6 @@ type Clients interface {
 	// Restart gives every HTTP client a full period before it expires: another node has joined
 	// that may have received its heartbeats.
 	Restart()
-	// Removed says that an instance was removed although its client did not deregister it.
-	Removed(svc naming.ServiceKey, i *naming.Instance, cause consistency.Cause)
 }
 
 // Store is the ephemeral store of one node; it implements [consistency.Ephemeral].
@@ -122,9 +120,6 @@ func New(cfg Config) (*Store, error) {
 	core := replica.DefaultConfig()
 	core.Origin, core.Wake = replica.Origin{Node: cfg.Node, Boot: cfg.Boot}, s.wake
 	core.Adopt = func(svc naming.ServiceKey, publisher string, i *naming.Instance) { s.clients.Adopt(svc, publisher, i) }
-	core.Removed = func(svc naming.ServiceKey, i *naming.Instance, cause consistency.Cause) {
-		s.clients.Removed(svc, i, cause)
-	}
 	core.Owns = func(publisher string) bool { _, self := s.Owner(publisher); return self }
 	if cfg.Contact != nil {
 		core.Contact = cfg.Contact
@@ -183,7 +178,9 @@ func (s *Store) restore() {
 	default:
 		if err == nil {
 			s.mu.Lock()
+			s.data.SetSource(consistency.SourceDisk)
 			err = s.core.Load(s.now(), b)
+			s.data.SetSource(consistency.SourceLive)
 			s.mu.Unlock()
 		}
 		s.crashed = err != nil
@@ -193,8 +190,8 @@ func (s *Store) restore() {
 	}
 }
 
-// Forgot implements [consistency.Ephemeral].
-func (s *Store) Forgot(within time.Duration) bool {
+// LostState implements [consistency.Ephemeral].
+func (s *Store) LostState(within time.Duration) bool {
 	if !s.crashed || s.cfg.Members == nil {
 		return s.crashed
 	}
@@ -312,9 +309,9 @@ func (s *Store) Lose(svc naming.ServiceKey, publisher string, stay time.Duration
 	_ = s.write(s.ctx, func(now time.Time) { s.core.Lose(now, svc, publisher, stay, cause) })
 }
 
-// Silent implements [consistency.Ephemeral].
-func (s *Store) Silent(svc naming.ServiceKey, publisher string) {
-	_ = s.write(s.ctx, func(now time.Time) { s.core.Silent(now, svc, publisher) })
+// MarkUnhealthy implements [consistency.Ephemeral].
+func (s *Store) MarkUnhealthy(svc naming.ServiceKey, publisher string) {
+	_ = s.write(s.ctx, func(now time.Time) { s.core.MarkUnhealthy(now, svc, publisher) })
 }
 
 // Heartbeat implements [consistency.Ephemeral].
@@ -323,11 +320,11 @@ func (s *Store) Heartbeat(svc naming.ServiceKey, publisher string) (i *naming.In
 	return i, err
 }
 
-// Keeps implements [consistency.Ephemeral].
-func (s *Store) Keeps(svc naming.ServiceKey, publisher string) bool {
+// OwnsTimer implements [consistency.Ephemeral].
+func (s *Store) OwnsTimer(svc naming.ServiceKey, publisher string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.core.Keeps(svc, publisher)
+	return s.core.OwnsTimer(svc, publisher)
 }
 
 // Published implements [consistency.Store].
@@ -346,6 +343,9 @@ func (s *Store) Usage(namespace string) consistency.Usage { return s.data.Usage(
 
 // Services implements [consistency.Store].
 func (s *Store) Services(namespace string) []naming.ServiceKey { return s.data.Services(namespace) }
+
+// Watch implements [consistency.Store].
+func (s *Store) Watch(fn func(consistency.Change)) { s.data.Watch(fn) }
 
 // Listen implements [consistency.Store].
 func (s *Store) Listen(fn func(consistency.ServiceChanged)) { s.data.Listen(fn) }

@@ -198,7 +198,7 @@ func EncodePublish(p consistency.Publication) ([]byte, error) { return encode(pu
 
 func publishOperation(p consistency.Publication) *Operation {
 	op := &PublishOp{
-		Service: namingpb.FromKey(p.Service), Publisher: p.Publisher, Cause: uint32(p.Cause),
+		Service: namingpb.FromKey(p.Service), Publisher: p.Publisher, Cause: uint32(p.Cause), Actor: p.Actor,
 		Instances: make([]*namingpb.Instance, len(p.Instances)),
 	}
 	for n, i := range p.Instances {
@@ -209,7 +209,7 @@ func publishOperation(p consistency.Publication) *Operation {
 
 func decodePublish(m *PublishOp) consistency.Publication {
 	p := consistency.Publication{
-		Service: m.GetService().Key(), Publisher: m.GetPublisher(), Cause: consistency.Cause(m.GetCause()),
+		Service: m.GetService().Key(), Publisher: m.GetPublisher(), Cause: consistency.Cause(m.GetCause()), Actor: m.GetActor(),
 		Instances: make([]*naming.Instance, len(m.GetInstances())),
 	}
 	for n, i := range m.GetInstances() {
@@ -222,7 +222,10 @@ func decodePublish(m *PublishOp) consistency.Publication {
 func EncodeUpdate(u consistency.Update) ([]byte, error) { return encode(updateOperation(u)) }
 
 func updateOperation(u consistency.Update) *Operation {
-	op := &UpdateOp{Collection: u.Collection, Name: u.Name, Value: u.Value, IfVersion: u.IfVersion, Delete: u.Delete}
+	op := &UpdateOp{
+		Collection: u.Collection, Name: u.Name, Value: u.Value, IfVersion: u.IfVersion, Delete: u.Delete,
+		Cause: uint32(u.Cause), Actor: u.Actor,
+	}
 	if u.Service != (naming.ServiceKey{}) {
 		op.Service = namingpb.FromKey(u.Service)
 	}
@@ -239,7 +242,7 @@ func updateOperation(u consistency.Update) *Operation {
 func decodeUpdate(m *UpdateOp) consistency.Update {
 	u := consistency.Update{
 		RecordKey: consistency.RecordKey{Collection: m.GetCollection(), Service: m.GetService().Key(), Name: m.GetName()},
-		Value:     m.Value, IfVersion: m.IfVersion, Delete: m.GetDelete(),
+		Value:     m.Value, IfVersion: m.IfVersion, Delete: m.GetDelete(), Cause: consistency.Cause(m.GetCause()), Actor: m.GetActor(),
 	}
 	for _, f := range m.GetSet() {
 		u.Set = append(u.Set, consistency.Field{Path: f.GetPath(), Value: f.GetValue()})

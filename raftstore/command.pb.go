@@ -7,7 +7,8 @@
 // The content of the Raft log and of snapshots. A new kind of operation, or a new field in
 // a message that exists, needs a new format number: raise newestFormat in command.go and
 // set Operation.format in the operations that use it. Records need none: their values are
-// opaque here.
+// opaque here. Neither does a field that only describes a change and leaves the state alone, such
+// as an actor: older programs skip it.
 
 package raftstore
 
@@ -296,6 +297,7 @@ type PublishOp struct {
 	Publisher     string                 `protobuf:"bytes,2,opt,name=publisher,proto3" json:"publisher,omitempty"`
 	Instances     []*namingpb.Instance   `protobuf:"bytes,3,rep,name=instances,proto3" json:"instances,omitempty"`
 	Cause         uint32                 `protobuf:"varint,4,opt,name=cause,proto3" json:"cause,omitempty"` // consistency.Cause
+	Actor         string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`  // empty: the publisher
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -356,6 +358,13 @@ func (x *PublishOp) GetCause() uint32 {
 		return x.Cause
 	}
 	return 0
+}
+
+func (x *PublishOp) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
 }
 
 // HealthOp changes the health of a published instance. Programs wrote it until format 2.
@@ -445,6 +454,8 @@ type UpdateOp struct {
 	Set           []*Field               `protobuf:"bytes,5,rep,name=set,proto3" json:"set,omitempty"`
 	IfVersion     *uint64                `protobuf:"varint,6,opt,name=if_version,json=ifVersion,proto3,oneof" json:"if_version,omitempty"`
 	Delete        bool                   `protobuf:"varint,7,opt,name=delete,proto3" json:"delete,omitempty"`
+	Cause         uint32                 `protobuf:"varint,8,opt,name=cause,proto3" json:"cause,omitempty"` // consistency.Cause
+	Actor         string                 `protobuf:"bytes,9,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -526,6 +537,20 @@ func (x *UpdateOp) GetDelete() bool {
 		return x.Delete
 	}
 	return false
+}
+
+func (x *UpdateOp) GetCause() uint32 {
+	if x != nil {
+		return x.Cause
+	}
+	return 0
+}
+
+func (x *UpdateOp) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
 }
 
 type Field struct {
@@ -795,12 +820,13 @@ const file_raftstore_command_proto_rawDesc = "" +
 	"\tRestoreOp\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\bR\x04last\x12:\n" +
-	"\arecords\x18\x03 \x03(\v2 .rollcall.raft.v2.SnapshotRecordR\arecords\"\xb5\x01\n" +
+	"\arecords\x18\x03 \x03(\v2 .rollcall.raft.v2.SnapshotRecordR\arecords\"\xcb\x01\n" +
 	"\tPublishOp\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x1c\n" +
 	"\tpublisher\x18\x02 \x01(\tR\tpublisher\x12:\n" +
 	"\tinstances\x18\x03 \x03(\v2\x1c.rollcall.naming.v1.InstanceR\tinstances\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\rR\x05cause\"\xa3\x02\n" +
+	"\x05cause\x18\x04 \x01(\rR\x05cause\x12\x14\n" +
+	"\x05actor\x18\x05 \x01(\tR\x05actor\"\xa3\x02\n" +
 	"\bHealthOp\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x1c\n" +
 	"\tpublisher\x18\x02 \x01(\tR\tpublisher\x12B\n" +
@@ -810,7 +836,7 @@ const file_raftstore_command_proto_rawDesc = "" +
 	"\vInstanceKey\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x0e\n" +
 	"\x02ip\x18\x02 \x01(\tR\x02ip\x12\x12\n" +
-	"\x04port\x18\x03 \x01(\rR\x04port\"\x93\x02\n" +
+	"\x04port\x18\x03 \x01(\rR\x04port\"\xbf\x02\n" +
 	"\bUpdateOp\x12\x1e\n" +
 	"\n" +
 	"collection\x18\x01 \x01(\tR\n" +
@@ -821,7 +847,9 @@ const file_raftstore_command_proto_rawDesc = "" +
 	"\x03set\x18\x05 \x03(\v2\x17.rollcall.raft.v2.FieldR\x03set\x12\"\n" +
 	"\n" +
 	"if_version\x18\x06 \x01(\x04H\x01R\tifVersion\x88\x01\x01\x12\x16\n" +
-	"\x06delete\x18\a \x01(\bR\x06deleteB\b\n" +
+	"\x06delete\x18\a \x01(\bR\x06delete\x12\x14\n" +
+	"\x05cause\x18\b \x01(\rR\x05cause\x12\x14\n" +
+	"\x05actor\x18\t \x01(\tR\x05actorB\b\n" +
 	"\x06_valueB\r\n" +
 	"\v_if_version\"1\n" +
 	"\x05Field\x12\x12\n" +

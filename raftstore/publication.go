@@ -74,6 +74,8 @@ func readPublication(s string, p *consistency.Publication) bool {
 		case 4<<3 | typeVarint:
 			p.Cause = consistency.Cause(number)
 			return true
+		case 5<<3 | typeBytes:
+			return readText(value, &p.Actor)
 		}
 		return false
 	})

@@ -15,7 +15,7 @@ func FuzzReadPublications(f *testing.F) {
 	f.Add([]byte{})
 	for _, all := range [][]consistency.Publication{
 		{publication(service(1), host(1))},
-		{{}, publication(service(1), host(1), host(2)), {Service: service(2), Publisher: "p", Cause: consistency.CauseOperator}},
+		{{}, publication(service(1), host(1), host(2)), {Service: service(2), Publisher: "p", Cause: consistency.CauseOperator, Actor: "ann@host"}},
 	} {
 		var operations [][]byte
 		for _, p := range all {

@@ -150,6 +150,7 @@ func (s *Store) awaitReady() {
 		switch {
 		case s.fsm.failure() != nil:
 		case s.caughtUp(l):
+			s.table.SetSource(consistency.SourceLive)
 			s.ready.Store(readyComplete)
 			services, instances := s.table.Counts()
 			s.log.Info("raft is ready", "index", s.fsm.index.load(), "services", services, "instances", instances)

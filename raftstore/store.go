@@ -176,9 +176,11 @@ func (s *Store) Start(peers Peers) error {
 
 func (s *Store) startLocked() error {
 	logger := libraryLogger(s.log)
+	s.table.SetSource(consistency.SourceDisk)
 	if err := s.restoreState(); err != nil {
 		return err
 	}
+	s.table.SetSource(consistency.SourceCatchUp) // until awaitReady ends
 	s.fsm.failed, s.fsm.witness = s.fail, s.witness
 	if list, err := listSnapshots(s.cfg.Dir); err == nil && len(list) > 0 {
 		s.metrics.snapshotTime.Set(float64(list[0].takenMs) / 1000)
@@ -342,7 +344,7 @@ func (s *Store) Publish(ctx context.Context, p consistency.Publication) error {
 
 // Update implements [consistency.Persistent].
 func (s *Store) Update(ctx context.Context, u consistency.Update) error {
-	return s.encodeAndWrite(ctx, func() ([]byte, error) { return EncodeUpdate(u) })
+	return s.encodeAndWrite(ctx, func() ([]byte, error) { return EncodeUpdate(u.By(ctx, s.cfg.Node)) })
 }
 
 func (s *Store) encodeAndWrite(ctx context.Context, encode func() ([]byte, error)) error {
@@ -473,6 +475,9 @@ func (s *Store) Records(svc naming.ServiceKey, collection string) []consistency.
 func (s *Store) Publications(svc naming.ServiceKey) []consistency.Publication {
 	return s.table.Publications(svc)
 }
+
+// Watch implements [consistency.Store].
+func (s *Store) Watch(fn func(consistency.Change)) { s.table.Watch(fn) }
 
 // Listen implements [consistency.Store].
 func (s *Store) Listen(fn func(consistency.ServiceChanged)) { s.table.Listen(fn) }

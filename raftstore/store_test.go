@@ -3,6 +3,7 @@ package raftstore
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -90,11 +91,15 @@ func TestStore_NoticesFollowRestart(t *testing.T) {
 		defer mu.Unlock()
 		seen[c.Service] = ok
 	})
+	var sources []consistency.Source
+	s.Watch(func(c consistency.Change) { sources = append(sources, c.Source) })
 	require.NoError(t, s.Start(nil))
 	defer func() { require.NoError(t, s.Close()) }()
 	_, ok := s.Service(service(2))
 	require.True(t, ok, "a snapshot is served before there is a leader")
 	ready(t, s)
+	require.NoError(t, s.Publish(t.Context(), publication(service(0), host(99))))
+	require.Equal(t, []consistency.Source{consistency.SourceDisk, consistency.SourceLive}, slices.Compact(sources))
 	mu.Lock()
 	defer mu.Unlock()
 	require.Equal(t, map[naming.ServiceKey]bool{service(0): true, service(1): true, service(2): true, service(3): true}, seen)

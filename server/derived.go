@@ -136,7 +136,7 @@ func (c Config) checks(members *distro.Members) checks.Config {
 }
 
 func (c Config) presence() presence.Config {
-	return presence.Config{Grace: c.Linger, MoveGrace: c.MoveLinger, Remember: c.OverrideExpiry}
+	return presence.Config{Node: c.Node, Grace: c.Linger, MoveGrace: c.MoveLinger, Remember: c.OverrideExpiry}
 }
 
 func (c Config) registry() registry.Config {

@@ -39,6 +39,7 @@ type Node struct {
 	parts      []part // in the order of their start
 
 	persistent *raftstore.Store
+	router     *consistency.Router
 	presence   *presence.Tracker
 	drain      drain.State
 	registry   *registry.Registry
@@ -155,6 +156,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	}
 	n.add("distro", func() error { return ephemeral.Start(n.presence) }, ephemeral.Close)
 	router := consistency.NewRouter(ephemeral, persistent)
+	n.router = router
 
 	// What clients and operators ask for.
 	engine, err := push.New(cfg.Push, n.log, metrics)

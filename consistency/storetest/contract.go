@@ -37,7 +37,7 @@ func Run(t *testing.T, open func(t *testing.T) consistency.Store) {
 		"publish takes a batch":                             publishBatch,
 		"an empty publication withdraws":                    publishEmpty,
 		"of equal addresses in a batch the last one counts": publishDoubles,
-		"a notice has the cause of the change":              noticeHasCause,
+		"each change is emitted with cause and actor":       changesEmitted,
 		"publications are sorted by publisher":              publicationsSorted,
 		"the newest version of an address wins":             newestWins,
 		"instances are sorted":                              instancesSorted,
@@ -75,6 +75,7 @@ func run(t *testing.T, open func(t *testing.T) consistency.Store, tests map[stri
 			s := open(t)
 			f := &fixture{T: t, Store: s, changes: make(map[naming.ServiceKey]int), collections: make(map[string]int)}
 			f.records, _ = s.(consistency.Persistent)
+			s.Watch(f.watch)
 			s.Listen(f.note)
 			tests[name](f)
 		})
@@ -90,8 +91,14 @@ type fixture struct {
 	mu          sync.Mutex
 	changes     map[naming.ServiceKey]int
 	collections map[string]int // notices of records that belong to no service
-	causes      []consistency.Cause
+	emitted     []consistency.Change
 	onNote      func(naming.ServiceKey)
+}
+
+func (f *fixture) watch(c consistency.Change) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.emitted = append(f.emitted, c)
 }
 
 func (f *fixture) note(c consistency.ServiceChanged) {
@@ -100,7 +107,6 @@ func (f *fixture) note(c consistency.ServiceChanged) {
 	if c.Service == (naming.ServiceKey{}) {
 		f.collections[c.Collection]++
 	}
-	f.causes = append(f.causes, c.Cause)
 	fn := f.onNote
 	f.mu.Unlock()
 	if fn != nil {
@@ -223,17 +229,22 @@ func publishDoubles(f *fixture) {
 	require.Equal(f, 2, f.Stat(key("a")).Instances)
 }
 
-func noticeHasCause(f *fixture) {
+func changesEmitted(f *fixture) {
 	svc := key("a")
-	f.publish(svc, "p", host(1, 1))
-	f.publish(svc, "q", host(2, 1))
-	require.NoError(f, f.Publish(f.Context(), consistency.Publication{Service: svc, Publisher: "p", Cause: consistency.CauseClient}))
-	require.NoError(f, f.Publish(f.Context(), consistency.Publication{Service: svc, Publisher: "q", Cause: consistency.CauseConnectionClosed}))
+	f.publish(svc, "p", host(1, 1), host(2, 1))
+	f.publish(svc, "p", host(1, 1), host(2, 5))
+	f.publish(svc, "p", host(2, 5))
+	require.NoError(f, f.Publish(f.Context(), consistency.Publication{Service: svc, Publisher: "p", Cause: consistency.CauseOperator, Actor: "ann@host"}))
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	require.Equal(f, []consistency.Cause{
-		consistency.CauseNone, consistency.CauseNone, consistency.CauseClient, consistency.CauseConnectionClosed,
-	}, f.causes)
+	var got []string
+	for _, c := range f.emitted {
+		got = append(got, fmt.Sprint(c.Instance.IP, " ", c.Before != nil, " ", c.After != nil, " ", c.Cause, " by ", c.Actor))
+	}
+	require.Equal(f, []string{
+		"10.0.0.1 false true registered by p", "10.0.0.2 false true registered by p", "10.0.0.2 true true registered by p",
+		"10.0.0.1 true false replaced by p", "10.0.0.2 true false operator request by ann@host",
+	}, got)
 }
 
 // update changes a record and returns the store's error.

@@ -78,7 +78,7 @@ func (f *Fake) Update(ctx context.Context, u consistency.Update) (err error) {
 	if fn != nil {
 		fn()
 	}
-	if fault := f.write(ctx, func(v consistency.Version) { err = f.table.Update(u, v.Time) }); fault != nil {
+	if fault := f.write(ctx, func(v consistency.Version) { err = f.table.Update(u.By(ctx, "fake"), v.Time) }); fault != nil {
 		return fault
 	}
 	return err
@@ -113,6 +113,12 @@ func (f *Fake) Publications(svc naming.ServiceKey) []consistency.Publication {
 
 // Services implements [consistency.Store].
 func (f *Fake) Services(namespace string) []naming.ServiceKey { return f.table.Services(namespace) }
+
+// Watch implements [consistency.Store].
+func (f *Fake) Watch(fn func(consistency.Change)) { f.table.Watch(fn) }
+
+// SetSource sets the source of the following changes.
+func (f *Fake) SetSource(s consistency.Source) { f.table.SetSource(s) }
 
 // Listen implements [consistency.Store].
 func (f *Fake) Listen(fn func(consistency.ServiceChanged)) { f.table.Listen(fn) }

@@ -30,13 +30,9 @@ type Config struct {
 	// SilentGrace, unless it is 0, is the grace period of a node that only does not answer.
 	SilentGrace time.Duration
 
-	// What the core finds out about clients. The functions must not call the core.
-
-	// Adopt says that this node now keeps the heartbeat timer of an HTTP client.
+	// Adopt says that this node now keeps the heartbeat timer of an HTTP client. It must not call
+	// the core.
 	Adopt func(svc naming.ServiceKey, publisher string, i *naming.Instance)
-	// Removed says that this node removed an instance, or no longer shows it, although its
-	// client did not deregister it.
-	Removed func(svc naming.ServiceKey, i *naming.Instance, cause consistency.Cause)
 
 	Tombstones int // that are kept at least
 	PartSize   int // bytes of entries in one message; its receiver is blocked for some ms
@@ -46,9 +42,8 @@ type Config struct {
 func DefaultConfig() Config {
 	return Config{
 		Contact: func() bool { return true }, Wake: func(string) {}, Owns: func(string) bool { return true },
-		Adopt:   func(naming.ServiceKey, string, *naming.Instance) {},
-		Removed: func(naming.ServiceKey, *naming.Instance, consistency.Cause) {},
-		Grace:   30 * time.Second, Tombstones: 1000, PartSize: 64 << 10,
+		Adopt: func(naming.ServiceKey, string, *naming.Instance) {},
+		Grace: 30 * time.Second, Tombstones: 1000, PartSize: 64 << 10,
 	}
 }
 
@@ -89,8 +84,8 @@ type Core struct {
 	loaded  bool   // this node has what its peers had when it started, or has waited long enough
 	repairs uint64 // logs that were fetched again because of a difference
 
-	changes []consistency.Change // of the present call
-	found   []*entry             // of at
+	changes []consistency.Write // of the present call
+	found   []*entry            // of at
 }
 
 // clock is a hybrid logical clock that is told the time. All nodes go by the clock that is

@@ -16,7 +16,7 @@ type entry struct {
 	log       *log
 	service   *service
 	publisher string
-	instance  *naming.Instance // of a removed entry only its key
+	instance  *naming.Instance // of a removed entry only its key, and as ID the actor if that is not the publisher
 	claims    *[]uint64        // publishers whose orphans end with this entry; nil: none
 	next      *entry           // the next one with the same address hash
 	seq       uint64           // 0: the log does not have it

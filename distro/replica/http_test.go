@@ -31,7 +31,7 @@ func (g *group) heartbeat(node string, i *naming.Instance) bool {
 
 // silent is what a node does that has got no heartbeat for 15 s.
 func (g *group) silent(node string, i *naming.Instance) {
-	g.cores[node].Silent(g.time(node), serviceKey("s"), i.Key().Address())
+	g.cores[node].MarkUnhealthy(g.time(node), serviceKey("s"), i.Key().Address())
 }
 
 // expire is what a node does that has got no heartbeat for 30 s.
@@ -40,7 +40,7 @@ func (g *group) expire(node string, i *naming.Instance) {
 }
 
 func (g *group) keeps(node string, i *naming.Instance) bool {
-	return g.cores[node].Keeps(serviceKey("s"), i.Key().Address())
+	return g.cores[node].OwnsTimer(serviceKey("s"), i.Key().Address())
 }
 
 // healthy fails unless a node lists one healthy instance.

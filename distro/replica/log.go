@@ -28,6 +28,10 @@ type log struct {
 	goal uint64 // length of the sender's log
 	base uint64 // floor at the beginning
 
+	// The first copy. Its changes may be old.
+	met     bool   // a message has told the length
+	backlog uint64 // that length
+
 	alive      bool      // membership says that the origin runs
 	behindAt   time.Time // since when a peer has more of it; zero: none does
 	askedAt    time.Time // a peer was last asked for it
@@ -89,6 +93,13 @@ func (l *log) set(seq uint64, e *entry) {
 
 // complete reports whether the replica is a state of the log.
 func (l *log) complete() bool { return l.length >= l.goal }
+
+// meet notes the length of a log when this node first learns it.
+func (l *log) meet(length uint64) {
+	if !l.met {
+		l.met, l.backlog = true, length
+	}
+}
 
 // number is an entry's part of the digest. Entries with the same sequence number have the same content.
 func number(a address, seq uint64) uint64 { return mix(a.hash ^ mix(seq)) }

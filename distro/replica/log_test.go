@@ -190,7 +190,7 @@ func TestCore_ADifferenceIsRepaired(t *testing.T) {
 			a := c.service(serviceKey("s")).at(host(9999).Key())
 			e := c.enter(l, a, "ghost", host(9999))
 			l.put(e, a, 1, live)
-			c.review(a, nil, e, consistency.CauseNone)
+			c.review(a, nil, e)
 		},
 		"entry with old content": func(c *Core, l *log) {
 			a := c.service(serviceKey("s")).at(host(8).Key())
@@ -198,7 +198,7 @@ func TestCore_ADifferenceIsRepaired(t *testing.T) {
 			before := e.instance
 			e.instance = before.With(func(i *naming.Instance) { i.Weight = 9 })
 			l.put(e, a, 1, live)
-			c.review(a, before, e, consistency.CauseNone)
+			c.review(a, before, e)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -59,7 +59,7 @@ type part struct {
 type datum struct {
 	service   naming.ServiceKey
 	publisher string
-	instance  *naming.Instance // of a tombstone only its key
+	instance  *naming.Instance // see entry.instance
 	claims    *[]uint64
 	seq, time uint64
 	cause     consistency.Cause

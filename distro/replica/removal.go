@@ -85,7 +85,7 @@ func (c *Core) conclude(w *wait) {
 		if e.state == lost && c.now.Sub(w.lost) >= c.cfg.Grace {
 			before := seen(c.at(a))
 			e.state = absent
-			c.review(a, before, e, w.cause)
+			c.review(a, before, e)
 		}
 		w.since = c.now.Add(c.cfg.Grace)
 		c.wait(e, w)
@@ -94,7 +94,7 @@ func (c *Core) conclude(w *wait) {
 	default: // the removal of another log's entry takes effect here
 		before := seen(c.at(a))
 		e.state, e.instance = removed, keyOnly(e.instance)
-		if c.review(a, before, nil, w.cause); e.seq == 0 {
+		if c.review(a, before, nil); e.seq == 0 {
 			c.drop(e, a)
 		}
 	}
@@ -203,13 +203,10 @@ func (c *Core) dropReplicas() {
 func (c *Core) lose(e *entry) {
 	a := e.address()
 	before := seen(c.at(a))
-	if e.listed && e.instance == before && !e.log.outdated {
-		c.cfg.Removed(e.service.key, e.instance, consistency.CauseNodeLost)
-	}
 	e.log.put(e, a, 0, removed)
 	e.cause = consistency.CauseNodeLost
 	e.epoch++
-	c.review(a, before, nil, consistency.CauseNodeLost)
+	c.review(a, before, nil)
 	c.drop(e, a)
 }
 
@@ -223,7 +220,7 @@ func (c *Core) examine() {
 			c.left--
 			l.reviewed = e.seq
 			a := e.address()
-			c.review(a, seen(c.at(a)), nil, consistency.CauseNone)
+			c.review(a, seen(c.at(a)), nil)
 			if !l.alive {
 				c.adopt(e, a)
 			}

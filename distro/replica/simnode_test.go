@@ -500,11 +500,11 @@ func (n *simNode) expire() {
 		interval := n.byAddr[key.publisher[:len(key.publisher)-len(":80")]].interval
 		switch {
 		case silent < 3*interval:
-		case !n.core.Keeps(key.svc, key.publisher):
+		case !n.core.OwnsTimer(key.svc, key.publisher):
 			n.log("%s no longer keeps %s", n.name, key.publisher)
 			delete(n.beats, key)
 		case silent < 6*interval:
-			n.core.Silent(n.time(), key.svc, key.publisher)
+			n.core.MarkUnhealthy(n.time(), key.svc, key.publisher)
 		default:
 			n.core.Lose(n.time(), key.svc, key.publisher, 0, consistency.CauseHeartbeatExpired)
 		}

@@ -195,6 +195,7 @@ const maxRequests = 64
 
 // verify compares a replica with the origin's description of its log.
 func (c *Core) verify(p *peer, l *log, m *Message) {
+	l.meet(m.length)
 	if l.length != m.length || !l.complete() {
 		return
 	}
@@ -294,6 +295,7 @@ func (c *Core) apply(l *log, p *part) *log {
 		}
 		l.base = p.floor
 	}
+	l.meet(p.length)
 	if p.from > l.length || p.to <= l.length {
 		return l
 	}
@@ -345,5 +347,5 @@ func (c *Core) merge(l *log, d *datum) {
 		s.share(e.publisher, d.instance)
 		e.instance = d.instance
 	}
-	c.review(a, before, e, d.cause)
+	c.review(a, before, e)
 }

@@ -102,7 +102,7 @@ func seen(all []*entry) *naming.Instance {
 
 // review updates the visible instances of an address and notifies listeners. before is the instance that
 // clients saw until now; changed is the entry with new content, if any.
-func (c *Core) review(a address, before *naming.Instance, changed *entry, cause consistency.Cause) {
+func (c *Core) review(a address, before *naming.Instance, changed *entry) {
 	all := c.at(a)
 	show := all
 	if len(all) > 1 {
@@ -116,14 +116,17 @@ func (c *Core) review(a address, before *naming.Instance, changed *entry, cause 
 	}
 	quiet := before == after || before != nil && after != nil && before.Equal(after)
 	change := func(e *entry, i *naming.Instance) {
-		c.changes = append(c.changes, consistency.Change{Quiet: quiet, Cause: cause, Datum: consistency.Datum{
-			Key: consistency.Key{Service: a.service.key, Publisher: e.publisher, Instance: a.key}, Version: e.version(), Instance: i,
-		}})
+		w := c.describe(e, i, changed)
+		w.Key, w.Quiet = consistency.Key{Service: a.service.key, Publisher: e.publisher, Instance: a.key}, quiet
+		c.changes = append(c.changes, w)
 	}
-	for _, e := range all { // first, since two entries may have the same publisher
+	for _, e := range all {
 		if e.listed && !slices.Contains(show, e) {
 			e.listed = false
-			change(e, nil)
+			// The table has one key for all entries of a publisher. If another one is shown, it replaces e.
+			if !slices.ContainsFunc(show, func(o *entry) bool { return o.publisher == e.publisher }) {
+				change(e, nil)
+			}
 		}
 	}
 	for _, e := range show {
@@ -135,6 +138,38 @@ func (c *Core) review(a address, before *naming.Instance, changed *entry, cause 
 	if len(all) > 1 {
 		c.yield(slices.Clone(all))
 	}
+}
+
+// describe returns the write that shows an entry as i, or hides it if i is nil. Version, cause and
+// actor come from the logs, so that all nodes agree about them. An actor differs only where each
+// node concludes by itself.
+func (c *Core) describe(e *entry, i *naming.Instance, changed *entry) consistency.Write {
+	var w consistency.Write
+	if e.log.outdated || changed != nil && changed.seq <= changed.log.backlog {
+		w.Source = consistency.SourceCatchUp
+	}
+	if i == nil && changed != nil && changed.publisher == e.publisher {
+		e = changed // an HTTP client has deregistered, perhaps at another node
+	}
+	w.Instance, w.Version, w.Cause = i, e.version(), e.cause
+	node := e.log.Node
+	switch {
+	case i == nil && !e.state.tombstone():
+		w.Cause, node = consistency.CauseRegisteredElsewhere, c.own.Node
+	case e.state == absent:
+		w.Cause = consistency.CauseConnectionClosed
+	case e.seq == 0 && e.cause == consistency.CauseNodeLost: // see lose
+		node = c.own.Node
+	}
+	switch {
+	case !w.Cause.Requested() && i == nil:
+		w.Step, w.Actor = consistency.StepRemoved, node
+	case !w.Cause.Requested():
+		w.Step, w.Actor = consistency.StepMarked, node
+	case i == nil:
+		w.Actor = e.instance.ID
+	}
+	return w
 }
 
 // yield removes this node's entries of clients that are elsewhere.

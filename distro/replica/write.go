@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"slices"
 	"time"
 
 	"rollcall/consistency"
@@ -9,11 +8,14 @@ import (
 )
 
 // Publish makes the instances everything that a publisher has in a service, as its client
-// said.
+// said, or removes only those of p.Gone.
 func (c *Core) Publish(now time.Time, p consistency.Publication) {
 	c.begin(now)
 	defer c.flush()
-	old := slices.Concat(c.table.Published(p.Service, p.Publisher), p.Gone)
+	old := p.Gone
+	if len(old) == 0 {
+		old = c.table.Published(p.Service, p.Publisher)
+	}
 	if len(old) == 0 && len(p.Instances) == 0 {
 		return
 	}
@@ -31,7 +33,9 @@ func (c *Core) Publish(now time.Time, p consistency.Publication) {
 	}
 	for _, i := range old {
 		if _, kept := last[i.Key()]; !kept {
-			write(keyOnly(i), removed)
+			tombstone := keyOnly(i)
+			tombstone.ID = p.Actor // see entry.instance
+			write(tombstone, removed)
 		}
 	}
 	for n, i := range p.Instances {
@@ -41,7 +45,7 @@ func (c *Core) Publish(now time.Time, p consistency.Publication) {
 	}
 }
 
-// Heartbeat takes a heartbeat of an HTTP client. It cancels what Lose and Silent began, makes
+// Heartbeat takes a heartbeat of an HTTP client. It cancels what Lose and MarkUnhealthy began, makes
 // the instance healthy and returns it; nil if the client is not registered.
 //
 // It writes only if this node's log does not have the client's newest entry already. So the
@@ -69,9 +73,9 @@ func (c *Core) Heartbeat(now time.Time, svc naming.ServiceKey, publisher string)
 	return i
 }
 
-// Keeps reports whether this node has the newest entry of an HTTP client, and so the timer of
+// OwnsTimer reports whether this node has the newest entry of an HTTP client, and so the timer of
 // its heartbeats.
-func (c *Core) Keeps(svc naming.ServiceKey, publisher string) bool {
+func (c *Core) OwnsTimer(svc naming.ServiceKey, publisher string) bool {
 	published := c.table.Published(svc, publisher)
 	return len(published) > 0 && c.kept(svc, publisher, published[0]) != nil
 }
@@ -102,15 +106,15 @@ func (c *Core) Lose(now time.Time, svc naming.ServiceKey, publisher string, stay
 		a := e.address()
 		before := seen(c.at(a))
 		e.state = lost
-		c.review(a, before, nil, cause)
+		c.review(a, before, nil)
 	}
 }
 
-// Silent says that an HTTP client has sent no heartbeats for so long that its instance is to
+// MarkUnhealthy says that an HTTP client has sent no heartbeats for so long that its instance is to
 // be marked unhealthy. When a peer joins, and after a pause of the process, the
-// caller must restart the timers that lead to Silent and Lose, because heartbeats may have
+// caller must restart the timers that lead to MarkUnhealthy and Lose, because heartbeats may have
 // gone elsewhere.
-func (c *Core) Silent(now time.Time, svc naming.ServiceKey, publisher string) {
+func (c *Core) MarkUnhealthy(now time.Time, svc naming.ServiceKey, publisher string) {
 	c.begin(now)
 	defer c.flush()
 	for _, i := range c.table.Published(svc, publisher) {
@@ -133,7 +137,7 @@ func (c *Core) write(e *entry, a address, i *naming.Instance, said uint64, to st
 	e.instance, e.time, e.cause = i, said, cause
 	e.silence = heard
 	e.epoch++
-	c.review(a, before, e, cause)
+	c.review(a, before, e)
 	for _, p := range c.alive {
 		c.cfg.Wake(p.name)
 	}
@@ -142,8 +146,5 @@ func (c *Core) write(e *entry, a address, i *naming.Instance, said uint64, to st
 // withdraw removes an entry of this node although its client did not ask for it. It keeps the
 // time of the client's last statement: whatever the client said later, elsewhere, counts.
 func (c *Core) withdraw(e *entry, cause consistency.Cause) {
-	if e.listed {
-		c.cfg.Removed(e.service.key, e.instance, cause)
-	}
 	c.write(e, e.address(), keyOnly(e.instance), e.time, removed, cause)
 }

@@ -84,7 +84,11 @@ func (c *Checker) writeOne(u use, v naming.Verdict) error {
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, writeTimeout)
 	defer cancel()
-	err = c.store.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &stored.Version, Untracked: true})
+	cause := consistency.CauseCheckFailed
+	if v.Healthy {
+		cause = consistency.CauseCheckPassed
+	}
+	err = c.store.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &stored.Version, Untracked: true, Cause: cause})
 	// After an error, only the reply may have been lost.
 	if now := c.store.Record(key); err != nil && (now.Version == 0 || !bytes.Equal(now.Value, value)) {
 		return err
@@ -92,15 +96,15 @@ func (c *Checker) writeOne(u use, v naming.Verdict) error {
 	c.metrics.verdicts.WithLabelValues(strconv.FormatBool(v.Healthy)).Inc()
 	switch {
 	case !v.Healthy:
-		c.logChange(u.name(), false, "health check failed", "reason", v.Reason, "nodes", v.Nodes)
+		c.logChange(u.name(), false, cause, "reason", v.Reason, "nodes", v.Nodes)
 	case visible:
-		c.logChange(u.name(), true, "health check passed", "nodes", v.Nodes)
+		c.logChange(u.name(), true, cause, "nodes", v.Nodes)
 	}
 	return nil
 }
 
-func (c *Checker) logChange(i Instance, healthy bool, cause string, details ...any) {
-	args := []any{"event", naming.HealthWord(healthy), "service", i.Service.String(), "instance", i.Address(), "cause", cause}
+func (c *Checker) logChange(i Instance, healthy bool, cause consistency.Cause, details ...any) {
+	args := []any{"event", naming.HealthWord(healthy), "service", i.Service.String(), "instance", i.Address(), "cause", cause.String()}
 	c.log.Info("health changed", append(args, details...)...)
 }
 
@@ -165,12 +169,16 @@ func (c *Checker) deleteOne(ctx context.Context, i Instance) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	err := c.store.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version, Untracked: true})
+	cause := consistency.CauseChecksOff
+	if instance == nil {
+		cause = consistency.CauseInstanceGone
+	}
+	err := c.store.Update(ctx, consistency.Update{RecordKey: r.RecordKey, Delete: true, IfVersion: &r.Version, Untracked: true, Cause: cause})
 	if errors.Is(err, consistency.ErrConflict) {
 		return nil
 	}
 	if err == nil && instance != nil && instance.Healthy != consistency.ReadVerdict(r.Value).Healthy {
-		c.logChange(i, instance.Healthy, "health checks turned off")
+		c.logChange(i, instance.Healthy, cause)
 	}
 	return err
 }

@@ -104,7 +104,7 @@ func (c *Cluster) Close() error {
 
 // Forward returns the store with writes on this node forwarded to the leader.
 func (c *Cluster) Forward(store *raftstore.Store) consistency.Persistent {
-	return &forwarding{replicated: store, leader: c.outbox}
+	return &forwarding{replicated: store, leader: c.outbox, node: c.members.Self().Name}
 }
 
 // Owner implements registry.Cluster.

@@ -17,6 +17,7 @@ import (
 type forwarding struct {
 	replicated
 	leader sender
+	node   string // this one
 }
 
 // replicated is what forwarding needs of this node's raftstore.Store.
@@ -42,7 +43,7 @@ func (f *forwarding) Publish(ctx context.Context, p consistency.Publication) err
 
 // Update implements [consistency.Persistent].
 func (f *forwarding) Update(ctx context.Context, u consistency.Update) error {
-	operation, err := raftstore.EncodeUpdate(u)
+	operation, err := raftstore.EncodeUpdate(u.By(ctx, f.node))
 	if err != nil {
 		return err
 	}

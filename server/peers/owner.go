@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"rollcall/consistency"
 	"rollcall/distro"
 	"rollcall/distro/replica"
 	"rollcall/naming"
@@ -55,9 +56,10 @@ func (o owner) Register(ctx context.Context, svc naming.ServiceKey, i *naming.In
 }
 
 // Deregister implements registry.Owner.
-func (o owner) Deregister(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (done bool, err error) {
+func (o owner) Deregister(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, cause consistency.Cause) (done bool, err error) {
 	return o.call(ctx, "Deregister", &peerpb.DeregisterRequest{
 		Service: namingpb.FromKey(svc), Ip: k.IP, Port: int32(k.Port), Cluster: k.Cluster,
+		Cause: uint32(cause), Actor: consistency.ActorOf(ctx),
 	}, new(peerpb.OwnedReply))
 }
 

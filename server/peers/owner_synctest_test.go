@@ -84,10 +84,10 @@ func (s side) keep() {
 	s.keeper = s.self
 }
 
-func (s side) Keeps(svc naming.ServiceKey, publisher string) bool {
+func (s side) OwnsTimer(svc naming.ServiceKey, publisher string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.keeper == s.self && s.Store.Keeps(svc, publisher)
+	return s.keeper == s.self && s.Store.OwnsTimer(svc, publisher)
 }
 
 // leader is a persistent store that leads.

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
+	"rollcall/consistency"
 	"rollcall/distro"
 	"rollcall/naming"
 	"rollcall/push"
@@ -177,7 +179,8 @@ func (s *Service) register(ctx context.Context, q *peerpb.RegisterRequest) (prot
 
 func (s *Service) deregister(ctx context.Context, q *peerpb.DeregisterRequest) (proto.Message, error) {
 	k := naming.InstanceKey{Cluster: q.GetCluster(), IP: q.GetIp(), Port: int(q.GetPort())}
-	err := s.Registry.DeregisterForwarded(ctx, q.GetService().Key(), true, k)
+	cause := cmp.Or(consistency.Cause(q.GetCause()), consistency.CauseClient)
+	err := s.Registry.DeregisterForwarded(consistency.WithActor(ctx, q.GetActor()), q.GetService().Key(), true, k, cause)
 	return &peerpb.OwnedReply{Change: s.change()}, err
 }
 

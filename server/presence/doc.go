@@ -1,5 +1,6 @@
 // Package presence finds out which ephemeral clients are lost, and logs why an instance was
-// removed although its client did not deregister it.
+// removed although its client did not deregister it. It learns of removals from the stores'
+// changes, so every node knows which instances were lost a moment ago.
 //
 // There are two kinds of clients. HTTP clients (publisher ip:port) send heartbeats; the node
 // that receives them keeps the client's timer. Other clients are alive while their gRPC

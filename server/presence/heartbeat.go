@@ -107,10 +107,8 @@ func (t *Tracker) Register(ctx context.Context, p consistency.Publication) error
 	return err
 }
 
-// Deregistered says that a client deregistered instances. They no longer count as lost, and the
-// client has no timer any more unless it has registered again.
-func (t *Tracker) Deregistered(svc naming.ServiceKey, publisher string, gone []*naming.Instance) {
-	t.recent.forget(svc, gone)
+// Deregistered ends the timer of a client that has deregistered, unless it has registered again.
+func (t *Tracker) Deregistered(svc naming.ServiceKey, publisher string) {
 	h := t.find(key{svc, publisher})
 	if h == nil {
 		return
@@ -144,7 +142,7 @@ func (t *Tracker) Heartbeat(svc naming.ServiceKey, publisher string, ago time.Du
 // Forwarded notes a heartbeat that this node passes on to the client's owner. It counts here too
 // while this node keeps the timer, because the owner did not answer before.
 func (t *Tracker) Forwarded(svc naming.ServiceKey, publisher string) {
-	if t.find(key{svc, publisher}) != nil && t.store.Keeps(svc, publisher) {
+	if t.find(key{svc, publisher}) != nil && t.store.OwnsTimer(svc, publisher) {
 		_, _ = t.Heartbeat(svc, publisher, 0) // fails only if the store does not run
 	}
 }
@@ -249,7 +247,7 @@ func (h *heartbeat) examine(now time.Time, planned int64) {
 		h.planLocked(now.Add(unhealthy))
 	case silent < min(unhealthy, deleted):
 		h.planLocked(since.Add(min(unhealthy, deleted)))
-	case !t.store.Keeps(h.key.service, h.key.publisher): // its heartbeats go to another node
+	case !t.store.OwnsTimer(h.key.service, h.key.publisher): // its heartbeats go to another node
 		h.dropLocked()
 	case silent >= deleted:
 		cause := consistency.CauseHeartbeatExpired
@@ -259,7 +257,7 @@ func (h *heartbeat) examine(now time.Time, planned int64) {
 		t.store.Lose(h.key.service, h.key.publisher, 0, cause)
 		h.planLocked(now.Add(retryInterval))
 	default:
-		t.store.Silent(h.key.service, h.key.publisher)
+		t.store.MarkUnhealthy(h.key.service, h.key.publisher)
 		h.planLocked(since.Add(deleted))
 	}
 }

@@ -2,7 +2,6 @@ package presence
 
 import (
 	"sync"
-	"time"
 
 	"rollcall/naming"
 )
@@ -22,22 +21,6 @@ type recentlyLost struct {
 
 // maxRecent bounds recentlyLost; further losses are not remembered.
 const maxRecent = 1 << 16
-
-// Lost remembers the instances of before that after does not have.
-func (t *Tracker) Lost(svc naming.ServiceKey, before, after []*naming.Instance) {
-	if len(before) == 0 {
-		return
-	}
-	has := make(map[naming.InstanceKey]bool, len(after))
-	for _, i := range after {
-		has[i.Key()] = true
-	}
-	for _, i := range before {
-		if k := (instanceKey{svc, i.Key()}); !has[i.Key()] && t.recent.add(k, i) {
-			t.timers.At(time.Now().Add(t.cfg.Remember), func(time.Time) { t.recent.remove(k, i) })
-		}
-	}
-}
 
 // RecentlyLost returns an instance that was lost within Config.Remember, else nil.
 func (t *Tracker) RecentlyLost(svc naming.ServiceKey, k naming.InstanceKey) *naming.Instance {
@@ -65,10 +48,8 @@ func (r *recentlyLost) remove(k instanceKey, i *naming.Instance) {
 	}
 }
 
-func (r *recentlyLost) forget(svc naming.ServiceKey, gone []*naming.Instance) {
+func (r *recentlyLost) forget(k instanceKey) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, i := range gone {
-		delete(r.byKey, instanceKey{svc, i.Key()})
-	}
+	delete(r.byKey, k)
 }

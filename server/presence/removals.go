@@ -6,13 +6,26 @@ import (
 	"time"
 
 	"rollcall/consistency"
-	"rollcall/naming"
 )
 
-// Removed notes an instance that was removed although its client did not deregister it.
-func (t *Tracker) Removed(svc naming.ServiceKey, i *naming.Instance, cause consistency.Cause) {
-	t.Lost(svc, []*naming.Instance{i}, nil)
-	if t.removals.add(cause, svc, i) {
+// watch receives the changes of both stores. Every node remembers a lost instance, and the node
+// that has concluded the loss logs it.
+func (t *Tracker) watch(c consistency.Change) {
+	if c.Before == nil || c.After != nil || c.Cause == consistency.CauseRegisteredElsewhere {
+		return
+	}
+	k := instanceKey{c.Service, c.Instance}
+	if c.Cause.Requested() && c.Cause != consistency.CauseReplaced {
+		t.recent.forget(k)
+		return
+	}
+	if c.Source != consistency.SourceLive {
+		return
+	}
+	if i := c.Before; t.recent.add(k, i) {
+		t.timers.At(time.Now().Add(t.cfg.Remember), func(time.Time) { t.recent.remove(k, i) })
+	}
+	if c.Actor == t.cfg.Node && t.removals.add(c.Cause, k) {
 		t.timers.At(time.Now().Add(logInterval), func(time.Time) { t.removals.log(t.log) })
 	}
 }
@@ -34,7 +47,7 @@ type removed struct {
 }
 
 // add notes a removed instance. It reports whether it is the first since log was called.
-func (r *removals) add(cause consistency.Cause, svc naming.ServiceKey, i *naming.Instance) (first bool) {
+func (r *removals) add(cause consistency.Cause, k instanceKey) (first bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if first = r.byCause == nil; first {
@@ -46,7 +59,7 @@ func (r *removals) add(cause consistency.Cause, svc naming.ServiceKey, i *naming
 		r.byCause[cause] = x
 	}
 	if x.count++; x.count <= maxLogged {
-		x.first = append(x.first, instanceKey{svc, i.Key()})
+		x.first = append(x.first, k)
 	}
 	return first
 }

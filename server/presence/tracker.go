@@ -15,6 +15,7 @@ import (
 
 // Config of a Tracker.
 type Config struct {
+	Node      string
 	Grace     time.Duration // how long instances stay listed after their connection closed
 	MoveGrace time.Duration // the same for a client that this node asked to move
 	Remember  time.Duration // how long RecentlyLost knows an instance
@@ -42,7 +43,7 @@ type Tracker struct {
 	removals removals
 }
 
-// New returns a tracker that runs its timeouts on wheel.
+// New returns a tracker that runs its timeouts on wheel. Call it before the stores start.
 func New(cfg Config, router *consistency.Router, store consistency.Ephemeral, wheel *timers.Wheel, state *drain.State, log *slog.Logger) *Tracker {
 	t := &Tracker{
 		cfg: cfg, router: router, store: store, timers: wheel, drain: state, log: log.With("component", "presence"),
@@ -53,6 +54,7 @@ func New(cfg Config, router *consistency.Router, store consistency.Ephemeral, wh
 		t.shards[n].byKey = make(map[key]*heartbeat)
 	}
 	t.recent.byKey = make(map[instanceKey]*naming.Instance)
+	router.Watch(t.watch)
 	return t
 }
 
@@ -62,6 +64,6 @@ func (t *Tracker) SetChecking(on bool) { t.unchecked.Store(!on) }
 // Restart gives every client a full period before it expires.
 func (t *Tracker) Restart() { t.timers.Restart() }
 
-// Forgot reports whether ephemeral instances were lost, so that only their clients can restore them; see
+// LostState reports whether ephemeral instances were lost, so that only their clients can restore them; see
 // [consistency.Ephemeral].
-func (t *Tracker) Forgot(within time.Duration) bool { return t.store.Forgot(within) }
+func (t *Tracker) LostState(within time.Duration) bool { return t.store.LostState(within) }

@@ -28,7 +28,7 @@ func newFixture(t *testing.T, log *slog.Logger) *fixture {
 	t.Helper()
 	store, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
-	f := &fixture{New(Config{}, consistency.NewRouter(store, storetest.NewFake()), store, timers.New(log), new(drain.State), log)}
+	f := &fixture{New(Config{Node: "n1"}, consistency.NewRouter(store, storetest.NewFake()), store, timers.New(log), new(drain.State), log)}
 	require.NoError(t, store.Start(f))
 	t.Cleanup(func() { require.NoError(t, store.Close()) })
 	return f
@@ -48,10 +48,9 @@ func (f *fixture) register(t *testing.T, svc naming.ServiceKey, ip string) {
 func (f *fixture) deregister(t *testing.T, svc naming.ServiceKey, ip string) {
 	t.Helper()
 	p := publication(svc, ip)
-	gone := p.Instances
 	p.Instances, p.Cause = nil, consistency.CauseClient
 	require.NoError(t, f.store.Publish(t.Context(), p))
-	f.Deregistered(svc, p.Publisher, gone)
+	f.Deregistered(svc, p.Publisher)
 }
 
 func TestTracker_EveryHTTPClientHasATimer(t *testing.T) {

@@ -11,12 +11,12 @@ import (
 	"rollcall/naming"
 )
 
-// Listeners of the stores receive the cause of each removal and each change of health.
+// Watchers of the stores receive the cause of each removal and each change of health.
 func TestRegistry_ChangesHaveTheirCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		causeCh := make(chan consistency.Cause, 16)
-		f.router.Listen(func(c consistency.ServiceChanged) { causeCh <- c.Cause })
+		f.router.Watch(func(c consistency.Change) { causeCh <- c.Cause })
 		f.begin(t)
 		caused := func(do func(), want ...consistency.Cause) {
 			t.Helper()
@@ -30,7 +30,7 @@ func TestRegistry_ChangesHaveTheirCause(t *testing.T) {
 			}
 		}
 		a, k := service("a"), naming.InstanceKey{IP: "10.0.0.1", Port: 80}
-		caused(func() { f.register(t, a, host(k.IP)) }, consistency.CauseNone)
+		caused(func() { f.register(t, a, host(k.IP)) }, consistency.CauseRegistered)
 		caused(func() { pass(16 * time.Second) }, consistency.CauseHeartbeatExpired)
 		caused(func() { f.beat(t, a, k.IP) }, consistency.CauseHeartbeat)
 		caused(func() { pass(31 * time.Second) }, consistency.CauseHeartbeatExpired, consistency.CauseHeartbeatExpired)
@@ -45,6 +45,9 @@ func TestRegistry_ChangesHaveTheirCause(t *testing.T) {
 		}, consistency.CauseConnectionClosed)
 		connect("conn1")
 		f.ConnectionLost("conn1", []naming.ServiceKey{a}, true)
-		caused(func() { connect("conn2") }) // nobody sees a difference
+		caused(func() { connect("conn2") }, consistency.CauseRegisteredElsewhere, consistency.CauseRegistered)
+
+		f.register(t, service("b"), host(k.IP))
+		caused(func() { require.NoError(t, f.Remove(t.Context(), service("b"), k)) }, consistency.CauseOperator)
 	})
 }

@@ -36,7 +36,7 @@ func TestEmptyService_ListedUntilItIsCleaned(t *testing.T) {
 		pass(200 * ms)
 		require.False(t, f.listed(service("a")))
 		require.Zero(t, f.Counts().Services)
-		require.Empty(t, f.empty.since)
+		require.Empty(t, f.empty.bySubject)
 	})
 }
 
@@ -103,6 +103,7 @@ func TestEmptyService_DeletedByHandBefore(t *testing.T) {
 func TestEmptyService_ChangesBeforeTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := open(t, storetest.NewFake())
+		f.persistent.SetSource(consistency.SourceDisk)
 		require.NoError(t, f.CreateService(t.Context(), service("b"), naming.Settings{Kind: naming.KindPersistent}))
 		f.register(t, service("b"), host("10.0.0.1", persistent))
 		require.NoError(t, f.DeregisterAddress(t.Context(), service("b"), false, naming.InstanceKey{IP: "10.0.0.1", Port: 80}))

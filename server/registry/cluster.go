@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 
+	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -33,7 +34,7 @@ type Cluster interface {
 // did not answer in time: then this node has to serve the request itself.
 type Owner interface {
 	Register(ctx context.Context, svc naming.ServiceKey, i *naming.Instance) (done bool, err error)
-	Deregister(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (done bool, err error)
+	Deregister(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, cause consistency.Cause) (done bool, err error)
 	Beat(ctx context.Context, svc naming.ServiceKey, ip string, port int, full *naming.Instance) (answer naming.BeatAnswer, done bool, err error)
 	// Renew passes on a heartbeat that this node has answered. It does not block.
 	Renew(svc naming.ServiceKey, publisher string)

@@ -12,14 +12,18 @@ import (
 // in another cluster than the key's stays, unless the key names none. It is no error if there
 // is nothing to remove.
 func (r *Registry) Deregister(ctx context.Context, svc naming.ServiceKey, connection string, k naming.InstanceKey) error {
-	return r.deregister(ctx, consistency.Publication{Service: svc, Publisher: connection}, true, k)
+	return r.deregister(ctx, consistency.Publication{Service: svc, Publisher: connection, Cause: consistency.CauseClient}, true, k)
 }
 
 // DeregisterAddress is Deregister for an instance that belongs to its ip:port, in every spelling.
 func (r *Registry) DeregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error {
+	return r.deregisterAddress(ctx, svc, ephemeral, k, consistency.CauseClient)
+}
+
+func (r *Registry) deregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
 	for _, ip := range naming.Spellings(r.router, svc, k.IP, k.Port) {
 		k.IP = ip
-		if err := r.deregisterSpelling(ctx, svc, ephemeral, k); err != nil {
+		if err := r.deregisterSpelling(ctx, svc, ephemeral, k, cause); err != nil {
 			return err
 		}
 	}
@@ -27,23 +31,24 @@ func (r *Registry) DeregisterAddress(ctx context.Context, svc naming.ServiceKey,
 }
 
 // deregisterSpelling deregisters one spelling of an address. Each has an owner of its own.
-func (r *Registry) deregisterSpelling(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error {
+func (r *Registry) deregisterSpelling(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
 	if owner := r.cluster.Owner(k.Address()); owner != nil && ephemeral {
 		if err := naming.CheckKey(svc); err != nil {
 			return err
 		}
-		done, err := owner.Deregister(ctx, svc, k)
+		done, err := owner.Deregister(ctx, svc, k, cause)
 		if done {
 			return err
 		}
 		r.log.Debug("owner did not answer, deregistering here", "instance", k.Address(), "err", err)
 	}
-	return r.DeregisterForwarded(ctx, svc, ephemeral, k)
+	return r.DeregisterForwarded(ctx, svc, ephemeral, k, cause)
 }
 
 // DeregisterForwarded is DeregisterAddress for a request that another node has forwarded.
-func (r *Registry) DeregisterForwarded(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey) error {
-	return r.deregister(ctx, consistency.Publication{Service: svc, Publisher: k.Address(), Heartbeats: ephemeral}, ephemeral, k)
+func (r *Registry) DeregisterForwarded(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
+	p := consistency.Publication{Service: svc, Publisher: k.Address(), Heartbeats: ephemeral, Cause: cause, Actor: consistency.ActorOf(ctx)}
+	return r.deregister(ctx, p, ephemeral, k)
 }
 
 func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ephemeral bool, k naming.InstanceKey) error {
@@ -74,26 +79,30 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ep
 		if cluster == "" {
 			cluster = naming.DefaultCluster
 		}
-		p.Gone, p.Cause = []*naming.Instance{{Cluster: cluster, IP: k.IP, Port: k.Port}}, consistency.CauseClient
+		p.Gone = []*naming.Instance{{Cluster: cluster, IP: k.IP, Port: k.Port}}
 		return r.router.Publish(ctx, ephemeral, p)
 	}
-	p.Instances, p.Cause = kept, consistency.CauseClient
+	if ephemeral {
+		p.Gone = gone // an operation: another request may change the rest of a batch meanwhile
+	} else {
+		p.Instances = kept // there are no persistent batches
+	}
 	if err := r.router.Publish(ctx, ephemeral, p); err != nil {
 		return err
 	}
-	r.clients.Deregistered(svc, p.Publisher, gone)
+	r.clients.Deregistered(svc, p.Publisher)
 	if !ephemeral {
 		r.dropVerdicts(ctx, svc, gone)
 	}
 	if !r.cfg.KeepOverrides {
-		r.dropOverrides(ctx, svc, gone)
+		r.dropOverrides(ctx, svc, gone, p.Cause)
 	}
 	return nil
 }
 
 // dropOverrides removes the overrides of deregistered instances: a new process on the old
 // address must not inherit them. If that cannot be written now, they expire.
-func (r *Registry) dropOverrides(ctx context.Context, svc naming.ServiceKey, gone []*naming.Instance) {
+func (r *Registry) dropOverrides(ctx context.Context, svc naming.ServiceKey, gone []*naming.Instance, cause consistency.Cause) {
 	if st, _ := r.router.Stat(svc); st.Overrides == 0 {
 		return
 	}
@@ -102,7 +111,7 @@ func (r *Registry) dropOverrides(ctx context.Context, svc naming.ServiceKey, gon
 		if s.Overrides[i.Key()] == nil || s.Find(i.Key()) != nil { // another publisher still has it
 			continue
 		}
-		if err := r.router.Update(ctx, consistency.Update{RecordKey: consistency.OverrideKey(svc, i.Key()), Delete: true}); err != nil {
+		if err := r.router.Update(ctx, consistency.Update{RecordKey: consistency.OverrideKey(svc, i.Key()), Delete: true, Cause: cause}); err != nil {
 			r.log.Warn("override stays until it expires", "service", svc.String(), "instance", i.Key().Address(), "err", err)
 		}
 	}

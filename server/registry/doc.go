@@ -32,10 +32,10 @@
 //     lost.
 //   - A service without instances is listed for a while. That is no stored record: each node
 //     decides by itself.
-//   - Settings and overrides are deleted only after an instance that this node has listed was
-//     removed, and only by the leader while it can know that the instance has not returned:
-//     see expire. They stay if the client has not been seen since a start or a restore, or was
-//     lost together with its node: it may return much later.
+//   - Settings and overrides are deleted only after a live change has removed an instance that
+//     this node has listed, and only by the leader while it can know that the instance has not
+//     returned: see expire. They stay if the client has not been seen since a start or a restore,
+//     or was lost together with its node: it may return much later.
 //   - Front ends do not import this package: they declare the calls that they use. Errors of
 //     requests are in package naming, and the front ends turn them into statuses and codes.
 //

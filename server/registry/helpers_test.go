@@ -146,9 +146,7 @@ func (p *pushes) noticed() []naming.ServiceKey {
 // newFixture returns a registry without goroutines and timers.
 func newFixture(tb testing.TB, adjust ...func(*config)) *fixture {
 	tb.Helper()
-	f := open(tb, storetest.NewFake(), adjust...)
-	f.running.Store(true)
-	return f
+	return open(tb, storetest.NewFake(), adjust...)
 }
 
 // config are the settings of a test that matter to the registry, the tracker or the ephemeral

@@ -40,7 +40,7 @@ func (r *Registry) admit(ctx context.Context, svc naming.ServiceKey, kind naming
 	if !ephemeral {
 		has, wants = wants, has
 		if r.router.Record(refused).Version == 0 {
-			err := r.router.Update(ctx, consistency.Update{RecordKey: refused, Value: []byte("{}"), IfVersion: new(uint64)})
+			err := r.router.Update(ctx, consistency.Update{RecordKey: refused, Value: []byte("{}"), IfVersion: new(uint64), Cause: consistency.CauseClient})
 			if err != nil && !errors.Is(err, consistency.ErrConflict) {
 				r.log.Warn("a persistent instance was refused, but may be accepted when the service is empty", "service", svc.String(), "err", err)
 			}

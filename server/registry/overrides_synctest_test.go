@@ -251,11 +251,10 @@ func TestOverride_ExpiresSomeTimeAfterTheInstanceWasLost(t *testing.T) {
 		require.Equal(t, map[string]float64{"10.0.0.1": 1, "10.0.0.2": 6}, f.overridden(service("a")))
 		pass(time.Hour)
 		require.Equal(t, 1, f.overrides(service("a")), "that of the other instance stays")
-		require.Empty(t, f.absent.planned)
 		require.NoError(t, f.Deregister(t.Context(), service("a"), "conn", naming.InstanceKey{}))
 		require.NoError(t, f.DeregisterAddress(t.Context(), service("a"), true, naming.InstanceKey{IP: "10.0.0.2", Port: 80}))
 		pass(time.Second)
-		require.Empty(t, f.absent.since)
+		require.Empty(t, f.absent.bySubject)
 	})
 }
 

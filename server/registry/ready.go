@@ -32,7 +32,7 @@ func (r *Registry) awaitClients(now time.Time) {
 	if r.readyAt.IsZero() && r.Ready() == nil {
 		r.readyAt = now
 	}
-	returning := r.clients.Forgot(interval) && (r.readyAt.IsZero() || now.Sub(r.readyAt) < interval)
+	returning := r.clients.LostState(interval) && (r.readyAt.IsZero() || now.Sub(r.readyAt) < interval)
 	if r.returning.Swap(returning) != returning {
 		r.log.Info("clients register again after a crash; lists are shown afterwards", "done", !returning)
 		r.loadSwitches() // turns pushes off or on

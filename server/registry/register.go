@@ -89,10 +89,9 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 	if err != nil {
 		return err
 	}
-	r.clients.Lost(p.Service, before, published)
 	r.warnOfTimes(p.Service, published)
 	if !ephemeral {
-		r.lookAgain(ctx, p.Service, published)
+		r.probeAgain(ctx, p.Service, published)
 	}
 	return nil
 }

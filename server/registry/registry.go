@@ -63,11 +63,10 @@ type Registry struct {
 	refusals    *refusals
 	switches    atomic.Pointer[naming.Switches]
 	local       localSwitches
-	empty       emptyServices
-	absent      overriddenInstances
+	empty       *absences // of all instances of a service
+	absent      *absences // of instances with an override
 	verdicts    recentVerdicts
 	started     time.Time
-	running     atomic.Bool               // Start was called
 	returning   atomic.Bool               // see ListsReady
 	readyAt     time.Time                 // Ready returned nil; only awaitClients uses it
 	ids         atomic.Uint64             // of the snowflake generator
@@ -90,13 +89,13 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, whee
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.ids.Store(uint64(time.Now().UnixMilli()) << 12)
 	r.local.values = make(map[string]string)
-	r.empty.expiry, r.empty.since = cfg.EmptyServiceExpiry, make(map[naming.ServiceKey]time.Time)
-	r.absent.since = make(map[naming.ServiceKey]map[naming.InstanceKey]time.Time)
-	r.absent.planned = make(map[naming.ServiceKey]bool)
+	r.empty = newAbsences(cfg.EmptyServiceExpiry, consistency.CauseServiceExpired)
+	r.absent = newAbsences(cfg.OverrideExpiry, consistency.CauseOverrideExpired)
 	r.verdicts.more = make(map[naming.ServiceKey]bool)
 	r.views = newViews(cluster.TimeMs, router.Service, engine.HasSubscribers, cfg.CacheTime.Milliseconds())
 	r.usage, r.refusals = newUsage(router), newRefusals()
 	r.loadSwitches()
+	router.Watch(r.noteAbsence) // after that of presence, whose RecentlyLost it reads
 	router.Listen(r.changed)
 	reg.MustRegister(r.refusals.counts, newLimitMetrics(r))
 	gauge := func(name, help string, of func(naming.Counts) int) {
@@ -112,10 +111,6 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, whee
 // the gRPC front end, which needs the registry before it exists.
 func (r *Registry) Start(connections Connections) error {
 	r.connections = connections
-	r.running.Store(true)
-	for _, k := range r.router.Services("") { // restored from disk
-		r.planExpiry(k, consistency.CauseNone)
-	}
 	r.awaitClients(time.Now())
 	r.wg.Go(r.clean)
 	return nil
@@ -144,8 +139,8 @@ func (r *Registry) changed(c consistency.ServiceChanged) {
 	}
 	r.views.changed(c.Service)
 	r.usage.changed(c.Service)
-	if r.running.Load() { // the changes before were read from the disk
-		r.planExpiry(c.Service, c.Cause)
+	if st, _ := r.router.Stat(c.Service); !st.Exists && !r.engine.HasSubscribers(c.Service) {
+		r.views.drop(c.Service)
 	}
 	switch svc := c.Service; {
 	case c.Collection == consistency.CollectionVerdicts:

@@ -30,7 +30,7 @@ func (r *Registry) Remove(ctx context.Context, svc naming.ServiceKey, k naming.I
 	case connected:
 		return r.connectedError(svc, i)
 	}
-	return r.DeregisterAddress(ctx, svc, i.Ephemeral, k)
+	return r.deregisterAddress(ctx, svc, i.Ephemeral, k, consistency.CauseOperator)
 }
 
 // holder returns the instance with a key, nil if there is none, and whether a gRPC connection

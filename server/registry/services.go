@@ -123,7 +123,7 @@ func (r *Registry) DeleteService(ctx context.Context, svc naming.ServiceKey) err
 	if err := r.deleteRecords(ctx, svc); err != nil {
 		return err
 	}
-	r.empty.remove(svc)
+	r.empty.end(subject{service: svc})
 	return nil
 }
 

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"strconv"
 	"sync"
 	"time"
 
@@ -41,16 +42,17 @@ func (r *Registry) notifyVerdict(svc naming.ServiceKey) {
 	})
 }
 
-// lookAgain has instances probed at once that were found unhealthy and are registered again. They stay
+// probeAgain has instances probed at once that were found unhealthy and are registered again. They stay
 // unhealthy until then: some jobs register everything every minute, dead or alive.
-func (r *Registry) lookAgain(ctx context.Context, svc naming.ServiceKey, instances []*naming.Instance) {
+func (r *Registry) probeAgain(ctx context.Context, svc naming.ServiceKey, instances []*naming.Instance) {
 	for _, i := range instances {
 		record := r.router.Record(consistency.VerdictKey(svc, i.Key()))
 		if v := consistency.ReadVerdict(record.Value); v.Healthy || v.Operator {
 			continue
 		}
-		update := map[string]int64{"registered": r.cluster.TimeMs()}
-		if err := r.router.Set(ctx, record.RecordKey, &record.Version, update); err != nil {
+		set := []consistency.Field{{Path: []string{"registered"}, Value: strconv.AppendInt(nil, r.cluster.TimeMs(), 10)}}
+		u := consistency.Update{RecordKey: record.RecordKey, Set: set, IfVersion: &record.Version, Cause: consistency.CauseRegistered}
+		if err := r.router.Update(ctx, u); err != nil {
 			r.log.Debug("probe a registered instance", "instance", i.Key().Address(), "err", err)
 		}
 	}
@@ -65,7 +67,7 @@ func (r *Registry) dropVerdicts(ctx context.Context, svc naming.ServiceKey, gone
 		if v := consistency.ReadVerdict(record.Value); v.Healthy && !v.Operator {
 			continue
 		}
-		if err := r.router.Update(ctx, consistency.Update{RecordKey: record.RecordKey, Delete: true, IfVersion: &record.Version}); err != nil {
+		if err := r.router.Update(ctx, consistency.Update{RecordKey: record.RecordKey, Delete: true, IfVersion: &record.Version, Cause: consistency.CauseInstanceGone}); err != nil {
 			r.log.Debug("verdict is not deleted yet", "service", svc.String(), "instance", i.Key().Address(), "err", err)
 		}
 	}

@@ -810,6 +810,8 @@ type DeregisterRequest struct {
 	Ip            string                 `protobuf:"bytes,2,opt,name=ip,proto3" json:"ip,omitempty"`
 	Port          int32                  `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
 	Cluster       string                 `protobuf:"bytes,4,opt,name=cluster,proto3" json:"cluster,omitempty"` // empty: any
+	Cause         uint32                 `protobuf:"varint,5,opt,name=cause,proto3" json:"cause,omitempty"`    // consistency.Cause; absent: the client's request
+	Actor         string                 `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -868,6 +870,20 @@ func (x *DeregisterRequest) GetPort() int32 {
 func (x *DeregisterRequest) GetCluster() string {
 	if x != nil {
 		return x.Cluster
+	}
+	return ""
+}
+
+func (x *DeregisterRequest) GetCause() uint32 {
+	if x != nil {
+		return x.Cause
+	}
+	return 0
+}
+
+func (x *DeregisterRequest) GetActor() string {
+	if x != nil {
+		return x.Actor
 	}
 	return ""
 }
@@ -2167,12 +2183,14 @@ const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"\x0eRebalanceReply\"\x85\x01\n" +
 	"\x0fRegisterRequest\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x128\n" +
-	"\binstance\x18\x02 \x01(\v2\x1c.rollcall.naming.v1.InstanceR\binstance\"\x8b\x01\n" +
+	"\binstance\x18\x02 \x01(\v2\x1c.rollcall.naming.v1.InstanceR\binstance\"\xb7\x01\n" +
 	"\x11DeregisterRequest\x128\n" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x0e\n" +
 	"\x02ip\x18\x02 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x03 \x01(\x05R\x04port\x12\x18\n" +
-	"\acluster\x18\x04 \x01(\tR\acluster\"C\n" +
+	"\acluster\x18\x04 \x01(\tR\acluster\x12\x14\n" +
+	"\x05cause\x18\x05 \x01(\rR\x05cause\x12\x14\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\"C\n" +
 	"\n" +
 	"OwnedReply\x125\n" +
 	"\x06change\x18\x01 \x01(\v2\x1d.rollcall.peer.v1.ChangeReplyR\x06change\"M\n" +

@@ -1,0 +1,98 @@
+package registry
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// subject is an instance, or the whole service if the instance is zero.
+type subject struct {
+	service  naming.ServiceKey
+	instance naming.InstanceKey
+}
+
+// absence says since when something is gone that this node has listed. It is immutable.
+type absence struct {
+	subject
+	in       *absences
+	since    time.Time
+	nodeLost bool // an instance was lost with its node: its client may be alive, so the records stay
+}
+
+// absences are the present absences of one kind.
+type absences struct {
+	expiry time.Duration     // after which the records are deleted
+	cause  consistency.Cause // of that deletion
+
+	mu        sync.Mutex
+	bySubject map[subject]*absence
+}
+
+func newAbsences(expiry time.Duration, cause consistency.Cause) *absences {
+	return &absences{expiry: expiry, cause: cause, bySubject: make(map[subject]*absence)}
+}
+
+// begin starts an absence. It replaces an earlier one, and keeps its nodeLost.
+func (all *absences) begin(s subject, nodeLost bool) *absence {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	earlier := all.bySubject[s]
+	all.bySubject[s] = &absence{s, all, time.Now(), nodeLost || earlier != nil && earlier.nodeLost}
+	return all.bySubject[s]
+}
+
+// end forgets the absence of a subject.
+func (all *absences) end(s subject) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	delete(all.bySubject, s)
+}
+
+// of returns the absence of a subject; the zero value if there is none.
+func (all *absences) of(s subject) absence {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if a := all.bySubject[s]; a != nil {
+		return *a
+	}
+	return absence{}
+}
+
+// has reports whether a service is empty and still listed.
+func (all *absences) has(k naming.ServiceKey) bool {
+	return time.Since(all.of(subject{service: k}).since) < all.expiry
+}
+
+// keys returns the sorted empty services that are still listed; of all namespaces if that is empty.
+func (all *absences) keys(namespace string) []naming.ServiceKey {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	var out []naming.ServiceKey
+	for s, a := range all.bySubject {
+		if time.Since(a.since) < all.expiry && (namespace == "" || s.service.Namespace == namespace) {
+			out = append(out, s.service)
+		}
+	}
+	slices.SortFunc(out, naming.ServiceKey.Compare)
+	return out
+}
+
+// lasts reports whether the absence has neither ended nor been replaced.
+func (a *absence) lasts() bool {
+	a.in.mu.Lock()
+	defer a.in.mu.Unlock()
+	return a.in.bySubject[a.subject] == a
+}
+
+// end forgets the absence unless it has been replaced.
+func (a *absence) end() {
+	a.in.mu.Lock()
+	defer a.in.mu.Unlock()
+	if a.in.bySubject[a.subject] == a {
+		delete(a.in.bySubject, a.subject)
+	}
+}
