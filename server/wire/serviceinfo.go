@@ -41,6 +41,7 @@ func encodeServiceInfo(s *naming.ServiceInfo, f format) []byte {
 		name = s.Key.Name
 	case formatHTTP:
 		hostSize = 360
+	case formatUDP:
 	}
 	size := 256 + len(name)
 	for _, i := range s.Hosts {
