@@ -124,6 +124,7 @@ linters:
           deny: &front-ends
             - {pkg: rollcall/server$, desc: imports only point down}
             - {pkg: rollcall/server/httpapi, desc: imports only point down}
+            - {pkg: rollcall/server/internal/adminapi, desc: imports only point down}
             - {pkg: rollcall/server/grpcapi, desc: imports only point down}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
@@ -156,13 +157,28 @@ linters:
           deny:
             - {pkg: rollcall/server$, desc: call the Registry through this package's own interface}
             - {pkg: rollcall/server/grpcapi, desc: the front ends do not know each other}
+            - {pkg: rollcall/server/internal/adminapi, desc: the front ends do not know each other}
+            - {pkg: rollcall/server/peers, desc: call other nodes through this package's own interface}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
+        adminapi:
+          files: ["${config-path}/server/internal/adminapi/**.go"]
+          deny:
+            - {pkg: rollcall/server$, desc: imports only point down}
+            - {pkg: rollcall/server/httpapi, desc: the front ends do not know each other}
+            - {pkg: rollcall/server/grpcapi, desc: the front ends do not know each other}
+            - {pkg: rollcall/server/peers, desc: call other nodes through this package's own interface}
+            - {pkg: rollcall/client, desc: imports only point down}
+            - {pkg: rollcall/cmd, desc: imports only point down}
+        web:
+          files: ["${config-path}/server/internal/web/**.go"]
+          deny: *front-ends
         grpcapi:
           files: ["${config-path}/server/grpcapi/**.go"]
           deny:
             - {pkg: rollcall/server$, desc: call the Registry through this package's own interface}
             - {pkg: rollcall/server/httpapi, desc: the front ends do not know each other}
+            - {pkg: rollcall/server/internal/adminapi, desc: the front ends do not know each other}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
         server:

@@ -42,3 +42,12 @@ type Refused struct {
 	Last       time.Time `json:"last"`
 	Count      int       `json:"count"`
 }
+
+// Session is the answer to GET /rollcall/v1/session.
+type Session struct {
+	User        string   `json:"user"` // empty: no login
+	Roles       []string `json:"roles"`
+	Permissions []string `json:"permissions"` // those of services and configurations hold where Rules say
+	Rules       []Rule   `json:"rules"`
+	Enforced    bool     `json:"enforced"` // false: the node only reports refusals, and serves every request
+}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
@@ -24,8 +25,10 @@ import (
 	"rollcall/server/checks"
 	"rollcall/server/grpcapi"
 	"rollcall/server/httpapi"
+	"rollcall/server/internal/adminapi"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/timers"
+	"rollcall/server/internal/web"
 	"rollcall/server/peers"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
@@ -226,8 +229,15 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	metrics.MustRegister(newMonitor(n.registry, engine, checker))
 	operator := operator{nodes, &backups{peers.NewBackups(n.persistent, cluster), network, guard}, n.lifecycle, levels, clients}
 	httpGate := access.NewGate(guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: operator, Configs: configs})
-	web := httpapi.New(httpapi.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, Version: version, TLS: tls}, n.http, udp, httpGate, n.registry, engine, guard, metrics, n.log)
-	n.add("http", web.Start, web.Close)
+	nacosAPI := httpapi.New(httpapi.Config{Version: version, Port: n.http.Addr().(*net.TCPAddr).Port}, udp, httpGate, n.registry, engine, guard, metrics, n.log)
+	n.add("udp", nacosAPI.Start, nacosAPI.Close)
+	httpLog := n.log.With("component", "http")
+	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
+		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls,
+		Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: version, Log: httpLog,
+	}))
+	port := web.New(web.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, TLS: tls}, n.http, httpLog, nacosAPI.FrontEnd(), ownAPI)
+	n.add("http", port.Start, port.Close)
 	if n.lifecycle != nil {
 		n.add("lifecycle", n.lifecycle.Start, n.lifecycle.HandOver)
 	}

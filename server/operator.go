@@ -2,11 +2,10 @@ package server
 
 import (
 	"rollcall/server/grpcapi"
-	"rollcall/server/httpapi"
 	"rollcall/server/peers"
 )
 
-// operator joins the parts of a node that serve the operator calls of the HTTP front end.
+// operator joins the parts of a node that serve the operator calls of the HTTP front ends.
 type operator struct {
 	*peers.Operator
 	*backups
@@ -15,4 +14,5 @@ type operator struct {
 	*grpcapi.Server
 }
 
-var _ httpapi.Operator = operator{}
+// Machine returns the load average and the used share of memory.
+func (operator) Machine() (load, memory float64) { return peers.Machine() }

@@ -53,7 +53,7 @@ func absentCall(path string, p params) (part string, ok bool) {
 		return "", false
 	}
 	for _, name := range [...]string{"export", "exportV2", "import", "clone", "delType"} {
-		if selected, err := p.boolean(name, false); selected || err != nil {
+		if selected, err := p.Boolean(name, false); selected || err != nil {
 			return "The call with " + name + "=" + naming.Clip(p[name]) + " is not served. " + configuration, true
 		}
 	}

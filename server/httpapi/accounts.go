@@ -35,8 +35,8 @@ func accountPage[T any](q *request, list []T, element func(T) raw) (any, error) 
 
 // selects reports whether a value is one that a list is searched for.
 func (q *request) selects(name, value string) bool {
-	want := q.text(name, "")
-	return want == "" || want == value || q.word("search") == "blur" && naming.Matches(want, value)
+	want := q.Text(name, "")
+	return want == "" || want == value || q.Word("search") == "blur" && naming.Matches(want, value)
 }
 
 func (s *Server) createAdmin(q *request) (any, error) {
@@ -50,7 +50,7 @@ func (s *Server) createAdmin(q *request) (any, error) {
 	if !s.guard.MayCreateAdmin(q.pass.Caller()) {
 		return nil, q.pass.Require(access.Admin, naming.ServiceKey{})
 	}
-	password := q.text("password", "")
+	password := q.Text("password", "")
 	if password == "" {
 		password = rand.Text()
 	}
@@ -61,7 +61,7 @@ func (s *Server) createAdmin(q *request) (any, error) {
 }
 
 func (s *Server) createUser(q *request) (any, error) {
-	name := q.text("username", "")
+	name := q.Text("username", "")
 	if name == firstAdmin && q.version == 1 {
 		return jsonBody(object("code", http.StatusConflict, "message", nil, "data", "the user nacos is created by POST /nacos/v1/auth/users/admin")), nil
 	}
@@ -70,7 +70,7 @@ func (s *Server) createUser(q *request) (any, error) {
 
 // changePassword is for administrators, and for users themselves.
 func (s *Server) changePassword(q *request) (any, error) {
-	name := q.text("username", "")
+	name := q.Text("username", "")
 	if name != q.pass.Caller().Name {
 		if err := q.pass.Require(access.Admin, naming.ServiceKey{}); err != nil {
 			return nil, err
@@ -80,7 +80,7 @@ func (s *Server) changePassword(q *request) (any, error) {
 }
 
 func (s *Server) deleteUser(q *request) (any, error) {
-	return "delete user ok!", s.guard.DeleteUser(q.Context(), q.text("username", ""))
+	return "delete user ok!", s.guard.DeleteUser(q.Context(), q.Text("username", ""))
 }
 
 func (s *Server) users(q *request) (any, error) {
@@ -104,11 +104,11 @@ func (s *Server) searchUsers(q *request) (any, error) {
 	for _, u := range s.guard.Users() {
 		names = append(names, u.Name)
 	}
-	return searchNames(q, q.text("username", ""), names), nil
+	return searchNames(q, q.Text("username", ""), names), nil
 }
 
 func (s *Server) grant(q *request) (any, error) {
-	role, name := q.text("role", ""), q.text("username", "")
+	role, name := q.Text("role", ""), q.Text("username", "")
 	if role == access.RoleAdmin {
 		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "role", Text: "role '" + role + "' is not permitted to create!"}
 	}
@@ -120,7 +120,7 @@ func (s *Server) grant(q *request) (any, error) {
 
 // revoke takes a role from a user, or without a user from all.
 func (s *Server) revoke(q *request) (any, error) {
-	role, name := q.text("role", ""), q.text("username", "")
+	role, name := q.Text("role", ""), q.Text("username", "")
 	err := error(nil)
 	if name == "" {
 		err = s.guard.DeleteRole(q.Context(), role)
@@ -153,19 +153,19 @@ func (s *Server) searchRoles(q *request) (any, error) {
 		names = append(names, b.role)
 	}
 	slices.Sort(names)
-	return searchNames(q, q.text("role", ""), slices.Compact(names)), nil
+	return searchNames(q, q.Text("role", ""), slices.Compact(names)), nil
 }
 
 func (s *Server) addPermission(q *request) (any, error) {
-	role := q.text("role", "")
+	role := q.Text("role", "")
 	if err := s.guard.CheckRole(role); err != nil {
 		return nil, err
 	}
-	return "add permission ok!", s.guard.AddRule(q.Context(), role, q.text("resource", ""), q.text("action", ""))
+	return "add permission ok!", s.guard.AddRule(q.Context(), role, q.Text("resource", ""), q.Text("action", ""))
 }
 
 func (s *Server) removePermission(q *request) (any, error) {
-	return "delete permission ok!", s.guard.RemoveRule(q.Context(), q.text("role", ""), q.text("resource", ""), q.text("action", ""))
+	return "delete permission ok!", s.guard.RemoveRule(q.Context(), q.Text("role", ""), q.Text("resource", ""), q.Text("action", ""))
 }
 
 // permission is a rule of a role.
@@ -185,7 +185,7 @@ func (s *Server) rules() (out []permission) {
 
 // permissions lists rules. In v1 a request without a search asks whether a role has one.
 func (s *Server) permissions(q *request) (any, error) {
-	if q.version == 1 && q.word("search") == "" {
+	if q.version == 1 && q.Word("search") == "" {
 		return s.hasPermission(q)
 	}
 	list := slices.DeleteFunc(s.rules(), func(p permission) bool { return !q.selects("role", p.role) })
@@ -195,140 +195,6 @@ func (s *Server) permissions(q *request) (any, error) {
 }
 
 func (s *Server) hasPermission(q *request) (any, error) {
-	want := permission{q.text("role", ""), api.Rule{Resource: q.text("resource", ""), Action: q.text("action", "")}}
+	want := permission{q.Text("role", ""), api.Rule{Resource: q.Text("resource", ""), Action: q.Text("action", "")}}
 	return slices.Contains(s.rules(), want), nil
-}
-
-// The calls of the command line.
-
-func (s *Server) listUsers(*request) (any, error) { return s.guard.Users(), nil }
-
-func (s *Server) listRoles(*request) (any, error) { return s.guard.Roles(), nil }
-
-func (s *Server) listSecrets(*request) (any, error) { return s.guard.Secrets(), nil }
-
-func (s *Server) listRefused(*request) (any, error) { return s.guard.Report(), nil }
-
-// addUser creates a user. The first one ends the service for clients on this machine without a login,
-// so it must be forced while there are some.
-func (s *Server) addUser(q *request) (any, error) {
-	name, password := q.text("username", ""), q.params["password"]
-	force, err := q.ownFlag("force")
-	if err != nil {
-		return nil, err
-	}
-	if c := q.registry.Counts(); !force && !s.guard.Observes() && s.guard.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
-		return answer{http.StatusConflict, plainText, []byte("clients without a login use this server, and will be refused from the first user on: " +
-			"repeat the command with --force (the call with force=true), or start the server with --anonymous write until they have a login\n")}, nil
-	}
-	roles := slices.DeleteFunc(strings.Split(q.text("roles", ""), ","), func(role string) bool { return role == "" })
-	if hash := q.text("hash", ""); hash != "" {
-		return "ok\n", s.guard.ImportUser(q.Context(), name, hash, roles...)
-	}
-	if password != "" {
-		if err := access.CheckPassword(name, password); err != nil {
-			return nil, err
-		}
-	}
-	return "ok\n", s.guard.AddUser(q.Context(), name, password, roles...)
-}
-
-// changeUser changes what the request names.
-func (s *Server) changeUser(q *request) (any, error) {
-	name := q.params["user"]
-	logout, err := q.ownFlag("logout")
-	if err != nil {
-		return nil, err
-	}
-	password, newPassword := q.params["password"]
-	disabled, err := q.ownFlag("disabled")
-	switch {
-	case err != nil:
-		return nil, err
-	case newPassword && password == "":
-		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "password", Text: "password is empty: the former one stays"}
-	case !newPassword && !logout && q.word("disabled") == "":
-		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "password", Text: "nothing to change: set password, disabled or logout=true"}
-	}
-	if err := s.guard.HasUser(q.Context(), name); err != nil {
-		return nil, err
-	}
-	if newPassword {
-		if err := access.CheckPassword(name, password); err != nil {
-			return nil, err
-		}
-		if err := s.guard.ChangePassword(q.Context(), name, password); err != nil {
-			return nil, err
-		}
-	}
-	if q.word("disabled") != "" {
-		if err := s.guard.Disable(q.Context(), name, disabled); err != nil {
-			return nil, err
-		}
-	}
-	if logout {
-		err = s.guard.Logout(q.Context(), name)
-	}
-	return "ok\n", err
-}
-
-func (s *Server) dropUser(q *request) (any, error) {
-	if err := s.guard.HasUser(q.Context(), q.params["user"]); err != nil {
-		return nil, err
-	}
-	return "ok\n", s.guard.DeleteUser(q.Context(), q.params["user"])
-}
-
-func (s *Server) setRole(q *request) (any, error) {
-	if q.Method == http.MethodDelete {
-		if err := s.guard.HasGrant(q.Context(), q.params["user"], q.params["role"]); err != nil {
-			return nil, err
-		}
-		return "ok\n", s.guard.Revoke(q.Context(), q.params["user"], q.params["role"])
-	}
-	if err := s.guard.HasUser(q.Context(), q.params["user"]); err != nil {
-		return nil, err
-	}
-	if err := s.guard.CheckRole(q.params["role"]); err != nil {
-		return nil, err
-	}
-	return "ok\n", s.guard.Grant(q.Context(), q.params["user"], q.params["role"])
-}
-
-func (s *Server) addSecret(q *request) (any, error) {
-	secret, err := s.guard.AddSecret(q.Context(), q.text("username", ""))
-	return object("secret", secret), err
-}
-
-func (s *Server) removeSecret(q *request) (any, error) {
-	return "ok\n", s.guard.RemoveSecret(q.Context(), q.params["id"])
-}
-
-func (s *Server) addRule(q *request) (any, error) {
-	return "ok\n", s.guard.AddRule(q.Context(), q.params["role"], q.text("resource", ""), q.text("action", ""))
-}
-
-// removeRules removes one rule of a role, or the whole role.
-func (s *Server) removeRules(q *request) (any, error) {
-	if r := (api.Rule{Resource: q.text("resource", ""), Action: q.text("action", "")}); r != (api.Rule{}) {
-		if err := s.guard.HasRule(q.Context(), q.params["role"], r); err != nil {
-			return nil, err
-		}
-		return "ok\n", s.guard.RemoveRule(q.Context(), q.params["role"], r.Resource, r.Action)
-	}
-	if err := s.guard.HasOwnRole(q.Context(), q.params["role"]); err != nil {
-		return nil, err
-	}
-	return "ok\n", s.guard.DeleteRole(q.Context(), q.params["role"])
-}
-
-func (s *Server) newKey(q *request) (any, error) {
-	now, err := q.ownFlag("now")
-	if err != nil {
-		return nil, err
-	}
-	if now {
-		return "ok\n", s.guard.ReplaceKeys(q.Context())
-	}
-	return "ok\n", s.guard.NewKey(q.Context())
 }

@@ -1,21 +1,21 @@
 package httpapi
 
 import (
+	"errors"
 	"net/http"
-	"strconv"
 	"strings"
-	"time"
 
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/web"
 	"rollcall/server/wire"
 )
 
 // Content types in the spelling of the protocol.
 const (
-	plainText = "text/plain;charset=UTF-8"
-	jsonType  = "application/json"
+	plainText = web.PlainText
+	jsonType  = web.JSON
 )
 
 // answer is a complete response.
@@ -29,17 +29,7 @@ func text(s string) answer { return answer{http.StatusOK, plainText, []byte(s)} 
 
 func jsonBody(b []byte) answer { return answer{http.StatusOK, jsonType, b} }
 
-func (a answer) write(w http.ResponseWriter) {
-	h := w.Header()
-	if a.contentType == "" {
-		h["Content-Type"] = nil // also keeps the library from guessing one
-	} else {
-		h["Content-Type"] = []string{a.contentType}
-	}
-	h["Content-Length"] = []string{strconv.Itoa(len(a.body))}
-	w.WriteHeader(a.status)
-	_, _ = w.Write(a.body)
-}
+func (a answer) write(w http.ResponseWriter) { web.Write(w, a.status, a.contentType, a.body) }
 
 // encoding is the form of results and errors.
 type encoding int
@@ -53,7 +43,7 @@ const (
 
 // dialect is the way in which a group of routes reads parameters and writes answers.
 type dialect struct {
-	version         int // of Nacos's API; 0: our own API
+	version         int // of Nacos's API; 0: pages and metrics
 	results, errors encoding
 	missing         string // error for a missing parameter; NAME and TYPE stand for its name and type
 }
@@ -116,8 +106,8 @@ func restResult(data any) raw { return object("code", http.StatusOK, "message", 
 
 // refuse encodes an error.
 func (s *Server) refuse(d dialect, err error, path string) answer {
-	if f, ok := err.(*filterError); ok { //nolint:errorlint // made by this package, never wrapped
-		return f.answer(path)
+	if e, ok := errors.AsType[*web.Error](err); ok {
+		return filtered(e, path)
 	}
 	if why, refused := access.Refused(err); refused {
 		return refusal(d, why, path)
@@ -139,19 +129,5 @@ func (s *Server) refuse(d dialect, err error, path string) answer {
 	return answer{r.Status, plainText, []byte(r.Text)}
 }
 
-// filterError is an error in the form of requests that Nacos refuses before any handler
-// (http.md 1.5).
-type filterError struct {
-	status  int
-	message string
-}
-
-func (e *filterError) Error() string { return e.message }
-
-func (e *filterError) answer(path string) answer {
-	return answer{e.status, jsonType, object(
-		"timestamp", time.Now().UTC().Format(isoTime), "status", e.status, "error", http.StatusText(e.status), "message", e.message, "path", path)}
-}
-
-// isoTime is the format of times in the protocol's JSON.
-const isoTime = "2006-01-02T15:04:05.000-07:00"
+// filtered encodes an error in the form of requests that Nacos refuses before any handler.
+func filtered(e *web.Error, path string) answer { return answer{e.Status, jsonType, e.Body(path)} }

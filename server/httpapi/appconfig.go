@@ -13,6 +13,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/web"
 	"rollcall/server/wire"
 )
 
@@ -43,7 +44,7 @@ func (q *request) configFault(err error) error {
 
 // configs serves the path of v1 that both reads a configuration and searches for some.
 func (s *Server) configs(q *request) (any, error) {
-	search, searchErr := q.choice("search", "accurate", "blur")
+	search, searchErr := q.Choice("search", "accurate", "blur")
 	if search != "" {
 		return s.searchConfigs(q, search == "blur")
 	}
@@ -51,8 +52,8 @@ func (s *Server) configs(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	show, showErr := q.choice("show", "all")
-	beta, err := q.boolean("beta", false)
+	show, showErr := q.Choice("show", "all")
+	beta, err := q.Boolean("beta", false)
 	if err = cmp.Or(searchErr, showErr, err); err != nil {
 		return nil, q.configFault(err)
 	}
@@ -148,11 +149,11 @@ func (s *Server) publishConfig(q *request) (any, error) {
 		return nil, q.configFault(errTag)
 	}
 	if err := appconfig.CheckSize(q.params["content"]); err != nil {
-		return nil, &filterError{http.StatusRequestEntityTooLarge, err.Error()}
+		return nil, web.NewError(http.StatusRequestEntityTooLarge, err.Error())
 	}
 	expected := q.Header.Get("casMd5")
 	if q.version != 1 { // v1 of Nacos is known to ignore the parameter
-		expected = cmp.Or(expected, q.word("casMd5"))
+		expected = cmp.Or(expected, q.Word("casMd5"))
 	}
 	err = q.configs.Set(q.Context(), k, appconfig.Config{
 		Content: q.params["content"], Type: q.params["type"], Description: q.params["desc"], App: q.params["appName"],
@@ -175,7 +176,7 @@ func (s *Server) removeConfig(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	beta, err := q.boolean("beta", false)
+	beta, err := q.Boolean("beta", false)
 	if err != nil {
 		return nil, q.configFault(err)
 	}
@@ -202,34 +203,34 @@ func configDone(q *request) any {
 // searchConfigs returns a page of the configurations that the caller may read.
 func (s *Server) searchConfigs(q *request, patterns bool) (any, error) {
 	for _, name := range [...]string{"pageNo", "pageSize"} {
-		if q.word(name) == "" {
+		if q.Word(name) == "" {
 			return nil, q.lacks(name)
 		}
 	}
-	no, err := q.integer("pageNo", 1)
-	size, sizeErr := q.integer("pageSize", 100)
+	no, err := q.Integer("pageNo", 1)
+	size, sizeErr := q.Integer("pageSize", 100)
 	if err = cmp.Or(err, sizeErr); err != nil {
 		return nil, q.configFault(err)
 	}
 	if no < 1 || size < 1 {
-		return nil, q.configFault(badValue("pageNo and pageSize", strconv.FormatInt(min(no, size), 10), "greater than zero"))
+		return nil, q.configFault(web.BadValue("pageNo and pageSize", strconv.FormatInt(min(no, size), 10), "greater than zero"))
 	}
-	namespace := cmp.Or(q.word("tenant"), q.word("namespaceId"), naming.DefaultNamespace)
+	namespace := cmp.Or(q.Word("tenant"), q.Word("namespaceId"), naming.DefaultNamespace)
 	fits := func(value, wanted string) bool {
 		return wanted == "" || value == wanted || patterns && naming.Matches(wanted, value)
 	}
 	found, err := q.configs.List(func(k naming.ServiceKey) bool {
-		return k.Namespace == namespace && fits(k.Name, q.word("dataId")) && fits(k.Group, q.word("group")) && s.guard.ListsConfig(q.pass.Caller(), k)
+		return k.Namespace == namespace && fits(k.Name, q.Word("dataId")) && fits(k.Group, q.Word("group")) && s.guard.ListsConfig(q.pass.Caller(), k)
 	})
 	if err != nil {
 		return nil, err
 	}
-	detail := "*" + q.text("config_detail", "") + "*"
+	detail := "*" + q.Text("config_detail", "") + "*"
 	found = slices.DeleteFunc(found, func(c appconfig.Listed) bool {
 		tag := func(t string) bool { return slices.Contains(strings.Split(c.Tags, ","), t) }
-		return !fits(c.App, q.word("appName")) || !naming.Matches(detail, c.Content) ||
-			q.word("types") != "" && !slices.Contains(strings.Split(q.word("types"), ","), c.Type) ||
-			q.word("config_tags") != "" && !slices.ContainsFunc(strings.Split(q.word("config_tags"), ","), tag)
+		return !fits(c.App, q.Word("appName")) || !naming.Matches(detail, c.Content) ||
+			q.Word("types") != "" && !slices.Contains(strings.Split(q.Word("types"), ","), c.Type) ||
+			q.Word("config_tags") != "" && !slices.ContainsFunc(strings.Split(q.Word("config_tags"), ","), tag)
 	})
 	key := nullable
 	if patterns {

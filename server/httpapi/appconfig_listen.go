@@ -13,6 +13,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/web"
 )
 
 // Separators in the list of a long poll, and how the answer encodes them.
@@ -84,7 +85,7 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 	timeout := q.Header.Get("Long-Pulling-Timeout")
 	ms, err := strconv.Atoi(cmp.Or(timeout, "0"))
 	if err != nil {
-		return nil, pollError("Long-Pulling-Timeout", `For input string: "`+clipText(timeout)+`"`)
+		return nil, pollError("Long-Pulling-Timeout", `For input string: "`+naming.Clip(timeout)+`"`)
 	}
 	caller := q.pass.Caller()
 	wakeCh := make(chan struct{}, 1)
@@ -116,7 +117,7 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 				changed = q.nextChanged(w)
 			case <-end.C:
 				waiting = false
-			case <-s.closingCh: // the client goes on at another node
+			case <-web.Closing(q.Request): // the client goes on at another node
 				waiting = false
 			case <-q.Context().Done():
 				return written{}, nil

@@ -212,23 +212,11 @@ func TestCalls(t *testing.T) {
 	}
 }
 
-// The paths of Nacos answer ok even if a deregistration has no effect, ours does not.
-func TestRemoveInstance(t *testing.T) {
+func TestDeregister_IsOKAlsoWithoutEffect(t *testing.T) {
 	n := start(t)
 	n.set(t, host("10.0.0.1"))
-	const params = "/instance?groupName=g&serviceName=s&port=80&ip="
-	require.Equal(t, 200, n.do(t, "POST /nacos/v1/ns"+params+"10.0.0.2", nil, nil).status)
-	for _, c := range []struct {
-		ip     string
-		status int
-		body   string
-	}{{"10.0.0.1", 400, "enabled=false"}, {"10.0.0.2", 200, "ok\n"}, {"10.0.0.2", 404, "instance not found"}, {"", 400, "'ip'"}} {
-		r := n.do(t, "DELETE /rollcall/v1"+params+c.ip, nil, nil)
-		require.Equal(t, c.status, r.status, r.body)
-		require.Contains(t, r.body, c.body)
-	}
 	for _, ip := range []string{"10.0.0.1", "10.0.0.2"} {
-		require.Equal(t, "ok", n.do(t, "DELETE /nacos/v1/ns"+params+ip, nil, nil).body)
+		require.Equal(t, "ok", n.do(t, "DELETE /nacos/v1/ns/instance?groupName=g&serviceName=s&port=80&ip="+ip, nil, nil).body)
 	}
 }
 
@@ -366,15 +354,6 @@ func TestMissingParameters(t *testing.T) {
 		require.Contains(t, r.body, want, request)
 	}
 	require.Zero(t, n.registry.Counts().Services)
-}
-
-func TestTable_EveryRouteHasAPermission(t *testing.T) {
-	n := start(t)
-	for path, entries := range n.paths() {
-		for method, e := range entries {
-			require.NotEmpty(t, e.permission, "%s %s", method, path)
-		}
-	}
 }
 
 // Reads with consistent=true wait until this node has all acknowledged writes. Other reads do

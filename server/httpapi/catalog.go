@@ -24,7 +24,7 @@ func catalogUnknown(field, what string) error {
 }
 
 func (s *Server) catalogService(q *request) (any, error) {
-	if q.text("serviceName", "") == "" {
+	if q.Text("serviceName", "") == "" {
 		return nil, catalogUnknown("serviceName", "service @@")
 	}
 	svc, err := q.service()
@@ -59,7 +59,7 @@ func (s *Server) instancesOfCluster(q *request) (svc naming.ServiceKey, list []*
 	if svc, err = q.service(); err != nil {
 		return svc, nil, err
 	}
-	cluster := q.text("clusterName", naming.DefaultCluster)
+	cluster := q.Text("clusterName", naming.DefaultCluster)
 	if err = naming.CheckClusters(cluster); err != nil {
 		return svc, nil, err
 	}
@@ -91,10 +91,10 @@ func (s *Server) catalogInstancesV2(q *request) (any, error) {
 	in, _ := q.registry.Service(svc)
 	list := slices.Clone(in.Effective())
 	for _, name := range [...]string{"healthyOnly", "enabledOnly"} {
-		if q.word(name) == "" {
+		if q.Word(name) == "" {
 			continue
 		}
-		want, err := q.boolean(name, false)
+		want, err := q.Boolean(name, false)
 		if err != nil {
 			return nil, err
 		}
@@ -126,7 +126,7 @@ func (s *Server) clusterInstancesPage(q *request) (any, error) {
 }
 
 func (s *Server) instancesV3(q *request) (naming.ServiceKey, []*naming.Instance, error) {
-	healthyOnly, err := q.boolean("healthyOnly", false)
+	healthyOnly, err := q.Boolean("healthyOnly", false)
 	if err != nil {
 		return naming.ServiceKey{}, nil, err
 	}
@@ -138,16 +138,16 @@ func (s *Server) instancesV3(q *request) (naming.ServiceKey, []*naming.Instance,
 // finds nothing.
 func (s *Server) search(q *request, notEmpty string) (keys []naming.ServiceKey, withInstances bool, err error) {
 	search := naming.Search{
-		Namespace: q.text("namespaceId", naming.DefaultNamespace), Name: q.word("serviceNameParam"), Group: q.word("groupNameParam"),
+		Namespace: q.Text("namespaceId", naming.DefaultNamespace), Name: q.Word("serviceNameParam"), Group: q.Word("groupNameParam"),
 		Visible: q.pass.Visible(),
 	}
 	if err = naming.CheckNamespace(search.Namespace); err != nil {
 		return nil, false, err
 	}
-	if search.NotEmpty, err = q.boolean(notEmpty, false); err != nil {
+	if search.NotEmpty, err = q.Boolean(notEmpty, false); err != nil {
 		return nil, false, err
 	}
-	if withInstances, err = q.boolean("withInstances", false); err != nil {
+	if withInstances, err = q.Boolean("withInstances", false); err != nil {
 		return nil, false, err
 	}
 	return q.registry.Search(search), withInstances, nil
@@ -237,9 +237,9 @@ func (s *Server) subscribersV1(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	no, _ := q.integer("pageNo", 1) // as in Nacos, a page without numbers is empty
-	size, _ := q.integer("pageSize", 1000)
-	everywhere, err := q.boolean("aggregation", true)
+	no, _ := q.Integer("pageNo", 1) // as in Nacos, a page without numbers is empty
+	size, _ := q.Integer("pageSize", 1000)
+	everywhere, err := q.Boolean("aggregation", true)
 	if err != nil {
 		return nil, err
 	}
@@ -255,7 +255,7 @@ func (s *Server) subscribersV3(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	everywhere, err := q.boolean("aggregation", true)
+	everywhere, err := q.Boolean("aggregation", true)
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ func (s *Server) clients(q *request) (any, error) {
 
 // namedClient returns the client that a request names.
 func (s *Server) namedClient(q *request) (naming.Client, error) {
-	id := q.text("clientId", "")
+	id := q.Text("clientId", "")
 	c, known := naming.Client{}, false
 	for _, u := range append(nacosClients(q.registry.Clients()), s.udp.list()...) { // a client can publish and subscribe
 		if u.ID == id && (!known || c.Updated.Before(u.Updated)) {
@@ -48,7 +48,7 @@ func (s *Server) namedClient(q *request) (naming.Client, error) {
 		}
 	}
 	if !known {
-		return c, &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "clientId", Text: "clientId [ " + clipText(id) + " ] not exist"}
+		return c, &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "clientId", Text: "clientId [ " + naming.Clip(id) + " ] not exist"}
 	}
 	return c, nil
 }
@@ -64,13 +64,13 @@ func (s *Server) client(q *request) (any, error) {
 	}
 	fields := []any{"clientId", c.ID, "ephemeral", c.Ephemeral, "lastUpdatedTime", max(c.Updated.UnixMilli(), 0), "clientType", kind}
 	port := any(c.Port)
-	if !q.third() {
+	if !q.isV3() {
 		port = strconv.Itoa(c.Port)
 	}
 	switch {
 	case c.Connection:
 		fields = append(fields, "connectType", "GRPC", "appName", c.App, "version", c.Agent, "clientIp", c.IP)
-	case q.third():
+	case q.isV3():
 		fields, port = append(fields, "connectType", nil, "appName", nil, "version", nil, "clientIp", nil), 0
 	default:
 		fields = append(fields, "clientIp", c.IP)
@@ -83,7 +83,7 @@ func (s *Server) published(q *request) (any, error) {
 	c, err := s.namedClient(q)
 	id := strings.TrimSuffix(c.ID, clientID("", c.Ephemeral))
 	return array(q.registry.PublishedBy(id, c.Ephemeral), func(p naming.Published) raw {
-		if q.third() {
+		if q.isV3() {
 			return serviceOfClient(p.Service, publisherJSON("", p.Instance), nil)
 		}
 		return object("namespace", p.Service.Namespace, "group", p.Service.Group, "serviceName", p.Service.Name,
@@ -96,7 +96,7 @@ func (s *Server) subscribed(q *request) (any, error) {
 	c, err := s.namedClient(q)
 	services, subscriber := s.udp.engine.SubscribedBy(c.ID)
 	return array(services, func(k naming.ServiceKey) raw {
-		if q.third() {
+		if q.isV3() {
 			return serviceOfClient(k, nil, subscriberJSON("", subscriber))
 		}
 		return object("namespace", k.Namespace, "group", k.Group, "serviceName", k.Name,
@@ -129,12 +129,12 @@ func (q *request) serviceAndAddress() (svc naming.ServiceKey, ip string, port in
 	if svc, err = q.service(); err != nil {
 		return svc, "", 0, err
 	}
-	if text := q.text("port", ""); text != "" {
+	if text := q.Text("port", ""); text != "" {
 		if port, err = naming.ParsePort(text); err != nil {
 			return svc, "", 0, err
 		}
 	}
-	if ip = q.text("ip", ""); ip != "" {
+	if ip = q.Text("ip", ""); ip != "" {
 		ip, err = naming.RegisteredIP(q.registry, svc, ip, port)
 	}
 	return svc, ip, port, err
@@ -147,12 +147,12 @@ func (s *Server) publishers(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	ephemeral, err := q.boolean("ephemeral", true)
+	ephemeral, err := q.Boolean("ephemeral", true)
 	if err != nil {
 		return nil, err
 	}
 	list := slices.DeleteFunc(q.registry.Publishers(svc), func(p naming.Published) bool {
-		if q.third() {
+		if q.isV3() {
 			return ip != "" && p.Instance.IP != ip || port != 0 && p.Instance.Port != port
 		}
 		return p.Instance.IP != ip || p.Instance.Port != port || p.Instance.Ephemeral != ephemeral
@@ -161,7 +161,7 @@ func (s *Server) publishers(q *request) (any, error) {
 		if p.Client == p.Instance.Key().Address() {
 			p.Client = clientID(p.Client, p.Instance.Ephemeral)
 		}
-		if q.third() {
+		if q.isV3() {
 			return publisherJSON(p.Client, p.Instance)
 		}
 		return object("ip", p.Instance.IP, "port", p.Instance.Port, "cluster", p.Instance.Cluster, "clientId", p.Client)
@@ -174,7 +174,7 @@ func (s *Server) subscribingClients(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := q.boolean("ephemeral", true); err != nil {
+	if _, err := q.Boolean("ephemeral", true); err != nil {
 		return nil, err
 	}
 	all := slices.DeleteFunc(s.udp.engine.Subscribers(svc), func(p push.Subscription) bool {
@@ -183,7 +183,7 @@ func (s *Server) subscribingClients(q *request) (any, error) {
 	slices.SortFunc(all, func(a, b push.Subscription) int { return strings.Compare(a.ID, b.ID) })
 	all = slices.CompactFunc(all, func(a, b push.Subscription) bool { return a.ID == b.ID })
 	return array(all, func(p push.Subscription) raw {
-		if q.third() {
+		if q.isV3() {
 			return subscriberJSON(p.ID, p.Client)
 		}
 		return object("clientId", p.ID, "ip", p.IP, "port", p.Port)

@@ -95,9 +95,9 @@ func unknownCheckerKey(object string) string {
 		if slices.ContainsFunc(known, func(k string) bool { return strings.EqualFold(k, key) }) {
 			continue
 		}
-		why := "there is no key '" + clipText(key) + "'"
+		why := "there is no key '" + naming.Clip(key) + "'"
 		distance := func(k string) int {
-			return levenshtein.ComputeDistance(strings.ToLower(clipText(key)), strings.ToLower(k))
+			return levenshtein.ComputeDistance(strings.ToLower(naming.Clip(key)), strings.ToLower(k))
 		}
 		near := slices.MinFunc(known, func(a, b string) int { return distance(a) - distance(b) })
 		if distance(near) <= max(2, len(near)/3) {
@@ -111,7 +111,7 @@ func unknownCheckerKey(object string) string {
 // checker reads the healthChecker of a request. It refuses an unknown type: Nacos reads one as
 // NONE, so that a misspelt type turns all checks off.
 func (q *request) checker() (naming.Checker, error) {
-	raw := q.text("healthChecker", "")
+	raw := q.Text("healthChecker", "")
 	bad := func(why string) (naming.Checker, error) {
 		return naming.Checker{}, &naming.InvalidError{
 			Fault: naming.FaultValue, Field: "healthChecker",
@@ -156,7 +156,7 @@ func (q *request) checker() (naming.Checker, error) {
 			c.Password = string(*given.Password)
 		}
 	default:
-		return bad("there is no type '" + clipText(c.Type) + "'; types are written in capitals")
+		return bad("there is no type '" + naming.Clip(c.Type) + "'; types are written in capitals")
 	}
 	for _, d := range []struct {
 		name     string
@@ -172,7 +172,7 @@ func (q *request) checker() (naming.Checker, error) {
 		}
 		var err error
 		if *d.to, err = time.ParseDuration(string(d.text)); err != nil || *d.to < d.min || *d.to > d.max {
-			return bad(fmt.Sprintf("%s is '%s', it must be from %v to %v, such as 5s", d.name, clipText(string(d.text)), d.min, d.max))
+			return bad(fmt.Sprintf("%s is '%s', it must be from %v to %v, such as 5s", d.name, naming.Clip(string(d.text)), d.min, d.max))
 		}
 	}
 	switch {
@@ -216,18 +216,18 @@ func (s *Server) updateCluster(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	name := q.text("clusterName", "")
+	name := q.Text("clusterName", "")
 	if err = naming.CheckClusters(name); err != nil {
 		return nil, err
 	}
 	var c naming.Cluster
-	if c.CheckPort, err = naming.ParsePort(q.text("checkPort", "")); err != nil {
+	if c.CheckPort, err = naming.ParsePort(q.Text("checkPort", "")); err != nil {
 		return nil, err
 	}
 	if c.Metadata, err = q.metadata(); err != nil {
 		return nil, err
 	}
-	if c.UseInstancePort, err = q.boolean("useInstancePort4Check", true); err != nil {
+	if c.UseInstancePort, err = q.Boolean("useInstancePort4Check", true); err != nil {
 		return nil, err
 	}
 	if c.Checker, err = q.checker(); err != nil {

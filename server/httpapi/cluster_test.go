@@ -59,11 +59,3 @@ func TestCluster_RefusesSettingsThatCannotWork(t *testing.T) {
 	}
 	n.putChecker(t, http.StatusOK, `{"type":"TCP","ephemeral":false,"path":"/left/by/a/console"}`)
 }
-
-func TestChecks_RefusesAnUnknownState(t *testing.T) {
-	n := start(t)
-	r := n.do(t, "GET /rollcall/v1/checks?state=unhealthy", nil, nil)
-	require.Equal(t, http.StatusBadRequest, r.status, "an empty list would say that all are healthy")
-	require.Contains(t, r.body, "'unhealthy' should be one of up, down, waiting, disputed,")
-	require.Equal(t, http.StatusOK, n.do(t, "GET /rollcall/v1/checks?state=frozen", nil, nil).status)
-}

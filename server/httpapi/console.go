@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -10,7 +9,7 @@ import (
 // serverSettings returns the settings of the node, all of which are texts or null (http.md
 // 2.9). Those of configuration management have the defaults of Nacos: tools look for the names.
 func (s *Server) serverSettings(q *request) (any, error) {
-	_, port, _ := net.SplitHostPort(s.listener.Addr().String())
+	port := strconv.Itoa(s.cfg.Port)
 	mode := "standalone"
 	if len(q.operator.Nodes()) > 1 {
 		mode = "cluster"
@@ -67,7 +66,7 @@ func (s *Server) readiness(q *request) (any, error) {
 
 // greeting answers health checks of v1.
 func (s *Server) greeting(q *request) (any, error) {
-	_, port, _ := net.SplitHostPort(s.listener.Addr().String())
+	port := strconv.Itoa(s.cfg.Port)
 	return object("msg", "Hello! I am Nacos-Naming and healthy! total services: "+strconv.Itoa(q.registry.Counts().Services)+", local port:"+port), nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"rollcall/naming"
+	"rollcall/server/internal/web"
 	"rollcall/server/wire"
 )
 
@@ -18,7 +19,7 @@ func oldDNS(agent string) bool {
 func (s *Server) domNames(q *request) (any, error) {
 	keys := q.registry.Search(naming.Search{Visible: q.pass.Visible()})
 	name := func(k naming.ServiceKey) string { return k.Name }
-	if !oldDNS(agent(q.Request)) {
+	if !oldDNS(web.Agent(q.Request)) {
 		return object("count", len(keys), "doms", byNamespace(keys, name)), nil
 	}
 	names := []string{}
@@ -31,7 +32,7 @@ func (s *Server) domNames(q *request) (any, error) {
 }
 
 func (s *Server) domList(q *request) (any, error) {
-	svc := naming.ServiceKey{Namespace: q.text("namespaceId", naming.DefaultNamespace), Group: naming.DefaultGroup, Name: q.text("dom", "")}
+	svc := naming.ServiceKey{Namespace: q.Text("namespaceId", naming.DefaultNamespace), Group: naming.DefaultGroup, Name: q.Text("dom", "")}
 	if group, name, ok := naming.SplitGrouped(svc.Name); ok && group != "" && name != "" {
 		svc.Group, svc.Name = group, name
 	}

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"log/slog"
 	"maps"
@@ -27,17 +28,23 @@ import (
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/timers"
+	"rollcall/server/internal/web"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
 )
 
-const wait = 20 * time.Second
+const (
+	wait = 20 * time.Second
+	form = "application/x-www-form-urlencoded"
+)
 
 // node is a front end on the loopback, over a real registry. Its ephemeral store is that of a
 // standalone node, the persistent one is a fake.
 type node struct {
 	backend Backend
 	*Server
+	listener   net.Listener
+	port       *web.Server
 	registry   *registry.Registry
 	persistent *replica
 	engine     *push.Engine
@@ -70,7 +77,7 @@ func start(t *testing.T, adjust ...func(*push.Config)) *node {
 // serve returns a front end with these operator calls that serves until the end of the test.
 func serve(t *testing.T, o Operator, adjust ...func(*push.Config)) *node {
 	t.Helper()
-	n := open(t, Config{ShutdownTimeout: wait, Version: "1.2.3"}, o, adjust...)
+	n := open(t, Config{Version: "1.2.3"}, o, adjust...)
 	require.NoError(t, n.Start())
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	return n
@@ -83,9 +90,7 @@ func (operator) Nodes() []api.NodeState {
 	return []api.NodeState{{Name: "n1", Self: true}, {Name: "n2", Unreachable: "does not answer calls"}}
 }
 
-func (operator) Checks(context.Context, naming.ServiceKey) api.Checks {
-	return api.Checks{Checks: []api.CheckState{{Namespace: "public", Group: "g", Service: "db"}}}
-}
+func (operator) Machine() (load, memory float64) { return 0.5, 0.25 }
 
 func (operator) RemoteSubscribers(context.Context, naming.ServiceKey) []push.Subscription {
 	return nil
@@ -133,8 +138,26 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	n.persistent.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
 	n.backend = Backend{n.registry, o, configs}
-	n.Server = New(cfg, l, socket, access.NewGate(n.guard, n.registry, n.backend), n.registry, n.engine, n.guard, n.metrics, log)
+	n.listener, cfg.Port = l, l.Addr().(*net.TCPAddr).Port
+	n.Server = New(cfg, socket, access.NewGate(n.guard, n.registry, n.backend), n.registry, n.engine, n.guard, n.metrics, log)
+	n.port = web.New(web.Config{ShutdownTimeout: wait}, l, log, n.FrontEnd())
 	return n
+}
+
+func (n *node) Start() error { return errors.Join(n.Server.Start(), n.port.Start()) }
+
+func (n *node) Close() error { return errors.Join(n.port.Close(), n.Server.Close()) }
+
+// paths returns the routes by path and method.
+func (n *node) paths() map[string]map[string]web.Route {
+	out := make(map[string]map[string]web.Route)
+	for _, r := range n.FrontEnd().Routes {
+		if out[r.Path] == nil {
+			out[r.Path] = make(map[string]web.Route)
+		}
+		out[r.Path][r.Method] = r
+	}
+	return out
 }
 
 // set makes these the only instances of the service g@@s.

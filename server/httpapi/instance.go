@@ -7,6 +7,7 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/web"
 	"rollcall/server/wire"
 )
 
@@ -25,7 +26,7 @@ func (q *request) service() (naming.ServiceKey, error) {
 // serviceKey reads the key of a service: by its grouped name, or with its group in another parameter.
 func (q *request) serviceKey() (naming.ServiceKey, error) {
 	name := q.params["serviceName"]
-	k := naming.ServiceKey{Namespace: q.text("namespaceId", naming.DefaultNamespace), Group: q.text("groupName", naming.DefaultGroup), Name: name}
+	k := naming.ServiceKey{Namespace: q.Text("namespaceId", naming.DefaultNamespace), Group: q.Text("groupName", naming.DefaultGroup), Name: name}
 	group, plain, grouped := naming.SplitGrouped(name)
 	switch {
 	case grouped && group != "" && plain != "":
@@ -34,9 +35,9 @@ func (q *request) serviceKey() (naming.ServiceKey, error) {
 	case strings.TrimSpace(name) == "":
 		return k, &naming.InvalidError{Fault: naming.FaultValue, Field: "serviceName", Text: nameFormat}
 	case grouped && group == "":
-		return k, &filterError{400, "Service name filter error,caused: Param 'serviceName' is illegal, groupName can't be empty;"}
+		return k, web.NewError(400, "Service name filter error,caused: Param 'serviceName' is illegal, groupName can't be empty;")
 	case grouped:
-		return k, &filterError{400, "Service name filter error,caused: " + nameFormat + ";"}
+		return k, web.NewError(400, "Service name filter error,caused: "+nameFormat+";")
 	default:
 		// Joined and split again, a separator within the group becomes a fault of the name,
 		// as Nacos reports it.
@@ -47,8 +48,8 @@ func (q *request) serviceKey() (naming.ServiceKey, error) {
 
 // groupedService reads a service. Its name must be grouped.
 func (q *request) groupedService(field string) (naming.ServiceKey, error) {
-	k := naming.ServiceKey{Namespace: q.text("namespaceId", naming.DefaultNamespace)}
-	grouped := q.text(field, "")
+	k := naming.ServiceKey{Namespace: q.Text("namespaceId", naming.DefaultNamespace)}
+	grouped := q.Text(field, "")
 	if namespace, rest, ok := strings.Cut(grouped, "##"); ok && field == "key" {
 		k.Namespace, grouped = namespace, rest
 	}
@@ -65,15 +66,15 @@ func (q *request) groupedService(field string) (naming.ServiceKey, error) {
 // instanceKey reads the address and the cluster of an instance. The ip is spelled as it is registered
 // in the service.
 func (q *request) instanceKey(svc naming.ServiceKey) (naming.InstanceKey, error) {
-	k := naming.InstanceKey{Cluster: q.text("clusterName", ""), IP: q.text("ip", "")}
+	k := naming.InstanceKey{Cluster: q.Text("clusterName", ""), IP: q.Text("ip", "")}
 	if k.Cluster == "" && q.results == bare && q.Method != "GET" {
-		k.Cluster = q.text("cluster", "")
+		k.Cluster = q.Text("cluster", "")
 	}
 	if k.Cluster == "" {
 		k.Cluster = naming.DefaultCluster
 	}
 	var err error
-	if k.Port, err = naming.ParsePort(q.text("port", "")); err != nil {
+	if k.Port, err = naming.ParsePort(q.Text("port", "")); err != nil {
 		return k, err
 	}
 	if k.IP, err = naming.RegisteredIP(q.registry, svc, k.IP, k.Port); err != nil {
@@ -93,7 +94,7 @@ func (q *request) target() (naming.ServiceKey, naming.InstanceKey, error) {
 }
 
 func (q *request) weight() (float64, error) {
-	w, err := q.number("weight", 1)
+	w, err := q.Number("weight", 1)
 	if err != nil {
 		return 0, err
 	}
@@ -105,7 +106,7 @@ func (q *request) metadata() (map[string]string, error) {
 	if err != nil {
 		return nil, &naming.InvalidError{
 			Fault: naming.FaultMetadata, Field: "metadata",
-			Text: "Param 'metadata' is illegal, it should be a flat JSON object of strings or k=v pairs separated by commas: " + metadataFault(q.word("metadata"), err) + ".",
+			Text: "Param 'metadata' is illegal, it should be a flat JSON object of strings or k=v pairs separated by commas: " + metadataFault(q.Word("metadata"), err) + ".",
 		}
 	}
 	return m, nil
@@ -116,7 +117,7 @@ func metadataFault(text string, err error) string {
 	if strings.IndexAny(text, `{["`) != 0 {
 		for pair := range strings.SplitSeq(text, ",") {
 			if m, _ := wire.ParseMetadata(pair); len(m) == 0 {
-				return "'" + printable(pair) + "' is not k=v; use JSON for a value with a comma or an equals sign"
+				return "'" + web.Printable(pair) + "' is not k=v; use JSON for a value with a comma or an equals sign"
 			}
 		}
 	}
@@ -140,7 +141,7 @@ func (q *request) described(ephemeral bool) (naming.ServiceKey, *naming.Instance
 		return svc, nil, err
 	}
 	enabled := "enabled"
-	if q.version == 1 && q.word(enabled) == "" {
+	if q.version == 1 && q.Word(enabled) == "" {
 		enabled = "enable"
 	}
 	for _, f := range [...]struct {
@@ -148,7 +149,7 @@ func (q *request) described(ephemeral bool) (naming.ServiceKey, *naming.Instance
 		into *bool
 		def  bool
 	}{{"healthy", &i.Healthy, true}, {enabled, &i.Enabled, true}, {"ephemeral", &i.Ephemeral, ephemeral}} {
-		if *f.into, err = q.boolean(f.name, f.def); err != nil {
+		if *f.into, err = q.Boolean(f.name, f.def); err != nil {
 			return svc, nil, err
 		}
 	}
@@ -172,7 +173,7 @@ func (s *Server) register(q *request) (any, error) {
 // registerOrBeat also takes heartbeats. The answer to one of an unknown instance has an error
 // code, but status 200.
 func (s *Server) registerOrBeat(q *request) (any, error) {
-	beat, err := q.boolean("heartBeat", false)
+	beat, err := q.Boolean("heartBeat", false)
 	switch {
 	case err != nil:
 		return nil, err
@@ -199,18 +200,10 @@ func (s *Server) deregister(q *request) (any, error) {
 		q.pass.Audit()
 	}
 	k := i.Key()
-	if q.word("clusterName") == "" && q.word("cluster") == "" {
+	if q.Word("clusterName") == "" && q.Word("cluster") == "" {
 		k.Cluster = "" // any
 	}
 	return "ok", q.registry.DeregisterAddress(q.Context(), svc, i.Ephemeral, k)
-}
-
-func (s *Server) removeInstance(q *request) (any, error) {
-	svc, k, err := q.target()
-	if err != nil {
-		return nil, err
-	}
-	return "ok\n", q.registry.Remove(q.Context(), svc, k)
 }
 
 // update replaces the whole override of an instance.
@@ -257,21 +250,21 @@ func (s *Server) change(q *request, svc naming.ServiceKey) (any, error) {
 		return nil, err
 	}
 	var c naming.Change
-	if q.word("weight") != "" {
+	if q.Word("weight") != "" {
 		w, err := q.weight()
 		if err != nil {
 			return nil, err
 		}
 		c.Weight = &w
 	}
-	if q.word("enabled") != "" {
-		enabled, err := q.boolean("enabled", true)
+	if q.Word("enabled") != "" {
+		enabled, err := q.Boolean("enabled", true)
 		if err != nil {
 			return nil, err
 		}
 		c.Enabled = &enabled
 	}
-	if q.word("metadata") != "" {
+	if q.Word("metadata") != "" {
 		if c.Metadata, err = q.metadata(); err != nil {
 			return nil, err
 		}
@@ -297,7 +290,7 @@ func (s *Server) instance(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.third() {
+	if q.isV3() {
 		return raw(wire.AppendInstance(nil, i, svc)), nil
 	}
 	name, id := "service", any(i.InstanceID(svc))
@@ -350,18 +343,18 @@ func (s *Server) view(q *request, svc naming.ServiceKey) (*naming.ServiceInfo, e
 		clusters, ip, port = "clusterName", "ip", "port"
 	}
 	f := naming.Filter{Clusters: q.params[clusters]}
-	to, err := q.integer(port, 0)
+	to, err := q.Integer(port, 0)
 	if err != nil {
 		return nil, err
 	}
-	if f.HealthyOnly, err = q.boolean("healthyOnly", false); err != nil {
+	if f.HealthyOnly, err = q.Boolean("healthyOnly", false); err != nil {
 		return nil, err
 	}
 	if err := naming.CheckClusters(f.Clusters); err != nil {
 		return nil, err
 	}
-	if now := q.registry.Switches(); to > 0 && now.PushEnabled && pushable(agent(q.Request), now) {
-		s.udp.subscribe(svc, f, q.text(ip, ""), to, q.RemoteAddr, agent(q.Request), q.text("app", ""), q.pass.Caller())
+	if now := q.registry.Switches(); to > 0 && now.PushEnabled && pushable(web.Agent(q.Request), now) {
+		s.udp.subscribe(svc, f, q.Text(ip, ""), to, q.RemoteAddr, web.Agent(q.Request), q.Text("app", ""), q.pass.Caller())
 	}
 	return q.registry.List(svc, f, s.udp.cacheTime()) // clients ask again after that time
 }
@@ -372,8 +365,8 @@ func (s *Server) hosts(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := naming.Filter{Clusters: q.text("clusterName", naming.DefaultCluster)}
-	if f.HealthyOnly, err = q.boolean("healthyOnly", false); err != nil {
+	f := naming.Filter{Clusters: q.Text("clusterName", naming.DefaultCluster)}
+	if f.HealthyOnly, err = q.Boolean("healthyOnly", false); err != nil {
 		return nil, err
 	}
 	if err := naming.CheckClusters(f.Clusters); err != nil {
@@ -410,7 +403,7 @@ func (s *Server) changeMetadata(q *request) (any, error) {
 		return nil, err
 	}
 	var keys []naming.InstanceKey
-	if list := q.text("instances", ""); list != "" {
+	if list := q.Text("instances", ""); list != "" {
 		if keys, err = instanceKeys(list); err != nil {
 			return nil, err
 		}
@@ -466,7 +459,7 @@ func (s *Server) setHealth(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	healthy, err := q.boolean("healthy", true)
+	healthy, err := q.Boolean("healthy", true)
 	if err != nil {
 		return nil, err
 	}
@@ -499,9 +492,9 @@ func (s *Server) beatGrouped(q *request) (any, error) {
 // only. The service is that of the parameters: some clients leave it out of the JSON.
 func (s *Server) heartbeat(q *request, svc naming.ServiceKey) (any, error) {
 	var full *naming.Instance
-	ip, port := q.text("ip", ""), 0
+	ip, port := q.Text("ip", ""), 0
 	var err error
-	if text := q.text("port", ""); text != "" {
+	if text := q.Text("port", ""); text != "" {
 		if port, err = naming.ParsePort(text); err != nil {
 			return nil, err
 		}
@@ -511,8 +504,8 @@ func (s *Server) heartbeat(q *request, svc naming.ServiceKey) (any, error) {
 			return nil, err
 		}
 	}
-	if beat := q.text("beat", ""); beat != "" {
-		if full, err = beatInstance(beat, svc.Name, q.text("clusterName", naming.DefaultCluster)); err != nil {
+	if beat := q.Text("beat", ""); beat != "" {
+		if full, err = beatInstance(beat, svc.Name, q.Text("clusterName", naming.DefaultCluster)); err != nil {
 			return nil, err
 		}
 		if full.IP, err = naming.RegisteredIP(q.registry, svc, full.IP, full.Port); err != nil {

@@ -8,12 +8,13 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/internal/web"
 )
 
 // connections lists the gRPC connections of this node by id (grpc.md 2.8).
 func (s *Server) connections(q *request) (any, error) {
 	tenant := "tenant"
-	if q.third() {
+	if q.isV3() {
 		tenant = "namespaceId"
 	}
 	var out []any
@@ -21,7 +22,7 @@ func (s *Server) connections(q *request) (any, error) {
 		app := object("ClientVersion", c.Version, "AppName", c.App)
 		out = append(out, c.ID, object("traced", false, "abilityTable", c.Abilities, "metaInfo", object(
 			"connectType", "GRPC", "clientIp", c.ClientIP, "remoteIp", c.RemoteIP, "remotePort", c.RemotePort, "localPort", c.LocalPort,
-			"version", c.Version, "connectionId", c.ID, "createTime", c.Created.UTC().Format(isoTime), "lastActiveTime", c.Active.UnixMilli(),
+			"version", c.Version, "connectionId", c.ID, "createTime", c.Created.UTC().Format(web.ISOTime), "lastActiveTime", c.Active.UnixMilli(),
 			"appName", c.App, tenant, nullable(c.Tenant), "labels", c.Labels, "tlsProtected", false, "tag", nil, "appLabels", app,
 			"clusterSource", c.Labels["source"] == "cluster", "sdkSource", c.Labels["source"] == "sdk",
 		), "connected", true, "labels", c.Labels, "appLabels", app))
@@ -48,14 +49,14 @@ func (s *Server) load(q *request) (any, error) {
 	// Nacos writes some of these numbers as strings, and typed clients depend on which.
 	decimal := func(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 	detail := array(alive, func(n api.NodeState) raw {
-		if q.third() {
+		if q.isV3() {
 			return object("address", n.Address, "sdkConCount", n.Connections, "conCount", n.Connections, "load", decimal(n.Load), "cpu", decimal(n.CPU))
 		}
 		count := strconv.Itoa(n.Connections)
 		return object("address", n.Address, "metric", object("sdkConCount", count, "conCount", count, "load", decimal(n.Load), "cpu", decimal(n.CPU)))
 	})
 	threshold := any(average * (1 + loaderFactor))
-	if q.third() {
+	if q.isV3() {
 		threshold = decimal(average * (1 + loaderFactor))
 	}
 	return object("detail", detail, "memberCount", len(nodes), "metricsCount", len(alive), "total", total, "min", least, "max", most,
@@ -70,20 +71,20 @@ func (s *Server) destination(q *request) (ip string, port int, err error) {
 	}
 	address := net.JoinHostPort(ip, strconv.Itoa(port))
 	if !slices.ContainsFunc(q.operator.Nodes(), func(n api.NodeState) bool { return n.Address == address }) {
-		return "", 0, badValue("redirectAddress", address, "the address of a node, as `rollcall node list` shows it")
+		return "", 0, web.BadValue("redirectAddress", address, "the address of a node, as `rollcall node list` shows it")
 	}
 	return ip, port, nil
 }
 
 // redirect reads the address that clients are to move to; an empty ip means any.
 func (q *request) redirect() (ip string, port int, err error) {
-	text := q.word("redirectAddress")
+	text := q.Word("redirectAddress")
 	if text == "" {
 		return "", 0, nil
 	}
 	ip, number, err := net.SplitHostPort(text)
 	if err != nil || ip == "" {
-		return "", 0, badValue("redirectAddress", text, "ip:port of a node")
+		return "", 0, web.BadValue("redirectAddress", text, "ip:port of a node")
 	}
 	if port, err = naming.ParsePort(number); err != nil {
 		return "", 0, err
@@ -93,7 +94,7 @@ func (q *request) redirect() (ip string, port int, err error) {
 
 // moved is the result of all calls that move clients.
 func (q *request) moved() any {
-	if q.third() {
+	if q.isV3() {
 		return nil
 	}
 	return "success"
@@ -106,20 +107,20 @@ func (s *Server) resetConnection(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	id := q.text("connectionId", "")
-	if !q.operator.Reset(id, ip, port) && q.third() {
-		return nil, &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "connectionId", Text: "there is no connection " + clipText(id) + " on this node"}
+	id := q.Text("connectionId", "")
+	if !q.operator.Reset(id, ip, port) && q.isV3() {
+		return nil, &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "connectionId", Text: "there is no connection " + naming.Clip(id) + " on this node"}
 	}
 	return q.moved(), nil
 }
 
 func (s *Server) shed(q *request) (any, error) {
-	count, err := q.integer("count", 0)
+	count, err := q.Integer("count", 0)
 	if err != nil {
 		return nil, err
 	}
 	if count < 0 || count > math.MaxInt32 {
-		return nil, badValue("count", q.word("count"), "a number of connections from 0 on")
+		return nil, web.BadValue("count", q.Word("count"), "a number of connections from 0 on")
 	}
 	ip, port, err := s.destination(q)
 	if err != nil {
@@ -130,12 +131,12 @@ func (s *Server) shed(q *request) (any, error) {
 }
 
 func (s *Server) rebalance(q *request) (any, error) {
-	factor, err := q.number("loaderFactor", loaderFactor)
+	factor, err := q.Number("loaderFactor", loaderFactor)
 	if err != nil {
 		return nil, err
 	}
 	if !(factor >= 0 && factor <= 1) {
-		return nil, badValue("loaderFactor", q.word("loaderFactor"), "a number from 0 to 1")
+		return nil, web.BadValue("loaderFactor", q.Word("loaderFactor"), "a number from 0 to 1")
 	}
 	return q.moved(), q.operator.Rebalance(q.Context(), factor)
 }

@@ -14,13 +14,14 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/internal/web"
 )
 
 // guarded returns a front end with the default permissions, and tokens of users with these names: one
 // without roles, one that reads, one that has the namespace shop, and an administrator.
 func guarded(t *testing.T) (n *node, token func(name string) http.Header) {
 	t.Helper()
-	n = open(t, Config{ShutdownTimeout: wait, Version: "1.2.3"}, operator{})
+	n = open(t, Config{Version: "1.2.3"}, operator{})
 	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
 	}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil))
@@ -48,22 +49,22 @@ func TestRoutes_DenyByDefault(t *testing.T) {
 		for method, e := range entries {
 			target := strings.ReplaceAll(strings.ReplaceAll(strings.ReplaceAll(path, "{$}", ""), "{", ""), "}", "")
 			parameters := url.Values{}
-			for _, p := range e.parameters {
-				parameters.Set(p.name, "1")
+			for _, p := range e.Parameters {
+				parameters.Set(p.Name, "1")
 			}
 			request := method + " " + target + "?" + parameters.Encode()
-			if e.permission == access.Open {
+			if e.Permission == access.Open {
 				open++
 				continue
 			}
 			require.Equal(t, 403, n.do(t, request, nil, nil).status, request)
-			if e.permission != access.LoggedIn {
+			if e.Permission != access.LoggedIn {
 				require.Equal(t, 403, n.do(t, request, nobody, nil).status, request)
 			}
-			if e.permission.Writes() {
+			if e.Permission.Writes() {
 				require.Equal(t, 403, n.do(t, request, reader, nil).status, request)
 			}
-			if e.permission == access.ReadService || e.permission == access.LoggedIn {
+			if e.Permission == access.ReadService || e.Permission == access.LoggedIn {
 				require.NotEqual(t, 403, n.do(t, request, admin, nil).status, request)
 			}
 		}
@@ -74,7 +75,7 @@ func TestRoutes_DenyByDefault(t *testing.T) {
 // Until the first user exists, the own machine reads the state of the node, but no accounts and no
 // backup, and it changes nothing that an operator changes.
 func TestRoutes_FirstStart(t *testing.T) {
-	n := open(t, Config{ShutdownTimeout: wait}, operator{})
+	n := open(t, Config{}, operator{})
 	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
 	}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil))
@@ -82,13 +83,13 @@ func TestRoutes_FirstStart(t *testing.T) {
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	for path, entries := range n.paths() {
 		for method, e := range entries {
-			if request := method + " " + strings.NewReplacer("{", "", "}", "").Replace(path); e.permission == access.Admin || e.permission == access.WriteOperator {
+			if request := method + " " + strings.NewReplacer("{", "", "}", "").Replace(path); e.Permission == access.Admin || e.Permission == access.WriteOperator {
 				require.Equal(t, 403, n.do(t, request, nil, nil).status, request)
 			}
 		}
 	}
 	state := []string{
-		"GET /metrics", "GET /nacos/v2/ns/client/list", "GET /nacos/v1/ns/operator/metrics?onlyStatus=false", "GET /nacos/v1/core/ops/idInfo",
+		"GET /nacos/actuator/prometheus", "GET /nacos/v2/ns/client/list", "GET /nacos/v1/ns/operator/metrics?onlyStatus=false", "GET /nacos/v1/core/ops/idInfo",
 	}
 	for _, request := range state {
 		require.Equal(t, 200, n.do(t, request, nil, nil).status, request)
@@ -112,7 +113,7 @@ func TestRoutes_ShowOnlyWhatIsAllowed(t *testing.T) {
 	}
 	for path, entries := range n.paths() {
 		e, ok := entries[http.MethodGet]
-		if !ok || e.permission != access.ReadService && e.permission != access.LoggedIn && e.permission != access.Open || strings.Contains(path, "{key}") {
+		if !ok || e.Permission != access.ReadService && e.Permission != access.LoggedIn && e.Permission != access.Open || strings.Contains(path, "{key}") {
 			continue
 		}
 		for _, namespace := range []string{"bank", ""} {
@@ -166,7 +167,7 @@ func TestRoutes_NoWayAround(t *testing.T) {
 
 // A request that a proxy passes on, or a browser makes for another site, is not one of this machine.
 func TestRoutes_RelayedRequestsNeedALogin(t *testing.T) {
-	n := open(t, Config{ShutdownTimeout: wait}, operator{})
+	n := open(t, Config{}, operator{})
 	n.useGuard(access.New(access.Config{
 		Anonymous: access.AnonymousAuto, AnonymousFrom: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, TokenTTL: time.Hour,
 	}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil))
@@ -183,6 +184,6 @@ func TestRoutes_RelayedRequestsNeedALogin(t *testing.T) {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://x/", nil)
 		require.NoError(t, err)
 		r.Host = host
-		require.Equal(t, refused, relayed(r), host)
+		require.Equal(t, refused, web.Credentials(r, nil, false).Relayed, host)
 	}
 }

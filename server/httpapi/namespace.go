@@ -38,17 +38,17 @@ func (s *Server) namespaces(q *request) (any, error) {
 		list = slices.DeleteFunc(list, func(n naming.Namespace) bool { return !visible(naming.ServiceKey{Namespace: n.ID}) })
 	}
 	configs := q.configs.Counts()
-	return array(list, func(n naming.Namespace) raw { return namespaceJSON(n, configs, q.third()) }), nil
+	return array(list, func(n naming.Namespace) raw { return namespaceJSON(n, configs, q.isV3()) }), nil
 }
 
 func (s *Server) namespace(q *request) (any, error) {
 	n, err := s.visibleNamespace(q)
-	return namespaceJSON(n, q.configs.Counts(), q.third()), err
+	return namespaceJSON(n, q.configs.Counts(), q.isV3()), err
 }
 
 // visibleNamespace returns the namespace that a request names.
 func (s *Server) visibleNamespace(q *request) (naming.Namespace, error) {
-	id := q.text("namespaceId", naming.DefaultNamespace)
+	id := q.Text("namespaceId", naming.DefaultNamespace)
 	if err := q.pass.Require(access.ReadService, naming.ServiceKey{Namespace: id}); err != nil {
 		return naming.Namespace{}, err
 	}
@@ -57,7 +57,7 @@ func (s *Server) visibleNamespace(q *request) (naming.Namespace, error) {
 
 // namespacesV1 has three results, which parameters select.
 func (s *Server) namespacesV1(q *request) (any, error) {
-	check, err := q.boolean("checkNamespaceIdExist", false)
+	check, err := q.Boolean("checkNamespaceIdExist", false)
 	switch {
 	case err != nil:
 		return nil, err
@@ -71,16 +71,16 @@ func (s *Server) namespacesV1(q *request) (any, error) {
 		}
 		_, err := q.registry.Namespace(id)
 		return err == nil && id != naming.DefaultNamespace, nil
-	case q.word("show") == "all":
+	case q.Word("show") == "all":
 		id, ok := q.params["namespaceId"]
 		if !ok {
 			return nil, q.lacks("namespaceId")
 		}
 		n, err := s.visibleNamespace(q)
-		return namespaceJSON(n, q.configs.Counts(), q.third() && id != ""), err // an empty id is answered with one
+		return namespaceJSON(n, q.configs.Counts(), q.isV3() && id != ""), err // an empty id is answered with one
 	}
 	all, err := s.namespaces(q)
-	if q.third() {
+	if q.isV3() {
 		return object("code", 200, "message", nil, "data", all, "noRight", false), err
 	}
 	return restResult(all), err
@@ -89,7 +89,7 @@ func (s *Server) namespacesV1(q *request) (any, error) {
 // namespaceForm reads a namespace from parameters with these names. An id with blanks is
 // refused, not trimmed.
 func (q *request) namespaceForm(id, name string) naming.Namespace {
-	return naming.Namespace{ID: q.text(id, ""), Name: q.text(name, ""), Description: q.text("namespaceDesc", "")}
+	return naming.Namespace{ID: q.Text(id, ""), Name: q.Text(name, ""), Description: q.Text("namespaceDesc", "")}
 }
 
 func (s *Server) createNamespaceV1(q *request) (any, error) {
@@ -124,10 +124,10 @@ func (s *Server) createNamespace(q *request) (any, error) {
 	}
 	if strings.Contains(q.URL.Path, "/v3/admin/") {
 		if n.ID != "" && naming.CheckNamespace(n.ID) != nil {
-			return nil, invalid(id, "namespaceId ["+clipText(n.ID)+"] mismatch the pattern")
+			return nil, invalid(id, "namespaceId ["+naming.Clip(n.ID)+"] mismatch the pattern")
 		}
 		if naming.CheckNamespaceName(n.Name) != nil {
-			return nil, invalid("namespaceName", "namespaceName ["+clipText(n.Name)+"] contains illegal char")
+			return nil, invalid("namespaceName", "namespaceName ["+naming.Clip(n.Name)+"] contains illegal char")
 		}
 	}
 	err := q.registry.CreateNamespace(q.Context(), n)
@@ -142,17 +142,17 @@ func (s *Server) updateNamespace(q *request) (any, error) {
 }
 
 func (s *Server) deleteNamespace(q *request) (any, error) {
-	return true, q.registry.DeleteNamespace(q.Context(), q.text("namespaceId", ""))
+	return true, q.registry.DeleteNamespace(q.Context(), q.Text("namespaceId", ""))
 }
 
 func (s *Server) countNamespace(q *request) (any, error) {
-	if _, err := q.registry.Namespace(q.text("namespaceId", "")); err != nil {
+	if _, err := q.registry.Namespace(q.Text("namespaceId", "")); err != nil {
 		return 0, nil //nolint:nilerr // that it is unknown is the answer
 	}
 	return 1, nil
 }
 
 func (s *Server) namespaceExists(q *request) (any, error) {
-	_, err := q.registry.Namespace(q.text("customNamespaceId", ""))
+	_, err := q.registry.Namespace(q.Text("customNamespaceId", ""))
 	return err == nil, nil
 }

@@ -12,12 +12,13 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/internal/web"
 )
 
 // protocolVersion is the version of Nacos whose answers a path gives: tools decide by it which
 // calls they make. /rollcall/v1/nodes has Rollcall's own version.
 func (q *request) protocolVersion() string {
-	if q.third() {
+	if q.isV3() {
 		return "3.0.3"
 	}
 	return "2.5.1"
@@ -41,7 +42,7 @@ func (q *request) member(n api.NodeState, all []api.NodeState) raw {
 		"naming_instance_metadata", group, "naming_persistent_service", group,
 		"naming_persistent_service_v2", group, "naming_service_metadata", group,
 	}
-	if q.third() {
+	if q.isV3() {
 		groups = append(groups, "lock_acquire_service_v2", group)
 	}
 	ip, text, _ := net.SplitHostPort(n.Address)
@@ -84,13 +85,13 @@ func (s *Server) self(q *request) (any, error) {
 
 // members returns the nodes in a state with addresses that begin with a text.
 func (s *Server) members(q *request) (any, error) {
-	state := q.text("state", "")
+	state := q.Text("state", "")
 	switch strings.ToUpper(state) {
 	case "", "STARTING", "UP", "SUSPICIOUS", "DOWN", "ISOLATION":
 	default:
-		return nil, &naming.InvalidError{Fault: naming.FaultState, Field: "state", Text: "Illegal state: " + clipText(state)}
+		return nil, &naming.InvalidError{Fault: naming.FaultState, Field: "state", Text: "Illegal state: " + naming.Clip(state)}
 	}
-	all, prefix := q.nodeList(), q.text("address", q.word("keyword"))
+	all, prefix := q.nodeList(), q.Text("address", q.Word("keyword"))
 	found := slices.DeleteFunc(slices.Clone(all), func(n api.NodeState) bool {
 		return !strings.HasPrefix(n.Address, prefix) || state != "" && !strings.EqualFold(state, memberState(n))
 	})
@@ -117,7 +118,7 @@ func jsonRequest(r *http.Request) error {
 	if r.Header.Get("Content-Type") == "" || err == nil && (media == "application/json" || strings.HasSuffix(media, "+json")) {
 		return nil
 	}
-	given := clipText(r.Header.Get("Content-Type"))
+	given := naming.Clip(r.Header.Get("Content-Type"))
 	if !strings.Contains(given, "charset") {
 		given += ";charset=UTF-8" // the default
 	}
@@ -137,7 +138,7 @@ func refuseNodes(q *request) (any, error) {
 		return nil, err
 	}
 	var list []json.RawMessage
-	if err := json.NewDecoder(http.MaxBytesReader(nil, q.Body, maxForm)).Decode(&list); err != nil {
+	if err := json.NewDecoder(http.MaxBytesReader(nil, q.Body, web.MaxForm)).Decode(&list); err != nil {
 		return nil, &naming.InvalidError{Fault: naming.FaultMissing, Field: "body", Text: "the body is no JSON list of nodes: " + err.Error()}
 	}
 	if len(list) == 0 {
@@ -154,8 +155,8 @@ func refuseRaft(q *request) (any, error) {
 }
 
 func refuseLookup(q *request) (any, error) {
-	typ := q.text("type", "")
-	why := "The addressing mode exists : " + clipText(typ) + ", just support : [[file, address-server]]"
+	typ := q.Text("type", "")
+	why := "The addressing mode exists : " + naming.Clip(typ) + ", just support : [[file, address-server]]"
 	if typ == "file" || typ == "address-server" {
 		why = "The addressing mode " + typ + " is not supported: nodes find each other by gossip, see --join"
 	}

@@ -6,7 +6,7 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/access"
-	"rollcall/server/peers"
+	"rollcall/server/internal/web"
 	"rollcall/server/wire"
 )
 
@@ -16,7 +16,7 @@ func (s *Server) counts(q *request) (any, error) {
 	if status == "" {
 		status = "UP"
 	}
-	onlyStatus, err := q.boolean("onlyStatus", true)
+	onlyStatus, err := q.Boolean("onlyStatus", true)
 	if err != nil || onlyStatus {
 		return object("status", status), err
 	}
@@ -32,8 +32,8 @@ func (s *Server) counts(q *request) (any, error) {
 	}
 	fields = append(fields, "clientCount", clients, "connectionBasedClientCount", c.Connections,
 		"ephemeralIpPortClientCount", c.EphemeralPublishers+udp, "persistentIpPortClientCount", c.PersistentPublishers, "responsibleClientCount", clients)
-	if !q.third() {
-		load, memory := peers.Machine()
+	if !q.isV3() {
+		load, memory := q.operator.Machine()
 		fields = append(fields, "cpu", min(load/float64(runtime.NumCPU()), 1), "load", load, "mem", memory)
 	}
 	return object(fields...), nil
@@ -41,11 +41,11 @@ func (s *Server) counts(q *request) (any, error) {
 
 // pushState counts the pushes since the last reset of the counts.
 func (s *Server) pushState(q *request) (any, error) {
-	detail, err := q.boolean("detail", false)
+	detail, err := q.Boolean("detail", false)
 	if err != nil {
 		return nil, err
 	}
-	reset, err := q.boolean("reset", false)
+	reset, err := q.Boolean("reset", false)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (s *Server) pushState(q *request) (any, error) {
 }
 
 func (s *Server) setLogLevel(q *request) (any, error) {
-	return "ok", q.operator.SetLogLevel(q.word("logName"), q.word("logLevel"))
+	return "ok", q.operator.SetLogLevel(q.Word("logName"), q.Word("logLevel"))
 }
 
 // setCoreLogLevel reads a JSON body instead of parameters.
@@ -75,7 +75,7 @@ func (s *Server) setCoreLogLevel(q *request) (any, error) {
 		Name  wire.Str `json:"logName"`
 		Level wire.Str `json:"logLevel"`
 	}
-	body, err := io.ReadAll(io.LimitReader(q.Body, smallForm))
+	body, err := io.ReadAll(io.LimitReader(q.Body, web.SmallForm))
 	if err == nil {
 		err = wire.UnmarshalRequest(body, &given)
 	}

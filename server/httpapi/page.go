@@ -16,11 +16,11 @@ const (
 
 // page reads pageNo and pageSize of v1 and v2. A page below 1 is the first.
 func (q *request) page(size int64) (int64, int64, error) {
-	no, err := q.integer("pageNo", 1)
+	no, err := q.Integer("pageNo", 1)
 	if err != nil {
 		return 0, 0, err
 	}
-	if size, err = q.integer("pageSize", size); err != nil {
+	if size, err = q.Integer("pageSize", size); err != nil {
 		return 0, 0, err
 	}
 	if size < 0 {
@@ -51,7 +51,7 @@ func pageV3[T any](q *request, list []T, element func(T) raw) (raw, error) {
 		value *int64
 	}{{"pageNo", &no}, {"pageSize", &size}} {
 		var err error
-		if *p.value, err = q.integer(p.name, *p.value); err != nil {
+		if *p.value, err = q.Integer(p.name, *p.value); err != nil {
 			return nil, err
 		}
 		if *p.value < 1 {

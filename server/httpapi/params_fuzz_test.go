@@ -7,12 +7,10 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"maps"
 	"net/http"
 	"net/url"
 	"strings"
 	"testing"
-	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
 
@@ -20,6 +18,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/internal/web"
 	"rollcall/server/wire"
 )
 
@@ -30,64 +29,6 @@ func fuzzRequest(method, query, contentType, body string) *http.Request {
 		Method: method, URL: &url.URL{Path: "/", RawQuery: query}, Header: http.Header{"Content-Type": {contentType}},
 		Body: io.NopCloser(strings.NewReader(body)), ContentLength: int64(len(body)),
 	}
-}
-
-// The query wins, nothing is lost or made up, and what the library reads without an
-// error is read alike.
-func FuzzParse(f *testing.F) {
-	const parts = "--x\r\nContent-Disposition: form-data; name=\"a\"\r\n\r\n1\r\n--x\r\nContent-Disposition: form-data; name=\"f\"; filename=\"f\"\r\n\r\n2\r\n--x--\r\n"
-	for _, s := range [][3]string{
-		{"", "", ""},
-		{"a=1&b=2", fuzzForm, "a=3&c=4"},
-		{"a", fuzzForm, "a=b"},
-		{"a=1;b=2&&=x&y=&", fuzzForm + ";charset=utf-8", `beat={"ip":"10.0.0.1","x":"1+1"}&c=100%&d=%zz&e=%u0041`},
-		{"a=%20+%2B&%61=2&a=3", "Application/X-WWW-Form-Urlencoded; x", "\xff=\xfe&%FF=%C3&\x00=\x00"},
-		{"x=%zz", "multipart/form-data; boundary=x", parts},
-		{"a=q", "multipart/form-data; boundary=x", parts + parts},
-		{"", "multipart/form-data", parts},
-		{"a=1", "application/json", `{"a":2}`},
-		{"a=1", "/;;", "a=2"},
-		{strings.Repeat("&", 20), fuzzForm, strings.Repeat("a=1&", 10)},
-	} {
-		f.Add(s[0], s[1], s[2])
-	}
-	f.Fuzz(func(t *testing.T, query, contentType, body string) {
-		p := parsed(fuzzRequest("POST", query, contentType, body))
-		fromQuery, fromBody := parsed(fuzzRequest("GET", query, "", "")), parsed(fuzzRequest("PUT", "", fuzzForm, body))
-		if p == nil || fromQuery == nil || strings.Contains(strings.ToLower(contentType), "charset") || p["encoding"]+fromBody["encoding"] != "" {
-			return // refused, or converted
-		}
-		for k, v := range p {
-			require.NotEmpty(t, k)
-			require.True(t, utf8.ValidString(k) && utf8.ValidString(v), "%q: %q", k, v)
-		}
-		for k, v := range fromQuery {
-			require.Equal(t, v, p[k], "the query wins: %q", k)
-		}
-		form := parsed(fuzzRequest("PUT", query, fuzzForm, body))
-		if want := maps.Clone(fromBody); want != nil {
-			maps.Copy(want, fromQuery)
-			require.Equal(t, want, form)
-		}
-
-		// Written as a form and read again it is the same, from either place.
-		values := url.Values{}
-		for k, v := range p {
-			values.Set(k, v)
-		}
-		require.Equal(t, p, parsed(fuzzRequest("POST", values.Encode(), "", "")))
-		require.Equal(t, p, parsed(fuzzRequest("DELETE", "", fuzzForm, values.Encode())))
-
-		if library, err := url.ParseQuery(query); err == nil && utf8.ValidString(query) {
-			for k, v := range library {
-				if k != "" && utf8.ValidString(k) {
-					require.Equal(t, v[0], fromQuery[k])
-				}
-			}
-			delete(library, "")
-			require.LessOrEqual(t, len(fromQuery), len(library))
-		}
-	})
 }
 
 type noServices struct{ Registry }
@@ -109,18 +50,18 @@ func FuzzReaders(f *testing.F) {
 	require.NoError(f, access.NewGate(guard, nil, Backend{}).Serve(f.Context(), access.Request{Permission: access.Open, Anytime: true},
 		func(_ context.Context, p *access.Pass[Backend]) error { pass = p; return nil }))
 	f.Fuzz(func(t *testing.T, query string) {
-		p, err := parse(fuzzRequest("GET", query, "", ""), nil)
+		p, err := web.Parse(fuzzRequest("GET", query, "", ""), nil)
 		own := func(err error) bool {
 			var invalid *naming.InvalidError
-			var filter *filterError
+			var filter *web.Error
 			switch {
 			case err == nil:
 				return true
 			case errors.As(err, &invalid):
 				require.NotEmpty(t, invalid.Text)
 			case errors.As(err, &filter):
-				require.Equal(t, 400, filter.status)
-				require.True(t, json.Valid(filter.answer("/\xff").body))
+				require.Equal(t, 400, filter.Status)
+				require.True(t, json.Valid(filter.Body("/\xff")))
 			default:
 				require.NoError(t, err)
 			}
@@ -162,9 +103,9 @@ func FuzzReaders(f *testing.F) {
 		_, err = instanceKeys(p["instances"])
 		own(err)
 		for _, name := range []string{"pageNo", "pageSize", "healthy"} {
-			_, err = p.integer(name, 1)
+			_, err = p.Integer(name, 1)
 			own(err)
-			_, err = p.boolean(name, true)
+			_, err = p.Boolean(name, true)
 			own(err)
 		}
 		pushable(query, naming.DefaultSwitches())

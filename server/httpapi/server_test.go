@@ -2,8 +2,6 @@ package httpapi
 
 import (
 	"bytes"
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,9 +10,9 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"rollcall/server/access"
+	"rollcall/server/internal/web"
 
 	"github.com/stretchr/testify/require"
 )
@@ -27,82 +25,10 @@ func TestServer_CloseTwiceAndWithoutStart(t *testing.T) {
 	_, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 	require.Error(t, err)
 
-	n = open(t, Config{ShutdownTimeout: wait}, operator{})
+	n = open(t, Config{}, operator{})
 	require.NoError(t, n.Close())
 	_, err = n.udp.socket.WriteTo([]byte("x"), n.udp.socket.LocalAddr())
 	require.ErrorIs(t, err, net.ErrClosed)
-}
-
-func TestServer_CloseLetsRequestsFinishForABoundedTime(t *testing.T) {
-	for name, c := range map[string]struct {
-		timeout           time.Duration
-		ends, uncancelled bool
-	}{
-		"it ends":                  {wait, true, false},
-		"its context ends":         {50 * time.Millisecond, false, false},
-		"its connection is closed": {50 * time.Millisecond, false, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			began, release := make(chan struct{}), make(chan struct{})
-			n := open(t, Config{ShutdownTimeout: c.timeout}, saver{save: func(ctx context.Context, w io.Writer) error {
-				close(began)
-				over := ctx.Done()
-				if c.uncancelled {
-					over = nil
-				}
-				select {
-				case <-release:
-				case <-over:
-				}
-				_, err := io.WriteString(w, "late")
-				return err
-			}})
-			require.NoError(t, n.Start())
-			answered := make(chan error, 1)
-			go func() { answered <- get(n) }()
-			<-began
-			closed := make(chan error, 1)
-			go func() { closed <- n.Close() }()
-			if !c.ends {
-				require.NoError(t, <-closed)
-				err := <-answered
-				require.Equal(t, c.uncancelled, err != nil, err)
-				close(release)
-				return
-			}
-			select {
-			case err := <-closed:
-				t.Errorf("it did not wait: %v", err)
-			case <-time.After(20 * time.Millisecond):
-			}
-			close(release)
-			require.NoError(t, <-answered)
-			require.NoError(t, <-closed)
-		})
-	}
-}
-
-// saver saves snapshots by a function.
-type saver struct {
-	operator
-	save func(context.Context, io.Writer) error
-}
-
-func (s saver) Save(ctx context.Context, w io.Writer, _ bool) error { return s.save(ctx, w) }
-
-// get asks for a snapshot and reads the answer to its end.
-func get(n *node) error {
-	req, err := http.NewRequestWithContext(context.Background(), http.MethodGet, "http://"+n.listener.Addr().String()+"/rollcall/v1/snapshot", nil)
-	if err != nil {
-		return err
-	}
-	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	_, err = io.ReadAll(resp.Body)
-	return err
 }
 
 func TestServer_NotReady(t *testing.T) {
@@ -113,11 +39,6 @@ func TestServer_NotReady(t *testing.T) {
 		require.Equal(t, 503, r.status, request)
 		require.Equal(t, "server is STARTINGnow, please try again later!", r.body)
 	}
-	r := n.do(t, "GET /readyz", nil, nil)
-	require.Equal(t, 503, r.status)
-	require.Equal(t, "loading\n", r.body)
-	r = n.do(t, "GET /livez", nil, nil)
-	require.Equal(t, 200, r.status)
 }
 
 func TestServer_Paths(t *testing.T) {
@@ -127,9 +48,7 @@ func TestServer_Paths(t *testing.T) {
 		contains string
 		header   string // "Name: value"
 	}{
-		"GET /livez":                                       {200, "ok\n", "Content-Type: text/plain;charset=UTF-8"},
-		"GET /readyz":                                      {200, "ok\n", ""},
-		"GET /metrics":                                     {200, "rollcall_services 0", ""},
+		"GET /nacos/actuator/prometheus":                   {200, "rollcall_services 0", ""},
 		"GET /nacos/actuator/metrics":                      {200, `{"names":["rollcall_`, ""},
 		"GET /nacos":                                       {302, "", "Location: /nacos/"},
 		"GET /nacos/":                                      {200, "Rollcall 1.2.3", "Content-Type: text/html;charset=UTF-8"},
@@ -164,26 +83,6 @@ func TestServer_Paths(t *testing.T) {
 	}
 }
 
-func TestFilterError(t *testing.T) {
-	before := time.Now()
-	a := (&filterError{404, `no "such"`}).answer(`/a"b`)
-	require.Equal(t, 404, a.status)
-	var body struct {
-		Timestamp            string
-		Status               int
-		Error, Message, Path string
-	}
-	require.NoError(t, json.Unmarshal(a.body, &body))
-	at, err := time.Parse("2006-01-02T15:04:05.000-07:00", body.Timestamp)
-	require.NoError(t, err)
-	require.WithinDuration(t, before, at, time.Minute)
-	require.Equal(t, 404, body.Status)
-	require.Equal(t, "Not Found", body.Error)
-	require.Equal(t, `no "such"`, body.Message)
-	require.Equal(t, `/a"b`, body.Path)
-	require.EqualError(t, &filterError{400, "text"}, "text")
-}
-
 func TestRefusals(t *testing.T) {
 	n := start(t)
 	n.set(t, host("10.0.0.1"))
@@ -210,13 +109,6 @@ func TestRefusals(t *testing.T) {
 			}
 		})
 	}
-}
-
-// Otherwise one closed port would take all other nodes out of traffic.
-func TestReadyz_IsOnlyWarnedOfAnUnreachableNode(t *testing.T) {
-	r := start(t).do(t, "GET /readyz", nil, nil)
-	require.Equal(t, http.StatusOK, r.status)
-	require.Equal(t, "ok\nwarning: node n2 does not answer calls\n", r.body)
 }
 
 // Pages of other sites may read what is public, and change nothing, not even with GET.
@@ -248,11 +140,31 @@ func TestLoader_ClientsMoveOnlyToNodes(t *testing.T) {
 
 func TestServer_APanicIsAnErrorInTheLog(t *testing.T) {
 	var log bytes.Buffer
-	n := open(t, Config{ShutdownTimeout: wait}, operator{}) // which cannot drain
+	n := open(t, Config{}, operator{}) // which cannot set a log level
 	n.useGuard(access.New(access.Config{Observe: true}, n.router, nil, slog.New(slog.NewTextHandler(&log, nil)), nil))
 	require.NoError(t, n.Start())
-	a := n.do(t, "POST /rollcall/v1/drain", nil, nil)
+	a := n.do(t, "PUT /nacos/v1/ns/operator/log?logName=a&logLevel=b", nil, nil)
 	require.Equal(t, http.StatusInternalServerError, a.status, a.body)
 	require.NoError(t, n.Close())
-	require.Regexp(t, `level=ERROR .*request="POST /rollcall/v1/drain" .*stack=.*Drain`, log.String())
+	require.Regexp(t, `level=ERROR .*request="PUT /nacos/v1/ns/operator/log" .*stack=.*SetLogLevel`, log.String())
+}
+
+func TestBody_TooLarge(t *testing.T) {
+	n := start(t)
+	large := strings.Repeat("x", web.MaxForm)
+	for _, body := range []struct{ contentType, text string }{
+		{form, "serviceName=s&ip=10.0.0.1&port=80&x=" + large},
+		{"multipart/form-data; boundary=b", "--b\r\nContent-Disposition: form-data; name=\"x\"\r\n\r\n" + large + "\r\n--b--\r\n"},
+	} {
+		q, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+n.listener.Addr().String()+"/nacos/v1/ns/instance", strings.NewReader(body.text))
+		require.NoError(t, err)
+		q.Header.Set("Content-Type", body.contentType)
+		r, err := http.DefaultClient.Do(q)
+		require.NoError(t, err)
+		text, err := io.ReadAll(r.Body)
+		require.NoError(t, err)
+		require.NoError(t, r.Body.Close())
+		require.Equal(t, http.StatusRequestEntityTooLarge, r.StatusCode)
+		require.Contains(t, string(text), "2097152 bytes")
+	}
 }

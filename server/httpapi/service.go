@@ -19,7 +19,7 @@ func (s *Server) createService(q *request) (any, error) {
 	}
 	ephemeral := false
 	if q.version != 1 {
-		if ephemeral, err = q.boolean("ephemeral", false); err != nil {
+		if ephemeral, err = q.Boolean("ephemeral", false); err != nil {
 			return nil, err
 		}
 	}
@@ -40,7 +40,7 @@ func (s *Server) updateService(q *request) (any, error) {
 		return nil, err
 	}
 	change := naming.SettingsChange{Metadata: settings.Metadata, Selector: settings.Selector}
-	if q.word("protectThreshold") != "" {
+	if q.Word("protectThreshold") != "" {
 		change.ProtectThreshold = &settings.ProtectThreshold
 	}
 	return "ok", q.registry.UpdateService(q.Context(), svc, change)
@@ -58,13 +58,13 @@ func (s *Server) deleteService(q *request) (any, error) {
 func (q *request) settings(kind naming.Kind) (naming.Settings, error) {
 	out := naming.Settings{Kind: kind}
 	var err error
-	if out.ProtectThreshold, err = q.number("protectThreshold", 0); err != nil {
+	if out.ProtectThreshold, err = q.Number("protectThreshold", 0); err != nil {
 		return out, err
 	}
 	if out.Metadata, err = q.metadata(); err != nil {
 		return out, err
 	}
-	out.Selector, err = parseSelector(q.text("selector", ""))
+	out.Selector, err = parseSelector(q.Text("selector", ""))
 	return out, err
 }
 
@@ -187,7 +187,7 @@ func (s *Server) service(q *request) (any, error) {
 			return object("name", name, "healthChecker", checkerJSON(c.Checker), "metadata", c.Metadata)
 		}))...), nil
 	}
-	return serviceJSON(&in, q.third()), nil
+	return serviceJSON(&in, q.isV3()), nil
 }
 
 // consoleService is service with the console's error for an unknown service.
@@ -250,15 +250,15 @@ func clusterNames(s naming.Service) []string {
 
 // serviceNames returns a page of the names of a group's services.
 func (s *Server) serviceNames(q *request) (any, error) {
-	namespace, group := q.text("namespaceId", naming.DefaultNamespace), q.text("groupName", naming.DefaultGroup)
+	namespace, group := q.Text("namespaceId", naming.DefaultNamespace), q.Text("groupName", naming.DefaultGroup)
 	if err := naming.CheckNamespace(namespace); err != nil {
 		return nil, err
 	}
 	if err := naming.CheckGroup(group); err != nil {
 		return nil, err
 	}
-	no, err := q.integer("pageNo", 1)
-	size, sizeErr := q.integer("pageSize", 20)
+	no, err := q.Integer("pageNo", 1)
+	size, sizeErr := q.Integer("pageSize", 20)
 	name := "services"
 	if q.version == 1 {
 		name = "doms" // a page without numbers is empty
@@ -274,7 +274,7 @@ func (s *Server) serviceNames(q *request) (any, error) {
 	if size < 0 {
 		return nil, negativePage(size)
 	}
-	selector, err := listSelector(q.text("selector", ""))
+	selector, err := listSelector(q.Text("selector", ""))
 	if err != nil {
 		return nil, err
 	}
@@ -284,14 +284,14 @@ func (s *Server) serviceNames(q *request) (any, error) {
 
 // groupedNames lists grouped names by namespace (http.md 2.2). Tools know the odd first key.
 func (s *Server) groupedNames(q *request) (any, error) {
-	namespace := q.text("namespaceId", "")
+	namespace := q.Text("namespaceId", "")
 	if namespace != "" {
 		if err := naming.CheckNamespace(namespace); err != nil {
 			return nil, err
 		}
 	}
 	keys := q.registry.Search(naming.Search{Namespace: namespace, Visible: q.pass.Visible()})
-	expr := q.word("expr")
+	expr := q.Word("expr")
 	keys = slices.DeleteFunc(keys, func(k naming.ServiceKey) bool { return !strings.Contains(k.Grouped(), expr) })
 	names := byNamespace(keys, naming.ServiceKey.Grouped)
 	if namespace != "" && len(keys) == 0 {

@@ -79,7 +79,7 @@ func TestLists_TakeTheLargestPages(t *testing.T) {
 
 func TestAnswers_ForbidSniffing(t *testing.T) {
 	n := start(t)
-	for _, request := range []string{"GET /livez", "GET /metrics", "GET /none", "PUT /livez", "GET /nacos/v1/ns/instance/list?serviceName=a+b"} {
+	for _, request := range []string{"GET /nacos/", "GET /nacos/actuator/prometheus", "GET /none", "PUT /nacos/", "GET /nacos/v1/ns/instance/list?serviceName=a+b"} {
 		require.Equal(t, "nosniff", n.do(t, request, nil, nil).header.Get("X-Content-Type-Options"), request)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"rollcall/naming"
+	"rollcall/server/internal/web"
 )
 
 // switchDomain is the JSON of the switches. Switches that Rollcall does not have are constants,
@@ -60,7 +61,7 @@ func (s *Server) switches(q *request) (any, error) {
 		d.OverriddenStatus = &now.OverriddenStatus
 	}
 	versions := pushVersions{now.PushGo, now.PushJava, now.PushDNS, now.PushC, now.PushCSharp}
-	if q.third() {
+	if q.isV3() {
 		return struct {
 			switchDomain
 			pushVersions3
@@ -74,11 +75,11 @@ func (s *Server) switches(q *request) (any, error) {
 
 // changeSwitch changes a switch on all nodes; with debug on this node only.
 func (s *Server) changeSwitch(q *request) (any, error) {
-	entry, value := q.text("entry", ""), q.params["value"]
+	entry, value := q.Text("entry", ""), q.params["value"]
 	if entry != "limitedUrlMap" || value == "" { // there a blank value is invalid
 		value = strings.TrimSpace(value)
 	}
-	here, err := q.boolean("debug", false)
+	here, err := q.Boolean("debug", false)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +108,7 @@ func (s *Server) shut(r *http.Request) (answer, bool) {
 	read := r.Method == http.MethodGet || r.Method == http.MethodHead
 	switch status := now.OverriddenStatus; {
 	case status == "", status == "UP", !strings.HasPrefix(r.URL.Path, "/nacos/v1/ns/"),
-		status == "READ_ONLY" && read, status == "WRITE_ONLY" && !read, strings.HasPrefix(agent(r), "Nacos-Server"):
+		status == "READ_ONLY" && read, status == "WRITE_ONLY" && !read, strings.HasPrefix(web.Agent(r), "Nacos-Server"):
 		return answer{}, false
 	default:
 		return unavailable(status), true

@@ -25,9 +25,7 @@ type route struct {
 	permission   access.Permission
 	serve        handler
 	summary      string
-	// parameters are names separated by blanks. A name with ! is required, one with = is
-	// required but may be blank.
-	parameters string
+	parameters   string // see web.ParametersOf
 }
 
 // Parameters that many routes share.
@@ -51,35 +49,16 @@ func (s *Server) table() []group {
 	restV1, restV2 := dialect{1, rest, bare, missingSpring}, dialect{2, rest, envelope, missingField}
 	owner := singleV2
 	owner.missing = strings.Replace(missingSingle, "TYPE", "String", 1) // the port is a text there
-	own := dialect{results: line, errors: line, missing: missingField}
+	pages := dialect{results: line, errors: line, missing: missingField}
 	metrics := through(promhttp.HandlerFor(s.metrics, promhttp.HandlerOpts{}))
 	selectorTypes := []string{"label", "none"}
 	const consoles = "/nacos/v3/console/ /v3/console/"
 	const read, write, publish, see, operate = access.ReadService, access.WriteService, access.Publish, access.ReadOperator, access.WriteOperator
 	return []group{
-		{own, "/", []route{
-			{"GET", "livez", access.Open, succeed("ok\n"), "Whether the process runs", ""},
-			{"GET", "readyz", access.Open, s.readyz, "Whether the node serves", ""},
-			{"GET", "metrics nacos/actuator/prometheus", see, metrics, "Metrics for Prometheus", ""},
-			{"GET", "openapi.yaml", access.Open, s.openAPI, "This description", ""},
+		{pages, "/", []route{
+			{"GET", "nacos/actuator/prometheus", see, metrics, "Metrics for Prometheus", ""},
 			{"GET", "nacos", access.Open, redirect, "Redirects to /nacos/", ""},
 			{"GET", "nacos/{$} nacos/index.html", access.Open, s.page, "A page with links", ""},
-		}},
-		{own, "/rollcall/v1/", []route{
-			{"GET", "ca", access.Open, s.certificateAuthority, "The authority of the cluster, which clients with TLS have to trust", ""},
-			{"GET", "proof", access.Open, s.prove, "Proof that this is a node of the cluster, before a token is sent", "nonce!"},
-			{"GET", "nodes", see, s.nodes, "State of all nodes", ""},
-			{"DELETE", "nodes/{node}", access.Admin, s.removeNode, "Remove a dead node from Raft", ""},
-			{"GET", "checks", read, s.checks, "Health checks of persistent instances", "serviceName groupName namespaceId state"},
-			{"DELETE", "instance", write, s.removeInstance, "Deregister an instance, or fail if that has no effect", address},
-			{"GET", "appconfig", access.ReadConfig, s.listConfigs, "Configurations of applications, without their contents", "namespaceId"},
-			{"DELETE", "appconfig", access.WriteConfig, s.dropConfig, "Remove a configuration, or fail if there is none", "dataId! group! namespaceId"},
-			{"GET", "appconfig/versions", access.ReadConfig, s.configVersions, "Former versions of a configuration", "dataId! group! namespaceId"},
-			{"GET", "snapshot", access.Admin, s.saveSnapshot, "Save all persistent data", "stale"},
-			{"POST", "snapshot", access.Admin, s.restoreSnapshot, "Replace all persistent data; the header Rollcall-Backup-Secret has the secret of the backup", "dryRun withoutSealed"},
-			{"POST", "drain", access.Admin, s.drain, "Move all clients to other nodes", ""},
-			{"DELETE", "drain", access.Admin, s.drain, "Accept clients again", ""},
-			{"POST", "leave", access.Admin, s.leave, "Remove this node from the cluster permanently", ""},
 		}},
 
 		// Services and instances.
@@ -207,9 +186,6 @@ func (s *Server) table() []group {
 			{"GET", "service/selector/types", access.LoggedIn, succeed(selectorTypes), "Types of selectors", ""},
 		}},
 		// Configurations of applications (config.md).
-		{dialect{version: 3, results: line, errors: line, missing: missingField}, "/rollcall/v1/", []route{
-			{"POST", "appconfig/restore", access.WriteConfig, s.restoreConfig, "Publish a former version of a configuration again; 1 is the newest", "dataId! group! version! namespaceId"},
-		}},
 		{v1, "/nacos/v1/cs/", []route{
 			{"GET", "configs", access.ReadConfig, s.configs, "Content of a configuration, or a search", "dataId= group= tenant namespaceId show beta search pageNo pageSize appName config_tags config_detail types"},
 			{"POST", "configs", access.WriteConfig, s.publishConfig, "Publish a configuration", config + " tenant"},
@@ -268,22 +244,6 @@ func (s *Server) table() []group {
 			{"DELETE", "permission", access.Admin, s.removePermission, "Remove a permission of a role", "role! resource! action!"},
 			{"GET", "permission/list", access.Admin, s.permissions, "Permissions of roles", "pageNo! pageSize! search role"},
 			{"GET", "permission", access.Admin, s.hasPermission, "Whether a role has a permission", "role! resource! action!"},
-		}},
-		{dialect{version: 3, results: line, errors: line, missing: missingField}, "/rollcall/v1/", []route{
-			{"GET", "users", access.Admin, s.listUsers, "All users", ""},
-			{"POST", "users", access.Admin, s.addUser, "Create a user; without a password for an application", "username! password hash roles force"},
-			{"PUT", "users/{user}", access.Admin, s.changeUser, "Change the password of a user, disable it, or end its logins", "password disabled logout"},
-			{"DELETE", "users/{user}", access.Admin, s.dropUser, "Delete a user with its secrets", ""},
-			{"PUT", "users/{user}/roles/{role}", access.Admin, s.setRole, "Give a role to a user", ""},
-			{"DELETE", "users/{user}/roles/{role}", access.Admin, s.setRole, "Take a role from a user", ""},
-			{"GET", "secrets", access.Admin, s.listSecrets, "Secrets of applications, without their texts", ""},
-			{"POST", "secrets", access.Admin, s.addSecret, "Make a secret with which an application logs in", "username!"},
-			{"DELETE", "secrets/{id}", access.Admin, s.removeSecret, "Remove the secret of an application", ""},
-			{"GET", "roles", access.Admin, s.listRoles, "All roles with their rules", ""},
-			{"PUT", "roles/{role}", access.Admin, s.addRule, "Add a rule to a role", "resource! action!"},
-			{"DELETE", "roles/{role}", access.Admin, s.removeRules, "Remove a rule of a role, or the role", "resource action"},
-			{"POST", "keys", access.Admin, s.newKey, "Replace the key for tokens; with now=true all logins end", "now"},
-			{"GET", "refused", see, s.listRefused, "Callers that this node refused, or would refuse if it did not only observe", ""},
 		}},
 
 		// Namespaces.

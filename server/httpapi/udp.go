@@ -4,7 +4,6 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
-	"net/http"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -86,14 +85,6 @@ func (u *udp) close() {
 	for _, c := range clients {
 		c.subscriber.Close()
 	}
-}
-
-// agent returns the name and version of a client.
-func agent(r *http.Request) string {
-	if a := r.Header.Get("User-Agent"); a != "" {
-		return a
-	}
-	return r.Header.Get("Client-Version")
 }
 
 // pushable reports whether a client with that name and version understands pushes (http.md

@@ -1,18 +1,19 @@
-package httpapi
+package web
 
 import (
+	"encoding/json"
 	"maps"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
+
+	"rollcall/server/wire"
 )
 
-// openAPI returns the description of all routes (OpenAPI 3.0.3), which is made from the table.
-func (s *Server) openAPI(q *request) (any, error) {
-	return answer{http.StatusOK, "application/yaml;charset=UTF-8", describe(s.paths(), q.toUsers(s.cfg.Version))}, nil
-}
-
-func describe(paths map[string]map[string]entry, version string) []byte {
+// Describe returns all routes of the server of a request in OpenAPI 3.0.3.
+func Describe(r *http.Request, version string) []byte {
+	paths := serverOf(r).router.paths
 	var b strings.Builder
 	line := func(depth int, parts ...string) {
 		b.WriteString(strings.Repeat("  ", depth))
@@ -31,24 +32,32 @@ func describe(paths map[string]map[string]entry, version string) []byte {
 		for _, method := range slices.Sorted(maps.Keys(paths[path])) {
 			e := paths[path][method]
 			line(2, strings.ToLower(method), ":")
-			line(3, "summary: ", quoted(e.summary))
+			line(3, "summary: ", quoted(e.Summary))
 			line(3, "tags: [", tag(path), "]")
-			parameters := e.parameters
-			if method == http.MethodGet && e.version > 0 {
-				parameters = append(slices.Clip(parameters), parameter{name: "consistent", in: "query"})
-			}
-			if len(parameters) > 0 {
+			if len(e.Parameters) > 0 {
 				line(3, "parameters:")
 			}
-			for _, p := range parameters {
-				line(4, "- name: ", p.name)
-				line(5, "in: ", p.in)
-				if p.required {
+			for _, p := range e.Parameters {
+				line(4, "- name: ", p.Name)
+				line(5, "in: ", p.In)
+				if p.Required {
 					line(5, "required: true")
 				}
-				line(5, "schema: {type: ", schemaType(p.name), "}")
+				line(5, "schema: {type: ", p.Type, "}")
+			}
+			if e.Body != nil {
+				line(3, "requestBody: {required: true, ", content(e.Body), "}")
 			}
 			line(3, "responses:")
+			if e.Error != nil {
+				if e.Result != nil {
+					line(4, `"200": {description: success, `, content(e.Result), "}")
+				} else {
+					line(4, `"204": {description: success}`)
+				}
+				line(4, "default: {description: failure, ", content(e.Error), "}")
+				continue
+			}
 			line(4, `"200": {description: success}`)
 			line(4, `"400": {description: a parameter is missing or invalid; the text names it}`)
 			if method == http.MethodGet {
@@ -61,7 +70,13 @@ func describe(paths map[string]map[string]entry, version string) []byte {
 }
 
 // quoted returns a text in JSON, which is YAML, too.
-func quoted(s string) string { return string(appendValue(nil, s)) }
+func quoted(s string) string { return string(wire.AppendString(nil, s)) }
+
+// content describes a body in JSON.
+func content(t reflect.Type) string {
+	schema, _ := json.Marshal(SchemaOf(t)) // a Schema has no error
+	return "content: {application/json: {schema: " + string(schema) + "}}"
+}
 
 // tag groups routes by the version and the part of the API.
 func tag(path string) string {
@@ -77,25 +92,25 @@ func tag(path string) string {
 	return parts[0]
 }
 
-// parameter is a parameter of a route.
-type parameter struct {
-	name, in string
-	required bool
-	blank    bool // a required one may be blank
+// Parameter is a parameter of a route.
+type Parameter struct {
+	Name, In, Type string // In is path or query; Type is that of a Schema
+	Required       bool
+	Blank          bool // a required one may be blank
 }
 
-// parametersOf reads the parameters of a route; those in the path are first. The others can be
-// in the query or in a form.
-func parametersOf(path, names string) []parameter {
-	var out []parameter
+// ParametersOf returns the parameters of a route that reads forms; those in the path are first. Blanks
+// separate the names of the others. A name with ! is required, one with = is required but may be blank.
+func ParametersOf(path, names string) []Parameter {
+	var out []Parameter
 	for part := range strings.SplitSeq(path, "/") {
 		if name, ok := strings.CutPrefix(part, "{"); ok && name != "$}" {
-			out = append(out, parameter{name: strings.TrimSuffix(name, "}"), in: "path", required: true})
+			out = append(out, Parameter{Name: strings.TrimSuffix(name, "}"), In: "path", Type: "string", Required: true})
 		}
 	}
 	for name := range strings.FieldsSeq(names) {
 		plain := strings.TrimRight(name, "!=")
-		out = append(out, parameter{plain, "query", plain != name, strings.HasSuffix(name, "=")})
+		out = append(out, Parameter{plain, "query", schemaType(plain), plain != name, strings.HasSuffix(name, "=")})
 	}
 	return out
 }

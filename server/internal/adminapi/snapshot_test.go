@@ -1,4 +1,4 @@
-package httpapi
+package adminapi
 
 import (
 	"context"
@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/naming"
 )
 
 // shelf plays the backups of a node.
@@ -76,7 +75,7 @@ func TestSnapshot_SaveFails(t *testing.T) {
 	require.Contains(t, r.body, "no disk")
 
 	s.content = "a part"
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.listener.Addr().String()+"/rollcall/v1/snapshot", http.NoBody)
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.address+"/rollcall/v1/snapshot", http.NoBody)
 	require.NoError(t, err)
 	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: wait}).Do(req)
 	if err == nil {
@@ -105,27 +104,4 @@ func TestSnapshot_Restore(t *testing.T) {
 	r = n.do(t, "POST /rollcall/v1/snapshot", nil, url.Values{"a": {"1"}})
 	require.Equal(t, 500, r.status)
 	require.Equal(t, "no leader\n", r.body)
-}
-
-// remover removes nodes, or says why not.
-type remover struct {
-	operator
-	removed string
-	fault   error
-}
-
-func (r *remover) RemoveNode(_ context.Context, node string) error {
-	r.removed = node
-	return r.fault
-}
-
-func TestNodes_Remove(t *testing.T) {
-	var r remover
-	n := serve(t, &r)
-	require.Equal(t, 200, n.do(t, "DELETE /rollcall/v1/nodes/n%201", nil, nil).status)
-	require.Equal(t, "n 1", r.removed)
-	r.fault = &naming.InvalidError{Fault: naming.FaultValue, Field: "node", Text: "node n1 is alive"}
-	a := n.do(t, "DELETE /rollcall/v1/nodes/n1", nil, nil)
-	require.Equal(t, 400, a.status)
-	require.Equal(t, "node n1 is alive\n", a.body)
 }

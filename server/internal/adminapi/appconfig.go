@@ -1,15 +1,36 @@
-package httpapi
+package adminapi
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/web"
 	"rollcall/server/wire"
 )
+
+// configKey reads the name of a configuration, and checks the caller's permission for it.
+func (q *request) configKey() (naming.ServiceKey, error) {
+	k := naming.ServiceKey{
+		Namespace: cmp.Or(q.Params["tenant"], q.Params["namespaceId"], naming.DefaultNamespace),
+		Group:     cmp.Or(q.Params["groupName"], q.Params["group"]), Name: q.Params["dataId"],
+	}
+	if err := appconfig.CheckKey(k); err != nil {
+		return k, err
+	}
+	return k, q.Allow(k)
+}
+
+// ip returns the address of the caller without its port.
+func (q *request) ip() string {
+	ip, _, _ := net.SplitHostPort(q.RemoteAddr)
+	return ip
+}
 
 // configState describes a configuration.
 func configState(k naming.ServiceKey, c *appconfig.Config) api.ConfigState {
@@ -20,13 +41,13 @@ func configState(k naming.ServiceKey, c *appconfig.Config) api.ConfigState {
 }
 
 // configVersions returns the former versions of a configuration, the newest first.
-func (s *Server) configVersions(q *request) (any, error) {
+func configVersions(q *request) (any, error) {
 	k, err := q.configKey()
 	if err != nil {
 		return nil, err
 	}
 	out := api.Configs{Configs: []api.ConfigState{}}
-	history, err := q.configs.History(k)
+	history, err := q.Backend.Configs.History(k)
 	for _, c := range history {
 		state := configState(k, &c)
 		state.Content, state.DataKey = c.Content, c.DataKey
@@ -36,11 +57,11 @@ func (s *Server) configVersions(q *request) (any, error) {
 }
 
 // listConfigs returns the configurations of a namespace, without their contents.
-func (s *Server) listConfigs(q *request) (any, error) {
-	namespace := q.text("namespaceId", naming.DefaultNamespace)
+func listConfigs(q *request) (any, error) {
+	namespace := q.Text("namespaceId", naming.DefaultNamespace)
 	out := api.Configs{Configs: []api.ConfigState{}}
-	found, err := q.configs.List(func(k naming.ServiceKey) bool {
-		return k.Namespace == namespace && s.guard.ListsConfig(q.pass.Caller(), k)
+	found, err := q.Backend.Configs.List(func(k naming.ServiceKey) bool {
+		return k.Namespace == namespace && q.Backend.Accounts.ListsConfig(q.Caller(), k)
 	})
 	for _, c := range found {
 		out.Configs = append(out.Configs, configState(c.ServiceKey, &c.Config))
@@ -49,25 +70,25 @@ func (s *Server) listConfigs(q *request) (any, error) {
 }
 
 // dropConfig removes a configuration. Unlike Nacos's calls, it fails if there is none.
-func (s *Server) dropConfig(q *request) (any, error) {
+func dropConfig(q *request) (any, error) {
 	k, err := q.configKey()
 	if err != nil {
 		return nil, err
 	}
-	return configChanged(k, q.configs.RemoveExisting(q.Context(), k, q.pass.Caller().Name, addressOf(q.RemoteAddr)))
+	return configChanged(k, q.Backend.Configs.RemoveExisting(q.Context(), k, q.Caller().Name, q.ip()))
 }
 
 // restoreConfig publishes a former version again.
-func (s *Server) restoreConfig(q *request) (any, error) {
+func restoreConfig(q *request) (any, error) {
 	k, err := q.configKey()
 	if err != nil {
 		return nil, err
 	}
-	version, err := q.integer("version", 0)
+	version, err := q.Integer("version", 0)
 	if err != nil {
 		return nil, err
 	}
-	return configChanged(k, q.configs.Restore(q.Context(), k, version, q.pass.Caller().Name, addressOf(q.RemoteAddr)))
+	return configChanged(k, q.Backend.Configs.Restore(q.Context(), k, version, q.Caller().Name, q.ip()))
 }
 
 // configChanged returns the answer to a change. A missing configuration has a code, which tells it from a
@@ -75,7 +96,7 @@ func (s *Server) restoreConfig(q *request) (any, error) {
 func configChanged(k naming.ServiceKey, err error) (any, error) {
 	if errors.Is(err, appconfig.ErrMissing) {
 		text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", k.Name, k.Group, k.Namespace)
-		return answer{http.StatusNotFound, jsonType, object("code", wire.CodeNotFound, "message", text)}, nil
+		return answer{http.StatusNotFound, web.JSON, fmt.Appendf(nil, `{"code":%d,"message":%s}`, wire.CodeNotFound, wire.AppendString(nil, text))}, nil
 	}
 	return "ok\n", err
 }

@@ -1,4 +1,4 @@
-package httpapi
+package web
 
 import (
 	"net/http"
@@ -43,7 +43,7 @@ func TestParse_ReadsOrRefusesButNeverRepairs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := httptest.NewRequestWithContext(t.Context(), c.method, "/", strings.NewReader(c.body))
 			r.URL.RawQuery, r.Header = c.query, http.Header{"Content-Type": {c.contentType}, "User-Agent": {c.agent}}
-			p, err := parse(r, nil)
+			p, err := Parse(r, nil)
 			if c.refusal != "" {
 				require.ErrorContains(t, err, c.refusal)
 				return
@@ -57,11 +57,11 @@ func TestParse_ReadsOrRefusesButNeverRepairs(t *testing.T) {
 func TestParse_LargerFormNeedsALoginAtItsBeginning(t *testing.T) {
 	content := strings.Repeat("中", 2<<20/3)
 	escaped := "content=" + url.QueryEscape(content)
-	read := func(body string) (p params, unread int, err error) {
+	read := func(body string) (p Params, unread int, err error) {
 		reader := strings.NewReader(body)
 		r := httptest.NewRequestWithContext(t.Context(), "POST", "/", reader)
 		r.Header.Set("Content-Type", form)
-		p, err = parse(r, func(first params) bool { return first["accessToken"] == "t" })
+		p, err = Parse(r, func(first Params) bool { return first["accessToken"] == "t" })
 		return p, reader.Len(), err
 	}
 	p, _, err := read("accessToken=t&" + escaped)
@@ -70,7 +70,7 @@ func TestParse_LargerFormNeedsALoginAtItsBeginning(t *testing.T) {
 
 	_, unread, err := read(escaped)
 	require.ErrorContains(t, err, "needs a login")
-	require.Equal(t, len(escaped)-maxForm-1, unread)
+	require.Equal(t, len(escaped)-MaxForm-1, unread)
 
 	_, _, err = read("accessToken=t&" + escaped + escaped)
 	require.ErrorContains(t, err, "larger than 7340032 bytes")

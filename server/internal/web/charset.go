@@ -1,4 +1,4 @@
-package httpapi
+package web
 
 import (
 	"cmp"
@@ -13,9 +13,9 @@ import (
 // decode converts all values to UTF-8 from the charset of the parameter encoding or else of the
 // content type. It refuses bytes that are not valid in that charset.
 //
-// Clients declare charsets that they do not use: the Node.js SDK sends UTF-8 as GBK (config.md 2).
+// Clients declare charsets that they do not use: the Node.js SDK sends UTF-8 as GBK (protocol/config.md 2).
 // So a form that is valid UTF-8 is read as that, except for [shortGBK].
-func (p params) decode(declared, agent string) error {
+func (p Params) decode(declared, agent string) error {
 	invalid := ""
 	for name, value := range p {
 		if !utf8.ValidString(name) {
@@ -37,7 +37,7 @@ func (p params) decode(declared, agent string) error {
 	case isUTF8:
 		return badParam(invalid, "it is not valid UTF-8: convert it, or name its charset in Content-Type")
 	case err != nil:
-		return badParam(invalid, "it is not valid UTF-8, and its charset '"+printable(label)+"' is unknown: convert it to UTF-8")
+		return badParam(invalid, "it is not valid UTF-8, and its charset '"+Printable(label)+"' is unknown: convert it to UTF-8")
 	}
 	for name, value := range p {
 		text, err := charset.NewDecoder().String(value)
@@ -51,7 +51,7 @@ func (p params) decode(declared, agent string) error {
 
 // shortGBK reports whether a form that is valid UTF-8 is in the GBK that it declares. Some Chinese
 // words in GBK are valid UTF-8 of two bytes for each character, while Chinese in UTF-8 has three.
-func (p params) shortGBK(charset textencoding.Encoding, agent string) bool {
+func (p Params) shortGBK(charset textencoding.Encoding, agent string) bool {
 	if charset != simplifiedchinese.GBK && charset != simplifiedchinese.GB18030 || strings.Contains(strings.ToLower(agent), "node") {
 		return false
 	}

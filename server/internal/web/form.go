@@ -1,7 +1,8 @@
-package httpapi
+package web
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"maps"
@@ -14,14 +15,15 @@ import (
 	"unicode"
 
 	"rollcall/naming"
+	"rollcall/server/access"
 )
 
 // Sizes of a form in bytes.
 const (
-	// smallForm is the size up to which the buffer is allocated by the declared length.
-	smallForm = 4 << 10
-	maxForm   = 2 << 20
-	// maxConfigForm holds a content of maxForm bytes with every byte escaped, and the other parameters.
+	// SmallForm is the size up to which the buffer is allocated by the declared length.
+	SmallForm = 4 << 10
+	MaxForm   = 2 << 20
+	// maxConfigForm holds a content of MaxForm bytes with every byte escaped, and the other parameters.
 	maxConfigForm = 7 << 20
 )
 
@@ -30,12 +32,12 @@ const (
 	multipartType = "multipart/form-data"
 )
 
-// parse merges the query and a form body; the first value of a name wins. A body may have maxForm
+// Parse merges the query and a form body; the first value of a name wins. A body may have MaxForm
 // bytes, or maxConfigForm if larger is not nil and accepts the parameters at its beginning.
-func parse(r *http.Request, larger func(params) bool) (params, error) {
-	p := make(params, 8)
-	// The Go SDK of Nacos escapes neither the bodies of PUT nor, in version 1, queries (http.md 1.2).
-	unescaped := strings.HasPrefix(agent(r), "Nacos-Go-Client:")
+func Parse(r *http.Request, larger func(Params) bool) (Params, error) {
+	p := make(Params, 8)
+	// The Go SDK of Nacos escapes neither the bodies of PUT nor, in version 1, queries (protocol/http.md 1.2).
+	unescaped := strings.HasPrefix(Agent(r), "Nacos-Go-Client:")
 	if err := p.add(r.URL.RawQuery, unescaped); err != nil {
 		return nil, err
 	}
@@ -44,7 +46,7 @@ func parse(r *http.Request, larger func(params) bool) (params, error) {
 		media, attributes, _ = mime.ParseMediaType(text) // an unreadable type is empty
 	}
 	if r.Body != nil && r.ContentLength != 0 && (media == formType || media == multipartType) {
-		add := func(p params, body []byte) error {
+		add := func(p Params, body []byte) error {
 			if media == multipartType {
 				return p.addParts(body, attributes["boundary"])
 			}
@@ -54,12 +56,22 @@ func parse(r *http.Request, larger func(params) bool) (params, error) {
 			return nil, err
 		}
 	}
-	return p, p.decode(attributes["charset"], agent(r))
+	return p, p.decode(attributes["charset"], Agent(r))
 }
 
-// parseQuery reads the query alone, and leaves the body to the handler.
-func parseQuery(r *http.Request) (params, error) {
-	p := make(params)
+// ParseConfig is Parse for a request that writes a configuration. Only a known caller may send a body
+// of more than MaxForm bytes: strangers must not make the node hold more.
+func ParseConfig(r *http.Request, knows func(context.Context, access.Credentials) bool) (Params, error) {
+	p, err := Parse(r, func(first Params) bool { return knows(r.Context(), Credentials(r, first, false)) })
+	if size := len(p["content"]); size > MaxForm {
+		return nil, NewError(http.StatusRequestEntityTooLarge, "The parameter content has "+strconv.Itoa(size)+" bytes: the limit is "+strconv.Itoa(MaxForm)+". Divide it into several configurations.")
+	}
+	return p, err
+}
+
+// ParseQuery reads the query alone, and leaves the body to the handler.
+func ParseQuery(r *http.Request) (Params, error) {
+	p := make(Params)
 	if err := p.add(r.URL.RawQuery, false); err != nil {
 		return nil, err
 	}
@@ -67,19 +79,19 @@ func parseQuery(r *http.Request) (params, error) {
 }
 
 // addBody reads the body within its limit, and passes it to add.
-func (p params) addBody(r *http.Request, add func(params, []byte) error, larger func(params) bool) error {
+func (p Params) addBody(r *http.Request, add func(Params, []byte) error, larger func(Params) bool) error {
 	body, err := readForm(r)
-	if err == nil && len(body) > maxForm {
+	if err == nil && len(body) > MaxForm {
 		if larger == nil {
-			return tooLarge(maxForm, "")
+			return tooLarge(MaxForm, "")
 		}
 		first := maps.Clone(p)
 		_ = add(first, body) // the last value is incomplete
 		if !larger(first) {
-			return tooLarge(maxForm, " A larger one needs a login in a header, in the query or before the parameter content.")
+			return tooLarge(MaxForm, " A larger one needs a login in a header, in the query or before the parameter content.")
 		}
 		rest := bytes.NewBuffer(body)
-		_, err = rest.ReadFrom(io.LimitReader(r.Body, maxConfigForm-maxForm))
+		_, err = rest.ReadFrom(io.LimitReader(r.Body, maxConfigForm-MaxForm))
 		if body = rest.Bytes(); len(body) > maxConfigForm {
 			return tooLarge(maxConfigForm, " Divide the parameter content into several configurations.")
 		}
@@ -90,10 +102,10 @@ func (p params) addBody(r *http.Request, add func(params, []byte) error, larger 
 	return add(p, body)
 }
 
-// readForm reads a body up to one byte beyond maxForm.
+// readForm reads a body up to one byte beyond MaxForm.
 func readForm(r *http.Request) ([]byte, error) {
-	if r.ContentLength <= 0 || r.ContentLength > smallForm {
-		return io.ReadAll(io.LimitReader(r.Body, maxForm+1))
+	if r.ContentLength <= 0 || r.ContentLength > SmallForm {
+		return io.ReadAll(io.LimitReader(r.Body, MaxForm+1))
 	}
 	body := make([]byte, r.ContentLength)
 	_, err := io.ReadFull(r.Body, body)
@@ -101,43 +113,43 @@ func readForm(r *http.Request) ([]byte, error) {
 }
 
 func tooLarge(limit int, advice string) error {
-	return &filterError{http.StatusRequestEntityTooLarge, "The body is larger than " + strconv.Itoa(limit) + " bytes." + advice}
+	return NewError(http.StatusRequestEntityTooLarge, "The body is larger than "+strconv.Itoa(limit)+" bytes."+advice)
 }
 
 func badBody(why string) error {
 	return &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: "The form in the body cannot be read, " + why + "."}
 }
 
-// withBodyHint turns the error for a missing parameter into 415 if the body is JSON, which is not read.
-func (q *request) withBodyHint(err error) error {
+// WithBodyHint turns the error for a missing parameter into 415 if the body is JSON, which is not read.
+func WithBodyHint(r *http.Request, err error) error {
 	invalid, ok := errors.AsType[*naming.InvalidError](err)
-	if !ok || q.ContentLength == 0 || !strings.Contains(strings.ToLower(q.Header.Get("Content-Type")), "json") {
+	if !ok || r.ContentLength == 0 || !strings.Contains(strings.ToLower(r.Header.Get("Content-Type")), "json") {
 		return err
 	}
-	return &filterError{http.StatusUnsupportedMediaType, strings.TrimSuffix(invalid.Text, ".") + ". A body in JSON is not read: send the parameters in the query, or as a form."}
+	return NewError(http.StatusUnsupportedMediaType, strings.TrimSuffix(invalid.Text, ".")+". A body in JSON is not read: send the parameters in the query, or as a form.")
 }
 
 // badParam returns the error for a parameter that cannot be read. It omits the value, which may be a
 // password.
 func badParam(name, why string) error {
-	name = printable(name)
+	name = Printable(name)
 	return &naming.InvalidError{Fault: naming.FaultValue, Field: name, Text: "Param '" + name + "' is illegal, " + why + "."}
 }
 
-// printable prepares arbitrary bytes of a request for an error.
-func printable(s string) string {
+// Printable prepares arbitrary bytes of a request for an error.
+func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r == unicode.ReplacementChar || !unicode.IsPrint(r) {
 			return '?'
 		}
 		return r
-	}, clipText(s))
+	}, naming.Clip(s))
 }
 
 // add reads pairs from a query or an URL-encoded body. If the sender is known to leave values
 // unescaped, JSON and values that cannot be unescaped are taken as they are.
-func (p params) add(raw string, unescaped bool) error {
-	large := len(raw) > smallForm
+func (p Params) add(raw string, unescaped bool) error {
+	large := len(raw) > SmallForm
 	for raw != "" {
 		var pair string
 		pair, raw, _ = strings.Cut(raw, "&")
@@ -175,7 +187,7 @@ func badEscape(name string) error {
 }
 
 // addParts reads a multipart form. It skips the upload named file, which is an archive and no text.
-func (p params) addParts(body []byte, boundary string) error {
+func (p Params) addParts(body []byte, boundary string) error {
 	parts := multipart.NewReader(bytes.NewReader(body), boundary)
 	for {
 		part, err := parts.NextPart()
@@ -190,7 +202,7 @@ func (p params) addParts(body []byte, boundary string) error {
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 			return badBody("it ends before its last boundary")
 		case err != nil:
-			return badBody(printable(err.Error()))
+			return badBody(Printable(err.Error()))
 		case part.FormName() != "file":
 			p.set(part.FormName(), string(value))
 		}
@@ -198,7 +210,7 @@ func (p params) addParts(body []byte, boundary string) error {
 }
 
 // set keeps the first value of a name.
-func (p params) set(name, value string) {
+func (p Params) set(name, value string) {
 	if _, ok := p[name]; !ok && name != "" {
 		p[name] = value
 	}

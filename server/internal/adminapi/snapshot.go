@@ -1,4 +1,4 @@
-package httpapi
+package adminapi
 
 import (
 	"errors"
@@ -18,36 +18,29 @@ const (
 	downloadTimeout = 30 * time.Second // without a byte that the client has read
 )
 
-// saveSnapshot streams all persistent data. An error after the first byte breaks the
-// connection, so that no client mistakes a part for the whole.
-func (s *Server) saveSnapshot(q *request) (any, error) {
-	stale, err := q.ownFlag("stale")
+// saveSnapshot streams all persistent data.
+func saveSnapshot(q *request) (any, error) {
+	stale, err := q.Flag("stale")
 	if err != nil {
 		return nil, err
 	}
-	out := &download{w: q.w, control: http.NewResponseController(q.w)}
-	err = q.operator.Save(q.Context(), out, stale)
-	if err != nil && out.begun {
-		s.log.Warn("a snapshot was not sent completely", "err", err)
-		panic(http.ErrAbortHandler)
+	err = q.Backend.Operator.Save(q.Context(), download{q}, stale)
+	if err != nil && q.begun {
+		q.Backend.Log.Warn("a snapshot was not sent completely", "err", err)
 	}
-	return written{}, err
+	return "", err
 }
 
 // download is a response. Its header is sent with the first byte.
-type download struct {
-	w       http.ResponseWriter
-	control *http.ResponseController
-	begun   bool
-}
+type download struct{ *request }
 
 // Write implements io.Writer.
-func (d *download) Write(p []byte) (int, error) {
+func (d download) Write(p []byte) (int, error) {
 	if !d.begun {
 		d.begun = true
 		d.w.Header().Set("Content-Type", "application/octet-stream")
 	}
-	if err := d.control.SetWriteDeadline(time.Now().Add(downloadTimeout)); err != nil {
+	if err := http.NewResponseController(d.w).SetWriteDeadline(time.Now().Add(downloadTimeout)); err != nil {
 		return 0, err
 	}
 	return d.w.Write(p)
@@ -55,13 +48,13 @@ func (d *download) Write(p []byte) (int, error) {
 
 // restoreSnapshot replaces all persistent data by the body; with dryRun it reports what would
 // change.
-func (s *Server) restoreSnapshot(q *request) (any, error) {
-	dryRun, err := q.ownFlag("dryRun")
+func restoreSnapshot(q *request) (any, error) {
+	dryRun, err := q.Flag("dryRun")
 	if err != nil {
 		return nil, err
 	}
 	options := api.RestoreOptions{DryRun: dryRun}
-	if options.WithoutSealed, err = q.ownFlag("withoutSealed"); err != nil {
+	if options.WithoutSealed, err = q.Flag("withoutSealed"); err != nil {
 		return nil, err
 	}
 	for _, secrets := range q.Header.Values(api.BackupSecretHeader) {
@@ -69,9 +62,9 @@ func (s *Server) restoreSnapshot(q *request) (any, error) {
 	}
 	control, now := http.NewResponseController(q.w), time.Now()
 	if err := errors.Join(control.SetReadDeadline(now.Add(uploadTimeout)), control.SetWriteDeadline(now.Add(uploadTimeout+restoreTimeout))); err != nil {
-		s.log.Debug("extend the deadlines", "err", err)
+		q.Backend.Log.Debug("extend the deadlines", "err", err)
 	}
-	restored, err := q.operator.Restore(q.Context(), http.MaxBytesReader(q.w, q.Body, maxSnapshot), options)
+	restored, err := q.Backend.Operator.Restore(q.Context(), http.MaxBytesReader(q.w, q.Body, maxSnapshot), options)
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		err = &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: fmt.Sprintf("the backup is larger than %d bytes", maxSnapshot)}
 	}

@@ -1,0 +1,212 @@
+package adminapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/tidwall/gjson"
+
+	"rollcall/api"
+	"rollcall/server/access"
+	"rollcall/server/internal/web"
+)
+
+// maxBody is the size limit of a JSON body in bytes.
+const maxBody = 4 << 20
+
+// none stands for the query, the body or the result of a route that has none.
+type none struct{}
+
+// call returns a route in the JSON dialect. The path follows /rollcall/v1/.
+//
+// Each field of the struct Q is a query parameter, with a tag such as `query:"service"` or
+// `query:"service,required"`. It is a string, a number, a boolean, a time, or a pointer to one. B and R
+// are the body and the result, from package api. The result none is answered with 204, unless the
+// handler has written a stream and set request.begun.
+func call[Q, B, R any](method, path string, permission access.Permission, summary string, handler func(*request, Q, B) (R, error)) route {
+	return func(g *gate) web.Route {
+		r := web.Route{
+			Method: method, Path: prefix + path, Permission: permission, Summary: summary, Refuse: func(w http.ResponseWriter, e *web.Error) { writeError(w, e) },
+			Body: typeUnlessNone[B](), Result: typeUnlessNone[R](), Error: reflect.TypeFor[api.Error](),
+		}
+		for f := range reflect.TypeFor[Q]().Fields() {
+			name, required := strings.CutSuffix(f.Tag.Get("query"), ",required")
+			r.Parameters = append(r.Parameters, web.Parameter{Name: name, In: "query", Required: required, Type: web.SchemaOf(f.Type).Type})
+		}
+		r.Serve = func(w http.ResponseWriter, sent *http.Request) {
+			q := &request{Request: sent, Params: web.Params{}, w: w}
+			var encoded []byte
+			err := q.pass(g, &r, web.Credentials(sent, nil, true), false, func() error {
+				var query Q
+				var body B
+				if err := q.readQuery(r.Parameters, reflect.ValueOf(&query).Elem()); err != nil {
+					return err
+				}
+				if err := q.readBody(r.Body, &body); err != nil {
+					return err
+				}
+				result, err := handler(q, query, body)
+				if err == nil {
+					encoded, err = json.Marshal(result)
+				}
+				return err
+			})
+			switch {
+			case err != nil:
+				writeError(w, err)
+			case q.begun:
+			case r.Result == nil:
+				w.WriteHeader(http.StatusNoContent)
+			default:
+				writeJSON(w, http.StatusOK, encoded)
+			}
+		}
+		return r
+	}
+}
+
+func typeUnlessNone[T any]() reflect.Type {
+	if t := reflect.TypeFor[T](); t != reflect.TypeFor[none]() {
+		return t
+	}
+	return nil
+}
+
+func writeJSON(w http.ResponseWriter, status int, encoded []byte) {
+	w.Header().Set("Cache-Control", "no-store")
+	web.Write(w, status, web.JSON, append(encoded, '\n'))
+}
+
+func invalid(hint, format string, args ...any) error {
+	return &api.Error{Code: api.CodeInvalid, Text: fmt.Sprintf(format, args...), Hint: hint}
+}
+
+// listKnown returns the hint that lists the parameters or fields of a request.
+func listKnown(what string, names []string) string {
+	if len(names) == 0 {
+		return "this route has no " + what
+	}
+	return "the " + what + " are " + strings.Join(names, ", ")
+}
+
+// readQuery sets the fields of a struct, which are the parameters in their order. An empty value counts
+// as none.
+func (q *request) readQuery(parameters []web.Parameter, into reflect.Value) error {
+	values, err := url.ParseQuery(q.URL.RawQuery)
+	if err != nil {
+		return invalid("escape the values, for example with curl -G --data-urlencode", "the query cannot be read: %v", err)
+	}
+	var names []string
+	for _, p := range parameters {
+		names = append(names, p.Name)
+	}
+	known := listKnown("parameters", names)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		switch {
+		case !slices.Contains(names, name):
+			return invalid(known, "unknown parameter %q", web.Printable(name))
+		case len(values[name]) > 1:
+			return invalid("send it once; "+known, "parameter %s is repeated", name)
+		case !utf8.ValidString(values.Get(name)):
+			return invalid("convert it to UTF-8", "parameter %s is not valid UTF-8", name)
+		}
+		q.Params[name] = values.Get(name)
+	}
+	for n, p := range parameters {
+		value := q.Params[p.Name]
+		encoded := []byte(value)
+		if p.Type == "string" {
+			encoded, _ = json.Marshal(value) // a string has no error
+		}
+		switch {
+		case value == "" && p.Required:
+			return invalid(known, "parameter %s is missing", p.Name)
+		case value == "":
+		case strings.TrimSpace(string(encoded)) == "null" || json.Unmarshal(encoded, into.Field(n).Addr().Interface()) != nil:
+			return invalid("send "+expected(into.Field(n).Type()), "parameter %s is %q", p.Name, web.Printable(value))
+		}
+	}
+	return nil
+}
+
+// expected describes the values of a type.
+func expected(t reflect.Type) string {
+	switch s := web.SchemaOf(t); {
+	case s.Format == "date-time":
+		return "a time such as 2030-01-02T15:04:05Z"
+	case s.Type == "boolean":
+		return "true or false"
+	case s.Type == "integer":
+		return "an integer within the range of " + strings.TrimPrefix(t.String(), "*")
+	default:
+		return "a value of type " + s.Type
+	}
+}
+
+// readBody reads a JSON body of type t; with nil, the body must be empty.
+func (q *request) readBody(t reflect.Type, into any) error {
+	body, err := io.ReadAll(http.MaxBytesReader(q.w, q.Body, maxBody))
+	media, _, _ := mime.ParseMediaType(q.Header.Get("Content-Type")) // an unreadable type is empty
+	switch _, large := errors.AsType[*http.MaxBytesError](err); {
+	case large:
+		return &api.Error{Code: api.CodeLimit, Text: fmt.Sprintf("the body is larger than %d bytes", maxBody), Hint: "divide it into several requests"}
+	case err != nil:
+		return invalid("send it again", "the body is incomplete: %v", err)
+	case t == nil && len(body) > 0:
+		return invalid("send parameters in the query", "this route reads no body")
+	case t == nil:
+		return nil
+	case media != web.JSON:
+		return invalid("send JSON with Content-Type: application/json, for example with curl --json", "the content type is %q", web.Printable(media))
+	case !utf8.Valid(body):
+		return invalid("convert it to UTF-8", "the body is not valid UTF-8")
+	}
+	err = json.Unmarshal(body, into)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return invalid("send "+expected(wrong.Type), "%s has a JSON %s", strings.TrimSuffix("body."+wrong.Field, "."), web.Printable(wrong.Value))
+	}
+	if err != nil {
+		return invalid("/openapi.yaml has its schema", "the body cannot be read: %s", web.Printable(err.Error()))
+	}
+	return checkFields("body", gjson.ParseBytes(body), web.SchemaOf(t))
+}
+
+// checkFields refuses input that encoding/json ignores: unknown and repeated fields, names in another
+// letter case, and null for a value that is no pointer.
+func checkFields(path string, value gjson.Result, s *web.Schema) error {
+	if value.Type == gjson.Null && s.Type != "" && !s.Nullable {
+		return invalid("send a value of type "+s.Type, "%s is null", path)
+	}
+	if s.Type != "object" && s.Type != "array" {
+		return nil
+	}
+	seen := make(map[string]bool)
+	var err error
+	value.ForEach(func(key, element gjson.Result) bool {
+		name := key.String() // the index in an array
+		at, inner := path+"."+web.Printable(name), cmp.Or(s.Items, s.Values, s.Properties[name])
+		switch {
+		case value.Type == gjson.Null:
+		case inner == nil:
+			err = invalid(listKnown("fields", slices.Sorted(maps.Keys(s.Properties))), "unknown field %s", at)
+		case seen[name]:
+			err = invalid("send it once", "%s is repeated", at)
+		default:
+			err = checkFields(at, element, inner)
+		}
+		seen[name] = true
+		return err == nil
+	})
+	return err
+}

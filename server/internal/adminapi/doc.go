@@ -1,0 +1,17 @@
+// Package adminapi is the front end of Rollcall's own HTTP API, /rollcall/v1, which the command line
+// and operators call. It also serves the endpoints for monitors: /livez, /readyz, /metrics and
+// /openapi.yaml. docs/api.md describes it for users.
+//
+// # Adding a resource
+//
+// Write one file like session.go, put its types into package api, and add one line to [table].
+// [call] derives the parameters, the strict reading of the request and the schemas in /openapi.yaml
+// from the types of the handler. A handler returns errors of the core unchanged; see [translate].
+//
+// # The earlier style
+//
+// Routes that were released before this dialect read forms, and answer errors with a line of text.
+// They keep their answers, and get no new routes beside them: see [earlierRoute].
+//
+// Handlers reach the node only through the gate. The package starts no goroutine.
+package adminapi

@@ -1,0 +1,47 @@
+package adminapi
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/server/access"
+)
+
+// Every route but the open ones refuses callers without a login and users without roles, and each that
+// changes something also those who may only read.
+func TestTable_DeniesByDefault(t *testing.T) {
+	n, firstStart := guarded(t), open(t, operator{}, enforcing())
+	nobody, reader := n.login(t, "nobody"), n.login(t, "reader")
+	refusals := []int{http.StatusUnauthorized, http.StatusForbidden}
+	var public []string
+	for _, r := range New(nil).Routes {
+		request := r.Method + " " + strings.NewReplacer("{", "", "}", "").Replace(r.Path)
+		if r.Permission == access.Open {
+			public = append(public, request)
+			continue
+		}
+		require.Contains(t, refusals, n.do(t, request, nil, nil).status, request)
+		if r.Permission != access.LoggedIn {
+			require.Equal(t, 403, n.do(t, request, nobody, nil).status, request)
+		}
+		if r.Permission.Writes() {
+			require.Equal(t, 403, n.do(t, request, reader, nil).status, request)
+		}
+		if r.Permission == access.Admin || r.Permission == access.WriteOperator {
+			require.Contains(t, refusals, firstStart.do(t, request, nil, nil).status, request)
+		}
+	}
+	require.ElementsMatch(t, []string{"GET /livez", "GET /readyz", "GET /openapi.yaml", "GET /rollcall/v1/ca", "GET /rollcall/v1/proof", "GET /rollcall/v1/session"}, public)
+}
+
+func TestTable_ParametersHaveNamesAndSimpleTypes(t *testing.T) {
+	for _, r := range New(nil).Routes {
+		for _, p := range r.Parameters {
+			require.Regexp(t, `^[a-z][a-zA-Z]*$`, p.Name, r.Path)
+			require.Contains(t, []string{"string", "integer", "number", "boolean"}, p.Type, r.Path)
+		}
+	}
+}

@@ -1,0 +1,15 @@
+// Package web is the HTTP port of a node, which several front ends share: the listener with its
+// limits, the routing, the refusals that precede every route, and the readers of forms and logins.
+//
+// A front end brings its routes; see [FrontEnd]. No other code registers paths, and [Describe] writes
+// them all as OpenAPI.
+//
+// # Forms
+//
+// Query and form are one set of parameters, in which the query wins. Malformed escapes and invalid
+// text are refused, except in the forms that official SDKs send unescaped: see [Parse].
+//
+// # Goroutines
+//
+// One accepts connections, started by [Server.Start]; net/http adds its own.
+package web

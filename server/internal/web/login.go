@@ -1,0 +1,69 @@
+package web
+
+import (
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+
+	"rollcall/server/access"
+)
+
+// Credentials reads the login of a request from its header and its parameters (protocol/security.md 1). basic
+// also accepts basic authentication.
+func Credentials(r *http.Request, p Params, basic bool) access.Credentials {
+	out := access.Credentials{From: r.RemoteAddr}
+	var bearer bool
+	if out.Token, bearer = access.Bearer(r.Header.Get("Authorization")); bearer {
+		return out
+	}
+	if out.Token = p["accessToken"]; out.Token == "" {
+		out.Token = r.Header.Get("accessToken")
+	}
+	out.Username, out.Password = p["username"], p["password"]
+	if name, password, ok := r.BasicAuth(); ok && basic {
+		out.Username, out.Password = name, password
+	}
+	out.Relayed = out.Token == "" && relayed(r)
+	return out
+}
+
+// Agent returns the name and version of the client.
+func Agent(r *http.Request) string {
+	if a := r.Header.Get("User-Agent"); a != "" {
+		return a
+	}
+	return r.Header.Get("Client-Version")
+}
+
+// relayed reports whether somebody else than the sender may have made a request: a proxy passes it on,
+// or a browser makes it for a page of another site. Such a page can give its own host name the address
+// of this machine, but not an address or a name without dots.
+func relayed(r *http.Request) bool {
+	for _, name := range [...]string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip"} {
+		if len(r.Header[name]) > 0 {
+			return true
+		}
+	}
+	host, _, err := net.SplitHostPort(r.Host)
+	if err != nil {
+		host = r.Host
+	}
+	if strings.Contains(host, ".") {
+		if _, err := netip.ParseAddr(host); err != nil {
+			return true
+		}
+	}
+	return crossOrigin(r)
+}
+
+// crossOrigin reports whether a browser makes a request for a page of another site. Some requests
+// change something with GET.
+func crossOrigin(r *http.Request) bool {
+	if r.Header.Get("Sec-Fetch-Site") == "" && r.Header.Get("Origin") == "" {
+		return false // no browser
+	}
+	post := *r
+	post.Method = http.MethodPost
+	return new(http.CrossOriginProtection).Check(&post) != nil
+}

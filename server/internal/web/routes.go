@@ -1,0 +1,155 @@
+package web
+
+import (
+	"maps"
+	"net/http"
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+
+	"rollcall/server/access"
+)
+
+// FrontEnd serves a part of the paths of the port.
+type FrontEnd struct {
+	Routes []Route
+	// Intercept sees every request before it is routed, and reports whether it has answered. Optional.
+	Intercept func(http.ResponseWriter, *http.Request) bool
+	// Unrouted sees every request without a route, and reports whether it has answered. It gets the
+	// sorted methods of the path, none if the path is unknown. Optional.
+	Unrouted func(w http.ResponseWriter, r *http.Request, methods []string) bool
+}
+
+// Route is one method of one path. A route for GET also serves HEAD.
+type Route struct {
+	Method, Path string // the path is a pattern of http.ServeMux
+	Permission   access.Permission
+	Serve        http.HandlerFunc
+	// Refuse encodes the refusal of a request that does not reach Serve; nil: [Error.Write].
+	Refuse func(http.ResponseWriter, *Error)
+
+	Summary    string
+	Parameters []Parameter
+	// The types of the request's body, the result and errors; nil: none, or not JSON.
+	Body, Result, Error reflect.Type
+}
+
+// router finds the route of a request.
+type router struct {
+	frontEnds []FrontEnd
+	mux       *http.ServeMux
+	paths     map[string]map[string]*Route // by path and method
+	refusals  *access.Refusals
+}
+
+// newRouter panics for a route without a permission, and for two with the same method and path.
+func newRouter(frontEnds []FrontEnd, refusals *access.Refusals) *router {
+	t := &router{frontEnds, http.NewServeMux(), make(map[string]map[string]*Route), refusals}
+	for _, f := range frontEnds {
+		for _, r := range f.Routes {
+			if t.paths[r.Path] == nil {
+				t.paths[r.Path] = make(map[string]*Route)
+				t.mux.Handle(r.Path, t.byMethod(t.paths[r.Path]))
+			}
+			if r.Permission == "" || t.paths[r.Path][r.Method] != nil {
+				panic("the route " + r.Method + " " + r.Path + " has no permission, or exists twice")
+			}
+			t.paths[r.Path][r.Method] = &r
+		}
+	}
+	return t
+}
+
+// ServeHTTP treats an unclean path as unknown, where the mux would redirect.
+func (t *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	w.Header()["X-Content-Type-Options"] = []string{"nosniff"} // answers repeat texts of clients, which a browser must not take for a page
+	for _, f := range t.frontEnds {
+		if f.Intercept != nil && f.Intercept(w, r) {
+			return
+		}
+	}
+	sent := r.URL.Path
+	if strings.HasPrefix(sent, "/rollcall/") { // a stored name may be "..", which callers escape
+		sent = r.URL.EscapedPath()
+	}
+	if cleaned := path.Clean(sent); cleaned == sent || cleaned+"/" == sent {
+		switch h, pattern := t.mux.Handler(r); {
+		case strings.Contains(pattern, "{"): // only the mux itself sets the values in the path
+			t.mux.ServeHTTP(w, r)
+			return
+		case pattern != "":
+			h.ServeHTTP(w, r)
+			return
+		}
+	}
+	t.unrouted(w, r, nil)
+}
+
+// byMethod serves one path.
+func (t *router) byMethod(routes map[string]*Route) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		method := r.Method
+		if method == http.MethodHead {
+			method = http.MethodGet
+		}
+		route := routes[method]
+		if route == nil {
+			t.unrouted(w, r, slices.Sorted(maps.Keys(routes)))
+			return
+		}
+		if len(r.TransferEncoding) > 0 { // a proxy may see another end of the body
+			w.Header().Set("Connection", "close")
+		}
+		switch refusal := t.check(r, route.Permission); {
+		case refusal == nil:
+			route.Serve(w, r)
+		case route.Refuse != nil:
+			route.Refuse(w, refusal)
+		default:
+			refusal.Write(w, r)
+		}
+	}
+}
+
+// check refuses plain text on a port with TLS, except for the state of the node, which is no secret.
+// It also refuses writes of pages of other sites.
+func (t *router) check(r *http.Request, p access.Permission) *Error {
+	if c, ok := r.Context().Value(connKey{}).(*access.PortConn); ok && c.Plain() && (p != access.Open || r.Method != http.MethodGet) {
+		t.refusals.Add("request without TLS", r.RemoteAddr)
+		return NewError(http.StatusForbidden, "This server requires TLS: use https://"+r.Host)
+	}
+	if p.Writes() && crossOrigin(r) {
+		t.refusals.Add("write of a page of another site", r.RemoteAddr)
+		return NewError(http.StatusForbidden, "A page of another site may not make this request.")
+	}
+	return nil
+}
+
+func (t *router) unrouted(w http.ResponseWriter, r *http.Request, methods []string) {
+	for _, f := range t.frontEnds {
+		if f.Unrouted != nil && f.Unrouted(w, r, methods) {
+			return
+		}
+	}
+	if len(methods) == 0 {
+		Write(w, http.StatusNotFound, "text/html;charset=utf-8", []byte("<!doctype html><title>404</title>Not found. Rollcall serves the naming API under /nacos, its description at /openapi.yaml, and /livez, /readyz and /metrics.\n"))
+		return
+	}
+	RefuseMethod(w, r, Allow(methods))
+}
+
+// Allow returns the header Allow for a path with these methods, in the order of Nacos.
+func Allow(methods []string) string {
+	names := slices.DeleteFunc([]string{"PATCH", "POST", "DELETE", "PUT", "GET"}, func(m string) bool { return !slices.Contains(methods, m) })
+	if slices.Contains(names, "GET") {
+		names = append(names, "HEAD")
+	}
+	return strings.Join(append(names, "OPTIONS"), ",")
+}
+
+// RefuseMethod answers a request with a method that its path does not have.
+func RefuseMethod(w http.ResponseWriter, r *http.Request, allow string) {
+	w.Header().Set("Allow", allow)
+	NewError(http.StatusMethodNotAllowed, "Method '"+r.Method+"' is not supported.").Write(w, r)
+}

@@ -1,0 +1,126 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"rollcall/server/access"
+)
+
+// Config configures a Server.
+type Config struct {
+	ShutdownTimeout time.Duration // how long Close waits for running requests
+	TLS             *access.TLS   // nil: plain text only
+}
+
+// Server serves the port. Use [New].
+type Server struct {
+	cfg       Config
+	router    *router
+	log       *slog.Logger
+	listener  net.Listener
+	http      *http.Server
+	closingCh chan struct{}
+	abort     context.CancelFunc // ends the contexts of all requests
+	callers   *access.Addresses
+	refused   sync.Map // connections that callers did not count
+	wg        sync.WaitGroup
+	once      sync.Once
+	closeErr  error
+}
+
+// Keys of the server and the connection in the context of a request.
+type (
+	serverKey struct{}
+	connKey   struct{}
+)
+
+// New returns a server on a listener, which it owns. It does not serve yet.
+func New(cfg Config, l net.Listener, log *slog.Logger, frontEnds ...FrontEnd) *Server {
+	s := &Server{cfg: cfg, router: newRouter(frontEnds, access.NewRefusals(log)), log: log, listener: l, callers: access.NewAddresses(), closingCh: make(chan struct{})}
+	if cfg.TLS != nil {
+		s.listener = cfg.TLS.Listen(l, "http/1.1")
+	}
+	var requests context.Context
+	requests, s.abort = context.WithCancel(context.WithValue(context.Background(), serverKey{}, s))
+	s.http = &http.Server{
+		Handler:           s.router,
+		BaseContext:       func(net.Listener) context.Context { return requests },
+		ConnContext:       func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
+		ReadHeaderTimeout: 10 * time.Second,
+		ReadTimeout:       30 * time.Second,
+		WriteTimeout:      time.Minute,
+		IdleTimeout:       2 * time.Minute,
+		ConnState:         s.track,
+		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+	}
+	return s
+}
+
+func serverOf(r *http.Request) *Server { return r.Context().Value(serverKey{}).(*Server) }
+
+// Closing returns a channel that is closed when the server of a request begins to close. Long polls and
+// streams must end then.
+func Closing(r *http.Request) <-chan struct{} { return serverOf(r).closingCh }
+
+// track closes the connections of an address that has too many.
+func (s *Server) track(c net.Conn, state http.ConnState) {
+	if state != http.StateNew && state != http.StateClosed {
+		return
+	}
+	ip, _, _ := net.SplitHostPort(c.RemoteAddr().String())
+	if state == http.StateNew && !s.callers.Add(ip) {
+		s.router.refusals.Add("too many connections of one address", ip)
+		s.refused.Store(c, nil)
+		_ = c.Close()
+	}
+	if state == http.StateClosed {
+		if _, refused := s.refused.LoadAndDelete(c); !refused {
+			s.callers.Remove(ip)
+		}
+	}
+}
+
+// Start begins to serve.
+func (s *Server) Start() error {
+	s.wg.Go(func() {
+		if err := s.http.Serve(s.listener); err != nil && !errors.Is(err, http.ErrServerClosed) {
+			s.log.Error("HTTP server ended", "err", err)
+		}
+	})
+	return nil
+}
+
+// abortTime is how long requests may take to return after their contexts have ended.
+const abortTime = time.Second
+
+// Close waits for running requests until the shutdown timeout. Then it ends their contexts, for
+// example while they wait for another node, and closes their connections.
+func (s *Server) Close() error {
+	s.once.Do(func() {
+		close(s.closingCh)
+		err := s.shutdown(s.cfg.ShutdownTimeout)
+		s.abort()
+		if err != nil {
+			err = s.shutdown(abortTime)
+		}
+		if err != nil {
+			s.log.Warn("connections with running requests were closed", "err", err)
+			s.closeErr = s.http.Close()
+		}
+		_ = s.listener.Close()
+		s.wg.Wait()
+	})
+	return s.closeErr
+}
+
+func (s *Server) shutdown(within time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.Background(), within)
+	defer cancel()
+	return s.http.Shutdown(ctx)
+}
