@@ -22,8 +22,6 @@ import (
 	"rollcall/server/wire"
 )
 
-const fuzzForm = "application/x-www-form-urlencoded"
-
 func fuzzRequest(method, query, contentType, body string) *http.Request {
 	return &http.Request{
 		Method: method, URL: &url.URL{Path: "/", RawQuery: query}, Header: http.Header{"Content-Type": {contentType}},

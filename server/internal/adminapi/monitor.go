@@ -15,7 +15,7 @@ func livez(*request) (any, error) { return "ok\n", nil }
 // of traffic.
 func readyz(q *request) (any, error) {
 	if err := q.Backend.Registry.AcceptsClients(); err != nil {
-		return line(http.StatusServiceUnavailable, err.Error()), nil //nolint:nilerr // the answer has the error
+		return line(http.StatusServiceUnavailable, err.Error()), nil
 	}
 	var text strings.Builder
 	_, _ = text.WriteString("ok\n")

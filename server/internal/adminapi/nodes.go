@@ -26,7 +26,7 @@ func leave(q *request) (any, error) { return begun(q.Backend.Operator.Leave()) }
 
 func begun(err error) (any, error) {
 	if err != nil {
-		return line(http.StatusConflict, err.Error()), nil //nolint:nilerr // the answer has the error
+		return line(http.StatusConflict, err.Error()), nil
 	}
 	return "ok\n", nil
 }
