@@ -26,26 +26,29 @@ func TestText(t *testing.T) {
 	idle := func(entry, value string) error {
 		return &naming.InvalidError{Rule: naming.RuleNoEffect, Field: entry, Value: value, Text: "no effect"}
 	}
-	for want, err := range map[string]error{
-		"Param 'ip' is required.":                                                    naming.CheckIP(""),
-		"Param 'ip' is illegal, ' a' should have no blanks around it.":               naming.CheckIP(" a"),
-		"Param 'ip' is illegal, '{field}' is neither an IP address nor a host name.": naming.CheckIP("{field}"),
-		"Param 'ip' is illegal, 'a:80' is neither an IP address nor a host name. Give the host alone, without scheme, port or path.": naming.CheckIP("a:80"),
-		"Param 'namespaceId/tenant' is illegal, illegal characters should not appear in the param.":                                  naming.CheckNamespace("a b"),
-		"Param 'dataId' is illegal, the param length should not exceed 256.":                                                         config(strings.Repeat("a", 257)),
-		"invalid dataId : ": config(""),
-		"register: instance format invalid: The weights range from 0.0 to 10000.0": fmt.Errorf("register: %w", naming.CheckWeight(-1)),
-		"Param 'ip' is required. (instances[2])":                                   &naming.InvalidError{Rule: naming.RuleRequired, Field: "ip", Element: "instances[2]", Text: "own (instances[2])"},
-		"own (instances[2])":                                                       &naming.InvalidError{Field: "ip", Element: "instances[2]", Text: "own (instances[2])"},
-		`For input string: "x"`:                                                    idle("defaultCacheMillis", "x"),
-		"min default cache time  is too small(<1000)":                              idle("defaultCacheMillis", "999"),
-		"no effect":            idle("defaultCacheMillis", "1000"),
-		"token expired!":       &access.RefusedError{Reason: access.ReasonExpired, Text: "own"},
-		"user not found! Wait": &access.RefusedError{Reason: access.ReasonAddress, Text: "Wait"},
-		"busy":                 &access.RefusedError{Text: "busy", Busy: true},
-		"Cas publish fail, server md5 may have changed.": appconfig.ErrChanged,
+	for _, c := range []struct {
+		err  error
+		want string
+	}{
+		{naming.CheckIP(""), "Param 'ip' is required."},
+		{naming.CheckIP(" a"), "Param 'ip' is illegal, ' a' should have no blanks around it."},
+		{naming.CheckIP("{field}"), "Param 'ip' is illegal, '{field}' is neither an IP address nor a host name."},
+		{naming.CheckIP("a:80"), "Param 'ip' is illegal, 'a:80' is neither an IP address nor a host name. Give the host alone, without scheme, port or path."},
+		{naming.CheckNamespace("a b"), "Param 'namespaceId/tenant' is illegal, illegal characters should not appear in the param."},
+		{config(strings.Repeat("a", 257)), "Param 'dataId' is illegal, the param length should not exceed 256."},
+		{config(""), "invalid dataId : "},
+		{fmt.Errorf("register: %w", naming.CheckWeight(-1)), "register: instance format invalid: The weights range from 0.0 to 10000.0"},
+		{&naming.InvalidError{Rule: naming.RuleRequired, Field: "ip", Element: "instances[2]", Text: "own (instances[2])"}, "Param 'ip' is required. (instances[2])"},
+		{&naming.InvalidError{Field: "ip", Element: "instances[2]", Text: "own (instances[2])"}, "own (instances[2])"},
+		{idle("defaultCacheMillis", "x"), `For input string: "x"`},
+		{idle("defaultCacheMillis", "999"), "min default cache time  is too small(<1000)"},
+		{idle("defaultCacheMillis", "1000"), "no effect"},
+		{&access.RefusedError{Reason: access.ReasonExpired, Text: "own"}, "token expired!"},
+		{&access.RefusedError{Reason: access.ReasonAddress, Text: "Wait"}, "user not found! Wait"},
+		{&access.RefusedError{Text: "busy", Busy: true}, "busy"},
+		{appconfig.ErrChanged, "Cas publish fail, server md5 may have changed."},
 	} {
-		require.Equal(t, want, Text(err))
+		require.Equal(t, c.want, Text(c.err))
 	}
 }
 
