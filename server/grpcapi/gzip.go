@@ -17,11 +17,17 @@ import (
 // useGzip selects gzip for the answers to a call, and returns false if the client does not accept it.
 func useGzip(ctx context.Context) bool { return grpc.SetSendCompressor(ctx, gzip.Name) == nil }
 
-// gzipStream sends each payload as [wire.Gzipped].
+// gzipStream compresses the payloads with a large list. gRPC marks each message as compressed or plain.
 type gzipStream struct{ grpc.ServerStream }
 
-func (s gzipStream) SendMsg(m any) error {
-	prepared, err := gzipped(m.(*wire.Payload))
+func (s gzipStream) SendMsg(m any) (err error) {
+	var prepared *grpc.PreparedMsg
+	if p := m.(*wire.Payload); p.HasLargeList() {
+		prepared, err = gzipped(p)
+	} else {
+		prepared = new(grpc.PreparedMsg)
+		err = prepared.Encode(s.ServerStream, p) // plain, as the stream was before useGzip
+	}
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -64,5 +65,13 @@ func TestGzip_AnswersAndPushesAreSentAsWireCompressedThem(t *testing.T) {
 		case <-time.After(time.Minute):
 			require.Fail(t, "no compressed "+typ)
 		}
+	}
+	c.call(t, wire.TypeSubscribeService, named("small")+`,"subscribe":true}`)
+	n.set(t, service("small"), host("10.0.1.1"))
+	require.Eventually(t, func() bool {
+		return slices.ContainsFunc(c.messages(), func(p *wire.Payload) bool { return bytes.Contains(p.JSON(), []byte("10.0.1.1")) })
+	}, time.Minute, time.Millisecond)
+	for len(sent) > 0 {
+		require.NotContains(t, string(<-sent), "10.0.1.1", "a small list is plain")
 	}
 }
