@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/api"
 	"rollcall/internal/address"
 	"rollcall/internal/printable"
 )
@@ -17,12 +18,18 @@ import (
 type refusedError struct {
 	status, code int // code: Nacos's own number, 0 if the answer has none
 	text         string
+	cause        error // an *api.Error, or nil
 }
 
 func (e *refusedError) Error() string { return e.text }
 
+func (e *refusedError) Unwrap() error { return e.cause }
+
 // refusal returns an error with the message of the server.
 func (c *Admin) refusal(status int, text []byte) error {
+	if own := new(api.Error); json.Unmarshal(text, own) == nil && own.Code != "" && own.Text != "" {
+		return &refusedError{status: status, text: printable.Text(own.Error()), cause: own}
+	}
 	body := struct {
 		Code    int
 		Message string
@@ -44,7 +51,7 @@ func (c *Admin) refusal(status int, text []byte) error {
 	if strings.HasSuffix(body.Message, unknownUser) {
 		body.Message += loginAdvice
 	}
-	return &refusedError{status, body.Code, fmt.Sprintf("%s answered %d %s: %s", c.base.Host, status, http.StatusText(status), printable.Text(body.Message))}
+	return &refusedError{status: status, code: body.Code, text: fmt.Sprintf("%s answered %d %s: %s", c.base.Host, status, http.StatusText(status), printable.Text(body.Message))}
 }
 
 // isPage reports whether an answer is HTML or XML, which no call of the API returns.

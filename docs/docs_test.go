@@ -3,6 +3,7 @@ package docs_test
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -40,6 +41,18 @@ func TestLinks_LeadToFilesAndHeadings(t *testing.T) {
 				headings := strings.ReplaceAll(strings.ToLower(read(t, target)[target]), " ", "-")
 				require.Regexp(t, `(?m)^#+-`+link[2]+`$`, headings, page)
 			}
+		}
+	}
+}
+
+func TestArchitecture_ShowsAllPackages(t *testing.T) {
+	page := read(t, "architecture.md")["architecture.md"]
+	list := exec.CommandContext(t.Context(), "go", "list", "-f", "{{if .GoFiles}}{{.ImportPath}}{{end}}", "rollcall/...")
+	packages, err := list.Output()
+	require.NoError(t, err)
+	for path := range strings.FieldsSeq(string(packages)) {
+		if name := strings.TrimPrefix(path, "rollcall/"); !strings.HasPrefix(name, "examples/") {
+			require.True(t, strings.Contains(page, "\n| `"+name+"` |"), "architecture.md lacks %s", name)
 		}
 	}
 }
