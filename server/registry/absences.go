@@ -52,19 +52,17 @@ func (all *absences) end(s subject) {
 	delete(all.bySubject, s)
 }
 
-// of returns the absence of a subject; the zero value if there is none.
-func (all *absences) of(s subject) absence {
+// of returns the absence of a subject; nil if there is none.
+func (all *absences) of(s subject) *absence {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if a := all.bySubject[s]; a != nil {
-		return *a
-	}
-	return absence{}
+	return all.bySubject[s]
 }
 
 // has reports whether a service is empty and still listed.
 func (all *absences) has(k naming.ServiceKey) bool {
-	return time.Since(all.of(subject{service: k}).since) < all.expiry
+	a := all.of(subject{service: k})
+	return a != nil && time.Since(a.since) < all.expiry
 }
 
 // keys returns the sorted empty services that are still listed; of all namespaces if that is empty.
@@ -82,11 +80,7 @@ func (all *absences) keys(namespace string) []naming.ServiceKey {
 }
 
 // lasts reports whether the absence has neither ended nor been replaced.
-func (a *absence) lasts() bool {
-	a.in.mu.Lock()
-	defer a.in.mu.Unlock()
-	return a.in.bySubject[a.subject] == a
-}
+func (a *absence) lasts() bool { return a.in.of(a.subject) == a }
 
 // end forgets the absence unless it has been replaced.
 func (a *absence) end() {

@@ -123,7 +123,8 @@ func (r *Registry) expiring(a *absence) []consistency.Record {
 	return slices.DeleteFunc(r.router.Records(a.service, ""), func(c consistency.Record) bool {
 		if c.Collection == consistency.CollectionOverrides {
 			k, _ := naming.ParseInstanceKey(c.Name)
-			return r.absent.of(subject{a.service, k}).nodeLost
+			own := r.absent.of(subject{a.service, k})
+			return own != nil && own.nodeLost
 		}
 		return c.Collection == consistency.CollectionVerdicts
 	})
