@@ -78,6 +78,7 @@ func (n *Node) hosts(service string) int {
 // Each connection between the parts of a node is used once, through the requests of clients and
 // operators, so that a missing one fails a check.
 func TestNode_PartsOfACluster(t *testing.T) {
+	t.Parallel()
 	leader, follower := startPair(t)
 	ok := func(n *Node, method, path string, params url.Values) string {
 		t.Helper()

@@ -74,6 +74,7 @@ func (l *streamLog) find(service string, cause consistency.Cause) []consistency.
 
 // Each cause happens in a service of its own. The slow ones run side by side.
 func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
+	t.Parallel() // it mostly waits
 	logs := make(map[*Node]*streamLog)
 	nodes := startTrio(t, func(n *Node) {
 		logs[n] = new(streamLog)
