@@ -52,7 +52,7 @@ func TestArchitecture_ShowsAllPackages(t *testing.T) {
 	require.NoError(t, err)
 	for path := range strings.FieldsSeq(string(packages)) {
 		if name := strings.TrimPrefix(path, "rollcall/"); !strings.HasPrefix(name, "examples/") {
-			require.True(t, strings.Contains(page, "\n| `"+name+"` |"), "architecture.md lacks %s", name)
+			require.Contains(t, page, "\n| `"+name+"` |")
 		}
 	}
 }
