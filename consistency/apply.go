@@ -103,11 +103,6 @@ func (d *DataStore) applyLocked(group []Write) {
 		}
 	}
 	records = slices.DeleteFunc(records, func(r record) bool { return r.instance == nil })
-	if len(records) == 0 {
-		delete(s.publishers, publisher)
-	} else {
-		s.publishers[publisher] = slices.Clip(records)
-		s.last = records[0].instance
-	}
+	s.setPublisher(publisher, slices.Clip(records))
 	d.countLocked(s, len(records)-len(old), bytesOf(records)-bytesOf(old))
 }

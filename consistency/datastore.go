@@ -47,6 +47,9 @@ type service struct {
 	doubled  bool
 	revision uint64           // raised with each publication
 	last     *naming.Instance // the one that was published last; nil if there was none
+
+	connections int32 // publishers that are not the ip:port of their only instance
+	respelled   int32 // other publishers whose ip is not in its canonical spelling
 }
 
 type record struct {
@@ -85,12 +88,7 @@ func (d *DataStore) publishLocked(p Publication, records []record) (old []record
 	}
 	s.revision++
 	old = s.publishers[p.Publisher]
-	if len(records) == 0 {
-		delete(s.publishers, p.Publisher)
-	} else {
-		s.publishers[p.Publisher] = records
-		s.last = records[0].instance
-	}
+	s.setPublisher(p.Publisher, records)
 	d.countLocked(s, len(records)-len(old), bytesOf(records)-bytesOf(old))
 	return old, s.doubled
 }
@@ -132,7 +130,7 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 		rows = append(rows, records...)
 	}
 	out := naming.Service{Key: k, Settings: s.settings}
-	out.Overrides, out.Clusters, out.Verdicts = maps.Clone(s.overrides), maps.Clone(s.clusters), s.verdictsFor(rows)
+	out.Overrides, out.Clusters, out.Verdicts = maps.Clone(s.overrides), maps.Clone(s.clusters), s.withPassedChecks(maps.Clone(s.verdicts), rows)
 	revision, doubled := s.revision, s.doubled
 	d.mu.RUnlock()
 

@@ -264,21 +264,19 @@ func (s *service) read(k RecordKey, value []byte) {
 		if key, err := naming.ParseInstanceKey(k.Name); err == nil {
 			v := decode[naming.Verdict](value)
 			if v != nil && v.Healthy && !v.Operator {
-				v = nil // see verdictsFor
+				v = nil // see withPassedChecks
 			}
 			s.verdicts = with(s.verdicts, key, v)
 		}
 	}
 }
 
-// verdictsFor returns the verdicts as [naming.Service] has them. Nearly all verdicts say that a check
-// has passed, and are not kept decoded. They matter only for instances registered as unhealthy.
-func (s *service) verdictsFor(rows []record) map[naming.InstanceKey]*naming.Verdict {
+// withPassedChecks adds to out a verdict for each row that is registered as unhealthy and has passed its check.
+func (s *service) withPassedChecks(out map[naming.InstanceKey]*naming.Verdict, rows []record) map[naming.InstanceKey]*naming.Verdict {
 	records := s.records[CollectionVerdicts]
 	if len(records) == 0 {
 		return nil
 	}
-	out := maps.Clone(s.verdicts)
 	for _, r := range rows {
 		if k := r.instance.Key(); !r.instance.Healthy && out[k] == nil {
 			if _, value := records.get(k.String()); value != nil {

@@ -21,6 +21,13 @@ type Store interface {
 	// Service returns the service; ok is false if the store has no data of it. Among several
 	// publishers of one address the newest version is shown. The value is the caller's.
 	Service(svc naming.ServiceKey) (s naming.Service, ok bool)
+	// ServiceAt is Service with only the instance, override, verdict and cluster of one key. It takes
+	// constant time unless the service has instances of gRPC connections.
+	ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (s naming.Service, ok bool)
+	// AtAddress returns the instances of all publishers at ip:port, in every spelling of the ip, sorted
+	// by key and publisher. It takes constant time unless the service has instances of gRPC
+	// connections or ips that are not canonical.
+	AtAddress(svc naming.ServiceKey, ip string, port int) []Datum
 	// Stat returns facts about a service in constant time; the zero value if it does not exist.
 	Stat(svc naming.ServiceKey) Stat
 	// Usage returns what a namespace holds, in constant time.

@@ -335,6 +335,16 @@ func (s *Store) Published(svc naming.ServiceKey, publisher string) []*naming.Ins
 // Service implements [consistency.Store].
 func (s *Store) Service(svc naming.ServiceKey) (naming.Service, bool) { return s.data.Service(svc) }
 
+// ServiceAt implements [consistency.Store].
+func (s *Store) ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (naming.Service, bool) {
+	return s.data.ServiceAt(svc, k)
+}
+
+// AtAddress implements [consistency.Store].
+func (s *Store) AtAddress(svc naming.ServiceKey, ip string, port int) []consistency.Datum {
+	return s.data.AtAddress(svc, ip, port)
+}
+
 // Stat implements [consistency.Store].
 func (s *Store) Stat(svc naming.ServiceKey) consistency.Stat { return s.data.Stat(svc) }
 

@@ -63,8 +63,8 @@ func WithoutBrackets(ip string) string {
 	return ip
 }
 
-// canonicalHost returns the same text for all spellings of a host.
-func canonicalHost(ip string) string {
+// CanonicalHost returns the same text for all spellings of a host.
+func CanonicalHost(ip string) string {
 	if !strings.Contains(ip, ":") {
 		return strings.ToLower(strings.TrimSuffix(ip, "."))
 	}
@@ -75,30 +75,42 @@ func canonicalHost(ip string) string {
 }
 
 // SameHost reports whether two ips are spellings of one host.
-func SameHost(a, b string) bool { return a == b || canonicalHost(a) == canonicalHost(b) }
-
-// Spellings returns all spellings in which ip is registered with port in a service, or ip itself if
-// it is not registered.
-func Spellings(services Services, svc ServiceKey, ip string, port int) []string {
-	if numeric(ip) {
-		return []string{ip}
+func SameHost(a, b string) bool {
+	if a == b {
+		return true
 	}
-	var out []string
-	s, _ := services.Service(svc)
-	for _, i := range s.Instances {
-		if i.Port == port && SameHost(i.IP, ip) && !slices.Contains(out, i.IP) {
-			out = append(out, i.IP)
-		}
+	// Scans call this for each instance, and CanonicalHost allocates.
+	if !strings.Contains(a, ":") || !strings.Contains(b, ":") {
+		return strings.EqualFold(strings.TrimSuffix(a, "."), strings.TrimSuffix(b, "."))
 	}
-	if out == nil {
-		return []string{ip}
-	}
-	return out
+	x, errA := netip.ParseAddr(WithoutBrackets(a))
+	y, errB := netip.ParseAddr(WithoutBrackets(b))
+	return errA == nil && errB == nil && x == y
 }
 
 // Services returns services by their keys.
 type Services interface {
 	Service(svc ServiceKey) (Service, bool)
+}
+
+// Addresses is an optional extension of [Services]. With it, [Spellings] and [RegisteredIP] do not
+// read the whole service.
+type Addresses interface {
+	// PublishesAddress reports whether an HTTP or persistent instance has exactly this ip and port.
+	PublishesAddress(svc ServiceKey, ip string, port int) bool
+	// InstancesAt returns the instances at ip:port, in every spelling of the ip.
+	InstancesAt(svc ServiceKey, ip string, port int) []*Instance
+}
+
+// Spellings returns all spellings in which ip is registered with port in a service, or ip itself if
+// it is not registered.
+func Spellings(services Services, svc ServiceKey, ip string, port int) []string {
+	if !numeric(ip) {
+		if found := registeredSpellings(services, svc, ip, port); found != nil {
+			return found
+		}
+	}
+	return []string{ip}
 }
 
 // RegisteredIP returns the spelling in which ip is registered with port in a service, or ip itself if
@@ -109,20 +121,31 @@ func RegisteredIP(services Services, svc ServiceKey, ip string, port int) (strin
 	if err == nil && numeric(ip) { // an IPv4 address has one spelling
 		return ip, nil
 	}
-	s, _ := services.Service(svc)
-	for _, i := range s.Instances {
-		if i.Port == port && i.IP == ip {
-			return ip, nil
-		}
+	if a, ok := services.(Addresses); ok && a.PublishesAddress(svc, ip, port) {
+		return ip, nil
 	}
-	if err != nil {
+	found := registeredSpellings(services, svc, ip, port)
+	switch {
+	case slices.Contains(found, ip):
+		return ip, nil
+	case err != nil || found == nil:
 		return ip, err
 	}
-	host := canonicalHost(ip)
-	for _, i := range s.Instances {
-		if i.Port == port && canonicalHost(i.IP) == host {
-			return i.IP, nil
+	return found[0], nil
+}
+
+func registeredSpellings(services Services, svc ServiceKey, ip string, port int) (found []string) {
+	var instances []*Instance
+	if a, ok := services.(Addresses); ok {
+		instances = a.InstancesAt(svc, ip, port)
+	} else {
+		s, _ := services.Service(svc)
+		instances = s.Instances
+	}
+	for _, i := range instances {
+		if i.Port == port && SameHost(i.IP, ip) && !slices.Contains(found, i.IP) {
+			found = append(found, i.IP)
 		}
 	}
-	return ip, nil
+	return found
 }

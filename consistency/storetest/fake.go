@@ -100,6 +100,16 @@ func (f *Fake) Published(svc naming.ServiceKey, publisher string) []*naming.Inst
 // Service implements [consistency.Store].
 func (f *Fake) Service(svc naming.ServiceKey) (naming.Service, bool) { return f.table.Service(svc) }
 
+// ServiceAt implements [consistency.Store].
+func (f *Fake) ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (naming.Service, bool) {
+	return f.table.ServiceAt(svc, k)
+}
+
+// AtAddress implements [consistency.Store].
+func (f *Fake) AtAddress(svc naming.ServiceKey, ip string, port int) []consistency.Datum {
+	return f.table.AtAddress(svc, ip, port)
+}
+
 // Stat implements [consistency.Store].
 func (f *Fake) Stat(svc naming.ServiceKey) consistency.Stat { return f.table.Stat(svc) }
 

@@ -66,6 +66,11 @@ func (q *request) groupedService(field string) (naming.ServiceKey, error) {
 // instanceKey reads the address and the cluster of an instance. The ip is spelled as it is registered
 // in the service.
 func (q *request) instanceKey(svc naming.ServiceKey) (naming.InstanceKey, error) {
+	return q.spelledKey(func(ip string, port int) (string, error) { return naming.RegisteredIP(q.registry, svc, ip, port) })
+}
+
+// spelledKey reads the address and the cluster of an instance. spell checks the ip and returns its spelling.
+func (q *request) spelledKey(spell func(ip string, port int) (string, error)) (naming.InstanceKey, error) {
 	k := naming.InstanceKey{Cluster: q.Text("clusterName", ""), IP: q.Text("ip", "")}
 	if k.Cluster == "" && q.results == bare && q.Method != "GET" {
 		k.Cluster = q.Text("cluster", "")
@@ -77,7 +82,7 @@ func (q *request) instanceKey(svc naming.ServiceKey) (naming.InstanceKey, error)
 	if k.Port, err = naming.ParsePort(q.Text("port", "")); err != nil {
 		return k, err
 	}
-	if k.IP, err = naming.RegisteredIP(q.registry, svc, k.IP, k.Port); err != nil {
+	if k.IP, err = spell(k.IP, k.Port); err != nil {
 		return k, err
 	}
 	return k, naming.CheckClusters(k.Cluster)
@@ -130,15 +135,21 @@ func (q *request) described(ephemeral bool) (naming.ServiceKey, *naming.Instance
 	if err != nil {
 		return svc, nil, err
 	}
+	i, err := q.instanceAt(k, ephemeral)
+	return svc, i, err
+}
+
+// instanceAt reads the settings of the instance with a key.
+func (q *request) instanceAt(k naming.InstanceKey, ephemeral bool) (_ *naming.Instance, err error) {
 	i := naming.NewInstance(strings.Clone(k.IP), k.Port) // the store must not keep the whole request
 	if k.Cluster != naming.DefaultCluster {
 		i.Cluster = strings.Clone(k.Cluster)
 	}
 	if i.Metadata, err = q.metadata(); err != nil {
-		return svc, nil, err
+		return nil, err
 	}
 	if i.Weight, err = q.weight(); err != nil {
-		return svc, nil, err
+		return nil, err
 	}
 	enabled := "enabled"
 	if q.version == 1 && q.Word(enabled) == "" {
@@ -150,14 +161,22 @@ func (q *request) described(ephemeral bool) (naming.ServiceKey, *naming.Instance
 		def  bool
 	}{{"healthy", &i.Healthy, true}, {enabled, &i.Enabled, true}, {"ephemeral", &i.Ephemeral, ephemeral}} {
 		if *f.into, err = q.Boolean(f.name, f.def); err != nil {
-			return svc, nil, err
+			return nil, err
 		}
 	}
-	return svc, &i, nil
+	return &i, nil
 }
 
 func (s *Server) register(q *request) (any, error) {
-	svc, i, err := q.described(q.registry.Switches().DefaultInstanceEphemeral)
+	svc, err := q.service()
+	if err != nil {
+		return nil, err
+	}
+	k, err := q.spelledKey(func(ip string, _ int) (string, error) { return ip, naming.CheckIP(ip) })
+	if err != nil {
+		return nil, err
+	}
+	i, err := q.instanceAt(k, q.registry.Switches().DefaultInstanceEphemeral)
 	if err != nil {
 		return nil, err
 	}

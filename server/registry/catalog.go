@@ -93,7 +93,7 @@ func (r *Registry) SetHealth(ctx context.Context, svc naming.ServiceKey, k namin
 	if err := r.AwaitConsistent(ctx); err != nil {
 		return err
 	}
-	s, _ := r.router.Service(svc)
+	s, _ := r.router.ServiceAt(svc, k)
 	if c := s.Clusters[k.Cluster]; c == nil || c.Checker.Type != naming.CheckNone {
 		return instanceError(naming.FaultHealthChecked, naming.RuleConflict, "healthy", svc, k,
 			"has a health check in cluster "+k.Cluster+", which decides on health: set the checker of the cluster to NONE first")

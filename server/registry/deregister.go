@@ -21,7 +21,7 @@ func (r *Registry) DeregisterAddress(ctx context.Context, svc naming.ServiceKey,
 }
 
 func (r *Registry) deregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
-	for _, ip := range naming.Spellings(r.router, svc, k.IP, k.Port) {
+	for _, ip := range naming.Spellings(r, svc, k.IP, k.Port) {
 		k.IP = ip
 		if err := r.deregisterSpelling(ctx, svc, ephemeral, k, cause); err != nil {
 			return err
@@ -106,8 +106,8 @@ func (r *Registry) dropOverrides(ctx context.Context, svc naming.ServiceKey, gon
 	if st, _ := r.router.Stat(svc); st.Overrides == 0 {
 		return
 	}
-	s, _ := r.router.Service(svc)
 	for _, i := range gone {
+		s, _ := r.router.ServiceAt(svc, i.Key())
 		if s.Overrides[i.Key()] == nil || s.Find(i.Key()) != nil { // another publisher still has it
 			continue
 		}

@@ -88,13 +88,17 @@ func (r *Registry) roomForInstances(p consistency.Publication, st consistency.St
 }
 
 // maxSearched bounds the service in which returns looks for listed instances. A larger one is the
-// work of the faulty application, and each of its refusals would cost a copy of the service.
+// work of the faulty application, and each of its refusals could cost a scan of the service.
 const maxSearched = 10_000
 
 // returns reports whether all instances of a publication are listed, or were lost a moment ago.
 func (r *Registry) returns(p consistency.Publication, st consistency.Stat) bool {
 	listed := sync.OnceValue(func() (s naming.Service) {
-		if st.Instances <= maxSearched {
+		switch {
+		case st.Instances > maxSearched:
+		case len(p.Instances) == 1:
+			s, _ = r.router.ServiceAt(p.Service, p.Instances[0].Key())
+		default:
 			s, _ = r.router.Service(p.Service)
 		}
 		return s

@@ -21,8 +21,8 @@ func (r *Registry) ChangeInstance(ctx context.Context, svc naming.ServiceKey, k 
 	if err := r.AwaitConsistent(ctx); err != nil {
 		return err
 	}
-	s, ok := r.Service(svc)
-	if !ok {
+	s, ok := r.router.ServiceAt(svc, k)
+	if !ok && !r.empty.has(svc) {
 		return serviceUnknown(svc)
 	}
 	i := s.Find(k)
@@ -130,7 +130,7 @@ func (r *Registry) ChangeMetadata(ctx context.Context, svc naming.ServiceKey, ke
 	if err := r.AwaitConsistent(ctx); err != nil {
 		return nil, err
 	}
-	s, _ := r.router.Service(svc)
+	s := r.serviceFor(svc, keys)
 	if keys == nil {
 		for _, i := range s.Instances {
 			keys = append(keys, i.Key())

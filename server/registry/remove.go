@@ -36,13 +36,11 @@ func (r *Registry) Remove(ctx context.Context, svc naming.ServiceKey, k naming.I
 // holder returns the instance with a key, nil if there is none, and whether a gRPC connection
 // has registered it. A key without a cluster stands for any cluster.
 func (r *Registry) holder(svc naming.ServiceKey, k naming.InstanceKey) (i *naming.Instance, connected bool) {
-	r.publications(svc, func(c naming.Client, p consistency.Publication) {
-		for _, found := range p.Instances {
-			if found.Port == k.Port && naming.SameHost(found.IP, k.IP) && (k.Cluster == "" || found.Cluster == k.Cluster) {
-				i, connected = found, connected || c.Connection
-			}
+	for _, d := range r.router.AtAddress(svc, k.IP, k.Port) {
+		if k.Cluster == "" || d.Instance.Cluster == k.Cluster {
+			i, connected = d.Instance, connected || d.Publisher != d.Instance.Key().Address()
 		}
-	})
+	}
 	return i, connected
 }
 
