@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"fmt"
+	"maps"
 	"math/rand"
 	"net/url"
 	"os"
@@ -25,7 +26,7 @@ type described struct {
 		Required bool
 		Schema   struct{ Type string }
 	}
-	Responses map[string]struct{ Description string }
+	Responses map[string]map[string]any
 }
 
 // description returns every operation that the node describes, sorted.
@@ -96,6 +97,9 @@ func TestOpenAPI_IsWhatIsServed(t *testing.T) {
 		require.NotEmpty(t, o.Summary, name)
 		require.Len(t, o.Tags, 1, name)
 		require.Contains(t, o.Responses, "200", name)
+		for _, response := range o.Responses {
+			require.Subset(t, []string{"description", "content"}, slices.Collect(maps.Keys(response)), name)
+		}
 		send := func(without string) answered {
 			path, query := o.path, url.Values{}
 			for _, p := range o.Parameters {

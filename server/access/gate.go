@@ -87,7 +87,7 @@ func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Con
 			return err
 		}
 	}
-	p := &Pass[B]{Backend: g.backend, guard: g.guard, ctx: ctx, request: r, audited: r.Permission.Audited()}
+	p := &Pass[B]{Backend: g.backend, guard: g.guard, node: g.node, ctx: ctx, request: r, audited: r.Permission.Audited()}
 	defer func() {
 		fault := recover()
 		if aborted, ok := fault.(error); ok && errors.Is(aborted, http.ErrAbortHandler) {
@@ -108,7 +108,7 @@ func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Con
 		}
 	}
 	if r.Permission == ReadService && !r.Subscribes {
-		if err := starting(g.node.ListsReady()); err != nil {
+		if err := p.RequireLists(); err != nil {
 			return err
 		}
 	}
@@ -123,6 +123,7 @@ type Pass[B any] struct {
 	Backend B
 
 	guard    *Guard
+	node     Readiness
 	ctx      context.Context // of the request
 	request  Request
 	caller   *Caller
@@ -161,6 +162,10 @@ func (p *Pass[B]) Require(permission Permission, k naming.ServiceKey) error {
 	p.observed = err == nil
 	return err
 }
+
+// RequireLists returns an error that is [ErrStarting] while lists are incomplete. The gate calls it for
+// ReadService; a handler with another permission calls it before it shows instances.
+func (p *Pass[B]) RequireLists() error { return starting(p.node.ListsReady()) }
 
 // Visible returns the filter for the services that a list may show to the caller; nil: all.
 func (p *Pass[B]) Visible() func(naming.ServiceKey) bool { return p.guard.Visible(p.Caller()) }

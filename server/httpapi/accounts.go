@@ -48,8 +48,11 @@ func (s *Server) createAdmin(q *request) (any, error) {
 		return jsonBody(object("code", http.StatusConflict, "message", nil, "data", text)), nil
 	}
 	if !s.guard.MayCreateAdmin(q.pass.Caller()) {
-		return nil, q.pass.Require(access.Admin, naming.ServiceKey{})
+		if err := q.pass.Require(access.Admin, naming.ServiceKey{}); err != nil {
+			return nil, err
+		}
 	}
+	q.pass.Audit()
 	password := q.Text("password", "")
 	if password == "" {
 		password = rand.Text()
@@ -76,6 +79,7 @@ func (s *Server) changePassword(q *request) (any, error) {
 			return nil, err
 		}
 	}
+	q.pass.Audit()
 	return "update user ok!", s.guard.ChangePassword(q.Context(), name, q.params["newPassword"])
 }
 

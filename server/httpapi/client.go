@@ -27,6 +27,9 @@ func nacosClients(all []naming.Client) []naming.Client {
 
 // clients returns the ids of all clients: those of the registry and the UDP subscribers.
 func (s *Server) clients(q *request) (any, error) {
+	if err := q.pass.RequireLists(); err != nil {
+		return nil, err
+	}
 	ids := []string{}
 	seen := make(map[string]bool)
 	for _, c := range append(nacosClients(q.registry.Clients()), s.udp.list()...) {
@@ -80,6 +83,9 @@ func (s *Server) client(q *request) (any, error) {
 
 // published lists the instances that a client registered.
 func (s *Server) published(q *request) (any, error) {
+	if err := q.pass.RequireLists(); err != nil {
+		return nil, err
+	}
 	c, err := s.namedClient(q)
 	id := strings.TrimSuffix(c.ID, clientID("", c.Ephemeral))
 	return array(q.registry.PublishedBy(id, c.Ephemeral), func(p naming.Published) raw {
@@ -143,6 +149,9 @@ func (q *request) serviceAndAddress() (svc naming.ServiceKey, ip string, port in
 // publishers lists the clients that register an address in a service. In v3 a missing address
 // selects all; in v2 it selects none.
 func (s *Server) publishers(q *request) (any, error) {
+	if err := q.pass.RequireLists(); err != nil {
+		return nil, err
+	}
 	svc, ip, port, err := q.serviceAndAddress()
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/naming"
 	"rollcall/server/access"
@@ -185,5 +187,39 @@ func TestRoutes_RelayedRequestsNeedALogin(t *testing.T) {
 		require.NoError(t, err)
 		r.Host = host
 		require.Equal(t, refused, web.Credentials(r, nil, false).Relayed, host)
+	}
+}
+
+// These routes need no permission that the gate audits by itself.
+func TestAccounts_FirstAdminAndOwnPasswordAreAudited(t *testing.T) {
+	var audit bytes.Buffer
+	n := open(t, Config{}, operator{})
+	n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", nil), slog.New(slog.DiscardHandler), nil))
+	require.NoError(t, n.Start())
+	for _, request := range []string{"POST /nacos/v1/auth/users/admin", "PUT /nacos/v1/auth/users", "PUT /nacos/v3/auth/user"} {
+		form := url.Values{"username": {"nacos"}, "password": {"first-s3cret"}, "newPassword": {"other-s3cret"}}
+		r := n.do(t, request, nil, form)
+		require.Equal(t, http.StatusOK, r.status, r.body)
+	}
+	require.NoError(t, n.Close())
+	require.Regexp(t, `(?s)POST /nacos/v1/auth/users/admin.*PUT /nacos/v1/auth/users.*PUT /nacos/v3/auth/user`, audit.String())
+	require.NotContains(t, audit.String(), "s3cret")
+}
+
+// incomplete is a node after a crash.
+type incomplete struct{}
+
+func (incomplete) Ready() error      { return nil }
+func (incomplete) ListsReady() error { return consistency.ErrNotReady }
+
+func TestClients_AreNotListedWhileListsAreIncomplete(t *testing.T) {
+	n := open(t, Config{}, operator{})
+	n.gate = access.NewGate(n.guard, incomplete{}, n.backend)
+	require.NoError(t, n.Start())
+	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	for _, prefix := range []string{"GET /nacos/v2/ns/client/", "GET /nacos/v3/admin/ns/client/"} {
+		for _, path := range []string{"list", "publish/list?clientId=a", "service/publisher/list?serviceName=a"} {
+			require.Equal(t, http.StatusServiceUnavailable, n.do(t, prefix+path, nil, nil).status, prefix+path)
+		}
 	}
 }

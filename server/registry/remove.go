@@ -30,7 +30,12 @@ func (r *Registry) Remove(ctx context.Context, svc naming.ServiceKey, k naming.I
 	case connected:
 		return r.connectedError(svc, i)
 	}
-	return r.deregisterAddress(ctx, svc, i.Ephemeral, k, consistency.CauseOperator)
+	if err := r.deregisterAddress(ctx, svc, i.Ephemeral, k, consistency.CauseOperator); err != nil {
+		return err
+	}
+	r.log.Info("instance removed", "namespace", svc.Namespace, "group", svc.Group, "service", svc.Name,
+		"instance", k.Address(), "cause", consistency.CauseOperator, "actor", consistency.ActorOf(ctx))
+	return nil
 }
 
 // holder returns the instance with a key, nil if there is none, and whether a gRPC connection

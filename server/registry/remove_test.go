@@ -33,6 +33,16 @@ func TestRemove_FailsWithoutEffect(t *testing.T) {
 	require.Empty(t, f.hosts(service("p")))
 }
 
+func TestRemove_IsLoggedWithItsActor(t *testing.T) {
+	bubble(t, func(t *testing.T, f *fixture) {
+		var log bytes.Buffer
+		f.log = slog.New(slog.NewTextHandler(&log, nil))
+		require.NoError(t, f.RegisterAddress(t.Context(), service("a"), host("127.0.0.1")))
+		require.NoError(t, f.Remove(consistency.WithActor(t.Context(), "ops@127.0.0.1"), service("a"), host("127.0.0.1").Key()))
+		require.Regexp(t, `msg="instance removed" .*service=a .*cause="operator request" actor=ops@127.0.0.1`, log.String())
+	})
+}
+
 // The paths of Nacos answer ok even if nothing was removed. Then the log says why.
 func TestDeregister_LogsWhyItHadNoEffect(t *testing.T) {
 	f := newFixture(t)

@@ -15,10 +15,13 @@ func sessionRoutes() []route {
 
 // session describes the caller. It refuses an invalid login, which must not look like none.
 func session(q *request, _, _ none) (api.Session, error) {
-	if login := web.Credentials(q.Request, nil, true); login.Token+login.Username != "" {
+	switch login := web.Credentials(q.Request, nil, true); {
+	case login.Token+login.Username != "":
 		if err := q.Require(access.LoggedIn, naming.ServiceKey{}); err != nil {
 			return api.Session{}, err
 		}
+	case q.Header.Get("Authorization") != "":
+		return api.Session{}, &api.Error{Code: api.CodeUnauthenticated, Text: "the header Authorization has no token and no name", Hint: "send Authorization: Bearer TOKEN, or use curl -u"}
 	}
 	return q.Backend.Accounts.Session(q.Caller()), nil
 }

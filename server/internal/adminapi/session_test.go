@@ -29,7 +29,7 @@ func TestSession_DescribesTheCaller(t *testing.T) {
 
 	disabled := n.login(t, "reader")
 	require.NoError(t, n.backend.Accounts.Disable(t.Context(), "reader", true))
-	for _, header := range []http.Header{disabled, {"Authorization": {"Bearer wrong"}}} {
+	for _, header := range []http.Header{disabled, {"Authorization": {"Bearer wrong"}}, {"Authorization": {"Basic !!"}}, {"Authorization": {"Other x"}}} {
 		n.do(t, get, header, nil).requireError(t, 401, api.CodeUnauthenticated, "token")
 	}
 }

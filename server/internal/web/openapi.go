@@ -63,7 +63,7 @@ func Describe(r *http.Request, version string) []byte {
 			if method == http.MethodGet {
 				line(4, `"404": {description: not found}`)
 			}
-			line(4, `"503": {description: the node is starting, or cannot write now}`)
+			line(4, `"503": {description: the node is starting or cannot write now}`)
 		}
 	}
 	return []byte(b.String())
