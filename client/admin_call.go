@@ -72,7 +72,7 @@ func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, h
 	maps.Copy(r.Header, header)
 	r.Header.Set("User-Agent", c.agent)
 	authorize(r, c.token)
-	if body != nil {
+	if body != nil && r.Header.Get("Content-Type") == "" {
 		r.Header.Set("Content-Type", "application/octet-stream")
 	}
 	unlimited := *c.http
@@ -81,7 +81,7 @@ func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, h
 	if err != nil {
 		return nil, fmt.Errorf("ask %s: %w", c.base.Host, err)
 	}
-	if answer.StatusCode != http.StatusOK {
+	if answer.StatusCode != http.StatusOK && answer.StatusCode != http.StatusNoContent {
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10))
 		_ = answer.Body.Close()
 		return nil, c.refusal(answer.StatusCode, text)

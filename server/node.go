@@ -27,6 +27,7 @@ import (
 	"rollcall/server/httpapi"
 	"rollcall/server/internal/adminapi"
 	"rollcall/server/internal/drain"
+	"rollcall/server/internal/fanout"
 	"rollcall/server/internal/timers"
 	"rollcall/server/internal/web"
 	"rollcall/server/peers"
@@ -147,10 +148,12 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	var persistent consistency.Persistent = n.persistent
 	others := registry.Cluster(registry.Standalone{Clock: ephemeral})
 	var service *peers.Service
+	questions := fanout.New(cfg.Node, nil)
 	if members != nil {
 		cluster = peers.NewCluster(network, members, n.persistent, ephemeral, n.log, metrics)
 		n.add("peers", cluster.Start, cluster.Close)
 		persistent, others = cluster.Forward(n.persistent), cluster
+		questions = fanout.New(cfg.Node, cluster)
 		listener, err := n.listen(network.Listen, cfg.PeerPort, "peer-port")
 		if err != nil {
 			return n, err
@@ -211,7 +214,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		n.add("peer service", func() error {
 			return service.Start(peers.Handlers{
 				Persistent: n.persistent, Registry: n.registry, Presence: n.presence, Ephemeral: ephemeral, Nodes: nodes,
-				Subscribers: engine, Balancer: balancer, Checker: checker,
+				Subscribers: engine, Balancer: balancer, Checker: checker, Questions: questions,
 			})
 		}, service.Close)
 		n.lifecycle = peers.NewLifecycle(cluster, members, n.persistent, ephemeral, &n.drain, balancer, cfg.ShutdownTimeout, n.log)

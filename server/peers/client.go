@@ -30,6 +30,9 @@ type Members interface {
 	ByID(raftID string) (distro.Member, bool)
 }
 
+// maxReply is the size limit of an answer in bytes. It holds the clients of a large node.
+const maxReply = 64 << 20
+
 // Caller makes calls to other nodes.
 type Caller interface {
 	Call(ctx context.Context, node, method string, request, reply proto.Message) error
@@ -135,7 +138,7 @@ func (c *client) Call(ctx context.Context, node, method string, request, reply p
 		return err
 	}
 	var reached peer.Peer
-	err = conn.Invoke(ctx, "/"+serviceName+"/"+method, request, reply, grpc.Peer(&reached))
+	err = conn.Invoke(ctx, "/"+serviceName+"/"+method, request, reply, grpc.Peer(&reached), grpc.MaxCallRecvMsgSize(maxReply))
 	switch {
 	case err == nil:
 		return nil

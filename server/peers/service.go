@@ -19,6 +19,7 @@ import (
 	"rollcall/push"
 	"rollcall/raftstore"
 	"rollcall/server/checks"
+	"rollcall/server/internal/fanout"
 	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
@@ -39,8 +40,9 @@ type Handlers struct {
 	Subscribers interface {
 		Subscribers(svc naming.ServiceKey) []push.Subscription
 	}
-	Balancer *Balancer
-	Checker  *checks.Checker
+	Balancer  *Balancer
+	Checker   *checks.Checker
+	Questions *fanout.Nodes
 }
 
 // persistentHandler is the part of raftstore.Store that other nodes use.
@@ -86,6 +88,7 @@ func (s *Service) calls() []grpc.MethodDesc {
 		unary("Subscribers", s.subscribers),
 		unary("Probe", s.probe),
 		unary("Checks", s.checks),
+		unary("Ask", s.ask),
 	}
 }
 

@@ -40,7 +40,7 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 			Method: method, Path: prefix + path, Permission: permission, Summary: summary, Refuse: func(w http.ResponseWriter, e *web.Error) { writeError(w, e) },
 			Body: typeUnlessNone[B](), Result: typeUnlessNone[R](), Error: reflect.TypeFor[api.Error](),
 		}
-		for f := range reflect.TypeFor[Q]().Fields() {
+		for _, f := range queryFields(reflect.TypeFor[Q]()) {
 			name, required := strings.CutSuffix(f.Tag.Get("query"), ",required")
 			r.Parameters = append(r.Parameters, web.Parameter{Name: name, In: "query", Required: required, Type: web.SchemaOf(f.Type).Type})
 		}
@@ -74,6 +74,11 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 		}
 		return r
 	}
+}
+
+// queryFields returns the fields of a query, with those of embedded structs.
+func queryFields(t reflect.Type) []reflect.StructField {
+	return slices.DeleteFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Anonymous })
 }
 
 func typeUnlessNone[T any]() reflect.Type {
@@ -123,7 +128,8 @@ func (q *request) readQuery(parameters []web.Parameter, into reflect.Value) erro
 		}
 		q.Params[name] = values.Get(name)
 	}
-	for n, p := range parameters {
+	for n, f := range queryFields(into.Type()) {
+		p, field := parameters[n], into.FieldByIndex(f.Index)
 		value := q.Params[p.Name]
 		encoded := []byte(value)
 		if p.Type == "string" {
@@ -133,8 +139,8 @@ func (q *request) readQuery(parameters []web.Parameter, into reflect.Value) erro
 		case value == "" && p.Required:
 			return invalid(known, "parameter %s is missing", p.Name)
 		case value == "":
-		case strings.TrimSpace(string(encoded)) == "null" || json.Unmarshal(encoded, into.Field(n).Addr().Interface()) != nil:
-			return invalid("send "+expected(into.Field(n).Type()), "parameter %s is %q", p.Name, web.Printable(value))
+		case strings.TrimSpace(string(encoded)) == "null" || json.Unmarshal(encoded, field.Addr().Interface()) != nil:
+			return invalid("send "+expected(field.Type()), "parameter %s is %q", p.Name, web.Printable(value))
 		}
 	}
 	return nil

@@ -2121,6 +2121,59 @@ func (x *ChecksReply) GetNode() string {
 	return ""
 }
 
+// Question is a question of package fanout, or its answer.
+type Question struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Json          []byte                 `protobuf:"bytes,2,opt,name=json,proto3" json:"json,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Question) Reset() {
+	*x = Question{}
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Question) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Question) ProtoMessage() {}
+
+func (x *Question) ProtoReflect() protoreflect.Message {
+	mi := &file_server_peers_internal_peerpb_peer_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Question.ProtoReflect.Descriptor instead.
+func (*Question) Descriptor() ([]byte, []int) {
+	return file_server_peers_internal_peerpb_peer_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *Question) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Question) GetJson() []byte {
+	if x != nil {
+		return x.Json
+	}
+	return nil
+}
+
 var File_server_peers_internal_peerpb_peer_proto protoreflect.FileDescriptor
 
 const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
@@ -2266,7 +2319,10 @@ const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"\aservice\x18\x01 \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\"9\n" +
 	"\vChecksReply\x12\x16\n" +
 	"\x06checks\x18\x01 \x01(\fR\x06checks\x12\x12\n" +
-	"\x04node\x18\x02 \x01(\tR\x04nodeB'Z%rollcall/server/peers/internal/peerpbb\x06proto3"
+	"\x04node\x18\x02 \x01(\tR\x04node\"2\n" +
+	"\bQuestion\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04json\x18\x02 \x01(\fR\x04jsonB'Z%rollcall/server/peers/internal/peerpbb\x06proto3"
 
 var (
 	file_server_peers_internal_peerpb_peer_proto_rawDescOnce sync.Once
@@ -2280,7 +2336,7 @@ func file_server_peers_internal_peerpb_peer_proto_rawDescGZIP() []byte {
 	return file_server_peers_internal_peerpb_peer_proto_rawDescData
 }
 
-var file_server_peers_internal_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_server_peers_internal_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_server_peers_internal_peerpb_peer_proto_goTypes = []any{
 	(*WriteRequest)(nil),        // 0: rollcall.peer.v1.WriteRequest
 	(*WriteReply)(nil),          // 1: rollcall.peer.v1.WriteReply
@@ -2319,30 +2375,31 @@ var file_server_peers_internal_peerpb_peer_proto_goTypes = []any{
 	(*ProbeResult)(nil),         // 34: rollcall.peer.v1.ProbeResult
 	(*ChecksRequest)(nil),       // 35: rollcall.peer.v1.ChecksRequest
 	(*ChecksReply)(nil),         // 36: rollcall.peer.v1.ChecksReply
-	(*namingpb.ServiceKey)(nil), // 37: rollcall.naming.v1.ServiceKey
-	(*namingpb.Instance)(nil),   // 38: rollcall.naming.v1.Instance
+	(*Question)(nil),            // 37: rollcall.peer.v1.Question
+	(*namingpb.ServiceKey)(nil), // 38: rollcall.naming.v1.ServiceKey
+	(*namingpb.Instance)(nil),   // 39: rollcall.naming.v1.Instance
 }
 var file_server_peers_internal_peerpb_peer_proto_depIdxs = []int32{
 	24, // 0: rollcall.peer.v1.WriteReply.fault:type_name -> rollcall.peer.v1.Fault
 	0,  // 1: rollcall.peer.v1.WritesRequest.writes:type_name -> rollcall.peer.v1.WriteRequest
 	1,  // 2: rollcall.peer.v1.WritesReply.writes:type_name -> rollcall.peer.v1.WriteReply
 	26, // 3: rollcall.peer.v1.StateReply.holdings:type_name -> rollcall.peer.v1.Holding
-	37, // 4: rollcall.peer.v1.RegisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	38, // 5: rollcall.peer.v1.RegisterRequest.instance:type_name -> rollcall.naming.v1.Instance
-	37, // 6: rollcall.peer.v1.DeregisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	38, // 4: rollcall.peer.v1.RegisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	39, // 5: rollcall.peer.v1.RegisterRequest.instance:type_name -> rollcall.naming.v1.Instance
+	38, // 6: rollcall.peer.v1.DeregisterRequest.service:type_name -> rollcall.naming.v1.ServiceKey
 	15, // 7: rollcall.peer.v1.OwnedReply.change:type_name -> rollcall.peer.v1.ChangeReply
-	37, // 8: rollcall.peer.v1.BeatRequest.service:type_name -> rollcall.naming.v1.ServiceKey
-	38, // 9: rollcall.peer.v1.BeatRequest.instance:type_name -> rollcall.naming.v1.Instance
+	38, // 8: rollcall.peer.v1.BeatRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	39, // 9: rollcall.peer.v1.BeatRequest.instance:type_name -> rollcall.naming.v1.Instance
 	15, // 10: rollcall.peer.v1.BeatReply.change:type_name -> rollcall.peer.v1.ChangeReply
 	19, // 11: rollcall.peer.v1.RenewRequest.renewals:type_name -> rollcall.peer.v1.Renewal
-	37, // 12: rollcall.peer.v1.Renewal.service:type_name -> rollcall.naming.v1.ServiceKey
-	37, // 13: rollcall.peer.v1.SubscribersRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	38, // 12: rollcall.peer.v1.Renewal.service:type_name -> rollcall.naming.v1.ServiceKey
+	38, // 13: rollcall.peer.v1.SubscribersRequest.service:type_name -> rollcall.naming.v1.ServiceKey
 	23, // 14: rollcall.peer.v1.SubscribersReply.subscribers:type_name -> rollcall.peer.v1.PeerSubscriber
 	25, // 15: rollcall.peer.v1.Fault.invalid:type_name -> rollcall.peer.v1.Invalid
 	32, // 16: rollcall.peer.v1.ProbeRequest.instances:type_name -> rollcall.peer.v1.ProbedInstance
-	37, // 17: rollcall.peer.v1.ProbedInstance.service:type_name -> rollcall.naming.v1.ServiceKey
+	38, // 17: rollcall.peer.v1.ProbedInstance.service:type_name -> rollcall.naming.v1.ServiceKey
 	34, // 18: rollcall.peer.v1.ProbeReply.results:type_name -> rollcall.peer.v1.ProbeResult
-	37, // 19: rollcall.peer.v1.ChecksRequest.service:type_name -> rollcall.naming.v1.ServiceKey
+	38, // 19: rollcall.peer.v1.ChecksRequest.service:type_name -> rollcall.naming.v1.ServiceKey
 	20, // [20:20] is the sub-list for method output_type
 	20, // [20:20] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name
@@ -2361,7 +2418,7 @@ func file_server_peers_internal_peerpb_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_server_peers_internal_peerpb_peer_proto_rawDesc), len(file_server_peers_internal_peerpb_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
