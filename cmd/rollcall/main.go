@@ -20,7 +20,7 @@ var version = ""
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := execute(ctx, newRoot())
+	err := execute(context.WithValue(ctx, terminalKey{}, processTerminals()), newRoot())
 	stop()
 	if err != nil && !errors.Is(err, context.Canceled) {
 		_, _ = fmt.Fprintln(printable.Writer(os.Stderr), "rollcall:", err)
@@ -51,6 +51,7 @@ only a part, and with 2 after a mistake in the command line.`,
 	}
 	checkUsage(root)
 	readAsSettings(root)
+	readWaitArguments(root)
 	return root
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/itchyny/gojq"
 	"github.com/spf13/cobra"
 
 	"rollcall/client"
@@ -28,8 +29,13 @@ type tool struct {
 	namespace  string
 	group      string
 	consistent bool
+	jq         string
+	filter     *gojq.Code // compiled from jq
+	yes        bool
 }
 
+// flags adds the common options to a command and those below it. All are accepted everywhere; help lists those
+// that [tool.readFlags], [tool.scopeFlags] and their like select.
 func (t *tool) flags(c *cobra.Command) {
 	t.command = c
 	f := c.PersistentFlags()
@@ -37,15 +43,17 @@ func (t *tool) flags(c *cobra.Command) {
 	f.StringVar(&t.dataDir, "data-dir", cmp.Or(os.Getenv("ROLLCALL_DATA_DIR"), server.DefaultConfig().DataDir),
 		"data folder of a server on this machine; commands that can read it need no login")
 	f.StringVar(&t.ca, "ca", os.Getenv("ROLLCALL_CA"), "PEM file with the authority that a server with https:// is trusted by, see rollcall ca (environment: ROLLCALL_CA)")
-	f.StringVarP(&t.output, "output", "o", "table", "table or json")
-	f.StringVar(&t.namespace, "namespace", naming.DefaultNamespace, "namespace id")
+	f.StringVarP(&t.output, "output", "o", "table", "table, wide, json, yaml or name")
+	f.StringVar(&t.jq, "jq", "", "jq expression that filters the JSON output; strings are printed without quotes")
+	f.BoolVarP(&t.yes, "yes", "y", false, "do not ask for confirmation")
+	f.StringVarP(&t.namespace, "namespace", "n", naming.DefaultNamespace, "namespace id")
 	f.StringVar(&t.group, "group", naming.DefaultGroup, "group of services without a group in their name")
 }
 
 // check validates the options.
 func (t *tool) check() error {
-	if t.output != "table" && t.output != "json" {
-		return usagef("output is %q: it must be table or json", t.output)
+	if err := t.checkOutput(); err != nil {
+		return err
 	}
 	if pathExists(t.dataDir) {
 		return nil

@@ -1,0 +1,70 @@
+package main
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+)
+
+// terminalKey is the context key of the [terminals] of a command line.
+type terminalKey struct{}
+
+// terminals says which standard streams are terminals. Commands see only wrappers of the streams.
+type terminals struct{ in, out, err bool }
+
+func processTerminals() terminals {
+	is := func(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
+	return terminals{is(os.Stdin), is(os.Stdout), is(os.Stderr)}
+}
+
+func terminalsOf(c *cobra.Command) terminals {
+	streams, _ := c.Context().Value(terminalKey{}).(terminals)
+	return streams
+}
+
+// onTerminal reports whether a person reads the output: neither it nor standard error is a pipe or a file.
+func onTerminal(c *cobra.Command) bool { return terminalsOf(c).out && terminalsOf(c).err }
+
+// progress writes a line to standard error, on a terminal only.
+func progress(c *cobra.Command, format string, values ...any) {
+	if onTerminal(c) {
+		printf(c.ErrOrStderr(), format+"\n", values...)
+	}
+}
+
+// confirmFirst asks on a terminal whether to go on, and needs --yes elsewhere. consequence is a sentence
+// without its full stop, such as "This deletes the namespace test".
+func (t *tool) confirmFirst(c *cobra.Command, consequence string) error {
+	if !t.yes && (!onTerminal(c) || !terminalsOf(c).in) {
+		return usagef("%s. There is no terminal to ask for confirmation: add --yes", strings.TrimSuffix(consequence, "."))
+	}
+	return t.confirmOnTerminal(c, consequence)
+}
+
+// confirmOnTerminal is [tool.confirmFirst] for commands that scripts run without --yes.
+func (t *tool) confirmOnTerminal(c *cobra.Command, consequence string) error {
+	if t.yes || !onTerminal(c) || !terminalsOf(c).in {
+		return nil
+	}
+	printf(c.ErrOrStderr(), "%s. Continue? [y/N] ", strings.TrimSuffix(consequence, "."))
+	answers := make(chan string, 1)
+	go func(in io.Reader) { // a read cannot be interrupted; the process ends after Ctrl-C
+		line, _ := bufio.NewReader(in).ReadString('\n')
+		answers <- strings.ToLower(strings.TrimSpace(line))
+	}(c.InOrStdin())
+	select {
+	case <-c.Context().Done():
+		c.PrintErrln()
+		return c.Context().Err()
+	case answer := <-answers:
+		if answer != "y" && answer != "yes" {
+			return errors.New("not confirmed: nothing was changed")
+		}
+		return nil
+	}
+}

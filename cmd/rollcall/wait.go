@@ -1,0 +1,100 @@
+package main
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// waitValue is the value of --wait: how long a command waits; 0: it does not.
+type waitValue struct {
+	command    *cobra.Command
+	limit, def time.Duration
+	byDefault  bool // on a terminal
+	next       int  // index of the argument that follows a --wait without a value; -1: there is none
+}
+
+// waitFlag adds --wait, --wait=10s and --wait 10s. The result is 0 without the flag, and def without a duration.
+func waitFlag(c *cobra.Command, def time.Duration) *time.Duration {
+	return addWaitFlag(&waitValue{command: c, def: def}, "wait until it is done, at most this long")
+}
+
+// terminalWaitFlag is [waitFlag] for a command that waits by default on a terminal.
+func terminalWaitFlag(c *cobra.Command, def time.Duration) *time.Duration {
+	return addWaitFlag(&waitValue{command: c, def: def, byDefault: true}, "wait until it is done, at most this long; default on a terminal, where --wait=0 returns at once")
+}
+
+func addWaitFlag(v *waitValue, usage string) *time.Duration {
+	v.next = -1
+	v.command.Flags().VarPF(v, "wait", "", usage).NoOptDefVal = shortDuration(v.def)
+	return &v.limit
+}
+
+// shortDuration formats 5m0s as 5m.
+func shortDuration(d time.Duration) string {
+	if text := d.String(); strings.HasSuffix(text, "m0s") {
+		return strings.TrimSuffix(text, "0s")
+	}
+	return d.String()
+}
+
+func (v *waitValue) Set(text string) error {
+	if v.next = -1; text == shortDuration(v.def) {
+		v.next = v.command.Flags().NArg()
+	}
+	switch word := strings.ToLower(strings.TrimSpace(text)); word {
+	case "true":
+		v.limit = v.def
+	case "false":
+		v.limit = 0
+	default:
+		limit, err := time.ParseDuration(word)
+		if err != nil || limit < 0 {
+			return errors.New("it must be a duration with a unit, such as 30s or 5m, or 0")
+		}
+		v.limit = limit
+	}
+	return nil
+}
+
+func (v *waitValue) String() string { return strings.TrimPrefix(v.limit.String(), "0s") }
+
+func (*waitValue) Type() string { return "duration" }
+
+// readWaitArguments lets every --wait of the tree take the next argument, if that is a duration and the
+// command has its arguments without it. pflag accepts an optional value only after an equals sign.
+func readWaitArguments(c *cobra.Command) {
+	for _, sub := range c.Commands() {
+		readWaitArguments(sub)
+	}
+	f := c.Flags().Lookup("wait")
+	if f == nil {
+		return
+	}
+	v, ok := f.Value.(*waitValue)
+	if !ok {
+		return
+	}
+	check, run := c.Args, c.RunE
+	var rest []string
+	c.Args = func(c *cobra.Command, args []string) error {
+		if v.next >= 0 && v.next < len(args) {
+			rest = slices.Delete(slices.Clone(args), v.next, v.next+1)
+			if limit, err := time.ParseDuration(args[v.next]); err == nil && limit >= 0 && check(c, rest) == nil {
+				v.limit = limit
+				return nil
+			}
+		}
+		rest = args
+		return check(c, rest)
+	}
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if v.byDefault && !f.Changed && onTerminal(c) {
+			v.limit = v.def
+		}
+		return run(c, rest)
+	}
+}
