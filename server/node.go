@@ -28,6 +28,7 @@ import (
 	"rollcall/server/internal/adminapi"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/fanout"
+	"rollcall/server/internal/instances"
 	"rollcall/server/internal/timers"
 	"rollcall/server/internal/web"
 	"rollcall/server/peers"
@@ -238,6 +239,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls,
 		Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: version, Log: httpLog,
+		Instances: instances.New(n.registry, router, n.presence, checker, questions),
 	}))
 	port := web.New(web.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, TLS: tls}, n.http, httpLog, nacosAPI.FrontEnd(), ownAPI)
 	n.add("http", port.Start, port.Close)

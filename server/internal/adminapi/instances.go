@@ -1,8 +1,64 @@
 package adminapi
 
 import (
+	"fmt"
+
+	"rollcall/api"
+	"rollcall/internal/selection"
 	"rollcall/naming"
+	"rollcall/server/access"
 )
+
+func instanceRoutes() []route {
+	return []route{
+		call("GET", "instances", access.ReadService, "The instances of a service with their overrides and the causes of their health", listInstances),
+	}
+}
+
+func listInstances(q *request, query api.InstanceQuery, _ none) (list api.List[api.Instance], err error) {
+	svc, f, err := q.instanceFilter(query.InstanceFilter)
+	if err != nil {
+		return list, err
+	}
+	if query.Consistent {
+		if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
+			return list, err
+		}
+	}
+	found, exists := q.Backend.Instances.Select(svc, f)
+	if !exists {
+		return list, q.noSuchService(svc)
+	}
+	// Sorting pointers with prepared keys costs a fraction of sorting the instances.
+	type keyed struct {
+		key      string
+		instance *api.Instance
+	}
+	all := make([]keyed, len(found))
+	for n := range found {
+		all[n] = keyed{fmt.Sprintf("%s %s %05d", found[n].Cluster, found[n].IP, found[n].Port), &found[n]}
+	}
+	page, err := pageOf(all, query.Page, func(k keyed) string { return k.key })
+	if err != nil {
+		return list, err
+	}
+	list = api.List[api.Instance]{Items: make([]api.Instance, len(page.Items)), Total: page.Total, Next: page.Next}
+	for n, k := range page.Items {
+		list.Items[n] = *k.instance
+	}
+	list.Missing = q.Backend.Instances.Complete(q.Context(), svc, list.Items)
+	return list, nil
+}
+
+// instanceFilter reads a filter, and checks the caller's permission for its service.
+func (q *request) instanceFilter(filter api.InstanceFilter) (naming.ServiceKey, selection.Filter, error) {
+	svc, err := q.allowedService(filter.ServiceName)
+	if err != nil {
+		return svc, selection.Filter{}, err
+	}
+	f, err := selection.Parse(filter)
+	return svc, f, err
+}
 
 // removeInstance deregisters an instance, in any spelling of its address.
 func removeInstance(q *request) (any, error) {

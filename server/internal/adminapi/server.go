@@ -11,6 +11,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/instances"
 	"rollcall/server/internal/web"
 	"rollcall/server/registry"
 )
@@ -19,14 +20,15 @@ const prefix = "/rollcall/v1/"
 
 // Backend is the node behind the gate.
 type Backend struct {
-	Registry *registry.Registry
-	Configs  *appconfig.Store
-	Accounts *access.Guard
-	Operator Operator
-	TLS      *access.TLS  // nil: plain text only
-	Metrics  http.Handler // for Prometheus
-	Version  string       // of Rollcall
-	Log      *slog.Logger
+	Registry  *registry.Registry
+	Instances *instances.Directory
+	Configs   *appconfig.Store
+	Accounts  *access.Guard
+	Operator  Operator
+	TLS       *access.TLS  // nil: plain text only
+	Metrics   http.Handler // for Prometheus
+	Version   string       // of Rollcall
+	Log       *slog.Logger
 }
 
 // Operator has the calls that concern nodes instead of services. Package peers documents them.

@@ -1,0 +1,115 @@
+package api
+
+import "time"
+
+// The states of an instance. If several apply, the last one counts.
+const (
+	InstanceHealthy   = "healthy"
+	InstanceUnhealthy = "unhealthy"
+	InstanceDisabled  = "disabled"
+	InstanceDrained   = "drained"
+)
+
+// InstanceStates returns the values of [InstanceFilter].State: the states, and "overridden" for instances
+// with an override.
+func InstanceStates() []string {
+	return []string{InstanceHealthy, InstanceUnhealthy, InstanceDisabled, InstanceDrained, "overridden"}
+}
+
+// Instance has all facts about one instance of a service.
+type Instance struct {
+	ServiceName
+	Address   string `json:"address"` // ip:port, with an IPv6 address in brackets
+	IP        string `json:"ip"`      // as registered
+	Port      int    `json:"port"`
+	Cluster   string `json:"cluster"`
+	ID        string `json:"id"`
+	Ephemeral bool   `json:"ephemeral"`
+
+	State  string `json:"state"`            // such as InstanceHealthy
+	Reason string `json:"reason,omitempty"` // for people: why it is not simply healthy and in traffic
+	// InTraffic reports whether clients choose it: it is enabled, has a weight, and is listed as healthy.
+	InTraffic bool `json:"inTraffic"`
+
+	InstanceValues                // with the override applied
+	Published      InstanceValues `json:"published"` // as its client registered it
+	Override       *Override      `json:"override,omitempty"`
+	Health         Health         `json:"health"`
+
+	// Node holds the connection or the heartbeat timer; empty for a persistent instance.
+	Node       string `json:"node,omitempty"`
+	Connection string `json:"connection,omitempty"` // id of the gRPC connection; empty: registered over HTTP
+	// OtherPublishers are the ids of further clients that have registered this address. Their values are not shown.
+	OtherPublishers []string `json:"otherPublishers,omitempty"`
+	// Registered is the last registration of an ephemeral instance. A heartbeat counts as one if it makes the
+	// instance healthy again, or moves its timer to another node.
+	Registered time.Time `json:"registered,omitzero"`
+	// LastHeartbeat is absent for an instance without heartbeats, and if its node did not answer.
+	LastHeartbeat time.Time `json:"lastHeartbeat,omitzero"`
+}
+
+// InstanceValues are the values of an instance that an operator can override.
+type InstanceValues struct {
+	Weight   float64           `json:"weight"`
+	Enabled  bool              `json:"enabled"`
+	Metadata map[string]string `json:"metadata"`
+}
+
+// Override is the sum of the changes that operators made to an instance.
+type Override struct {
+	Weight   *float64          `json:"weight,omitempty"`
+	Enabled  *bool             `json:"enabled,omitempty"`
+	Metadata map[string]string `json:"metadata,omitempty"`
+	By       string            `json:"by,omitempty"` // author of the last change; absent if an earlier release wrote it
+	Time     time.Time         `json:"time,omitzero"`
+	Expires  time.Time         `json:"expires,omitzero"`
+	Drain    *InstanceDrain    `json:"drain,omitempty"`
+}
+
+// InstanceDrain describes why an instance is drained.
+type InstanceDrain struct {
+	Since  time.Time `json:"since"`
+	Until  time.Time `json:"until,omitzero"`
+	By     string    `json:"by,omitempty"`
+	Reason string    `json:"reason,omitempty"`
+}
+
+// The causes of an instance's health.
+const (
+	HealthRegistered  = "registered" // the value of the registration counts
+	HealthConnection  = "connection" // it has a gRPC connection
+	HealthHeartbeat   = "heartbeat"
+	HealthNoHeartbeat = "no-heartbeat"
+	HealthCheckPassed = "check-passed"
+	HealthCheckFailed = "check-failed"
+	HealthOperator    = "operator"
+)
+
+// Health is the actual health of an instance, whatever protection shows to clients.
+type Health struct {
+	Healthy bool      `json:"healthy"`
+	Cause   string    `json:"cause"` // such as HealthNoHeartbeat
+	Text    string    `json:"text"`  // for people
+	Since   time.Time `json:"since,omitzero"`
+	Check   string    `json:"check,omitempty"` // type of the check of a persistent instance
+	Nodes   []string  `json:"nodes,omitempty"` // that saw the check fail
+	// Protected reports that it is unhealthy, and that protection lists it as healthy.
+	Protected bool `json:"protected,omitempty"`
+}
+
+// InstanceFilter selects instances of a service. An instance must pass all fields that are set.
+type InstanceFilter struct {
+	ServiceName
+	Address  string `query:"address"`  // ip:port or ip; several with commas
+	Cluster  string `query:"cluster"`  // several with commas
+	State    string `query:"state"`    // one of InstanceStates
+	Selector string `query:"selector"` // of metadata: key=value, key!=value, key or !key; several with commas
+}
+
+// InstanceQuery is the query of GET /rollcall/v1/instances. The order is by cluster, ip and port. The
+// nodes in [List].Missing take no instance from the list, only the times of heartbeats.
+type InstanceQuery struct {
+	InstanceFilter
+	Page
+	Consistent bool `query:"consistent"` // include every persistent write that was acknowledged before
+}

@@ -1,0 +1,31 @@
+package selection
+
+import (
+	"fmt"
+
+	"github.com/agnivade/levenshtein"
+
+	"rollcall/api"
+	"rollcall/naming"
+)
+
+// NotFound returns the error for an address at which no instance passes a filter. Its hint has the nearest of
+// all instances of the service.
+func NotFound(svc naming.ServiceKey, a Address, all []api.Instance) *api.Error {
+	e := &api.Error{
+		Code: api.CodeNotFound, Text: fmt.Sprintf("service %s has no instance %s", svc.Grouped(), a),
+		Hint: "it has no instances at all; rollcall events shows removed ones",
+	}
+	least := -1
+	for _, i := range all {
+		if a.Matches(i.IP, i.Port) {
+			e.Text += " that passes the filter"
+			e.Hint = fmt.Sprintf("%s is %s and in cluster %s: check cluster, state and selector", i.Address, i.State, i.Cluster)
+			break
+		}
+		if distance := levenshtein.ComputeDistance(a.String(), i.Address); least < 0 || distance < least {
+			least, e.Hint = distance, "the nearest is "+i.Address+"; rollcall instance list shows all"
+		}
+	}
+	return e
+}
