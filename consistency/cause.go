@@ -28,6 +28,8 @@ const (
 	CauseInstanceGone    // the instance of a verdict is no longer registered
 	CauseOverrideExpired // the instance of an override did not return in time
 	CauseServiceExpired  // the service had no instances for too long
+	CauseProcessStarted  // the process of a drained instance has started again
+	CauseEndReached      // the end time of a drain or an override has come
 )
 
 // String returns the text for logs, metrics and events.
@@ -49,6 +51,8 @@ func (c Cause) String() string {
 		CauseInstanceGone:        "instance gone",
 		CauseOverrideExpired:     "override expired",
 		CauseServiceExpired:      "service expired",
+		CauseProcessStarted:      "process started again",
+		CauseEndReached:          "end time reached",
 	}
 	if int(c) < len(texts) {
 		return texts[c]

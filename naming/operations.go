@@ -8,6 +8,15 @@ type Change struct {
 	Enabled *bool    `json:"enabled,omitempty"`
 	// Metadata replaces the metadata of earlier changes.
 	Metadata map[string]string `json:"metadata,omitzero"`
+	// Until is the time at which weight, enabled and metadata return to the published values. The
+	// zero time removes an earlier end. A drain has an end of its own.
+	Until *time.Time `json:"until,omitempty"`
+
+	// The registry sets the following fields of an [Override], and ignores them in a request.
+
+	By      string    `json:"by,omitempty"`      // the author of the last change, as user@ip or ip; empty: unknown
+	At      time.Time `json:"at,omitzero"`       // the time of the last change; zero: unknown
+	Drained *Drained  `json:"drained,omitempty"` // read it with [Override.Drain]
 }
 
 // SettingsChange is an operator's change of the settings of a service. It replaces the

@@ -195,6 +195,12 @@ func (c *Cluster) Leads() uint64 {
 	return term
 }
 
+// IsLeader implements registry.Cluster.
+func (c *Cluster) IsLeader() bool {
+	term, _ := c.persistent.Leads()
+	return term != 0
+}
+
 // knows reports whether this node has the instances that another node has lately said that its
 // clients have. A firewall may close the port for gossip only.
 func (c *Cluster) knows(node string) bool {

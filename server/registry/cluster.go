@@ -28,6 +28,8 @@ type Cluster interface {
 	// persistent data is alive and this one knows the ephemeral instances of all; otherwise 0.
 	// Do not call it from a listener of a store.
 	Leads() uint64
+	// IsLeader reports whether this node is the Raft leader, also while other nodes are down.
+	IsLeader() bool
 }
 
 // Owner takes the requests of an HTTP client that came to this node. done is false when it
@@ -56,3 +58,6 @@ func (Standalone) Voting() error { return nil }
 
 // Leads implements [Cluster].
 func (Standalone) Leads() uint64 { return 1 }
+
+// IsLeader implements [Cluster].
+func (Standalone) IsLeader() bool { return true }

@@ -81,6 +81,8 @@ func (o *others) Leads() uint64 {
 	return o.term.Load()
 }
 
+func (o *others) IsLeader() bool { return o.term.Load() != 0 }
+
 // pushes is a push engine that records notifications. A service has subscribers if
 // watch says so.
 type pushes struct {

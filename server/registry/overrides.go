@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"rollcall/consistency"
 	"rollcall/naming"
@@ -38,6 +39,9 @@ func (r *Registry) ChangeInstance(ctx context.Context, svc naming.ServiceKey, k 
 	if err := naming.CheckChange(&c, r.cfg.MetadataLimit); err != nil {
 		return err
 	}
+	if err := checkEnd(c.Until); err != nil {
+		return err
+	}
 	entries, err := metadataFields(c.Metadata)
 	if err != nil {
 		return err
@@ -45,8 +49,7 @@ func (r *Registry) ChangeInstance(ctx context.Context, svc naming.ServiceKey, k 
 	if c.Metadata != nil {
 		entries = slices.Insert(entries, 0, consistency.Field{Path: []string{"metadata"}})
 	}
-	c.Metadata = nil
-	fields, err := consistency.Fields(c)
+	fields, err := consistency.Fields(naming.Change{Weight: c.Weight, Enabled: c.Enabled, Until: c.Until})
 	if err != nil {
 		return err
 	}
@@ -70,14 +73,61 @@ func (r *Registry) changeOverride(ctx context.Context, svc naming.ServiceKey, i 
 		if err != nil {
 			return err
 		}
-		return r.update(ctx, u)
+		if err := r.roomForRecord(u); err != nil { // without the author, so that a removal always works
+			return err
+		}
+		return r.writeOverride(ctx, u, consistency.ActorOf(ctx))
 	})
+}
+
+// writeOverride writes an update of an override, and removes an override without values. If there
+// is an author and the override changes, it stores the author and the time.
+func (r *Registry) writeOverride(ctx context.Context, u consistency.Update, author string) error {
+	old := r.router.Record(u.RecordKey).Value
+	value, err := u.Apply(old)
+	if err != nil {
+		return err
+	}
+	if !readOverride(value).HasValues() {
+		u.Set = removed("weight", "enabled", "metadata", "until", "drained", "by", "at")
+	} else if author != "" && !bytes.Equal(value, old) {
+		u.Set = append(u.Set, field(author, "by"), field(storedTime(time.Now()), "at"))
+	}
+	return r.router.Update(ctx, u)
+}
+
+// readOverride decodes an override. One that is absent or unreadable is empty.
+func readOverride(value []byte) *naming.Override {
+	var o naming.Override
+	if json.Unmarshal(value, &o) != nil {
+		return new(naming.Override)
+	}
+	return &o
+}
+
+// storedTime returns a time in UTC and whole milliseconds.
+func storedTime(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
+
+// field returns a field of a record. Encoding the value must not fail.
+func field(value any, path ...string) consistency.Field {
+	encoded, _ := json.Marshal(value) //nolint:errchkjson // texts, booleans and validated times
+	return consistency.Field{Path: path, Value: encoded}
+}
+
+// removed returns the fields that remove values from a record.
+func removed(names ...string) []consistency.Field {
+	fields := make([]consistency.Field, len(names))
+	for n, name := range names {
+		fields[n].Path = []string{name}
+	}
+	return fields
 }
 
 // overrideUpdate returns an update of an override that succeeds only while the result is the
 // one that was checked here. Consoles send all metadata that they show. Entries that i has as
 // well are no part of the override: they would hide what the client registers later. Without
-// any effect on i, the override is removed.
+// any effect on i, the override is removed. Enabling a drained instance ends the drain, and
+// disabling it outlasts the drain.
 func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field) (u consistency.Update, err error) {
 	same, err := metadataFields(i.Metadata)
 	if err != nil {
@@ -99,8 +149,22 @@ func (r *Registry) overrideUpdate(svc naming.ServiceKey, i *naming.Instance, fie
 	if err := json.Unmarshal(value, &o); value != nil && err != nil {
 		return u, fmt.Errorf("read override: %w", err)
 	}
-	if o.Apply(i).Equal(i) {
-		u.Set = []consistency.Field{{Path: []string{"weight"}}, {Path: []string{"enabled"}}, {Path: []string{"metadata"}}}
+	if o.Until != nil && o.Until.IsZero() {
+		u.Set = append(u.Set, removed("until")...)
+	}
+	sets := func(name string) bool {
+		return slices.ContainsFunc(fields, func(f consistency.Field) bool { return f.Path[0] == name })
+	}
+	switch {
+	case readOverride(old.Value).Drain() == nil || o.Drain() == nil:
+		if mentionsDrain(&o) {
+			u.Set = append(u.Set, removed("drained")...)
+		}
+		if o.Apply(i).Equal(i) {
+			u.Set = removed("weight", "enabled", "metadata")
+		}
+	case sets("enabled") && !sets("weight"): // with a weight, a console repeats the value that it shows
+		u.Set = append(u.Set, field(false, "drained", "enabled"))
 	}
 	return u, naming.CheckOverride(&o, i, r.cfg.MetadataLimit)
 }

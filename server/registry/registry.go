@@ -65,6 +65,7 @@ type Registry struct {
 	local       localSwitches
 	empty       *absences // of all instances of a service
 	absent      *absences // of instances with an override
+	stops       stops     // of drained instances
 	verdicts    recentVerdicts
 	started     time.Time
 	returning   atomic.Bool               // see ListsReady
@@ -96,6 +97,7 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, whee
 	r.usage, r.refusals = newUsage(router), newRefusals()
 	r.loadSwitches()
 	router.Watch(r.noteAbsence) // after that of presence, whose RecentlyLost it reads
+	router.Watch(r.watchEnds)
 	router.Listen(r.changed)
 	reg.MustRegister(r.refusals.counts, newLimitMetrics(r))
 	gauge := func(name, help string, of func(naming.Counts) int) {

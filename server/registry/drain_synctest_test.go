@@ -1,0 +1,236 @@
+package registry
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// drainee is the instance 10.0.0.1:80 of service a.
+type drainee struct {
+	*fixture
+	t *testing.T
+	subject
+}
+
+func draineeBubble(t *testing.T, run func(t *testing.T, d drainee), adjust ...func(*config)) {
+	t.Helper()
+	bubble(t, func(t *testing.T, f *fixture) { run(t, drainee{f, t, subject{service("a"), host("10.0.0.1").Key()}}) }, adjust...)
+}
+
+func (d drainee) connect(connection string, change ...func(*naming.Instance)) {
+	d.t.Helper()
+	require.NoError(d.t, d.Register(d.t.Context(), d.service, connection, host("10.0.0.1", change...)))
+}
+
+func (d drainee) disconnect(connection string) {
+	d.ConnectionLost(connection, []naming.ServiceKey{d.service}, false)
+}
+
+func (d drainee) drainUntil(until time.Time) {
+	d.t.Helper()
+	ok, err := d.Drain(consistency.WithActor(d.t.Context(), "ann@10.0.0.9"), d.service, d.instance, until, "deploy")
+	require.NoError(d.t, err)
+	require.True(d.t, ok)
+	require.Empty(d.t, d.hosts(d.service))
+}
+
+func (d drainee) change(c naming.Change) {
+	d.t.Helper()
+	require.NoError(d.t, d.ChangeInstance(consistency.WithActor(d.t.Context(), "bob@10.0.0.8"), d.service, d.instance, c))
+}
+
+// listedAfter reports whether clients see the instance after a time.
+func (d drainee) listedAfter(wait time.Duration) bool {
+	time.Sleep(wait)
+	synctest.Wait()
+	return len(d.hosts(d.service)) == 1
+}
+
+func (d drainee) stored() *naming.Override { return d.Registry.override(d.subject) }
+
+func TestDrain_OutlastsHeartbeatsAndRegistrations(t *testing.T) {
+	draineeBubble(t, func(t *testing.T, d drainee) {
+		d.register(t, d.service, host("10.0.0.1"))
+		d.drainUntil(time.Time{})
+		for range 120 {
+			require.True(t, d.beat(t, d.service, "10.0.0.1"))
+			d.register(t, d.service, host("10.0.0.1"))
+			require.False(t, d.listedAfter(5*time.Second))
+		}
+		require.False(t, d.listedAfter(15*time.Second))
+		require.True(t, d.beat(t, d.service, "10.0.0.1"))
+		require.False(t, d.listedAfter(time.Second), "a late heartbeat is no start")
+
+		require.False(t, d.listedAfter(20*time.Second))
+		d.register(t, d.service, host("10.0.0.1"))
+		require.True(t, d.listedAfter(time.Second))
+		require.Zero(t, d.overrides(d.service))
+	})
+}
+
+func TestDrain_EndsOnlyAtAStart(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, after string // start markers
+		absence       time.Duration
+		ends          bool
+	}{
+		"short absence":                {absence: 9 * time.Second},
+		"long absence":                 {absence: 11 * time.Second, ends: true},
+		"long absence, same marker":    {before: "1", after: "1", absence: 30 * time.Second},
+		"new marker":                   {before: "1", after: "2", ends: true},
+		"first marker":                 {after: "2", ends: true},
+		"marker lost at an older node": {before: "1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			draineeBubble(t, func(t *testing.T, d drainee) {
+				var causes []consistency.Cause
+				d.router.Watch(func(c consistency.Change) {
+					if c.Collection == consistency.CollectionOverrides {
+						causes = append(causes, c.Cause)
+					}
+				})
+				d.connect("c", meta(naming.MetaStart, c.before))
+				d.drainUntil(time.Time{})
+				for range 120 {
+					d.disconnect("c")
+					require.False(t, d.listedAfter(2*time.Second))
+					d.connect("c", meta(naming.MetaStart, c.before))
+					require.False(t, d.listedAfter(3*time.Second))
+				}
+				d.disconnect("c")
+				time.Sleep(c.absence)
+				d.connect("next", meta(naming.MetaStart, c.after))
+				require.Equal(t, c.ends, d.listedAfter(time.Second))
+				if c.ends {
+					require.Equal(t, []consistency.Cause{consistency.CauseOperator, consistency.CauseProcessStarted}, causes)
+				}
+			})
+		})
+	}
+}
+
+func TestDrain_EndsAfterADeregistration(t *testing.T) {
+	for _, keep := range []bool{false, true} {
+		draineeBubble(t, func(t *testing.T, d drainee) {
+			d.connect("c")
+			d.drainUntil(time.Time{})
+			require.NoError(t, d.Deregister(t.Context(), d.service, "c", d.instance))
+			d.connect("next")
+			require.True(t, d.listedAfter(time.Second))
+		}, func(c *config) { c.KeepOverrides = keep })
+	}
+}
+
+func TestDrain_IsEndedByTheLeaderOnly(t *testing.T) {
+	draineeBubble(t, func(t *testing.T, d drainee) {
+		d.connect("c", meta(naming.MetaStart, "1"))
+		d.drainUntil(time.Time{})
+		d.others.term.Store(0)
+		d.connect("c", meta(naming.MetaStart, "2"))
+		require.False(t, d.listedAfter(time.Minute))
+		d.others.term.Store(2)
+		require.True(t, d.listedAfter(2*time.Second))
+
+		d.drainUntil(time.Now().Add(time.Second))
+		d.others.term.Store(0)
+		require.False(t, d.listedAfter(time.Minute))
+		d.drainUntil(time.Time{})
+		d.others.term.Store(3)
+		require.False(t, d.listedAfter(time.Minute), "the end of the earlier drain does not apply")
+	})
+}
+
+func TestDrain_OfAPersistentInstance_EndsWhenItFailsAndRecovers(t *testing.T) {
+	draineeBubble(t, func(t *testing.T, d drainee) {
+		verdict := func(healthy bool) {
+			time.Sleep(time.Second)
+			require.NoError(t, d.router.Set(t.Context(), consistency.VerdictKey(d.service, d.instance), nil, naming.Verdict{Healthy: healthy, SinceMs: time.Now().UnixMilli()}))
+			time.Sleep(time.Second)
+		}
+		d.register(t, d.service, host("10.0.0.1", persistent))
+		verdict(false)
+		d.drainUntil(time.Time{})
+		verdict(true)
+		require.False(t, d.listedAfter(time.Second), "it failed before the drain")
+		verdict(false)
+		require.False(t, d.listedAfter(time.Second))
+		verdict(true)
+		require.True(t, d.listedAfter(time.Second))
+	})
+}
+
+func TestDrain_KeepsTheRestOfTheOverride(t *testing.T) {
+	draineeBubble(t, func(t *testing.T, d drainee) {
+		d.connect("c")
+		d.change(naming.Change{Weight: new(5.0), Enabled: new(false)})
+		before := d.stored()
+		require.Equal(t, "bob@10.0.0.8", before.By)
+		require.True(t, before.At.Equal(time.Now()))
+		d.drainUntil(time.Now().Add(time.Hour))
+		require.Equal(t, "ann@10.0.0.9", d.stored().Drain().By)
+		require.False(t, d.listedAfter(time.Hour+time.Second))
+		require.Equal(t, before, d.stored())
+
+		d.drainUntil(time.Time{})
+		d.change(naming.Change{Enabled: new(true)})
+		require.True(t, d.listedAfter(0))
+		require.Nil(t, d.stored().Drained)
+
+		undrain := func() {
+			ok, err := d.Undrain(t.Context(), d.service, d.instance)
+			require.NoError(t, err)
+			require.True(t, ok)
+		}
+		d.drainUntil(time.Time{})
+		d.change(naming.Change{Weight: new(2.0), Enabled: new(false)})
+		undrain()
+		require.True(t, d.listedAfter(0), "a console has repeated what it showed")
+		d.drainUntil(time.Time{})
+		d.change(naming.Change{Enabled: new(false)})
+		undrain()
+		require.False(t, d.listedAfter(0))
+
+		_, err := d.Drain(t.Context(), d.service, d.instance, time.Time{}, strings.Repeat("x", naming.MaxReason+1))
+		require.Contains(t, fault(t, naming.FaultValue, err), "at most 200")
+	})
+}
+
+func TestDrain_EnabledByAnOlderNode_LeavesNothing(t *testing.T) {
+	draineeBubble(t, func(t *testing.T, d drainee) {
+		d.connect("c")
+		d.drainUntil(time.Time{})
+		require.NoError(t, d.router.Update(t.Context(), consistency.Update{RecordKey: consistency.OverrideKey(d.service, d.instance), Set: removed("enabled")}))
+		require.True(t, d.listedAfter(time.Second))
+		require.Zero(t, d.overrides(d.service))
+	})
+}
+
+func TestOverride_EndsAtItsTime(t *testing.T) {
+	draineeBubble(t, func(t *testing.T, d drainee) {
+		d.connect("c")
+		d.change(naming.Change{Enabled: new(false), Until: new(time.Now().Add(time.Hour))})
+		require.False(t, d.listedAfter(59*time.Minute))
+		require.True(t, d.listedAfter(61*time.Second))
+		require.Zero(t, d.overrides(d.service))
+
+		d.change(naming.Change{Enabled: new(false), Until: new(time.Now().Add(time.Minute))})
+		d.change(naming.Change{Until: new(time.Time)})
+		require.False(t, d.listedAfter(time.Hour), "the end was removed")
+
+		d.change(naming.Change{Weight: new(5.0), Until: new(time.Now().Add(time.Minute))})
+		d.drainUntil(time.Now().Add(time.Hour))
+		require.False(t, d.listedAfter(2*time.Minute), "the drain has its own end")
+		require.Nil(t, d.stored().Weight)
+		require.True(t, d.listedAfter(time.Hour))
+
+		err := d.ChangeInstance(t.Context(), d.service, d.instance, naming.Change{Weight: new(5.0), Until: new(time.Now())})
+		require.Contains(t, fault(t, naming.FaultValue, err), "must be in the future")
+	})
+}
