@@ -20,6 +20,13 @@
 // [Engine.Watch] reports which services exist, for Nacos's fuzzy watch, consoles and other
 // lists of all services.
 //
+// # Which client has which list
+//
+// A subscription keeps a pointer to the instances of the newest list that its client has acknowledged.
+// [Engine.Progress] and [Engine.Await] search that list, every later one that was sent, and the
+// present one. If a push in between has timed out, the client counts as a holder until its next
+// acknowledgement. Clients without a subscription are remembered by [Engine.Polled].
+//
 // # Guarantees
 //
 //   - A subscription is recorded before its first answer is read, so no change is lost

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"hash/maphash"
 	"log/slog"
 	"runtime"
 	"slices"
@@ -40,6 +41,8 @@ type Engine struct {
 	seq     atomic.Uint64
 	paused  atomic.Bool // see Enable
 	started time.Time
+	seed    maphash.Seed
+	polls   [pollShards]pollShard
 
 	mu      sync.RWMutex // guards topics with their views and subscriptions, and watches
 	topics  map[naming.ServiceKey]*topic
@@ -56,8 +59,9 @@ type topic struct {
 	key   naming.ServiceKey
 	views map[naming.Filter]*view // guarded by Engine.mu
 	// subscriptions keep their order, so that a subscriber waits for one fan-out and not for two.
-	subscriptions []*subscription // guarded by Engine.mu
-	pacing        pacing          // guarded by schedule.mu
+	subscriptions []*subscription               // guarded by Engine.mu
+	pacing        pacing                        // guarded by schedule.mu
+	event         atomic.Pointer[chan struct{}] // see nextProgress; nil: nobody waits
 }
 
 // view is a service through a filter. Subscriptions with the same filter share it.
@@ -66,13 +70,15 @@ type view struct {
 	filter        naming.Filter
 	subscriptions int                                // guarded by Engine.mu
 	list          atomic.Pointer[naming.ServiceInfo] // for the next pushes; nil before the first read
+	content       atomic.Pointer[content]            // the newest; see contentOf
 }
 
 // read updates the list and returns it. Concurrent calls never replace a list by an older one.
-func (v *view) read(source Source) *naming.ServiceInfo {
+func (v *view) read(e *Engine) *naming.ServiceInfo {
 	for {
 		before := v.list.Load()
-		if info := source.ServiceInfo(v.topic.key, v.filter); v.list.CompareAndSwap(before, info) {
+		if info := e.source.ServiceInfo(v.topic.key, v.filter); v.list.CompareAndSwap(before, info) {
+			v.contentOf(info, time.Since(e.started))
 			return info
 		}
 	}
@@ -87,7 +93,7 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Engine, erro
 	e := &Engine{
 		cores: float64(cfg.CPU*runtime.GOMAXPROCS(0)) / 100,
 		log:   log.With("component", "push"), warn: rate.Sometimes{Interval: time.Minute},
-		cfg: cfg, started: time.Now(), done: make(chan struct{}),
+		cfg: cfg, started: time.Now(), seed: maphash.MakeSeed(), done: make(chan struct{}),
 		topics: make(map[naming.ServiceKey]*topic), watches: make(map[Pattern]map[*Watch]struct{}),
 	}
 	e.schedule.signal, e.schedule.timeouts = make(chan struct{}, 1), make(map[time.Duration]*fifo)
@@ -137,6 +143,7 @@ func (e *Engine) Notify(svc naming.ServiceKey) {
 	e.mu.RUnlock()
 	if t != nil {
 		e.schedule.changed(t, time.Now())
+		t.progressed()
 	}
 	if watched {
 		e.schedule.check(svc)
@@ -268,6 +275,7 @@ func (e *Engine) remove(x *subscription) {
 		delete(e.topics, t.key)
 	}
 	e.mu.Unlock()
+	t.progressed()
 	if idle {
 		e.source.Idle(t.key)
 	}
@@ -278,6 +286,7 @@ func (e *Engine) remove(x *subscription) {
 func (e *Engine) timeout(x *subscription, seq uint64) {
 	s := x.subscriber
 	s.mu.Lock()
+	s.forgetLocked(seq, false)
 	switch {
 	case seq == 0 && !s.behindLocked(x):
 		x.fresh = false

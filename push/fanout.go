@@ -67,7 +67,7 @@ func (e *Engine) turn(f *fanOut, now time.Time) time.Duration {
 		x := f.todo[0]
 		size, read := sizes[x.view]
 		if !read {
-			before, info := x.view.list.Load(), x.view.read(e.source)
+			before, info := x.view.list.Load(), x.view.read(e)
 			size = listBytes(info)
 			sizes[x.view] = size
 			if info != before || len(sizes) == 1 && f.rest == 0 { // a change costs a list even if it is invisible

@@ -18,7 +18,7 @@ func newMetrics(reg prometheus.Registerer) metrics {
 	}
 	m := metrics{
 		sent:   counter("rollcall_push_sent_total", "Pushes handed to a transport, repeats included."),
-		acked:  counter("rollcall_push_acked_total", "Pushes that the client acknowledged."),
+		acked:  counter("rollcall_push_acked_total", "Pushes that the client acknowledged before a newer push of the same subscription replaced them."),
 		failed: counter("rollcall_push_failed_total", "Pushes that were refused or not acknowledged in time."),
 		delay: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "rollcall_push_delay_seconds", Help: "Time from a change on this node to sending its push.",

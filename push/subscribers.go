@@ -38,15 +38,19 @@ type Policy struct {
 // Subscriber is one connection or UDP client. Its methods are safe for
 // concurrent use, except that only one goroutine may call Next.
 type Subscriber struct {
-	engine *Engine
-	client Client
-	policy Policy
-	wake   func()
+	engine  *Engine
+	client  Client
+	policy  Policy
+	wake    func()
+	created time.Time
 
 	mu            sync.Mutex
 	subscriptions map[*view]*subscription
 	queue         []*subscription
 	inFlight      map[uint64]*subscription
+	replaced      map[uint64]replacedPush // until their acknowledgement timeout; may be nil
+	lastAck       time.Time
+	refusals      int
 	closed        bool
 }
 
@@ -57,17 +61,19 @@ type subscription struct {
 	view       *view
 	index      int32 // in the subscriptions of the topic; guarded by Engine.mu
 
-	sent     int64         // ChangedMs of the last push; 0: none
+	sends    int32         // number of times that sent was sent
+	sent     *content      // of the last push; nil: none
+	acked    *content      // newest that the client has; nil: none
 	sentAt   time.Duration // since the engine was created
 	changed  time.Duration // oldest change that waits for a push, like sentAt; 0: none
 	seq      uint64        // push that is in flight or will be repeated; 0: none
 	failed   uint64        // push that will be repeated; 0: none
-	sends    int32         // number of times that sent was sent
 	unacked  uint8         // pushes since the newest one was acknowledged, up to window
 	queued   bool
 	fresh    bool // the first push is not due yet
 	force    bool // send the view even if it did not change
 	repeat   bool // the last push was not acknowledged
+	unknown  bool // the client may have a list between acked and sent that is not in replaced
 	finished bool
 }
 
@@ -81,24 +87,28 @@ type Push struct {
 // maxClientText limits each text that a client reports about itself, in bytes.
 const maxClientText = 256
 
-// NewSubscriber returns a subscriber without subscriptions. The engine calls wake when
-// [Subscriber.Next] may have a push. wake must not block; any goroutine may call it, also
-// without need.
-func (e *Engine) NewSubscriber(client Client, policy Policy, wake func()) *Subscriber {
-	for _, text := range []*string{&client.IP, &client.Agent, &client.App} {
+func (c *Client) clip() {
+	for _, text := range [...]*string{&c.IP, &c.Agent, &c.App} {
 		if len(*text) > maxClientText {
 			*text = strings.ToValidUTF8((*text)[:maxClientText], "")
 		}
 	}
+}
+
+// NewSubscriber returns a subscriber without subscriptions. The engine calls wake when
+// [Subscriber.Next] may have a push. wake must not block; any goroutine may call it, also
+// without need.
+func (e *Engine) NewSubscriber(client Client, policy Policy, wake func()) *Subscriber {
+	client.clip()
 	return &Subscriber{
-		engine: e, client: client, policy: policy, wake: wake,
+		engine: e, client: client, policy: policy, wake: wake, created: time.Now(),
 		subscriptions: make(map[*view]*subscription),
 		inFlight:      make(map[uint64]*subscription),
 	}
 }
 
 // Subscribe adds a subscription unless it exists. The caller must read the service for
-// its answer afterwards, not before.
+// its answer afterwards, not before, and pass it to [Subscriber.Answered].
 func (s *Subscriber) Subscribe(svc naming.ServiceKey, f naming.Filter) {
 	e := s.engine
 	if s.has(e.find(svc, f)) {
@@ -215,27 +225,25 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 		x.queued = false
 		if x.force {
 			s.mu.Unlock()
-			x.view.read(s.engine.source)
+			x.view.read(s.engine)
 			s.mu.Lock()
 		}
 		info, now := x.view.list.Load(), time.Since(s.engine.started)
 		changed := x.changed
 		x.changed = 0
-		if x.finished || info.ChangedMs == x.sent && !x.force {
+		if x.finished || info.ChangedMs == x.sent.ms() && !x.force {
 			s.mu.Unlock()
 			continue
 		}
 		seq := x.seq
-		if x.repeat && s.policy.SameSeq && info.ChangedMs == x.sent {
+		if x.repeat && s.policy.SameSeq && info.ChangedMs == x.sent.ms() {
 			x.sends++
 		} else {
-			if seq != 0 {
-				delete(s.inFlight, seq)
-			}
+			s.replaceLocked(x, info)
 			seq = s.engine.seq.Add(1)
 			x.sends = 1
 		}
-		x.sent, x.seq, x.sentAt = info.ChangedMs, seq, now
+		x.sent, x.seq, x.sentAt = x.view.contentOf(info, now), seq, now
 		x.unacked = min(x.unacked+1, window)
 		x.force, x.repeat, x.failed = false, false, 0
 		s.inFlight[seq] = x
@@ -251,17 +259,49 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 	}
 }
 
-// Ack reports the client's answer to a push. It ignores answers to pushes that are
-// unknown, answered or replaced by a newer one.
+// replaceLocked gives up the last push of a subscription, because the next one follows.
+func (s *Subscriber) replaceLocked(x *subscription, next *naming.ServiceInfo) {
+	if s.inFlight[x.seq] == nil {
+		x.unknown = x.unknown || x.sent.ms() > x.acked.ms() && x.sent.ms() != next.ChangedMs
+		return
+	}
+	delete(s.inFlight, x.seq)
+	if s.replaced == nil {
+		s.replaced = make(map[uint64]replacedPush)
+	}
+	s.replaced[x.seq] = replacedPush{x, x.sent}
+}
+
+// forgetLocked ends the wait for a replaced push, if seq is one.
+func (s *Subscriber) forgetLocked(seq uint64, acknowledged bool) {
+	r, ok := s.replaced[seq]
+	if !ok {
+		return
+	}
+	if delete(s.replaced, seq); len(s.replaced) == 0 {
+		s.replaced = nil
+	}
+	if acknowledged {
+		r.x.unknown = false // pushes time out in order, so this one is newer than the forgotten ones
+		s.confirmLocked(r.x, r.content)
+	} else if r.content.ms() > r.x.acked.ms() {
+		r.x.unknown = true
+	}
+}
+
+// Ack reports the client's answer to a push. It ignores answers to pushes that are unknown or
+// answered. The answer to a push that a newer one has replaced counts only for [Progress].
 func (s *Subscriber) Ack(seq uint64, ok bool) {
 	s.mu.Lock()
 	x := s.inFlight[seq]
 	if x == nil {
+		s.forgetLocked(seq, ok)
 		s.mu.Unlock()
 		s.debug("late or unknown acknowledgement", seq, nil)
 		return
 	}
 	if !ok {
+		s.refusals++
 		repeat := s.failLocked(x, seq)
 		s.mu.Unlock()
 		s.debug("push refused", seq, x)
@@ -270,6 +310,7 @@ func (s *Subscriber) Ack(seq uint64, ok bool) {
 	}
 	delete(s.inFlight, seq)
 	x.seq, x.unacked = 0, 0
+	s.confirmLocked(x, x.sent)
 	took, waiting := time.Since(s.engine.started)-x.sentAt, x.changed != 0
 	s.mu.Unlock()
 	if waiting {
@@ -324,7 +365,7 @@ func (s *Subscriber) behindLocked(x *subscription) bool {
 // whether that adds a push. changed is the time of the change since the engine was created.
 func (s *Subscriber) offer(x *subscription, changed time.Duration) bool {
 	s.mu.Lock()
-	added := !x.fresh && !x.finished && x.changed == 0 && x.view.list.Load().ChangedMs != x.sent
+	added := !x.fresh && !x.finished && x.changed == 0 && x.view.list.Load().ChangedMs != x.sent.ms()
 	if added {
 		x.changed = max(changed, x.sentAt)
 	}

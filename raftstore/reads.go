@@ -11,6 +11,9 @@ import (
 	"rollcall/consistency"
 )
 
+// AppliedIndex returns the index of the last log entry that this node has applied.
+func (s *Store) AppliedIndex() uint64 { return s.fsm.index.load() }
+
 // WaitApplied waits until this node has applied the log up to the index of a write, or
 // until ctx ends.
 func (s *Store) WaitApplied(ctx context.Context, index uint64) error {

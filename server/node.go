@@ -26,6 +26,7 @@ import (
 	"rollcall/server/grpcapi"
 	"rollcall/server/httpapi"
 	"rollcall/server/internal/adminapi"
+	"rollcall/server/internal/callers"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/fanout"
 	"rollcall/server/internal/instances"
@@ -187,6 +188,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		return n, err
 	}
 	n.registry = registry.New(cfg.registry(), router, n.presence, wheel, &n.drain, engine, others, n.log, metrics)
+	callersOfNodes := callers.New(questions, engine, n.registry, router, n.persistent)
 	nodesThatProbe := checks.Cluster(checks.Alone{})
 	if cluster != nil {
 		nodesThatProbe = cluster
@@ -238,6 +240,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	httpLog := n.log.With("component", "http")
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls,
+		Callers: callersOfNodes,
 		Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: version, Log: httpLog,
 		Instances: instances.New(n.registry, router, n.presence, checker, questions),
 	}))

@@ -3,6 +3,7 @@ package grpcapi
 import (
 	"context"
 
+	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
@@ -23,6 +24,7 @@ func (s *Server) serviceQuery(_ context.Context, c *call, body []byte) *wire.Pay
 	if err != nil {
 		return wire.Starting(wire.TypeError, nil)
 	}
+	s.engine.Polled(c.client, api.TransportGRPC, list) // client is constant after the setup
 	return wire.QueryAnswer(list)
 }
 
@@ -76,6 +78,7 @@ func (s *Server) subscribeService(_ context.Context, c *call, body []byte) *wire
 		// only once after a reconnect. They ignore a list without a time.
 		return wire.Starting(wire.TypeSubscribeAnswer, wire.WithServiceInfo(&naming.ServiceInfo{Key: svc, Clusters: filter.Clusters}))
 	}
+	subscriber.Answered(svc, filter, list)
 	return wire.SubscribeAnswer(list)
 }
 

@@ -2,10 +2,13 @@ package httpapi
 
 import (
 	"fmt"
+	"net"
 	"strconv"
 	"strings"
 
+	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/nacos"
 	"rollcall/server/internal/web"
 	"rollcall/server/wire"
@@ -372,10 +375,26 @@ func (s *Server) view(q *request, svc naming.ServiceKey) (*naming.ServiceInfo, e
 	if err := naming.CheckClusters(f.Clusters); err != nil {
 		return nil, err
 	}
+	var subscriber *push.Subscriber
 	if now := q.registry.Switches(); to > 0 && now.PushEnabled && pushable(web.Agent(q.Request), now) {
-		s.udp.subscribe(svc, f, q.Text(ip, ""), to, q.RemoteAddr, web.Agent(q.Request), q.Text("app", ""), q.pass.Caller())
+		subscriber = s.udp.subscribe(svc, f, q.Text(ip, ""), to, q.RemoteAddr, web.Agent(q.Request), q.Text("app", ""), q.pass.Caller())
 	}
-	return q.registry.List(svc, f, s.udp.cacheTime()) // clients ask again after that time
+	return s.listFor(q, svc, f, subscriber)
+}
+
+// listFor reads a list, and records that the client has it. subscriber is nil if the client only polls.
+func (s *Server) listFor(q *request, svc naming.ServiceKey, f naming.Filter, subscriber *push.Subscriber) (*naming.ServiceInfo, error) {
+	list, err := q.registry.List(svc, f, s.udp.cacheTime()) // clients ask again after that time
+	if err != nil {
+		return nil, err
+	}
+	if subscriber != nil {
+		subscriber.Answered(svc, f, list)
+	} else if agent := web.Agent(q.Request); !strings.HasPrefix(agent, "Rollcall:") { // the command line calls no instance
+		ip, _, _ := net.SplitHostPort(q.RemoteAddr)
+		s.udp.engine.Polled(push.Client{IP: ip, Agent: agent, App: q.params["app"]}, api.TransportHTTP, list)
+	}
+	return list, nil
 }
 
 // hosts returns the instances alone. Without a cluster, it lists those of the default one.
@@ -391,7 +410,7 @@ func (s *Server) hosts(q *request) (any, error) {
 	if err := naming.CheckClusters(f.Clusters); err != nil {
 		return nil, err
 	}
-	list, err := q.registry.List(svc, f, s.udp.cacheTime())
+	list, err := s.listFor(q, svc, f, nil)
 	if err != nil {
 		return nil, err
 	}

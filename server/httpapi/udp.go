@@ -136,15 +136,15 @@ func leadingNumber(s string) int {
 }
 
 // subscribe subscribes ip:port, or renews its lease. from is the address that the request came
-// from. It ignores an address that cannot receive pushes: the client still gets the list that it
+// from. It returns nil for an address that cannot receive pushes: the client still gets the list that it
 // asked for.
-func (u *udp) subscribe(svc naming.ServiceKey, f naming.Filter, ip string, port int64, from, agent, app string, caller *access.Caller) {
+func (u *udp) subscribe(svc naming.ServiceKey, f naming.Filter, ip string, port int64, from, agent, app string, caller *access.Caller) *push.Subscriber {
 	if port > 65535 {
-		return
+		return nil
 	}
 	addr, err := netip.ParseAddr(ip)
 	if err != nil || addr.IsUnspecified() || addr.IsMulticast() {
-		return
+		return nil
 	}
 	address := netip.AddrPortFrom(addr.Unmap(), uint16(port))
 	f.HealthyOnly = false // pushes always contain unhealthy instances
@@ -153,13 +153,13 @@ func (u *udp) subscribe(svc naming.ServiceKey, f naming.Filter, ip string, port 
 	if c == nil {
 		if u.byAddress == nil || len(u.byAddress) >= maxUDPClients {
 			u.mu.Unlock()
-			return
+			return nil
 		}
 		c = &udpClient{address: address}
 		if source, err := netip.ParseAddrPort(from); err != nil || source.Addr().Unmap() != address.Addr() {
 			if len(u.challenged) >= maxChallenged {
 				u.mu.Unlock()
-				return
+				return nil
 			}
 			c.challenge = 1 + rand.Uint64N(1<<53-1) // some clients read it as a double
 			u.challenged[c.challenge] = c
@@ -174,6 +174,7 @@ func (u *udp) subscribe(svc naming.ServiceKey, f naming.Filter, ip string, port 
 	if challenge != 0 {
 		u.write(c, wire.DatagramChallenge(challenge))
 	}
+	return c.subscriber
 }
 
 func (u *udp) clients() int {

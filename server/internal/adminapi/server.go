@@ -11,6 +11,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/callers"
 	"rollcall/server/internal/instances"
 	"rollcall/server/internal/web"
 	"rollcall/server/registry"
@@ -23,6 +24,7 @@ type Backend struct {
 	Registry  *registry.Registry
 	Instances *instances.Directory
 	Configs   *appconfig.Store
+	Callers   *callers.Callers
 	Accounts  *access.Guard
 	Operator  Operator
 	TLS       *access.TLS  // nil: plain text only

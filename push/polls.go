@@ -1,0 +1,103 @@
+package push
+
+import (
+	"hash/maphash"
+	"maps"
+	"strings"
+	"sync"
+	"time"
+
+	"rollcall/naming"
+)
+
+// The engine remembers at most pollShards*pollsPerShard pairs of client and service. The clients of
+// one service are in one shard.
+const (
+	pollShards    = 8
+	pollsPerShard = 4096
+)
+
+// Poll is the last query of a client that has no subscription to the service.
+type Poll struct {
+	Client
+	Transport string
+	At        time.Time
+	Next      time.Time // when the list expires in the cache of the client
+}
+
+// expired allows a fifth of the interval for a late query.
+func (p *Poll) expired(now time.Time) bool { return now.Sub(p.Next) > p.Next.Sub(p.At)/5 }
+
+type pollShard struct {
+	mu        sync.Mutex
+	byService map[naming.ServiceKey]map[Client]*Poll
+	size      int
+	sweepAt   time.Time
+	fullUntil time.Time // a client that did not fit may have its list until then
+}
+
+func (e *Engine) pollShard(svc naming.ServiceKey) *pollShard {
+	return &e.polls[maphash.String(e.seed, svc.Name)%pollShards]
+}
+
+// Polled records that a client has queried a list. It allocates only for the first query of a client.
+func (e *Engine) Polled(client Client, transport string, list *naming.ServiceInfo) {
+	client.clip()
+	now, s := time.Now(), e.pollShard(list.Key)
+	next := now.Add(time.Duration(list.CacheMs) * time.Millisecond)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if now.After(s.sweepAt) {
+		s.sweepLocked(now)
+	}
+	clients := s.byService[list.Key]
+	p := clients[client]
+	if p == nil {
+		if s.size == pollsPerShard {
+			s.fullUntil = next
+			return
+		}
+		// The texts are cloned because they may be parts of a large request.
+		if k := list.Key; clients == nil {
+			clients = make(map[Client]*Poll)
+			s.byService[naming.ServiceKey{Namespace: strings.Clone(k.Namespace), Group: strings.Clone(k.Group), Name: strings.Clone(k.Name)}] = clients
+		}
+		p = &Poll{Transport: transport, Client: Client{
+			ID: client.ID, IP: strings.Clone(client.IP), Agent: strings.Clone(client.Agent), App: strings.Clone(client.App),
+		}}
+		clients[p.Client] = p
+		s.size++
+	}
+	p.At, p.Next = now, next
+}
+
+func (s *pollShard) sweepLocked(now time.Time) {
+	if s.byService == nil {
+		s.byService = make(map[naming.ServiceKey]map[Client]*Poll)
+	}
+	s.size, s.sweepAt = 0, now.Add(time.Second)
+	for svc, clients := range s.byService {
+		maps.DeleteFunc(clients, func(_ Client, p *Poll) bool { return p.expired(now) })
+		if s.size += len(clients); len(clients) == 0 {
+			delete(s.byService, svc)
+		}
+	}
+}
+
+// Polls returns the clients that poll a service on this node, in no particular order. more is set if
+// the engine had no room for some queries.
+func (e *Engine) Polls(svc naming.ServiceKey) (polls []Poll, more bool) {
+	subscribed := make(map[string]bool)
+	for _, x := range e.Subscribers(svc) {
+		subscribed[x.ID] = true
+	}
+	now, s := time.Now(), e.pollShard(svc)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.byService[svc] {
+		if !p.expired(now) && !subscribed[p.ID] {
+			polls = append(polls, *p)
+		}
+	}
+	return polls, now.Before(s.fullUntil)
+}

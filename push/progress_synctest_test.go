@@ -1,0 +1,186 @@
+package push
+
+import (
+	"context"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/naming"
+)
+
+func inClusterA(i *naming.Instance) bool { return i.Cluster == "a" }
+
+// leaving is a service with instances in the clusters a and b, and one subscriber that has its list.
+type leaving struct {
+	*client
+	engine   *Engine
+	registry *registry
+	svc      naming.ServiceKey
+}
+
+func newLeaving(t *testing.T, policy func(*Engine) Policy, f naming.Filter) *leaving {
+	t.Helper()
+	l := &leaving{registry: newRegistry(), svc: service("s")}
+	l.registry.set(l.svc, "a")
+	l.registry.set(l.svc, "b")
+	l.engine, _ = start(t, l.registry)
+	l.client = connect(t, l.engine, policy(l.engine), nil)
+	l.Subscribe(l.svc, f)
+	l.Ack(l.next(t).Seq, true)
+	return l
+}
+
+// next returns the only push of the next 100 ms.
+func (l *leaving) next(t *testing.T) Push {
+	t.Helper()
+	time.Sleep(100 * time.Millisecond)
+	pushes := l.take()
+	require.Len(t, pushes, 1)
+	return pushes[0].Push
+}
+
+func (l *leaving) change(cluster string) {
+	l.registry.set(l.svc, cluster)
+	l.engine.Notify(l.svc)
+}
+
+func (l *leaving) removeA() {
+	s := l.registry.content(l.svc)
+	s.Instances = s.Instances[1:]
+	l.registry.restore(s)
+	l.engine.Notify(l.svc)
+}
+
+func (l *leaving) progress() Progress { return l.engine.Progress(l.svc, inClusterA)[0] }
+
+func TestProgress_HoldsUntilAListWithoutTheInstanceIsAcknowledged(t *testing.T) {
+	for name, scenario := range map[string]func(*testing.T, *leaving){
+		"acknowledged": func(t *testing.T, l *leaving) {
+			t.Helper()
+			l.removeA()
+			p := l.next(t)
+			require.True(t, l.progress().Holds)
+			require.False(t, l.progress().Current)
+			require.Equal(t, 100*time.Millisecond, l.progress().Behind)
+			l.Ack(p.Seq, true)
+			require.True(t, l.progress().Current)
+		},
+		"refused and repeated": func(t *testing.T, l *leaving) {
+			t.Helper()
+			l.removeA()
+			l.Ack(l.next(t).Seq, false)
+			require.True(t, l.progress().Holds)
+			require.Equal(t, 1, l.progress().Refusals)
+			time.Sleep(time.Second)
+			l.Ack(l.next(t).Seq, true)
+		},
+		"acknowledged after a newer push": func(t *testing.T, l *leaving) {
+			t.Helper()
+			l.change("b")
+			with := l.next(t)
+			l.removeA()
+			without := l.next(t)
+			l.change("b")
+			l.next(t)
+			l.Ack(with.Seq, true)
+			require.True(t, l.progress().Holds)
+			l.Ack(without.Seq, true)
+			require.False(t, l.progress().Current)
+		},
+		"back for one push": func(t *testing.T, l *leaving) {
+			t.Helper()
+			l.removeA()
+			l.Ack(l.next(t).Seq, true)
+			l.change("a")
+			l.next(t)
+			l.removeA()
+			l.next(t)
+			require.True(t, l.progress().Holds)
+			time.Sleep(6 * time.Second)
+			require.True(t, l.progress().Holds, "also after the timeout of that push")
+			l.Ack(l.next(t).Seq, true)
+		},
+		"unsubscribed": func(_ *testing.T, l *leaving) {
+			l.removeA()
+			synctest.Wait()
+			l.Close()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLeaving(t, (*Engine).GRPC, naming.Filter{})
+				require.True(t, l.progress().Holds)
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				done := make(chan error)
+				go func() { done <- l.engine.Await(ctx, l.svc, inClusterA) }()
+				scenario(t, l)
+				before := time.Now()
+				require.NoError(t, <-done)
+				require.Zero(t, time.Since(before))
+				for _, p := range l.engine.Progress(l.svc, inClusterA) {
+					require.False(t, p.Holds)
+				}
+			})
+		})
+	}
+}
+
+func TestProgress_OtherClusterAndLaterSubscriptionDoNotHold(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeaving(t, (*Engine).GRPC, clusters("b"))
+		require.False(t, l.progress().Holds)
+		l.removeA()
+		late := connect(t, l.engine, l.engine.GRPC(), nil)
+		late.Subscribe(l.svc, naming.Filter{})
+		require.True(t, l.engine.Progress(l.svc, inClusterA)[1].Holds, "its answer may be older")
+		late.Answered(l.svc, naming.Filter{}, l.registry.ServiceInfo(l.svc, naming.Filter{}))
+		time.Sleep(time.Minute) // it acknowledges nothing
+		require.NoError(t, l.engine.Await(t.Context(), l.svc, inClusterA))
+	})
+}
+
+func TestProgress_LostDatagramsHoldUntilTheNextQuery(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeaving(t, (*Engine).UDP, naming.Filter{})
+		l.removeA()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		require.ErrorIs(t, l.engine.Await(ctx, l.svc, inClusterA), context.DeadlineExceeded)
+		l.Answered(l.svc, naming.Filter{}, l.registry.ServiceInfo(l.svc, naming.Filter{}))
+		require.False(t, l.progress().Holds)
+		require.True(t, l.progress().Current)
+	})
+}
+
+func TestPolls_AreCountedOnceExpireAndAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e, _ := start(t, newRegistry())
+		list := &naming.ServiceInfo{Key: service("s"), CacheMs: 10_000}
+		subscribed := e.NewSubscriber(Client{ID: "subscribed"}, e.GRPC(), func() {})
+		subscribed.Subscribe(list.Key, naming.Filter{})
+		for _, id := range []string{"one", "one", "subscribed"} {
+			e.Polled(Client{ID: id}, "grpc", list)
+		}
+		polls, more := e.Polls(list.Key)
+		require.Equal(t, []Poll{{Client{ID: "one"}, "grpc", time.Now(), time.Now().Add(10 * time.Second)}}, polls)
+		require.False(t, more)
+
+		for n := range 2 * pollsPerShard {
+			e.Polled(Client{IP: strconv.Itoa(n)}, "http", list)
+		}
+		polls, more = e.Polls(list.Key)
+		require.Len(t, polls, pollsPerShard-1)
+		require.True(t, more)
+
+		time.Sleep(13 * time.Second)
+		e.Polled(Client{IP: "new"}, "http", list)
+		polls, more = e.Polls(list.Key)
+		require.Len(t, polls, 1)
+		require.False(t, more)
+	})
+}

@@ -1,0 +1,91 @@
+package callers
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/naming"
+	"rollcall/push"
+	"rollcall/server/internal/fanout"
+)
+
+// Registry is the part of registry.Registry that the package reads.
+type Registry interface {
+	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
+}
+
+// Log is the Raft log of this node.
+type Log interface {
+	AppliedIndex() uint64
+	WaitApplied(ctx context.Context, index uint64) error
+}
+
+// Callers are the clients of all nodes. Safe for concurrent use.
+type Callers struct {
+	node     string
+	engine   *push.Engine
+	registry Registry
+	log      Log
+
+	askSubscribers fanout.Question[naming.ServiceKey, []api.Subscriber]
+	askHolders     fanout.Question[holdersQuestion, api.Holders]
+
+	mu      sync.RWMutex
+	waiting map[chan struct{}]naming.ServiceKey // for a change of the service; capacity 1
+}
+
+// New registers the questions of the package. Call it after the registry has added its listener to the
+// router, so that a change is visible in the registry's lists when it is reported here.
+func New(nodes *fanout.Nodes, engine *push.Engine, registry Registry, router *consistency.Router, log Log) *Callers {
+	c := &Callers{node: nodes.Self(), engine: engine, registry: registry, log: log, waiting: make(map[chan struct{}]naming.ServiceKey)}
+	c.askSubscribers = fanout.Register(nodes, "subscribers", c.localSubscribers)
+	c.askHolders = fanout.Register(nodes, "holders", c.localHolders)
+	router.Listen(c.changed)
+	return c
+}
+
+// Subscribers returns the subscriptions to a service on all nodes, the outdated ones first, and the
+// nodes that did not answer.
+func (c *Callers) Subscribers(ctx context.Context, svc naming.ServiceKey) (all []api.Subscriber, missing []string) {
+	answers, missing := c.askSubscribers.AskAll(ctx, fanout.Timeout, svc)
+	for _, a := range answers {
+		all = append(all, a.Value...)
+	}
+	slices.SortFunc(all, func(a, b api.Subscriber) int { return cmp.Compare(SubscriberKey(a), SubscriberKey(b)) })
+	return all, missing
+}
+
+// SubscriberKey is unique among the subscriptions to a service, and sorts the outdated ones first.
+func SubscriberKey(s api.Subscriber) string {
+	rank := "0"
+	if s.Current {
+		rank = "1"
+	}
+	return rank + s.IP + "\x00" + s.Client + "\x00" + s.Node + "\x00" + s.Clusters
+}
+
+func (c *Callers) localSubscribers(_ context.Context, svc naming.ServiceKey) (out []api.Subscriber, _ error) {
+	for _, p := range c.engine.Progress(svc, nil) {
+		out = append(out, c.subscriber(svc, p))
+	}
+	return out, nil
+}
+
+func (c *Callers) subscriber(svc naming.ServiceKey, p push.Progress) api.Subscriber {
+	return api.Subscriber{
+		Caller: c.caller(p.Client, p.Transport), ServiceName: nameOf(svc), Clusters: p.Clusters, Since: p.Since,
+		Current: p.Current, BehindMs: p.Behind.Milliseconds(), LastAck: p.LastAck, Refusals: p.Refusals,
+	}
+}
+
+func (c *Callers) caller(client push.Client, transport string) api.Caller {
+	return api.Caller{Client: client.ID, IP: client.IP, App: client.App, Agent: client.Agent, Node: c.node, Transport: transport}
+}
+
+func nameOf(k naming.ServiceKey) api.ServiceName {
+	return api.ServiceName{Namespace: k.Namespace, Group: k.Group, Service: k.Name}
+}
