@@ -26,6 +26,11 @@ func (s *service) setPublisher(publisher string, records []record) {
 }
 
 func (s *service) countPublisher(publisher string, records []record, delta int32) {
+	for _, r := range records {
+		if !r.instance.Healthy {
+			s.unhealthy += delta
+		}
+	}
 	switch {
 	case len(records) == 0:
 	case len(records) > 1 || !isAddressOf(publisher, records[0].instance):
@@ -71,9 +76,29 @@ func (d *DataStore) AtAddress(svc naming.ServiceKey, ip string, port int) []Datu
 			out = append(out, Datum{Key: Key{Service: svc, Publisher: publisher, Instance: i.Key()}, Version: r.version, Instance: i})
 		}
 	})
-	slices.SortFunc(out, func(a, b Datum) int {
-		return cmp.Or(a.Instance.Key().Compare(b.Instance.Key()), strings.Compare(a.Publisher, b.Publisher))
+	slices.SortFunc(out, byInstance)
+	return out
+}
+
+func byInstance(a, b Datum) int {
+	return cmp.Or(a.Instance.Key().Compare(b.Instance.Key()), strings.Compare(a.Publisher, b.Publisher))
+}
+
+// Matching returns the instances that fit as [Store.Matching] does.
+func (d *DataStore) Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []Datum {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	s := d.services[svc]
+	if s == nil {
+		return nil
+	}
+	var out []Datum
+	s.candidates("", true, func(publisher string, r record) {
+		if fits(r.instance) {
+			out = append(out, Datum{Key: Key{Service: s.key, Publisher: publisher, Instance: r.instance.Key()}, Version: r.version, Instance: r.instance})
+		}
 	})
+	slices.SortFunc(out, byInstance)
 	return out
 }
 
@@ -122,4 +147,9 @@ func (r *Router) ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (naming.
 // AtAddress returns the ephemeral and then the persistent instances at an address; see [Store.AtAddress].
 func (r *Router) AtAddress(svc naming.ServiceKey, ip string, port int) []Datum {
 	return append(r.ephemeral.AtAddress(svc, ip, port), r.persistent.AtAddress(svc, ip, port)...)
+}
+
+// Matching returns the ephemeral and then the persistent instances that fit; see [Store.Matching].
+func (r *Router) Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []Datum {
+	return append(r.ephemeral.Matching(svc, fits), r.persistent.Matching(svc, fits)...)
 }

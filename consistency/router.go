@@ -67,7 +67,7 @@ func (r *Router) Stat(k naming.ServiceKey) (st Stat, kind naming.Kind) {
 	p, e := r.persistent.Stat(k), r.ephemeral.Stat(k)
 	st = Stat{
 		Exists: p.Exists || e.Exists, Instances: p.Instances + e.Instances, Overrides: p.Overrides, Settings: p.Settings,
-		Bytes: p.Bytes + e.Bytes, Key: e.Key, Metadata: e.Metadata, IP: e.IP,
+		Bytes: p.Bytes + e.Bytes, Doubts: p.Doubts + e.Doubts, Key: e.Key, Metadata: e.Metadata, IP: e.IP,
 	}
 	if !e.Exists {
 		st.Key, st.Metadata, st.IP = p.Key, p.Metadata, p.IP

@@ -28,6 +28,9 @@ type Store interface {
 	// by key and publisher. It takes constant time unless the service has instances of gRPC
 	// connections or ips that are not canonical.
 	AtAddress(svc naming.ServiceKey, ip string, port int) []Datum
+	// Matching returns the instances of all publishers that fit, sorted by key and publisher. It
+	// copies no others. fits runs under the lock of the table: it must not call the store.
+	Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []Datum
 	// Stat returns facts about a service in constant time; the zero value if it does not exist.
 	Stat(svc naming.ServiceKey) Stat
 	// Usage returns what a namespace holds, in constant time.
@@ -71,6 +74,7 @@ type Stat struct {
 	Bytes     int              // see Usage
 	IP        string           // of the instance that was published last
 	Overrides int              // operator overrides
+	Doubts    int              // instances published as unhealthy, and verdicts but passed checks; 0: all are healthy
 	Settings  *naming.Settings // nil when there are none
 
 	// The service's key and the metadata of its last publication. Callers that store them can

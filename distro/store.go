@@ -348,6 +348,11 @@ func (s *Store) AtAddress(svc naming.ServiceKey, ip string, port int) []consiste
 // Stat implements [consistency.Store].
 func (s *Store) Stat(svc naming.ServiceKey) consistency.Stat { return s.data.Stat(svc) }
 
+// Matching implements [consistency.Store].
+func (s *Store) Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []consistency.Datum {
+	return s.data.Matching(svc, fits)
+}
+
 // Usage implements [consistency.Store].
 func (s *Store) Usage(namespace string) consistency.Usage { return s.data.Usage(namespace) }
 

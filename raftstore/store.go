@@ -467,6 +467,11 @@ func (s *Store) AtAddress(svc naming.ServiceKey, ip string, port int) []consiste
 // Stat implements [consistency.Store].
 func (s *Store) Stat(svc naming.ServiceKey) consistency.Stat { return s.table.Stat(svc) }
 
+// Matching implements [consistency.Store].
+func (s *Store) Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []consistency.Datum {
+	return s.table.Matching(svc, fits)
+}
+
 // Usage implements [consistency.Store].
 func (s *Store) Usage(namespace string) consistency.Usage { return s.table.Usage(namespace) }
 

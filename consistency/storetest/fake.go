@@ -113,6 +113,11 @@ func (f *Fake) AtAddress(svc naming.ServiceKey, ip string, port int) []consisten
 // Stat implements [consistency.Store].
 func (f *Fake) Stat(svc naming.ServiceKey) consistency.Stat { return f.table.Stat(svc) }
 
+// Matching implements [consistency.Store].
+func (f *Fake) Matching(svc naming.ServiceKey, fits func(*naming.Instance) bool) []consistency.Datum {
+	return f.table.Matching(svc, fits)
+}
+
 // Usage implements [consistency.Store].
 func (f *Fake) Usage(namespace string) consistency.Usage { return f.table.Usage(namespace) }
 

@@ -134,23 +134,18 @@ func (s *Server) instancesV3(q *request) (naming.ServiceKey, []*naming.Instance,
 	return svc, slices.DeleteFunc(list, func(i *naming.Instance) bool { return healthyOnly && !i.Healthy }), err
 }
 
-// search returns the services that a request searches for. A text that no name can contain
-// finds nothing.
-func (s *Server) search(q *request, notEmpty string) (keys []naming.ServiceKey, withInstances bool, err error) {
-	search := naming.Search{
-		Namespace: q.Text("namespaceId", naming.DefaultNamespace), Name: q.Word("serviceNameParam"), Group: q.Word("groupNameParam"),
-		Visible: q.pass.Visible(),
-	}
+// search reads the search for services of a request. A text that no name can contain finds nothing.
+func (q *request) search(notEmpty string) (search naming.Search, withInstances bool, err error) {
+	search = naming.Search{Namespace: q.Text("namespaceId", naming.DefaultNamespace), Name: q.Word("serviceNameParam"), Group: q.Word("groupNameParam")}
 	if err = naming.CheckNamespace(search.Namespace); err != nil {
-		return nil, false, err
+		return search, false, err
 	}
+	search.Visible = q.pass.VisibleIn(search.Namespace, "")
 	if search.NotEmpty, err = q.Boolean(notEmpty, false); err != nil {
-		return nil, false, err
+		return search, false, err
 	}
-	if withInstances, err = q.Boolean("withInstances", false); err != nil {
-		return nil, false, err
-	}
-	return q.registry.Search(search), withInstances, nil
+	withInstances, err = q.Boolean("withInstances", false)
+	return search, withInstances, err
 }
 
 // catalogServices returns a page of v1 of the services that match a search.
@@ -159,26 +154,33 @@ func (s *Server) catalogServices(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, withInstances, err := s.search(q, "hasIpCount")
+	search, withInstances, err := q.search("hasIpCount")
 	if err != nil {
 		return nil, err
 	}
+	keys, count := q.registry.SearchPage(search, no, size)
 	if withInstances {
-		return array(paged(keys, no, size), func(k naming.ServiceKey) raw { return q.serviceWithInstances(k, false) }), nil
+		return array(keys, func(k naming.ServiceKey) raw { return q.serviceWithInstances(k, false) }), nil
 	}
-	return object("count", len(keys), "serviceList", array(paged(keys, no, size), q.summary)), nil
+	return object("count", count, "serviceList", array(keys, q.summary)), nil
 }
 
 // catalogPage returns a page of v3 of the services that match a search.
 func (s *Server) catalogPage(q *request) (any, error) {
-	keys, withInstances, err := s.search(q, "ignoreEmptyService")
+	search, withInstances, err := q.search("ignoreEmptyService")
 	if err != nil {
 		return nil, err
 	}
-	if withInstances {
-		return pageV3(q, keys, func(k naming.ServiceKey) raw { return q.serviceWithInstances(k, true) })
+	no, size, err := q.pageV3()
+	if err != nil {
+		return nil, err
 	}
-	return pageV3(q, keys, q.summary)
+	element := q.summary
+	if withInstances {
+		element = func(k naming.ServiceKey) raw { return q.serviceWithInstances(k, true) }
+	}
+	keys, count := q.registry.SearchPage(search, no, size)
+	return encodePageV3(array(keys, element), int64(count), no, size), nil
 }
 
 // summary encodes one line of the search for services.

@@ -45,26 +45,38 @@ func paged[T any](list []T, no, size int64) []T {
 
 // pageV3 encodes the page of a list that a request of v3 asks for.
 func pageV3[T any](q *request, list []T, element func(T) raw) (raw, error) {
-	no, size := int64(1), int64(defaultPageV3)
+	no, size, err := q.pageV3()
+	if err != nil {
+		return nil, err
+	}
+	return encodePageV3(array(paged(list, no, size), element), int64(len(list)), no, size), nil
+}
+
+// pageV3 reads pageNo and pageSize of v3.
+func (q *request) pageV3() (no, size int64, err error) {
+	no, size = 1, defaultPageV3
 	for _, p := range [...]struct {
 		name  string
 		value *int64
 	}{{"pageNo", &no}, {"pageSize", &size}} {
-		var err error
 		if *p.value, err = q.Integer(p.name, *p.value); err != nil {
-			return nil, err
+			return 0, 0, err
 		}
 		if *p.value < 1 {
-			return nil, &naming.InvalidError{
+			return 0, 0, &naming.InvalidError{
 				Fault: naming.FaultValue, Field: p.name,
 				Text: "Required parameter '" + p.name + "' should be positive integer, current is " + strconv.FormatInt(*p.value, 10),
 			}
 		}
 	}
-	count := int64(len(list))
+	return no, size, nil
+}
+
+// encodePageV3 encodes the items of one page of a list of count elements.
+func encodePageV3(items raw, count, no, size int64) raw {
 	pages := (count + size - 1) / size
 	if size > count {
 		pages = min(count, 1)
 	}
-	return object("totalCount", count, "pageNumber", no, "pagesAvailable", pages, "pageItems", array(paged(list, no, size), element)), nil
+	return object("totalCount", count, "pageNumber", no, "pagesAvailable", pages, "pageItems", items)
 }

@@ -38,6 +38,7 @@ type Registry interface {
 	UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster) error
 	SetHealth(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, healthy bool) error
 	Search(q naming.Search) []naming.ServiceKey
+	SearchPage(q naming.Search, no, size int64) (keys []naming.ServiceKey, count int)
 
 	Clients() []naming.Client
 	PublishedBy(id string, ephemeral bool) []naming.Published

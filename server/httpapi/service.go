@@ -278,7 +278,7 @@ func (s *Server) serviceNames(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	names, count, err := q.registry.ServicePage(namespace, group, selector, nacos.ServicePage(no, size), size, q.pass.Visible())
+	names, count, err := q.registry.ServicePage(namespace, group, selector, nacos.ServicePage(no, size), size, q.pass.VisibleIn(namespace, group))
 	return object("count", count, name, names), err
 }
 

@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -63,20 +62,6 @@ func (all *absences) of(s subject) *absence {
 func (all *absences) has(k naming.ServiceKey) bool {
 	a := all.of(subject{service: k})
 	return a != nil && time.Since(a.since) < all.expiry
-}
-
-// keys returns the sorted empty services that are still listed; of all namespaces if that is empty.
-func (all *absences) keys(namespace string) []naming.ServiceKey {
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	var out []naming.ServiceKey
-	for s, a := range all.bySubject {
-		if time.Since(a.since) < all.expiry && (namespace == "" || s.service.Namespace == namespace) {
-			out = append(out, s.service)
-		}
-	}
-	slices.SortFunc(out, naming.ServiceKey.Compare)
-	return out
 }
 
 // lasts reports whether the absence has neither ended nor been replaced.

@@ -10,24 +10,6 @@ import (
 	"rollcall/naming"
 )
 
-// Search returns the sorted keys of the services that match. The caller may keep the slice.
-func (r *Registry) Search(q naming.Search) []naming.ServiceKey {
-	name, group := strings.TrimSpace(q.Name), strings.TrimSpace(q.Group)
-	var out []naming.ServiceKey
-	for _, k := range r.serviceKeys(q.Namespace) {
-		if !strings.Contains(k.Name, name) || !strings.Contains(k.Group, group) || q.Visible != nil && !q.Visible(k) {
-			continue
-		}
-		if q.NotEmpty {
-			if st, _ := r.router.Stat(k); st.Instances == 0 {
-				continue
-			}
-		}
-		out = append(out, k)
-	}
-	return out
-}
-
 // UpdateCluster changes the settings of one cluster of an existing service. Metadata that are
 // nil do not change, and neither do credentials that are [naming.HiddenPassword].
 func (r *Registry) UpdateCluster(ctx context.Context, svc naming.ServiceKey, cluster string, c naming.Cluster) error {

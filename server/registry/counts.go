@@ -2,38 +2,67 @@ package registry
 
 import (
 	"hash/maphash"
-	"slices"
+	"sync"
 
+	"rollcall/consistency"
 	"rollcall/naming"
 )
 
-// totals returns the counts that need no look at each instance.
-func (r *Registry) totals() naming.Counts {
-	c := naming.Counts{EphemeralPublishers: r.clients.Clients(), Subscriptions: r.engine.Subscriptions()}
+// Counts returns numbers for operators. It examines no service.
+func (r *Registry) Counts() naming.Counts {
+	t, _ := r.index.count(scope{})
+	c := naming.Counts{
+		Services: t[stateListed], Subscriptions: r.engine.Subscriptions(),
+		EphemeralPublishers: r.clients.Clients(), PersistentPublishers: r.addresses.count(),
+	}
 	if r.connections != nil {
 		c.Connections = r.connections.Connections()
 	}
-	for _, k := range r.serviceKeys("") {
-		st, _ := r.router.Stat(k)
-		c.Services++
-		c.Instances += st.Instances
+	for _, namespace := range r.index.namespaceIDs() {
+		held, _ := r.usage(namespace)
+		c.Instances += held.Instances
 	}
 	return c
 }
 
-// Counts returns numbers for operators. It examines every persistent instance.
-func (r *Registry) Counts() naming.Counts {
-	c, seed := r.totals(), maphash.MakeSeed()
-	var addresses []uint64 // hashes: a set of the texts would take far more memory at each scrape
-	for _, k := range r.serviceKeys("") {
-		if st, kind := r.router.Stat(k); kind == naming.KindPersistent && st.Instances > 0 {
-			s, _ := r.router.Service(k)
-			for _, i := range s.Instances {
-				addresses = append(addresses, maphash.Comparable(seed, naming.InstanceKey{IP: i.IP, Port: i.Port}))
-			}
+// addressCount counts the distinct addresses of the instances in a store.
+type addressCount struct {
+	seed maphash.Seed
+
+	mu        sync.Mutex
+	instances map[uint64]int32 // by the hash of their address, which takes less memory than its text
+}
+
+// newAddressCount follows a store that has not started.
+func newAddressCount(store consistency.Store) *addressCount {
+	a := &addressCount{seed: maphash.MakeSeed(), instances: make(map[uint64]int32)}
+	for _, k := range store.Services("") {
+		for _, d := range store.Matching(k, func(*naming.Instance) bool { return true }) {
+			a.add(d.Instance, 1)
 		}
 	}
-	slices.Sort(addresses)
-	c.PersistentPublishers = len(slices.Compact(addresses))
-	return c
+	store.Watch(func(c consistency.Change) {
+		switch {
+		case c.Before == nil && c.After != nil:
+			a.add(c.After, 1)
+		case c.Before != nil && c.After == nil:
+			a.add(c.Before, -1)
+		}
+	})
+	return a
+}
+
+func (a *addressCount) add(i *naming.Instance, delta int32) {
+	hash := maphash.Comparable(a.seed, naming.InstanceKey{IP: i.IP, Port: i.Port})
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.instances[hash] += delta; a.instances[hash] <= 0 {
+		delete(a.instances, hash)
+	}
+}
+
+func (a *addressCount) count() int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.instances)
 }

@@ -10,6 +10,16 @@
 // Clients order lists by lastRefTime and drop older ones. They compare lists of different nodes,
 // so a node gives its list a new time for a client that has just connected.
 //
+// # Lists of services
+//
+// An index keeps the listed services in order, and counts them by namespace, group and state as
+// changes are applied. So a page costs as much as it holds, and a scrape visits no service. A search,
+// another order and a caller who may read only some services need a scan. There is no index of
+// instances: a search for an address scans them in place.
+//
+// A write never reads the instances of its service. If the service may be unhealthy, protected or
+// overridden, the write marks it, and the next reader of those states examines it once.
+//
 // # Writes
 //
 // Requests of HTTP clients are served by the node that owns the client, because it keeps the

@@ -48,7 +48,7 @@ func (r *Registry) exceeded(namespace string, more consistency.Usage, factor int
 		return ""
 	}
 	limits := r.cfg.Limits
-	held, namespaces := r.usage.of(namespace)
+	held, namespaces := r.usage(namespace)
 	if held.Services == 0 && limits.Namespaces > 0 && namespaces >= factor*limits.Namespaces {
 		return limitNamespaces
 	}

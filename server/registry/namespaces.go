@@ -23,26 +23,31 @@ type namespace struct {
 // Namespaces returns the default namespace and then the created ones, sorted by id. Services
 // may be in other namespaces too: a registration does not check whether one was created.
 func (r *Registry) Namespaces() []naming.Namespace {
-	out := []naming.Namespace{{
-		ID: naming.DefaultNamespace, Name: naming.DefaultNamespace, Description: "Default Namespace",
-	}}
+	out := []naming.Namespace{defaultNamespace}
 	for _, record := range r.router.Records(naming.ServiceKey{}, CollectionNamespaces) {
-		var n namespace
-		if err := json.Unmarshal(record.Value, &n); err != nil {
-			r.log.Warn("namespace cannot be read", "namespace", record.Name, "err", err)
-		}
-		out = append(out, naming.Namespace{ID: record.Name, Name: n.Name, Description: n.Description})
+		out = append(out, r.readNamespace(record))
 	}
 	return out
+}
+
+var defaultNamespace = naming.Namespace{ID: naming.DefaultNamespace, Name: naming.DefaultNamespace, Description: "Default Namespace"}
+
+func (r *Registry) readNamespace(record consistency.Record) naming.Namespace {
+	var n namespace
+	if err := json.Unmarshal(record.Value, &n); err != nil {
+		r.log.Warn("namespace cannot be read", "namespace", record.Name, "err", err)
+	}
+	return naming.Namespace{ID: record.Name, Name: n.Name, Description: n.Description}
 }
 
 // Namespace returns a namespace by its id. The error is of FaultNamespaceUnknown if it was not
 // created.
 func (r *Registry) Namespace(id string) (naming.Namespace, error) {
-	for _, n := range r.Namespaces() {
-		if n.ID == id {
-			return n, nil
-		}
+	if id == naming.DefaultNamespace {
+		return defaultNamespace, nil
+	}
+	if record := r.router.Record(namespaceKey(id)); record.Version != 0 {
+		return r.readNamespace(record), nil
 	}
 	return naming.Namespace{}, namespaceUnknown(id)
 }

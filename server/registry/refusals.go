@@ -149,10 +149,11 @@ func (m limitMetrics) Collect(ch chan<- prometheus.Metric) {
 			ch <- prometheus.MustNewConstMetric(m.warning, prometheus.GaugeValue, 1, string(g.limit), namespace)
 		}
 	}
-	limits, namespaces := m.r.cfg.Limits, m.r.usage.namespaces()
-	add(gauge{limitNamespaces, len(namespaces), limits.Namespaces}, "")
-	for _, namespace := range namespaces {
-		held, _ := m.r.usage.of(namespace)
+	limits := m.r.cfg.Limits
+	_, inUse := m.r.index.count(scope{})
+	add(gauge{limitNamespaces, inUse, limits.Namespaces}, "")
+	for _, namespace := range m.r.index.namespaceIDs() {
+		held, _ := m.r.usage(namespace)
 		for _, g := range limits.gauges(held) {
 			add(g, namespace)
 		}

@@ -59,7 +59,8 @@ type Registry struct {
 	log         *slog.Logger
 
 	views       *views
-	usage       *usage
+	index       *index
+	addresses   *addressCount // of persistent instances
 	refusals    *refusals
 	switches    atomic.Pointer[naming.Switches]
 	local       localSwitches
@@ -94,14 +95,14 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, whee
 	r.absent = newAbsences(cfg.OverrideExpiry, consistency.CauseOverrideExpired)
 	r.verdicts.more = make(map[naming.ServiceKey]bool)
 	r.views = newViews(cluster.TimeMs, router.Service, engine.HasSubscribers, cfg.CacheTime.Milliseconds())
-	r.usage, r.refusals = newUsage(router), newRefusals()
+	r.index, r.addresses, r.refusals = newIndex(router, r.empty), newAddressCount(router.Store(false)), newRefusals()
 	r.loadSwitches()
 	router.Watch(r.noteAbsence) // after that of presence, whose RecentlyLost it reads
 	router.Watch(r.watchEnds)
 	router.Listen(r.changed)
 	reg.MustRegister(r.refusals.counts, newLimitMetrics(r))
 	gauge := func(name, help string, of func(naming.Counts) int) {
-		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(of(r.totals())) }))
+		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(of(r.Counts())) }))
 	}
 	gauge("rollcall_services", "Services, empty ones included.", func(c naming.Counts) int { return c.Services })
 	gauge("rollcall_instances", "Published instances.", func(c naming.Counts) int { return c.Instances })
@@ -140,8 +141,7 @@ func (r *Registry) changed(c consistency.ServiceChanged) {
 		return
 	}
 	r.views.changed(c.Service)
-	r.usage.changed(c.Service)
-	if st, _ := r.router.Stat(c.Service); !st.Exists && !r.engine.HasSubscribers(c.Service) {
+	if stored := r.index.changed(c.Service); !stored && !r.engine.HasSubscribers(c.Service) {
 		r.views.drop(c.Service)
 	}
 	switch svc := c.Service; {

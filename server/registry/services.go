@@ -5,46 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"rollcall/consistency"
 	"rollcall/naming"
 )
-
-// serviceKeys returns the sorted keys of a namespace's services, including empty ones; of all
-// namespaces if it is empty.
-func (r *Registry) serviceKeys(namespace string) []naming.ServiceKey {
-	keys := r.router.Services(namespace)
-	more := r.empty.keys(namespace)
-	if len(more) == 0 {
-		return keys
-	}
-	out := slices.Concat(keys, more)
-	slices.SortFunc(out, naming.ServiceKey.Compare)
-	return slices.Compact(out)
-}
-
-// ServicePage returns a page of the sorted names of a group's services, and the number of all
-// of them. The first page has the number 1; a page after the last one is empty. A selector
-// filters services by metadata; the error is of FaultSelector if its syntax is wrong. Services that
-// are not visible do not count; nil: all are.
-func (r *Registry) ServicePage(namespace, group, selector string, no, size int64, visible func(naming.ServiceKey) bool) (names []string, count int, err error) {
-	fits, err := r.selected(selector)
-	if err != nil {
-		return nil, 0, err
-	}
-	skipped := max(no, 1) - 1 // pages
-	for _, k := range r.serviceKeys(namespace) {
-		if k.Group != group || fits != nil && !fits(k) || visible != nil && !visible(k) {
-			continue
-		}
-		if size > 0 && int64(count)/size == skipped {
-			names = append(names, k.Name)
-		}
-		count++
-	}
-	return names, count, nil
-}
 
 // CreateService creates a service with settings. Its kind cannot change while they exist.
 func (r *Registry) CreateService(ctx context.Context, svc naming.ServiceKey, s naming.Settings) error {
@@ -124,6 +88,7 @@ func (r *Registry) DeleteService(ctx context.Context, svc naming.ServiceKey) err
 		return err
 	}
 	r.empty.end(subject{service: svc})
+	r.index.changed(svc)
 	return nil
 }
 

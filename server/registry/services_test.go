@@ -68,8 +68,8 @@ func TestServiceKeys_OfAllNamespaces(t *testing.T) {
 	f.register(t, service("a"), host("10.0.0.1"))
 	f.register(t, dev, host("10.0.0.1"))
 	require.NoError(t, f.DeregisterAddress(t.Context(), dev, true, naming.InstanceKey{IP: "10.0.0.1", Port: 80}))
-	require.Equal(t, []naming.ServiceKey{dev, service("a")}, f.serviceKeys(""))
-	require.Equal(t, []naming.ServiceKey{service("a")}, f.serviceKeys("public"))
+	require.Equal(t, []naming.ServiceKey{dev, service("a")}, f.Search(naming.Search{}))
+	require.Equal(t, []naming.ServiceKey{service("a")}, f.Search(naming.Search{Namespace: "public"}))
 }
 
 func TestService_CreateUpdateDelete(t *testing.T) {

@@ -1,65 +1,82 @@
 package registry
 
 import (
-	"maps"
+	"cmp"
 	"slices"
-	"strings"
-	"sync"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
 )
 
-// usage joins what both stores hold of each namespace.
-type usage struct {
-	ephemeral, persistent consistency.Store
-
-	mu sync.Mutex
-	// doubles has an entry for each namespace in use, with its services that are in both stores.
-	doubles map[string]map[naming.ServiceKey]bool
+// usage returns what both stores hold of a namespace, and the number of all namespaces in use.
+func (r *Registry) usage(namespace string) (held consistency.Usage, namespaces int) {
+	held = r.router.Store(true).Usage(namespace).Plus(r.router.Store(false).Usage(namespace))
+	t, namespaces := r.index.count(scope{namespace: namespace})
+	held.Services = t[stateStored] // a service in both stores counts once
+	return held, namespaces
 }
 
-func newUsage(router *consistency.Router) *usage {
-	return &usage{ephemeral: router.Store(true), persistent: router.Store(false), doubles: make(map[string]map[naming.ServiceKey]bool)}
-}
-
-// changed is called after each change of a service.
-func (u *usage) changed(k naming.ServiceKey) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	e, p := u.ephemeral.Stat(k), u.persistent.Stat(k)
-	doubles, known := u.doubles[k.Namespace]
-	switch {
-	case !e.Exists && !p.Exists && u.sum(k.Namespace).Services == 0:
-		delete(u.doubles, k.Namespace)
-		return
-	case !known:
-		doubles = make(map[naming.ServiceKey]bool)
-		u.doubles[strings.Clone(k.Namespace)] = doubles
-	}
-	if e.Exists && p.Exists {
-		doubles[p.Key] = true
+// NamespaceUsage returns a namespace with the usage of its visible services; nil: all. The namespace
+// need not exist. Its configurations are not counted.
+func (r *Registry) NamespaceUsage(id string, visible func(naming.ServiceKey) bool) api.Namespace {
+	n, err := r.Namespace(id)
+	out := api.Namespace{ID: id, Name: n.Name, Description: n.Description, Created: err == nil}
+	var held consistency.Usage
+	if visible == nil {
+		t, _ := r.index.count(scope{namespace: id})
+		held, _ = r.usage(id)
+		out.Services = t[stateListed]
+		for _, g := range r.cfg.Limits.gauges(held) {
+			if used := float64(g.used) / float64(g.most); g.most > 0 && used > out.LimitUsed {
+				out.Limit, out.LimitUsed = "limit-"+string(g.limit), used
+			}
+		}
 	} else {
-		delete(doubles, k)
+		for e := range r.index.entries(scope{namespace: id}) {
+			if visible(e.key()) {
+				st, _ := r.router.Stat(e.key())
+				held = held.Plus(consistency.Usage{Instances: st.Instances, Bytes: st.Bytes})
+				out.Services++
+			}
+		}
 	}
+	out.Instances, out.MetadataBytes = held.Instances, held.Bytes
+	return out
 }
 
-func (u *usage) sum(namespace string) consistency.Usage {
-	return u.ephemeral.Usage(namespace).Plus(u.persistent.Usage(namespace))
+// NamespacesWithServices returns the sorted ids of the namespaces that list a service.
+func (r *Registry) NamespacesWithServices() []string { return r.index.namespaceIDs() }
+
+// instanceKB is about the memory of an instance without metadata.
+const instanceKB = 1
+
+// LargestNamespaces returns at most limit namespaces, those first whose visible services take the most memory.
+func (r *Registry) LargestNamespaces(limit int, visible func(naming.ServiceKey) bool) []api.Namespace {
+	out := []api.Namespace{}
+	for _, id := range r.index.namespaceIDs() {
+		if n := r.NamespaceUsage(id, visible); n.Services > 0 {
+			out = append(out, n)
+		}
+	}
+	size := func(n api.Namespace) int { return (n.Services+n.Instances)*instanceKB + n.MetadataBytes>>10 }
+	slices.SortStableFunc(out, func(a, b api.Namespace) int { return cmp.Compare(size(b), size(a)) })
+	return out[:min(len(out), limit)]
 }
 
-// of returns what a namespace holds, and the number of all namespaces in use.
-func (u *usage) of(namespace string) (held consistency.Usage, namespaces int) {
-	held = u.sum(namespace)
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	held.Services -= len(u.doubles[namespace])
-	return held, len(u.doubles)
-}
-
-// namespaces returns those in use, sorted.
-func (u *usage) namespaces() []string {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return slices.Sorted(maps.Keys(u.doubles))
+// LargestServices returns at most limit visible services, those first that take the most memory. It
+// visits each entry of the index, but no instance.
+func (r *Registry) LargestServices(limit int, visible func(naming.ServiceKey) bool) []api.ServiceUsage {
+	var largest []Position
+	for e := range r.index.entries(scope{}) {
+		if size := int64(e.instances)*instanceKB + int64(e.metadataKB); size > 0 && (visible == nil || visible(e.key())) {
+			largest = keepFirst(largest, Position{size, e.key()}, limit)
+		}
+	}
+	out := []api.ServiceUsage{}
+	for _, p := range largest {
+		st, _ := r.router.Stat(p.Service)
+		out = append(out, api.ServiceUsage{ServiceName: serviceName(p.Service), Instances: st.Instances, MetadataBytes: st.Bytes})
+	}
+	return out
 }

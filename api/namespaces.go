@@ -1,0 +1,30 @@
+package api
+
+// Namespace is a namespace with its usage.
+type Namespace struct {
+	ID          string `json:"id"` // clients and all other calls use this, not the name
+	Name        string `json:"name"`
+	Description string `json:"description"`
+	// Created is false for a namespace that exists only because it has services or configurations.
+	Created        bool `json:"created"`
+	Services       int  `json:"services"` // empty ones included
+	Instances      int  `json:"instances"`
+	MetadataBytes  int  `json:"metadataBytes"`
+	Configurations int  `json:"configurations"`
+	// Limit names the flag of the limit that the namespace is closest to, such as limit-services.
+	// LimitUsed is the used part of it, from 0 to 1. Both are absent without limits or usage.
+	Limit     string  `json:"limit,omitempty"`
+	LimitUsed float64 `json:"limitUsed,omitempty"`
+}
+
+// NamespaceQuery names a namespace by its id.
+type NamespaceQuery struct {
+	Namespace string `query:"namespace,required"`
+}
+
+// NamespaceChange sets the texts of a namespace. An absent one stays as it is; the name of a new
+// namespace is its id by default.
+type NamespaceChange struct {
+	Name        *string `json:"name,omitempty"`
+	Description *string `json:"description,omitempty"`
+}

@@ -1,0 +1,155 @@
+package registry
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/naming"
+)
+
+// stateNames has the names that package api gives to states.
+var stateNames = [stateCount]string{
+	stateUnhealthy: api.ServiceUnhealthy, stateEmpty: api.ServiceEmpty, stateProtected: api.ServiceProtected, stateOverridden: api.ServiceOverridden,
+}
+
+// ServiceQuery selects a page of services. Its fields are those of [api.ServicesQuery], and valid.
+type ServiceQuery struct {
+	Namespace, Group    string // empty: all
+	Search, State, Sort string
+	Visible             func(naming.ServiceKey) bool // nil: all
+	Subscribers         map[naming.ServiceKey]int    // for api.SortSubscribers
+	After               Position                     // zero: the first page
+	Size                int
+}
+
+// Position is the place of a service in an order.
+type Position struct {
+	Rank    int64 // the value that is sorted by, largest first
+	Service naming.ServiceKey
+}
+
+func (p Position) compare(o Position) int {
+	return cmp.Or(cmp.Compare(o.Rank, p.Rank), p.Service.Compare(o.Service))
+}
+
+// ServiceRows is a page of services. The rows have no subscribers: other nodes know them.
+type ServiceRows struct {
+	Rows   []api.ServiceRow
+	Total  int
+	Counts api.ServiceCounts // of the query without its state
+	Next   Position          // After of the next page; zero: this is the last one
+}
+
+// Services returns a page of services. In the order by name, without a search and a filter of rights,
+// it costs as much as the page holds. Otherwise it visits each service of the namespace or group.
+func (r *Registry) Services(q ServiceQuery) ServiceRows {
+	r.index.review()
+	in, fits := scope{q.Namespace, q.Group}, both(q.Visible, r.textFilter(q.Search))
+	if q.Namespace == "" && q.Group != "" {
+		in, fits = scope{}, both(func(k naming.ServiceKey) bool { return k.Group == q.Group }, fits)
+	}
+	wanted := state(max(slices.Index(stateNames[:], q.State), 0)) //nolint:gosec // an index of stateNames
+	var page []Position                                           // with one more, if there is a next page
+	var t tally
+	if fits == nil && cmp.Or(q.Sort, api.SortName) == api.SortName {
+		t, _ = r.index.count(in)
+		tree := r.index.flagged
+		if wanted == stateListed {
+			tree = r.index.all
+		}
+		for e := range r.index.scan(tree, in, q.After.Service) {
+			if e.states.has(wanted) {
+				page = append(page, Position{Service: e.key()})
+			}
+			if len(page) > q.Size || len(page) >= t[wanted] {
+				break
+			}
+		}
+	} else {
+		for e := range r.index.entries(in) {
+			if fits != nil && !fits(e.key()) {
+				continue
+			}
+			t.add(e.states, 1)
+			if p := (Position{q.rank(e), e.key()}); e.states.has(wanted) && (q.After == Position{} || q.After.compare(p) < 0) {
+				page = keepFirst(page, p, q.Size+1)
+			}
+		}
+	}
+	out := ServiceRows{Rows: []api.ServiceRow{}, Total: t[wanted], Counts: api.ServiceCounts{
+		All: t[stateListed], Unhealthy: t[stateUnhealthy], Empty: t[stateEmpty], Protected: t[stateProtected], Overridden: t[stateOverridden],
+	}}
+	if len(page) > q.Size {
+		if page = page[:q.Size]; q.Size > 0 {
+			out.Next = page[q.Size-1]
+		}
+	}
+	for _, p := range page {
+		out.Rows = append(out.Rows, r.ServiceRow(p.Service))
+	}
+	return out
+}
+
+func (q *ServiceQuery) rank(e entry) int64 {
+	switch q.Sort {
+	case api.SortUnhealthy:
+		return int64(e.unhealthy)
+	case api.SortInstances:
+		return int64(e.instances)
+	case api.SortSubscribers:
+		return int64(q.Subscribers[e.key()])
+	case api.SortChanged:
+		return e.changed
+	}
+	return 0
+}
+
+// keepFirst inserts a position into a sorted list of at most limit positions.
+func keepFirst(list []Position, p Position, limit int) []Position {
+	if len(list) == limit && (limit == 0 || list[limit-1].compare(p) < 0) {
+		return list
+	}
+	at, _ := slices.BinarySearchFunc(list, p, Position.compare)
+	list = slices.Insert(list, at, p)
+	return list[:min(len(list), limit)]
+}
+
+// ServiceRow returns the row of a service, without its subscribers.
+func (r *Registry) ServiceRow(k naming.ServiceKey) api.ServiceRow {
+	s, _ := r.router.Service(k)
+	found := summarize(&s)
+	row := api.ServiceRow{
+		ServiceName: serviceName(k), Instances: found.instances, Healthy: found.healthy, Disabled: found.disabled, States: []string{},
+	}
+	if e := r.index.get(k); e.changed != 0 {
+		row.Changed = time.Unix(0, e.changed).UTC().Truncate(time.Millisecond)
+	}
+	for one := range stateCount {
+		if found.states.has(one) {
+			row.States = append(row.States, stateNames[one])
+		}
+	}
+	return row
+}
+
+func serviceName(k naming.ServiceKey) api.ServiceName {
+	return api.ServiceName{Namespace: k.Namespace, Group: k.Group, Service: k.Name}
+}
+
+// Groups returns the first groups of a namespace that have a visible service, sorted.
+func (r *Registry) Groups(namespace string, limit int, visible func(naming.ServiceKey) bool) []string {
+	groups := []string{}
+	for after, more := (naming.ServiceKey{}), true; more && len(groups) < limit; {
+		more = false
+		for e := range r.index.scan(r.index.all, scope{namespace: namespace}, after) {
+			if more = visible == nil || visible(e.key()); more {
+				groups = append(groups, e.in.group)
+				after = naming.ServiceKey{Namespace: namespace, Group: e.in.group + "\x00"} // precedes the next group
+				break
+			}
+		}
+	}
+	return groups
+}

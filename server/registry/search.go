@@ -1,0 +1,161 @@
+package registry
+
+import (
+	"slices"
+	"strings"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// Search returns the sorted keys of the services that match. The caller may keep the slice.
+func (r *Registry) Search(q naming.Search) []naming.ServiceKey {
+	var out []naming.ServiceKey
+	fits := searchFilter(q)
+	for e := range r.index.entries(scope{namespace: q.Namespace}) {
+		if (!q.NotEmpty || !e.states.has(stateEmpty)) && (fits == nil || fits(e.key())) {
+			out = append(out, e.key())
+		}
+	}
+	return out
+}
+
+// SearchPage returns one page of [Registry.Search], and the number of all matches. The first page
+// has the number 1.
+func (r *Registry) SearchPage(q naming.Search, no, size int64) (keys []naming.ServiceKey, count int) {
+	return r.numberedPage(scope{namespace: q.Namespace}, q.NotEmpty, searchFilter(q), no, size)
+}
+
+// searchFilter returns the filter for the texts and the rights of a search; nil if it has none.
+func searchFilter(q naming.Search) func(naming.ServiceKey) bool {
+	name, group := strings.TrimSpace(q.Name), strings.TrimSpace(q.Group)
+	if name == "" && group == "" {
+		return q.Visible
+	}
+	return both(func(k naming.ServiceKey) bool {
+		return strings.Contains(k.Name, name) && strings.Contains(k.Group, group)
+	}, q.Visible)
+}
+
+// both joins two filters, of which nil accepts everything.
+func both(a, b func(naming.ServiceKey) bool) func(naming.ServiceKey) bool {
+	switch {
+	case a == nil:
+		return b
+	case b == nil:
+		return a
+	}
+	return func(k naming.ServiceKey) bool { return a(k) && b(k) }
+}
+
+// ServicePage returns a page of the sorted names of a group's services, and the number of all
+// of them. The first page has the number 1; a page after the last one is empty. A selector
+// filters services by metadata; the error is of FaultSelector if its syntax is wrong. Services that
+// are not visible do not count; nil: all are.
+func (r *Registry) ServicePage(namespace, group, selector string, no, size int64, visible func(naming.ServiceKey) bool) (names []string, count int, err error) {
+	fits, err := r.selected(selector)
+	if err != nil || group == "" {
+		return nil, 0, err
+	}
+	keys, count := r.numberedPage(scope{namespace, group}, false, both(visible, fits), no, size)
+	for _, k := range keys {
+		names = append(names, k.Name)
+	}
+	return names, count, nil
+}
+
+// numberedPage returns a page of a scope and the number of all matches. Without a filter the index
+// knows that number, and the scan ends with the page.
+func (r *Registry) numberedPage(s scope, notEmpty bool, fits func(naming.ServiceKey) bool, no, size int64) (keys []naming.ServiceKey, count int) {
+	t, _ := r.index.count(s)
+	known := t[stateListed]
+	if notEmpty {
+		known -= t[stateEmpty]
+	}
+	skipped := max(no, 1) - 1 // pages
+	if fits == nil && (size <= 0 || known == 0 || int64(known-1)/size < skipped) {
+		return nil, known
+	}
+	for e := range r.index.entries(s) {
+		if notEmpty && e.states.has(stateEmpty) || fits != nil && !fits(e.key()) {
+			continue
+		}
+		if size > 0 && int64(count)/size == skipped {
+			keys = append(keys, e.key())
+		}
+		if count++; fits == nil && (int64(len(keys)) == size || count == known) {
+			return keys, known
+		}
+	}
+	return keys, count
+}
+
+// InstancesOfHost returns the published instances at a host, in every spelling of it, sorted by
+// service. Port 0 stands for any port, an empty namespace for all, and a nil filter for all
+// services. It scans the instances of the namespace without copying them.
+func (r *Registry) InstancesOfHost(namespace, ip string, port int, visible func(naming.ServiceKey) bool) []consistency.Datum {
+	var out []consistency.Datum
+	at := atHost(ip, port)
+	for e := range r.index.entries(scope{namespace: namespace}) {
+		if found := r.router.Matching(e.key(), at); found != nil && (visible == nil || visible(e.key())) {
+			out = append(out, found...)
+		}
+	}
+	return out
+}
+
+func atHost(ip string, port int) func(*naming.Instance) bool {
+	return func(i *naming.Instance) bool { return (port == 0 || i.Port == port) && naming.SameHost(i.IP, ip) }
+}
+
+// textFilter returns the filter for the search of [api.ServicesQuery]; nil for a blank text. A text
+// can have several meanings: names may contain dots, colons and equals signs.
+func (r *Registry) textFilter(text string) func(naming.ServiceKey) bool {
+	if text = strings.TrimSpace(text); text == "" {
+		return nil
+	}
+	part := strings.ToLower(text)
+	key, value, isEntry := strings.Cut(text, "=")
+	at := atAddress(text)
+	return func(k naming.ServiceKey) bool {
+		return strings.Contains(strings.ToLower(k.Grouped()), part) || isEntry && r.hasMetadata(k, key, value) ||
+			at != nil && r.router.Matching(k, at) != nil
+	}
+}
+
+// atAddress returns the filter for the instances at "host" or "host:port"; nil if the text is neither.
+// An IPv6 address without brackets can be both.
+func atAddress(text string) func(*naming.Instance) bool {
+	var meanings []func(*naming.Instance) bool
+	if naming.CheckIP(text) == nil {
+		meanings = append(meanings, atHost(text, 0))
+	}
+	if colon := strings.LastIndexByte(text, ':'); colon > 0 {
+		if port, err := naming.ParsePort(text[colon+1:]); err == nil && port > 0 {
+			meanings = append(meanings, atHost(text[:colon], port))
+		}
+	}
+	if meanings == nil {
+		return nil
+	}
+	return func(i *naming.Instance) bool {
+		return slices.ContainsFunc(meanings, func(at func(*naming.Instance) bool) bool { return at(i) })
+	}
+}
+
+// hasMetadata reports whether a service or one of its effective instances has an entry of metadata.
+func (r *Registry) hasMetadata(k naming.ServiceKey, key, value string) bool {
+	in := func(metadata map[string]string) bool {
+		found, ok := metadata[key]
+		return ok && found == value
+	}
+	inInstance := func(i *naming.Instance) bool { return in(i.Metadata) }
+	switch st, _ := r.router.Stat(k); {
+	case st.Settings != nil && in(st.Settings.Metadata):
+		return true
+	case st.Overrides > 0:
+		s, _ := r.router.Service(k)
+		return slices.ContainsFunc(s.Effective(), inInstance)
+	}
+	return r.router.Matching(k, inInstance) != nil
+}
