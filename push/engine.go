@@ -48,6 +48,7 @@ type Engine struct {
 	topics  map[naming.ServiceKey]*topic
 	watches map[Pattern]map[*Watch]struct{}
 
+	failures []func(Failure) // set before Start
 	schedule schedule
 	done     chan struct{}
 	wg       sync.WaitGroup
@@ -312,6 +313,7 @@ func (e *Engine) failed(x *subscription, seq uint64, repeat bool) {
 	if !repeat || policy.Sends == 0 {
 		e.metrics.failed.WithLabelValues(policy.Transport).Inc()
 		e.counts.note(false, 0)
+		e.report(x, false)
 	}
 	if repeat {
 		e.schedule.after(policy.Retry, x, seq)

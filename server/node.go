@@ -198,6 +198,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	if members != nil {
 		members.Listen(func(distro.Event) { checker.Moved() })
 	}
+	eventLog := n.newEvents(boot, questions, members, engine, checker)
 	configs := appconfig.New(router, guard, int64(cfg.AppConfigLimit)<<20, n.log, metrics)
 	persistent.Listen(configs.Changed)
 	persistent.Listen(func(c consistency.ServiceChanged) { // after the guard's listener
@@ -242,6 +243,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls,
 		Callers: callersOfNodes,
 		Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: version, Log: httpLog,
+		Events:    eventLog,
 		Instances: instances.New(n.registry, router, n.presence, checker, questions),
 	}))
 	port := web.New(web.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, TLS: tls}, n.http, httpLog, nacosAPI.FrontEnd(), ownAPI)

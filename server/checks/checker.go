@@ -93,6 +93,7 @@ type Checker struct {
 	notices  *rate.Limiter // log lines about results that do not count; `rollcall checks` has them all
 	writeCh  chan struct{} // has a token for each write in progress
 
+	listeners []func(Notice) // set before Start
 	pacer     pacer
 	reviews   reviews
 	questions questions

@@ -78,6 +78,9 @@ func (c *Checker) judgeLocked(r *round) outcome {
 	}
 	r.standing.calm = now.sub(restarted) < r.rules.interval
 	out := t.judge.take(now, r.rules, r.plan, r.own, r.others, r.standing)
+	if out.event != t.event && out.event != noEvent {
+		c.noticeLocked(t, out.event, r.own.Text)
+	}
 	if out.event != t.event && out.event != noEvent && c.notices.Allow() {
 		c.log.Warn("a health check does not count as usual", "why", events[out.event].why, "event", "check-"+events[out.event].state,
 			"service", r.use.service.Value().String(), "instance", r.use.instance.Key().Address(), "result", r.own.Text, "helper", t.judge.helper)

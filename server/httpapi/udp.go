@@ -318,7 +318,7 @@ func (u *udp) sweep() {
 			return
 		case now := <-ticker.C:
 			for _, c := range u.expired(now) {
-				c.subscriber.Close()
+				c.subscriber.Drop()
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/callers"
+	"rollcall/server/internal/events"
 	"rollcall/server/internal/instances"
 	"rollcall/server/internal/web"
 	"rollcall/server/registry"
@@ -24,6 +25,7 @@ type Backend struct {
 	Registry  *registry.Registry
 	Instances *instances.Directory
 	Configs   *appconfig.Store
+	Events    *events.Log
 	Callers   *callers.Callers
 	Accounts  *access.Guard
 	Operator  Operator

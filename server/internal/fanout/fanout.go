@@ -86,12 +86,18 @@ type Answer[A any] struct {
 
 // AskAll asks all nodes at once, this one included. Both results are sorted by node.
 func (q Question[Q, A]) AskAll(ctx context.Context, timeout time.Duration, question Q) (answers []Answer[A], missing []string) {
+	return q.AskExcept(ctx, timeout, question, nil)
+}
+
+// AskExcept is AskAll without some nodes, such as those that missed the question before.
+func (q Question[Q, A]) AskExcept(ctx context.Context, timeout time.Duration, question Q, except []string) (answers []Answer[A], missing []string) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	names := []string{q.nodes.self}
 	if q.nodes.peers != nil {
 		names = append(names, q.nodes.peers.Names()...)
 	}
+	names = slices.DeleteFunc(names, func(node string) bool { return slices.Contains(except, node) })
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	for _, node := range names {

@@ -1,0 +1,33 @@
+package push
+
+import "rollcall/naming"
+
+// Failure says that a subscriber may lack the newest list of a service.
+type Failure struct {
+	Service naming.ServiceKey
+	Client  Client
+	Dropped bool // the subscription has ended; otherwise a push was refused or not acknowledged
+}
+
+// ListenFailures adds a receiver of failures; call it before Start. fn must not block.
+func (e *Engine) ListenFailures(fn func(Failure)) { e.failures = append(e.failures, fn) }
+
+func (e *Engine) report(x *subscription, dropped bool) {
+	for _, fn := range e.failures {
+		fn(Failure{x.view.topic.key, x.subscriber.client, dropped})
+	}
+}
+
+// Drop closes a subscriber that has not asked for it, and reports each subscription as a [Failure].
+func (s *Subscriber) Drop() {
+	var all []*subscription
+	s.mu.Lock()
+	for _, x := range s.subscriptions {
+		all = append(all, x)
+	}
+	s.mu.Unlock()
+	s.Close()
+	for _, x := range all {
+		s.engine.report(x, true)
+	}
+}

@@ -1,0 +1,150 @@
+package events
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// About returns an event of a service.
+func About(kind api.EventKind, k naming.ServiceKey) api.Event {
+	return api.Event{Kind: kind, Namespace: k.Namespace, Group: k.Group, Service: k.Name}
+}
+
+// describe returns the event of a change; nil: it makes none.
+func (l *Log) describe(it *item) *api.Event {
+	c := &it.change
+	e := About("", c.Service)
+	e.Actor, e.LastHeartbeat, e.Late = c.Actor, it.heartbeat.UTC(), c.Source != consistency.SourceLive
+	if c.Cause != consistency.CauseNone {
+		e.Cause = c.Cause.String()
+	}
+	switch c.Collection {
+	case "":
+		e.Cluster, e.Address = c.Instance.Cluster, c.Instance.Address()
+		l.describeInstance(&e, c)
+	case consistency.CollectionOverrides:
+		if k, ok := nameInstance(&e, c.Name); ok {
+			describeOverride(&e, c, l.published(c.Service, k))
+		}
+	case consistency.CollectionVerdicts:
+		if _, ok := nameInstance(&e, c.Name); ok {
+			describeVerdict(&e, c)
+		}
+	case consistency.CollectionSettings:
+		describeSettings(&e, c)
+	case consistency.CollectionClusters:
+		e.Kind, e.Cluster, e.Text = api.EventServiceChanged, c.Name, "settings of cluster "+c.Name
+		e.Old, e.New = difference(clusterFields(c.Old), clusterFields(c.New))
+	}
+	if e.Kind == "" {
+		return nil
+	}
+	if c.Source == consistency.SourceSnapshot {
+		e.Cause, e.Text = "snapshot", "a restored backup or the leader's snapshot differs"
+	}
+	e.ID = idOf(c.Service.Namespace, c.Service.Group, c.Service.Name, c.Publisher, e.Cluster, e.Address, c.Collection, c.Version.Time, c.Version.Node, uint8(c.Version.Step))
+	return &e
+}
+
+// nameInstance sets the instance of an event from the name of a record.
+func nameInstance(e *api.Event, name string) (naming.InstanceKey, bool) {
+	k, err := naming.ParseInstanceKey(name)
+	e.Cluster, e.Address = k.Cluster, k.Address()
+	return k, err == nil
+}
+
+// published returns an instance without its override; nil: it is not registered.
+func (l *Log) published(svc naming.ServiceKey, k naming.InstanceKey) *naming.Instance {
+	for _, d := range l.stores.AtAddress(svc, k.IP, k.Port) {
+		if d.Key.Instance == k {
+			return d.Instance
+		}
+	}
+	return nil
+}
+
+func (l *Log) describeInstance(e *api.Event, c *consistency.Change) {
+	switch {
+	case c.Before == nil:
+		e.Kind = api.EventRegistered
+	case c.After == nil:
+		l.describeRemoval(e, c)
+	case c.Before.Healthy != c.After.Healthy && c.Cause != consistency.CauseRegistered:
+		e.Kind = healthKind(c.After.Healthy)
+		if c.Cause == consistency.CauseHeartbeatExpired {
+			e.Text = fmt.Sprint("no heartbeat for ", max(l.heartbeats.Effective(c.Service, c.Before).BeatTimeout(), naming.MinBeatTime))
+		}
+	default:
+		e.Kind = api.EventChanged
+		e.Old, e.New = difference(instanceFields(c.Before), instanceFields(c.After))
+	}
+}
+
+func (l *Log) describeRemoval(e *api.Event, c *consistency.Change) {
+	switch c.Cause { //nolint:exhaustive // all other causes of a removal are requests
+	case consistency.CauseHeartbeatExpired:
+		e.Kind = api.EventExpired
+		e.Text = fmt.Sprint("no heartbeat for ", max(l.heartbeats.Effective(c.Service, c.Before).DeleteTimeout(), naming.MinBeatTime))
+	case consistency.CauseConnectionClosed:
+		e.Kind, e.Text = api.EventConnectionLost, "connection "+c.Publisher+" ended, and its client did not return"
+	case consistency.CauseNodeLost:
+		e.Kind, e.Text = api.EventOrphanRemoved, "its client did not return after node "+c.Version.Node+" stopped"
+	case consistency.CauseReplaced:
+		e.Kind, e.Text = api.EventReplaced, "its client registered other instances in its place"
+	default:
+		e.Kind = api.EventDeregistered
+	}
+}
+
+func healthKind(healthy bool) api.EventKind {
+	if healthy {
+		return api.EventHealthy
+	}
+	return api.EventUnhealthy
+}
+
+// describeOverride compares the instance as clients see it before and after. published may be nil.
+func describeOverride(e *api.Event, c *consistency.Change, published *naming.Instance) {
+	var before, after naming.Override
+	_, _ = json.Unmarshal(c.Old, &before), json.Unmarshal(c.New, &after) // views ignore an unreadable override too
+	e.Old, e.New = difference(overriddenFields(published, &before), overriddenFields(published, &after))
+	switch was, is := before.Drain(), after.Drain(); {
+	case is != nil && (was == nil || !was.Since.Equal(is.Since) || !was.Until.Equal(is.Until) || was.Reason != is.Reason):
+		e.Kind, e.Text = api.EventDrained, is.Reason
+	case is == nil && was != nil:
+		e.Kind = api.EventUndrained
+	case before.HasValues() && !after.HasValues():
+		e.Kind = api.EventOverrideEnded
+	case e.Old != e.New:
+		e.Kind, e.Text = api.EventChanged, "override"
+	}
+}
+
+func describeVerdict(e *api.Event, c *consistency.Change) {
+	before, after := consistency.ReadVerdict(c.Old), consistency.ReadVerdict(c.New)
+	first := c.Old == nil && len(c.New) > 0 // it differs from the registered health, or an operator has set it
+	if c.Cause == consistency.CauseInstanceGone || before.Healthy == after.Healthy && !first {
+		return
+	}
+	e.Kind, e.Text = healthKind(after.Healthy), after.Reason
+	if after.Nodes != "" {
+		e.Text = cmp.Or(after.Reason, "passed") + " (seen by " + after.Nodes + ")"
+	}
+}
+
+func describeSettings(e *api.Event, c *consistency.Change) {
+	e.Old, e.New = difference(flatten(c.Old), flatten(c.New))
+	switch {
+	case c.Old == nil:
+		e.Kind = api.EventServiceCreated
+	case c.New == nil:
+		e.Kind = api.EventServiceRemoved
+	case e.Old != e.New:
+		e.Kind = api.EventServiceChanged
+	}
+}

@@ -1,0 +1,101 @@
+package events
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"rollcall/naming"
+)
+
+const maxText = 200 // bytes
+
+func clip(text string) string {
+	if len(text) <= maxText {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxText-len("...")], "") + "..."
+}
+
+// fields are values by names such as "weight" and "metadata.zone".
+type fields map[string]string
+
+// credential matches the names and values that may hold a secret: by a word, or as a URL with a password.
+var credential = regexp.MustCompile(`(?i)passw|pwd|secret|token|credential|auth|cookie|key($|[^a-z])|://[^/]*:[^/]*@`)
+
+// difference returns the fields that differ, as "name=value" on each side that has them. Users put
+// passwords into metadata, so it hides values that look like one.
+func difference(before, after fields) (from, to string) {
+	side := func(own, other fields) string {
+		var parts []string
+		for _, name := range slices.Sorted(maps.Keys(own)) {
+			value := own[name]
+			if same, ok := other[name]; ok && same == value {
+				continue
+			}
+			if credential.MatchString(name) || credential.MatchString(value) {
+				value = naming.HiddenPassword
+			}
+			parts = append(parts, name+"="+value)
+		}
+		return strings.Join(parts, " ")
+	}
+	return side(before, after), side(after, before)
+}
+
+// flatten returns the fields of a JSON object that have a value.
+func flatten(object []byte) fields {
+	out := make(fields)
+	var walk func(prefix string, object gjson.Result)
+	walk = func(prefix string, object gjson.Result) {
+		for name, value := range object.Map() {
+			if value.IsObject() {
+				walk(prefix+name+".", value)
+			} else if value.Type != gjson.Null {
+				out[prefix+name] = value.String()
+			}
+		}
+	}
+	walk("", gjson.ParseBytes(object))
+	return out
+}
+
+func instanceFields(i *naming.Instance) fields {
+	out := overriddenFields(nil, &naming.Override{Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata})
+	out["healthy"], out["id"] = fmt.Sprint(i.Healthy), i.ID
+	return out
+}
+
+// overriddenFields returns the fields of an override over those of an instance, which may be nil.
+func overriddenFields(i *naming.Instance, c *naming.Override) fields {
+	out := make(fields)
+	if i != nil {
+		out = instanceFields(i)
+	}
+	if c.Weight != nil {
+		out["weight"] = fmt.Sprint(*c.Weight)
+	}
+	if c.Enabled != nil {
+		out["enabled"] = fmt.Sprint(*c.Enabled)
+	}
+	for name, value := range c.Metadata {
+		out["metadata."+name] = value
+	}
+	return out
+}
+
+// clusterFields returns the settings of a cluster without their credentials.
+func clusterFields(value []byte) fields {
+	cluster := new(naming.Cluster)
+	if json.Unmarshal(value, cluster) != nil {
+		cluster = naming.DefaultClusterSettings()
+	}
+	cluster.Checker = cluster.Checker.Masked()
+	masked, _ := json.Marshal(cluster) // it has only texts and integers
+	return flatten(masked)
+}

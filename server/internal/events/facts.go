@@ -1,0 +1,60 @@
+package events
+
+import (
+	"cmp"
+	"slices"
+
+	"rollcall/api"
+	"rollcall/distro"
+	"rollcall/naming"
+	"rollcall/push"
+	"rollcall/server/checks"
+)
+
+// PushFailed is a listener of the push engine.
+func (l *Log) PushFailed(f push.Failure) {
+	e := About(api.EventPushFailed, f.Service)
+	e.Address, e.Actor = naming.Address(f.Client.IP, f.Client.Port), f.Client.ID
+	e.Text = "the subscriber refused a push or did not acknowledge it"
+	if f.Dropped {
+		e.Kind, e.Text = api.EventSubscriberDropped, "the UDP subscriber stopped querying"
+	}
+	e.Text += "; its agent is " + cmp.Or(f.Client.Agent, "unknown")
+	l.Record(e)
+}
+
+// CheckNoticed is a listener of the health checks.
+func (l *Log) CheckNoticed(n checks.Notice) {
+	e := About(api.EventKind("check-"+n.State), n.Service)
+	if !slices.Contains(api.EventKinds(), e.Kind) {
+		return
+	}
+	e.Cluster, e.Address, e.Actor, e.Text = n.Cluster, n.Address(), l.node, n.Why
+	if n.Result != "" {
+		e.Text += ": " + n.Result
+	}
+	l.Record(e)
+}
+
+// Started records the start of this node. boot identifies its run.
+func (l *Log) Started(boot uint64) { l.Record(started(l.node, boot)) }
+
+func started(node string, boot uint64) api.Event {
+	return api.Event{ID: idOf("started", node, boot), Kind: api.EventNodeJoined, Actor: node, Text: "node " + node + " started"}
+}
+
+// MemberChanged is a listener of the members.
+func (l *Log) MemberChanged(m distro.Event) {
+	name := m.Member.Name
+	switch {
+	case m.Kind == distro.Died:
+		l.Record(api.Event{Kind: api.EventNodeLost, Actor: name, Text: "node " + name + " stopped answering"})
+	case m.Kind == distro.Left:
+		l.Record(api.Event{Kind: api.EventNodeLeft, Actor: name, Text: "node " + name + " shut down"})
+	case m.Before.Name == "": // it may have run for long; it records its own start
+	case m.Member.Boot != m.Before.Boot:
+		l.Record(started(name, m.Member.Boot))
+	case m.Kind == distro.Joined:
+		l.Record(api.Event{Kind: api.EventNodeJoined, Actor: name, Text: "node " + name + " answers again"})
+	}
+}

@@ -1,0 +1,164 @@
+package events
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"rollcall/api"
+	"rollcall/naming"
+)
+
+// filter selects events. Nodes exchange it.
+type filter struct {
+	Service naming.ServiceKey `json:"service"` // an empty part matches all
+	Hosts   []host            `json:"hosts"`   // the readings of an address
+	Kinds   []api.EventKind   `json:"kinds"`
+	Actor   string            `json:"actor"`
+	Since   int64             `json:"since"`
+	Until   int64             `json:"until"` // inclusive
+	// Only are the services that the caller may see; nil: all, and the events of nodes.
+	Only []naming.ServiceKey `json:"only"`
+}
+
+// host is an ip in its canonical spelling, with a port or none.
+type host struct {
+	IP   string `json:"ip"`
+	Port string `json:"port"`
+}
+
+func invalid(hint, format string, args ...any) error {
+	return &api.Error{Code: api.CodeInvalid, Text: fmt.Sprintf(format, args...), Hint: hint}
+}
+
+// filterOf validates a query.
+func filterOf(q api.EventQuery) (f filter, err error) {
+	f = filter{
+		Service: naming.ServiceKey{Namespace: q.Namespace, Group: q.Group, Name: q.Service}, Actor: q.Actor,
+		Since: nanoseconds(q.Since, 0), Until: nanoseconds(q.Until, math.MaxInt64-1),
+	}
+	complete := naming.ServiceKey{Namespace: cmp.Or(q.Namespace, naming.DefaultNamespace), Group: cmp.Or(q.Group, naming.DefaultGroup), Name: cmp.Or(q.Service, "any")}
+	if err := naming.CheckKey(complete); err != nil {
+		return f, err
+	}
+	if q.Service != "" {
+		f.Service = complete
+	}
+	if f.Since > f.Until {
+		return f, invalid("swap them", "parameter since is %s: it is after until, %s", q.Since.Format(time.RFC3339), q.Until.Format(time.RFC3339))
+	}
+	if f.Kinds, err = parseKinds(q.Kind); err != nil {
+		return f, err
+	}
+	f.Hosts, err = parseAddress(q.Address)
+	return f, err
+}
+
+// nanoseconds converts a time of any year. The zero time gives unset.
+func nanoseconds(t time.Time, unset int64) int64 {
+	switch {
+	case t.IsZero():
+		return unset
+	case t.Year() > 2200:
+		return math.MaxInt64 - 1
+	case t.Unix() < 0:
+		return 0
+	}
+	return t.UnixNano()
+}
+
+func parseKinds(list string) (kinds []api.EventKind, err error) {
+	if list == "" {
+		return nil, nil
+	}
+	known := api.EventKinds()
+	for text := range strings.SplitSeq(list, ",") {
+		kind := api.EventKind(strings.TrimSpace(text))
+		if !slices.Contains(known, kind) {
+			return nil, invalid("the kinds are "+strings.Trim(fmt.Sprint(known), "[]"), "parameter kind has the unknown kind %q", naming.Clip(text))
+		}
+		kinds = append(kinds, kind)
+	}
+	return kinds, nil
+}
+
+// parseAddress reads ip or ip:port. An IPv6 address without brackets can be both.
+func parseAddress(text string) (readings []host, err error) {
+	if text == "" {
+		return nil, nil
+	}
+	if naming.CheckIP(text) == nil {
+		readings = append(readings, host{IP: naming.CanonicalHost(text)})
+	}
+	if ip, port, ok := cutPort(text); ok && naming.CheckIP(ip) == nil {
+		if n, err := naming.ParsePort(port); err == nil {
+			readings = append(readings, host{naming.CanonicalHost(ip), strconv.Itoa(n)})
+		}
+	}
+	if readings == nil {
+		return nil, invalid("write it like 10.0.0.7, 10.0.0.7:8080 or [fd00::7]:8080", "parameter address is %q: it must be ip or ip:port", naming.Clip(text))
+	}
+	return readings, nil
+}
+
+func cutPort(address string) (ip, port string, ok bool) {
+	n := strings.LastIndexByte(address, ':')
+	if n < 0 {
+		return address, "", false
+	}
+	return address[:n], address[n+1:], true
+}
+
+// matcher returns the test for all conditions but the times; nil: there are none.
+func (f *filter) matcher() func(*entry) bool {
+	if f.Service == (naming.ServiceKey{}) && f.Hosts == nil && f.Kinds == nil && f.Actor == "" && f.Only == nil {
+		return nil
+	}
+	prefix := ""
+	if f.Service.Name != "" {
+		prefix = f.Service.Namespace + separator + f.Service.Group + separator + f.Service.Name + separator
+	}
+	only := make(map[naming.ServiceKey]bool, len(f.Only))
+	for _, k := range f.Only {
+		only[k] = true
+	}
+	var e api.Event
+	return func(x *entry) bool {
+		if !strings.HasPrefix(string(x.facts), prefix) {
+			return false
+		}
+		x.facts.unpack(&e)
+		return (f.Only == nil || only[serviceOf(&e)]) && f.matches(&e)
+	}
+}
+
+func serviceOf(e *api.Event) naming.ServiceKey {
+	return naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.Service}
+}
+
+func (f *filter) matches(e *api.Event) bool {
+	return cmp.Or(f.Service.Namespace, e.Namespace) == e.Namespace && cmp.Or(f.Service.Group, e.Group) == e.Group &&
+		(f.Kinds == nil || slices.Contains(f.Kinds, e.Kind)) && f.matchesActor(e.Actor) && f.matchesAddress(e.Address)
+}
+
+func (f *filter) matchesActor(actor string) bool {
+	if f.Actor == "" || f.Actor == actor {
+		return true
+	}
+	n := strings.LastIndexByte(actor, '@')
+	return n >= 0 && (f.Actor == actor[:n] || f.Actor == actor[n+1:])
+}
+
+func (f *filter) matchesAddress(address string) bool {
+	if f.Hosts == nil {
+		return true
+	}
+	ip, port, _ := cutPort(address)
+	return slices.ContainsFunc(f.Hosts, func(h host) bool {
+		return (h.Port == "" || h.Port == port) && (h.IP == ip || h.IP == naming.CanonicalHost(ip))
+	})
+}
