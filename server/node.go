@@ -30,6 +30,7 @@ import (
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/fanout"
 	"rollcall/server/internal/instances"
+	"rollcall/server/internal/live"
 	"rollcall/server/internal/timers"
 	"rollcall/server/internal/web"
 	"rollcall/server/peers"
@@ -189,6 +190,8 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	}
 	n.registry = registry.New(cfg.registry(), router, n.presence, wheel, &n.drain, engine, others, n.log, metrics)
 	callersOfNodes := callers.New(questions, engine, n.registry, router, n.persistent)
+	viewers := new(live.Hub)
+	router.Listen(viewers.Changed) // after the listener of the registry
 	nodesThatProbe := checks.Cluster(checks.Alone{})
 	if cluster != nil {
 		nodesThatProbe = cluster
@@ -241,7 +244,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	httpLog := n.log.With("component", "http")
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls,
-		Callers: callersOfNodes,
+		Callers: callersOfNodes, Viewers: viewers,
 		Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: version, Log: httpLog,
 		Events:    eventLog,
 		Instances: instances.New(n.registry, router, n.presence, checker, questions),

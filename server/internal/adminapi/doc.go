@@ -15,5 +15,5 @@
 // Routes that were released before this dialect read forms, and answer errors with a line of text.
 // They keep their answers, and get no new routes beside them: see [earlierRoute].
 //
-// Handlers reach the node only through the gate. The package starts no goroutine.
+// Handlers reach the node only through the gate. A stream has one goroutine that ends it at shutdown.
 package adminapi

@@ -29,6 +29,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/drain"
+	"rollcall/server/internal/live"
 	"rollcall/server/internal/timers"
 	"rollcall/server/internal/web"
 	"rollcall/server/presence"
@@ -129,6 +130,8 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	configs := appconfig.New(router, guard, 1<<20, log, nil)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
 	n.backend = &Backend{Registry: reg, Configs: configs, Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
+	n.backend.Viewers = new(live.Hub)
+	router.Listen(n.backend.Viewers.Changed)
 	g := access.NewGate(guard, reg, n.backend)
 	f := New(g)
 	for _, r := range more {

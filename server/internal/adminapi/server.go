@@ -14,6 +14,7 @@ import (
 	"rollcall/server/internal/callers"
 	"rollcall/server/internal/events"
 	"rollcall/server/internal/instances"
+	"rollcall/server/internal/live"
 	"rollcall/server/internal/web"
 	"rollcall/server/registry"
 )
@@ -27,6 +28,7 @@ type Backend struct {
 	Configs   *appconfig.Store
 	Events    *events.Log
 	Callers   *callers.Callers
+	Viewers   *live.Hub
 	Accounts  *access.Guard
 	Operator  Operator
 	TLS       *access.TLS  // nil: plain text only

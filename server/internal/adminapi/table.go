@@ -12,6 +12,7 @@ func table() []route {
 		earlierRoutes(),
 		sessionRoutes(),
 		eventRoutes(),
+		streamRoutes(),
 		instanceRoutes(),
 	)
 }
