@@ -4,23 +4,50 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"rollcall/api"
 )
 
-// operatorTokenFile is in the data folder of a running node.
-const operatorTokenFile = "operator-token"
+// A node writes these files into its data folder at each start.
+const (
+	operatorTokenFile   = "operator-token"
+	operatorAddressFile = "operator-address" // of the HTTP listener
+)
 
-// newOperatorToken writes a new token with all permissions, for the command line on the same machine.
+// newOperatorToken writes a new token with all permissions and the address of the node, for the command line on the same machine.
 func newOperatorToken(dataDir, address string) (string, error) {
 	token := operatorTokenStart(address) + api.ProvenToken + rand.Text() + rand.Text()
 	if err := writePrivate(filepath.Join(dataDir, operatorTokenFile), []byte(token)); err != nil {
 		return "", fmt.Errorf("data-dir: %w", err)
 	}
+	if err := writePrivate(filepath.Join(dataDir, operatorAddressFile), []byte(address)); err != nil {
+		return "", fmt.Errorf("data-dir: %w", err)
+	}
 	return token, nil
+}
+
+// OperatorAddress returns the HTTP address at which this machine reaches the node that was last started with a
+// data folder; empty: there was none, or the folder cannot be read.
+func OperatorAddress(dataDir string) string {
+	token, _ := os.ReadFile(filepath.Join(dataDir, operatorTokenFile))
+	parts := strings.SplitN(string(token), "-", 3)
+	if len(parts) < 3 {
+		return ""
+	}
+	if _, err := strconv.ParseUint(parts[1], 10, 16); err != nil {
+		return ""
+	}
+	// A node of an earlier release writes only the token, which has its port.
+	written, _ := os.ReadFile(filepath.Join(dataDir, operatorAddressFile))
+	if at, err := netip.ParseAddrPort(string(written)); err == nil && !at.Addr().IsUnspecified() && strconv.Itoa(int(at.Port())) == parts[1] {
+		return at.String()
+	}
+	return net.JoinHostPort("127.0.0.1", parts[1])
 }
 
 // OperatorToken returns the token with all permissions for the node on this machine with a data folder and

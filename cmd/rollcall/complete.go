@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/client"
+	"rollcall/internal/printable"
+	"rollcall/naming"
 )
 
 // completionTimeout limits the calls of one completion, so that the shell answers within 300 ms.
@@ -19,11 +21,12 @@ func (t *tool) complete(c *cobra.Command, prefix string, list func(context.Conte
 	ctx, cancel := context.WithTimeout(c.Root().Context(), completionTimeout)
 	defer cancel()
 	c.Root().SetContext(ctx)
+	t.warned = true // a warning would garble the line of the shell
 	var names []string
 	if cl, err := t.client(); err == nil {
 		names, _ = list(ctx, cl)
 	}
-	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, prefix) }), cobra.ShellCompDirectiveNoFileComp
+	return offer(names, prefix)
 }
 
 // completeServices is the ValidArgsFunction of a command whose only argument is a service.
@@ -50,4 +53,68 @@ func (t *tool) completeAddresses(c *cobra.Command, args []string, prefix string)
 		list, err := cl.Instances(ctx, svc, "", false)
 		return namesOf(list.Hosts, func(i client.ListedInstance) string { return hostPort(i.IP, i.Port) }), err
 	})
+}
+
+// completeArguments gives each command of the tree the completion that the names of its arguments and its
+// options call for, unless it has its own.
+func completeArguments(c *cobra.Command) {
+	for _, sub := range c.Commands() {
+		completeArguments(sub)
+	}
+	t := toolOf(c)
+	if t == nil {
+		return
+	}
+	if t.command == c { // the only error is a function that is registered already
+		_ = c.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputFormats, cobra.ShellCompDirectiveNoFileComp))
+		_ = c.RegisterFlagCompletionFunc("context", completeContexts)
+		_ = c.RegisterFlagCompletionFunc("namespace", t.completeNamespaces)
+	}
+	words := strings.Fields(strings.NewReplacer("[", "", "]", "", "...", "").Replace(c.Use))[1:]
+	if c.ValidArgsFunction != nil || len(words) == 0 {
+		return
+	}
+	switch {
+	case words[0] == "SERVICE" && len(words) > 1 && words[1] == "IP:PORT":
+		c.ValidArgsFunction = t.completeAddresses
+	case strings.HasPrefix(words[0], "SERVICE"):
+		c.ValidArgsFunction = t.completeServices
+	case words[0] == "NODE":
+		c.ValidArgsFunction = firstArgument(t.completeNodes)
+	case words[0] == "CONTEXT":
+		c.ValidArgsFunction = firstArgument(completeContexts)
+	}
+}
+
+func firstArgument(complete cobra.CompletionFunc) cobra.CompletionFunc {
+	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return complete(c, args, prefix)
+	}
+}
+
+func (t *tool) completeNodes(c *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	return t.complete(c, prefix, func(ctx context.Context, cl *client.Admin) ([]string, error) {
+		nodes, err := cl.Nodes(ctx)
+		return namesOf(nodes, nodeName), err
+	})
+}
+
+func (t *tool) completeNamespaces(c *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	return t.complete(c, prefix, func(context.Context, *client.Admin) ([]string, error) { return []string{naming.DefaultNamespace}, nil })
+}
+
+func completeContexts(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	all, _ := loadProfiles() // a completion is silent
+	return offer(all.names(), prefix)
+}
+
+// offer returns the names that begin with prefix. Clients choose names, so it leaves out those that could
+// control the terminal or forge a line for the shell.
+func offer(names []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	return slices.DeleteFunc(names, func(name string) bool {
+		return !strings.HasPrefix(name, prefix) || printable.Text(name) != name
+	}), cobra.ShellCompDirectiveNoFileComp
 }

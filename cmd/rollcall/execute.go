@@ -46,7 +46,7 @@ func execute(ctx context.Context, root *cobra.Command) error {
 		}
 		return fmt.Errorf("%w\n%s", err, next)
 	}
-	return err
+	return explainSilence(c, err)
 }
 
 // stoppingWriter calls stop when a write fails.

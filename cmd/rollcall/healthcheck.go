@@ -11,6 +11,9 @@ func newHealthcheck() *cobra.Command {
 		Short: "Exit with status 0 if the server is ready, for containers",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
+			if err := t.pinFirst(); err != nil {
+				return err
+			}
 			cl, err := t.anonymous()
 			if err != nil {
 				return err

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // readFlags lists -o and --jq in the help of commands that print a result, and of those below them.
@@ -29,4 +32,43 @@ func annotate(c *cobra.Command, key, value string) {
 		c.Annotations = make(map[string]string)
 	}
 	c.Annotations[key] = value
+}
+
+// offline marks a command that calls no server. Its help lists only these of the options that find one.
+func offline(c *cobra.Command, flags ...string) *cobra.Command {
+	annotate(c, "offline", "true")
+	showFlags([]*cobra.Command{c}, flags...)
+	return c
+}
+
+// annotated reports whether a command, or one above it, has an annotation.
+func annotated(c *cobra.Command, key string) bool {
+	return c != nil && (c.Annotations[key] != "" || annotated(c.Parent(), key))
+}
+
+// listsFlag reports whether the help of a command lists a common option.
+func listsFlag(c *cobra.Command, name string) bool {
+	finds := slices.Contains([]string{"server", "context", "data-dir", "ca"}, name)
+	return annotated(c, "flag:"+name) || finds && !annotated(c, "offline")
+}
+
+// arrangeHelp groups the commands by task, and makes each help list only the options that do something.
+func arrangeHelp(root *cobra.Command) {
+	groupCommands(root)
+	addExamples(root)
+	usage := root.UsageFunc()
+	root.SetUsageFunc(func(c *cobra.Command) error {
+		t := toolOf(c)
+		if t == nil {
+			return usage(c)
+		}
+		common := t.command.PersistentFlags()
+		common.VisitAll(func(f *pflag.Flag) { f.Hidden = !listsFlag(c, f.Name) })
+		defer common.VisitAll(func(f *pflag.Flag) { f.Hidden = false })
+		err := usage(c)
+		if !annotated(c, "offline") {
+			printf(c.OutOrStderr(), "\nA flag overrides its variable, and that the context. ROLLCALL_TOKEN, if set, is sent instead of a login.\n")
+		}
+		return err
+	})
 }

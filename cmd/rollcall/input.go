@@ -21,7 +21,7 @@ func readAsSettings(c *cobra.Command) {
 	}
 	wrap := func(f *pflag.Flag) {
 		switch v := f.Value.(type) {
-		case *settingFlag, *waitValue, inputFlag:
+		case *settingFlag, *waitValue, *serverValue, inputFlag:
 		default:
 			f.Value = inputFlag{v, f.Name}
 			if f.DefValue == "[]" || f.DefValue == "0s" { // the help hides these only for the types of pflag

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"rollcall/client"
 	"rollcall/internal/address"
 	"rollcall/internal/textfile"
 )
@@ -59,7 +60,8 @@ func newLogin() *cobra.Command {
 		Long: `Log in at the server given by --server. The following commands use the login at every node of
 its cluster until it ends, by default after five hours. An address of a proxy or a mapped port
 needs a login of its own. On the machine of the server, commands that can read its data folder
-need no login. The variable ROLLCALL_TOKEN, if set, is used instead of both.`,
+need no login. The variable ROLLCALL_TOKEN, if set, is used instead of both.
+A login at the servers of a context belongs to that context.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, err := t.anonymous()
@@ -80,8 +82,11 @@ need no login. The variable ROLLCALL_TOKEN, if set, is used instead of both.`,
 			}
 			at, _ := address.Parse(t.server) // anonymous has checked it
 			l, all := login{token, time.Now(), time.Now().Add(time.Duration(ttl) * time.Second), id.Cluster}, savedLogins()
-			maps.DeleteFunc(all, func(madeAt string, _ login) bool { return sameServer(madeAt, at) })
-			all[t.server] = l
+			maps.DeleteFunc(all, func(key string, _ login) bool {
+				context, madeAt := splitLoginKey(key)
+				return context == t.loginContext() && sameServer(madeAt, at)
+			})
+			all[loginKey(t.loginContext(), t.server)] = l
 			if err := saveLogins(all); err != nil {
 				return err
 			}
@@ -105,16 +110,22 @@ func newLogout() *cobra.Command {
 		Long:  `Forget the saved login for the cluster of --server. "rollcall user logout" ends all logins of a user.`,
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			cl, err := t.anonymous()
-			if err != nil {
+			if err := t.check(); err != nil {
 				return err
 			}
-			at, _ := address.Parse(t.server) // anonymous has checked it
-			id, unreachable := cl.Identify(c.Context())
+			var id client.Identity
+			cl, unreachable := t.anonymous()
+			if unreachable == nil {
+				id, unreachable = cl.Identify(c.Context())
+			}
 			all := savedLogins()
 			before := len(all)
-			maps.DeleteFunc(all, func(madeAt string, l login) bool {
-				return sameServer(madeAt, at) || len(l.Cluster) > 0 && bytes.Equal(l.Cluster, id.Cluster)
+			maps.DeleteFunc(all, func(key string, l login) bool {
+				context, madeAt := splitLoginKey(key)
+				if t.profile != nil && context != "" {
+					return context == t.context
+				}
+				return namesServer(t.servers, madeAt) || len(l.Cluster) > 0 && bytes.Equal(l.Cluster, id.Cluster)
 			})
 			if len(all) == before {
 				return errors.Join(fmt.Errorf("no login is saved for %s", t.server), unreachable)

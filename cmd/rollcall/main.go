@@ -30,12 +30,9 @@ func main() {
 
 func newRoot() *cobra.Command {
 	root := &cobra.Command{
-		Use:   "rollcall",
-		Short: "A service registry for Nacos clients",
-		Long: `Rollcall is a service registry for unmodified Nacos clients. This program is the server and its command line tool.
-
-A command exits with 0 if it did all that was asked, with 1 if it failed, matched nothing or did
-only a part, and with 2 after a mistake in the command line.`,
+		Use:           "rollcall",
+		Short:         "A service registry for Nacos clients",
+		Long:          rootHelp,
 		Version:       versionText(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -43,12 +40,14 @@ only a part, and with 2 after a mistake in the command line.`,
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.SetOut(os.Stdout)
 	root.SetErr(printable.Writer(os.Stderr))
-	root.AddCommand(newServer(), newConfig(), newSecret(), newService(), newInstance(), newWatch(), newChecks(), newAppConfig(), newNode(), newSnapshot(), newLogin(), newLogout(), newUser(), newRole(), newToken(), newAuth(), newCA(), newHealthcheck(), newBench(), newBenchLimit(), newVersion())
+	root.AddCommand(newServer(), newConfig(), newSecret(), newService(), newInstance(), newWatch(), newChecks(), newAppConfig(), newNode(), newSnapshot(), newContext(), newLogin(), newLogout(), newUser(), newRole(), newToken(), newAuth(), newCA(), newHealthcheck(), newBench(), newBenchLimit(), newVersion())
 	root.InitDefaultCompletionCmd()
 	root.InitDefaultHelpCmd()
 	if help, _, err := root.Find([]string{"help"}); err == nil {
 		help.Args = checkHelpTopic
 	}
+	arrangeHelp(root)
+	completeArguments(root)
 	checkUsage(root)
 	readAsSettings(root)
 	readWaitArguments(root)

@@ -1,35 +1,39 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
-	"rollcall/client"
 )
 
 func newNode() *cobra.Command {
 	t := new(tool)
-	c := &cobra.Command{Use: "node", Short: "List, drain and remove nodes"}
+	c := &cobra.Command{Use: "node", Short: "List, compare, drain and remove nodes"}
 	t.flags(c)
-	c.AddCommand(&cobra.Command{
+	t.readFlags(c)
+	c.AddCommand(newNodeList(t), newNodeState(t), newNodeCompare(t), newNodeDrain(t), newNodeUndrain(t), newNodeLeave(t), newNodeRemove(t))
+	return c
+}
+
+func newNodeList(t *tool) *cobra.Command {
+	c := &cobra.Command{
 		Use:   "list",
 		Short: "List all nodes",
 		Long: `List all nodes as the server sees them. The last line is a verdict: ok, degraded or failing.
 The exit code is 1 if the cluster is failing: it accepts no persistent writes, or a node
 cannot decrypt stored data.`,
-		Args: cobra.NoArgs,
+		Example: "  rollcall node list\n  rollcall node list -o wide --watch",
+		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			nodes, err := t.nodes(c)
 			if err != nil {
 				return err
 			}
-			if err := t.print(c.OutOrStdout(), nodes, func(w io.Writer) { nodeTable(w, nodes) }); err != nil {
+			if err := t.print(c.OutOrStdout(), nodes, func(w io.Writer) { nodeTable(w, nodes, t.wide()) }); err != nil {
 				return err
 			}
 			if word, why := verdict(nodes); word == failing {
@@ -37,73 +41,50 @@ cannot decrypt stored data.`,
 			}
 			return nil
 		},
-	}, &cobra.Command{
-		Use:   "state [NODE]",
-		Short: "Show the state of one node; default: the node given by --server",
-		Args:  cobra.MaximumNArgs(1),
+	}
+	t.watchable(c, "nodes")
+	return c
+}
+
+func newNodeState(t *tool) *cobra.Command {
+	return &cobra.Command{
+		Use:     "state [NODE]",
+		Short:   "Show the state of one node; default: the first node of --server",
+		Example: "  rollcall node state n2\n  rollcall node state --server n2:8848 --jq .version",
+		Args:    cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				if err := t.pinFirst(); err != nil {
+					return err
+				}
+			}
 			nodes, err := t.nodes(c)
 			if err != nil {
 				return err
 			}
-			for _, n := range nodes {
-				if len(args) == 0 && n.Self || len(args) == 1 && n.Name == args[0] {
-					return t.print(c.OutOrStdout(), n, func(w io.Writer) { nodeLines(w, n) })
-				}
-			}
-			return fmt.Errorf("%s knows no node %v: `rollcall node list` shows the nodes", t.server, args)
-		},
-	}, &cobra.Command{
-		Use:   "remove NODE",
-		Short: "Remove a dead node from the cluster permanently",
-		Long: `Remove a dead node from the Raft cluster, by its name, so that it no longer counts for
-the quorum. The server can be any node; the cluster needs a leader. Live nodes cannot be
-removed, because they would join again. Dead nodes are removed automatically after 72
-hours, or when a healthy node has the same name or address.`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, err := t.client()
+			n, err := t.findNode(nodes, args)
 			if err != nil {
 				return err
 			}
-			if err := cl.RemoveNode(c.Context(), args[0]); err != nil {
-				return err
-			}
-			printf(c.OutOrStdout(), "removed %s\n", args[0])
-			return nil
-		},
-	})
-	c.AddCommand(
-		t.nodeAction("drain", "Move the clients of the node to other nodes", `Move the clients of the node given by --server to other nodes. The node accepts no new
-clients until it is undrained or restarted, but keeps serving the remaining ones.`,
-			"draining", func(ctx context.Context, cl *client.Admin) error { return cl.Drain(ctx, true) }),
-		t.nodeAction("undrain", "Let the node accept clients again", "",
-			"takes clients", func(ctx context.Context, cl *client.Admin) error { return cl.Drain(ctx, false) }),
-		t.nodeAction("leave", "Remove the node from the cluster permanently", `Remove the node given by --server from the cluster permanently: it moves its clients to
-other nodes, leaves Raft, and exits. First disable its automatic restart. Its data folder
-remains; a node that is started with it joins the cluster again.`,
-			"leaving", func(ctx context.Context, cl *client.Admin) error { return cl.Leave(ctx) }),
-	)
-	return c
-}
-
-// nodeAction returns a command that makes one call to the server and prints done.
-func (t *tool) nodeAction(use, short, long, done string, call func(context.Context, *client.Admin) error) *cobra.Command {
-	return &cobra.Command{
-		Use: use, Short: short, Long: long, Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			cl, err := t.client()
-			if err == nil {
-				err = call(c.Context(), cl)
-			}
-			if err != nil {
-				return err
-			}
-			c.Println(t.server, done)
-			return nil
+			return t.print(c.OutOrStdout(), n, func(w io.Writer) { nodeLines(w, n) })
 		},
 	}
 }
+
+// findNode returns the node that the argument names, or without one the node that has answered.
+func (t *tool) findNode(nodes []api.NodeState, args []string) (api.NodeState, error) {
+	for _, n := range nodes {
+		if len(args) == 0 && n.Self || len(args) == 1 && n.Name == args[0] {
+			return n, nil
+		}
+	}
+	return api.NodeState{}, fmt.Errorf("%s knows no node %v: its nodes are %s", t.server, args, strings.Join(namesOf(nodes, nodeName), ", "))
+}
+
+func nodeName(n api.NodeState) string { return n.Name }
+
+// responds reports whether the state of a node is its own answer.
+func responds(n api.NodeState) bool { return n.Alive && n.Role != "unknown" }
 
 func (t *tool) nodes(c *cobra.Command) ([]api.NodeState, error) {
 	cl, err := t.client()
@@ -113,9 +94,21 @@ func (t *tool) nodes(c *cobra.Command) ([]api.NodeState, error) {
 	return cl.Nodes(c.Context())
 }
 
-func nodeTable(w io.Writer, nodes []api.NodeState) {
-	_, _ = fmt.Fprintln(w, "NODE\tADDRESS\tALIVE\tREADY\tDRAINING\tROLE\tVOTER\tTERM\tINDEX\tLAG\tPERSISTENT\tINSTANCES\tDIFFERS\tCONNECTIONS\tVERSION")
+func nodeTable(w io.Writer, nodes []api.NodeState, wide bool) {
+	if wide {
+		printf(w, "NODE\tADDRESS\tALIVE\tREADY\tDRAINING\tROLE\tVOTER\tTERM\tINDEX\tLAG\tPERSISTENT\tINSTANCES\tDIFFERS\tCONNECTIONS\tVERSION\n")
+	} else {
+		printf(w, "NODE\tADDRESS\tSTATE\tROLE\tINSTANCES\tCONNECTIONS\tVERSION\n")
+	}
 	for _, n := range nodes {
+		if !wide {
+			role := n.Role
+			if !n.Voter && role == "follower" {
+				role = "non-voter"
+			}
+			printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", n.Name, n.Address, nodeCondition(n), role, known(n, n.Instances), known(n, n.Connections), n.Version)
+			continue
+		}
 		printf(w, "%s\t%s\t%t\t%t\t%t\t%s\t%t\t%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\n",
 			n.Name, n.Address, n.Alive, n.Ready, n.Draining, n.Role, n.Voter, known(n, n.Term), known(n, n.LastIndex), known(n, n.Lag), persistence(n), n.Instances, n.Differs, n.Connections, n.Version)
 	}
@@ -133,12 +126,29 @@ func nodeTable(w io.Writer, nodes []api.NodeState) {
 	printf(w, "%s: %s\n", word, why)
 }
 
+// nodeCondition returns the state of a node in one word, its worst.
+func nodeCondition(n api.NodeState) string {
+	switch {
+	case !n.Alive:
+		return "down"
+	case !responds(n):
+		return "unreachable"
+	case persistence(n) != "ok":
+		return persistence(n)
+	case n.Draining:
+		return "draining"
+	case !n.Ready:
+		return "not-ready"
+	}
+	return "ready"
+}
+
 // known formats a number that is unknown for an unreachable node.
-func known(n api.NodeState, number uint64) string {
+func known[N int | uint64](n api.NodeState, number N) string {
 	if n.Role == "unknown" {
 		return "-"
 	}
-	return strconv.FormatUint(number, 10)
+	return fmt.Sprint(number)
 }
 
 // persistence returns the state of a node's persistent data.

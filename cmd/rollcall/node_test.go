@@ -13,7 +13,7 @@ import (
 
 func TestNode_StandaloneListAndState(t *testing.T) {
 	address := startServer(t)
-	out, err := run(t, "node", "list", "--server", address)
+	out, err := run(t, "node", "list", "-o", "wide", "--server", address)
 	require.NoError(t, err)
 	require.Regexp(t, `leader +true +\d+ +\d+ +0 +ok`, out)
 	require.True(t, strings.HasSuffix(out, "\nok: the cluster has a quorum, and all nodes are ready\n"), out)
@@ -35,7 +35,7 @@ func TestNodeTable_SaysWhatIsWrong(t *testing.T) {
 		{Name: "n2", Role: "leader", ReadOnly: "disk full"},
 		{Name: "n3", Role: "follower", Stale: true},
 		{Name: "n4", Role: "unknown", Unreachable: "does not answer calls"},
-	})
+	}, true)
 	require.NoError(t, w.Flush())
 	for _, want := range []string{
 		`n1 +false +false +false +follower +false +3 +7 +2 +ok`, `n2 .* read-only`, `n3 .* stale`,

@@ -1,15 +1,18 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/tidwall/gjson"
 
 	"rollcall/internal/printable"
 )
@@ -19,9 +22,20 @@ func (t *tool) print(w io.Writer, v any, fill func(io.Writer)) error {
 	if t.structured() {
 		return t.encode(w, v)
 	}
-	table := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
+	if t.output == "name" {
+		if names, ok := namesIn(v); ok {
+			printNames(w, names)
+			return nil
+		}
+	}
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 4, 2, ' ', 0)
 	fill(printable.Writer(table))
-	return table.Flush()
+	if err := table.Flush(); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, t.colored(text.String()))
+	return err
 }
 
 // printList is [tool.print] for a result with names, which -o name prints one per line.
@@ -29,10 +43,35 @@ func (t *tool) printList(c *cobra.Command, v any, names []string, fill func(io.W
 	if t.output != "name" {
 		return t.print(c.OutOrStdout(), v, fill)
 	}
-	for _, name := range names {
-		printf(c.OutOrStdout(), "%s\n", name)
-	}
+	printNames(c.OutOrStdout(), names)
 	return nil
+}
+
+func printNames(w io.Writer, names []string) {
+	for _, name := range names {
+		printf(w, "%s\n", name)
+	}
+}
+
+// namesIn returns the names in the JSON of an object or a list; false: it has none.
+func namesIn(v any) (names []string, ok bool) {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return nil, false
+	}
+	all := gjson.ParseBytes(text)
+	if items := all.Get("items"); items.Exists() {
+		all = items
+	}
+	for _, item := range all.Array() {
+		fields := []string{"dataId", "id", "name", "address", "file"}
+		n := slices.IndexFunc(fields, func(field string) bool { return item.Get(field).Exists() })
+		if n < 0 {
+			return nil, false
+		}
+		names = append(names, item.Get(fields[n]).String())
+	}
+	return names, true
 }
 
 // namesOf returns the name of each item, for [tool.printList].

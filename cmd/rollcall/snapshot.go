@@ -32,7 +32,8 @@ Configurations and keys in a snapshot are sealed with the secret of the cluster,
 snapshot does not contain: keep a copy of the secret file too.`,
 	}
 	t.flags(c)
-	c.AddCommand(newSnapshotSave(t), newSnapshotExport(t), newSnapshotInspect(t), newSnapshotRestore(t))
+	t.readFlags(c)
+	c.AddCommand(newSnapshotSave(t), offline(newSnapshotExport(t), "data-dir"), offline(newSnapshotInspect(t)), newSnapshotRestore(t))
 	return c
 }
 
@@ -46,6 +47,11 @@ write that was acknowledged before. The file is created only after it is complet
 verified and synced to disk. The name - is standard output.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
+			if stale {
+				if err := t.pinFirst(); err != nil {
+					return err
+				}
+			}
 			cl, err := t.client()
 			if err != nil {
 				return err
@@ -163,7 +169,7 @@ func newSnapshotInspect(t *tool) *cobra.Command {
 		Short: "Verify a snapshot and show its content, without a server",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := t.check(); err != nil {
+			if err := t.checkOutput(); err != nil {
 				return err
 			}
 			secrets, err := secretOfBackup(c, secretFile)
@@ -219,6 +225,7 @@ func readSnapshot(c *cobra.Command, path string, secrets []byte) (content []byte
 
 func newSnapshotRestore(t *tool) *cobra.Command {
 	var options api.RestoreOptions
+	var wait *time.Duration
 	var secretFile string
 	c := &cobra.Command{
 		Use:   "restore FILE",
@@ -226,7 +233,7 @@ func newSnapshotRestore(t *tool) *cobra.Command {
 		Long: `Replace all persistent data of a running cluster by a snapshot. The server can be any node,
 and the snapshot may come from another cluster. Data that is not in the snapshot is
 deleted; --dry-run shows the changes first. Subscribers are notified of all changes.
-The name - is standard input.
+The name - is standard input. --wait returns when every live node has the data.
 
 A snapshot that is sealed with another secret than that of the cluster is refused before any
 change. --secret-file opens it, and the cluster seals the data with its own secret.`,
@@ -243,6 +250,11 @@ change. --secret-file opens it, and the cluster seals the data with its own secr
 			if err != nil {
 				return err
 			}
+			if !options.DryRun && args[0] != "-" { // standard input is taken
+				if err := t.confirmOnTerminal(c, "This replaces all persistent data of the cluster of "+t.server+" by "+args[0]); err != nil {
+					return err
+				}
+			}
 			done, err := cl.RestoreSnapshotWith(c.Context(), bytes.NewReader(content), options)
 			if err != nil {
 				return fmt.Errorf("restore %s: %w", args[0], err)
@@ -255,9 +267,14 @@ change. --secret-file opens it, and the cluster seals the data with its own secr
 				LeftOut api.Sealed       `json:"leftOut,omitzero"`
 			}
 			out := restored{backupOf(args[0], done.Snapshot), done.DryRun, done.Change, done.Secret, done.LeftOut}
-			return t.print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, args[0], done) })
+			if err := t.print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, args[0], done) }); err != nil || done.DryRun || *wait == 0 {
+				return err
+			}
+			return await(c, *wait, pendingRestore(cl))
 		},
 	}
+	wait = terminalWaitFlag(c, time.Minute)
+	t.yesFlag(c)
 	c.Flags().BoolVar(&options.DryRun, "dry-run", false, "verify the snapshot, try the secrets, and show the changes without making them")
 	c.Flags().StringVar(&secretFile, "secret-file", "", "file with the secret that the cluster had when the snapshot was saved")
 	c.Flags().BoolVar(&options.WithoutSealed, "without-sealed", false, "if the secret is lost: restore what is readable, and name the rest")

@@ -3,8 +3,10 @@ package main
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,12 +25,38 @@ func processTerminals() terminals {
 }
 
 func terminalsOf(c *cobra.Command) terminals {
+	if c.Context() == nil {
+		return terminals{}
+	}
 	streams, _ := c.Context().Value(terminalKey{}).(terminals)
 	return streams
 }
 
 // onTerminal reports whether a person reads the output: neither it nor standard error is a pipe or a file.
 func onTerminal(c *cobra.Command) bool { return terminalsOf(c).out && terminalsOf(c).err }
+
+// stateCell matches a state in a later column of a table, or a verdict at the start of a line. The groups
+// are good, doubtful and bad states.
+var stateCell = regexp.MustCompile(`(?m)(?:^|  )(?:(ok|healthy|ready|up)|(degraded|draining|drained|disabled|protected|stale|not-ready|warning)|` +
+	`(failing|unhealthy|down|unreachable|differs|read-only|undecryptable|no-leader))(?::| |$)`)
+
+// colored colors the states in a finished table, on a terminal and without NO_COLOR.
+func (t *tool) colored(table string) string {
+	if t.command == nil || !terminalsOf(t.command.Root()).out || os.Getenv("NO_COLOR") != "" || os.Getenv("TERM") == "dumb" {
+		return table
+	}
+	var out strings.Builder
+	done := 0
+	for _, match := range stateCell.FindAllStringSubmatchIndex(table, -1) {
+		for n, color := range []int{32, 33, 31} {
+			if from, to := match[2*n+2], match[2*n+3]; from >= 0 {
+				fmt.Fprintf(&out, "%s\x1b[%dm%s\x1b[0m", table[done:from], color, table[from:to])
+				done = to
+			}
+		}
+	}
+	return out.String() + table[done:]
+}
 
 // progress writes a line to standard error, on a terminal only.
 func progress(c *cobra.Command, format string, values ...any) {
@@ -67,4 +95,21 @@ func (t *tool) confirmOnTerminal(c *cobra.Command, consequence string) error {
 		}
 		return nil
 	}
+}
+
+// askFirst makes a command whose RunE is set ask on a terminal. Each %s of consequence is one of its arguments.
+func (t *tool) askFirst(c *cobra.Command, consequence string) *cobra.Command {
+	t.yesFlag(c)
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		text := consequence
+		for _, arg := range args {
+			text = strings.Replace(text, "%s", arg, 1)
+		}
+		if err := t.confirmOnTerminal(c, text); err != nil {
+			return err
+		}
+		return run(c, args)
+	}
+	return c
 }

@@ -1,11 +1,10 @@
 package main
 
 import (
-	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"os"
+	"slices"
 
 	"github.com/itchyny/gojq"
 	"github.com/spf13/cobra"
@@ -16,22 +15,25 @@ import (
 	"rollcall/server"
 )
 
-// defaultServer is the default of --server and ROLLCALL_SERVER.
-const defaultServer = "127.0.0.1:8848"
-
 // tool has the common options of the commands that call a server.
 type tool struct {
 	command    *cobra.Command // that has the flags
-	server     string
+	server     string         // after check: the one of servers that is called
 	dataDir    string
 	ca         string
+	context    string
 	output     string
 	namespace  string
 	group      string
 	consistent bool
 	jq         string
-	filter     *gojq.Code // compiled from jq
 	yes        bool
+
+	filter  *gojq.Code // compiled from jq
+	servers []string   // nil before check
+	origin  string     // where the servers were found, unless the user named them
+	profile *profile   // the context, if its servers are called
+	warned  bool       // about a server that was skipped
 }
 
 // flags adds the common options to a command and those below it. All are accepted everywhere; help lists those
@@ -39,38 +41,44 @@ type tool struct {
 func (t *tool) flags(c *cobra.Command) {
 	t.command = c
 	f := c.PersistentFlags()
-	f.StringVar(&t.server, "server", cmp.Or(os.Getenv("ROLLCALL_SERVER"), defaultServer), "address of a server: host, host:port or URL (environment: ROLLCALL_SERVER)")
-	f.StringVar(&t.dataDir, "data-dir", cmp.Or(os.Getenv("ROLLCALL_DATA_DIR"), server.DefaultConfig().DataDir),
-		"data folder of a server on this machine; commands that can read it need no login")
-	f.StringVar(&t.ca, "ca", os.Getenv("ROLLCALL_CA"), "PEM file with the authority that a server with https:// is trusted by, see rollcall ca (environment: ROLLCALL_CA)")
+	f.Var(&serverValue{t}, "server", "addresses of nodes, separated by commas: host, host:port or URL (ROLLCALL_SERVER; default: the node of --data-dir, or "+defaultServer+")")
+	f.StringVar(&t.context, "context", "", "saved context to use instead of the current one (ROLLCALL_CONTEXT)")
+	f.StringVar(&t.dataDir, "data-dir", server.DefaultConfig().DataDir, "data folder of a node on this machine; a command that can read it finds the node and needs no login (ROLLCALL_DATA_DIR)")
+	f.StringVar(&t.ca, "ca", "", "PEM file with the authority that a server with https:// is trusted by, see rollcall ca (ROLLCALL_CA)")
 	f.StringVarP(&t.output, "output", "o", "table", "table, wide, json, yaml or name")
 	f.StringVar(&t.jq, "jq", "", "jq expression that filters the JSON output; strings are printed without quotes")
 	f.BoolVarP(&t.yes, "yes", "y", false, "do not ask for confirmation")
-	f.StringVarP(&t.namespace, "namespace", "n", naming.DefaultNamespace, "namespace id")
+	f.StringVarP(&t.namespace, "namespace", "n", naming.DefaultNamespace, "namespace id (ROLLCALL_NAMESPACE)")
 	f.StringVar(&t.group, "group", naming.DefaultGroup, "group of services without a group in their name")
 }
 
-// check validates the options.
+// check validates the options, and fills in those that come from variables and the context.
 func (t *tool) check() error {
 	if err := t.checkOutput(); err != nil {
 		return err
 	}
-	if pathExists(t.dataDir) {
+	if t.command == nil || t.servers != nil {
 		return nil
 	}
-	var err error
-	if t.dataDir, err = expandHome(t.dataDir); err != nil { // as the server reads it
-		return usagef("data-dir: %s", err.Error())
-	}
-	return nil
+	return t.resolve()
 }
 
-// anonymous returns a client without a token.
+// anonymous returns a client without a token. Of several servers it selects one that answers.
 func (t *tool) anonymous() (*client.Admin, error) {
 	if err := t.check(); err != nil {
 		return nil, err
 	}
-	cl, err := client.NewAdmin(t.server, "", versionText())
+	if len(t.servers) > 1 && slices.Contains(t.servers, t.server) {
+		if err := t.selectServer(t.command.Root().Context()); err != nil {
+			return nil, err
+		}
+	}
+	return t.admin(t.server)
+}
+
+// admin returns a client of one server, without a token.
+func (t *tool) admin(address string) (*client.Admin, error) {
+	cl, err := client.NewAdmin(address, "", versionText())
 	if err != nil {
 		return nil, usageError{err}
 	}

@@ -119,7 +119,7 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 	exceptions := map[string]int{
 		"instance register": other, "user add": other, "role allow": other, "token add": other, "watch": other,
 		"instance list": 0, "checks": 0, // a service without instances is an empty list
-		"bench": 2, "help": 2,
+		"bench": 2, "help": 2, "context add": 2,
 	}
 	eachCommand(newRoot(), func(c *cobra.Command, path []string) {
 		want, special := exceptions[strings.Join(path, " ")]
@@ -144,7 +144,7 @@ func TestCommandTree_RefusalsExitWith1AndShowTheReason(t *testing.T) {
 	t.Setenv("ROLLCALL_SERVER", server.URL)
 	eachCommand(newRoot(), func(c *cobra.Command, path []string) {
 		names, _ := placeholders(c)
-		if c.HasSubCommands() || c.Flag("server") == nil || slices.Contains(names, "FILE") || slices.Contains([]string{"watch", "bench", "logout"}, path[0]) {
+		if c.HasSubCommands() || c.Flag("server") == nil || annotated(c, "offline") || slices.Contains(names, "FILE") || slices.Contains([]string{"watch", "bench", "logout"}, path[0]) {
 			return
 		}
 		args := nothingThere(t, c, path, server.URL)

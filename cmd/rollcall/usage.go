@@ -110,8 +110,6 @@ func wrongArguments(c *cobra.Command, args []string, err error) error {
 		err = fmt.Errorf("unexpected argument %q", extra)
 		if slices.Contains(args, "true") || slices.Contains(args, "false") {
 			err = fmt.Errorf("%w: write a truth value as --flag=false", err)
-		} else if c.Parent().Name() == "node" && len(names) == 0 {
-			err = fmt.Errorf("%w: --server selects the node, by its address", err)
 		}
 	}
 	return withUsage(c, err)

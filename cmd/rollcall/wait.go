@@ -1,7 +1,9 @@
 package main
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -96,5 +98,42 @@ func readWaitArguments(c *cobra.Command) {
 			v.limit = v.def
 		}
 		return run(c, rest)
+	}
+}
+
+// pollInterval is the time between two questions of a command that waits.
+const pollInterval = 200 * time.Millisecond
+
+// errUnverifiable means that the caller may not read the state that a command waits for.
+var errUnverifiable = errors.New("its end cannot be verified")
+
+// await calls pending until that returns an empty text, and shows each new text as progress. An error of
+// pending ends the wait; [errUnverifiable] is only a warning unless the user gave --wait.
+func await(c *cobra.Command, limit time.Duration, pending func(context.Context) (string, error)) error {
+	ctx, cancel := context.WithTimeout(c.Context(), limit)
+	defer cancel()
+	shown := "no answer yet"
+	for {
+		text, err := pending(ctx)
+		switch {
+		case err == nil && text == "":
+			return nil
+		case c.Context().Err() != nil:
+			return c.Context().Err()
+		case ctx.Err() != nil:
+			return fmt.Errorf("not done after %s: %s. It goes on; `rollcall node list` shows the state", shortDuration(limit), shown)
+		case errors.Is(err, errUnverifiable) && !c.Flags().Changed("wait"):
+			c.PrintErrln("warning:", err)
+			return nil
+		case err != nil:
+			return err
+		case text != shown:
+			shown = text
+			progress(c, "waiting: %s", text)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(pollInterval):
+		}
 	}
 }
