@@ -93,6 +93,8 @@ type Update struct {
 
 	Cause Cause  // CauseNone: see [Update.By]
 	Actor string // set by the store
+	// Note replaces the key and the values in the audit, for a record whose own are secret or unreadable.
+	Note *Note
 }
 
 // By returns the update with the actor of a request, whose cause is CauseOperator unless it has

@@ -144,7 +144,7 @@ func (s *Store) DryRun(r io.Reader) (Backup, BackupChange, error) {
 	}
 	change, err := s.compare(i)
 	if err == nil {
-		err = s.checkRestore(size)
+		err = s.checkRestore(i, size)
 	}
 	return i.describe(size), change, err
 }

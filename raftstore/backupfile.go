@@ -27,5 +27,10 @@ func (f *BackupFile) Content() []consistency.Record { return f.image.records }
 // SetContent replaces all records.
 func (f *BackupFile) SetContent(records []consistency.Record) { f.image.records = records }
 
+// Note adds the line that the restore of the file gets in the audit.
+func (f *BackupFile) Note(a consistency.Author, node string, n consistency.Note) {
+	f.image.lines = append(f.image.lines, noteLine(a, node, &n))
+}
+
 // Encode writes the backup in the format of this version.
 func (f *BackupFile) Encode(w io.Writer) error { return f.image.write(w) }

@@ -19,7 +19,10 @@ import (
 
 // newestFormat is the newest format of operations that this program reads; see
 // command.proto. There is no format 3, because backups of the first release have that number.
-const newestFormat = 4
+const newestFormat = 5
+
+// auditFormat is the first format with the audit.
+const auditFormat = 5
 
 // restoreFormat is the first format with restores in the log.
 const restoreFormat = 4
@@ -40,6 +43,7 @@ const checksumBytes = 4
 const (
 	formatField  = 14
 	requestField = 15
+	auditField   = 16
 )
 
 var (
@@ -100,7 +104,8 @@ func (c command) restores() bool {
 type operation struct {
 	format  uint32
 	request []byte
-	change  any // consistency.Publication, consistency.Update, clusterID, *HealthOp or *restorePart
+	change  any        // consistency.Publication, consistency.Update, clusterID, *HealthOp or *restorePart
+	audit   *AuditLine // may be nil
 }
 
 // clusterID names the nodes that share a log.
@@ -133,7 +138,7 @@ func unmarshalCommand(body []byte) (command, error) {
 		if err := checkFormat(op); err != nil {
 			return command{}, fmt.Errorf("operation %d: %w", n, err)
 		}
-		c.operations[n] = operation{op.GetFormat(), op.GetRequest(), decodeChange(op)}
+		c.operations[n] = operation{op.GetFormat(), op.GetRequest(), decodeChange(op), op.GetAudit()}
 		if op.GetRestore() != nil {
 			part, err := decodeRestore(op.GetRestore())
 			if err != nil {
@@ -179,6 +184,19 @@ func formatOf(operation []byte) (format uint32, err error) {
 		return format, fmt.Errorf("%w: it has format %d, this program reads formats up to %d", errNewer, format, newestFormat)
 	}
 	return format, nil
+}
+
+// withAudit raises the format of a well-formed operation with a line, so that the FSM keeps the line.
+// Of two fields with one number, the last counts.
+func withAudit(operation []byte) (raised []byte, ok bool) {
+	for b := operation; len(b) > 0; {
+		number, _, size := protowire.ConsumeField(b)
+		if number == auditField {
+			return protowire.AppendVarint(protowire.AppendTag(slices.Clip(operation), formatField, protowire.VarintType), auditFormat), true
+		}
+		b = b[size:]
+	}
+	return operation, false
 }
 
 // encode returns an encoded operation.

@@ -86,6 +86,9 @@ type Operation struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Format  uint32                 `protobuf:"varint,14,opt,name=format,proto3" json:"format,omitempty"`  // the oldest format that can hold the operation; absent: the first
 	Request []byte                 `protobuf:"bytes,15,opt,name=request,proto3" json:"request,omitempty"` // 16 bytes that identify the write, or empty
+	// The line that the change gets in the audit. It counts from format 5 on, which the leader sets
+	// once every member reads it. Without an action, the FSM adds action and values.
+	Audit *AuditLine `protobuf:"bytes,16,opt,name=audit,proto3" json:"audit,omitempty"`
 	// Types that are valid to be assigned to Change:
 	//
 	//	*Operation_Publish
@@ -93,6 +96,7 @@ type Operation struct {
 	//	*Operation_Update
 	//	*Operation_SetCluster
 	//	*Operation_Restore
+	//	*Operation_Line
 	Change        isOperation_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -138,6 +142,13 @@ func (x *Operation) GetFormat() uint32 {
 func (x *Operation) GetRequest() []byte {
 	if x != nil {
 		return x.Request
+	}
+	return nil
+}
+
+func (x *Operation) GetAudit() *AuditLine {
+	if x != nil {
+		return x.Audit
 	}
 	return nil
 }
@@ -194,6 +205,15 @@ func (x *Operation) GetRestore() *RestoreOp {
 	return nil
 }
 
+func (x *Operation) GetLine() *AuditLine {
+	if x != nil {
+		if x, ok := x.Change.(*Operation_Line); ok {
+			return x.Line
+		}
+	}
+	return nil
+}
+
 type isOperation_Change interface {
 	isOperation_Change()
 }
@@ -218,6 +238,10 @@ type Operation_Restore struct {
 	Restore *RestoreOp `protobuf:"bytes,5,opt,name=restore,proto3,oneof"` // format 4
 }
 
+type Operation_Line struct {
+	Line *AuditLine `protobuf:"bytes,6,opt,name=line,proto3,oneof"` // format 5; only in snapshots and restores
+}
+
 func (*Operation_Publish) isOperation_Change() {}
 
 func (*Operation_SetHealth) isOperation_Change() {}
@@ -227,6 +251,157 @@ func (*Operation_Update) isOperation_Change() {}
 func (*Operation_SetCluster) isOperation_Change() {}
 
 func (*Operation_Restore) isOperation_Change() {}
+
+func (*Operation_Line) isOperation_Change() {}
+
+// AuditLine is one line of the audit.
+type AuditLine struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TimeMs        uint64                 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"` // the largest time in any command up to the change
+	Version       uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`             // of the change
+	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`                        // empty, or unique: a repetition makes no second line
+	User          string                 `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`                    // empty: there was no login
+	Address       string                 `protobuf:"bytes,5,opt,name=address,proto3" json:"address,omitempty"`
+	Agent         string                 `protobuf:"bytes,6,opt,name=agent,proto3" json:"agent,omitempty"`
+	Node          string                 `protobuf:"bytes,7,opt,name=node,proto3" json:"node,omitempty"`
+	Routine       bool                   `protobuf:"varint,8,opt,name=routine,proto3" json:"routine,omitempty"`
+	Collection    string                 `protobuf:"bytes,9,opt,name=collection,proto3" json:"collection,omitempty"`
+	Service       *namingpb.ServiceKey   `protobuf:"bytes,10,opt,name=service,proto3" json:"service,omitempty"`
+	Name          string                 `protobuf:"bytes,11,opt,name=name,proto3" json:"name,omitempty"`
+	Action        string                 `protobuf:"bytes,12,opt,name=action,proto3" json:"action,omitempty"`
+	Before        []byte                 `protobuf:"bytes,13,opt,name=before,proto3" json:"before,omitempty"` // JSON
+	After         []byte                 `protobuf:"bytes,14,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuditLine) Reset() {
+	*x = AuditLine{}
+	mi := &file_raftstore_command_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuditLine) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuditLine) ProtoMessage() {}
+
+func (x *AuditLine) ProtoReflect() protoreflect.Message {
+	mi := &file_raftstore_command_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuditLine.ProtoReflect.Descriptor instead.
+func (*AuditLine) Descriptor() ([]byte, []int) {
+	return file_raftstore_command_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *AuditLine) GetTimeMs() uint64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *AuditLine) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *AuditLine) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *AuditLine) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *AuditLine) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *AuditLine) GetAgent() string {
+	if x != nil {
+		return x.Agent
+	}
+	return ""
+}
+
+func (x *AuditLine) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *AuditLine) GetRoutine() bool {
+	if x != nil {
+		return x.Routine
+	}
+	return false
+}
+
+func (x *AuditLine) GetCollection() string {
+	if x != nil {
+		return x.Collection
+	}
+	return ""
+}
+
+func (x *AuditLine) GetService() *namingpb.ServiceKey {
+	if x != nil {
+		return x.Service
+	}
+	return nil
+}
+
+func (x *AuditLine) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AuditLine) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *AuditLine) GetBefore() []byte {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+func (x *AuditLine) GetAfter() []byte {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
 
 // RestoreOp is one part of a restore, alone in its log entry. The last part replaces all data by
 // the records of all parts. Any other operation between two parts discards the earlier ones.
@@ -241,7 +416,7 @@ type RestoreOp struct {
 
 func (x *RestoreOp) Reset() {
 	*x = RestoreOp{}
-	mi := &file_raftstore_command_proto_msgTypes[2]
+	mi := &file_raftstore_command_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -253,7 +428,7 @@ func (x *RestoreOp) String() string {
 func (*RestoreOp) ProtoMessage() {}
 
 func (x *RestoreOp) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[2]
+	mi := &file_raftstore_command_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -266,7 +441,7 @@ func (x *RestoreOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreOp.ProtoReflect.Descriptor instead.
 func (*RestoreOp) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{2}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RestoreOp) GetPart() uint32 {
@@ -304,7 +479,7 @@ type PublishOp struct {
 
 func (x *PublishOp) Reset() {
 	*x = PublishOp{}
-	mi := &file_raftstore_command_proto_msgTypes[3]
+	mi := &file_raftstore_command_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -316,7 +491,7 @@ func (x *PublishOp) String() string {
 func (*PublishOp) ProtoMessage() {}
 
 func (x *PublishOp) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[3]
+	mi := &file_raftstore_command_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -329,7 +504,7 @@ func (x *PublishOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishOp.ProtoReflect.Descriptor instead.
 func (*PublishOp) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{3}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PublishOp) GetService() *namingpb.ServiceKey {
@@ -381,7 +556,7 @@ type HealthOp struct {
 
 func (x *HealthOp) Reset() {
 	*x = HealthOp{}
-	mi := &file_raftstore_command_proto_msgTypes[4]
+	mi := &file_raftstore_command_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -393,7 +568,7 @@ func (x *HealthOp) String() string {
 func (*HealthOp) ProtoMessage() {}
 
 func (x *HealthOp) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[4]
+	mi := &file_raftstore_command_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -406,7 +581,7 @@ func (x *HealthOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthOp.ProtoReflect.Descriptor instead.
 func (*HealthOp) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{4}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *HealthOp) GetService() *namingpb.ServiceKey {
@@ -462,7 +637,7 @@ type UpdateOp struct {
 
 func (x *UpdateOp) Reset() {
 	*x = UpdateOp{}
-	mi := &file_raftstore_command_proto_msgTypes[5]
+	mi := &file_raftstore_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -474,7 +649,7 @@ func (x *UpdateOp) String() string {
 func (*UpdateOp) ProtoMessage() {}
 
 func (x *UpdateOp) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[5]
+	mi := &file_raftstore_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -487,7 +662,7 @@ func (x *UpdateOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateOp.ProtoReflect.Descriptor instead.
 func (*UpdateOp) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{5}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *UpdateOp) GetCollection() string {
@@ -563,7 +738,7 @@ type Field struct {
 
 func (x *Field) Reset() {
 	*x = Field{}
-	mi := &file_raftstore_command_proto_msgTypes[6]
+	mi := &file_raftstore_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -575,7 +750,7 @@ func (x *Field) String() string {
 func (*Field) ProtoMessage() {}
 
 func (x *Field) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[6]
+	mi := &file_raftstore_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -588,7 +763,7 @@ func (x *Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Field.ProtoReflect.Descriptor instead.
 func (*Field) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{6}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Field) GetPath() []string {
@@ -618,7 +793,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_raftstore_command_proto_msgTypes[7]
+	mi := &file_raftstore_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -630,7 +805,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[7]
+	mi := &file_raftstore_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -643,7 +818,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{7}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -687,7 +862,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_raftstore_command_proto_msgTypes[8]
+	mi := &file_raftstore_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -699,7 +874,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[8]
+	mi := &file_raftstore_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -712,7 +887,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{8}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SnapshotRecord) GetVersion() uint64 {
@@ -747,7 +922,7 @@ type HealthOp_InstanceKey struct {
 
 func (x *HealthOp_InstanceKey) Reset() {
 	*x = HealthOp_InstanceKey{}
-	mi := &file_raftstore_command_proto_msgTypes[9]
+	mi := &file_raftstore_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -759,7 +934,7 @@ func (x *HealthOp_InstanceKey) String() string {
 func (*HealthOp_InstanceKey) ProtoMessage() {}
 
 func (x *HealthOp_InstanceKey) ProtoReflect() protoreflect.Message {
-	mi := &file_raftstore_command_proto_msgTypes[9]
+	mi := &file_raftstore_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -772,7 +947,7 @@ func (x *HealthOp_InstanceKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthOp_InstanceKey.ProtoReflect.Descriptor instead.
 func (*HealthOp_InstanceKey) Descriptor() ([]byte, []int) {
-	return file_raftstore_command_proto_rawDescGZIP(), []int{4, 0}
+	return file_raftstore_command_proto_rawDescGZIP(), []int{5, 0}
 }
 
 func (x *HealthOp_InstanceKey) GetCluster() string {
@@ -805,18 +980,38 @@ const file_raftstore_command_proto_rawDesc = "" +
 	"\n" +
 	"operations\x18\x01 \x03(\v2\x1b.rollcall.raft.v2.OperationR\n" +
 	"operations\x12\x17\n" +
-	"\atime_ms\x18\x02 \x01(\x04R\x06timeMs\"\xcf\x02\n" +
+	"\atime_ms\x18\x02 \x01(\x04R\x06timeMs\"\xb5\x03\n" +
 	"\tOperation\x12\x16\n" +
 	"\x06format\x18\x0e \x01(\rR\x06format\x12\x18\n" +
-	"\arequest\x18\x0f \x01(\fR\arequest\x127\n" +
+	"\arequest\x18\x0f \x01(\fR\arequest\x121\n" +
+	"\x05audit\x18\x10 \x01(\v2\x1b.rollcall.raft.v2.AuditLineR\x05audit\x127\n" +
 	"\apublish\x18\x01 \x01(\v2\x1b.rollcall.raft.v2.PublishOpH\x00R\apublish\x12;\n" +
 	"\n" +
 	"set_health\x18\x02 \x01(\v2\x1a.rollcall.raft.v2.HealthOpH\x00R\tsetHealth\x124\n" +
 	"\x06update\x18\x03 \x01(\v2\x1a.rollcall.raft.v2.UpdateOpH\x00R\x06update\x12!\n" +
 	"\vset_cluster\x18\x04 \x01(\tH\x00R\n" +
 	"setCluster\x127\n" +
-	"\arestore\x18\x05 \x01(\v2\x1b.rollcall.raft.v2.RestoreOpH\x00R\arestoreB\b\n" +
-	"\x06change\"o\n" +
+	"\arestore\x18\x05 \x01(\v2\x1b.rollcall.raft.v2.RestoreOpH\x00R\arestore\x121\n" +
+	"\x04line\x18\x06 \x01(\v2\x1b.rollcall.raft.v2.AuditLineH\x00R\x04lineB\b\n" +
+	"\x06change\"\xf4\x02\n" +
+	"\tAuditLine\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x04R\x06timeMs\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x0e\n" +
+	"\x02id\x18\x03 \x01(\tR\x02id\x12\x12\n" +
+	"\x04user\x18\x04 \x01(\tR\x04user\x12\x18\n" +
+	"\aaddress\x18\x05 \x01(\tR\aaddress\x12\x14\n" +
+	"\x05agent\x18\x06 \x01(\tR\x05agent\x12\x12\n" +
+	"\x04node\x18\a \x01(\tR\x04node\x12\x18\n" +
+	"\aroutine\x18\b \x01(\bR\aroutine\x12\x1e\n" +
+	"\n" +
+	"collection\x18\t \x01(\tR\n" +
+	"collection\x128\n" +
+	"\aservice\x18\n" +
+	" \x01(\v2\x1e.rollcall.naming.v1.ServiceKeyR\aservice\x12\x12\n" +
+	"\x04name\x18\v \x01(\tR\x04name\x12\x16\n" +
+	"\x06action\x18\f \x01(\tR\x06action\x12\x16\n" +
+	"\x06before\x18\r \x01(\fR\x06before\x12\x14\n" +
+	"\x05after\x18\x0e \x01(\fR\x05after\"o\n" +
 	"\tRestoreOp\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\bR\x04last\x12:\n" +
@@ -877,40 +1072,44 @@ func file_raftstore_command_proto_rawDescGZIP() []byte {
 	return file_raftstore_command_proto_rawDescData
 }
 
-var file_raftstore_command_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_raftstore_command_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_raftstore_command_proto_goTypes = []any{
 	(*Command)(nil),              // 0: rollcall.raft.v2.Command
 	(*Operation)(nil),            // 1: rollcall.raft.v2.Operation
-	(*RestoreOp)(nil),            // 2: rollcall.raft.v2.RestoreOp
-	(*PublishOp)(nil),            // 3: rollcall.raft.v2.PublishOp
-	(*HealthOp)(nil),             // 4: rollcall.raft.v2.HealthOp
-	(*UpdateOp)(nil),             // 5: rollcall.raft.v2.UpdateOp
-	(*Field)(nil),                // 6: rollcall.raft.v2.Field
-	(*SnapshotHeader)(nil),       // 7: rollcall.raft.v2.SnapshotHeader
-	(*SnapshotRecord)(nil),       // 8: rollcall.raft.v2.SnapshotRecord
-	(*HealthOp_InstanceKey)(nil), // 9: rollcall.raft.v2.HealthOp.InstanceKey
-	(*namingpb.ServiceKey)(nil),  // 10: rollcall.naming.v1.ServiceKey
-	(*namingpb.Instance)(nil),    // 11: rollcall.naming.v1.Instance
+	(*AuditLine)(nil),            // 2: rollcall.raft.v2.AuditLine
+	(*RestoreOp)(nil),            // 3: rollcall.raft.v2.RestoreOp
+	(*PublishOp)(nil),            // 4: rollcall.raft.v2.PublishOp
+	(*HealthOp)(nil),             // 5: rollcall.raft.v2.HealthOp
+	(*UpdateOp)(nil),             // 6: rollcall.raft.v2.UpdateOp
+	(*Field)(nil),                // 7: rollcall.raft.v2.Field
+	(*SnapshotHeader)(nil),       // 8: rollcall.raft.v2.SnapshotHeader
+	(*SnapshotRecord)(nil),       // 9: rollcall.raft.v2.SnapshotRecord
+	(*HealthOp_InstanceKey)(nil), // 10: rollcall.raft.v2.HealthOp.InstanceKey
+	(*namingpb.ServiceKey)(nil),  // 11: rollcall.naming.v1.ServiceKey
+	(*namingpb.Instance)(nil),    // 12: rollcall.naming.v1.Instance
 }
 var file_raftstore_command_proto_depIdxs = []int32{
 	1,  // 0: rollcall.raft.v2.Command.operations:type_name -> rollcall.raft.v2.Operation
-	3,  // 1: rollcall.raft.v2.Operation.publish:type_name -> rollcall.raft.v2.PublishOp
-	4,  // 2: rollcall.raft.v2.Operation.set_health:type_name -> rollcall.raft.v2.HealthOp
-	5,  // 3: rollcall.raft.v2.Operation.update:type_name -> rollcall.raft.v2.UpdateOp
-	2,  // 4: rollcall.raft.v2.Operation.restore:type_name -> rollcall.raft.v2.RestoreOp
-	8,  // 5: rollcall.raft.v2.RestoreOp.records:type_name -> rollcall.raft.v2.SnapshotRecord
-	10, // 6: rollcall.raft.v2.PublishOp.service:type_name -> rollcall.naming.v1.ServiceKey
-	11, // 7: rollcall.raft.v2.PublishOp.instances:type_name -> rollcall.naming.v1.Instance
-	10, // 8: rollcall.raft.v2.HealthOp.service:type_name -> rollcall.naming.v1.ServiceKey
-	9,  // 9: rollcall.raft.v2.HealthOp.instance:type_name -> rollcall.raft.v2.HealthOp.InstanceKey
-	10, // 10: rollcall.raft.v2.UpdateOp.service:type_name -> rollcall.naming.v1.ServiceKey
-	6,  // 11: rollcall.raft.v2.UpdateOp.set:type_name -> rollcall.raft.v2.Field
-	1,  // 12: rollcall.raft.v2.SnapshotRecord.operation:type_name -> rollcall.raft.v2.Operation
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	2,  // 1: rollcall.raft.v2.Operation.audit:type_name -> rollcall.raft.v2.AuditLine
+	4,  // 2: rollcall.raft.v2.Operation.publish:type_name -> rollcall.raft.v2.PublishOp
+	5,  // 3: rollcall.raft.v2.Operation.set_health:type_name -> rollcall.raft.v2.HealthOp
+	6,  // 4: rollcall.raft.v2.Operation.update:type_name -> rollcall.raft.v2.UpdateOp
+	3,  // 5: rollcall.raft.v2.Operation.restore:type_name -> rollcall.raft.v2.RestoreOp
+	2,  // 6: rollcall.raft.v2.Operation.line:type_name -> rollcall.raft.v2.AuditLine
+	11, // 7: rollcall.raft.v2.AuditLine.service:type_name -> rollcall.naming.v1.ServiceKey
+	9,  // 8: rollcall.raft.v2.RestoreOp.records:type_name -> rollcall.raft.v2.SnapshotRecord
+	11, // 9: rollcall.raft.v2.PublishOp.service:type_name -> rollcall.naming.v1.ServiceKey
+	12, // 10: rollcall.raft.v2.PublishOp.instances:type_name -> rollcall.naming.v1.Instance
+	11, // 11: rollcall.raft.v2.HealthOp.service:type_name -> rollcall.naming.v1.ServiceKey
+	10, // 12: rollcall.raft.v2.HealthOp.instance:type_name -> rollcall.raft.v2.HealthOp.InstanceKey
+	11, // 13: rollcall.raft.v2.UpdateOp.service:type_name -> rollcall.naming.v1.ServiceKey
+	7,  // 14: rollcall.raft.v2.UpdateOp.set:type_name -> rollcall.raft.v2.Field
+	1,  // 15: rollcall.raft.v2.SnapshotRecord.operation:type_name -> rollcall.raft.v2.Operation
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_raftstore_command_proto_init() }
@@ -924,15 +1123,16 @@ func file_raftstore_command_proto_init() {
 		(*Operation_Update)(nil),
 		(*Operation_SetCluster)(nil),
 		(*Operation_Restore)(nil),
+		(*Operation_Line)(nil),
 	}
-	file_raftstore_command_proto_msgTypes[5].OneofWrappers = []any{}
+	file_raftstore_command_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftstore_command_proto_rawDesc), len(file_raftstore_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

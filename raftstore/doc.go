@@ -34,6 +34,16 @@
 //   - A node does not start if its log is missing, cut or altered. If that happens while it runs,
 //     it refuses writes and keeps serving what it has in memory.
 //
+// # Audit
+//
+// An operation can carry a line of the audit. The FSM adds the time and the values before and after,
+// and keeps the line if the operation has changed something. So a change and its line are one log entry.
+// The lines are state beside the table. A restore adds those of the backup to the present ones.
+//
+// Older programs skip the line, and their state would differ. So the FSM keeps it only in an operation
+// of format 5, and the leader sets that format once every member reads it. Until then changes succeed
+// without lines.
+//
 // # Bootstrap and membership
 //
 // Config.Expect selects how a node without data starts:
@@ -101,7 +111,7 @@
 // more operations and the leader's time. A snapshot is the line "rollcall snapshot", a
 // SnapshotHeader, its SnapshotRecords (each message after its length as a varint) and the
 // SHA-256 of all that. A record holds the operation that restores it. Requests come first,
-// then instances and records in the order of their keys. A backup is the same file.
+// then instances and records in the order of their keys, then the audit. A backup is the same file.
 //
 // Each operation states the oldest format that can hold it, in the log, in a snapshot and
 // between nodes. Nodes report the newest format that they read, and the leader refuses an

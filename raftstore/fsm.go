@@ -20,6 +20,7 @@ import (
 type fsm struct {
 	table   *consistency.DataStore
 	index   progress // the last command that was applied or restored
+	trail   trail
 	cluster atomic.Pointer[string]
 	format  atomic.Uint32                 // the newest one among the operations that were applied
 	staged  atomic.Pointer[stagedRestore] // nil unless the last operation was a part of an incomplete restore
@@ -44,10 +45,11 @@ type fsm struct {
 	fault  atomic.Pointer[error]
 	failed func(error)
 
-	watch   *stopwatch // of Apply, may be nil
-	witness *witness   // may be nil
-	metrics *metrics   // may be nil
-	noticed func()     // called when the configuration or the name of the nodes changed; may be nil
+	watch   *stopwatch       // of Apply, may be nil
+	witness *witness         // may be nil
+	metrics *metrics         // may be nil
+	noticed func()           // called when the configuration or the name of the nodes changed; may be nil
+	audited func(*AuditLine) // called for each new line; may be nil
 }
 
 // entryCost is the cost of a log entry in addition to its bytes: a page on disk.
@@ -124,7 +126,7 @@ func (f *fsm) apply(entry *raft.Log) ([]result, error) {
 				continue
 			}
 		}
-		if results[n].err = f.change(op.change, v); results[n].err == nil && len(op.request) > 0 {
+		if results[n].err = f.applyAudited(op, v); results[n].err == nil && len(op.request) > 0 {
 			f.requests.add(op.request, f.timeMs, v.Time)
 		}
 	}
@@ -209,7 +211,7 @@ func (f *fsm) image() image {
 	datums, records := f.table.Datums()
 	return image{
 		index: f.index.load(), timeMs: f.timeMs, cluster: *f.cluster.Load(),
-		requests: f.requests.all(), datums: datums, records: records,
+		requests: f.requests.all(), datums: datums, records: records, lines: f.trail.all(),
 	}
 }
 
@@ -231,6 +233,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.table.Replace(i.datums, i.records)
+	f.trail.replace(i.lines)
 	f.staged.Store(nil)
 	f.requests.replace(i.requests)
 	f.format.Store(max(f.format.Load(), i.format))

@@ -40,7 +40,7 @@ func (s *Store) Restore(ctx context.Context, r io.Reader) (Backup, BackupChange,
 	b := i.describe(size)
 	change, err := s.compare(i)
 	if err == nil {
-		err = s.checkRestore(size)
+		err = s.checkRestore(i, size)
 	}
 	if err == nil {
 		err = s.awaitLeader(ctx, true)
@@ -59,12 +59,12 @@ func (s *Store) Restore(ctx context.Context, r io.Reader) (Backup, BackupChange,
 }
 
 // checkRestore returns an error if this node knows a reason against the restore of a backup of a size.
-func (s *Store) checkRestore(size int64) error {
+func (s *Store) checkRestore(i *image, size int64) error {
 	if err := s.fsm.failure(); err != nil {
 		return fmt.Errorf("%w: %w", consistency.ErrNotReady, err)
 	}
 	// Also on a follower: a leader of release 7ef36c7 would restore without the log.
-	if err := s.checkMembers(restoreFormat); err != nil {
+	if err := s.checkMembers(max(restoreFormat, i.format)); err != nil {
 		return err
 	}
 	needed := uint64(2*size + minFreeBytes) // the log and the next snapshot
@@ -83,7 +83,7 @@ func (s *Store) writeParts(ctx context.Context, i *image) error {
 			return consistency.ErrClosed
 		}
 		if err == nil {
-			err = s.writeNow(&Operation{Format: restoreFormat, Change: &Operation_Restore{part}})
+			err = s.writeNow(&Operation{Format: max(restoreFormat, i.format), Change: &Operation_Restore{part}})
 			if err == nil {
 				faultPoint("part written")
 				continue
@@ -127,7 +127,7 @@ func (i *image) parts() iter.Seq[*RestoreOp] {
 	slices.Sort(versions)
 	return func(yield func(*RestoreOp) bool) {
 		part, size := new(RestoreOp), 0
-		for _, r := range i.content() {
+		for _, r := range i.contentAndAudit() {
 			if size >= maxPartBytes || len(part.Records) == 1<<positionBits {
 				if !yield(part) {
 					return
@@ -187,6 +187,7 @@ func (f *fsm) restore(part *restorePart, v consistency.Version) error {
 		r.Version += staged.first
 		staged.content.records = append(staged.content.records, r)
 	}
+	staged.content.lines = append(staged.content.lines, part.content.lines...)
 	if !part.last {
 		f.staged.Store(staged)
 		faultPoint("part applied")
@@ -194,6 +195,7 @@ func (f *fsm) restore(part *restorePart, v consistency.Version) error {
 	}
 	faultPoint("replacing")
 	f.table.Replace(staged.content.datums, staged.content.records)
+	f.restoreAudit(staged.content.lines, v)
 	faultPoint("replaced")
 	return nil
 }

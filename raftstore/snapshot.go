@@ -39,6 +39,7 @@ type image struct {
 	requests []request // oldest first
 	datums   []consistency.Datum
 	records  []consistency.Record
+	lines    []*AuditLine // oldest first
 
 	legacyFormat uint32 // of the file if the first release has written it, otherwise 0
 }
@@ -79,7 +80,7 @@ func (i *image) write(w io.Writer) error {
 		return err
 	}
 	header := &SnapshotHeader{
-		Index: i.index, Records: uint64(len(i.requests) + len(i.datums) + len(i.records)), Cluster: i.cluster, TimeMs: i.timeMs,
+		Index: i.index, Records: uint64(len(i.requests) + len(i.datums) + len(i.records) + len(i.lines)), Cluster: i.cluster, TimeMs: i.timeMs,
 	}
 	if _, err := protodelim.MarshalTo(out, header); err != nil {
 		return fmt.Errorf("write snapshot header: %w", err)
@@ -99,7 +100,7 @@ func (i *image) write(w io.Writer) error {
 			return fmt.Errorf("write snapshot: %w", err)
 		}
 	}
-	for key, r := range i.content() {
+	for key, r := range i.contentAndAudit() {
 		if err := write(r); err != nil {
 			return fmt.Errorf("write %v to snapshot: %w", key, err)
 		}
@@ -124,6 +125,22 @@ func (i *image) content() iter.Seq2[any, *SnapshotRecord] {
 		for _, r := range i.records {
 			op := updateOperation(consistency.Update{RecordKey: r.RecordKey, Value: r.Value})
 			if !yield(r.RecordKey, &SnapshotRecord{Version: r.Version, Operation: op}) {
+				return
+			}
+		}
+	}
+}
+
+// contentAndAudit returns the content, and then the lines of the audit.
+func (i *image) contentAndAudit() iter.Seq2[any, *SnapshotRecord] {
+	return func(yield func(any, *SnapshotRecord) bool) {
+		for key, r := range i.content() {
+			if !yield(key, r) {
+				return
+			}
+		}
+		for _, line := range i.lines {
+			if !yield("the audit", &SnapshotRecord{Operation: &Operation{Format: auditFormat, Change: &Operation_Line{line}}}) {
 				return
 			}
 		}
@@ -197,6 +214,10 @@ func (i *image) add(r *SnapshotRecord) error {
 		return err
 	}
 	i.format = max(i.format, op.GetFormat())
+	if line := op.GetLine(); line != nil {
+		i.lines = append(i.lines, line)
+		return nil
+	}
 	switch c := decodeChange(op).(type) {
 	case consistency.Publication:
 		for _, one := range c.Instances {

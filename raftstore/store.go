@@ -181,7 +181,7 @@ func (s *Store) startLocked() error {
 		return err
 	}
 	s.table.SetSource(consistency.SourceCatchUp) // until awaitReady ends
-	s.fsm.failed, s.fsm.witness = s.fail, s.witness
+	s.fsm.failed, s.fsm.witness, s.fsm.audited = s.fail, s.witness, s.logLine
 	if list, err := listSnapshots(s.cfg.Dir); err == nil && len(list) > 0 {
 		s.metrics.snapshotTime.Set(float64(list[0].takenMs) / 1000)
 	}
@@ -339,12 +339,12 @@ func (s *Store) release() error {
 
 // Publish implements [consistency.Store].
 func (s *Store) Publish(ctx context.Context, p consistency.Publication) error {
-	return s.encodeAndWrite(ctx, func() ([]byte, error) { return EncodePublish(p) })
+	return s.encodeAndWrite(ctx, func() ([]byte, error) { return AuditedPublish(ctx, s.cfg.Node, p) })
 }
 
 // Update implements [consistency.Persistent].
 func (s *Store) Update(ctx context.Context, u consistency.Update) error {
-	return s.encodeAndWrite(ctx, func() ([]byte, error) { return EncodeUpdate(u.By(ctx, s.cfg.Node)) })
+	return s.encodeAndWrite(ctx, func() ([]byte, error) { return AuditedUpdate(ctx, s.cfg.Node, u) })
 }
 
 func (s *Store) encodeAndWrite(ctx context.Context, encode func() ([]byte, error)) error {
@@ -434,7 +434,11 @@ func (s *Store) tryWrite(ctx context.Context, operation []byte, request string) 
 		if err := s.checkMembers(format); err != nil {
 			return 0, err
 		}
-		index, err := s.batcher.submit(ctx, marked(operation, request))
+		written := operation
+		if raised, ok := withAudit(operation); ok && format < auditFormat && s.checkMembers(auditFormat) == nil {
+			written = raised // otherwise the change is made without a line
+		}
+		index, err := s.batcher.submit(ctx, marked(written, request))
 		if !errors.Is(err, errNotAccepted) {
 			return index, err
 		}

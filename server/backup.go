@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -23,6 +24,7 @@ type backups struct {
 	store   *peers.Backups
 	network *peernet.Network
 	guard   *access.Guard
+	node    string
 }
 
 // Save is [peers.Backups.Save]. Unless it is stale, the backup needs only the present secret.
@@ -55,6 +57,12 @@ func (b *backups) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions
 		return api.Restored{}, &naming.InvalidError{Fault: naming.FaultValue, Field: "snapshot", Text: text}
 	}
 	file.SetContent(keys.Records)
+	if author := consistency.AuthorOf(ctx); author.Auditor != nil {
+		file.Note(author, b.node, consistency.Note{
+			Key: consistency.RecordKey{Collection: consistency.CollectionBackups}, Action: "restored", ID: rand.Text(),
+			After: map[string]any{"cluster": described.Cluster, "index": described.Index, "time": described.Time, "services": described.Services, "instances": described.Instances},
+		})
+	}
 	restored := api.Restored{DryRun: o.DryRun, Snapshot: described, LeftOut: keys.Sealed}
 	if keys.Opened > 0 {
 		restored.Secret = b.network.Fingerprints()[0]

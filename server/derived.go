@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/distro"
 	"rollcall/internal/neterr"
@@ -101,11 +102,12 @@ func (c Config) membersFile() string { return filepath.Join(c.DataDir, "members.
 func (c Config) bootFile() string { return filepath.Join(c.DataDir, "boot") }
 
 // access returns the configuration of the guard. The caller has to close the audit log.
-func (c Config) access(operatorToken string, audit io.Writer) access.Config {
+func (c Config) access(operatorToken string, audit io.Writer, notes func(consistency.Author, consistency.Note)) access.Config {
 	from, _ := access.ParsePrefixes(c.AnonymousFrom) // Validate has read it
 	out := access.Config{
 		Observe: c.Auth == authObserve, Anonymous: c.Anonymous, AnonymousFrom: from, TokenTTL: c.TokenTTL, OperatorToken: operatorToken,
 	}
+	out.Notes = notes
 	if audit != nil {
 		out.Audit = slog.New(slog.NewJSONHandler(printable.Writer(audit), nil)).With("node", c.Node)
 	}

@@ -26,6 +26,7 @@ import (
 	"rollcall/server/grpcapi"
 	"rollcall/server/httpapi"
 	"rollcall/server/internal/adminapi"
+	"rollcall/server/internal/audit"
 	"rollcall/server/internal/callers"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/fanout"
@@ -174,7 +175,9 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	}
 	wheel := timers.New(n.log)
 	n.presence = presence.New(cfg.presence(), router, ephemeral, wheel, &n.drain, n.log)
-	audit, err := n.openAudit()
+	notes := audit.NewNotes(router, n.log)
+	n.add("audit", notes.Start, notes.Close)
+	auditLog, err := n.openAudit()
 	if err != nil {
 		return n, err
 	}
@@ -182,7 +185,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	if err != nil {
 		return n, err
 	}
-	guard := access.New(cfg.access(token, audit), router, network, n.log, metrics)
+	guard := access.New(cfg.access(token, auditLog, notes.Add), router, network, n.log, metrics)
 	n.add("access", guard.Start, guard.Close)
 	tls, err := access.NewTLS(cfg.tls(), guard, metrics)
 	if err != nil {
@@ -237,7 +240,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	n.add("fault log", faults.start, faults.close)
 	n.add("grpc", clients.Start, clients.Close)
 	metrics.MustRegister(newMonitor(n.registry, engine, checker))
-	operator := operator{nodes, &backups{peers.NewBackups(n.persistent, cluster), network, guard}, n.lifecycle, levels, clients}
+	operator := operator{nodes, &backups{peers.NewBackups(n.persistent, cluster), network, guard, cfg.Node}, n.lifecycle, levels, clients}
 	httpGate := access.NewGate(guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: operator, Configs: configs})
 	nacosAPI := httpapi.New(httpapi.Config{Version: version, Port: n.http.Addr().(*net.TCPAddr).Port}, udp, httpGate, n.registry, engine, guard, metrics, n.log)
 	n.add("udp", nacosAPI.Start, nacosAPI.Close)
@@ -245,6 +248,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls,
 		Callers: callersOfNodes, Viewers: viewers,
+		Audit:   audit.Reader{Store: n.persistent},
 		Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: version, Log: httpLog,
 		Events:    eventLog,
 		Instances: instances.New(n.registry, router, n.presence, checker, questions),

@@ -286,7 +286,7 @@ func (a *Accounts) DeleteUser(ctx context.Context, name string) error {
 	}
 	for _, s := range a.Secrets() {
 		if s.User == name {
-			if err := a.delete(ctx, secretKey(s.ID)); err != nil {
+			if err := a.writeSecret(ctx, s.ID, s.User, nil); err != nil {
 				return err
 			}
 		}
@@ -370,7 +370,17 @@ func (a *Accounts) AddSecret(ctx context.Context, name string) (string, error) {
 		return "", userUnknown(name)
 	}
 	secret := secretPrefix + random()
-	return secret, a.router.Set(ctx, secretKey(secretID(secret)), nil, secretRecord{name, time.Now().UnixMilli()})
+	return secret, a.writeSecret(ctx, secretID(secret), name, []consistency.Field{field(name, "user"), field(time.Now().UnixMilli(), "madeMs")})
+}
+
+// writeSecret sets the fields of a secret; without fields it deletes the secret. The id is a hash, so the
+// audit gets only the beginning that `rollcall token list` shows.
+func (a *Accounts) writeSecret(ctx context.Context, id, user string, set []consistency.Field) error {
+	note := &consistency.Note{Key: secretKey(fmt.Sprintf("%.12s", id)), After: map[string]string{"user": user}}
+	if set == nil {
+		note.Before, note.After = note.After, nil
+	}
+	return a.router.Update(ctx, consistency.Update{RecordKey: secretKey(id), Set: set, Delete: set == nil, Note: note})
 }
 
 // RemoveSecret removes the secret with an id that begins with a text.
@@ -382,7 +392,7 @@ func (a *Accounts) RemoveSecret(ctx context.Context, id string) error {
 	if len(found) != 1 || id == "" {
 		return invalid("id", "id is '"+naming.Clip(id)+"': it must be the beginning of the id of one token, see `rollcall token list`")
 	}
-	return a.delete(ctx, secretKey(found[0].ID))
+	return a.writeSecret(ctx, found[0].ID, found[0].User, nil)
 }
 
 func (a *Accounts) records(collection string) []consistency.Record {

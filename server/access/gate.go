@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"runtime/debug"
 
-	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -88,6 +87,7 @@ func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Con
 		}
 	}
 	p := &Pass[B]{Backend: g.backend, guard: g.guard, node: g.node, ctx: ctx, request: r, audited: r.Permission.Audited()}
+	p.auditor.notes = g.guard.cfg.Notes
 	defer func() {
 		fault := recover()
 		if aborted, ok := fault.(error); ok && errors.Is(aborted, http.ErrAbortHandler) {
@@ -113,9 +113,12 @@ func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Con
 		}
 	}
 	if r.Permission.Writes() {
-		ctx = consistency.WithActor(ctx, p.Actor())
+		ctx = p.Attribute(ctx)
 	}
-	return handler(ctx, p)
+	if err = handler(ctx, p); err == nil {
+		p.noteRequest(ctx)
+	}
+	return err
 }
 
 // Pass belongs to one request that has passed a [Gate]. It is not safe for concurrent use.
@@ -127,6 +130,7 @@ type Pass[B any] struct {
 	ctx      context.Context // of the request
 	request  Request
 	caller   *Caller
+	auditor  auditor
 	audited  bool
 	observed bool // a refusal was only reported: the rest of the request is served
 }
@@ -157,7 +161,8 @@ func (p *Pass[B]) Require(permission Permission, k naming.ServiceKey) error {
 	if p.observed || p.Caller().May(permission, k) {
 		return nil
 	}
-	attempt := Attempt{Permission: permission, Service: k, From: p.request.Credentials.From, Agent: p.request.Describe().Agent}
+	d := p.request.Describe()
+	attempt := Attempt{Permission: permission, Service: k, From: p.request.Credentials.From, Agent: d.Agent, Request: d.Name, Parameters: d.About}
 	err := p.guard.Refuse(p.Caller(), attempt)
 	p.observed = err == nil
 	return err

@@ -36,6 +36,8 @@ type Config struct {
 	TokenTTL      time.Duration  // lifetime of the token of a login
 	OperatorToken string         // of the operator of this machine, who may do everything
 	Audit         *slog.Logger   // gets logins, refusals, and what operators do; nil: none
+	// Notes adds a line to the replicated audit; nil: there is none.
+	Notes func(consistency.Author, consistency.Note)
 }
 
 // ParsePrefixes reads address ranges that are separated by commas.
@@ -63,6 +65,7 @@ type Credentials struct {
 	Token              string
 	Username, Password string
 	From               string // address of the sender, host:port
+	Agent              string // program of the sender
 	Relayed            bool   // the sender may be a proxy, or a browser with a page of another site
 }
 
@@ -218,6 +221,8 @@ type Attempt struct {
 	Permission  Permission
 	Service     naming.ServiceKey // zero: it is about none
 	From, Agent string            // address and program of the caller
+	Request     string            // such as the method and the path
+	Parameters  any               // without passwords and contents
 }
 
 // about names the service; empty: there is none.
@@ -245,7 +250,7 @@ func (g *Guard) Refuse(c *Caller, a Attempt) error {
 		return nil
 	}
 	g.refusals.Add(reason, a.From)
-	g.audit(string(a.Permission), c.Name, a.From, a.about(), why)
+	g.audit(string(a.Permission), c.Name, a.From, a.about(), why, "route", clipAudited(a.Request), "parameters", a.Parameters)
 	return why
 }
 

@@ -144,7 +144,7 @@ func (g *Guard) authority(ctx context.Context) (secret []byte, made time.Time, e
 			secret, err = key.Bytes()
 		}
 		if err == nil {
-			err = g.store(ctx, authorityKey, secret)
+			err = g.store(consistency.WithActor(ctx, ""), authorityKey, secret) // the node's own work
 		}
 		if err != nil {
 			return nil, made, err
@@ -210,7 +210,7 @@ func (g *Guard) SecretsChanged() { g.changes.Add(1) }
 // Reseal protects the keys with the present secret of the cluster, and renews old ones. It blocks only
 // if something has to be written. After a failure the guard tries again by itself.
 func (g *Guard) Reseal(ctx context.Context) {
-	if err := g.renewKeys(ctx); err != nil && ctx.Err() == nil {
+	if err := g.renewKeys(consistency.WithActor(ctx, "")); err != nil && ctx.Err() == nil {
 		g.log.Debug("renew the keys for tokens", "err", err)
 	}
 }

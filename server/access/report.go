@@ -72,7 +72,7 @@ func newAuditLimit() *rate.Limiter { return rate.NewLimiter(rate.Every(6*time.Se
 
 // audit writes a line to the audit log. about describes what the request concerns, and err is why it was
 // refused or failed.
-func (g *Guard) audit(request, user, from string, about any, err error) {
+func (g *Guard) audit(request, user, from string, about any, err error, more ...any) {
 	why, refused := Refused(err)
 	if g.cfg.Audit == nil || refused && !why.Known && !g.auditLimit.Allow() {
 		return
@@ -81,7 +81,8 @@ func (g *Guard) audit(request, user, from string, about any, err error) {
 	if err != nil {
 		result = err.Error()
 	}
-	g.cfg.Audit.Info("audit", "request", clipAudited(request), "caller", clipAudited(user), "from", from, "about", about, "result", clipAudited(result))
+	fields := []any{"request", clipAudited(request), "caller", clipAudited(user), "from", from, "about", about, "result", clipAudited(result)}
+	g.cfg.Audit.Info("audit", append(fields, more...)...)
 }
 
 // clipAudited shortens a text that is longer than any valid name or path.

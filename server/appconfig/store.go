@@ -6,6 +6,7 @@ import (
 	"compress/flate"
 	"context"
 	"encoding/binary"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"hash/crc32"
@@ -431,6 +432,15 @@ func (v *stored) replaced(c Config) *stored {
 	return &stored{Config: c, History: v.past()}
 }
 
+// audited returns the value for the audit, which is only the checksum; nil if there is no content.
+func (v *stored) audited() any {
+	if v.Content == "" {
+		return nil
+	}
+	h := sumOf(v.Content)
+	return map[string]string{"md5": hex.EncodeToString(h[:])}
+}
+
 // past returns the history after the next change.
 func (v *stored) past() []Config {
 	out := v.History
@@ -509,7 +519,8 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, next func(old *
 		if v.Content != "" && len(value) > len(r.Value) && size > s.limit {
 			return invalid("content", "the configurations of all applications would have %d bytes: the limit is %d. Remove some, or start the nodes with a larger --appconfig-limit", size, s.limit)
 		}
-		err = s.records.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &r.Version})
+		note := &consistency.Note{Key: key, Before: old.audited(), After: v.audited()}
+		err = s.records.Update(ctx, consistency.Update{RecordKey: key, Value: value, IfVersion: &r.Version, Note: note})
 		if errors.Is(err, consistency.ErrConflict) { // the next writer must not read the same stale version
 			return cmp.Or(s.records.WaitConsistent(ctx), err)
 		}

@@ -57,7 +57,7 @@ func (s *Server) createAdmin(q *request) (any, error) {
 	if password == "" {
 		password = rand.Text()
 	}
-	if err := s.guard.AddUser(q.Context(), firstAdmin, password, access.RoleAdmin); err != nil {
+	if err := s.guard.AddUser(q.pass.Attribute(q.Context()), firstAdmin, password, access.RoleAdmin); err != nil {
 		return nil, err
 	}
 	return bareInV1(q, object("username", firstAdmin, "password", password)), nil
@@ -80,7 +80,7 @@ func (s *Server) changePassword(q *request) (any, error) {
 		}
 	}
 	q.pass.Audit()
-	return "update user ok!", s.guard.ChangePassword(q.Context(), name, q.params["newPassword"])
+	return "update user ok!", s.guard.ChangePassword(q.pass.Attribute(q.Context()), name, q.params["newPassword"])
 }
 
 func (s *Server) deleteUser(q *request) (any, error) {

@@ -34,7 +34,7 @@ type sender interface {
 
 // Publish implements [consistency.Store].
 func (f *forwarding) Publish(ctx context.Context, p consistency.Publication) error {
-	operation, err := raftstore.EncodePublish(p)
+	operation, err := raftstore.AuditedPublish(ctx, f.node, p)
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (f *forwarding) Publish(ctx context.Context, p consistency.Publication) err
 
 // Update implements [consistency.Persistent].
 func (f *forwarding) Update(ctx context.Context, u consistency.Update) error {
-	operation, err := raftstore.EncodeUpdate(u.By(ctx, f.node))
+	operation, err := raftstore.AuditedUpdate(ctx, f.node, u)
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func (r *Registry) DeregisterAddress(ctx context.Context, svc naming.ServiceKey,
 func (r *Registry) deregisterAddress(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
 	for _, ip := range naming.Spellings(r, svc, k.IP, k.Port) {
 		k.IP = ip
-		if err := r.deregisterSpelling(ctx, svc, ephemeral, k, cause); err != nil {
+		if err := r.deregisterAudited(ctx, svc, ephemeral, k, cause); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"rollcall/api"
+	"rollcall/consistency"
 )
 
 // nodes returns the state of all nodes, and whether they agree.
@@ -14,15 +15,30 @@ func nodes(q *request) (any, error) {
 }
 
 func removeNode(q *request) (any, error) {
-	return "ok\n", q.Backend.Operator.RemoveNode(q.Context(), q.Params["node"])
+	return "ok\n", q.auditNode(q.Params["node"], "removed", q.Backend.Operator.RemoveNode(q.Context(), q.Params["node"]))
+}
+
+// auditNode adds the change of a node to the audit, unless it has failed with err. It returns err. An
+// empty name stands for this node.
+func (q *request) auditNode(node, action string, err error) error {
+	if err == nil {
+		consistency.Audit(q.Context(), consistency.Note{Key: consistency.RecordKey{Collection: consistency.CollectionNodes, Name: node}, Action: action})
+	}
+	return err
 }
 
 // setDrain and leave return before the node has done what they ask for.
 func setDrain(q *request) (any, error) {
-	return begun(q.Backend.Operator.Drain(q.Method == http.MethodPost))
+	on, action := q.Method == http.MethodPost, "undrained"
+	if on {
+		action = "drained"
+	}
+	return begun(q.auditNode("", action, q.Backend.Operator.Drain(on)))
 }
 
-func leave(q *request) (any, error) { return begun(q.Backend.Operator.Leave()) }
+func leave(q *request) (any, error) {
+	return begun(q.auditNode("", "left", q.Backend.Operator.Leave()))
+}
 
 func begun(err error) (any, error) {
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/audit"
 	"rollcall/server/internal/callers"
 	"rollcall/server/internal/events"
 	"rollcall/server/internal/instances"
@@ -23,6 +24,7 @@ const prefix = "/rollcall/v1/"
 
 // Backend is the node behind the gate.
 type Backend struct {
+	Audit     audit.Reader
 	Registry  *registry.Registry
 	Instances *instances.Directory
 	Configs   *appconfig.Store

@@ -13,6 +13,7 @@ func table() []route {
 		sessionRoutes(),
 		eventRoutes(),
 		streamRoutes(),
+		auditRoutes(),
 		instanceRoutes(),
 	)
 }

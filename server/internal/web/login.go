@@ -12,7 +12,7 @@ import (
 // Credentials reads the login of a request from its header and its parameters (protocol/security.md 1). basic
 // also accepts basic authentication.
 func Credentials(r *http.Request, p Params, basic bool) access.Credentials {
-	out := access.Credentials{From: r.RemoteAddr}
+	out := access.Credentials{From: r.RemoteAddr, Agent: Agent(r)}
 	var bearer bool
 	if out.Token, bearer = access.Bearer(r.Header.Get("Authorization")); bearer {
 		return out

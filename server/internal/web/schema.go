@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"encoding"
+	"encoding/json"
 	"maps"
 	"reflect"
 	"slices"
@@ -23,7 +24,7 @@ type Schema struct {
 // SchemaOf describes the encoding of a type by encoding/json. Within itself, a recursive type is any value.
 func SchemaOf(t reflect.Type, outer ...reflect.Type) *Schema {
 	switch zero := reflect.Zero(t); {
-	case slices.Contains(outer, t):
+	case slices.Contains(outer, t), t == reflect.TypeFor[json.RawMessage]():
 	case t.Kind() == reflect.Pointer:
 		s := SchemaOf(t.Elem(), outer...)
 		s.Nullable = true

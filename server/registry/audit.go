@@ -1,0 +1,26 @@
+package registry
+
+import (
+	"context"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// deregisterAudited is deregisterSpelling that gives the removal of an ephemeral instance a line in
+// the audit, unless it is the routine of an SDK. The persistent store makes its lines itself.
+func (r *Registry) deregisterAudited(ctx context.Context, svc naming.ServiceKey, ephemeral bool, k naming.InstanceKey, cause consistency.Cause) error {
+	author := consistency.AuthorOf(ctx)
+	if !ephemeral || author.Auditor == nil || author.Publishes && author.Routine {
+		return r.deregisterSpelling(ctx, svc, ephemeral, k, cause)
+	}
+	before, connected := r.holder(svc, k)
+	if err := r.deregisterSpelling(ctx, svc, ephemeral, k, cause); err != nil {
+		return err
+	}
+	if before != nil && before.Ephemeral && !connected {
+		author.Routine = author.Routine || author.Publishes // scripts deregister their instances with curl, too
+		author.Auditor.Note(author, consistency.Note{Key: consistency.RecordKey{Collection: consistency.CollectionInstances, Service: svc, Name: k.Address()}, Before: before})
+	}
+	return nil
+}
