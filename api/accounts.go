@@ -14,6 +14,8 @@ type User struct {
 type Role struct {
 	Name  string `json:"name"`
 	Rules []Rule `json:"rules"`
+	// BuiltIn describes the rights that the role has without rules; empty for a role that was created.
+	BuiltIn string `json:"builtIn,omitempty"`
 }
 
 // Rule allows reading (r), writing (w) or both (rw) to the services that match a resource:
@@ -50,4 +52,10 @@ type Session struct {
 	Permissions []string `json:"permissions"` // those of services and configurations hold where Rules say
 	Rules       []Rule   `json:"rules"`
 	Enforced    bool     `json:"enforced"` // false: the node only reports refusals, and serves every request
+}
+
+// Login is the body of a request that begins a session.
+type Login struct {
+	User     string `json:"user"`
+	Password string `json:"password"`
 }

@@ -58,7 +58,9 @@ func TestAudit_NoLineForOlderFormatsConflictsAndRepetitions(t *testing.T) {
 	f, key := newFSM(consistency.NewDataStore(), 1<<30), consistency.RecordKey{Collection: "new"}
 	ctx := consistency.WithAuthor(t.Context(), consistency.Author{Actor: "ann@host", Auditor: idleAuditor{}})
 	plain := must(AuditedUpdate(ctx, "n1", consistency.Update{RecordKey: key, Value: []byte("1")}))
-	require.Zero(t, must(formatOf(plain)), "every release must read it")
+	format, err := formatOf(plain)
+	require.NoError(t, err)
+	require.Zero(t, format, "every release must read it")
 	applyToAudit(f, plain, auditedWrite(t, false, consistency.Update{RecordKey: key, Value: []byte("2"), IfVersion: new(uint64)}))
 	require.Equal(t, "1", string(f.table.Record(key).Value))
 	require.Empty(t, f.trail.all())

@@ -185,9 +185,13 @@ record() {
   if has user; then
     paths+=('auth/'{roles,permissions}'?search=accurate&pageNo=1&pageSize=100')
   fi
+  paths=("${paths[@]/#//nacos/v1/}")
+  if has audit; then
+    paths+=("/rollcall/v1/audit?size=4&until=$(date -u +%FT%T.%3NZ)") # a later restore adds a line
+  fi
   for path in "${paths[@]}"; do
-    status=$(curl -sS -o "$work/answer" -w '%{http_code}' "http://$server/nacos/v1/$path")
-    jq -Rs --arg path "/nacos/v1/$path" --argjson status "$status" \
+    status=$(curl -sS -o "$work/answer" -w '%{http_code}' "http://$server$path")
+    jq -Rs --arg path "$path" --argjson status "$status" \
       '. as $text | {($path): ({$status} + if $status == 200 then {body: (try fromjson catch $text)} else {} end)}' "$work/answer"
   done | jq -s --arg part "$1" --arg token "$token" '{($part): {$token, answers: add}}' >"$work/answers/$1"
 }

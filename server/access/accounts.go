@@ -215,7 +215,7 @@ func (a *Accounts) add(ctx context.Context, name string, u userRecord, roles []s
 	}
 	err := a.router.Set(ctx, userKey(name), new(uint64), u)
 	if errors.Is(err, consistency.ErrConflict) {
-		return nameError(naming.RuleExists, "username", name, "that user exists. Choose another name")
+		return nameError(naming.RuleExists, "username", name, "that user exists. Choose another name, or change it with `rollcall user password` or `rollcall user grant`")
 	}
 	return err
 }
@@ -225,7 +225,7 @@ func (a *Accounts) CheckRole(name string) error {
 	if slices.ContainsFunc(a.Roles(), func(r api.Role) bool { return r.Name == name }) {
 		return nil
 	}
-	return nameError(naming.RuleUnknown, "role", name, "there is no such role. See `rollcall role list`")
+	return nameError(naming.RuleUnknown, "role", name, "there is no such role. See `rollcall role list`, or create it with `rollcall role allow`")
 }
 
 // change sets fields of a user that exists.
@@ -302,7 +302,7 @@ func (a *Accounts) delete(ctx context.Context, k consistency.RecordKey) error {
 func (a *Accounts) Grant(ctx context.Context, name, role string) error {
 	return a.change(ctx, name, func(u userRecord) ([]consistency.Field, error) {
 		if u.Roles[role] {
-			err := nameError(naming.RuleExists, "role", role, "user "+name+" has it already")
+			err := nameError(naming.RuleExists, "role", role, "user "+name+" has it already. "+seeUsers)
 			err.Detail = name
 			return nil, err
 		}
@@ -441,7 +441,7 @@ func (a *Accounts) Roles() []api.Role {
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		list := append([]api.Rule{}, rules[name]...)
 		slices.SortFunc(list, func(a, b api.Rule) int { return strings.Compare(a.Resource+a.Action, b.Resource+b.Action) })
-		out = append(out, api.Role{Name: name, Rules: list})
+		out = append(out, api.Role{Name: name, Rules: list, BuiltIn: BuiltIn(name)})
 	}
 	return out
 }

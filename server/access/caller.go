@@ -15,6 +15,7 @@ type Caller struct {
 	Name    string    // of the user; empty: there was no valid login
 	login   string    // that of the password, or the id of a secret
 	expires time.Time // of the login; zero: never
+	session string    // id of a login that can be ended alone; see [Guard.BeginSession]
 	changes *atomic.Uint64
 	find    func() rights // reads the present rights
 	known   atomic.Pointer[rights]
@@ -86,9 +87,12 @@ func (g *Guard) anonymous(o origin) *Caller {
 	}}
 }
 
+// OperatorName is the name of the caller that can read the data folder of a node. No user can have it.
+const OperatorName = "operator of this machine"
+
 // operator returns the caller that can read the data folder of this node.
 func (g *Guard) operator() *Caller {
-	return &Caller{Name: "operator of this machine", changes: &g.changes, find: func() rights {
+	return &Caller{Name: OperatorName, changes: &g.changes, find: func() rights {
 		r := rights{why: errRights}
 		r.add(RoleAdmin, nil)
 		return r

@@ -128,7 +128,7 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 	}
 	router.Listen(func(c consistency.ServiceChanged) {
 		switch c.Collection {
-		case collectionUsers, collectionRoles, collectionSecrets, collectionKeys:
+		case collectionUsers, collectionRoles, collectionSecrets, collectionKeys, collectionLogouts:
 			g.changes.Add(1)
 		}
 	})

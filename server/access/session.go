@@ -2,12 +2,52 @@ package access
 
 import (
 	"cmp"
+	"context"
+	"crypto/rand"
 	"maps"
 	"slices"
+	"time"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/naming"
 )
+
+// collectionLogouts has the ended sessions by their ids, until their tokens expire.
+const collectionLogouts = "logouts"
+
+type logoutRecord struct {
+	ExpiresMs int64 `json:"expiresMs"`
+}
+
+func logoutKey(id string) consistency.RecordKey {
+	return consistency.RecordKey{Collection: collectionLogouts, Name: id}
+}
+
+// BeginSession is [Guard.Login] for a token that [Guard.EndSession] can end. It also describes the user.
+func (g *Guard) BeginSession(ctx context.Context, name, password, from string) (Token, api.Session, error) {
+	t, err := g.logIn(ctx, name, password, from, rand.Text())
+	if err != nil {
+		return t, api.Session{}, err
+	}
+	return t, g.Session(g.byToken(t.Text, from)), nil
+}
+
+// EndSession makes the token of a session invalid on all nodes. It ignores any other caller.
+func (g *Guard) EndSession(ctx context.Context, c *Caller) error {
+	if c.session == "" {
+		return nil
+	}
+	if err := g.router.Set(ctx, logoutKey(c.session), nil, logoutRecord{c.expires.UnixMilli()}); err != nil {
+		return err
+	}
+	for _, r := range g.records(collectionLogouts) {
+		if time.Since(time.UnixMilli(decode[logoutRecord](r).ExpiresMs)) > time.Hour { // clocks differ
+			_ = g.delete(ctx, r.RecordKey) // the next logout tries again
+		}
+	}
+	return nil
+}
 
 // Session describes a caller and its present rights.
 func (g *Guard) Session(c *Caller) api.Session {

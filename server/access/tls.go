@@ -284,6 +284,12 @@ func (c *PortConn) wrapped() *stream {
 // Plain reports whether the client should have used TLS. It blocks until the client has sent a byte.
 func (c *PortConn) Plain() bool { return errors.Is(c.wrapped().err, errPlain) }
 
+// Encrypted reports whether the client uses TLS. It blocks as Plain does.
+func (c *PortConn) Encrypted() bool {
+	_, ok := c.wrapped().Conn.(*tls.Conn)
+	return ok
+}
+
 func (c *PortConn) Read(p []byte) (int, error) {
 	s := c.wrapped()
 	if s.Conn == nil {

@@ -35,6 +35,11 @@ type Token struct {
 
 // Login checks a name and a password, or the secret of an application, and returns a token.
 func (g *Guard) Login(ctx context.Context, name, password, from string) (Token, error) {
+	return g.logIn(ctx, name, password, from, "")
+}
+
+// logIn returns a token with an id, which may be empty.
+func (g *Guard) logIn(ctx context.Context, name, password, from, id string) (Token, error) {
 	c := g.byPassword(ctx, name, password, from)
 	r := c.rights()
 	if !r.why.Known {
@@ -60,7 +65,7 @@ func (g *Guard) Login(ctx context.Context, name, password, from string) (Token, 
 	}
 	now := time.Now()
 	t := jwt.NewWithClaims(jwt.SigningMethodHS256, claims{jwt.RegisteredClaims{
-		Subject: name, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(g.cfg.TokenTTL + renewalGrace)),
+		ID: id, Subject: name, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(g.cfg.TokenTTL + renewalGrace)),
 	}, c.login})
 	t.Header["kid"] = strconv.Itoa(k.number)
 	text, err := t.SignedString(k.secret)
@@ -83,12 +88,15 @@ func (g *Guard) verify(token string) *Caller {
 	switch {
 	case err == nil:
 		c := g.user(content.Subject, content.Login)
-		c.expires = content.ExpiresAt.Time
+		c.expires, c.session = content.ExpiresAt.Time, content.ID
 		ofUser := c.find
 		c.find = func() rights {
 			// After a restore, another key may have the same number.
 			if !slices.ContainsFunc(g.keys(), func(k signingKey) bool { return bytes.Equal(k.secret, key) }) {
 				return rights{why: errSignature}
+			}
+			if content.ID != "" && g.router.Record(logoutKey(content.ID)).Version != 0 {
+				return rights{why: errToken}
 			}
 			return ofUser()
 		}

@@ -117,6 +117,9 @@ func (s *Server) answer(ctx context.Context, c *call) (answer *wire.Payload) {
 		Permission: c.permission, Credentials: loginOf(c.payload, c.from),
 		Subscribes: c.payload.Type == wire.TypeSubscribeService, Describe: c.describe,
 	}
+	if c.permission == access.WriteConfig || c.payload.Type == wire.TypePersistentInstance { // only these are audited
+		asked.Credentials.Agent = c.agent()
+	}
 	err := s.gate.Serve(ctx, asked, func(ctx context.Context, pass *access.Pass[Backend]) error {
 		if c.permission != access.Open && !c.stranger.allowed.Load() {
 			c.allow()
@@ -162,7 +165,7 @@ func (c *call) denied(err error) *wire.Payload { return wire.Denied(c.answer, na
 
 // attempt describes a refused push.
 func (c *conn) attempt(p access.Permission, svc naming.ServiceKey) access.Attempt {
-	return access.Attempt{Permission: p, Service: svc, From: c.from, Agent: c.agent()}
+	return access.Attempt{Permission: p, Service: svc, From: c.from, Agent: c.agent(), Request: "push"}
 }
 
 // agent names the SDK and the application of the client.

@@ -245,7 +245,7 @@ func (u *udp) mayRead(c *udpClient, svc naming.ServiceKey) bool {
 	caller := c.caller
 	u.mu.Unlock()
 	return caller.May(access.ReadService, svc) ||
-		u.guard.Refuse(caller, access.Attempt{Permission: access.ReadService, Service: svc, From: c.address.String()}) == nil
+		u.guard.Refuse(caller, access.Attempt{Permission: access.ReadService, Service: svc, From: c.address.String(), Request: "push"}) == nil
 }
 
 func (u *udp) send(c *udpClient, p push.Push) {

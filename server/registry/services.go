@@ -62,6 +62,7 @@ func (r *Registry) ensureSettings(ctx context.Context, svc naming.ServiceKey) er
 	if st.Settings != nil {
 		return nil
 	}
+	ctx = consistency.WithActor(ctx, consistency.ActorOf(ctx)) // the audit gets only the change that follows
 	err := r.createSettings(ctx, svc, naming.Settings{Kind: kind, NoThreshold: true, Selector: naming.Selector{Type: "none"}})
 	if errors.Is(err, consistency.ErrConflict) {
 		return nil

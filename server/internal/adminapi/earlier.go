@@ -42,14 +42,11 @@ func earlierRoute(in input, method, path string, permission access.Permission, h
 			var result any
 			err := q.readForm(g, in, permission)
 			if err == nil {
-				err = q.pass(g, &r, web.Credentials(sent, q.Params, in == inQuery), true, func() (err error) {
+				err = q.pass(g, &r, credentials(sent, q.Params, in == inQuery), true, func() (err error) {
 					if err = q.prepare(r.Parameters, consistent); err == nil {
 						result, err = handler(q)
 					}
-					if _, invalid := errors.AsType[*naming.InvalidError](err); invalid {
-						return nacos.Refusal(err) // the audit log has the sentence of the answer
-					}
-					return err
+					return asAnswered(err)
 				})
 			}
 			if !q.begun {
@@ -63,6 +60,20 @@ func earlierRoute(in input, method, path string, permission access.Permission, h
 		}
 		return described
 	}
+}
+
+// asAnswered gives a mistake of the caller the sentence of the answer, for the audit log. Errors about
+// accounts keep their own words, which name the next step.
+func asAnswered(err error) error {
+	invalid, ok := errors.AsType[*naming.InvalidError](err)
+	if !ok {
+		return err
+	}
+	r := nacos.Refusal(err)
+	if invalid.Fault == naming.FaultAccount {
+		r.Text = err.Error()
+	}
+	return r
 }
 
 func (q *request) readForm(g *gate, in input, permission access.Permission) (err error) {

@@ -1,6 +1,8 @@
 package adminapi
 
 import (
+	"net/http"
+
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/access"
@@ -10,12 +12,67 @@ import (
 func sessionRoutes() []route {
 	return []route{
 		call("GET", "session", access.Open, "The user, roles and permissions of the caller", session),
+		call("POST", "session", access.Open, "Log in with a name and a password; the answer sets a cookie", beginSession),
+		call("DELETE", "session", access.Open, "End the login of the cookie", endSession),
 	}
+}
+
+const sessionCookie = "rollcall_session"
+
+// credentials is [web.Credentials] that also accepts the cookie of a session, unless a page of another
+// origin has made the request. SameSite alone admits other ports and subdomains.
+func credentials(r *http.Request, p web.Params, basic bool) access.Credentials {
+	login := web.Credentials(r, p, basic)
+	if cookie, err := r.Cookie(sessionCookie); err == nil && login.Token == "" && r.Header.Get("Authorization") == "" && !web.CrossOrigin(r) {
+		login.Token = cookie.Value
+	}
+	return login
+}
+
+// setCookie sets the cookie, or removes it if seconds is negative. It has no path, so a browser takes the
+// folder of the URL that it has called: /rollcall/v1 behind any prefix.
+func (q *request) setCookie(token string, seconds int) {
+	http.SetCookie(q.w, &http.Cookie{ //nolint:gosec // a browser drops a secure cookie that arrives without TLS
+		Name: sessionCookie, Value: token, MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: web.Encrypted(q.Request),
+	})
+}
+
+func (q *request) requireSameOrigin() error {
+	if web.CrossOrigin(q.Request) {
+		return &api.Error{Code: api.CodeForbidden, Text: "a page of another site may not log in or out", Hint: "open the page at the address of this server"}
+	}
+	return nil
+}
+
+func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
+	if err := q.requireSameOrigin(); err != nil {
+		return api.Session{}, err
+	}
+	if login.User == "" || login.Password == "" {
+		return api.Session{}, invalid("send both", "body.user or body.password is missing")
+	}
+	token, s, err := q.Backend.Accounts.BeginSession(q.Context(), login.User, login.Password, q.RemoteAddr)
+	if why, refused := access.Refused(err); refused && !why.Busy {
+		return s, &api.Error{Code: api.CodeUnauthenticated, Text: "the name or the password is wrong, or the user is disabled", Hint: "check both; an administrator can set a password with rollcall user password"}
+	}
+	if err == nil {
+		q.setCookie(token.Text, int(token.TTL.Seconds()))
+	}
+	return s, err
+}
+
+// endSession removes the cookie also if the cluster cannot store the end of its token.
+func endSession(q *request, _, _ none) (none, error) {
+	if err := q.requireSameOrigin(); err != nil {
+		return none{}, err
+	}
+	q.setCookie("", -1)
+	return none{}, q.Backend.Accounts.EndSession(q.Context(), q.Caller())
 }
 
 // session describes the caller. It refuses an invalid login, which must not look like none.
 func session(q *request, _, _ none) (api.Session, error) {
-	switch login := web.Credentials(q.Request, nil, true); {
+	switch login := credentials(q.Request, nil, true); {
 	case login.Token+login.Username != "":
 		if err := q.Require(access.LoggedIn, naming.ServiceKey{}); err != nil {
 			return api.Session{}, err

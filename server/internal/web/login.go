@@ -28,6 +28,12 @@ func Credentials(r *http.Request, p Params, basic bool) access.Credentials {
 	return out
 }
 
+// Encrypted reports whether the client uses TLS, with this node or with a proxy before it.
+func Encrypted(r *http.Request) bool {
+	c, ok := r.Context().Value(connKey{}).(*access.PortConn)
+	return ok && c.Encrypted() || r.Header.Get("X-Forwarded-Proto") == "https" || strings.HasPrefix(r.Header.Get("Origin"), "https://")
+}
+
 // Agent returns the name and version of the client.
 func Agent(r *http.Request) string {
 	if a := r.Header.Get("User-Agent"); a != "" {
@@ -54,12 +60,12 @@ func relayed(r *http.Request) bool {
 			return true
 		}
 	}
-	return crossOrigin(r)
+	return CrossOrigin(r)
 }
 
-// crossOrigin reports whether a browser makes a request for a page of another site. Some requests
+// CrossOrigin reports whether a browser makes a request for a page of another site. Some requests
 // change something with GET.
-func crossOrigin(r *http.Request) bool {
+func CrossOrigin(r *http.Request) bool {
 	if r.Header.Get("Sec-Fetch-Site") == "" && r.Header.Get("Origin") == "" {
 		return false // no browser
 	}

@@ -119,7 +119,7 @@ func (t *router) check(r *http.Request, p access.Permission) *Error {
 		t.refusals.Add("request without TLS", r.RemoteAddr)
 		return NewError(http.StatusForbidden, "This server requires TLS: use https://"+r.Host)
 	}
-	if p.Writes() && crossOrigin(r) {
+	if p.Writes() && CrossOrigin(r) {
 		t.refusals.Add("write of a page of another site", r.RemoteAddr)
 		return NewError(http.StatusForbidden, "A page of another site may not make this request.")
 	}

@@ -1,0 +1,166 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+func newAudit() *cobra.Command {
+	t := new(tool)
+	var q api.AuditQuery
+	var since, until string
+	var limit int
+	var operators bool
+	c := &cobra.Command{
+		Use: "audit [SERVICE]", Short: "Show who changed what, and when", Args: cobra.MaximumNArgs(1),
+		Long: `Show the changes that operators have made, with their authors and the values before and after. The
+newest is last. All nodes have the same last 10,000. Users, roles, tokens, keys and restores are
+shown to administrators only. Without --namespace and SERVICE, all namespaces are shown.`,
+		Example:           "  rollcall audit orders --since 2h\n  rollcall audit --actor anna --kind switch -o json",
+		ValidArgsFunction: t.completeServices,
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if q.Since, err = auditTime("since", since); err != nil {
+				return err
+			}
+			if q.Until, err = auditTime("until", until); err != nil {
+				return err
+			}
+			if limit < 0 {
+				return usagef("limit is %d: it must be positive, or 0 for all lines", limit)
+			}
+			if operators {
+				q.Routine = new(bool)
+			}
+			cl, err := t.client()
+			if err != nil {
+				return err
+			}
+			if err := t.auditScope(c, args, &q); err != nil {
+				return err
+			}
+			list, err := fetchAudit(c.Context(), cl, q, limit)
+			if err != nil {
+				return err
+			}
+			return t.printList(c, list, namesOf(list.Items, func(l api.AuditLine) string { return l.ID }), func(w io.Writer) { t.writeAudit(w, list.Items) })
+		},
+	}
+	t.flags(c)
+	t.readFlags(c)
+	t.scopeFlags(c)
+	f := c.Flags()
+	f.StringVar(&since, "since", "", "only changes from this time on: an age such as 15m, or a time such as 2030-01-02T15:04:05Z")
+	f.StringVar(&until, "until", "", "only changes before this age or time")
+	f.StringVar(&q.Actor, "actor", "", "only changes by this user, or from this IP address")
+	f.StringVar(&q.Kind, "kind", "", "only this kind: "+strings.Join(api.AuditKinds(), ", "))
+	f.IntVar(&limit, "limit", 0, "only this number of the newest lines; 0: all")
+	f.BoolVar(&operators, "operators", false, "leave out the routine changes of applications")
+	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(api.AuditKinds(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
+	t.watchable(c)
+	return c
+}
+
+// auditScope restricts a query to the service, or else to the namespace and the group that the flags name.
+func (t *tool) auditScope(c *cobra.Command, args []string, q *api.AuditQuery) error {
+	if len(args) == 1 {
+		svc, err := t.service(args[0])
+		q.Namespace, q.Group, q.Service = svc.Namespace, svc.Group, svc.Name
+		return err
+	}
+	if c.Flags().Changed("namespace") {
+		q.Namespace = t.namespace
+	}
+	if c.Flags().Changed("group") {
+		q.Group = t.group
+	}
+	return nil
+}
+
+// auditTime reads an age or a time; an empty text is the zero time.
+func auditTime(flag, text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
+		return time.Now().Add(-ago), nil
+	}
+	if days, ok := strings.CutSuffix(text, "d"); ok {
+		if ago, err := time.ParseDuration(days + "h"); err == nil && ago >= 0 && ago < 100_000*time.Hour {
+			return time.Now().Add(-24 * ago), nil
+		}
+	}
+	for _, layout := range []string{time.RFC3339, time.DateTime, time.DateOnly} {
+		if at, err := time.ParseInLocation(layout, text, time.Local); err == nil {
+			return at, nil
+		}
+	}
+	return time.Time{}, usagef("%s is %q: it must be an age such as 15m or 2d, or a time such as 2030-01-02T15:04:05Z", flag, text)
+}
+
+// fetchAudit joins all pages, or the newest lines up to a limit that is not 0.
+func fetchAudit(ctx context.Context, cl *client.Admin, q api.AuditQuery, limit int) (api.List[api.AuditLine], error) {
+	all := api.List[api.AuditLine]{Items: []api.AuditLine{}}
+	for {
+		if q.Size = api.MaxPageSize; limit > 0 {
+			q.Size = min(q.Size, limit-len(all.Items))
+		}
+		page, err := cl.Audit(ctx, q)
+		if err != nil {
+			return all, err
+		}
+		all.Items, all.Total, q.After = append(all.Items, page.Items...), page.Total, page.Next
+		if page.Next == "" || len(all.Items) == limit {
+			return all, nil
+		}
+	}
+}
+
+func (t *tool) writeAudit(w io.Writer, lines []api.AuditLine) {
+	if len(lines) == 0 {
+		printf(w, "no recorded change matches\n")
+		return
+	}
+	printf(w, "TIME\tACTOR\tFROM\tNODE\tCHANGE\tOF\tVALUES\n")
+	for _, l := range slices.Backward(lines) {
+		actor, from := l.Actor, l.From
+		if !l.Verified {
+			actor = "(no login)"
+		}
+		if t.wide() {
+			from += " " + l.Agent
+		}
+		printf(w, "%s\t%s\t%s\t%s\t%s %s\t%s\t%s\n", l.Time.Local().Format(time.DateTime), actor, from, l.Node, l.Kind, l.Action, auditTarget(&l), auditValues(&l))
+	}
+}
+
+// auditTarget names the changed thing, without the default namespace and group.
+func auditTarget(l *api.AuditLine) string {
+	name := strings.TrimSpace(l.Service + " " + l.Name)
+	if l.Group != "" && l.Group != naming.DefaultGroup {
+		name = l.Group + "@@" + name
+	}
+	if l.Group != "" && l.Namespace != naming.DefaultNamespace {
+		name += " in " + l.Namespace
+	}
+	return cmp.Or(name, "-")
+}
+
+func auditValues(l *api.AuditLine) string {
+	switch {
+	case l.Before == nil:
+		return string(l.After)
+	case l.After == nil:
+		return "was " + string(l.Before)
+	}
+	return string(l.Before) + " -> " + string(l.After)
+}
