@@ -53,8 +53,8 @@ func TestAccounts_SuccessMeansThatItHappened(t *testing.T) {
 		{"instance register orders", 2, `"ip", "port" not set`},
 		{"instance register orders --ip 127.0.0.1 --port 1 --ephemeral false", 2, "--flag=false"},
 		{"instance register orders --ip 127.0.0.1 --port 1 --weight 20000", 2, "0 to 10000"},
-		{"node drain n2 n3", 2, "--server selects the node"},
-		{"node list --server a,b", 2, "one host"},
+		{"node drain n2", 1, "knows no node [n2]"},
+		{"node list --server a;b", 2, "one host"},
 	} {
 		code, message := exitOf(t, strings.Fields(step.line)...)
 		require.Equal(t, step.code, code, "%.80s: %s", step.line, message)
