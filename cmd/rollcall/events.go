@@ -1,0 +1,242 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+// eventOptions are the options of the command events.
+type eventOptions struct {
+	since, until, actor string
+	kinds               []string
+	limit               int
+	follow              bool
+}
+
+func newEvents() *cobra.Command {
+	t := new(tool)
+	var o eventOptions
+	c := &cobra.Command{
+		Use:   "events [SERVICE] [IP[:PORT]]",
+		Short: "Show what has happened to instances, services and nodes, and why",
+		Long: "Show what has happened to instances, services and nodes, and why, oldest first.\n" +
+			"Without a service it shows all namespaces, unless one is chosen.\n\nKinds: " + strings.Join(eventKinds(), ", "),
+		Example: "  rollcall events orders --since 15m\n  rollcall events 10.0.0.7:8080\n  rollcall events --kind expired,connection-lost --follow",
+		Args:    cobra.MaximumNArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, err := t.client()
+			if err != nil {
+				return err
+			}
+			q, err := t.eventQuery(c, args, o)
+			if err != nil {
+				return err
+			}
+			list, err := cl.AllEvents(c.Context(), q, o.limit)
+			if err != nil {
+				return err
+			}
+			if o.follow {
+				return t.followEvents(c, cl, q, list)
+			}
+			return t.printEvents(c, cl, q, list)
+		},
+		ValidArgsFunction: t.completeAddresses,
+	}
+	t.flags(c)
+	t.readFlags(c)
+	t.scopeFlags(c)
+	f := c.Flags()
+	f.StringVar(&o.since, "since", "", "only events since then: an age such as 15m or 2d, or a time such as 2026-01-31T10:00:00Z")
+	f.StringVar(&o.until, "until", "", "only events until then; written like --since")
+	f.StringSliceVar(&o.kinds, "kind", nil, "only these kinds, separated by commas")
+	f.StringVar(&o.actor, "actor", "", "only events by this user, address, client or node")
+	f.IntVar(&o.limit, "limit", 0, "only so many of the newest events; 0: all, or 20 with --follow and without --since")
+	f.BoolVarP(&o.follow, "follow", "f", false, "go on printing new events, until interrupted")
+	c.PreRun = func(c *cobra.Command, _ []string) {
+		if o.follow && o.since == "" && !c.Flags().Changed("limit") {
+			o.limit = 20
+		}
+	}
+	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(eventKinds(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
+	return c
+}
+
+func eventKinds() []string {
+	return namesOf(api.EventKinds(), func(k api.EventKind) string { return string(k) })
+}
+
+// eventQuery reads the arguments and options.
+func (t *tool) eventQuery(c *cobra.Command, args []string, o eventOptions) (q api.EventQuery, err error) {
+	q = api.EventQuery{Kind: strings.Join(o.kinds, ","), Actor: o.actor}
+	switch {
+	case o.limit < 0:
+		return q, usagef("limit is %d: it must be 0 or more", o.limit)
+	case o.follow && o.until != "":
+		return q, usagef("--follow has no end: leave out --until")
+	case slices.Contains(args, ""):
+		return q, usagef(`an argument is "": it must be a service or an address`)
+	}
+	for _, kind := range o.kinds {
+		if !slices.Contains(eventKinds(), strings.TrimSpace(kind)) {
+			return q, usagef("kind is %q: it must be one of %s", kind, strings.Join(eventKinds(), ", "))
+		}
+	}
+	if q.Since, err = parseMoment("since", o.since); err != nil {
+		return q, err
+	}
+	if q.Until, err = parseMoment("until", o.until); err != nil {
+		return q, err
+	}
+	if n := len(args) - 1; n == 1 || n == 0 && isIPAddress(args[0]) {
+		q.Address, args = args[n], args[:n]
+	}
+	if len(args) == 1 {
+		svc, err := t.service(args[0])
+		q.ServiceName = serviceNameOf(svc)
+		return q, err
+	}
+	if c.Flags().Changed("namespace") || t.namespace != naming.DefaultNamespace {
+		q.Namespace = t.namespace
+	}
+	if c.Flags().Changed("group") {
+		q.Group = t.group
+	}
+	return q, nil
+}
+
+// isIPAddress reports whether a text is ip or ip:port. A host name may be the name of a service.
+func isIPAddress(text string) bool {
+	if host, _, err := net.SplitHostPort(text); err == nil {
+		text = host
+	}
+	_, err := netip.ParseAddr(naming.WithoutBrackets(text))
+	return err == nil
+}
+
+// parseMoment reads an age or a time. An empty text gives the zero time.
+func parseMoment(option, text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	if d, err := time.ParseDuration(text); err == nil && d >= 0 {
+		return time.Now().Add(-d), nil
+	}
+	if days, err := strconv.ParseUint(strings.TrimSuffix(text, "d"), 10, 16); err == nil && strings.HasSuffix(text, "d") {
+		return time.Now().AddDate(0, 0, -int(days)), nil
+	}
+	for _, layout := range []string{time.RFC3339, time.DateTime, time.DateOnly} {
+		if at, err := time.ParseInLocation(layout, text, time.Local); err == nil {
+			return at, nil
+		}
+	}
+	return time.Time{}, usagef("%s is %q: it must be an age such as 15m or 2d, or a time such as 2026-01-31T10:00:00Z", option, text)
+}
+
+func (t *tool) printEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery, list api.Events) error {
+	if len(list.Items) == 0 {
+		if err := knownToEvents(c, cl, q); err != nil {
+			return err
+		}
+	}
+	noteMissingEvents(c, list.Missing)
+	if len(list.Items) == 0 && !t.structured() {
+		printf(c.ErrOrStderr(), "no such events; events are stored since %s\n", list.Since.Local().Format(time.DateTime))
+		return nil
+	}
+	return t.printList(c, list, namesOf(list.Items, func(e api.Event) string { return e.ID }), func(w io.Writer) {
+		t.printEventRow(w, nil)
+		for _, e := range slices.Backward(list.Items) {
+			t.printEventRow(w, &e)
+		}
+	})
+}
+
+// knownToEvents returns an error if the query names a service that does not exist and has no events at all.
+func knownToEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery) error {
+	if q.Service == "" {
+		return nil
+	}
+	if all, err := cl.AllEvents(c.Context(), api.EventQuery{ServiceName: q.ServiceName}, 1); err != nil || len(all.Items) > 0 {
+		return err
+	}
+	_, err := cl.FindInstances(c.Context(), api.InstanceFilter{ServiceName: q.ServiceName})
+	if refusal, ok := errors.AsType[*api.Error](err); ok && refusal.Code == api.CodeNotFound {
+		return err
+	}
+	return nil
+}
+
+func noteMissingEvents(c *cobra.Command, nodes []string) {
+	if len(nodes) > 0 {
+		printf(c.ErrOrStderr(), "note: no answer from %s; events that no other node has recorded are missing\n", strings.Join(nodes, ", "))
+	}
+}
+
+// printEventRow prints an event, or the header for nil.
+func (t *tool) printEventRow(w io.Writer, e *api.Event) {
+	row := []any{"TIME", "KIND", "SERVICE", "ADDRESS", "ACTOR", "CLUSTER", "NODE", "DETAILS"}
+	if e != nil {
+		layout, address := time.DateTime, "-"
+		if t.wide() {
+			layout += ".000"
+		}
+		if n := strings.LastIndexByte(e.Address, ':'); n >= 0 {
+			address = net.JoinHostPort(naming.WithoutBrackets(e.Address[:n]), e.Address[n+1:])
+		}
+		row = []any{e.Time.Local().Format(layout), e.Kind, t.eventService(e), address, cmp.Or(e.Actor, "-"), cmp.Or(e.Cluster, "-"), e.Node, eventDetails(e)}
+	}
+	if !t.wide() {
+		row = slices.Delete(row, 5, 7)
+	}
+	printf(w, strings.Repeat("%s\t", len(row)-1)+"%s\n", row...)
+}
+
+// eventService returns the name of an event's service, with the namespace and the group unless they are the chosen ones.
+func (t *tool) eventService(e *api.Event) string {
+	name := e.Service
+	if name == "" {
+		return "-"
+	}
+	if e.Group != t.group {
+		name = e.Group + naming.Separator + name
+	}
+	if e.Namespace != t.namespace {
+		name = e.Namespace + "/" + name
+	}
+	return name
+}
+
+func eventDetails(e *api.Event) string {
+	parts := []string{e.Text}
+	if e.Cause != string(e.Kind) {
+		parts = []string{e.Cause, e.Text}
+	}
+	if e.Old+e.New != "" {
+		parts = append(parts, cmp.Or(e.Old, "unset")+" -> "+cmp.Or(e.New, "unset"))
+	}
+	if !e.LastHeartbeat.IsZero() {
+		parts = append(parts, "the last was at "+e.LastHeartbeat.Local().Format(time.TimeOnly))
+	}
+	if e.Count > 1 {
+		parts = append(parts, fmt.Sprintf("%d times since %s", e.Count, e.First.Local().Format(time.TimeOnly)))
+	}
+	if e.Late {
+		parts = append(parts, "it happened earlier")
+	}
+	return cmp.Or(strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; "), "-")
+}

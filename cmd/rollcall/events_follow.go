@@ -1,0 +1,104 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/internal/printable"
+)
+
+const (
+	followInterval = 2 * time.Second // between two queries while the stream is silent
+	followOverlap  = 5 * time.Second // of two queries, because the clocks of nodes differ
+)
+
+// followEvents prints a list, then each new event. The stream has the events of only one node, so it serves
+// as the signal to query all nodes.
+func (t *tool) followEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery, list api.Events) error {
+	if len(list.Items) == 0 {
+		if err := knownToEvents(c, cl, q); err != nil { // it may be about to register
+			printf(c.ErrOrStderr(), "note: %v\n", err)
+		}
+	}
+	var signals sync.WaitGroup
+	defer signals.Wait()
+	ctx, cancel := context.WithCancel(c.Context())
+	defer cancel()
+	changedCh := make(chan struct{}, 1)
+	signals.Go(func() { signalEvents(ctx, cl, changedCh) })
+
+	noteMissingEvents(c, list.Missing)
+	if list.Next != "" { // the limit has left out older events
+		q.Since = list.Items[len(list.Items)-1].Time
+	}
+	printed := make(map[string]time.Time)
+	for header, failing := true, false; ; header = false {
+		list.Items = slices.DeleteFunc(list.Items, func(e api.Event) bool { return !printed[e.ID].IsZero() })
+		if err := t.printNewEvents(c, list.Items, header); err != nil {
+			return err
+		}
+		for _, e := range list.Items {
+			if printed[e.ID] = e.Time; e.Time.Add(-followOverlap).After(q.Since) {
+				q.Since = e.Time.Add(-followOverlap)
+			}
+		}
+		maps.DeleteFunc(printed, func(_ string, at time.Time) bool { return at.Before(q.Since.Add(-followOverlap)) })
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-changedCh:
+		case <-time.After(followInterval):
+		}
+		var err error
+		if list, err = cl.AllEvents(ctx, q, 0); err != nil {
+			if refusal, ok := errors.AsType[*api.Error](err); ctx.Err() != nil || ok && refusal.Code != api.CodeUnavailable {
+				return err
+			}
+			if list.Items = nil; !failing {
+				printf(c.ErrOrStderr(), "note: %v; trying again\n", err)
+			}
+		}
+		failing = err != nil
+	}
+}
+
+// signalEvents sends a signal after new events of the node. If the stream ends, the queries go on without it.
+func signalEvents(ctx context.Context, cl *client.Admin, changedCh chan<- struct{}) {
+	for range cl.Stream(ctx, api.TopicEvents) {
+		select {
+		case changedCh <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// printNewEvents prints events, which are newest first, in the order of time.
+func (t *tool) printNewEvents(c *cobra.Command, events []api.Event, header bool) error {
+	out := c.OutOrStdout()
+	table := tabwriter.NewWriter(out, 17, 4, 2, ' ', 0) // most cells fit, so later rows are aligned with earlier ones
+	if header && !t.structured() && t.output != "name" {
+		t.printEventRow(printable.Writer(table), nil)
+	}
+	for _, e := range slices.Backward(events) {
+		switch {
+		case t.structured():
+			if err := t.printRecord(out, e); err != nil {
+				return err
+			}
+		case t.output == "name":
+			printf(out, "%s\n", e.ID)
+		default:
+			t.printEventRow(printable.Writer(table), &e)
+		}
+	}
+	return table.Flush()
+}
