@@ -1,0 +1,177 @@
+package events
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/consistency"
+)
+
+func TestStore_MergesEqualEventsAndKeepsTheLastOneLast(t *testing.T) {
+	n, began := alone(t), time.Now().Add(-time.Hour).UTC()
+	for k := range 6 {
+		e := event([]api.EventKind{api.EventRegistered, api.EventExpired}[k%2], "a", 1)
+		e.ID = idOf(k)
+		n.addAt(began.Add(time.Duration(k)*time.Minute), e)
+	}
+	got := n.all(t, api.EventQuery{})
+	require.Len(t, got, 2)
+	require.Equal(t, api.EventExpired, got[0].Kind)
+	require.Equal(t, 3, got[0].Count)
+	require.True(t, got[0].First.Equal(began.Add(time.Minute)))
+	n.addAt(began.Add(20*time.Minute), event(api.EventExpired, "a", 1))
+	require.Len(t, n.all(t, api.EventQuery{}), 3)
+}
+
+func heapBytes() int {
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	return int(m.HeapAlloc)
+}
+
+// Neither one busy service nor many displace the causes of a mass removal.
+func TestStore_FullMemoryKeepsRemovalsAndQuietServices(t *testing.T) {
+	n := alone(t)
+	before := heapBytes()
+	n.Record(event(api.EventDrained, "quiet", 1))
+	for k := range 1000 {
+		n.watch(change("orders", k, consistency.CauseConnectionClosed))
+	}
+	flood := func(service func(int) string) {
+		require.NoError(t, n.lock(t.Context()))
+		defer n.mu.Unlock()
+		for k := range maxEvents + 1000 {
+			e := event(api.EventRegistered, service(k), k)
+			e.Time, e.Cluster, e.Cause, e.Actor = time.Now(), "DEFAULT", "registered", "1766721600000_127.0.0.1_54321"
+			n.store.add(&e)
+		}
+	}
+	flood(func(int) string { return "busy" })
+	require.Len(t, n.all(t, api.EventQuery{Kind: "drained"}), 1)
+	flood(strconv.Itoa)
+	require.Len(t, n.all(t, api.EventQuery{ServiceName: api.ServiceName{Service: "orders"}, Page: api.Page{Size: 500}}), 1000)
+	require.NoError(t, n.Close())
+	require.LessOrEqual(t, len(n.store.entries), maxEvents)
+	grown := heapBytes() - before
+	t.Log(len(n.store.entries), "events in", grown, "bytes")
+	require.Less(t, grown, 10<<20)
+}
+
+func TestQueue_CountsRegistrationsBeyondTheRate(t *testing.T) {
+	n, total := alone(t), 0
+	const registrations = 20 * maxPerSecond
+	for k := range registrations {
+		n.watch(change("a", k, consistency.CauseRegistered))
+	}
+	got := n.all(t, api.EventQuery{Page: api.Page{Size: 500}})
+	for _, e := range got {
+		total += e.Count
+	}
+	require.Equal(t, registrations, total)
+	require.Less(t, len(got), registrations)
+}
+
+func TestLog_WatchDoesNotAllocate(t *testing.T) {
+	n, c := alone(t), change("a", 1, consistency.CauseRegistered)
+	require.NoError(t, n.Close())
+	require.Zero(t, testing.AllocsPerRun(5000, func() { n.watch(c) }))
+}
+
+func BenchmarkWatch(b *testing.B) {
+	n, c := alone(b), change("a", 1, consistency.CauseRegistered)
+	b.ReportAllocs()
+	for b.Loop() {
+		c.Version.Time++
+		n.watch(c)
+	}
+}
+
+func TestLog_RestartShowsEachEventOnce(t *testing.T) {
+	dir := t.TempDir()
+	changes := []consistency.Change{change("a", 1, consistency.CauseRegistered), change("a", 1, consistency.CauseClient)}
+	n := cluster{}.start(t, "n1", dir)
+	for _, c := range changes {
+		n.watch(c)
+	}
+	want := n.all(t, api.EventQuery{})
+	require.Len(t, want, 2)
+	require.NoError(t, n.Close())
+
+	n = cluster{}.start(t, "n1", dir)
+	for _, source := range []consistency.Source{consistency.SourceDisk, consistency.SourceCatchUp} {
+		for _, c := range changes {
+			c.Source = source
+			n.watch(c)
+		}
+	}
+	page, err := n.Query(t.Context(), api.EventQuery{}, nil)
+	require.NoError(t, err)
+	require.Equal(t, want, page.Items)
+	require.Equal(t, want[1].Time, page.Since)
+
+	missed := change("a", 2, consistency.CauseNodeLost)
+	missed.Source = consistency.SourceCatchUp
+	n.watch(missed)
+	require.True(t, n.all(t, api.EventQuery{})[0].Late)
+}
+
+func TestFiles_DamageCostsOnlyItsLines(t *testing.T) {
+	line := func(k int) string {
+		e := event(api.EventExpired, "a", k)
+		e.Time = time.Now()
+		return string(appendLine(nil, &e))
+	}
+	dir := t.TempDir()
+	content := line(1) + "\x00\xff{\n{}\n" + string(make([]byte, 3*maxLineBytes)) + "\n" + line(2) + line(3)[:40]
+	require.NoError(t, os.WriteFile(filepath.Join(dir, currentFile), []byte(content), 0o600))
+	n := cluster{}.start(t, "n1", dir)
+	n.Record(event(api.EventExpired, "a", 4))
+	require.NoError(t, n.Close())
+	require.Len(t, cluster{}.start(t, "n1", dir).all(t, api.EventQuery{}), 3)
+}
+
+func TestFiles_FailingDiskLosesNothingInMemoryAndCatchesUp(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "events")
+	require.NoError(t, os.WriteFile(dir, nil, 0o600)) // no file can be created below it
+	n := cluster{}.start(t, "n1", dir)
+	flushed := make(chan bool, 2)
+	defer n.Follow(func(api.Event) { flushed <- true })()
+	for k := range 2 { // the write of the first has failed when the second arrives
+		n.Record(event(api.EventExpired, "a", k))
+		<-flushed
+	}
+	require.Len(t, n.all(t, api.EventQuery{}), 2)
+	require.NoError(t, os.Remove(dir))
+	require.NoError(t, n.Close())
+	require.Len(t, cluster{}.start(t, "n1", dir).all(t, api.EventQuery{}), 2)
+}
+
+func TestFiles_RotateAndKeepTheNewest(t *testing.T) {
+	f := files{dir: t.TempDir(), limit: 2000}
+	defer f.close()
+	for k := range 100 {
+		e := event(api.EventExpired, "a", k)
+		e.Time, e.Count = time.Now(), k
+		_, err := f.append(appendLine(nil, &e))
+		require.NoError(t, err)
+	}
+	var kept []int
+	damaged, err := f.read(func(e api.Event) { kept = append(kept, e.Count) })
+	require.NoError(t, err)
+	require.Zero(t, damaged)
+	require.Equal(t, 100-len(kept), kept[0])
+	for _, name := range []string{previousFile, currentFile} {
+		file, err := os.Stat(filepath.Join(f.dir, name))
+		require.NoError(t, err)
+		require.LessOrEqual(t, file.Size(), f.limit)
+	}
+}
