@@ -65,6 +65,9 @@ settings of the server itself.)
 			})
 		}},
 		one("get DATAID", "Print the content of a configuration", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) error {
+			if t.jq != "" {
+				return usagef("this command prints the content as it is, so --jq has no effect: pipe it into jq")
+			}
 			content, err := cl.Config(c.Context(), k)
 			if err == nil {
 				_, err = io.WriteString(c.OutOrStdout(), content)
@@ -99,6 +102,15 @@ settings of the server itself.)
 		}),
 		newConfigImport(t),
 	)
+	t.scopeFlags(c)
+	for _, sub := range c.Commands() {
+		if sub.Name() != "get" {
+			t.readFlags(sub)
+		}
+		if sub.Name() == "list" || sub.Name() == "history" {
+			t.watchable(sub)
+		}
+	}
 	return c
 }
 

@@ -44,7 +44,7 @@ func newBench() *cobra.Command {
 	f := c.Flags()
 	f.StringSliceVar(&cfg.Servers, "server", cfg.Servers, "HTTP addresses of the servers, each host, host:port or URL, with TOKEN@ before it for a login, separated by commas")
 	f.StringSliceVar(&cfg.Beside, "beside", nil, "HTTP addresses of other servers to compare with, each measured in turn with the first")
-	f.StringVarP(&t.output, "output", "o", t.output, "table or json")
+	f.StringVarP(&t.output, "output", "o", t.output, "table, json or yaml")
 	f.IntVar(&cfg.Connections, "connections", cfg.Connections, "connections, distributed over the servers")
 	f.IntVar(&cfg.Workers, "workers", cfg.Workers, "concurrent calls on each gRPC connection")
 	f.IntVar(&cfg.Instances, "instances", cfg.Instances, "instances of the service; scenario fill: instances in total")

@@ -20,10 +20,9 @@ const completionTimeout = 250 * time.Millisecond
 func (t *tool) complete(c *cobra.Command, prefix string, list func(context.Context, *client.Admin) ([]string, error)) ([]string, cobra.ShellCompDirective) {
 	ctx, cancel := context.WithTimeout(c.Root().Context(), completionTimeout)
 	defer cancel()
-	c.Root().SetContext(ctx)
 	t.warned = true // a warning would garble the line of the shell
 	var names []string
-	if cl, err := t.client(); err == nil {
+	if cl, err := t.clientWithin(ctx); err == nil {
 		names, _ = list(ctx, cl)
 	}
 	return offer(names, prefix)

@@ -59,6 +59,9 @@ func newContextList(t *tool) *cobra.Command {
 				}
 				rows = append(rows, row)
 			}
+			if _, err := all.find(all.Current); err != nil && all.Current != "" {
+				printf(c.ErrOrStderr(), "warning: the current context %q does not exist: choose one with `rollcall context use`\n", all.Current)
+			}
 			if len(rows) == 0 && !t.structured() {
 				c.PrintErrln("note: there is no context: save one with `rollcall context add NAME --server ADDRESS`")
 			}

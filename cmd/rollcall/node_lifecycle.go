@@ -173,12 +173,7 @@ func (t *tool) addressOf(n api.NodeState) string {
 func (t *tool) clientOf(ctx context.Context, server string) (*client.Admin, error) {
 	other := *t
 	other.server, other.servers = server, []string{server}
-	cl, err := other.admin(server)
-	if err != nil {
-		return nil, err
-	}
-	token, err := other.token(ctx, cl)
-	return cl.WithToken(token), err
+	return other.clientWithin(ctx)
 }
 
 // witnesses returns clients of the other nodes that show the caller their state. The operator's token

@@ -20,7 +20,7 @@ Use it to upgrade a cluster of the first release, or after a cluster has lost it
 Export each folder that you have, and restore the file with the highest term, and among
 those the highest index. If you have the folders of a majority, it contains every
 acknowledged write.`,
-		Args:    cobra.ExactArgs(1),
+		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := t.check(); err != nil {
 				return err

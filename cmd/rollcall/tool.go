@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -65,11 +66,15 @@ func (t *tool) check() error {
 
 // anonymous returns a client without a token. Of several servers it selects one that answers.
 func (t *tool) anonymous() (*client.Admin, error) {
+	return t.anonymousWithin(t.command.Root().Context())
+}
+
+func (t *tool) anonymousWithin(ctx context.Context) (*client.Admin, error) {
 	if err := t.check(); err != nil {
 		return nil, err
 	}
 	if len(t.servers) > 1 && slices.Contains(t.servers, t.server) {
-		if err := t.selectServer(t.command.Root().Context()); err != nil {
+		if err := t.selectServer(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -94,12 +99,14 @@ func (t *tool) admin(address string) (*client.Admin, error) {
 }
 
 // client returns a client with the token that the server may see. It may call the server.
-func (t *tool) client() (*client.Admin, error) {
-	cl, err := t.anonymous()
+func (t *tool) client() (*client.Admin, error) { return t.clientWithin(t.command.Root().Context()) }
+
+func (t *tool) clientWithin(ctx context.Context) (*client.Admin, error) {
+	cl, err := t.anonymousWithin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	token, err := t.token(t.command.Root().Context(), cl)
+	token, err := t.token(ctx, cl)
 	return cl.WithToken(token), err
 }
 

@@ -47,7 +47,7 @@ func (t *tool) act(use, short, long string, args cobra.PositionalArgs, call func
 
 // list returns a command that prints a list as a table or JSON.
 func list[T any](t *tool, short, header string, fetch func(*cobra.Command, *client.Admin) ([]T, error), line func(io.Writer, T)) *cobra.Command {
-	return &cobra.Command{
+	c := &cobra.Command{
 		Use: "list", Short: short, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cl, err := t.client()
@@ -66,6 +66,8 @@ func list[T any](t *tool, short, header string, fetch func(*cobra.Command, *clie
 			})
 		},
 	}
+	t.watchable(c)
+	return c
 }
 
 func newUser() *cobra.Command {
@@ -78,6 +80,7 @@ As long as there is no user, a server serves clients on its own machine without 
 others. From the first user on, all need a login, unless --anonymous says otherwise.`,
 	}
 	t.flags(c)
+	t.readFlags(c)
 	var file string
 	var roles []string
 	var force bool
@@ -126,9 +129,9 @@ others. From the first user on, all need a login, unless --anonymous says otherw
 		change("logout", "End all logins of a user with its password", "ended the logins of", "logout", "true"),
 		grant("grant", "Give a role to a user", true),
 		grant("revoke", "Take a role from a user", false),
-		t.act("remove NAME", "Delete a user with its tokens", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
+		t.askFirst(t.act("remove NAME", "Delete a user with its tokens", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
 			return "removed " + args[0], removeUser(c.Context(), cl, args[0])
-		}),
+		}), "This deletes the user %s with its tokens"),
 		newImport(t),
 	)
 	return c
@@ -146,6 +149,7 @@ NAMESPACE:GROUP:naming/SERVICE, in which * stands for any text:
   rollcall user grant anna shop-team`,
 	}
 	t.flags(c)
+	t.readFlags(c)
 	rule := func(args []string) api.Rule { return api.Rule{Resource: args[2], Action: args[1]} }
 	c.AddCommand(
 		list(t, "List all roles with their rules", "ROLE\tACTION\tRESOURCE", func(c *cobra.Command, cl *client.Admin) ([]api.Role, error) { return cl.Roles(c.Context()) },
@@ -167,9 +171,9 @@ make an exception from a wider rule. It fails if the role has no such rule, or k
 			cobra.ExactArgs(3), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
 				return "changed " + args[0], deny(c, cl, args[0], rule(args))
 			}),
-		t.act("remove ROLE", "Delete a role, and take it from all users", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
+		t.askFirst(t.act("remove ROLE", "Delete a role, and take it from all users", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
 			return "removed " + args[0], removeRole(c.Context(), cl, args[0])
-		}),
+		}), "This deletes the role %s and takes it from all users"),
 	)
 	return c
 }
@@ -183,6 +187,7 @@ application as user name, and the token as password. A token has no end: add ano
 it everywhere, and then remove the old one.`,
 	}
 	t.flags(c)
+	t.readFlags(c)
 	var roles []string
 	var force bool
 	add := t.act("add APPLICATION", "Print a new token, and create the application if needed", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
@@ -221,9 +226,9 @@ it everywhere, and then remove the old one.`,
 				printf(w, "%.12s\t%s\t%s\n", s.ID, s.User, s.Made.Format(time.DateTime))
 			}),
 		add,
-		t.act("remove ID", "Remove a token", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
+		t.askFirst(t.act("remove ID", "Remove a token", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
 			return "removed " + args[0], cl.RemoveSecret(c.Context(), args[0])
-		}),
+		}), "This removes the token %s, and its application loses access"),
 	)
 	return c
 }
@@ -232,11 +237,17 @@ func newAuth() *cobra.Command {
 	t := new(tool)
 	c := &cobra.Command{Use: "auth", Short: "List refused callers, and replace the key that signs logins"}
 	t.flags(c)
+	t.readFlags(c)
 	var now bool
 	rotate := t.act("rotate", "Replace the key that signs logins", `Replace the key that signs the tokens of logins. The cluster does so every 30 days by itself. Present
 logins stay valid, unless --now is set: then every client has to log in again, which some do only
 when their token would have ended.`,
 		cobra.NoArgs, func(c *cobra.Command, cl *client.Admin, _ []string) (string, error) {
+			if now {
+				if err := t.confirmOnTerminal(c, "This ends all logins"); err != nil {
+					return "", err
+				}
+			}
 			return "replaced", cl.ReplaceKey(c.Context(), now)
 		})
 	rotate.Flags().BoolVar(&now, "now", false, "end all logins")
@@ -246,6 +257,8 @@ when their token would have ended.`,
 permission. Nodes with --auth observe have served them: when the list stays empty, enforce can be set.`,
 		RunE: func(c *cobra.Command, _ []string) error { return t.report(c) },
 	}
+	t.yesFlag(rotate)
+	t.watchable(report)
 	c.AddCommand(report, rotate)
 	return c
 }
