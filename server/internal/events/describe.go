@@ -28,11 +28,11 @@ func (l *Log) describe(it *item) *api.Event {
 		e.Cluster, e.Address = c.Instance.Cluster, c.Instance.Address()
 		l.describeInstance(&e, c)
 	case consistency.CollectionOverrides:
-		if k, ok := nameInstance(&e, c.Name); ok {
-			describeOverride(&e, c, l.published(c.Service, k))
+		if nameInstance(&e, c.Name) {
+			describeOverride(&e, c, it.published)
 		}
 	case consistency.CollectionVerdicts:
-		if _, ok := nameInstance(&e, c.Name); ok {
+		if nameInstance(&e, c.Name) {
 			describeVerdict(&e, c)
 		}
 	case consistency.CollectionSettings:
@@ -52,14 +52,15 @@ func (l *Log) describe(it *item) *api.Event {
 }
 
 // nameInstance sets the instance of an event from the name of a record.
-func nameInstance(e *api.Event, name string) (naming.InstanceKey, bool) {
+func nameInstance(e *api.Event, name string) bool {
 	k, err := naming.ParseInstanceKey(name)
 	e.Cluster, e.Address = k.Cluster, k.Address()
-	return k, err == nil
+	return err == nil
 }
 
-// published returns an instance without its override; nil: it is not registered.
-func (l *Log) published(svc naming.ServiceKey, k naming.InstanceKey) *naming.Instance {
+// published returns the instance that an override is named after; nil: it is not registered.
+func (l *Log) published(svc naming.ServiceKey, name string) *naming.Instance {
+	k, _ := naming.ParseInstanceKey(name) // no instance has the zero key
 	for _, d := range l.stores.AtAddress(svc, k.IP, k.Port) {
 		if d.Key.Instance == k {
 			return d.Instance

@@ -6,6 +6,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/naming"
 )
 
 const (
@@ -16,8 +17,9 @@ const (
 
 // item is a change or a fact that is not recorded yet.
 type item struct {
-	at        int64 // nanoseconds since 1970
-	heartbeat time.Time
+	at        int64            // nanoseconds since 1970
+	heartbeat time.Time        // the last one before an expiry
+	published *naming.Instance // at the time of an override
 	change    consistency.Change
 	fact      *api.Event // instead of the change
 }
@@ -47,7 +49,8 @@ type queue struct {
 	registrations int   // in that second
 }
 
-// watch receives the changes of both stores. It runs in the path of every write, and does not allocate.
+// watch receives the changes of both stores. It runs in the path of every write, and does not allocate for
+// an instance.
 func (l *Log) watch(c consistency.Change) {
 	if !l.isNews(&c) {
 		return
@@ -55,6 +58,9 @@ func (l *Log) watch(c consistency.Change) {
 	it := item{change: c}
 	if c.Cause == consistency.CauseHeartbeatExpired { // the timer ends soon after the removal
 		it.heartbeat = l.heartbeats.LastHeartbeat(c.Service, c.Publisher)
+	}
+	if c.Collection == consistency.CollectionOverrides {
+		it.published = l.published(c.Service, c.Name)
 	}
 	l.queue.add(&it, c.After != nil && c.Cause == consistency.CauseRegistered, maxQueued)
 }
