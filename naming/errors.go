@@ -41,6 +41,7 @@ const (
 	RuleRequired   Rule = "required"   // the value is missing or blank
 	RuleLength     Rule = "length"     // the value is too long; Detail is the limit
 	RuleCount      Rule = "count"      // the list has too many elements; Detail is the limit
+	RuleQuota      Rule = "quota"      // the request exceeds a limit that the operator has set
 	RuleCharacters Rule = "characters" // the value has a character that is not allowed
 	RuleBlanks     Rule = "blanks"     // the value is valid without the blanks around it
 	RuleNumber     Rule = "number"     // the value is no number

@@ -70,6 +70,8 @@ func (c *crowdedNode) firstPages() map[string]func() {
 		"v1 catalog, not empty": "/nacos/v1/ns/catalog/services?pageNo=1&pageSize=20&hasIpCount=true",
 		"v1 namespaces":         "/nacos/v1/console/namespaces",
 		"v1 metrics":            "/nacos/v1/ns/operator/metrics?onlyStatus=false",
+		"services":              "/rollcall/v1/services",
+		"namespaces":            "/rollcall/v1/namespaces",
 		"scrape":                "/metrics",
 	} {
 		calls[name] = func() {

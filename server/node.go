@@ -246,6 +246,8 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	n.add("udp", nacosAPI.Start, nacosAPI.Close)
 	httpLog := n.log.With("component", "http")
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
+		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),
+
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls,
 		Callers: callersOfNodes, Viewers: viewers,
 		Audit:   audit.Reader{Store: n.persistent},

@@ -114,7 +114,7 @@ func TestExecute_SaysWhatHappened(t *testing.T) {
 	executeLine(t, "role deny reader rw shop:*:*", 0, "keeps its built-in rights")
 	executeLine(t, "role allow shop r shop:*:*", 0, "changed shop")
 	executeLine(t, "role allow shop r shop:*:*", 0, "unchanged")
-	for _, line := range []string{"instance list nosuch", "checks nosuch", "service list --namespace typo", "appconfig list --namespace typo"} {
+	for _, line := range []string{"instance list nosuch", "checks nosuch", "service list --group typo", "appconfig list --namespace typo"} {
 		executeLine(t, line, 0, "note: the namespace")
 	}
 	for _, line := range []string{"node lst --help", "lst -h"} {
@@ -139,7 +139,7 @@ func TestExecute_SaysWhatHappened(t *testing.T) {
 
 func TestExecute_WrongAddressOrLoginNamesTheNextStep(t *testing.T) {
 	_, at := startNodeForLines(t)
-	executeLine(t, "service list --server "+at+"/foo", 1, `context path "/foo"`)
+	executeLine(t, "appconfig set a --server "+at+"/foo", 1, `context path "/foo"`)
 	executeLine(t, "service list --server "+at+"/nacos/index.html", 1, "context path")
 	executeLine(t, "user list --server "+at+"/nacos/index.html", 1, "context path")
 	secure := httptest.NewTLSServer(http.NotFoundHandler())

@@ -115,7 +115,7 @@ func (r *Registry) checkBatch(members int) error {
 		return nil
 	}
 	r.refusals.counts.WithLabelValues(string(limitBatch)).Inc()
-	return &naming.InvalidError{Fault: naming.FaultValue, Field: "instances", Text: fmt.Sprintf(
+	return &naming.InvalidError{Fault: naming.FaultValue, Field: "instances", Rule: naming.RuleQuota, Text: fmt.Sprintf(
 		"the batch has %d instances, the limit is %d: send fewer, or start the nodes with a larger --limit-batch", members, most)}
 }
 
@@ -167,6 +167,6 @@ func (r *Registry) roomForNamespace() error {
 		return nil
 	}
 	r.refusals.counts.WithLabelValues(string(limitNamespaces)).Inc()
-	return &naming.InvalidError{Fault: naming.FaultValue, Field: "namespaceId", Text: fmt.Sprintf(
+	return &naming.InvalidError{Fault: naming.FaultValue, Field: "namespaceId", Rule: naming.RuleQuota, Text: fmt.Sprintf(
 		"the limit of %d created namespaces is reached: remove some, or start the nodes with a larger --limit-namespaces", most)}
 }

@@ -1,12 +1,14 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
 )
@@ -82,6 +84,12 @@ func (r *Registry) CreateNamespace(ctx context.Context, n naming.Namespace) erro
 
 // UpdateNamespace replaces the name and description of a namespace.
 func (r *Registry) UpdateNamespace(ctx context.Context, n naming.Namespace) error {
+	return r.ChangeNamespace(ctx, n.ID, api.NamespaceChange{Name: &n.Name, Description: &n.Description})
+}
+
+// ChangeNamespace sets the name or the description of a namespace, and keeps the other.
+func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.NamespaceChange) error {
+	n := naming.Namespace{ID: id, Name: *cmp.Or(c.Name, new("")), Description: *cmp.Or(c.Description, new(""))}
 	if err := checkNamespace(n); err != nil {
 		return err
 	}
@@ -93,7 +101,10 @@ func (r *Registry) UpdateNamespace(ctx context.Context, n naming.Namespace) erro
 		if version == 0 {
 			return namespaceUnknown(n.ID)
 		}
-		return r.router.Set(ctx, namespaceKey(n.ID), &version, namespace{n.Name, n.Description})
+		return r.router.Set(ctx, namespaceKey(n.ID), &version, struct {
+			Name        *string `json:"name,omitempty"`
+			Description *string `json:"description,omitempty"`
+		}(c))
 	})
 }
 

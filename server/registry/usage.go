@@ -45,6 +45,12 @@ func (r *Registry) NamespaceUsage(id string, visible func(naming.ServiceKey) boo
 	return out
 }
 
+// StoredServices returns the number of a namespace's services that have an instance or a record.
+func (r *Registry) StoredServices(namespace string) int {
+	held, _ := r.usage(namespace)
+	return held.Services
+}
+
 // NamespacesWithServices returns the sorted ids of the namespaces that list a service.
 func (r *Registry) NamespacesWithServices() []string { return r.index.namespaceIDs() }
 

@@ -38,6 +38,7 @@ func translate(err error) *api.Error {
 		invalid, ok := errors.AsType[*naming.InvalidError](err)
 		return ok && (len(faults) == 0 || slices.Contains(faults, invalid.Fault))
 	}
+	broken, _ := errors.AsType[*naming.InvalidError](err)
 	why, refused := access.Refused(err)
 	_, byPort := errors.AsType[*web.Error](err)
 	code, hint := api.CodeInternal, "see the log of this node"
@@ -58,6 +59,8 @@ func translate(err error) *api.Error {
 	case is(consistency.ErrConflict, appconfig.ErrChanged),
 		fault(naming.FaultServiceExists, naming.FaultServiceNotEmpty, naming.FaultNamespaceExists, naming.FaultKind, naming.FaultHealthChecked):
 		code, hint = api.CodeConflict, "read the present state, and change the request to fit it"
+	case broken != nil && broken.Rule == naming.RuleQuota:
+		code, hint = api.CodeLimit, "rollcall namespace list shows the usage"
 	case fault():
 		code, hint = api.CodeInvalid, "correct the request; /openapi.yaml describes it"
 	}

@@ -28,7 +28,9 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/callers"
 	"rollcall/server/internal/drain"
+	"rollcall/server/internal/fanout"
 	"rollcall/server/internal/live"
 	"rollcall/server/internal/timers"
 	"rollcall/server/internal/web"
@@ -132,6 +134,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	n.backend = &Backend{Registry: reg, Configs: configs, Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	n.backend.Viewers = new(live.Hub)
 	router.Listen(n.backend.Viewers.Changed)
+	n.backend.Subscriptions = callers.NewCounts(fanout.New("n1", nil), engine, reg.Search)
 	g := access.NewGate(guard, reg, n.backend)
 	f := New(g)
 	for _, r := range more {

@@ -37,6 +37,8 @@ type Backend struct {
 	Metrics   http.Handler // for Prometheus
 	Version   string       // of Rollcall
 	Log       *slog.Logger
+
+	Subscriptions *callers.Counts
 }
 
 // Operator has the calls that concern nodes instead of services. Package peers documents them.

@@ -11,6 +11,8 @@ func table() []route {
 	return slices.Concat(
 		earlierRoutes(),
 		sessionRoutes(),
+		serviceListRoutes(),
+		namespaceRoutes(),
 		eventRoutes(),
 		streamRoutes(),
 		auditRoutes(),

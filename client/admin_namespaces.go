@@ -1,0 +1,54 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+
+	"rollcall/api"
+	"rollcall/naming"
+)
+
+// Namespaces returns the namespaces in which the caller may read something, from all pages. Only Rollcall
+// supports it.
+func (c *Admin) Namespaces(ctx context.Context) (api.List[api.Namespace], error) {
+	all := api.List[api.Namespace]{Items: []api.Namespace{}}
+	for p := (api.Page{Size: api.MaxPageSize}); ; {
+		page, err := callAPI[api.List[api.Namespace]](ctx, c, http.MethodGet, "namespaces", p, nil)
+		if err != nil {
+			return all, err
+		}
+		all.Items = append(all.Items, page.Items...)
+		if all.Total, p.After = len(all.Items), page.Next; p.After == "" {
+			return all, nil
+		}
+	}
+}
+
+// CreateNamespace creates a namespace. Only Rollcall supports it.
+func (c *Admin) CreateNamespace(ctx context.Context, id string, texts api.NamespaceChange) (api.Namespace, error) {
+	return callAPI[api.Namespace](ctx, c, http.MethodPost, "namespaces", api.NamespaceQuery{Namespace: id}, texts)
+}
+
+// ChangeNamespace changes the name or the description of a created namespace. Only Rollcall supports it.
+func (c *Admin) ChangeNamespace(ctx context.Context, id string, texts api.NamespaceChange) (api.Namespace, error) {
+	return callAPI[api.Namespace](ctx, c, http.MethodPatch, "namespaces", api.NamespaceQuery{Namespace: id}, texts)
+}
+
+// DeleteNamespace deletes a namespace. One with services or configurations is an [*api.Error] with
+// [api.CodeConflict]. Only Rollcall supports it.
+func (c *Admin) DeleteNamespace(ctx context.Context, id string) error {
+	_, err := callAPI[struct{}](ctx, c, http.MethodDelete, "namespaces", api.NamespaceQuery{Namespace: id}, nil)
+	return err
+}
+
+// NacosNamespaces returns the ids of the created namespaces, from the console API of Nacos 1 and 2. Every
+// release of Rollcall serves it too.
+func (c *Admin) NacosNamespaces(ctx context.Context) (ids []string, err error) {
+	var list struct{ Data []struct{ Namespace string } }
+	err = c.call(ctx, http.MethodGet, "/nacos/v1/console/namespaces", nil, &list)
+	for _, n := range list.Data {
+		ids = append(ids, cmp.Or(n.Namespace, naming.DefaultNamespace))
+	}
+	return ids, err
+}

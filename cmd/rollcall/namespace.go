@@ -1,0 +1,160 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+func newNamespace() *cobra.Command {
+	t := new(tool)
+	c := &cobra.Command{
+		Use:   "namespace",
+		Short: "List namespaces with their usage, create and delete them",
+		Example: `  rollcall namespace list
+  rollcall namespace create shop`,
+	}
+	t.flags(c)
+	t.readFlags(c)
+	create := t.namespaceWrite("created", (*client.Admin).CreateNamespace, &cobra.Command{
+		Use:   "create ID",
+		Short: "Create a namespace",
+		Long:  "Create a namespace, so that consoles offer it. Clients can use any id without that.",
+		Example: `  rollcall namespace create shop
+  rollcall namespace create shop-test --name "Shop (test)" --description "reset every night"`,
+	})
+	set := t.namespaceWrite("changed", (*client.Admin).ChangeNamespace, &cobra.Command{
+		Use:   "set ID",
+		Short: "Change the name or the description of a namespace",
+		Example: `  rollcall namespace set shop --name Shop
+  rollcall namespace set shop --description ""`,
+		ValidArgsFunction: t.completeNamespaceArgument,
+	})
+	set.MarkFlagsOneRequired("name", "description")
+	c.AddCommand(newNamespaceList(t), create, set, newNamespaceDelete(t))
+	return c
+}
+
+func newNamespaceList(t *tool) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "list",
+		Short: "List namespaces with their services, instances and configurations",
+		Example: `  rollcall namespace list
+  rollcall namespace list --jq '.items[] | select(.limitUsed > 0.8) | .id'`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			cl, err := t.client()
+			if err != nil {
+				return err
+			}
+			list, err := cl.Namespaces(c.Context())
+			if err != nil {
+				return err
+			}
+			ids := namesOf(list.Items, func(n api.Namespace) string { return n.ID })
+			return t.printList(c, list, ids, func(w io.Writer) { t.namespaceTable(w, list.Items) })
+		},
+	}
+	t.watchable(c, "services")
+	return c
+}
+
+func (t *tool) namespaceTable(w io.Writer, list []api.Namespace) {
+	printf(w, "ID\tNAME\tSERVICES\tINSTANCES\tCONFIGURATIONS\tNEAREST LIMIT")
+	if t.wide() {
+		printf(w, "\tMETADATA\tDESCRIPTION")
+	}
+	for _, n := range list {
+		name, limit := n.Name, "-"
+		if !n.Created {
+			name = "(not created)"
+		}
+		if n.Limit != "" {
+			limit = fmt.Sprintf("%.0f%% of --%s", 100*n.LimitUsed, n.Limit)
+		}
+		printf(w, "\n%s\t%s\t%d\t%d\t%d\t%s", n.ID, name, n.Services, n.Instances, n.Configurations, limit)
+		if t.wide() {
+			printf(w, "\t%d KB\t%s", (n.MetadataBytes+1023)>>10, n.Description)
+		}
+	}
+	printf(w, "\n")
+}
+
+// namespaceWrite completes a command that sends the texts of a namespace. done is the verb of its answer.
+func (t *tool) namespaceWrite(done string, write func(*client.Admin, context.Context, string, api.NamespaceChange) (api.Namespace, error), c *cobra.Command) *cobra.Command {
+	name := c.Flags().String("name", "", "name that consoles show; that of a new namespace is its id by default")
+	description := c.Flags().String("description", "", "what the namespace is for")
+	c.Args = namespaceArgument
+	c.RunE = func(c *cobra.Command, args []string) error {
+		var texts api.NamespaceChange
+		if c.Flags().Changed("name") {
+			texts.Name = name
+		}
+		if c.Flags().Changed("description") {
+			texts.Description = description
+		}
+		cl, err := t.client()
+		if err != nil {
+			return err
+		}
+		n, err := write(cl, c.Context(), args[0], texts)
+		if err != nil {
+			return err
+		}
+		return t.printList(c, n, []string{n.ID}, func(w io.Writer) { printf(w, "%s namespace %s\n", done, n.ID) })
+	}
+	return c
+}
+
+func newNamespaceDelete(t *tool) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "delete ID",
+		Short: "Delete a namespace that has no services and no configurations",
+		Example: `  rollcall namespace delete shop-test
+  rollcall namespace delete shop-test --yes`,
+		Args:              namespaceArgument,
+		ValidArgsFunction: t.completeNamespaceArgument,
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, err := t.client()
+			if err != nil {
+				return err
+			}
+			if err := t.confirmFirst(c, "This deletes the namespace "+args[0]+" with its name and description"); err != nil {
+				return err
+			}
+			if err := cl.DeleteNamespace(c.Context(), args[0]); err != nil {
+				return err
+			}
+			return t.confirm(c, "deleted namespace "+args[0], nil)
+		},
+	}
+	t.yesFlag(c)
+	return c
+}
+
+// namespaceArgument accepts one valid id.
+func namespaceArgument(c *cobra.Command, args []string) error {
+	if err := cobra.ExactArgs(1)(c, args); err != nil {
+		return err
+	}
+	if naming.CheckNamespace(args[0]) != nil || args[0] == "" {
+		return usagef("the id is %q: it must have 1 to 64 letters, digits, _ or -", naming.Clip(args[0]))
+	}
+	return nil
+}
+
+func (t *tool) completeNamespaceArgument(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	return t.complete(c, prefix, func(ctx context.Context, cl *client.Admin) ([]string, error) {
+		list, err := cl.Namespaces(ctx)
+		return namesOf(list.Items, func(n api.Namespace) string { return n.ID }), err
+	})
+}

@@ -1,0 +1,248 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+// serviceList is the command service list with its options.
+type serviceList struct {
+	*tool
+	search, state, sort string
+	allNamespaces       bool
+	page, size          int
+}
+
+// listedServices is the result of service list.
+type listedServices struct {
+	// Count and Services are about one group, the default one without --group, and one page of it.
+	Count    int      `json:"count"`
+	Services []string `json:"services"`
+
+	Items   []api.ServiceRow   `json:"items"`
+	Total   int                `json:"total"`
+	Counts  *api.ServiceCounts `json:"counts,omitempty"` // nil: the server has only the lists of Nacos
+	Missing []string           `json:"missing,omitempty"`
+
+	groups    []string // of the namespace, if the server names them
+	namesOnly bool     // the items have no counts
+}
+
+func newServiceList(t *tool) *cobra.Command {
+	l := &serviceList{tool: t}
+	c := &cobra.Command{
+		Use:   "list",
+		Short: "List services with their health, or find those of an IP address",
+		Long:  "List the services of a namespace with their healthy instances and subscribers: those of all groups, unless --group is given.",
+		Example: `  rollcall service list --state unhealthy --sort unhealthy
+  rollcall service list --search 10.0.7.4 --all-namespaces`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return l.run(c) },
+	}
+	f := c.Flags()
+	f.StringVar(&l.search, "search", "", "only services with this part of a name, with an instance at this IP or IP:PORT, or with this key=value in metadata")
+	f.StringVar(&l.state, "state", "", "only services in this state: "+strings.Join(api.ServiceStates(), ", "))
+	f.StringVar(&l.sort, "sort", api.SortName, "order: "+strings.Join(api.ServiceSorts(), ", "))
+	f.BoolVarP(&l.allNamespaces, "all-namespaces", "A", false, "list the services of all namespaces")
+	f.IntVar(&l.page, "page", 1, "show only this page, from 1")
+	f.IntVar(&l.size, "size", 1000, "show only one page, of this many services")
+	for name, values := range map[string][]string{"state": api.ServiceStates(), "sort": api.ServiceSorts()} {
+		_ = c.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
+	}
+	t.consistentFlag(c)
+	t.readFlags(c)
+	t.scopeFlags(c)
+	t.watchable(c, "services")
+	return c
+}
+
+// query validates the options.
+func (l *serviceList) query(c *cobra.Command) (api.ServicesQuery, error) {
+	q := api.ServicesQuery{Namespace: cmp.Or(l.namespace, naming.DefaultNamespace), Search: l.search, State: l.state, Sort: l.sort}
+	if l.allNamespaces {
+		q.Namespace = api.AllNamespaces
+	}
+	if c.Flags().Changed("group") || l.group != naming.DefaultGroup {
+		q.Group = cmp.Or(l.group, naming.DefaultGroup)
+	}
+	switch {
+	case l.page < 1 || l.size < 1:
+		return q, usagef("page is %d and size is %d: they must be 1 or more", l.page, l.size)
+	case c.Flags().Changed("search") && strings.TrimSpace(l.search) == "":
+		return q, usagef("search is %q: it must be a part of a name, an IP, an IP:PORT or key=value", l.search)
+	case c.Flags().Changed("state") && !slices.Contains(api.ServiceStates(), l.state):
+		return q, usagef("state is %q: it must be one of %s", l.state, strings.Join(api.ServiceStates(), ", "))
+	case !slices.Contains(api.ServiceSorts(), l.sort):
+		return q, usagef("sort is %q: it must be one of %s", l.sort, strings.Join(api.ServiceSorts(), ", "))
+	}
+	return q, nil
+}
+
+func (l *serviceList) run(c *cobra.Command) error {
+	q, err := l.query(c)
+	if err != nil {
+		return err
+	}
+	cl, err := l.client()
+	if err != nil {
+		return err
+	}
+	limit := 0
+	if c.Flags().Changed("page") || c.Flags().Changed("size") {
+		limit = l.pageEnd()
+	}
+	list, err := l.fetch(c.Context(), cl, q, limit)
+	if client.LacksRoute(err) {
+		list, err = l.fetchFromNacos(c.Context(), cl, q)
+	}
+	if err != nil {
+		return err
+	}
+	if limit > 0 {
+		list.Items = l.pageOf(list.Items)
+	}
+	if len(list.Missing) > 0 {
+		printf(c.ErrOrStderr(), "warning: no answer from %s: the subscribers there are not counted\n", strings.Join(list.Missing, ", "))
+	}
+	if list.Total == 0 && !l.structured() {
+		printf(c.ErrOrStderr(), "note: %s\n", whyNoServices(q, list.groups))
+	}
+	names := namesOf(list.Items, func(row api.ServiceRow) string {
+		if row.Group == l.group {
+			return row.Service
+		}
+		return row.Group + naming.Separator + row.Service
+	})
+	return l.printList(c, list, names, func(w io.Writer) { l.table(w, &list) })
+}
+
+// pageEnd returns the number of services up to the end of the page.
+func (l *serviceList) pageEnd() int { return min(l.page, math.MaxInt/l.size) * l.size }
+
+func (l *serviceList) pageOf(rows []api.ServiceRow) []api.ServiceRow {
+	if l.page-1 > len(rows)/l.size {
+		return rows[:0]
+	}
+	rows = rows[(l.page-1)*l.size:]
+	return rows[:min(len(rows), l.size)]
+}
+
+func (l *serviceList) fetch(ctx context.Context, cl *client.Admin, q api.ServicesQuery, limit int) (listedServices, error) {
+	found, err := cl.FindServices(ctx, q, limit)
+	list := listedServices{Items: found.Items, Total: found.Total, Counts: &found.Counts, Missing: found.Missing, groups: found.Groups}
+	if err != nil || !l.structured() {
+		return list, err
+	}
+	if q.Group == "" && !slices.Equal(found.Groups, []string{naming.DefaultGroup}) {
+		q.Group = naming.DefaultGroup
+		found, err = cl.FindServices(ctx, q, l.pageEnd())
+		if refused, ok := errors.AsType[*api.Error](err); ok && refused.Code == api.CodeForbidden { // the caller reads only other groups
+			err = nil
+		}
+	}
+	list.Count, list.Services = found.Total, namesOf(l.pageOf(found.Items), func(row api.ServiceRow) string { return row.Service })
+	return list, err
+}
+
+// fetchFromNacos reads the lists that Nacos and earlier releases have.
+func (l *serviceList) fetchFromNacos(ctx context.Context, cl *client.Admin, q api.ServicesQuery) (list listedServices, err error) {
+	group := cmp.Or(q.Group, naming.DefaultGroup)
+	names, count, err := cl.Services(ctx, l.namespace, group, l.page, l.size)
+	if err != nil {
+		return list, err
+	}
+	if q.Search != "" || q.State != "" || q.Sort != api.SortName || l.allNamespaces {
+		return list, errors.New("this server is Nacos or an earlier release, which lack --search, --state, --sort and --all-namespaces: leave them out, or upgrade the node")
+	}
+	list.Count, list.Services = count, append([]string{}, names...)
+	if list.Items, err = cl.NacosServices(ctx, q.Namespace); err != nil { // the catalog may be turned off, or need other rights
+		if names, _, err = cl.Services(ctx, l.namespace, group, 1, max(count, 1)); err != nil {
+			return list, err
+		}
+		list.Items, list.namesOnly = []api.ServiceRow{}, true
+		for _, name := range names {
+			list.Items = append(list.Items, api.ServiceRow{ServiceName: api.ServiceName{Namespace: q.Namespace, Group: group, Service: name}, States: []string{}})
+		}
+	}
+	if len(list.Items) == 0 && !list.namesOnly && q.Namespace != naming.DefaultNamespace {
+		if ids, err := cl.NacosNamespaces(ctx); err == nil && !slices.Contains(ids, q.Namespace) {
+			return list, fmt.Errorf("namespace %s has no services and was not created; the created namespaces are %s", q.Namespace, strings.Join(ids, ", "))
+		}
+	}
+	list.Items = slices.DeleteFunc(list.Items, func(row api.ServiceRow) bool { return q.Group != "" && row.Group != q.Group })
+	slices.SortFunc(list.Items, func(a, b api.ServiceRow) int {
+		return cmp.Or(strings.Compare(a.Group, b.Group), strings.Compare(a.Service, b.Service))
+	})
+	list.Total = len(list.Items)
+	return list, nil
+}
+
+// whyNoServices explains an empty list.
+func whyNoServices(q api.ServicesQuery, groups []string) string {
+	text := "the namespace " + q.Namespace + " has no service"
+	if q.Namespace == api.AllNamespaces {
+		text = "no namespace has a service"
+	}
+	if q.Group != "" {
+		text += " in the group " + q.Group
+	}
+	if q.State != "" {
+		text += " in the state " + q.State
+	}
+	if q.Search != "" {
+		text += " that matches " + q.Search
+	}
+	switch {
+	case q.Group != "" && len(groups) > 0 && !slices.Contains(groups, q.Group):
+		text += "; its groups are " + strings.Join(groups, ", ")
+	case q.Namespace != api.AllNamespaces && q.State == "":
+		text += "; --all-namespaces looks in the others too"
+	}
+	return text
+}
+
+func (l *serviceList) table(w io.Writer, list *listedServices) {
+	row := func(namespace string, wide []string, cells ...string) {
+		if l.allNamespaces || l.wide() {
+			cells = slices.Insert(cells, 0, namespace)
+		}
+		if l.wide() {
+			cells = append(cells, wide...)
+		}
+		for _, text := range cells[:len(cells)-1] {
+			printf(w, "%s\t", text)
+		}
+		printf(w, "%s\n", cells[len(cells)-1])
+	}
+	row("NAMESPACE", []string{"DISABLED"}, "SERVICE", "GROUP", "HEALTHY", "SUBSCRIBERS", "STATE", "CHANGED")
+	for _, s := range list.Items {
+		healthy, subscribers, state, changed, disabled := "-", "-", "-", "-", "-"
+		if !list.namesOnly {
+			healthy = fmt.Sprintf("%d/%d", s.Healthy, s.Instances)
+		}
+		if list.Counts != nil {
+			subscribers, state, disabled = strconv.Itoa(s.Subscribers), cmp.Or(strings.Join(s.States, ","), "ok"), strconv.Itoa(s.Disabled)
+		}
+		if !s.Changed.IsZero() {
+			changed = age(time.Since(s.Changed))
+		}
+		row(s.Namespace, []string{disabled}, s.Service, s.Group, healthy, subscribers, state, changed)
+	}
+	if len(list.Items) < list.Total {
+		printf(w, "(%d of %d; --page and --size show more)\n", len(list.Items), list.Total)
+	}
+}

@@ -1,0 +1,168 @@
+package adminapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+)
+
+func namespaceRoutes() []route {
+	return []route{
+		call("GET", "namespaces", access.LoggedIn, "Namespaces with their usage, also those that only have services or configurations", listNamespaces),
+		call("POST", "namespaces", access.Admin, "Create a namespace", createNamespace),
+		call("PATCH", "namespaces", access.Admin, "Change the name or the description of a namespace", changeNamespace),
+		call("DELETE", "namespaces", access.Admin, "Delete a namespace that has no services and no configurations", deleteNamespace),
+	}
+}
+
+func listNamespaces(q *request, p api.Page, _ none) (api.List[api.Namespace], error) {
+	if err := q.RequireLists(); err != nil {
+		return api.List[api.Namespace]{}, err
+	}
+	configs := q.Backend.Configs.Counts()
+	ids, err := pageOf(q.namespaceIDs(configs), p, func(id string) string { return id })
+	out := api.List[api.Namespace]{Items: make([]api.Namespace, len(ids.Items)), Total: ids.Total, Next: ids.Next}
+	for n := 0; n < len(ids.Items) && err == nil; n++ {
+		out.Items[n], err = q.describeNamespace(ids.Items[n], configs)
+	}
+	return out, err
+}
+
+// namespaceIDs returns the sorted namespaces in which the caller may read something. configs has the
+// numbers of configurations.
+func (q *request) namespaceIDs(configs map[string]int) []string {
+	ids := slices.AppendSeq(q.Backend.Registry.NamespacesWithServices(), maps.Keys(configs))
+	for _, n := range q.Backend.Registry.Namespaces() {
+		ids = append(ids, n.ID)
+	}
+	slices.Sort(ids)
+	visible := q.Visible()
+	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
+		k := naming.ServiceKey{Namespace: id}
+		return visible != nil && !visible(k) && !q.Backend.Accounts.ListsConfig(q.Caller(), k)
+	})
+}
+
+// describeNamespace counts only the services and configurations that the caller may read.
+func (q *request) describeNamespace(id string, configs map[string]int) (api.Namespace, error) {
+	n := q.Backend.Registry.NamespaceUsage(id, q.VisibleIn(id, ""))
+	lists := func(k naming.ServiceKey) bool {
+		return k.Namespace == id && q.Backend.Accounts.ListsConfig(q.Caller(), k)
+	}
+	if configs[id] == 0 || lists(naming.ServiceKey{Namespace: id, Group: "*", Name: "*"}) {
+		n.Configurations = configs[id]
+		return n, nil
+	}
+	found, err := q.Backend.Configs.List(lists)
+	n.Configurations = len(found)
+	return n, err
+}
+
+// namespaceExists reports whether a namespace was created, or has a service or a configuration.
+func (q *request) namespaceExists(id string) bool {
+	n := q.Backend.Registry.NamespaceUsage(id, nil)
+	return n.Created || n.Services > 0 || q.Backend.Configs.Counts()[id] > 0
+}
+
+// maxNamedNamespaces is the number of namespaces that a hint lists.
+const maxNamedNamespaces = 10
+
+// noSuchNamespace returns the error for an unknown namespace. Its hint lists the caller's namespaces, the
+// most similar first.
+func (q *request) noSuchNamespace(id string) *api.Error {
+	e := &api.Error{Code: api.CodeNotFound, Text: "there is no namespace " + id, Hint: "register a service in it, or create it with rollcall namespace create"}
+	ids := q.namespaceIDs(q.Backend.Configs.Counts())
+	distances := make(map[string]int, len(ids))
+	for _, other := range ids {
+		if n, _ := q.Backend.Registry.Namespace(other); strings.EqualFold(n.Name, id) { // an error leaves the name empty
+			e.Hint = "use the id " + other + " of the namespace with this name"
+			return e
+		}
+		distances[other] = levenshtein.ComputeDistance(id, other)
+	}
+	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(distances[a], distances[b]) })
+	if more := len(ids) - maxNamedNamespaces; more > 0 {
+		ids = append(ids[:maxNamedNamespaces], fmt.Sprintf("and %d more: see rollcall namespace list", more))
+	}
+	if len(ids) > 0 {
+		e.Hint = "the namespaces are " + strings.Join(ids, ", ")
+	}
+	return e
+}
+
+func createNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {
+	n := naming.Namespace{ID: at.Namespace, Name: *cmp.Or(c.Name, &at.Namespace), Description: *cmp.Or(c.Description, new(""))}
+	return q.namespaceAfter(n.ID, q.Backend.Registry.CreateNamespace(q.Context(), n))
+}
+
+func changeNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {
+	if c == (api.NamespaceChange{}) {
+		return api.Namespace{}, invalid("send name, description or both", "the body changes nothing")
+	}
+	return q.namespaceAfter(at.Namespace, q.Backend.Registry.ChangeNamespace(q.Context(), at.Namespace, c))
+}
+
+// namespaceAfter returns a namespace after a write, or the error of that write with the field names of this API.
+func (q *request) namespaceAfter(id string, err error) (api.Namespace, error) {
+	if refused, ok := errors.AsType[*naming.InvalidError](err); ok {
+		if refused.Fault == naming.FaultNamespaceUnknown {
+			return api.Namespace{}, q.notCreated(id)
+		}
+		e := translate(err)
+		first, rest, _ := strings.Cut(e.Text, " ")
+		if field := map[string]string{"namespaceId": "namespace", "namespaceName": "name", "namespaceDesc": "description"}[first]; field != "" {
+			e.Text = field + " " + rest
+		}
+		return api.Namespace{}, e
+	}
+	if err != nil {
+		return api.Namespace{}, err
+	}
+	return q.describeNamespace(id, q.Backend.Configs.Counts())
+}
+
+// notCreated returns the error for a namespace without a record.
+func (q *request) notCreated(id string) *api.Error {
+	if !q.namespaceExists(id) {
+		return q.noSuchNamespace(id)
+	}
+	return &api.Error{
+		Code: api.CodeNotFound, Text: "namespace " + id + " was not created: it is listed while it has services or configurations",
+		Hint: "rollcall namespace create gives it a name and a description",
+	}
+}
+
+func deleteNamespace(q *request, at api.NamespaceQuery, _ none) (none, error) {
+	id, r := at.Namespace, q.Backend.Registry
+	if err := naming.CheckNamespace(id); err != nil {
+		return none{}, err
+	}
+	if id == naming.DefaultNamespace {
+		return none{}, invalid("name another namespace", "namespace %s is the default one, which always exists", id)
+	}
+	if err := q.RequireLists(); err != nil {
+		return none{}, err
+	}
+	if err := r.AwaitConsistent(q.Context()); err != nil {
+		return none{}, err
+	}
+	if services, configs := r.StoredServices(id), q.Backend.Configs.Counts()[id]; services+configs > 0 {
+		return none{}, &api.Error{
+			Code: api.CodeConflict, Text: fmt.Sprintf("namespace %s is in use (services: %d, configurations: %d)", id, services, configs),
+			Hint: fmt.Sprintf("remove them first: see rollcall service list -n %s and rollcall appconfig list -n %s", id, id),
+		}
+	}
+	if _, err := r.Namespace(id); err != nil {
+		return none{}, q.notCreated(id)
+	}
+	return none{}, r.DeleteNamespace(q.Context(), id)
+}
