@@ -58,3 +58,60 @@ type Holders struct {
 	ListingNodes []string  `json:"listingNodes"`      // nodes that still give an instance to clients
 	SilentNodes  []string  `json:"silentNodes"`       // nodes that did not answer; their clients are not counted
 }
+
+// SubscribersQuery selects a page of the subscribers of a service.
+type SubscribersQuery struct {
+	ServiceName
+	Page
+	Sort string `query:"sort"` // empty: SubscribersOutdatedFirst
+}
+
+// Orders of subscribers. Only that by address is stable from page to page while the service changes.
+const (
+	SubscribersOutdatedFirst = "outdated"
+	SubscribersByAddress     = "address"
+)
+
+// HoldersQuery selects instances of a service.
+type HoldersQuery struct {
+	ServiceName
+	Address string `query:"address,required"` // ip or ip:port
+	Cluster string `query:"cluster"`          // empty: any
+}
+
+// Client is a gRPC connection, a subscriber over UDP, or an address that sends heartbeats over HTTP.
+type Client struct {
+	Caller
+	Since         time.Time `json:"since,omitzero"`      // when it connected; not known for heartbeats
+	LastActive    time.Time `json:"lastActive,omitzero"` // its last message; for heartbeats only in [ClientDetails]
+	Publications  int       `json:"publications"`        // services in which it has ephemeral instances
+	Subscriptions int       `json:"subscriptions"`
+	Outdated      int       `json:"outdated"` // subscriptions that are not current
+	BehindMs      int64     `json:"behindMs"` // the largest of its subscriptions
+	LastAck       time.Time `json:"lastAck,omitzero"`
+}
+
+// ClientsQuery selects a page of the clients of all nodes, sorted by IP address as text.
+type ClientsQuery struct {
+	Page
+	Text string `query:"q"`    // part of the id, address, application or agent, in any letter case
+	Node string `query:"node"` // empty: all
+}
+
+// ClientQuery names a client.
+type ClientQuery struct {
+	ID string `query:"id,required"`
+}
+
+// ClientDetails is a client with those of its services that the caller may read.
+type ClientDetails struct {
+	Client
+	Publishes  []Publication `json:"publishes"`
+	Subscribes []Subscriber  `json:"subscribes"`
+}
+
+// Publication has the instances of one client in one service.
+type Publication struct {
+	ServiceName
+	Addresses []string `json:"addresses"`
+}

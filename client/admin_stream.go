@@ -86,7 +86,7 @@ func (c *Admin) readStream(ctx context.Context, query api.StreamQuery, receive f
 	idle := time.AfterFunc(streamTimeout, func() { cancel(fmt.Errorf("no data for %v", streamTimeout)) })
 	defer idle.Stop()
 	answer, err := c.stream(ctx, http.MethodGet, "/rollcall/v1/stream", queryOf(query), http.Header{"Accept": {"text/event-stream, */*"}}, nil)
-	if notServed(err) {
+	if notServed(err) || LacksRoute(err) {
 		return fmt.Errorf("%w: %w", ErrNoStream, err)
 	}
 	if err != nil {

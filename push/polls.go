@@ -101,3 +101,21 @@ func (e *Engine) Polls(svc naming.ServiceKey) (polls []Poll, more bool) {
 	}
 	return polls, now.Before(s.fullUntil)
 }
+
+// PolledServices returns the services that each client polls on this node, also those that it subscribes to.
+func (e *Engine) PolledServices() map[Client][]naming.ServiceKey {
+	out, now := make(map[Client][]naming.ServiceKey), time.Now()
+	for n := range e.polls {
+		s := &e.polls[n]
+		s.mu.Lock()
+		for svc, clients := range s.byService {
+			for client, p := range clients {
+				if !p.expired(now) {
+					out[client] = append(out[client], svc)
+				}
+			}
+		}
+		s.mu.Unlock()
+	}
+	return out
+}

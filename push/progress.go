@@ -1,7 +1,9 @@
 package push
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -78,6 +80,7 @@ func (s *Subscriber) Answered(svc naming.ServiceKey, f naming.Filter, info *nami
 // Progress is how far a subscription has followed its service.
 type Progress struct {
 	Subscription
+	Service   naming.ServiceKey
 	Transport string
 	Since     time.Time     // creation of the subscriber
 	LastAck   time.Time     // of the subscriber, for any service; zero: none
@@ -97,6 +100,22 @@ func (e *Engine) Progress(svc naming.ServiceKey, match func(*naming.Instance) bo
 	for n, x := range all {
 		out[n] = in.progress(x)
 	}
+	return out
+}
+
+// Progress returns the subscriptions of the subscriber, sorted by service and clusters.
+func (s *Subscriber) Progress() []Progress {
+	s.mu.Lock()
+	all := slices.Collect(maps.Values(s.subscriptions))
+	s.mu.Unlock()
+	in := s.engine.inspect(nil)
+	out := make([]Progress, len(all))
+	for n, x := range all {
+		out[n] = in.progress(x)
+	}
+	slices.SortFunc(out, func(a, b Progress) int {
+		return cmp.Or(a.Service.Compare(b.Service), cmp.Compare(a.Clusters, b.Clusters))
+	})
 	return out
 }
 
@@ -176,7 +195,7 @@ func (in inspection) progress(x *subscription) Progress {
 	}
 	s.mu.Lock()
 	p := Progress{
-		Subscription: Subscription{s.client, v.filter.Clusters}, Transport: s.policy.Transport,
+		Subscription: Subscription{s.client, v.filter.Clusters}, Service: v.topic.key, Transport: s.policy.Transport,
 		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: x.acked.ms() >= newest.ms(),
 	}
 	acked, finished, unknown := x.acked, x.finished, x.unknown || x.acked == nil

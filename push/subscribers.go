@@ -151,6 +151,23 @@ func (s *Subscriber) Subscriptions() int {
 	return len(s.subscriptions)
 }
 
+// Services returns the service of each subscription, in no particular order.
+func (s *Subscriber) Services() []naming.ServiceKey {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	out := make([]naming.ServiceKey, 0, len(s.subscriptions))
+	for v := range s.subscriptions {
+		out = append(out, v.topic.key)
+	}
+	return out
+}
+
+// Client describes the subscriber.
+func (s *Subscriber) Client() Client { return s.client }
+
+// Since returns when the subscriber was created.
+func (s *Subscriber) Since() time.Time { return s.created }
+
 // Unsubscribe removes a subscription if it exists.
 func (s *Subscriber) Unsubscribe(svc naming.ServiceKey, f naming.Filter) {
 	v := s.engine.find(svc, f)

@@ -205,6 +205,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		members.Listen(func(distro.Event) { checker.Moved() })
 	}
 	eventLog := n.newEvents(boot, questions, members, engine, checker)
+	eventLog.Follow(viewers.Recorded)
 	configs := appconfig.New(router, guard, int64(cfg.AppConfigLimit)<<20, n.log, metrics)
 	persistent.Listen(configs.Changed)
 	persistent.Listen(func(c consistency.ServiceChanged) { // after the guard's listener
@@ -249,7 +250,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),
 
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls,
-		Callers: callersOfNodes, Viewers: viewers,
+		Callers: callersOfNodes, Viewers: viewers, Clients: callers.NewDirectory(questions, callersOfNodes, router, n.presence, clients, nacosAPI),
 		Audit:   audit.Reader{Store: n.persistent},
 		Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: version, Log: httpLog,
 		Events:    eventLog,

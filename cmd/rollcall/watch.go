@@ -2,16 +2,18 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"reflect"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/internal/address"
-	"rollcall/internal/printable"
 	"rollcall/naming"
 )
 
@@ -19,12 +21,13 @@ func newWatch() *cobra.Command {
 	t := new(tool)
 	var clusters string
 	c := &cobra.Command{
-		Use:   "watch SERVICE",
-		Short: "Print the instances of a service now and after each change",
-		Args:  cobra.ExactArgs(1),
+		Use:               "watch SERVICE",
+		Short:             "Print the instances of a service now and after each change",
+		Example:           "  rollcall watch orders\n  rollcall watch orders --clusters east --jq '.hosts | length'",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: t.completeServices,
 		RunE: func(c *cobra.Command, args []string) error {
-			admin, err := t.anonymous()
-			if err != nil {
+			if err := t.check(); err != nil {
 				return err
 			}
 			svc, err := t.service(args[0])
@@ -32,50 +35,90 @@ func newWatch() *cobra.Command {
 				return err
 			}
 			clusters = clusterList(clusters)
-			cfg := client.DefaultConfig()
-			cfg.Servers, cfg.Namespace = []string{t.server}, svc.Namespace
-			if cfg.Token, err = t.token(c.Context(), admin); err != nil {
+			if err := t.watchStream(c, svc, clusters); !errors.Is(err, client.ErrNoStream) {
 				return err
 			}
-			if at, _ := address.Parse(t.server); at.Scheme == "https" {
-				if cfg.TLS, err = t.trusted(); err != nil {
-					return err
-				}
-			}
-			cfg.Logger = slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-			cl, err := client.New(c.Context(), cfg)
-			if err != nil {
-				return err
-			}
-			defer func() { _ = cl.Close() }()
-			sub, err := cl.SubscribeChan(c.Context(), svc, naming.Filter{Clusters: clusters})
-			if err != nil {
-				return err
-			}
-			for {
-				select {
-				case <-c.Context().Done():
-					return c.Context().Err()
-				case change := <-sub.Changes():
-					t.printService(c, client.ListingOf(change.Service, clusters))
-				}
-			}
+			return t.watchSubscription(c, svc, clusters)
 		},
 	}
 	t.flags(c)
+	t.readFlags(c)
+	t.scopeFlags(c)
 	c.Flags().StringVar(&clusters, "clusters", "", "clusters, separated by commas; empty: all")
 	return c
 }
 
-// printService prints one list of a watched service.
-func (t *tool) printService(c *cobra.Command, s client.Listing) {
-	if t.output == "json" {
-		b, err := json.Marshal(s)
-		if err == nil {
-			_, _ = fmt.Fprintln(printable.Writer(c.OutOrStdout()), string(b))
-		}
-		return
+// watchStream follows a service through the HTTP port.
+func (t *tool) watchStream(c *cobra.Command, svc naming.ServiceKey, clusters string) error {
+	admin, err := t.client()
+	if err != nil {
+		return err
 	}
-	printf(c.OutOrStdout(), "%s  %s%s%s  %d instances\n", time.UnixMilli(s.LastRefTimeMs).Format(time.RFC3339Nano), s.Group, naming.Separator, s.Name, len(s.Hosts))
-	_ = t.print(c.OutOrStdout(), s, func(w io.Writer) { instanceTable(w, s) })
+	var last client.Listing
+	for update, err := range admin.StreamOf(c.Context(), api.StreamQuery{Topics: api.ServiceTopic(svc.Namespace, svc.Group, svc.Name), Clusters: clusters}) {
+		if errors.Is(err, client.ErrInterrupted) {
+			printf(c.ErrOrStderr(), "warning: %v; reconnecting\n", err)
+			continue
+		} else if err != nil {
+			return err
+		}
+		var list client.Listing
+		if err := json.Unmarshal(update.List, &list); err != nil {
+			return fmt.Errorf("decode the list of %s: %w", svc.Grouped(), err)
+		}
+		if last.LastRefTimeMs = list.LastRefTimeMs; reflect.DeepEqual(list, last) {
+			continue
+		}
+		last = list
+		if err := t.printService(c, list); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// watchSubscription follows a service as an SDK does, for Nacos and for releases without a stream.
+func (t *tool) watchSubscription(c *cobra.Command, svc naming.ServiceKey, clusters string) error {
+	admin, err := t.anonymous()
+	if err != nil {
+		return err
+	}
+	cfg := client.DefaultConfig()
+	cfg.Servers, cfg.Namespace = []string{t.server}, svc.Namespace
+	if cfg.Token, err = t.token(c.Context(), admin); err != nil {
+		return err
+	}
+	if at, _ := address.Parse(t.server); at.Scheme == "https" {
+		if cfg.TLS, err = t.trusted(); err != nil {
+			return err
+		}
+	}
+	cfg.Logger = slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+	cl, err := client.New(c.Context(), cfg)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = cl.Close() }()
+	sub, err := cl.SubscribeChan(c.Context(), svc, naming.Filter{Clusters: clusters})
+	for err == nil {
+		select {
+		case <-c.Context().Done():
+			err = c.Context().Err()
+		case change := <-sub.Changes():
+			err = t.printService(c, client.ListingOf(change.Service, clusters))
+		}
+	}
+	return err
+}
+
+// printService prints one list of a watched service.
+func (t *tool) printService(c *cobra.Command, s client.Listing) error {
+	if t.structured() {
+		return t.printRecord(c.OutOrStdout(), s)
+	}
+	if t.output != "name" {
+		printf(c.OutOrStdout(), "%s  %s%s%s  %d instances\n", time.UnixMilli(s.LastRefTimeMs).Format(time.RFC3339Nano), s.Group, naming.Separator, s.Name, len(s.Hosts))
+	}
+	names := namesOf(s.Hosts, func(i client.ListedInstance) string { return hostPort(i.IP, i.Port) })
+	return t.printList(c, s, names, func(w io.Writer) { instanceTable(w, s) })
 }

@@ -1,11 +1,16 @@
 package grpcapi
 
 import (
+	"iter"
+	"maps"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
+	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/internal/callers"
 )
 
 // Clients returns the clients that may register and subscribe, in no particular order.
@@ -29,4 +34,28 @@ func (s *Server) Clients() []naming.Client {
 // lastActive returns the time of the last message from the client.
 func (c *conn) lastActive() time.Time {
 	return c.server.started.Add(time.Duration(c.active.Load()))
+}
+
+// Sessions yields the connections that are set up, also those for configurations.
+func (s *Server) Sessions() iter.Seq[callers.Session] {
+	return func(yield func(callers.Session) bool) {
+		for _, c := range s.all() {
+			c.mu.Lock()
+			listed := c.registered && !c.closed
+			session := callers.Session{
+				Client: c.client, Transport: api.TransportGRPC, Since: c.opened, Active: c.lastActive(), Subscriber: c.subscriber, Publishes: c.published,
+			}
+			c.mu.Unlock()
+			if listed && !yield(session) {
+				return
+			}
+		}
+	}
+}
+
+// published returns the services in which the connection has ephemeral instances.
+func (c *conn) published() []naming.ServiceKey {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Collect(maps.Keys(c.services))
 }

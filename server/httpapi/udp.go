@@ -1,10 +1,12 @@
 package httpapi
 
 import (
+	"iter"
 	"log/slog"
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -12,9 +14,11 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
+	"rollcall/server/internal/callers"
 	"rollcall/server/wire"
 )
 
@@ -193,6 +197,19 @@ func (u *udp) list() []naming.Client {
 		out = append(out, naming.Client{ID: naming.Address(ip, port) + "#true", Ephemeral: true, Updated: c.seen, IP: ip, Port: port})
 	}
 	return out
+}
+
+// Sessions yields the subscribers over UDP.
+func (s *Server) Sessions() iter.Seq[callers.Session] {
+	s.udp.mu.Lock()
+	defer s.udp.mu.Unlock()
+	all := make([]callers.Session, 0, len(s.udp.byAddress))
+	for _, c := range s.udp.byAddress {
+		all = append(all, callers.Session{
+			Client: c.subscriber.Client(), Transport: api.TransportUDP, Since: c.subscriber.Since(), Active: c.seen, Subscriber: c.subscriber,
+		})
+	}
+	return slices.Values(all)
 }
 
 func (u *udp) wake(c *udpClient) {

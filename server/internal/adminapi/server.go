@@ -31,6 +31,7 @@ type Backend struct {
 	Events    *events.Log
 	Callers   *callers.Callers
 	Viewers   *live.Hub
+	Clients   *callers.Directory
 	Accounts  *access.Guard
 	Operator  Operator
 	TLS       *access.TLS  // nil: plain text only

@@ -16,6 +16,7 @@ func table() []route {
 		eventRoutes(),
 		streamRoutes(),
 		auditRoutes(),
+		callerRoutes(),
 		instanceRoutes(),
 	)
 }

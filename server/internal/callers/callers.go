@@ -65,25 +65,32 @@ func SubscriberKey(s api.Subscriber) string {
 	if s.Current {
 		rank = "1"
 	}
-	return rank + s.IP + "\x00" + s.Client + "\x00" + s.Node + "\x00" + s.Clusters
+	return rank + SubscriberAddress(s)
 }
+
+// SubscriberAddress is like [SubscriberKey], and sorts by address.
+func SubscriberAddress(s api.Subscriber) string { return ClientKey(s.Caller) + "\x00" + s.Clusters }
 
 func (c *Callers) localSubscribers(_ context.Context, svc naming.ServiceKey) (out []api.Subscriber, _ error) {
 	for _, p := range c.engine.Progress(svc, nil) {
-		out = append(out, c.subscriber(svc, p))
+		out = append(out, c.subscriber(p))
 	}
 	return out, nil
 }
 
-func (c *Callers) subscriber(svc naming.ServiceKey, p push.Progress) api.Subscriber {
+func (c *Callers) subscriber(p push.Progress) api.Subscriber {
 	return api.Subscriber{
-		Caller: c.caller(p.Client, p.Transport), ServiceName: nameOf(svc), Clusters: p.Clusters, Since: p.Since,
+		Caller: c.caller(p.Client, p.Transport), ServiceName: nameOf(p.Service), Clusters: p.Clusters, Since: p.Since,
 		Current: p.Current, BehindMs: p.Behind.Milliseconds(), LastAck: p.LastAck, Refusals: p.Refusals,
 	}
 }
 
 func (c *Callers) caller(client push.Client, transport string) api.Caller {
 	return api.Caller{Client: client.ID, IP: client.IP, App: client.App, Agent: client.Agent, Node: c.node, Transport: transport}
+}
+
+func keyOf(n api.ServiceName) naming.ServiceKey {
+	return naming.ServiceKey{Namespace: n.Namespace, Group: n.Group, Name: n.Service}
 }
 
 func nameOf(k naming.ServiceKey) api.ServiceName {

@@ -22,7 +22,7 @@ type Target struct {
 
 func (t Target) matches(i *naming.Instance) bool {
 	return (t.Port == 0 || t.Port == i.Port) && (t.Cluster == "" || t.Cluster == i.Cluster) &&
-		strings.EqualFold(strings.Trim(t.IP, "[]"), strings.Trim(i.IP, "[]"))
+		(t.IP == i.IP || naming.CanonicalHost(t.IP) == naming.CanonicalHost(i.IP))
 }
 
 // targets are the targets within one service.
@@ -119,7 +119,7 @@ func (c *Callers) count(h *api.Holders, svc naming.ServiceKey, ts targets) {
 	for _, p := range c.engine.Progress(svc, ts.match) {
 		if p.Holds {
 			h.Holding++
-			h.Pending = appendHolders(h.Pending, c.subscriber(svc, p))
+			h.Pending = appendHolders(h.Pending, c.subscriber(p))
 		} else {
 			h.Acknowledged++
 		}

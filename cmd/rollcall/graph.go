@@ -1,0 +1,85 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+)
+
+func newGraph() *cobra.Command {
+	t := new(tool)
+	var depth int
+	c := &cobra.Command{
+		Use:   "graph SERVICE",
+		Short: "Show who calls a service, and what it calls",
+		Long: `Show who calls a service, and what it calls.
+
+A client that subscribes to a service or polls it counts as its caller. It is named after the service
+that its connection publishes, else after its application, else after its address.`,
+		Example:           "  rollcall graph orders\n  rollcall graph orders --depth 2",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: t.completeServices,
+		RunE: func(c *cobra.Command, args []string) error {
+			if depth < 1 || depth > api.MaxGraphDepth {
+				return usagef("depth is %d: it must be from 1 to %d", depth, api.MaxGraphDepth)
+			}
+			cl, svc, err := t.clientForService(args[0])
+			if err != nil {
+				return err
+			}
+			g, err := cl.Graph(c.Context(), api.GraphQuery{ServiceName: svc, Depth: depth})
+			if err != nil {
+				return err
+			}
+			names := namesOf(slices.Concat(g.Callers, g.Callees), func(n api.Neighbor) string { return neighborName(g, n) })
+			slices.Sort(names)
+			return cmp.Or(t.printList(c, g, slices.Compact(names), func(w io.Writer) { graphTables(w, g) }), clientsMissing(g.Missing))
+		},
+	}
+	t.flags(c)
+	t.readFlags(c)
+	t.scopeFlags(c)
+	t.watchable(c)
+	c.Flags().IntVar(&depth, "depth", 1, "2 and 3 add the callers of callers and the callees of callees")
+	return c
+}
+
+func graphTables(w io.Writer, g api.Graph) {
+	printf(w, "%s: %d of %d instances healthy\n", serviceArgument(g.Group, g.Service), g.Healthy, g.Instances)
+	neighborTable(w, g, g.Callers, "CALLER", "CALLS", "No client subscribes to it or polls it.")
+	neighborTable(w, g, g.Callees, "CALLEE", "CALLED BY", "No connection that publishes it uses a service.")
+	if g.Truncated {
+		printf(w, "\nOnly the first %d in each direction are shown.\n", api.MaxNeighbors)
+	}
+}
+
+func neighborTable(w io.Writer, g api.Graph, all []api.Neighbor, role, relation, none string) {
+	if len(all) == 0 {
+		printf(w, "\n%s\n", none)
+		return
+	}
+	printf(w, "\n%s\tKIND\tHEALTHY\t%s\tCLIENTS\n", role, relation)
+	for _, n := range all {
+		healthy := "-"
+		if n.Kind == api.NeighborService {
+			healthy = fmt.Sprintf("%d/%d", n.Healthy, n.Instances)
+		}
+		of := api.Neighbor{Kind: api.NeighborService, Namespace: n.Of.Namespace, Group: n.Of.Group, Name: n.Of.Service}
+		printf(w, "%s\t%s\t%s\t%s\t%d\n", neighborName(g, n), n.Kind, healthy, neighborName(g, of), n.Clients)
+	}
+}
+
+func neighborName(g api.Graph, n api.Neighbor) string {
+	switch {
+	case n.Kind != api.NeighborService:
+		return n.Name
+	case n.Namespace != g.Namespace:
+		return serviceArgument(n.Group, n.Name) + " in " + n.Namespace
+	}
+	return serviceArgument(n.Group, n.Name)
+}
