@@ -66,7 +66,7 @@ func completeArguments(c *cobra.Command) {
 	}
 	if t.command == c { // the only error is a function that is registered already
 		_ = c.RegisterFlagCompletionFunc("output", func(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-			return offer(slices.Clone(outputFormats), prefix)
+			return offer(outputFormats(), prefix)
 		})
 		_ = c.RegisterFlagCompletionFunc("context", completeContexts)
 		_ = c.RegisterFlagCompletionFunc("namespace", t.completeNamespaces)

@@ -67,7 +67,7 @@ func arrangeHelp(root *cobra.Command) {
 		defer common.VisitAll(func(f *pflag.Flag) { f.Hidden = false })
 		err := usage(c)
 		if !annotated(c, "offline") {
-			printf(c.OutOrStderr(), "\nA flag overrides its variable, and that the context. ROLLCALL_TOKEN, if set, is sent instead of a login.\n")
+			printf(c.OutOrStderr(), "\nA flag overrides a variable, and a variable overrides the context.\nROLLCALL_TOKEN, if set, is sent instead of a login.\n")
 		}
 		return err
 	})

@@ -7,6 +7,8 @@ import (
 )
 
 // examples has the arguments of two examples for commands without their own, by the path of the command.
+//
+//nolint:gochecknoglobals // constants
 var examples = map[string][2]string{
 	"server":             {"", "--node n1 --bind 10.0.0.1 --join 10.0.0.2:7847 --secret-file secret"},
 	"config validate":    {"--config node.yaml", "--port 18848 --bind 10.0.0.1"},

@@ -13,8 +13,12 @@ import (
 	"rollcall/api"
 )
 
-// compareSamples is how often the nodes are asked before a copy counts as different.
-const compareSamples = 5
+// The nodes are asked this often before a copy counts as different. A node renews the states of the others
+// every second, and keeps one for 2.5 s.
+const (
+	compareSamples  = 7
+	compareInterval = 500 * time.Millisecond
+)
 
 // The states of a node's copy of a part of the data.
 const (
@@ -42,7 +46,8 @@ func newNodeCompare(t *tool) *cobra.Command {
 		Short: "Show whether all nodes have the same data",
 		Long: `Compare each node's persistent data with that of the leader, and its ephemeral instances with those
 of the node that owns them. A copy is equal (=), changing (it follows changes that are under way),
-differs, or unknown. The exit code is 1 if a copy differs or a node does not respond.`,
+differs, or unknown. The exit code is 1 if a copy differs or a node does not respond. The states of other
+nodes can be up to three seconds old.`,
 		Example: "  rollcall node compare\n  rollcall node compare --jq .agree",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -50,7 +55,10 @@ differs, or unknown. The exit code is 1 if a copy differs or a node does not res
 			var result comparison
 			for !result.Agree && len(samples) < compareSamples {
 				if len(samples) > 0 {
-					time.Sleep(pollInterval)
+					select {
+					case <-c.Context().Done(): // the next call fails
+					case <-time.After(compareInterval):
+					}
 				}
 				nodes, err := t.nodes(c)
 				if err != nil {

@@ -64,7 +64,7 @@ func namesIn(v any) (names []string, ok bool) {
 		all = items
 	}
 	for _, item := range all.Array() {
-		fields := []string{"dataId", "id", "name", "address", "file"}
+		fields := []string{"dataId", "id", "name", "address", "file", "user"}
 		n := slices.IndexFunc(fields, func(field string) bool { return item.Get(field).Exists() })
 		if n < 0 {
 			return nil, false

@@ -14,12 +14,12 @@ import (
 	"rollcall/internal/printable"
 )
 
-// outputFormats are the values of -o.
-var outputFormats = []string{"table", "wide", "json", "yaml", "name"}
+// outputFormats returns the values of -o.
+func outputFormats() []string { return []string{"table", "wide", "json", "yaml", "name"} }
 
 // checkOutput validates -o and compiles --jq, so that a mistake is found before the command changes anything.
 func (t *tool) checkOutput() error {
-	if !slices.Contains(outputFormats, t.output) {
+	if !slices.Contains(outputFormats(), t.output) {
 		return usagef("output is %q: it must be table, wide, json, yaml or name", t.output)
 	}
 	if t.jq == "" {

@@ -31,7 +31,7 @@ func newWhoami() *cobra.Command {
 				return err
 			}
 			me := identity{s, t.server, t.loginSource(s)}
-			return t.print(c.OutOrStdout(), me, me.write)
+			return t.printList(c, me, []string{cmp.Or(s.User, "(anonymous)")}, me.write)
 		},
 	}
 	t.flags(c)
@@ -64,6 +64,8 @@ func (t *tool) loginSource(s api.Session) string {
 	switch {
 	case hasTokenVariable():
 		return "the variable ROLLCALL_TOKEN"
+	case t.profile != nil && t.profile.TokenFile != "":
+		return "the token file of the context " + t.context
 	case s.User == access.OperatorName:
 		return "the operator's token in the data folder of the node"
 	case s.User != "":
