@@ -43,6 +43,9 @@ type NodeState struct {
 	Connections int    `json:"connections"` // of gRPC clients
 	Instances   int    `json:"instances"`   // ephemeral ones
 
+	// Moving is the number of further gRPC connections, which were asked to move. Only the node that answers has it.
+	Moving int `json:"moving,omitempty"`
+
 	// Differs is the number of nodes whose ephemeral instances this node has received
 	// completely, but holds in another state than they do. It is 0 unless there is a fault;
 	// the node fetches them again.

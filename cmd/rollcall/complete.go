@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/internal/printable"
 	"rollcall/naming"
@@ -34,8 +35,18 @@ func (t *tool) completeServices(c *cobra.Command, args []string, prefix string) 
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	return t.complete(c, prefix, func(ctx context.Context, cl *client.Admin) ([]string, error) {
-		names, _, err := cl.Services(ctx, t.namespace, t.group, 1, 1000)
-		return names, err
+		q := api.ServicesQuery{Namespace: t.namespace, Search: prefix}
+		found, err := cl.FindServices(ctx, q, api.MaxPageSize)
+		if err != nil { // Nacos or an earlier release
+			names, _, err := cl.Services(ctx, t.namespace, t.group, 1, api.MaxPageSize)
+			return names, err
+		}
+		return namesOf(found.Items, func(s api.ServiceRow) string {
+			if s.Group == t.group && strings.HasPrefix(s.Service, prefix) {
+				return s.Service
+			}
+			return s.Group + naming.Separator + s.Service
+		}), nil
 	})
 }
 
@@ -49,8 +60,14 @@ func (t *tool) completeAddresses(c *cobra.Command, args []string, prefix string)
 		if err != nil {
 			return nil, err
 		}
-		list, err := cl.Instances(ctx, svc, "", false)
-		return namesOf(list.Hosts, func(i client.ListedInstance) string { return hostPort(i.IP, i.Port) }), err
+		found, err := cl.FindInstances(ctx, api.InstanceFilter{ServiceName: serviceNameOf(svc)})
+		addresses := namesOf(found.Items, func(i api.Instance) string { return hostPort(i.IP, i.Port) })
+		if err != nil { // Nacos or an earlier release
+			var list client.Listing
+			list, err = cl.Instances(ctx, svc, "", false)
+			addresses = namesOf(list.Hosts, func(i client.ListedInstance) string { return hostPort(i.IP, i.Port) })
+		}
+		return slices.DeleteFunc(addresses, func(address string) bool { return slices.Contains(args, address) }), err
 	})
 }
 
@@ -104,7 +121,13 @@ func (t *tool) completeNodes(c *cobra.Command, _ []string, prefix string) ([]str
 }
 
 func (t *tool) completeNamespaces(c *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	return t.complete(c, prefix, func(context.Context, *client.Admin) ([]string, error) { return []string{naming.DefaultNamespace}, nil })
+	return t.complete(c, prefix, func(ctx context.Context, cl *client.Admin) ([]string, error) {
+		all, err := cl.Namespaces(ctx)
+		if err != nil {
+			return cl.NacosNamespaces(ctx)
+		}
+		return namesOf(all.Items, func(n api.Namespace) string { return n.ID }), nil
+	})
 }
 
 func completeContexts(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {

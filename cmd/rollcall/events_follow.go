@@ -34,7 +34,9 @@ func (t *tool) followEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery
 	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()
 	changedCh := make(chan struct{}, 1)
-	signals.Go(func() { signalEvents(ctx, cl, changedCh) })
+	own := *t // the stream selects its server by itself
+	own.warned = true
+	signals.Go(func() { own.announceChanges(ctx, []string{api.TopicEvents}, changedCh) })
 
 	noteMissingEvents(c, list.Missing)
 	if list.Next != "" { // the limit has left out older events
@@ -66,18 +68,9 @@ func (t *tool) followEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery
 			if list.Items = nil; !failing {
 				printf(c.ErrOrStderr(), "note: %v; trying again\n", err)
 			}
+			cl = t.reselect(ctx, cl)
 		}
 		failing = err != nil
-	}
-}
-
-// signalEvents sends a signal after new events of the node. If the stream ends, the queries go on without it.
-func signalEvents(ctx context.Context, cl *client.Admin, changedCh chan<- struct{}) {
-	for range cl.Stream(ctx, api.TopicEvents) {
-		select {
-		case changedCh <- struct{}{}:
-		default:
-		}
 	}
 }
 

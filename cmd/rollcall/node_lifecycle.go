@@ -37,10 +37,10 @@ or restarted, but keeps serving the remaining ones. --wait returns when it has n
 				return "", err
 			}
 			n, err := t.findNode(nodes, nil)
-			if err != nil || n.Connections == 0 {
+			if err != nil || n.Connections+n.Moving == 0 {
 				return "", err
 			}
-			return fmt.Sprintf("%s still has %d gRPC connections", n.Name, n.Connections), nil
+			return fmt.Sprintf("%s still has %d gRPC connections", n.Name, n.Connections+n.Moving), nil
 		})
 	})
 }

@@ -31,7 +31,7 @@ func mockNode(t *testing.T, nodes func() []api.NodeState) (address string, write
 func TestNodeDrain_ReachesTheNamedNode_AndWaitsOnATerminal(t *testing.T) {
 	var asked atomic.Int32
 	n2, drains := mockNode(t, func() []api.NodeState {
-		return []api.NodeState{{Name: "n2", Self: true, Alive: true, Connections: max(0, 3-int(asked.Add(1)))}}
+		return []api.NodeState{{Name: "n2", Self: true, Alive: true, Moving: max(0, 3-int(asked.Add(1)))}}
 	})
 	n1, wrong := mockNode(t, func() []api.NodeState {
 		return []api.NodeState{{Name: "n1", Self: true, Alive: true, Connections: 1}, {Name: "n2", Alive: true, Address: n2}, {Name: "n3", Alive: true, Address: n2}}

@@ -142,3 +142,12 @@ func (t *tool) service(name string) (naming.ServiceKey, error) {
 func (t *tool) consistentFlag(c *cobra.Command) {
 	c.Flags().BoolVar(&t.consistent, "consistent", false, "include every persistent write that any node has acknowledged before; needs a leader")
 }
+
+// reselect returns a client of any server that answers, or else cl. A command that runs for long calls it
+// after a failure.
+func (t *tool) reselect(ctx context.Context, cl *client.Admin) *client.Admin {
+	if other, err := t.clientWithin(ctx); err == nil {
+		return other
+	}
+	return cl
+}

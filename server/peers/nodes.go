@@ -79,6 +79,7 @@ func (n *Operator) Nodes() []api.NodeState {
 	s := n.Persistent.State()
 	self := n.Self()
 	self.Address, self.RaftAddress, self.Self, self.Alive, self.Draining = n.Address, s.Addr, true, true, n.DrainState.Draining()
+	self.Moving = max(0, n.Clients.Present()-self.Connections)
 	out := []api.NodeState{self}
 	if n.Cluster != nil {
 		out = append(out, n.Cluster.list()...)
