@@ -111,7 +111,12 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 		require.NoError(t, err)
 		params.Set("accessToken", token)
 		for begun, status, retry := time.Now(), 0, time.Tick(20*time.Millisecond); ; <-retry {
-			if status, body = request(t, n, method, path, params); status == want {
+			if strings.HasPrefix(path, "/rollcall/") { // our own API reads no token in the query
+				status, _, body = auditCall(t, n, method+" "+target, "", "Authorization", "Bearer "+token)
+			} else {
+				status, body = request(t, n, method, path, params)
+			}
+			if status == want {
 				return body
 			}
 			require.Less(t, time.Since(begun), nodeWait, "%s %s: %d %s", method, target, status, body)

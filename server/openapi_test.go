@@ -96,7 +96,7 @@ func TestOpenAPI_IsWhatIsServed(t *testing.T) {
 		name := o.method + " " + o.path
 		require.NotEmpty(t, o.Summary, name)
 		require.Len(t, o.Tags, 1, name)
-		require.Contains(t, o.Responses, "200", name)
+		require.True(t, o.Responses["200"] != nil || o.Responses["204"] != nil, name)
 		for _, response := range o.Responses {
 			require.Subset(t, []string{"description", "content"}, slices.Collect(maps.Keys(response)), name)
 		}

@@ -21,11 +21,8 @@ func (p *Pass[B]) Attribute(ctx context.Context) context.Context {
 	permission, agent := p.request.Permission, p.request.Credentials.Agent
 	a := consistency.Author{Actor: p.Actor(), User: p.Caller().Name, Agent: agent, Publishes: permission == Publish, Auditor: &p.auditor}
 	a.Address, _, _ = net.SplitHostPort(p.request.Credentials.From)
-	if permission == Publish || permission == WriteConfig { // applications use these at every start
-		a.Routine = !isTool(agent)
-	} else if permission == WriteService {
-		a.Routine = strings.Contains(strings.ToLower(agent), "nacos")
-	}
+	atEveryStart := permission == Publish || permission == WriteConfig
+	a.Routine = atEveryStart && !isTool(agent) || permission == WriteService && strings.Contains(strings.ToLower(agent), "nacos")
 	return consistency.WithAuthor(ctx, a)
 }
 

@@ -34,7 +34,10 @@ func TestTable_DeniesByDefault(t *testing.T) {
 			require.Contains(t, refusals, firstStart.do(t, request, nil, nil).status, request)
 		}
 	}
-	require.ElementsMatch(t, []string{"GET /livez", "GET /readyz", "GET /openapi.yaml", "GET /rollcall/v1/ca", "GET /rollcall/v1/proof", "GET /rollcall/v1/session"}, public)
+	require.ElementsMatch(t, []string{
+		"GET /livez", "GET /readyz", "GET /openapi.yaml", "GET /rollcall/v1/ca", "GET /rollcall/v1/proof",
+		"GET /rollcall/v1/session", "POST /rollcall/v1/session", "DELETE /rollcall/v1/session",
+	}, public)
 }
 
 func TestTable_ParametersHaveNamesAndSimpleTypes(t *testing.T) {

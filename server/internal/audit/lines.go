@@ -12,7 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/raftstore"
+	"rollcall/raftstore" //nolint:depguard // only this store has an audit
 )
 
 // kinds has the kind of each collection. Any other collection is its own kind.
