@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -51,6 +52,9 @@ shown to administrators only. Without --namespace and SERVICE, all namespaces ar
 			list, err := fetchAudit(c.Context(), cl, q, limit)
 			if err != nil {
 				return err
+			}
+			if q.Service != "" && list.Total == 0 {
+				return fmt.Errorf("no recorded change of service %s in namespace %s matches: check the filters, and the name with `rollcall service list`", args[0], q.Namespace)
 			}
 			return t.printList(c, list, namesOf(list.Items, func(l api.AuditLine) string { return l.ID }), func(w io.Writer) { t.writeAudit(w, list.Items) })
 		},
