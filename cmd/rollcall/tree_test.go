@@ -102,10 +102,13 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 	}
 	password := filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(password, []byte("correct horse battery\n"), 0o600))
-	for flag, value := range map[string]string{"ip": "127.0.0.1", "port": "1", "password-file": password, "username": "nosuch"} {
+	for flag, value := range map[string]string{"ip": "127.0.0.1", "port": "1", "password-file": password, "username": "nosuch", "name": "nosuch"} {
 		if c.Flags().Lookup(flag) != nil {
 			path = append(path, "--"+flag, value)
 		}
+	}
+	if annotated(c, "flag:yes") {
+		path = append(path, "--yes")
 	}
 	return path
 }
@@ -119,6 +122,7 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 	exceptions := map[string]int{
 		"instance register": other, "user add": other, "role allow": other, "token add": other, "watch": other,
 		"instance list": 0, "checks": 0, // a service without instances is an empty list
+		"audit": 0, "namespace create": other, // the audit outlasts a service
 		"bench": 2, "help": 2, "context add": 2,
 	}
 	eachCommand(newRoot(), func(c *cobra.Command, path []string) {

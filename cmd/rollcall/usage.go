@@ -50,11 +50,11 @@ func checkUsage(c *cobra.Command) {
 		if group && len(args) > 0 {
 			return unknownCommand(c, args[0])
 		}
-		if err := check(c, args); err != nil {
-			return wrongArguments(c, args, err)
-		}
 		if n := slices.Index(args, ""); n >= 0 { // a variable of the shell that is not set
 			return withUsage(c, fmt.Errorf("argument %d is empty", n+1))
+		}
+		if err := check(c, args); err != nil {
+			return wrongArguments(c, args, err)
 		}
 		return withUsage(c, errors.Join(c.ValidateRequiredFlags(), c.ValidateFlagGroups()))
 	}

@@ -50,12 +50,8 @@ func newWatch() *cobra.Command {
 
 // watchStream follows a service through the HTTP port.
 func (t *tool) watchStream(c *cobra.Command, svc naming.ServiceKey, clusters string) error {
-	admin, err := t.client()
-	if err != nil {
-		return err
-	}
 	var last client.Listing
-	for update, err := range admin.StreamOf(c.Context(), api.StreamQuery{Topics: api.ServiceTopic(svc.Namespace, svc.Group, svc.Name), Clusters: clusters}) {
+	for update, err := range t.follow(c.Context(), api.StreamQuery{Topics: api.ServiceTopic(svc.Namespace, svc.Group, svc.Name), Clusters: clusters}) {
 		if errors.Is(err, client.ErrInterrupted) {
 			printf(c.ErrOrStderr(), "warning: %v; reconnecting\n", err)
 			continue
