@@ -52,11 +52,22 @@ type NodeState struct {
 	Differs  int       `json:"differs"`
 	Replicas []Replica `json:"holds,omitempty"` // by node and start, sorted
 
+	// Behind are the nodes whose ephemeral instances reach this node late or not at all. Only the
+	// overview has it.
+	Behind []string `json:"behind,omitempty"`
+	// FormerVoters are the voters of this node's Raft configuration that have no entry of their own: the
+	// names of replaced nodes, or ids where the name is unknown. Only the node that answers has it.
+	FormerVoters []string `json:"formerVoters,omitempty"`
+
+	GRPCAddress string  `json:"grpcAddress,omitempty"` // of clients; empty: unknown
 	RaftAddress string  `json:"raftAddress,omitempty"` // empty: unknown
 	Leader      string  `json:"leader,omitempty"`      // name of the leader, as this node knows it
 	Load        float64 `json:"load"`                  // load average of one minute
 	CPU         float64 `json:"cpu"`                   // used share of all processors
 }
+
+// Answers reports whether the node responds, so that the other fields describe its present state.
+func (n NodeState) Answers() bool { return n.Alive && n.Role != "unknown" }
 
 // Faults returns what the node reports to be wrong with it, apart from readiness.
 func (n NodeState) Faults() []string {

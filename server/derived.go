@@ -54,6 +54,9 @@ func (c Config) ip() string {
 // address returns host:port of the node's HTTP.
 func (c Config) address() string { return net.JoinHostPort(c.ip(), strconv.Itoa(c.Port)) }
 
+// grpcAddress returns host:port of the node's gRPC for clients.
+func (c Config) grpcAddress() string { return net.JoinHostPort(c.ip(), strconv.Itoa(c.GRPCPort)) }
+
 func (c Config) raft(network *peernet.Network, log *slog.Logger, metrics prometheus.Registerer) raftstore.Config {
 	out := raftstore.DefaultConfig()
 	out.Dir = filepath.Join(c.DataDir, "raft")

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"fmt"
 	"runtime"
 	"slices"
@@ -17,17 +18,18 @@ import (
 
 // Operator serves the calls of operators that concern nodes.
 type Operator struct {
-	Version    string
-	Address    string // host:port of this node's HTTP
-	Persistent *raftstore.Store
-	Ephemeral  *distro.Store
-	DrainState *drain.State
-	Registry   *registry.Registry
-	Clients    Clients
-	Checker    *checks.Checker
-	Secrets    Secrets
-	Cluster    *Cluster  // nil on a standalone node
-	Balancer   *Balancer // the same
+	Version     string
+	Address     string // host:port of this node's HTTP
+	GRPCAddress string // the same for gRPC clients
+	Persistent  *raftstore.Store
+	Ephemeral   *distro.Store
+	DrainState  *drain.State
+	Registry    *registry.Registry
+	Clients     Clients
+	Checker     *checks.Checker
+	Secrets     Secrets
+	Cluster     *Cluster  // nil on a standalone node
+	Balancer    *Balancer // the same
 }
 
 // Secrets describe the secrets of this node, and what they do not open.
@@ -74,21 +76,32 @@ func (n *Operator) noLeader(s raftstore.State) string {
 // Self returns the state of this node.
 func (n *Operator) Self() api.NodeState { return nodeState(n.State()) }
 
-// Nodes returns the state of all nodes as far as this one knows them, sorted by name.
+// Nodes returns the state of all nodes as far as this one knows them, sorted by name. The state of
+// another node can be some seconds old.
 func (n *Operator) Nodes() []api.NodeState {
+	return n.nodesWith(n.State(), func(node string) *peerpb.StateReply { return n.Cluster.states.Fresh(node) })
+}
+
+// nodesWith returns all nodes, sorted by name. stateOf returns nil for a peer that does not answer.
+func (n *Operator) nodesWith(own *peerpb.StateReply, stateOf func(node string) *peerpb.StateReply) []api.NodeState {
 	s := n.Persistent.State()
-	self := n.Self()
-	self.Address, self.RaftAddress, self.Self, self.Alive, self.Draining = n.Address, s.Addr, true, true, n.DrainState.Draining()
+	self := nodeState(own)
+	self.Address, self.GRPCAddress, self.RaftAddress = n.Address, n.GRPCAddress, s.Addr
+	self.Self, self.Alive, self.Draining = true, true, n.DrainState.Draining()
 	self.Moving = max(0, n.Clients.Present()-self.Connections)
 	out := []api.NodeState{self}
 	if n.Cluster != nil {
-		out = append(out, n.Cluster.list()...)
+		out = append(out, n.Cluster.list(stateOf)...)
 		for _, server := range s.Servers {
-			switch k := slices.IndexFunc(out, func(o api.NodeState) bool { return o.Name == server.Name }); {
+			k := slices.IndexFunc(out, func(o api.NodeState) bool { return o.Name == server.Name })
+			switch {
+			case server.ID == s.ID:
 			case k >= 0 && out[k].Role == "unknown":
-				out[k].Voter = server.Voter
+				out[k].Voter = out[k].Voter || server.Voter
 			case k < 0 && server.Name != "": // in Raft, but not alive
 				out = append(out, api.NodeState{Name: server.Name, Role: "unknown", Voter: server.Voter})
+			case server.Voter && !server.Alive:
+				out[0].FormerVoters = append(out[0].FormerVoters, cmp.Or(server.Name, server.ID))
 			}
 		}
 	}
@@ -114,17 +127,18 @@ func (n *Operator) Nodes() []api.NodeState {
 }
 
 // list returns the other live nodes.
-func (c *Cluster) list() []api.NodeState {
+func (c *Cluster) list(stateOf func(node string) *peerpb.StateReply) []api.NodeState {
 	var out []api.NodeState
 	for _, m := range c.members.Alive() {
 		if m.Name == c.members.Self().Name {
 			continue
 		}
 		o := api.NodeState{Name: m.Name, Role: "unknown", Version: m.Version}
-		if state := c.states.Fresh(m.Name); state != nil { // gossip notices a death only seconds later
+		if state := stateOf(m.Name); state != nil { // gossip notices a death only seconds later
 			o = nodeState(state)
 		}
 		o.Address, o.RaftAddress, o.Alive, o.Draining = hostPort(m.IP, m.HTTPPort), hostPort(m.IP, m.RaftPort), true, m.Draining
+		o.GRPCAddress = hostPort(m.IP, m.GRPCPort)
 		out = append(out, o)
 	}
 	return out
@@ -154,6 +168,11 @@ func (n *Operator) CompareNodes(nodes []api.NodeState) {
 			}
 		}
 	}
+	addReplicas(nodes, states)
+}
+
+// addReplicas adds to the nodes their replicas, and how many of those differ from the originals.
+func addReplicas(nodes []api.NodeState, states []*peerpb.StateReply) {
 	differs := differing(states)
 	byNode := make(map[string]*peerpb.StateReply)
 	for _, s := range states {

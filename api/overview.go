@@ -1,0 +1,89 @@
+package api
+
+import "time"
+
+// Overview is the answer to GET /rollcall/v1/overview.
+type Overview struct {
+	Summary string `json:"summary"` // one sentence
+	// Safe reports that no problem has the severity failing or degraded: maintenance may go on with the next node.
+	Safe     bool      `json:"safe"`
+	MayFail  int       `json:"mayFail"`  // further voting nodes that may fail before the quorum is lost
+	Problems []Problem `json:"problems"` // worst first
+
+	Counts Counts      `json:"counts"`
+	Nodes  []NodeState `json:"nodes"`
+
+	// The namespaces and services that use the most memory, the largest first.
+	Namespaces []Namespace    `json:"namespaces"`
+	Services   []ServiceUsage `json:"services"`
+
+	// Missing are the nodes whose subscriptions and health checks are not counted.
+	Missing []string `json:"missing,omitempty"`
+}
+
+// Counts are the sizes of the whole cluster.
+type Counts struct {
+	Namespaces    int `json:"namespaces"`
+	Services      int `json:"services"`
+	Instances     int `json:"instances"`
+	Connections   int `json:"connections"` // of gRPC clients
+	Subscriptions int `json:"subscriptions"`
+}
+
+// Problem is a condition that needs an action.
+type Problem struct {
+	Code     ProblemCode `json:"code"`
+	Severity Severity    `json:"severity"`
+	Text     string      `json:"text"`   // its words may change
+	Remedy   string      `json:"remedy"` // the next step
+
+	// The subject, as far as there is one.
+	Node      string    `json:"node,omitempty"`
+	Namespace string    `json:"namespace,omitempty"`
+	Group     string    `json:"group,omitempty"`
+	Service   string    `json:"service,omitempty"`
+	Count     int       `json:"count,omitempty"` // of affected instances, checks or further services
+	Since     time.Time `json:"since,omitzero"`
+}
+
+// Severity is the weight of a [Problem].
+type Severity string
+
+// The severities, worst first.
+const (
+	SeverityFailing  Severity = "failing"  // persistent writes fail, or stored data cannot be read
+	SeverityDegraded Severity = "degraded" // the cluster does its job, but a node needs attention
+	SeverityWarning  Severity = "warning"  // the problem does not endanger the cluster
+)
+
+// ProblemCode is the kind of a [Problem]. Codes are added, never removed or renamed.
+type ProblemCode string
+
+// The codes of problems, worst first. docs/status.md describes them.
+const (
+	ProblemNoQuorum         ProblemCode = "no-quorum"
+	ProblemNoLeader         ProblemCode = "no-leader"
+	ProblemNoWritableQuorum ProblemCode = "no-writable-quorum"
+	ProblemUndecryptable    ProblemCode = "undecryptable"
+
+	ProblemDeadVoter       ProblemCode = "dead-voter"
+	ProblemNodeDown        ProblemCode = "node-down"
+	ProblemNodeAhead       ProblemCode = "node-ahead"
+	ProblemNodeReadOnly    ProblemCode = "node-read-only"
+	ProblemNodeNoLeader    ProblemCode = "node-no-leader"
+	ProblemNodeLagging     ProblemCode = "node-lagging"
+	ProblemNodesDisagree   ProblemCode = "nodes-disagree"
+	ProblemNodeUnreachable ProblemCode = "node-unreachable"
+	ProblemNodeNotReady    ProblemCode = "node-not-ready"
+	ProblemNodeNoVote      ProblemCode = "node-no-vote"
+	ProblemNodeSecret      ProblemCode = "node-secret"
+
+	ProblemLimit              ProblemCode = "limit"
+	ProblemProtected          ProblemCode = "protected"
+	ProblemUnhealthy          ProblemCode = "unhealthy"
+	ProblemCheckMisconfigured ProblemCode = "check-misconfigured"
+	ProblemCheckUnreachable   ProblemCode = "check-unreachable"
+	ProblemCheckDisputed      ProblemCode = "check-disputed"
+	ProblemOldDrain           ProblemCode = "old-drain"
+	ProblemMixedVersions      ProblemCode = "mixed-versions"
+)

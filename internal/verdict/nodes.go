@@ -1,0 +1,110 @@
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"rollcall/api"
+)
+
+const (
+	// maxLag is the number of log entries that a follower may lack while writes are under way.
+	maxLag = 250
+	// maxVoters is the number of nodes that get a vote; further ones only replicate.
+	maxVoters = 5
+)
+
+// nodeCheck returns the problems of one kind that a node has. They have the severity degraded.
+type nodeCheck func(n api.NodeState, t tally) []api.Problem
+
+// nodeChecks returns all checks, the one for the worst problem first.
+func nodeChecks() []nodeCheck {
+	return []nodeCheck{deadVoters, down, ahead, readOnly, leaderless, lagging, disagreeing, unreachable, notReady, voteless, secrets}
+}
+
+// when returns one problem if the condition holds.
+func when(condition bool, code api.ProblemCode, text, remedy string) []api.Problem {
+	if !condition {
+		return nil
+	}
+	return []api.Problem{{Code: code, Text: text, Remedy: remedy}}
+}
+
+func silence(n api.NodeState) string {
+	if n.Alive {
+		return n.Name + " " + cmp.Or(n.Unreachable, "does not answer")
+	}
+	return n.Name + " is down"
+}
+
+func deadVoters(n api.NodeState, _ tally) []api.Problem {
+	out := when(n.Voter && !n.Answers(), api.ProblemDeadVoter, silence(n)+" and still counts for the quorum",
+		"start or reconnect "+n.Name+"; if it is gone for good, run `rollcall node remove "+n.Name+"`")
+	for _, name := range n.FormerVoters {
+		out = append(out, api.Problem{
+			Code: api.ProblemDeadVoter, Node: name, Text: "a former member " + name + " still counts for the quorum",
+			Remedy: "wait: the leader removes it once its replacement is healthy",
+		})
+	}
+	return out
+}
+
+func down(n api.NodeState, _ tally) []api.Problem {
+	return when(!n.Voter && !n.Answers(), api.ProblemNodeDown, silence(n),
+		"start or reconnect "+n.Name+"; if it is gone for good, run `rollcall node remove "+n.Name+"`")
+}
+
+func ahead(n api.NodeState, t tally) []api.Problem {
+	return when(n.Role == "follower" && t.leader.Name != "" && n.LastIndex > t.leader.LastIndex, api.ProblemNodeAhead,
+		fmt.Sprintf("%s has log index %d, above the %d of the leader %s: its persistent data may differ", n.Name, n.LastIndex, t.leader.LastIndex, t.leader.Name),
+		"if this outlasts the next write, save its data with `rollcall snapshot save FILE --stale --server "+n.Address+"`, then restart it without its folder raft")
+}
+
+func readOnly(n api.NodeState, _ tally) []api.Problem {
+	return when(n.ReadOnly != "", api.ProblemNodeReadOnly, n.Name+" cannot write to its log: "+n.ReadOnly,
+		"free disk space on "+n.Name+"; for a damaged log, see docs/failures.md")
+}
+
+// leaderless leaves out nodes whose cause another problem names.
+func leaderless(n api.NodeState, t tally) []api.Problem {
+	return when(!t.leaderless && n.ReadOnly == "" && (n.NoLeader != "" || n.Stale), api.ProblemNodeNoLeader,
+		n.Name+" has no contact with the leader and serves its last persistent data",
+		"wait if it has just started; otherwise check its Raft port "+n.RaftAddress)
+}
+
+func lagging(n api.NodeState, _ tally) []api.Problem {
+	return when(n.Lag > maxLag, api.ProblemNodeLagging, fmt.Sprintf("%s lags %d log entries behind the leader", n.Name, n.Lag),
+		"wait until it has caught up; if the lag grows, check its disk and network")
+}
+
+func disagreeing(n api.NodeState, _ tally) []api.Problem {
+	return append(
+		when(n.Differs > 0, api.ProblemNodesDisagree, fmt.Sprintf("%s disagrees with %d of its peers about their ephemeral instances", n.Name, n.Differs),
+			"wait: it fetches them again; if this lasts, restart "+n.Name+" and report the fault"),
+		when(len(n.Behind) > 0, api.ProblemNodesDisagree, n.Name+" lacks the latest ephemeral instances of "+strings.Join(n.Behind, ", "),
+			"wait if a node has just started; otherwise check that the gossip ports are open for TCP")...)
+}
+
+func unreachable(n api.NodeState, _ tally) []api.Problem {
+	return when(n.Answers() && n.Unreachable != "", api.ProblemNodeUnreachable, n.Name+" "+n.Unreachable, "open that port between all nodes")
+}
+
+func notReady(n api.NodeState, _ tally) []api.Problem {
+	if n.Answers() && n.Draining {
+		return when(true, api.ProblemNodeNotReady, n.Name+" is draining or shutting down",
+			"finish its maintenance, or run `rollcall node undrain --server "+n.Address+"`")
+	}
+	return when(n.Answers() && !n.Ready, api.ProblemNodeNotReady, strings.TrimSuffix(n.Name+" is not ready: "+n.NotReady, ": "),
+		"wait if it has just started; docs/failures.md lists the other reasons")
+}
+
+func voteless(n api.NodeState, t tally) []api.Problem {
+	return when(n.Answers() && n.Ready && !n.Voter && !t.leaderless && t.answering < maxVoters, api.ProblemNodeNoVote, n.Name+" has no vote yet",
+		"wait: it gets one when it has caught up and has been healthy for 5 s")
+}
+
+func secrets(n api.NodeState, _ tally) []api.Problem {
+	return when(len(n.Warnings) > 0, api.ProblemNodeSecret, n.Name+": "+strings.Join(n.Warnings, "; "),
+		"correct the secret file of "+n.Name+" before the node restarts")
+}

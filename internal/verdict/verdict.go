@@ -1,0 +1,164 @@
+// Package verdict judges a cluster by the states of its nodes. The overview of a node and the commands
+// `status` and `node list` share it, so that they agree, also about nodes of an earlier release.
+//
+// All functions are pure.
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"rollcall/api"
+)
+
+// OK is the word for a cluster without a problem of the severity failing or degraded.
+const OK = "ok"
+
+// Verdict is the judgement of a cluster.
+type Verdict struct {
+	Word     string // OK, or the worst severity
+	Why      string
+	MayFail  int           // further voters that may fail before the quorum is lost
+	Problems []api.Problem // worst first
+}
+
+// tally counts the voters of a cluster.
+type tally struct {
+	voters, answering int
+	writable          int // answer, and can use their log
+	following         int // writable, and in contact with the leader
+	leaderless        bool
+	leader            api.NodeState // zero: none has answered
+	silent            []string      // voters that do not answer
+}
+
+func (t tally) quorum() int { return t.voters/2 + 1 }
+
+func count(nodes []api.NodeState) (t tally) {
+	for _, n := range nodes {
+		t.voters += len(n.FormerVoters)
+		if n.Self {
+			t.leaderless = n.NoLeader != "" || n.Leader == "" && len(n.Secrets) == 0 // earlier versions report neither
+		}
+		if n.Role == "leader" && n.Term >= t.leader.Term {
+			t.leader = n
+		}
+		if !n.Voter {
+			continue
+		}
+		t.voters++
+		if !n.Answers() {
+			t.silent = append(t.silent, n.Name)
+			continue
+		}
+		t.answering++
+		if n.ReadOnly == "" {
+			t.writable++
+			if n.NoLeader == "" && !n.Stale {
+				t.following++
+			}
+		}
+	}
+	return t
+}
+
+// Of judges a cluster as the node that answered sees it.
+func Of(nodes []api.NodeState) Verdict {
+	t := count(nodes)
+	v := Verdict{Word: OK, Why: "the cluster has a quorum, and all nodes are ready", Problems: clusterProblems(nodes, t)}
+	if !t.leaderless {
+		v.MayFail = max(t.following-t.quorum(), 0)
+	}
+	var impaired []string
+	for _, check := range nodeChecks() {
+		for _, n := range nodes {
+			for _, p := range check(n, t) {
+				p.Severity, p.Node = api.SeverityDegraded, cmp.Or(p.Node, n.Name)
+				v.Problems, impaired = append(v.Problems, p), append(impaired, p.Node)
+			}
+		}
+	}
+	slices.Sort(impaired)
+	switch {
+	case len(v.Problems) > len(impaired):
+		v.Word, v.Why = string(api.SeverityFailing), v.Problems[0].Text
+	case len(impaired) > 0:
+		v.Word, v.Why = string(api.SeverityDegraded), "the cluster has a quorum, but look at "+strings.Join(slices.Compact(impaired), ", ")
+	}
+	v.Problems = append(v.Problems, mixedVersions(nodes)...)
+	return v
+}
+
+// clusterProblems returns the problems of the severity failing.
+func clusterProblems(nodes []api.NodeState, t tally) (out []api.Problem) {
+	add := func(code api.ProblemCode, remedy, format string, args ...any) {
+		out = append(out, api.Problem{Code: code, Severity: api.SeverityFailing, Text: fmt.Sprintf(format, args...), Remedy: remedy})
+	}
+	switch {
+	case t.leaderless && t.voters > 0 && t.answering < t.quorum():
+		add(api.ProblemNoQuorum, "start or reconnect "+cmp.Or(strings.Join(t.silent, ", "), "the other nodes")+"; if their disks are lost, restore a backup (docs/backup.md)",
+			"no quorum, %d of %d voting nodes answer; persistent writes fail", t.answering, t.voters)
+	case t.leaderless && t.voters == 0:
+		add(api.ProblemNoLeader, "start all nodes of --bootstrap-expect, and check --join", "no leader; persistent writes fail")
+	case t.leaderless:
+		add(api.ProblemNoLeader, "wait for the election; if this lasts, check the Raft ports and the disks of the nodes", "no leader; persistent writes fail")
+	case t.writable < t.answering && t.writable < t.quorum():
+		add(api.ProblemNoWritableQuorum, "free disk space on the read-only nodes, or repair their disks",
+			"%d of %d voting nodes can use their log; persistent writes fail", t.writable, t.voters)
+	}
+	var sealed []string
+	var advice string
+	for _, n := range nodes {
+		if n.Undecryptable != "" {
+			sealed, advice = append(sealed, n.Name), n.Undecryptable
+		}
+	}
+	if len(sealed) > 0 {
+		add(api.ProblemUndecryptable, advice, "%s cannot decrypt stored data", strings.Join(sealed, ", "))
+	}
+	return out
+}
+
+func mixedVersions(nodes []api.NodeState) []api.Problem {
+	var versions, each []string
+	for _, n := range nodes {
+		if n.Version != "" {
+			versions, each = append(versions, n.Version), append(each, n.Name+" "+n.Version)
+		}
+	}
+	if len(slices.Compact(versions)) < 2 {
+		return nil
+	}
+	return []api.Problem{{
+		Code: api.ProblemMixedVersions, Severity: api.SeverityWarning, Text: "the nodes run different versions: " + strings.Join(each, ", "),
+		Remedy: "finish the upgrade, with `rollcall status --wait` after each node",
+	}}
+}
+
+// Overview returns the part of an overview that follows from the nodes, with further problems of the
+// severity warning.
+func Overview(nodes []api.NodeState, warnings []api.Problem) api.Overview {
+	v := Of(nodes)
+	o := api.Overview{Safe: v.Word == OK, MayFail: v.MayFail, Nodes: nodes, Namespaces: []api.Namespace{}, Services: []api.ServiceUsage{}}
+	at := len(v.Problems)
+	if at > 0 && v.Problems[at-1].Code == api.ProblemMixedVersions {
+		at--
+	}
+	o.Problems = slices.Insert(append([]api.Problem{}, v.Problems...), at, warnings...)
+	for _, n := range nodes {
+		o.Counts.Connections += n.Connections
+	}
+	switch n := len(o.Problems); {
+	case !o.Safe:
+		o.Summary = fmt.Sprintf("The cluster is %s: %s.", v.Word, o.Problems[0].Text)
+	case n == 1:
+		o.Summary = "The cluster is safe, but 1 problem needs attention."
+	case n > 1:
+		o.Summary = fmt.Sprintf("The cluster is safe, but %d problems need attention.", n)
+	default:
+		o.Summary = "Everything is all right."
+	}
+	return o
+}
