@@ -29,9 +29,11 @@ import (
 	"rollcall/server/internal/audit"
 	"rollcall/server/internal/callers"
 	"rollcall/server/internal/drain"
+	"rollcall/server/internal/explain"
 	"rollcall/server/internal/fanout"
 	"rollcall/server/internal/instances"
 	"rollcall/server/internal/live"
+	"rollcall/server/internal/overview"
 	"rollcall/server/internal/timers"
 	"rollcall/server/internal/web"
 	"rollcall/server/peers"
@@ -216,7 +218,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	grpcGate := access.NewGate(guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: configs})
 	clients := grpcapi.New(cfg.grpc(tls), n.grpc, grpcGate, n.registry, engine, guard, n.log, metrics)
 	nodes := &peers.Operator{
-		Version: version, Address: cfg.address(), Persistent: n.persistent, Ephemeral: ephemeral, DrainState: &n.drain,
+		Version: version, Address: cfg.address(), GRPCAddress: cfg.grpcAddress(), Persistent: n.persistent, Ephemeral: ephemeral, DrainState: &n.drain,
 		Registry: n.registry, Clients: clients, Cluster: cluster, Checker: checker, Secrets: sealing{secrets, guard, configs},
 	}
 	if service != nil {
@@ -246,6 +248,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	nacosAPI := httpapi.New(httpapi.Config{Version: version, Port: n.http.Addr().(*net.TCPAddr).Port}, udp, httpGate, n.registry, engine, guard, metrics, n.log)
 	n.add("udp", nacosAPI.Start, nacosAPI.Close)
 	httpLog := n.log.With("component", "http")
+	directory := instances.New(n.registry, router, n.presence, checker, questions)
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
 		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),
 
@@ -254,7 +257,8 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		Audit:   audit.Reader{Store: n.persistent},
 		Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: version, Log: httpLog,
 		Events:    eventLog,
-		Instances: instances.New(n.registry, router, n.presence, checker, questions),
+		Instances: directory, Overview: overview.New(n.registry, nodes, checker, questions),
+		Explainer: explain.New(explain.Sources{Registry: n.registry, Router: router, Instances: directory, Events: eventLog, Callers: callersOfNodes, Checker: checker}, questions),
 	}))
 	port := web.New(web.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, TLS: tls}, n.http, httpLog, nacosAPI.FrontEnd(), ownAPI)
 	n.add("http", port.Start, port.Close)

@@ -103,6 +103,7 @@ type Checker struct {
 	services map[naming.ServiceKey][]check // sorted by instance
 	targets  index
 	deleting map[naming.ServiceKey]bool // verdicts of the service are being deleted
+	troubled troubled
 	schedule schedule
 	contacts [2]contact // the latest, of two different hosts
 }

@@ -93,6 +93,7 @@ func (c *Checker) judgeLocked(r *round) outcome {
 	t.served = t.served || r.own.Class == Passed
 	t.known = t.known || t.served
 	t.event, t.class, t.tookMs, t.at = out.event, r.own.Class, int32(now.sub(r.began).Milliseconds()), now
+	c.troubled.update(t)
 	if r.plan.own {
 		t.reason = unique.Make(cmp.Or(r.own.Text, r.own.Warning))
 	}

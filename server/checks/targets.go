@@ -244,6 +244,7 @@ func (c *Checker) leaveLocked(t *target, u use) {
 		return
 	}
 	c.schedule.remove(t)
+	c.troubled.update(t)
 	if c.targets.Delete(t); c.targets.Len() == 0 {
 		c.schedule.endIdle(1)
 	}

@@ -34,7 +34,7 @@ type none struct{}
 // `query:"service,required"`. It is a string, a number, a boolean, a time, or a pointer to one. B and R
 // are the body and the result, from package api. The result none is answered with 204, unless the
 // handler has written a stream and set request.begun.
-func call[Q, B, R any](method, path string, permission access.Permission, summary string, handler func(*request, Q, B) (R, error)) route {
+func call[Q, B, R any](method, path string, permission access.Permission, summary string, handler func(*request, Q, B) (R, error), options ...option) route {
 	return func(g *gate) web.Route {
 		r := web.Route{
 			Method: method, Path: prefix + path, Permission: permission, Summary: summary, Refuse: func(w http.ResponseWriter, e *web.Error) { writeError(w, e) },
@@ -47,7 +47,7 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 		r.Serve = func(w http.ResponseWriter, sent *http.Request) {
 			q := &request{Request: sent, Params: web.Params{}, w: w}
 			var encoded []byte
-			err := q.pass(g, &r, credentials(sent, nil, true), false, func() error {
+			err := q.pass(g, &r, credentials(sent, nil, true), slices.Contains(options, anytime), func() error {
 				var query Q
 				var body B
 				if err := q.readQuery(r.Parameters, reflect.ValueOf(&query).Elem()); err != nil {

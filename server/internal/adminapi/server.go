@@ -14,8 +14,10 @@ import (
 	"rollcall/server/internal/audit"
 	"rollcall/server/internal/callers"
 	"rollcall/server/internal/events"
+	"rollcall/server/internal/explain"
 	"rollcall/server/internal/instances"
 	"rollcall/server/internal/live"
+	"rollcall/server/internal/overview"
 	"rollcall/server/internal/web"
 	"rollcall/server/registry"
 )
@@ -33,6 +35,8 @@ type Backend struct {
 	Viewers   *live.Hub
 	Clients   *callers.Directory
 	Accounts  *access.Guard
+	Overview  *overview.Reporter
+	Explainer *explain.Explainer
 	Operator  Operator
 	TLS       *access.TLS  // nil: plain text only
 	Metrics   http.Handler // for Prometheus

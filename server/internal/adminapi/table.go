@@ -13,6 +13,8 @@ func table() []route {
 		sessionRoutes(),
 		serviceListRoutes(),
 		namespaceRoutes(),
+		overviewRoutes(),
+		explainRoutes(),
 		eventRoutes(),
 		streamRoutes(),
 		auditRoutes(),

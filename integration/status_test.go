@@ -1,0 +1,96 @@
+package integration
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// statusReport is the JSON of `rollcall status`.
+type statusReport struct {
+	Safe     bool
+	MayFail  int
+	Problems []struct{ Code, Node, Service, Remedy string }
+	Counts   struct{ Namespaces, Services, Instances int }
+	Nodes    []struct{ GRPCAddress string }
+	Services []struct{ Service string }
+}
+
+func (r statusReport) codes() (codes []string) {
+	for _, p := range r.Problems {
+		codes = append(codes, p.Code)
+	}
+	return codes
+}
+
+func statusReportOf(t *testing.T, n *Node, wantCode int, args ...string) (r statusReport) {
+	t.Helper()
+	out, errs, code := n.Tool(t, append([]string{"status", "-o", "json"}, args...)...)
+	require.Equal(t, wantCode, code, "%s%s", out, errs)
+	require.NoError(t, json.Unmarshal([]byte(out), &r), "%s%s", out, errs)
+	return r
+}
+
+func TestStatus_WaitsForTheClusterAndAnswersWithoutQuorum(t *testing.T) {
+	t.Parallel()
+	c := StartCluster(t, 3)
+	asked := c.Nodes[0]
+	r := statusReportOf(t, asked, 0, "--wait", "1m")
+	require.Equal(t, 1, r.MayFail)
+	for k, n := range r.Nodes {
+		require.Equal(t, c.Nodes[k].GRPCAddr(), n.GRPCAddress)
+	}
+
+	c.Nodes[2].Kill(t)
+	r = statusReportOf(t, asked, 1, "--wait", "1ms") // at once, while gossip and /readyz still count the node
+	require.Contains(t, r.codes(), "dead-voter")
+	require.Zero(t, r.MayFail)
+
+	c.Nodes[1].Kill(t)
+	noQuorum := func() error {
+		if out, errs, code := asked.Tool(t, "status", "-o", "name"); code != 1 || !strings.HasPrefix(out, "no-quorum\n") {
+			return fmt.Errorf("exit code %d: %s%s", code, out, errs)
+		}
+		return nil
+	}
+	eventually(t, secs(30), noQuorum)
+	asked.Kill(t)
+	require.NoError(t, asked.Launch())
+	eventually(t, secs(30), noQuorum)
+
+	waited := make(chan int, 1)
+	go func() {
+		_, _, code := asked.Tool(t, "status", "--wait", "2m")
+		waited <- code
+	}()
+	time.Sleep(500 * time.Millisecond) // usually the command asks by then; it must also work if it does not
+	asked.Kill(t)
+	require.Empty(t, waited)
+	c.StartAll(t)
+	require.Zero(t, <-waited)
+}
+
+func TestStatus_WarnsOfApplicationsAndStaysSafe(t *testing.T) {
+	t.Parallel()
+	n := StartNode(t, WithArgs("--limit-instances", "5"))
+	require.Contains(t, n.RequireTool(t, "status"), "Everything is all right.\n")
+
+	sick, guarded := Service{Name: "sick"}, Service{Name: "guarded"}
+	createService(t, n, guarded, Params{"protectThreshold": "0.5", "ephemeral": "true"})
+	conn := Connect(t, n.GRPCAddr())
+	conn.Batch(t, sick, Instance("127.0.0.1", 1), Instance("127.0.0.1", 2), Instance("127.0.0.1", 3, Fields{"healthy": false})).OK(t)
+	conn.Register(t, guarded, Instance("127.0.0.1", 4, Fields{"healthy": false})).OK(t)
+
+	r := statusReportOf(t, n, 1)
+	require.Equal(t, []string{"limit", "protected", "unhealthy"}, r.codes())
+	require.Contains(t, r.Problems[2].Remedy, "rollcall explain sick")
+	require.Equal(t, struct{ Namespaces, Services, Instances int }{1, 2, 4}, r.Counts)
+	require.Equal(t, "sick", r.Services[0].Service)
+	require.True(t, statusReportOf(t, n, 0, "--wait").Safe)
+	require.Equal(t, http.StatusBadRequest, n.Do(t, http.MethodGet, "/rollcall/v1/overview", Params{"size": "1"}).Status)
+}

@@ -1,0 +1,7 @@
+// Package explain says why an instance is in traffic, unhealthy, out of traffic or removed.
+//
+// An [Explainer] collects facts from all nodes, and a pure function turns them into a chain of steps. The
+// first step that stops is the answer. A node that does not answer is named; its data is never guessed.
+//
+// The package stores nothing. A request runs a bounded number of goroutines until it returns.
+package explain

@@ -1,0 +1,71 @@
+package explain
+
+import (
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/naming"
+)
+
+// facts are all that is known about one address in one service.
+type facts struct {
+	*serviceFacts
+	now              time.Time
+	address, cluster string
+
+	instance     *api.Instance     // nil: it is not in the service
+	publications []publication     // ephemeral ones
+	events       []api.Event       // of the instance, newest first
+	eventsSince  time.Time         // start of the stored period
+	check        *api.CheckState   // nil: no node probes it
+	views        map[string]string // by node: see viewOf
+	hint         string            // where to look if it was never registered
+}
+
+// serviceFacts are the facts that the instances of a service share.
+type serviceFacts struct {
+	service    naming.ServiceKey
+	kind       naming.Kind
+	switches   naming.Switches
+	protection protection
+
+	client      string           // that the question is about; may be empty
+	subscribers []api.Subscriber // those of the client, if there is one
+	pollers     []api.Poller     // of the client
+	missing     []string         // nodes that did not answer
+}
+
+// protection describes the list that the client gets, or the unfiltered one.
+type protection struct {
+	active         bool
+	healthy, total int
+	threshold      *float64    // nil: none
+	events         []api.Event // of protection and of changes of the threshold, newest first
+}
+
+// publication is the registration of the address by one client.
+type publication struct {
+	publisher string
+	usable    bool // enabled, healthy and with a weight
+}
+
+// latest returns the first of the events that has one of the kinds, or a zero event.
+func latest(events []api.Event, kinds ...api.EventKind) api.Event {
+	if n := slices.IndexFunc(events, func(e api.Event) bool { return slices.Contains(kinds, e.Kind) }); n >= 0 {
+		return events[n]
+	}
+	return api.Event{}
+}
+
+func removals() []api.EventKind {
+	return slices.DeleteFunc(api.EventKinds(), func(k api.EventKind) bool { return !k.Removal() })
+}
+
+// clock formats a time in UTC, with its date unless that is today.
+func (f *facts) clock(at time.Time) string {
+	if at = at.UTC(); at.Format(time.DateOnly) == f.now.UTC().Format(time.DateOnly) {
+		return at.Format("15:04:05 MST")
+	}
+	return at.Format("2006-01-02 15:04:05 MST")
+}

@@ -1,0 +1,80 @@
+// Package overview reports the problems of a cluster and its services, its counts, and its largest users.
+//
+// A report needs no quorum: it reads this node's replicas, and asks the other nodes directly. Package
+// verdict judges the nodes. This package adds the problems of applications, which are only warnings.
+//
+// The package stores nothing. A report runs a few goroutines until it returns.
+package overview
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"rollcall/api"
+	"rollcall/internal/verdict"
+	"rollcall/naming"
+	"rollcall/server/checks"
+	"rollcall/server/internal/fanout"
+	"rollcall/server/registry"
+)
+
+// largest is the number of namespaces and of services that a report names for their size.
+const largest = 5
+
+// Nodes returns the present state of all nodes; see peers.Operator.
+type Nodes interface {
+	Survey(ctx context.Context) []api.NodeState
+}
+
+// Reporter makes reports. Safe for concurrent use.
+type Reporter struct {
+	registry *registry.Registry
+	nodes    Nodes
+	shares   fanout.Question[struct{}, share]
+}
+
+// share has the facts that only one node knows.
+type share struct {
+	Subscriptions int
+	Checks        []checks.Trouble
+	Recovering    bool // it shows no lists until clients had time to register again
+}
+
+// New returns a reporter, and registers its question. Call it before the node starts.
+func New(r *registry.Registry, nodes Nodes, checker *checks.Checker, questions *fanout.Nodes) *Reporter {
+	return &Reporter{r, nodes, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
+		return share{r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil}, nil
+	})}
+}
+
+// Report returns the overview. It names and counts only visible services; nil: all.
+func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) bool) api.Overview {
+	var nodes []api.NodeState
+	var survey sync.WaitGroup
+	survey.Go(func() { nodes = r.nodes.Survey(ctx) })
+	shares, missing := r.shares.AskAll(ctx, fanout.Timeout, struct{}{})
+	survey.Wait()
+
+	var troubles []checks.Trouble
+	subscriptions := 0
+	for _, s := range shares {
+		troubles, subscriptions = append(troubles, s.Value.Checks...), subscriptions+s.Value.Subscriptions
+		if k := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == s.Node && n.Ready }); k >= 0 && s.Value.Recovering {
+			nodes[k].Ready, nodes[k].NotReady = false, "it shows no lists until clients had time to register again after a crash"
+		}
+	}
+	o := verdict.Overview(nodes, slices.Concat(
+		limitProblems(r.registry.NearLimits()), r.healthProblems(visible), checkProblems(troubles, visible), r.drainProblems(visible, time.Now()),
+	))
+	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)
+	for _, n := range namespaces {
+		o.Counts.Services += n.Services
+		o.Counts.Instances += n.Instances
+	}
+	o.Counts.Namespaces, o.Counts.Subscriptions, o.Missing = len(namespaces), subscriptions, missing
+	o.Namespaces, o.Services = namespaces[:min(len(namespaces), largest)], r.registry.LargestServices(largest, visible)
+	return o
+}

@@ -1,0 +1,26 @@
+package registry
+
+// NearLimit is a limit of which 80 % or more are used.
+type NearLimit struct {
+	Flag       string // such as limit-services
+	Namespace  string // empty for the limit of namespaces
+	Used, Most int    // of metadata in bytes
+}
+
+// NearLimits returns the limits that the metrics warn of. It examines no service.
+func (r *Registry) NearLimits() (out []NearLimit) {
+	add := func(g gauge, namespace string) {
+		if g.most > 0 && float64(g.used)/float64(g.most) >= warningShare {
+			out = append(out, NearLimit{"limit-" + string(g.limit), namespace, g.used, g.most})
+		}
+	}
+	_, inUse := r.index.count(scope{})
+	add(gauge{limitNamespaces, inUse, r.cfg.Limits.Namespaces}, "")
+	for _, namespace := range r.index.namespaceIDs() {
+		held, _ := r.usage(namespace)
+		for _, g := range r.cfg.Limits.gauges(held) {
+			add(g, namespace)
+		}
+	}
+	return out
+}
