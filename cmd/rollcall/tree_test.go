@@ -122,8 +122,8 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 	exceptions := map[string]int{
 		"instance register": other, "user add": other, "role allow": other, "token add": other, "watch": other,
 		"instance list": 0, "checks": 0, // a service without instances is an empty list
-		"audit": 0, "namespace create": other, // the audit outlasts a service
-		"bench": 2, "help": 2, "context add": 2,
+		"namespace create": other,
+		"bench":            2, "help": 2, "context add": 2,
 	}
 	eachCommand(newRoot(), func(c *cobra.Command, path []string) {
 		want, special := exceptions[strings.Join(path, " ")]
