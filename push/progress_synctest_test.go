@@ -2,6 +2,7 @@ package push
 
 import (
 	"context"
+	"log/slog"
 	"strconv"
 	"testing"
 	"testing/synctest"
@@ -183,4 +184,14 @@ func TestPolls_AreCountedOnceExpireAndAreBounded(t *testing.T) {
 		require.Len(t, polls, 1)
 		require.False(t, more)
 	})
+}
+
+func BenchmarkPolled(b *testing.B) {
+	e, err := New(DefaultConfig(), slog.New(slog.DiscardHandler), nil)
+	require.NoError(b, err)
+	list, client := &naming.ServiceInfo{Key: service("s"), CacheMs: 10_000}, Client{IP: "10.0.0.9", Agent: "Nacos-Java-Client:v1.4.6"}
+	b.ReportAllocs()
+	for b.Loop() {
+		e.Polled(client, "http", list)
+	}
 }
