@@ -82,7 +82,8 @@ func TestStream_ShowsOnlyPermittedServicesAndEndsWithTheRight(t *testing.T) {
 		n.do(t, "GET "+prefix+"stream?topics="+topic, shop, nil).requireError(t, http.StatusForbidden, api.CodeForbidden, "")
 	}
 	v := n.view(t, "services,events", shop)
-	require.True(t, v.next(t).Reset && v.next(t).Reset)
+	require.Equal(t, api.Update{Topic: api.TopicServices, Revision: 1, Reset: true}, v.next(t))
+	require.Equal(t, api.Update{Topic: api.TopicEvents, Revision: 2, Reset: true}, v.next(t))
 	for _, namespace := range []string{"public", "shop"} {
 		n.registerForViewers(t, namespace, "orders", 1)
 	}

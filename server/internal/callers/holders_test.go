@@ -18,8 +18,6 @@ import (
 	"rollcall/server/internal/fanout"
 )
 
-var leaving = Target{Service: naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}, IP: "::1"}
-
 // replica is a node without subscribers. It applies the log at one time, and lists the instance until it is told not to.
 type replica struct {
 	*Callers
@@ -67,6 +65,7 @@ func (r *replica) Ask(ctx context.Context, _, name string, question []byte) ([]b
 
 func TestAwait_WaitsForANodeThatLagsAndNamesIt(t *testing.T) {
 	const lag = 5 * time.Second
+	leaving := Target{Service: naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"}, IP: "::1"}
 	for name, delay := range map[string]func(*replica){
 		"log": func(r *replica) { r.appliesAt = time.Now().Add(lag) },
 		"list": func(r *replica) {
