@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -63,16 +64,25 @@ func TestStatus_WaitsForTheClusterAndAnswersWithoutQuorum(t *testing.T) {
 	require.NoError(t, asked.Launch())
 	eventually(t, secs(30), noQuorum)
 
-	waited := make(chan int, 1)
+	// The command reads the data folder as on the node's machine: the operator's token changes at each start.
+	path, err := binary.get()
+	require.NoError(t, err)
+	wait := exec.CommandContext(t.Context(), path, "status", "--wait", "2m", "--server", asked.Addr(), "--data-dir", asked.DataDir())
+	wait.Env = cleanEnv()
+	var output []byte
+	waited := make(chan error, 1)
 	go func() {
-		_, _, code := asked.Tool(t, "status", "--wait", "2m")
-		waited <- code
+		var err error
+		output, err = wait.CombinedOutput()
+		waited <- err
 	}()
 	time.Sleep(500 * time.Millisecond) // usually the command asks by then; it must also work if it does not
 	asked.Kill(t)
 	require.Empty(t, waited)
 	c.StartAll(t)
-	require.Zero(t, <-waited)
+	err = <-waited
+	require.NoError(t, err, string(output))
+	require.Contains(t, string(output), "1 more voting node may fail.")
 }
 
 func TestStatus_WarnsOfApplicationsAndStaysSafe(t *testing.T) {

@@ -23,7 +23,7 @@ func newExplain() *cobra.Command {
 	t := new(tool)
 	var q api.ExplainQuery
 	c := &cobra.Command{
-		Use:   "explain SERVICE [IP:PORT] | IP[:PORT]",
+		Use:   "explain SERVICE|ADDRESS [IP:PORT]",
 		Short: "Why is an instance unhealthy, out of traffic or gone? Which service has this address?",
 		Long: `Say in one sentence why an instance is in traffic, unhealthy, out of traffic or removed, with time,
 node and actor. The chain of facts follows; its first STOP is the answer.

@@ -32,7 +32,11 @@ func (n *Operator) Survey(ctx context.Context) []api.NodeState {
 		if len(behind(first, latest)) == 0 && !aheadOfLeader(earlier, latest) {
 			break
 		}
-		time.Sleep(pollDelay)
+		select {
+		case <-ctx.Done():
+			continue
+		case <-time.After(pollDelay):
+		}
 		earlier, latest = latest, n.askStates(ctx, slices.Collect(maps.Keys(latest)))
 	}
 	self := n.Persistent.State().Node

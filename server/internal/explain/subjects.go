@@ -104,8 +104,11 @@ func (x *Explainer) history(ctx context.Context, q Question) (all api.Events, er
 		}
 		all.Items, all.Missing = append(all.Items, page.Items...), union(all.Missing, page.Missing)
 		all.Since, all.Next, query.After = page.Since, page.Next, page.Next
-		if all.Next == "" || len(all.Items) >= maxEvents || ctx.Err() != nil {
+		if all.Next == "" || len(all.Items) >= maxEvents {
 			return all, nil
+		}
+		if err := ctx.Err(); err != nil {
+			return all, err
 		}
 	}
 }

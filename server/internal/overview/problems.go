@@ -138,7 +138,7 @@ func checkProblems(troubles []checks.Trouble, visible func(naming.ServiceKey) bo
 		for _, k := range slices.SortedFunc(maps.Keys(counts), naming.ServiceKey.Compare)[:min(len(counts), maxNamed)] {
 			problems = append(problems, about(kind.code, k, counts[k], instancesText(counts[k])+" "+kind.text, kind.remedy+"; "+command("checks", k)+" shows the results"))
 		}
-		out = append(out, shorten(problems, len(counts), "services with checks that are "+kind.state, "`rollcall checks --state "+kind.state+"` shows them")...)
+		out = append(out, shorten(problems, len(counts), "services with checks that are "+kind.state, "`rollcall checks` shows them")...)
 	}
 	return out
 }
