@@ -113,3 +113,50 @@ type InstanceQuery struct {
 	Page
 	Consistent bool `query:"consistent"` // include every persistent write that was acknowledged before
 }
+
+// InstanceTarget selects the instances to change, deregister or probe. It needs an address or a selector.
+// Each address must have an instance.
+type InstanceTarget struct {
+	InstanceFilter
+	DryRun bool `query:"dryRun"` // check the request, and return the instances as they are
+}
+
+// InstanceChange is the body of PATCH /rollcall/v1/instances. Absent values stay as they are.
+type InstanceChange struct {
+	// Clear first removes the override with its drain, and a health that an operator has set.
+	Clear   bool     `json:"clear,omitempty"`
+	Weight  *float64 `json:"weight,omitempty"`
+	Enabled *bool    `json:"enabled,omitempty"`
+	// Metadata sets single keys; null removes one. A key that the client of an ephemeral instance publishes
+	// can only return to its published value.
+	Metadata map[string]*string `json:"metadata,omitempty"`
+	// ExpiresInMs is the time until weight, enabled and metadata return to the published values; 0: never.
+	ExpiresInMs *int64 `json:"expiresInMs,omitempty"`
+	// Healthy sets the health of a persistent instance in a cluster without checks.
+	Healthy *bool `json:"healthy,omitempty"`
+}
+
+// InstanceResults has one result for each selected instance.
+type InstanceResults struct {
+	Items  []InstanceResult `json:"items"`
+	DryRun bool             `json:"dryRun,omitempty"`
+}
+
+// InstanceResult is the outcome for one instance.
+type InstanceResult struct {
+	Address string `json:"address"`
+	Cluster string `json:"cluster"`
+	// Instance is the state after a change, or before a deregistration. It is absent if the caller may not read it.
+	Instance *Instance `json:"instance,omitempty"`
+	Error    *Error    `json:"error,omitempty"` // absent: success
+}
+
+// Registration is the body of POST /rollcall/v1/instances.
+type Registration struct {
+	Address   string            `json:"address"`             // ip:port
+	Cluster   string            `json:"cluster,omitempty"`   // default: DEFAULT
+	Weight    *float64          `json:"weight,omitempty"`    // default: 1
+	Enabled   *bool             `json:"enabled,omitempty"`   // default: true
+	Ephemeral *bool             `json:"ephemeral,omitempty"` // default: the switch defaultInstanceEphemeral
+	Metadata  map[string]string `json:"metadata,omitempty"`
+}

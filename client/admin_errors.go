@@ -28,6 +28,9 @@ func (e *refusedError) Unwrap() error { return e.cause }
 // refusal returns an error with the message of the server.
 func (c *Admin) refusal(status int, text []byte) error {
 	if own := new(api.Error); json.Unmarshal(text, own) == nil && own.Code != "" && own.Text != "" {
+		if own.Code == api.CodeUnauthenticated { // the hint of the server is for curl
+			return &refusedError{status: status, text: printable.Text(own.Text) + "." + loginAdvice, cause: own}
+		}
 		return &refusedError{status: status, text: printable.Text(own.Error()), cause: own}
 	}
 	body := struct {

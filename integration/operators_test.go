@@ -214,7 +214,8 @@ func TestOperators_AnswersToBelieve(t *testing.T) {
 		other := newService(t)
 		Connect(t, n.GRPCAddr()).Register(t, other, Instance("10.0.0.2", 80)).OK(t)
 		_, told, code := n.Tool(t, "instance", "deregister", other.Name, "--ip", "10.0.0.2", "--port", "80")
-		require.NotZero(t, code)
-		require.Contains(t, told, "gRPC")
+		require.Zero(t, code, told)
+		require.Contains(t, told, "a living client may register")
+		require.Empty(t, list(t, n, other.Params()).Hosts)
 	})
 }

@@ -16,10 +16,19 @@ func newChecks() *cobra.Command {
 	t := new(tool)
 	c := &cobra.Command{
 		Use:   "checks [SERVICE]",
-		Short: "Show the health checks of persistent instances",
+		Short: "Show, configure and try the health checks of persistent instances",
 		Long: `Show what the nodes find when they check persistent instances, of one service or of the whole
-namespace. An instance whose state is neither up nor down keeps the health that it had.`,
-		Args: cobra.MaximumNArgs(1),
+namespace. An instance whose state is neither up nor down keeps the health that it had.
+Name a service that is called get, set or probe with its group: DEFAULT_GROUP@@get.`,
+		Example: `  rollcall checks db
+  rollcall checks set db --type http --path /health`,
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args) > 1 {
+				return unknownCommand(c, args[0])
+			}
+			return nil
+		},
+		ValidArgsFunction: t.completeServices,
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, err := t.client()
 			if err != nil {
@@ -45,6 +54,10 @@ namespace. An instance whose state is neither up nor down keeps the health that 
 		},
 	}
 	t.flags(c)
+	t.readFlags(c)
+	t.scopeFlags(c)
+	t.watchable(c)
+	c.AddCommand(newChecksGet(t), newChecksSet(t), newChecksProbe(t))
 	return c
 }
 

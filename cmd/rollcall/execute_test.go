@@ -114,7 +114,7 @@ func TestExecute_SaysWhatHappened(t *testing.T) {
 	executeLine(t, "role deny reader rw shop:*:*", 0, "keeps its built-in rights")
 	executeLine(t, "role allow shop r shop:*:*", 0, "changed shop")
 	executeLine(t, "role allow shop r shop:*:*", 0, "unchanged")
-	for _, line := range []string{"instance list nosuch", "checks nosuch", "service list --group typo", "appconfig list --namespace typo"} {
+	for _, line := range []string{"checks nosuch", "service list --group typo", "appconfig list --namespace typo"} {
 		executeLine(t, line, 0, "note: the namespace")
 	}
 	for _, line := range []string{"node lst --help", "lst -h"} {

@@ -42,6 +42,7 @@ func newRoot() *cobra.Command {
 	root.SetErr(printable.Writer(os.Stderr))
 	root.AddCommand(newServer(), newStatus(), newExplain(), newConfig(), newSecret(), newService(), newNamespace(), newInstance(), newWatch(), newEvents(), newChecks(), newAppConfig(), newNode(), newSnapshot(), newContext(), newLogin(), newLogout(), newWhoami(), newAudit(), newUser(), newRole(), newToken(), newAuth(), newCA(), newHealthcheck(), newBench(), newBenchLimit(), newVersion())
 	root.AddCommand(newSubscribers(), newClients(), newGraph())
+	root.AddCommand(newSwitch())
 	root.InitDefaultCompletionCmd()
 	root.InitDefaultHelpCmd()
 	if help, _, err := root.Find([]string{"help"}); err == nil {

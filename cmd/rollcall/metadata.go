@@ -12,6 +12,9 @@ import (
 // nextPair matches a comma with which another key=value begins. Other commas are part of a value.
 var nextPair = regexp.MustCompile(`,\s*([\pL\pN_./-]+\s*=)`)
 
+// trailingRemoval matches a key- after a pair, outside JSON.
+var trailingRemoval = regexp.MustCompile(`^\s*[^{\s].*,[^,=]+-(,|$)`)
+
 // Package json would replace half of a surrogate pair by U+FFFD.
 var (
 	wholeEscape   = regexp.MustCompile(`(?i)\\\\|\\ud[89ab]..\\ud[c-f]..`)
@@ -44,6 +47,36 @@ func pairs(list []string) (map[string]string, error) {
 				return nil, usagef(`metadata is %q, which may be one pair or several: repeat --metadata, or write {"key":"value"}`, text)
 			}
 			out[k] = v
+		}
+	}
+	return out, nil
+}
+
+const metadataChangesUsage = "key=value sets a key, key- removes it, and others stay; can be repeated"
+
+// metadataChanges is [pairs] with key- for a key to remove, whose value is nil. The last mention of a key counts.
+func metadataChanges(list []string) (map[string]*string, error) {
+	out := make(map[string]*string)
+	for _, text := range list {
+		if !strings.ContainsAny(text, "={") {
+			for part := range strings.SplitSeq(text, ",") {
+				key, removal := strings.CutSuffix(strings.TrimSpace(part), "-")
+				if !removal || key == "" {
+					return nil, usagef("metadata is %q: it must be key=value, or key- to remove a key", text)
+				}
+				out[key] = nil
+			}
+			continue
+		}
+		if trailingRemoval.MatchString(text) {
+			return nil, usagef(`metadata is %q, which may be one pair or a pair and a removal: repeat --metadata, or write {"key":"value"}`, text)
+		}
+		set, err := pairs([]string{text})
+		if err != nil {
+			return nil, err
+		}
+		for key, value := range set {
+			out[key] = &value
 		}
 	}
 	return out, nil

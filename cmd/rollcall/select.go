@@ -51,17 +51,17 @@ func (t *tool) instanceFilter(c *cobra.Command, args []string) (s selected, err 
 	s.filter = api.InstanceFilter{ServiceName: serviceNameOf(s.service), Address: strings.Join(args[1:], ","), Selector: strings.Join(selectors, ",")}
 	s.filter.Cluster, _ = c.Flags().GetString("cluster")
 	s.dryRun, _ = c.Flags().GetBool("dry-run")
-	// An unset shell variable must not select more than was meant.
-	if len(args) > 1 && s.filter.Address == "" {
-		return s, usagef(`address is "": it must be IP:PORT, such as 10.0.0.7:8080`)
-	}
-	if c.Flags().Changed("selector") && s.filter.Selector == "" {
+	if c.Flags().Changed("selector") && s.filter.Selector == "" { // an unset shell variable must not select more than was meant
 		return s, usagef(`selector is "": it must be key=value, key!=value, key or !key`)
 	}
-	if _, err := selection.Parse(s.filter); err != nil {
-		return s, usageError{err}
+	return s, checkFilter(s.filter)
+}
+
+func checkFilter(f api.InstanceFilter) error {
+	if _, err := selection.Parse(f); err != nil {
+		return usageError{err}
 	}
-	return s, nil
+	return nil
 }
 
 // selection is instanceFilter for a command that needs an address or a selector. It also sets the client.
@@ -71,7 +71,7 @@ func (t *tool) selection(c *cobra.Command, args []string) (selected, error) {
 		return s, err
 	}
 	if s.filter.Address == "" && s.filter.Selector == "" {
-		return s, usagef("no instance is named: add IP:PORT or --selector; usage: %s", c.UseLine())
+		return s, usagef("no instance is named: add IP:PORT or --selector\nusage: %s", c.UseLine())
 	}
 	s.client, err = t.client()
 	return s, err

@@ -9,5 +9,6 @@ func newService() *cobra.Command {
 	c := &cobra.Command{Use: "service", Short: "List services"}
 	t.flags(c)
 	c.AddCommand(newServiceList(t))
+	c.AddCommand(serviceCommands(t)...)
 	return c
 }

@@ -82,7 +82,7 @@ func TestSnapshot_SaveInspectRestore(t *testing.T) {
 	require.True(t, file.DryRun)
 	require.Equal(t, api.BackupChange{Added: 2}, file.Change)
 	listed, err := run(t, "instance", "list", "a", "--server", to)
-	require.NoError(t, err)
+	require.ErrorContains(t, err, "there is no service a")
 	require.NotContains(t, listed, "10.0.0.1")
 
 	out, err = run(t, "snapshot", "restore", path, "--server", to)

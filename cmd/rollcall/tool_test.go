@@ -29,8 +29,8 @@ func TestInstance_Deregister(t *testing.T) {
 		require.NoError(t, err)
 		require.Contains(t, out, "deregistered 127.0.0.1:80 from DEFAULT_GROUP@@"+kind)
 		_, err = tool("deregister", kind)
-		require.ErrorContains(t, err, "instance not found: 127.0.0.1:80")
+		require.ErrorContains(t, err, "has no instance 127.0.0.1:80")
 	}
 	_, err = tool("deregister", "connected")
-	require.ErrorContains(t, err, "curl -X PATCH")
+	require.NoError(t, err)
 }

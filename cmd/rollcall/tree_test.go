@@ -66,14 +66,16 @@ func TestCommandTree_MistakesExitWith2(t *testing.T) {
 			require.Contains(t, message, want, args)
 		}
 		refused("did you mean --help", path, []string{"--hlep"})
-		if c.IsAvailableCommand() && c.HasParent() {
+		if c.HasParent() && c.Parent().Name() == "checks" { // a single word is the name of a service
+			refused("did you mean "+c.Name(), []string{"checks", c.Name() + "q", "x"})
+		} else if c.IsAvailableCommand() && c.HasParent() {
 			name, parent := c.Name(), path[:len(path)-1]
 			mistyped := []string{name[:1] + "q" + name[1:]}
 			refused("did you mean "+name, parent, mistyped)
 			refused("did you mean "+name, parent, mistyped, []string{"x", "--force"})
 			refused("did you mean "+name, []string{"help"}, parent, mistyped)
 		}
-		if c.HasSubCommands() {
+		if c.HasSubCommands() && c.Name() != "checks" {
 			refused("needs a command", path)
 			return
 		}
@@ -91,6 +93,7 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 	t.Helper()
 	values := map[string]string{
 		"FILE": filepath.Join(t.TempDir(), "no", "such"), "NACOS": nacos, "ACTION": "r", "RESOURCE": "nosuch:*:*", "NUMBER": "1", "VERSION": "1", "N": "1",
+		"IP:PORT": "127.0.0.1:1", "IP:PORT...": "127.0.0.1:1",
 	}
 	names, _ := placeholders(c)
 	for _, name := range names {
@@ -102,7 +105,7 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 	}
 	password := filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(password, []byte("correct horse battery\n"), 0o600))
-	for flag, value := range map[string]string{"ip": "127.0.0.1", "port": "1", "password-file": password, "username": "nosuch", "name": "nosuch"} {
+	for flag, value := range map[string]string{"password-file": password, "username": "nosuch", "name": "nosuch", "metadata": "k=v"} {
 		if c.Flags().Lookup(flag) != nil {
 			path = append(path, "--"+flag, value)
 		}
@@ -121,7 +124,7 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 	const other = -1 // the command creates its target, or waits for it
 	exceptions := map[string]int{
 		"instance register": other, "user add": other, "role allow": other, "token add": other, "watch": other,
-		"instance list": 0, "checks": 0, // a service without instances is an empty list
+		"checks":           0, // a service without checked instances is an empty list
 		"namespace create": other,
 		"bench":            2, "help": 2, "context add": 2,
 	}

@@ -50,7 +50,7 @@ func TestAccounts_SuccessMeansThatItHappened(t *testing.T) {
 		{"user remove ben", 0, ""},
 		{"user remove ben", 1, "no such user"},
 		{"instance list", 2, "SERVICE is missing"},
-		{"instance register orders", 2, `"ip", "port" not set`},
+		{"instance register orders", 2, "IP:PORT is missing"},
 		{"instance register orders --ip 127.0.0.1 --port 1 --ephemeral false", 2, "--flag=false"},
 		{"instance register orders --ip 127.0.0.1 --port 1 --weight 20000", 2, "0 to 10000"},
 		{"node drain n2", 1, "knows no node [n2]"},

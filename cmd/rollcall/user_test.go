@@ -42,7 +42,7 @@ func TestUser_FirstSteps(t *testing.T) {
 	require.Contains(t, operator("user", "add", "anna", "--role", "admin", "--password-file", secret, "--force"), "created anna")
 	require.Contains(t, operator("user", "list"), "ROLE_ADMIN")
 	_, err = tool("instance", "list", "orders")
-	require.ErrorContains(t, err, "user not found!")
+	require.ErrorContains(t, err, "rollcall login")
 
 	operator("role", "allow", "shop", "rw", "public:*:naming/orders")
 	token := strings.TrimSpace(operator("token", "add", "checkout", "--role", "shop"))
@@ -54,7 +54,7 @@ func TestUser_FirstSteps(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, out, "10.0.0.1:80")
 	_, err = tool("instance", "list", "payments")
-	require.ErrorContains(t, err, "authorization failed!")
+	require.ErrorContains(t, err, "no role of this user allows")
 	t.Setenv("ROLLCALL_TOKEN", "")
 
 	out, err = tool("login", "anna", "--password-file", secret)

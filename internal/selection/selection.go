@@ -16,6 +16,8 @@ import (
 // AnyPort is the port of an [Address] that names a whole host.
 const AnyPort = -1
 
+const withPort = "be IP:PORT, such as 10.0.0.7:8080 or [fd00::7]:8080"
+
 // Address is a host with or without a port.
 type Address struct {
 	IP   string // without brackets
@@ -30,13 +32,22 @@ func ParseAddress(text string) (Address, error) {
 	}
 	host, port, err := net.SplitHostPort(text)
 	if err != nil || strings.Contains(text, "/") {
-		return a, invalid("address", text, "be IP:PORT, such as 10.0.0.7:8080 or [fd00::7]:8080")
+		return a, invalid("address", text, withPort)
 	}
 	if a.Port, err = naming.ParsePort(port); err != nil {
 		return a, err
 	}
 	a.IP = host
 	return a, naming.CheckIP(host)
+}
+
+// ParseInstance is [ParseAddress] for an address that needs a port.
+func ParseInstance(text string) (Address, error) {
+	a, err := ParseAddress(text)
+	if err == nil && a.Port == AnyPort {
+		err = invalid("address", text, withPort)
+	}
+	return a, err
 }
 
 // String returns the text that [ParseAddress] reads.

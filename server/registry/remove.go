@@ -8,8 +8,8 @@ import (
 	"rollcall/naming"
 )
 
-// Remove deregisters an instance of either kind. Unlike DeregisterAddress it fails if that has
-// no effect.
+// Remove deregisters an instance of either kind, unless a gRPC connection has it. Unlike
+// DeregisterAddress it fails if that has no effect.
 func (r *Registry) Remove(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) error {
 	if err := naming.CheckKey(svc); err != nil {
 		return err
@@ -30,7 +30,19 @@ func (r *Registry) Remove(ctx context.Context, svc naming.ServiceKey, k naming.I
 	case connected:
 		return r.connectedError(svc, i)
 	}
-	if err := r.deregisterAddress(ctx, svc, i.Ephemeral, k, consistency.CauseOperator); err != nil {
+	return r.RemovePublished(ctx, svc, k.Address(), i.Ephemeral, k)
+}
+
+// RemovePublished deregisters the instance of one publisher for an operator. For a gRPC connection, call it
+// on the node of that connection.
+func (r *Registry) RemovePublished(ctx context.Context, svc naming.ServiceKey, publisher string, ephemeral bool, k naming.InstanceKey) (err error) {
+	if publisher == k.Address() {
+		err = r.deregisterAddress(ctx, svc, ephemeral, k, consistency.CauseOperator)
+	} else {
+		p := consistency.Publication{Service: svc, Publisher: publisher, Cause: consistency.CauseOperator, Actor: consistency.ActorOf(ctx)}
+		err = r.deregister(ctx, p, true, k)
+	}
+	if err != nil {
 		return err
 	}
 	r.log.Info("instance removed", "namespace", svc.Namespace, "group", svc.Group, "service", svc.Name,

@@ -36,8 +36,7 @@ func (r *Registry) Switches() naming.Switches { return *r.switches.Load() }
 func (r *Registry) loadSwitches() {
 	r.local.loading.Lock()
 	defer r.local.loading.Unlock()
-	s := naming.DefaultSwitches()
-	s.ClientBeatIntervalMs, s.PushCacheMs = r.cfg.BeatInterval.Milliseconds(), r.cfg.CacheTime.Milliseconds()
+	s := r.defaultSwitches()
 	values := make(map[string]string)
 	for _, record := range r.router.Records(naming.ServiceKey{}, CollectionSwitches) {
 		values[record.Name] = string(record.Value)
@@ -54,6 +53,16 @@ func (r *Registry) loadSwitches() {
 	r.views.setCache(s.PushCacheMs)
 	r.engine.Enable(s.PushEnabled && !r.returning.Load())
 	r.clients.SetChecking(s.HealthCheckEnabled)
+}
+
+func (r *Registry) defaultSwitches() naming.Switches {
+	s := naming.DefaultSwitches()
+	s.ClientBeatIntervalMs, s.PushCacheMs = r.cfg.BeatInterval.Milliseconds(), r.cfg.CacheTime.Milliseconds()
+	return s
+}
+
+func switchKey(entry string) consistency.RecordKey {
+	return consistency.RecordKey{Collection: CollectionSwitches, Name: entry}
 }
 
 func (r *Registry) beatInterval() time.Duration {
@@ -81,12 +90,14 @@ func (r *Registry) ChangeSwitch(ctx context.Context, entry, value string, here b
 		r.loadSwitches()
 		return nil
 	}
-	err := r.router.Update(ctx, consistency.Update{
-		RecordKey: consistency.RecordKey{Collection: CollectionSwitches, Name: key}, Value: []byte(value),
-	})
-	if err != nil {
+	if err := r.router.Update(ctx, consistency.Update{RecordKey: switchKey(key), Value: []byte(value)}); err != nil {
 		return err
 	}
+	r.dropLocalSwitch(key)
+	return nil
+}
+
+func (r *Registry) dropLocalSwitch(key string) {
 	r.local.mu.Lock()
 	_, had := r.local.values[key]
 	delete(r.local.values, key)
@@ -94,7 +105,6 @@ func (r *Registry) ChangeSwitch(ctx context.Context, entry, value string, here b
 	if had {
 		r.loadSwitches()
 	}
-	return nil
 }
 
 // switchValue returns the error for an invalid value of a switch, or of a part of one.
@@ -252,23 +262,24 @@ func setPushVersion(s *naming.Switches, kind, version string) error {
 	return nil
 }
 
-// withoutEffect returns the error for a switch of Nacos that has no effect in Rollcall.
+// switchesWithoutEffect returns the switches of Nacos that Rollcall refuses, each with the reason.
+func switchesWithoutEffect() map[string]string {
+	const gossip, outdated = "gossip has its own times", "it has had none since version 2 of the protocol"
+	return map[string]string{
+		"distroThreshold":    "nodes agree by gossip, which knows no share of nodes that must live",
+		"defaultCacheMillis": "no list says it, see pushCacheMillis",
+		"distro":             "nodes always share ephemeral data",
+		"masters":            "nodes know each other by gossip",
+
+		"serverStatusSynchronizationPeriodMillis": gossip, "serviceStatusSynchronizationPeriodMillis": gossip, "distroServerExpiredMillis": gossip,
+		"enableStandalone": outdated, "disableAddIP": outdated, "sendBeatOnly": outdated,
+	}
+}
+
+// withoutEffect returns the error for a switch that is unknown, or has no effect in Rollcall.
 func withoutEffect(entry, value string) error {
-	why := ""
-	switch entry {
-	case "distroThreshold":
-		why = "nodes agree by gossip, which knows no share of nodes that must live"
-	case "defaultCacheMillis":
-		why = "no list says it, see pushCacheMillis"
-	case "serverStatusSynchronizationPeriodMillis", "serviceStatusSynchronizationPeriodMillis", "distroServerExpiredMillis":
-		why = "gossip has its own times"
-	case "distro":
-		why = "nodes always share ephemeral data"
-	case "masters":
-		why = "nodes know each other by gossip"
-	case "enableStandalone", "disableAddIP", "sendBeatOnly":
-		why = "it has had none since version 2 of the protocol"
-	default:
+	why, known := switchesWithoutEffect()[entry]
+	if !known {
 		return valueError(naming.FaultValue, naming.RuleUnknown, "entry", entry, "there is no such switch. Read the switches for their names")
 	}
 	return &naming.InvalidError{Fault: naming.FaultValue, Field: entry, Rule: naming.RuleNoEffect, Value: value, Text: "the switch " + entry + " has no effect here: " + why}

@@ -9,8 +9,8 @@ import (
 	"rollcall/server/internal/web"
 )
 
-// checks returns the state of the instances that the nodes probe.
-func checks(q *request) (any, error) {
+// listChecks returns the state of the instances that the nodes probe.
+func listChecks(q *request) (any, error) {
 	svc := naming.ServiceKey{Namespace: q.Text("namespaceId", "")}
 	if q.Text("serviceName", "") != "" {
 		var err error

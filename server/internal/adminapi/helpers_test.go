@@ -28,9 +28,11 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/checks"
 	"rollcall/server/internal/callers"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/fanout"
+	"rollcall/server/internal/instances"
 	"rollcall/server/internal/live"
 	"rollcall/server/internal/timers"
 	"rollcall/server/internal/web"
@@ -132,6 +134,9 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	configs := appconfig.New(router, guard, 1<<20, log, nil)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
 	n.backend = &Backend{Registry: reg, Configs: configs, Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
+	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
+	t.Cleanup(func() { require.NoError(t, checker.Close()) })
+	n.backend.Instances = instances.New(reg, router, tracker, checker, fanout.New("n1", nil))
 	n.backend.Viewers = new(live.Hub)
 	router.Listen(n.backend.Viewers.Changed)
 	n.backend.Subscriptions = callers.NewCounts(fanout.New("n1", nil), engine, reg.Search)

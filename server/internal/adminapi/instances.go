@@ -12,6 +12,9 @@ import (
 func instanceRoutes() []route {
 	return []route{
 		call("GET", "instances", access.ReadService, "The instances of a service with their overrides and the causes of their health", listInstances),
+		call("POST", "instances", access.Publish, "Register an instance; the answer shows an override that hides its values", registerInstance),
+		call("PATCH", "instances", access.WriteService, "Change weight, enabled, single metadata keys, expiry or health of instances", changeInstances),
+		call("DELETE", "instances", access.WriteService, "Deregister instances of any kind; a living client may register them again", deregisterInstances),
 	}
 }
 

@@ -20,6 +20,9 @@ func table() []route {
 		auditRoutes(),
 		callerRoutes(),
 		instanceRoutes(),
+		serviceSettingsRoutes(),
+		checkRoutes(),
+		switchRoutes(),
 	)
 }
 
@@ -34,7 +37,7 @@ func earlierRoutes() []route {
 		earlierRoute(inQuery, "GET", prefix+"proof", access.Open, prove, "Proof that this is a node of the cluster, before a token is sent", "nonce!"),
 		earlierRoute(inQuery, "GET", prefix+"nodes", access.ReadOperator, nodes, "State of all nodes", ""),
 		earlierRoute(inQuery, "DELETE", prefix+"nodes/{node}", access.Admin, removeNode, "Remove a dead node from Raft", ""),
-		earlierRoute(inQuery, "GET", prefix+"checks", access.ReadService, checks, "Health checks of persistent instances", "serviceName groupName namespaceId state"),
+		earlierRoute(inQuery, "GET", prefix+"checks", access.ReadService, listChecks, "Health checks of persistent instances", "serviceName groupName namespaceId state"),
 		earlierRoute(inQuery, "DELETE", prefix+"instance", access.WriteService, removeInstance, "Deregister an instance, or fail if that has no effect", "serviceName! ip! port! groupName namespaceId clusterName"),
 		earlierRoute(inQuery, "GET", prefix+"appconfig", access.ReadConfig, listConfigs, "Configurations of applications, without their contents", "namespaceId"),
 		earlierRoute(inQuery, "DELETE", prefix+"appconfig", access.WriteConfig, dropConfig, "Remove a configuration, or fail if there is none", "dataId! group! namespaceId"),

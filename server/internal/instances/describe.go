@@ -49,7 +49,13 @@ func overrideOf(o *naming.Override) *api.Override {
 	if o == nil {
 		return nil
 	}
-	out := &api.Override{Weight: o.Weight, Enabled: o.Enabled, Metadata: o.Metadata}
+	out := &api.Override{Weight: o.Weight, Enabled: o.Enabled, Metadata: o.Metadata, By: o.By, Time: o.At}
+	if o.Until != nil {
+		out.Expires = *o.Until
+	}
+	if d := o.Drain(); d != nil {
+		out.Drain = &api.InstanceDrain{Since: d.Since, Until: d.Until, By: d.By, Reason: d.Reason}
+	}
 	return out
 }
 

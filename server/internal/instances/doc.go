@@ -4,5 +4,5 @@
 // It stores nothing. Values, overrides and verdicts come from the replicated stores, node and time of a
 // registration from its version, and the last heartbeat from the node with the timer.
 //
-// The package starts no goroutine but those of package fanout.
+// A probe runs one goroutine for each instance until it returns; package fanout runs one for each node.
 package instances

@@ -23,12 +23,17 @@ type Directory struct {
 	checker  *checks.Checker
 
 	heartbeats fanout.Question[heartbeatQuestion, map[string]time.Duration]
+	removals   fanout.Question[removal, struct{}]
+	probes     fanout.Question[[]checks.Instance, []api.Probe]
+	self       string // name of this node
 }
 
 // New returns a directory, and registers its questions. Call it before the node starts.
 func New(r *registry.Registry, router *consistency.Router, clients *presence.Tracker, checker *checks.Checker, nodes *fanout.Nodes) *Directory {
-	d := &Directory{registry: r, router: router, clients: clients, checker: checker}
+	d := &Directory{registry: r, router: router, clients: clients, checker: checker, self: nodes.Self()}
 	d.heartbeats = fanout.Register(nodes, "instances.heartbeats", d.localHeartbeats)
+	d.removals = fanout.Register(nodes, "instances.remove", d.removeHere)
+	d.probes = fanout.Register(nodes, "instances.probe", d.probeHere)
 	return d
 }
 
@@ -81,14 +86,28 @@ func (d *Directory) Complete(ctx context.Context, svc naming.ServiceKey, list []
 				i.LastHeartbeat = at
 			}
 		}
-		if i.Ephemeral {
-			explainEphemeral(i, now)
-		} else {
-			explainPersistent(i, d.router.Record(consistency.VerdictKey(svc, Key(i))))
-		}
-		i.Reason = reason(i)
+		d.explain(svc, i, now)
 	}
 	return missing
+}
+
+// Registered describes an instance that was just registered, which this node may not list yet. It has no
+// publisher and no times.
+func (d *Directory) Registered(svc naming.ServiceKey, published *naming.Instance) api.Instance {
+	s, _ := d.router.ServiceAt(svc, published.Key())
+	s.Key, s.Instances = svc, []*naming.Instance{published}
+	i := describe(&s, published, s.Effective()[0], false)
+	d.explain(svc, &i, time.Now())
+	return i
+}
+
+func (d *Directory) explain(svc naming.ServiceKey, i *api.Instance, now time.Time) {
+	if i.Ephemeral {
+		explainEphemeral(i, now)
+	} else {
+		explainPersistent(i, d.router.Record(consistency.VerdictKey(svc, Key(i))))
+	}
+	i.Reason = reason(i)
 }
 
 // publications returns the ephemeral publications of an instance, the one that is shown first.

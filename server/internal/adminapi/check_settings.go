@@ -1,0 +1,113 @@
+package adminapi
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/checks"
+)
+
+// maxProbed is the number of instances that one request may have probed.
+const maxProbed = 100
+
+func checkRoutes() []route {
+	return []route{
+		call("GET", "checks/settings", access.ReadService, "The check settings of the clusters of a service, without credentials", getCheckSettings),
+		call("PATCH", "checks/settings", access.WriteService, "Change the check settings of a cluster", changeCheckSettings),
+		call("POST", "checks/probe", access.WriteService, "Have each node probe persistent instances once, without a change of their health", probeNow),
+	}
+}
+
+// allowedCluster is allowedService that also validates the name of a cluster.
+func (q *request) allowedCluster(name api.ClusterName) (naming.ServiceKey, error) {
+	svc, err := q.allowedService(name.ServiceName)
+	if err != nil || name.Cluster == "" {
+		return svc, err
+	}
+	example := naming.NewInstance("localhost", 0) // a cluster that no instance can join needs no check
+	example.Cluster = name.Cluster
+	return svc, naming.CheckInstance(&example, 0)
+}
+
+func getCheckSettings(q *request, name api.ClusterName, _ none) (out api.List[api.CheckSettings], err error) {
+	svc, err := q.allowedCluster(name)
+	if err != nil {
+		return out, err
+	}
+	s, exists := q.Backend.Registry.Service(svc)
+	if !exists {
+		return out, q.noSuchService(svc)
+	}
+	out.Items = []api.CheckSettings{}
+	for _, c := range q.describeClusters(&s) {
+		if name.Cluster == "" || name.Cluster == c.Name {
+			out.Items = append(out.Items, c.Check)
+		}
+	}
+	if out.Total = len(out.Items); out.Total == 0 && name.Cluster != "" {
+		return out, &api.Error{Code: api.CodeNotFound, Text: "service " + svc.Grouped() + " has no cluster " + name.Cluster, Hint: "omit the cluster to see all"}
+	}
+	return out, nil
+}
+
+func changeCheckSettings(q *request, name api.ClusterName, change api.CheckChange) (out api.CheckSettings, err error) {
+	svc, err := q.allowedCluster(name)
+	if err != nil {
+		return out, err
+	}
+	if change == (api.CheckChange{}) {
+		return out, invalid("send a setting such as type, or reset", "the body changes nothing")
+	}
+	if err := q.requireService(svc); err != nil {
+		return out, err
+	}
+	reg, cluster := q.Backend.Registry, cmp.Or(name.Cluster, naming.DefaultCluster)
+	if reg.Kind(svc) == naming.KindEphemeral {
+		return out, notChecked("service " + svc.Grouped())
+	}
+	if err := reg.EditCluster(q.Context(), svc, cluster, func(c *naming.Cluster) error { return checks.Apply(c, change) }); err != nil {
+		return out, err
+	}
+	if !q.showsService(svc) {
+		return api.CheckSettings{Cluster: cluster, Configured: true}, nil
+	}
+	s, _ := reg.Service(svc)
+	all := q.describeClusters(&s, cluster)
+	return all[slices.IndexFunc(all, func(c api.ServiceCluster) bool { return c.Name == cluster })].Check, nil
+}
+
+func notChecked(what string) error {
+	return &api.Error{
+		Code: api.CodeConflict, Text: what + " is ephemeral, and only persistent instances are checked",
+		Hint: "heartbeats or a connection decide on its health; rollcall instance list shows it",
+	}
+}
+
+// probeNow probes all instances of the service unless the filter names some.
+func probeNow(q *request, filter api.InstanceFilter, _ none) (out api.List[api.Probe], err error) {
+	svc, f, err := q.instanceFilter(filter)
+	if err != nil {
+		return out, err
+	}
+	found, err := q.selectInstances(svc, f, false)
+	if err != nil {
+		if found, err = q.selectInstances(svc, f, true); err != nil {
+			return out, err
+		}
+	}
+	first := found[0]
+	found = slices.DeleteFunc(found, func(i api.Instance) bool { return i.Ephemeral || i.Health.Check == naming.CheckNone })
+	switch {
+	case len(found) == 0 && first.Ephemeral:
+		return out, notChecked(first.Address)
+	case len(found) == 0:
+		return out, &api.Error{Code: api.CodeConflict, Text: "the checks of cluster " + first.Cluster + " are off", Hint: "choose a type with rollcall checks set"}
+	case len(found) > maxProbed:
+		return out, &api.Error{Code: api.CodeLimit, Text: fmt.Sprintf("%d instances are selected, the limit is %d", len(found), maxProbed), Hint: "name fewer by address, cluster or selector"}
+	}
+	return q.Backend.Instances.Probe(q.Context(), svc, found), nil
+}

@@ -1,0 +1,151 @@
+package registry
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// InstanceEdit is an operator's change of single values of an instance. nil values do not change.
+type InstanceEdit struct {
+	Clear    bool // first remove the override, and a health that an operator has set
+	Weight   *float64
+	Enabled  *bool
+	Until    *time.Time         // see [naming.Change]
+	Metadata map[string]*string // a nil value removes its key
+	Healthy  *bool
+}
+
+// CheckEdit returns the error for which [Registry.Edit] would refuse an instance, judged by this node's data.
+func (r *Registry) CheckEdit(svc naming.ServiceKey, k naming.InstanceKey, e InstanceEdit) error {
+	_, _, err := r.planEdit(svc, k, e)
+	return err
+}
+
+// Edit changes the override and the health of an instance. An override cannot hide a published key, so
+// Edit removes such a key from the registration of a persistent instance, and refuses it for an ephemeral one.
+func (r *Registry) Edit(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, e InstanceEdit) error {
+	i, fields, err := r.planEdit(svc, k, e)
+	if err != nil {
+		return err
+	}
+	if kept := withoutRemoved(i, e); !i.Ephemeral && !kept.Equal(i) {
+		if err := r.RegisterAddress(ctx, svc, kept); err != nil {
+			return err
+		}
+		i = kept
+	}
+	if len(fields) > 0 {
+		if err := r.changeOverride(ctx, svc, i, fields); err != nil {
+			return err
+		}
+	}
+	if e.Healthy != nil {
+		return r.SetHealth(ctx, svc, k, *e.Healthy)
+	}
+	if verdict := r.router.Record(consistency.VerdictKey(svc, k)); e.Clear && consistency.ReadVerdict(verdict.Value).Operator {
+		return r.router.Update(ctx, consistency.Update{RecordKey: verdict.RecordKey, Delete: true, IfVersion: &verdict.Version})
+	}
+	return nil
+}
+
+// planEdit validates an edit. It returns the published instance and the fields of its override.
+func (r *Registry) planEdit(svc naming.ServiceKey, k naming.InstanceKey, e InstanceEdit) (*naming.Instance, []consistency.Field, error) {
+	s, _ := r.router.ServiceAt(svc, k)
+	i := s.Find(k)
+	if i == nil {
+		return nil, nil, instanceError(naming.FaultInstanceUnknown, naming.RuleUnknown, "address", svc, k, "has no instance "+k.Address()+" in cluster "+k.Cluster)
+	}
+	i = published(&s, i)
+	if err := e.conflict(&s, i); err != "" {
+		return nil, nil, &naming.InvalidError{Fault: naming.FaultKind, Rule: naming.RuleConflict, Text: err}
+	}
+	fields, err := e.fields(s.Overrides[k].Drain() != nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	u, err := r.overrideUpdate(svc, i, fields)
+	if err != nil {
+		return nil, nil, err
+	}
+	return i, fields, r.roomForRecord(u)
+}
+
+// conflict describes why an edit cannot take effect on a published instance, or returns "".
+func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) string {
+	at, o := i.Key().Address(), s.Overrides[i.Key()]
+	if o == nil || e.Clear {
+		o = new(naming.Override)
+	}
+	expires := e.Until != nil && !e.Until.IsZero()
+	switch check := s.ClusterOf(i.Cluster).Checker.Type; {
+	case e.Healthy != nil && i.Ephemeral:
+		return "healthy cannot be set for " + at + ": it is ephemeral, so its client decides. Disable or drain it to take it out of traffic"
+	case e.Healthy != nil && check != naming.CheckNone:
+		return "healthy cannot be set for " + at + ": a " + check + " check decides in cluster " + i.Cluster + ". Turn it off first with rollcall checks set --type none"
+	case expires && e.Weight == nil && e.Enabled == nil && len(e.Metadata) == 0 && !o.HasValues():
+		return at + " has no override that could expire: set weight, enabled or metadata too"
+	}
+	for _, key := range slices.Sorted(maps.Keys(e.Metadata)) {
+		_, isPublished := i.Metadata[key]
+		_, overridden := o.Metadata[key]
+		switch {
+		case e.Metadata[key] != nil || !isPublished:
+		case i.Ephemeral && !overridden:
+			return "metadata " + naming.Clip(key) + " cannot be removed from " + at + ": its client publishes it. Set another value, or change the client"
+		case !i.Ephemeral && expires:
+			return "metadata " + naming.Clip(key) + " is part of the registration of " + at + ", so its removal cannot expire: remove it without an expiry"
+		}
+	}
+	return ""
+}
+
+// fields returns the fields of an override that an edit sets.
+func (e InstanceEdit) fields(drained bool) (fields []consistency.Field, err error) {
+	if e.Weight != nil {
+		if err := naming.CheckWeight(*e.Weight); err != nil {
+			return nil, err
+		}
+	}
+	values, err := consistency.Fields(naming.Change{Weight: e.Weight, Enabled: e.Enabled, Until: e.Until})
+	if err != nil {
+		return nil, err
+	}
+	if e.Clear {
+		fields = removed("weight", "enabled", "metadata", "until", "drained")
+	} else if drained && e.Enabled != nil && !*e.Enabled { // it outlasts a drain, also together with a weight
+		values = append(values, field(false, "drained", "enabled"))
+	}
+	entries, err := keyFields(e.Metadata)
+	return slices.Concat(fields, values, entries), err
+}
+
+// keyFields returns the fields that set and remove single keys of the metadata in a record.
+func keyFields(metadata map[string]*string) (fields []consistency.Field, err error) {
+	for _, key := range slices.Sorted(maps.Keys(metadata)) {
+		f := consistency.Field{Path: []string{"metadata", key}}
+		if value := metadata[key]; value != nil {
+			if key == "" {
+				return nil, valueError(naming.FaultMetadata, naming.RuleRequired, "a key of metadata", key, "it must not be empty")
+			}
+			if f.Value, err = json.Marshal(*value); err != nil {
+				return nil, err
+			}
+		}
+		fields = append(fields, f)
+	}
+	return fields, nil
+}
+
+// withoutRemoved returns an instance without the keys that an edit removes.
+func withoutRemoved(i *naming.Instance, e InstanceEdit) *naming.Instance {
+	return i.With(func(c *naming.Instance) {
+		c.Metadata = maps.Clone(i.Metadata)
+		maps.DeleteFunc(c.Metadata, func(key, _ string) bool { value, named := e.Metadata[key]; return named && value == nil })
+	})
+}

@@ -1,0 +1,90 @@
+package registry
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// ServiceEdit is an operator's change of single settings of a service.
+type ServiceEdit struct {
+	Create       bool        // the service, if it does not exist
+	Kind         naming.Kind // of a new service; an existing one must have it. KindNone: any
+	Threshold    *float64
+	NoProtection bool
+	Metadata     map[string]*string // a nil value removes its key
+}
+
+// EditService changes single settings of a service. An invalid edit creates nothing.
+func (r *Registry) EditService(ctx context.Context, svc naming.ServiceKey, e ServiceEdit) error {
+	fields, err := keyFields(e.Metadata)
+	if err != nil {
+		return err
+	}
+	switch {
+	case e.NoProtection:
+		fields = append(fields, removed("protectThreshold")...)
+	case e.Threshold == nil:
+	case *e.Threshold >= 0 && *e.Threshold <= 1:
+		// A threshold turns protection on, so the key that turns it off must go.
+		fields = append([]consistency.Field{{Path: []string{"metadata", naming.MetaProtection}}, field(*e.Threshold, "protectThreshold")}, fields...)
+	default:
+		return valueError(naming.FaultValue, naming.RuleRange, "protectThreshold", fmt.Sprint(*e.Threshold), "it must be a number from 0 to 1")
+	}
+	return r.router.UntilUnchanged(ctx, func() error {
+		old := r.router.Record(settingsKey(svc))
+		u := consistency.Update{RecordKey: settingsKey(svc), IfVersion: &old.Version, Set: fields}
+		_, kind := r.router.Stat(svc)
+		switch _, exists := r.Service(svc); {
+		case !exists && !e.Create:
+			return serviceUnknown(svc)
+		case e.Kind != naming.KindNone && kind != naming.KindNone && e.Kind != kind:
+			return serviceError(naming.FaultKind, naming.RuleConflict, "kind", svc, "is of the other kind, which cannot change: deregister its instances and delete it first")
+		case old.Version == 0:
+			u.Set = append([]consistency.Field{field(naming.Selector{Type: "none"}, "selector")}, u.Set...)
+		}
+		if kind = max(kind, e.Kind); kind != naming.KindNone && (old.Version == 0 || e.Kind != naming.KindNone) {
+			u.Set = append([]consistency.Field{field(kind, "kind")}, u.Set...)
+		}
+		var s naming.Settings
+		value, err := u.Apply(old.Value)
+		if err = errors.Join(err, json.Unmarshal(value, &s)); err != nil {
+			return fmt.Errorf("read settings: %w", err)
+		}
+		if err := checkSettings(svc, &s); err != nil {
+			return err
+		}
+		return r.update(ctx, u)
+	})
+}
+
+// Kind returns the kind of instances that a service accepts now.
+func (r *Registry) Kind(svc naming.ServiceKey) naming.Kind {
+	_, kind := r.router.Stat(svc)
+	return kind
+}
+
+// EditCluster changes the settings of a cluster of an existing service. change gets a copy of them, again
+// after each concurrent write.
+func (r *Registry) EditCluster(ctx context.Context, svc naming.ServiceKey, name string, change func(*naming.Cluster) error) error {
+	key := consistency.RecordKey{Collection: consistency.CollectionClusters, Service: svc, Name: name}
+	return r.router.UntilUnchanged(ctx, func() error {
+		version := r.router.Record(key).Version
+		s, _ := r.router.ServiceAt(svc, naming.InstanceKey{Cluster: name})
+		c := *s.ClusterOf(name)
+		if err := change(&c); err != nil {
+			return err
+		}
+		if err := checkLengths(c.Checker); err != nil {
+			return err
+		}
+		if err := r.ensureSettings(ctx, svc); err != nil {
+			return err
+		}
+		return r.set(ctx, key, &version, c)
+	})
+}
