@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -124,6 +125,15 @@ func newNamespaceDelete(t *tool) *cobra.Command {
 			cl, err := t.client()
 			if err != nil {
 				return err
+			}
+			if !t.yes { // a mistyped id needs no question
+				list, err := cl.Namespaces(c.Context())
+				if err != nil {
+					return err
+				}
+				if !slices.ContainsFunc(list.Items, func(n api.Namespace) bool { return n.ID == args[0] }) {
+					return fmt.Errorf("there is no namespace %s; rollcall namespace list shows the ids", args[0])
+				}
 			}
 			if err := t.confirmFirst(c, "This deletes the namespace "+args[0]+" with its name and description"); err != nil {
 				return err

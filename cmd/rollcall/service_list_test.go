@@ -86,6 +86,7 @@ func TestNamespaceCommands(t *testing.T) {
 	executeLine(t, "namespace set test --name Testing", 0, "changed namespace test")
 	executeLine(t, "namespace set test", 2, "name")
 	require.Regexp(t, `shop +\(not created\) +1 +1 +0 .*\ntest +Testing .* nightly`, executeLine(t, "namespace list -o wide", 0, ""))
+	executeLine(t, "namespace delete tset", 1, "no namespace tset")
 	executeLine(t, "namespace delete test", 2, "--yes")
 	executeLine(t, "namespace delete shop --yes", 1, "in use")
 	executeLine(t, "namespace delete test --yes", 0, "deleted namespace test")

@@ -10,19 +10,27 @@ import (
 
 // Counts returns numbers for operators. It examines no service.
 func (r *Registry) Counts() naming.Counts {
-	t, _ := r.index.count(scope{})
 	c := naming.Counts{
-		Services: t[stateListed], Subscriptions: r.engine.Subscriptions(),
+		Services: r.countServices(), Instances: r.countInstances(), Subscriptions: r.engine.Subscriptions(),
 		EphemeralPublishers: r.clients.Clients(), PersistentPublishers: r.addresses.count(),
 	}
 	if r.connections != nil {
 		c.Connections = r.connections.Connections()
 	}
+	return c
+}
+
+func (r *Registry) countServices() int {
+	t, _ := r.index.count(scope{})
+	return t[stateListed]
+}
+
+func (r *Registry) countInstances() (n int) {
 	for _, namespace := range r.index.namespaceIDs() {
 		held, _ := r.usage(namespace)
-		c.Instances += held.Instances
+		n += held.Instances
 	}
-	return c
+	return n
 }
 
 // addressCount counts the distinct addresses of the instances in a store.

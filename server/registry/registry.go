@@ -101,12 +101,12 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, whee
 	router.Watch(r.watchEnds)
 	router.Listen(r.changed)
 	reg.MustRegister(r.refusals.counts, newLimitMetrics(r))
-	gauge := func(name, help string, of func(naming.Counts) int) {
-		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(of(r.Counts())) }))
+	gauge := func(name, help string, count func() int) {
+		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(count()) }))
 	}
-	gauge("rollcall_services", "Services, empty ones included.", func(c naming.Counts) int { return c.Services })
-	gauge("rollcall_instances", "Published instances.", func(c naming.Counts) int { return c.Instances })
-	gauge("rollcall_subscriptions", "Subscriptions of clients.", func(c naming.Counts) int { return c.Subscriptions })
+	gauge("rollcall_services", "Services, empty ones included.", r.countServices)
+	gauge("rollcall_instances", "Published instances.", r.countInstances)
+	gauge("rollcall_subscriptions", "Subscriptions of clients.", engine.Subscriptions)
 	return r
 }
 
