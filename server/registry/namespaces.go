@@ -32,7 +32,7 @@ func (r *Registry) Namespaces() []naming.Namespace {
 	return out
 }
 
-var defaultNamespace = naming.Namespace{ID: naming.DefaultNamespace, Name: naming.DefaultNamespace, Description: "Default Namespace"}
+var defaultNamespace = naming.Namespace{ID: naming.DefaultNamespace, Name: naming.DefaultNamespace, Description: "Default Namespace"} //nolint:gochecknoglobals // a constant
 
 func (r *Registry) readNamespace(record consistency.Record) naming.Namespace {
 	var n namespace

@@ -10,7 +10,7 @@ import (
 )
 
 // stateNames has the names that package api gives to states.
-var stateNames = [stateCount]string{
+var stateNames = [stateCount]string{ //nolint:gochecknoglobals // a constant table
 	stateUnhealthy: api.ServiceUnhealthy, stateEmpty: api.ServiceEmpty, stateProtected: api.ServiceProtected, stateOverridden: api.ServiceOverridden,
 }
 
