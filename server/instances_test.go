@@ -47,7 +47,7 @@ func TestInstances_FactsAndRemovalsReachOtherNodes(t *testing.T) {
 	cfg.Servers = []string{holder.HTTPAddr()}
 	c, err := client.New(t.Context(), cfg)
 	require.NoError(t, err)
-	defer c.Close()
+	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	svc := naming.ServiceKey{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: "connected"}
 	require.NoError(t, c.Register(t.Context(), svc, naming.NewInstance("127.0.0.1", 1)))
 	require.NoError(t, c.Register(t.Context(), svc, naming.NewInstance("127.0.0.1", 2)))
@@ -60,7 +60,7 @@ func TestInstances_FactsAndRemovalsReachOtherNodes(t *testing.T) {
 
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	defer listener.Close()
+	t.Cleanup(func() { require.NoError(t, listener.Close()) })
 	db := api.ServiceName{Service: "db"}
 	_, err = admin.AddInstance(t.Context(), db, api.Registration{Address: listener.Addr().String(), Ephemeral: new(false)})
 	require.NoError(t, err)

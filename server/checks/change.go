@@ -142,7 +142,7 @@ func checkRequest(c naming.Checker) error {
 	}
 	for n, entry := range strings.Split(c.Headers, "|") {
 		name, value, _ := strings.Cut(entry, ":")
-		if strings.ContainsAny(entry, "\r\n") || strings.TrimSpace(entry) != "" && !(httpguts.ValidHeaderFieldName(strings.TrimSpace(name)) && httpguts.ValidHeaderFieldValue(value)) {
+		if strings.ContainsAny(entry, "\r\n") || strings.TrimSpace(entry) != "" && (!httpguts.ValidHeaderFieldName(strings.TrimSpace(name)) || !httpguts.ValidHeaderFieldValue(value)) {
 			return refuse("headers", "has an invalid entry at position %d: each must be name:value, such as Accept:text/plain", n+1)
 		}
 	}
