@@ -21,7 +21,7 @@ func serviceRequest(svc naming.ServiceKey, more request) request {
 }
 
 func (s *grpcSession) register(ctx context.Context, svc naming.ServiceKey, list []naming.Instance) error {
-	if len(list) == 1 {
+	if list = s.withStart(list); len(list) == 1 {
 		return s.single(ctx, wire.TypeInstance, wire.RegisterInstance, svc, list[0])
 	}
 	return s.batch(ctx, svc, list)

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"rollcall/naming"
 	"rollcall/server/wire"
 )
 
@@ -96,7 +97,7 @@ func (s *grpcSession) open(ctx context.Context) error {
 	if err := s.send(wire.TypeConnectionSetup, request{
 		"clientVersion": grpcAgent, "tenant": s.client.cfg.Namespace, "module": "internal",
 		"labels":       map[string]string{"source": "sdk", "module": wire.ModuleNaming, "AppName": s.client.cfg.App},
-		"abilityTable": map[string]bool{abilityFuzzyWatch: true},
+		"abilityTable": map[string]bool{abilityFuzzyWatch: true, naming.MetaStart: true},
 	}); err != nil {
 		return fmt.Errorf("send the setup: %w", err)
 	}

@@ -1,13 +1,41 @@
 package naming
 
-import "time"
+import (
+	"fmt"
+	"maps"
+	"time"
+)
 
 // MetaStart is the metadata key whose value identifies one run of a process. A registration with a
-// new value ends a drain.
+// new value ends a drain. Lists for clients omit it.
 const MetaStart = "rollcall.start"
+
+// StartLength is the length in bytes up to which a value of [MetaStart] does not count for the limit of metadata.
+const StartLength = 16
+
+// withoutStart returns the instance without [MetaStart], so that a restart is no change for subscribers.
+func (i *Instance) withoutStart() *Instance {
+	if _, ok := i.Metadata[MetaStart]; !ok {
+		return i
+	}
+	return i.With(func(c *Instance) {
+		if c.Metadata = nil; len(i.Metadata) > 1 {
+			c.Metadata = maps.Clone(i.Metadata)
+			delete(c.Metadata, MetaStart)
+		}
+	})
+}
 
 // MaxReason is the length limit of the reason of a drain, in bytes.
 const MaxReason = 200
+
+// CheckReason validates the reason of a drain.
+func CheckReason(reason string) error {
+	if len(reason) > MaxReason {
+		return &InvalidError{Fault: FaultValue, Field: "reason", Text: fmt.Sprintf("reason has %d bytes: it must have at most %d", len(reason), MaxReason)}
+	}
+	return nil
+}
 
 // Drained describes why and for how long an instance is out of traffic. It is part of an [Override]
 // whose Enabled is false, so a node that does not know drains leaves the instance out as well.

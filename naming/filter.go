@@ -27,7 +27,7 @@ func (f Filter) View(s *Service) *ServiceInfo {
 		if i.Healthy {
 			healthy++
 		}
-		hosts = append(hosts, i)
+		hosts = append(hosts, i.withoutStart())
 	}
 	if f.HealthyOnly && healthy > 0 {
 		hosts = slices.DeleteFunc(hosts, func(i *Instance) bool { return !i.Healthy })

@@ -163,7 +163,9 @@ func CheckMetadata(m map[string]string, limit int) error {
 			text := fmt.Sprintf("metadata has the entry %q: its key and its value must be UTF-8", Clip(k))
 			return &InvalidError{Fault: FaultParam, Field: field, Rule: RuleCharacters, Text: text}
 		}
-		n += textLen(k) + textLen(v)
+		if k != MetaStart || len(v) > StartLength {
+			n += textLen(k) + textLen(v)
+		}
 	}
 	if n > limit {
 		return tooLong(field, n, limit)

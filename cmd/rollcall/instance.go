@@ -25,6 +25,7 @@ func newInstance() *cobra.Command {
 	t.readFlags(c)
 	t.scopeFlags(c)
 	c.AddCommand(newInstanceList(t), newInstanceGet(t), newInstanceSet(t), newInstanceRegister(t), newInstanceDeregister(t))
+	c.AddCommand(t.newInstanceDrain(), t.newInstanceUndrain())
 	return c
 }
 

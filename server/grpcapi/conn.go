@@ -445,7 +445,11 @@ func (c *conn) handleSetup(p *wire.Payload) {
 		c.mu.Lock()
 		_, fuzzyWatch := setup.AbilityTable["fuzzyWatch"]
 		fuzzyWatch = fuzzyWatch && c.naming // there is none of configurations
-		c.sendLocked(wire.SetupAck(c.server.cfg.IP, fuzzyWatch))
+		var further []string
+		if setup.AbilityTable[naming.MetaStart].Value {
+			further = []string{naming.MetaStart}
+		}
+		c.sendLocked(wire.SetupAck(c.server.cfg.IP, fuzzyWatch, further...))
 		c.mu.Unlock()
 	}
 }

@@ -3,7 +3,6 @@ package registry
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -15,9 +14,8 @@ import (
 // is zero. It replaces an earlier drain, and keeps its reason if there is no new one. Limits do not
 // apply. ok is false if the instance is not registered.
 func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, until time.Time, reason string) (ok bool, err error) {
-	if len(reason) > naming.MaxReason {
-		return false, &naming.InvalidError{Fault: naming.FaultValue, Field: "reason", Text: fmt.Sprintf(
-			"reason has %d bytes: it must have at most %d", len(reason), naming.MaxReason)}
+	if err := naming.CheckReason(reason); err != nil {
+		return false, err
 	}
 	err = r.router.UntilUnchanged(ctx, func() error {
 		d := naming.Drained{Since: storedTime(time.Now()), Until: storedTime(until), By: consistency.ActorOf(ctx), Reason: reason}

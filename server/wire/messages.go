@@ -293,11 +293,15 @@ func NotifySubscriber(serverIP string, seq uint64, info *naming.ServiceInfo) *Pa
 	return p
 }
 
-// SetupAck reports the server's abilities. fuzzyWatch is only for clients that support it.
-func SetupAck(serverIP string, fuzzyWatch bool) *Payload {
+// SetupAck reports the server's abilities. fuzzyWatch is only for clients that support it, and so are
+// further abilities, whose names must need no escaping.
+func SetupAck(serverIP string, fuzzyWatch bool, further ...string) *Payload {
 	b := []byte(`{"headers":{},"abilityTable":{"supportPersistentInstanceByGrpc":true`)
 	if fuzzyWatch {
 		b = append(b, `,"fuzzyWatch":true`...)
+	}
+	for _, name := range further {
+		b = append(b, `,"`+name+`":true`...)
 	}
 	return &Payload{Type: TypeSetupAck, ClientIP: serverIP, Body: [][]byte{append(b, `},"module":"internal"}`...)}}
 }

@@ -19,6 +19,7 @@ func table() []route {
 		streamRoutes(),
 		auditRoutes(),
 		callerRoutes(),
+		drainRoutes(),
 		instanceRoutes(),
 		serviceSettingsRoutes(),
 		checkRoutes(),

@@ -1,0 +1,52 @@
+package api
+
+import "time"
+
+// The limits of the waiting times of a [DrainQuery].
+const (
+	DefaultDrainWait = 10 * time.Second
+	MaxDrainWait     = 5 * time.Minute // of Wait, and of Settle
+)
+
+// DrainTarget selects instances, and is the query of DELETE /rollcall/v1/instances/drain. It needs an
+// address, or a service and a selector. Without a service it selects from all services that the caller
+// may write; an empty namespace or group then stands for all.
+type DrainTarget struct {
+	InstanceFilter
+	DryRun bool `query:"dryRun"` // change nothing, and do not wait
+}
+
+// DrainQuery is the query of POST /rollcall/v1/instances/drain. Durations are texts such as 30s or 1h.
+type DrainQuery struct {
+	DrainTarget
+	Wait   string `query:"wait"`   // the longest wait for subscribers; empty: DefaultDrainWait
+	Settle string `query:"settle"` // a further wait, for polling clients and caches
+	For    string `query:"for"`    // the drain ends after this time at the latest
+	Reason string `query:"reason"` // at most 200 bytes
+}
+
+// InstanceName names an instance.
+type InstanceName struct {
+	ServiceName
+	Address string `json:"address"`
+	Cluster string `json:"cluster"`
+}
+
+// DrainChange lists the instances that were drained, or whose drain was ended.
+type DrainChange struct {
+	Instances int            `json:"instances"` // the number of items
+	Items     []InstanceName `json:"items"`
+	// LeftOut is set if the address also has instances in services that the caller may not write.
+	LeftOut bool `json:"leftOut"`
+	DryRun  bool `json:"dryRun,omitempty"`
+}
+
+// DrainResult is the answer to a drain. The instances are drained also if it is not complete.
+type DrainResult struct {
+	DrainChange
+	Holders
+	// Emptied are the services that have no instance in traffic now. Some SDKs acknowledge an empty list
+	// and keep using the former one.
+	Emptied []ServiceName `json:"emptied,omitempty"`
+	TookMs  int64         `json:"tookMs"`
+}

@@ -1,0 +1,160 @@
+package adminapi
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/internal/callers"
+	"rollcall/server/internal/web"
+)
+
+const (
+	drainWriters      = 32               // concurrent writes of one request, which Raft batches
+	drainWriteTimeout = 20 * time.Second // for all of them
+	longestDrain      = 365 * 24 * time.Hour
+)
+
+func drainRoutes() []route {
+	return []route{
+		call("POST", "instances/drain", access.WriteService, "Take instances out of traffic, and wait until no subscriber has them", drainInstances),
+		call("DELETE", "instances/drain", access.WriteService, "End the drain of instances", undrainInstances),
+	}
+}
+
+func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainResult, err error) {
+	began := time.Now()
+	wait, settle, until, err := drainTimes(query)
+	if err != nil {
+		return result, err
+	}
+	if err := naming.CheckReason(query.Reason); err != nil {
+		return result, err
+	}
+	targets, leftOut, err := q.drainTargets(query.InstanceFilter)
+	if err != nil {
+		return result, err
+	}
+	if query.DryRun {
+		wait, settle = 0, 0
+	} else if err := q.writeDrains(targets, func(ctx context.Context, t drainTarget) error {
+		// An instance that has just gone is not drained, but subscribers may still have it.
+		_, err := q.Backend.Registry.Drain(ctx, t.service, t.key(), until, query.Reason)
+		return err
+	}); err != nil {
+		return result, err
+	}
+	result = api.DrainResult{DrainChange: drainChange(targets, leftOut, query.DryRun), Emptied: q.emptiedBy(targets)}
+	result.Holders = q.awaitHolders(targets, wait, settle)
+	result.TookMs = time.Since(began).Milliseconds()
+	return result, nil
+}
+
+func undrainInstances(q *request, query api.DrainTarget, _ none) (change api.DrainChange, err error) {
+	targets, leftOut, err := q.drainTargets(query.InstanceFilter)
+	if err != nil {
+		return change, err
+	}
+	targets = slices.DeleteFunc(targets, func(t drainTarget) bool { return t.State != api.InstanceDrained })
+	if !query.DryRun {
+		err = q.writeDrains(targets, func(ctx context.Context, t drainTarget) error {
+			_, err := q.Backend.Registry.Undrain(ctx, t.service, t.key())
+			return err
+		})
+	}
+	return drainChange(targets, leftOut, query.DryRun), err
+}
+
+// drainTimes reads the durations of a drain. until is zero without the parameter for.
+func drainTimes(query api.DrainQuery) (wait, settle time.Duration, until time.Time, err error) {
+	read := func(name, text string, least, most, def time.Duration) time.Duration {
+		d, unreadable := time.ParseDuration(text)
+		switch {
+		case text == "":
+			return def
+		case unreadable != nil || d < least || d > most:
+			err = invalid("send a duration with a unit, such as 30s or 2m", "%s is %q: it must be from %s to %s", name, web.Printable(text), least, most)
+		}
+		return d
+	}
+	wait = read("wait", query.Wait, 0, api.MaxDrainWait, api.DefaultDrainWait)
+	settle = read("settle", query.Settle, 0, api.MaxDrainWait, 0)
+	if lasts := read("for", query.For, time.Second, longestDrain, 0); lasts > 0 {
+		until = time.Now().Add(lasts)
+	}
+	return wait, settle, until, err
+}
+
+// writeDrains calls write for each target, also if the caller disconnects. Afterwards this node has
+// applied all writes.
+func (q *request) writeDrains(targets []drainTarget, write func(context.Context, drainTarget) error) error {
+	q.Audit()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.Context()), drainWriteTimeout)
+	defer cancel()
+	var written atomic.Int64
+	writers, writing := errgroup.WithContext(ctx)
+	writers.SetLimit(drainWriters)
+	for _, t := range targets {
+		writers.Go(func() error {
+			err := write(writing, t)
+			if err == nil {
+				written.Add(1)
+			}
+			return err
+		})
+	}
+	err := writers.Wait()
+	if err == nil {
+		err = q.Backend.Registry.AwaitConsistent(ctx)
+	}
+	if err != nil && written.Load() > 0 {
+		return fmt.Errorf("at least %d of %d instances were changed, and the request can be repeated: %w", written.Load(), len(targets), err)
+	}
+	return err
+}
+
+// awaitHolders waits until no subscriber has a target, and then for settle. A shutdown of this node ends
+// the wait with an incomplete result.
+func (q *request) awaitHolders(targets []drainTarget, wait, settle time.Duration) api.Holders {
+	// A writer without deadlines needs no extension.
+	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(wait + settle + time.Minute))
+	ctx, cancel := context.WithCancel(q.Context())
+	defer cancel()
+	closing := web.Closing(q.Request)
+	go func() {
+		select {
+		case <-closing:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	instances := make([]callers.Target, len(targets))
+	for n, t := range targets {
+		instances[n] = callers.Target{Service: t.service, IP: t.IP, Port: t.Port, Cluster: t.Cluster}
+	}
+	h := q.Backend.Callers.Await(ctx, instances, wait)
+	if settle > 0 {
+		select {
+		case <-time.After(settle):
+			h = q.Backend.Callers.Holders(ctx, instances...)
+		case <-ctx.Done():
+			h.Complete = false
+		}
+	}
+	if visible := q.Visible(); visible != nil {
+		hidden := func(s api.ServiceName) bool {
+			return !visible(naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.Service})
+		}
+		h.Pending = slices.DeleteFunc(h.Pending, func(s api.Subscriber) bool { return hidden(s.ServiceName) })
+		h.Pollers = slices.DeleteFunc(h.Pollers, func(p api.Poller) bool { return hidden(p.ServiceName) })
+	}
+	return h
+}

@@ -1,0 +1,131 @@
+package adminapi
+
+import (
+	"fmt"
+	"slices"
+
+	"rollcall/api"
+	"rollcall/internal/selection"
+	"rollcall/naming"
+)
+
+// drainTarget is an instance that a drain selects.
+type drainTarget struct {
+	service naming.ServiceKey
+	*api.Instance
+}
+
+func (t drainTarget) key() naming.InstanceKey {
+	return naming.InstanceKey{Cluster: t.Cluster, IP: t.IP, Port: t.Port}
+}
+
+// drainTargets returns the instances that a filter selects and the caller may write, ordered by service.
+// It fails unless there is one for each address, and at least one.
+func (q *request) drainTargets(filter api.InstanceFilter) (targets []drainTarget, leftOut bool, err error) {
+	f, err := selection.Parse(filter)
+	if err != nil {
+		return nil, false, err
+	}
+	if filter.Address == "" && (filter.Service == "" || filter.Selector == "" && filter.State == "") {
+		return nil, false, invalid("send address=IP:PORT or address=IP, or service and selector", "no instance is named")
+	}
+	var named naming.ServiceKey
+	if filter.Service != "" {
+		if named, err = q.allowedService(filter.ServiceName); err != nil {
+			return nil, false, err
+		}
+	}
+	if err := q.RequireLists(); err != nil {
+		return nil, false, err
+	}
+	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
+		return nil, false, err
+	}
+	services := []naming.ServiceKey{named}
+	if filter.Service == "" {
+		services = q.servicesAt(f.Addresses, filter.ServiceName)
+	}
+	var allowed []api.Instance
+	var refusal error // for a service that the caller may read
+	visible := q.Visible()
+	for _, svc := range services {
+		found, exists := q.Backend.Instances.Select(svc, f)
+		if !exists && svc == named {
+			return nil, false, q.noSuchService(svc)
+		}
+		if len(found) == 0 {
+			continue
+		}
+		if err := q.Allow(svc); err != nil {
+			if leftOut = true; visible == nil || visible(svc) {
+				refusal = err
+			}
+			continue
+		}
+		allowed = append(allowed, found...)
+		for n := range found {
+			targets = append(targets, drainTarget{svc, &found[n]})
+		}
+	}
+	switch a, unmatched := f.Unmatched(allowed); {
+	case len(targets) == 0 && refusal != nil:
+		return nil, false, refusal
+	case unmatched:
+		return nil, false, q.nothingToDrain(named, a)
+	case len(targets) == 0:
+		return nil, false, &api.Error{Code: api.CodeNotFound, Text: "no instance of " + named.Grouped() + " passes the filter", Hint: "rollcall instance list shows their metadata"}
+	}
+	return targets, leftOut, nil
+}
+
+// servicesAt returns the sorted services that have an instance at one of the addresses. An empty
+// namespace or group stands for all.
+func (q *request) servicesAt(addresses []selection.Address, within api.ServiceName) []naming.ServiceKey {
+	var services []naming.ServiceKey
+	for _, a := range addresses {
+		for _, d := range q.Backend.Registry.InstancesOfHost(within.Namespace, a.IP, max(a.Port, 0), nil) {
+			if within.Group == "" || within.Group == d.Service.Group {
+				services = append(services, d.Service)
+			}
+		}
+	}
+	slices.SortFunc(services, naming.ServiceKey.Compare)
+	return slices.Compact(services)
+}
+
+// nothingToDrain returns the error for an address without an instance. svc is zero if the request names none.
+func (q *request) nothingToDrain(svc naming.ServiceKey, a selection.Address) error {
+	if visible := q.Visible(); svc.Name != "" && (visible == nil || visible(svc)) {
+		all, _ := q.Backend.Instances.Select(svc, selection.Filter{})
+		return selection.NotFound(svc, a, all)
+	}
+	return &api.Error{
+		Code: api.CodeNotFound, Text: fmt.Sprintf("there is no instance at the address %s that passes the filter and that you may change", a),
+		Hint: "name the address as it was registered, IP:PORT or IP; rollcall instance list SERVICE shows the addresses",
+	}
+}
+
+// emptiedBy returns the services that have no instance in traffic besides the targets.
+func (q *request) emptiedBy(targets []drainTarget) (emptied []api.ServiceName) {
+	drained := make(map[naming.InstanceKey]bool)
+	for n, t := range targets {
+		drained[t.key()] = true
+		if n+1 < len(targets) && targets[n+1].service == t.service {
+			continue
+		}
+		serves := func(i *naming.Instance) bool { return i.Healthy && i.Weight > 0 && !drained[i.Key()] }
+		if !slices.ContainsFunc(q.Backend.Registry.ServiceInfo(t.service, naming.Filter{}).Hosts, serves) {
+			emptied = append(emptied, t.ServiceName)
+		}
+		clear(drained)
+	}
+	return emptied
+}
+
+func drainChange(targets []drainTarget, leftOut, dryRun bool) api.DrainChange {
+	change := api.DrainChange{Instances: len(targets), Items: make([]api.InstanceName, len(targets)), LeftOut: leftOut, DryRun: dryRun}
+	for n, t := range targets {
+		change.Items[n] = api.InstanceName{ServiceName: t.ServiceName, Address: t.Address, Cluster: t.Cluster}
+	}
+	return change
+}
