@@ -126,7 +126,7 @@ func TestInstanceDrain_Selects(t *testing.T) {
 	require.Equal(t, []string{"127.0.0.8:80"}, listed("orders"))
 
 	n.RequireTool(t, "instance", "undrain", "127.0.0.7")
-	for name := range strings.FieldsSeq(n.RequireTool(t, "instance", "list", "orders", "-o", "name")) {
+	for _, name := range listed("orders") {
 		n.RequireTool(t, "instance", "drain", "orders", name)
 	}
 	require.Empty(t, listed("orders"))
@@ -175,7 +175,7 @@ func TestInstanceDrain_WithNodesOfTheLastRelease(t *testing.T) {
 	require.Contains(t, stderr, "no answer from node")
 	awaitAddresses(t, old, "orders", 0)
 	instance := Params{"serviceName": "orders", "ip": "127.0.0.7", "port": "80"}
-	require.Equal(t, "ok", old.Do(t, "PUT", "/nacos/v1/ns/instance", instance.With(Params{"weight": "3"})).Body)
+	require.Equal(t, "ok", old.Do(t, "PATCH", "/nacos/v1/ns/instance", instance.With(Params{"weight": "3"})).Body)
 	shown := upgraded.Query(t, "GET", "/rollcall/v1/instances", Params{"service": "orders", "consistent": "true"}).Body
 	require.Contains(t, shown, `"weight":3`)
 	require.Contains(t, shown, `"reason":"heap dump"`)

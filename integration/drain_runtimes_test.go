@@ -21,11 +21,12 @@ import (
 // connections a second later without a deregistration. No caller repeats a call.
 func TestRuntimes_RollingDeployment(t *testing.T) {
 	long(t)
-	const service, instances, rate = "orders", 20, 250
+	const service, instances, rate = "orders", 20, 320
+	rates := map[string]int{"java": rate, "python": 80} // a lookup in the SDK for Python takes milliseconds
 	var programs []configProgram
 	for language, version := range map[string]string{"java": "2.5.1", "python": "3.2.0"} {
 		p := installConfigProgram(t, language, version)
-		programs = append(programs, configProgram{filepath.Join(filepath.Dir(p.path), "caller"), p.env})
+		programs = append(programs, configProgram{filepath.Join(filepath.Dir(p.path), "caller"), append(p.env, fmt.Sprint("RATE=", rates[language]))})
 	}
 	c, traffic := StartCluster(t, 3), &drainTraffic{calls: make(map[string]int)}
 	c.await(t)
@@ -42,7 +43,7 @@ func TestRuntimes_RollingDeployment(t *testing.T) {
 	}
 	var processes []*configProcess
 	for _, p := range programs {
-		processes = append(processes, p.start(t, c, t.TempDir(), "SERVICE="+service, fmt.Sprint("RATE=", rate)))
+		processes = append(processes, p.start(t, c, t.TempDir(), "SERVICE="+service))
 	}
 	stopOwn, stopNacos := callWithOwnSDK(t, c.Nodes[0], service, rate), callWithNacosSDK(t, c.Nodes[1], service, rate)
 	require.Eventually(t, func() bool { return len(traffic.counts()) == 4 }, 2*time.Minute, 100*time.Millisecond, "not all callers call")
