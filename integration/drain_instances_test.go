@@ -126,7 +126,7 @@ func TestInstanceDrain_Selects(t *testing.T) {
 	require.Equal(t, []string{"127.0.0.8:80"}, listed("orders"))
 
 	n.RequireTool(t, "instance", "undrain", "127.0.0.7")
-	for _, name := range listed("orders") {
+	for name := range strings.FieldsSeq(n.RequireTool(t, "instance", "list", "orders", "-o", "name")) {
 		n.RequireTool(t, "instance", "drain", "orders", name)
 	}
 	require.Empty(t, listed("orders"))
