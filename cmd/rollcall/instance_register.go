@@ -61,7 +61,7 @@ A registration replaces all values; rollcall instance set changes single ones.`,
 			if !keep {
 				return err
 			}
-			return beat(c, cl, svc, i)
+			return t.beat(c, cl, svc, i)
 		},
 	}
 	addressFlags(c, &i)
@@ -137,7 +137,7 @@ func warnOfOverride(c *cobra.Command, i api.Instance) {
 }
 
 // beat sends heartbeats until the command is interrupted, and then deregisters the instance.
-func beat(c *cobra.Command, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
+func (t *tool) beat(c *cobra.Command, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
 	interval := naming.DefaultBeatInterval
 	for {
 		select {
@@ -152,6 +152,7 @@ func beat(c *cobra.Command, cl *client.Admin, svc naming.ServiceKey, i naming.In
 		case c.Context().Err() != nil: // interrupted: the loop ends
 		case err != nil:
 			c.PrintErrln("heartbeat:", err)
+			cl = t.reselect(c.Context(), cl)
 		case next > 0:
 			interval = next
 		}

@@ -49,7 +49,7 @@ func translate(err error) *api.Error {
 		is(access.ErrStarting, consistency.ErrNoLeader, consistency.ErrReadOnly, consistency.ErrNotReady, consistency.ErrClosed, consistency.ErrUnreachable):
 		code, hint = api.CodeUnavailable, "try again, or ask another node; rollcall node list shows their state"
 	case refused && why.Known:
-		code, hint = api.CodeForbidden, "GET "+prefix+"session shows your permissions"
+		code, hint = api.CodeForbidden, "rollcall whoami and GET "+prefix+"session show your permissions"
 	case refused:
 		code, hint = api.CodeUnauthenticated, "send a valid token as Authorization: Bearer TOKEN, or a name and a password with curl -u"
 	case byPort:
