@@ -18,7 +18,7 @@ const (
 	previousFile = "events.1.jsonl"
 	maxFileBytes = 16_000_000
 	maxLineBytes = 64 << 10
-	maxUnwritten = 12 << 20  // bytes that wait for a slow disk; a full queue fits
+	maxUnwritten = 12 << 20  // bytes that wait for a slow disk; the events of a full queue fit
 	maxRetried   = 512 << 10 // bytes that wait for a failing disk
 )
 

@@ -19,7 +19,7 @@ const maxRound = 2 * api.MaxPageSize
 
 // Query returns a page of the events of all nodes, newest first. visible selects the services that the
 // caller may see; nil: all, and the events of nodes. It waits [fanout.Timeout] for a node that does not
-// answer. The only errors are those of an invalid query.
+// answer. The only errors are those of an invalid query and of the context.
 func (l *Log) Query(ctx context.Context, q api.EventQuery, visible func(naming.ServiceKey) bool) (api.Events, error) {
 	f, err := filterOf(q)
 	if err != nil {
@@ -28,6 +28,11 @@ func (l *Log) Query(ctx context.Context, q api.EventQuery, visible func(naming.S
 	size, before, err := readPage(q.Page)
 	if err != nil {
 		return api.Events{}, err
+	}
+	select {
+	case <-l.loadedCh: // full files may take longer than a node has for its answer
+	case <-ctx.Done():
+		return api.Events{}, ctx.Err()
 	}
 	s := search{log: l, filter: f, result: api.Events{List: api.List[api.Event]{Items: []api.Event{}}}}
 	if visible != nil {
