@@ -2,6 +2,7 @@ package integration
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -80,6 +81,9 @@ func TestEvents_CausesOutliveTheirNode(t *testing.T) {
 	require.Len(t, events, 2*size)
 	require.Len(t, addresses, 2*size)
 	require.Contains(t, other.RequireTool(t, "events", "orders", "127.1.0.0:80"), "connection closed")
+	if fullSize() {
+		awaitRecordedEvents(t, other, 1, "--kind", "node-lost")
+	}
 }
 
 func TestEvents_SurviveAKillWithoutDuplicates(t *testing.T) {
@@ -99,7 +103,14 @@ func TestEvents_SurviveAKillWithoutDuplicates(t *testing.T) {
 		return nil
 	})
 	n.Kill(t)
-	require.NoError(t, n.Start())
+	require.NoError(t, n.Launch())
+	eventually(t, time.Minute, func() error { // lists are refused for longer
+		if _, text, code := n.Tool(t, "events"); code != 0 {
+			require.NotContains(t, text, "lists are not shown")
+			return errors.New(text)
+		}
+		return nil
+	})
 	after, _ := recordedEvents(t, n, selected...)
 	require.Equal(t, before, after)
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"path/filepath"
 
+	"rollcall/api"
 	"rollcall/distro"
 	"rollcall/push"
 	"rollcall/server/checks"
@@ -16,9 +17,25 @@ func (n *Node) newEvents(boot uint64, questions *fanout.Nodes, members *distro.M
 	engine.ListenFailures(log.PushFailed)
 	checker.Listen(log.CheckNoticed)
 	if members != nil {
-		members.Listen(log.MemberChanged)
+		members.Listen(func(m distro.Event) { recordMember(log, m) })
 	}
-	log.Started(boot)
+	log.NodeStarted(n.cfg.Node, boot)
 	n.add("events", log.Start, log.Close)
 	return log
+}
+
+// recordMember records a change of another node.
+func recordMember(log *events.Log, m distro.Event) {
+	name := m.Member.Name
+	switch {
+	case m.Kind == distro.Died:
+		log.Record(api.Event{Kind: api.EventNodeLost, Actor: name, Text: "node " + name + " stopped answering"})
+	case m.Kind == distro.Left:
+		log.Record(api.Event{Kind: api.EventNodeLeft, Actor: name, Text: "node " + name + " shut down"})
+	case m.Before.Name == "": // it may have run for long; it records its own start
+	case m.Member.Boot != m.Before.Boot:
+		log.NodeStarted(name, m.Member.Boot)
+	case m.Kind == distro.Joined:
+		log.Record(api.Event{Kind: api.EventNodeJoined, Actor: name, Text: "node " + name + " answers again"})
+	}
 }

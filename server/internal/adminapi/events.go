@@ -5,9 +5,12 @@ import (
 	"rollcall/server/access"
 )
 
+// eventsPath is served also while lists are incomplete: events are needed most after a crash.
+const eventsPath = "events"
+
 func eventRoutes() []route {
 	return []route{
-		call("GET", "events", access.ReadService, "Events of all nodes with their causes, newest first", listEvents),
+		call("GET", eventsPath, access.ReadService, "Events of all nodes with their causes, newest first", listEvents),
 	}
 }
 

@@ -88,7 +88,7 @@ func (q *request) pass(g *gate, r *web.Route, login access.Credentials, anytime 
 	describe := func() access.Description {
 		return access.Description{Name: r.Method + " " + q.URL.Path, Agent: web.Agent(q.Request), Service: q.serviceKey(), About: q.Audited(r.Parameters)}
 	}
-	err := g.Serve(q.Context(), access.Request{Permission: r.Permission, Credentials: login, Anytime: anytime, Describe: describe},
+	err := g.Serve(q.Context(), access.Request{Permission: r.Permission, Credentials: login, Anytime: anytime, Subscribes: r.Path == prefix+eventsPath, Describe: describe},
 		func(ctx context.Context, p *access.Pass[*Backend]) error {
 			q.Request, q.Pass = q.WithContext(ctx), p
 			return handler()

@@ -87,7 +87,7 @@ func (l *Log) describeInstance(e *api.Event, c *consistency.Change) {
 }
 
 func (l *Log) describeRemoval(e *api.Event, c *consistency.Change) {
-	switch c.Cause { //nolint:exhaustive // all other causes of a removal are requests
+	switch c.Cause {
 	case consistency.CauseHeartbeatExpired:
 		e.Kind = api.EventExpired
 		e.Text = fmt.Sprint("no heartbeat for ", max(l.heartbeats.Effective(c.Service, c.Before).DeleteTimeout(), naming.MinBeatTime))

@@ -11,7 +11,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
-	"rollcall/distro"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/checks"
@@ -92,17 +91,13 @@ func TestLog_RecordsFactsOfTheNode(t *testing.T) {
 	n := alone(t)
 	followed := make(chan api.Event, 16)
 	defer n.Follow(func(e api.Event) { followed <- e })()
-	run1, run2 := distro.Member{Name: "n2", Boot: 1}, distro.Member{Name: "n2", Boot: 2}
-	n.MemberChanged(distro.Event{Kind: distro.Joined, Member: run1})
-	n.MemberChanged(distro.Event{Kind: distro.Died, Member: run1, Before: run1})
-	n.MemberChanged(distro.Event{Kind: distro.Joined, Member: run2, Before: run1})
-	n.MemberChanged(distro.Event{Kind: distro.Updated, Member: run2, Before: run2})
-	n.MemberChanged(distro.Event{Kind: distro.Left, Member: run2, Before: run2})
+	n.NodeStarted("n2", 1)
+	n.NodeStarted("n2", 1)
 	n.PushFailed(push.Failure{Service: key("a")})
 	n.PushFailed(push.Failure{Service: key("a"), Dropped: true})
 	n.CheckNoticed(checks.Notice{State: api.CheckFrozen})
 	n.CheckNoticed(checks.Notice{State: api.CheckDisputed, Result: strings.Repeat("é", 500)})
-	for _, kind := range []api.EventKind{api.EventNodeLost, api.EventNodeJoined, api.EventNodeLeft, api.EventPushFailed, api.EventSubscriberDropped, api.EventCheckDisputed} {
+	for _, kind := range []api.EventKind{api.EventNodeJoined, api.EventPushFailed, api.EventSubscriberDropped, api.EventCheckDisputed} {
 		e := <-followed
 		require.Equal(t, kind, e.Kind)
 		require.LessOrEqual(t, len(e.Text), maxText)

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"rollcall/api"
-	"rollcall/distro"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/checks"
@@ -36,25 +35,7 @@ func (l *Log) CheckNoticed(n checks.Notice) {
 	l.Record(e)
 }
 
-// Started records the start of this node. boot identifies its run.
-func (l *Log) Started(boot uint64) { l.Record(started(l.node, boot)) }
-
-func started(node string, boot uint64) api.Event {
-	return api.Event{ID: idOf("started", node, boot), Kind: api.EventNodeJoined, Actor: node, Text: "node " + node + " started"}
-}
-
-// MemberChanged is a listener of the members.
-func (l *Log) MemberChanged(m distro.Event) {
-	name := m.Member.Name
-	switch {
-	case m.Kind == distro.Died:
-		l.Record(api.Event{Kind: api.EventNodeLost, Actor: name, Text: "node " + name + " stopped answering"})
-	case m.Kind == distro.Left:
-		l.Record(api.Event{Kind: api.EventNodeLeft, Actor: name, Text: "node " + name + " shut down"})
-	case m.Before.Name == "": // it may have run for long; it records its own start
-	case m.Member.Boot != m.Before.Boot:
-		l.Record(started(name, m.Member.Boot))
-	case m.Kind == distro.Joined:
-		l.Record(api.Event{Kind: api.EventNodeJoined, Actor: name, Text: "node " + name + " answers again"})
-	}
+// NodeStarted records the start of a node. boot identifies its run.
+func (l *Log) NodeStarted(node string, boot uint64) {
+	l.Record(api.Event{ID: idOf("started", node, boot), Kind: api.EventNodeJoined, Actor: node, Text: "node " + node + " started"})
 }
