@@ -44,9 +44,10 @@ type Engine struct {
 	seed    maphash.Seed
 	polls   [pollShards]pollShard
 
-	mu      sync.RWMutex // guards topics with their views and subscriptions, and watches
-	topics  map[naming.ServiceKey]*topic
-	watches map[Pattern]map[*Watch]struct{}
+	mu          sync.RWMutex // guards topics with their views and subscriptions, watches, and byTransport
+	topics      map[naming.ServiceKey]*topic
+	watches     map[Pattern]map[*Watch]struct{}
+	byTransport map[string]int // number of subscriptions
 
 	failures []func(Failure) // set before Start
 	schedule schedule
@@ -95,7 +96,7 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Engine, erro
 		cores: float64(cfg.CPU*runtime.GOMAXPROCS(0)) / 100,
 		log:   log.With("component", "push"), warn: rate.Sometimes{Interval: time.Minute},
 		cfg: cfg, started: time.Now(), seed: maphash.MakeSeed(), done: make(chan struct{}),
-		topics: make(map[naming.ServiceKey]*topic), watches: make(map[Pattern]map[*Watch]struct{}),
+		topics: make(map[naming.ServiceKey]*topic), watches: make(map[Pattern]map[*Watch]struct{}), byTransport: make(map[string]int),
 	}
 	e.schedule.signal, e.schedule.timeouts = make(chan struct{}, 1), make(map[time.Duration]*fifo)
 	// The sequence must continue above that of an earlier process, and below 2^53, since
@@ -213,8 +214,8 @@ func (e *Engine) Subscriptions() int {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
 	n := 0
-	for _, t := range e.topics {
-		n += len(t.subscriptions)
+	for _, count := range e.byTransport {
+		n += count
 	}
 	return n
 }
@@ -223,15 +224,7 @@ func (e *Engine) Subscriptions() int {
 func (e *Engine) SubscriptionsBy(transport string) int {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
-	n := 0
-	for _, t := range e.topics {
-		for _, x := range t.subscriptions {
-			if x.subscriber.policy.Transport == transport {
-				n++
-			}
-		}
-	}
-	return n
+	return e.byTransport[transport]
 }
 
 // find returns a view that has subscriptions, else nil.
@@ -268,6 +261,7 @@ func (e *Engine) remove(x *subscription) {
 	t.subscriptions[last].index = x.index
 	t.subscriptions[x.index] = t.subscriptions[last]
 	t.subscriptions = slices.Delete(t.subscriptions, last, last+1)
+	e.byTransport[x.subscriber.policy.Transport]--
 	if v.subscriptions--; v.subscriptions == 0 {
 		delete(t.views, v.filter)
 	}

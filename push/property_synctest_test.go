@@ -83,6 +83,22 @@ func TestEngine_EverySubscriberEndsWithTheNewestState(t *testing.T) {
 	}
 }
 
+// requireCountsMatchTopics compares the numbers of subscriptions with a scan of all topics.
+func requireCountsMatchTopics(t *testing.T, e *Engine) {
+	t.Helper()
+	scanned := make(map[string]int)
+	e.mu.RLock()
+	for _, topic := range e.topics {
+		for _, x := range topic.subscriptions {
+			scanned[x.subscriber.policy.Transport]++
+		}
+	}
+	e.mu.RUnlock()
+	require.Equal(t, scanned["udp"], e.SubscriptionsBy("udp"))
+	require.Equal(t, scanned["grpc"], e.SubscriptionsBy("grpc"))
+	require.Equal(t, scanned["udp"]+scanned["grpc"], e.Subscriptions())
+}
+
 func interleave(t *testing.T, random *rand.Rand) {
 	t.Helper()
 	r := newRegistry()
@@ -131,6 +147,7 @@ func interleave(t *testing.T, random *rand.Rand) {
 		}
 		synctest.Wait()
 		require.LessOrEqual(t, queued(p.Subscriber), len(p.wanted), "one entry for each subscription")
+		requireCountsMatchTopics(t, e)
 	}
 	for range 10 { // the end is calm
 		pass(2 * time.Second)
@@ -146,6 +163,7 @@ func interleave(t *testing.T, random *rand.Rand) {
 		}
 		require.Zero(t, awaited(p.Subscriber))
 		p.Close()
+		requireCountsMatchTopics(t, e)
 	}
 	require.Zero(t, e.Subscriptions())
 	sent, acked, failed := counters(t, reg, "rollcall_push_sent_total"), counters(t, reg, "rollcall_push_acked_total"), counters(t, reg, "rollcall_push_failed_total")

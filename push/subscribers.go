@@ -129,6 +129,7 @@ func (s *Subscriber) Subscribe(svc naming.ServiceKey, f naming.Filter) {
 		s.subscriptions[v] = x
 		v.topic.subscriptions = append(v.topic.subscriptions, x)
 		v.subscriptions++
+		e.byTransport[s.policy.Transport]++
 	}
 	s.mu.Unlock()
 	e.mu.Unlock()
