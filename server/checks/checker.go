@@ -103,6 +103,7 @@ type Checker struct {
 	services map[naming.ServiceKey][]check // sorted by instance
 	targets  index
 	deleting map[naming.ServiceKey]bool // verdicts of the service are being deleted
+	byState  stateCounts
 	troubled troubled
 	schedule schedule
 	contacts [2]contact // the latest, of two different hosts
@@ -119,7 +120,7 @@ func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func(
 		notices: rate.NewLimiter(rate.Every(time.Minute), noticeBurst), writeCh: make(chan struct{}, maxWrites),
 		reviews:   reviews{services: make(map[naming.ServiceKey]bool), verdicts: make(map[Instance]bool)},
 		questions: questions{open: make(map[batchKey]*batch)},
-		services:  make(map[naming.ServiceKey][]check), targets: newIndex(), deleting: make(map[naming.ServiceKey]bool),
+		services:  make(map[naming.ServiceKey][]check), targets: newIndex(), deleting: make(map[naming.ServiceKey]bool), byState: make(stateCounts),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.metrics = newMetrics(c, reg)

@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"maps"
 	"sync/atomic"
 	"time"
 
@@ -64,11 +65,8 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 			}
 		}
 	}
-	count := make(map[string]int)
 	m.checker.mu.Lock()
-	for t := range m.checker.targets.all {
-		count[t.state()]++
-	}
+	count := maps.Clone(m.checker.byState)
 	interval := m.checker.shortestLocked()
 	m.checker.mu.Unlock()
 	ch <- prometheus.MustNewConstMetric(m.interval, prometheus.GaugeValue, interval.Seconds())

@@ -61,6 +61,7 @@ func (c *Checker) run(r *round) {
 // judgeLocked gives the results of a round to the judge, and records them for operators.
 func (c *Checker) judgeLocked(r *round) outcome {
 	t, now, restarted := r.target, present(), instantOf(c.timers.Restarted())
+	defer c.byState.update(t, t.countedState())
 	c.metrics.seconds.Observe(now.sub(r.began).Seconds())
 	if restarted > t.at {
 		t.judge.restart()

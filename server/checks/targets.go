@@ -86,8 +86,6 @@ func (x index) at(e probe.Endpoint) *target {
 	return t
 }
 
-func (x index) all(yield func(*target) bool) { x.Ascend(yield) }
-
 // siblings iterates over the other targets of a target's host.
 func (x index) siblings(t *target) iter.Seq[*target] {
 	return func(yield func(*target) bool) {
@@ -216,6 +214,7 @@ func (c *Checker) useOfLocked(service unique.Handle[naming.ServiceKey], i *namin
 
 // joinLocked adds an instance to a target, or updates it. before is its previous target, or nil.
 func (c *Checker) joinLocked(t *target, u use, before *target, now instant) {
+	defer c.byState.update(t, t.countedState())
 	if len(t.uses) == 0 {
 		delay, spread := firstProbe, time.Second
 		if u.shown != unknown { // after a restart or a takeover
@@ -239,6 +238,7 @@ func (c *Checker) joinLocked(t *target, u use, before *target, now instant) {
 
 // leaveLocked removes an instance from a target, and the target with its last instance.
 func (c *Checker) leaveLocked(t *target, u use) {
+	defer c.byState.update(t, t.countedState())
 	if t.uses = slices.DeleteFunc(t.uses, u.same); len(t.uses) > 0 {
 		t.summarize()
 		return
