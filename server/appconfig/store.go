@@ -68,6 +68,7 @@ type Store struct {
 	mu         sync.Mutex
 	closed     bool
 	entries    map[naming.ServiceKey]*entry
+	counts     map[string]int // of entries with content, by namespace
 	size       int64
 	sealed     map[string]error // why a record cannot be read, by its name
 	joins      map[naming.ServiceKey]*joining
@@ -112,7 +113,7 @@ func New(records Records, keys Keys, limit int64, log *slog.Logger, reg promethe
 	s := &Store{
 		records: records, keys: keys, limit: limit, log: log.With("component", "appconfig"), notices: rate.NewLimiter(rate.Every(time.Minute), 1),
 		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
-		unverified: make(map[*watch]struct{}), withheld: make(map[*watch]struct{}), skips: newSkips(),
+		unverified: make(map[*watch]struct{}), withheld: make(map[*watch]struct{}), skips: newSkips(), counts: make(map[string]int),
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_appconfig_unknown_total", Help: "Listeners with a configuration that was never here: it should be imported.",
 		}),
@@ -248,6 +249,7 @@ func (s *Store) note(name string) {
 	e := s.enter(keyOf(name))
 	size := sizeOf(r.Value)
 	s.size += size - e.size
+	s.countLocked(e, -1)
 	e.stored, e.size = r.Version != 0, size
 	if e.sum != h.sum {
 		e.sum = h.sum
@@ -255,6 +257,7 @@ func (s *Store) note(name string) {
 			s.tell(w, time.Now())
 		}
 	}
+	s.countLocked(e, 1)
 	s.leave(e)
 }
 
