@@ -103,6 +103,7 @@ type index struct {
 	mu         sync.Mutex
 	all        *btree.BTreeG[entry]
 	flagged    *btree.BTreeG[entry] // the entries with one of shownStates
+	sizes      sizes
 	total      tally
 	namespaces map[string]*counted
 	groups     map[scope]*counted
@@ -115,7 +116,7 @@ func newIndex(router *consistency.Router, empty *absences) *index {
 	const degree = 16
 	x := &index{
 		router: router, empty: empty, all: btree.NewG(degree, entry.before), flagged: btree.NewG(degree, entry.before),
-		namespaces: make(map[string]*counted), groups: make(map[scope]*counted),
+		namespaces: make(map[string]*counted), groups: make(map[scope]*counted), sizes: sizes{btree.NewG(degree, sized.before)},
 	}
 	for _, k := range router.Services("") {
 		x.changed(k)
@@ -170,16 +171,18 @@ func (x *index) groupLocked(k naming.ServiceKey) *counted {
 
 func (x *index) putLocked(e entry) {
 	old, _ := x.all.ReplaceOrInsert(e)
+	x.sizes.update(old, e)
 	x.recountLocked(e, old.states)
 }
 
 func (x *index) removeLocked(k naming.ServiceKey) {
 	if old, ok := x.all.Delete(pivot(k)); ok {
+		x.sizes.update(old, entry{})
 		x.recountLocked(entry{in: old.in, name: old.name}, old.states)
 	}
 }
 
-// recountLocked updates everything but the tree of all entries. A removed entry has no states.
+// recountLocked updates the tallies and the flagged entries. A removed entry has no states.
 func (x *index) recountLocked(e entry, former states) {
 	if e.states&shownStates != 0 {
 		x.flagged.ReplaceOrInsert(e)

@@ -84,6 +84,10 @@ func requireIndexAgrees(t *testing.T, f *fixture, keys []naming.ServiceKey, seen
 		}
 	}
 	require.Equal(t, listed, f.Search(naming.Search{}))
+	for _, limit := range []int{0, 1, 3, len(keys)} {
+		scanned := f.LargestServices(limit, func(naming.ServiceKey) bool { return true })
+		require.Equal(t, scanned, f.LargestServices(limit, nil))
+	}
 	c := f.Counts()
 	require.Equal(t, []int{len(listed), instances, len(addresses)}, []int{c.Services, c.Instances, c.PersistentPublishers})
 	for _, state := range api.ServiceStates() {

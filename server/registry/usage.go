@@ -70,13 +70,17 @@ func (r *Registry) LargestNamespaces(limit int, visible func(naming.ServiceKey) 
 	return out[:min(len(out), limit)]
 }
 
-// LargestServices returns at most limit visible services, those first that take the most memory. It
-// visits each entry of the index, but no instance.
+// LargestServices returns at most limit visible services, those first that take the most memory. With
+// a filter it visits each entry of the index; with nil, only the services that it returns.
 func (r *Registry) LargestServices(limit int, visible func(naming.ServiceKey) bool) []api.ServiceUsage {
 	var largest []Position
-	for e := range r.index.entries(scope{}) {
-		if size := int64(e.instances)*instanceKB + int64(e.metadataKB); size > 0 && (visible == nil || visible(e.key())) {
-			largest = keepFirst(largest, Position{size, e.key()}, limit)
+	if visible == nil {
+		largest = r.index.largest(limit)
+	} else {
+		for e := range r.index.entries(scope{}) {
+			if e.sizeKB() > 0 && visible(e.key()) {
+				largest = keepFirst(largest, Position{e.sizeKB(), e.key()}, limit)
+			}
 		}
 	}
 	out := []api.ServiceUsage{}
