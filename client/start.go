@@ -9,7 +9,7 @@ import (
 
 // processStart identifies this run of the process. All its clients share it, so that a new client
 // does not end a drain.
-var processStart = rand.Text()[:naming.StartLength]
+var processStart = rand.Text()[:naming.StartLength] //nolint:gochecknoglobals // one value for the process
 
 // withStart returns instances with the start marker, if the server has the ability. Such a server keeps
 // the marker out of lists and limits; others would show it to every subscriber.
