@@ -44,6 +44,16 @@ func TestLog_RemovalsHaveTheirCause(t *testing.T) {
 	require.Empty(t, n.all(t, api.EventQuery{Address: ipOf(99)}))
 }
 
+func TestDifference_NamesEachChangedField(t *testing.T) {
+	before := naming.NewInstance("127.0.0.1", 80)
+	after := before.With(func(i *naming.Instance) { i.Weight = 0.5 })
+	from, to := difference(instanceFields(&before), instanceFields(after))
+	require.Equal(t, "weight=1 | weight=0.5", from+" | "+to)
+	after.Metadata = map[string]string{"apiKey": "hunter2"}
+	from, to = difference(instanceFields(&before), instanceFields(after))
+	require.Equal(t, "weight=1 | metadata.apiKey=****** weight=0.5", from+" | "+to)
+}
+
 func TestLog_DescribesRecordsWithoutSecrets(t *testing.T) {
 	dir := t.TempDir()
 	n, svc, i := cluster{}.start(t, "n1", dir), key("orders"), naming.NewInstance("127.0.0.1", 80)

@@ -2,10 +2,9 @@ package events
 
 import (
 	"encoding/json"
-	"fmt"
-	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/tidwall/gjson"
@@ -25,24 +24,33 @@ func clip(text string) string {
 // fields are values by names such as "weight" and "metadata.zone".
 type fields map[string]string
 
-// credential matches the names and values that may hold a secret: by a word, or as a URL with a password.
-var credential = regexp.MustCompile(`(?i)passw|pwd|secret|token|credential|auth|cookie|key($|[^a-z])|://[^/]*:[^/]*@`)
+var (
+	credentialWords = []string{"passw", "pwd", "secret", "token", "credential", "auth", "cookie", "key"}
+	urlPassword     = regexp.MustCompile(`://[^/]*:[^/]*@`)
+)
+
+// isCredential reports whether "name=value" may hold a secret. A regular expression for the words would
+// double the cost of an event.
+func isCredential(field string) bool {
+	field = strings.ToLower(field)
+	return slices.ContainsFunc(credentialWords, func(word string) bool { return strings.Contains(field, word) }) || urlPassword.MatchString(field)
+}
 
 // difference returns the fields that differ, as "name=value" on each side that has them. Users put
 // passwords into metadata, so it hides values that look like one.
 func difference(before, after fields) (from, to string) {
 	side := func(own, other fields) string {
 		var parts []string
-		for _, name := range slices.Sorted(maps.Keys(own)) {
-			value := own[name]
+		for name, value := range own {
 			if same, ok := other[name]; ok && same == value {
 				continue
 			}
-			if credential.MatchString(name) || credential.MatchString(value) {
+			if isCredential(name + "=" + value) {
 				value = naming.HiddenPassword
 			}
 			parts = append(parts, name+"="+value)
 		}
+		slices.Sort(parts)
 		return strings.Join(parts, " ")
 	}
 	return side(before, after), side(after, before)
@@ -67,7 +75,7 @@ func flatten(object []byte) fields {
 
 func instanceFields(i *naming.Instance) fields {
 	out := overriddenFields(nil, &naming.Override{Weight: &i.Weight, Enabled: &i.Enabled, Metadata: i.Metadata})
-	out["healthy"], out["id"] = fmt.Sprint(i.Healthy), i.ID
+	out["healthy"], out["id"] = strconv.FormatBool(i.Healthy), i.ID
 	return out
 }
 
@@ -78,10 +86,10 @@ func overriddenFields(i *naming.Instance, c *naming.Override) fields {
 		out = instanceFields(i)
 	}
 	if c.Weight != nil {
-		out["weight"] = fmt.Sprint(*c.Weight)
+		out["weight"] = strconv.FormatFloat(*c.Weight, 'g', -1, 64)
 	}
 	if c.Enabled != nil {
-		out["enabled"] = fmt.Sprint(*c.Enabled)
+		out["enabled"] = strconv.FormatBool(*c.Enabled)
 	}
 	for name, value := range c.Metadata {
 		out["metadata."+name] = value

@@ -12,6 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/naming"
 )
 
 func TestStore_MergesEqualEventsAndKeepsTheLastOneLast(t *testing.T) {
@@ -173,5 +174,19 @@ func TestFiles_RotateAndKeepTheNewest(t *testing.T) {
 		file, err := os.Stat(filepath.Join(f.dir, name))
 		require.NoError(t, err)
 		require.LessOrEqual(t, file.Size(), f.limit)
+	}
+}
+
+// BenchmarkRecord measures the work behind the queue for a registration that changes the weight.
+func BenchmarkRecord(b *testing.B) {
+	n, it := alone(b), item{change: change("a", 1, consistency.CauseRegistered)}
+	require.NoError(b, n.Close())
+	it.change.After.Metadata = map[string]string{"zone": "east", "version": "2"}
+	it.change.Before = it.change.After.With(func(i *naming.Instance) { i.Weight = 2 })
+	b.ReportAllocs()
+	for b.Loop() {
+		it.change.Version.Time++
+		n.addLocked(n.describe(&it), time.Now().UnixNano())
+		n.unwritten = n.unwritten[:0]
 	}
 }
