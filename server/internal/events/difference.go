@@ -24,16 +24,13 @@ func clip(text string) string {
 // fields are values by names such as "weight" and "metadata.zone".
 type fields map[string]string
 
-var (
-	credentialWords = []string{"passw", "pwd", "secret", "token", "credential", "auth", "cookie", "key"}
-	urlPassword     = regexp.MustCompile(`://[^/]*:[^/]*@`)
-)
+var urlPassword = regexp.MustCompile(`://[^/]*:[^/]*@`)
 
-// isCredential reports whether "name=value" may hold a secret. A regular expression for the words would
-// double the cost of an event.
+// isCredential reports whether "name=value" may hold a secret.
 func isCredential(field string) bool {
 	field = strings.ToLower(field)
-	return slices.ContainsFunc(credentialWords, func(word string) bool { return strings.Contains(field, word) }) || urlPassword.MatchString(field)
+	words := []string{"passw", "pwd", "secret", "token", "credential", "auth", "cookie", "key"}
+	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(field, word) }) || urlPassword.MatchString(field)
 }
 
 // difference returns the fields that differ, as "name=value" on each side that has them. Users put
