@@ -116,7 +116,7 @@ func newIndex(router *consistency.Router, empty *absences) *index {
 	const degree = 16
 	x := &index{
 		router: router, empty: empty, all: btree.NewG(degree, entry.before), flagged: btree.NewG(degree, entry.before),
-		namespaces: make(map[string]*counted), groups: make(map[scope]*counted), sizes: sizes{btree.NewG(degree, sized.before)},
+		namespaces: make(map[string]*counted), groups: make(map[scope]*counted), sizes: sizes{tree: btree.NewG(degree, sized.before)},
 	}
 	for _, k := range router.Services("") {
 		x.changed(k)

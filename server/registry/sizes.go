@@ -21,26 +21,50 @@ func (s sized) before(o sized) bool {
 	return s.entry().before(o.entry())
 }
 
-// sizes has the services that take memory, the largest first, then in the order of their keys.
-type sizes struct{ tree *btree.BTreeG[sized] }
+// keptSizes is the most services that are kept in the order by size. Keeping all would cost each
+// registration two operations in a large tree.
+const keptSizes = 1024
+
+// sizes has the largest services, the largest first, then in the order of their keys.
+type sizes struct {
+	tree  *btree.BTreeG[sized] // every service that takes memory and precedes floor
+	floor sized                // the last service that was dropped for lack of room; zero: none
+}
 
 // update is called when an entry replaces another one. A missing entry is the zero value.
-func (s sizes) update(old, e entry) {
+func (s *sizes) update(old, e entry) {
 	if old.sizeKB() == e.sizeKB() {
 		return
 	}
-	if old.sizeKB() > 0 {
-		s.tree.Delete(sized{old.sizeKB(), old.in, old.name})
+	if item, ok := s.item(old); ok {
+		s.tree.Delete(item)
 	}
-	if e.sizeKB() > 0 {
-		s.tree.ReplaceOrInsert(sized{e.sizeKB(), e.in, e.name})
+	if item, ok := s.item(e); ok {
+		if s.tree.ReplaceOrInsert(item); s.tree.Len() > keptSizes {
+			s.floor, _ = s.tree.DeleteMax()
+		}
 	}
 }
 
-// largest returns at most limit services in the order by size.
+// item returns an entry as an item, and whether it belongs into the tree.
+func (s *sizes) item(e entry) (sized, bool) {
+	item := sized{e.sizeKB(), e.in, e.name}
+	return item, item.kb > 0 && item.before(s.floor)
+}
+
+// largest returns at most limit services in the order by size; limit must not exceed keptSizes. It
+// visits all entries only after so many kept services have shrunk that fewer than limit are left.
 func (x *index) largest(limit int) (out []Position) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	if x.sizes.tree.Len() < limit && x.sizes.floor.kb > 0 {
+		x.sizes.tree.Clear(true)
+		x.sizes.floor = sized{}
+		x.all.Ascend(func(e entry) bool {
+			x.sizes.update(entry{}, e)
+			return true
+		})
+	}
 	x.sizes.tree.Ascend(func(s sized) bool {
 		if len(out) < limit {
 			out = append(out, Position{s.kb, s.entry().key()})

@@ -71,14 +71,14 @@ func (r *Registry) LargestNamespaces(limit int, visible func(naming.ServiceKey) 
 }
 
 // LargestServices returns at most limit visible services, those first that take the most memory. With
-// a filter it visits each entry of the index; with nil, only the services that it returns.
+// a filter it visits each entry of the index; for nil, see [index.largest].
 func (r *Registry) LargestServices(limit int, visible func(naming.ServiceKey) bool) []api.ServiceUsage {
 	var largest []Position
-	if visible == nil {
+	if visible == nil && limit <= keptSizes {
 		largest = r.index.largest(limit)
 	} else {
 		for e := range r.index.entries(scope{}) {
-			if e.sizeKB() > 0 && visible(e.key()) {
+			if e.sizeKB() > 0 && (visible == nil || visible(e.key())) {
 				largest = keepFirst(largest, Position{e.sizeKB(), e.key()}, limit)
 			}
 		}
