@@ -55,7 +55,7 @@ func (c *crowdedNode) turnOver() {
 	c.first++
 }
 
-// firstPages returns a call for the first page of each list, and for a scrape.
+// firstPages returns a call for the first page of each list, the overview, and a scrape.
 func (c *crowdedNode) firstPages() map[string]func() {
 	calls := map[string]func(){"gRPC services": func() { // the call behind ServiceListRequest
 		names, _, err := c.registry.ServicePage(naming.DefaultNamespace, naming.DefaultGroup, "", 1, 20, nil)
@@ -72,6 +72,7 @@ func (c *crowdedNode) firstPages() map[string]func() {
 		"v1 metrics":            "/nacos/v1/ns/operator/metrics?onlyStatus=false",
 		"services":              "/rollcall/v1/services",
 		"namespaces":            "/rollcall/v1/namespaces",
+		"overview":              "/rollcall/v1/overview",
 		"scrape":                "/metrics",
 	} {
 		calls[name] = func() {
@@ -117,12 +118,22 @@ func TestFirstPages_ManyServicesComeAndGo_AllocateNoMore(t *testing.T) {
 	}
 }
 
-// BenchmarkFirstPages reports the median time of each first page and of a scrape with 10,000 and
-// 100,000 services, and their ratio. The two nodes take turns, and a service is replaced before each call.
-func BenchmarkFirstPages(b *testing.B) {
+// MeasureFirstPages is the body of BenchmarkFirstPages, which has the gRPC client of the external tests.
+// The two nodes take turns, and a service is replaced before each call.
+func MeasureFirstPages(b *testing.B, subscribe func(b *testing.B, address string, services []string)) {
+	b.Helper()
 	nodes := [...]*crowdedNode{newCrowdedNode(b), newCrowdedNode(b)}
 	nodes[0].growTo(10_000)
 	nodes[1].growTo(100_000)
+	for _, c := range nodes {
+		names := make([]string, c.next)
+		for n := range names {
+			names[n] = crowdedService(n).Name
+		}
+		subscribe(b, c.GRPCAddr(), names)
+		require.Equal(b, len(names), c.registry.Counts().Subscriptions)
+		require.Equal(b, len(names), c.registry.Counts().Services)
+	}
 	calls := [...]map[string]func(){nodes[0].firstPages(), nodes[1].firstPages()}
 	for _, name := range slices.Sorted(maps.Keys(calls[0])) {
 		b.Run(name, func(b *testing.B) {
