@@ -76,7 +76,7 @@ func TestStatus_WaitsForTheClusterAndAnswersWithoutQuorum(t *testing.T) {
 		output, err = wait.CombinedOutput()
 		waited <- err
 	}()
-	time.Sleep(500 * time.Millisecond) // usually the command asks by then; it must also work if it does not
+	pause(t, 500*time.Millisecond) // usually the command asks by then; it must also work if it does not
 	asked.Kill(t)
 	require.Empty(t, waited)
 	c.StartAll(t)

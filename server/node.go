@@ -250,15 +250,16 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	httpLog := n.log.With("component", "http")
 	directory := instances.New(n.registry, router, n.presence, checker, questions)
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
+		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls, Version: version, Log: httpLog,
+		Instances: directory, Events: eventLog, Callers: callersOfNodes, Viewers: viewers,
+		Metrics:       promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}),
+		Audit:         audit.Reader{Store: n.persistent},
 		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),
-
-		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls,
-		Callers: callersOfNodes, Viewers: viewers, Clients: callers.NewDirectory(questions, callersOfNodes, router, n.presence, clients, nacosAPI),
-		Audit:   audit.Reader{Store: n.persistent},
-		Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: version, Log: httpLog,
-		Events:    eventLog,
-		Instances: directory, Overview: overview.New(n.registry, nodes, checker, questions),
-		Explainer: explain.New(explain.Sources{Registry: n.registry, Router: router, Instances: directory, Events: eventLog, Callers: callersOfNodes, Checker: checker}, questions),
+		Clients:       callers.NewDirectory(questions, callersOfNodes, router, n.presence, clients, nacosAPI),
+		Overview:      overview.New(n.registry, nodes, checker, questions),
+		Explainer: explain.New(explain.Sources{
+			Registry: n.registry, Router: router, Instances: directory, Events: eventLog, Callers: callersOfNodes, Checker: checker,
+		}, questions),
 	}))
 	port := web.New(web.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, TLS: tls}, n.http, httpLog, nacosAPI.FrontEnd(), ownAPI)
 	n.add("http", port.Start, port.Close)

@@ -31,9 +31,9 @@ type Request struct {
 	Credentials Credentials
 	// Anytime serves the request also before the node is ready, as operators and monitors need it.
 	Anytime bool
-	// Subscribes serves a request with ReadService also while lists are incomplete. The handler
+	// WithoutLists serves a request with ReadService also while lists are incomplete. The handler
 	// gets an error if it reads one.
-	Subscribes bool
+	WithoutLists bool
 	// Describe is called only for refusals and for the audit log.
 	Describe func() Description
 }
@@ -107,7 +107,7 @@ func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Con
 			return err
 		}
 	}
-	if r.Permission == ReadService && !r.Subscribes {
+	if r.Permission == ReadService && !r.WithoutLists {
 		if err := p.RequireLists(); err != nil {
 			return err
 		}

@@ -53,7 +53,7 @@ func TestGate_CallsTheHandlerOnlyWhenReadyAndPermitted(t *testing.T) {
 		"incomplete lists":          {fixedReadiness{lists: down}, gateRequest(ReadService, ""), ErrStarting},
 		"incomplete lists, anytime": {fixedReadiness{lists: down}, with(gateRequest(ReadService, ""), func(r *Request) { r.Anytime = true }), ErrStarting},
 		"incomplete, registration":  {node: fixedReadiness{lists: down}, request: gateRequest(Publish, "op")},
-		"incomplete, subscription":  {node: fixedReadiness{lists: down}, request: with(gateRequest(ReadService, ""), func(r *Request) { r.Subscribes = true })},
+		"incomplete, subscription":  {node: fixedReadiness{lists: down}, request: with(gateRequest(ReadService, ""), func(r *Request) { r.WithoutLists = true })},
 	} {
 		t.Run(name, func(t *testing.T) {
 			gate, _ := gateWithAudit(c.node)

@@ -47,7 +47,7 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 		r.Serve = func(w http.ResponseWriter, sent *http.Request) {
 			q := &request{Request: sent, Params: web.Params{}, w: w}
 			var encoded []byte
-			err := q.pass(g, &r, credentials(sent, nil, true), slices.Contains(options, anytime), func() error {
+			err := q.pass(g, &r, credentials(sent, nil, true), options, func() error {
 				var query Q
 				var body B
 				if err := q.readQuery(r.Parameters, reflect.ValueOf(&query).Elem()); err != nil {

@@ -42,7 +42,7 @@ func earlierRoute(in input, method, path string, permission access.Permission, h
 			var result any
 			err := q.readForm(g, in, permission)
 			if err == nil {
-				err = q.pass(g, &r, credentials(sent, q.Params, in == inQuery), true, func() (err error) {
+				err = q.pass(g, &r, credentials(sent, q.Params, in == inQuery), []option{anytime}, func() (err error) {
 					if err = q.prepare(r.Parameters, consistent); err == nil {
 						result, err = handler(q)
 					}

@@ -5,12 +5,10 @@ import (
 	"rollcall/server/access"
 )
 
-// eventsPath is served also while lists are incomplete: events are needed most after a crash.
-const eventsPath = "events"
-
 func eventRoutes() []route {
 	return []route{
-		call("GET", eventsPath, access.ReadService, "Events of all nodes with their causes, newest first", listEvents),
+		// Events are needed most after a crash.
+		call("GET", "events", access.ReadService, "Events of all nodes with their causes, newest first", listEvents, withoutLists),
 	}
 }
 

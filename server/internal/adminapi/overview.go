@@ -5,12 +5,6 @@ import (
 	"rollcall/server/access"
 )
 
-// option changes how a [call] is served.
-type option int
-
-// anytime serves a call also before the node is ready.
-const anytime option = iota
-
 func overviewRoutes() []route {
 	return []route{
 		call("GET", "overview", access.ReadOperator, "Problems with their remedies, counts, nodes, and the largest users; needs no quorum", getOverview, anytime),

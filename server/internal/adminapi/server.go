@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strings"
 
 	"rollcall/api"
@@ -26,24 +27,23 @@ const prefix = "/rollcall/v1/"
 
 // Backend is the node behind the gate.
 type Backend struct {
-	Audit     audit.Reader
-	Registry  *registry.Registry
-	Instances *instances.Directory
-	Configs   *appconfig.Store
-	Events    *events.Log
-	Callers   *callers.Callers
-	Viewers   *live.Hub
-	Clients   *callers.Directory
-	Accounts  *access.Guard
-	Overview  *overview.Reporter
-	Explainer *explain.Explainer
-	Operator  Operator
-	TLS       *access.TLS  // nil: plain text only
-	Metrics   http.Handler // for Prometheus
-	Version   string       // of Rollcall
-	Log       *slog.Logger
-
+	Audit         audit.Reader
+	Registry      *registry.Registry
+	Instances     *instances.Directory
+	Configs       *appconfig.Store
+	Events        *events.Log
+	Callers       *callers.Callers
 	Subscriptions *callers.Counts
+	Viewers       *live.Hub
+	Clients       *callers.Directory
+	Accounts      *access.Guard
+	Overview      *overview.Reporter
+	Explainer     *explain.Explainer
+	Operator      Operator
+	TLS           *access.TLS  // nil: plain text only
+	Metrics       http.Handler // for Prometheus
+	Version       string       // of Rollcall
+	Log           *slog.Logger
 }
 
 // Operator has the calls that concern nodes instead of services. Package peers documents them.
@@ -83,12 +83,24 @@ type request struct {
 	begun bool
 }
 
+// option relaxes the readiness that the gate demands for a route.
+type option int
+
+const (
+	anytime      option = iota // served also before the node is ready
+	withoutLists               // served also while lists are incomplete
+)
+
 // pass calls a handler through the gate. It returns nil if the response has begun.
-func (q *request) pass(g *gate, r *web.Route, login access.Credentials, anytime bool, handler func() error) error {
+func (q *request) pass(g *gate, r *web.Route, login access.Credentials, options []option, handler func() error) error {
 	describe := func() access.Description {
 		return access.Description{Name: r.Method + " " + q.URL.Path, Agent: web.Agent(q.Request), Service: q.serviceKey(), About: q.Audited(r.Parameters)}
 	}
-	err := g.Serve(q.Context(), access.Request{Permission: r.Permission, Credentials: login, Anytime: anytime, Subscribes: r.Path == prefix+eventsPath, Describe: describe},
+	asked := access.Request{
+		Permission: r.Permission, Credentials: login, Describe: describe,
+		Anytime: slices.Contains(options, anytime), WithoutLists: slices.Contains(options, withoutLists),
+	}
+	err := g.Serve(q.Context(), asked,
 		func(ctx context.Context, p *access.Pass[*Backend]) error {
 			q.Request, q.Pass = q.WithContext(ctx), p
 			return handler()
