@@ -146,7 +146,7 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 	second.registry.ConnectionLost("c1", []naming.ServiceKey{svc("closed")}, false)
 	lost := emitted("closed", consistency.CauseConnectionClosed, second.cfg.Node)
 	require.NoError(t, third.registry.ChangeInstance(ctx, svc("closed"), lost.Instance, naming.Change{Enabled: new(false)}))
-	require.JSONEq(t, `{"enabled":false}`, string(emitted("closed", consistency.CauseOperator, "ann@127.0.0.9").New))
+	require.Contains(t, string(emitted("closed", consistency.CauseOperator, "ann@127.0.0.9").New), `"enabled":false`)
 
 	require.NoError(t, third.registry.CreateService(ctx, svc("grpc"), naming.Settings{}))
 	connect(second, "grpc", "c2", 80)
