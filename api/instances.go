@@ -149,6 +149,9 @@ type InstanceResult struct {
 	// Instance is the state after a change, or before a deregistration. It is absent if the caller may not read it.
 	Instance *Instance `json:"instance,omitempty"`
 	Error    *Error    `json:"error,omitempty"` // absent: success
+
+	Unchanged bool   `json:"unchanged,omitempty"` // the instance already had the values of a change
+	MovedFrom string `json:"movedFrom,omitempty"` // the cluster that had the address before a registration
 }
 
 // Registration is the body of POST /rollcall/v1/instances.

@@ -85,5 +85,6 @@ const (
 	ProblemCheckUnreachable   ProblemCode = "check-unreachable"
 	ProblemCheckDisputed      ProblemCode = "check-disputed"
 	ProblemOldDrain           ProblemCode = "old-drain"
+	ProblemLocalSwitch        ProblemCode = "local-switch"
 	ProblemMixedVersions      ProblemCode = "mixed-versions"
 )

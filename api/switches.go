@@ -9,6 +9,22 @@ type Switch struct {
 	Effect      bool   `json:"effect"`      // false: only Nacos evaluates it
 	Changed     bool   `json:"changed"`     // an operator has set it
 	Local       bool   `json:"local"`       // for this node alone, until it stops
+
+	Node        string       `json:"node"`                  // that answers
+	LocalValues []LocalValue `json:"localValues,omitempty"` // of all nodes that have one
+	Missing     []string     `json:"missing,omitempty"`     // nodes that did not answer, and may have a local value
+}
+
+// LocalValue is the value of a [Switch] that holds on one node alone.
+type LocalValue struct {
+	Node  string `json:"node"`
+	Value string `json:"value"`
+}
+
+// SwitchReset is the query of DELETE /rollcall/v1/switches.
+type SwitchReset struct {
+	Name  string `query:"name,required"`
+	Local bool   `query:"local"` // only end the local value of the node; needs no leader
 }
 
 // SwitchName names a switch in a query.

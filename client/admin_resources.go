@@ -121,6 +121,11 @@ func (c *Admin) SetSwitch(ctx context.Context, name string, change api.SwitchCha
 	return callAPI[api.Switch](ctx, c, http.MethodPut, "switches", api.SwitchName{Name: name}, change)
 }
 
+// ResetLocalSwitch ends the local value of a switch on the node that is called. It needs no leader.
+func (c *Admin) ResetLocalSwitch(ctx context.Context, name string) (api.Switch, error) {
+	return callAPI[api.Switch](ctx, c, http.MethodDelete, "switches", api.SwitchReset{Name: name, Local: true}, nil)
+}
+
 // ResetSwitch returns a switch to its default.
 func (c *Admin) ResetSwitch(ctx context.Context, name string) (api.Switch, error) {
 	return callAPI[api.Switch](ctx, c, http.MethodDelete, "switches", api.SwitchName{Name: name}, nil)

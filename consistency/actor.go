@@ -72,3 +72,10 @@ func Audit(ctx context.Context, n Note) {
 		a.Auditor.Note(a, n)
 	}
 }
+
+// AuditUnchanged reports that the request of ctx has changed nothing, so that it gets no line.
+func AuditUnchanged(ctx context.Context) {
+	if a := AuthorOf(ctx); a.Auditor != nil {
+		a.Auditor.Wrote()
+	}
+}

@@ -7,7 +7,7 @@ import "time"
 
 // Backup describes the content of a snapshot file.
 //
-// Deprecated: Use Backup of rollcall/server/wire.
+// Deprecated: Use Backup of rollcall/api.
 type Backup struct {
 	Bytes      int64          `json:"bytes"`
 	Format     int            `json:"format"`
@@ -26,7 +26,7 @@ type Backup struct {
 
 // BackupChange counts the records that a restore adds, removes, alters and keeps.
 //
-// Deprecated: Use BackupChange of rollcall/server/wire.
+// Deprecated: Use BackupChange of rollcall/api.
 type BackupChange struct {
 	Added     int `json:"added"`
 	Removed   int `json:"removed"`
@@ -36,7 +36,7 @@ type BackupChange struct {
 
 // NodeState is the state of one node. No node reports Refused and DifferingBuckets.
 //
-// Deprecated: Use NodeState of rollcall/server/wire.
+// Deprecated: Use NodeState of rollcall/api.
 type NodeState struct {
 	Name             string    `json:"name"`
 	Address          string    `json:"address"`
@@ -67,7 +67,7 @@ type NodeState struct {
 
 // Holding is a node's copy of the ephemeral instances of one run of a node.
 //
-// Deprecated: Use Replica of rollcall/server/wire.
+// Deprecated: Use Replica of rollcall/api.
 type Holding struct {
 	Node      string `json:"node"`
 	Instances int    `json:"instances"`
@@ -77,7 +77,7 @@ type Holding struct {
 
 // Connection describes one gRPC connection for operators.
 //
-// Deprecated: Use Connection of rollcall/server/wire.
+// Deprecated: Use Connection of rollcall/api.
 type Connection struct {
 	ID         string
 	ClientIP   string

@@ -69,7 +69,7 @@ func CheckService(s string) error {
 		return tooLong(field, textLen(s), maxServiceLen)
 	}
 	if s == "" || s[0] == '@' || strings.Contains(s, Separator) || !cleanText(s) {
-		return illegal(field, s, "be a name in UTF-8 without white space, control characters, Chinese characters, @@ or a leading @")
+		return illegal(field, s, "be a name in UTF-8 without white space, ASCII control characters, Chinese characters, @@ or a leading @")
 	}
 	return nil
 }
@@ -236,7 +236,7 @@ func checkBehaviour(i *Instance) error {
 	return nil
 }
 
-// cleanText reports whether s is UTF-8 without white space, control characters and Chinese
+// cleanText reports whether s is UTF-8 without white space, ASCII control characters and Chinese
 // characters (U+4E00 to U+9FA5).
 func cleanText(s string) bool {
 	for _, r := range s {

@@ -60,14 +60,14 @@ func TestAudit_EachChangeHasOneLine_OnAllNodes_AlsoAfterARestore(t *testing.T) {
 	checker := url.QueryEscape(`{"type":"MYSQL","user":"` + hidden + `","pwd":"` + hidden + `","cmd":"select 1"}`)
 	var backup string
 	for _, step := range []struct{ request, want, before, after string }{
-		{"PUT" + v1 + "ns/operator/switches?entry=pushCacheMillis&value=12345", "switch created", "", "12345"},
+		{"PUT" + v1 + "ns/operator/switches?entry=pushCacheMillis&value=12345", "switch changed", "10000", "12345"},
 		{"PUT" + v1 + "ns/operator/switches?entry=pushCacheMillis&value=23456", "switch changed", "12345", "23456"},
 		{"PUT" + v1 + "ns/operator/switches?entry=pushCacheMillis&value=23456", "", "", ""},
 		{"PUT" + v1 + "ns/operator/log?logName=naming-main&logLevel=INFO", "request served", "", "INFO"},
 		{"POST" + v1 + "console/namespaces?customNamespaceId=shop&namespaceName=Shop", "namespace created", "", "Shop"},
 		{"POST" + v1 + "ns/instance?" + instance, "instance created", "", `"weight":1`},
 		{"PUT" + v1 + "ns/service?serviceName=db&protectThreshold=0.5&metadata=dbPassword%3D" + hidden, "service", "", "0.5"},
-		{"PUT" + v1 + "ns/cluster?serviceName=db&clusterName=east&checkPort=1&useInstancePort4Check=true&healthChecker=" + checker, "cluster created", "", "MYSQL"},
+		{"PUT" + v1 + "ns/cluster?serviceName=db&clusterName=east&checkPort=1&useInstancePort4Check=true&healthChecker=" + checker, "cluster configured", "", "MYSQL"},
 		{"POST" + v1 + "ns/instance?serviceName=web&ip=127.0.0.9&port=2", "", "", ""},
 		{"DELETE /rollcall/v1/instance?serviceName=web&ip=127.0.0.9&port=2", "instance deleted", `"ephemeral":true`, ""},
 		{"GET /rollcall/v1/snapshot", "", "", ""},

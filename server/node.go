@@ -253,7 +253,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls, Version: version, Log: httpLog,
 		Instances: directory, Events: eventLog, Callers: callersOfNodes, Viewers: viewers,
 		Metrics:       promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}),
-		Audit:         audit.Reader{Store: n.persistent},
+		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),
 		Clients:       callers.NewDirectory(questions, callersOfNodes, router, n.presence, clients, nacosAPI),
 		Overview:      overview.New(n.registry, nodes, checker, questions),

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -50,6 +51,9 @@ shown to administrators only. Without --namespace and SERVICE, all namespaces ar
 				return err
 			}
 			list, err := fetchAudit(c.Context(), cl, q, limit)
+			if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid {
+				return usageError{err} // with the hint, which lists the kinds
+			}
 			if err != nil {
 				return err
 			}

@@ -40,6 +40,9 @@ func execute(ctx context.Context, root *cobra.Command) error {
 	if err = cmp.Or(err, noTopic); err == nil {
 		return nil
 	}
+	if hint := truthValueHint(c); hint != "" && exitCode(err) == 1 {
+		err = fmt.Errorf("%w\n%s", err, hint)
+	}
 	if next := advice(c, err); next != "" {
 		if text, _, binary := strings.Cut(err.Error(), ` "\x00`); binary { // the frames of gRPC tell a reader nothing
 			err = errors.New(text)

@@ -36,7 +36,16 @@ that its connection publishes, else after its application, else after its addres
 			if err != nil {
 				return err
 			}
-			names := namesOf(slices.Concat(g.Callers, g.Callees), func(n api.Neighbor) string { return neighborName(g, n) })
+			var names []string
+			for _, n := range slices.Concat(g.Callers, g.Callees) {
+				switch {
+				case n.Kind != api.NeighborService: // the next command would take an application for a service
+				case n.Namespace != g.Namespace && t.output == "name":
+					return usagef("-o name prints no namespaces, and %s is in the namespace %s: use -o json", cell{n.Name}, n.Namespace)
+				default:
+					names = append(names, t.relativeName(n.Group, n.Name))
+				}
+			}
 			slices.Sort(names)
 			return cmp.Or(t.printList(c, g, slices.Compact(names), func(w io.Writer) { graphTables(w, g) }), clientsMissing(g.Missing))
 		},

@@ -63,7 +63,8 @@ func (t *tool) listInstances(c *cobra.Command, s selected, healthy bool) error {
 		return t.listHosts(c, s, healthy)
 	}
 	if err != nil {
-		return err
+		empty := client.Listing{Name: s.service.Grouped(), Group: s.service.Group, Clusters: s.filter.Cluster, Hosts: []client.ListedInstance{}}
+		return t.failWithEmpty(c, instanceListing{empty, []api.Instance{}}, err)
 	}
 	out := instanceListing{Instances: found.Items}
 	if t.structured() || healthy {

@@ -53,7 +53,11 @@ A registration replaces all values; rollcall instance set changes single ones.`,
 			if err != nil {
 				return invalidAsUsage(err)
 			}
-			err = t.confirm(c, "registered "+hostPort(i.IP, i.Port)+" in "+svc.Grouped(), nil)
+			text := "registered " + hostPort(i.IP, i.Port) + " in " + svc.Grouped()
+			if result.MovedFrom != "" {
+				text += ", moved from cluster " + result.MovedFrom + " to " + i.Cluster
+			}
+			err = t.confirm(c, text, nil)
 			if result.Instance != nil {
 				i.IP = result.Instance.IP // heartbeats need the registered spelling
 				warnOfOverride(c, *result.Instance)

@@ -64,14 +64,17 @@ If the change is invalid for one instance, none is changed.`,
 
 // changeLine describes an instance after a change.
 func changeLine(r api.InstanceResult, change api.InstanceChange, dryRun bool) string {
-	i := r.Instance
+	i, verb := r.Instance, "changed "
+	if r.Unchanged {
+		verb = "unchanged "
+	}
 	switch {
 	case dryRun:
 		return "would change " + r.Address + " in cluster " + r.Cluster
 	case i == nil:
-		return "changed " + r.Address
+		return verb + r.Address
 	}
-	line := "changed " + r.Address + ": " + i.State + ", " + valuesText(&i.Weight, nil, i.Metadata)
+	line := verb + r.Address + ": " + i.State + ", " + valuesText(&i.Weight, nil, i.Metadata)
 	if i.Override != nil && !i.Override.Expires.IsZero() {
 		line += ", until " + timeAndAge(i.Override.Expires)
 	}

@@ -104,11 +104,18 @@ func (t *tool) namespaceWrite(done string, write func(*client.Admin, context.Con
 		if err != nil {
 			return err
 		}
+		before, _ := cl.Namespaces(c.Context()) // only for the verb: the caller may lack the right to read
 		n, err := write(cl, c.Context(), args[0], texts)
 		if err != nil {
 			return err
 		}
-		return t.printList(c, n, []string{n.ID}, func(w io.Writer) { printf(w, "%s namespace %s\n", done, n.ID) })
+		verb := done
+		if done == "changed" && slices.ContainsFunc(before.Items, func(b api.Namespace) bool {
+			return b.ID == n.ID && b.Name == n.Name && b.Description == n.Description
+		}) {
+			verb = "unchanged"
+		}
+		return t.printList(c, n, []string{n.ID}, func(w io.Writer) { printf(w, "%s namespace %s\n", verb, n.ID) })
 	}
 	return c
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,9 @@ const whichNode = `
 
 NODE is a name from "rollcall node list". Without it the command concerns the node of --server,
 which must be one address.`
+
+// unchangedNode precedes a state that a node already had. The field result of the JSON has only the state.
+const unchangedNode = "unchanged: "
 
 func newNodeDrain(t *tool) *cobra.Command {
 	c := &cobra.Command{
@@ -52,7 +56,12 @@ func newNodeUndrain(t *tool) *cobra.Command {
 		Long:    "Let a drained node accept clients again." + whichNode,
 		Example: "  rollcall node undrain n2\n  rollcall node undrain --server n2:8848",
 	}, func(c *cobra.Command, cl *client.Admin) (string, error) {
-		return "takes clients", cl.Drain(c.Context(), false)
+		state := "takes clients"
+		nodes, _ := cl.Nodes(c.Context()) // only for the answer: the caller may lack the right to read
+		if slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Self && !n.Draining }) {
+			state = unchangedNode + state
+		}
+		return state, cl.Drain(c.Context(), false)
 	})
 }
 
@@ -118,7 +127,7 @@ func (t *tool) nodeAction(c *cobra.Command, call func(*cobra.Command, *client.Ad
 		if err != nil {
 			return err
 		}
-		return t.confirm(c, append(args, t.server)[0]+" "+done, map[string]string{"server": t.server, "result": done})
+		return t.confirm(c, append(args, t.server)[0]+" "+done, map[string]string{"server": t.server, "result": strings.TrimPrefix(done, unchangedNode)})
 	}
 	return c
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -14,7 +15,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/tidwall/gjson"
 
+	"rollcall/api"
 	"rollcall/internal/printable"
+	"rollcall/naming"
 )
 
 // print writes v as JSON or YAML, or calls fill to write a table with [printf].
@@ -24,8 +27,7 @@ func (t *tool) print(w io.Writer, v any, fill func(io.Writer)) error {
 	}
 	if t.output == "name" {
 		if names, ok := namesIn(v); ok {
-			printNames(w, names)
-			return nil
+			return printNames(w, names)
 		}
 	}
 	var text strings.Builder
@@ -43,14 +45,44 @@ func (t *tool) printList(c *cobra.Command, v any, names []string, fill func(io.W
 	if t.output != "name" {
 		return t.print(c.OutOrStdout(), v, fill)
 	}
-	printNames(c.OutOrStdout(), names)
-	return nil
+	return printNames(c.OutOrStdout(), names)
 }
 
-func printNames(w io.Writer, names []string) {
+func printNames(w io.Writer, names []string) error {
+	if err := checkPrintable(names...); err != nil {
+		return err
+	}
 	for _, name := range names {
 		printf(w, "%s\n", name)
 	}
+	return nil
+}
+
+// checkPrintable refuses -o name for a name that needs escapes. The next command would read it as another name.
+func checkPrintable(names ...string) error {
+	for _, name := range names {
+		if printable.Text(name) != name {
+			return usagef("-o name cannot print %q, which has control characters: use -o json, and decode the name with a JSON parser", name)
+		}
+	}
+	return nil
+}
+
+// relativeName returns the argument that names a service for a command with the same --group.
+func (t *tool) relativeName(group, service string) string {
+	if group == t.group {
+		return service
+	}
+	return group + naming.Separator + service
+}
+
+// failWithEmpty returns err. For an unknown name it first prints an empty list as JSON or YAML, which
+// programs written for release 7ef36c7 read.
+func (t *tool) failWithEmpty(c *cobra.Command, empty any, err error) error {
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound && t.structured() {
+		return errors.Join(err, t.encode(c.OutOrStdout(), empty))
+	}
+	return err
 }
 
 // namesIn returns the names in the JSON of an object or a list; false: it has none.

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -46,6 +48,9 @@ func serviceNameOf(svc naming.ServiceKey) api.ServiceName {
 func (t *tool) instanceFilter(c *cobra.Command, args []string) (s selected, err error) {
 	if s.service, err = t.service(args[0]); err != nil {
 		return s, err
+	}
+	if hint := truthValueHint(c); hint != "" && slices.ContainsFunc(args[1:], isTruthValue) {
+		return s, withUsage(c, errors.New(hint))
 	}
 	selectors, _ := c.Flags().GetStringArray("selector") // an option that the command lacks is empty
 	s.filter = api.InstanceFilter{ServiceName: serviceNameOf(s.service), Address: strings.Join(args[1:], ","), Selector: strings.Join(selectors, ",")}

@@ -80,6 +80,8 @@ func (l *serviceList) query(c *cobra.Command) (api.ServicesQuery, error) {
 		q.Group = cmp.Or(l.group, naming.DefaultGroup)
 	}
 	switch {
+	case l.allNamespaces && l.output == "name":
+		return q, usagef("-o name prints no namespaces, so the next command would look in the wrong one: list one with --namespace, or use --jq '.items[] | [.namespace, .group, .service] | @tsv'")
 	case l.page < 1 || l.size < 1:
 		return q, usagef("page is %d and size is %d: they must be 1 or more", l.page, l.size)
 	case c.Flags().Changed("search") && strings.TrimSpace(l.search) == "":
@@ -110,7 +112,7 @@ func (l *serviceList) run(c *cobra.Command) error {
 		list, err = l.fetchFromNacos(c.Context(), cl, q)
 	}
 	if err != nil {
-		return err
+		return l.failWithEmpty(c, listedServices{Services: []string{}, Items: []api.ServiceRow{}}, err)
 	}
 	if limit > 0 {
 		list.Items = l.pageOf(list.Items)
@@ -121,12 +123,7 @@ func (l *serviceList) run(c *cobra.Command) error {
 	if list.Total == 0 && !l.structured() {
 		printf(c.ErrOrStderr(), "note: %s\n", whyNoServices(q, list.groups))
 	}
-	names := namesOf(list.Items, func(row api.ServiceRow) string {
-		if row.Group == l.group {
-			return row.Service
-		}
-		return row.Group + naming.Separator + row.Service
-	})
+	names := namesOf(list.Items, func(row api.ServiceRow) string { return l.relativeName(row.Group, row.Service) })
 	return l.printList(c, list, names, func(w io.Writer) { l.table(w, &list) })
 }
 
@@ -143,7 +140,7 @@ func (l *serviceList) pageOf(rows []api.ServiceRow) []api.ServiceRow {
 
 func (l *serviceList) fetch(ctx context.Context, cl *client.Admin, q api.ServicesQuery, limit int) (listedServices, error) {
 	found, err := cl.FindServices(ctx, q, limit)
-	list := listedServices{Items: found.Items, Total: found.Total, Counts: &found.Counts, Missing: found.Missing, groups: found.Groups}
+	list := listedServices{Items: found.Items, Total: found.Total, Counts: new(found.Counts), Missing: found.Missing, groups: found.Groups}
 	if err != nil || !l.structured() {
 		return list, err
 	}
@@ -180,7 +177,7 @@ func (l *serviceList) fetchFromNacos(ctx context.Context, cl *client.Admin, q ap
 	}
 	if len(list.Items) == 0 && !list.namesOnly && q.Namespace != naming.DefaultNamespace {
 		if ids, err := cl.NacosNamespaces(ctx); err == nil && !slices.Contains(ids, q.Namespace) {
-			return list, fmt.Errorf("namespace %s has no services and was not created; the created namespaces are %s", q.Namespace, strings.Join(ids, ", "))
+			return list, &api.Error{Code: api.CodeNotFound, Text: "namespace " + q.Namespace + " has no services and was not created", Hint: "the created namespaces are " + strings.Join(ids, ", ")}
 		}
 	}
 	list.Items = slices.DeleteFunc(list.Items, func(row api.ServiceRow) bool { return q.Group != "" && row.Group != q.Group })

@@ -63,6 +63,9 @@ func newServiceSet(t *tool) *cobra.Command {
 				}
 				change.ProtectThreshold = &share
 			}
+			if err := checkPrintable(args[0]); err != nil && t.output == "name" { // before the change
+				return err
+			}
 			change.Kind = strings.ToLower(change.Kind)
 			cl, svc, err := t.ask(args[0])
 			if err != nil {
@@ -125,7 +128,7 @@ func (t *tool) printServiceSettings(c *cobra.Command, s api.Service) error {
 		now := map[bool]string{true: "active, all are listed as healthy", false: "not active"}[s.Protected]
 		protection = fmt.Sprintf("threshold %g: %s", *s.ProtectThreshold, now)
 	}
-	return t.printList(c, s, []string{s.Service}, func(w io.Writer) {
+	return t.printList(c, s, []string{t.relativeName(s.Group, s.Service)}, func(w io.Writer) {
 		printFacts(w, "service", s.Group+"@@"+s.Service+" in namespace "+s.Namespace, "kind", s.Kind,
 			"instances", fmt.Sprintf("%d: %d healthy, %d in traffic, %d overridden", s.Instances, s.Healthy, s.InTraffic, s.Overridden),
 			"protection", protection, "metadata", metadataText(s.Metadata))

@@ -163,7 +163,7 @@ func (t *tool) statusNodes(w io.Writer, o api.Overview) {
 	for _, n := range o.Nodes {
 		state, role := "ready", n.Role
 		for _, p := range o.Problems {
-			if p.Node == n.Name && n.Answers() && p.Code != api.ProblemDeadVoter {
+			if p.Node == n.Name && n.Answers() && p.Code != api.ProblemDeadVoter && p.Code != api.ProblemLocalSwitch {
 				state = strings.TrimPrefix(string(p.Code), "node-")
 				break
 			}

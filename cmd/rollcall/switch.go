@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -45,8 +46,9 @@ func newSwitchList(t *tool) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			list.Items = slices.DeleteFunc(list.Items, func(s api.Switch) bool { return !all && !s.Effect && !s.Changed })
+			list.Items = slices.DeleteFunc(list.Items, func(s api.Switch) bool { return !all && !s.Effect && !s.Changed && s.LocalValues == nil })
 			list.Total = len(list.Items)
+			warnOfLocalSwitches(c, list.Missing, list.Items...)
 			return t.printList(c, list, namesOf(list.Items, switchName), func(w io.Writer) { switchTable(w, list.Items...) })
 		},
 	}
@@ -65,7 +67,7 @@ func newSwitchSet(t *tool) *cobra.Command {
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: t.completeSwitches,
 		RunE: func(c *cobra.Command, args []string) error {
-			return t.changeSwitch(c, func(cl *client.Admin) (api.Switch, error) {
+			return t.changeSwitch(c, local, func(cl *client.Admin) (api.Switch, error) {
 				return cl.SetSwitch(c.Context(), args[0], api.SwitchChange{Value: args[1], Local: local})
 			})
 		},
@@ -75,21 +77,35 @@ func newSwitchSet(t *tool) *cobra.Command {
 }
 
 func newSwitchReset(t *tool) *cobra.Command {
-	return &cobra.Command{
+	var local bool
+	c := &cobra.Command{
 		Use:   "reset SWITCH",
 		Short: "Return a switch to its default",
 		Long:  "Return a switch to its default on all nodes. A value set with --local ends only on the node of --server.",
 		Example: `  rollcall switch reset check
-  rollcall switch reset pushEnabled --server n2`,
+  rollcall switch reset pushEnabled --local --server n2`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: t.completeSwitches,
 		RunE: func(c *cobra.Command, args []string) error {
-			return t.changeSwitch(c, func(cl *client.Admin) (api.Switch, error) { return cl.ResetSwitch(c.Context(), args[0]) })
+			return t.changeSwitch(c, local, func(cl *client.Admin) (api.Switch, error) {
+				if local {
+					return cl.ResetLocalSwitch(c.Context(), args[0])
+				}
+				return cl.ResetSwitch(c.Context(), args[0])
+			})
 		},
 	}
+	c.Flags().BoolVar(&local, "local", false, "only end the local value on the node of --server; needs no leader")
+	return c
 }
 
-func (t *tool) changeSwitch(c *cobra.Command, change func(*client.Admin) (api.Switch, error)) error {
+func (t *tool) changeSwitch(c *cobra.Command, local bool, change func(*client.Admin) (api.Switch, error)) error {
+	if err := t.check(); err != nil {
+		return err
+	}
+	if local && len(t.servers) > 1 {
+		return usagef("there are %d servers, and --local concerns one node: give --server one address", len(t.servers))
+	}
 	cl, err := t.client()
 	if err != nil {
 		return err
@@ -98,7 +114,27 @@ func (t *tool) changeSwitch(c *cobra.Command, change func(*client.Admin) (api.Sw
 	if err != nil {
 		return invalidAsUsage(err)
 	}
-	return t.printList(c, s, []string{s.Name}, func(w io.Writer) { switchTable(w, s) })
+	warnOfLocalSwitches(c, s.Missing, s)
+	return t.printList(c, s, []string{s.Name}, func(w io.Writer) {
+		switchTable(w, s)
+		if local && !s.Local {
+			printf(w, "(%s has no local value now)\n", s.Node)
+		}
+	})
+}
+
+// warnOfLocalSwitches names the other nodes that have values of their own.
+func warnOfLocalSwitches(c *cobra.Command, missing []string, list ...api.Switch) {
+	for _, s := range list {
+		for _, l := range s.LocalValues {
+			if l.Node != s.Node {
+				printf(c.ErrOrStderr(), "warning: %s has its own value %s for %s: `rollcall switch reset %s --local` with its address as --server ends it\n", l.Node, l.Value, s.Name, s.Name)
+			}
+		}
+	}
+	if len(missing) > 0 {
+		printf(c.ErrOrStderr(), "warning: no answer from %s: local values there are not shown\n", strings.Join(missing, ", "))
+	}
 }
 
 func (t *tool) completeSwitches(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
@@ -116,7 +152,7 @@ func switchTable(w io.Writer, list ...api.Switch) {
 	for _, s := range list {
 		value, def := cmp.Or(s.Value, "-"), cmp.Or(s.Default, "-")
 		if s.Local {
-			value += " (this node)"
+			value += " (only on " + s.Node + ")"
 		}
 		if s.Value == s.Default && s.Value != "" { // keeps the table narrow
 			def = "same"

@@ -142,3 +142,26 @@ func didYouMean(typed string, names []string) string {
 	}
 	return ""
 }
+
+func isTruthValue(arg string) bool {
+	return strings.EqualFold(arg, "true") || strings.EqualFold(arg, "false")
+}
+
+// truthValueHint explains a command line with a boolean flag and an argument true or false; empty for others.
+func truthValueHint(c *cobra.Command) string {
+	args := c.Flags().Args()
+	n := slices.IndexFunc(args, isTruthValue)
+	if n < 0 || strings.Contains(c.Use, "VALUE") { // there it is a valid argument
+		return ""
+	}
+	var forms []string
+	c.Flags().Visit(func(f *pflag.Flag) {
+		if f.Value.Type() == "bool" && f.Value.String() == "true" {
+			forms = append(forms, "--"+f.Name+"="+args[n])
+		}
+	})
+	if forms == nil {
+		return ""
+	}
+	return args[n] + " was read as an argument: as the value of a flag, write " + strings.Join(forms, " or ")
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -40,18 +41,35 @@ func (r *Registry) Edit(ctx context.Context, svc naming.ServiceKey, k naming.Ins
 		}
 		i = kept
 	}
-	if len(fields) > 0 {
+	if len(fields) > 0 && !r.overrideStays(svc, i, fields) {
 		if err := r.changeOverride(ctx, svc, i, fields); err != nil {
 			return err
 		}
 	}
-	if e.Healthy != nil {
+	verdict := r.router.Record(consistency.VerdictKey(svc, k))
+	switch old := consistency.ReadVerdict(verdict.Value); {
+	case e.Healthy != nil && old.Operator && old.Healthy == *e.Healthy:
+	case e.Healthy != nil:
 		return r.SetHealth(ctx, svc, k, *e.Healthy)
-	}
-	if verdict := r.router.Record(consistency.VerdictKey(svc, k)); e.Clear && consistency.ReadVerdict(verdict.Value).Operator {
+	case e.Clear && old.Operator:
 		return r.router.Update(ctx, consistency.Update{RecordKey: verdict.RecordKey, Delete: true, IfVersion: &verdict.Version})
 	}
 	return nil
+}
+
+// overrideStays reports whether fields leave an override as it is. A write would still make a line in the audit.
+func (r *Registry) overrideStays(svc naming.ServiceKey, i *naming.Instance, fields []consistency.Field) bool {
+	u, err := r.overrideUpdate(svc, i, fields)
+	if err != nil {
+		return false
+	}
+	stored := r.router.Record(u.RecordKey).Value
+	value, err := u.Apply(stored)
+	old, now := readOverride(stored), readOverride(value)
+	if len(old.Metadata)+len(now.Metadata) == 0 {
+		now.Metadata = old.Metadata
+	}
+	return err == nil && (stored == nil && !now.HasValues() || reflect.DeepEqual(old, now))
 }
 
 // planEdit validates an edit. It returns the published instance and the fields of its override.

@@ -51,6 +51,19 @@ func describedSwitches(s naming.Switches) []api.Switch {
 	}
 }
 
+// switchText returns the value of one switch; empty for an unknown one.
+func switchText(s naming.Switches, entry string) string {
+	for _, described := range describedSwitches(s) {
+		if described.Name == entry {
+			return described.Value
+		}
+	}
+	return ""
+}
+
+// SwitchDefault returns the default of a switch on this node.
+func (r *Registry) SwitchDefault(entry string) string { return switchText(r.defaultSwitches(), entry) }
+
 // SwitchList returns all switches with their values on this node, those without effect last.
 func (r *Registry) SwitchList() []api.Switch {
 	list, defaults := describedSwitches(r.Switches()), describedSwitches(r.defaultSwitches())
@@ -74,6 +87,6 @@ func (r *Registry) ResetSwitch(ctx context.Context, entry string) error {
 	if err := r.router.Update(ctx, consistency.Update{RecordKey: switchKey(entry), Delete: true}); err != nil {
 		return err
 	}
-	r.dropLocalSwitch(entry)
+	r.ResetLocalSwitch(ctx, entry)
 	return nil
 }

@@ -84,27 +84,42 @@ func (r *Registry) ChangeSwitch(ctx context.Context, entry, value string, here b
 		key, value = entry+"."+kind, version
 	}
 	if here {
-		r.local.mu.Lock()
-		r.local.values[key] = value
-		r.local.mu.Unlock()
-		r.loadSwitches()
+		r.changeLocalSwitch(ctx, key, &value)
 		return nil
 	}
 	if err := r.router.Update(ctx, consistency.Update{RecordKey: switchKey(key), Value: []byte(value)}); err != nil {
 		return err
 	}
-	r.dropLocalSwitch(key)
+	r.ResetLocalSwitch(ctx, key)
 	return nil
 }
 
-func (r *Registry) dropLocalSwitch(key string) {
+// ResetLocalSwitch ends the value that a switch has on this node alone. It needs no leader.
+func (r *Registry) ResetLocalSwitch(ctx context.Context, entry string) {
+	r.changeLocalSwitch(ctx, entry, nil)
+}
+
+// changeLocalSwitch sets the local value of a switch, or removes it for nil, and adds a change to the audit.
+func (r *Registry) changeLocalSwitch(ctx context.Context, key string, value *string) {
+	before, action := switchText(r.Switches(), key), "set locally"
 	r.local.mu.Lock()
 	_, had := r.local.values[key]
-	delete(r.local.values, key)
-	r.local.mu.Unlock()
-	if had {
-		r.loadSwitches()
+	if value == nil {
+		action = "reset locally"
+		delete(r.local.values, key)
+	} else {
+		r.local.values[key] = *value
 	}
+	r.local.mu.Unlock()
+	r.loadSwitches()
+	after := switchText(r.Switches(), key)
+	if value == nil && !had || value != nil && had && before == after {
+		consistency.AuditUnchanged(ctx)
+		return
+	}
+	consistency.Audit(ctx, consistency.Note{
+		Key: switchKey(key), Action: action, Before: map[string]string{"value": before}, After: map[string]string{"value": after},
+	})
 }
 
 // switchValue returns the error for an invalid value of a switch, or of a part of one.

@@ -2,6 +2,7 @@ package adminapi
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"time"
 
@@ -38,10 +39,21 @@ func registerInstance(q *request, name api.ServiceName, r api.Registration) (api
 	if i.IP, err = naming.RegisteredIP(q.Backend.Registry, svc, i.IP, i.Port); err != nil { // another spelling would be a second instance
 		return api.InstanceResult{}, err
 	}
+	address, err := selection.Parse(api.InstanceFilter{Address: r.Address})
+	if err != nil {
+		return api.InstanceResult{}, err
+	}
+	before, _ := q.Backend.Instances.Select(svc, address)
 	if err := q.Backend.Registry.RegisterAddress(q.Context(), svc, &i); err != nil {
 		return api.InstanceResult{}, err
 	}
-	return q.instanceResult(svc, new(q.Backend.Instances.Registered(svc, &i))), nil
+	result := q.instanceResult(svc, new(q.Backend.Instances.Registered(svc, &i)))
+	for _, old := range before { // an instance of a gRPC connection has another publisher, and stays
+		if old.Cluster != i.Cluster && old.Connection == "" && old.Ephemeral == i.Ephemeral && q.showsService(svc) {
+			result.MovedFrom = old.Cluster
+		}
+	}
+	return result, nil
 }
 
 // changeInstances checks the change for every instance before it writes the first one.
@@ -64,14 +76,19 @@ func changeInstances(q *request, target api.InstanceTarget, c api.InstanceChange
 	if err != nil {
 		return out, err
 	}
+	unchanged := make([]bool, len(found))
 	after, _ := directory.Select(svc, selection.Filter{})
 	for n := range found {
 		if at, ok := slices.BinarySearchFunc(after, instances.Key(&found[n]), func(i api.Instance, k naming.InstanceKey) int { return instances.Key(&i).Compare(k) }); ok {
-			found[n] = after[at]
+			found[n], unchanged[n] = after[at], reflect.DeepEqual(found[n], after[at])
 		}
 	}
 	directory.Complete(q.Context(), svc, found)
-	return q.instanceResults(svc, found, failures, target.DryRun), nil
+	out = q.instanceResults(svc, found, failures, target.DryRun)
+	for n := range out.Items {
+		out.Items[n].Unchanged = unchanged[n] && !target.DryRun && failures[n] == nil
+	}
+	return out, nil
 }
 
 func readInstanceChange(c api.InstanceChange) (registry.InstanceEdit, error) {

@@ -2,6 +2,7 @@ package adminapi
 
 import (
 	"net/http"
+	"slices"
 
 	"rollcall/api"
 	"rollcall/consistency"
@@ -32,6 +33,10 @@ func setDrain(q *request) (any, error) {
 	on, action := q.Method == http.MethodPost, "undrained"
 	if on {
 		action = "drained"
+	}
+	if slices.ContainsFunc(q.Backend.Operator.Nodes(), func(n api.NodeState) bool { return n.Self && n.Draining == on }) {
+		consistency.AuditUnchanged(q.Context())
+		return begun(q.Backend.Operator.Drain(on))
 	}
 	return begun(q.auditNode("", action, q.Backend.Operator.Drain(on)))
 }

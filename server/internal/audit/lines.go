@@ -35,13 +35,17 @@ var kinds = map[string]string{ //nolint:gochecknoglobals // a constant table
 }
 
 // Reader reads the audit of this node.
-type Reader struct{ Store *raftstore.Store }
+type Reader struct {
+	Store         *raftstore.Store
+	SwitchDefault func(name string) string
+}
 
 // Lines returns the lines that match a query, oldest first. It ignores the page.
 func (r Reader) Lines(q api.AuditQuery) []api.AuditLine {
 	var out []api.AuditLine
 	for _, stored := range r.Store.Audit() {
 		if l := lineOf(stored); matches(q, &l) {
+			r.reword(&l)
 			out = append(out, l)
 		}
 	}

@@ -34,20 +34,25 @@ type Reporter struct {
 	registry *registry.Registry
 	nodes    Nodes
 	shares   fanout.Question[struct{}, share]
+	switches fanout.Question[struct{}, map[string]string]
+	self     string
 }
 
 // share has the facts that only one node knows.
 type share struct {
 	Subscriptions int
 	Checks        []checks.Trouble
-	Recovering    bool // it shows no lists until clients had time to register again
+	Recovering    bool              // it shows no lists until clients had time to register again
+	Switches      map[string]string // its local values
 }
 
-// New returns a reporter, and registers its question. Call it before the node starts.
+// New returns a reporter, and registers its questions. Call it before the node starts.
 func New(r *registry.Registry, nodes Nodes, checker *checks.Checker, questions *fanout.Nodes) *Reporter {
 	return &Reporter{r, nodes, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
-		return share{r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil}, nil
-	})}
+		return share{r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r)}, nil
+	}), fanout.Register(questions, "switches", func(context.Context, struct{}) (map[string]string, error) {
+		return localSwitches(r), nil
+	}), questions.Self()}
 }
 
 // Report returns the overview. It names and counts only visible services; nil: all.
@@ -68,6 +73,7 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	}
 	o := verdict.Overview(nodes, slices.Concat(
 		limitProblems(r.registry.NearLimits()), r.healthProblems(visible), checkProblems(troubles, visible), r.drainProblems(visible, time.Now()),
+		switchProblems(shares),
 	))
 	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)
 	for _, n := range namespaces {
