@@ -29,6 +29,8 @@ type Subscriber struct {
 	BehindMs int64     `json:"behindMs"`           // age of the oldest change that it has not acknowledged
 	LastAck  time.Time `json:"lastAck,omitzero"`   // of the client, for any service
 	Refusals int       `json:"refusals"`           // pushes that the client refused, for any service
+	// Disconnected is set in [Holders] if the client lost its connection during a drain, before it acknowledged.
+	Disconnected bool `json:"disconnected,omitempty"`
 }
 
 // Poller is a client that queries a service and has no subscription to it.
@@ -57,6 +59,12 @@ type Holders struct {
 	NextPoll     time.Time `json:"nextPoll,omitzero"` // the latest of all polling clients
 	ListingNodes []string  `json:"listingNodes"`      // nodes that still give an instance to clients
 	SilentNodes  []string  `json:"silentNodes"`       // nodes that did not answer; their clients are not counted
+	// PushOffNodes have pending subscribers and send no pushes, because the switch pushEnabled is off.
+	PushOffNodes []string `json:"pushOffNodes,omitempty"`
+	// UnknownAddress is set by GET holders if the address is not registered, overridden, recently lost or held.
+	UnknownAddress bool `json:"unknownAddress,omitempty"`
+	// NoneInTraffic is set by GET holders if the service has no instance in traffic; see [DrainResult].Emptied.
+	NoneInTraffic bool `json:"noneInTraffic,omitempty"`
 }
 
 // SubscribersQuery selects a page of the subscribers of a service.

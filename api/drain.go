@@ -30,6 +30,10 @@ type InstanceName struct {
 	ServiceName
 	Address string `json:"address"`
 	Cluster string `json:"cluster"`
+	// Gone is set by a drain that stored nothing, because the instance is no longer registered.
+	Gone bool `json:"gone,omitempty"`
+	// Disabled is set at the end of a drain if an override or the client still disables the instance.
+	Disabled bool `json:"disabled,omitempty"`
 }
 
 // DrainChange lists the instances that were drained, or whose drain was ended.

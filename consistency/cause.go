@@ -30,6 +30,7 @@ const (
 	CauseServiceExpired  // the service had no instances for too long
 	CauseProcessStarted  // the process of a drained instance has started again
 	CauseEndReached      // the end time of a drain or an override has come
+	CauseReturned        // a drained instance is back after an absence, as the same process or a new one
 )
 
 // String returns the text for logs, metrics and events.
@@ -53,6 +54,7 @@ func (c Cause) String() string {
 		CauseServiceExpired:      "service expired",
 		CauseProcessStarted:      "process started again",
 		CauseEndReached:          "end time reached",
+		CauseReturned:            "returned after an absence",
 	}
 	if int(c) < len(texts) {
 		return texts[c]

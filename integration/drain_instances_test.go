@@ -67,12 +67,13 @@ func TestInstanceDrain_InACluster(t *testing.T) {
 		dead = c.Nodes[1]
 	}
 	dead.Kill(t)
-	out, _, code = leader.Tool(t, append(drain, "--for", "1s", "-o", "json")...)
+	out, stderr, code = leader.Tool(t, append(drain, "--for", "1s", "-o", "json")...)
 	var result api.DrainResult
 	require.NoError(t, json.Unmarshal([]byte(out), &result))
 	require.Equal(t, 1, code)
 	require.False(t, result.Complete)
 	require.Contains(t, result.SilentNodes, dead.name)
+	require.Contains(t, stderr, "start or remove")
 	eventually(t, secs(20), func() error {
 		if _, ok := list(t, leader, Params{"serviceName": svc.Name}).Host(drain[3]); !ok {
 			return fmt.Errorf("the drain of %s has not ended while a node is down", drain[3])

@@ -89,6 +89,8 @@ type Progress struct {
 	Behind    time.Duration // since the oldest change that it has not acknowledged
 	// Holds is set if the client has a matching instance in its list, or may still receive one.
 	Holds bool
+	// Dropped is set if the subscriber was closed while it had the subscription. Its client keeps its list.
+	Dropped bool
 }
 
 // Progress returns the subscriptions to a service on this node, in no particular order. match selects
@@ -119,6 +121,31 @@ func (s *Subscriber) Progress() []Progress {
 	return out
 }
 
+// Follow is like [Engine.Progress], but inspects the subscriptions when the returned function is called.
+// The result also has the subscriptions that exist now and are dropped until then while they hold an instance.
+func (e *Engine) Follow(svc naming.ServiceKey, match func(*naming.Instance) bool) func() []Progress {
+	_, before := e.subscriptionsTo(svc)
+	return func() (out []Progress) {
+		_, now := e.subscriptionsTo(svc)
+		in, seen := e.inspect(match), make(map[*subscription]bool, len(now))
+		for _, x := range now {
+			out, seen[x] = append(out, in.progress(x)), true
+		}
+		for _, x := range before {
+			if seen[x] {
+				continue
+			}
+			if p := in.progress(x); p.Holds {
+				out = append(out, p)
+			}
+		}
+		return out
+	}
+}
+
+// Paused reports whether pushes are turned off; see [Engine.Enable].
+func (e *Engine) Paused() bool { return e.paused.Load() }
+
 // Await returns nil once no subscription to a service holds a matching instance, or the error of
 // the context.
 func (e *Engine) Await(ctx context.Context, svc naming.ServiceKey, match func(*naming.Instance) bool) error {
@@ -128,7 +155,10 @@ func (e *Engine) Await(ctx context.Context, svc naming.ServiceKey, match func(*n
 		// Each event examines only the first holder. Another pass follows for new subscriptions.
 		for len(all) > 0 {
 			event, in := t.nextProgress(), e.inspect(match)
-			n := slices.IndexFunc(all, func(x *subscription) bool { return in.progress(x).Holds })
+			n := slices.IndexFunc(all, func(x *subscription) bool {
+				p := in.progress(x)
+				return p.Holds && !p.Dropped
+			})
 			if n < 0 {
 				break
 			}
@@ -196,9 +226,9 @@ func (in inspection) progress(x *subscription) Progress {
 	s.mu.Lock()
 	p := Progress{
 		Subscription: Subscription{s.client, v.filter.Clusters}, Service: v.topic.key, Transport: s.policy.Transport,
-		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: x.acked.ms() >= newest.ms(),
+		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: x.acked.ms() >= newest.ms(), Dropped: x.dropped,
 	}
-	acked, finished, unknown := x.acked, x.finished, x.unknown || x.acked == nil
+	acked, unsubscribed, unknown := x.acked, x.finished && !x.dropped, x.unknown || x.acked == nil
 	possible := []*content{acked, newest, x.sent}
 	for _, r := range s.replaced {
 		if r.x == x {
@@ -209,7 +239,7 @@ func (in inspection) progress(x *subscription) Progress {
 	if !p.Current && acked != nil && acked.outdated.Load() != 0 {
 		p.Behind = max(0, now-time.Duration(acked.outdated.Load()))
 	}
-	p.Holds = in.match != nil && !finished && (unknown || slices.ContainsFunc(possible, func(c *content) bool {
+	p.Holds = in.match != nil && !unsubscribed && (unknown || slices.ContainsFunc(possible, func(c *content) bool {
 		return c.ms() >= acked.ms() && in.has(c)
 	}))
 	return p

@@ -75,6 +75,7 @@ type subscription struct {
 	repeat   bool // the last push was not acknowledged
 	unknown  bool // the client may have a list between acked and sent that is not in replaced
 	finished bool
+	dropped  bool // finished by the end of its subscriber
 }
 
 // Push is one message for a subscriber.
@@ -191,6 +192,7 @@ func (s *Subscriber) Close() {
 	all := s.subscriptions
 	s.subscriptions, s.queue = nil, nil
 	for _, x := range all {
+		x.dropped = true
 		s.finishLocked(x)
 	}
 	s.mu.Unlock()

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +17,9 @@ import (
 	"rollcall/naming"
 )
 
+// emptyListRisk ends the warnings about a service without an instance in traffic.
+const emptyListRisk = "SDKs that ignore an empty list keep calling the last one"
+
 func (t *tool) newInstanceDrain() *cobra.Command {
 	var q api.DrainQuery
 	var lasts, settle time.Duration
@@ -25,7 +29,12 @@ func (t *tool) newInstanceDrain() *cobra.Command {
 		Long: `Take instances out of all lists, and wait until every subscriber has acknowledged that.
 
 Without SERVICE it drains all services of the address, in all namespaces unless --namespace is given.
-Without PORT it drains all ports. A drain ends when the process starts again, after --for, or with undrain.
+Without PORT it drains all ports.
+
+A drain ends with undrain, a deregistration, or a registration with a new value of the metadata rollcall.start.
+With --for it otherwise holds until that time. Without --for it also ends when the instance returns after an
+absence of 10s or more; a process without rollcall.start that restarts faster stays drained.
+
 The exit status is 1 if a subscriber may still have an instance; the instances are drained then too.`,
 		Example: `  rollcall instance drain orders 10.0.0.7:8080 --for 1h --reason "heap dump"
   rollcall instance drain "$POD_IP" --wait 20s --settle 2s
@@ -35,14 +44,14 @@ The exit status is 1 if a subscriber may still have an instance; the instances a
 	selectFlags(c)
 	wait := waitFlag(c, api.DefaultDrainWait)
 	c.Flags().Lookup("wait").Usage = "wait for subscribers at most this long, up to 5m (default 10s); --wait=0 returns at once"
-	c.Flags().DurationVar(&lasts, "for", 0, "end the drain after this time at the latest")
+	c.Flags().DurationVar(&lasts, "for", 0, "keep the drain for this time, also while the instance is absent")
 	c.Flags().DurationVar(&settle, "settle", 0, "wait this much longer, for polling clients and load balancers with a cache")
 	c.Flags().StringVar(&q.Reason, "reason", "", "why the instances are drained; lists and events show it")
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if !c.Flags().Changed("wait") {
 			*wait = api.DefaultDrainWait
 		}
-		if err := errors.Join(naming.CheckReason(q.Reason), checkDrainTime("wait", *wait), checkDrainTime("settle", settle)); err != nil {
+		if err := errors.Join(naming.CheckReason(q.Reason), checkDrainTime("wait", *wait), checkDrainTime("settle", settle), checkWaitUnit(c, args)); err != nil {
 			return usageError{err}
 		}
 		q.Wait, q.Settle = wait.String(), settle.String()
@@ -57,7 +66,7 @@ The exit status is 1 if a subscriber may still have an instance; the instances a
 		}
 		result, err := cl.DrainInstances(c.Context(), q)
 		if err != nil {
-			return withoutDrains(err)
+			return drainError(c, args, err)
 		}
 		if err := t.printList(c, result, drainedAddresses(result.DrainChange), func(w io.Writer) { drainTable(w, result) }); err != nil {
 			return err
@@ -87,7 +96,7 @@ func (t *tool) newInstanceUndrain() *cobra.Command {
 			}
 			change, err := cl.UndrainInstances(c.Context(), target)
 			if err != nil {
-				return withoutDrains(err)
+				return drainError(c, args, err)
 			}
 			defer warnOfDrain(c.ErrOrStderr(), api.DrainResult{DrainChange: change})
 			return t.printList(c, change, drainedAddresses(change), func(w io.Writer) {
@@ -132,10 +141,27 @@ func (t *tool) drainTarget(c *cobra.Command, args []string) (*client.Admin, api.
 	return s.client, api.DrainTarget{InstanceFilter: s.filter, DryRun: s.dryRun}, err
 }
 
-// withoutDrains explains the error of a server that has no drains.
-func withoutDrains(err error) error {
+// checkWaitUnit refuses a number after --wait, which would otherwise count as a service or an address.
+func checkWaitUnit(c *cobra.Command, args []string) error {
+	v, ok := c.Flags().Lookup("wait").Value.(*waitValue)
+	if !ok || v.next < 0 || v.next >= len(args) {
+		return nil
+	}
+	if number := args[v.next]; number != "" && strings.Trim(number, "0123456789") == "" {
+		return fmt.Errorf("wait is %s: it must have a unit, such as --wait %[1]ss", number)
+	}
+	return nil
+}
+
+// drainError explains the error of a server that has no drains, and that for a service without an address.
+func drainError(c *cobra.Command, args []string, err error) error {
 	if client.LacksRoute(err) {
 		return fmt.Errorf("this server cannot drain instances: upgrade it, or disable the instance with PUT /nacos/v1/ns/instance?enabled=false: %w", err)
+	}
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound && len(args) == 1 && !c.Flags().Changed("selector") {
+		if _, noIP := netip.ParseAddr(args[0]); noIP != nil && !strings.Contains(args[0], ":") {
+			return usagef("no instance has the host name %s: if it is a service, add IP:PORT or --selector\nusage: %s", args[0], c.UseLine())
+		}
 	}
 	return err
 }
@@ -163,7 +189,14 @@ func printDrainChange(w io.Writer, verb string, change api.DrainChange) {
 		verb += "ed"
 	}
 	for _, i := range change.Items {
-		printf(w, "%s %s %s\n", verb, drainedServiceText(i.ServiceName), i.Address)
+		switch name := drainedServiceText(i.ServiceName) + " " + i.Address; {
+		case i.Gone:
+			printf(w, "already gone: %s\n", name)
+		case i.Disabled:
+			printf(w, "%s %s, but it stays disabled by an override or by its client: see rollcall instance get\n", verb, name)
+		default:
+			printf(w, "%s %s\n", verb, name)
+		}
 	}
 }
 
@@ -175,9 +208,14 @@ func drainTable(w io.Writer, r api.DrainResult) {
 	case r.Complete:
 		printf(w, "complete after %s: ", (time.Duration(r.TookMs) * time.Millisecond).String())
 	default:
-		printf(w, "not complete: ")
+		causes, _ := drainObstacles(r.Holders)
+		printf(w, "not complete: %s\n", causes)
 	}
-	printf(w, "%d of %d subscribers have acknowledged\n", r.Acknowledged, r.Acknowledged+r.Holding)
+	known := ""
+	if len(r.SilentNodes) > 0 {
+		known = " at the nodes that answered"
+	}
+	printf(w, "%d of %d subscribers%s have acknowledged\n", r.Acknowledged, r.Acknowledged+r.Holding, known)
 	if len(r.Pending) > 0 {
 		printf(w, "\nPENDING\tSERVICE\tCLIENT\tNODE\tAGENT\tLAST ACK\n")
 	}
@@ -185,6 +223,9 @@ func drainTable(w io.Writer, r api.DrainResult) {
 		last := "never"
 		if !s.LastAck.IsZero() {
 			last = age(time.Since(s.LastAck)) + " ago"
+		}
+		if s.Disconnected {
+			last += ", disconnected"
 		}
 		printf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", s.IP, drainedServiceText(s.ServiceName), s.Client, s.Node, s.Agent, last)
 	}
@@ -196,7 +237,7 @@ func warnOfDrain(w io.Writer, r api.DrainResult) {
 		printf(w, "warning: the address also has instances in services that you may not change; they were left out\n")
 	}
 	for _, s := range r.Emptied {
-		printf(w, "warning: this leaves %s without an instance in traffic; SDKs that ignore an empty list keep calling the last one\n", drainedServiceText(s))
+		printf(w, "warning: this leaves %s without an instance in traffic; %s\n", drainedServiceText(s), emptyListRisk)
 	}
 	if left := time.Until(r.NextPoll); r.Polling > 0 && left > 0 {
 		printf(w, "warning: polling clients (%d) may keep their list for another %s; --settle waits for them\n", r.Polling, (left.Truncate(time.Second) + time.Second).String())
@@ -204,18 +245,33 @@ func warnOfDrain(w io.Writer, r api.DrainResult) {
 }
 
 func incompleteDrain(h api.Holders) error {
-	var causes []string
-	if h.Holding > 0 {
-		causes = append(causes, fmt.Sprintf("subscribers have not acknowledged (%d)", h.Holding))
+	causes, advice := drainObstacles(h)
+	return fmt.Errorf("drained, but callers may still send requests: %s; %s", causes, advice)
+}
+
+// drainObstacles returns the reasons why a drain is not complete, and the next step for the first of them.
+func drainObstacles(h api.Holders) (causes, advice string) {
+	const repeat = "repeat the command to wait again"
+	var all []string
+	note := func(applies bool, cause, step string) {
+		if applies {
+			all, advice = append(all, cause), cmp.Or(advice, step)
+		}
 	}
-	if len(h.SilentNodes) > 0 {
-		causes = append(causes, "no answer from node "+strings.Join(h.SilentNodes, ", "))
+	disconnected := 0
+	for _, s := range h.Pending {
+		if s.Disconnected {
+			disconnected++
+		}
 	}
-	if len(h.ListingNodes) > 0 {
-		causes = append(causes, "still listed by node "+strings.Join(h.ListingNodes, ", "))
-	}
-	if causes == nil {
-		causes = []string{"the node shut down during the wait"}
-	}
-	return fmt.Errorf("drained, but callers may still send requests: %s; repeat the command to wait again", strings.Join(causes, "; "))
+	note(len(h.SilentNodes) > 0, "no answer from node "+strings.Join(h.SilentNodes, ", ")+", so its subscribers are unknown",
+		"start or remove a node that is down, or upgrade one of an earlier release: see rollcall node list")
+	note(len(h.PushOffNodes) > 0, "the switch pushEnabled is off at node "+strings.Join(h.PushOffNodes, ", "),
+		"turn it on with rollcall switch set pushEnabled true, and repeat the command")
+	note(len(h.ListingNodes) > 0, "still listed by node "+strings.Join(h.ListingNodes, ", "), repeat)
+	note(disconnected > 0, fmt.Sprintf("subscribers lost their connection before they acknowledged (%d)", disconnected),
+		"check that those clients have stopped or reconnected, because a repeated drain does not count them")
+	note(h.Holding > disconnected && len(h.PushOffNodes) == 0, fmt.Sprintf("subscribers have not acknowledged (%d)", h.Holding-disconnected), repeat)
+	note(len(all) == 0, "the node shut down during the wait", repeat)
+	return strings.Join(all, "; "), advice
 }

@@ -119,6 +119,13 @@ func (t *tool) showHolders(c *cobra.Command, cl *client.Admin, q api.HoldersQuer
 	if err != nil {
 		return err
 	}
+	if h.NoneInTraffic && h.Acknowledged+h.Holding+h.Polling > 0 {
+		defer printf(c.ErrOrStderr(), "warning: %s has no instance in traffic; %s\n", q.Service, emptyListRisk)
+	}
+	if h.UnknownAddress {
+		return fmt.Errorf("%s has no instance at %s, and no subscriber has one: the address is wrong, or the instance was removed; "+
+			"rollcall instance list %[1]s shows the addresses, rollcall events %[1]s the removals", q.Service, q.Address)
+	}
 	err = t.printList(c, h, subscriberIDs(h.Pending), func(w io.Writer) {
 		printf(w, "%d of %d subscribers have %s in their lists.\n", h.Holding, h.Holding+h.Acknowledged, q.Address)
 		if len(h.ListingNodes) > 0 {

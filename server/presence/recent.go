@@ -53,3 +53,17 @@ func (r *recentlyLost) forget(k instanceKey) {
 	defer r.mu.Unlock()
 	delete(r.byKey, k)
 }
+
+// AllRecentlyLost returns the results of [Tracker.RecentlyLost] in the services that fit. fits runs
+// under a lock: it must not call the tracker.
+func (t *Tracker) AllRecentlyLost(fits func(naming.ServiceKey) bool) map[naming.ServiceKey][]*naming.Instance {
+	t.recent.mu.Lock()
+	defer t.recent.mu.Unlock()
+	all := make(map[naming.ServiceKey][]*naming.Instance)
+	for k, i := range t.recent.byKey {
+		if fits(k.service) {
+			all[k.service] = append(all[k.service], i)
+		}
+	}
+	return all
+}

@@ -143,6 +143,9 @@ func (r *Registry) deleteExpired(ctx context.Context, e expiry) error {
 		return err
 	}
 	for _, record := range r.expiring(e.absence) {
+		if hasTimedDrain(record) { // it expires in an attempt after the end of the drain
+			continue
+		}
 		u := consistency.Update{RecordKey: record.RecordKey, Delete: true, IfVersion: new(e.versions[record.RecordKey]), Cause: e.in.cause}
 		if err := r.router.Update(ctx, u); err != nil {
 			return err

@@ -12,7 +12,8 @@ import (
 
 // Drain takes an instance out of all lists until its process starts again, or until a time unless that
 // is zero. It replaces an earlier drain, and keeps its reason if there is no new one. Limits do not
-// apply. ok is false if the instance is not registered.
+// apply. ok is false if the instance is not registered. A drain with an end time also applies to an
+// instance that was lost recently.
 func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, until time.Time, reason string) (ok bool, err error) {
 	if err := naming.CheckReason(reason); err != nil {
 		return false, err
@@ -20,6 +21,9 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 	err = r.router.UntilUnchanged(ctx, func() error {
 		d := naming.Drained{Since: storedTime(time.Now()), Until: storedTime(until), By: consistency.ActorOf(ctx), Reason: reason}
 		published := r.publishedAs(svc, k)
+		if lost := r.clients.RecentlyLost(svc, k); len(published) == 0 && lost != nil && !until.IsZero() {
+			published = append(published, lost)
+		}
 		if ok = len(published) > 0; !ok {
 			return nil
 		}
@@ -46,6 +50,25 @@ func (r *Registry) Drain(ctx context.Context, svc naming.ServiceKey, k naming.In
 // Undrain ends the drain of an instance and keeps the rest of its override. ok is false if it is not drained.
 func (r *Registry) Undrain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (ok bool, err error) {
 	return r.endOverride(ctx, subject{svc, k}, consistency.CauseNone, withoutDrain)
+}
+
+// DisabledWithoutDrain reports whether the rest of its override, or its client, disables a drained instance.
+func (r *Registry) DisabledWithoutDrain(svc naming.ServiceKey, k naming.InstanceKey) bool {
+	if d := r.override(subject{svc, k}).Drain(); d != nil && d.Enabled != nil {
+		return !*d.Enabled
+	}
+	s, _ := r.router.ServiceAt(svc, k)
+	i := (&naming.Service{Instances: s.Instances}).Find(k)
+	return i != nil && !i.Enabled
+}
+
+// hasTimedDrain reports whether a record is an override with a drain that has an end time.
+func hasTimedDrain(record consistency.Record) bool {
+	if record.Collection != consistency.CollectionOverrides {
+		return false
+	}
+	d := readOverride(record.Value).Drain()
+	return d != nil && !d.Until.IsZero()
 }
 
 // mentionsDrain reports whether an override has the fields of a drain, which may have ended.

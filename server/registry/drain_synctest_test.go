@@ -109,7 +109,8 @@ func TestDrain_EndsOnlyAtAStart(t *testing.T) {
 				d.connect("next", meta(naming.MetaStart, c.after))
 				require.Equal(t, c.ends, d.listedAfter(time.Second))
 				if c.ends {
-					require.Equal(t, []consistency.Cause{consistency.CauseOperator, consistency.CauseProcessStarted}, causes)
+					require.Len(t, causes, 2)
+					require.Equal(t, c.after != "", causes[1] == consistency.CauseProcessStarted, "only a marker proves a new process")
 				}
 			})
 		})
@@ -232,5 +233,29 @@ func TestOverride_EndsAtItsTime(t *testing.T) {
 
 		err := d.ChangeInstance(t.Context(), d.service, d.instance, naming.Change{Weight: new(5.0), Until: new(time.Now())})
 		require.Contains(t, fault(t, naming.FaultValue, err), "must be in the future")
+	})
+}
+
+func TestDrain_WithAnEndTime_OutlastsAbsences(t *testing.T) {
+	draineeBubble(t, func(t *testing.T, d drainee) {
+		d.connect("c")
+		d.drainUntil(time.Now().Add(24 * time.Hour))
+		for _, absence := range []time.Duration{45 * time.Second, 3 * time.Hour} {
+			d.disconnect("c")
+			time.Sleep(absence)
+			d.connect("c")
+			require.False(t, d.listedAfter(time.Second), absence)
+		}
+		require.True(t, d.listedAfter(21*time.Hour))
+
+		d.drainUntil(time.Now().Add(time.Hour))
+		d.connect("c", meta(naming.MetaStart, "2"))
+		require.True(t, d.listedAfter(time.Second), "a new start marker ends it")
+
+		d.change(naming.Change{Weight: new(5.0)})
+		d.drainUntil(time.Now().Add(time.Hour))
+		d.disconnect("c")
+		time.Sleep(5 * time.Hour)
+		require.Zero(t, d.overrides(d.service), "the rest expires after the drain")
 	})
 }

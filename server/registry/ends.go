@@ -15,7 +15,7 @@ import (
 // changed. Only the leader writes the end, so a change of the leader loses none.
 
 const (
-	// restartAbsence is the shortest absence after which a registration counts as a new process.
+	// restartAbsence is the shortest absence after which a registration ends a drain without an end time.
 	restartAbsence = 10 * time.Second
 	// endRetry is the time between two attempts to write an end.
 	endRetry = time.Second
@@ -124,10 +124,10 @@ func (r *Registry) watchEnds(c consistency.Change) {
 	case d == nil:
 	case c.Collection == "":
 		r.drainedChanged(s, d, c)
-	case c.Source == consistency.SourceLive && c.Old != nil && c.New != nil && c.Cause != consistency.CauseChecksOff:
+	case d.Until.IsZero() && c.Source == consistency.SourceLive && c.Old != nil && c.New != nil && c.Cause != consistency.CauseChecksOff:
 		before := consistency.ReadVerdict(c.Old)
 		if !before.Healthy && before.SinceMs >= d.Since.UnixMilli() && consistency.ReadVerdict(c.New).Healthy {
-			r.planEnd(s, time.Now(), consistency.CauseProcessStarted, endOf(d))
+			r.planEnd(s, time.Now(), consistency.CauseReturned, endOf(d))
 		}
 	}
 }
@@ -149,6 +149,7 @@ func (r *Registry) planEndTimes(s subject, old, o *naming.Override) {
 }
 
 // drainedChanged follows a drained instance, and ends the drain when its process has started again.
+// An absence does not prove that, so it ends only a drain without an end time.
 func (r *Registry) drainedChanged(s subject, d *naming.Drained, c consistency.Change) {
 	switch now := time.Now(); {
 	case c.Source != consistency.SourceLive || c.Cause == consistency.CauseNodeLost: // the process may have run all the time
@@ -172,10 +173,10 @@ func (r *Registry) drainedChanged(s subject, d *naming.Drained, c consistency.Ch
 		switch {
 		case stopped.deregistered, c.After.Ephemeral && start != "" && !known:
 			r.planEnd(s, now, consistency.CauseProcessStarted, endOf(d))
-		case absent && !known && c.Cause == consistency.CauseRegistered && now.Sub(stopped.since) >= restartAbsence:
+		case absent && d.Until.IsZero() && !known && c.Cause == consistency.CauseRegistered && now.Sub(stopped.since) >= restartAbsence:
 			r.timers.At(now, func(time.Time) { // the timers know by then whether this node was paused
 				if !r.timers.Restarted().After(stopped.since) {
-					r.planEnd(s, now, consistency.CauseProcessStarted, endOf(d))
+					r.planEnd(s, now, consistency.CauseReturned, endOf(d))
 				}
 			})
 		}

@@ -63,6 +63,10 @@ func listHolders(q *request, query api.HoldersQuery, _ none) (h api.Holders, err
 		return h, err
 	}
 	h = q.Backend.Callers.Holders(q.Context(), callers.Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: query.Cluster})
+	f := selection.Filter{Addresses: []selection.Address{at}}
+	registered, _ := q.Backend.Instances.Select(svc, f)
+	h.UnknownAddress = h.Complete && len(registered) == 0 && len(q.absentInstances(svc, f)) == 0
+	h.NoneInTraffic = q.noneInTraffic(svc, nil)
 	return h, q.knownOrUsed(svc, h.Acknowledged+h.Holding+h.Polling)
 }
 

@@ -53,6 +53,9 @@ func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainR
 		return result, err
 	}
 	result = api.DrainResult{DrainChange: drainChange(targets, leftOut, query.DryRun), Emptied: q.emptiedBy(targets)}
+	for n, t := range targets {
+		result.Items[n].Gone = t.absent && until.IsZero()
+	}
 	result.Holders = q.awaitHolders(targets, wait, settle)
 	result.TookMs = time.Since(began).Milliseconds()
 	return result, nil
@@ -64,13 +67,17 @@ func undrainInstances(q *request, query api.DrainTarget, _ none) (change api.Dra
 		return change, err
 	}
 	targets = slices.DeleteFunc(targets, func(t drainTarget) bool { return t.State != api.InstanceDrained })
+	change = drainChange(targets, leftOut, query.DryRun)
+	for n, t := range targets {
+		change.Items[n].Disabled = q.Backend.Registry.DisabledWithoutDrain(t.service, t.key())
+	}
 	if !query.DryRun {
 		err = q.writeDrains(targets, func(ctx context.Context, t drainTarget) error {
 			_, err := q.Backend.Registry.Undrain(ctx, t.service, t.key())
 			return err
 		})
 	}
-	return drainChange(targets, leftOut, query.DryRun), err
+	return change, err
 }
 
 // drainTimes reads the durations of a drain. until is zero without the parameter for.
@@ -142,9 +149,13 @@ func (q *request) awaitHolders(targets []drainTarget, wait, settle time.Duration
 	}
 	h := q.Backend.Callers.Await(ctx, instances, wait)
 	if settle > 0 {
+		settled := time.After(settle)
+		if !h.Complete { // pending subscribers may disconnect during this time too
+			h = callers.KeepDisconnected(h, q.Backend.Callers.Await(ctx, instances, settle))
+		}
 		select {
-		case <-time.After(settle):
-			h = q.Backend.Callers.Holders(ctx, instances...)
+		case <-settled:
+			h = callers.KeepDisconnected(h, q.Backend.Callers.Holders(ctx, instances...))
 		case <-ctx.Done():
 			h.Complete = false
 		}

@@ -1,7 +1,9 @@
 package adminapi
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"rollcall/api"
@@ -13,6 +15,7 @@ import (
 type drainTarget struct {
 	service naming.ServiceKey
 	*api.Instance
+	absent bool // not registered now
 }
 
 func (t drainTarget) key() naming.InstanceKey {
@@ -20,7 +23,8 @@ func (t drainTarget) key() naming.InstanceKey {
 }
 
 // drainTargets returns the instances that a filter selects and the caller may write, ordered by service.
-// It fails unless there is one for each address, and at least one.
+// They include absent instances, which subscribers or a stored drain may still have. It fails unless there is
+// one for each address, and at least one.
 func (q *request) drainTargets(filter api.InstanceFilter) (targets []drainTarget, leftOut bool, err error) {
 	f, err := selection.Parse(filter)
 	if err != nil {
@@ -42,15 +46,22 @@ func (q *request) drainTargets(filter api.InstanceFilter) (targets []drainTarget
 		return nil, false, err
 	}
 	services := []naming.ServiceKey{named}
+	within := named
 	if filter.Service == "" {
-		services = q.servicesAt(f.Addresses, filter.ServiceName)
+		services, within = q.servicesAt(f.Addresses, filter.ServiceName), naming.ServiceKey{Namespace: filter.Namespace, Group: filter.Group}
 	}
+	absent := q.absentInstances(within, f)
+	services = slices.AppendSeq(services, maps.Keys(absent))
+	slices.SortFunc(services, naming.ServiceKey.Compare)
+	services = slices.Compact(services)
 	var allowed []api.Instance
 	var refusal error // for a service that the caller may read
 	visible := q.Visible()
 	for _, svc := range services {
 		found, exists := q.Backend.Instances.Select(svc, f)
-		if !exists && svc == named {
+		registered := len(found)
+		found = append(found, absent[svc]...)
+		if !exists && svc == named && len(found) == 0 {
 			return nil, false, q.noSuchService(svc)
 		}
 		if len(found) == 0 {
@@ -64,7 +75,7 @@ func (q *request) drainTargets(filter api.InstanceFilter) (targets []drainTarget
 		}
 		allowed = append(allowed, found...)
 		for n := range found {
-			targets = append(targets, drainTarget{svc, &found[n]})
+			targets = append(targets, drainTarget{svc, &found[n], n >= registered})
 		}
 	}
 	switch a, unmatched := f.Unmatched(allowed); {
@@ -78,7 +89,32 @@ func (q *request) drainTargets(filter api.InstanceFilter) (targets []drainTarget
 	return targets, leftOut, nil
 }
 
-// servicesAt returns the sorted services that have an instance at one of the addresses. An empty
+// absentInstances returns the instances that pass a filter and are not registered, but were lost recently or
+// have an override. They have only their names, their metadata, and the state if it is drained.
+func (q *request) absentInstances(within naming.ServiceKey, f selection.Filter) map[naming.ServiceKey][]api.Instance {
+	found := make(map[naming.ServiceKey][]api.Instance)
+	for _, a := range q.Backend.Registry.AbsentInstances(within) {
+		i := api.Instance{
+			ServiceName: api.ServiceName{Namespace: a.Service.Namespace, Group: a.Service.Group, Service: a.Service.Name},
+			Address:     selection.Address{IP: a.Key.IP, Port: a.Key.Port}.String(), IP: a.Key.IP, Port: a.Key.Port, Cluster: a.Key.Cluster,
+			InstanceValues: api.InstanceValues{Metadata: a.Metadata},
+		}
+		if a.Drained {
+			i.State = api.InstanceDrained
+		}
+		if f.Matches(&i) {
+			found[a.Service] = append(found[a.Service], i)
+		}
+	}
+	for _, list := range found {
+		slices.SortFunc(list, func(a, b api.Instance) int {
+			return cmp.Or(cmp.Compare(a.Address, b.Address), cmp.Compare(a.Cluster, b.Cluster))
+		})
+	}
+	return found
+}
+
+// servicesAt returns the services that have an instance at one of the addresses. An empty
 // namespace or group stands for all.
 func (q *request) servicesAt(addresses []selection.Address, within api.ServiceName) []naming.ServiceKey {
 	var services []naming.ServiceKey
@@ -89,8 +125,7 @@ func (q *request) servicesAt(addresses []selection.Address, within api.ServiceNa
 			}
 		}
 	}
-	slices.SortFunc(services, naming.ServiceKey.Compare)
-	return slices.Compact(services)
+	return services
 }
 
 // nothingToDrain returns the error for an address without an instance. svc is zero if the request names none.
@@ -113,13 +148,18 @@ func (q *request) emptiedBy(targets []drainTarget) (emptied []api.ServiceName) {
 		if n+1 < len(targets) && targets[n+1].service == t.service {
 			continue
 		}
-		serves := func(i *naming.Instance) bool { return i.Healthy && i.Weight > 0 && !drained[i.Key()] }
-		if !slices.ContainsFunc(q.Backend.Registry.ServiceInfo(t.service, naming.Filter{}).Hosts, serves) {
+		if q.noneInTraffic(t.service, drained) {
 			emptied = append(emptied, t.ServiceName)
 		}
 		clear(drained)
 	}
 	return emptied
+}
+
+// noneInTraffic reports whether a service has no instance in traffic besides the excepted ones.
+func (q *request) noneInTraffic(svc naming.ServiceKey, except map[naming.InstanceKey]bool) bool {
+	serves := func(i *naming.Instance) bool { return i.Healthy && i.Weight > 0 && !except[i.Key()] }
+	return !slices.ContainsFunc(q.Backend.Registry.ServiceInfo(svc, naming.Filter{}).Hosts, serves)
 }
 
 func drainChange(targets []drainTarget, leftOut, dryRun bool) api.DrainChange {

@@ -9,6 +9,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/fanout"
 )
 
@@ -46,15 +47,18 @@ func (c *Callers) Holders(ctx context.Context, instances ...Target) api.Holders 
 // Await waits until no node lists the instances and every subscriber has acknowledged a list without
 // them. After wait it returns those that have not; a node that hangs delays this by [fanout.Timeout].
 // Each node first applies the persistent changes that this node has applied. Await does not wait for
-// polling clients.
+// polling clients. A subscriber that loses its connection before it acknowledges stays pending, and
+// is not waited for.
 func (c *Callers) Await(ctx context.Context, instances []Target, wait time.Duration) api.Holders {
 	deadline := time.Now().Add(wait)
 	q := holdersQuestion{Targets: instances, Index: c.log.AppliedIndex()}
+	var h api.Holders
 	for {
 		q.Wait = max(0, time.Until(deadline))
-		h := merge(c.askHolders.AskAll(ctx, q.Wait+fanout.Timeout, q))
+		latest := merge(c.askHolders.AskAll(ctx, q.Wait+fanout.Timeout, q))
+		h = KeepDisconnected(h, latest)
 		left := time.Until(deadline)
-		if h.Complete || left <= 0 {
+		if len(latest.SilentNodes)+len(latest.ListingNodes) == 0 && latest.Holding == len(disconnected(latest)) || left <= 0 {
 			return h
 		}
 		// A node is unreachable. It may return, and its clients may subscribe at other nodes.
@@ -64,6 +68,19 @@ func (c *Callers) Await(ctx context.Context, instances []Target, wait time.Durat
 		case <-time.After(min(left, fanout.Timeout/4)):
 		}
 	}
+}
+
+// KeepDisconnected adds the disconnected subscribers of an earlier answer to a later one. Nodes report
+// them only once.
+func KeepDisconnected(earlier, later api.Holders) api.Holders {
+	if gone := disconnected(earlier); len(gone) > 0 {
+		later.Complete, later.Holding, later.Pending = false, later.Holding+len(gone), appendHolders(gone, later.Pending...)
+	}
+	return later
+}
+
+func disconnected(h api.Holders) []api.Subscriber {
+	return slices.DeleteFunc(slices.Clone(h.Pending), func(s api.Subscriber) bool { return !s.Disconnected })
 }
 
 func merge(answers []fanout.Answer[api.Holders], missing []string) api.Holders {
@@ -76,6 +93,7 @@ func merge(answers []fanout.Answer[api.Holders], missing []string) api.Holders {
 		h.PollingMore = h.PollingMore || part.PollingMore
 		h.Pending, h.Pollers = appendHolders(h.Pending, part.Pending...), appendHolders(h.Pollers, part.Pollers...)
 		h.ListingNodes = append(h.ListingNodes, part.ListingNodes...)
+		h.PushOffNodes = append(h.PushOffNodes, part.PushOffNodes...)
 		if part.NextPoll.After(h.NextPoll) {
 			h.NextPoll = part.NextPoll
 		}
@@ -95,6 +113,10 @@ func (c *Callers) localHolders(ctx context.Context, q holdersQuestion) (h api.Ho
 	for _, t := range q.Targets {
 		byService[t.Service] = append(byService[t.Service], t)
 	}
+	progress := make(map[naming.ServiceKey]func() []push.Progress)
+	for svc, ts := range byService {
+		progress[svc] = c.engine.Follow(svc, ts.match)
+	}
 	waiting, cancel := context.WithTimeout(ctx, q.Wait)
 	defer cancel()
 	applying, cancel := context.WithTimeout(ctx, max(q.Wait, fanout.Timeout/2))
@@ -106,7 +128,10 @@ func (c *Callers) localHolders(ctx context.Context, q holdersQuestion) (h api.Ho
 	}
 	for svc, ts := range byService {
 		listing = listing || c.lists(svc, ts)
-		c.count(&h, svc, ts)
+		c.count(&h, svc, progress[svc]())
+	}
+	if h.Holding > 0 && c.engine.Paused() {
+		h.PushOffNodes = []string{c.node}
 	}
 	if listing {
 		h.ListingNodes = []string{c.node}
@@ -115,11 +140,13 @@ func (c *Callers) localHolders(ctx context.Context, q holdersQuestion) (h api.Ho
 }
 
 // count adds the clients of a service on this node.
-func (c *Callers) count(h *api.Holders, svc naming.ServiceKey, ts targets) {
-	for _, p := range c.engine.Progress(svc, ts.match) {
+func (c *Callers) count(h *api.Holders, svc naming.ServiceKey, subscriptions []push.Progress) {
+	for _, p := range subscriptions {
 		if p.Holds {
 			h.Holding++
-			h.Pending = appendHolders(h.Pending, c.subscriber(p))
+			s := c.subscriber(p)
+			s.Disconnected = p.Dropped
+			h.Pending = appendHolders(h.Pending, s)
 		} else {
 			h.Acknowledged++
 		}

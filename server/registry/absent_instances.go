@@ -1,0 +1,46 @@
+package registry
+
+import (
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// AbsentInstance is an instance that is not registered, but was lost recently or has an override.
+type AbsentInstance struct {
+	Service  naming.ServiceKey
+	Key      naming.InstanceKey
+	Metadata map[string]string // as far as it is known
+	Drained  bool
+}
+
+// AbsentInstances returns the absent instances of some services, in no particular order. An empty
+// namespace, group or name stands for all.
+func (r *Registry) AbsentInstances(within naming.ServiceKey) (all []AbsentInstance) {
+	fits := func(k naming.ServiceKey) bool {
+		return (within.Namespace == "" || within.Namespace == k.Namespace) && (within.Group == "" || within.Group == k.Group) &&
+			(within.Name == "" || within.Name == k.Name)
+	}
+	candidates := make(map[subject]*naming.Instance)
+	for _, svc := range r.router.Services(within.Namespace) {
+		if !fits(svc) {
+			continue
+		}
+		for _, record := range r.router.Records(svc, consistency.CollectionOverrides) {
+			if k, err := naming.ParseInstanceKey(record.Name); err == nil {
+				candidates[subject{svc, k}] = new(naming.Instance)
+			}
+		}
+	}
+	for svc, lost := range r.clients.AllRecentlyLost(fits) {
+		for _, i := range lost {
+			candidates[subject{svc, i.Key()}] = i
+		}
+	}
+	for s, i := range candidates {
+		if len(r.publishedAs(s.service, s.instance)) == 0 {
+			o := r.override(s)
+			all = append(all, AbsentInstance{s.service, s.instance, o.Apply(i).Metadata, o.Drain() != nil})
+		}
+	}
+	return all
+}
