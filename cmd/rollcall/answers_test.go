@@ -56,9 +56,15 @@ func TestChangesWithoutEffect_SayUnchanged(t *testing.T) {
 	registerForServiceList(t)
 	const set = "instance set orders 127.0.0.1:80 "
 	for _, step := range [][2]string{
-		{"--metadata nokey-", "unchanged"}, {"--clear", "unchanged"}, {"--for 0", "unchanged"},
-		{"--weight 2", "changed"}, {"--weight 2", "unchanged"}, {"--metadata nokey-", "unchanged"}, {"--clear --weight 2", "unchanged"},
-		{"--clear", "changed"}, {"--clear", "unchanged"},
+		{"--metadata nokey-", "unchanged"},
+		{"--clear", "unchanged"},
+		{"--for 0", "unchanged"},
+		{"--weight 2", "changed"},
+		{"--weight 2", "unchanged"},
+		{"--metadata nokey-", "unchanged"},
+		{"--clear --weight 2", "unchanged"},
+		{"--clear", "changed"},
+		{"--clear", "unchanged"},
 	} {
 		require.Regexp(t, "^"+step[1]+" ", executeLine(t, set+step[0], 0, ""), step[0])
 	}

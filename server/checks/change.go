@@ -3,16 +3,14 @@ package checks
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
 
-	"golang.org/x/net/http/httpguts"
-
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/checks/internal/probe"
+	"rollcall/server/internal/checkrules"
 )
 
 // WithDefaults returns a checker with the interval, timeout, rise and fall that apply to it.
@@ -90,9 +88,10 @@ func refuse(field, format string, args ...any) error {
 }
 
 func checkRanges(c api.CheckChange) error {
-	return cmp.Or(within("port", c.Port, 1, 65535, ""), within("rise", c.Rise, 1, 100, ""), within("fall", c.Fall, 1, 100, ""),
-		within("expectedCode", c.ExpectedCode, 100, 599, ""),
-		within("interval", c.IntervalMs, 500, 600_000, " ms"), within("timeout", c.TimeoutMs, 100, 30_000, " ms"))
+	return cmp.Or(within("port", c.Port, 1, 65535, ""), within("rise", c.Rise, 1, checkrules.MaxTries, ""), within("fall", c.Fall, 1, checkrules.MaxTries, ""),
+		within("expectedCode", c.ExpectedCode, checkrules.MinStatus, checkrules.MaxStatus, ""),
+		within("interval", c.IntervalMs, int32(checkrules.MinInterval/time.Millisecond), int32(checkrules.MaxInterval/time.Millisecond), " ms"),
+		within("timeout", c.TimeoutMs, int32(checkrules.MinTimeout/time.Millisecond), int32(checkrules.MaxTimeout/time.Millisecond), " ms"))
 }
 
 func within[T int | int32](field string, value *T, least, most T, unit string) error {
@@ -137,14 +136,11 @@ func checkRequest(c naming.Checker) error {
 	if c.Verify && !c.TLS {
 		return refuse("verify", "is true without tls, so there is no certificate: turn tls on, or verify off")
 	}
-	if _, err := url.Parse("http://host/" + strings.TrimPrefix(c.Path, "/")); err != nil || strings.ContainsAny(c.Path, "\r\n") {
+	if !checkrules.ValidPath(c.Path) {
 		return refuse("path", "is not valid in a URL: write %% as %%25, and escape control characters")
 	}
-	for n, entry := range strings.Split(c.Headers, "|") {
-		name, value, _ := strings.Cut(entry, ":")
-		if strings.ContainsAny(entry, "\r\n") || strings.TrimSpace(entry) != "" && (!httpguts.ValidHeaderFieldName(strings.TrimSpace(name)) || !httpguts.ValidHeaderFieldValue(value)) {
-			return refuse("headers", "has an invalid entry at position %d: each must be name:value, such as Accept:text/plain", n+1)
-		}
+	if n := checkrules.InvalidHeader(c.Headers); n > 0 {
+		return refuse("headers", "has an invalid entry at position %d: each must be name:value, such as Accept:text/plain", n)
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/url"
 	"reflect"
 	"slices"
 	"strconv"
@@ -12,9 +11,9 @@ import (
 	"time"
 
 	"github.com/agnivade/levenshtein"
-	"golang.org/x/net/http/httpguts"
 
 	"rollcall/naming"
+	"rollcall/server/internal/checkrules"
 	"rollcall/server/internal/nacos"
 	"rollcall/server/wire"
 )
@@ -142,7 +141,7 @@ func (q *request) checker() (naming.Checker, error) {
 		if c.ExpectedCode == 0 {
 			c.ExpectedCode = 200
 		}
-		if c.ExpectedCode < 100 || c.ExpectedCode > 599 {
+		if c.ExpectedCode < checkrules.MinStatus || c.ExpectedCode > checkrules.MaxStatus {
 			return bad("expectedResponseCode is " + strconv.Itoa(c.ExpectedCode) + ", which is no HTTP status")
 		}
 		if why := unsendable(c); why != "" {
@@ -164,8 +163,8 @@ func (q *request) checker() (naming.Checker, error) {
 		to       *time.Duration
 		min, max time.Duration
 	}{
-		{"interval", given.Interval, &c.Interval, 500 * time.Millisecond, 10 * time.Minute},
-		{"timeout", given.Timeout, &c.Timeout, 100 * time.Millisecond, 30 * time.Second},
+		{"interval", given.Interval, &c.Interval, checkrules.MinInterval, checkrules.MaxInterval},
+		{"timeout", given.Timeout, &c.Timeout, checkrules.MinTimeout, checkrules.MaxTimeout},
 	} {
 		if d.text == "" {
 			continue
@@ -176,10 +175,10 @@ func (q *request) checker() (naming.Checker, error) {
 		}
 	}
 	switch {
-	case c.Rise < 0 || c.Rise > maxTries:
-		return bad(fmt.Sprintf("rise is %d, it must be from 1 to %d", c.Rise, maxTries))
-	case c.Fall < 0 || c.Fall > maxTries:
-		return bad(fmt.Sprintf("fall is %d, it must be from 1 to %d", c.Fall, maxTries))
+	case c.Rise < 0 || c.Rise > checkrules.MaxTries:
+		return bad(fmt.Sprintf("rise is %d, it must be from 1 to %d", c.Rise, checkrules.MaxTries))
+	case c.Fall < 0 || c.Fall > checkrules.MaxTries:
+		return bad(fmt.Sprintf("fall is %d, it must be from 1 to %d", c.Fall, checkrules.MaxTries))
 	case c.Verify && !c.TLS:
 		return bad("verify is true without tls, so there is no certificate to verify; set tls to true, or omit verify")
 	case given.Ephemeral.Value:
@@ -191,25 +190,19 @@ func (q *request) checker() (naming.Checker, error) {
 }
 
 // unsendable describes why a probe cannot send the path or a header of a checker, or returns "". It
-// quotes neither, since they may hold credentials. An entry that is one word passes, as in Nacos.
+// quotes neither, since they may hold credentials.
 func unsendable(c naming.Checker) string {
 	if strings.ContainsAny(c.Headers+c.Path, "\r\n") {
 		return "headers and path may not have line breaks"
 	}
-	if _, err := url.Parse("http://host/" + strings.TrimPrefix(c.Path, "/")); err != nil {
+	if !checkrules.ValidPath(c.Path) {
 		return "path is not valid in a URL; write % as %25, and escape control characters"
 	}
-	for n, entry := range strings.Split(c.Headers, "|") {
-		name, value, _ := strings.Cut(entry, ":")
-		if strings.TrimSpace(entry) != "" && (!httpguts.ValidHeaderFieldName(strings.TrimSpace(name)) || !httpguts.ValidHeaderFieldValue(value)) {
-			return "entry " + strconv.Itoa(n+1) + " of headers is not name:value; write them like Accept:text/plain|X-Env:dev"
-		}
+	if n := checkrules.InvalidHeader(c.Headers); n > 0 {
+		return "entry " + strconv.Itoa(n) + " of headers is not name:value; write them like Accept:text/plain|X-Env:dev"
 	}
 	return ""
 }
-
-// maxTries is the largest number of equal results that a change of health can need.
-const maxTries = 100
 
 func (s *Server) updateCluster(q *request) (any, error) {
 	svc, err := q.service()
