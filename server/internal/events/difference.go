@@ -42,10 +42,13 @@ func difference(before, after fields) (from, to string) {
 			if same, ok := other[name]; ok && same == value {
 				continue
 			}
-			if isCredential(name + "=" + value) {
+			if len(value) > maxText { // an event has no room for it
+				value = "(" + strconv.Itoa(len(value)) + " bytes)"
+			}
+			if isCredential(clip(name) + "=" + value) {
 				value = naming.HiddenPassword
 			}
-			parts = append(parts, name+"="+value)
+			parts = append(parts, clip(name)+"="+value)
 		}
 		slices.Sort(parts)
 		return strings.Join(parts, " ")
