@@ -78,6 +78,7 @@ const (
 	ProblemNodeNoVote      ProblemCode = "node-no-vote"
 	ProblemNodeSecret      ProblemCode = "node-secret"
 
+	ProblemSwitch             ProblemCode = "switch"
 	ProblemLimit              ProblemCode = "limit"
 	ProblemProtected          ProblemCode = "protected"
 	ProblemUnhealthy          ProblemCode = "unhealthy"

@@ -72,6 +72,7 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 		}
 	}
 	o := verdict.Overview(nodes, slices.Concat(
+		stoppingSwitches(r.registry.SharedSwitches()),
 		limitProblems(r.registry.NearLimits()), r.healthProblems(visible), checkProblems(troubles, visible), r.drainProblems(visible, time.Now()),
 		switchProblems(shares),
 	))
