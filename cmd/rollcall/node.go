@@ -122,6 +122,9 @@ func nodeTable(w io.Writer, nodes []api.NodeState, wide bool) {
 			printf(w, "(%s %s)\n", n.Name, n.Unreachable)
 		}
 	}
+	for _, why := range reasonsBeyondRows(nodes) {
+		printf(w, "(%s)\n", why)
+	}
 	word, why := verdict(nodes)
 	printf(w, "%s: %s\n", word, why)
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"slices"
+
 	"rollcall/api"
 	judgement "rollcall/internal/verdict"
 )
@@ -12,4 +14,15 @@ const failing = string(api.SeverityFailing)
 func verdict(nodes []api.NodeState) (word, why string) {
 	v := judgement.Of(nodes)
 	return v.Word, v.Why
+}
+
+// reasonsBeyondRows returns the problems of the verdict that neither a row of the node table nor the faults of a node show.
+func reasonsBeyondRows(nodes []api.NodeState) (texts []string) {
+	codes := []api.ProblemCode{api.ProblemDeadVoter, api.ProblemNodeAhead, api.ProblemNodeLagging, api.ProblemNodesDisagree, api.ProblemNodeNoVote}
+	for _, p := range judgement.Of(nodes).Problems {
+		if slices.Contains(codes, p.Code) {
+			texts = append(texts, p.Text)
+		}
+	}
+	return texts
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -31,4 +32,16 @@ func TestVerdict(t *testing.T) {
 		word, why := verdict(all)
 		require.Equal(t, want, word+": "+why)
 	}
+}
+
+func TestNodeTable_GivesAReasonForEachNodeOfTheVerdict(t *testing.T) {
+	var all []api.NodeState
+	for _, name := range []string{"n1", "n2", "n3"} {
+		all = append(all, api.NodeState{Name: name, Self: name == "n1", Alive: true, Ready: true, Voter: true, Role: "follower", Leader: "n1"})
+	}
+	all[1].Behind, all[2].Lag = []string{"n1"}, 1000
+	var out strings.Builder
+	nodeTable(&out, all, false)
+	require.Contains(t, out.String(), "(n2 lacks the latest ephemeral instances of n1)")
+	require.Contains(t, out.String(), "(n3 lags 1000 log entries behind the leader)")
 }

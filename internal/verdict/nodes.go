@@ -38,9 +38,16 @@ func silence(n api.NodeState) string {
 	return n.Name + " is down"
 }
 
-func deadVoters(n api.NodeState, _ tally) []api.Problem {
-	out := when(n.Voter && !n.Answers(), api.ProblemDeadVoter, silence(n)+" and still counts for the quorum",
-		"start or reconnect "+n.Name+"; if it is gone for good, run `rollcall node remove "+n.Name+"`")
+// silenceRemedy recommends a removal only if it can succeed: it needs a quorum.
+func silenceRemedy(n api.NodeState, t tally) string {
+	if t.quorumLost() {
+		return "start or reconnect " + n.Name + "; no node can be removed without a quorum"
+	}
+	return "start or reconnect " + n.Name + "; if it is gone for good, run `rollcall node remove " + n.Name + "`"
+}
+
+func deadVoters(n api.NodeState, t tally) []api.Problem {
+	out := when(n.Voter && !n.Answers(), api.ProblemDeadVoter, silence(n)+" and still counts for the quorum", silenceRemedy(n, t))
 	for _, name := range n.FormerVoters {
 		out = append(out, api.Problem{
 			Code: api.ProblemDeadVoter, Node: name, Text: "a former member " + name + " still counts for the quorum",
@@ -50,9 +57,8 @@ func deadVoters(n api.NodeState, _ tally) []api.Problem {
 	return out
 }
 
-func down(n api.NodeState, _ tally) []api.Problem {
-	return when(!n.Voter && !n.Answers(), api.ProblemNodeDown, silence(n),
-		"start or reconnect "+n.Name+"; if it is gone for good, run `rollcall node remove "+n.Name+"`")
+func down(n api.NodeState, t tally) []api.Problem {
+	return when(!n.Voter && !n.Answers(), api.ProblemNodeDown, silence(n), silenceRemedy(n, t))
 }
 
 func ahead(n api.NodeState, t tally) []api.Problem {

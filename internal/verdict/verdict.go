@@ -36,6 +36,9 @@ type tally struct {
 
 func (t tally) quorum() int { return t.voters/2 + 1 }
 
+// quorumLost reports whether fewer than a majority of the voters answer.
+func (t tally) quorumLost() bool { return t.voters > 0 && t.answering < t.quorum() }
+
 func count(nodes []api.NodeState) (t tally) {
 	for _, n := range nodes {
 		t.voters += len(n.FormerVoters)
@@ -61,6 +64,7 @@ func count(nodes []api.NodeState) (t tally) {
 			}
 		}
 	}
+	t.leaderless = t.leaderless || t.quorumLost() // Raft notices the loss only after a timeout
 	return t
 }
 
@@ -97,8 +101,8 @@ func clusterProblems(nodes []api.NodeState, t tally) (out []api.Problem) {
 		out = append(out, api.Problem{Code: code, Severity: api.SeverityFailing, Text: fmt.Sprintf(format, args...), Remedy: remedy})
 	}
 	switch {
-	case t.leaderless && t.voters > 0 && t.answering < t.quorum():
-		add(api.ProblemNoQuorum, "start or reconnect "+cmp.Or(strings.Join(t.silent, ", "), "the other nodes")+"; if their disks are lost, restore a backup (docs/backup.md)",
+	case t.quorumLost():
+		add(api.ProblemNoQuorum, "start or reconnect "+cmp.Or(strings.Join(t.silent, ", "), "the other nodes")+"; if they are gone for good, see docs/backup.md#recover-from-a-lost-majority",
 			"no quorum, %d of %d voting nodes answer; persistent writes fail", t.answering, t.voters)
 	case t.leaderless && t.voters == 0:
 		add(api.ProblemNoLeader, "start all nodes of --bootstrap-expect, and check --join", "no leader; persistent writes fail")

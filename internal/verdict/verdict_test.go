@@ -59,8 +59,8 @@ func TestOf(t *testing.T) {
 		"lost quorum": {
 			3, func(n nodes) { n[0].NoLeader, n[1], n[2] = "x", dead("n2"), dead("n3") }, "failing", 0, []string{"no-quorum ", "dead-voter n2", "dead-voter n3"},
 		},
-		"leader with a closed peer port": {
-			3, func(n nodes) { n[1].Role, n[2].Role = "unknown", "unknown" }, "degraded", 0, []string{"dead-voter n2", "dead-voter n3"},
+		"leader that has not yet noticed the loss": {
+			3, func(n nodes) { n[1].Role, n[2].Role = "unknown", "unknown" }, "failing", 0, []string{"no-quorum ", "dead-voter n2", "dead-voter n3"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -86,4 +86,16 @@ func TestOverview_WarningsLeaveTheClusterSafe(t *testing.T) {
 	require.True(t, o.Safe)
 	require.Equal(t, "The cluster is safe, but 2 problems need attention.", o.Summary)
 	require.Equal(t, api.ProblemUnhealthy, o.Problems[0].Code)
+}
+
+func TestOf_RecommendsRemovalOnlyWithAQuorum(t *testing.T) {
+	all := sound(6)
+	all[4], all[5] = dead("n5"), api.NodeState{Name: "n6", Role: "unknown"}
+	require.Contains(t, Of(all).Problems[0].Remedy, "rollcall node remove n5")
+	all[2], all[3] = dead("n3"), dead("n4")
+	problems := Of(all).Problems
+	for _, p := range problems {
+		require.NotContains(t, p.Remedy, "node remove")
+	}
+	require.Contains(t, problems[0].Remedy, "docs/backup.md#recover-from-a-lost-majority")
 }
