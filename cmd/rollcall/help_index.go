@@ -18,7 +18,7 @@ Put it back                                      rollcall instance undrain SERVI
 Change its weight or metadata                    rollcall instance set SERVICE IP:PORT --weight 5
 Who subscribes to a service?                     rollcall subscribers SERVICE
 Who calls a service, and what does it call?      rollcall graph SERVICE
-Which service has this IP?                       rollcall service list --search IP
+Which service has this IP?                       rollcall explain IP
 Do all nodes agree?                              rollcall node compare
 List namespaces, or create one                   rollcall namespace list, rollcall namespace create ID
 Who changed a configuration?                     rollcall appconfig history DATAID

@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"rollcall/api"
@@ -47,7 +48,7 @@ func explain(f *facts) api.Explanation {
 		{api.StepKind, false, kind},
 		{api.StepPublisher, true, publisher},
 		{api.StepCluster, true, clusterFilter},
-		{api.StepEnabled, true, enabled},
+		{api.StepEnabled, false, enabled},
 		{api.StepWeight, true, weight},
 		{api.StepHealth, true, health},
 		{api.StepProtection, true, protected},
@@ -72,6 +73,9 @@ func explain(f *facts) api.Explanation {
 	if answer.result == "" {
 		e.Reason, sentence = api.ReasonInTraffic, strings.TrimSuffix("is healthy and in traffic"+f.forClient()+"; "+remark.text, "; ")
 	}
+	if f.instance == nil && f.stored != nil {
+		sentence += "; " + storedOverride(f).text
+	}
 	e.Summary = shortName(f.service) + " " + f.address + " " + sentence
 	return e
 }
@@ -82,9 +86,14 @@ func (f *facts) circumstances(why api.Finding) string {
 	if !why.Time.IsZero() {
 		parts = append(parts, f.clock(why.Time))
 	}
-	if why.Node != "" && why.Node == why.Actor {
+	nodes := slices.Sorted(slices.Values(strings.Split(why.Node, ", "))) // several nodes confirm a failed check
+	switch last := len(nodes) - 1; {
+	case why.Node == "":
+	case last > 0 && (why.Actor == why.Node || slices.Contains(nodes, why.Actor)):
+		why.Actor = "nodes " + strings.Join(nodes[:last], ", ") + " and " + nodes[last]
+	case why.Actor == why.Node:
 		why.Actor = "node " + why.Node
-	} else if why.Node != "" {
+	default:
 		parts = append(parts, "on "+why.Node)
 	}
 	if why.Actor != "" {

@@ -69,6 +69,10 @@ func TestExplain_FirstStopIsTheAnswer(t *testing.T) {
 			removed(api.Event{Kind: api.EventOrphanRemoved, Cause: "node lost", Text: "n1 stopped", Actor: "n2"}),
 			"registered", "orphan-removed", "was removed: node lost, n1 stopped (10:05:00 UTC, by node n2)",
 		},
+		"absent with an override": {
+			func(f *facts) { f.instance, f.stored = nil, &naming.Override{Weight: new(0.0), By: "ops"} },
+			"registered", "never-registered", "is not registered: no node has an event of it; an override is stored and applies if it registers: weight=0, by ops",
+		},
 		"older removal is not the cause": {
 			removed(api.Event{Kind: api.EventRegistered}),
 			"registered", "removed", "is not registered: no node has the event of its removal; the last event was registered at 10:05:00 UTC",
@@ -124,7 +128,20 @@ func TestExplain_FirstStopIsTheAnswer(t *testing.T) {
 		"no heartbeat": {noHeartbeat, "health", "unhealthy", "is listed as unhealthy for web: no heartbeat for 18s (10:05:00 UTC, by node n2)"},
 		"failed check": {
 			checked(api.CheckDown, api.Health{Cause: api.HealthCheckFailed, Text: "TCP check failed", Since: at(5), Nodes: []string{"n1", "n3"}}),
-			"health", "unhealthy", "is listed as unhealthy for web: TCP check failed (10:05:00 UTC, by node n1, n3)",
+			"health", "unhealthy", "is listed as unhealthy for web: TCP check failed (10:05:00 UTC, by nodes n1 and n3)",
+		},
+		"check failed on all nodes": {
+			func(f *facts) {
+				checked(api.CheckDown, api.Health{Cause: api.HealthCheckFailed, Text: "TCP check failed", Since: at(5), Nodes: []string{"n3", "n1", "n2"}})(f)
+				f.events = []api.Event{{Kind: api.EventUnhealthy, Actor: "n3"}}
+			},
+			"health", "unhealthy", "is listed as unhealthy for web: TCP check failed (10:05:00 UTC, by nodes n1, n2 and n3)",
+		},
+		"registered as unhealthy": {
+			func(f *facts) {
+				f.instance.Health, f.instance.LastHeartbeat = api.Health{Text: "registered as unhealthy"}, at(4)
+			},
+			"health", "unhealthy", "is listed as unhealthy for web: registered as unhealthy, last heartbeat at 10:04:00 UTC (on n2)",
 		},
 		"set unhealthy by hand": {
 			func(f *facts) {

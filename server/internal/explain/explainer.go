@@ -149,6 +149,7 @@ func (x *Explainer) factsOf(s *subject, g *gathering, history api.Events) *facts
 		}
 	}
 	if f.instance == nil {
+		f.stored = g.storedAt(s)
 		return f
 	}
 	for _, d := range x.from.Router.Store(true).AtAddress(s.service, s.address.IP, s.address.Port) {

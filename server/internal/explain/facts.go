@@ -15,6 +15,7 @@ type facts struct {
 	address, cluster string
 
 	instance     *api.Instance     // nil: it is not in the service
+	stored       *naming.Override  // of an instance that is not in the service; nil: none
 	publications []publication     // ephemeral ones
 	events       []api.Event       // of the instance, newest first
 	eventsSince  time.Time         // start of the stored period

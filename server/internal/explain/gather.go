@@ -18,6 +18,7 @@ import (
 type gathering struct {
 	serviceFacts
 	instances map[string]*api.Instance // by instanceKey
+	overrides map[naming.InstanceKey]*naming.Override
 	views     []fanout.Answer[nodeView]
 }
 
@@ -79,6 +80,7 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 	g := gathering{serviceFacts: serviceFacts{service: svc, switches: x.from.Registry.Switches(), client: q.Client}, instances: make(map[string]*api.Instance)}
 	_, g.kind = x.from.Router.Stat(svc)
 	service, _ := x.from.Registry.Service(svc)
+	g.overrides = service.Overrides
 	var present []api.Instance
 	for _, s := range of {
 		if s.instance != nil {

@@ -15,7 +15,7 @@ func health(f *facts) outcome {
 	i := f.instance
 	text := i.Health.Text
 	if !i.LastHeartbeat.IsZero() {
-		text += ", the last came at " + f.clock(i.LastHeartbeat)
+		text += ", last heartbeat at " + f.clock(i.LastHeartbeat)
 	}
 	if c := f.check; c != nil && c.Failed > 0 {
 		text += fmt.Sprintf("; %d failed in a row, next probe in %s", c.Failed, (time.Duration(c.NextMs) * time.Millisecond).Round(time.Second))

@@ -100,6 +100,9 @@ func publisher(f *facts) outcome {
 }
 
 func enabled(f *facts) outcome {
+	if f.instance == nil {
+		return storedOverride(f)
+	}
 	i, o := f.instance, cmp.Or(f.instance.Override, new(api.Override))
 	switch {
 	case o.Drain != nil:
