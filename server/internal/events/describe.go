@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"strings"
+	"time"
 
 	"rollcall/api"
 	"rollcall/consistency"
@@ -117,6 +119,9 @@ func describeOverride(e *api.Event, c *consistency.Change, published *naming.Ins
 	switch was, is := before.Drain(), after.Drain(); {
 	case is != nil && (was == nil || !was.Since.Equal(is.Since) || !was.Until.Equal(is.Until) || was.Reason != is.Reason):
 		e.Kind, e.Text = api.EventDrained, is.Reason
+		if !is.Until.IsZero() {
+			e.Text = strings.TrimSuffix("until "+is.Until.UTC().Format(time.RFC3339)+": "+is.Reason, ": ")
+		}
 	case is == nil && was != nil:
 		e.Kind = api.EventUndrained
 	case before.HasValues() && !after.HasValues():

@@ -69,6 +69,7 @@ func TestLog_DescribesRecordsWithoutSecrets(t *testing.T) {
 		{override, `{"weight":5}`, "changed|weight=1|weight=5|override"},
 		{override, `{"weight":5,"by":"anna"}`, ""},
 		{override, `{"weight":5,"enabled":false,"drained":{"reason":"deploy"}}`, "drained|enabled=true|enabled=false|deploy"},
+		{override, `{"weight":5,"enabled":false,"drained":{"reason":"deploy","until":"2100-01-02T03:04:05Z"}}`, "drained|||until 2100-01-02T03:04:05Z: deploy"},
 		{override, `{"weight":5}`, "undrained|enabled=false|enabled=true|"},
 		{override, `{"weight":5,"metadata":{"db.password":"hunter2","url":"a://u:hunter2@h","v":"2"}}`, "changed||metadata.db.password=****** metadata.url=****** metadata.v=2|override"},
 		{override, "-", "override-ended|metadata.db.password=****** metadata.url=****** metadata.v=2 weight=5|weight=1|"},

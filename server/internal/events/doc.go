@@ -19,8 +19,8 @@
 //
 // A fixed limit for each service would lose most causes when a thousand of its instances vanish at
 // once. So the share of a service counts only when the memory is full, and the last removal of an
-// instance is dropped last; see [store.evict]. Equal events are merged only for the same instance, and the
-// merged event takes the newest time, so the last event of an instance stays the last.
+// instance is dropped last; see [store.evict]. Equal events of an instance are merged only if they follow
+// each other, so its history keeps its order. The changes of operators are never merged.
 //
 // # Goroutines
 //

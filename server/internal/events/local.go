@@ -88,7 +88,7 @@ func (s *store) copyOf(e *api.Event) *entry {
 		return x
 	}
 	f := factsOf(e)
-	if s.byFacts[f] == nil {
+	if s.newest[f.subject()] == nil {
 		return nil
 	}
 	for _, x := range s.between(p.Time-int64(sameTime), p.Time+int64(mergeTime+sameTime)) {

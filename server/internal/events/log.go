@@ -68,7 +68,7 @@ func New(dir string, stores Stores, heartbeats Heartbeats, nodes *fanout.Nodes, 
 	l := &Log{
 		node: nodes.Self(), stores: stores, heartbeats: heartbeats, log: log.With("component", "events"),
 		queue: queue{wakeCh: make(chan struct{}, 1)}, files: files{dir: dir, limit: maxFileBytes}, loadedCh: make(chan struct{}),
-		store:     store{byID: make(map[uint64]*entry), byFacts: make(map[facts]*entry), seed: maphash.MakeSeed(), since: time.Now().UnixNano()},
+		store:     store{byID: make(map[uint64]*entry), newest: make(map[facts]*entry), seed: maphash.MakeSeed(), since: time.Now().UnixNano()},
 		followers: make(map[*func(api.Event)]bool),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/consistency"
 )
 
 const (
@@ -56,6 +57,14 @@ func (f facts) head(n int) string {
 	return string(f[:end])
 }
 
+// subject returns the instance of the facts, or all of them if they name no address.
+func (f facts) subject() facts {
+	if instance := f.head(instanceTexts); !strings.HasSuffix(instance, separator+separator) {
+		return facts(instance)
+	}
+	return f
+}
+
 // position orders events.
 type position struct {
 	Time int64  `json:"time"` // nanoseconds since 1970
@@ -96,7 +105,7 @@ func (x *entry) event(node string) api.Event {
 type store struct {
 	entries []*entry // oldest first
 	byID    map[uint64]*entry
-	byFacts map[facts]*entry // the newest
+	newest  map[facts]*entry // by [facts.subject]
 	bytes   int
 	since   int64 // start of the stored period
 	seed    maphash.Seed
@@ -108,7 +117,8 @@ func (s *store) search(p position) int {
 	return n
 }
 
-// add stores an event, and merges an equal one into it. It returns nil if the event is known.
+// add stores an event, and merges an equal one into it, unless an operator has caused it or the instance
+// had another event in between. It returns nil if the event is known.
 func (s *store) add(e *api.Event) *entry {
 	x := &entry{position: positionOf(e), facts: factsOf(e), count: max(e.Count, 1), late: e.Late, removal: e.Kind.Removal()}
 	if s.byID[x.ID] != nil {
@@ -117,25 +127,30 @@ func (s *store) add(e *api.Event) *entry {
 	if x.first = x.Time; !e.LastHeartbeat.IsZero() {
 		x.heartbeat = e.LastHeartbeat.UnixNano()
 	}
-	if equal := s.byFacts[x.facts]; equal != nil && equal.Time <= x.Time && x.Time-equal.first <= int64(mergeTime) {
+	equal := s.newest[x.facts.subject()]
+	if equal != nil && equal.facts == x.facts && !byOperator(e) && equal.Time <= x.Time && x.Time-equal.first <= int64(mergeTime) {
 		x.first, x.count = equal.first, x.count+equal.count
 		n := s.search(equal.position)
 		s.entries = slices.Delete(s.entries, n, n+1)
 		s.forget(equal)
 	}
 	s.entries = slices.Insert(s.entries, s.search(x.position), x)
-	s.byID[x.ID], s.byFacts[x.facts] = x, x
+	s.byID[x.ID], s.newest[x.facts.subject()] = x, x
 	if s.bytes += x.bytes(); len(s.entries) > maxEvents || s.bytes > maxBytes {
 		s.evict()
 	}
 	return x
 }
 
+func byOperator(e *api.Event) bool {
+	return e.Cause == consistency.CauseOperator.String() || e.Kind == api.EventDrained || e.Kind == api.EventUndrained
+}
+
 func (s *store) forget(x *entry) {
 	s.bytes -= x.bytes()
 	delete(s.byID, x.ID)
-	if s.byFacts[x.facts] == x {
-		delete(s.byFacts, x.facts)
+	if s.newest[x.facts.subject()] == x {
+		delete(s.newest, x.facts.subject())
 	}
 }
 
@@ -168,9 +183,9 @@ func (s *store) evict() {
 	}
 	s.entries = slices.DeleteFunc(s.entries, func(x *entry) bool { return x == nil })
 	// Maps grow under constant deletion and insertion.
-	s.byID, s.byFacts = make(map[uint64]*entry, left), make(map[facts]*entry, left)
+	s.byID, s.newest = make(map[uint64]*entry, left), make(map[facts]*entry, left)
 	for _, x := range s.entries {
-		s.byID[x.ID], s.byFacts[x.facts] = x, x
+		s.byID[x.ID], s.newest[x.facts.subject()] = x, x
 	}
 }
 

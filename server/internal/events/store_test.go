@@ -15,20 +15,26 @@ import (
 	"rollcall/naming"
 )
 
-func TestStore_MergesEqualEventsAndKeepsTheLastOneLast(t *testing.T) {
+func TestStore_MergesOnlyRepetitionsInARow(t *testing.T) {
 	n, began := alone(t), time.Now().Add(-time.Hour).UTC()
-	for k := range 6 {
-		e := event([]api.EventKind{api.EventRegistered, api.EventExpired}[k%2], "a", 1)
-		e.ID = idOf(k)
-		n.addAt(began.Add(time.Duration(k)*time.Minute), e)
+	add := func(minute int, kind api.EventKind, instance int, cause string) {
+		e := event(kind, "a", instance)
+		e.ID, e.Cause = idOf(minute, instance), cause
+		n.addAt(began.Add(time.Duration(minute)*time.Minute), e)
 	}
-	got := n.all(t, api.EventQuery{})
-	require.Len(t, got, 2)
-	require.Equal(t, api.EventExpired, got[0].Kind)
-	require.Equal(t, 3, got[0].Count)
-	require.True(t, got[0].First.Equal(began.Add(time.Minute)))
-	n.addAt(began.Add(20*time.Minute), event(api.EventExpired, "a", 1))
-	require.Len(t, n.all(t, api.EventQuery{}), 3)
+	for k := range 4 {
+		add(k, api.EventPushFailed, 1, "")
+		add(k, []api.EventKind{api.EventRegistered, api.EventExpired}[k%2], 2, "")
+		add(k, api.EventDeregistered, 3, consistency.CauseOperator.String())
+	}
+	got := n.all(t, api.EventQuery{Address: ipOf(1)})
+	require.Len(t, got, 1)
+	require.Equal(t, 4, got[0].Count)
+	require.True(t, got[0].First.Equal(began))
+	require.Len(t, n.all(t, api.EventQuery{Address: ipOf(2)}), 4)
+	require.Len(t, n.all(t, api.EventQuery{Address: ipOf(3)}), 4)
+	add(20, api.EventPushFailed, 1, "")
+	require.Len(t, n.all(t, api.EventQuery{Address: ipOf(1)}), 2)
 }
 
 func heapBytes() int {
