@@ -18,7 +18,8 @@ type Graph struct {
 	ServiceName
 	Instances int        `json:"instances"` // enabled ones
 	Healthy   int        `json:"healthy"`
-	Callers   []Neighbor `json:"callers"` // by depth, then those with the most clients first
+	Disabled  int        `json:"disabled,omitempty"` // drained or disabled instances, which Instances leaves out
+	Callers   []Neighbor `json:"callers"`            // by depth, then those with the most clients first
 	Callees   []Neighbor `json:"callees"`
 	Truncated bool       `json:"truncated,omitempty"` // a list has reached MaxNeighbors
 	Missing   []string   `json:"missing,omitempty"`   // nodes that did not answer

@@ -59,7 +59,11 @@ that its connection publishes, else after its application, else after its addres
 }
 
 func graphTables(w io.Writer, g api.Graph) {
-	printf(w, "%s: %d of %d instances healthy\n", serviceArgument(g.Group, g.Service), g.Healthy, g.Instances)
+	printf(w, "%s: %d of %d instances healthy", serviceArgument(g.Group, g.Service), g.Healthy, g.Instances)
+	if g.Disabled > 0 {
+		printf(w, ", and %d drained or disabled", g.Disabled)
+	}
+	printf(w, "\n")
 	neighborTable(w, g, g.Callers, "CALLER", "CALLS", "No client subscribes to it or polls it.")
 	neighborTable(w, g, g.Callees, "CALLEE", "CALLED BY", "No connection that publishes it uses a service.")
 	if g.Truncated {

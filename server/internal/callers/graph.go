@@ -59,6 +59,12 @@ func (d *Directory) localCalls(_ context.Context, q callsQuestion) (out []calls,
 func (d *Directory) Graph(ctx context.Context, svc naming.ServiceKey, depth int, visible func(naming.ServiceKey) bool) api.Graph {
 	g := api.Graph{ServiceName: nameOf(svc)}
 	g.Instances, g.Healthy = d.health(svc)
+	s, _ := d.router.Service(svc)
+	for _, i := range s.Effective() {
+		if !i.Enabled {
+			g.Disabled++
+		}
+	}
 	up, down := newWalk(svc), newWalk(svc)
 	for level := 1; level <= depth && len(up.next)+len(down.next) > 0; level++ {
 		answers, missing := d.askCalls.AskAll(ctx, fanout.Timeout, callsQuestion{up.next, down.next})
