@@ -53,6 +53,8 @@ func (c *Admin) refusal(status int, text []byte) error {
 	}
 	if strings.HasSuffix(body.Message, unknownUser) {
 		body.Message += loginAdvice
+	} else if rule, ok := strings.CutPrefix(body.Message, unknownUser+" "); ok && strings.HasSuffix(rule, "log in") {
+		body.Message = rule + " with `rollcall login USER`" // the caller has named no user
 	}
 	return &refusedError{status: status, code: body.Code, text: fmt.Sprintf("%s answered %d %s: %s", c.base.Host, status, http.StatusText(status), printable.Text(body.Message))}
 }
