@@ -238,23 +238,23 @@ func TestOverride_EndsAtItsTime(t *testing.T) {
 
 func TestDrain_WithAnEndTime_OutlastsAbsences(t *testing.T) {
 	draineeBubble(t, func(t *testing.T, d drainee) {
-		d.connect("c")
+		d.connect("paused")
 		d.drainUntil(time.Now().Add(24 * time.Hour))
 		for _, absence := range []time.Duration{45 * time.Second, 3 * time.Hour} {
-			d.disconnect("c")
+			d.disconnect("paused")
 			time.Sleep(absence)
-			d.connect("c")
+			d.connect("paused")
 			require.False(t, d.listedAfter(time.Second), absence)
 		}
 		require.True(t, d.listedAfter(21*time.Hour))
 
 		d.drainUntil(time.Now().Add(time.Hour))
-		d.connect("c", meta(naming.MetaStart, "2"))
+		d.connect("paused", meta(naming.MetaStart, "2"))
 		require.True(t, d.listedAfter(time.Second), "a new start marker ends it")
 
 		d.change(naming.Change{Weight: new(5.0)})
 		d.drainUntil(time.Now().Add(time.Hour))
-		d.disconnect("c")
+		d.disconnect("paused")
 		time.Sleep(5 * time.Hour)
 		require.Zero(t, d.overrides(d.service), "the rest expires after the drain")
 	})
