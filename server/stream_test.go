@@ -188,6 +188,26 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 	emitted("closed", consistency.CauseOverrideExpired, leader.cfg.Node)
 	emitted("grpc", consistency.CauseServiceExpired, leader.cfg.Node)
 
+	// The leader ends drains.
+	drain := func(service string, k naming.InstanceKey, until time.Time) {
+		t.Helper()
+		ok, err := third.registry.Drain(ctx, svc(service), k, until, "")
+		require.NoError(t, err)
+		require.True(t, ok)
+		emitted(service, consistency.CauseOperator, "ann@127.0.0.9")
+	}
+	register("timed", &client)
+	drain("timed", client.Key(), time.Now().Add(time.Second))
+	register("restarted", &client)
+	drain("restarted", client.Key(), time.Time{})
+	register("restarted", client.With(func(i *naming.Instance) { i.Metadata = map[string]string{naming.MetaStart: "2"} }))
+	emitted("restarted", consistency.CauseProcessStarted, leader.cfg.Node)
+	drain("down", down.Key(), time.Time{})
+	require.NoError(t, third.registry.SetHealth(ctx, svc("down"), down.Key(), false))
+	require.NoError(t, third.registry.SetHealth(ctx, svc("down"), down.Key(), true))
+	emitted("down", consistency.CauseReturned, leader.cfg.Node)
+	emitted("timed", consistency.CauseEndReached, leader.cfg.Node)
+
 	require.NoError(t, third.Close())
 	nodes = nodes[:2]
 	require.Equal(t, "c4", emitted("moved", consistency.CauseNodeLost).Publisher)
