@@ -143,6 +143,10 @@ func (p *Pass[B]) Caller() *Caller {
 	return p.caller
 }
 
+// Renew checks the login again at the next use of the pass. A request that lasts calls it, so that it does
+// not outlive its token.
+func (p *Pass[B]) Renew() { p.caller = nil }
+
 // Actor names the caller in changes: user@ip, or the ip alone without a login.
 func (p *Pass[B]) Actor() string {
 	ip, _, _ := net.SplitHostPort(p.request.Credentials.From)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -97,4 +98,18 @@ func TestGate_NamesTheActorOfAWrite(t *testing.T) {
 		require.Equal(t, "operator of this machine@127.0.0.1", consistency.ActorOf(ctx))
 		return nil
 	}))
+}
+
+func TestPass_Renew_NoticesAnExpiredLogin(t *testing.T) {
+	gate, _ := gateWithAudit(fixedReadiness{})
+	require.NoError(t, gate.guard.AddUser(t.Context(), "ann", "", RoleReader))
+	token, err := gate.guard.AddSecret(t.Context(), "ann")
+	require.NoError(t, err)
+	require.ErrorIs(t, gate.Serve(t.Context(), gateRequest(ReadService, token), func(_ context.Context, p *Pass[string]) error {
+		p.Renew()
+		require.NoError(t, p.Allow(naming.ServiceKey{}))
+		p.Caller().expires = time.Now().Add(-time.Second)
+		p.Renew()
+		return p.Allow(naming.ServiceKey{})
+	}), errExpired)
 }

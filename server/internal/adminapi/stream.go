@@ -133,7 +133,7 @@ func (s *stream) check() (err error) {
 	return err
 }
 
-// run sends messages until the viewer leaves, stops reading or loses a right, or the node shuts down.
+// run sends messages until the viewer leaves, stops reading or loses its login or a right, or the node shuts down.
 func (s *stream) run(viewer *live.Viewer) {
 	ctx, cancel := context.WithCancel(s.Context())
 	interrupted := make(chan struct{})
@@ -169,6 +169,7 @@ func (s *stream) run(viewer *live.Viewer) {
 				return
 			}
 		}
+		s.Renew()
 		if err := s.check(); err != nil {
 			encoded, _ := json.Marshal(translate(err)) // strings have no error
 			_ = s.write(ctx, fmt.Appendf(nil, "event: error\ndata: %s\n\n", encoded))
