@@ -9,8 +9,11 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
+
+	"rollcall/api"
 )
 
 // apiTimeout limits a call of [callAPI] whose context has no deadline.
@@ -67,4 +70,20 @@ func queryOf(query any) url.Values {
 		values.Set(name, fmt.Sprint(value))
 	}
 	return values
+}
+
+// everyPage reads a whole list. query returns the query of a page.
+func everyPage[T any](ctx context.Context, c *Admin, path string, query func(api.Page) any) (api.List[T], error) {
+	all := api.List[T]{Items: []T{}}
+	for p := (api.Page{Size: api.MaxPageSize}); ; {
+		page, err := callAPI[api.List[T]](ctx, c, http.MethodGet, path, query(p), nil)
+		if err != nil {
+			return all, err
+		}
+		all.Items = append(all.Items, page.Items...)
+		all.Total, all.Missing = len(all.Items), slices.Compact(slices.Sorted(slices.Values(append(all.Missing, page.Missing...))))
+		if p.After = page.Next; p.After == "" {
+			return all, nil
+		}
+	}
 }

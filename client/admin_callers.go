@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"net/http"
-	"slices"
 
 	"rollcall/api"
 )
@@ -37,20 +36,4 @@ func (c *Admin) Client(ctx context.Context, id string) (api.ClientDetails, error
 // Graph returns the callers and the callees of a service.
 func (c *Admin) Graph(ctx context.Context, q api.GraphQuery) (api.Graph, error) {
 	return callAPI[api.Graph](ctx, c, http.MethodGet, "graph", q, nil)
-}
-
-// everyPage reads a whole list. query returns the query of a page.
-func everyPage[T any](ctx context.Context, c *Admin, path string, query func(api.Page) any) (api.List[T], error) {
-	all := api.List[T]{Items: []T{}}
-	for p := (api.Page{Size: api.MaxPageSize}); ; {
-		page, err := callAPI[api.List[T]](ctx, c, http.MethodGet, path, query(p), nil)
-		if err != nil {
-			return all, err
-		}
-		all.Items = append(all.Items, page.Items...)
-		all.Total, all.Missing = len(all.Items), slices.Compact(slices.Sorted(slices.Values(append(all.Missing, page.Missing...))))
-		if p.After = page.Next; p.After == "" {
-			return all, nil
-		}
-	}
 }

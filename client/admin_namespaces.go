@@ -12,17 +12,7 @@ import (
 // Namespaces returns the namespaces in which the caller may read something, from all pages. Only Rollcall
 // supports it.
 func (c *Admin) Namespaces(ctx context.Context) (api.List[api.Namespace], error) {
-	all := api.List[api.Namespace]{Items: []api.Namespace{}}
-	for p := (api.Page{Size: api.MaxPageSize}); ; {
-		page, err := callAPI[api.List[api.Namespace]](ctx, c, http.MethodGet, "namespaces", p, nil)
-		if err != nil {
-			return all, err
-		}
-		all.Items = append(all.Items, page.Items...)
-		if all.Total, p.After = len(all.Items), page.Next; p.After == "" {
-			return all, nil
-		}
-	}
+	return everyPage[api.Namespace](ctx, c, "namespaces", func(p api.Page) any { return p })
 }
 
 // CreateNamespace creates a namespace. Only Rollcall supports it.
