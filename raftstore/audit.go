@@ -161,7 +161,7 @@ func noteLine(a consistency.Author, node string, n *consistency.Note) *AuditLine
 	return line
 }
 
-// AuditedUpdate is [EncodeUpdate] for a write of a node, with the author of ctx. A change that an
+// AuditedUpdate encodes a change of a record for [Store.Write], with the author of ctx. A change that an
 // operator asks for gets a line, whatever its collection is.
 func AuditedUpdate(ctx context.Context, node string, u consistency.Update) ([]byte, error) {
 	u = u.By(ctx, node)
@@ -178,7 +178,7 @@ func AuditedUpdate(ctx context.Context, node string, u consistency.Update) ([]by
 	return encode(op)
 }
 
-// AuditedPublish is [EncodePublish] for a write of a node, with the author of ctx. The registrations
+// AuditedPublish encodes a publication for [Store.Write], with the author of ctx. The registrations
 // of SDKs get no line, and those of other programs count as routine.
 func AuditedPublish(ctx context.Context, node string, p consistency.Publication) ([]byte, error) {
 	op := publishOperation(p)

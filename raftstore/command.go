@@ -211,9 +211,6 @@ func encode(op *Operation) ([]byte, error) {
 	return b, nil
 }
 
-// EncodePublish encodes a publication for [Store.Write].
-func EncodePublish(p consistency.Publication) ([]byte, error) { return encode(publishOperation(p)) }
-
 func publishOperation(p consistency.Publication) *Operation {
 	op := &PublishOp{
 		Service: namingpb.FromKey(p.Service), Publisher: p.Publisher, Cause: uint32(p.Cause), Actor: p.Actor,
@@ -235,9 +232,6 @@ func decodePublish(m *PublishOp) consistency.Publication {
 	}
 	return p
 }
-
-// EncodeUpdate encodes a change of a record for [Store.Write].
-func EncodeUpdate(u consistency.Update) ([]byte, error) { return encode(updateOperation(u)) }
 
 func updateOperation(u consistency.Update) *Operation {
 	op := &UpdateOp{
