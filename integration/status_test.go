@@ -2,7 +2,9 @@ package integration
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"os/exec"
 	"strings"
@@ -64,6 +66,12 @@ func TestStatus_WaitsForTheClusterAndAnswersWithoutQuorum(t *testing.T) {
 	require.NoError(t, asked.Launch())
 	eventually(t, secs(30), noQuorum)
 
+	// A listener in the place of the killed node shows when the command has asked in vain.
+	asked.Kill(t)
+	standIn, err := new(net.ListenConfig).Listen(t.Context(), "tcp", asked.Addr())
+	require.NoError(t, err)
+	require.NoError(t, standIn.(*net.TCPListener).SetDeadline(time.Now().Add(secs(30))))
+
 	// The command reads the data folder as on the node's machine: the operator's token changes at each start.
 	path, err := binary.get()
 	require.NoError(t, err)
@@ -76,8 +84,9 @@ func TestStatus_WaitsForTheClusterAndAnswersWithoutQuorum(t *testing.T) {
 		output, err = wait.CombinedOutput()
 		waited <- err
 	}()
-	pause(t, 500*time.Millisecond) // usually the command asks by then; it must also work if it does not
-	asked.Kill(t)
+	attempt, err := standIn.Accept()
+	require.NoError(t, err)
+	require.NoError(t, errors.Join(standIn.Close(), attempt.Close()))
 	require.Empty(t, waited)
 	c.StartAll(t)
 	err = <-waited

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -146,7 +147,10 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 	second.registry.ConnectionLost("c1", []naming.ServiceKey{svc("closed")}, false)
 	lost := emitted("closed", consistency.CauseConnectionClosed, second.cfg.Node)
 	require.NoError(t, third.registry.ChangeInstance(ctx, svc("closed"), lost.Instance, naming.Change{Enabled: new(false)}))
-	require.Contains(t, string(emitted("closed", consistency.CauseOperator, "ann@127.0.0.9").New), `"enabled":false`)
+	var override naming.Override
+	require.NoError(t, json.Unmarshal(emitted("closed", consistency.CauseOperator, "ann@127.0.0.9").New, &override))
+	require.NotZero(t, override.At)
+	require.Equal(t, naming.Override{Enabled: new(false), By: "ann@127.0.0.9", At: override.At}, override)
 
 	require.NoError(t, third.registry.CreateService(ctx, svc("grpc"), naming.Settings{}))
 	connect(second, "grpc", "c2", 80)
