@@ -14,8 +14,8 @@ type ConfigState struct {
 	MD5        string `json:"md5"`
 	Bytes      int    `json:"bytes"`
 	ModifiedMs int64  `json:"modifiedMs"`
-	User       string `json:"user,omitempty"` // who wrote it
-	From       string `json:"from"`           // from which address
+	User       string `json:"user,omitempty"` // the author
+	From       string `json:"from"`           // the address of the author
 	Content    string `json:"content,omitempty"`
 
 	Description string `json:"description,omitempty"`

@@ -55,7 +55,7 @@ type Backup struct {
 	Applications int `json:"applications"` // users without a password
 	Tokens       int `json:"tokens"`       // of applications
 	Roles        int `json:"roles"`
-	// Configurations includes removed ones whose history is still kept.
+	// Configurations also counts removed ones that still have a history.
 	Configurations int `json:"configurations"`
 	Verdicts       int `json:"verdicts"` // about the health of instances
 	Keys           int `json:"keys"`

@@ -3,7 +3,7 @@ package api
 // Checks is the answer to GET /rollcall/v1/checks.
 type Checks struct {
 	Checks []CheckState `json:"checks"`
-	Silent []string     `json:"silentNodes,omitempty"` // that did not say what they probe
+	Silent []string     `json:"silentNodes,omitempty"` // nodes that did not answer
 }
 
 // The states of a check. All after CheckWaiting say why results do not count as usual.

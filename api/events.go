@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// EventKind says what has happened. The texts are stable, and later versions add kinds.
+// EventKind is the type of an event. The texts are stable, and later versions add kinds.
 type EventKind string
 
 // Events of an instance.

@@ -11,7 +11,7 @@ type ExplainQuery struct {
 	Page
 	Address string `query:"address"` // ip:port or ip
 	Cluster string `query:"cluster"` // empty: any
-	Client  string `query:"client"`  // IP address or id of a caller whose list is in question
+	Client  string `query:"client"`  // IP address or id of a subscriber; its list is explained
 }
 
 // Explanations is a page of explanations, ordered by service and address.

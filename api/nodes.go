@@ -69,7 +69,7 @@ type NodeState struct {
 // Answers reports whether the node responds, so that the other fields describe its present state.
 func (n NodeState) Answers() bool { return n.Alive && n.Role != "unknown" }
 
-// Faults returns what the node reports to be wrong with it, apart from readiness.
+// Faults returns the faults that the node reports, apart from readiness.
 func (n NodeState) Faults() []string {
 	all := append([]string{n.NoLeader, n.ReadOnly, n.Undecryptable}, n.Warnings...)
 	return slices.DeleteFunc(all, func(text string) bool { return text == "" })

@@ -72,7 +72,7 @@ func (c *Admin) Beat(ctx context.Context, svc naming.ServiceKey, i naming.Instan
 	return time.Duration(answer.IntervalMs) * time.Millisecond, err
 }
 
-// Checks returns what the nodes know of the persistent instances that they probe. An empty name
+// Checks returns the state of the health checks of persistent instances. An empty name
 // selects all services of a namespace, an empty key all. Only Rollcall supports it.
 func (c *Admin) Checks(ctx context.Context, svc naming.ServiceKey) (api.Checks, error) {
 	q := url.Values{}

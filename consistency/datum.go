@@ -31,7 +31,7 @@ type Publication struct {
 	Publisher string
 	Instances []*naming.Instance // empty: the publisher withdraws
 	Cause     Cause              // of the removal of instances that the publisher had before
-	Actor     string             // who removes them; empty: the publisher
+	Actor     string             // of the removal; empty: the publisher
 	// Gone, in the ephemeral store, makes the publication remove only the instances with these keys
 	// and keep the others. This node need not know them: the registration of an HTTP client may be on
 	// its way from another node.

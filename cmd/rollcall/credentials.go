@@ -117,7 +117,7 @@ func saveUserFile(name string, content []byte) error {
 	return os.Rename(file.Name(), path)
 }
 
-// token returns what proves the caller: the variable ROLLCALL_TOKEN, the token file of the context, the login for
+// token returns the caller's token: the variable ROLLCALL_TOKEN, the token file of the context, the login for
 // the server's cluster, or on the server's machine the operator's token. It may be empty. cl must have no token.
 func (t *tool) token(ctx context.Context, cl *client.Admin) (string, error) {
 	if token := strings.TrimSpace(os.Getenv("ROLLCALL_TOKEN")); token != "" {

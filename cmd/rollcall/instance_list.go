@@ -13,7 +13,7 @@ import (
 	"rollcall/client"
 )
 
-// instanceListing is the JSON of instance list. Hosts are what clients get, so they lack disabled and drained instances.
+// instanceListing is the JSON of instance list. Hosts is the list that clients get, so it lacks disabled and drained instances.
 type instanceListing struct {
 	client.Listing
 	Instances []api.Instance `json:"instances"`

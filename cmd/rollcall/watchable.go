@@ -90,7 +90,7 @@ func captureList(c *cobra.Command, run func() error) listRun {
 	return listRun{out.String(), notes.String(), err}
 }
 
-// showList prints what differs from the last run, and returns what is now shown. A table on a terminal
+// showList prints the difference to the last run, and returns the text now shown. A table on a terminal
 // replaces the last one; elsewhere it is printed again only if more than its ages has changed.
 func (t *tool) showList(c *cobra.Command, last, now listRun) listRun {
 	if now.err != nil && now.out == "" {

@@ -8,7 +8,7 @@ import (
 // Overhead is the most that Seal adds to a packet.
 const Overhead = 2 + 36
 
-// label is what a packet without encryption begins with: a label as memberlist reads it, with the
+// label is the prefix of a packet without encryption: a label as memberlist reads it, with the
 // cluster of the sender. Without a cluster there is none.
 func label(cluster []byte) []byte {
 	if len(cluster) == 0 {

@@ -18,6 +18,11 @@
 //     A node that cannot decrypt a record refuses to read it, and never says that it does not exist.
 //   - A restore can replace that key while a write is under way. The writer then writes again.
 //
+// # Goroutines
+//
+//   - One forgets old removals.
+//   - Short-lived ones reload the records, remind listeners, and write the waiting mappings of Dubbo.
+//
 // # Decisions
 //
 //   - Any node writes, with the condition that the record has not changed since it was read. A lock at the

@@ -8,6 +8,8 @@
 // are in internal/peerpb/peer.proto, all calls in one table (Service.calls). A connection names the
 // server that it is for, so that a call never reaches another node that has got its address.
 //
+// One call, Ask, carries the questions of package fanout, such as those about subscribers and events.
+//
 // Every node polls the state of the others each second. raftstore decides about membership in
 // Raft from these states, and operators see them.
 //

@@ -59,7 +59,7 @@ func (r *Registry) reviewTimer(s subject) {
 	r.timers.At(time.Now(), func(time.Time) { r.clients.Review(s.service, s.instance.Address()) })
 }
 
-// expiry is one attempt to delete the records of an absence. It has what held at its beginning.
+// expiry is one attempt to delete the records of an absence. It keeps the state at its beginning.
 type expiry struct {
 	*absence
 	begun    time.Time

@@ -14,7 +14,7 @@ type Clock interface {
 	TimeMs() int64
 }
 
-// Cluster is what the registry needs of the other nodes.
+// Cluster is the registry's view of the other nodes.
 type Cluster interface {
 	Clock
 	// Owner returns the node that keeps the heartbeat timer of an HTTP client; nil: this one.

@@ -7,7 +7,7 @@ import (
 	"rollcall/naming"
 )
 
-// ServiceInfo returns what a client sees of a service through a filter; an unknown service
+// ServiceInfo returns a client's list of a service, with a filter; an unknown service
 // has no hosts. It implements push.Source.
 func (r *Registry) ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo {
 	return r.views.get(svc, f, math.MaxInt64)

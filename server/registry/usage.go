@@ -9,7 +9,7 @@ import (
 	"rollcall/naming"
 )
 
-// usage returns what both stores hold of a namespace, and the number of all namespaces in use.
+// usage returns the usage of a namespace in both stores, and the number of all namespaces in use.
 func (r *Registry) usage(namespace string) (held consistency.Usage, namespaces int) {
 	held = r.router.Store(true).Usage(namespace).Plus(r.router.Store(false).Usage(namespace))
 	t, namespaces := r.index.count(scope{namespace: namespace})

@@ -15,5 +15,8 @@
 // Routes that were released before this dialect read forms, and answer errors with a line of text.
 // They keep their answers, and get no new routes beside them: see [earlierRoute].
 //
-// Handlers reach the node only through the gate. A stream has one goroutine that ends it at shutdown.
+// Handlers reach the node only through the gate.
+//
+// Goroutines end with their request. A stream and a waiting drain have one each, which watches for the
+// shutdown. A drain or a change of several instances has a bounded number that write.
 package adminapi
