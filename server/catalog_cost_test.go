@@ -112,9 +112,13 @@ func TestFirstPages_ManyServicesComeAndGo_AllocateNoMore(t *testing.T) {
 	}
 	c.growTo(10_000)
 	for name, call := range c.firstPages() {
-		if many := c.leastAllocated(call); many > 2*few[name] {
-			t.Errorf("%s allocates %d bytes with 500 services, and %d with 10,000", name, few[name], many)
+		// The count is that of the process. Background work, such as recording the new services as
+		// events, only adds to it: measure until a sample has none.
+		many := c.leastAllocated(call)
+		for deadline := time.Now().Add(nodeWait); many > 2*few[name] && time.Now().Before(deadline); {
+			many = c.leastAllocated(call)
 		}
+		require.LessOrEqual(t, many, 2*few[name], "bytes of %s with 10,000 services; %d with 500", name, few[name])
 	}
 }
 
