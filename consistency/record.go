@@ -20,6 +20,13 @@ const (
 	CollectionVerdicts  = "verdicts"  // see [VerdictKey]
 )
 
+// CollectionDataKey holds the sealed key of configurations. Programs that do not know it would
+// misread the records that it encrypts, so a replicated store keeps it from them.
+const CollectionDataKey = "data-key"
+
+// DataKeyRecord names the only record of [CollectionDataKey].
+func DataKeyRecord() RecordKey { return RecordKey{Collection: CollectionDataKey, Name: "appconfig"} }
+
 // RecordKey names a record. It is comparable.
 type RecordKey struct {
 	Collection string
@@ -90,6 +97,11 @@ type Update struct {
 	// Untracked saves the memory with which nodes recognize a retry of the update. Use it only with
 	// IfVersion: a retry then fails with [ErrConflict] although the update was applied.
 	Untracked bool
+	// With has further updates that are applied together with this one, or none is. All conditions
+	// are checked first. Within such a group, an update without Delete, Value and Set is only a
+	// condition: its record keeps its version. Members are applied in their order and before this
+	// update, take its Cause and Actor, get no line in the audit, and must have no With.
+	With []Update
 
 	Cause Cause  // CauseNone: see [Update.By]
 	Actor string // set by the store
@@ -172,50 +184,6 @@ func setField(object json.RawMessage, path []string, value json.RawMessage) (jso
 		return nil, nil
 	}
 	return json.Marshal(fields)
-}
-
-// Update changes a record and gives it the version. If its value is another one now, it emits the
-// change and fires ServiceChanged. After an error nothing has changed.
-func (d *DataStore) Update(u Update, version uint64) error {
-	d.mu.Lock()
-	before, after, err := d.updateLocked(u, version)
-	d.mu.Unlock()
-	if d.emit(Change{
-		Key: Key{Service: u.Service}, Collection: u.Collection, Name: u.Name, Old: before, New: after,
-		Version: ChangeVersion{Version: Version{Time: version}}, Cause: u.Cause, Actor: u.Actor,
-	}) {
-		d.fire(ServiceChanged{Service: u.Service, Collection: u.Collection, Record: u.Name})
-	}
-	return err
-}
-
-func (d *DataStore) updateLocked(u Update, version uint64) (before, after []byte, err error) {
-	var old Record
-	if s := d.recordsOf(u.Service, u.Collection); s != nil {
-		old = s.record(u.Collection, u.Name)
-	}
-	if u.IfVersion != nil && *u.IfVersion != old.Version {
-		return nil, nil, fmt.Errorf("%w: record %s/%s", ErrConflict, u.Collection, u.Name)
-	}
-	value, err := u.Apply(old.Value)
-	if err != nil || value == nil && old.Version == 0 {
-		return nil, nil, err
-	}
-	if old.Version == 0 {
-		d.records++
-	} else if value == nil {
-		d.records--
-	}
-	s := d.holderLocked(u.RecordKey)
-	s.records[u.Collection] = s.records[u.Collection].with(u.Name, version, value)
-	if len(s.records[u.Collection]) == 0 {
-		delete(s.records, u.Collection)
-	}
-	s.read(u.RecordKey, value)
-	if u.Service != (naming.ServiceKey{}) {
-		d.countLocked(s, 0, RecordBytes(u.RecordKey, value)-RecordBytes(u.RecordKey, old.Value))
-	}
-	return old.Value, value, nil
 }
 
 // holderLocked returns the service that holds a record. It adds a missing one.
@@ -317,6 +285,10 @@ func with[K comparable, V any](m map[K]*V, k K, v *V) map[K]*V {
 func (d *DataStore) Record(k RecordKey) Record {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
+	return d.recordLocked(k)
+}
+
+func (d *DataStore) recordLocked(k RecordKey) Record {
 	if s := d.recordsOf(k.Service, k.Collection); s != nil {
 		return s.record(k.Collection, k.Name)
 	}

@@ -19,7 +19,10 @@ import (
 
 // newestFormat is the newest format of operations that this program reads; see
 // command.proto. There is no format 3, because backups of the first release have that number.
-const newestFormat = 5
+const newestFormat = 6
+
+// groupFormat is the first format with groups of updates and with the data key.
+const groupFormat = 6
 
 // auditFormat is the first format with the audit.
 const auditFormat = 5
@@ -234,21 +237,31 @@ func decodePublish(m *PublishOp) consistency.Publication {
 }
 
 func updateOperation(u consistency.Update) *Operation {
-	op := &UpdateOp{
-		Collection: u.Collection, Name: u.Name, Value: u.Value, IfVersion: u.IfVersion, Delete: u.Delete,
-		Cause: uint32(u.Cause), Actor: u.Actor,
+	op := updateMessage(u)
+	op.Cause, op.Actor = uint32(u.Cause), u.Actor
+	out := &Operation{Change: &Operation_Update{op}}
+	switch {
+	case len(u.With) > 0, u.Collection == consistency.CollectionDataKey:
+		out.Format = groupFormat
+	case u.Collection == consistency.CollectionVerdicts:
+		out.Format = verdictFormat
 	}
+	return out
+}
+
+// updateMessage encodes an update without its cause and actor.
+func updateMessage(u consistency.Update) *UpdateOp {
+	op := &UpdateOp{Collection: u.Collection, Name: u.Name, Value: u.Value, IfVersion: u.IfVersion, Delete: u.Delete}
 	if u.Service != (naming.ServiceKey{}) {
 		op.Service = namingpb.FromKey(u.Service)
 	}
 	for _, f := range u.Set {
 		op.Set = append(op.Set, &Field{Path: f.Path, Value: f.Value})
 	}
-	out := &Operation{Change: &Operation_Update{op}}
-	if u.Collection == consistency.CollectionVerdicts {
-		out.Format = verdictFormat
+	for _, member := range u.With {
+		op.With = append(op.With, updateMessage(member))
 	}
-	return out
+	return op
 }
 
 func decodeUpdate(m *UpdateOp) consistency.Update {
@@ -258,6 +271,9 @@ func decodeUpdate(m *UpdateOp) consistency.Update {
 	}
 	for _, f := range m.GetSet() {
 		u.Set = append(u.Set, consistency.Field{Path: f.GetPath(), Value: f.GetValue()})
+	}
+	for _, member := range m.GetWith() {
+		u.With = append(u.With, decodeUpdate(member))
 	}
 	return u
 }

@@ -13,14 +13,12 @@
 package raftstore
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-
+	reflect "reflect"
 	namingpb "rollcall/naming/namingpb"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -621,18 +619,21 @@ func (x *HealthOp) GetCause() uint32 {
 	return 0
 }
 
-// UpdateOp deletes a record, replaces its value, or sets fields of it.
+// UpdateOp deletes a record, replaces its value, or sets fields of it. One of the collection
+// data-key has format 6.
 type UpdateOp struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Collection    string                 `protobuf:"bytes,1,opt,name=collection,proto3" json:"collection,omitempty"`
-	Service       *namingpb.ServiceKey   `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"` // absent: the record belongs to no service
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	Value         []byte                 `protobuf:"bytes,4,opt,name=value,proto3,oneof" json:"value,omitempty"`
-	Set           []*Field               `protobuf:"bytes,5,rep,name=set,proto3" json:"set,omitempty"`
-	IfVersion     *uint64                `protobuf:"varint,6,opt,name=if_version,json=ifVersion,proto3,oneof" json:"if_version,omitempty"`
-	Delete        bool                   `protobuf:"varint,7,opt,name=delete,proto3" json:"delete,omitempty"`
-	Cause         uint32                 `protobuf:"varint,8,opt,name=cause,proto3" json:"cause,omitempty"` // consistency.Cause
-	Actor         string                 `protobuf:"bytes,9,opt,name=actor,proto3" json:"actor,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Collection string                 `protobuf:"bytes,1,opt,name=collection,proto3" json:"collection,omitempty"`
+	Service    *namingpb.ServiceKey   `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"` // absent: the record belongs to no service
+	Name       string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Value      []byte                 `protobuf:"bytes,4,opt,name=value,proto3,oneof" json:"value,omitempty"`
+	Set        []*Field               `protobuf:"bytes,5,rep,name=set,proto3" json:"set,omitempty"`
+	IfVersion  *uint64                `protobuf:"varint,6,opt,name=if_version,json=ifVersion,proto3,oneof" json:"if_version,omitempty"`
+	Delete     bool                   `protobuf:"varint,7,opt,name=delete,proto3" json:"delete,omitempty"`
+	Cause      uint32                 `protobuf:"varint,8,opt,name=cause,proto3" json:"cause,omitempty"` // consistency.Cause
+	Actor      string                 `protobuf:"bytes,9,opt,name=actor,proto3" json:"actor,omitempty"`
+	// Format 6: applied together with this one, or none is. They have no cause, actor or with.
+	With          []*UpdateOp `protobuf:"bytes,10,rep,name=with,proto3" json:"with,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -728,6 +729,13 @@ func (x *UpdateOp) GetActor() string {
 		return x.Actor
 	}
 	return ""
+}
+
+func (x *UpdateOp) GetWith() []*UpdateOp {
+	if x != nil {
+		return x.With
+	}
+	return nil
 }
 
 type Field struct {
@@ -1033,7 +1041,7 @@ const file_raftstore_command_proto_rawDesc = "" +
 	"\vInstanceKey\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x0e\n" +
 	"\x02ip\x18\x02 \x01(\tR\x02ip\x12\x12\n" +
-	"\x04port\x18\x03 \x01(\rR\x04port\"\xbf\x02\n" +
+	"\x04port\x18\x03 \x01(\rR\x04port\"\xef\x02\n" +
 	"\bUpdateOp\x12\x1e\n" +
 	"\n" +
 	"collection\x18\x01 \x01(\tR\n" +
@@ -1046,7 +1054,9 @@ const file_raftstore_command_proto_rawDesc = "" +
 	"if_version\x18\x06 \x01(\x04H\x01R\tifVersion\x88\x01\x01\x12\x16\n" +
 	"\x06delete\x18\a \x01(\bR\x06delete\x12\x14\n" +
 	"\x05cause\x18\b \x01(\rR\x05cause\x12\x14\n" +
-	"\x05actor\x18\t \x01(\tR\x05actorB\b\n" +
+	"\x05actor\x18\t \x01(\tR\x05actor\x12.\n" +
+	"\x04with\x18\n" +
+	" \x03(\v2\x1a.rollcall.raft.v2.UpdateOpR\x04withB\b\n" +
 	"\x06_valueB\r\n" +
 	"\v_if_version\"1\n" +
 	"\x05Field\x12\x12\n" +
@@ -1106,12 +1116,13 @@ var file_raftstore_command_proto_depIdxs = []int32{
 	10, // 12: rollcall.raft.v2.HealthOp.instance:type_name -> rollcall.raft.v2.HealthOp.InstanceKey
 	11, // 13: rollcall.raft.v2.UpdateOp.service:type_name -> rollcall.naming.v1.ServiceKey
 	7,  // 14: rollcall.raft.v2.UpdateOp.set:type_name -> rollcall.raft.v2.Field
-	1,  // 15: rollcall.raft.v2.SnapshotRecord.operation:type_name -> rollcall.raft.v2.Operation
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	6,  // 15: rollcall.raft.v2.UpdateOp.with:type_name -> rollcall.raft.v2.UpdateOp
+	1,  // 16: rollcall.raft.v2.SnapshotRecord.operation:type_name -> rollcall.raft.v2.Operation
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_raftstore_command_proto_init() }

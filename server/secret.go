@@ -113,7 +113,8 @@ func (s *secrets) create(store storedRecords) error {
 	}
 	// The end of the log is applied only after the election. If there is none, the rest has to tell.
 	_ = store.WaitConsistent(s.ctx)
-	if needed := access.SealedBy(store.Records(naming.ServiceKey{}, access.CollectionKeys)); len(needed) > 0 {
+	keys := append(store.Records(naming.ServiceKey{}, access.CollectionKeys), store.Records(naming.ServiceKey{}, consistency.CollectionDataKey)...)
+	if needed := access.SealedBy(keys); len(needed) > 0 {
 		return fmt.Errorf("the secret file %s is missing, and the data beside it is sealed with %s. Put the file back, or name it with --secret-file. "+
 			"If the secret is lost for good, run `rollcall secret new --file %[1]s` and start the node: it then says how to drop the sealed data",
 			s.own, access.NameSecrets(needed))

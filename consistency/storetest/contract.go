@@ -59,12 +59,15 @@ func RunPersistent(t *testing.T, open func(t *testing.T) consistency.Persistent)
 	plain := func(t *testing.T) consistency.Store { return open(t) }
 	Run(t, plain)
 	run(t, plain, map[string]func(f *fixture){
-		"records are stored and deleted":   recordsStored,
-		"a condition protects a record":    recordConditions,
-		"fields of a record are set":       recordFields,
-		"records are part of a service":    recordsOfService,
-		"concurrent changes all count":     concurrentFields,
-		"a record that was read is a copy": recordsAreCopies,
+		"records are stored and deleted":         recordsStored,
+		"a condition protects a record":          recordConditions,
+		"fields of a record are set":             recordFields,
+		"records are part of a service":          recordsOfService,
+		"concurrent changes all count":           concurrentFields,
+		"a record that was read is a copy":       recordsAreCopies,
+		"a group is applied as one":              groupApplied,
+		"a group that fails changes nothing":     groupRefused,
+		"a condition in a group changes nothing": groupConditions,
 	})
 }
 

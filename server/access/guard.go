@@ -101,10 +101,11 @@ type Guard struct {
 	auditLimit *rate.Limiter
 	denied     *prometheus.CounterVec
 
-	ring   atomic.Pointer[ring]
-	ctx    context.Context // ends with Close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
+	ring    atomic.Pointer[ring]
+	dataKey atomic.Pointer[dataKey]
+	ctx     context.Context // ends with Close
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup
 }
 
 // New returns a guard that is not started.

@@ -136,7 +136,7 @@ func (g *Guard) authority(ctx context.Context) (secret []byte, made time.Time, e
 		if all := g.allKeys(); len(all) > 0 && all[0].number == authorityKey {
 			return all[0].secret, all[0].made, nil
 		}
-		if err = g.Undecryptable(); err != nil {
+		if err = g.sealedAuthority(); err != nil {
 			return nil, made, err
 		}
 		var key *ecdsa.PrivateKey
@@ -158,7 +158,7 @@ func (g *Guard) authority(ctx context.Context) (secret []byte, made time.Time, e
 func (g *Guard) Derive(label string) ([]byte, error) {
 	all := g.allKeys()
 	if len(all) == 0 || all[0].number != authorityKey {
-		return nil, cmp.Or(g.Undecryptable(), errKeyOnItsWay)
+		return nil, cmp.Or(g.sealedAuthority(), errKeyOnItsWay)
 	}
 	return derive(all[0].secret, label)
 }
@@ -210,8 +210,9 @@ func (g *Guard) SecretsChanged() { g.changes.Add(1) }
 // Reseal protects the keys with the present secret of the cluster, and renews old ones. It blocks only
 // if something has to be written. After a failure the guard tries again by itself.
 func (g *Guard) Reseal(ctx context.Context) {
-	if err := g.renewKeys(consistency.WithActor(ctx, "")); err != nil && ctx.Err() == nil {
-		g.log.Debug("renew the keys for tokens", "err", err)
+	ctx = consistency.WithActor(ctx, "")
+	if err := errors.Join(g.renewKeys(ctx), g.resealDataKey(ctx)); err != nil && ctx.Err() == nil {
+		g.log.Debug("renew the keys", "err", err)
 	}
 }
 

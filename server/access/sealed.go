@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -13,8 +14,8 @@ import (
 	"rollcall/consistency/peernet"
 )
 
-// CollectionKeys holds the only records that the secret of the cluster seals. Other encrypted data
-// uses a key that is derived from one of them.
+// CollectionKeys holds the records that the secret of the cluster seals, beside the data key. Other
+// encrypted data uses the data key, or a key that is derived from that of the authority.
 const CollectionKeys = collectionKeys
 
 // Sealer protects values on the disk and in backups with the secret of the cluster.
@@ -26,7 +27,8 @@ type Sealer interface {
 	Fingerprints() []string
 }
 
-// keyRecord is a key that signs tokens, or with the number authorityKey the certificates of nodes.
+// keyRecord is a key that signs tokens, or with the number authorityKey the certificates of nodes,
+// or the data key.
 type keyRecord struct {
 	MadeMs int64  `json:"madeMs"`
 	Secret []byte `json:"secret"` // protected
@@ -59,7 +61,7 @@ func (k keyRecord) fingerprint() string {
 // isKey reports whether a record is a key that this version knows.
 func isKey(r consistency.Record) bool {
 	_, err := strconv.Atoi(r.Name)
-	return r.Collection == collectionKeys && err == nil
+	return r.Collection == collectionKeys && err == nil || isDataKey(r)
 }
 
 func isAuthority(r consistency.Record) bool { return r.RecordKey == keyKey(authorityKey) }
@@ -100,15 +102,24 @@ type sealedError struct{ error }
 
 func (sealedError) Unwrap() error { return consistency.ErrNotReady }
 
-// Undecryptable returns an error if no secret of this node opens the key of the authority, without which
-// it has no configurations and no certificates. The error is a consistency.ErrNotReady.
+// Undecryptable returns an error if no secret of this node opens the key of the authority or the data
+// key, without which it has no certificates or no configurations. The error is a consistency.ErrNotReady.
 func (g *Guard) Undecryptable() error {
+	_, _, err := g.DataKey()
+	return cmp.Or(g.sealedAuthority(), err)
+}
+
+func (g *Guard) sealedAuthority() error {
 	sealed := g.currentRing().sealed
 	if !slices.ContainsFunc(sealed, isAuthority) {
 		return nil
 	}
-	return sealedError{fmt.Errorf("this node cannot decrypt configurations and the certificate authority: %s. If it is lost for good, "+
-		"drop them with `rollcall snapshot save FILE` and `rollcall snapshot restore FILE --without-sealed`", g.lacks(sealed))}
+	return g.cannotDecrypt("configurations and the certificate authority", sealed)
+}
+
+func (g *Guard) cannotDecrypt(what string, sealed []consistency.Record) error {
+	return sealedError{fmt.Errorf("this node cannot decrypt %s: %s. If it is lost for good, "+
+		"drop them with `rollcall snapshot save FILE` and `rollcall snapshot restore FILE --without-sealed`", what, g.lacks(sealed))}
 }
 
 // UndecryptableLogins returns an error if this node can decrypt all but some keys that sign tokens.
@@ -133,6 +144,7 @@ type BackupKeys struct {
 	Missing   []string             // fingerprints of the secrets that would open the others
 	Sealed    api.Sealed           // the others
 	authority []byte
+	data      []byte
 }
 
 // OpenKeys decrypts the keys among the records of a backup with the secrets of the cluster or the
@@ -153,6 +165,8 @@ func OpenKeys(records []consistency.Record, cluster, former Sealer) (*BackupKeys
 		switch {
 		case isAuthority(r):
 			out.authority, out.Sealed.Authority = secret, !ok
+		case isDataKey(r):
+			out.data = secret
 		case !ok:
 			out.Sealed.TokenKeys++
 		}
@@ -197,7 +211,7 @@ func Count(b *api.Backup, r consistency.Record) bool {
 		b.Roles++
 	case collectionSecrets:
 		b.Tokens++
-	case collectionKeys:
+	case collectionKeys, consistency.CollectionDataKey:
 		b.Keys++
 	default:
 		return false
