@@ -1,0 +1,134 @@
+package bundle
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+)
+
+// Limits of a source. Sizes are in bytes, unpacked.
+const (
+	MaxFiles    = 100_000
+	MaxFileSize = 2 << 20
+	MaxSize     = 1 << 30
+)
+
+// Every error of a reader is one of these for [errors.Is]. Its text names the file and the next step.
+var (
+	ErrUnreadable = errors.New("the zip or folder cannot be read")
+	ErrMetadata   = errors.New("the metadata is not valid")
+	ErrEmpty      = errors.New("there is no configuration")
+	ErrLimit      = errors.New("a limit is exceeded")
+	ErrDuplicate  = errors.New("a configuration is there twice")
+	ErrEncoding   = errors.New("a file is not UTF-8 text")
+)
+
+// fault is an error of one of the kinds above with a text of its own.
+type fault struct {
+	kind error
+	text string
+}
+
+func (f *fault) Error() string { return f.text }
+func (f *fault) Unwrap() error { return f.kind }
+
+func faultf(kind error, format string, args ...any) error {
+	return &fault{kind, fmt.Sprintf(format, args...)}
+}
+
+// Attributes describe a configuration. Nil means that the source does not name the attribute.
+type Attributes struct {
+	Type        *string // see [TypeOf] for a file that names none
+	App         *string
+	Description *string
+	Tags        *string // separated by commas
+	DataKey     *string // of a content that a client has encrypted
+	Use         *string
+	Effect      *string
+	Schema      *string
+}
+
+// Named returns the attribute for a value, and nil for an empty one.
+func Named(value string) *string {
+	if value == "" {
+		return nil
+	}
+	return &value
+}
+
+// File is one configuration of a source.
+type File struct {
+	Group, DataID string
+	Attributes
+	Path string // in the source, with slashes
+	Size int    // in bytes
+	MD5  string // of the content, in hexadecimal
+	// Content reads the file again, byte for byte. It fails if the file has changed since it was checked.
+	Content func() (string, error)
+}
+
+// Unrecognized is an entry that is no configuration, or an item of the metadata that has no file.
+type Unrecognized struct {
+	Path   string
+	Reason string // a sentence about the path, such as "it is a link"
+	// Unlisted marks a file without an item (see [Options]), Missing an item without a file.
+	Unlisted, Missing bool
+}
+
+// Format is the kind of metadata.
+type Format int
+
+const (
+	// FormatNew has .metadata.yml, which can name all attributes.
+	FormatNew Format = iota
+	// FormatOld has .meta.yml with applications and data keys, or no metadata.
+	FormatOld
+)
+
+// Bundle is a source that has been checked.
+type Bundle struct {
+	Format       Format
+	Files        []File // at least one; in the order of the metadata, then in that of the source
+	Unrecognized []Unrecognized
+	Warnings     []string // about keys of the metadata that mean nothing here
+
+	closer io.Closer
+}
+
+// Close releases the file that [Open] has opened. Contents cannot be read afterwards.
+func (b *Bundle) Close() error {
+	if b.closer == nil {
+		return nil
+	}
+	return b.closer.Close()
+}
+
+// Options say how to read a source.
+type Options struct {
+	// DefaultGroup is the group of files that are in no folder. If it is empty, they are unrecognized.
+	DefaultGroup string
+	// OnlyListed makes a file unrecognized if there is a .metadata.yml without an item for it, as in Nacos.
+	OnlyListed bool
+}
+
+// TypeOf returns the type that the end of a data id stands for, or "text".
+func TypeOf(dataID string) string {
+	switch word := typeName(strings.TrimPrefix(path.Ext(dataID), ".")); word {
+	case "json", "xml", "yaml", "html", "properties", "toml":
+		return word
+	}
+	return "text"
+}
+
+// typeName returns the protocol's spelling of a type.
+func typeName(word string) string {
+	switch word = strings.ToLower(word); word {
+	case "yml":
+		return "yaml"
+	case "txt":
+		return "text"
+	}
+	return word
+}
