@@ -123,6 +123,10 @@
 // contains an operation of a format, every member can read that format and there is no
 // further check.
 //
+// Format 6 has groups of updates, which are one operation with one version and one line in the
+// audit. A snapshot has no groups, only their records. The record of the data key always has format
+// 6, so an older program refuses a snapshot or a backup whose configurations it would misread.
+//
 // The first release has another encoding, which package legacy decodes. Its backups are read
 // directly, [Convert] replaces the folder of a standalone node, and [Export] makes a backup from
 // the folder of any stopped node.
