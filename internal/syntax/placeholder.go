@@ -6,10 +6,11 @@ import (
 	"unicode/utf8"
 )
 
-// placeholders returns the end of each ${...} and @name@ in text by its start.
-// A placeholder ends on its line and may hold braces in pairs.
-func placeholders(text string) map[int]int {
-	ends := map[int]int{}
+// placeholders returns, for each byte of text, the end of the ${...} or @name@
+// that starts there, or 0. A placeholder ends on its line and may hold braces in
+// pairs.
+func placeholders(text string) []int32 {
+	ends := make([]int32, len(text))
 	var open []int32 // the braces since the outermost unclosed ${
 	at := -1         // the last @, if only a name follows it so far
 	for i, r := range text {
@@ -22,12 +23,12 @@ func placeholders(text string) map[int]int {
 			start := int(open[len(open)-1]) - 1
 			open = open[:len(open)-1]
 			if text[start] == '$' {
-				ends[start] = i + 1
+				ends[start] = int32(i + 1)
 			}
 		}
 		switch {
 		case r == '@' && at >= 0 && i > at+1:
-			ends[at], at = i+1, -1
+			ends[at], at = int32(i+1), -1
 		case r == '@':
 			at = i
 		case !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-:/", r):
@@ -39,19 +40,19 @@ func placeholders(text string) map[int]int {
 
 // quotePlaceholders replaces each unquoted word of JSON or TOML that holds a
 // placeholder with a string of as many characters. The strings differ, because
-// they may be keys. skip returns the length of the string or comment with which
-// its argument begins, or 0.
-func quotePlaceholders(text string, skip func(rest string) int) string {
-	ends := placeholders(text)
-	if len(ends) == 0 {
+// they may be keys. A word ends at one of delimiters. skip returns the length of
+// the string or comment with which its argument begins, or 0.
+func quotePlaceholders(text, delimiters string, skip func(rest string) int) string {
+	if !strings.ContainsAny(text, "$@") {
 		return text
 	}
+	ends := placeholders(text)
 	var out strings.Builder
 	out.Grow(len(text))
 	for i := 0; i < len(text); {
 		end, found := i+skip(text[i:]), false
 		if end == i {
-			end, found = wordEnd(text, i, ends)
+			end, found = wordEnd(text, delimiters, i, ends)
 		}
 		if found {
 			// Words are at least 4 bytes apart, and 2^20 characters follow the first plane.
@@ -68,14 +69,15 @@ func quotePlaceholders(text string, skip func(rest string) int) string {
 
 // wordEnd returns the end of the unquoted word at start, and whether the word
 // holds a placeholder.
-func wordEnd(text string, start int, ends map[int]int) (end int, found bool) {
+func wordEnd(text, delimiters string, start int, ends []int32) (end int, found bool) {
 	for end = start; end < len(text); {
-		if next, ok := ends[end]; ok {
-			end, found = next, true
-		} else if strings.IndexByte(" \t\n,:=[]{}\"'#", text[end]) < 0 {
+		switch {
+		case ends[end] > 0:
+			end, found = int(ends[end]), true
+		case strings.IndexByte(delimiters, text[end]) < 0:
 			end++
-		} else {
-			break
+		default:
+			return end, found
 		}
 	}
 	return end, found

@@ -6,7 +6,6 @@ import "strings"
 // without four hexadecimal digits. The libraries for Go refuse more than that,
 // such as an empty key or a backslash at the end of the file.
 func checkProperties(text string) *Error {
-	const blanks = " \t\f"
 	var (
 		offset    int
 		continued bool // the logical line has text and goes on in the next line
@@ -18,7 +17,7 @@ func checkProperties(text string) *Error {
 	}
 	for line := range strings.Lines(text) {
 		offset += len(line)
-		line = strings.TrimLeft(line, blanks)
+		line = strings.TrimLeft(line, " \t\f")
 		start := offset - len(line)
 		line = strings.TrimSuffix(line, "\n")
 		if !continued && (strings.HasPrefix(line, "#") || strings.HasPrefix(line, "!")) {

@@ -3,16 +3,25 @@
 //
 // A text passes if its format's specification or the usual reader in Java
 // accepts it. Placeholders such as ${x} and @x@ pass where a value can stand.
-// The package builds no values, expands no alias or entity, reads nothing but
-// its argument, and starts no goroutine.
+// The package expands no alias or entity, reads nothing but its argument, and
+// starts no goroutine. Time and memory grow in proportion to the text.
 package syntax
 
 import (
 	"fmt"
 	"path"
 	"strings"
+	"sync"
 	"unicode/utf8"
 )
+
+const blanks = " \t\n"
+
+// largeText is the size in bytes above which one text is checked at a time,
+// because a parser can need a hundred times the size of its input.
+const largeText = 64 << 10
+
+var largeCheck sync.Mutex //nolint:gochecknoglobals // it guards the memory of the process
 
 // Error is a syntax error. Line and Column count from 1, Column in characters
 // and without a byte order mark. Message may quote the contents, so it is for
@@ -45,13 +54,20 @@ func FormatOf(configType, name string) string {
 }
 
 // Check returns the first error in content, or nil if it is valid or format is
-// not one that FormatOf returns.
+// not one that FormatOf returns. Of a YAML text with more than 300,000 entries,
+// or 100,000 in flow style, it checks only the start. Large texts wait for each
+// other.
 func Check(format, content string) *Error {
 	check := checkerOf(format)
 	if check == nil {
 		return nil
 	}
-	text := strings.TrimPrefix(content, "\uFEFF")
+	if len(content) > largeText {
+		largeCheck.Lock()
+		defer largeCheck.Unlock()
+	}
+	// The encoding is not a matter of syntax.
+	text := strings.ToValidUTF8(strings.TrimPrefix(content, "\uFEFF"), "x")
 	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 	err := check(text)
 	if err != nil {
@@ -83,7 +99,16 @@ func checkerOf(format string) func(text string) *Error {
 func errorAt(text string, offset int, message string) *Error {
 	before := text[:max(0, min(offset, len(text)))]
 	line := before[strings.LastIndexByte(before, '\n')+1:]
-	return &Error{Line: strings.Count(before, "\n") + 1, Column: utf8.RuneCountInString(line) + 1, Message: message}
+	return &Error{Line: lineAt(before, len(before)), Column: utf8.RuneCountInString(line) + 1, Message: message}
+}
+
+func lineAt(text string, offset int) int {
+	return strings.Count(text[:offset], "\n") + 1
+}
+
+// endOf returns the offset after the last visible character of text.
+func endOf(text string) int {
+	return len(strings.TrimRight(text, blanks))
 }
 
 // shorten bounds a message, since parsers quote names of any length.
@@ -93,4 +118,8 @@ func shorten(message string) string {
 		message = message[:limit] + "..."
 	}
 	return strings.ToValidUTF8(message, "")
+}
+
+func duplicateKey(firstLine int) string {
+	return fmt.Sprintf("the key is already defined in line %d", firstLine)
 }
