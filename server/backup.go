@@ -169,7 +169,7 @@ func openBackup(file *raftstore.BackupFile, cluster access.Sealer, secretFile []
 		return out, err
 	}
 	key, _ := out.Derive(appconfig.Collection) // without it, all configurations are sealed
-	out.Records, out.Sealed.Configurations = appconfig.Readable(out.Records, key)
+	out.Records, out.Sealed.Configurations = appconfig.Readable(out.Records, out.DataKey(), key)
 	slices.Sort(out.Sealed.Configurations)
 	return out, nil
 }

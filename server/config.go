@@ -13,6 +13,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
+	"rollcall/server/appconfig"
 )
 
 // Config is the configuration of a node. The doc tags are the help texts of the flags and of
@@ -84,7 +85,9 @@ type Config struct {
 	CheckAllow    string `koanf:"check-allow" kind:"list" doc:"networks whose addresses are checked, separated by commas; empty: all but those that are never checked, such as 169.254.0.0/16"`
 	CheckDeny     string `koanf:"check-deny" kind:"list" doc:"networks whose addresses are not checked, separated by commas"`
 
-	AppConfigLimit int `koanf:"appconfig-limit" unit:"MB" doc:"maximum size of all configurations that applications store here, in MB"`
+	AppConfigLimit      int           `koanf:"appconfig-limit" unit:"MB" doc:"maximum size of all configurations that applications store here, in MB"`
+	AppConfigVersions   int           `koanf:"appconfig-versions" doc:"former versions that are kept of each configuration; 0 means the default"`
+	AppConfigVersionAge time.Duration `koanf:"appconfig-version-age" doc:"how long a former version of a configuration is kept after it was replaced; 0 means the default"`
 
 	Limit Limits `koanf:"limit"`
 
@@ -124,6 +127,7 @@ const maxClusterName = 64
 
 // DefaultConfig returns the configuration of a standalone node with the ports of Nacos.
 func DefaultConfig() Config {
+	configs := appconfig.DefaultLimits()
 	return Config{
 		DataDir: "./rollcall-data",
 		Bind:    "0.0.0.0", Port: 8848,
@@ -138,7 +142,8 @@ func DefaultConfig() Config {
 		FuzzyPatterns: 20, FuzzyMatches: 500,
 		ShutdownTimeout: 10 * time.Second,
 		MoveRate:        100,
-		CheckRate:       5000, CheckInFlight: 4096, AppConfigLimit: 256,
+		CheckRate:       5000, CheckInFlight: 4096,
+		AppConfigLimit: int(configs.Bytes >> 20), AppConfigVersions: configs.Versions, AppConfigVersionAge: configs.Age,
 		Limit: defaultLimits(),
 		Push:  push.DefaultConfig(),
 	}
@@ -283,6 +288,12 @@ func (c Config) Validate() error {
 	}
 	if c.AppConfigLimit <= 0 {
 		bad("appconfig-limit is %d: it must be above zero", c.AppConfigLimit)
+	}
+	if c.AppConfigVersions < 0 || c.AppConfigVersions > appconfig.MaxVersions {
+		bad("appconfig-versions is %d: it must be from 1 to %d", c.AppConfigVersions, appconfig.MaxVersions)
+	}
+	if c.AppConfigVersionAge < 0 {
+		bad("appconfig-version-age is %s: it must be above zero", c.AppConfigVersionAge)
 	}
 	if c.CheckRate <= 0 || c.CheckInFlight <= 0 {
 		bad("check-rate is %d and check-in-flight is %d: they must be above zero; the switch check turns health checks off", c.CheckRate, c.CheckInFlight)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -22,6 +23,7 @@ import (
 	"rollcall/internal/printable"
 	"rollcall/raftstore"
 	"rollcall/server/access"
+	"rollcall/server/appconfig"
 	"rollcall/server/checks"
 	"rollcall/server/grpcapi"
 	"rollcall/server/peers"
@@ -138,6 +140,12 @@ func (c Config) checks(members *distro.Members) checks.Config {
 		}
 	}
 	return out
+}
+
+// appConfig takes defaults for the settings that a program written for an earlier release leaves zero.
+func (c Config) appConfig() appconfig.Limits {
+	d := appconfig.DefaultLimits()
+	return appconfig.Limits{Bytes: int64(c.AppConfigLimit) << 20, Versions: cmp.Or(c.AppConfigVersions, d.Versions), Age: cmp.Or(c.AppConfigVersionAge, d.Age)}
 }
 
 func (c Config) presence() presence.Config {

@@ -208,7 +208,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	}
 	eventLog := n.newEvents(boot, questions, members, engine, checker)
 	eventLog.Follow(viewers.Recorded)
-	configs := appconfig.New(router, guard, int64(cfg.AppConfigLimit)<<20, n.log, metrics)
+	configs := appconfig.New(router, guard, cfg.appConfig(), n.log, metrics)
 	persistent.Listen(configs.Changed)
 	persistent.Listen(func(c consistency.ServiceChanged) { // after the guard's listener
 		if c.Collection == access.CollectionKeys {

@@ -1,8 +1,21 @@
 package access
 
-import "rollcall/naming"
+import (
+	"cmp"
+
+	"rollcall/naming"
+)
 
 // ListsConfig reports whether a list may show a configuration to a caller.
 func (g *Guard) ListsConfig(c *Caller, k naming.ServiceKey) bool {
 	return g.cfg.Observe || c.May(ReadConfig, k)
+}
+
+// ListedConfigs returns [Guard.ListsConfig] as a filter for a namespace, or for all if that is empty. It is
+// nil if the caller may list all configurations there, so that a page need not visit the others.
+func (g *Guard) ListedConfigs(c *Caller, namespace string) func(naming.ServiceKey) bool {
+	if g.ListsConfig(c, naming.ServiceKey{Namespace: cmp.Or(namespace, "*"), Group: "*", Name: "*"}) {
+		return nil
+	}
+	return func(k naming.ServiceKey) bool { return g.ListsConfig(c, k) }
 }

@@ -15,7 +15,7 @@ import (
 // compare it again, which clients ask for every few minutes: as 5,000 processes of Dubbo do.
 func BenchmarkListeners(b *testing.B) {
 	const clients, each, names = 5000, 200, 10_000
-	s := New(newRecords(), secret("a"), 1<<20, slog.New(slog.DiscardHandler), nil)
+	s := New(newRecords(), newKeys(newRecords(), "a"), DefaultLimits(), slog.New(slog.DiscardHandler), nil)
 	defer func() { require.NoError(b, s.Close()) }()
 	known := func(client int) []Known {
 		out := make([]Known, each)

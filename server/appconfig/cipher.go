@@ -1,37 +1,56 @@
 package appconfig
 
 import (
+	"bytes"
+	"compress/flate"
 	"crypto/aes"
 	"crypto/cipher"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
+	"sync"
 
 	"rollcall/consistency"
 )
 
-// head is the beginning of a record's value, which is read for each change.
-type head struct {
-	sum        sum   // zero: removed
-	modifiedMs int64 // of a removal
-}
-
+// A value is the mark and one or more parts, each after its length in four bytes. A part is compressed,
+// then encrypted together with the name of the record and its own position.
 const (
-	headSize   = len(sum{}) + 8
-	sealedHead = headSize + 12 + 16 // with the nonce and the tag of GCM
+	mark         = "rollcall6" // legacy values begin with a random nonce
+	partOverhead = 4 + 12 + 16 // the length, and the nonce and the tag of GCM
+	keySize      = 32
 )
 
 // errOtherKey means that the key of the cluster does not open a record. No secret helps then.
 var errOtherKey = fmt.Errorf("%w: the configuration was encrypted with another secret key, which a restore has replaced: publish it again, or remove it",
 	consistency.ErrNotReady)
 
-// cipher returns the cipher of the values.
-func (s *Store) cipher() (cipher.AEAD, error) {
-	key, err := s.keys.Derive(Collection)
-	if err != nil {
-		return nil, err
-	}
-	return newCipher(key)
+//nolint:gochecknoglobals // pools have no state that a caller could see
+var (
+	decompressors = sync.Pool{New: func() any { return flate.NewReader(nil) }} // 40 KB each
+	compressors   = sync.Pool{New: func() any {                                // 600 KB each
+		w, _ := flate.NewWriter(nil, flate.BestSpeed) // fails only for an unknown level
+		return w
+	}}
+)
+
+func compress(text []byte) []byte {
+	w := compressors.Get().(*flate.Writer)
+	defer compressors.Put(w)
+	var out bytes.Buffer
+	w.Reset(&out)
+	_, _ = w.Write(text) // a buffer has no errors
+	_ = w.Close()
+	return out.Bytes()
+}
+
+func decompress(packed []byte) ([]byte, error) {
+	r := decompressors.Get()
+	defer decompressors.Put(r)
+	_ = r.(flate.Resetter).Reset(bytes.NewReader(packed), nil) // never fails
+	return io.ReadAll(r.(io.Reader))
 }
 
 func newCipher(key []byte) (cipher.AEAD, error) {
@@ -42,28 +61,101 @@ func newCipher(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// head reads the beginning of a value, and returns the rest.
-func (s *Store) head(r consistency.Record) (h head, rest []byte, err error) {
-	if r.Version == 0 {
-		return h, nil, nil
-	}
-	c, err := s.cipher()
-	if err != nil {
-		return h, nil, err
-	}
-	return openHead(c, r)
+// keyring is the data key. While it is being replaced, the former keys follow it.
+type keyring struct {
+	secret  []byte // the keys, one after the other
+	version uint64 // of their record; 0: there is none
+	ciphers []cipher.AEAD
 }
 
-func openHead(c cipher.AEAD, r consistency.Record) (h head, rest []byte, err error) {
-	if len(r.Value) < sealedHead {
-		return h, nil, errOtherKey
+func newKeyring(secret []byte, version uint64) (*keyring, error) {
+	ring := &keyring{secret: secret, version: version}
+	for key := range slices.Chunk(secret, keySize) {
+		c, err := newCipher(key)
+		if err != nil {
+			return nil, fmt.Errorf("data key: %w", err)
+		}
+		ring.ciphers = append(ring.ciphers, c)
 	}
-	b, err := c.Open(nil, nil, r.Value[:sealedHead], []byte(r.Name))
+	return ring, nil
+}
+
+func (s *Store) keyring() (*keyring, error) {
+	secret, version, err := s.keys.DataKey()
 	if err != nil {
-		return h, nil, errOtherKey
+		return nil, err
 	}
-	h.modifiedMs = int64(binary.BigEndian.Uint64(b[copy(h.sum[:], b):])) //nolint:gosec // it was one
-	return h, r.Value[sealedHead:], nil
+	ring := s.ring.Load()
+	if ring == nil || ring.version != version || !bytes.Equal(ring.secret, secret) {
+		if ring, err = newKeyring(secret, version); err == nil {
+			s.ring.Store(ring)
+		}
+	}
+	return ring, err
+}
+
+// unchanged returns the condition of each write with these keys. Without it a record could arrive
+// after its key was dropped, or replaced by a restore.
+func (k *keyring) unchanged() consistency.Update {
+	return consistency.Update{RecordKey: consistency.DataKeyRecord(), IfVersion: &k.version}
+}
+
+// sealedSize returns the size of a value with some compressed parts.
+func sealedSize(parts ...[]byte) int64 {
+	size := len(mark)
+	for _, p := range parts {
+		size += partOverhead + len(p)
+	}
+	return int64(size)
+}
+
+func partLabel(name string, n int) []byte { return append([]byte(name), byte(n)) }
+
+// seal returns the update that stores compressed parts.
+func (k *keyring) seal(key consistency.RecordKey, parts ...[]byte) consistency.Update {
+	value := append(make([]byte, 0, sealedSize(parts...)), mark...)
+	for n, p := range parts {
+		value = binary.BigEndian.AppendUint32(value, uint32(len(p)+k.ciphers[0].Overhead()))
+		value = k.ciphers[0].Seal(value, nil, p, partLabel(key.Name, n))
+	}
+	return consistency.Update{RecordKey: key, Value: value}
+}
+
+// split returns the encrypted parts of a value, as far as they are whole.
+func split(value []byte) (parts [][]byte) {
+	for rest := bytes.TrimPrefix(value, []byte(mark)); len(rest) >= 4; {
+		size := int64(binary.BigEndian.Uint32(rest))
+		if rest = rest[4:]; size > int64(len(rest)) {
+			break
+		}
+		parts, rest = append(parts, rest[:size]), rest[size:]
+	}
+	return parts
+}
+
+// unseal returns a compressed part of a record, and whether a former key has encrypted it.
+func (k *keyring) unseal(r consistency.Record, n int) (part []byte, stale bool, err error) {
+	if parts := split(r.Value); n < len(parts) {
+		for age, c := range k.ciphers {
+			if part, err := c.Open(nil, nil, parts[n], partLabel(r.Name, n)); err == nil {
+				return part, age > 0, nil
+			}
+		}
+	}
+	return nil, false, errOtherKey
+}
+
+// open returns a part of a record as plain text.
+func (s *Store) open(r consistency.Record, n int) ([]byte, error) {
+	ring, err := s.keyring()
+	if err != nil {
+		return nil, err
+	}
+	part, _, err := ring.unseal(r, n)
+	if err != nil {
+		return nil, err
+	}
+	return decompress(part)
 }
 
 // Undecryptable returns an error if there are records that the key of the cluster does not open. It
@@ -85,17 +177,26 @@ func (s *Store) Undecryptable() error {
 }
 
 // Readable divides the records of a backup into those that can be restored, and the names of the
-// configurations that a key does not open. key is nil if the backup has none.
-func Readable(records []consistency.Record, key []byte) (readable []consistency.Record, sealed []string) {
-	c, err := newCipher(key)
-	opens := func(r consistency.Record) bool {
-		_, _, err := openHead(c, r)
-		return err == nil
-	}
+// configurations that its keys do not open. A key that the backup lacks is nil.
+func Readable(records []consistency.Record, dataKey, legacyKey []byte) (readable []consistency.Record, sealed []string) {
+	ring, ringErr := newKeyring(dataKey, 0)
+	legacy, legacyErr := newCipher(legacyKey)
 	for _, r := range records {
-		if r.Collection != Collection || err == nil && opens(r) {
+		var err error
+		switch {
+		case r.Collection != Collection && r.Collection != CollectionVersions:
+		case isLegacy(r.Value):
+			if err = legacyErr; err == nil {
+				_, err = openLegacyHead(legacy, r)
+			}
+		default:
+			if err = ringErr; err == nil {
+				_, _, err = ring.unseal(r, 0)
+			}
+		}
+		if err == nil {
 			readable = append(readable, r)
-		} else {
+		} else if r.Collection == Collection {
 			sealed = append(sealed, r.Name)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"rollcall/naming"
 )
 
-// Config is a configuration.
+// Config is a content with its attributes. The store sets the last three fields.
 type Config struct {
 	Content     string `json:"content"`
 	Type        string `json:"type,omitempty"` // one of Types
@@ -33,9 +33,6 @@ type Config struct {
 	From       string `json:"from,omitempty"` // the address of that client
 }
 
-// MD5 returns the checksum by which clients know a content.
-func (c *Config) MD5() string { return sumOf(c.Content).String() }
-
 // same reports whether an update changes nothing.
 func (c *Config) same(o *Config) bool {
 	return c.Content == o.Content && c.Type == o.Type && c.Description == o.Description && c.App == o.App && c.Tags == o.Tags && c.DataKey == o.DataKey &&
@@ -53,6 +50,15 @@ var unsure = sum{1}
 func sumOf(content string) sum { return md5.Sum([]byte(content)) } //nolint:gosec // the protocol's checksum
 
 func (s sum) String() string { return hex.EncodeToString(s[:]) }
+
+// MarshalText implements [encoding.TextMarshaler].
+func (s sum) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (s *sum) UnmarshalText(text []byte) error {
+	*s = parseSum(string(text))
+	return nil
+}
 
 // parseSum reads the checksum that a client sends. Without one it has nothing; any other text is equal to
 // no content.
@@ -94,8 +100,7 @@ const (
 	maxNote        = 128
 	maxSchema      = 32 << 10
 	maxDataKey     = 4 << 10 // it has to fit into the headers that proxies and clients accept
-	// maxRecord is the size of a stored record, below the limit of a persistent write.
-	maxRecord = 1<<20 - 4<<10
+	maxChangeNote  = 256
 )
 
 func invalid(field, format string, args ...any) error {
@@ -183,12 +188,20 @@ func (c *Config) check() error {
 		{"effect", c.Effect, maxNote},
 		{"schema", c.Schema, maxSchema},
 	} {
-		if !utf8.ValidString(f.value) {
-			return invalid(f.name, "%s is not UTF-8. Convert it, for example with iconv", f.name)
+		if err := checkText(f.name, f.value, f.most); err != nil {
+			return err
 		}
-		if f.most > 0 && utf8.RuneCountInString(f.value) > f.most {
-			return invalid(f.name, "%s has %d characters: the limit is %d. Shorten it", f.name, utf8.RuneCountInString(f.value), f.most)
-		}
+	}
+	return nil
+}
+
+// checkText refuses a value that is not UTF-8, or has more characters than a limit that is not 0.
+func checkText(field, value string, most int) error {
+	if !utf8.ValidString(value) {
+		return invalid(field, "%s is not UTF-8. Convert it, for example with iconv", field)
+	}
+	if most > 0 && utf8.RuneCountInString(value) > most {
+		return invalid(field, "%s has %d characters: the limit is %d. Shorten it", field, utf8.RuneCountInString(value), most)
 	}
 	return nil
 }

@@ -19,16 +19,16 @@ func TestCounts_RandomChanges_MatchTheList(t *testing.T) {
 			k := naming.ServiceKey{Namespace: fmt.Sprint("n", random.IntN(3)), Group: "g", Name: fmt.Sprint("c", random.IntN(3))}
 			switch random.IntN(6) {
 			case 0, 1, 2:
-				require.NoError(t, s.Set(t.Context(), k, Config{Content: fmt.Sprint(random.IntN(3))}, ""))
+				require.NoError(t, s.set(t, k, Config{Content: fmt.Sprint(random.IntN(3))}, ""))
 			case 3:
-				require.NoError(t, s.Remove(t.Context(), k, "", ""))
+				require.NoError(t, s.Remove(t.Context(), k, Write{}))
 			case 4: // as a restore does
 				require.NoError(t, r.Update(t.Context(), consistency.Update{RecordKey: recordKey(k), Delete: true}))
 			default:
 				s.Reload()
 			}
 			synctest.Wait()
-			all, err := s.List(func(naming.ServiceKey) bool { return true })
+			all, err := s.Keys(t.Context(), Filter{})
 			require.NoError(t, err)
 			listed := make(map[string]int)
 			for _, c := range all {

@@ -1,8 +1,19 @@
 // Package appconfig keeps the configurations of applications, for clients that use one server address
 // for services and configurations. [Store] has the use cases; the front ends translate.
 //
-// A configuration is a persistent record. Its key is a [naming.ServiceKey] with the data id as Name.
-// Permissions and patterns therefore work as they do for services.
+// The key of a configuration is a [naming.ServiceKey] with the data id as Name. Permissions and patterns
+// therefore work as they do for services.
+//
+// # Records
+//
+// Each change makes a [Version] with the next number, in a record of its own that is only written once.
+// The head, one small record for each configuration, lists the versions: the live ones, which are the
+// main content and the gray releases, and the former ones. A change writes its version, the head and the
+// deletions of old versions in one atomic update, on the condition that head and data key are unchanged.
+//
+// Up to format 5, one record has the present version and five former ones; see legacy.go. The store
+// reads such records, and writes them while a member of the cluster cannot read format 6. The first
+// write in format 6 makes the data key, and starts the conversion of all others.
 //
 // # Invariants
 //
@@ -13,21 +24,26 @@
 //     processes publish the same at their start.
 //   - Each node tells its own clients what has changed, from the log that all nodes apply. A notice has
 //     no content; the client compares checksums, so that a lost or repeated notice does no harm.
+//   - Reads and listeners choose a client's version with the same function. Otherwise the client would
+//     ask for ever.
 //   - A client may listen to what it may not read. Its notices are withheld until it gets the permission.
-//   - Contents are secrets. Records are encrypted with a key that only the secret of the cluster reveals.
-//     A node that cannot decrypt a record refuses to read it, and never says that it does not exist.
-//   - A restore can replace that key while a write is under way. The writer then writes again.
+//   - Contents are secrets. Records are encrypted with the data key, which only the secret of the cluster
+//     reveals. A node that cannot decrypt a record refuses to read it, and never says that it does not exist.
+//   - Only live versions can fill the limit. Former ones and the marks of removals give way to them.
 //
 // # Goroutines
 //
-//   - One forgets old removals.
+//   - maintain drops old versions, converts records and completes the replacement of a key, until Close.
 //   - Short-lived ones reload the records, remind listeners, and write the waiting mappings of Dubbo.
+//   - Work on many records runs up to 64 goroutines until it returns, so that writes share log entries.
 //
 // # Decisions
 //
-//   - Any node writes, with the condition that the record has not changed since it was read. A lock at the
+//   - Any node writes, with the condition that the head has not changed since it was read. A lock at the
 //     leader would save some repetitions, and need a call between nodes. Within a node the writers of a
-//     record take turns, because a write that loses a conflict takes a log entry too.
+//     configuration take turns, because a write that loses a conflict takes a log entry too.
+//   - The age of a former version counts from its replacement. So the content that ran for a year can be
+//     restored after a bad change.
 //   - [Store.Set] treats Dubbo's mappings and definitions specially; see package quirks.
 //   - A client may listen to a configuration that was never stored in this cluster, because it has not been
 //     imported yet. The client gets no notification and keeps its copy. A removal, in contrast, is recorded

@@ -2,42 +2,136 @@ package appconfig
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	"rollcall/consistency"
 	"rollcall/naming"
 )
 
-// History returns the former versions of a configuration, the newest first, also after its removal.
-func (s *Store) History(k naming.ServiceKey) ([]Config, error) {
-	_, v, err := s.load(k)
-	if v == nil || err != nil {
-		return nil, err
-	}
-	return slices.Clone(v.History), nil
+// History returns all versions of a configuration without their contents, the newest first: live and former
+// ones, those of gray releases, and the marks of removals. It is empty if there is none.
+func (s *Store) History(k naming.ServiceKey) ([]*Version, error) {
+	return view(s, k, (*snapshot).history)
 }
 
-// Restore publishes a former version again, with all its fields. Version 1 is the first of [Store.History].
-// It fails with [ErrMissing] if there is neither a configuration nor a history.
-func (s *Store) Restore(ctx context.Context, k naming.ServiceKey, version int64, user, from string) error {
-	if err := CheckKey(k); err != nil {
-		return err
-	}
-	var chosen *Config // once: a write that comes in between shifts the numbers
-	return s.change(ctx, k, func(old *stored) (*stored, error) {
-		switch {
-		case chosen != nil:
-		case old.lost:
-			return nil, errOtherKey
-		case len(old.History) == 0 && old.Content == "":
-			return nil, ErrMissing
-		case len(old.History) == 0:
-			return nil, invalid("version", "version is %d, but %s has no former version", version, k.Name)
-		case version < 1 || version > int64(len(old.History)):
-			return nil, invalid("version", "version is %d: it must be a number from 1 to %d, see rollcall appconfig history %s", version, len(old.History), k.Name)
-		default:
-			chosen = new(old.History[version-1])
-			chosen.User, chosen.From = user, from
+func (c *snapshot) history() ([]*Version, error) {
+	var out []*Version
+	for _, number := range c.numbers() {
+		v, err := c.version(number, false)
+		if err != nil {
+			return nil, err
 		}
-		return old.replaced(*chosen), nil
+		out = append(out, v)
+	}
+	return out, nil
+}
+
+// Restorable returns the former versions of the main content in a history. Positions count in this list.
+func Restorable(history []*Version) []*Version {
+	return slices.DeleteFunc(slices.Clone(history), func(v *Version) bool { return v.Live || !v.HasContent() || v.Rule != Rule{} })
+}
+
+// Version returns one version with its content; nil if it is certain that there is no such version.
+func (s *Store) Version(ctx context.Context, k naming.ServiceKey, number int64) (*Version, error) {
+	return s.find(ctx, k, func(c *snapshot) (*Version, error) { return c.numbered(number) })
+}
+
+func (c *snapshot) numbered(number int64) (*Version, error) {
+	if !slices.Contains(c.numbers(), number) {
+		return nil, nil
+	}
+	return c.version(number, true)
+}
+
+// Restore publishes a former version again, with all its fields. Position 1 is the newest of [Restorable].
+// It fails with [ErrMissing] if there is neither a configuration nor a history.
+func (s *Store) Restore(ctx context.Context, k naming.ServiceKey, position int64, w Write) (Result, error) {
+	return s.restore(ctx, k, w, func(c *snapshot) (*Version, error) {
+		history, err := c.history()
+		switch former := Restorable(history); {
+		case err != nil:
+			return nil, err
+		case len(former) == 0 && !c.exists():
+			return nil, ErrMissing
+		case len(former) == 0:
+			return nil, invalid("version", "version is %d, but %s has no former version", position, k.Name)
+		case position < 1 || position > int64(len(former)):
+			return nil, invalid("version", "version is %d: it must be a number from 1 to %d, see rollcall appconfig history %s", position, len(former), k.Name)
+		default:
+			return c.version(former[position-1].Number, true)
+		}
 	})
+}
+
+// RestoreNumber is [Store.Restore] for the version with a number. Of a gray release it publishes the
+// content as the main content.
+func (s *Store) RestoreNumber(ctx context.Context, k naming.ServiceKey, number int64, w Write) (Result, error) {
+	return s.restore(ctx, k, w, func(c *snapshot) (*Version, error) {
+		switch v, err := c.numbered(number); {
+		case err != nil:
+			return nil, err
+		case c.Last == 0:
+			return nil, ErrMissing
+		case v == nil:
+			return nil, NoVersion(k, number)
+		case !v.HasContent():
+			return nil, invalid("number", "number is %d, but that version of %s marks a removal and has no content: see rollcall appconfig history %[2]s", number, k.Name)
+		default:
+			return v, nil
+		}
+	})
+}
+
+// NoVersion returns the error for a number that a configuration does not have.
+func NoVersion(k naming.ServiceKey, number int64) error {
+	text := fmt.Sprintf("%s has no version %d, or keeps it no longer: see rollcall appconfig history %[1]s", k.Name, number)
+	return &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "number", Text: text}
+}
+
+func (s *Store) restore(ctx context.Context, k naming.ServiceKey, w Write, choose func(*snapshot) (*Version, error)) (Result, error) {
+	var chosen *Version // once: a write that comes in between shifts the positions
+	w.Rule = Rule{}
+	return s.change(ctx, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
+		if c.lost {
+			return nil, errOtherKey
+		}
+		if chosen == nil {
+			if chosen, err = choose(c); err != nil {
+				return nil, err
+			}
+		}
+		v := chosen.republished(Restored, present)
+		if present != nil && present.same(&v.Config) {
+			return nil, nil
+		}
+		return v, nil
+	})
+}
+
+// republished returns a new version of the main content with the fields of v. A gray release takes those
+// that it lacks from the present main content, which may be nil.
+func (v *Version) republished(action Action, main *Version) *Version {
+	out := &Version{Config: v.Config, Action: action, Origin: v.Number, Broken: v.Broken}
+	if v.Rule != (Rule{}) && main != nil {
+		out.Config = main.Config
+		out.Content, out.DataKey = v.Content, v.DataKey
+	}
+	return out
+}
+
+// Published returns the version that a change of a record has added, without its content; nil for other
+// records, for maintenance, and if it cannot be read. Call it from a watcher of the records.
+func (s *Store) Published(change consistency.Change) (naming.ServiceKey, *Version) {
+	k := keyOf(change.Name)
+	if change.Collection != Collection || change.New == nil {
+		return k, nil
+	}
+	before, _ := s.snapshotOf(k, consistency.Record{Value: change.Old})
+	after, _ := s.snapshotOf(k, consistency.Record{Value: change.New})
+	if before.Last == after.Last && before.ModifiedMs == after.ModifiedMs {
+		return k, nil
+	}
+	v, _ := after.version(after.Last, false)
+	return k, v
 }

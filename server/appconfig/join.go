@@ -1,6 +1,7 @@
 package appconfig
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -20,18 +21,19 @@ type joining struct {
 type batch struct {
 	config Config // without its content
 	names  []string
-	ifMD5  string // that of one client; it counts only for other content than names
+	write  Write // that of one client; its checksum counts only for other content than names
 	doneCh chan struct{}
+	result Result
 	err    error
 }
 
 // join adds names to a mapping; see [quirks.IsDubboMapping]. Names that arrive during a write go into
 // the next one together.
-func (s *Store) join(ctx context.Context, k naming.ServiceKey, c Config, names []string, ifMD5 string) error {
+func (s *Store) join(ctx context.Context, k naming.ServiceKey, c Config, names []string, w Write) (Result, error) {
 	s.mu.Lock()
 	if s.closed {
 		s.mu.Unlock()
-		return consistency.ErrClosed
+		return Result{}, consistency.ErrClosed
 	}
 	j := s.joins[k]
 	if j == nil {
@@ -39,7 +41,7 @@ func (s *Store) join(ctx context.Context, k naming.ServiceKey, c Config, names [
 		s.joins[k] = j
 	}
 	if j.next == nil {
-		j.next = &batch{config: c, ifMD5: ifMD5, doneCh: make(chan struct{})}
+		j.next = &batch{config: c, write: w, doneCh: make(chan struct{})}
 	}
 	b := j.next
 	b.names = append(b.names, names...)
@@ -50,9 +52,9 @@ func (s *Store) join(ctx context.Context, k naming.ServiceKey, c Config, names [
 	s.mu.Unlock()
 	select {
 	case <-b.doneCh:
-		return b.err
+		return b.result, b.err
 	case <-ctx.Done():
-		return ctx.Err()
+		return Result{}, ctx.Err()
 	}
 }
 
@@ -67,26 +69,27 @@ func (s *Store) writeJoins(k naming.ServiceKey, j *joining) {
 			return
 		}
 		s.mu.Unlock()
-		b.err = s.change(s.ctx, k, func(old *stored) (*stored, error) {
-			all, ok := []string(nil), true
-			if old.Content != "" {
-				all, ok = quirks.DubboApplications(old.Content)
-			}
-			if !ok && b.ifMD5 != old.MD5() {
-				return nil, ErrChanged
-			}
-			if !ok {
-				all = nil
-			}
-			for _, name := range b.names {
-				if !slices.Contains(all, name) {
-					all = append(all, name)
-				}
-			}
-			c := b.config
-			c.Content = strings.Join(all, ",")
-			return old.with(c), CheckSize(c.Content)
-		})
+		w := Write{User: b.write.User, From: b.write.From, Syntax: SyntaxOff} // an interface can be named like a file
+		b.result, b.err = s.Edit(s.ctx, k, w, b.merge)
 		close(b.doneCh)
 	}
+}
+
+// merge adds the names to a mapping.
+func (b *batch) merge(c *Config) error {
+	all, ok := quirks.DubboApplications(c.Content)
+	if !ok || c.Content == "" {
+		if all = nil; c.Content != "" && b.write.IfMD5 != sumOf(c.Content).String() {
+			return ErrChanged
+		}
+	}
+	for _, name := range b.names {
+		if !slices.Contains(all, name) {
+			all = append(all, name)
+		}
+	}
+	tags := cmp.Or(b.config.Tags, c.Tags)
+	*c = b.config
+	c.Content, c.Tags = strings.Join(all, ","), tags
+	return nil
 }

@@ -1,15 +1,12 @@
 package appconfig
 
 import (
-	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,123 +14,27 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/consistency/storetest"
 	"rollcall/naming"
 )
 
-// records are persistent records whose leader can be away, and that count writes.
-type records struct {
-	*consistency.Router
-	persistent *storetest.Fake
-	away       atomic.Bool
-	writes     atomic.Int64
-	between    func() // runs after all records were read
-}
-
-func (r *records) Records(svc naming.ServiceKey, collection string) []consistency.Record {
-	all := r.Router.Records(svc, collection)
-	if r.between != nil {
-		r.between()
-	}
-	return all
-}
-
-func (r *records) WaitConsistent(ctx context.Context) error {
-	if r.away.Load() {
-		return consistency.ErrNoLeader
-	}
-	return r.Router.WaitConsistent(ctx)
-}
-
-func (r *records) UntilUnchanged(ctx context.Context, write func() error) error {
-	if err := r.WaitConsistent(ctx); err != nil {
-		return err
-	}
-	return r.Router.UntilUnchanged(ctx, write)
-}
-
-func (r *records) Update(ctx context.Context, u consistency.Update) error {
-	r.writes.Add(1)
-	time.Sleep(5 * time.Millisecond) // as a log takes
-	return r.Router.Update(ctx, u)
-}
-
-// secret is the key of a cluster.
-type secret string
-
-func (s secret) Derive(label string) ([]byte, error) {
-	if s == "" {
-		return nil, errors.New("no key")
-	}
-	b := sha256.Sum256([]byte(string(s) + label))
-	return b[:], nil
-}
-
-func (secret) MakeAuthority(context.Context) error { return nil }
-
-func start(t *testing.T, r *records, limit int64) *Store {
-	t.Helper()
-	s := New(r, secret("a"), limit, slog.New(slog.DiscardHandler), nil)
-	r.persistent.Listen(s.Changed)
-	require.NoError(t, s.Start())
-	t.Cleanup(func() { require.NoError(t, s.Close()) })
-	return s
-}
-
-func newRecords() *records {
-	persistent := storetest.NewFake()
-	return &records{Router: consistency.NewRouter(storetest.NewFake(), persistent), persistent: persistent}
-}
-
-func bubble(t *testing.T, run func(t *testing.T, s *Store, r *records)) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		r := newRecords()
-		run(t, start(t, r, 1<<20), r)
-	})
-}
-
-func id(name string) naming.ServiceKey {
-	return naming.ServiceKey{Namespace: "public", Group: "g", Name: name}
-}
-
-func (s *Store) content(t *testing.T, k naming.ServiceKey) string {
-	t.Helper()
-	c, err := s.Get(t.Context(), k)
-	require.NoError(t, err)
-	if c == nil {
-		return ""
-	}
-	return c.Content
-}
-
 func TestStore_WritesOnlyWhatChanges(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, r *records) {
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "1", Type: "yaml", Tags: "t"}, ""))
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "1", Type: "yaml"}, ""), "the tags stay")
+		require.NoError(t, s.set(t, id("a"), Config{Content: "1", Type: "yaml", Tags: "t"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "1", Type: "yaml"}, ""), "the tags stay")
 		require.EqualValues(t, 1, r.writes.Load())
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "2", Type: "none"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "2", Type: "none"}, ""))
 		c, err := s.Get(t.Context(), id("a"))
 		require.NoError(t, err)
 		require.Equal(t, "text t", c.Type+" "+c.Tags)
-		require.ErrorIs(t, s.Set(t.Context(), id("a"), Config{Content: "3"}, "0"), ErrChanged)
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "3"}, c.MD5()))
-		require.NoError(t, s.Set(t.Context(), id("b"), Config{Content: "3"}, "0"), "nothing is there")
+		require.ErrorIs(t, s.set(t, id("a"), Config{Content: "3"}, "0"), ErrChanged)
+		require.NoError(t, s.set(t, id("a"), Config{Content: "3"}, c.MD5()))
+		require.NoError(t, s.set(t, id("b"), Config{Content: "3"}, "0"), "nothing is there")
 
-		require.NoError(t, s.Remove(t.Context(), id("a"), "u", ""))
-		require.NoError(t, s.Remove(t.Context(), id("a"), "u", ""))
+		require.NoError(t, s.Remove(t.Context(), id("a"), Write{}))
+		require.NoError(t, s.Remove(t.Context(), id("a"), Write{}))
 		require.EqualValues(t, 5, r.writes.Load())
 		require.Empty(t, s.content(t, id("a")))
-		history, err := s.History(id("a"))
-		require.NoError(t, err)
-		require.Equal(t, "3 2 1", history[0].Content+" "+history[1].Content+" "+history[2].Content)
-		for n := range 10 {
-			require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: fmt.Sprint("n", n)}, ""))
-		}
-		history, err = s.History(id("a"))
-		require.NoError(t, err)
-		require.Len(t, history, versions)
-		require.Equal(t, "n8", history[0].Content)
+		require.Equal(t, []string{"4 removed ", "3 changed 3", "2 changed 2", "1 created 1"}, s.story(t, id("a")))
 	})
 }
 
@@ -143,7 +44,7 @@ func TestStore_ConcurrentEqualPublicationsWriteOnce(t *testing.T) {
 		errs := make([]error, 100)
 		var wg sync.WaitGroup
 		for k := range errs {
-			wg.Go(func() { errs[k] = s.Set(t.Context(), id("a"), Config{Content: "1"}, "") })
+			wg.Go(func() { errs[k] = s.set(t, id("a"), Config{Content: "1"}, "") })
 		}
 		wg.Wait()
 		require.NoError(t, errors.Join(errs...))
@@ -165,8 +66,8 @@ func TestStore_DefinitionOfAnotherProcessIsUnchanged(t *testing.T) {
 		"no definition":   {"app.json", second, "", second},
 	} {
 		bubble(t, func(t *testing.T, s *Store, _ *records) {
-			require.NoError(t, s.Set(t.Context(), id(c.name), Config{Content: first}, ""))
-			require.NoError(t, s.Set(t.Context(), id(c.name), Config{Content: c.content}, c.ifMD5))
+			require.NoError(t, s.set(t, id(c.name), Config{Content: first}, ""))
+			require.NoError(t, s.set(t, id(c.name), Config{Content: c.content}, c.ifMD5))
 			require.Equal(t, c.want, s.content(t, id(c.name)), what)
 		})
 	}
@@ -182,7 +83,7 @@ func TestStore_CountersOfManyClients(t *testing.T) {
 					if before != "" {
 						sum = sumOf(before).String()
 					}
-					if err := s.Set(t.Context(), id("n"), Config{Content: before + "x"}, sum); err == nil {
+					if err := s.set(t, id("n"), Config{Content: before + "x"}, sum); err == nil {
 						done++
 					} else if !errors.Is(err, ErrChanged) {
 						t.Error(err)
@@ -198,7 +99,7 @@ func TestStore_CountersOfManyClients(t *testing.T) {
 
 func TestStore_NeverSaysMissingByMistake(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, r *records) {
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "1"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
 		r.away.Store(true)
 		require.Equal(t, "1", s.content(t, id("a")))
 		began := time.Now()
@@ -212,13 +113,14 @@ func TestStore_SecretsStaySecret(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecords()
 		s := start(t, r, 1<<20)
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "password=" + strings.Repeat("x", 100), User: "anna"}, ""))
-		value := string(r.Record(recordKey(id("a"))).Value)
+		require.NoError(t, s.set(t, id("a"), Config{Content: "password=" + strings.Repeat("x", 100), User: "anna"}, ""))
+		value := string(r.Record(recordKey(id("a"))).Value) + string(r.Record(versionKey(id("a"), 1)).Value)
 		require.NotContains(t, value, "password")
 		require.NotContains(t, value, "anna")
 		sum := sumOf("password=" + strings.Repeat("x", 100))
 		require.NotContains(t, value, string(sum[:]))
-		other := New(r, secret("b"), 1<<20, slog.New(slog.DiscardHandler), nil)
+		r.replaceDataKey(t)
+		other := New(r, newKeys(r, "a"), DefaultLimits(), slog.New(slog.DiscardHandler), nil)
 		_, err := other.Get(t.Context(), id("a"))
 		require.ErrorContains(t, err, "another secret")
 		require.NoError(t, other.Close())
@@ -229,17 +131,17 @@ func TestStore_Limits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := start(t, newRecords(), 3*smallest)
 		for _, name := range []string{"a", "b", "c"} {
-			require.NoError(t, s.Set(t.Context(), id(name), Config{Content: "1"}, ""))
+			require.NoError(t, s.set(t, id(name), Config{Content: "1"}, ""))
 		}
-		err := s.Set(t.Context(), id("d"), Config{Content: "1"}, "")
+		err := s.set(t, id("d"), Config{Content: "1"}, "")
 		require.ErrorContains(t, err, "--appconfig-limit")
-		require.NoError(t, s.Remove(t.Context(), id("a"), "", ""))
+		require.NoError(t, s.Remove(t.Context(), id("a"), Write{}))
 		for text, c := range map[string]Config{
 			"content is blank": {Content: " "}, "desc has 129 characters": {Content: "x", Description: strings.Repeat("x", 129)},
 			"config_tags has 6 tags": {Content: "x", Tags: "a,b,c,d,e,f"}, "a tag with too many characters": {Content: "x", Tags: strings.Repeat("x", 65)},
 			"the limit is": {Content: strings.Repeat("x", MaxContent+1)},
 		} {
-			require.ErrorContains(t, s.Set(t.Context(), id("e"), c, ""), text)
+			require.ErrorContains(t, s.set(t, id("e"), c, ""), text)
 		}
 		for _, name := range []string{"", " ", "a/b", "a b", "ä", strings.Repeat("x", 257)} {
 			require.Error(t, CheckKey(id(name)), name)
@@ -249,8 +151,8 @@ func TestStore_Limits(t *testing.T) {
 
 func TestStore_ForgetsOldRemovals(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, r *records) {
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "1"}, ""))
-		require.NoError(t, s.Remove(t.Context(), id("a"), "", ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
+		require.NoError(t, s.Remove(t.Context(), id("a"), Write{}))
 		time.Sleep(removalMemory - 2*cleanInterval)
 		require.NotZero(t, r.Record(recordKey(id("a"))).Version)
 		time.Sleep(4 * cleanInterval)
@@ -268,7 +170,7 @@ func TestStore_MappingsAreJoined(t *testing.T) {
 		began := time.Now()
 		var wg sync.WaitGroup
 		for n := range 200 {
-			wg.Go(func() { require.NoError(t, s.Set(t.Context(), k, Config{Content: fmt.Sprint("app", n)}, "0")) })
+			wg.Go(func() { require.NoError(t, s.set(t, k, Config{Content: fmt.Sprint("app", n)}, "0")) })
 		}
 		wg.Wait()
 		require.Less(t, time.Since(began), 100*time.Millisecond)
@@ -277,9 +179,9 @@ func TestStore_MappingsAreJoined(t *testing.T) {
 		slices.Sort(names)
 		require.Len(t, slices.Compact(names), 200)
 		writes := r.writes.Load()
-		require.NoError(t, s.Set(t.Context(), k, Config{Content: "app7"}, "0"))
+		require.NoError(t, s.set(t, k, Config{Content: "app7"}, "0"))
 		require.Equal(t, writes, r.writes.Load(), "it is there")
-		require.NoError(t, s.Set(t.Context(), k, Config{Content: "only"}, ""), "an operator replaces all")
+		require.NoError(t, s.set(t, k, Config{Content: "only"}, ""), "an operator replaces all")
 		require.Equal(t, "only", s.content(t, k))
 	})
 }
@@ -315,25 +217,25 @@ func TestWatcher_HearsOfEachChange(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, _ *records) {
 		l := s.listener()
 		require.False(t, l.has(t, id("a"), ""))
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "1"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
 		require.Equal(t, 1, l.told())
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "2"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "2"}, ""))
 		require.Zero(t, l.told(), "the client looks now")
 		require.True(t, l.has(t, id("a"), "1"), "it was slow")
 		require.False(t, l.has(t, id("a"), "2"))
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "3"}, ""))
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "2"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "3"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "2"}, ""))
 		require.Zero(t, l.told(), "it was changed back before the notice")
-		require.NoError(t, s.Remove(t.Context(), id("a"), "", ""))
+		require.NoError(t, s.Remove(t.Context(), id("a"), Write{}))
 		require.Equal(t, 1, l.told())
 		require.True(t, l.Ack(l.seq))
 		require.False(t, l.Ack(l.seq))
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "4"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "4"}, ""))
 		time.Sleep(tellInterval + remindInterval)
 		synctest.Wait()
 		require.Equal(t, 1, l.told(), "the change after the notice")
 		l.Forget([]Known{{Key: id("a")}})
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "5"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "5"}, ""))
 		require.Zero(t, l.told())
 		l.Close()
 		require.Zero(t, s.watches)
@@ -345,7 +247,7 @@ func TestWatcher_RepeatsANoticeOnce(t *testing.T) {
 		l := s.listener()
 		defer l.Close()
 		require.False(t, l.has(t, id("a"), ""))
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "1"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
 		require.Equal(t, 1, l.told())
 		time.Sleep(ackTime + tellInterval)
 		synctest.Wait()
@@ -359,7 +261,7 @@ func TestWatcher_RepeatsANoticeOnce(t *testing.T) {
 
 func TestWatcher_WithoutALeaderNothingChanges(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, r *records) {
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "1"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
 		l := s.listener()
 		defer l.Close()
 		r.away.Store(true)
@@ -379,9 +281,9 @@ func TestWatcher_WhatWasNeverHereStays(t *testing.T) {
 		l := s.listener()
 		defer l.Close()
 		require.False(t, l.has(t, id("a"), "from another server"))
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "imported"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "imported"}, ""))
 		require.Equal(t, 1, l.told())
-		require.NoError(t, s.Remove(t.Context(), id("a"), "", ""))
+		require.NoError(t, s.Remove(t.Context(), id("a"), Write{}))
 		require.True(t, l.has(t, id("a"), "imported"), "a removal counts")
 	})
 }
@@ -391,7 +293,7 @@ func TestStore_TakesOverWhatIsThere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecords()
 		one := start(t, r, 1<<20)
-		require.NoError(t, one.Set(t.Context(), id("a"), Config{Content: "1"}, ""))
+		require.NoError(t, one.set(t, id("a"), Config{Content: "1"}, ""))
 		two := start(t, r, 1<<20)
 		l := two.listener()
 		defer l.Close()
@@ -406,10 +308,10 @@ func TestStore_TakesOverWhatIsThere(t *testing.T) {
 // A record that changes while the store loads all records keeps its new value.
 func TestStore_AChangeWhileAllIsRead(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, r *records) {
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "1"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
 		r.between = func() {
 			r.between = nil
-			require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "2"}, ""))
+			require.NoError(t, s.set(t, id("a"), Config{Content: "2"}, ""))
 		}
 		s.Changed(consistency.ServiceChanged{Collection: Collection})
 		time.Sleep(time.Second)

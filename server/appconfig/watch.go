@@ -15,6 +15,7 @@ type Watcher struct {
 	wake  func()
 	may   func(naming.ServiceKey) bool
 	// The mutex of the store guards the rest.
+	client   Client
 	watches  map[*entry]*watch
 	queue    []*watch
 	inFlight map[uint64]*watch
@@ -34,6 +35,9 @@ type watch struct {
 	dirty   bool // it has changed again since the client was told
 	again   bool // the client was told twice
 }
+
+// wanted returns the checksum of the content that the client would get.
+func (x *watch) wanted() sum { return x.entry.head.choose(&x.watcher.client).Sum }
 
 type state uint8
 
@@ -66,6 +70,13 @@ func (s *Store) Watch(wake func(), may func(naming.ServiceKey) bool) *Watcher {
 	return &Watcher{store: s, wake: wake, may: may, watches: make(map[*entry]*watch), inFlight: make(map[uint64]*watch)}
 }
 
+// Identify says which gray releases match the client. Call it before Listen.
+func (w *Watcher) Identify(c Client) {
+	w.store.mu.Lock()
+	defer w.store.mu.Unlock()
+	w.client = c
+}
+
 // Listen starts to watch configurations, or updates the client's checksums of watched ones. It returns
 // those that differ. Of a denied one the client is notified once it may read it.
 func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
@@ -81,7 +92,7 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 		x := w.add(s.enter(k.Key), k)
 		_, twice := at[x]
 		switch {
-		case twice || x.sum == x.entry.sum && !k.Unsure:
+		case twice || x.sum == x.wanted() && !k.Unsure:
 		case k.Denied:
 			s.withhold(x)
 		default:
@@ -99,7 +110,7 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 		k := at[x]
 		switch {
 		case k.Unsure && err == nil:
-		case x.sum == x.entry.sum || w.watches[x.entry] != x: // equal by now, or ended
+		case x.sum == x.wanted() || w.watches[x.entry] != x: // equal by now, or ended
 			continue
 		case err != nil: // compare again when there is a leader
 			s.unverified[x] = struct{}{}
@@ -115,7 +126,7 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 
 // missing reports whether a client has a configuration that was never here.
 func (s *Store) missing(x *watch) bool {
-	if x.entry.stored {
+	if x.entry.head != nil {
 		return false
 	}
 	s.unknown.Inc()
@@ -173,7 +184,7 @@ func (w *Watcher) end(x *watch) {
 	all[last], x.entry.watches = nil, all[:last]
 	w.store.watches--
 	w.store.leave(x.entry)
-	x.state, x.sum = silent, x.entry.sum // nothing more is told
+	x.state, x.sum = silent, x.wanted() // nothing more is told
 }
 
 // Close ends all watches.
@@ -196,7 +207,7 @@ func (w *Watcher) Next(seq func() uint64) (k Known, n uint64, ok bool) {
 		if x.state != queued || w.watches[x.entry] != x {
 			continue
 		}
-		if x.sum == x.entry.sum { // it was changed back
+		if x.sum == x.wanted() { // it was changed back
 			x.state = silent
 			continue
 		}
@@ -230,7 +241,7 @@ func (w *Watcher) Ack(seq uint64) bool {
 // tell queues a notice, unless the client has one already and has not looked yet.
 func (s *Store) tell(x *watch, now time.Time) {
 	switch {
-	case x.sum == x.entry.sum || x.state == queued || x.state == withheld:
+	case x.sum == x.wanted() || x.state == queued || x.state == withheld:
 		return
 	case x.state != silent && now.Sub(time.UnixMilli(x.toldAt)) < tellInterval:
 		x.dirty = true
@@ -268,7 +279,7 @@ func (s *Store) remind() {
 	defer s.mu.Unlock()
 	now := time.Now()
 	for _, x := range unverified {
-		if _, open := s.unverified[x]; open && x.sum != x.entry.sum && !s.missing(x) {
+		if _, open := s.unverified[x]; open && x.sum != x.wanted() && !s.missing(x) {
 			s.tell(x, now)
 		}
 		delete(s.unverified, x)

@@ -12,9 +12,9 @@ import (
 
 func TestWatcher_WithoutLeaderKeepsOneEntryPerOpenWatch(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, r *records) {
-		require.NoError(t, s.Set(t.Context(), id("a"), Config{Content: "new"}, ""))
+		require.NoError(t, s.set(t, id("a"), Config{Content: "new"}, ""))
 		r.away.Store(true)
-		stale := []Known{{Key: id("a"), MD5: (&Config{Content: "old"}).MD5()}}
+		stale := []Known{{Key: id("a"), MD5: sumOf("old").String()}}
 		watch := func() *Watcher { return s.Watch(func() {}, func(naming.ServiceKey) bool { return true }) }
 		open, forgetful := watch(), watch()
 		for range 20 {

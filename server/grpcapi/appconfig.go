@@ -62,10 +62,10 @@ func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest, appconfig.NoReleases)
 	}
 	k := q.Key()
-	err := c.store.Set(ctx, k, appconfig.Config{
+	_, err := c.store.Set(ctx, k, appconfig.Config{
 		Content: string(*q.Content), Type: q.More["type"], Description: q.More["desc"], App: q.More["appName"], Tags: q.More["config_tags"],
-		DataKey: q.More["encryptedDataKey"], Use: q.More["use"], Effect: q.More["effect"], Schema: q.More["schema"], User: c.pass.Caller().Name, From: c.ip(),
-	}, string(q.CasMD5))
+		DataKey: q.More["encryptedDataKey"], Use: q.More["use"], Effect: q.More["effect"], Schema: q.More["schema"],
+	}, appconfig.Write{User: c.pass.Caller().Name, From: c.ip(), IfMD5: string(q.CasMD5)})
 	c.audit("publish configuration", k.String(), err)
 	if err != nil {
 		return s.refuseConfig(c, err)
@@ -85,7 +85,7 @@ func (s *Server) configRemove(ctx context.Context, c *call, body []byte) *wire.P
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest, appconfig.NoReleases)
 	}
 	k := q.Key()
-	err := c.store.Remove(ctx, k, c.pass.Caller().Name, c.ip())
+	err := c.store.Remove(ctx, k, appconfig.Write{User: c.pass.Caller().Name, From: c.ip()})
 	c.audit("remove configuration", k.String(), err)
 	if invalid, ok := errors.AsType[*naming.InvalidError](err); ok && invalid.Fault == naming.FaultValue {
 		return wire.ConfigRefused(c.answer, 0, nacos.Text(invalid))

@@ -22,7 +22,8 @@ func listenTo(ids ...string) string {
 
 func (n *node) publishConfig(t *testing.T, id string) {
 	t.Helper()
-	require.NoError(t, n.configs.Set(t.Context(), naming.ServiceKey{Namespace: "public", Group: "g", Name: id}, appconfig.Config{Content: "1"}, ""))
+	_, err := n.configs.Set(t.Context(), naming.ServiceKey{Namespace: "public", Group: "g", Name: id}, appconfig.Config{Content: "1"}, appconfig.Write{})
+	require.NoError(t, err)
 }
 
 // configNotices returns the notices about configurations of the next second.

@@ -142,7 +142,7 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	}, router, tracker, wheel, state, n.engine, registry.Standalone{Clock: ephemeral}, log, n.metrics)}
 	n.router = router
 	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
-	n.configs = appconfig.New(router, guard, 1<<20, log, nil)
+	n.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
 	n.persistent.Listen(n.configs.Changed)
 	t.Cleanup(func() { require.NoError(t, n.configs.Close()) })
 	n.Server = New(cfg, l, access.NewGate(guard, n.registry, Backend{n.registry, n.configs}), n.registry, n.engine, guard, log, n.metrics)

@@ -80,7 +80,7 @@ func (s *Server) configs(q *request) (any, error) {
 }
 
 // config returns a configuration, nil if there is none, and describes it in the header.
-func (s *Server) config(q *request, k naming.ServiceKey) (*appconfig.Config, error) {
+func (s *Server) config(q *request, k naming.ServiceKey) (*appconfig.Version, error) {
 	c, err := q.configs.Get(q.Context(), k)
 	if c == nil || err != nil {
 		return nil, err
@@ -155,11 +155,11 @@ func (s *Server) publishConfig(q *request) (any, error) {
 	if q.version != 1 { // v1 of Nacos is known to ignore the parameter
 		expected = cmp.Or(expected, q.Word("casMd5"))
 	}
-	err = q.configs.Set(q.Context(), k, appconfig.Config{
+	_, err = q.configs.Set(q.Context(), k, appconfig.Config{
 		Content: q.params["content"], Type: q.params["type"], Description: q.params["desc"], App: q.params["appName"],
 		Tags: cmp.Or(q.params["config_tags"], q.params["configTags"]), DataKey: q.params["encryptedDataKey"],
-		Use: q.params["use"], Effect: q.params["effect"], Schema: q.params["schema"], User: q.pass.Caller().Name, From: addressOf(q.RemoteAddr),
-	}, expected)
+		Use: q.params["use"], Effect: q.params["effect"], Schema: q.params["schema"],
+	}, appconfig.Write{User: q.pass.Caller().Name, From: addressOf(q.RemoteAddr), IfMD5: expected})
 	switch {
 	case errors.Is(err, appconfig.ErrChanged) && q.version == 1:
 		return answer{http.StatusConflict, plainText, []byte(nacos.Refusal(err).Thrown().Wrapped)}, nil
@@ -186,7 +186,7 @@ func (s *Server) removeConfig(q *request) (any, error) {
 	if q.params["tag"] != "" {
 		return nil, q.configFault(errTag)
 	}
-	if err := q.configs.Remove(q.Context(), k, q.pass.Caller().Name, addressOf(q.RemoteAddr)); err != nil {
+	if err := q.configs.Remove(q.Context(), k, appconfig.Write{User: q.pass.Caller().Name, From: addressOf(q.RemoteAddr)}); err != nil {
 		return nil, q.configFault(err)
 	}
 	return configDone(q), nil
@@ -219,11 +219,14 @@ func (s *Server) searchConfigs(q *request, patterns bool) (any, error) {
 	fits := func(value, wanted string) bool {
 		return wanted == "" || value == wanted || patterns && naming.Matches(wanted, value)
 	}
-	found, err := q.configs.List(func(k naming.ServiceKey) bool {
-		return k.Namespace == namespace && fits(k.Name, q.Word("dataId")) && fits(k.Group, q.Word("group")) && s.guard.ListsConfig(q.pass.Caller(), k)
-	})
-	if err != nil {
-		return nil, err
+	var found []appconfig.Listed
+	for c, err := range q.configs.All(q.Context(), appconfig.Filter{Namespace: namespace, Content: func(string) bool { return true }, Key: func(k naming.ServiceKey) bool {
+		return fits(k.Name, q.Word("dataId")) && fits(k.Group, q.Word("group")) && s.guard.ListsConfig(q.pass.Caller(), k)
+	}}, naming.ServiceKey{}) {
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, c)
 	}
 	detail := "*" + q.Text("config_detail", "") + "*"
 	found = slices.DeleteFunc(found, func(c appconfig.Listed) bool {

@@ -134,7 +134,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	require.NoError(t, err)
 	n.router = router
 	n.guard = access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", log), log, nil)
-	configs := appconfig.New(router, n.guard, 1<<20, log, nil)
+	configs := appconfig.New(router, n.guard, appconfig.DefaultLimits(), log, nil)
 	n.persistent.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
 	n.backend = Backend{n.registry, o, configs}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"net/http"
 
@@ -26,16 +27,16 @@ func (q *request) configKey() (naming.ServiceKey, error) {
 	return k, q.Allow(k)
 }
 
-// ip returns the address of the caller without its port.
-func (q *request) ip() string {
+// author returns a write of the caller.
+func (q *request) author() appconfig.Write {
 	ip, _, _ := net.SplitHostPort(q.RemoteAddr)
-	return ip
+	return appconfig.Write{User: q.Caller().Name, From: ip}
 }
 
 // configState describes a configuration.
-func configState(k naming.ServiceKey, c *appconfig.Config) api.ConfigState {
+func configState(k naming.ServiceKey, c *appconfig.Version) api.ConfigState {
 	return api.ConfigState{
-		Namespace: k.Namespace, Group: k.Group, DataID: k.Name, Type: c.Type, MD5: c.MD5(), Bytes: len(c.Content), ModifiedMs: c.ModifiedMs, User: c.User, From: c.From,
+		Namespace: k.Namespace, Group: k.Group, DataID: k.Name, Type: c.Type, MD5: c.MD5(), Bytes: c.Bytes, ModifiedMs: c.ModifiedMs, User: c.User, From: c.From,
 		Description: c.Description, App: c.App, Tags: c.Tags,
 	}
 }
@@ -48,8 +49,13 @@ func configVersions(q *request) (any, error) {
 	}
 	out := api.Configs{Configs: []api.ConfigState{}}
 	history, err := q.Backend.Configs.History(k)
-	for _, c := range history {
-		state := configState(k, &c)
+	former := appconfig.Restorable(history)
+	for _, v := range former[:min(len(former), 5)] {
+		c, err := q.Backend.Configs.Version(q.Context(), k, v.Number)
+		if c == nil {
+			return out, err
+		}
+		state := configState(k, c)
 		state.Content, state.DataKey = c.Content, c.DataKey
 		out.Configs = append(out.Configs, state)
 	}
@@ -60,11 +66,10 @@ func configVersions(q *request) (any, error) {
 func listConfigs(q *request) (any, error) {
 	namespace := q.Text("namespaceId", naming.DefaultNamespace)
 	out := api.Configs{Configs: []api.ConfigState{}}
-	found, err := q.Backend.Configs.List(func(k naming.ServiceKey) bool {
-		return k.Namespace == namespace && q.Backend.Accounts.ListsConfig(q.Caller(), k)
-	})
+	lists := q.Backend.Accounts.ListedConfigs(q.Caller(), namespace)
+	found, _, err := q.Backend.Configs.Page(q.Context(), appconfig.Filter{Namespace: namespace, Key: lists}, 0, math.MaxInt)
 	for _, c := range found {
-		out.Configs = append(out.Configs, configState(c.ServiceKey, &c.Config))
+		out.Configs = append(out.Configs, configState(c.ServiceKey, c.Version))
 	}
 	return out, err
 }
@@ -75,7 +80,8 @@ func dropConfig(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return configChanged(k, q.Backend.Configs.RemoveExisting(q.Context(), k, q.Caller().Name, q.ip()))
+	_, err = q.Backend.Configs.RemoveExisting(q.Context(), k, q.author())
+	return configChanged(k, err)
 }
 
 // restoreConfig publishes a former version again.
@@ -88,7 +94,8 @@ func restoreConfig(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return configChanged(k, q.Backend.Configs.Restore(q.Context(), k, version, q.Caller().Name, q.ip()))
+	_, err = q.Backend.Configs.Restore(q.Context(), k, version, q.author())
+	return configChanged(k, err)
 }
 
 // configChanged returns the answer to a change. A missing configuration has a code, which tells it from a

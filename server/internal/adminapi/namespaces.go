@@ -13,6 +13,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/appconfig"
 )
 
 func namespaceRoutes() []route {
@@ -55,14 +56,12 @@ func (q *request) namespaceIDs(configs map[string]int) []string {
 // describeNamespace counts only the services and configurations that the caller may read.
 func (q *request) describeNamespace(id string, configs map[string]int) (api.Namespace, error) {
 	n := q.Backend.Registry.NamespaceUsage(id, q.VisibleIn(id, ""))
-	lists := func(k naming.ServiceKey) bool {
-		return k.Namespace == id && q.Backend.Accounts.ListsConfig(q.Caller(), k)
-	}
-	if configs[id] == 0 || lists(naming.ServiceKey{Namespace: id, Group: "*", Name: "*"}) {
+	lists := q.Backend.Accounts.ListedConfigs(q.Caller(), id)
+	if configs[id] == 0 || lists == nil {
 		n.Configurations = configs[id]
 		return n, nil
 	}
-	found, err := q.Backend.Configs.List(lists)
+	found, err := q.Backend.Configs.Keys(q.Context(), appconfig.Filter{Namespace: id, Key: lists})
 	n.Configurations = len(found)
 	return n, err
 }

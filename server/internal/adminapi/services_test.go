@@ -34,7 +34,8 @@ func stockCatalog(t *testing.T, n *node) {
 		require.NoError(t, n.backend.Registry.RegisterAddress(t.Context(), naming.ServiceKey{Namespace: s.namespace, Group: s.group, Name: s.name}, &i))
 	}
 	require.NoError(t, n.backend.Configs.Start())
-	require.NoError(t, n.backend.Configs.Set(t.Context(), naming.ServiceKey{Namespace: "settings", Group: "g", Name: "app"}, appconfig.Config{Content: "a"}, ""))
+	_, err := n.backend.Configs.Set(t.Context(), naming.ServiceKey{Namespace: "settings", Group: "g", Name: "app"}, appconfig.Config{Content: "a"}, appconfig.Write{})
+	require.NoError(t, err)
 	n.backend.Configs.Reload()
 	require.Eventually(t, func() bool { return n.backend.Configs.Counts()["settings"] == 1 }, wait, wait/1000)
 }

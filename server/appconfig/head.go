@@ -1,0 +1,143 @@
+package appconfig
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"rollcall/consistency"
+)
+
+// head lists the versions of a configuration. A stored one is never modified.
+type head struct {
+	Last       int64    `json:"last"` // the highest number
+	ModifiedMs int64    `json:"modifiedMs"`
+	Live       []live   `json:"live,omitempty"`   // by precedence, so the main content is the last
+	Former     []former `json:"former,omitempty"` // in the order of their end
+
+	source []byte // the value that it was decoded from
+	legacy bool
+}
+
+// live is a version that clients get.
+type live struct {
+	Number int64 `json:"number"`
+	Size   int64 `json:"size"` // of its record
+	Sum    sum   `json:"md5"`
+	Rule   Rule  `json:"rule,omitzero"`
+}
+
+// former is a version that was replaced, or that marks a removal.
+type former struct {
+	Number  int64 `json:"n"`
+	Size    int64 `json:"size"`
+	EndedMs int64 `json:"endedMs"`
+}
+
+// smallest is the number of bytes that a configuration counts for at least.
+const smallest = 1 << 10
+
+// decodeHead reads the value of an existing head. Of a legacy record it reads only the checksum and the time.
+func (s *Store) decodeHead(r consistency.Record) (*head, error) {
+	if isLegacy(r.Value) {
+		return s.legacyHead(r)
+	}
+	text, err := s.open(r, 0)
+	if err != nil {
+		return nil, err
+	}
+	h := &head{source: r.Value}
+	return h, json.Unmarshal(text, h)
+}
+
+func (h *head) pack() []byte {
+	text, _ := json.Marshal(h) // numbers and strings have no error
+	return compress(text)
+}
+
+// find returns the live version of a release, or for an empty name the main content. Its number is 0
+// if there is none. The head may be nil, as in the following methods.
+func (h *head) find(release string) live {
+	return h.first(func(r Rule) bool { return r.Name() == release })
+}
+
+// choose returns the version that a client gets.
+func (h *head) choose(c *Client) live { return h.first(c.matches) }
+
+func (h *head) first(fits func(Rule) bool) live {
+	if h != nil {
+		for _, l := range h.Live {
+			if fits(l.Rule) {
+				return l
+			}
+		}
+	}
+	return live{}
+}
+
+func (h *head) exists() bool { return h.find("").Number != 0 }
+
+// releases returns the live versions without the main content.
+func (h *head) releases() []live {
+	switch {
+	case h == nil:
+		return nil
+	case h.exists():
+		return h.Live[:len(h.Live)-1]
+	}
+	return h.Live
+}
+
+// sizes returns the bytes that count against the limit: all, and those that cannot be dropped.
+func (h *head) sizes() (all, kept int64) {
+	if h == nil {
+		return 0, 0
+	}
+	for _, l := range h.Live {
+		kept += l.Size
+	}
+	for _, f := range h.Former {
+		all += f.Size
+	}
+	if len(h.Live) == 0 {
+		return all + int64(len(h.source)), 0
+	}
+	kept = max(kept, smallest)
+	return all + kept, kept
+}
+
+// numbers returns the numbers of all versions, the highest first.
+func (h *head) numbers() []int64 {
+	out := make([]int64, 0, len(h.Live)+len(h.Former))
+	for _, l := range h.Live {
+		out = append(out, l.Number)
+	}
+	for _, f := range h.Former {
+		out = append(out, f.Number)
+	}
+	slices.SortFunc(out, func(a, b int64) int { return cmp.Compare(b, a) })
+	return out
+}
+
+func (h *head) isLive(number int64) bool {
+	return slices.ContainsFunc(h.Live, func(l live) bool { return l.Number == number })
+}
+
+// with returns the head after a change, whose record has a size.
+func (h *head) with(v *Version, size int64) *head {
+	next := &head{Last: v.Number, ModifiedMs: v.ModifiedMs, Former: slices.Clone(h.Former)}
+	for _, l := range h.Live {
+		if v.Action == Removed || l.Rule.Name() == v.Rule.Name() || v.Action == Promoted && l.Number == v.Origin {
+			next.Former = append(next.Former, former{l.Number, l.Size, v.ModifiedMs})
+		} else {
+			next.Live = append(next.Live, l)
+		}
+	}
+	if !v.HasContent() {
+		next.Former = append(next.Former, former{v.Number, size, v.ModifiedMs})
+		return next
+	}
+	next.Live = append(next.Live, live{v.Number, size, parseSum(v.Checksum), v.Rule})
+	slices.SortFunc(next.Live, func(a, b live) int { return a.Rule.compare(b.Rule) })
+	return next
+}

@@ -1,0 +1,177 @@
+package appconfig
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+	"weak"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// entry is the part of a configuration that stays in memory. An entry without a record has watches.
+type entry struct {
+	key     naming.ServiceKey
+	head    *head // nil: there is no record
+	watches []*watch
+	// decoded serves a fleet that reads one record at the same time. It lasts until the next garbage
+	// collection, so it needs no size limit.
+	decoded weak.Pointer[decoded]
+}
+
+func (e *entry) compare(k naming.ServiceKey) int { return e.key.Compare(k) }
+
+// Changed is a listener of the records. Add it after that of the keys.
+func (s *Store) Changed(e consistency.ServiceChanged) {
+	switch {
+	case e.Collection == Collection && e.Record != "":
+		s.note(e.Record)
+	case e.Collection == Collection, e.Collection == consistency.CollectionDataKey:
+		s.Reload()
+	}
+}
+
+// Reload reads all heads again, in the background. Call it when their key may have changed.
+func (s *Store) Reload() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed {
+		return
+	}
+	if s.reloads++; s.reloads == 1 {
+		s.reloadedCh = make(chan struct{})
+	}
+	s.background(func() {
+		s.noteAll()
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.reloads--; s.reloads == 0 {
+			close(s.reloadedCh)
+		}
+	})
+}
+
+// indexed waits until the entries are complete. It fails if this node cannot decrypt the key, and logs
+// the names of records that have another key.
+func (s *Store) indexed(ctx context.Context) error {
+	s.mu.Lock()
+	reloadedCh := s.reloadedCh
+	s.mu.Unlock()
+	if reloadedCh != nil {
+		select {
+		case <-reloadedCh:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	s.mu.Lock()
+	sealed := maps.Clone(s.sealed)
+	s.mu.Unlock()
+	for name, err := range sealed {
+		if !errors.Is(err, errOtherKey) {
+			return err
+		}
+		s.log.Error("configuration cannot be read", "name", name, "err", err)
+	}
+	return nil
+}
+
+func (s *Store) noteAll() {
+	var names []string
+	for _, r := range s.records.Records(naming.ServiceKey{}, Collection) {
+		names = append(names, r.Name)
+	}
+	s.mu.Lock()
+	for k, e := range s.entries {
+		if e.head != nil { // it may be gone
+			names = append(names, recordKey(k).Name)
+		}
+	}
+	names = slices.AppendSeq(names, maps.Keys(s.sealed))
+	s.mu.Unlock()
+	slices.Sort(names) // so that the sorted lists grow at their end
+	for _, name := range slices.Compact(names) {
+		s.note(name)
+	}
+}
+
+// note reads the present head of a configuration, and notifies the listeners whose content it changes.
+// Those of a record that cannot be read keep what they have.
+func (s *Store) note(name string) {
+	s.noteMu.Lock()
+	defer s.noteMu.Unlock()
+	var h *head
+	var err error
+	if r := s.records.Record(consistency.RecordKey{Collection: Collection, Name: name}); r.Version != 0 {
+		h, err = s.decodeHead(r)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil {
+		s.sealed[name] = err
+		return
+	}
+	delete(s.sealed, name)
+	e := s.enter(keyOf(name))
+	old := e.head
+	s.setHeadLocked(e, h)
+	now := time.Now()
+	for _, x := range e.watches {
+		if old.choose(&x.watcher.client).Sum != x.wanted() {
+			s.tell(x, now)
+		}
+	}
+	s.leave(e)
+}
+
+// setHeadLocked replaces the head of an entry, and updates the sums and lists.
+func (s *Store) setHeadLocked(e *entry, h *head) {
+	allBefore, liveBefore := e.head.sizes()
+	all, live := h.sizes()
+	s.size, s.live, e.head = s.size+all-allBefore, s.live+live-liveBefore, h
+	listed := len(s.listed)
+	s.listed = withMember(s.listed, e, h.exists())
+	s.released = withMember(s.released, e, len(h.releases()) > 0)
+	if s.counts[e.key.Namespace] += len(s.listed) - listed; s.counts[e.key.Namespace] == 0 {
+		delete(s.counts, e.key.Namespace)
+	}
+}
+
+// withMember adds an entry to a sorted list, or removes it.
+func withMember(list []*entry, e *entry, member bool) []*entry {
+	switch at, found := slices.BinarySearchFunc(list, e.key, (*entry).compare); {
+	case member && !found:
+		return slices.Insert(list, at, e)
+	case !member && found:
+		return slices.Delete(list, at, at+1)
+	}
+	return list
+}
+
+// enter returns the entry of a key, a new one if needed.
+func (s *Store) enter(k naming.ServiceKey) *entry {
+	e := s.entries[k]
+	if e == nil {
+		e = &entry{key: naming.ServiceKey{Namespace: strings.Clone(k.Namespace), Group: strings.Clone(k.Group), Name: strings.Clone(k.Name)}}
+		s.entries[e.key] = e
+	}
+	return e
+}
+
+// leave removes an entry that is of no use.
+func (s *Store) leave(e *entry) {
+	if e.head == nil && len(e.watches) == 0 {
+		delete(s.entries, e.key)
+	}
+}
+
+// Counts returns the number of configurations in each namespace that has some. It visits no configuration.
+func (s *Store) Counts() map[string]int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.counts)
+}

@@ -1,0 +1,190 @@
+package appconfig
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"sort"
+
+	"rollcall/naming"
+)
+
+// Filter selects configurations. Each function may be nil, and costs more than the one before: with none,
+// a page costs what it holds.
+type Filter struct {
+	Namespace string // empty: all
+	// Released selects configurations with gray releases. One without a main content is described by its
+	// first release.
+	Released bool
+	Key      func(naming.ServiceKey) bool
+	Version  func(*Version) bool // gets no content
+	Content  func(string) bool
+}
+
+// Listed is a configuration in a list.
+type Listed struct {
+	naming.ServiceKey
+	*Version
+	Releases int
+}
+
+// chunk is the number of keys that an iteration copies at a time.
+const chunk = 256
+
+// rangeLocked returns the entries that a filter's first two fields select.
+func (s *Store) rangeLocked(f Filter) []*entry {
+	list := s.listed
+	if f.Released {
+		list = s.released
+	}
+	if f.Namespace == "" {
+		return list
+	}
+	list = list[sort.Search(len(list), func(n int) bool { return list[n].key.Namespace >= f.Namespace }):]
+	return list[:sort.Search(len(list), func(n int) bool { return list[n].key.Namespace > f.Namespace })]
+}
+
+func keysOf(entries []*entry) []naming.ServiceKey {
+	keys := make([]naming.ServiceKey, len(entries))
+	for n, e := range entries {
+		keys[n] = e.key
+	}
+	return keys
+}
+
+// walk yields the keys after a key that a filter's first three fields select.
+func (s *Store) walk(f Filter, after naming.ServiceKey) iter.Seq[naming.ServiceKey] {
+	return func(yield func(naming.ServiceKey) bool) {
+		for {
+			s.mu.Lock()
+			list := s.rangeLocked(f)
+			list = list[sort.Search(len(list), func(n int) bool { return list[n].compare(after) > 0 }):]
+			keys := keysOf(list[:min(len(list), chunk)])
+			s.mu.Unlock()
+			if len(keys) == 0 {
+				return
+			}
+			for _, after = range keys {
+				if (f.Key == nil || f.Key(after)) && !yield(after) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// describe returns a configuration if a filter's last two fields select it; otherwise it has no version.
+func (s *Store) describe(k naming.ServiceKey, f Filter) (Listed, error) {
+	out, err := view(s, k, func(c *snapshot) (Listed, error) {
+		l := c.find("")
+		if l.Number == 0 && f.Released && len(c.Live) > 0 {
+			l = c.Live[0]
+		}
+		v, err := c.version(l.Number, false)
+		if v == nil || f.Version != nil && !f.Version(v) {
+			return Listed{}, err
+		}
+		if f.Content != nil {
+			if v, err = c.version(l.Number, true); err != nil || !f.Content(v.Content) {
+				return Listed{}, err
+			}
+		}
+		return Listed{k, v, len(c.releases())}, nil
+	})
+	if errors.Is(err, errOtherKey) { // see indexed
+		err = nil
+	}
+	return out, err
+}
+
+// Keys returns the sorted keys that a filter's first three fields select. It decrypts nothing, and fails
+// if this node cannot decrypt the key of the configurations, as all lists do.
+func (s *Store) Keys(ctx context.Context, f Filter) ([]naming.ServiceKey, error) {
+	if err := s.indexed(ctx); err != nil {
+		return nil, err
+	}
+	return slices.Collect(s.walk(f, naming.ServiceKey{})), nil
+}
+
+// All yields the selected configurations after a key, sorted, and reads one at a time. They have their
+// contents only if the filter reads those. An error is the last item.
+func (s *Store) All(ctx context.Context, f Filter, after naming.ServiceKey) iter.Seq2[Listed, error] {
+	return func(yield func(Listed, error) bool) {
+		if err := s.indexed(ctx); err != nil {
+			yield(Listed{}, err)
+			return
+		}
+		for k := range s.walk(f, after) {
+			c, err := s.describe(k, f)
+			if err = errors.Join(err, ctx.Err()); err != nil {
+				yield(Listed{}, err)
+				return
+			}
+			if c.Version != nil && !yield(c, nil) {
+				return
+			}
+		}
+	}
+}
+
+// Page returns at most limit of the selected configurations from an offset on, without their contents,
+// and the number of all selected ones.
+func (s *Store) Page(ctx context.Context, f Filter, offset, limit int) (page []Listed, total int, err error) {
+	keys, total, err := s.pageKeys(ctx, f, offset, limit)
+	for _, k := range keys {
+		c, err := s.describe(k, Filter{Released: f.Released})
+		if err != nil {
+			return nil, 0, err
+		}
+		if c.Version != nil {
+			page = append(page, c)
+		}
+	}
+	return page, total, err
+}
+
+func (s *Store) pageKeys(ctx context.Context, f Filter, offset, limit int) (keys []naming.ServiceKey, total int, err error) {
+	add := func(k naming.ServiceKey) {
+		if total++; total > offset && len(keys) < limit {
+			keys = append(keys, k)
+		}
+	}
+	if f.Version != nil || f.Content != nil {
+		for c, err := range s.All(ctx, f, naming.ServiceKey{}) {
+			if err != nil {
+				return nil, 0, err
+			}
+			add(c.ServiceKey)
+		}
+		return keys, total, nil
+	}
+	if err := s.indexed(ctx); err != nil {
+		return nil, 0, err
+	}
+	if f.Key != nil {
+		for k := range s.walk(f, naming.ServiceKey{}) {
+			add(k)
+		}
+		return keys, total, nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	list := s.rangeLocked(f)
+	rest := list[min(offset, len(list)):]
+	return keysOf(rest[:min(limit, len(rest))]), len(list), nil
+}
+
+// ByID returns the keys of the configurations with some numbers of [ID]. Unknown numbers are absent.
+func (s *Store) ByID(ctx context.Context, ids []uint64) (map[uint64]naming.ServiceKey, error) {
+	wanted := slices.Sorted(slices.Values(ids))
+	keys, err := s.Keys(ctx, Filter{Key: func(k naming.ServiceKey) bool {
+		_, found := slices.BinarySearch(wanted, ID(k))
+		return found
+	}})
+	out := make(map[uint64]naming.ServiceKey, len(keys))
+	for _, k := range keys {
+		out[ID(k)] = k
+	}
+	return out, err
+}

@@ -1,0 +1,103 @@
+package appconfig
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"rollcall/internal/quirks"
+	"rollcall/internal/syntax"
+	"rollcall/naming"
+)
+
+// Write holds the author and the conditions of a change.
+type Write struct {
+	User, From string // the author, and its address
+	Note       string
+	// Rule makes a publication a gray release. It replaces the release with the same [Rule.Name].
+	Rule Rule
+	// IfMD5 makes the change fail with [ErrChanged] if there is a content with another checksum.
+	IfMD5 string
+	// IfNumber does the same unless the live version has this number, or is absent if it is 0.
+	IfNumber *int64
+	Syntax   SyntaxMode // empty: that of the namespace
+	DryRun   bool       // check everything, and write nothing
+}
+
+// Result is the outcome of a change.
+type Result struct {
+	Version *Version      // the new one, or without a change the live one, which may be nil
+	Changed bool          // false: nothing had to be written
+	Warning *syntax.Error // of a content that was published in spite of it
+	growth  int64         // of the live bytes
+}
+
+// Set publishes a configuration as Nacos does: it replaces all fields but empty tags.
+func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, w Write) (Result, error) {
+	if err := cmp.Or(CheckKey(k), c.check()); err != nil {
+		return Result{}, err
+	}
+	if quirks.IsDubboMapping(k) && w.IfMD5 != "" && w.Rule == (Rule{}) {
+		if names, ok := quirks.DubboApplications(c.Content); ok {
+			return s.join(ctx, k, c, names, w)
+		}
+	}
+	return s.Edit(ctx, k, w, func(present *Config) error {
+		next := c
+		next.Tags = cmp.Or(c.Tags, present.Tags)
+		if w.IfMD5 == "" && quirks.SameDubboDefinition(k, present.Content, c.Content) {
+			next.Content = present.Content
+		}
+		*present = next
+		return nil
+	})
+}
+
+// Edit publishes a configuration with the fields that edit leaves or sets. edit gets the live version, which
+// is empty if there is none, and runs again if another write comes in between. A gray release keeps only
+// the content, its data key and the application; its type counts only without a main content.
+func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit func(*Config) error) (Result, error) {
+	var warning *syntax.Error
+	result, err := s.change(ctx, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
+		v, before := &Version{Action: Created, Rule: w.Rule}, new(Version)
+		if warning = nil; present != nil {
+			v.Action, v.Config, v.Broken, before = Changed, present.Config, present.Broken, present
+		}
+		if err := edit(&v.Config); err != nil {
+			return nil, err
+		}
+		if err := cmp.Or(v.check(), c.fitRelease(v)); err != nil || before.same(&v.Config) && before.Rule == v.Rule {
+			return nil, err
+		}
+		if before.Content != v.Content || before.Type != v.Type {
+			warning, err = s.checkSyntax(k, &v.Config, w.Syntax)
+			v.Broken = warning != nil
+		}
+		return v, err
+	})
+	if result.Warning = warning; warning != nil && err == nil && !w.DryRun {
+		s.warn(k, warning, w)
+	}
+	return result, err
+}
+
+// Remove removes a configuration and stops its gray releases, if there are any. Its history stays.
+func (s *Store) Remove(ctx context.Context, k naming.ServiceKey, w Write) error {
+	if _, err := s.RemoveExisting(ctx, k, w); !errors.Is(err, ErrMissing) {
+		return err
+	}
+	return nil
+}
+
+// RemoveExisting is [Store.Remove] that fails with [ErrMissing] if there is nothing to remove.
+func (s *Store) RemoveExisting(ctx context.Context, k naming.ServiceKey, w Write) (Result, error) {
+	missing := ErrMissing
+	w.Rule = Rule{}
+	return s.change(ctx, k, w, func(c *snapshot, _ *Version) (*Version, error) {
+		if len(c.Live) == 0 && !c.lost {
+			return nil, missing
+		}
+		missing = nil // a repetition may find the removal of this attempt
+		return &Version{Action: Removed}, nil
+	})
+}

@@ -1,0 +1,210 @@
+package appconfig
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+	"weak"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// certainty is the time for the leader's answer. Clients that fail at once ask again at once.
+const certainty = time.Second
+
+// errDropped means that a version was deleted after its head was read.
+var errDropped = fmt.Errorf("%w: the record of a version is missing: try again, or publish the configuration again", consistency.ErrNotReady)
+
+// snapshot is a configuration at one moment.
+type snapshot struct {
+	*head  // empty if there is no record
+	store  *Store
+	key    naming.ServiceKey
+	record consistency.Record
+	inline []*Version // of a legacy record, the oldest first; they are shared
+	lost   bool       // the record cannot be decrypted, and counts as empty
+}
+
+// decoded holds the versions in a record.
+type decoded struct {
+	source   []byte
+	versions []*Version
+}
+
+func (s *Store) load(k naming.ServiceKey) (*snapshot, error) {
+	return s.snapshotOf(k, s.records.Record(recordKey(k)))
+}
+
+// snapshotOf decodes a head. With an error the snapshot is empty.
+func (s *Store) snapshotOf(k naming.ServiceKey, r consistency.Record) (*snapshot, error) {
+	r.RecordKey = recordKey(k)
+	c := &snapshot{head: new(head), store: s, key: k, record: r}
+	if r.Value == nil {
+		return c, nil
+	}
+	h, err := s.indexedHead(k, r)
+	if err == nil && h.legacy {
+		if c.inline, err = s.cached(k, r, s.decodeLegacy); err == nil {
+			h = headOf(c.inline, h)
+		}
+	}
+	if err == nil {
+		c.head = h
+	}
+	return c, err
+}
+
+// indexedHead is decodeHead that saves the work if the entry has the result.
+func (s *Store) indexedHead(k naming.ServiceKey, r consistency.Record) (*head, error) {
+	var h *head
+	s.mu.Lock()
+	if e := s.entries[k]; e != nil && s.sealed[r.Name] == nil {
+		h = e.head
+	}
+	s.mu.Unlock()
+	if h != nil && bytes.Equal(h.source, r.Value) {
+		return h, nil
+	}
+	return s.decodeHead(r)
+}
+
+// headOf completes the head of a legacy record.
+func headOf(versions []*Version, short *head) *head {
+	h := &head{Last: int64(len(versions)), ModifiedMs: short.ModifiedMs, source: short.source, legacy: true}
+	for _, v := range versions {
+		if v.Number == h.Last && v.HasContent() {
+			h.Live = []live{{Number: v.Number, Size: int64(len(h.source)), Sum: parseSum(v.Checksum)}}
+		} else {
+			h.Former = append(h.Former, former{Number: v.Number})
+		}
+	}
+	return h
+}
+
+// cached decodes a record of a configuration, unless it was the last one. The versions are shared.
+func (s *Store) cached(k naming.ServiceKey, r consistency.Record, decode func(consistency.Record) ([]*Version, error)) ([]*Version, error) {
+	var last *decoded
+	s.mu.Lock()
+	e := s.entries[k]
+	if e != nil {
+		last = e.decoded.Value()
+	}
+	s.mu.Unlock()
+	if last != nil && bytes.Equal(last.source, r.Value) {
+		return last.versions, nil
+	}
+	versions, err := decode(r)
+	if err == nil && e != nil {
+		s.mu.Lock()
+		e.decoded = weak.Make(&decoded{r.Value, versions})
+		s.mu.Unlock()
+	}
+	return versions, err
+}
+
+// version returns the caller's copy of a version that the head lists; nil for the number 0.
+func (c *snapshot) version(number int64, content bool) (*Version, error) {
+	if number == 0 {
+		return nil, nil
+	}
+	var v *Version
+	var err error
+	if c.legacy {
+		v = c.inline[number-1]
+	} else if v, err = c.stored(number, content); err != nil {
+		return nil, err
+	}
+	out := *v
+	if out.Live = c.isLive(number); !content {
+		out.Content = ""
+	}
+	return &out, nil
+}
+
+func (c *snapshot) stored(number int64, content bool) (*Version, error) {
+	r := c.store.records.Record(versionKey(c.key, number))
+	switch {
+	case r.Version == 0:
+		return nil, errDropped
+	case !content:
+		return c.store.decodeVersion(r, false)
+	}
+	one, err := c.store.cached(c.key, r, func(r consistency.Record) ([]*Version, error) {
+		v, err := c.store.decodeVersion(r, true)
+		return []*Version{v}, err
+	})
+	return one[0], err
+}
+
+// stale reports whether the head has changed since the snapshot.
+func (c *snapshot) stale() bool {
+	return c.store.records.Record(c.record.RecordKey).Version != c.record.Version
+}
+
+// view reads from a snapshot of a configuration, again if a change has dropped a version meanwhile.
+func view[T any](s *Store, k naming.ServiceKey, read func(*snapshot) (T, error)) (out T, err error) {
+	for {
+		c, err := s.load(k)
+		if err != nil {
+			return out, err
+		}
+		if out, err = read(c); !errors.Is(err, errDropped) || !c.stale() {
+			return out, err
+		}
+	}
+}
+
+// find is view for a version. It returns nil only if it is certain that there is none.
+func (s *Store) find(ctx context.Context, k naming.ServiceKey, read func(*snapshot) (*Version, error)) (*Version, error) {
+	if v, err := view(s, k, read); v != nil || err != nil {
+		return v, err
+	}
+	if err := s.certain(ctx); err != nil {
+		return nil, err
+	}
+	return view(s, k, read)
+}
+
+// certain waits until this node has every write that any node has acknowledged.
+func (s *Store) certain(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, certainty)
+	defer cancel()
+	err := s.records.WaitConsistent(ctx)
+	if err != nil {
+		<-ctx.Done()
+	}
+	return err
+}
+
+// Get returns the main content of a configuration; nil if it does not exist. If this node cannot be sure
+// of that, it returns an error.
+func (s *Store) Get(ctx context.Context, k naming.ServiceKey) (*Version, error) {
+	return s.GetFor(ctx, k, Client{})
+}
+
+// GetFor is [Store.Get] for a client, which a gray release may match. A release has the type of the main content.
+func (s *Store) GetFor(ctx context.Context, k naming.ServiceKey, client Client) (*Version, error) {
+	return s.find(ctx, k, func(c *snapshot) (*Version, error) {
+		l := c.choose(&client)
+		if l.Rule == (Rule{}) && client.Strict {
+			return nil, nil
+		}
+		return c.served(l, true)
+	})
+}
+
+// served returns a live version as clients get it.
+func (c *snapshot) served(l live, content bool) (*Version, error) {
+	v, err := c.version(l.Number, content)
+	if err != nil || l.Rule == (Rule{}) {
+		return v, err
+	}
+	main, err := c.version(c.find("").Number, false)
+	if main != nil {
+		v.Type = main.Type
+	}
+	return v, err
+}

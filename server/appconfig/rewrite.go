@@ -1,0 +1,125 @@
+package appconfig
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+func newKey() []byte {
+	key := make([]byte, keySize)
+	_, _ = rand.Read(key) // never fails
+	return key
+}
+
+// ReplaceKey makes a new data key, encrypts all records with it, and then drops the former key. Reads and
+// writes go on meanwhile. If it is interrupted after the first step, the nodes complete it by themselves.
+func (s *Store) ReplaceKey(ctx context.Context) error {
+	ctx = ownWork(ctx)
+	err := s.records.UntilUnchanged(ctx, func() error {
+		ring, err := s.makeKey(ctx)
+		if err != nil {
+			return err
+		}
+		return s.keys.SetDataKey(ctx, append(newKey(), ring.secret...), ring.version)
+	})
+	if err == nil {
+		err = s.rewrite(ctx)
+	}
+	if err != nil {
+		s.wake()
+	}
+	return err
+}
+
+// rewrite brings all records into the newest format and under the newest key, once there is a data key.
+// No record with a former key can arrive during a pass, because each write has the keys as its condition.
+func (s *Store) rewrite(ctx context.Context) error {
+	if ring, err := s.keyring(); err != nil || ring.version == 0 {
+		return err
+	}
+	ctx = ownWork(ctx)
+	return s.records.UntilUnchanged(ctx, func() error {
+		ring, err := s.keyring()
+		if err != nil || ring.version == 0 {
+			return err
+		}
+		records := s.records.Records(naming.ServiceKey{}, Collection)
+		if len(ring.ciphers) == 1 {
+			records = slices.DeleteFunc(records, func(r consistency.Record) bool { return !isLegacy(r.Value) })
+		} else {
+			records = append(records, s.records.Records(naming.ServiceKey{}, CollectionVersions)...)
+		}
+		err = each(ctx, len(records), func(n int) error { return s.rewriteRecord(ctx, records[n], ring) })
+		if err != nil || len(ring.ciphers) == 1 {
+			return err
+		}
+		return s.keys.SetDataKey(ctx, ring.secret[:keySize], ring.version)
+	})
+}
+
+// rewriteRecord fails with a conflict if the keys have changed. It leaves a record that no key opens.
+func (s *Store) rewriteRecord(ctx context.Context, r consistency.Record, ring *keyring) error {
+	var err error
+	if isLegacy(r.Value) {
+		err = s.exclusively(ctx, keyOf(r.Name), func(c *snapshot) error {
+			if !c.legacy {
+				return nil
+			}
+			present, err := s.makeKey(ctx)
+			if err != nil {
+				return err
+			}
+			return s.convert(ctx, c, present)
+		})
+	} else {
+		err = s.encryptAgain(ctx, r, ring)
+	}
+	if now, _ := s.keyring(); errors.Is(err, consistency.ErrConflict) && now != nil && now.version == ring.version {
+		return nil // a write with the newest key has replaced the record; or the last step meets the conflict again
+	}
+	return err
+}
+
+func (s *Store) encryptAgain(ctx context.Context, r consistency.Record, ring *keyring) error {
+	parts := split(r.Value)
+	for n := range parts {
+		part, stale, _ := ring.unseal(r, n)
+		if !stale {
+			return nil
+		}
+		parts[n] = part
+	}
+	u := ring.seal(r.RecordKey, parts...)
+	u.IfVersion, u.With, u.Untracked = &r.Version, []consistency.Update{ring.unchanged()}, true
+	return s.records.Update(ctx, u)
+}
+
+// convert replaces a legacy record by a head and versions with the same numbers. Their age counts from now,
+// because the legacy record keeps them without a time limit.
+func (s *Store) convert(ctx context.Context, c *snapshot, ring *keyring) error {
+	ctx = ownWork(ctx)
+	h := &head{Last: c.Last, ModifiedMs: c.ModifiedMs}
+	var versions []consistency.Update
+	for _, v := range c.inline {
+		u := ring.seal(versionKey(c.key, v.Number), v.pack()...)
+		if versions = append(versions, u); c.isLive(v.Number) {
+			h.Live = []live{{Number: v.Number, Size: int64(len(u.Value)), Sum: parseSum(v.Checksum)}}
+		} else {
+			h.Former = append(h.Former, former{v.Number, int64(len(u.Value)), time.Now().UnixMilli()})
+		}
+	}
+	u := ring.seal(c.record.RecordKey, h.pack())
+	// Versions that do not fit go ahead. Nothing reads them before the head is there.
+	for u.With = append(versions, ring.unchanged()); len(u.With) > 1 && writeSize(u) > maxWrite; u.With = u.With[1:] {
+		if err := s.update(ctx, c, consistency.Update{With: []consistency.Update{u.With[0], ring.unchanged()}}); err != nil {
+			return err
+		}
+	}
+	return s.update(ctx, c, u)
+}

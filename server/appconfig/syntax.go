@@ -1,0 +1,89 @@
+package appconfig
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"rollcall/consistency"
+	"rollcall/internal/syntax"
+	"rollcall/naming"
+)
+
+// SyntaxMode says what happens to a publication with a syntax error.
+type SyntaxMode string
+
+// The modes.
+const (
+	SyntaxOff    SyntaxMode = "off"
+	SyntaxWarn   SyntaxMode = "warn" // publish it; see [Result.Warning]
+	SyntaxRefuse SyntaxMode = "refuse"
+)
+
+// SyntaxError refuses a content. It is a [*naming.InvalidError] too.
+type SyntaxError struct {
+	Fault   *syntax.Error
+	invalid error
+}
+
+// Error returns the text for people, which may quote the content.
+func (e *SyntaxError) Error() string { return e.invalid.Error() }
+
+// Unwrap returns the [*naming.InvalidError].
+func (e *SyntaxError) Unwrap() error { return e.invalid }
+
+// settings is the record of a namespace.
+type settings struct {
+	Syntax SyntaxMode `json:"syntax"`
+}
+
+func settingsKey(namespace string) consistency.RecordKey {
+	return consistency.RecordKey{Collection: CollectionSettings, Name: namespace}
+}
+
+// SyntaxMode returns the mode of a namespace.
+func (s *Store) SyntaxMode(namespace string) SyntaxMode {
+	var stored settings
+	_ = json.Unmarshal(s.records.Record(settingsKey(namespace)).Value, &stored) // there may be none
+	return cmp.Or(stored.Syntax, SyntaxWarn)
+}
+
+// SetSyntaxMode sets the mode of a namespace.
+func (s *Store) SetSyntaxMode(ctx context.Context, namespace string, mode SyntaxMode) error {
+	if mode != SyntaxOff && mode != SyntaxWarn && mode != SyntaxRefuse {
+		return invalid("mode", "mode is %q: it must be off, warn or refuse", naming.Clip(string(mode)))
+	}
+	fields, err := consistency.Fields(settings{mode})
+	if err = cmp.Or(naming.CheckNamespace(namespace), err); err != nil {
+		return err
+	}
+	return s.records.Update(ctx, consistency.Update{RecordKey: settingsKey(namespace), Set: fields})
+}
+
+// checkSyntax returns the fault of a content, or a [*SyntaxError] if the mode refuses it. A content that
+// its client has encrypted has no syntax.
+func (s *Store) checkSyntax(k naming.ServiceKey, c *Config, asked SyntaxMode) (*syntax.Error, error) {
+	mode := cmp.Or(asked, s.SyntaxMode(k.Namespace))
+	if mode == SyntaxOff || c.DataKey != "" || strings.HasPrefix(k.Name, "cipher-") {
+		return nil, nil
+	}
+	fault := syntax.Check(syntax.FormatOf(c.Type, k.Name), c.Content)
+	if fault == nil || mode != SyntaxRefuse {
+		return fault, nil
+	}
+	next := "Correct it, or force the publication"
+	if asked == "" {
+		next = fmt.Sprintf("Correct it: the namespace %s refuses syntax errors, see rollcall appconfig syntax", k.Namespace)
+	}
+	return nil, &SyntaxError{fault, invalid("content", "content is not valid %v. %s", fault, next)}
+}
+
+// warn reports a publication with a syntax error. It leaves out the message, which may quote the content.
+func (s *Store) warn(k naming.ServiceKey, fault *syntax.Error, w Write) {
+	if s.broken.Inc(); s.warnings.Allow() {
+		s.log.Warn("a configuration with a syntax error was published", "dataId", k.Name, "group", k.Group, "namespace", k.Namespace,
+			"format", fault.Format, "line", fault.Line, "column", fault.Column, "user", w.User, "from", w.From)
+	}
+}

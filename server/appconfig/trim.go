@@ -1,0 +1,183 @@
+package appconfig
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+const (
+	removalMemory = 30 * 24 * time.Hour // how long removals are recorded, for clients that are offline
+	cleanInterval = time.Hour
+)
+
+// maintain runs on each node. Of equal writes one succeeds.
+func (s *Store) maintain() {
+	ticker := time.NewTicker(cleanInterval)
+	defer ticker.Stop()
+	for {
+		var err error
+		select {
+		case <-ticker.C:
+			err = s.expire(s.ctx)
+			s.makeRoom(s.ctx)
+		case <-s.wakeCh:
+		case <-s.ctx.Done():
+			return
+		}
+		if err = cmp.Or(s.rewrite(s.ctx), err); err != nil && s.ctx.Err() == nil {
+			s.log.Warn("maintenance of configurations failed, and is repeated within an hour", "err", err)
+		}
+	}
+}
+
+// wake makes maintain rewrite the records.
+func (s *Store) wake() {
+	select {
+	case s.wakeCh <- struct{}{}:
+	default:
+	}
+}
+
+// cut says what to drop of one configuration.
+type cut struct {
+	former    []former
+	removedMs int64 // the time of a removal whose mark goes once no version is left; 0: none
+}
+
+// cuts are chosen from the heads that this node has, and applied to the newest ones.
+type cuts map[naming.ServiceKey]cut
+
+// add adds a former version, or with the number 0 the mark of a removal.
+func (c cuts) add(k naming.ServiceKey, f former) {
+	one := c[k]
+	if f.Number == 0 {
+		one.removedMs = f.EndedMs
+	} else {
+		one.former = append(one.former, f)
+	}
+	c[k] = one
+}
+
+// heads returns the heads that have something to drop.
+func (s *Store) heads() map[naming.ServiceKey]*head {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	out := make(map[naming.ServiceKey]*head)
+	for k, e := range s.entries {
+		if h := e.head; h != nil && (len(h.Former) > 0 || len(h.Live) == 0) {
+			out[k] = h
+		}
+	}
+	return out
+}
+
+// expire drops former versions by count and age, and the marks of old removals.
+func (s *Store) expire(ctx context.Context) error {
+	chosen := make(cuts)
+	for k, h := range s.heads() {
+		for n, f := range h.Former {
+			if n < len(h.Former)-s.limits.Versions || time.Since(time.UnixMilli(f.EndedMs)) >= s.limits.Age {
+				chosen.add(k, f)
+			}
+		}
+		if len(h.Live) == 0 && time.Since(time.UnixMilli(h.ModifiedMs)) >= removalMemory {
+			chosen.add(k, former{EndedMs: h.ModifiedMs})
+		}
+	}
+	return s.drop(ctx, chosen)
+}
+
+// makeRoom drops former versions, the oldest first, and then the marks of removals, while the store
+// exceeds its limit. It frees a hundredth more, so that few publications have to wait for it.
+func (s *Store) makeRoom(ctx context.Context) {
+	excess := func() int64 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.size - max(s.limits.Bytes, s.live)
+	}
+	if excess() <= 0 {
+		return
+	}
+	err := s.trimming.run(ctx, func() error {
+		if bytes := excess(); bytes > 0 {
+			return s.drop(ctx, oldest(s.heads(), bytes, s.limits.Bytes/100))
+		}
+		return nil
+	})
+	if err != nil { // the next publication tries again
+		s.log.Debug("drop former versions", "err", err)
+	}
+}
+
+// oldest chooses what to drop to free some bytes. Only former versions go for the spare ones.
+func oldest(heads map[naming.ServiceKey]*head, bytes, spare int64) cuts {
+	type candidate struct {
+		former // a mark has the number 0
+		key    naming.ServiceKey
+	}
+	var versions, marks []candidate
+	for k, h := range heads {
+		for _, f := range h.Former {
+			versions = append(versions, candidate{f, k})
+		}
+		if len(h.Live) == 0 {
+			marks = append(marks, candidate{former{Size: int64(len(h.source)), EndedMs: h.ModifiedMs}, k})
+		}
+	}
+	chosen := make(cuts)
+	take := func(list []candidate, until int64) {
+		slices.SortFunc(list, func(a, b candidate) int {
+			return cmp.Or(cmp.Compare(a.EndedMs, b.EndedMs), cmp.Compare(a.Number, b.Number))
+		})
+		for n := 0; n < len(list) && bytes > until; n++ {
+			chosen.add(list[n].key, list[n].former)
+			bytes -= list[n].Size
+		}
+	}
+	take(versions, -spare)
+	take(marks, 0)
+	return chosen
+}
+
+func (s *Store) drop(ctx context.Context, chosen cuts) error {
+	ctx = ownWork(ctx)
+	keys := slices.Collect(maps.Keys(chosen))
+	return each(ctx, len(keys), func(n int) error {
+		return s.exclusively(ctx, keys[n], func(c *snapshot) error { return s.dropFrom(ctx, c, chosen[keys[n]]) })
+	})
+}
+
+func (s *Store) dropFrom(ctx context.Context, c *snapshot, chosen cut) error {
+	h := *c.head
+	h.Former = nil
+	var dropped []former
+	for _, f := range c.Former {
+		if slices.Contains(chosen.former, f) {
+			dropped = append(dropped, f)
+		} else {
+			h.Former = append(h.Former, f)
+		}
+	}
+	forget := chosen.removedMs != 0 && chosen.removedMs == h.ModifiedMs && len(h.Live) == 0
+	switch {
+	case forget && c.legacy:
+		return s.update(ctx, c, consistency.Update{Delete: true})
+	case forget && len(h.Former) == 0:
+		return s.update(ctx, c, consistency.Update{Delete: true, With: deletions(c.key, dropped)})
+	case len(dropped) == 0:
+		return nil
+	}
+	ring, err := s.makeKey(ctx)
+	if err != nil {
+		return err
+	}
+	u := ring.seal(c.record.RecordKey, h.pack())
+	u.With = append(deletions(c.key, dropped), ring.unchanged())
+	return s.update(ctx, c, u)
+}

@@ -1,0 +1,195 @@
+package appconfig
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+const (
+	// maxWrite is the size of the records in one update. It leaves room for the audit's line below the
+	// limit of a persistent write.
+	maxWrite = 1<<20 - 2<<10
+	// maxPacked is the size of a content after compression.
+	maxPacked = 1<<20 - 4<<10
+	// maxDropped is the number of versions that a publication drops. Maintenance drops further ones.
+	maxDropped = maxReleases + 2
+)
+
+func tooLarge(size, limit int) error {
+	return invalid("content", "content has %d bytes after compression: the limit is %d. Divide it into several configurations", size, limit)
+}
+
+// exclusively runs a write on the newest state of a configuration, again if another write came in between.
+func (s *Store) exclusively(ctx context.Context, k naming.ServiceKey, write func(*snapshot) error) error {
+	turn := s.turns[crc32.ChecksumIEEE([]byte(recordKey(k).Name))%uint32(len(s.turns))]
+	return s.records.UntilUnchanged(ctx, func() error {
+		return turn.run(ctx, func() error {
+			c, err := s.load(k)
+			if errors.Is(err, errOtherKey) { // unless this node is applying a restore, whose key it sees a moment later
+				if err := s.records.WaitConsistent(ctx); err != nil {
+					return err
+				}
+				c, err = s.load(k)
+			}
+			if c.lost = errors.Is(err, errOtherKey); err != nil && !c.lost {
+				return err
+			}
+			if err = write(c); errors.Is(err, errDropped) && c.stale() {
+				return consistency.ErrConflict
+			}
+			return err
+		})
+	})
+}
+
+// update writes a head, unless it has changed since the snapshot.
+func (s *Store) update(ctx context.Context, c *snapshot, u consistency.Update) error {
+	u.RecordKey, u.IfVersion = c.record.RecordKey, &c.record.Version
+	err := s.records.Update(ctx, u)
+	if errors.Is(err, consistency.ErrConflict) { // the next writer must not read the same stale version
+		return cmp.Or(s.records.WaitConsistent(ctx), err)
+	}
+	return err
+}
+
+// change adds the version that next returns, unless that is nil. present is the live version that the
+// rule of the write names, with its content; nil if there is none.
+func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next func(c *snapshot, present *Version) (*Version, error)) (Result, error) {
+	if err := cmp.Or(CheckKey(k), w.Rule.check(), checkText("note", w.Note, maxChangeNote)); err != nil {
+		return Result{}, err
+	}
+	var result Result
+	err := s.exclusively(ctx, k, func(c *snapshot) error {
+		l := c.find(w.Rule.Name())
+		if w.IfNumber != nil && *w.IfNumber != l.Number || w.IfMD5 != "" && l.Number != 0 && w.IfMD5 != l.Sum.String() {
+			return ErrChanged
+		}
+		present, err := c.version(l.Number, true)
+		if err != nil {
+			return err
+		}
+		v, err := next(c, present)
+		if result = (Result{Version: present}); v == nil || err != nil {
+			return err
+		}
+		v.stamp(c.Last+1, present, w)
+		result = Result{Version: v, Changed: true}
+		result.growth, err = s.commit(ctx, c, v, present, w.DryRun)
+		return err
+	})
+	if err != nil {
+		return Result{}, err
+	}
+	if result.Changed && !w.DryRun {
+		s.makeRoom(ctx)
+	}
+	return result, nil
+}
+
+// stamp completes a new version.
+func (v *Version) stamp(number int64, present *Version, w Write) {
+	v.measure()
+	v.Number, v.User, v.From, v.Note, v.Live = number, w.User, w.From, w.Note, v.HasContent()
+	v.ModifiedMs = time.Now().UnixMilli()
+	if v.CreatedMs = cmp.Or(v.CreatedMs, v.ModifiedMs); present != nil {
+		v.CreatedMs, v.Replaces = present.CreatedMs, present.Number
+	}
+}
+
+// commit checks the limits and writes a version. It returns by how many bytes the live versions grow.
+func (s *Store) commit(ctx context.Context, c *snapshot, v, present *Version, dryRun bool) (growth int64, err error) {
+	parts := v.pack()
+	if size := len(parts[partContent]); size > maxPacked {
+		return 0, tooLarge(size, maxPacked)
+	}
+	_, before := c.sizes()
+	_, after := c.with(v, sealedSize(parts...)).sizes()
+	if err := s.admit(after - before); err != nil || dryRun {
+		return after - before, err
+	}
+	note := &consistency.Note{Key: c.record.RecordKey, Before: present.audited(), After: v.audited()}
+	if v.Action == Restored || v.Action == Promoted || v.Action == Stopped {
+		note.Action = string(v.Action)
+	}
+	ring, err := s.makeKey(ctx)
+	switch {
+	case errors.Is(err, errOldMember) && v.Rule == (Rule{}):
+		return after - before, s.writeLegacy(ctx, c, v, note)
+	case err != nil:
+		return 0, err
+	case c.legacy:
+		return 0, cmp.Or(s.convert(ctx, c, ring), consistency.ErrConflict) // and start again
+	}
+	h := c.with(v, sealedSize(parts...))
+	excess := min(max(len(h.Former)-s.limits.Versions, 0), maxDropped)
+	dropped := h.Former[:excess]
+	h.Former = h.Former[excess:]
+	u := ring.seal(c.record.RecordKey, h.pack())
+	u.Note, u.With = note, append(deletions(c.key, dropped), ring.unchanged(), ring.seal(versionKey(c.key, v.Number), parts...))
+	if over := writeSize(u) + 2*len(v.Note) - maxWrite; over > 0 {
+		return 0, tooLarge(len(parts[partContent]), len(parts[partContent])-over)
+	}
+	return after - before, s.update(ctx, c, u)
+}
+
+// admit returns an error if the live versions have no room to grow.
+func (s *Store) admit(growth int64) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if size := s.live + growth; growth > 0 && size > s.limits.Bytes {
+		return invalid("content", "the configurations of all applications would have %d bytes: the limit is %d. "+
+			"Remove some, or start the nodes with a larger --appconfig-limit", size, s.limits.Bytes)
+	}
+	return nil
+}
+
+func deletions(k naming.ServiceKey, versions []former) []consistency.Update {
+	var out []consistency.Update
+	for _, f := range versions {
+		out = append(out, consistency.Update{RecordKey: versionKey(k, f.Number), Delete: true})
+	}
+	return out
+}
+
+// writeSize estimates the encoded size of an update from above.
+func writeSize(u consistency.Update) (size int) {
+	const fields = 48 // lengths, conditions and the like
+	for _, u := range append(slices.Clip(u.With), u) {
+		size += len(u.Collection) + len(u.Name) + len(u.Value) + fields
+	}
+	return size
+}
+
+// errOldMember means that the cluster cannot write format 6 yet.
+var errOldMember = errors.New("gray releases and the data key need this version on all nodes")
+
+// makeKey returns the data key. The first call makes it, which the leader refuses while a member cannot
+// read its format.
+func (s *Store) makeKey(ctx context.Context) (*keyring, error) {
+	ring, err := s.keyring()
+	if err != nil || ring.version != 0 {
+		return ring, err
+	}
+	switch err := s.keys.SetDataKey(ownWork(ctx), newKey(), 0); {
+	case errors.Is(err, consistency.ErrNotReady):
+		return nil, fmt.Errorf("%w: %w", errOldMember, err)
+	case err != nil:
+		return nil, err
+	}
+	s.wake()
+	if ring, err = s.keyring(); err == nil && ring.version == 0 {
+		err = consistency.ErrConflict // a restore has removed it
+	}
+	return ring, err
+}
+
+// ownWork returns a context for writes that have no author and no line in the audit.
+func ownWork(ctx context.Context) context.Context { return consistency.WithActor(ctx, "") }
