@@ -16,11 +16,15 @@ func TestUpdate_GroupsAndTheDataKeyHaveTheirFormat(t *testing.T) {
 	key := consistency.Update{RecordKey: consistency.DataKeyRecord(), Value: []byte("sealed")}
 	for want, updates := range map[uint32][]consistency.Update{0: {plain}, groupFormat: {group, key}} {
 		for _, u := range updates {
-			require.Equal(t, want, must(formatOf(must(EncodeUpdate(u)))))
+			format, err := formatOf(must(EncodeUpdate(u)))
+			require.NoError(t, err)
+			require.Equal(t, want, format)
 		}
 	}
 
 	var file bytes.Buffer
 	require.NoError(t, (&image{records: []consistency.Record{{RecordKey: key.RecordKey, Version: 1, Value: key.Value}}}).write(&file))
-	require.EqualValues(t, groupFormat, must(readSnapshot(&file)).format)
+	read, err := readSnapshot(&file)
+	require.NoError(t, err)
+	require.EqualValues(t, groupFormat, read.format)
 }
