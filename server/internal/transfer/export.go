@@ -1,0 +1,35 @@
+package transfer
+
+import (
+	"context"
+
+	"rollcall/internal/bundle"
+	"rollcall/naming"
+	"rollcall/server/appconfig"
+)
+
+// Export writes the main contents of configurations with their attributes, one at a time, and closes the
+// writer. It leaves out those that do not exist. After an error the writer is not closed, and the caller
+// must break off its answer: Nacos imports the beginning of a zip.
+func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKey, w *bundle.Writer) error {
+	for _, k := range keys {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		v, err := store.Get(ctx, k)
+		if err != nil {
+			return err
+		}
+		if v == nil {
+			continue
+		}
+		var named bundle.Attributes
+		for _, a := range attributes(&named, &v.Config) {
+			*a.named = bundle.Named(*a.stored)
+		}
+		if err := w.Add(k.Group, k.Name, v.Content, named); err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}
