@@ -1,0 +1,59 @@
+package appconfig
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/naming"
+)
+
+func TestPage_FiltersAndCounts(t *testing.T) {
+	bubble(t, func(t *testing.T, s *Store, r *records) {
+		r.delay = 0
+		for n := range 600 {
+			k := naming.ServiceKey{Namespace: []string{"n", "n-1"}[n%2], Group: "g", Name: fmt.Sprintf("%03d", n)}
+			require.NoError(t, s.set(t, k, Config{Content: fmt.Sprint("c", n), App: fmt.Sprint(n % 3)}, ""))
+		}
+		s.publish(t, id("gray"), Write{Rule: Rule{Tag: "t"}}, "1")
+		for want, f := range map[string]Filter{
+			"600 [002 004]": {},
+			"300 [003 005]": {Namespace: "n-1"},
+			"0 []":          {Namespace: "public"},
+			"60 [010 020]":  {Namespace: "n", Key: func(k naming.ServiceKey) bool { return k.Name[2] == '0' }},
+			"100 [006 012]": {Namespace: "n", Version: func(v *Version) bool { return v.App == "0" }},
+			"5 [002 004]":   {Namespace: "n", Content: func(c string) bool { return len(c) == 2 }},
+			"1 []":          {Released: true},
+		} {
+			page, total, err := s.Page(t.Context(), f, 1, 2)
+			require.NoError(t, err)
+			var names []string
+			for _, c := range page {
+				require.Empty(t, c.Content)
+				names = append(names, c.Name)
+			}
+			require.Equal(t, want, fmt.Sprint(total, names))
+		}
+		last := naming.ServiceKey{Namespace: "n-1", Group: "g", Name: "599"}
+		found, err := s.ByID(t.Context(), []uint64{1, ID(last)})
+		require.NoError(t, err)
+		require.Equal(t, map[uint64]naming.ServiceKey{ID(last): last}, found)
+	})
+}
+
+func TestLists_ReadNoContents(t *testing.T) {
+	bubble(t, func(t *testing.T, s *Store, r *records) {
+		s.publish(t, id("a"), Write{}, "content")
+		value := r.Record(versionKey(id("a"), 1)).Value
+		value[len(value)-1]++
+		_, err := s.Get(t.Context(), id("a"))
+		require.Error(t, err)
+		page, _, err := s.Page(t.Context(), Filter{}, 0, 10)
+		require.NoError(t, err)
+		require.Equal(t, sumOf("content").String(), page[0].MD5())
+		history, err := s.History(id("a"))
+		require.NoError(t, err)
+		require.Equal(t, len("content"), history[0].Bytes)
+	})
+}
