@@ -22,4 +22,171 @@ type ConfigState struct {
 	App         string `json:"app,omitempty"`
 	Tags        string `json:"tags,omitempty"`    // separated by commas
 	DataKey     string `json:"dataKey,omitempty"` // of an encrypted content; only beside the content
+	// Notes of Nacos's console; only beside the content.
+	Use    string `json:"use,omitempty"`
+	Effect string `json:"effect,omitempty"`
+	Schema string `json:"schema,omitempty"`
+
+	// Number counts the changes of the configuration from 1, those of its gray releases included. It never
+	// changes. Nodes of earlier releases send none.
+	Number int64 `json:"number,omitempty"`
+	// Position counts the former versions of the main content, 1 being the newest; only in a history. It
+	// shifts with each publication.
+	Position int `json:"position,omitempty"`
+	// Action is created, changed, restored, promoted, removed or stopped. The last two have no content.
+	Action    string `json:"action,omitempty"`
+	Origin    int64  `json:"origin,omitempty"` // the number of the version that was restored or promoted
+	Note      string `json:"note,omitempty"`
+	CreatedMs int64  `json:"createdMs,omitempty"`
+	Live      bool   `json:"live,omitempty"`   // clients get it
+	Broken    bool   `json:"broken,omitempty"` // it was published with a syntax error
+	// Release names the gray release that this is a version of; empty: the main content.
+	Release      string     `json:"release,omitempty"`
+	Rule         ConfigRule `json:"rule,omitzero"`
+	ReleaseCount int        `json:"releaseCount,omitempty"` // of the configuration; not in a history
+}
+
+// ConfigRule selects the clients of a gray release. One field is set.
+type ConfigRule struct {
+	Addresses string `json:"addresses,omitempty"` // addresses and networks, separated by commas
+	Tag       string `json:"tag,omitempty"`
+	Labels    string `json:"labels,omitempty"` // KEY=VALUE, separated by commas; all must match
+}
+
+// ConfigName names a configuration, in a query or in JSON. In a request, an empty namespace or group
+// stands for the default one.
+type ConfigName struct {
+	Namespace string `json:"namespace" query:"namespace"`
+	Group     string `json:"group"     query:"group"`
+	DataID    string `json:"dataId"    query:"dataId,required"`
+}
+
+// ConfigsQuery is the query of GET /rollcall/v1/configs. Empty filters select all.
+type ConfigsQuery struct {
+	Namespace string `query:"namespace"` // empty: the default one; or AllNamespaces
+	Group     string `query:"group"`
+	DataID    string `query:"dataId"` // a pattern, in which * stands for any text
+	App       string `query:"app"`
+	Tag       string `query:"tag"`
+	Type      string `query:"type"`
+	// Gray selects configurations with gray releases. One without a main content is described by its first release.
+	Gray bool `query:"gray"`
+	Page
+}
+
+// ConfigQuery is the query of GET /rollcall/v1/config.
+type ConfigQuery struct {
+	ConfigName
+	Number *int64 `query:"number"` // of a version; nil: the main content
+}
+
+// Config is a version with its content. A configuration that has only gray releases has the number 0 and
+// no content.
+type Config struct {
+	ConfigState
+	// Releases are the present gray releases by precedence, without their contents.
+	Releases []ConfigState `json:"releases"`
+}
+
+// ConfigHistoryQuery is the query of GET /rollcall/v1/config/history.
+type ConfigHistoryQuery struct {
+	ConfigName
+	Page
+}
+
+// ConfigWrite has the options of each change of a configuration.
+type ConfigWrite struct {
+	Note string `json:"note,omitempty" query:"note"` // for the history
+	// IfNumber makes the change a conflict unless the main content has this number; 0: unless there is none.
+	IfNumber *int64 `json:"ifNumber,omitempty" query:"ifNumber"`
+	DryRun   bool   `json:"dryRun,omitempty"   query:"dryRun"` // check everything, and write nothing
+}
+
+// ConfigChange is the body of PATCH /rollcall/v1/config. A nil field stays as it is.
+type ConfigChange struct {
+	Content *string `json:"content,omitempty"` // required for a new configuration
+	// Type is the format. If it is empty, or nil for a new configuration, the end of the name decides,
+	// unless there is a type other than text.
+	Type        *string `json:"type,omitempty"`
+	Description *string `json:"description,omitempty"`
+	App         *string `json:"app,omitempty"`
+	Tags        *string `json:"tags,omitempty"`    // separated by commas
+	DataKey     *string `json:"dataKey,omitempty"` // required to replace an encrypted content
+	Use         *string `json:"use,omitempty"`
+	Effect      *string `json:"effect,omitempty"`
+	Schema      *string `json:"schema,omitempty"`
+
+	ConfigWrite
+	Force bool `json:"force,omitempty"` // publish a content with a syntax error
+	// NamespaceMode lets the mode of the namespace decide about a syntax error. Force wins.
+	NamespaceMode bool `json:"namespaceMode,omitempty"`
+}
+
+// ConfigRestore is the body of POST /rollcall/v1/config/restore. It has a number or a position; see [ConfigState].
+type ConfigRestore struct {
+	Number   *int64 `json:"number,omitempty"`
+	Position *int64 `json:"position,omitempty"`
+	ConfigWrite
+}
+
+// ConfigRemoval is the query of DELETE /rollcall/v1/config.
+type ConfigRemoval struct {
+	ConfigName
+	ConfigWrite
+}
+
+// ConfigChanged is the result of a change, or what a dry run expects.
+type ConfigChanged struct {
+	ConfigName
+	Changed bool  `json:"changed"` // false: it was like that already
+	DryRun  bool  `json:"dryRun,omitempty"`
+	Number  int64 `json:"number,omitempty"` // of the new version, or else of the present one
+	// MD5 is the checksum of the content. It is absent if the caller has not sent the content and may not read it.
+	MD5 string `json:"md5,omitempty"`
+	// Warning is the syntax error of a content that was accepted in spite of it.
+	Warning *ConfigWarning `json:"warning,omitempty"`
+}
+
+// ConfigWarning is a syntax error. Line and Column count from 1.
+type ConfigWarning struct {
+	Text   string `json:"text"` // may quote the content
+	Line   int    `json:"line"`
+	Column int    `json:"column"`
+}
+
+// ConfigSearch is the body of POST /rollcall/v1/configs/search. The text may be a secret, and so is not in
+// the URL, which proxies log.
+type ConfigSearch struct {
+	Text       string `json:"text"` // a part of one line
+	IgnoreCase bool   `json:"ignoreCase,omitempty"`
+}
+
+// ConfigSearchQuery is the query of that route. The size of a page counts configurations.
+type ConfigSearchQuery struct {
+	Namespace string `query:"namespace"` // empty: the default one; or AllNamespaces
+	Group     string `query:"group"`     // empty: all
+	DataID    string `query:"dataId"`    // a pattern, in which * stands for any text
+	Page
+}
+
+// ConfigMatches is a page of a search. A page reads a limited amount, so that it can be empty and yet have
+// a next one. Gray releases follow all main contents.
+type ConfigMatches struct {
+	Items []ConfigMatch `json:"items"`
+	Next  string        `json:"next,omitempty"` // see List.Next
+}
+
+// ConfigMatch is a content that has the text.
+type ConfigMatch struct {
+	ConfigName
+	Number  int64        `json:"number"`
+	Release string       `json:"release,omitempty"` // empty: the main content
+	Count   int          `json:"count"`             // of the matching lines
+	Lines   []ConfigLine `json:"lines"`             // the first of them
+}
+
+// ConfigLine is a line that has the text.
+type ConfigLine struct {
+	Line    int    `json:"line"`    // from 1
+	Excerpt string `json:"excerpt"` // around the first match; … marks a cut
 }

@@ -7,6 +7,9 @@ type Error struct {
 	Code Code   `json:"code"` // for programs
 	Text string `json:"text"` // the cause; its words may change
 	Hint string `json:"hint"` // the next step
+	// The position of a syntax error in a configuration, from 1.
+	Line   int `json:"line,omitempty"`
+	Column int `json:"column,omitempty"`
 }
 
 func (e *Error) Error() string { return e.Text + "; " + e.Hint }

@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"rollcall/api"
 	"rollcall/naming"
@@ -81,8 +80,8 @@ func (c *Admin) PublishConfig(ctx context.Context, k naming.ServiceKey, d Config
 		"content": d.Content, "type": d.Type, "desc": d.Description, "appName": d.App, "config_tags": d.Tags,
 		"encryptedDataKey": d.DataKey, "use": d.Use, "effect": d.Effect, "schema": d.Schema,
 	} {
-		if !utf8.ValidString(value) {
-			return fmt.Errorf("%s is not UTF-8: convert it, for example with iconv", name)
+		if err := checkUTF8(name, &value); err != nil {
+			return err
 		}
 		q.Set(name, value)
 	}

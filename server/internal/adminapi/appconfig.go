@@ -33,13 +33,8 @@ func (q *request) author() appconfig.Write {
 	return appconfig.Write{User: q.Caller().Name, From: ip}
 }
 
-// configState describes a configuration.
-func configState(k naming.ServiceKey, c *appconfig.Version) api.ConfigState {
-	return api.ConfigState{
-		Namespace: k.Namespace, Group: k.Group, DataID: k.Name, Type: c.Type, MD5: c.MD5(), Bytes: c.Bytes, ModifiedMs: c.ModifiedMs, User: c.User, From: c.From,
-		Description: c.Description, App: c.App, Tags: c.Tags,
-	}
-}
+// earlierVersions is the number of versions that appconfig/versions returns, each with its content.
+const earlierVersions = 5
 
 // configVersions returns the former versions of a configuration, the newest first.
 func configVersions(q *request) (any, error) {
@@ -50,13 +45,13 @@ func configVersions(q *request) (any, error) {
 	out := api.Configs{Configs: []api.ConfigState{}}
 	history, err := q.Backend.Configs.History(k)
 	former := appconfig.Restorable(history)
-	for _, v := range former[:min(len(former), 5)] {
+	for n, v := range former[:min(len(former), earlierVersions)] {
 		c, err := q.Backend.Configs.Version(q.Context(), k, v.Number)
 		if c == nil {
 			return out, err
 		}
 		state := configState(k, c)
-		state.Content, state.DataKey = c.Content, c.DataKey
+		state.Position = n + 1
 		out.Configs = append(out.Configs, state)
 	}
 	return out, err
@@ -69,7 +64,7 @@ func listConfigs(q *request) (any, error) {
 	lists := q.Backend.Accounts.ListedConfigs(q.Caller(), namespace)
 	found, _, err := q.Backend.Configs.Page(q.Context(), appconfig.Filter{Namespace: namespace, Key: lists}, 0, math.MaxInt)
 	for _, c := range found {
-		out.Configs = append(out.Configs, configState(c.ServiceKey, c.Version))
+		out.Configs = append(out.Configs, listedConfig(c))
 	}
 	return out, err
 }

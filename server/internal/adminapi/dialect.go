@@ -19,11 +19,15 @@ import (
 
 	"rollcall/api"
 	"rollcall/server/access"
+	"rollcall/server/appconfig"
 	"rollcall/server/internal/web"
 )
 
 // maxBody is the size limit of a JSON body in bytes.
 const maxBody = 4 << 20
+
+// maxContentBody has room for the largest configuration with each byte escaped as \u00XX, and its attributes.
+const maxContentBody = 6*appconfig.MaxContent + 1<<20
 
 // none stands for the query, the body or the result of a route that has none.
 type none struct{}
@@ -44,6 +48,10 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 			name, required := strings.CutSuffix(f.Tag.Get("query"), ",required")
 			r.Parameters = append(r.Parameters, web.Parameter{Name: name, In: "query", Required: required, Type: web.SchemaOf(f.Type).Type})
 		}
+		limit := int64(maxBody)
+		if slices.Contains(options, withContent) {
+			limit = maxContentBody
+		}
 		r.Serve = func(w http.ResponseWriter, sent *http.Request) {
 			q := &request{Request: sent, Params: web.Params{}, w: w}
 			var encoded []byte
@@ -53,7 +61,7 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 				if err := q.readQuery(r.Parameters, reflect.ValueOf(&query).Elem()); err != nil {
 					return err
 				}
-				if err := q.readBody(r.Body, &body); err != nil {
+				if err := q.readBody(r.Body, limit, &body); err != nil {
 					return err
 				}
 				result, err := handler(q, query, body)
@@ -161,12 +169,12 @@ func expected(t reflect.Type) string {
 }
 
 // readBody reads a JSON body of type t; with nil, the body must be empty.
-func (q *request) readBody(t reflect.Type, into any) error {
-	body, err := io.ReadAll(http.MaxBytesReader(q.w, q.Body, maxBody))
+func (q *request) readBody(t reflect.Type, limit int64, into any) error {
+	body, err := io.ReadAll(http.MaxBytesReader(q.w, q.Body, limit))
 	media, _, _ := mime.ParseMediaType(q.Header.Get("Content-Type")) // an unreadable type is empty
 	switch _, large := errors.AsType[*http.MaxBytesError](err); {
 	case large:
-		return &api.Error{Code: api.CodeLimit, Text: fmt.Sprintf("the body is larger than %d bytes", maxBody), Hint: "divide it into several requests"}
+		return &api.Error{Code: api.CodeLimit, Text: fmt.Sprintf("the body is larger than %d bytes", limit), Hint: "divide it into several requests"}
 	case err != nil:
 		return invalid("send it again", "the body is incomplete: %v", err)
 	case t == nil && len(body) > 0:

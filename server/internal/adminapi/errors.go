@@ -31,6 +31,10 @@ func translate(err error) *api.Error {
 	if e, ok := errors.AsType[*api.Error](err); ok {
 		return e
 	}
+	if e, ok := errors.AsType[*appconfig.SyntaxError](err); ok {
+		hint := "rollcall appconfig check tests a file without publishing it"
+		return &api.Error{Code: api.CodeInvalid, Text: err.Error(), Hint: hint, Line: e.Fault.Line, Column: e.Fault.Column}
+	}
 	is := func(targets ...error) bool {
 		return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 	}

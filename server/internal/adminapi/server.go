@@ -83,12 +83,13 @@ type request struct {
 	begun bool
 }
 
-// option relaxes the readiness that the gate demands for a route.
+// option relaxes a demand on the requests of a route.
 type option int
 
 const (
 	anytime      option = iota // served also before the node is ready
 	withoutLists               // served also while lists are incomplete
+	withContent                // its body may have maxContentBody bytes
 )
 
 // pass calls a handler through the gate. It returns nil if the response has begun.

@@ -24,6 +24,7 @@ func table() []route {
 		serviceSettingsRoutes(),
 		checkRoutes(),
 		switchRoutes(),
+		configRoutes(),
 	)
 }
 

@@ -1,0 +1,122 @@
+package adminapi
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
+)
+
+func configRoutes() []route {
+	return []route{
+		call("GET", "configs", access.ReadConfig, "Configurations without their contents; namespace=* lists all namespaces", findConfigs),
+		call("POST", "configs/search", access.ReadConfig, "Lines of configurations that have a text; namespace=* searches all namespaces", searchConfigs),
+		call("GET", "config", access.ReadConfig, "A configuration with its content and its gray releases, or the version with a number", readConfig),
+		call("PATCH", "config", access.WriteConfig, "Publish a content or attributes; the others stay as they are", publishConfig, withContent),
+		call("DELETE", "config", access.WriteConfig, "Remove a configuration with its gray releases; its history stays", removeConfig),
+		call("GET", "config/history", access.ReadConfig, "Versions of a configuration without their contents, the newest first", configHistory),
+		call("POST", "config/restore", access.WriteConfig, "Publish a former version again", restoreVersion),
+	}
+}
+
+// allowedConfig returns the key of a configuration, if it is valid and the caller has the route's permission for it.
+func (q *request) allowedConfig(name api.ConfigName) (naming.ServiceKey, error) {
+	k := naming.ServiceKey{Namespace: cmp.Or(name.Namespace, naming.DefaultNamespace), Group: cmp.Or(name.Group, naming.DefaultGroup), Name: name.DataID}
+	if err := appconfig.CheckKey(k); err != nil {
+		return k, err
+	}
+	return k, q.Allow(k)
+}
+
+func configName(k naming.ServiceKey) api.ConfigName {
+	return api.ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name}
+}
+
+func noSuchConfig(k naming.ServiceKey) *api.Error {
+	text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", k.Name, k.Group, k.Namespace)
+	return &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see rollcall appconfig list"}
+}
+
+// configState describes a version, with its content if that was read.
+func configState(k naming.ServiceKey, v *appconfig.Version) api.ConfigState {
+	s := api.ConfigState{
+		Namespace: k.Namespace, Group: k.Group, DataID: k.Name, Type: v.Type, MD5: v.MD5(), Bytes: v.Bytes, ModifiedMs: v.ModifiedMs, User: v.User, From: v.From,
+		Description: v.Description, App: v.App, Tags: v.Tags, Number: v.Number, Action: string(v.Action), Origin: v.Origin, Note: v.Note,
+		CreatedMs: v.CreatedMs, Live: v.Live, Broken: v.Broken, Release: v.Rule.Name(), Rule: api.ConfigRule(v.Rule),
+	}
+	if v.Content != "" {
+		s.Content, s.DataKey, s.Use, s.Effect, s.Schema = v.Content, v.DataKey, v.Use, v.Effect, v.Schema
+	}
+	return s
+}
+
+func readConfig(q *request, asked api.ConfigQuery, _ none) (out api.Config, err error) {
+	k, err := q.allowedConfig(asked.ConfigName)
+	if err != nil {
+		return out, err
+	}
+	var v *appconfig.Version
+	if asked.Number == nil {
+		v, err = q.Backend.Configs.Get(q.Context(), k)
+	} else if v, err = q.Backend.Configs.Version(q.Context(), k, *asked.Number); v == nil && err == nil {
+		err = q.noSuchVersion(k, *asked.Number)
+	}
+	if err != nil {
+		return out, err
+	}
+	releases, err := q.Backend.Configs.Releases(k)
+	if err == nil && v == nil && len(releases) == 0 {
+		return out, noSuchConfig(k)
+	}
+	out = api.Config{ConfigState: configState(k, cmp.Or(v, new(appconfig.Version))), Releases: []api.ConfigState{}}
+	out.ReleaseCount = len(releases)
+	for _, r := range releases {
+		out.Releases = append(out.Releases, configState(k, r))
+	}
+	return out, err
+}
+
+// noSuchVersion tells a wrong number from a wrong name.
+func (q *request) noSuchVersion(k naming.ServiceKey, number int64) error {
+	history, err := q.Backend.Configs.History(k)
+	switch {
+	case err != nil:
+		return err
+	case len(history) == 0:
+		return noSuchConfig(k)
+	}
+	return &api.Error{Code: api.CodeNotFound, Text: appconfig.NoVersion(k, number).Error(), Hint: fmt.Sprint("its newest number is ", history[0].Number)}
+}
+
+func configHistory(q *request, asked api.ConfigHistoryQuery, _ none) (out api.List[api.ConfigState], err error) {
+	k, err := q.allowedConfig(asked.ConfigName)
+	if err != nil {
+		return out, err
+	}
+	history, err := q.Backend.Configs.History(k)
+	if err == nil && len(history) == 0 {
+		if _, err = q.Backend.Configs.Get(q.Context(), k); err == nil { // this node may lag; Get waits for the leader
+			history, err = q.Backend.Configs.History(k)
+		}
+	}
+	switch {
+	case err != nil:
+		return out, err
+	case len(history) == 0:
+		return out, noSuchConfig(k)
+	}
+	positions := make(map[int64]int)
+	for n, v := range appconfig.Restorable(history) {
+		positions[v.Number] = n + 1
+	}
+	states := make([]api.ConfigState, len(history))
+	for n, v := range history {
+		states[n] = configState(k, v)
+		states[n].Position = positions[v.Number]
+	}
+	return pageOf(states, asked.Page, func(s api.ConfigState) string { return fmt.Sprint(math.MaxInt64 - s.Number) })
+}

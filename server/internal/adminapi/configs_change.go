@@ -1,0 +1,154 @@
+package adminapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"rollcall/api"
+	"rollcall/internal/bundle"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
+)
+
+// configWrite returns a write of the caller with its options.
+func (q *request) configWrite(asked api.ConfigWrite) appconfig.Write {
+	w := q.author()
+	w.Note, w.IfNumber, w.DryRun = asked.Note, asked.IfNumber, asked.DryRun
+	return w
+}
+
+func publishConfig(q *request, name api.ConfigName, c api.ConfigChange) (out api.ConfigChanged, err error) {
+	k, err := q.allowedConfig(name)
+	switch {
+	case err != nil:
+	case cmp.Or(c.Content, c.Type, c.Description, c.App, c.Tags, c.DataKey, c.Use, c.Effect, c.Schema) == nil:
+		err = invalid("send content, or an attribute such as description", "the body changes nothing")
+	case c.Type != nil && c.Content == nil: // a syntax error may quote the stored content
+		err = q.Require(access.ReadConfig, k)
+	}
+	if err == nil && c.Type != nil {
+		err = checkConfigType("body.type", *c.Type)
+	}
+	if err != nil {
+		return out, err
+	}
+	w := q.configWrite(c.ConfigWrite)
+	switch {
+	case c.Force:
+		w.Syntax = appconfig.SyntaxWarn
+	case !c.NamespaceMode:
+		w.Syntax = appconfig.SyntaxRefuse
+	}
+	result, err := q.Backend.Configs.Edit(q.Context(), k, w, func(present *appconfig.Config) error { return editConfig(k, present, c) })
+	if out, err = q.configAfter(k, w, result, err); err == nil && c.Content != nil {
+		out.MD5 = result.Version.MD5()
+	}
+	return out, err
+}
+
+// editConfig sets the fields that a change names.
+func editConfig(k naming.ServiceKey, present *appconfig.Config, c api.ConfigChange) error {
+	switch {
+	case c.Content == nil && present.Content == "":
+		return appconfig.ErrMissing
+	case c.Content != nil && *c.Content != present.Content && present.DataKey != "" && c.DataKey == nil:
+		return &api.Error{
+			Code: api.CodeConflict, Text: k.Name + " is encrypted, and clients need the key of the new content",
+			Hint: "name it with --data-key, or publish plain text with --data-key '' (in the API: dataKey)",
+		}
+	case c.Type != nil && *c.Type != "":
+		present.Type = *c.Type
+	case present.Type == "", c.Type != nil && present.Type == "text": // also the default of Nacos's calls
+		present.Type = bundle.TypeOf(k.Name)
+	}
+	for field, value := range map[*string]*string{
+		&present.Content: c.Content, &present.Description: c.Description, &present.App: c.App, &present.Tags: c.Tags,
+		&present.DataKey: c.DataKey, &present.Use: c.Use, &present.Effect: c.Effect, &present.Schema: c.Schema,
+	} {
+		*field = *cmp.Or(value, field)
+	}
+	return nil
+}
+
+func restoreVersion(q *request, name api.ConfigName, asked api.ConfigRestore) (out api.ConfigChanged, err error) {
+	k, err := q.allowedConfig(name)
+	var result appconfig.Result
+	w := q.configWrite(asked.ConfigWrite)
+	switch {
+	case err != nil:
+		return out, err
+	case (asked.Number == nil) == (asked.Position == nil):
+		return out, invalid("GET "+prefix+"config/history shows both", "the body must have either number or position")
+	case asked.Number != nil:
+		result, err = q.Backend.Configs.RestoreNumber(q.Context(), k, *asked.Number, w)
+	default:
+		result, err = q.Backend.Configs.Restore(q.Context(), k, *asked.Position, w)
+	}
+	return q.configAfter(k, w, result, err)
+}
+
+func removeConfig(q *request, asked api.ConfigRemoval, _ none) (api.ConfigChanged, error) {
+	k, err := q.allowedConfig(asked.ConfigName)
+	if err != nil {
+		return api.ConfigChanged{}, err
+	}
+	w := q.configWrite(asked.ConfigWrite)
+	result, err := q.Backend.Configs.RemoveExisting(q.Context(), k, w)
+	return q.configAfter(k, w, result, err)
+}
+
+// configAfter returns the answer to a write, or its error in the terms of this API.
+func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result appconfig.Result, err error) (api.ConfigChanged, error) {
+	out := api.ConfigChanged{ConfigName: configName(k), Changed: result.Changed, DryRun: w.DryRun}
+	switch _, refused := errors.AsType[*naming.InvalidError](err); {
+	case errors.Is(err, appconfig.ErrChanged) && w.IfNumber != nil:
+		return out, q.configConflict(k, w)
+	case errors.Is(err, appconfig.ErrMissing) && !errors.Is(err, appconfig.ErrNoRelease):
+		return out, noSuchConfig(k)
+	case refused:
+		e := translate(err)
+		first, rest, _ := strings.Cut(e.Text, " ")
+		if field := map[string]string{"desc": "description", "config_tags": "tags", "appName": "app", "encryptedDataKey": "dataKey", "version": "position"}[first]; field != "" {
+			e.Text = field + " " + rest
+		}
+		return out, e
+	case err != nil:
+		return out, err
+	}
+	if v := result.Version; v != nil {
+		if out.Number = v.Number; q.Backend.Accounts.ListsConfig(q.Caller(), k) {
+			out.MD5 = v.MD5()
+		}
+	}
+	if fault := result.Warning; fault != nil {
+		out.Warning = &api.ConfigWarning{Text: "content is not valid " + fault.Error(), Line: fault.Line, Column: fault.Column}
+	}
+	return out, nil
+}
+
+// configConflict returns the error for an unmet condition, with the author and the time of the last change.
+func (q *request) configConflict(k naming.ServiceKey, w appconfig.Write) error {
+	history, err := q.Backend.Configs.History(k)
+	if err != nil {
+		return err
+	}
+	expected, found := fmt.Sprint("at version ", *w.IfNumber), "it does not exist"
+	if *w.IfNumber == 0 {
+		expected = "to be new"
+	}
+	for _, v := range history {
+		if v.Rule.Name() == w.Rule.Name() {
+			by, at := strings.TrimSpace(v.User+" "+v.From), time.UnixMilli(v.ModifiedMs).UTC().Format(time.RFC3339)
+			found = fmt.Sprintf("it has version %d, %s by %s at %s", v.Number, v.Action, by, at)
+			break
+		}
+	}
+	return &api.Error{
+		Code: api.CodeConflict, Text: fmt.Sprintf("%s was expected %s, but %s", k.Name, expected, found),
+		Hint: "read it again, and repeat the change on that version",
+	}
+}
