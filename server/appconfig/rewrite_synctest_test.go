@@ -48,7 +48,8 @@ func TestLegacy_IsWrittenWhileMixed_AndConvertedWithTheFirstWriteAfter(t *testin
 		s.publish(t, id("b"), Write{}, "1")
 		time.Sleep(29 * 24 * time.Hour)
 		require.Zero(t, r.legacyCount())
-		require.Equal(t, before, [][]string{s.story(t, id("a")), s.story(t, id("removed"))})
+		after := [][]string{s.story(t, id("a")), s.story(t, id("removed"))}
+		require.Equal(t, before, after)
 
 		other := startWith(t, r, newKeys(r, "another authority"), DefaultLimits())
 		require.Equal(t, before[0], other.story(t, id("a")))
