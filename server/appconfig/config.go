@@ -101,6 +101,7 @@ const (
 	maxSchema      = 32 << 10
 	maxDataKey     = 4 << 10 // it has to fit into the headers that proxies and clients accept
 	maxChangeNote  = 256
+	maxAuthor      = 256 // a client without a login names it itself
 )
 
 func invalid(field, format string, args ...any) error {

@@ -77,8 +77,8 @@ func (r Rule) compare(o Rule) int {
 		cmp.Compare(r.Name(), o.Name()))
 }
 
-// check accepts any text as an address, as Nacos does.
-func (r Rule) check() error {
+// Check refuses an invalid rule. It accepts any text as an address, as Nacos does.
+func (r Rule) Check() error {
 	switch {
 	case r != Rule{Addresses: r.Addresses} && r != Rule{Tag: r.Tag} && r != Rule{Labels: r.Labels}:
 		return invalid("rule", "the rule has more than one of addresses, tag and labels: name one kind, and make a further gray release for another")
@@ -186,7 +186,7 @@ func (c *snapshot) release(name string) (live, error) {
 // The conditions of the write refer to the release.
 func (s *Store) Stop(ctx context.Context, k naming.ServiceKey, name string, w Write) (Result, error) {
 	w.Rule = ruleNamed(name)
-	if w.Rule.check() != nil {
+	if w.Rule.Check() != nil {
 		w.Rule = Rule{} // no release has such a name
 	}
 	return s.change(ctx, k, w, func(c *snapshot, _ *Version) (*Version, error) {

@@ -1,6 +1,7 @@
 package grpcapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ import (
 const maxListeners = 200_000
 
 func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Payload {
-	var q wire.ConfigName
+	var q wire.ConfigQueryRequest
 	if answer := s.decode(c, body, &q); answer != nil {
 		return answer
 	}
@@ -34,7 +35,11 @@ func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Pa
 	if err := appconfig.CheckKey(k); err != nil {
 		return s.refuseConfig(c, err)
 	}
-	config, err := c.store.Get(ctx, k)
+	client := c.configClient()
+	if rule := nacos.Rule("", string(q.Tag)); rule.Tag != "" {
+		client.Tag, client.Strict = rule.Tag, true
+	}
+	config, err := c.store.GetFor(ctx, k, client)
 	switch {
 	case err != nil:
 		s.log.Debug("configuration is not certain", "conn", c.id, "dataId", k.Name, "err", err)
@@ -43,7 +48,10 @@ func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Pa
 	case config == nil:
 		return wire.ConfigMissing()
 	}
-	return wire.ConfigAnswer(config.Content, config.Type, config.MD5(), config.DataKey, config.ModifiedMs)
+	return wire.ConfigContent{
+		Content: config.Content, Type: config.Type, MD5: config.MD5(), DataKey: config.DataKey, ModifiedMs: config.ModifiedMs,
+		Beta: config.Rule.Name() == appconfig.BetaName,
+	}.Answer()
 }
 
 func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.Payload {
@@ -58,14 +66,13 @@ func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.
 	if text != "" {
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest, text)
 	}
-	if q.More["betaIps"] != "" || q.More["tag"] != "" {
-		return wire.ConfigRefused(c.answer, http.StatusBadRequest, appconfig.NoReleases)
-	}
 	k := q.Key()
 	_, err := c.store.Set(ctx, k, appconfig.Config{
 		Content: string(*q.Content), Type: q.More["type"], Description: q.More["desc"], App: q.More["appName"], Tags: q.More["config_tags"],
 		DataKey: q.More["encryptedDataKey"], Use: q.More["use"], Effect: q.More["effect"], Schema: q.More["schema"],
-	}, appconfig.Write{User: c.pass.Caller().Name, From: c.ip(), IfMD5: string(q.CasMD5)})
+	}, appconfig.Write{
+		User: cmp.Or(c.pass.Caller().Name, q.More["src_user"]), From: c.ip(), IfMD5: string(q.CasMD5), Rule: nacos.Rule(q.More["betaIps"], q.More["tag"]),
+	})
 	c.audit("publish configuration", k.String(), err)
 	if err != nil {
 		return s.refuseConfig(c, err)
@@ -81,11 +88,8 @@ func (s *Server) configRemove(ctx context.Context, c *call, body []byte) *wire.P
 	if text := q.Lacks(); text != "" {
 		return wire.ConfigRefused(c.answer, 0, text)
 	}
-	if q.Tag != "" {
-		return wire.ConfigRefused(c.answer, http.StatusBadRequest, appconfig.NoReleases)
-	}
 	k := q.Key()
-	err := c.store.Remove(ctx, k, appconfig.Write{User: c.pass.Caller().Name, From: c.ip()})
+	err := nacos.Remove(ctx, c.store, k, string(q.Tag), appconfig.Write{User: c.pass.Caller().Name, From: c.ip()})
 	c.audit("remove configuration", k.String(), err)
 	if invalid, ok := errors.AsType[*naming.InvalidError](err); ok && invalid.Fault == naming.FaultValue {
 		return wire.ConfigRefused(c.answer, 0, nacos.Text(invalid))
@@ -123,7 +127,7 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 		return refusal
 	}
 	c.reader.Store(c.pass.Caller())
-	w, err := c.configWatcher(c.store)
+	w, err := c.configWatcher(c.store, c.payload.Header(nacos.TagHeader))
 	if err != nil {
 		return s.refuseConfig(c, err)
 	}
@@ -173,8 +177,9 @@ func spelled(k appconfig.Known) naming.ServiceKey {
 	return k.Key
 }
 
-// configWatcher returns the watcher of the connection's configurations.
-func (c *conn) configWatcher(store *appconfig.Store) (*appconfig.Watcher, error) {
+// configWatcher returns the watcher of the connection's configurations. A tag replaces that of the
+// connection, also for queries: a client that reads another content than it listens to would ask for ever.
+func (c *conn) configWatcher(store *appconfig.Store, tag string) (*appconfig.Watcher, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -182,6 +187,11 @@ func (c *conn) configWatcher(store *appconfig.Store) (*appconfig.Watcher, error)
 	}
 	if c.configs == nil {
 		c.configs = store.Watch(c.wake, func(k naming.ServiceKey) bool { return c.reader.Load().May(access.ReadConfig, k) })
+		c.configs.Identify(*c.configClientLocked())
+	}
+	if client := c.configClientLocked(); tag != "" && tag != client.Tag {
+		client.Tag = tag
+		c.configs.Identify(*client)
 	}
 	return c.configs, nil
 }

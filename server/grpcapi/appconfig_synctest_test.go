@@ -82,7 +82,7 @@ func TestConfigListen_LimitSparesRenewalsAndRemovals(t *testing.T) {
 		for i := range known {
 			known[i].Key.Name = strconv.Itoa(i)
 		}
-		w, err := c.n.all()[0].configWatcher(c.n.configs)
+		w, err := c.n.all()[0].configWatcher(c.n.configs, "")
 		require.NoError(t, err)
 		w.Listen(t.Context(), known)
 		require.Contains(t, c.call(t, wire.TypeConfigListen, listenTo("b")), "the limit of listeners is 200000")

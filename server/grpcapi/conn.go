@@ -45,6 +45,7 @@ type conn struct {
 	services   map[naming.ServiceKey]int    // where it publishes, with the number of calls in progress
 	fuzzy      *fuzzyWatches                // nil: none
 	configs    *appconfig.Watcher           // nil: none
+	identity   *appconfig.Client            // nil until the first request about a configuration
 	admitted   string                       // address that the connection counts for; empty: none
 	isServer   bool                         // the connection belongs to a server of another product
 	resetAt    time.Time                    // last ConnectResetRequest; zero: none

@@ -29,6 +29,12 @@
 // it receives one message for each service that appears or disappears. Messages that are
 // not acknowledged are repeated.
 //
+// # Gray releases
+//
+// The setup of a connection decides which gray releases of configurations match it: the address that the
+// client names there, else that of its socket, and the labels of its application. Queries and listeners
+// use the same description; see appconfig_client.go.
+//
 // # Goroutines
 //
 //   - The acceptor, started by [Server.Start], and those of the gRPC library.

@@ -45,6 +45,12 @@ func (n ConfigName) Lacks() string {
 	return ""
 }
 
+// ConfigQueryRequest reads a configuration. With a tag it reads only a gray release.
+type ConfigQueryRequest struct {
+	ConfigName
+	Tag Str `json:"tag"`
+}
+
 // ConfigPublishRequest publishes a configuration.
 type ConfigPublishRequest struct {
 	ConfigName
@@ -53,7 +59,7 @@ type ConfigPublishRequest struct {
 	More    Metadata `json:"additionMap"`
 }
 
-// ConfigRemoveRequest removes a configuration.
+// ConfigRemoveRequest removes a configuration, or the gray release of a tag.
 type ConfigRemoveRequest struct {
 	ConfigName
 	Tag Str `json:"tag"`
@@ -71,19 +77,31 @@ type ConfigKnown struct {
 	MD5 *Str `json:"md5"`
 }
 
-// ConfigAnswer has the content of a configuration.
-func ConfigAnswer(content, contentType, md5, dataKey string, modifiedMs int64) *Payload {
-	return answer(TypeConfigQueryAnswer, append(AppendConfig([]byte(`{"resultCode":200,"errorCode":0,`), content, contentType, md5, dataKey, modifiedMs), `,"success":true}`...))
+// ConfigContent is a configuration as a client gets it.
+type ConfigContent struct {
+	Content, Type, MD5, DataKey string
+	ModifiedMs                  int64
+	Beta                        bool // it is the gray release for the client's address
 }
 
-// AppendConfig appends the fields of a configuration. There is no tag: some clients cannot read it as text.
+// Answer returns the answer to a query.
+func (c ConfigContent) Answer() *Payload {
+	return answer(TypeConfigQueryAnswer, append(c.Append([]byte(`{"resultCode":200,"errorCode":0,`)), `,"success":true}`...))
+}
+
+// Append appends the fields of the configuration. There is no tag: some clients cannot read it as text.
+func (c ConfigContent) Append(b []byte) []byte {
+	b = AppendString(append(b, `"content":`...), c.Content)
+	b = AppendString(append(b, `,"encryptedDataKey":`...), c.DataKey)
+	b = AppendString(append(b, `,"contentType":`...), c.Type)
+	b = AppendString(append(b, `,"md5":`...), c.MD5)
+	b = strconv.AppendInt(append(b, `,"lastModified":`...), c.ModifiedMs, 10)
+	return strconv.AppendBool(append(b, `,"beta":`...), c.Beta)
+}
+
+// AppendConfig is [ConfigContent.Append] for a content that is no beta.
 func AppendConfig(b []byte, content, contentType, md5, dataKey string, modifiedMs int64) []byte {
-	b = AppendString(append(b, `"content":`...), content)
-	b = AppendString(append(b, `,"encryptedDataKey":`...), dataKey)
-	b = AppendString(append(b, `,"contentType":`...), contentType)
-	b = AppendString(append(b, `,"md5":`...), md5)
-	b = strconv.AppendInt(append(b, `,"lastModified":`...), modifiedMs, 10)
-	return append(b, `,"beta":false`...)
+	return ConfigContent{Content: content, Type: contentType, MD5: md5, DataKey: dataKey, ModifiedMs: modifiedMs}.Append(b)
 }
 
 // ConfigMissing says that a configuration does not exist. The client then forgets its own copy.

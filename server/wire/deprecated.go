@@ -41,3 +41,10 @@ const (
 //
 // Deprecated: use [api.CheckStates].
 func CheckStates() []string { return api.CheckStates() }
+
+// ConfigAnswer has the content of a configuration.
+//
+// Deprecated: use [ConfigContent.Answer].
+func ConfigAnswer(content, contentType, md5, dataKey string, modifiedMs int64) *Payload {
+	return ConfigContent{Content: content, Type: contentType, MD5: md5, DataKey: dataKey, ModifiedMs: modifiedMs}.Answer()
+}

@@ -79,6 +79,9 @@ var sentences = map[check]string{ //nolint:gochecknoglobals // a constant table
 	{naming.RuleLength, "desc"}:        "too long desc, over {detail}",
 	{naming.RuleLength, "config_tags"}: "too long tag, over {detail}",
 	{naming.RuleCount, "config_tags"}:  "too much config_tags, over {detail}",
+	{naming.RuleLength, "tag"}:         "too long tag, over {detail}",
+	{naming.RuleCharacters, "tag"}:     "invalid tag : {short}",
+	{naming.RuleCount, "releases"}:     "gray config version is over max count :{detail}",
 }
 
 // refusals has the answer for each reason of package access. Clients log these words.
