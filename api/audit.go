@@ -17,7 +17,7 @@ type AuditLine struct {
 	Routine  bool      `json:"routine"`  // the sender was an application, not an operator
 
 	Kind      string `json:"kind"`   // see AuditKinds; later versions may have more
-	Action    string `json:"action"` // created, changed, deleted, drained, undrained, left, removed, restored or served
+	Action    string `json:"action"` // created, changed, deleted, drained, undrained, left, removed, restored, served, or gray-published, -stopped or -promoted
 	Namespace string `json:"namespace,omitempty"`
 	Group     string `json:"group,omitempty"`
 	Service   string `json:"service,omitempty"`
@@ -69,4 +69,5 @@ type AuditQuery struct {
 	Group     string    `query:"group"`
 	Service   string    `query:"service"`
 	Routine   *bool     `query:"routine"`
+	DataID    string    `query:"dataId"` // of a configuration; with the same defaults as Service
 }

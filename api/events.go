@@ -37,6 +37,17 @@ const (
 	EventSubscriberDropped EventKind = "subscriber-dropped"
 )
 
+// Events of a configuration. They have a data id instead of a service.
+const (
+	EventConfigCreated  EventKind = "config-created"
+	EventConfigChanged  EventKind = "config-changed"
+	EventConfigRestored EventKind = "config-restored"
+	EventConfigRemoved  EventKind = "config-removed" // with its gray releases
+	EventGrayPublished  EventKind = "gray-published"
+	EventGrayStopped    EventKind = "gray-stopped"
+	EventGrayPromoted   EventKind = "gray-promoted"
+)
+
 // Events of a node. They have no service.
 const (
 	EventNodeJoined EventKind = "node-joined"
@@ -54,6 +65,7 @@ func EventKinds() []EventKind {
 		EventCheckDisputed, EventCheckUnreachable, EventCheckMisconfigured, EventCheckFlapping,
 		EventServiceCreated, EventServiceChanged, EventServiceRemoved, EventProtected, EventUnprotected,
 		EventPushFailed, EventSubscriberDropped, EventNodeJoined, EventNodeLost, EventNodeLeft, EventSkipped,
+		EventConfigCreated, EventConfigChanged, EventConfigRestored, EventConfigRemoved, EventGrayPublished, EventGrayStopped, EventGrayPromoted,
 	}
 }
 
@@ -62,7 +74,7 @@ func (k EventKind) Removal() bool {
 	return k == EventReplaced || k == EventDeregistered || k == EventExpired || k == EventConnectionLost || k == EventOrphanRemoved
 }
 
-// Event is something that has happened to an instance, a service or a node.
+// Event is something that has happened to an instance, a service, a configuration or a node.
 type Event struct {
 	// ID is the same on all nodes that have recorded the event.
 	ID   string    `json:"id"`
@@ -75,6 +87,14 @@ type Event struct {
 	Service   string `json:"service,omitempty"`
 	Cluster   string `json:"cluster,omitempty"`
 	Address   string `json:"address,omitempty"` // ip:port; an IPv6 address has no brackets
+
+	// DataID names a configuration. The fields below describe its new version, and Text is the author's note.
+	DataID  string `json:"dataId,omitempty"`
+	Version int64  `json:"version,omitempty"`
+	Origin  int64  `json:"origin,omitempty"`  // the version that was restored or promoted
+	MD5     string `json:"md5,omitempty"`     // of the content
+	Release string `json:"release,omitempty"` // the gray release that was published or stopped
+	Broken  bool   `json:"broken,omitempty"`  // the content has a syntax error
 
 	// Cause is a stable text, such as "heartbeat expired" or "operator request". Empty: not known.
 	Cause string `json:"cause,omitempty"`
@@ -94,8 +114,11 @@ type Event struct {
 	Late bool `json:"late,omitempty"`
 }
 
-// EventQuery selects events. An empty field selects all, except that a service is looked up in the
-// default namespace and group.
+// AllConfigs as the data id of an [EventQuery] selects the events of all configurations, and no others.
+const AllConfigs = "*"
+
+// EventQuery selects events. An empty field selects all, except that a service or a configuration is
+// looked up in the default namespace and group.
 type EventQuery struct {
 	ServiceName
 	Page
@@ -104,6 +127,7 @@ type EventQuery struct {
 	Actor   string    `query:"actor"`   // an actor, or the user or the address of "user@address"
 	Since   time.Time `query:"since"`
 	Until   time.Time `query:"until"`
+	DataID  string    `query:"dataId"` // of a configuration, or [AllConfigs]; not with a service
 }
 
 // Events is a page of events, newest first. With several nodes, Total is the count of the node that

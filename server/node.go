@@ -210,6 +210,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	eventLog.Follow(viewers.Recorded)
 	configs := appconfig.New(router, guard, cfg.appConfig(), n.log, metrics)
 	persistent.Listen(configs.Changed)
+	eventLog.WatchConfigs(configs)
 	persistent.Listen(func(c consistency.ServiceChanged) { // after the guard's listener
 		if c.Collection == access.CollectionKeys {
 			configs.Reload()

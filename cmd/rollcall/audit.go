@@ -28,7 +28,7 @@ func newAudit() *cobra.Command {
 		Long: `Show the changes that operators have made, with their authors and the values before and after. The
 newest is last. All nodes have the same last 10,000. Users, roles, tokens, keys and restores are
 shown to administrators only. Without --namespace and SERVICE, all namespaces are shown.`,
-		Example:           "  rollcall audit orders --since 2h\n  rollcall audit --actor anna --kind switch -o json",
+		Example:           "  rollcall audit orders --since 2h\n  rollcall audit --actor anna --kind switch -o json\n  rollcall audit --data-id shop.yaml",
 		ValidArgsFunction: t.completeServices,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if q.Since, err = auditTime("since", since); err != nil {
@@ -39,6 +39,9 @@ shown to administrators only. Without --namespace and SERVICE, all namespaces ar
 			}
 			if limit < 0 {
 				return usagef("limit is %d: it must be positive, or 0 for all lines", limit)
+			}
+			if q.DataID != "" && len(args) > 0 {
+				return usagef("a configuration has no service: leave out %s or --data-id", args[0])
 			}
 			if operators {
 				q.Routine = new(bool)
@@ -71,6 +74,7 @@ shown to administrators only. Without --namespace and SERVICE, all namespaces ar
 	f.StringVar(&until, "until", "", "only changes before this age or time")
 	f.StringVar(&q.Actor, "actor", "", "only changes by this user, or from this IP address")
 	f.StringVar(&q.Kind, "kind", "", "only this kind: "+strings.Join(api.AuditKinds(), ", "))
+	f.StringVar(&q.DataID, "data-id", "", "only changes of this configuration")
 	f.IntVar(&limit, "limit", 0, "only this number of the newest lines; 0: all")
 	f.BoolVar(&operators, "operators", false, "leave out the routine changes of applications")
 	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(api.AuditKinds(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
@@ -85,10 +89,10 @@ func (t *tool) auditScope(c *cobra.Command, args []string, q *api.AuditQuery) er
 		q.Namespace, q.Group, q.Service = svc.Namespace, svc.Group, svc.Name
 		return err
 	}
-	if c.Flags().Changed("namespace") {
+	if c.Flags().Changed("namespace") || q.DataID != "" {
 		q.Namespace = t.namespace
 	}
-	if c.Flags().Changed("group") {
+	if c.Flags().Changed("group") || q.DataID != "" {
 		q.Group = t.group
 	}
 	return nil

@@ -22,6 +22,7 @@ import (
 // eventOptions are the options of the command events.
 type eventOptions struct {
 	since, until, actor string
+	dataID              string
 	kinds               []string
 	limit               int
 	follow              bool
@@ -32,10 +33,10 @@ func newEvents() *cobra.Command {
 	var o eventOptions
 	c := &cobra.Command{
 		Use:   "events [SERVICE] [IP[:PORT]]",
-		Short: "Show what has happened to instances, services and nodes, and why",
-		Long: "Show what has happened to instances, services and nodes, and why, oldest first.\n" +
+		Short: "Show what has happened to instances, services, configurations and nodes, and why",
+		Long: "Show what has happened to instances, services, configurations and nodes, and why, oldest first.\n" +
 			"Without a service it shows all namespaces, unless one is chosen.\n\nKinds: " + strings.Join(eventKinds(), ", "),
-		Example: "  rollcall events orders --since 15m\n  rollcall events 10.0.0.7:8080\n  rollcall events --kind expired,connection-lost --follow",
+		Example: "  rollcall events orders --since 15m\n  rollcall events 10.0.0.7:8080\n  rollcall events --kind expired,connection-lost --follow\n  rollcall events --data-id shop.yaml",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, err := t.client()
@@ -65,6 +66,7 @@ func newEvents() *cobra.Command {
 	f.StringVar(&o.until, "until", "", "only events until then; written like --since")
 	f.StringSliceVar(&o.kinds, "kind", nil, "only these kinds, separated by commas")
 	f.StringVar(&o.actor, "actor", "", "only events by this user, address, client or node")
+	f.StringVar(&o.dataID, "data-id", "", "only events of this configuration, or with '*' of all configurations")
 	f.IntVar(&o.limit, "limit", 0, "only so many of the newest events; 0: all, or 20 with --follow and without --since")
 	f.BoolVarP(&o.follow, "follow", "f", false, "go on printing new events, until interrupted")
 	c.PreRun = func(c *cobra.Command, _ []string) {
@@ -82,12 +84,14 @@ func eventKinds() []string {
 
 // eventQuery reads the arguments and options.
 func (t *tool) eventQuery(c *cobra.Command, args []string, o eventOptions) (q api.EventQuery, err error) {
-	q = api.EventQuery{Kind: strings.Join(o.kinds, ","), Actor: o.actor}
+	q = api.EventQuery{Kind: strings.Join(o.kinds, ","), Actor: o.actor, DataID: o.dataID}
 	switch {
 	case o.limit < 0:
 		return q, usagef("limit is %d: it must be 0 or more", o.limit)
 	case o.follow && o.until != "":
 		return q, usagef("--follow has no end: leave out --until")
+	case o.dataID != "" && len(args) > 0:
+		return q, usagef("a configuration has no service and no address: leave out %s or --data-id", args[0])
 	case slices.Contains(args, ""):
 		return q, usagef(`an argument is "": it must be a service or an address`)
 	}
@@ -113,7 +117,7 @@ func (t *tool) eventQuery(c *cobra.Command, args []string, o eventOptions) (q ap
 	if c.Flags().Changed("namespace") || t.namespace != naming.DefaultNamespace {
 		q.Namespace = t.namespace
 	}
-	if c.Flags().Changed("group") {
+	if c.Flags().Changed("group") || o.dataID != "" && o.dataID != api.AllConfigs {
 		q.Group = t.group
 	}
 	return q, nil
@@ -206,9 +210,9 @@ func (t *tool) printEventRow(w io.Writer, e *api.Event) {
 	printf(w, strings.Repeat("%s\t", len(row)-1)+"%s\n", row...)
 }
 
-// eventService returns the name of an event's service, with the namespace and the group unless they are the chosen ones.
+// eventService returns the name of an event's service or configuration, with the namespace and the group unless they are the chosen ones.
 func (t *tool) eventService(e *api.Event) string {
-	name := e.Service
+	name := cmp.Or(e.Service, e.DataID)
 	if name == "" {
 		return "-"
 	}
@@ -226,6 +230,9 @@ func eventDetails(e *api.Event) string {
 	if e.Cause != string(e.Kind) {
 		parts = []string{e.Cause, e.Text}
 	}
+	if e.DataID != "" {
+		parts = append(versionDetails(e), e.Text)
+	}
 	if e.Old+e.New != "" {
 		parts = append(parts, cmp.Or(e.Old, "unset")+" -> "+cmp.Or(e.New, "unset"))
 	}
@@ -239,4 +246,19 @@ func eventDetails(e *api.Event) string {
 		parts = append(parts, "it happened earlier")
 	}
 	return cmp.Or(strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; "), "-")
+}
+
+// versionDetails describes the version of a configuration.
+func versionDetails(e *api.Event) []string {
+	parts := []string{fmt.Sprint("version ", e.Version), e.Release}
+	if e.Origin != 0 {
+		parts[0] += fmt.Sprint(" from ", e.Origin)
+	}
+	if e.MD5 != "" {
+		parts = append(parts, "md5 "+e.MD5)
+	}
+	if e.Broken {
+		parts = append(parts, "syntax error")
+	}
+	return parts
 }

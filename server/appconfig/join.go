@@ -21,7 +21,8 @@ type joining struct {
 type batch struct {
 	config Config // without its content
 	names  []string
-	write  Write // that of one client; its checksum counts only for other content than names
+	write  Write              // that of one client; its checksum counts only for other content than names
+	author consistency.Author // of that write
 	doneCh chan struct{}
 	result Result
 	err    error
@@ -41,7 +42,7 @@ func (s *Store) join(ctx context.Context, k naming.ServiceKey, c Config, names [
 		s.joins[k] = j
 	}
 	if j.next == nil {
-		j.next = &batch{config: c, write: w, doneCh: make(chan struct{})}
+		j.next = &batch{config: c, write: w, author: consistency.AuthorOf(ctx), doneCh: make(chan struct{})}
 	}
 	b := j.next
 	b.names = append(b.names, names...)
@@ -70,7 +71,7 @@ func (s *Store) writeJoins(k naming.ServiceKey, j *joining) {
 		}
 		s.mu.Unlock()
 		w := Write{User: b.write.User, From: b.write.From, Syntax: SyntaxOff} // an interface can be named like a file
-		b.result, b.err = s.Edit(s.ctx, k, w, b.merge)
+		b.result, b.err = s.Edit(consistency.WithAuthor(s.ctx, b.author), k, w, b.merge)
 		close(b.doneCh)
 	}
 }

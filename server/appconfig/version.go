@@ -2,6 +2,7 @@ package appconfig
 
 import (
 	"encoding/json"
+	"strings"
 
 	"rollcall/consistency"
 )
@@ -81,15 +82,28 @@ func (s *Store) decodeVersion(r consistency.Record, content bool) (*Version, err
 	return v, err
 }
 
-// audited returns what the audit shows of a version; nil if it has no content. The version may be nil.
-func (v *Version) audited() any {
-	if v == nil || !v.HasContent() {
-		return nil
-	}
-	return struct {
-		MD5     string `json:"md5"`
+// audited returns the audit's line for a version that follows present, which may be nil. The audit drops
+// the fields that both sides share, so the former side has only what differs.
+func (v *Version) audited(k consistency.RecordKey, present *Version) *consistency.Note {
+	type side struct {
+		MD5     string `json:"md5,omitempty"`
 		Version int64  `json:"version"`
+		Origin  int64  `json:"origin,omitempty"`
 		Release string `json:"release,omitempty"`
 		Note    string `json:"note,omitempty"`
-	}{v.Checksum, v.Number, v.Rule.Name(), v.Note}
+		Broken  bool   `json:"broken,omitempty"`
+	}
+	note := &consistency.Note{Key: k, Action: string(v.Action), After: side{v.Checksum, v.Number, v.Origin, v.Rule.Name(), v.Note, v.Broken}}
+	switch {
+	case v.Action == Removed:
+		note.Action = "deleted"
+	case v.Action == Promoted || v.Action == Stopped:
+		note.Action = "gray-" + note.Action
+	case v.Rule != Rule{}:
+		note.Action = "gray-published"
+	}
+	if present != nil {
+		note.Before = side{MD5: strings.TrimPrefix(present.Checksum, v.Checksum), Version: present.Number}
+	}
+	return note
 }

@@ -115,10 +115,7 @@ func (s *Store) commit(ctx context.Context, c *snapshot, v, present *Version, dr
 	if err := s.admit(after - before); err != nil || dryRun {
 		return after - before, err
 	}
-	note := &consistency.Note{Key: c.record.RecordKey, Before: present.audited(), After: v.audited()}
-	if v.Action == Restored || v.Action == Promoted || v.Action == Stopped {
-		note.Action = string(v.Action)
-	}
+	note := v.audited(c.record.RecordKey, present)
 	ring, err := s.makeKey(ctx)
 	switch {
 	case errors.Is(err, errOldMember) && v.Rule == (Rule{}):

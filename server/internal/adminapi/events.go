@@ -1,22 +1,58 @@
 package adminapi
 
 import (
+	"cmp"
+
 	"rollcall/api"
+	"rollcall/naming"
 	"rollcall/server/access"
 )
 
 func eventRoutes() []route {
 	return []route{
-		// Events are needed most after a crash.
-		call("GET", "events", access.ReadService, "Events of all nodes with their causes, newest first", listEvents, withoutLists),
+		// It does not wait for complete lists: events are needed most after a crash.
+		call("GET", "events", access.LoggedIn, "Events of all nodes with their causes, newest first; needs the permission to read a service or a configuration", listEvents),
 	}
 }
 
 func listEvents(q *request, query api.EventQuery, _ none) (api.Events, error) {
-	if query.Service != "" {
-		if _, err := q.allowedService(query.ServiceName); err != nil {
-			return api.Events{}, err
+	k := naming.ServiceKey{Namespace: cmp.Or(query.Namespace, naming.DefaultNamespace), Group: cmp.Or(query.Group, naming.DefaultGroup)}
+	var err error
+	switch {
+	case query.Service != "":
+		k.Name = query.Service
+		if err = naming.CheckKey(k); err == nil {
+			err = q.Require(access.ReadService, k)
 		}
+	case query.DataID == api.AllConfigs:
+		err = q.Require(access.ReadConfig, naming.ServiceKey{})
+	case query.DataID != "":
+		k.Name = query.DataID
+		err = q.Require(access.ReadConfig, k)
+	default:
+		err = q.requireEvents("")
 	}
-	return q.Backend.Events.Query(q.Context(), query, q.Visible())
+	if err != nil {
+		return api.Events{}, err
+	}
+	return q.Backend.Events.QueryWithConfigs(q.Context(), query, q.Visible(), q.configsWithEvents())
+}
+
+// requireEvents returns an error unless the caller may read a service or a configuration of a namespace;
+// empty: of any.
+func (q *request) requireEvents(namespace string) error {
+	k := naming.ServiceKey{Namespace: namespace}
+	if q.Caller().May(access.ReadConfig, k) {
+		return nil
+	}
+	return q.Require(access.ReadService, k)
+}
+
+// configsWithEvents returns the filter for the configurations whose events the caller may see; nil: all.
+func (q *request) configsWithEvents() func(naming.ServiceKey) bool {
+	visible := func(k naming.ServiceKey) bool { return q.Backend.Accounts.ListsConfig(q.Caller(), k) }
+	if visible(naming.ServiceKey{Namespace: "*", Group: "*", Name: "*"}) {
+		return nil
+	}
+	return visible
 }

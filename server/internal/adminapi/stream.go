@@ -124,8 +124,11 @@ func (s *stream) check() (err error) {
 	for svc := range s.Named {
 		err = cmp.Or(err, s.Require(access.ReadService, svc), s.RequireLists())
 	}
-	if s.Services || s.Events {
+	if s.Services {
 		err = cmp.Or(err, s.Require(access.ReadService, naming.ServiceKey{Namespace: s.Namespace}))
+	}
+	if s.Events {
+		err = cmp.Or(err, s.requireEvents(s.Namespace))
 	}
 	if s.nodes {
 		err = cmp.Or(err, s.Require(access.ReadOperator, naming.ServiceKey{}))
@@ -195,10 +198,15 @@ func (s *stream) updates(c live.Changes) (out []api.Update) {
 		out = append(out, services)
 	}
 	events := slices.DeleteFunc(c.Events, func(e api.Event) bool {
-		if e.Service == "" {
+		switch {
+		case e.Service == "" && e.DataID == "":
 			return visible != nil && !s.Caller().May(access.ReadOperator, naming.ServiceKey{})
+		case s.Namespace != "" && s.Namespace != e.Namespace:
+			return true
+		case e.DataID != "":
+			return !s.Backend.Accounts.ListsConfig(s.Caller(), naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.DataID})
 		}
-		return s.Namespace != "" && s.Namespace != e.Namespace || visible != nil && !visible(naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.Service})
+		return visible != nil && !visible(naming.ServiceKey{Namespace: e.Namespace, Group: e.Group, Name: e.Service})
 	})
 	if c.MoreEvents || len(events) > 0 {
 		out = append(out, api.Update{Topic: api.TopicEvents, Reset: c.MoreEvents, Events: events})

@@ -13,6 +13,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/raftstore" //nolint:depguard // only this store has an audit
+	"rollcall/server/appconfig"
 )
 
 // kinds has the kind of each collection. Any other collection is its own kind.
@@ -31,7 +32,8 @@ var kinds = map[string]string{ //nolint:gochecknoglobals // a constant table
 	"roles":                         api.AuditRole,
 	"secrets":                       api.AuditToken,
 	"keys":                          api.AuditKey,
-	"appconfig":                     api.AuditConfiguration,
+	appconfig.CollectionSettings:    api.AuditNamespace,
+	appconfig.Collection:            api.AuditConfiguration,
 }
 
 // Reader reads the audit of this node.
@@ -54,12 +56,13 @@ func (r Reader) Lines(q api.AuditQuery) []api.AuditLine {
 
 func matches(q api.AuditQuery, l *api.AuditLine) bool {
 	is := func(wanted, have string) bool { return wanted == "" || wanted == have }
-	if q.Service != "" {
+	if q.Service != "" || q.DataID != "" {
 		q.Namespace, q.Group = cmp.Or(q.Namespace, naming.DefaultNamespace), cmp.Or(q.Group, naming.DefaultGroup)
 	}
 	return !l.Time.Before(q.Since) && (q.Until.IsZero() || l.Time.Before(q.Until)) &&
 		(is(q.Actor, l.Actor) || q.Actor == l.From || q.Actor == l.Actor+"@"+l.From) && is(q.Kind, l.Kind) &&
-		is(q.Namespace, l.Namespace) && is(q.Group, l.Group) && is(q.Service, l.Service) && (q.Routine == nil || *q.Routine == l.Routine)
+		is(q.Namespace, l.Namespace) && is(q.Group, l.Group) && is(q.Service, l.Service) && (q.Routine == nil || *q.Routine == l.Routine) &&
+		(q.DataID == "" || l.Kind == api.AuditConfiguration && l.Name == q.DataID)
 }
 
 func lineOf(s *raftstore.AuditLine) api.AuditLine {
@@ -75,6 +78,9 @@ func lineOf(s *raftstore.AuditLine) api.AuditLine {
 		l.Name = cmp.Or(l.Name, l.Node)
 	case api.AuditNamespace:
 		l.Namespace = l.Name
+		if s.GetCollection() == appconfig.CollectionSettings && l.Before == nil { // the first mode replaces the default
+			l.Action, l.Before = "changed", fmt.Appendf(nil, `{"syntax":%q}`, appconfig.SyntaxWarn)
+		}
 	case api.AuditConfiguration:
 		if parts := strings.SplitN(l.Name, "/", 3); len(parts) == 3 {
 			l.Namespace, l.Group, l.Name = parts[0], parts[1], parts[2]

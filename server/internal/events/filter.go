@@ -11,6 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/appconfig"
 )
 
 // filter selects events. Nodes exchange it.
@@ -23,6 +24,10 @@ type filter struct {
 	Until   int64             `json:"until"` // inclusive
 	// Only are the services that the caller may see; nil: all, and the events of nodes.
 	Only []naming.ServiceKey `json:"only"`
+	// DataID is a configuration in the namespace and the group of Service, or [api.AllConfigs].
+	DataID string `json:"dataId"`
+	// OnlyConfigs are the configurations that the caller may see; nil: all.
+	OnlyConfigs []naming.ServiceKey `json:"onlyConfigs"`
 }
 
 // host is an ip in its canonical spelling, with a port or none.
@@ -38,15 +43,23 @@ func invalid(hint, format string, args ...any) error {
 // filterOf validates a query.
 func filterOf(q api.EventQuery) (f filter, err error) {
 	f = filter{
-		Service: naming.ServiceKey{Namespace: q.Namespace, Group: q.Group, Name: q.Service}, Actor: q.Actor,
+		Service: naming.ServiceKey{Namespace: q.Namespace, Group: q.Group, Name: q.Service}, Actor: q.Actor, DataID: q.DataID,
 		Since: nanoseconds(q.Since, 0), Until: nanoseconds(q.Until, math.MaxInt64-1),
 	}
 	complete := naming.ServiceKey{Namespace: cmp.Or(q.Namespace, naming.DefaultNamespace), Group: cmp.Or(q.Group, naming.DefaultGroup), Name: cmp.Or(q.Service, "any")}
 	if err := naming.CheckKey(complete); err != nil {
 		return f, err
 	}
-	if q.Service != "" {
+	switch {
+	case q.Service != "" && q.DataID != "":
+		return f, invalid("send one of them", "the parameters service and dataId exclude each other")
+	case q.Service != "":
 		f.Service = complete
+	case q.DataID != "" && q.DataID != api.AllConfigs:
+		f.Service.Namespace, f.Service.Group, complete.Name = complete.Namespace, complete.Group, q.DataID
+		if err := appconfig.CheckKey(complete); err != nil {
+			return f, err
+		}
 	}
 	if f.Since > f.Until {
 		return f, invalid("swap them", "parameter since is %s: it is after until, %s", q.Since.Format(time.RFC3339), q.Until.Format(time.RFC3339))
@@ -115,25 +128,33 @@ func cutPort(address string) (ip, port string, ok bool) {
 
 // matcher returns the test for all conditions but the times; nil: there are none.
 func (f *filter) matcher() func(*entry) bool {
-	if f.Service == (naming.ServiceKey{}) && f.Hosts == nil && f.Kinds == nil && f.Actor == "" && f.Only == nil {
+	if f.Service == (naming.ServiceKey{}) && f.Hosts == nil && f.Kinds == nil && f.Actor == "" && f.Only == nil && f.DataID == "" && f.OnlyConfigs == nil {
 		return nil
 	}
 	prefix := ""
 	if f.Service.Name != "" {
 		prefix = f.Service.Namespace + separator + f.Service.Group + separator + f.Service.Name + separator
 	}
-	only := make(map[naming.ServiceKey]bool, len(f.Only))
-	for _, k := range f.Only {
-		only[k] = true
-	}
+	services, configs := among(f.Only), among(f.OnlyConfigs)
 	var e api.Event
 	return func(x *entry) bool {
 		if !strings.HasPrefix(string(x.facts), prefix) {
 			return false
 		}
-		x.facts.unpack(&e)
-		return (f.Only == nil || only[serviceOf(&e)]) && f.matches(&e)
+		if x.facts.unpack(&e); e.DataID != "" {
+			return configs(configOf(&e)) && f.matches(&e)
+		}
+		return services(serviceOf(&e)) && f.matches(&e)
 	}
+}
+
+// among returns the test for the members of a list; nil has all.
+func among(keys []naming.ServiceKey) func(naming.ServiceKey) bool {
+	set := make(map[naming.ServiceKey]bool, len(keys))
+	for _, k := range keys {
+		set[k] = true
+	}
+	return func(k naming.ServiceKey) bool { return keys == nil || set[k] }
 }
 
 func serviceOf(e *api.Event) naming.ServiceKey {
@@ -142,7 +163,8 @@ func serviceOf(e *api.Event) naming.ServiceKey {
 
 func (f *filter) matches(e *api.Event) bool {
 	return cmp.Or(f.Service.Namespace, e.Namespace) == e.Namespace && cmp.Or(f.Service.Group, e.Group) == e.Group &&
-		(f.Kinds == nil || slices.Contains(f.Kinds, e.Kind)) && f.matchesActor(e.Actor) && f.matchesAddress(e.Address)
+		(f.Kinds == nil || slices.Contains(f.Kinds, e.Kind)) && f.matchesActor(e.Actor) && f.matchesAddress(e.Address) &&
+		(f.DataID == "" || f.DataID == e.DataID || f.DataID == api.AllConfigs && e.DataID != "")
 }
 
 func (f *filter) matchesActor(actor string) bool {

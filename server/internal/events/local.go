@@ -100,20 +100,22 @@ func (s *store) copyOf(e *api.Event) *entry {
 	return nil
 }
 
-// localServices returns the services that have matching events.
-func (l *Log) localServices(ctx context.Context, f filter) ([]naming.ServiceKey, error) {
-	if err := l.lock(ctx); err != nil {
-		return nil, err
-	}
-	defer l.mu.Unlock()
-	matches, found := f.matcher(), make(map[naming.ServiceKey]bool)
-	var e api.Event
-	for _, x := range l.store.between(f.Since, f.Until) {
-		if matches == nil || matches(x) {
-			x.facts.unpack(&e)
-			found[serviceOf(&e)] = true
+// localKeys returns a function that lists the services, or the configurations, that have matching events.
+func (l *Log) localKeys(keyOf func(*api.Event) naming.ServiceKey) func(context.Context, filter) ([]naming.ServiceKey, error) {
+	return func(ctx context.Context, f filter) ([]naming.ServiceKey, error) {
+		if err := l.lock(ctx); err != nil {
+			return nil, err
 		}
+		defer l.mu.Unlock()
+		matches, found := f.matcher(), make(map[naming.ServiceKey]bool)
+		var e api.Event
+		for _, x := range l.store.between(f.Since, f.Until) {
+			if matches == nil || matches(x) {
+				if x.facts.unpack(&e); keyOf(&e).Name != "" {
+					found[keyOf(&e)] = true
+				}
+			}
+		}
+		return slices.Collect(maps.Keys(found)), nil
 	}
-	delete(found, naming.ServiceKey{})
-	return slices.Collect(maps.Keys(found)), nil
 }

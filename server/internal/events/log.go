@@ -48,6 +48,7 @@ type Log struct {
 	pages    fanout.Question[pageQuestion, page]
 	copies   fanout.Question[[]api.Event, []api.Event]
 	services fanout.Question[filter, []naming.ServiceKey]
+	configs  fanout.Question[filter, []naming.ServiceKey]
 
 	ready    atomic.Bool   // the stores have been ready; set with protected
 	loadedCh chan struct{} // closed when the files are read
@@ -74,7 +75,8 @@ func New(dir string, stores Stores, heartbeats Heartbeats, nodes *fanout.Nodes, 
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.pages = fanout.Register(nodes, "events", l.localPage)
 	l.copies = fanout.Register(nodes, "events.copies", l.localCopies)
-	l.services = fanout.Register(nodes, "events.services", l.localServices)
+	l.services = fanout.Register(nodes, "events.services", l.localKeys(serviceOf))
+	l.configs = fanout.Register(nodes, "events.configs", l.localKeys(configOf))
 	stores.Watch(l.watch)
 	return l
 }
@@ -222,7 +224,7 @@ func (l *Log) drainLocked() {
 
 func (l *Log) addLocked(e *api.Event, at int64) {
 	e.Time, e.Node, e.Count = time.Unix(0, at).UTC(), l.node, max(e.Count, 1)
-	for _, text := range []*string{&e.Actor, &e.Text, &e.Old, &e.New} {
+	for _, text := range []*string{&e.Actor, &e.Text, &e.Old, &e.New, &e.Release} {
 		*text = clip(*text)
 	}
 	stored := l.store.add(e)

@@ -17,14 +17,24 @@ import (
 // maxRound is the number of events that a node sends at a time.
 const maxRound = 2 * api.MaxPageSize
 
-// Query returns a page of the events of all nodes, newest first. visible selects the services that the
-// caller may see; nil: all, and the events of nodes. It waits [fanout.Timeout] for a node that does not
-// answer. The only errors are those of an invalid query and of the context.
+// Query returns a page of the events of all nodes, newest first, without those of configurations. visible
+// selects the services that the caller may see; nil: all, and the events of nodes. It waits [fanout.Timeout]
+// for a node that does not answer. The only errors are those of an invalid query and of the context.
 func (l *Log) Query(ctx context.Context, q api.EventQuery, visible func(naming.ServiceKey) bool) (api.Events, error) {
+	return l.query(ctx, q, visible, nil, []naming.ServiceKey{})
+}
+
+// QueryWithConfigs is [Log.Query] that includes the configurations that configs selects; nil: all.
+func (l *Log) QueryWithConfigs(ctx context.Context, q api.EventQuery, services, configs func(naming.ServiceKey) bool) (api.Events, error) {
+	return l.query(ctx, q, services, configs, nil)
+}
+
+func (l *Log) query(ctx context.Context, q api.EventQuery, services, configs func(naming.ServiceKey) bool, onlyConfigs []naming.ServiceKey) (api.Events, error) {
 	f, err := filterOf(q)
 	if err != nil {
 		return api.Events{}, err
 	}
+	f.OnlyConfigs = onlyConfigs
 	size, before, err := readPage(q.Page)
 	if err != nil {
 		return api.Events{}, err
@@ -35,9 +45,7 @@ func (l *Log) Query(ctx context.Context, q api.EventQuery, visible func(naming.S
 		return api.Events{}, ctx.Err()
 	}
 	s := search{log: l, filter: f, result: api.Events{List: api.List[api.Event]{Items: []api.Event{}}}}
-	if visible != nil {
-		s.restrict(ctx, visible)
-	}
+	s.restrict(ctx, services, configs)
 	more := true
 	for round := size + 1; more && len(s.result.Items) <= size && ctx.Err() == nil; round = min(4*round, maxRound) {
 		before, more = s.readRound(ctx, before, round)
@@ -86,17 +94,33 @@ func ask[Q, A any](ctx context.Context, s *search, q fanout.Question[Q, A], ques
 	return answers
 }
 
-// restrict limits the filter to visible services, so that other nodes count only those.
-func (s *search) restrict(ctx context.Context, visible func(naming.ServiceKey) bool) {
-	services := []naming.ServiceKey{s.filter.Service}
-	if s.filter.Service.Name == "" {
-		services = []naming.ServiceKey{}
-		for _, a := range ask(ctx, s, s.log.services, s.filter) {
-			services = append(services, a.Value...)
-		}
-		slices.SortFunc(services, naming.ServiceKey.Compare)
+// restrict limits the filter to visible services and configurations, so that other nodes count only those.
+func (s *search) restrict(ctx context.Context, services, configs func(naming.ServiceKey) bool) {
+	f := &s.filter
+	config := naming.ServiceKey{Namespace: f.Service.Namespace, Group: f.Service.Group, Name: f.DataID}
+	if f.DataID == api.AllConfigs {
+		config.Name = ""
 	}
-	s.filter.Only = slices.DeleteFunc(slices.Compact(services), func(k naming.ServiceKey) bool { return !visible(k) })
+	if services != nil && f.DataID == "" {
+		f.Only = s.visibleKeys(ctx, s.log.services, f.Service, services)
+	}
+	if configs != nil && f.Service.Name == "" {
+		f.OnlyConfigs = s.visibleKeys(ctx, s.log.configs, config, configs)
+	}
+}
+
+// visibleKeys returns the visible ones of the keys that the nodes list, or of the key that the query names.
+// The result is not nil.
+func (s *search) visibleKeys(ctx context.Context, list fanout.Question[filter, []naming.ServiceKey], named naming.ServiceKey, visible func(naming.ServiceKey) bool) []naming.ServiceKey {
+	keys := []naming.ServiceKey{named}
+	if named.Name == "" {
+		keys = []naming.ServiceKey{}
+		for _, a := range ask(ctx, s, list, s.filter) {
+			keys = append(keys, a.Value...)
+		}
+		slices.SortFunc(keys, naming.ServiceKey.Compare)
+	}
+	return slices.DeleteFunc(slices.Compact(keys), func(k naming.ServiceKey) bool { return !visible(k) })
 }
 
 // readRound adds the events before a position, up to the one from which on some node has more to send. It

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -37,14 +38,30 @@ func factsOf(e *api.Event) facts {
 	for n, text := range texts(e) {
 		parts[n] = strings.ToValidUTF8(*text, "?")
 	}
-	return facts(strings.Join(parts[:], separator))
+	joined := strings.Join(parts[:], separator)
+	if e.DataID == "" {
+		return facts(joined)
+	}
+	// Only the events of configurations pay for these fields.
+	return facts(strings.Join([]string{
+		joined, strings.ToValidUTF8(e.DataID, "?"), e.MD5, strings.ToValidUTF8(e.Release, "?"),
+		strconv.FormatInt(e.Version, 10), strconv.FormatInt(e.Origin, 10), strconv.FormatBool(e.Broken),
+	}, separator))
 }
 
-// unpack sets the texts of an event.
+// unpack sets the texts of an event, and the version of a configuration.
 func (f facts) unpack(e *api.Event) {
 	rest := string(f)
 	for _, text := range texts(e) {
 		*text, rest, _ = strings.Cut(rest, separator)
+	}
+	var version, origin string
+	for _, text := range [...]*string{&e.DataID, &e.MD5, &e.Release, &version, &origin} {
+		*text, rest, _ = strings.Cut(rest, separator)
+	}
+	if e.Version, e.Origin, e.Broken = 0, 0, rest == "true"; e.DataID != "" {
+		e.Version, _ = strconv.ParseInt(version, 10, 64) // factsOf has written them
+		e.Origin, _ = strconv.ParseInt(origin, 10, 64)
 	}
 }
 
@@ -117,8 +134,8 @@ func (s *store) search(p position) int {
 	return n
 }
 
-// add stores an event, and merges an equal one into it, unless an operator has caused it or the instance
-// had another event in between. It returns nil if the event is known.
+// add stores an event, and merges an equal one into it, unless an operator has caused it, it is a
+// version, or the instance had another event in between. It returns nil if the event is known.
 func (s *store) add(e *api.Event) *entry {
 	x := &entry{position: positionOf(e), facts: factsOf(e), count: max(e.Count, 1), late: e.Late, removal: e.Kind.Removal()}
 	if s.byID[x.ID] != nil {
@@ -128,7 +145,7 @@ func (s *store) add(e *api.Event) *entry {
 		x.heartbeat = e.LastHeartbeat.UnixNano()
 	}
 	equal := s.newest[x.facts.subject()]
-	if equal != nil && equal.facts == x.facts && !byOperator(e) && equal.Time <= x.Time && x.Time-equal.first <= int64(mergeTime) {
+	if equal != nil && equal.facts == x.facts && !byOperator(e) && e.DataID == "" && equal.Time <= x.Time && x.Time-equal.first <= int64(mergeTime) {
 		x.first, x.count = equal.first, x.count+equal.count
 		n := s.search(equal.position)
 		s.entries = slices.Delete(s.entries, n, n+1)

@@ -1,0 +1,28 @@
+package events
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+)
+
+func TestLog_EventsOfConfigurations_StayApartAndSurviveARestart(t *testing.T) {
+	dir := t.TempDir()
+	n := cluster{}.start(t, "n1", dir)
+	e := api.Event{
+		Kind: api.EventGrayPublished, Namespace: "public", Group: "DEFAULT_GROUP", DataID: "shop",
+		Version: 7, Origin: 2, MD5: "0f", Release: "beta", Broken: true, Text: "a note",
+	}
+	n.Record(e)
+	n.Record(e) // numbers start again after a removal is forgotten
+	require.Empty(t, n.all(t, api.EventQuery{}))
+	require.NoError(t, n.Close())
+
+	list, err := cluster{}.start(t, "n1", dir).QueryWithConfigs(t.Context(), api.EventQuery{DataID: "shop"}, nil, nil)
+	require.NoError(t, err)
+	require.Len(t, list.Items, 2)
+	e.ID, e.Time, e.Node, e.Count = list.Items[0].ID, list.Items[0].Time, "n1", 1
+	require.Equal(t, e, list.Items[0])
+}
