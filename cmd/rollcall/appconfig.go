@@ -101,6 +101,8 @@ settings of the server itself.)
 			return t.done(c, "restored", k, cl.RestoreConfig(c.Context(), k, n))
 		}),
 		newConfigImport(t),
+		newConfigSyntax(t),
+		newConfigCheck(t),
 	)
 	t.scopeFlags(c)
 	for _, sub := range c.Commands() {

@@ -84,7 +84,9 @@ func TestCommandTree_MistakesExitWith2(t *testing.T) {
 			refused("usage: "+c.UseLine(), path, slices.Repeat([]string{"1"}, n))
 			refused("usage: "+c.UseLine(), path, slices.Repeat([]string{"1"}, n), slices.Repeat([]string{""}, required-n))
 		}
-		refused("", path, slices.Repeat([]string{"1"}, len(names)+1))
+		if !slices.Contains(names, "FILE...") { // no number of files is too many
+			refused("", path, slices.Repeat([]string{"1"}, len(names)+1))
+		}
 	})
 }
 
@@ -93,7 +95,7 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 	t.Helper()
 	values := map[string]string{
 		"FILE": filepath.Join(t.TempDir(), "no", "such"), "NACOS": nacos, "ACTION": "r", "RESOURCE": "nosuch:*:*", "NUMBER": "1", "VERSION": "1", "N": "1",
-		"IP:PORT": "127.0.0.1:1", "IP:PORT...": "127.0.0.1:1",
+		"IP:PORT": "127.0.0.1:1", "IP:PORT...": "127.0.0.1:1", "MODE": "warn",
 	}
 	names, _ := placeholders(c)
 	for _, name := range names {
@@ -126,6 +128,7 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 		"instance register": other, "user add": other, "role allow": other, "token add": other, "watch": other,
 		"checks":           0, // a service without checked instances is an empty list
 		"namespace create": other,
+		"appconfig syntax": 0, // its argument is a value, and names no target
 		"bench":            2, "help": 2, "context add": 2,
 	}
 	eachCommand(newRoot(), func(c *cobra.Command, path []string) {

@@ -25,6 +25,7 @@ func table() []route {
 		checkRoutes(),
 		switchRoutes(),
 		configRoutes(),
+		syntaxRoutes(),
 	)
 }
 

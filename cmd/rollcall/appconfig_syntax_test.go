@@ -1,0 +1,50 @@
+package main
+
+import (
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestAppConfigCheck_NamesFileLineAndColumn(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("ROLLCALL_SERVER", stoppedServer())
+	for name, content := range map[string]string{"good.yml": "\uFEFFa: ${x}\r\n", "bad.yaml": "a: 1\na: 2\n", "bad.xml": "<a>\x1b</a>", "notes.txt": "{"} {
+		require.NoError(t, os.WriteFile(name, []byte(content), 0o600))
+	}
+	for _, c := range []struct {
+		args []string
+		code int
+		out  string
+	}{
+		{[]string{"good.yml", "notes.txt"}, 0, "good.yml: valid yaml\nnotes.txt: not checked"},
+		{[]string{"bad.yaml", "good.yml"}, 1, "bad.yaml:2:1: the key is already defined in line 1\ngood.yml: valid"},
+		{[]string{"bad.xml"}, 1, "bad.xml:1:"},
+		{[]string{"absent.yaml"}, 1, "absent.yaml"},
+		{[]string{"notes.txt"}, 1, "not checked"},
+		{[]string{"--type", "json", "notes.txt"}, 1, "notes.txt:1:2: "},
+		{[]string{"--type", "json", "-"}, 0, "-: valid json"},
+		{[]string{"--type", "ini", "notes.txt"}, 2, ""},
+		{[]string{"bad.yaml", "--jq", ".[0].line"}, 1, "2\n"},
+	} {
+		s := typed(t, terminals{}, "{}", append([]string{"appconfig", "check"}, c.args...)...)
+		require.Equal(t, c.code, exitCode(s.err), "%s: %v", c.args, s.err)
+		require.Contains(t, s.out, c.out)
+		require.NotContains(t, s.out, "\x1b")
+	}
+}
+
+func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Setenv("ROLLCALL_SERVER", startServer(t))
+	require.Regexp(t, `public +warn`, piped(t, "appconfig", "syntax").out)
+	require.NoError(t, typed(t, terminals{}, "a: [", "appconfig", "set", "shop.yaml").err)
+	require.Regexp(t, `config-created +shop.yaml .* version 1; md5 [0-9a-f]{32}; syntax error`, piped(t, "events", "--data-id", "shop.yaml").out)
+	require.Regexp(t, `configuration created +shop.yaml +\{"broken":true`, piped(t, "audit", "--data-id", "shop.yaml").out)
+
+	require.Regexp(t, `public +refuse`, piped(t, "appconfig", "syntax", "refuse").out)
+	require.ErrorContains(t, typed(t, terminals{}, "a: {", "appconfig", "set", "shop.yaml").err, "line 1, column 5")
+	require.Equal(t, 2, exitCode(piped(t, "appconfig", "syntax", "strict").err))
+	require.ErrorContains(t, piped(t, "appconfig", "syntax", "off", "-n", "prod").err, "no namespace prod")
+}

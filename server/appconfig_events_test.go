@@ -1,0 +1,165 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"net/http"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+func shopConfig(name string) naming.ServiceKey {
+	return naming.ServiceKey{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: name}
+}
+
+// eventNames returns the kind and the subject of the events of a query, oldest first.
+func eventNames(t *testing.T, admin *client.Admin, q api.EventQuery) (names []string) {
+	t.Helper()
+	list, err := admin.AllEvents(t.Context(), q, 0)
+	require.NoError(t, err)
+	require.Len(t, list.Items, list.Total)
+	for _, e := range slices.Backward(list.Items) {
+		if e.Namespace != "" {
+			names = append(names, fmt.Sprint(e.Kind, " ", e.Service, e.DataID))
+		}
+	}
+	return names
+}
+
+// userWithRule returns a client of a new user that may read one resource.
+func userWithRule(t *testing.T, n *Node, name, resource string) *client.Admin {
+	t.Helper()
+	admin := adminOf(t, n)
+	require.NoError(t, admin.AddRule(t.Context(), name, api.Rule{Resource: resource, Action: "r"}))
+	require.NoError(t, admin.AddUser(t.Context(), name, "", "", []string{name}, true))
+	token, err := admin.AddSecret(t.Context(), name)
+	require.NoError(t, err)
+	return admin.WithToken(token)
+}
+
+func TestConfigEvents_NeedTheRightToTheConfiguration(t *testing.T) {
+	t.Parallel()
+	cfg := nodeConfig(t)
+	cfg.Auth = DefaultConfig().Auth
+	n := runNode(t, cfg)
+	admin := adminOf(t, n)
+	ofConfig, ofService := userWithRule(t, n, "anna", "public:*:config/shop"), userWithRule(t, n, "ben", "public:*:naming/shop")
+	ctx, cancel := context.WithTimeout(t.Context(), nodeWait)
+	defer cancel()
+	follow := func(user *client.Admin) func() (api.Update, error, bool) {
+		next, stop := iter.Pull2(user.Stream(ctx, api.TopicEvents))
+		t.Cleanup(stop)
+		_, err, _ := next()
+		require.NoError(t, err)
+		return next
+	}
+	streams := map[api.EventKind]func() (api.Update, error, bool){api.EventConfigCreated: follow(ofConfig), api.EventRegistered: follow(ofService)}
+
+	require.NoError(t, admin.SetConfig(ctx, shopConfig("other"), "a", "", ""))
+	require.NoError(t, admin.SetConfig(ctx, shopConfig("shop"), "a", "", ""))
+	require.NoError(t, admin.Register(ctx, shopConfig("shop"), naming.NewInstance("127.0.0.1", 80)))
+	for kind, next := range streams {
+		update, err, _ := next()
+		require.NoError(t, err)
+		require.Len(t, update.Events, 1)
+		require.Equal(t, []any{kind, "shop"}, []any{update.Events[0].Kind, update.Events[0].Service + update.Events[0].DataID})
+	}
+
+	byService, byDataID := api.EventQuery{ServiceName: api.ServiceName{Service: "shop"}}, api.EventQuery{DataID: "shop"}
+	require.Equal(t, []string{"config-created other", "config-created shop", "registered shop"}, eventNames(t, admin, api.EventQuery{}))
+	require.Equal(t, []string{"config-created other", "config-created shop"}, eventNames(t, admin, api.EventQuery{DataID: api.AllConfigs}))
+	require.Equal(t, []string{"config-created shop"}, eventNames(t, admin, byDataID))
+	require.Equal(t, []string{"registered shop"}, eventNames(t, admin, byService))
+	require.Equal(t, []string{"registered shop"}, eventNames(t, ofService, api.EventQuery{}))
+	for _, q := range []api.EventQuery{{}, byDataID, {DataID: api.AllConfigs}} {
+		require.Equal(t, []string{"config-created shop"}, eventNames(t, ofConfig, q))
+	}
+	for _, c := range []struct {
+		user *client.Admin
+		q    api.EventQuery
+	}{{ofService, byDataID}, {ofService, api.EventQuery{DataID: api.AllConfigs}}, {ofConfig, byService}, {ofConfig, api.EventQuery{DataID: "other"}}} {
+		_, err := c.user.Events(ctx, c.q)
+		var refusal *api.Error
+		require.ErrorAs(t, err, &refusal)
+		require.Equal(t, api.CodeForbidden, refusal.Code)
+	}
+	_, err := admin.Events(ctx, api.EventQuery{ServiceName: byService.ServiceName, DataID: "shop"})
+	require.ErrorContains(t, err, "exclude each other")
+}
+
+func TestSyntaxMode_OnlyAdministratorsSetIt_AndTheAuditShowsIt(t *testing.T) {
+	t.Parallel()
+	cfg := nodeConfig(t)
+	cfg.Auth = DefaultConfig().Auth
+	n := runNode(t, cfg)
+	admin, reader := adminOf(t, n), userWithRule(t, n, "anna", "public:*:*")
+	_, err := reader.SetSyntaxMode(t.Context(), "", api.SyntaxOff)
+	require.ErrorContains(t, err, "no role of this user")
+	_, err = reader.SyntaxMode(t.Context(), "prod")
+	require.ErrorContains(t, err, "no role of this user")
+	_, err = admin.SetSyntaxMode(t.Context(), "", "strict")
+	require.ErrorContains(t, err, "off, warn or refuse")
+	for _, mode := range []string{api.SyntaxWarn, api.SyntaxRefuse} {
+		_, err = admin.SetSyntaxMode(t.Context(), "", mode)
+		require.NoError(t, err)
+		setting, err := reader.SyntaxMode(t.Context(), "")
+		require.NoError(t, err)
+		require.Equal(t, api.SyntaxSetting{Namespace: "public", Mode: mode}, setting)
+	}
+	lines := auditOf(t, n, api.AuditQuery{Kind: api.AuditNamespace, Namespace: "public"})
+	require.Len(t, lines, 1)
+	require.Equal(t, `changed {"syntax":"warn"} {"syntax":"refuse"}`, fmt.Sprintf("%s %s %s", lines[0].Action, lines[0].Before, lines[0].After))
+
+	for text, want := range map[api.SyntaxText]api.SyntaxVerdict{
+		{DataID: "a.yml", Content: "a: 1"}:               {Format: "yaml"},
+		{DataID: "a.yml", Type: "html", Content: "a: ["}: {},
+		{Type: "json", Content: "[1,\n]"}:                {Format: "json", Broken: true, Line: 1, Column: 3, Message: "a comma cannot follow the last entry"},
+	} {
+		verdict, err := reader.CheckSyntax(t.Context(), text)
+		require.NoError(t, err)
+		require.Equal(t, want, verdict)
+	}
+	_, err = reader.CheckSyntax(t.Context(), api.SyntaxText{Type: "jsno", Content: "{"})
+	require.ErrorContains(t, err, `"jsno"`)
+}
+
+func TestConfigChanges_HaveOneEventAndOneLine_OnAllNodes(t *testing.T) {
+	t.Parallel()
+	nodes := startTrio(t, func(*Node) {})
+	n, k := nodes[1], shopConfig("shop.yaml")
+	admin := adminOf(t, n)
+	require.NoError(t, admin.SetConfig(t.Context(), k, "h1dden: 1", "", ""))
+	require.NoError(t, admin.SetConfig(t.Context(), k, "h1dden: 1", "", "")) // no change
+	require.NoError(t, admin.SetConfig(t.Context(), k, "a: *h1dden", "", ""))
+	require.NoError(t, admin.RestoreConfig(t.Context(), k, 1))
+	require.NoError(t, admin.RemoveConfig(t.Context(), k))
+	for _, content := range []string{"shop", "cart"} {
+		status, _, answer := auditCall(t, n, "POST /nacos/v1/cs/configs?dataId=a.Orders&group=mapping&content="+content, "", "casMd5", "0")
+		require.Equal(t, http.StatusOK, status, answer)
+	}
+	for _, node := range nodes {
+		require.NoError(t, node.router.WaitConsistent(t.Context()))
+	}
+	for _, node := range nodes {
+		list, err := adminOf(t, node).AllEvents(t.Context(), api.EventQuery{DataID: k.Name}, 0)
+		require.NoError(t, err)
+		lines := auditOf(t, node, api.AuditQuery{DataID: k.Name})
+		require.Equal(t, []string{"config-created shop.yaml", "config-changed shop.yaml", "config-restored shop.yaml", "config-removed shop.yaml"},
+			eventNames(t, adminOf(t, node), api.EventQuery{DataID: k.Name}))
+		require.Len(t, lines, 4)
+		require.True(t, list.Items[2].Broken)
+		require.Contains(t, string(lines[2].After), `"broken":true`)
+		encoded, err := json.Marshal([]any{list, lines})
+		require.NoError(t, err)
+		require.NotContains(t, string(encoded), "h1dden")
+		require.Len(t, auditOf(t, node, api.AuditQuery{Group: "mapping", DataID: "a.Orders"}), 2)
+	}
+}
