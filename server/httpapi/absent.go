@@ -52,7 +52,7 @@ func absentCall(path string, p params) (part string, ok bool) {
 	if path != selectingPath {
 		return "", false
 	}
-	for _, name := range [...]string{"export", "exportV2", "import", "clone", "delType"} {
+	for _, name := range [...]string{"export", "exportV2", "import", "clone"} {
 		if selected, err := p.Boolean(name, false); selected || err != nil {
 			return "The call with " + name + "=" + naming.Clip(p[name]) + " is not served. " + configuration, true
 		}

@@ -15,8 +15,7 @@ func TestAbsent(t *testing.T) {
 	for path, sentence := range map[string]string{
 		"/nacos/v1/cs/history?dataId=a&group=g": configuration,
 		"/nacos/v2/cs/history/list":             configuration,
-		"/nacos/v3/admin/cs/config/list":        configuration,
-		"/v3/console/cs/config":                 configuration,
+		"/nacos/v3/admin/cs/capacity":           configuration,
 		"/nacos/v3/client/ai/mcp":               registries,
 		"/nacos/v3/admin/ai/agent/list":         registries,
 		"/nacos/v3/admin/core/plugin/list":      plugins,

@@ -62,6 +62,10 @@ func (d dialect) lacks(name string) error {
 	switch name {
 	case "port", "checkPort":
 		typ = "Integer"
+	case "ids":
+		typ = "List"
+	case "nid", "id":
+		typ = "Long"
 	case "weight":
 		typ = "Double"
 	case "enabled", "useInstancePort4Check":

@@ -50,7 +50,7 @@ func TestConfigs_SearchHasRealIDsAndAnyPageSize(t *testing.T) {
 func TestConfigs_CallsThatParametersSelectAreNotServed(t *testing.T) {
 	n := start(t)
 	n.publishConfigs(t, "a")
-	for _, x := range [][3]string{{"GET", "export", "true"}, {"GET", "exportV2", "1"}, {"POST", "import", "true"}, {"POST", "clone", "true"}, {"DELETE", "delType", "ids"}} {
+	for _, x := range [][3]string{{"GET", "export", "true"}, {"GET", "exportV2", "1"}, {"POST", "import", "true"}, {"POST", "clone", "true"}} {
 		selector := x[1] + "=" + x[2]
 		for _, r := range []response{
 			n.do(t, x[0]+" /nacos/v1/cs/configs?"+selector, nil, nil),
@@ -61,7 +61,6 @@ func TestConfigs_CallsThatParametersSelectAreNotServed(t *testing.T) {
 			require.Contains(t, r.body, selector+" is not served")
 		}
 	}
-	require.Equal(t, 400, n.do(t, "POST"+configsOfGroup+"&dataId=a&content=2&betaIps=127.0.0.1", nil, nil).status)
 	require.Equal(t, 400, n.do(t, "DELETE"+configsOfGroup+"&dataId=a&beta=ture", nil, nil).status)
 	require.Equal(t, 200, n.do(t, "DELETE"+configsOfGroup+"&dataId=a&beta=1", nil, nil).status)
 	require.Equal(t, "1", n.do(t, "GET"+configsOfGroup+"&dataId=a&export=false", nil, nil).body)

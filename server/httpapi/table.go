@@ -38,6 +38,8 @@ const (
 	settings   = service + " ephemeral protectThreshold metadata selector"
 	cluster    = service + " clusterName! checkPort! useInstancePort4Check! healthChecker! metadata"
 	config     = "dataId= group= content= namespaceId type desc appName config_tags encryptedDataKey tag"
+	configV3   = "dataId= groupName= namespaceId"
+	searchV3   = "dataId groupName namespaceId search pageNo pageSize appName configTags type configDetail"
 	catalog    = "namespaceId serviceNameParam groupNameParam withInstances pageNo pageSize"
 )
 
@@ -187,14 +189,16 @@ func (s *Server) table() []group {
 		}},
 		// Configurations of applications (config.md).
 		{v1, "/nacos/v1/cs/", []route{
-			{"GET", "configs", access.ReadConfig, s.configs, "Content of a configuration, or a search", "dataId= group= tenant namespaceId show beta search pageNo pageSize appName config_tags config_detail types"},
+			{"GET", "configs", access.ReadConfig, s.configs, "Content of a configuration, or a search", "dataId= group= tenant namespaceId tag show beta search pageNo pageSize appName config_tags config_detail types"},
 			{"POST", "configs", access.WriteConfig, s.publishConfig, "Publish a configuration", config + " tenant"},
-			{"DELETE", "configs", access.WriteConfig, s.removeConfig, "Remove a configuration", "dataId= group= tenant namespaceId tag beta"},
+			{"DELETE", "configs", access.WriteConfig, s.removeConfigV1, "Remove a configuration or a gray release, or several configurations with delType=ids", "dataId group tenant namespaceId tag beta delType ids"},
+			{"GET", "configs/catalog", access.ReadConfig, s.configCatalog, "Attributes of a configuration", "dataId= group= tenant"},
 			{"POST", "configs/listener", access.ReadConfig, s.listenConfigs, "Wait until a configuration differs from what the client has", "Listening-Configs tenant"},
 		}},
 		{singleV2, "/nacos/v2/cs/", []route{
-			{"GET", "config", access.ReadConfig, s.configV2, "Content of a configuration", "dataId= group= namespaceId"},
-			{"DELETE", "config", access.WriteConfig, s.removeConfig, "Remove a configuration", "dataId= group= namespaceId"},
+			{"GET", "config", access.ReadConfig, s.configV2, "Content of a configuration", "dataId= group= namespaceId tag"},
+			{"DELETE", "config", access.WriteConfig, s.removeConfig, "Remove a configuration, or the gray release of a tag", "dataId= group= namespaceId tag"},
+			{"GET", "config/searchDetail", access.ReadConfig, s.searchConfigsV2, "Search for configurations", "dataId group tenant search pageNo! pageSize! appName config_tags config_detail types"},
 		}},
 		{formV2, "/nacos/v2/cs/", []route{
 			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", strings.Replace(config, "content=", "content!", 1) + " casMd5"},
@@ -202,9 +206,21 @@ func (s *Server) table() []group {
 		{dialect{2, envelope, bare, "caused: " + missingForm + ";"}, "/nacos/v3/client/cs/", []route{
 			{"GET", "config", access.ReadConfig, s.configV3, "A configuration", "dataId= groupName= namespaceId"},
 		}},
-		{formV2, "/nacos/v3/admin/cs/", []route{
-			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", "dataId= groupName= content! namespaceId type desc appName configTags encryptedDataKey casMd5"},
-			{"DELETE", "config", access.WriteConfig, s.removeConfig, "Remove a configuration", "dataId= groupName= namespaceId"},
+		{formV2, "/nacos/v3/admin/cs/ /nacos/v3/console/cs/ /v3/console/cs/", []route{
+			{"GET", "config", access.ReadConfig, s.configDetailV3, "A configuration with its attributes", configV3},
+			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", "dataId= groupName= content! namespaceId type desc appName configTags encryptedDataKey casMd5 tag"},
+			{"DELETE", "config", access.WriteConfig, s.removeConfig, "Remove a configuration, or the gray release of a tag", configV3 + " tag"},
+			{"GET", "config/list", access.ReadConfig, s.searchConfigsV3, "Search for configurations", searchV3},
+			{"GET", "config/beta", access.ReadConfig, s.betaV3, "The gray release for addresses", configV3},
+			{"DELETE", "config/beta", access.WriteConfig, s.stopBeta, "Stop the gray release for addresses", configV3},
+			{"GET", "history/configs", access.ReadConfig, s.configNames, "All configurations of a namespace", "namespaceId"},
+		}},
+		{singleV2, "/nacos/v3/admin/cs/", []route{
+			{"DELETE", "config/batch", access.WriteConfig, s.removeConfigs, "Remove several configurations", "ids="},
+		}},
+		{singleV2, consoles, []route{
+			{"DELETE", "cs/config/batchDelete", access.WriteConfig, s.removeConfigs, "Remove several configurations", "ids="},
+			{"GET", "cs/config/searchDetail", access.ReadConfig, s.searchConfigsV3, "Search for configurations", searchV3},
 		}},
 
 		// Users, roles and permissions.

@@ -8,6 +8,7 @@ const (
 	CodeMediaType        = 20003
 	CodeNotFound         = 20004
 	CodeConflict         = 20005
+	CodeTooManyReleases  = 20010
 	CodeWeight           = 21001
 	CodeMetadata         = 21002
 	CodeInstanceUnknown  = 21003
@@ -35,6 +36,7 @@ var codeMessages = map[int]string{ //nolint:gochecknoglobals // a constant table
 	CodeMediaType:        "MediaType Error",
 	CodeNotFound:         "resource not found",
 	CodeConflict:         "resource conflict",
+	CodeTooManyReleases:  "config gray version version over max count",
 	CodeWeight:           "weight error",
 	CodeMetadata:         "instance metadata error",
 	CodeInstanceUnknown:  "instance not found",

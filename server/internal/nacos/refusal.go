@@ -65,6 +65,9 @@ func Refusal(err error) Answer {
 		if f, ok := faults[invalid.Fault]; ok {
 			out.Status, out.Code = f.status, f.code
 		}
+		if invalid.Rule == naming.RuleCount && invalid.Field == "releases" {
+			out.Code = wire.CodeTooManyReleases
+		}
 		if invalid.Fault == naming.FaultKind {
 			out.Wrapped = "errCode: 400, errMsg: " + out.Text + " "
 		}

@@ -1,0 +1,131 @@
+package httpapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"rollcall/server/appconfig"
+	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/web"
+	"rollcall/server/wire"
+)
+
+// warningHeader reports the syntax error of a content that was published. The body is Nacos's.
+const warningHeader = "Rollcall-Warning"
+
+// maxRemoved is the number of ids in one removal.
+const maxRemoved = 1000
+
+func (s *Server) publishConfig(q *request) (any, error) {
+	k, err := q.configKey()
+	if err != nil {
+		return nil, err
+	}
+	w := q.configWrite()
+	if w.Rule, err = q.grayRule(); err != nil {
+		return nil, q.configFault(err)
+	}
+	if err := appconfig.CheckSize(q.params["content"]); err != nil {
+		return nil, web.NewError(http.StatusRequestEntityTooLarge, err.Error())
+	}
+	if w.IfMD5 = q.Header.Get("casMd5"); q.version != 1 { // v1 of Nacos is known to ignore the parameter
+		w.IfMD5 = cmp.Or(w.IfMD5, q.Word("casMd5"))
+	}
+	result, err := q.configs.Set(q.Context(), k, appconfig.Config{
+		Content: q.params["content"], Type: q.params["type"], Description: q.params["desc"], App: q.params["appName"],
+		Tags: cmp.Or(q.params["config_tags"], q.params["configTags"]), DataKey: q.params["encryptedDataKey"],
+		Use: q.params["use"], Effect: q.params["effect"], Schema: q.params["schema"],
+	}, w)
+	switch {
+	case errors.Is(err, appconfig.ErrChanged) && q.version == 1:
+		return answer{http.StatusConflict, plainText, []byte(nacos.Refusal(err).Thrown().Wrapped)}, nil
+	case errors.Is(err, appconfig.ErrChanged):
+		return answer{http.StatusConflict, jsonType, codeResult(wire.CodeConflict, nacos.Text(err))}, nil
+	case err != nil:
+		return nil, q.configFault(err)
+	}
+	if fault := result.Warning; fault != nil { // without its message, which may quote the content: proxies log headers
+		q.w.Header().Set(warningHeader, fmt.Sprintf("content is not valid %s, line %d, column %d", fault.Format, fault.Line, fault.Column))
+	}
+	return configDone(q), nil
+}
+
+// removeConfig removes a configuration, or only the gray release of a tag.
+func (s *Server) removeConfig(q *request) (any, error) {
+	k, err := q.configKey()
+	if err != nil {
+		return nil, err
+	}
+	if tag := q.Text("tag", ""); tag != "" {
+		err = q.stopTag(k, tag)
+	} else {
+		err = q.configs.Remove(q.Context(), k, q.configWrite())
+	}
+	if err != nil {
+		return nil, q.configFault(err)
+	}
+	return configDone(q), nil
+}
+
+// removeConfigs removes the configurations with some ids, and none unless the caller may remove all of
+// them. It passes over unknown ids.
+func (s *Server) removeConfigs(q *request) (any, error) {
+	if err := q.require("ids="); err != nil {
+		return nil, err
+	}
+	ids, err := q.configIDs()
+	if err != nil {
+		return nil, err
+	}
+	if len(ids) > maxRemoved {
+		return nil, q.configFault(web.BadValue("ids", strconv.Itoa(len(ids))+" ids", "at most "+strconv.Itoa(maxRemoved)+" in one call"))
+	}
+	if err := q.registry.AwaitConsistent(q.Context()); err != nil { // an id may be unknown to this node only
+		return nil, err
+	}
+	keys, err := q.configs.ByID(q.Context(), ids)
+	if err != nil {
+		return nil, err
+	}
+	for _, k := range keys {
+		if err := q.pass.Allow(k); err != nil {
+			return nil, err
+		}
+	}
+	for _, k := range keys {
+		if err := q.configs.Remove(q.Context(), k, q.configWrite()); err != nil {
+			return nil, q.configFault(err)
+		}
+	}
+	if q.version == 1 {
+		return answer{http.StatusOK, jsonText, restResult(true)}, nil
+	}
+	return true, nil
+}
+
+// configIDs reads the parameter ids: numbers of configurations, separated by commas. It may be blank.
+func (q *request) configIDs() (ids []uint64, err error) {
+	for word := range strings.SplitSeq(q.params["ids"], ",") {
+		if word = strings.TrimSpace(word); word == "" {
+			continue
+		}
+		id, err := strconv.ParseUint(word, 10, 64)
+		if err != nil {
+			return nil, q.configFault(web.BadValue("ids", word, "numbers of configurations, separated by commas"))
+		}
+		ids = append(ids, id)
+	}
+	return ids, nil
+}
+
+// configDone is the answer to a write. Some clients of v1 compare its bytes.
+func configDone(q *request) any {
+	if q.version == 1 {
+		return answer{http.StatusOK, jsonText, []byte("true")}
+	}
+	return true
+}
