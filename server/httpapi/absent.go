@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"strings"
 
-	"rollcall/naming"
 	"rollcall/server/wire"
 )
 
@@ -26,35 +25,6 @@ func absent(path string) (part string, ok bool) {
 	} {
 		if strings.HasPrefix(path, a.prefix) {
 			return a.part, true
-		}
-	}
-	return "", false
-}
-
-// selectingPath is the path on which parameters select among calls.
-const selectingPath = "/nacos/v1/cs/configs"
-
-// absentQuery is absentCall for a request whose body has not been read.
-func absentQuery(r *http.Request) (part string, ok bool) {
-	if r.URL.Path != selectingPath {
-		return "", false
-	}
-	p := make(params)
-	for name, values := range r.URL.Query() {
-		p[name] = values[0]
-	}
-	return absentCall(r.URL.Path, p)
-}
-
-// absentCall returns the reason why a call is not served if a parameter selects it, on a path that also
-// has calls that are served. Any value but a false one counts: the plain call would do something else.
-func absentCall(path string, p params) (part string, ok bool) {
-	if path != selectingPath {
-		return "", false
-	}
-	for _, name := range [...]string{"export", "exportV2", "import", "clone"} {
-		if selected, err := p.Boolean(name, false); selected || err != nil {
-			return "The call with " + name + "=" + naming.Clip(p[name]) + " is not served. " + configuration, true
 		}
 	}
 	return "", false

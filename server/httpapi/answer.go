@@ -113,6 +113,9 @@ func (s *Server) refuse(d dialect, err error, path string) answer {
 	if e, ok := errors.AsType[*web.Error](err); ok {
 		return filtered(e, path)
 	}
+	if e, ok := errors.AsType[*answerError](err); ok {
+		return e.answer
+	}
 	if why, refused := access.Refused(err); refused {
 		return refusal(d, why, path)
 	}

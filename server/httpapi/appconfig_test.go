@@ -47,20 +47,10 @@ func TestConfigs_SearchHasRealIDsAndAnyPageSize(t *testing.T) {
 	require.Equal(t, items[0], one)
 }
 
-func TestConfigs_CallsThatParametersSelectAreNotServed(t *testing.T) {
+func TestConfigs_ParametersSelectCalls(t *testing.T) {
 	n := start(t)
 	n.publishConfigs(t, "a")
-	for _, x := range [][3]string{{"GET", "export", "true"}, {"GET", "exportV2", "1"}, {"POST", "import", "true"}, {"POST", "clone", "true"}} {
-		selector := x[1] + "=" + x[2]
-		for _, r := range []response{
-			n.do(t, x[0]+" /nacos/v1/cs/configs?"+selector, nil, nil),
-			n.do(t, x[0]+configsOfGroup+"&dataId=a&content=2&"+selector, nil, nil),
-			n.do(t, x[0]+configsOfGroup+"&dataId=a&content=2", nil, url.Values{x[1]: {x[2]}}),
-		} {
-			require.Equal(t, map[string]int{"GET": 404, "POST": 410, "DELETE": 410}[x[0]], r.status, x)
-			require.Contains(t, r.body, selector+" is not served")
-		}
-	}
+
 	require.Equal(t, 400, n.do(t, "DELETE"+configsOfGroup+"&dataId=a&beta=ture", nil, nil).status)
 	require.Equal(t, 200, n.do(t, "DELETE"+configsOfGroup+"&dataId=a&beta=1", nil, nil).status)
 	require.Equal(t, "1", n.do(t, "GET"+configsOfGroup+"&dataId=a&export=false", nil, nil).body)

@@ -122,18 +122,9 @@ func unrouted(w http.ResponseWriter, r *http.Request, methods []string) bool {
 }
 
 func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
-	if part, ok := absentQuery(r); ok { // before the body, which can be a zip file
-		absentAnswer(r, part).write(w)
-		return
-	}
 	q := &request{Request: r, dialect: e.dialect, w: w, guard: s.guard, entry: e}
 	var err error
-	if e.permission == access.WriteConfig {
-		q.params, err = web.ParseConfig(r, s.gate.Knows)
-	} else {
-		q.params, err = web.Parse(r, nil)
-	}
-	if err != nil {
+	if q.params, err = s.parse(q); err != nil {
 		s.refuse(e.dialect, err, r.URL.Path).write(w)
 		return
 	}
@@ -181,11 +172,11 @@ func (q *request) result() (any, error) {
 			return nil, err
 		}
 	}
-	if part, ok := absentCall(q.URL.Path, q.params); ok {
-		return absentAnswer(q.Request, part), nil
-	}
 	for _, p := range e.parameters {
 		if p.Required && !q.has(p) {
+			if e.clones() { // its body is JSON
+				return nil, e.lacks(p.Name)
+			}
 			return nil, web.WithBodyHint(q.Request, e.lacks(p.Name))
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/transfer"
 )
 
 // Registry is the part of registry.Registry that the front end calls.
@@ -97,12 +98,14 @@ type Server struct {
 	guard   *access.Guard
 	metrics prometheus.Gatherer
 	udp     *udp
+	uploads *transfer.Uploads
+	log     *slog.Logger
 	once    sync.Once
 }
 
 // New returns a server on a UDP socket, which it owns. It gets its requests through [Server.FrontEnd].
 func New(cfg Config, socket net.PacketConn, gate *access.Gate[Backend], node Node, engine *push.Engine, guard *access.Guard, metrics prometheus.Gatherer, log *slog.Logger) *Server {
-	s := &Server{cfg: cfg, gate: gate, node: node, guard: guard, metrics: metrics}
+	s := &Server{cfg: cfg, gate: gate, node: node, guard: guard, metrics: metrics, uploads: transfer.NewUploads(), log: log}
 	cacheTime := func() time.Duration { return time.Duration(node.Switches().PushCacheMs) * time.Millisecond }
 	s.udp = newUDP(socket, engine, guard, cacheTime, log.With("component", "udp"))
 	return s

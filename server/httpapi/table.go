@@ -223,6 +223,10 @@ func (s *Server) table() []group {
 			{"GET", "cs/config/searchDetail", access.ReadConfig, s.searchConfigsV3, "Search for configurations", searchV3},
 		}},
 
+		// Export, import and clone; for those of v1 see transfersV1.
+		{singleV2, "/nacos/v3/admin/cs/", s.transfersV3("export", "namespaceId")},
+		{singleV2, "/nacos/v3/console/cs/ /v3/console/cs/", s.transfersV3("export2", "targetNamespaceId")},
+
 		// Users, roles and permissions.
 		{v1, "/nacos/v1/auth/", []route{
 			{"POST", "login users/login", access.Open, s.login, "Log in", "username! password!"},

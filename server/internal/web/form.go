@@ -203,7 +203,7 @@ func (p Params) addParts(body []byte, boundary string) error {
 			return badBody("it ends before its last boundary")
 		case err != nil:
 			return badBody(Printable(err.Error()))
-		case part.FormName() != "file":
+		case part.FormName() != uploadPart:
 			p.set(part.FormName(), string(value))
 		}
 	}

@@ -1,0 +1,126 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"rollcall/internal/bundle"
+	"rollcall/naming"
+	"rollcall/server/appconfig"
+	"rollcall/server/internal/transfer"
+)
+
+func (s *Server) exportConfigs(q *request) (any, error) { return s.export(q, bundle.FormatNew) }
+
+func (s *Server) exportConfigsOld(q *request) (any, error) { return s.export(q, bundle.FormatOld) }
+
+// export streams a zip with all acknowledged writes. It refuses a selection that the caller may read only
+// in part, because the zip could not say so.
+func (s *Server) export(q *request, format bundle.Format) (any, error) {
+	if err := q.registry.AwaitConsistent(q.Context()); err != nil {
+		return nil, err
+	}
+	selection := q.exportedByFilter
+	if q.Word("ids") != "" {
+		selection = q.exportedByID
+	}
+	keys, err := selection()
+	if err != nil {
+		return nil, q.configFault(err)
+	}
+	out := &download{q: q}
+	err = transfer.Export(q.Context(), q.configs, keys, bundle.NewZipWriter(out, format))
+	if err != nil && out.begun {
+		s.log.Warn("an export of configurations was not sent completely", "client", q.RemoteAddr, "err", err)
+		panic(http.ErrAbortHandler)
+	}
+	return written{}, err
+}
+
+// exportedByID returns the configurations with some ids, in any namespace. It passes over unknown ids.
+func (q *request) exportedByID() ([]naming.ServiceKey, error) {
+	ids, err := q.configIDs()
+	if err != nil {
+		return nil, err
+	}
+	found, err := q.configs.ByID(q.Context(), ids)
+	if err != nil {
+		return nil, err
+	}
+	byName := func(a, b naming.ServiceKey) int {
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Name, b.Name))
+	}
+	keys := slices.SortedFunc(maps.Values(found), byName)
+	for n, k := range keys {
+		if err := q.pass.Allow(k); err != nil {
+			return nil, err
+		}
+		if n > 0 && byName(keys[n-1], k) == 0 {
+			return nil, &naming.InvalidError{Fault: naming.FaultValue, Field: "ids", Text: fmt.Sprintf(
+				"ids selects %s/%s in two namespaces, and a zip has each name once. Export each namespace by itself.", k.Group, k.Name)}
+		}
+	}
+	return keys, nil
+}
+
+// exportedByFilter returns the configurations of a namespace that the other parameters select.
+func (q *request) exportedByFilter() (keys []naming.ServiceKey, err error) {
+	namespace := q.configNamespace()
+	group, pattern, app := cmp.Or(q.Word("groupName"), q.Word("group")), q.Text("dataId", "*"), q.Word("appName")
+	if err := naming.CheckNamespace(namespace); err != nil {
+		return nil, err
+	}
+	if err := q.pass.Allow(naming.ServiceKey{Namespace: namespace, Group: group}); err != nil {
+		return nil, err
+	}
+	filter := appconfig.Filter{
+		Namespace: namespace,
+		Key: func(k naming.ServiceKey) bool {
+			return (group == "" || k.Group == group) && naming.Matches(pattern, k.Name)
+		},
+		Version: func(v *appconfig.Version) bool { return app == "" || v.App == app },
+	}
+	if app == "" { // then a configuration that cannot be decrypted fails the export, and is not left out
+		keys, err = q.configs.Keys(q.Context(), filter)
+	} else {
+		for c, err := range q.configs.All(q.Context(), filter, naming.ServiceKey{}) {
+			if err != nil {
+				return nil, err
+			}
+			keys = append(keys, c.ServiceKey)
+		}
+	}
+	for _, k := range keys {
+		if err := q.pass.Allow(k); err != nil {
+			return nil, err
+		}
+	}
+	return keys, err
+}
+
+// download is the response with a zip. Its header is sent with the first byte.
+type download struct {
+	q     *request
+	begun bool
+}
+
+// Write implements io.Writer.
+func (d *download) Write(p []byte) (int, error) {
+	w := d.q.w
+	if !d.begun {
+		d.begun = true
+		contentType := "application/octet-stream"
+		if d.q.version == 1 {
+			contentType += ";charset=UTF-8"
+		}
+		w.Header().Set("Content-Type", contentType)
+		w.Header().Set("Content-Disposition", "attachment;filename=nacos_config_export_"+time.Now().Format("20060102150405")+".zip")
+		w.Header().Set("Cache-Control", "no-store")
+	}
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(transferTimeout)) // the usual one stays otherwise
+	return w.Write(p)
+}
