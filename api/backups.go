@@ -57,6 +57,8 @@ type Backup struct {
 	Roles        int `json:"roles"`
 	// Configurations also counts removed ones that still have a history.
 	Configurations int `json:"configurations"`
+	// ConfigVersions counts live and former versions. Before format 6 they are part of their configuration.
+	ConfigVersions int `json:"configVersions"`
 	Verdicts       int `json:"verdicts"` // about the health of instances
 	Keys           int `json:"keys"`
 	Other          int `json:"other"` // records of all other kinds

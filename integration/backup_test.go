@@ -80,7 +80,8 @@ func TestBackup_AllDisksAreLost(t *testing.T) {
 	token := first.AddApplication(t, "checkout", "shop")
 	anna, authority := loginAs(t, first, "anna", password), first.RequireTool(t, "ca")
 	out := followBackupGuide(t, lost.Nodes[1], kept, "What to keep")
-	require.Contains(t, out, "1 configurations, 1 users, 1 applications, 1 tokens, 1 roles, 2 keys")
+	require.Contains(t, out, "1 configurations, 1 users, 1 applications, 1 tokens, 1 roles, 3 keys")
+	require.Contains(t, out, "2 versions of configurations")
 	_, fingerprint, _ := strings.Cut(out, "needs secret  ")
 	fingerprint = fingerprint[:16]
 	require.Contains(t, first.RequireTool(t, "node", "state"), fingerprint)

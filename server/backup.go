@@ -136,6 +136,8 @@ func describeBackup(file *raftstore.BackupFile) api.Backup {
 		case access.Count(&b, r):
 		case r.Collection == appconfig.Collection:
 			b.Configurations++
+		case r.Collection == appconfig.CollectionVersions:
+			b.ConfigVersions++
 		case r.Collection == consistency.CollectionVerdicts:
 			b.Verdicts++
 		default:

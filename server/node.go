@@ -53,6 +53,7 @@ type Node struct {
 	presence   *presence.Tracker
 	drain      drain.State
 	registry   *registry.Registry
+	configs    *appconfig.Store
 	lifecycle  *peers.Lifecycle // nil on a standalone node
 
 	mu     sync.Mutex
@@ -209,6 +210,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	eventLog := n.newEvents(boot, questions, members, engine, checker)
 	eventLog.Follow(viewers.Recorded)
 	configs := appconfig.New(router, guard, cfg.appConfig(), n.log, metrics)
+	n.configs = configs
 	persistent.Listen(configs.Changed)
 	eventLog.WatchConfigs(configs)
 	persistent.Listen(func(c consistency.ServiceChanged) { // after the guard's listener

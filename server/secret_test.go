@@ -26,12 +26,17 @@ func appYAML(content string) url.Values {
 }
 
 // sealedFolder returns the settings of a stopped standalone node with a configuration, and its secret.
-func sealedFolder(t *testing.T) (cfg Config, secret []byte, fingerprint string) {
+// The node has answered a GET of each path, which can make further keys.
+func sealedFolder(t *testing.T, paths ...string) (cfg Config, secret []byte, fingerprint string) {
 	t.Helper()
 	cfg = nodeConfig(t)
 	n := runNode(t, cfg)
 	status, body := request(t, n, "POST", configPath, appYAML("a: 1"))
 	require.Equal(t, http.StatusOK, status, body)
+	for _, path := range paths {
+		status, body = request(t, n, "GET", path, nil)
+		require.Equal(t, http.StatusOK, status, body)
+	}
 	require.NoError(t, n.Close())
 	secret, err := os.ReadFile(filepath.Join(cfg.DataDir, "secret"))
 	require.NoError(t, err)
@@ -122,7 +127,7 @@ func TestSecret_RemovedWhileTheNodeRuns_IsNotMadeAgain(t *testing.T) {
 
 func TestSecret_Wrong_IsReportedAndHealsWithoutARestart(t *testing.T) {
 	t.Parallel()
-	cfg, former, fingerprint := sealedFolder(t)
+	cfg, former, fingerprint := sealedFolder(t, "/rollcall/v1/ca")
 	path, next := filepath.Join(cfg.DataDir, "secret"), []byte(peernet.NewSecret()+"\n")
 	require.NoError(t, os.WriteFile(path, next, 0o600))
 	n := runNode(t, cfg)
@@ -165,7 +170,7 @@ func adminOf(t *testing.T, n *Node) *client.Admin {
 }
 
 func TestSecret_LostForGood_SealedDataCanBeDropped(t *testing.T) {
-	cfg, _, _ := sealedFolder(t)
+	cfg, _, _ := sealedFolder(t, "/rollcall/v1/ca")
 	require.NoError(t, os.WriteFile(filepath.Join(cfg.DataDir, "secret"), []byte(peernet.NewSecret()), 0o600))
 	n := runNode(t, cfg)
 	admin := adminOf(t, n)

@@ -103,6 +103,7 @@ settings of the server itself.)
 		newConfigImport(t),
 		newConfigSyntax(t),
 		newConfigCheck(t),
+		newConfigRotateKey(t),
 	)
 	t.scopeFlags(c)
 	for _, sub := range c.Commands() {

@@ -329,6 +329,9 @@ func backupTable(w io.Writer, path string, b api.Backup) {
 		b.Services, b.Instances, b.Settings, b.Clusters, b.Overrides, b.Switches, b.Recorded)
 	line("", "%d configurations, %d users, %d applications, %d tokens, %d roles, %d keys, %d health verdicts, %d other records",
 		b.Configurations, b.Users, b.Applications, b.Tokens, b.Roles, b.Keys, b.Verdicts, b.Other)
+	if b.ConfigVersions > 0 {
+		line("", "%d versions of configurations", b.ConfigVersions)
+	}
 	var namespaces []string
 	for _, name := range slices.Sorted(maps.Keys(b.Namespaces)) {
 		namespaces = append(namespaces, fmt.Sprintf("%s (%d)", name, b.Namespaces[name]))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -20,16 +21,18 @@ func newKey() []byte {
 // ReplaceKey makes a new data key, encrypts all records with it, and then drops the former key. Reads and
 // writes go on meanwhile. If it is interrupted after the first step, the nodes complete it by themselves.
 func (s *Store) ReplaceKey(ctx context.Context) error {
-	ctx = ownWork(ctx)
 	err := s.records.UntilUnchanged(ctx, func() error {
 		ring, err := s.makeKey(ctx)
 		if err != nil {
 			return err
 		}
-		return s.keys.SetDataKey(ctx, append(newKey(), ring.secret...), ring.version)
+		return s.keys.SetDataKey(ownWork(ctx), append(newKey(), ring.secret...), ring.version)
 	})
 	if err == nil {
-		err = s.rewrite(ctx)
+		consistency.Audit(ctx, consistency.Note{Key: consistency.DataKeyRecord(), Action: "replaced"})
+		if err = s.rewrite(ctx); err != nil {
+			err = fmt.Errorf("the new key is in use, and the nodes go on encrypting the stored versions with it: %w", err)
+		}
 	}
 	if err != nil {
 		s.wake()

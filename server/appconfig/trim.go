@@ -14,18 +14,25 @@ import (
 const (
 	removalMemory = 30 * 24 * time.Hour // how long removals are recorded, for clients that are offline
 	cleanInterval = time.Hour
+	// resumeInterval is the time after which a node continues the replacement of a key, whose own node may be dead.
+	resumeInterval = 30 * time.Second
 )
 
 // maintain runs on each node. Of equal writes one succeeds.
 func (s *Store) maintain() {
-	ticker := time.NewTicker(cleanInterval)
+	ticker, resume := time.NewTicker(cleanInterval), time.NewTicker(resumeInterval)
 	defer ticker.Stop()
+	defer resume.Stop()
 	for {
 		var err error
 		select {
 		case <-ticker.C:
 			err = s.expire(s.ctx)
 			s.makeRoom(s.ctx)
+		case <-resume.C:
+			if ring, _ := s.keyring(); ring == nil || len(ring.ciphers) < 2 {
+				continue
+			}
 		case <-s.wakeCh:
 		case <-s.ctx.Done():
 			return

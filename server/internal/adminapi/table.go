@@ -26,6 +26,7 @@ func table() []route {
 		switchRoutes(),
 		configRoutes(),
 		syntaxRoutes(),
+		configKeyRoutes(),
 	)
 }
 

@@ -26,6 +26,7 @@ var kinds = map[string]string{ //nolint:gochecknoglobals // a constant table
 	consistency.CollectionNodes:     api.AuditNode,
 	consistency.CollectionBackups:   api.AuditRestore,
 	consistency.CollectionRequests:  api.AuditRequest,
+	consistency.CollectionDataKey:   api.AuditKey,
 	"switches":                      api.AuditSwitch,
 	"namespaces":                    api.AuditNamespace,
 	"users":                         api.AuditUser,

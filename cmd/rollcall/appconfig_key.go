@@ -1,0 +1,19 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+
+	"rollcall/client"
+)
+
+func newConfigRotateKey(t *tool) *cobra.Command {
+	return t.act("rotate-key", "Replace the key that encrypts configurations", `Make a new data key, encrypt the configurations of all namespaces and their versions with it, and
+drop the former key. Reads and publications go on meanwhile, and clients notice nothing. If the command
+or its node is interrupted, the nodes complete the work. Earlier backups keep the former key.`,
+		cobra.NoArgs, func(c *cobra.Command, cl *client.Admin, _ []string) (string, error) {
+			if c.Flags().Changed("namespace") || c.Flags().Changed("group") {
+				return "", usagef("one key encrypts the configurations of all namespaces and groups: leave out --namespace and --group")
+			}
+			return "replaced", cl.ReplaceConfigKey(c.Context())
+		})
+}

@@ -1,0 +1,84 @@
+//go:build !race
+
+package integration
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/consistency"
+	"rollcall/raftstore"
+)
+
+// dataKeyBytes returns the size of the data key's record, which is larger while it has a former key too.
+func dataKeyBytes(t *testing.T, n *Node) (size int) {
+	t.Helper()
+	eventually(t, secs(60), func() error {
+		r, err := n.TryRaw(http.MethodGet, "/rollcall/v1/snapshot", "", "")
+		if err != nil {
+			return err
+		}
+		file, err := raftstore.ReadBackup(strings.NewReader(r.Body))
+		if err != nil {
+			return err
+		}
+		for _, record := range file.Content() {
+			if record.RecordKey == consistency.DataKeyRecord() {
+				size = len(record.Value)
+			}
+		}
+		return nil
+	})
+	return size
+}
+
+func TestRotateKey_NodeIsKilledInTheMiddle(t *testing.T) {
+	long(t)
+	t.Parallel()
+	const configs, size = 100, 100 << 10
+	const checksumDigits = 9 // the record has a number of varying length
+	forEachVictim(t, func(t *testing.T, nodes int, role string) {
+		t.Helper()
+		r := newRestoreTrial(t, nodes)
+		for k := range 2 * configs {
+			publishSoon(t, r.Nodes[0], fmt.Sprint("c", k%configs), randomText(k, size))
+		}
+		oneKey := dataKeyBytes(t, r.Nodes[0]) + checksumDigits
+		for round, interrupted := 1, false; !interrupted; round++ {
+			require.Less(t, round, 10, "each replacement was complete before the kill")
+			victim, doneCh := r.victim(t, role), make(chan struct{})
+			go func() {
+				defer close(doneCh)
+				_, _ = victim.TryRaw(http.MethodPost, "/rollcall/v1/appconfig/key", "", "")
+			}()
+			require.Eventually(t, func() bool { return auditedKeys(victim) >= round }, secs(60), secs(0.002))
+			victim.Kill(t)
+			<-doneCh
+			if nodes == 1 {
+				r.StartAll(t)
+			}
+			survivor := r.Running()[0]
+			interrupted = dataKeyBytes(t, survivor) > oneKey
+			require.Equal(t, randomText(configs+7, size), configAt(t, survivor, "c7"))
+			publishSoon(t, survivor, "meanwhile", fmt.Sprint(round))
+			require.Eventually(t, func() bool { return dataKeyBytes(t, survivor) <= oneKey }, secs(120), secs(2), "the former key is still there")
+			r.StartAll(t)
+		}
+		for k := range configs {
+			n, id := r.Nodes[k%nodes], fmt.Sprint("c", k)
+			require.Equal(t, randomText(configs+k, size), configAt(t, n, id))
+			require.Contains(t, n.Do(t, http.MethodGet, "/rollcall/v1/appconfig/versions", Params{"dataId": id, "group": configGroup}).Body, randomText(k, size))
+		}
+		require.Equal(t, "replaced\n", r.Nodes[0].RequireTool(t, "appconfig", "rotate-key"))
+	})
+}
+
+// auditedKeys returns the number of replacements that have begun; 0 if the node does not answer.
+func auditedKeys(n *Node) int {
+	r, _ := n.TryRaw(http.MethodGet, "/rollcall/v1/audit", "kind=key", "")
+	return strings.Count(r.Body, `"replaced"`)
+}
