@@ -2,6 +2,6 @@ package api
 
 import "time"
 
-// MaxKeyReplacement is how long POST /rollcall/v1/appconfig/key may take. After it the nodes complete
+// MaxKeyReplacement is how long POST /rollcall/v1/configs/key may take. After it the nodes complete
 // the replacement without an answer.
 const MaxKeyReplacement = 15 * time.Minute

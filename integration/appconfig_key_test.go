@@ -53,7 +53,7 @@ func TestRotateKey_NodeIsKilledInTheMiddle(t *testing.T) {
 			victim, doneCh := r.victim(t, role), make(chan struct{})
 			go func() {
 				defer close(doneCh)
-				_, _ = victim.TryRaw(http.MethodPost, "/rollcall/v1/appconfig/key", "", "")
+				_, _ = victim.TryRaw(http.MethodPost, "/rollcall/v1/configs/key", "", "")
 			}()
 			require.Eventually(t, func() bool { return auditedKeys(victim) >= round }, secs(60), secs(0.002))
 			victim.Kill(t)

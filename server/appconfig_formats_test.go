@@ -180,7 +180,7 @@ func TestReplaceConfigKey(t *testing.T) {
 	require.NoError(t, adminOf(t, n).AddUser(t.Context(), "ben", "", "", []string{"writer"}, true))
 	token, err := adminOf(t, n).AddSecret(t.Context(), "ben")
 	require.NoError(t, err)
-	status, _, body := auditCall(t, n, "POST /rollcall/v1/appconfig/key", "", "Authorization", "Bearer "+token)
+	status, _, body := auditCall(t, n, "POST /rollcall/v1/configs/key", "", "Authorization", "Bearer "+token)
 	require.Equal(t, http.StatusForbidden, status, body)
 	var lines []api.AuditLine
 	wait(t, func() bool { lines = auditOf(t, n, api.AuditQuery{Kind: api.AuditKey}); return len(lines) > 0 })

@@ -13,6 +13,6 @@ import (
 func (c *Admin) ReplaceConfigKey(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, api.MaxKeyReplacement)
 	defer cancel()
-	_, err := callAPI[struct{}](ctx, c, http.MethodPost, "appconfig/key", nil, nil)
+	_, err := callAPI[struct{}](ctx, c, http.MethodPost, "configs/key", nil, nil)
 	return err
 }

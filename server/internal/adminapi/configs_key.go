@@ -10,7 +10,7 @@ import (
 
 func configKeyRoutes() []route {
 	return []route{
-		call("POST", "appconfig/key", access.Admin, "Replace the data key, and encrypt all configurations and their versions with the new one", replaceConfigKey),
+		call("POST", "configs/key", access.Admin, "Replace the data key, and encrypt all configurations and their versions with the new one", replaceConfigKey),
 	}
 }
 
