@@ -97,6 +97,13 @@ func completeArguments(c *cobra.Command) {
 		c.ValidArgsFunction = t.completeAddresses
 	case strings.HasPrefix(words[0], "SERVICE"):
 		c.ValidArgsFunction = t.completeServices
+	case words[0] == "DATAID":
+		c.ValidArgsFunction = func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			if len(args) > 0 { // such as the file of appconfig set
+				return nil, cobra.ShellCompDirectiveDefault
+			}
+			return t.completeConfigs(c, args, prefix)
+		}
 	case words[0] == "NODE":
 		c.ValidArgsFunction = firstArgument(t.completeNodes)
 	case words[0] == "CONTEXT":

@@ -74,7 +74,7 @@ func TestExecute_NodeOfAnEarlierRelease(t *testing.T) {
 	node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: at})
 	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
-		case strings.HasSuffix(r.URL.Path, "/proof"), strings.HasSuffix(r.URL.Path, "/restore"):
+		case strings.HasSuffix(r.URL.Path, "/proof"), strings.HasSuffix(r.URL.Path, "/restore"), strings.HasPrefix(r.URL.Path, "/rollcall/v1/config"):
 			http.Error(w, "<html>Not Found</html>", http.StatusNotFound)
 		case r.Method == http.MethodDelete: // always ok
 			node.ServeHTTP(httptest.NewRecorder(), r)
@@ -106,6 +106,16 @@ func TestExecute_NodeOfAnEarlierRelease(t *testing.T) {
 	require.Equal(t, client.ConfigDetails{Content: "content of appconfig set a --type yaml\n", Type: "yaml", Description: "kept"}, d)
 	executeLine(t, "appconfig set a --data-key k", 0, "")
 	executeLine(t, "appconfig restore a 1", 1, "upgrade that node")
+	executeLine(t, "appconfig set b.yaml --app shop --tags x,y", 0, "published b.yaml")
+	executeLine(t, "appconfig list --name b* --type yaml", 0, "b.yaml")
+	executeLine(t, "appconfig list --name z*", 0, "note: the namespace")
+	executeLine(t, "appconfig history a", 0, "POSITION")
+	for _, line := range []string{
+		"set b.yaml --tags=", "set a --note n", "set a --if-number 1", "set a --dry-run", "set a --keep-content --app x", "get a --number 1",
+		"restore a --number 1", "restore a 1 --note n", "remove a --if-number 1", "remove a --dry-run", "history a --all", "list -A", "list --gray", "list --tag x", "search x",
+	} {
+		executeLine(t, "appconfig "+line, 1, "earlier release")
+	}
 }
 
 func TestExecute_SaysWhatHappened(t *testing.T) {
@@ -139,7 +149,7 @@ func TestExecute_SaysWhatHappened(t *testing.T) {
 
 func TestExecute_WrongAddressOrLoginNamesTheNextStep(t *testing.T) {
 	_, at := startNodeForLines(t)
-	executeLine(t, "appconfig set a --server "+at+"/foo", 1, `context path "/foo"`)
+	executeLine(t, "appconfig get a --server "+at+"/foo", 1, `context path "/foo"`)
 	executeLine(t, "service list --server "+at+"/nacos/index.html", 1, "context path")
 	executeLine(t, "user list --server "+at+"/nacos/index.html", 1, "context path")
 	secure := httptest.NewTLSServer(http.NotFoundHandler())

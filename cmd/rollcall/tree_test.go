@@ -94,7 +94,7 @@ func TestCommandTree_MistakesExitWith2(t *testing.T) {
 func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) []string {
 	t.Helper()
 	values := map[string]string{
-		"FILE": filepath.Join(t.TempDir(), "no", "such"), "NACOS": nacos, "ACTION": "r", "RESOURCE": "nosuch:*:*", "NUMBER": "1", "VERSION": "1", "N": "1",
+		"FILE": filepath.Join(t.TempDir(), "no", "such"), "NACOS": nacos, "ACTION": "r", "RESOURCE": "nosuch:*:*", "NUMBER": "1", "POSITION": "1", "N": "1",
 		"IP:PORT": "127.0.0.1:1", "IP:PORT...": "127.0.0.1:1", "MODE": "warn",
 	}
 	names, _ := placeholders(c)

@@ -1,0 +1,123 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+// configWriter has the options of each command that changes one configuration.
+type configWriter struct {
+	tool     *tool
+	note     string
+	ifNumber int64
+	dryRun   bool
+}
+
+func (w *configWriter) flags(c *cobra.Command) {
+	f := c.Flags()
+	f.StringVar(&w.note, "note", "", "reason for the change, which the history shows")
+	f.Int64Var(&w.ifNumber, "if-number", 0, "fail unless the present version has this NUMBER; 0: unless there is none")
+	f.BoolVar(&w.dryRun, "dry-run", false, "check everything, and change nothing")
+}
+
+func (w *configWriter) options(c *cobra.Command) api.ConfigWrite {
+	options := api.ConfigWrite{Note: w.note, DryRun: w.dryRun}
+	if c.Flags().Changed("if-number") {
+		options.IfNumber = &w.ifNumber
+	}
+	return options
+}
+
+// report prints the result of a change. done is the verb: published, restored or removed.
+func (w *configWriter) report(c *cobra.Command, done string, k naming.ServiceKey, r api.ConfigChanged) error {
+	r.ConfigName = api.ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name}
+	text := fmt.Sprintf("%s %s in group %s", done, k.Name, k.Group)
+	switch {
+	case !r.Changed:
+		text = fmt.Sprintf("nothing changed: %s in group %s is published already as version %d", k.Name, k.Group, r.Number)
+	case r.DryRun:
+		text = "dry run: would have " + text
+	case r.Number != 0 && done != "removed":
+		text += fmt.Sprint(" as version ", r.Number)
+	}
+	fields := struct {
+		Result string `json:"result"`
+		api.ConfigChanged
+	}{done, r}
+	return w.tool.print(c.OutOrStdout(), fields, func(w io.Writer) { printf(w, "%s\n", text) })
+}
+
+func newConfigRemove(t *tool) *cobra.Command {
+	w := &configWriter{tool: t}
+	const short = "Remove a configuration with its gray releases; its history stays"
+	c := t.configCommand("remove DATAID", short, cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) error {
+		result, err := cl.DeleteConfig(c.Context(), k, w.options(c))
+		if client.LacksRoute(err) {
+			if err = lacksOptions(c, "note", "if-number", "dry-run"); err == nil {
+				result.Changed, err = true, cl.RemoveExistingConfig(c.Context(), k)
+			}
+		}
+		if err != nil {
+			return err
+		}
+		return w.report(c, "removed", k, result)
+	})
+	w.flags(c)
+	return c
+}
+
+// configRestoration has the options of appconfig restore.
+type configRestoration struct {
+	configWriter
+	number, position int64
+}
+
+func newConfigRestore(t *tool) *cobra.Command {
+	r := &configRestoration{configWriter: configWriter{tool: t}}
+	c := t.configCommand("restore DATAID [POSITION]", "Publish a former version again; position 1 is the newest of them", r.readArgs, r.run)
+	c.Long = `Publish a former version again, with all its attributes. rollcall appconfig history shows two ways to
+name it. POSITION counts back from the present: 1 undoes the last change, and all positions shift with each
+change. --number takes the NUMBER of the version, which never changes.`
+	r.flags(c)
+	c.Flags().Int64Var(&r.number, "number", 0, "restore the version with this NUMBER in the history, instead of a POSITION")
+	return c
+}
+
+func (r *configRestoration) readArgs(c *cobra.Command, args []string) (err error) {
+	switch err := cobra.RangeArgs(1, 2)(c, args); {
+	case err != nil:
+		return err
+	case c.Flags().Changed("number") == (len(args) == 2):
+		return usagef("name the version either by its POSITION or with --number: see rollcall appconfig history %s", args[0])
+	case len(args) == 1:
+		return nil
+	}
+	if r.position, err = strconv.ParseInt(args[1], 10, strconv.IntSize); err != nil {
+		return usagef("position is %q: it must be a number, see rollcall appconfig history %s", args[1], args[0])
+	}
+	return nil
+}
+
+func (r *configRestoration) run(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, args []string) error {
+	asked := api.ConfigRestore{Number: &r.number, ConfigWrite: r.options(c)}
+	if len(args) == 1 {
+		asked.Number, asked.Position = nil, &r.position
+	}
+	result, err := cl.RestoreConfigVersion(c.Context(), k, asked)
+	if client.LacksRoute(err) {
+		if err = lacksOptions(c, "number", "note", "if-number", "dry-run"); err == nil {
+			result.Changed, err = true, cl.RestoreConfig(c.Context(), k, int(r.position))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return r.report(c, "restored", k, result)
+}

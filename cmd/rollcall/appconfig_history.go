@@ -1,0 +1,75 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+func newConfigHistory(t *tool) *cobra.Command {
+	var all bool
+	const short = "List the versions of a configuration, also after its removal"
+	c := t.configCommand("history DATAID", short, cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) (err error) {
+		var versions []api.ConfigState
+		former := !all && t.output != "table" && !t.wide()
+		if !former {
+			if versions, err = cl.ConfigHistory(c.Context(), k); client.LacksRoute(err) {
+				err = lacksOptions(c, "all")
+				former = err == nil
+			}
+		}
+		if former {
+			versions, err = formerVersions(c, cl, k)
+		}
+		if err != nil {
+			return err
+		}
+		return t.print(c.OutOrStdout(), versions, func(w io.Writer) { historyTable(w, versions) })
+	})
+	c.Long = short + `, the newest first.
+
+NUMBER never changes: get and restore take it with --number. POSITION counts the former versions back from
+the present, and shifts with each change: it is the argument of restore.
+
+JSON and YAML have the five newest former versions with their contents; with --all, the rows of the table.`
+	c.Flags().BoolVar(&all, "all", false, "print every version in JSON and YAML too, without contents")
+	return c
+}
+
+// formerVersions returns the newest former versions with their contents, from a node of any release.
+func formerVersions(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]api.ConfigState, error) {
+	versions, err := cl.ConfigVersions(c.Context(), k)
+	if err == nil && len(versions) == 0 {
+		_, err = cl.Config(c.Context(), k) // tells a mistyped name from a first version
+	}
+	for n := range versions {
+		versions[n].Position = n + 1
+	}
+	return versions, err
+}
+
+func historyTable(w io.Writer, versions []api.ConfigState) {
+	printf(w, "POSITION\tNUMBER\tACTION\tSTATE\tRELEASE\tBYTES\tMD5\tPUBLISHED\tBY\tNOTE\n")
+	for _, s := range versions {
+		action := cmp.Or(s.Action, "-")
+		if s.Origin != 0 {
+			action += fmt.Sprint(" number ", s.Origin)
+		}
+		var marks []string
+		if s.Live {
+			marks = append(marks, "live")
+		}
+		if s.Broken {
+			marks = append(marks, "broken")
+		}
+		printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", numberCell(s.Position), numberCell(s.Number), action, cmp.Or(strings.Join(marks, ","), "-"),
+			cmp.Or(s.Release, "-"), numberCell(s.Bytes), cmp.Or(s.MD5, "-"), changedAt(s), changedBy(s), cmp.Or(s.Note, "-"))
+	}
+}
