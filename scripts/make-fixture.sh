@@ -77,6 +77,9 @@ bin=$work/bin/rollcall
 # has COMMAND: the program has this command.
 has() { grep -q "^  $1 " <<<"$("$bin" --help)"; }
 
+# has_versions: the program has a record for each version of a configuration.
+has_versions() { has appconfig && grep -q '^  rotate-key ' <<<"$("$bin" appconfig --help)"; }
+
 # await COMMAND...: repeats the command until it succeeds.
 await() {
   for _ in $(seq 300); do
@@ -113,6 +116,12 @@ call() {
   local args=() p
   for p in "${@:3}"; do args+=(--data-urlencode "$p"); done
   curl -sS --fail-with-body -G -X "$1" "http://$server/nacos/v1/$2" "${args[@]}" >"$work/answer" ||
+    { echo "$*: $(cat "$work/answer")" >&2; return 1; }
+}
+
+# own METHOD PATH JSON
+own() {
+  curl -sS --fail-with-body -X "$1" -H 'Content-Type: application/json' -d "$3" "http://$server/rollcall/v1/$2" >"$work/answer" ||
     { echo "$*: $(cat "$work/answer")" >&2; return 1; }
 }
 
@@ -161,6 +170,14 @@ fill() {
     call POST cs/configs dataId=gone group=DEFAULT_GROUP content=old
     call DELETE cs/configs dataId=gone group=DEFAULT_GROUP
   fi
+  if has_versions; then
+    own PATCH 'config?dataId=notes.yaml' '{"content":"a: 1","note":"the first ü","description":"main","tags":"a,b"}'
+    own PATCH 'config?dataId=notes.yaml' '{"content":"a: [","note":"broken","force":true}'
+    own POST 'config/restore?dataId=notes.yaml' '{"number":1,"note":"back"}'
+    cli appconfig rotate-key >/dev/null
+    call POST cs/configs dataId=notes.yaml group=DEFAULT_GROUP tag=canary 'content=a: 2'
+    own PUT 'appconfig/syntax?namespace=shop' '{"mode":"refuse"}'
+  fi
   token=
   if has user; then
     cli user add admin --role admin --force --password-file - <<<"$password" >/dev/null
@@ -186,6 +203,14 @@ record() {
     paths+=('auth/'{roles,permissions}'?search=accurate&pageNo=1&pageSize=100')
   fi
   paths=("${paths[@]/#//nacos/v1/}")
+  if has_versions; then
+    paths+=(
+      '/nacos/v1/cs/configs?dataId=notes.yaml&group=DEFAULT_GROUP'{,\&tag=canary}
+      '/rollcall/v1/config?dataId=notes.yaml'{,\&number=2}
+      '/rollcall/v1/config/history?dataId='{notes.yaml,gone}
+      '/rollcall/v1/appconfig/syntax?namespace=shop'
+    )
+  fi
   if has audit; then
     paths+=("/rollcall/v1/audit?size=4&until=$(date -u +%FT%T.%3NZ)") # a later restore adds a line
   fi
