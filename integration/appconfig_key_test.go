@@ -5,16 +5,14 @@ package integration
 import (
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/consistency"
-	"rollcall/raftstore"
 )
 
-// dataKeyBytes returns the size of the data key's record, which is larger while it has a former key too.
+// dataKeyBytes returns the size of the sealed data key in a backup, which is larger while it has a former key too.
 func dataKeyBytes(t *testing.T, n *Node) (size int) {
 	t.Helper()
 	eventually(t, secs(60), func() error {
@@ -22,15 +20,11 @@ func dataKeyBytes(t *testing.T, n *Node) (size int) {
 		if err != nil {
 			return err
 		}
-		file, err := raftstore.ReadBackup(strings.NewReader(r.Body))
-		if err != nil {
-			return err
+		found := regexp.MustCompile(`(?s)data-key.{1,32}\{[^}]*"secret":"([^"]+)"`).FindStringSubmatch(r.Body)
+		if found == nil {
+			return fmt.Errorf("the answer with status %d has no data key", r.Status)
 		}
-		for _, record := range file.Content() {
-			if record.RecordKey == consistency.DataKeyRecord() {
-				size = len(record.Value)
-			}
-		}
+		size = len(found[1])
 		return nil
 	})
 	return size
@@ -40,14 +34,13 @@ func TestRotateKey_NodeIsKilledInTheMiddle(t *testing.T) {
 	long(t)
 	t.Parallel()
 	const configs, size = 100, 100 << 10
-	const checksumDigits = 9 // the record has a number of varying length
 	forEachVictim(t, func(t *testing.T, nodes int, role string) {
 		t.Helper()
 		r := newRestoreTrial(t, nodes)
 		for k := range 2 * configs {
 			publishSoon(t, r.Nodes[0], fmt.Sprint("c", k%configs), randomText(k, size))
 		}
-		oneKey := dataKeyBytes(t, r.Nodes[0]) + checksumDigits
+		oneKey := dataKeyBytes(t, r.Nodes[0])
 		for round, interrupted := 1, false; !interrupted; round++ {
 			require.Less(t, round, 10, "each replacement was complete before the kill")
 			victim, doneCh := r.victim(t, role), make(chan struct{})
