@@ -121,7 +121,7 @@ func (s *Store) note(name string) {
 	s.setHeadLocked(e, h)
 	now := time.Now()
 	for _, x := range e.watches {
-		if old.choose(&x.watcher.client).Sum != x.wanted() {
+		if old.choose(x.watcher.client).Sum != x.wanted() {
 			s.tell(x, now)
 		}
 	}

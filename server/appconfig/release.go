@@ -28,6 +28,7 @@ type Client struct {
 	Strict  bool              // it reads only gray releases, never the main content
 
 	ID, Agent string // of its connection, and its SDK; both only describe it
+	Polls     bool   // it listens with long polls
 }
 
 // Rule selects the clients of a gray release. One field is set; the zero rule is that of the main content.

@@ -90,6 +90,9 @@ type Store struct {
 	reloadedCh chan struct{}    // closed when the last of them ends
 	joins      map[naming.ServiceKey]*joining
 	watches    int
+	watchers   map[*Watcher]struct{} // that listen
+	serial     uint64                // of the newest one
+	departed   departed
 	told       []*watch            // that may have to be told again
 	unverified map[*watch]struct{} // that differ, until the leader confirms that this node is up to date
 	withheld   map[*watch]struct{} // that differ, while their clients may not read them
@@ -103,7 +106,7 @@ func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg promet
 		notices: rate.NewLimiter(rate.Every(time.Minute), 1), warnings: rate.NewLimiter(rate.Every(time.Second), 20),
 		wakeCh: make(chan struct{}, 1), trimming: make(turn, 1),
 		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
-		unverified: make(map[*watch]struct{}), withheld: make(map[*watch]struct{}), skips: newSkips(), counts: make(map[string]int),
+		unverified: make(map[*watch]struct{}), withheld: make(map[*watch]struct{}), watchers: make(map[*Watcher]struct{}), skips: newSkips(), counts: make(map[string]int),
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_appconfig_unknown_total", Help: "Listeners with a configuration that was never here: it should be imported.",
 		}),

@@ -15,11 +15,16 @@ type Watcher struct {
 	wake  func()
 	may   func(naming.ServiceKey) bool
 	// The mutex of the store guards the rest.
-	client   Client
+	client   *Client // is replaced, never modified
 	watches  map[*entry]*watch
 	queue    []*watch
 	inFlight map[uint64]*watch
 	closed   bool
+	paused   bool     // it was closed with the answer to a long poll
+	serial   uint64   // 0: it has not listened yet
+	since    int64    // of the first Listen, in Unix nanoseconds
+	left     int64    // of Close
+	kept     []*watch // after Close
 }
 
 // watch is a configuration that a client listens to. There can be a million on a node.
@@ -27,17 +32,21 @@ type watch struct {
 	watcher *Watcher
 	entry   *entry
 	seq     uint64 // of the notice that is not acknowledged
-	place   int32  // in the entry's watches
-	sum     sum    // of what the client has
+	place   int32  // in the entry's watches; -1: it has left them
+	sum     sum    // that the client has reported
 	toldAt  int64  // in milliseconds
 	public  bool   // the client calls the default namespace by its name
 	state   state
 	dirty   bool // it has changed again since the client was told
 	again   bool // the client was told twice
+	reading bool // the client was told after its last report, so it may have any content
 }
 
+// current reports whether the client has the content that it would get.
+func (x *watch) current() bool { return !x.reading && x.sum == x.wanted() }
+
 // wanted returns the checksum of the content that the client would get.
-func (x *watch) wanted() sum { return x.entry.head.choose(&x.watcher.client).Sum }
+func (x *watch) wanted() sum { return x.entry.head.choose(x.watcher.client).Sum }
 
 type state uint8
 
@@ -67,14 +76,14 @@ type Known struct {
 // Watch returns a watcher for one client. wake is called, with a lock held, when Next has something.
 // may reports whether the client may read a configuration by now; it is asked for withheld notices.
 func (s *Store) Watch(wake func(), may func(naming.ServiceKey) bool) *Watcher {
-	return &Watcher{store: s, wake: wake, may: may, watches: make(map[*entry]*watch), inFlight: make(map[uint64]*watch)}
+	return &Watcher{store: s, wake: wake, may: may, client: new(Client), watches: make(map[*entry]*watch), inFlight: make(map[uint64]*watch)}
 }
 
 // Identify says which gray releases match the client. Call it before Listen.
 func (w *Watcher) Identify(c Client) {
 	w.store.mu.Lock()
 	defer w.store.mu.Unlock()
-	w.client = c
+	w.client = &c
 }
 
 // Listen starts to watch configurations, or updates the client's checksums of watched ones. It returns
@@ -82,6 +91,10 @@ func (w *Watcher) Identify(c Client) {
 func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 	s := w.store
 	s.mu.Lock()
+	if w.serial == 0 && !w.closed {
+		s.serial++
+		w.serial, w.since, s.watchers[w] = s.serial, time.Now().UnixNano(), struct{}{}
+	}
 	var differ []*watch
 	var changed []Known
 	at := make(map[*watch]Known)
@@ -92,7 +105,7 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 		x := w.add(s.enter(k.Key), k)
 		_, twice := at[x]
 		switch {
-		case twice || x.sum == x.wanted() && !k.Unsure:
+		case twice || x.current() && !k.Unsure:
 		case k.Denied:
 			s.withhold(x)
 		default:
@@ -110,7 +123,7 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 		k := at[x]
 		switch {
 		case k.Unsure && err == nil:
-		case x.sum == x.wanted() || w.watches[x.entry] != x: // equal by now, or ended
+		case x.current() || w.watches[x.entry] != x: // equal by now, or ended
 			continue
 		case err != nil: // compare again when there is a leader
 			s.unverified[x] = struct{}{}
@@ -146,7 +159,7 @@ func (w *Watcher) add(e *entry, k Known) *watch {
 		w.store.watches++
 	}
 	delete(w.store.withheld, x)
-	x.sum, x.public, x.state, x.dirty, x.again = parseSum(k.MD5), k.Public, silent, false, false
+	x.sum, x.public, x.state, x.dirty, x.again, x.reading = parseSum(k.MD5), k.Public, silent, false, false, false
 	return x
 }
 
@@ -170,31 +183,27 @@ func (w *Watcher) Forget(known []Known) {
 	for _, k := range known {
 		if x := w.watches[w.store.entries[k.Key]]; x != nil {
 			w.end(x)
+			w.store.unlink(x)
 		}
 	}
 }
 
+// end stops the notices of a watch.
 func (w *Watcher) end(x *watch) {
 	delete(w.watches, x.entry)
 	delete(w.inFlight, x.seq)
 	delete(w.store.withheld, x)
 	delete(w.store.unverified, x)
-	all, last := x.entry.watches, len(x.entry.watches)-1
-	all[x.place], all[last].place = all[last], x.place
-	all[last], x.entry.watches = nil, all[:last]
 	w.store.watches--
-	w.store.leave(x.entry)
-	x.state, x.sum = silent, x.wanted() // nothing more is told
+	x.state = silent
 }
 
-// Close ends all watches.
-func (w *Watcher) Close() {
-	w.store.mu.Lock()
-	defer w.store.mu.Unlock()
-	w.closed = true
-	for _, x := range w.watches {
-		w.end(x)
-	}
+// unlink removes an ended watch from its entry.
+func (s *Store) unlink(x *watch) {
+	all, last := x.entry.watches, len(x.entry.watches)-1
+	all[x.place], all[last].place = all[last], x.place
+	all[last], x.entry.watches, x.place = nil, all[:last], -1
+	s.leave(x.entry)
 }
 
 // Next returns the next configuration that has changed. seq is the number of the notice for Ack.
@@ -207,14 +216,14 @@ func (w *Watcher) Next(seq func() uint64) (k Known, n uint64, ok bool) {
 		if x.state != queued || w.watches[x.entry] != x {
 			continue
 		}
-		if x.sum == x.wanted() { // it was changed back
+		if x.current() { // it was changed back
 			x.state = silent
 			continue
 		}
 		delete(w.inFlight, x.seq)
 		n = seq()
 		x.state, x.toldAt, x.seq = told, time.Now().UnixMilli(), n
-		x.sum = unsure // the client reads the content now
+		x.reading = true
 		w.inFlight[n] = x
 		w.store.told = append(w.store.told, x)
 		w.store.remindLater()
@@ -241,7 +250,7 @@ func (w *Watcher) Ack(seq uint64) bool {
 // tell queues a notice, unless the client has one already and has not looked yet.
 func (s *Store) tell(x *watch, now time.Time) {
 	switch {
-	case x.sum == x.wanted() || x.state == queued || x.state == withheld:
+	case x.watcher.closed || x.current() || x.state == queued || x.state == withheld:
 		return
 	case x.state != silent && now.Sub(time.UnixMilli(x.toldAt)) < tellInterval:
 		x.dirty = true
@@ -269,6 +278,8 @@ func (s *Store) remindLater() {
 // remind repeats notices, and compares the unverified watches again once there is a leader.
 func (s *Store) remind() {
 	s.release()
+	for s.sweep() {
+	}
 	s.mu.Lock()
 	unverified := slices.Collect(maps.Keys(s.unverified))
 	s.mu.Unlock()
@@ -279,7 +290,7 @@ func (s *Store) remind() {
 	defer s.mu.Unlock()
 	now := time.Now()
 	for _, x := range unverified {
-		if _, open := s.unverified[x]; open && x.sum != x.wanted() && !s.missing(x) {
+		if _, open := s.unverified[x]; open && !x.current() && !s.missing(x) {
 			s.tell(x, now)
 		}
 		delete(s.unverified, x)
@@ -300,7 +311,7 @@ func (s *Store) remind() {
 		}
 		return true
 	})
-	if s.timing = false; len(s.told)+len(s.unverified)+len(s.withheld) > 0 {
+	if s.timing = false; len(s.told)+len(s.unverified)+len(s.withheld)+len(s.departed.fresh) > 0 {
 		s.remindLater()
 	}
 }

@@ -35,7 +35,7 @@ func (s *Store) release() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, x := range all {
-		if x.state == withheld {
+		if x.state == withheld && !x.watcher.closed {
 			delete(s.withheld, x)
 			x.state = silent
 			s.unverified[x] = struct{}{}

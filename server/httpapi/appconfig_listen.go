@@ -95,7 +95,10 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 		default:
 		}
 	}, func(k naming.ServiceKey) bool { return caller.May(access.ReadConfig, k) })
-	defer w.Close()
+	client := q.configClient()
+	client.Polls = true
+	w.Identify(client)
+	defer w.Pause()
 	changed := w.Listen(q.Context(), known)
 	if timeout == "" {
 		if len(changed) > 0 {
@@ -120,6 +123,7 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 			case <-web.Closing(q.Request): // the client goes on at another node
 				waiting = false
 			case <-q.Context().Done():
+				w.Close()
 				return written{}, nil
 			}
 		}
