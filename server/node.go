@@ -32,6 +32,7 @@ import (
 	"rollcall/server/internal/explain"
 	"rollcall/server/internal/fanout"
 	"rollcall/server/internal/instances"
+	"rollcall/server/internal/listeners"
 	"rollcall/server/internal/live"
 	"rollcall/server/internal/overview"
 	"rollcall/server/internal/timers"
@@ -218,6 +219,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 			configs.Reload()
 		}
 	})
+	configListeners := listeners.New(questions, configs, router)
 	grpcGate := access.NewGate(guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: configs})
 	clients := grpcapi.New(cfg.grpc(tls), n.grpc, grpcGate, n.registry, engine, guard, n.log, metrics)
 	nodes := &peers.Operator{
@@ -254,7 +256,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	directory := instances.New(n.registry, router, n.presence, checker, questions)
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls, Version: version, Log: httpLog,
-		Instances: directory, Events: eventLog, Callers: callersOfNodes, Viewers: viewers,
+		Instances: directory, Events: eventLog, Callers: callersOfNodes, Viewers: viewers, Listeners: configListeners,
 		Metrics:       promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}),
 		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),

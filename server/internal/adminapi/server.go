@@ -17,6 +17,7 @@ import (
 	"rollcall/server/internal/events"
 	"rollcall/server/internal/explain"
 	"rollcall/server/internal/instances"
+	"rollcall/server/internal/listeners"
 	"rollcall/server/internal/live"
 	"rollcall/server/internal/overview"
 	"rollcall/server/internal/web"
@@ -31,6 +32,7 @@ type Backend struct {
 	Registry      *registry.Registry
 	Instances     *instances.Directory
 	Configs       *appconfig.Store
+	Listeners     *listeners.Directory
 	Events        *events.Log
 	Callers       *callers.Callers
 	Subscriptions *callers.Counts

@@ -24,6 +24,8 @@ func table() []route {
 		serviceSettingsRoutes(),
 		checkRoutes(),
 		switchRoutes(),
+		releaseRoutes(),
+		listenerRoutes(),
 		configRoutes(),
 		syntaxRoutes(),
 		configKeyRoutes(),

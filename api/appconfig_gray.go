@@ -1,0 +1,45 @@
+package api
+
+// ConfigReleasesQuery is the query of GET /rollcall/v1/configs/releases.
+type ConfigReleasesQuery struct {
+	Namespace string `query:"namespace"` // empty: the default one; or AllNamespaces
+	Group     string `query:"group"`     // empty: all, or with DataID the default one
+	DataID    string `query:"dataId"`    // empty: all
+	Page
+}
+
+// ConfigRelease is a gray release without its content. A list has those of one configuration by precedence.
+type ConfigRelease struct {
+	ConfigState
+	Listeners int `json:"listeners"` // that it applies to, on all nodes
+	Current   int `json:"current"`   // those of them that have it
+}
+
+// ConfigReleaseName names a gray release. It is the query of GET /rollcall/v1/config/release.
+type ConfigReleaseName struct {
+	ConfigName
+	Release string `query:"release"` // empty: the only one
+}
+
+// ConfigReleaseChange is the body of PUT /rollcall/v1/config/release. It replaces a release with the same
+// name, to which IfNumber refers.
+type ConfigReleaseChange struct {
+	Rule    ConfigRule `json:"rule"`
+	Content string     `json:"content"`
+	DataKey *string    `json:"dataKey,omitempty"` // required beside an encrypted content
+	ConfigWrite
+	Force bool `json:"force,omitempty"` // publish a content with a syntax error
+}
+
+// ConfigReleaseEnd is the query of DELETE /rollcall/v1/config/release, where IfNumber refers to the release,
+// and of POST /rollcall/v1/config/release/promote.
+type ConfigReleaseEnd struct {
+	ConfigReleaseName
+	ConfigWrite
+}
+
+// ConfigReleaseChanged is the result of a change of a gray release.
+type ConfigReleaseChanged struct {
+	ConfigChanged
+	Release string `json:"release"`
+}

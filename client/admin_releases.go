@@ -1,0 +1,50 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+
+	"rollcall/api"
+	"rollcall/naming"
+)
+
+// The calls of this file need a node of this release; for the errors of other servers see [LacksRoute].
+
+// ConfigReleases returns the gray releases of a query without their contents, from all pages.
+func (c *Admin) ConfigReleases(ctx context.Context, q api.ConfigReleasesQuery) (api.List[api.ConfigRelease], error) {
+	return everyPage[api.ConfigRelease](ctx, c, "configs/releases", func(p api.Page) any {
+		q.Page = p
+		return q
+	})
+}
+
+// ReadRelease returns a gray release with its content. The name may be empty if there is only one, as in
+// [Admin.PromoteRelease] and [Admin.StopRelease].
+func (c *Admin) ReadRelease(ctx context.Context, k naming.ServiceKey, name string) (api.ConfigState, error) {
+	return callAPI[api.ConfigState](ctx, c, http.MethodGet, "config/release", api.ConfigReleaseName{ConfigName: configName(k), Release: name}, nil)
+}
+
+// SetRelease publishes a content for the clients that a rule selects.
+func (c *Admin) SetRelease(ctx context.Context, k naming.ServiceKey, change api.ConfigReleaseChange) (api.ConfigReleaseChanged, error) {
+	err := cmp.Or(checkUTF8("content", &change.Content), checkUTF8("dataKey", change.DataKey), checkUTF8("note", &change.Note), checkUTF8("labels", &change.Rule.Labels))
+	if err != nil {
+		return api.ConfigReleaseChanged{}, err
+	}
+	return callBulk[api.ConfigReleaseChanged](ctx, c, http.MethodPut, "config/release", configName(k), change)
+}
+
+// PromoteRelease makes a gray release the main content and ends it, in one step.
+func (c *Admin) PromoteRelease(ctx context.Context, k naming.ServiceKey, name string, w api.ConfigWrite) (api.ConfigReleaseChanged, error) {
+	return c.endRelease(ctx, http.MethodPost, "config/release/promote", k, name, w)
+}
+
+// StopRelease ends a gray release, so that its clients get the main content.
+func (c *Admin) StopRelease(ctx context.Context, k naming.ServiceKey, name string, w api.ConfigWrite) (api.ConfigReleaseChanged, error) {
+	return c.endRelease(ctx, http.MethodDelete, "config/release", k, name, w)
+}
+
+func (c *Admin) endRelease(ctx context.Context, method, path string, k naming.ServiceKey, name string, w api.ConfigWrite) (api.ConfigReleaseChanged, error) {
+	q := api.ConfigReleaseEnd{ConfigReleaseName: api.ConfigReleaseName{ConfigName: configName(k), Release: name}, ConfigWrite: w}
+	return callAPI[api.ConfigReleaseChanged](ctx, c, method, path, q, nil)
+}
