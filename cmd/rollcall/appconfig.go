@@ -30,6 +30,7 @@ settings of the server itself.)
 	t.flags(c)
 	c.AddCommand(
 		newConfigList(t), newConfigGet(t), newConfigSet(t), newConfigRemove(t), newConfigHistory(t), newConfigRestore(t), newConfigSearch(t),
+		newConfigGray(t), newConfigListeners(t),
 		newConfigImport(t),
 		newConfigSyntax(t),
 		newConfigCheck(t),

@@ -23,7 +23,7 @@ func eachLeaf(visit func(c *cobra.Command, path []string)) {
 
 // isList reports whether a command prints a list of what exists now.
 func isList(c *cobra.Command) bool {
-	return slices.Contains([]string{"list", "history", "report", "compare", "checks", "subscribers", "clients", "graph", "audit"}, c.Name())
+	return slices.Contains([]string{"list", "history", "report", "compare", "checks", "subscribers", "clients", "graph", "audit", "listeners"}, c.Name())
 }
 
 func isReading(c *cobra.Command) bool {
@@ -94,6 +94,7 @@ func TestCommandTree_ReadsHaveEveryFormat_WithTheFirstServerDown(t *testing.T) {
 	t.Setenv("ROLLCALL_SERVER", stoppedServer()+","+startServer(t))
 	require.NoError(t, piped(t, "instance", "register", "orders", "--ip", "127.0.0.1", "--port", "80", "--metadata", "preserved.heart.beat.timeout=600000,preserved.ip.delete.timeout=600000").err)
 	require.NoError(t, typed(t, terminals{}, "a: 1", "appconfig", "set", "orders").err)
+	require.NoError(t, typed(t, terminals{}, "a: 2", "appconfig", "gray", "set", "orders", "--tag", "blue").err)
 	require.NoError(t, piped(t, "instance", "set", "orders", "127.0.0.1:80", "--weight", "2").err) // for the audit
 	values := map[string]string{"SERVICE": "orders", "DATAID": "orders", "IP:PORT": "127.0.0.1:80", "IP:PORT...": "127.0.0.1:80", "NODE": strings.TrimSpace(piped(t, "node", "list", "-o", "name").out)}
 	eachLeaf(func(c *cobra.Command, path []string) {

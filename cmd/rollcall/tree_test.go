@@ -128,6 +128,9 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 		"instance register": other, "user add": other, "role allow": other, "token add": other, "watch": other,
 		"checks":           0, // a service without checked instances is an empty list
 		"namespace create": other,
+
+		"appconfig gray set": 2, // it needs a rule
+
 		"appconfig syntax": 0, // its argument is a value, and names no target
 		"bench":            2, "help": 2, "context add": 2,
 	}

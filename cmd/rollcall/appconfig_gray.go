@@ -1,0 +1,226 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+func newConfigGray(t *tool) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "gray",
+		Short: "Give a content to some clients first, then promote or stop it",
+		Long: `A gray release is a content for the clients at some addresses, with a tag, or with labels. All other
+clients keep the main content.
+
+  rollcall appconfig gray set shop.yaml ./shop.yaml --label zone=a --wait
+  rollcall appconfig gray list shop.yaml
+  rollcall appconfig gray promote shop.yaml --wait`,
+	}
+	c.AddCommand(
+		newReleaseSet(t), newReleaseList(t), newReleaseGet(t),
+		newReleaseEnd(t, "promote", "promoted", "Make a gray release the main content, and end it", (*client.Admin).PromoteRelease),
+		newReleaseEnd(t, "stop", "stopped", "End a gray release, so that its clients get the main content", (*client.Admin).StopRelease),
+	)
+	return c
+}
+
+// namedRelease returns the key and the release that the arguments DATAID [NAME] name.
+func (t *tool) namedRelease(args []string) (k naming.ServiceKey, name string, err error) {
+	if len(args) > 1 {
+		if name = args[1]; name == "" { // an unset variable must not select the only release
+			err = usagef("NAME is empty: name a gray release, or leave the argument out")
+		}
+	}
+	return naming.ServiceKey{Namespace: t.namespace, Group: t.group, Name: args[0]}, name, err
+}
+
+func newReleaseSet(t *tool) *cobra.Command {
+	var change api.ConfigReleaseChange
+	var addresses, tags, labels []string
+	c := &cobra.Command{
+		Use:     "set DATAID [FILE]",
+		Short:   "Publish the content of a file, or of standard input, for some clients",
+		Example: "  rollcall appconfig gray set shop.yaml ./shop.yaml --address 10.0.0.7,10.0.1.0/24\n  rollcall appconfig gray set shop.yaml --label zone=a --wait < shop.yaml",
+		Args:    cobra.RangeArgs(1, 2),
+	}
+	f := c.Flags()
+	f.StringArrayVar(&addresses, "address", nil, "for the clients at these addresses and networks, separated by commas; can be repeated")
+	f.StringArrayVar(&tags, "tag", nil, "for the clients with this tag")
+	f.StringArrayVar(&labels, "label", nil, "for the clients with the label KEY=VALUE; can be repeated, and all must match")
+	f.StringVar(&change.Note, "note", "", "the reason for the change, for the history")
+	f.BoolVar(&change.Force, "force", false, "publish the content even if it has a syntax error")
+	dataKey := f.String("data-key", "", "encryptedDataKey of a content that is encrypted for clients; empty: it is plain text")
+	wait := t.configWaitFlag(c)
+	t.readFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		switch all := slices.Concat(addresses, tags, labels); {
+		case len(all) == 0 || len(all) != max(len(addresses), len(labels), min(len(tags), 1)):
+			return usagef("select the clients by exactly one of --address, --tag and --label; a release has one tag")
+		case slices.Contains(all, ""):
+			return usagef("the value of --address, --tag or --label is empty")
+		}
+		change.Rule = api.ConfigRule{Addresses: strings.Join(addresses, ","), Tag: strings.Join(tags, ""), Labels: strings.Join(labels, ",")}
+		if f.Changed("data-key") {
+			change.DataKey = dataKey
+		}
+		if change.Content, err = configContent(c, args[1:]); err != nil {
+			return err
+		}
+		k := naming.ServiceKey{Namespace: t.namespace, Group: t.group, Name: args[0]}
+		return t.changeRelease(c, k, "published", wait, func(cl *client.Admin) (api.ConfigReleaseChanged, error) { return cl.SetRelease(c.Context(), k, change) })
+	}
+	return c
+}
+
+func newReleaseEnd(t *tool, verb, done, short string, end func(*client.Admin, context.Context, naming.ServiceKey, string, api.ConfigWrite) (api.ConfigReleaseChanged, error)) *cobra.Command {
+	c := &cobra.Command{
+		Use:               verb + " DATAID [NAME]",
+		Short:             short,
+		Long:              short + ". NAME may be left out if the configuration has one release.",
+		Example:           "  rollcall appconfig gray " + verb + " shop.yaml\n  rollcall appconfig gray " + verb + " shop.yaml tag_blue --wait",
+		Args:              cobra.RangeArgs(1, 2),
+		ValidArgsFunction: t.completeReleases,
+	}
+	var w api.ConfigWrite
+	c.Flags().StringVar(&w.Note, "note", "", "the reason for the change, for the history")
+	wait := t.configWaitFlag(c)
+	t.readFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		k, name, err := t.namedRelease(args)
+		if err != nil {
+			return err
+		}
+		return t.changeRelease(c, k, done, wait, func(cl *client.Admin) (api.ConfigReleaseChanged, error) { return end(cl, c.Context(), k, name, w) })
+	}
+	return c
+}
+
+// changeRelease makes a change, prints its result, and waits for it.
+func (t *tool) changeRelease(c *cobra.Command, k naming.ServiceKey, done string, wait *configWait, change func(*client.Admin) (api.ConfigReleaseChanged, error)) error {
+	cl, err := t.client()
+	if err != nil {
+		return err
+	}
+	if err := wait.begin(c, cl, k); err != nil {
+		return err
+	}
+	result, err := change(cl)
+	if err != nil {
+		return listenersError(err)
+	}
+	if result.Warning != nil {
+		printf(c.ErrOrStderr(), "warning: %s\n", result.Warning.Text)
+	}
+	if !result.Changed {
+		done = "unchanged:"
+	}
+	err = t.print(c.OutOrStdout(), result, func(w io.Writer) {
+		printf(w, "%s gray release %s of %s in group %s, version %d\n", done, result.Release, k.Name, k.Group, result.Number)
+	})
+	if err != nil {
+		return err
+	}
+	return wait.end(c, cl, result.ConfigChanged)
+}
+
+func newReleaseGet(t *tool) *cobra.Command {
+	c := &cobra.Command{
+		Use:               "get DATAID [NAME]",
+		Short:             "Print the content of a gray release; with -o json or -o yaml also its attributes",
+		Example:           "  rollcall appconfig gray get shop.yaml\n  rollcall appconfig gray get shop.yaml beta -o json",
+		Args:              cobra.RangeArgs(1, 2),
+		ValidArgsFunction: t.completeReleases,
+		RunE: func(c *cobra.Command, args []string) error {
+			k, name, err := t.namedRelease(args)
+			if err != nil {
+				return err
+			}
+			cl, err := t.client()
+			if err != nil {
+				return err
+			}
+			release, err := cl.ReadRelease(c.Context(), k, name)
+			switch {
+			case err != nil:
+				return listenersError(err)
+			case t.structured():
+				return t.encode(c.OutOrStdout(), release)
+			case t.output == "name":
+				return printNames(c.OutOrStdout(), []string{release.Release})
+			}
+			_, err = io.WriteString(c.OutOrStdout(), release.Content)
+			return err
+		},
+	}
+	t.readFlags(c)
+	return c
+}
+
+func newReleaseList(t *tool) *cobra.Command {
+	c := &cobra.Command{
+		Use:               "list [DATAID]",
+		Aliases:           []string{"ls"},
+		Short:             "List the gray releases of a configuration by precedence, or all of a namespace",
+		Example:           "  rollcall appconfig gray list\n  rollcall appconfig gray list shop.yaml --watch",
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: firstArgument(t.completeReleases),
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, err := t.client()
+			if err != nil {
+				return err
+			}
+			q := api.ConfigReleasesQuery{Namespace: t.namespace, DataID: strings.Join(args, "")}
+			if q.DataID != "" || c.Flags().Changed("group") {
+				q.Group = t.group
+			}
+			list, err := cl.ConfigReleases(c.Context(), q)
+			if err != nil {
+				return listenersError(err)
+			}
+			if len(list.Items) == 0 && !t.structured() {
+				printf(c.ErrOrStderr(), "note: %s has no gray release\n", cmp.Or(q.DataID, "the namespace "+t.namespace))
+			}
+			names := namesOf(list.Items, func(r api.ConfigRelease) string { return r.Release })
+			if q.DataID == "" {
+				names = slices.Compact(namesOf(list.Items, func(r api.ConfigRelease) string { return r.DataID }))
+			}
+			err = t.printList(c, list, names, func(w io.Writer) { releaseTable(w, list.Items) })
+			return cmp.Or(err, listenersUnknown(list.Missing, nil))
+		},
+	}
+	t.readFlags(c)
+	t.watchable(c)
+	return c
+}
+
+func releaseTable(w io.Writer, all []api.ConfigRelease) {
+	printf(w, "DATAID\tGROUP\tNAME\tCLIENTS\tVERSION\tLISTENERS\tCURRENT\tCHANGED\tBY\tNOTE\n")
+	for _, r := range all {
+		printf(w, "%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\t%s\t%s\n", r.DataID, r.Group, r.Release, cmp.Or(r.Rule.Addresses, r.Rule.Labels, "tag:"+r.Rule.Tag),
+			r.Number, r.Listeners, r.Current, changedAt(r.ConfigState), strings.TrimSpace(r.User+" "+r.From), cmp.Or(r.Note, "-"))
+	}
+}
+
+// completeReleases is the ValidArgsFunction of a command with the arguments DATAID [NAME].
+func (t *tool) completeReleases(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	return t.complete(c, prefix, func(ctx context.Context, cl *client.Admin) ([]string, error) {
+		switch len(args) {
+		case 0:
+			all, err := cl.FindConfigs(ctx, api.ConfigsQuery{Namespace: t.namespace, Group: t.group, Gray: true})
+			return namesOf(all, func(s api.ConfigState) string { return s.DataID }), err
+		case 1:
+			config, err := cl.ReadConfig(ctx, naming.ServiceKey{Namespace: t.namespace, Group: t.group, Name: args[0]})
+			return namesOf(config.Releases, func(s api.ConfigState) string { return s.Release }), err
+		}
+		return nil, nil
+	})
+}
