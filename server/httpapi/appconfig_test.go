@@ -50,7 +50,6 @@ func TestConfigs_SearchHasRealIDsAndAnyPageSize(t *testing.T) {
 func TestConfigs_ParametersSelectCalls(t *testing.T) {
 	n := start(t)
 	n.publishConfigs(t, "a")
-
 	require.Equal(t, 400, n.do(t, "DELETE"+configsOfGroup+"&dataId=a&beta=ture", nil, nil).status)
 	require.Equal(t, 200, n.do(t, "DELETE"+configsOfGroup+"&dataId=a&beta=1", nil, nil).status)
 	require.Equal(t, "1", n.do(t, "GET"+configsOfGroup+"&dataId=a&export=false", nil, nil).body)
