@@ -2,6 +2,7 @@ package adminapi
 
 import (
 	"cmp"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/tidwall/gjson"
@@ -185,6 +187,8 @@ func (q *request) readBody(t reflect.Type, limit int64, into any) error {
 		return invalid("send JSON with Content-Type: application/json, for example with curl --json", "the content type is %q", web.Printable(media))
 	case !utf8.Valid(body):
 		return invalid("convert it to UTF-8", "the body is not valid UTF-8")
+	case hasLoneSurrogate(body):
+		return invalid("send whole characters", `the body has half of a surrogate pair, from \ud800 to \udfff`)
 	}
 	err = json.Unmarshal(body, into)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
@@ -194,6 +198,30 @@ func (q *request) readBody(t reflect.Type, limit int64, into any) error {
 		return invalid("/openapi.yaml has its schema", "the body cannot be read: %s", web.Printable(err.Error()))
 	}
 	return checkFields("body", gjson.ParseBytes(body), web.SchemaOf(t))
+}
+
+// hasLoneSurrogate reports whether JSON has an escape that encoding/json would replace with U+FFFD.
+func hasLoneSurrogate(body []byte) bool {
+	unit := func(at int) rune { // of the escape \uXXXX there; 0: there is none
+		var code [2]byte
+		if at+6 > len(body) || body[at] != '\\' || body[at+1] != 'u' {
+			return 0
+		}
+		_, _ = hex.Decode(code[:], body[at+2:at+6]) // the decoder refuses other digits
+		return rune(code[0])<<8 | rune(code[1])
+	}
+	for at := 0; at < len(body); at++ {
+		switch first := unit(at); {
+		case utf16.IsSurrogate(first):
+			if utf16.DecodeRune(first, unit(at+6)) == utf8.RuneError {
+				return true
+			}
+			at += 11
+		case body[at] == '\\':
+			at++
+		}
+	}
+	return false
 }
 
 // checkFields refuses input that encoding/json ignores: unknown and repeated fields, names in another
