@@ -132,6 +132,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	})
 	guard := access.New(cfg, router, peernet.New("", log), log, nil)
 	configs := appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
+	router.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
 	n.backend = &Backend{Registry: reg, Configs: configs, Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
