@@ -249,7 +249,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	n.add("grpc", clients.Start, clients.Close)
 	metrics.MustRegister(newMonitor(n.registry, engine, checker))
 	operator := operator{nodes, &backups{peers.NewBackups(n.persistent, cluster), network, guard, cfg.Node}, n.lifecycle, levels, clients}
-	httpGate := access.NewGate(guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: operator, Configs: configs})
+	httpGate := access.NewGate(guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: operator, Configs: configs, Listeners: configListeners})
 	nacosAPI := httpapi.New(httpapi.Config{Version: version, Port: n.http.Addr().(*net.TCPAddr).Port}, udp, httpGate, n.registry, engine, guard, metrics, n.log)
 	n.add("udp", nacosAPI.Start, nacosAPI.Close)
 	httpLog := n.log.With("component", "http")

@@ -77,6 +77,7 @@ func newConfigRemove(t *tool) *cobra.Command {
 type configRestoration struct {
 	configWriter
 	number, position int64
+	wait             *configWait
 }
 
 func newConfigRestore(t *tool) *cobra.Command {
@@ -86,6 +87,7 @@ func newConfigRestore(t *tool) *cobra.Command {
 name it. POSITION counts back from the present: 1 undoes the last change, and all positions shift with each
 change. --number takes the NUMBER of the version, which never changes.`
 	r.flags(c)
+	r.wait = t.configWaitFlag(c)
 	c.Flags().Int64Var(&r.number, "number", 0, "restore the version with this NUMBER in the history, instead of a POSITION")
 	return c
 }
@@ -110,6 +112,9 @@ func (r *configRestoration) run(c *cobra.Command, cl *client.Admin, k naming.Ser
 	if len(args) == 1 {
 		asked.Number, asked.Position = nil, &r.position
 	}
+	if err := r.wait.begin(c, cl, k); err != nil {
+		return err
+	}
 	result, err := cl.RestoreConfigVersion(c.Context(), k, asked)
 	if client.LacksRoute(err) {
 		if err = lacksOptions(c, "number", "note", "if-number", "dry-run"); err == nil {
@@ -119,5 +124,8 @@ func (r *configRestoration) run(c *cobra.Command, cl *client.Admin, k naming.Ser
 	if err != nil {
 		return err
 	}
-	return r.report(c, "restored", k, result)
+	if err := r.report(c, "restored", k, result); err != nil {
+		return err
+	}
+	return r.wait.end(c, cl, result)
 }

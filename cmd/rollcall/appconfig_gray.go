@@ -206,7 +206,7 @@ func releaseTable(w io.Writer, all []api.ConfigRelease) {
 	printf(w, "DATAID\tGROUP\tNAME\tCLIENTS\tVERSION\tLISTENERS\tCURRENT\tCHANGED\tBY\tNOTE\n")
 	for _, r := range all {
 		printf(w, "%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\t%s\t%s\n", r.DataID, r.Group, r.Release, cmp.Or(r.Rule.Addresses, r.Rule.Labels, "tag:"+r.Rule.Tag),
-			r.Number, r.Listeners, r.Current, changedAt(r.ConfigState), strings.TrimSpace(r.User+" "+r.From), cmp.Or(r.Note, "-"))
+			r.Number, r.Listeners, r.Current, changedAt(r.ConfigState), changedBy(r.ConfigState), cmp.Or(r.Note, "-"))
 	}
 }
 

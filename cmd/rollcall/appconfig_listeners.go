@@ -7,7 +7,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -119,9 +118,9 @@ func (l *listenerList) table(w io.Writer, all []api.ConfigListener) {
 			printf(w, "\n%s\t%s\t%s", x.Namespace, x.Group, x.DataID)
 		}
 		printf(w, "\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s", x.Node, x.Transport, cmp.Or(x.Agent, "-"), listenerLabels(&x), cmp.Or(x.Release, "-"),
-			numberOrDash(x.Number), cmp.Or(x.MD5[:min(len(x.MD5), digits)], "-"), x.State)
+			numberCell(x.Number), cmp.Or(x.MD5[:min(len(x.MD5), digits)], "-"), x.State)
 		if l.tool.wide() {
-			printf(w, "\t%s\t%s", numberOrDash(x.WantedNumber), cmp.Or(x.Client, "-"))
+			printf(w, "\t%s\t%s", numberCell(x.WantedNumber), cmp.Or(x.Client, "-"))
 		}
 	}
 	printf(w, "\n")
@@ -136,13 +135,6 @@ func listenerLabels(l *api.ConfigListener) string {
 		parts = append(parts, key+"="+l.Labels[key])
 	}
 	return cmp.Or(strings.Join(parts, ","), "-")
-}
-
-func numberOrDash(n int64) string {
-	if n == 0 {
-		return "-"
-	}
-	return strconv.FormatInt(n, 10)
 }
 
 // listenersUnknown returns an error if the listeners of some nodes cannot be judged.

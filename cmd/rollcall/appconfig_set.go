@@ -22,6 +22,7 @@ import (
 type configPublication struct {
 	configWriter
 	kind, description, app, tags, dataKey string
+	wait                                  *configWait
 	force, keepContent                    bool
 }
 
@@ -31,6 +32,7 @@ func newConfigSet(t *tool) *cobra.Command {
 	c.Long = `Publish the content of a file, or of standard input, byte for byte. Attributes that no flag names stay
 as they are. A syntax error is a warning, unless the namespace refuses it: see rollcall appconfig syntax.`
 	p.flags(c)
+	p.wait = t.configWaitFlag(c)
 	f := c.Flags()
 	f.StringVar(&p.kind, "type", "", "text, json, xml, yaml, html, properties or toml; empty: the present type, or else by the end of the name")
 	f.StringVar(&p.description, "description", "", "what the configuration is for; without the flag it stays as it is")
@@ -47,6 +49,9 @@ func (p *configPublication) run(c *cobra.Command, cl *client.Admin, k naming.Ser
 	if err != nil {
 		return err
 	}
+	if err := p.wait.begin(c, cl, k); err != nil {
+		return err
+	}
 	result, err := publish(c, cl, k, change)
 	if err != nil {
 		return err
@@ -54,7 +59,10 @@ func (p *configPublication) run(c *cobra.Command, cl *client.Admin, k naming.Ser
 	if w := result.Warning; w != nil {
 		printf(c.ErrOrStderr(), "warning: %s: %s\n", k.Name, w.Text)
 	}
-	return p.report(c, "published", k, result)
+	if err := p.report(c, "published", k, result); err != nil {
+		return err
+	}
+	return p.wait.end(c, cl, result)
 }
 
 // change returns the fields that the command line names.

@@ -15,6 +15,7 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/listeners"
 	"rollcall/server/internal/transfer"
 )
 
@@ -66,9 +67,10 @@ type Node interface {
 
 // Backend is everything that a request can call once it has passed the gate.
 type Backend struct {
-	Registry Registry
-	Operator Operator
-	Configs  *appconfig.Store
+	Registry  Registry
+	Operator  Operator
+	Configs   *appconfig.Store
+	Listeners *listeners.Directory
 }
 
 // Operator has the calls of operators that concern nodes instead of services. Packages peers

@@ -194,6 +194,8 @@ func (s *Server) table() []group {
 			{"DELETE", "configs", access.WriteConfig, s.removeConfigV1, "Remove a configuration or a gray release, or several configurations with delType=ids", "dataId group tenant namespaceId tag beta delType ids"},
 			{"GET", "configs/catalog", access.ReadConfig, s.configCatalog, "Attributes of a configuration", "dataId= group= tenant"},
 			{"POST", "configs/listener", access.ReadConfig, s.listenConfigs, "Wait until a configuration differs from what the client has", "Listening-Configs tenant"},
+			{"GET", "configs/listener", access.ReadConfig, s.configListeners, "Checksums that the listeners of a configuration have, by address", "dataId= group= tenant"},
+			{"GET", "listener", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all tenant"},
 		}},
 		{singleV2, "/nacos/v2/cs/", []route{
 			{"GET", "config", access.ReadConfig, s.configV2, "Content of a configuration", "dataId= group= namespaceId tag"},
@@ -211,14 +213,17 @@ func (s *Server) table() []group {
 			{"POST", "config", access.WriteConfig, s.publishConfig, "Publish a configuration", "dataId= groupName= content! namespaceId type desc appName configTags encryptedDataKey casMd5 tag"},
 			{"DELETE", "config", access.WriteConfig, s.removeConfig, "Remove a configuration, or the gray release of a tag", configV3 + " tag"},
 			{"GET", "config/list", access.ReadConfig, s.searchConfigsV3, "Search for configurations", searchV3},
+			{"GET", "config/listener", access.ReadConfig, s.configListeners, "Checksums that the listeners of a configuration have, by address", configV3},
 			{"GET", "config/beta", access.ReadConfig, s.betaV3, "The gray release for addresses", configV3},
 			{"DELETE", "config/beta", access.WriteConfig, s.stopBeta, "Stop the gray release for addresses", configV3},
 			{"GET", "history/configs", access.ReadConfig, s.configNames, "All configurations of a namespace", "namespaceId"},
 		}},
 		{singleV2, "/nacos/v3/admin/cs/", []route{
+			{"GET", "listener", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all namespaceId"},
 			{"DELETE", "config/batch", access.WriteConfig, s.removeConfigs, "Remove several configurations", "ids="},
 		}},
 		{singleV2, consoles, []route{
+			{"GET", "cs/config/listener/ip", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all namespaceId"},
 			{"DELETE", "cs/config/batchDelete", access.WriteConfig, s.removeConfigs, "Remove several configurations", "ids="},
 			{"GET", "cs/config/searchDetail", access.ReadConfig, s.searchConfigsV3, "Search for configurations", searchV3},
 		}},

@@ -33,6 +33,7 @@ import (
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/fanout"
 	"rollcall/server/internal/instances"
+	"rollcall/server/internal/listeners"
 	"rollcall/server/internal/live"
 	"rollcall/server/internal/timers"
 	"rollcall/server/internal/web"
@@ -134,7 +135,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	configs := appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
 	router.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
-	n.backend = &Backend{Registry: reg, Configs: configs, Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
+	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: listeners.New(fanout.New("n1", nil), configs, router), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
 	t.Cleanup(func() { require.NoError(t, checker.Close()) })
 	n.backend.Instances = instances.New(reg, router, tracker, checker, fanout.New("n1", nil))

@@ -1,0 +1,71 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/naming"
+	"rollcall/server/internal/listeners"
+)
+
+// listenersAtOnce is the size of the pages from which an answer without pages is put together.
+const listenersAtOnce = 20_000
+
+// configListeners answers with the checksum that each address has of a configuration. Of several clients at
+// one address it shows one that is not current.
+func (s *Server) configListeners(q *request) (any, error) {
+	k, err := q.configKey()
+	if err != nil {
+		return nil, err
+	}
+	sums := make(map[string]string)
+	for sel := (listeners.Selection{Present: true, Size: listenersAtOnce}); ; {
+		found := q.pass.Backend.Listeners.Find(q.Context(), []naming.ServiceKey{k}, sel)
+		for _, l := range found.Items {
+			if _, seen := sums[l.Address]; !seen || l.State != api.ListenerCurrent {
+				sums[l.Address] = l.MD5
+			}
+		}
+		if found.Next == nil || len(found.Missing) > 0 {
+			return q.listenerStatus("config", sums, found.Missing)
+		}
+		sel.After = *found.Next
+	}
+}
+
+// listenedConfigs answers with the checksums of the configurations that an address listens to.
+func (s *Server) listenedConfigs(q *request) (any, error) {
+	all, err := q.Boolean("all", false)
+	if err != nil {
+		return nil, q.configFault(err)
+	}
+	namespace := cmp.Or(q.params["tenant"], q.params["namespaceId"])
+	if !all {
+		namespace = q.configNamespace()
+	}
+	found, missing := q.pass.Backend.Listeners.ListenedBy(q.Context(), q.params["ip"], namespace, q.guard.ListedConfigs(q.pass.Caller(), namespace))
+	sums := make(map[string]string)
+	for _, l := range found {
+		name := l.Key.Name + "+" + l.Key.Group
+		if q.version > 1 || l.Key.Namespace != naming.DefaultNamespace {
+			name += "+" + l.Key.Namespace
+		}
+		sums[name] = l.MD5
+	}
+	return q.listenerStatus("ip", sums, missing)
+}
+
+// listenerStatus fails if nodes are missing, because Nacos's answer has no place to name them.
+func (q *request) listenerStatus(queryType string, sums map[string]string, missing []string) (any, error) {
+	switch {
+	case len(missing) > 0:
+		return nil, fmt.Errorf("%w: no answer from %s, so the listeners there are unknown. rollcall appconfig listeners shows the others", consistency.ErrUnreachable, strings.Join(missing, ", "))
+	case q.version == 1:
+		return answer{http.StatusOK, jsonText, object("collectStatus", http.StatusOK, "lisentersGroupkeyStatus", sums)}, nil // spelled so by Nacos
+	}
+	return object("queryType", queryType, "listenersStatus", sums), nil
+}
