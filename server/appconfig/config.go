@@ -79,9 +79,6 @@ var ErrChanged = errors.New("the configuration has changed since it was read: re
 // ErrMissing means that a configuration does not exist.
 var ErrMissing = errors.New("the configuration does not exist")
 
-// NoReleases is the answer to changes that are meant for some clients only.
-const NoReleases = "betaIps and tag are not supported: the change would count for every client. Use another dataId"
-
 // Types returns the formats that clients know.
 func Types() []string {
 	return []string{"text", "json", "xml", "yaml", "html", "properties", "toml", "unset"}

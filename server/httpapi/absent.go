@@ -31,7 +31,7 @@ func absent(path string) (part string, ok bool) {
 }
 
 const (
-	configuration = "Rollcall stores configurations for clients, and has only the calls that they make: see rollcall appconfig"
+	configuration = "Rollcall has no such call for configurations: it has no quotas, no metrics of clients and no database to maintain. See /openapi.yaml"
 	registries    = "Rollcall has no registry of AI services: it registers services of any kind by the naming API"
 	plugins       = "Rollcall has no plugins"
 )

@@ -13,12 +13,12 @@ import (
 func TestAbsent(t *testing.T) {
 	n := start(t)
 	for path, sentence := range map[string]string{
-		"/nacos/v1/cs/history?dataId=a&group=g": configuration,
-		"/nacos/v2/cs/history/list":             configuration,
-		"/nacos/v3/admin/cs/capacity":           configuration,
-		"/nacos/v3/client/ai/mcp":               registries,
-		"/nacos/v3/admin/ai/agent/list":         registries,
-		"/nacos/v3/admin/core/plugin/list":      plugins,
+		"/nacos/v1/cs/capacity?group=g":    configuration,
+		"/nacos/v2/cs/config/unknown":      configuration,
+		"/nacos/v3/admin/cs/capacity":      configuration,
+		"/nacos/v3/client/ai/mcp":          registries,
+		"/nacos/v3/admin/ai/agent/list":    registries,
+		"/nacos/v3/admin/core/plugin/list": plugins,
 	} {
 		for method, status := range map[string]int{"GET": 404, "HEAD": 404, "POST": 410, "PUT": 410, "DELETE": 410} {
 			r := n.do(t, method+" "+path, nil, nil)

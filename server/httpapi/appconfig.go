@@ -3,10 +3,12 @@ package httpapi
 import (
 	"cmp"
 	"net"
+	"net/http"
 	"strconv"
 	"strings"
 
 	"rollcall/naming"
+	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/nacos"
 	"rollcall/server/internal/web"
@@ -38,23 +40,23 @@ func (s *Server) configs(q *request) (any, error) {
 	return q.configV1(k)
 }
 
-// removeConfigV1 serves the path of v1 on which parameters select what is removed.
+// removeConfigV1 serves the path of v1 on which a parameter selects what is removed.
 func (s *Server) removeConfigV1(q *request) (any, error) {
-	byIDs, idsErr := q.Choice("delType", "ids")
-	beta, err := q.Boolean("beta", false)
-	if err = cmp.Or(idsErr, err); err != nil {
+	switch beta, err := q.Boolean("beta", false); {
+	case err != nil:
 		return nil, q.configFault(err)
-	}
-	if byIDs != "" {
-		return s.removeConfigs(q)
-	}
-	if err := q.require("dataId=", "group="); err != nil {
-		return nil, err
-	}
-	if beta {
+	case beta:
 		return s.stopBeta(q)
 	}
 	return s.removeConfig(q)
+}
+
+// selectRemovalByIDs replaces the entry of a request if delType selects that call of v1, which needs no key.
+func (s *Server) selectRemovalByIDs(q *request) {
+	if q.URL.Path == transferV1 && q.Method == http.MethodDelete && q.Word("delType") != "" {
+		r := route{q.Method, "delType", access.WriteConfig, s.removeConfigs, "", "delType ids="}
+		q.entry = &entry{q.dialect, r, web.ParametersOf(transferV1, r.parameters)}
+	}
 }
 
 // require checks parameters that only some calls of a route need. The names are those of [web.ParametersOf].

@@ -76,8 +76,9 @@ func (s *Server) configV3(q *request) (any, error) {
 	case c == nil:
 		return jsonBody(codeResult(wire.CodeNotFound, nil)), nil
 	}
-	return object("resultCode", http.StatusOK, "errorCode", 0, "message", nil, "requestId", nil, "tag", nil, "content", c.Content,
-		"encryptedDataKey", c.DataKey, "contentType", c.Type, "md5", c.MD5(), "lastModified", c.ModifiedMs, "beta", c.Rule.Addresses != "", "success", true), nil
+	content := wire.ConfigContent{Content: c.Content, Type: c.Type, MD5: c.MD5(), DataKey: c.DataKey, ModifiedMs: c.ModifiedMs, Beta: c.Rule.Addresses != ""}
+	b := content.Append(raw(`{"resultCode":200,"errorCode":0,"message":null,"requestId":null,"tag":null,`))
+	return raw(append(b, `,"success":true}`...)), nil
 }
 
 // configDetailV1 returns the main content with all its fields.

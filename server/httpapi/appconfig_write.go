@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/internal/syntax"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/nacos"
 	"rollcall/server/internal/web"
@@ -40,18 +41,35 @@ func (s *Server) publishConfig(q *request) (any, error) {
 		Tags: cmp.Or(q.params["config_tags"], q.params["configTags"]), DataKey: q.params["encryptedDataKey"],
 		Use: q.params["use"], Effect: q.params["effect"], Schema: q.params["schema"],
 	}, w)
-	switch {
-	case errors.Is(err, appconfig.ErrChanged) && q.version == 1:
-		return answer{http.StatusConflict, plainText, []byte(nacos.Refusal(err).Thrown().Wrapped)}, nil
-	case errors.Is(err, appconfig.ErrChanged):
-		return answer{http.StatusConflict, jsonType, codeResult(wire.CodeConflict, nacos.Text(err))}, nil
-	case err != nil:
-		return nil, q.configFault(err)
+	if err != nil {
+		return nil, q.publicationFault(err)
 	}
-	if fault := result.Warning; fault != nil { // without its message, which may quote the content: proxies log headers
-		q.w.Header().Set(warningHeader, fmt.Sprintf("content is not valid %s, line %d, column %d", fault.Format, fault.Line, fault.Column))
+	if fault := result.Warning; fault != nil {
+		q.w.Header().Set(warningHeader, syntaxPlace(fault))
 	}
 	return configDone(q), nil
+}
+
+// publicationFault is configFault for a publication.
+func (q *request) publicationFault(err error) error {
+	a := nacos.Refusal(err)
+	if a.Wrapped = a.Text; q.version == 1 {
+		a = a.Thrown()
+	}
+	if errors.Is(err, appconfig.ErrChanged) {
+		a.Status, a.Code = http.StatusConflict, wire.CodeConflict
+		return a
+	}
+	if broken, ok := errors.AsType[*appconfig.SyntaxError](err); ok {
+		a.Text = syntaxPlace(broken.Fault) // the audit gets this, and the author the whole text
+		return a
+	}
+	return q.configFault(err)
+}
+
+// syntaxPlace describes a syntax error for places that are logged. Its message may quote the content.
+func syntaxPlace(fault *syntax.Error) string {
+	return fmt.Sprintf("content is not valid %s, line %d, column %d", fault.Format, fault.Line, fault.Column)
 }
 
 // removeConfig removes a configuration, or only the gray release of a tag.
@@ -74,8 +92,8 @@ func (s *Server) removeConfig(q *request) (any, error) {
 // removeConfigs removes the configurations with some ids, and none unless the caller may remove all of
 // them. It passes over unknown ids.
 func (s *Server) removeConfigs(q *request) (any, error) {
-	if err := q.require("ids="); err != nil {
-		return nil, err
+	if _, err := q.Choice("delType", "ids"); err != nil {
+		return nil, q.configFault(err)
 	}
 	ids, err := q.configIDs()
 	if err != nil {

@@ -16,6 +16,8 @@
 // in plain text with a line end and without a content type on all paths, because Nacos does that
 // in a filter. A mistake of the client never leads to a 5xx.
 //
+// A list that may be larger than memory allows is written element by element; see [stream].
+//
 // # Goroutines
 //
 //   - the UDP writer sends the pushes of all UDP subscribers one after the other.

@@ -99,11 +99,6 @@ func (c ConfigContent) Append(b []byte) []byte {
 	return strconv.AppendBool(append(b, `,"beta":`...), c.Beta)
 }
 
-// AppendConfig is [ConfigContent.Append] for a content that is no beta.
-func AppendConfig(b []byte, content, contentType, md5, dataKey string, modifiedMs int64) []byte {
-	return ConfigContent{Content: content, Type: contentType, MD5: md5, DataKey: dataKey, ModifiedMs: modifiedMs}.Append(b)
-}
-
 // ConfigMissing says that a configuration does not exist. The client then forgets its own copy.
 func ConfigMissing() *Payload {
 	return ConfigRefused(TypeConfigQueryAnswer, errorConfigMissing, "config data not exist")

@@ -4,6 +4,7 @@ package wire
 const (
 	CodeSuccess          = 0
 	CodeParameterMissing = 10000
+	CodeAccessDenied     = 10001
 	CodeParameterInvalid = 20002
 	CodeMediaType        = 20003
 	CodeNotFound         = 20004
@@ -32,6 +33,7 @@ const (
 var codeMessages = map[int]string{ //nolint:gochecknoglobals // a constant table
 	CodeSuccess:          "success",
 	CodeParameterMissing: "parameter missing",
+	CodeAccessDenied:     "access denied",
 	CodeParameterInvalid: "parameter validate error",
 	CodeMediaType:        "MediaType Error",
 	CodeNotFound:         "resource not found",

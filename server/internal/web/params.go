@@ -93,7 +93,8 @@ func (p Params) Audited(parameters []Parameter) map[string]string {
 		value, given := p[parameter.Name]
 		switch lower := strings.ToLower(parameter.Name); {
 		case !given:
-		case strings.Contains(lower, "password"), lower == "hash", lower == "healthchecker", lower == "content", lower == "encrypteddatakey":
+		case strings.Contains(lower, "password"), lower == "hash", lower == "healthchecker", lower == "content", lower == "encrypteddatakey",
+			lower == "config_detail", lower == "configdetail":
 			out[parameter.Name] = "***"
 		default:
 			out[parameter.Name] = naming.Clip(value)
