@@ -14,6 +14,7 @@ func badEndpointsConfig() (out []badEndpoint) {
 	common := append([][3]string{{"GET", "config", badConfig}, {"POST", "config", publish}, {"DELETE", "config", badConfig}, {"GET", "history/list", badConfig}}, history...)
 	v3 := append([][3]string{
 		{"GET", "config/list", badConfig},
+		{"GET", "config/listener", badConfig},
 		{"GET", "config/beta", badConfig},
 		{"DELETE", "config/beta", badConfig},
 		{"POST", "config/import", badConfig},
@@ -24,13 +25,20 @@ func badEndpointsConfig() (out []badEndpoint) {
 		{"POST", "configs", publish},
 		{"DELETE", "configs", badConfig},
 		{"GET", "configs/catalog", badConfig},
+		{"GET", "listener", "ip=127.0.0.1"},
+		{"GET", "configs/listener", badConfig},
 		{"POST", "configs/listener", "Listening-Configs=a%02g%02%01"},
 	}, history...)...)
 	add("/nacos/v2/cs/", badV2, append([][3]string{{"GET", "config/searchDetail", "pageNo=1&pageSize=1"}, {"GET", "history/detail", row}}, common...)...)
 	add("/nacos/v3/client/cs/", badV2, [3]string{"GET", "config", badConfig})
-	add("/nacos/v3/admin/cs/", badV2, append([][3]string{{"DELETE", "config/batch", "ids=1"}, {"GET", "config/export", badConfig}}, v3...)...)
+	add("/nacos/v3/admin/cs/", badV2, append([][3]string{{"DELETE", "config/batch", "ids=1"}, {"GET", "config/export", badConfig}, {"GET", "listener", "ip=127.0.0.1"}}, v3...)...)
 	for _, console := range []string{"/nacos/v3/console/cs/", "/v3/console/cs/"} {
-		add(console, badV2, append([][3]string{{"DELETE", "config/batchDelete", "ids=1"}, {"GET", "config/export2", badConfig}, {"GET", "config/searchDetail", badConfig}}, v3...)...)
+		add(console, badV2, append([][3]string{
+			{"DELETE", "config/batchDelete", "ids=1"},
+			{"GET", "config/export2", badConfig},
+			{"GET", "config/searchDetail", badConfig},
+			{"GET", "config/listener/ip", "ip=127.0.0.1"},
+		}, v3...)...)
 	}
 	return out
 }
