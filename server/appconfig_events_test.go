@@ -163,3 +163,60 @@ func TestConfigChanges_HaveOneEventAndOneLine_OnAllNodes(t *testing.T) {
 		require.Len(t, auditOf(t, node, api.AuditQuery{Group: "mapping", DataID: "a.Orders"}), 2)
 	}
 }
+
+func TestConfigChanges_GrayReleasesAreRecorded_AndHousekeepingIsNot(t *testing.T) {
+	t.Parallel()
+	cfg := nodeConfig(t)
+	cfg.AppConfigVersions = 1 // nearly each change drops a version
+	n, k, ctx := runNode(t, cfg), shopConfig("shop.yaml"), t.Context()
+	admin := adminOf(t, n)
+	must := func(_ any, err error) { require.NoError(t, err) }
+	release := func(content string) api.ConfigReleaseChange {
+		return api.ConfigReleaseChange{Rule: api.ConfigRule{Tag: "a"}, Content: content, Force: true, ConfigWrite: api.ConfigWrite{Note: "try"}}
+	}
+	must(admin.ChangeConfig(ctx, k, api.ConfigChange{Content: new("1")}))
+	must(admin.ChangeConfig(ctx, k, api.ConfigChange{Description: new("only this")}))
+	must(admin.ChangeConfig(ctx, k, api.ConfigChange{Content: new("2"), ConfigWrite: api.ConfigWrite{DryRun: true}}))
+	must(admin.SetRelease(ctx, k, release("[")))
+	must(admin.SetRelease(ctx, k, release("2")))
+	must(admin.PromoteRelease(ctx, k, "tag_a", api.ConfigWrite{}))
+	must(admin.SetRelease(ctx, k, release("1")))
+	require.NoError(t, admin.ReplaceConfigKey(ctx))
+	must(admin.StopRelease(ctx, k, "tag_a", api.ConfigWrite{}))
+	must(admin.DeleteConfig(ctx, k, api.ConfigWrite{Note: "unused"}))
+	require.NoError(t, n.Close())
+	n = runNode(t, cfg) // it replays its log
+
+	list, err := adminOf(t, n).AllEvents(ctx, api.EventQuery{DataID: api.AllConfigs}, 0)
+	require.NoError(t, err)
+	lines := auditOf(t, n, api.AuditQuery{Kind: api.AuditConfiguration})
+	require.Len(t, lines, len(list.Items))
+	type version struct {
+		Version, Origin    int64
+		MD5, Release, Note string
+		Broken             bool
+	}
+	const one, two, bracket = "c4ca4238a0b923820dcc509a6f75849b", "c81e728d9d4c2f636f067f89cc14862c", "815417267f76f6f460a4a61f9db75fdb"
+	want := []struct {
+		kind   api.EventKind
+		action string
+		version
+	}{
+		{api.EventConfigRemoved, "deleted", version{Version: 8, Note: "unused"}},
+		{api.EventGrayStopped, "gray-stopped", version{Version: 7, Release: "tag_a"}},
+		{api.EventGrayPublished, "gray-published", version{Version: 6, MD5: one, Release: "tag_a", Note: "try"}},
+		{api.EventGrayPromoted, "gray-promoted", version{Version: 5, Origin: 4, MD5: two}},
+		{api.EventGrayPublished, "gray-published", version{Version: 4, MD5: two, Release: "tag_a", Note: "try"}},
+		{api.EventGrayPublished, "gray-published", version{Version: 3, MD5: bracket, Release: "tag_a", Note: "try", Broken: true}},
+		{api.EventConfigChanged, "changed", version{Version: 2, MD5: one}},
+		{api.EventConfigCreated, "created", version{Version: 1, MD5: one}},
+	}
+	require.Len(t, lines, len(want))
+	for i, w := range want {
+		e, after := list.Items[i], version{}
+		require.NoError(t, json.Unmarshal(lines[i].After, &after))
+		require.Equal(t, []any{w.action, w.version}, []any{lines[i].Action, after})
+		require.Equal(t, []any{w.kind, w.version}, []any{e.Kind, version{e.Version, e.Origin, e.MD5, e.Release, e.Text, e.Broken}})
+		require.Equal(t, lines[i].Actor+"@"+lines[i].From, e.Actor)
+	}
+}

@@ -41,6 +41,7 @@ func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
 	require.Regexp(t, `public +warn`, piped(t, "appconfig", "syntax").out)
 	require.NoError(t, typed(t, terminals{}, "a: [", "appconfig", "set", "shop.yaml").err)
 	require.Regexp(t, `config-created +shop.yaml .* version 1; md5 [0-9a-f]{32}; syntax error`, piped(t, "events", "--data-id", "shop.yaml").out)
+	require.ErrorContains(t, piped(t, "events", "shop.yaml").err, "--data-id shop.yaml")
 	require.Regexp(t, `configuration created +shop.yaml +\{"broken":true`, piped(t, "audit", "--data-id", "shop.yaml").out)
 
 	require.Regexp(t, `public +refuse`, piped(t, "appconfig", "syntax", "refuse").out)

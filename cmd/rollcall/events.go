@@ -180,6 +180,10 @@ func knownToEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery) error {
 	}
 	_, err := cl.FindInstances(c.Context(), api.InstanceFilter{ServiceName: q.ServiceName})
 	if refusal, ok := errors.AsType[*api.Error](err); ok && refusal.Code == api.CodeNotFound {
+		config := api.EventQuery{ServiceName: api.ServiceName{Namespace: q.Namespace, Group: q.Group}, DataID: q.Service}
+		if all, _ := cl.AllEvents(c.Context(), config, 1); len(all.Items) > 0 { // without an answer there is no hint
+			return fmt.Errorf("%s is a configuration, not a service: use rollcall events --data-id %[1]s", q.Service)
+		}
 		return err
 	}
 	return nil
