@@ -137,8 +137,15 @@ func TestError_NamesFormatAndPlace(t *testing.T) {
 
 func TestFormatOf_TypeDecidesBeforeName(t *testing.T) {
 	for _, c := range [][3]string{
-		{"", "a.YML", "yaml"}, {"text", "a.b.json", "json"}, {"unset", "a.toml", "toml"}, {"XML", "a.json", "xml"},
-		{"yml", "a", "yaml"}, {"properties", "a", "properties"}, {"html", "a.xml", ""}, {"", "yaml", ""}, {"", "a.txt", ""},
+		{"", "a.YML", "yaml"},
+		{"text", "a.b.json", "json"},
+		{"unset", "a.toml", "toml"},
+		{"XML", "a.json", "xml"},
+		{"yml", "a", "yaml"},
+		{"properties", "a", "properties"},
+		{"html", "a.xml", ""},
+		{"", "yaml", ""},
+		{"", "a.txt", ""},
 	} {
 		require.Equal(t, c[2], FormatOf(c[0], c[1]), c)
 	}

@@ -71,11 +71,14 @@ const (
 // define adds the key of a header or an assignment below a table, and returns
 // the number of the table that the key names.
 func (d *tomlDocument) define(table int32, node *unstable.Node) (int32, *Error) {
-	inner, last := tomlParent, tomlTable
-	if node.Kind == unstable.KeyValue {
+	var inner, last tomlKind
+	switch node.Kind {
+	case unstable.KeyValue:
 		inner, last = tomlDotted, tomlValue
-	} else if node.Kind == unstable.ArrayTable {
-		last = tomlArray
+	case unstable.ArrayTable:
+		inner, last = tomlParent, tomlArray
+	default:
+		inner, last = tomlParent, tomlTable
 	}
 	for parts := node.Key(); parts.Next(); {
 		part, kind := parts.Node(), inner
@@ -108,7 +111,7 @@ func (d *tomlDocument) assign(table int32, node *unstable.Node) *Error {
 
 // value checks the keys of inline tables, and the ranges of numbers and dates.
 func (d *tomlDocument) value(node *unstable.Node) (err *Error) {
-	switch node.Kind { //nolint:exhaustive // all other kinds are numbers and dates
+	switch node.Kind {
 	case unstable.String, unstable.Bool:
 	case unstable.Array:
 		for items := node.Children(); err == nil && items.Next(); {
