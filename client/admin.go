@@ -42,7 +42,7 @@ func NewAdmin(server, token, version string) (*Admin, error) {
 func (c *Admin) WithTLS(cfg *tls.Config) *Admin {
 	other := *c
 	other.http = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
-		Proxy: http.ProxyFromEnvironment, TLSClientConfig: cfg, IdleConnTimeout: idleTimeout,
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: cfg, IdleConnTimeout: idleTimeout, ExpectContinueTimeout: 5 * time.Second,
 		DialContext: dialServer(c.at, (&net.Dialer{Timeout: 4 * time.Second}).DialContext),
 	}}
 	return &other

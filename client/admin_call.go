@@ -60,6 +60,9 @@ func (c *Admin) call(ctx context.Context, method, path string, q url.Values, int
 	return nil
 }
 
+// maxRefusal is the size in bytes up to which a refusal is read. That of an import lists its configurations.
+const maxRefusal = 64 << 20
+
 // stream makes a call and leaves its answer to the caller, without the time limit of other calls. The caller
 // closes the body.
 func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, header http.Header, body io.Reader) (*http.Response, error) {
@@ -82,7 +85,7 @@ func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, h
 		return nil, fmt.Errorf("ask %s: %w", c.base.Host, err)
 	}
 	if answer.StatusCode != http.StatusOK && answer.StatusCode != http.StatusNoContent {
-		text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10))
+		text, _ := io.ReadAll(io.LimitReader(answer.Body, maxRefusal))
 		_ = answer.Body.Close()
 		return nil, c.refusal(answer.StatusCode, text)
 	}

@@ -18,7 +18,8 @@ import (
 type refusedError struct {
 	status, code int // code: Nacos's own number, 0 if the answer has none
 	text         string
-	cause        error // an *api.Error, or nil
+	cause        error  // an *api.Error, or nil
+	body         []byte // of an *api.Error, which may have further fields
 }
 
 func (e *refusedError) Error() string { return e.text }
@@ -31,8 +32,9 @@ func (c *Admin) refusal(status int, text []byte) error {
 		if own.Code == api.CodeUnauthenticated { // the hint of the server is for curl
 			return &refusedError{status: status, text: printable.Text(own.Text) + "." + loginAdvice, cause: own}
 		}
-		return &refusedError{status: status, text: printable.Text(own.Error()), cause: own}
+		return &refusedError{status: status, text: printable.Text(own.Error()), cause: own, body: text}
 	}
+	text = text[:min(len(text), 64<<10)]
 	body := struct {
 		Code    int
 		Message string

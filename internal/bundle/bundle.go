@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -103,6 +104,15 @@ func (b *Bundle) Close() error {
 		return nil
 	}
 	return b.closer.Close()
+}
+
+// KeepGroup drops the files of other groups, and returns their number. It fails if no file is left.
+func (b *Bundle) KeepGroup(group string) (dropped int, err error) {
+	all := len(b.Files)
+	if b.Files = slices.DeleteFunc(b.Files, func(f File) bool { return f.Group != group }); len(b.Files) == 0 {
+		return all, faultf(ErrEmpty, "it has no configuration in the group %q, but %d in other groups. Check the group", group, all)
+	}
+	return all - len(b.Files), nil
 }
 
 // Options say how to read a source.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"net/url"
 	"slices"
 	"strings"
@@ -43,6 +44,17 @@ func (a *Attributes) fields() []field {
 		{"use", &a.Use},
 		{"effect", &a.Effect},
 		{"schema", &a.Schema},
+	}
+}
+
+// All yields the named attributes by their keys in .metadata.yml.
+func (a *Attributes) All() iter.Seq2[string, string] {
+	return func(yield func(string, string) bool) {
+		for _, f := range a.fields() {
+			if *f.value != nil && !yield(f.name, **f.value) {
+				return
+			}
+		}
 	}
 }
 
@@ -200,11 +212,8 @@ func (m *metadata) warn(text string) {
 	}
 }
 
-// newItem returns the item of a configuration in .metadata.yml. Nacos refuses one without a type.
+// newItem returns the item of a configuration in .metadata.yml.
 func newItem(k key, a Attributes) ([]byte, error) {
-	if a.Type == nil || *a.Type == "" {
-		a.Type = new(TypeOf(k.dataID))
-	}
 	item := &yaml.Node{Kind: yaml.MappingNode}
 	for _, f := range append([]field{{"group", new(&k.group)}, {"dataId", new(&k.dataID)}}, a.fields()...) {
 		if *f.value == nil {

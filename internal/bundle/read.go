@@ -175,7 +175,7 @@ func (b *Bundle) check(order []key, found map[key]entry, m *metadata) error {
 				break
 			}
 		}
-		sum := checksum(raw)
+		sum := Checksum(raw)
 		a, _ := m.attributes(k)
 		b.Files = append(b.Files, File{
 			Group: k.group, DataID: k.dataID, Attributes: a, Path: e.path, Size: len(raw), MD5: sum,
@@ -190,10 +190,11 @@ func (e entry) reread(sum string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if checksum(raw) != sum {
+	if Checksum(raw) != sum {
 		return "", e.changed()
 	}
 	return string(raw), nil
 }
 
-func checksum(raw []byte) string { return fmt.Sprintf("%x", md5.Sum(raw)) } //nolint:gosec // the protocol's checksum
+// Checksum returns the [File.MD5] of a content.
+func Checksum(raw []byte) string { return fmt.Sprintf("%x", md5.Sum(raw)) } //nolint:gosec // the protocol's checksum

@@ -57,15 +57,35 @@ func NewFolderWriter(folder *os.Root) *Writer {
 
 // Add writes a configuration. [FormatOld] keeps only App and DataKey of the attributes.
 func (w *Writer) Add(group, dataID, content string, a Attributes) error {
-	k := key{group, dataID}
+	if a.Type == nil || *a.Type == "" { // Nacos refuses an item without one
+		a.Type = new(TypeOf(dataID))
+	}
+	return w.add(key{group, dataID}, content, a)
+}
+
+// Copy writes the files of a source with just the attributes that it names, and closes the writer.
+func (w *Writer) Copy(files []File) error {
+	for _, f := range files {
+		content, err := f.Content()
+		if err == nil {
+			err = w.add(key{f.Group, f.DataID}, content, f.Attributes)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}
+
+func (w *Writer) add(k key, content string, a Attributes) error {
 	switch {
-	case group == "" || dataID == "":
+	case k.group == "" || k.dataID == "":
 		return fmt.Errorf("write %q: group and data id must not be empty", k)
 	case w.added[k]:
 		return fmt.Errorf("write %q: %w", k, ErrDuplicate)
 	}
 	w.added[k] = true
-	if err := w.put(w.place(w.place("", group)+"/", dataID), content); err != nil {
+	if err := w.put(w.place(w.place("", k.group)+"/", k.dataID), content); err != nil {
 		return fmt.Errorf("write %q: %w", k, err)
 	}
 	if w.format == FormatOld {

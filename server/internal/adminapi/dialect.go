@@ -39,7 +39,7 @@ type none struct{}
 // Each field of the struct Q is a query parameter, with a tag such as `query:"service"` or
 // `query:"service,required"`. It is a string, a number, a boolean, a time, or a pointer to one. B and R
 // are the body and the result, from package api. The result none is answered with 204, unless the
-// handler has written a stream and set request.begun.
+// handler has written a stream and set request.begun. The handler itself reads or writes a [web.Zip].
 func call[Q, B, R any](method, path string, permission access.Permission, summary string, handler func(*request, Q, B) (R, error), options ...option) route {
 	return func(g *gate) web.Route {
 		r := web.Route{
@@ -172,6 +172,9 @@ func expected(t reflect.Type) string {
 
 // readBody reads a JSON body of type t; with nil, the body must be empty.
 func (q *request) readBody(t reflect.Type, limit int64, into any) error {
+	if t == reflect.TypeFor[web.Zip]() {
+		return nil
+	}
 	body, err := io.ReadAll(http.MaxBytesReader(q.w, q.Body, limit))
 	media, _, _ := mime.ParseMediaType(q.Header.Get("Content-Type")) // an unreadable type is empty
 	switch _, large := errors.AsType[*http.MaxBytesError](err); {

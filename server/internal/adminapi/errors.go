@@ -22,6 +22,9 @@ func writeError(w http.ResponseWriter, err error) {
 		w.Header().Set("WWW-Authenticate", "Bearer")
 	}
 	encoded, _ := json.Marshal(e) // strings have no error
+	if detailed, ok := errors.AsType[*api.ImportError](err); ok {
+		encoded, _ = json.Marshal(detailed)
+	}
 	writeJSON(w, e.Code.Status(), encoded)
 }
 

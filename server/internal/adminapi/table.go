@@ -29,6 +29,7 @@ func table() []route {
 		configRoutes(),
 		syntaxRoutes(),
 		configKeyRoutes(),
+		configFileRoutes(),
 	)
 }
 

@@ -72,8 +72,14 @@ func Describe(r *http.Request, version string) []byte {
 // quoted returns a text in JSON, which is YAML, too.
 func quoted(s string) string { return string(wire.AppendString(nil, s)) }
 
-// content describes a body in JSON.
+// Zip is the type of a body or a result that is a zip file.
+type Zip struct{}
+
+// content describes a body in JSON, or a [Zip].
 func content(t reflect.Type) string {
+	if t == reflect.TypeFor[Zip]() {
+		return "content: {application/zip: {schema: {type: string, format: binary}}}"
+	}
 	schema, _ := json.Marshal(SchemaOf(t)) // a Schema has no error
 	return "content: {application/json: {schema: " + string(schema) + "}}"
 }
