@@ -14,6 +14,7 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/transfer"
 )
 
 // Config is the configuration of a node. The doc tags are the help texts of the flags and of
@@ -88,6 +89,7 @@ type Config struct {
 	AppConfigLimit      int           `koanf:"appconfig-limit" unit:"MB" doc:"maximum size of all configurations that applications store here, in MB"`
 	AppConfigVersions   int           `koanf:"appconfig-versions" doc:"former versions that are kept of each configuration; 0 means the default"`
 	AppConfigVersionAge time.Duration `koanf:"appconfig-version-age" doc:"how long a former version of a configuration is kept after it was replaced; 0 means the default"`
+	AppConfigSeed       string        `koanf:"appconfig-seed" kind:"paths" doc:"folder or zip with configurations that the first start of a cluster loads into the namespace public, or NAMESPACE=PATH; several are separated by commas"`
 
 	Limit Limits `koanf:"limit"`
 
@@ -285,6 +287,9 @@ func (c Config) Validate() error {
 		if l.value < 0 || l.value > maxLimit {
 			bad("%s is %d: it must be 0 for no limit, or up to %d", l.name, l.value, maxLimit)
 		}
+	}
+	if _, err := transfer.ParseSources(c.AppConfigSeed); err != nil {
+		bad("%v", err)
 	}
 	if c.AppConfigLimit <= 0 {
 		bad("appconfig-limit is %d: it must be above zero", c.AppConfigLimit)

@@ -36,6 +36,7 @@ import (
 	"rollcall/server/internal/live"
 	"rollcall/server/internal/overview"
 	"rollcall/server/internal/timers"
+	"rollcall/server/internal/transfer"
 	"rollcall/server/internal/web"
 	"rollcall/server/peers"
 	"rollcall/server/presence"
@@ -55,6 +56,7 @@ type Node struct {
 	drain      drain.State
 	registry   *registry.Registry
 	configs    *appconfig.Store
+	seed       *transfer.Seed
 	lifecycle  *peers.Lifecycle // nil on a standalone node
 
 	mu     sync.Mutex
@@ -195,7 +197,12 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	if err != nil {
 		return n, err
 	}
-	n.registry = registry.New(cfg.registry(), router, n.presence, wheel, &n.drain, engine, others, n.log, metrics)
+	sources, err := transfer.ParseSources(cfg.AppConfigSeed)
+	if err != nil {
+		return n, err
+	}
+	n.seed = transfer.NewSeed(sources, n.log)
+	n.registry = registry.New(cfg.registry(), router, n.presence, wheel, &n.drain, engine, seeded{others, n.seed}, n.log, metrics)
 	callersOfNodes := callers.New(questions, engine, n.registry, router, n.persistent)
 	viewers := new(live.Hub)
 	router.Listen(viewers.Changed) // after the listener of the registry
@@ -244,6 +251,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	n.add("checks", checker.Start, checker.Close)
 	n.add("configurations", configs.Start, configs.Close)
 	n.add("secrets", func() error { return secrets.start(guard, configs) }, secrets.close)
+	n.add("seed", func() error { return n.seed.Start(configs, router, n.persistent.Failed()) }, n.seed.Close)
 	faults := newFaultLog(nodes.Self, n.log, metrics)
 	n.add("fault log", faults.start, faults.close)
 	n.add("grpc", clients.Start, clients.Close)
@@ -288,9 +296,9 @@ func (n *Node) Left() <-chan struct{} {
 }
 
 // Failed returns a channel that receives an error when the node cannot continue, such as
-// when the leader writes data that this version cannot read: the process should close the
-// node and exit.
-func (n *Node) Failed() <-chan error { return n.persistent.Failed() }
+// when the leader writes data that this version cannot read, or the seed has a fault: the
+// process should close the node and exit.
+func (n *Node) Failed() <-chan error { return n.seed.Failed() }
 
 func (n *Node) add(name string, start, stop func() error) {
 	n.parts = append(n.parts, part{name, start, stop})

@@ -32,7 +32,10 @@ func (s setting) env() string {
 	return envPrefix + strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(s.key))
 }
 
-func (s setting) isList() bool { return s.tag.Get("kind") == "list" }
+func (s setting) isList() bool { return s.tag.Get("kind") == "list" || s.isPaths() }
+
+// isPaths reports whether a setting is a list whose items may contain blanks.
+func (s setting) isPaths() bool { return s.tag.Get("kind") == "paths" }
 
 func (s setting) isPath() bool { return s.tag.Get("kind") == "path" }
 

@@ -31,6 +31,9 @@ func (s setting) parse(text string) (any, error) {
 			err = errSettingRange
 		}
 		return n, err
+	case s.isPaths():
+		paths := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == '\n' })
+		return strings.Join(namesOf(paths, strings.TrimSpace), ","), nil
 	case s.isList():
 		return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }), ","), nil
 	case s.isPath() && strings.ContainsFunc(text, unicode.IsControl):

@@ -1,0 +1,262 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"rollcall/consistency"
+	"rollcall/internal/bundle"
+	"rollcall/naming"
+	"rollcall/server/appconfig"
+)
+
+// Source is a folder or a zip with the seed of a namespace.
+type Source struct{ Namespace, Path string }
+
+// ParseSources reads the setting appconfig-seed: PATH or NAMESPACE=PATH, separated by commas.
+func ParseSources(setting string) ([]Source, error) {
+	var out []Source
+	for text := range strings.FieldsFuncSeq(setting, func(r rune) bool { return r == ',' }) {
+		source := Source{naming.DefaultNamespace, text}
+		if namespace, path, ok := strings.Cut(text, "="); ok && !strings.ContainsAny(namespace, `/\`) {
+			source = Source{namespace, path}
+		}
+		if source.Namespace == "" || source.Path == "" {
+			return nil, fmt.Errorf("appconfig-seed has %q: write PATH or NAMESPACE=PATH", text)
+		}
+		if err := naming.CheckNamespace(source.Namespace); err != nil {
+			return nil, fmt.Errorf("appconfig-seed has %q: %w", text, err)
+		}
+		out = append(out, source)
+	}
+	return out, nil
+}
+
+// The states of the marker. Without a marker, no node with a seed has run yet.
+const (
+	loading = "loading" // written before the first configuration
+	loaded  = "loaded"
+	skipped = "skipped" // the cluster had configurations before
+)
+
+type marker struct {
+	State string `json:"state"`
+}
+
+func markerKey() consistency.RecordKey { return consistency.RecordKey{Collection: "appconfig-seed"} }
+
+const (
+	retryPause = 100 * time.Millisecond
+	// leaderWait ends the wait for a leader, so that the node looks at its own data again.
+	leaderWait = time.Second
+)
+
+// Seed loads configurations into a cluster that has never had any. Several nodes may do so at the same
+// time, and any of them completes what another one has begun. Use [NewSeed].
+type Seed struct {
+	sources  []Source
+	log      *slog.Logger
+	waiting  atomic.Pointer[error] // nil: clients can be served
+	failedCh chan error
+
+	ctx    context.Context // ends with Close
+	cancel context.CancelFunc
+	wg     sync.WaitGroup
+}
+
+// NewSeed returns a seed that is not started. Without sources it is ready at once.
+func NewSeed(sources []Source, log *slog.Logger) *Seed {
+	s := &Seed{sources: sources, log: log.With("component", "appconfig"), failedCh: make(chan error, 1)}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	if len(sources) > 0 {
+		s.waiting.Store(new(fmt.Errorf("%w: the configurations of appconfig-seed are not loaded yet", consistency.ErrNotReady)))
+	}
+	return s
+}
+
+// Ready returns an error until the seed is loaded, or known to be unnecessary. A new cluster needs a leader
+// for that.
+func (s *Seed) Ready() error {
+	if err := s.waiting.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// Failed returns a channel that receives the fault of a source, or the error from the channel of Start.
+func (s *Seed) Failed() <-chan error { return s.failedCh }
+
+// Start begins to load in the background. failed is the channel of the persistent store.
+func (s *Seed) Start(store *appconfig.Store, records appconfig.Records, failed <-chan error) error {
+	s.wg.Go(func() {
+		var retry <-chan time.Time
+		if len(s.sources) > 0 {
+			retry = time.After(0)
+		}
+		for {
+			select {
+			case <-s.ctx.Done():
+				return
+			case err := <-failed:
+				s.failedCh <- err
+				return
+			case <-retry:
+			}
+			err := s.attempt(store, records)
+			if _, faulty := errors.AsType[sourceError](err); faulty {
+				s.failedCh <- fmt.Errorf("appconfig-seed cannot be loaded; correct it, and start the node again:\n%w", err)
+				return
+			}
+			if err == nil {
+				s.waiting.Store(nil)
+				continue
+			}
+			if s.Ready() != nil {
+				s.waiting.Store(new(fmt.Errorf("%w: the configurations of appconfig-seed are not loaded yet: %w", consistency.ErrNotReady, err)))
+			}
+			retry = time.After(retryPause)
+		}
+	})
+	return nil
+}
+
+// Close stops the loading and waits for it. The next start completes it.
+func (s *Seed) Close() error {
+	s.cancel()
+	s.wg.Wait()
+	return nil
+}
+
+// sourceError is a fault that no repetition corrects.
+type sourceError struct{ error }
+
+// stateOf returns the state that this node's records show, and the version of the marker.
+func stateOf(records appconfig.Records) (state string, version uint64) {
+	r := records.Record(markerKey())
+	if r.Version == 0 && len(records.Records(naming.ServiceKey{}, appconfig.Collection)) > 0 {
+		if r = records.Record(markerKey()); r.Version == 0 { // again: they may be those of another node's seed
+			return skipped, 0
+		}
+	}
+	var m marker
+	_ = json.Unmarshal(r.Value, &m) // there may be none
+	return m.State, r.Version
+}
+
+func (s *Seed) attempt(store *appconfig.Store, records appconfig.Records) error {
+	if state, version := stateOf(records); state == loaded || state == skipped {
+		s.waiting.Store(nil) // a later start needs no leader
+		if version != 0 {
+			s.log.Info("appconfig-seed is not read: it counts only for the first start of a cluster")
+			return nil
+		}
+	}
+	wait, cancel := context.WithTimeout(s.ctx, leaderWait)
+	defer cancel()
+	if err := records.WaitConsistent(wait); err != nil {
+		return err
+	}
+	state, version := stateOf(records)
+	mark := func(state string, ifVersion *uint64) error {
+		value, _ := json.Marshal(marker{state}) // a string has no error
+		return records.Update(consistency.WithActor(s.ctx, ""), consistency.Update{RecordKey: markerKey(), Value: value, IfVersion: ifVersion})
+	}
+	switch {
+	case state == skipped && version == 0:
+		s.log.Warn("appconfig-seed is not read: the cluster has had configurations before; use rollcall appconfig apply")
+		return mark(skipped, &version)
+	case state == skipped, state == loaded:
+		return nil
+	}
+	items, closeAll, err := s.read(store)
+	defer closeAll()
+	if err != nil {
+		return sourceError{err}
+	}
+	if state != loading { // a faulty seed leaves no trace
+		if _, err := s.write(store, items, true); err != nil {
+			return err
+		}
+		if err := mark(loading, &version); err != nil {
+			return err
+		}
+	}
+	created, err := s.write(store, items, false)
+	if err != nil {
+		return err
+	}
+	s.log.Info("appconfig-seed is loaded", "configurations", len(items), "written", created)
+	return mark(loaded, nil)
+}
+
+// read returns the items of all sources. They create only configurations that have never existed.
+func (s *Seed) read(store *appconfig.Store) (items []appconfig.Item, closeAll func(), err error) {
+	var open []*bundle.Bundle
+	closeAll = func() {
+		for _, b := range open {
+			_ = b.Close() // it was only read
+		}
+	}
+	var faults []error
+	for _, source := range s.sources {
+		b, err := bundle.Open(source.Path, bundle.Options{DefaultGroup: naming.DefaultGroup})
+		if err != nil {
+			return nil, closeAll, fmt.Errorf("%s: %w", source.Path, err)
+		}
+		open = append(open, b)
+		for _, u := range b.Unrecognized {
+			if u.Missing {
+				b.Warnings = append(b.Warnings, u.Path+" is left out: "+u.Reason)
+				continue
+			}
+			faults = append(faults, fmt.Errorf("%s: %s is no configuration: %s", source.Path, u.Path, u.Reason))
+		}
+		for _, text := range b.Warnings {
+			s.log.Warn("doubtful appconfig-seed", "path", source.Path, "advice", text)
+		}
+		for _, item := range StrictItems(source.Namespace, b.Files) {
+			items = append(items, appconfig.Item{Key: item.Key, Edit: func(c *appconfig.Config) error {
+				if history, err := store.History(item.Key); err != nil || len(history) > 0 {
+					return cmp.Or(err, appconfig.ErrChanged)
+				}
+				return item.Edit(c)
+			}})
+		}
+	}
+	return items, closeAll, errors.Join(faults...)
+}
+
+// write imports the items. Its errors go to the log, so they leave out the parser's message, which may quote
+// a content.
+func (s *Seed) write(store *appconfig.Store, items []appconfig.Item, dryRun bool) (created int, err error) {
+	const author = "appconfig-seed"
+	w := appconfig.Write{User: author, Note: "first start", Syntax: appconfig.SyntaxRefuse, DryRun: dryRun}
+	outcomes, err := store.Import(consistency.WithActor(s.ctx, author), items, appconfig.Skip, w)
+	var faults []error
+	for n, o := range outcomes {
+		k := items[n].Key
+		where := fmt.Sprintf("%s/%s of namespace %s", k.Group, k.Name, k.Namespace)
+		broken, isSyntax := errors.AsType[*appconfig.SyntaxError](o.Err)
+		_, isInvalid := errors.AsType[*naming.InvalidError](o.Err)
+		switch {
+		case isSyntax:
+			faults = append(faults, fmt.Errorf("%s: line %d, column %d is not valid %s; rollcall appconfig check explains it", where, broken.Fault.Line, broken.Fault.Column, broken.Fault.Format))
+		case isInvalid:
+			faults = append(faults, fmt.Errorf("%s: %w", where, o.Err))
+		case o.Effect == appconfig.EffectCreated:
+			created++
+		}
+	}
+	if _, overLimit := errors.AsType[*naming.InvalidError](err); overLimit || len(faults) > 0 {
+		return created, sourceError{cmp.Or(errors.Join(faults...), err)}
+	}
+	return created, err
+}
