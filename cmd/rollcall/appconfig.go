@@ -35,6 +35,7 @@ settings of the server itself.)
 		newConfigSyntax(t),
 		newConfigCheck(t),
 		newConfigRotateKey(t),
+		newConfigExport(t), newConfigApply(t), newConfigDiff(t),
 	)
 	t.scopeFlags(c)
 	for _, sub := range c.Commands() {

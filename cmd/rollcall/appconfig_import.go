@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -24,8 +25,8 @@ func newConfigImport(t *tool) *cobra.Command {
 	c := &cobra.Command{
 		Use: "import NACOS", Short: "Copy the configurations of a namespace from a Nacos server", Args: cobra.ExactArgs(1),
 		Long: `Copy the configurations of a namespace from a running Nacos server, given as host:port or URL, with
-their types, descriptions and tags; with --group only those of one group. Files are not read. What exists
-here already stays as it is. Import before you move the clients that read them.
+their types, descriptions and tags; with --group only those of one group. What exists here already stays
+as it is. Import before you move the clients that read them. For a zip or a folder, use appconfig apply.
 
 The command names each configuration that is different here, is refused, or has a gray release, and then
 exits with 1.
@@ -33,6 +34,9 @@ exits with 1.
 With --follow, the command then copies each change at the Nacos server until you stop it, so that clients
 can move one by one. What was changed here too stays as it is, and the command names it.`,
 		RunE: func(c *cobra.Command, args []string) error {
+			if _, err := os.Stat(args[0]); namesFile(args[0]) || err == nil && strings.Contains(args[0], "/") {
+				return usagef("%q looks like a file, and files are not read: name a running Nacos server, or publish a zip or a folder with rollcall appconfig apply %[1]s", args[0])
+			}
 			cl, err := t.client()
 			if err != nil {
 				return err

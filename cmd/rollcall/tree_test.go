@@ -161,6 +161,9 @@ func TestCommandTree_RefusalsExitWith1AndShowTheReason(t *testing.T) {
 			return
 		}
 		args := nothingThere(t, c, path, server.URL)
+		if c.Name() == "apply" { // it reads its files before it calls
+			args[len(path)] = configFolder(t, "a", "1")
+		}
 		code, message := exitOf(t, args...)
 		require.Equal(t, 1, code, "%q: %s", args, message)
 		require.Contains(t, message, `the disk is full\n\u001b[2J`, args)

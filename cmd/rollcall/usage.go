@@ -24,6 +24,9 @@ func exitCode(err error) int {
 	if _, ok := errors.AsType[usageError](err); ok {
 		return 2
 	}
+	if errors.Is(err, errDifferent) {
+		return 3
+	}
 	if err != nil {
 		return 1
 	}

@@ -1,0 +1,219 @@
+package main
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/internal/bundle"
+	"rollcall/naming"
+)
+
+// configExport is the result of appconfig export.
+type configExport struct {
+	File           string `json:"file"`
+	Namespace      string `json:"namespace"`
+	Configurations int    `json:"configurations"`
+	Encrypted      int    `json:"encrypted"` // by their clients
+}
+
+func newConfigExport(t *tool) *cobra.Command {
+	var selection api.ConfigSelection
+	var force bool
+	c := &cobra.Command{
+		Use: "export DIR|FILE.zip", Short: "Save the configurations of a namespace in a folder or a zip", Args: cobra.ExactArgs(1),
+		Long: `Save the configurations of a namespace as files GROUP/DATAID, with their attributes in .metadata.yml; with
+--group only those of one group. A name that ends in .zip gives a zip that Nacos can import too.
+
+The files appear only when the export is complete, and only you can read them. Former versions and gray
+releases are not exported. "rollcall appconfig apply" publishes the files again.`,
+		Example: `  rollcall appconfig export ./configs
+  rollcall appconfig export prod.zip -n prod --group SHOP`,
+		RunE: func(c *cobra.Command, args []string) error {
+			target := filepath.Clean(args[0])
+			if err := checkExportTarget(target, force); err != nil {
+				return err
+			}
+			cl, err := t.client()
+			if err != nil {
+				return err
+			}
+			selection.Namespace, selection.Group = t.namespace, t.namedGroup(c)
+			files, err := saveExport(target, func(w io.Writer) error { return cl.ExportConfigs(c.Context(), selection, w) })
+			if err != nil {
+				return err
+			}
+			result := configExport{File: target, Namespace: t.namespace, Configurations: len(files)}
+			for _, f := range files {
+				if f.DataKey != nil {
+					result.Encrypted++
+				}
+			}
+			if result.Encrypted > 0 {
+				printf(c.ErrOrStderr(), "note: clients have encrypted %d of the contents. Rollcall imports them with their keys; do not import them into Nacos, which ignores the keys\n", result.Encrypted)
+			}
+			if force && !isZipName(target) {
+				warnOfOtherFiles(c, target, files)
+			}
+			return t.print(c.OutOrStdout(), result, func(w io.Writer) {
+				printf(w, "exported %s of namespace %s to %s\n", countConfigs(len(files)), t.namespace, target)
+			})
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&selection.DataID, "name", "", "only the data ids that match a pattern, in which * stands for any text")
+	f.BoolVar(&selection.Partial, "partial", false, "leave out what you may not read, instead of failing")
+	f.BoolVar(&force, "force", false, "replace the zip, or the files of the same names in the folder")
+	return c
+}
+
+// namedGroup returns the value of --group, and "" for all groups if the flag is not given.
+func (t *tool) namedGroup(c *cobra.Command) string {
+	if c.Flags().Changed("group") {
+		return t.group
+	}
+	return ""
+}
+
+func countConfigs(n int) string {
+	if n == 1 {
+		return "1 configuration"
+	}
+	return fmt.Sprint(n, " configurations")
+}
+
+func isZipName(name string) bool { return strings.EqualFold(filepath.Ext(name), ".zip") }
+
+func checkExportTarget(target string, force bool) error {
+	info, err := os.Stat(target)
+	switch {
+	case target == "-":
+		return usagef("an export is checked before it is kept, so it cannot go to standard output: name a folder or FILE.zip")
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case isZipName(target) && !info.Mode().IsRegular(), !isZipName(target) && !info.IsDir():
+		return fmt.Errorf("%s exists and is of another kind: name a folder, or a file that ends in .zip", target)
+	case force:
+		return nil
+	case !info.IsDir():
+		return fmt.Errorf("%s exists: choose another name, or replace it with --force", target)
+	}
+	entries, err := os.ReadDir(target)
+	if len(entries) > 0 {
+		return fmt.Errorf("%s is not empty: choose another folder, or replace the files of the same names with --force", target)
+	}
+	return err
+}
+
+// saveExport fetches a zip into a private folder, verifies it, and moves it or its files to target. It
+// returns the files without their contents.
+func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File, err error) {
+	parent := filepath.Dir(target)
+	info, err := os.Stat(target)
+	merge := err == nil && info.IsDir()
+	if merge { // it may be a mount, or in a folder that cannot be written
+		parent = target
+	}
+	work := filepath.Join(parent, "..export-"+rand.Text()) // apply ignores such a name
+	if err := os.Mkdir(work, 0o700); err != nil {
+		return nil, notCreated(filepath.Join(parent, filepath.Base(target)), err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
+
+	complete := filepath.Join(work, "export.zip")
+	err = writePrivate(complete, fetch)
+	if err == nil {
+		files, complete, err = unpackExport(complete, !isZipName(target))
+	}
+	if err == nil && merge {
+		return files, moveInto(target, path.Join(filepath.Base(work), filepath.Base(complete)))
+	}
+	if err == nil {
+		err = os.Rename(complete, target)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s was not written: %w", target, err)
+	}
+	return files, syncFolder(parent)
+}
+
+func writePrivate(name string, write func(io.Writer) error) error {
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(write(file), file.Sync(), file.Close())
+}
+
+// unpackExport verifies a zip. It returns the name of the zip, or with unpack that of a new folder beside it.
+func unpackExport(zip string, unpack bool) (files []bundle.File, name string, err error) {
+	b, err := bundle.Open(zip, bundle.Options{})
+	if err != nil {
+		return nil, "", fmt.Errorf("the export could not be applied again: %w", err)
+	}
+	defer func() { _ = b.Close() }() // it was only read
+	if !unpack {
+		return b.Files, zip, nil
+	}
+	name = filepath.Join(filepath.Dir(zip), "files")
+	if err := os.Mkdir(name, 0o700); err != nil {
+		return nil, "", err
+	}
+	root, err := os.OpenRoot(name)
+	if err != nil {
+		return nil, "", err
+	}
+	return b.Files, name, errors.Join(bundle.NewFolderWriter(root).Copy(b.Files), root.Close())
+}
+
+// moveInto moves the files of the folder from, which is within target, to the same places in target.
+func moveInto(target, from string) error {
+	root, err := os.OpenRoot(target) // follows no link that leaves target
+	if err != nil {
+		return err
+	}
+	err = fs.WalkDir(root.FS(), from, func(name string, e fs.DirEntry, err error) error {
+		to := "." + strings.TrimPrefix(name, from)
+		switch {
+		case err != nil:
+			return err
+		case e.IsDir():
+			return root.MkdirAll(to, 0o700)
+		}
+		return root.Rename(name, to)
+	})
+	if err = errors.Join(err, root.Close()); err != nil {
+		return fmt.Errorf("%s has only a part of the export: %w", target, err)
+	}
+	return nil
+}
+
+// warnOfOtherFiles names the files in a folder that are not from the export, and that apply would publish.
+func warnOfOtherFiles(c *cobra.Command, folder string, exported []bundle.File) {
+	b, err := bundle.Open(folder, bundle.Options{DefaultGroup: naming.DefaultGroup})
+	if err != nil {
+		printf(c.ErrOrStderr(), "warning: other files in %s keep it from being applied: %v\n", folder, err)
+		return
+	}
+	fresh := make(map[[2]string]bool, len(exported))
+	for _, f := range exported {
+		fresh[[2]string{f.Group, f.DataID}] = true
+	}
+	for _, f := range b.Files {
+		if !fresh[[2]string{f.Group, f.DataID}] {
+			printf(c.ErrOrStderr(), "warning: %s is not from this export, and stays; apply would publish it\n", filepath.Join(folder, f.Path))
+		}
+	}
+}
