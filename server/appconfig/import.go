@@ -14,7 +14,12 @@ type Item struct {
 	// Edit is that of [Store.Edit]. It runs for the check and again for the write, so that contents need
 	// not stay in memory, and concurrently with that of other items.
 	Edit func(*Config) error
+	// Bytes is the size of the content, if it is known. Fewer large items than small ones run at a time.
+	Bytes int
 }
+
+// importBytes bounds the contents on which the imports of a node work at a time.
+const importBytes = 4 * MaxContent
 
 // Policy says what an import does with a configuration that exists.
 type Policy int
@@ -113,6 +118,11 @@ func (s *Store) plan(ctx context.Context, items []Item, policy Policy, w Write) 
 }
 
 func (s *Store) importItem(ctx context.Context, item Item, w Write) Outcome {
+	size := int64(min(item.Bytes, importBytes))
+	if err := s.importing.Acquire(ctx, size); err != nil {
+		return Outcome{Effect: EffectFailed, Err: err}
+	}
+	defer s.importing.Release(size)
 	result, err := s.Edit(ctx, item.Key, w, item.Edit)
 	switch {
 	case errors.Is(err, ErrChanged):

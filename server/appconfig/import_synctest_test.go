@@ -3,6 +3,7 @@ package appconfig
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -14,7 +15,7 @@ import (
 // items returns an item for each pair of name and content.
 func items(pairs ...string) (out []Item) {
 	for n := 0; n < len(pairs); n += 2 {
-		out = append(out, Item{id(pairs[n]), func(c *Config) error { c.Content = pairs[n+1]; return nil }})
+		out = append(out, Item{Key: id(pairs[n]), Edit: func(c *Config) error { c.Content = pairs[n+1]; return nil }})
 	}
 	return out
 }
@@ -105,5 +106,30 @@ func TestSyntax_ModeOfTheNamespace(t *testing.T) {
 		require.NoError(t, err)
 		require.Nil(t, result.Warning)
 		require.ErrorContains(t, s.SetSyntaxMode(t.Context(), "public", "on"), "off, warn or refuse")
+	})
+}
+
+func TestImport_WorksOnFewLargeItemsAtATime(t *testing.T) {
+	bubble(t, func(t *testing.T, s *Store, _ *records) {
+		var begun atomic.Int64
+		goCh, doneCh := make(chan struct{}), make(chan error)
+		large := make([]Item, 20)
+		for n := range large {
+			large[n] = Item{Key: id(fmt.Sprint(n)), Bytes: MaxContent, Edit: func(c *Config) error {
+				begun.Add(1)
+				<-goCh
+				c.Content = "1"
+				return nil
+			}}
+		}
+		go func() {
+			_, err := s.Import(t.Context(), large, Abort, Write{})
+			doneCh <- err
+		}()
+		synctest.Wait()
+		atOnce := begun.Load()
+		close(goCh)
+		require.NoError(t, <-doneCh)
+		require.LessOrEqual(t, atOnce, int64(importBytes/MaxContent))
 	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
 	"rollcall/consistency"
@@ -76,6 +77,8 @@ type Store struct {
 	turns    [256]turn // of writers, by the hash of the head's name
 	trimming turn
 
+	importing *semaphore.Weighted // counts Item.Bytes
+
 	noteMu sync.Mutex // one reads a record at a time, so that the last one has the newest
 
 	mu         sync.Mutex
@@ -104,7 +107,7 @@ func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg promet
 	s := &Store{
 		records: records, keys: keys, limits: limits, log: log.With("component", "appconfig"),
 		notices: rate.NewLimiter(rate.Every(time.Minute), 1), warnings: rate.NewLimiter(rate.Every(time.Second), 20),
-		wakeCh: make(chan struct{}, 1), trimming: make(turn, 1),
+		wakeCh: make(chan struct{}, 1), trimming: make(turn, 1), importing: semaphore.NewWeighted(importBytes),
 		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
 		unverified: make(map[*watch]struct{}), withheld: make(map[*watch]struct{}), watchers: make(map[*Watcher]struct{}), skips: newSkips(), counts: make(map[string]int),
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{

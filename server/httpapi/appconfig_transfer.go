@@ -170,7 +170,8 @@ func (s *Server) transfer(q *request, items []appconfig.Item, policy appconfig.P
 	for n, o := range outcomes {
 		if o.Effect == appconfig.EffectConflict {
 			conflicts = append(conflicts, items[n].Key)
-		} else if o.Effect == appconfig.EffectSkipped {
+		}
+		if o.Effect == appconfig.EffectSkipped {
 			skipped = append(skipped, items[n].Key)
 		}
 	}

@@ -18,6 +18,7 @@ func Items(namespace string, files []bundle.File) []appconfig.Item {
 	for n := range files {
 		f := &files[n]
 		items[n].Key = naming.ServiceKey{Namespace: namespace, Group: f.Group, Name: f.DataID}
+		items[n].Bytes = f.Size
 		items[n].Edit = func(c *appconfig.Config) error {
 			content, err := f.Content()
 			if err != nil {
@@ -77,7 +78,7 @@ func Clones(ctx context.Context, store *appconfig.Store, copies []Copy) ([]appco
 			continue
 		}
 		number, checksum := source.Number, source.MD5()
-		items = append(items, appconfig.Item{Key: c.To, Edit: func(target *appconfig.Config) error {
+		items = append(items, appconfig.Item{Key: c.To, Bytes: len(source.Content), Edit: func(target *appconfig.Config) error {
 			v, err := store.Version(ctx, c.From, number)
 			if err != nil {
 				return err
