@@ -34,7 +34,8 @@
 // # Goroutines
 //
 //   - maintain drops old versions, converts records and completes the replacement of a key, until Close.
-//   - Short-lived ones reload the records, remind listeners, and write the waiting mappings of Dubbo.
+//   - Short-lived ones reload the records, remind listeners, forget those that have left, and write the
+//     waiting mappings of Dubbo.
 //   - Work on many records runs up to 64 goroutines until it returns, so that writes share log entries.
 //
 // # Decisions
