@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"rollcall/naming"
-	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/nacos"
 	"rollcall/server/internal/web"
@@ -51,12 +50,19 @@ func (s *Server) removeConfigV1(q *request) (any, error) {
 	return s.removeConfig(q)
 }
 
-// selectRemovalByIDs replaces the entry of a request if delType selects that call of v1, which needs no key.
-func (s *Server) selectRemovalByIDs(q *request) {
-	if q.URL.Path == transferV1 && q.Method == http.MethodDelete && q.Word("delType") != "" {
-		r := route{q.Method, "delType", access.WriteConfig, s.removeConfigs, "", "delType ids="}
-		q.entry = &entry{q.dialect, r, web.ParametersOf(transferV1, r.parameters)}
+// selectCall replaces the entry of a request if a parameter selects a call of v1 that requires other
+// parameters than its route.
+func (s *Server) selectCall(q *request) {
+	r := q.entry.route
+	switch {
+	case q.URL.Path == transferV1 && r.method == http.MethodDelete && q.Word("delType") != "":
+		r.serve, r.parameters = s.removeConfigs, "delType ids="
+	case q.URL.Path == "/nacos/v1/cs/history" && q.Word("search") != "":
+		r.serve, r.parameters = s.historyPage, "dataId= group= tenant search pageNo pageSize"
+	default:
+		return
 	}
+	q.entry = &entry{q.dialect, r, web.ParametersOf(q.URL.Path, r.parameters)}
 }
 
 // require checks parameters that only some calls of a route need. The names are those of [web.ParametersOf].

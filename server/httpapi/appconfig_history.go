@@ -78,21 +78,10 @@ func (q *request) historyRows() (k naming.ServiceKey, rows []historyRow, err err
 	return k, rows, err
 }
 
-// historyV1 serves the path of v1 on which a parameter selects the list or one row.
-func (s *Server) historyV1(q *request) (any, error) {
-	search, err := q.Choice("search", "accurate")
-	switch {
-	case err != nil:
-		return nil, q.configFault(err)
-	case search != "":
-		return s.historyPage(q)
-	}
-	return s.historyByID(q)
-}
-
 func (s *Server) historyPage(q *request) (any, error) {
+	_, searchErr := q.Choice("search", "accurate")
 	no, size, err := q.pageV3()
-	if err != nil {
+	if err = cmp.Or(searchErr, err); err != nil {
 		return nil, q.configFault(err)
 	}
 	size = min(size, maxPage)
@@ -110,9 +99,6 @@ func (s *Server) historyByID(q *request) (any, error) {
 
 // namedRow returns the row with the id in the parameter nid; nil if there is none.
 func (q *request) namedRow() (*historyRow, error) {
-	if err := q.require("nid!"); err != nil {
-		return nil, err
-	}
 	id, err := q.Integer("nid", 0)
 	if err != nil {
 		return nil, q.configFault(err)

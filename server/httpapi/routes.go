@@ -128,7 +128,7 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 		s.refuse(e.dialect, err, r.URL.Path).write(w)
 		return
 	}
-	s.selectRemovalByIDs(q)
+	s.selectCall(q)
 	var result any
 	basic := e.version == 0 || strings.HasPrefix(r.URL.Path, "/nacos/prometheus")
 	asked := access.Request{Permission: e.permission, Credentials: web.Credentials(r, q.params, basic), Describe: q.describe}

@@ -193,7 +193,7 @@ func (s *Server) table() []group {
 			{"POST", "configs", access.WriteConfig, s.publishConfig, "Publish a configuration", config + " tenant"},
 			{"DELETE", "configs", access.WriteConfig, s.removeConfigV1, "Remove a configuration or a gray release, or several configurations with delType=ids", "dataId= group= tenant namespaceId tag beta delType ids"},
 			{"GET", "configs/catalog", access.ReadConfig, s.configCatalog, "Attributes of a configuration", "dataId= group= tenant"},
-			{"GET", "history", access.ReadConfig, s.historyV1, "A change of a configuration, or with search=accurate a page of them", "dataId= group= tenant nid search pageNo pageSize"},
+			{"GET", "history", access.ReadConfig, s.historyByID, "A change of a configuration; with search=accurate and no nid, a page of them", "dataId= group= nid! tenant search pageNo pageSize"},
 			{"GET", "history/previous", access.ReadConfig, s.historyPrevious, "The newest former content of a configuration", "dataId= group= id! tenant"},
 			{"GET", "history/configs", access.ReadConfig, s.configNames, "All configurations of a namespace", "tenant"},
 			{"POST", "configs/listener", access.ReadConfig, s.listenConfigs, "Wait until a configuration differs from what the client has", "Listening-Configs tenant"},
