@@ -74,12 +74,12 @@ func (s *Server) stopBeta(q *request) (any, error) {
 		return nil, err
 	}
 	_, err = q.configs.Stop(q.Context(), k, appconfig.BetaName, q.configWrite())
-	switch {
-	case err != nil && !errors.Is(err, appconfig.ErrNoRelease):
+	switch missing := errors.Is(err, appconfig.ErrNoRelease); {
+	case err != nil && !missing:
 		return nil, q.configFault(err)
 	case q.version == 1:
 		return answer{http.StatusOK, jsonText, object("code", http.StatusOK, "message", "stop beta ok", "data", true)}, nil
-	case err != nil:
+	case missing:
 		return jsonBody(object("code", wire.CodeServerError, "message", "remove beta data error", "data", false)), nil
 	}
 	return true, nil
