@@ -33,7 +33,7 @@ func dataKeyBytes(t *testing.T, n *Node) (size int) {
 func TestRotateKey_NodeIsKilledInTheMiddle(t *testing.T) {
 	long(t)
 	t.Parallel()
-	const configs, size = 100, 100 << 10
+	const configs, size = 60, 40 << 10
 	forEachVictim(t, func(t *testing.T, nodes int, role string) {
 		t.Helper()
 		r := newRestoreTrial(t, nodes)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"rollcall/consistency"
 	"rollcall/naming"
 )
@@ -58,7 +60,15 @@ func (s *Store) rewrite(ctx context.Context) error {
 		} else {
 			records = append(records, s.records.Records(naming.ServiceKey{}, CollectionVersions)...)
 		}
-		err = each(ctx, len(records), func(n int) error { return s.rewriteRecord(ctx, records[n], ring) })
+		room := semaphore.NewWeighted(maxWrite) // in bytes: publications wait behind the writes that are under way
+		err = each(ctx, len(records), func(n int) error {
+			size := int64(min(len(records[n].Value), maxWrite))
+			if err := room.Acquire(ctx, size); err != nil {
+				return err
+			}
+			defer room.Release(size)
+			return s.rewriteRecord(ctx, records[n], ring)
+		})
 		if err != nil || len(ring.ciphers) == 1 {
 			return err
 		}
