@@ -92,7 +92,7 @@ func (q *request) configKey() (naming.ServiceKey, error) {
 // configClient returns the caller as gray releases see it. Its address is that of the socket: any client
 // can set a forwarding header.
 func (q *request) configClient() appconfig.Client {
-	return appconfig.Client{Address: addressOf(q.RemoteAddr), Tag: q.Header.Get("Vipserver-Tag"), Agent: web.Agent(q.Request)}
+	return appconfig.Client{Address: addressOf(q.RemoteAddr), Tag: q.Header.Get(nacos.TagHeader), Agent: web.Agent(q.Request)}
 }
 
 // configWrite returns the author of a change. That is the login, never a name in a parameter.

@@ -84,13 +84,3 @@ func (s *Server) stopBeta(q *request) (any, error) {
 	}
 	return true, nil
 }
-
-// stopTag ends the release of a tag, if there is one. Nacos expects the name of the release in place of the tag.
-func (q *request) stopTag(k naming.ServiceKey, tag string) error {
-	for _, name := range [...]string{appconfig.Rule{Tag: tag}.Name(), tag} {
-		if _, err := q.configs.Stop(q.Context(), k, name, q.configWrite()); !errors.Is(err, appconfig.ErrNoRelease) {
-			return err
-		}
-	}
-	return nil
-}

@@ -78,12 +78,7 @@ func (s *Server) removeConfig(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if tag := q.Text("tag", ""); tag != "" {
-		err = q.stopTag(k, tag)
-	} else {
-		err = q.configs.Remove(q.Context(), k, q.configWrite())
-	}
-	if err != nil {
+	if err := nacos.Remove(q.Context(), q.configs, k, q.Text("tag", ""), q.configWrite()); err != nil {
 		return nil, q.configFault(err)
 	}
 	return configDone(q), nil
