@@ -232,6 +232,7 @@ func (s *Server) table() []group {
 		{singleV2, "/nacos/v3/admin/cs/", []route{
 			{"GET", "listener", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all namespaceId"},
 			{"DELETE", "config/batch", access.WriteConfig, s.removeConfigs, "Remove several configurations", "ids="},
+			{"PUT", "config/metadata", access.WriteConfig, s.describeConfig, "Change the description and the tags of a configuration", configV3 + " desc configTags"},
 		}},
 		{singleV2, consoles, []route{
 			{"GET", "cs/config/listener/ip", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all namespaceId"},
