@@ -136,9 +136,10 @@ func (c *Cluster) awaitConfigListeners(t *testing.T, want int) (used *Node) {
 // its restart. The listener is called exactly once for each change.
 func TestRuntimes_AppConfigSDKs(t *testing.T) {
 	long(t)
-	for _, name := range []string{"java-1.4.7", "java-2.0.4", "java-2.5.1", "java-3.1.1", "python-2.0.11", "python-3.2.0", "node-2.6.3"} {
+	for _, name := range []string{"java-1.4.7", "java-2.0.4", "java-2.5.1", "java-3.1.1", "java-3.2.1", "go-v2-2.3.2", "python-2.0.11", "python-3.2.0", "node-2.6.3"} {
 		t.Run(name, func(t *testing.T) {
-			client, version, _ := strings.Cut(name, "-")
+			last := strings.LastIndex(name, "-")
+			client, version := name[:last], name[last+1:]
 			program, c := installConfigProgram(t, client, version), StartCluster(t, 3)
 			p := program.start(t, c, t.TempDir())
 			p.do(t, "get", "")

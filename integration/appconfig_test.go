@@ -16,6 +16,7 @@ import (
 	v1clients "github.com/nacos-group/nacos-sdk-go/clients"
 	v1constant "github.com/nacos-group/nacos-sdk-go/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/clients"
+	"github.com/nacos-group/nacos-sdk-go/v2/clients/config_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 	v1vo "github.com/nacos-group/nacos-sdk-go/vo"
@@ -32,7 +33,8 @@ type configClient struct {
 
 const configGroup = "DEFAULT_GROUP"
 
-func configClientV2(t *testing.T, nodes []*Node) configClient {
+// sdkForConfigs returns the Go SDK of 2.x with labels for its connections.
+func sdkForConfigs(t *testing.T, nodes []*Node, labels map[string]string) config_client.IConfigClient {
 	t.Helper()
 	var servers []constant.ServerConfig
 	for _, n := range nodes {
@@ -40,10 +42,14 @@ func configClientV2(t *testing.T, nodes []*Node) configClient {
 	}
 	dir := scratchDir(t)
 	c, err := clients.NewConfigClient(vo.NacosClientParam{
-		ClientConfig: &constant.ClientConfig{TimeoutMs: 5000, LogDir: dir, CacheDir: dir, LogLevel: "warn"}, ServerConfigs: servers,
+		ClientConfig: &constant.ClientConfig{TimeoutMs: 5000, LogDir: dir, CacheDir: dir, LogLevel: "warn", AppConnLabels: labels}, ServerConfigs: servers,
 	})
 	require.NoError(t, err)
 	t.Cleanup(c.CloseClient)
+	return c
+}
+
+func configClientV2(c config_client.IConfigClient) configClient {
 	return configClient{
 		get: func(id string) (string, error) { return c.GetConfig(vo.ConfigParam{DataId: id, Group: configGroup}) },
 		publish: func(id, content string) (bool, error) {
@@ -101,7 +107,7 @@ func TestAppConfig_SDKs(t *testing.T) {
 	t.Parallel()
 	c := StartCluster(t, 3)
 	c.await(t)
-	v1, v2 := configClientV1(t, c.Nodes), configClientV2(t, c.Nodes)
+	v1, v2 := configClientV1(t, c.Nodes), configClientV2(sdkForConfigs(t, c.Nodes, nil))
 	for name, pair := range map[string][2]configClient{"v1": {v1, v2}, "v2": {v2, v1}} {
 		writer, reader := pair[0], pair[1]
 		id := "app-" + name + ".yaml"

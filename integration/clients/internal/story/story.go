@@ -58,18 +58,26 @@ const (
 	recovery = time.Minute
 )
 
-func run(name string, dial func([]Server, string) (Client, error)) error {
-	var servers []Server
+// Servers returns the addresses in the variable SERVERS.
+func Servers() (servers []Server, err error) {
 	for text := range strings.SplitSeq(os.Getenv("SERVERS"), ",") {
 		host, port, err := net.SplitHostPort(text)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		servers = append(servers, Server{host, n})
+	}
+	return servers, nil
+}
+
+func run(name string, dial func([]Server, string) (Client, error)) error {
+	servers, err := Servers()
+	if err != nil {
+		return err
 	}
 	service := os.Getenv("SERVICE")
 	client := func(of string) (Client, error) {

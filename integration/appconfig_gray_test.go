@@ -1,0 +1,60 @@
+//go:build !race
+
+package integration
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+	"github.com/stretchr/testify/require"
+)
+
+// setRelease publishes a gray release of app.yaml with the command line.
+func setRelease(t *testing.T, n *Node, content string, rule ...string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "app.yaml")
+	require.NoError(t, os.WriteFile(file, []byte(content), 0o600))
+	n.RequireTool(t, append([]string{"appconfig", "gray", "set", "app.yaml", file}, rule...)...)
+}
+
+// Clients of the Go SDK get the gray release of their tag or label, until it is stopped or promoted.
+func TestAppConfig_GrayWithGoSDK(t *testing.T) {
+	t.Parallel()
+	const id = "app.yaml"
+	n := StartNode(t)
+	sdk := sdkForConfigs(t, []*Node{n}, map[string]string{"Vipserver-Tag": "blue"})
+	tagged, labelled := configClientV2(sdk), configClientV2(sdkForConfigs(t, []*Node{n}, map[string]string{"zone": "a"}))
+	read := func(wantTagged, wantLabelled string) {
+		t.Helper()
+		pause(t, secs(0.5)) // beyond five reads a second, the SDK answers from its snapshot
+		for want, c := range map[*string]configClient{&wantTagged: tagged, &wantLabelled: labelled} {
+			got, err := c.get(id)
+			require.NoError(t, err)
+			require.Equal(t, *want, got)
+		}
+	}
+	publishConfig(t, n, id, "main")
+	require.NoError(t, done(sdk.PublishConfig(vo.ConfigParam{DataId: id, Group: configGroup, Content: "blue", Tag: "blue"})))
+	read("blue", "main")
+
+	h := make(heard, 1000)
+	require.NoError(t, labelled.listen(id, func(content string) { h <- content }))
+	// The SDK overlooks a notification while it handles the one before, so each attempt has another text.
+	var gray string
+	attempts := 0
+	eventually(t, secs(60), func() error {
+		attempts++
+		gray = fmt.Sprint("zone-", attempts)
+		setRelease(t, n, gray, "--label", "zone=a")
+		return h.awaits(gray)
+	})
+	read("blue", gray)
+
+	n.RequireTool(t, "appconfig", "gray", "stop", id, "tag_blue")
+	read("main", gray)
+	n.RequireTool(t, "appconfig", "gray", "promote", id)
+	read(gray, gray)
+}
