@@ -45,6 +45,8 @@ func TestSeed_LoadsBeforeReady_AndOnlyOnce(t *testing.T) {
 	n := runNode(t, cfg)
 	require.Equal(t, "1", configCall(t, n, "GET", "", "a", ""))
 	require.Equal(t, "3", configCall(t, n, "GET", "test", "a", ""))
+	_, lines := request(t, n, "GET", "/rollcall/v1/audit", nil)
+	require.Contains(t, lines, `"appconfig-seed"`)
 	configCall(t, n, "POST", "", "a", "changed")
 	configCall(t, n, "DELETE", "", "b", "")
 	require.NoError(t, n.Close())

@@ -114,7 +114,7 @@ func (m *metadata) parseOld(raw []byte) error {
 	for line := range strings.SplitSeq(text, "\n") {
 		n++
 		if name, value, ok := strings.Cut(line, "="); ok {
-			m.lines[strings.TrimSpace(name)] = value
+			m.lines[strings.TrimSpace(name)] = strings.TrimSpace(value)
 		} else if strings.TrimSpace(line) != "" {
 			return fmt.Errorf("line %d has no =. Write lines such as DEFAULT_GROUP.app~yaml.app=shop", n)
 		}

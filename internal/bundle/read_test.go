@@ -116,7 +116,7 @@ func TestReadZip_NewMetadata_ValuesAreText(t *testing.T) {
 }
 
 func TestReadZip_OldMetadata_NamesApplications(t *testing.T) {
-	b, err := readZip(zipOf(t, "G/a.b.yml", "1", "G/c", "2", ".meta.yml", "\ufeffG.a.b~yml.app=shop\r\n\r\n"), bundle.Options{OnlyListed: true})
+	b, err := readZip(zipOf(t, "G/a.b.yml", "1", "G/c", "2", ".meta.yml", "\ufeffG.a.b~yml.app = shop \r\n\r\n"), bundle.Options{OnlyListed: true})
 	require.NoError(t, err)
 	require.Equal(t, bundle.FormatOld, b.Format)
 	require.Equal(t, bundle.Attributes{App: new("shop")}, b.Files[0].Attributes)

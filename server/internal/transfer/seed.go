@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"rollcall/consistency"
 	"rollcall/internal/bundle"
 	"rollcall/naming"
@@ -97,6 +99,7 @@ func (s *Seed) Failed() <-chan error { return s.failedCh }
 // Start begins to load in the background. failed is the channel of the persistent store.
 func (s *Seed) Start(store *appconfig.Store, records appconfig.Records, failed <-chan error) error {
 	s.wg.Go(func() {
+		notices := rate.Sometimes{Interval: time.Minute}
 		var retry <-chan time.Time
 		if len(s.sources) > 0 {
 			retry = time.After(0)
@@ -119,7 +122,8 @@ func (s *Seed) Start(store *appconfig.Store, records appconfig.Records, failed <
 				s.waiting.Store(nil)
 				continue
 			}
-			if s.Ready() != nil {
+			if s.Ready() != nil && s.ctx.Err() == nil {
+				notices.Do(func() { s.log.Info("appconfig-seed is not loaded yet, so the node is not ready", "err", err) })
 				s.waiting.Store(new(fmt.Errorf("%w: the configurations of appconfig-seed are not loaded yet: %w", consistency.ErrNotReady, err)))
 			}
 			retry = time.After(retryPause)
@@ -234,12 +238,19 @@ func (s *Seed) read(store *appconfig.Store) (items []appconfig.Item, closeAll fu
 	return items, closeAll, errors.Join(faults...)
 }
 
+// storeAudit is the [consistency.Auditor] of work that only writes records, whose lines the store makes.
+type storeAudit struct{}
+
+func (storeAudit) Note(consistency.Author, consistency.Note) {}
+func (storeAudit) Wrote()                                    {}
+
 // write imports the items. Its errors go to the log, so they leave out the parser's message, which may quote
 // a content.
 func (s *Seed) write(store *appconfig.Store, items []appconfig.Item, dryRun bool) (created int, err error) {
 	const author = "appconfig-seed"
 	w := appconfig.Write{User: author, Note: "first start", Syntax: appconfig.SyntaxRefuse, DryRun: dryRun}
-	outcomes, err := store.Import(consistency.WithActor(s.ctx, author), items, appconfig.Skip, w)
+	ctx := consistency.WithAuthor(s.ctx, consistency.Author{Actor: author, User: author, Auditor: storeAudit{}})
+	outcomes, err := store.Import(ctx, items, appconfig.Skip, w)
 	var faults []error
 	for n, o := range outcomes {
 		k := items[n].Key
