@@ -3,7 +3,6 @@
 package integration
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -20,7 +19,8 @@ func setRelease(t *testing.T, n *Node, content string, rule ...string) {
 	n.RequireTool(t, append([]string{"appconfig", "gray", "set", "app.yaml", file}, rule...)...)
 }
 
-// Clients of the Go SDK get the gray release of their tag or label, until it is stopped or promoted.
+// Clients of the Go SDK read the gray release of their tag or label, until it is stopped or promoted.
+// Listeners are left to TestRuntimes_AppConfigGray: this SDK begins to listen only after 5 s.
 func TestAppConfig_GrayWithGoSDK(t *testing.T) {
 	t.Parallel()
 	const id = "app.yaml"
@@ -40,21 +40,11 @@ func TestAppConfig_GrayWithGoSDK(t *testing.T) {
 	require.NoError(t, done(sdk.PublishConfig(vo.ConfigParam{DataId: id, Group: configGroup, Content: "blue", Tag: "blue"})))
 	read("blue", "main")
 
-	h := make(heard, 1000)
-	require.NoError(t, labelled.listen(id, func(content string) { h <- content }))
-	// The SDK overlooks a notification while it handles the one before, so each attempt has another text.
-	var gray string
-	attempts := 0
-	eventually(t, secs(60), func() error {
-		attempts++
-		gray = fmt.Sprint("zone-", attempts)
-		setRelease(t, n, gray, "--label", "zone=a")
-		return h.awaits(gray)
-	})
-	read("blue", gray)
+	setRelease(t, n, "zone", "--label", "zone=a")
+	read("blue", "zone")
 
 	n.RequireTool(t, "appconfig", "gray", "stop", id, "tag_blue")
-	read("main", gray)
+	read("main", "zone")
 	n.RequireTool(t, "appconfig", "gray", "promote", id)
-	read(gray, gray)
+	read("zone", "zone")
 }
