@@ -69,3 +69,6 @@ type ConfigListener struct {
 	WantedNumber int64  `json:"wantedNumber,omitempty"`
 	Release      string `json:"release,omitempty"`
 }
+
+// ListenerAbsence is how long a client that has left stays among the listeners, since it may come back.
+const ListenerAbsence = 3 * time.Second

@@ -101,9 +101,9 @@ func (w *configWait) await(c *cobra.Command, cl *client.Admin, name api.ConfigNa
 		case refused && refusal.Code != api.CodeUnavailable || client.LacksRoute(err):
 			return fmt.Errorf("the listeners of %s cannot be read: %w", name.DataID, listenersError(err))
 		case err != nil:
-			text, settled, cl = err.Error(), time.Now().Add(appconfig.Absence), w.tool.reselect(c.Context(), cl)
+			text, settled, cl = err.Error(), time.Now().Add(api.ListenerAbsence), w.tool.reselect(c.Context(), cl)
 		case len(list.Missing) > 0:
-			settled = time.Now().Add(appconfig.Absence)
+			settled = time.Now().Add(api.ListenerAbsence)
 		case list.Complete && list.Number >= own && time.Now().After(settled):
 			printf(c.ErrOrStderr(), "%s\n", confirmedSummary(name, list.Current))
 			return nil

@@ -197,7 +197,7 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 		configOut(t, "4", "gray set conn --label zone=a")
 		require.ErrorContains(t, outcome().err, "a later change has replaced version 4")
 
-		outcome = startConfigLine(t, "5", "gray set conn --label zone=a --wait=4s") // longer than appconfig.Absence
+		outcome = startConfigLine(t, "5", "gray set conn --label zone=a --wait=4s") // longer than notices.Absence
 		awaitConfigOut(t, "gray get conn label_zone=a", "5")
 		require.NoError(t, conn.Close())
 		require.ErrorContains(t, outcome().err, "127.9.9.9 at node n3 (grpc raw:v1)")

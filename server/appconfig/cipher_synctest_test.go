@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/server/internal/notices"
 )
 
 // inBothFormats runs a test with a function that replaces the key of the records, as a restore does.
@@ -63,8 +64,8 @@ func TestStore_KeyComesLate_ListenersAreTold(t *testing.T) {
 		require.NoError(t, start(t, r, 1<<20).set(t, id("a"), Config{Content: "1"}, ""))
 		_, err := late.Keys(t.Context(), Filter{})
 		require.Error(t, err, "an empty list would say that there is none")
-		w := late.Watch(func() {}, nil)
-		require.Empty(t, w.Listen(t.Context(), []Known{{Key: id("a")}}))
+		w := late.Notices().Watch(func() {}, nil)
+		require.Empty(t, w.Listen(t.Context(), []notices.Known{{Key: id("a")}}))
 		time.Sleep(time.Hour / 2)
 		key.secret.Store("a")
 		late.Reload()

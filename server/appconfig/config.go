@@ -1,8 +1,6 @@
 package appconfig
 
 import (
-	"crypto/md5" //nolint:gosec // the protocol's checksum
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -37,40 +35,6 @@ type Config struct {
 func (c *Config) same(o *Config) bool {
 	return c.Content == o.Content && c.Type == o.Type && c.Description == o.Description && c.App == o.App && c.Tags == o.Tags && c.DataKey == o.DataKey &&
 		c.Use == o.Use && c.Effect == o.Effect && c.Schema == o.Schema
-}
-
-// sum is the MD5 of a content; zero: there is none.
-type sum [md5.Size]byte
-
-// unsure is equal to no content.
-//
-//nolint:gochecknoglobals // a constant
-var unsure = sum{1}
-
-func sumOf(content string) sum { return md5.Sum([]byte(content)) } //nolint:gosec // the protocol's checksum
-
-func (s sum) String() string { return hex.EncodeToString(s[:]) }
-
-// MarshalText implements [encoding.TextMarshaler].
-func (s sum) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
-
-// UnmarshalText implements [encoding.TextUnmarshaler].
-func (s *sum) UnmarshalText(text []byte) error {
-	*s = parseSum(string(text))
-	return nil
-}
-
-// parseSum reads the checksum that a client sends. Without one it has nothing; any other text is equal to
-// no content.
-func parseSum(text string) sum {
-	if text == "" {
-		return sum{}
-	}
-	b, err := hex.DecodeString(text)
-	if err != nil || len(b) != md5.Size || sum(b) == (sum{}) {
-		return unsure
-	}
-	return sum(b)
 }
 
 // ErrChanged means that the stored content is not the one that a client expected.

@@ -22,11 +22,7 @@
 //     client is told to try again.
 //   - Content that is there already is success without a write and without a notice: thousands of
 //     processes publish the same at their start.
-//   - Each node tells its own clients what has changed, from the log that all nodes apply. A notice has
-//     no content; the client compares checksums, so that a lost or repeated notice does no harm.
-//   - Reads and listeners choose a client's version with the same function. Otherwise the client would
-//     ask for ever.
-//   - A client may listen to what it may not read. Its notices are withheld until it gets the permission.
+//   - Each node tells its own clients what has changed, from the log that all nodes apply; see package notices.
 //   - Contents are secrets. Records are encrypted with the data key, which only the secret of the cluster
 //     reveals. A node that cannot decrypt a record refuses to read it, and never says that it does not exist.
 //   - Only live versions can fill the limit. Former ones and the marks of removals give way to them.
@@ -34,8 +30,7 @@
 // # Goroutines
 //
 //   - maintain drops old versions, converts records and completes the replacement of a key, until Close.
-//   - Short-lived ones reload the records, remind listeners, forget those that have left, and write the
-//     waiting mappings of Dubbo.
+//   - Short-lived ones reload the records, and write the waiting mappings of Dubbo.
 //   - Work on many records runs up to 64 goroutines until it returns, so that writes share log entries.
 //
 // # Decisions
@@ -46,7 +41,6 @@
 //   - The age of a former version counts from its replacement. So the content that ran for a year can be
 //     restored after a bad change.
 //   - [Store.Set] treats Dubbo's mappings and definitions specially; see package quirks.
-//   - A client may listen to a configuration that was never stored in this cluster, because it has not been
-//     imported yet. The client gets no notification and keeps its copy. A removal, in contrast, is recorded
-//     for 30 days and clients are notified of it.
+//   - A removal is recorded for 30 days, so that listeners can tell it from a configuration that is not
+//     imported yet.
 package appconfig

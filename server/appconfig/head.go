@@ -6,25 +6,18 @@ import (
 	"slices"
 
 	"rollcall/consistency"
+	"rollcall/server/internal/release"
 )
 
 // head lists the versions of a configuration. A stored one is never modified.
 type head struct {
-	Last       int64    `json:"last"` // the highest number
-	ModifiedMs int64    `json:"modifiedMs"`
-	Live       []live   `json:"live,omitempty"`   // by precedence, so the main content is the last
-	Former     []former `json:"former,omitempty"` // in the order of their end
+	Last       int64       `json:"last"` // the highest number
+	ModifiedMs int64       `json:"modifiedMs"`
+	Live       release.Set `json:"live,omitempty"`
+	Former     []former    `json:"former,omitempty"` // in the order of their end
 
 	source []byte // the value that it was decoded from
 	legacy bool
-}
-
-// live is a version that clients get.
-type live struct {
-	Number int64 `json:"number"`
-	Size   int64 `json:"size"` // of its record
-	Sum    sum   `json:"md5"`
-	Rule   Rule  `json:"rule,omitzero"`
 }
 
 // former is a version that was replaced, or that marks a removal.
@@ -55,30 +48,11 @@ func (h *head) pack() []byte {
 	return compress(text)
 }
 
-// find returns the live version of a release, or for an empty name the main content. Its number is 0
-// if there is none. The head may be nil, as in the following methods.
-func (h *head) find(release string) live {
-	return h.first(func(r Rule) bool { return r.Name() == release })
-}
-
-// choose returns the version that a client gets.
-func (h *head) choose(c *Client) live { return h.first(c.matches) }
-
-func (h *head) first(fits func(Rule) bool) live {
-	if h != nil {
-		for _, l := range h.Live {
-			if fits(l.Rule) {
-				return l
-			}
-		}
-	}
-	return live{}
-}
-
-func (h *head) exists() bool { return h.find("").Number != 0 }
+// exists reports whether there is a main content. The head may be nil, as in the next two methods.
+func (h *head) exists() bool { return h != nil && h.Live.Find("").Number != 0 }
 
 // releases returns the live versions without the main content.
-func (h *head) releases() []live {
+func (h *head) releases() release.Set {
 	switch {
 	case h == nil:
 		return nil
@@ -120,7 +94,7 @@ func (h *head) numbers() []int64 {
 }
 
 func (h *head) isLive(number int64) bool {
-	return slices.ContainsFunc(h.Live, func(l live) bool { return l.Number == number })
+	return slices.ContainsFunc(h.Live, func(l release.Live) bool { return l.Number == number })
 }
 
 // with returns the head after a change, whose record has a size.
@@ -137,7 +111,7 @@ func (h *head) with(v *Version, size int64) *head {
 		next.Former = append(next.Former, former{v.Number, size, v.ModifiedMs})
 		return next
 	}
-	next.Live = append(next.Live, live{v.Number, size, parseSum(v.Checksum), v.Rule})
-	slices.SortFunc(next.Live, func(a, b live) int { return a.Rule.compare(b.Rule) })
+	next.Live = append(next.Live, release.Live{Number: v.Number, Size: size, Sum: release.ParseSum(v.Checksum), Rule: v.Rule})
+	slices.SortFunc(next.Live, func(a, b release.Live) int { return a.Rule.Compare(b.Rule) })
 	return next
 }

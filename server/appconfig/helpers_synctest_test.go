@@ -18,6 +18,8 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
+	"rollcall/server/internal/notices"
+	"rollcall/server/internal/release"
 )
 
 // records are persistent records whose leader can be away, and that count writes.
@@ -202,4 +204,31 @@ func noise(size int) string {
 	b := make([]byte, size/2)
 	_, _ = rand.Read(b)
 	return hex.EncodeToString(b)
+}
+
+// listener is a client that listens.
+type listener struct {
+	*notices.Watcher
+	seq uint64
+}
+
+func (s *Store) listener() *listener { return &listener{Watcher: s.Notices().Watch(func() {}, nil)} }
+
+func (l *listener) has(t *testing.T, k naming.ServiceKey, content string) bool {
+	t.Helper()
+	known := notices.Known{Key: k}
+	if content != "" {
+		known.MD5 = release.SumOf(content).String()
+	}
+	return len(l.Listen(t.Context(), []notices.Known{known})) > 0
+}
+
+// told returns how many notices wait for the connection.
+func (l *listener) told() (n int) {
+	for {
+		if _, _, ok := l.Next(func() uint64 { l.seq++; return l.seq }); !ok {
+			return n
+		}
+		n++
+	}
 }

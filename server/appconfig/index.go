@@ -1,23 +1,21 @@
 package appconfig
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
-	"strings"
-	"time"
 	"weak"
 
 	"rollcall/consistency"
 	"rollcall/naming"
 )
 
-// entry is the part of a configuration that stays in memory. An entry without a record has watches.
+// entry is the part of a configuration that stays in memory.
 type entry struct {
-	key     naming.ServiceKey
-	head    *head // nil: there is no record
-	watches []*watch
+	key  naming.ServiceKey
+	head *head
 	// decoded serves a fleet that reads one record at the same time. It lasts until the next garbage
 	// collection, so it needs no size limit.
 	decoded weak.Pointer[decoded]
@@ -45,7 +43,7 @@ func (s *Store) Reload() {
 	if s.reloads++; s.reloads == 1 {
 		s.reloadedCh = make(chan struct{})
 	}
-	s.background(func() {
+	s.wg.Go(func() {
 		s.noteAll()
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -86,10 +84,8 @@ func (s *Store) noteAll() {
 		names = append(names, r.Name)
 	}
 	s.mu.Lock()
-	for k, e := range s.entries {
-		if e.head != nil { // it may be gone
-			names = append(names, recordKey(k).Name)
-		}
+	for k := range s.entries { // it may be gone
+		names = append(names, recordKey(k).Name)
 	}
 	names = slices.AppendSeq(names, maps.Keys(s.sealed))
 	s.mu.Unlock()
@@ -110,26 +106,22 @@ func (s *Store) note(name string) {
 		h, err = s.decodeHead(r)
 	}
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	if err != nil {
 		s.sealed[name] = err
-		return
+	} else {
+		delete(s.sealed, name)
+		s.setHeadLocked(keyOf(name), h)
 	}
-	delete(s.sealed, name)
-	e := s.enter(keyOf(name))
-	old := e.head
-	s.setHeadLocked(e, h)
-	now := time.Now()
-	for _, x := range e.watches {
-		if old.choose(x.watcher.client).Sum != x.wanted() {
-			s.tell(x, now)
-		}
-	}
-	s.leave(e)
+	s.mu.Unlock()
+	s.notices.Changed(keyOf(name))
 }
 
-// setHeadLocked replaces the head of an entry, and updates the sums and lists.
-func (s *Store) setHeadLocked(e *entry, h *head) {
+// setHeadLocked replaces the head of a configuration, or removes it if that is nil. It updates the sums and lists.
+func (s *Store) setHeadLocked(k naming.ServiceKey, h *head) {
+	e := cmp.Or(s.entries[k], &entry{key: k})
+	if s.entries[e.key] = e; h == nil {
+		delete(s.entries, k)
+	}
 	allBefore, liveBefore := e.head.sizes()
 	all, live := h.sizes()
 	s.size, s.live, e.head = s.size+all-allBefore, s.live+live-liveBefore, h
@@ -150,23 +142,6 @@ func withMember(list []*entry, e *entry, member bool) []*entry {
 		return slices.Delete(list, at, at+1)
 	}
 	return list
-}
-
-// enter returns the entry of a key, a new one if needed.
-func (s *Store) enter(k naming.ServiceKey) *entry {
-	e := s.entries[k]
-	if e == nil {
-		e = &entry{key: naming.ServiceKey{Namespace: strings.Clone(k.Namespace), Group: strings.Clone(k.Group), Name: strings.Clone(k.Name)}}
-		s.entries[e.key] = e
-	}
-	return e
-}
-
-// leave removes an entry that is of no use.
-func (s *Store) leave(e *entry) {
-	if e.head == nil && len(e.watches) == 0 {
-		delete(s.entries, e.key)
-	}
 }
 
 // Counts returns the number of configurations in each namespace that has some. It visits no configuration.

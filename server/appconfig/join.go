@@ -9,6 +9,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/quirks"
 	"rollcall/naming"
+	"rollcall/server/internal/release"
 )
 
 // joining are the names that wait for the next write of one mapping.
@@ -80,7 +81,7 @@ func (s *Store) writeJoins(k naming.ServiceKey, j *joining) {
 func (b *batch) merge(c *Config) error {
 	all, ok := quirks.DubboApplications(c.Content)
 	if !ok || c.Content == "" {
-		if all = nil; c.Content != "" && b.write.IfMD5 != sumOf(c.Content).String() {
+		if all = nil; c.Content != "" && b.write.IfMD5 != release.SumOf(c.Content).String() {
 			return ErrChanged
 		}
 	}

@@ -77,7 +77,7 @@ func (s *Store) walk(f Filter, after naming.ServiceKey) iter.Seq[naming.ServiceK
 // describe returns a configuration if a filter's last two fields select it; otherwise it has no version.
 func (s *Store) describe(k naming.ServiceKey, f Filter) (Listed, error) {
 	out, err := view(s, k, func(c *snapshot) (Listed, error) {
-		l := c.find("")
+		l := c.Live.Find("")
 		if l.Number == 0 && f.Released && len(c.Live) > 0 {
 			l = c.Live[0]
 		}

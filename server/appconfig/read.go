@@ -10,6 +10,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/release"
 )
 
 // certainty is the time for the leader's answer. Clients that fail at once ask again at once.
@@ -76,7 +77,7 @@ func headOf(versions []*Version, short *head) *head {
 	h := &head{Last: int64(len(versions)), ModifiedMs: short.ModifiedMs, source: short.source, legacy: true}
 	for _, v := range versions {
 		if v.Number == h.Last && v.HasContent() {
-			h.Live = []live{{Number: v.Number, Size: int64(len(h.source)), Sum: parseSum(v.Checksum)}}
+			h.Live = release.Set{{Number: v.Number, Size: int64(len(h.source)), Sum: release.ParseSum(v.Checksum)}}
 		} else {
 			h.Former = append(h.Former, former{Number: v.Number})
 		}
@@ -188,7 +189,7 @@ func (s *Store) Get(ctx context.Context, k naming.ServiceKey) (*Version, error) 
 // GetFor is [Store.Get] for a client, which a gray release may match. A release has the type of the main content.
 func (s *Store) GetFor(ctx context.Context, k naming.ServiceKey, client Client) (*Version, error) {
 	return s.find(ctx, k, func(c *snapshot) (*Version, error) {
-		l := c.choose(&client)
+		l := c.Live.Choose(&client)
 		if l.Rule == (Rule{}) && client.Strict {
 			return nil, nil
 		}
@@ -197,12 +198,12 @@ func (s *Store) GetFor(ctx context.Context, k naming.ServiceKey, client Client) 
 }
 
 // served returns a live version as clients get it.
-func (c *snapshot) served(l live, content bool) (*Version, error) {
+func (c *snapshot) served(l release.Live, content bool) (*Version, error) {
 	v, err := c.version(l.Number, content)
 	if err != nil || l.Rule == (Rule{}) {
 		return v, err
 	}
-	main, err := c.version(c.find("").Number, false)
+	main, err := c.version(c.Live.Find("").Number, false)
 	if main != nil {
 		v.Type = main.Type
 	}

@@ -12,6 +12,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/release"
 )
 
 func newKey() []byte {
@@ -122,7 +123,7 @@ func (s *Store) convert(ctx context.Context, c *snapshot, ring *keyring) error {
 	for _, v := range c.inline {
 		u := ring.seal(versionKey(c.key, v.Number), v.pack()...)
 		if versions = append(versions, u); c.isLive(v.Number) {
-			h.Live = []live{{Number: v.Number, Size: int64(len(u.Value)), Sum: parseSum(v.Checksum)}}
+			h.Live = release.Set{{Number: v.Number, Size: int64(len(u.Value)), Sum: release.ParseSum(v.Checksum)}}
 		} else {
 			h.Former = append(h.Former, former{v.Number, int64(len(u.Value)), time.Now().UnixMilli()})
 		}

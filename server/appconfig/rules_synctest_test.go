@@ -1,11 +1,8 @@
 package appconfig
 
 import (
-	"bytes"
-	"log/slog"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -33,20 +30,5 @@ func TestStore_MergedMappingKeepsTheContentLimit(t *testing.T) {
 		k.Group = "mapping"
 		require.NoError(t, s.set(t, k, Config{Content: strings.Repeat("x", MaxContent)}, "0"))
 		require.ErrorContains(t, s.set(t, k, Config{Content: "y"}, "0"), "the limit is")
-	})
-}
-
-func TestStore_LogNamesEachSkippedListenerOnceAMinute(t *testing.T) {
-	bubble(t, func(t *testing.T, s *Store, _ *records) {
-		var log bytes.Buffer
-		s.log = slog.New(slog.NewTextHandler(&log, nil))
-		for range 2 {
-			for _, name := range []string{"规则.yaml", "a/b", "规则.yaml"} {
-				s.Skip(id(name), "127.0.0.1:1", CheckKey(id(name)))
-			}
-			time.Sleep(skipInterval)
-		}
-		require.Equal(t, 2, strings.Count(log.String(), "dataId=规则.yaml"))
-		require.Equal(t, 2, strings.Count(log.String(), "dataId=a/b"))
 	})
 }

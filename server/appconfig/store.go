@@ -17,6 +17,8 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/notices"
+	"rollcall/server/internal/release"
 )
 
 // The collections of the records.
@@ -62,11 +64,9 @@ type Store struct {
 	keys     Keys
 	limits   Limits
 	log      *slog.Logger
-	unknown  prometheus.Counter
 	broken   prometheus.Counter
-	notices  *rate.Limiter
+	notices  *notices.Table
 	warnings *rate.Limiter
-	skips    *skips
 	ring     atomic.Pointer[keyring]
 
 	ctx    context.Context // ends with Close
@@ -92,31 +92,21 @@ type Store struct {
 	reloads    int              // that are running
 	reloadedCh chan struct{}    // closed when the last of them ends
 	joins      map[naming.ServiceKey]*joining
-	watches    int
-	watchers   map[*Watcher]struct{} // that listen
-	serial     uint64                // of the newest one
-	departed   departed
-	told       []*watch            // that may have to be told again
-	unverified map[*watch]struct{} // that differ, until the leader confirms that this node is up to date
-	withheld   map[*watch]struct{} // that differ, while their clients may not read them
-	timing     bool                // remind will run
 }
 
 // New returns a store that is not started. Register Changed with the records before they start.
 func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg prometheus.Registerer) *Store {
 	s := &Store{
 		records: records, keys: keys, limits: limits, log: log.With("component", "appconfig"),
-		notices: rate.NewLimiter(rate.Every(time.Minute), 1), warnings: rate.NewLimiter(rate.Every(time.Second), 20),
-		wakeCh: make(chan struct{}, 1), trimming: make(turn, 1), importing: semaphore.NewWeighted(importBytes),
+		warnings: rate.NewLimiter(rate.Every(time.Second), 20),
+		wakeCh:   make(chan struct{}, 1), trimming: make(turn, 1), importing: semaphore.NewWeighted(importBytes),
 		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
-		unverified: make(map[*watch]struct{}), withheld: make(map[*watch]struct{}), watchers: make(map[*Watcher]struct{}), skips: newSkips(), counts: make(map[string]int),
-		unknown: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "rollcall_appconfig_unknown_total", Help: "Listeners with a configuration that was never here: it should be imported.",
-		}),
+		counts: make(map[string]int),
 		broken: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_appconfig_syntax_warnings_total", Help: "Configurations that were published in spite of a syntax error.",
 		}),
 	}
+	s.notices = notices.New(source{s}, s.log, reg)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	for k := range s.turns {
 		s.turns[k] = make(turn, 1)
@@ -129,10 +119,9 @@ func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg promet
 				return float64(value())
 			})
 		}
-		reg.MustRegister(s.unknown, s.broken, s.skips.total,
+		reg.MustRegister(s.broken,
 			gauge("rollcall_appconfig_bytes", "Size of the configurations of applications; appconfig-limit is the most.", func() int64 { return s.size }),
-			gauge("rollcall_appconfig_live_bytes", "Size without former versions; at appconfig-limit publications are refused.", func() int64 { return s.live }),
-			gauge("rollcall_appconfig_listeners", "Configurations that the clients of this node listen to.", func() int64 { return int64(s.watches) }))
+			gauge("rollcall_appconfig_live_bytes", "Size without former versions; at appconfig-limit publications are refused.", func() int64 { return s.live }))
 	}
 	return s
 }
@@ -150,14 +139,8 @@ func (s *Store) Close() error {
 	s.mu.Unlock()
 	s.cancel()
 	s.wg.Wait()
+	s.notices.Close()
 	return nil
-}
-
-// background runs a function unless the store is closed. The caller holds the lock.
-func (s *Store) background(fn func()) {
-	if !s.closed {
-		s.wg.Go(fn)
-	}
 }
 
 // turn is a lock whose waiters give up when their context ends.
@@ -207,6 +190,6 @@ func keyOf(head string) (k naming.ServiceKey) {
 // ID returns the number by which Nacos's answers identify a configuration. It follows from the name, and
 // is small enough for JavaScript.
 func ID(k naming.ServiceKey) uint64 {
-	h := sumOf(recordKey(k).Name)
+	h := release.SumOf(recordKey(k).Name)
 	return binary.BigEndian.Uint64(h[:]) >> 11
 }

@@ -15,6 +15,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/release"
 )
 
 func TestStore_WritesOnlyWhatChanges(t *testing.T) {
@@ -62,7 +63,7 @@ func TestStore_DefinitionOfAnotherProcessIsUnchanged(t *testing.T) {
 	for what, c := range map[string]struct{ name, content, ifMD5, want string }{
 		"another process": {name, second, "", first},
 		"another method":  {name, newer, "", newer},
-		"compare-and-set": {name, second, sumOf(first).String(), second},
+		"compare-and-set": {name, second, release.SumOf(first).String(), second},
 		"no definition":   {"app.json", second, "", second},
 	} {
 		bubble(t, func(t *testing.T, s *Store, _ *records) {
@@ -81,7 +82,7 @@ func TestStore_CountersOfManyClients(t *testing.T) {
 				for done := 0; done < 10; {
 					before, sum := s.content(t, id("n")), "0"
 					if before != "" {
-						sum = sumOf(before).String()
+						sum = release.SumOf(before).String()
 					}
 					if err := s.set(t, id("n"), Config{Content: before + "x"}, sum); err == nil {
 						done++
@@ -117,7 +118,7 @@ func TestStore_SecretsStaySecret(t *testing.T) {
 		value := string(r.Record(recordKey(id("a"))).Value) + string(r.Record(versionKey(id("a"), 1)).Value)
 		require.NotContains(t, value, "password")
 		require.NotContains(t, value, "anna")
-		sum := sumOf("password=" + strings.Repeat("x", 100))
+		sum := release.SumOf("password=" + strings.Repeat("x", 100))
 		require.NotContains(t, value, string(sum[:]))
 		r.replaceDataKey(t)
 		other := New(r, newKeys(r, "a"), DefaultLimits(), slog.New(slog.DiscardHandler), nil)
@@ -183,96 +184,6 @@ func TestStore_MappingsAreJoined(t *testing.T) {
 		require.Equal(t, writes, r.writes.Load(), "it is there")
 		require.NoError(t, s.set(t, k, Config{Content: "only"}, ""), "an operator replaces all")
 		require.Equal(t, "only", s.content(t, k))
-	})
-}
-
-// listener is a client that listens.
-type listener struct {
-	*Watcher
-	seq uint64
-}
-
-func (s *Store) listener() *listener { return &listener{Watcher: s.Watch(func() {}, nil)} }
-
-func (l *listener) has(t *testing.T, k naming.ServiceKey, content string) bool {
-	t.Helper()
-	known := Known{Key: k}
-	if content != "" {
-		known.MD5 = sumOf(content).String()
-	}
-	return len(l.Listen(t.Context(), []Known{known})) > 0
-}
-
-// told returns how many notices wait for the connection.
-func (l *listener) told() (n int) {
-	for {
-		if _, _, ok := l.Next(func() uint64 { l.seq++; return l.seq }); !ok {
-			return n
-		}
-		n++
-	}
-}
-
-func TestWatcher_HearsOfEachChange(t *testing.T) {
-	bubble(t, func(t *testing.T, s *Store, _ *records) {
-		l := s.listener()
-		require.False(t, l.has(t, id("a"), ""))
-		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
-		require.Equal(t, 1, l.told())
-		require.NoError(t, s.set(t, id("a"), Config{Content: "2"}, ""))
-		require.Zero(t, l.told(), "the client looks now")
-		require.True(t, l.has(t, id("a"), "1"), "it was slow")
-		require.False(t, l.has(t, id("a"), "2"))
-		require.NoError(t, s.set(t, id("a"), Config{Content: "3"}, ""))
-		require.NoError(t, s.set(t, id("a"), Config{Content: "2"}, ""))
-		require.Zero(t, l.told(), "it was changed back before the notice")
-		require.NoError(t, s.Remove(t.Context(), id("a"), Write{}))
-		require.Equal(t, 1, l.told())
-		require.True(t, l.Ack(l.seq))
-		require.False(t, l.Ack(l.seq))
-		require.NoError(t, s.set(t, id("a"), Config{Content: "4"}, ""))
-		time.Sleep(tellInterval + remindInterval)
-		synctest.Wait()
-		require.Equal(t, 1, l.told(), "the change after the notice")
-		l.Forget([]Known{{Key: id("a")}})
-		require.NoError(t, s.set(t, id("a"), Config{Content: "5"}, ""))
-		require.Zero(t, l.told())
-		l.Close()
-		require.Zero(t, s.watches)
-	})
-}
-
-func TestWatcher_RepeatsANoticeOnce(t *testing.T) {
-	bubble(t, func(t *testing.T, s *Store, _ *records) {
-		l := s.listener()
-		defer l.Close()
-		require.False(t, l.has(t, id("a"), ""))
-		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
-		require.Equal(t, 1, l.told())
-		time.Sleep(ackTime + tellInterval)
-		synctest.Wait()
-		require.Equal(t, 1, l.told())
-		time.Sleep(time.Minute)
-		synctest.Wait()
-		require.Zero(t, l.told())
-		require.Len(t, l.inFlight, 1)
-	})
-}
-
-func TestWatcher_WithoutALeaderNothingChanges(t *testing.T) {
-	bubble(t, func(t *testing.T, s *Store, r *records) {
-		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
-		l := s.listener()
-		defer l.Close()
-		r.away.Store(true)
-		require.False(t, l.has(t, id("a"), "0"))
-		time.Sleep(10 * time.Second)
-		synctest.Wait()
-		require.Zero(t, l.told())
-		r.away.Store(false)
-		time.Sleep(3 * time.Second)
-		synctest.Wait()
-		require.Equal(t, 1, l.told())
 	})
 }
 

@@ -77,7 +77,7 @@ func (s *Store) heads() map[naming.ServiceKey]*head {
 	defer s.mu.Unlock()
 	out := make(map[naming.ServiceKey]*head)
 	for k, e := range s.entries {
-		if h := e.head; h != nil && (len(h.Former) > 0 || len(h.Live) == 0) {
+		if h := e.head; len(h.Former) > 0 || len(h.Live) == 0 {
 			out[k] = h
 		}
 	}

@@ -63,12 +63,12 @@ func (s *Store) update(ctx context.Context, c *snapshot, u consistency.Update) e
 // change adds the version that next returns, unless that is nil. present is the live version that the
 // rule of the write names, with its content; nil if there is none.
 func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next func(c *snapshot, present *Version) (*Version, error)) (Result, error) {
-	if err := cmp.Or(CheckKey(k), w.Rule.Check(), checkText("author", w.User, maxAuthor), checkText("note", w.Note, maxChangeNote)); err != nil {
+	if err := cmp.Or(CheckKey(k), CheckRule(w.Rule), checkText("author", w.User, maxAuthor), checkText("note", w.Note, maxChangeNote)); err != nil {
 		return Result{}, err
 	}
 	var result Result
 	err := s.exclusively(ctx, k, func(c *snapshot) error {
-		l := c.find(w.Rule.Name())
+		l := c.Live.Find(w.Rule.Name())
 		if w.IfNumber != nil && *w.IfNumber != l.Number || w.IfMD5 != "" && l.Number != 0 && w.IfMD5 != l.Sum.String() {
 			return ErrChanged
 		}

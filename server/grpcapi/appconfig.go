@@ -14,6 +14,8 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/notices"
+	"rollcall/server/internal/release"
 	"rollcall/server/wire"
 )
 
@@ -50,7 +52,7 @@ func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Pa
 	}
 	return wire.ConfigContent{
 		Content: config.Content, Type: config.Type, MD5: config.MD5(), DataKey: config.DataKey, ModifiedMs: config.ModifiedMs,
-		Beta: config.Rule.Name() == appconfig.BetaName,
+		Beta: config.Rule.Name() == release.BetaName,
 	}.Answer()
 }
 
@@ -147,17 +149,17 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 }
 
 // listened returns the valid members of a listen request, or a refusal if it has only invalid ones.
-func (s *Server) listened(c *call, members []wire.ConfigKnown) (known []appconfig.Known, refusal *wire.Payload) {
+func (s *Server) listened(c *call, members []wire.ConfigKnown) (known []notices.Known, refusal *wire.Payload) {
 	for _, x := range members {
 		k := x.Key()
 		if err := appconfig.CheckKey(k); err != nil {
-			c.store.Skip(k, c.from, err)
+			c.store.Notices().Skip(k, c.from, err)
 			if refusal == nil {
 				refusal = s.refuseConfig(c, err)
 			}
 			continue
 		}
-		one := appconfig.Known{Key: k, Public: x.Tenant != nil && *x.Tenant == naming.DefaultNamespace, Unsure: x.MD5 == nil, Denied: c.deny(k) != nil}
+		one := notices.Known{Key: k, Public: x.Tenant != nil && *x.Tenant == naming.DefaultNamespace, Unsure: x.MD5 == nil, Denied: c.deny(k) != nil}
 		if x.MD5 != nil {
 			one.MD5 = string(*x.MD5)
 		}
@@ -170,7 +172,7 @@ func (s *Server) listened(c *call, members []wire.ConfigKnown) (known []appconfi
 }
 
 // spelled returns a name with the namespace as the client writes it.
-func spelled(k appconfig.Known) naming.ServiceKey {
+func spelled(k notices.Known) naming.ServiceKey {
 	if k.Key.Namespace == naming.DefaultNamespace && !k.Public {
 		k.Key.Namespace = ""
 	}
@@ -179,14 +181,14 @@ func spelled(k appconfig.Known) naming.ServiceKey {
 
 // configWatcher returns the watcher of the connection's configurations. A tag replaces that of the
 // connection, also for queries: a client that reads another content than it listens to would ask for ever.
-func (c *conn) configWatcher(store *appconfig.Store, tag string) (*appconfig.Watcher, error) {
+func (c *conn) configWatcher(store *appconfig.Store, tag string) (*notices.Watcher, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		return nil, errGone
 	}
 	if c.configs == nil {
-		c.configs = store.Watch(c.wake, func(k naming.ServiceKey) bool { return c.reader.Load().May(access.ReadConfig, k) })
+		c.configs = store.Notices().Watch(c.wake, func(k naming.ServiceKey) bool { return c.reader.Load().May(access.ReadConfig, k) })
 		c.configs.Identify(*c.configClientLocked())
 	}
 	if client := c.configClientLocked(); tag != "" && tag != client.Tag {

@@ -19,6 +19,7 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/notices"
 	"rollcall/server/wire"
 )
 
@@ -44,7 +45,7 @@ type conn struct {
 	subscriber *push.Subscriber             // nil unless naming
 	services   map[naming.ServiceKey]int    // where it publishes, with the number of calls in progress
 	fuzzy      *fuzzyWatches                // nil: none
-	configs    *appconfig.Watcher           // nil: none
+	configs    *notices.Watcher             // nil: none
 	identity   *appconfig.Client            // nil until the first request about a configuration
 	admitted   string                       // address that the connection counts for; empty: none
 	isServer   bool                         // the connection belongs to a server of another product

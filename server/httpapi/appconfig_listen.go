@@ -13,6 +13,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/notices"
 	"rollcall/server/internal/web"
 )
 
@@ -34,7 +35,7 @@ func pollError(field, text string) error {
 }
 
 // listened reads the configurations that a client knows. It skips invalid ones, and fails if there are no others.
-func (s *Server) listened(q *request) ([]appconfig.Known, error) {
+func (s *Server) listened(q *request) ([]notices.Known, error) {
 	text := q.params["Listening-Configs"]
 	if again, err := url.QueryUnescape(text); err == nil { // some clients encode it twice
 		text = again
@@ -47,12 +48,12 @@ func (s *Server) listened(q *request) ([]appconfig.Known, error) {
 	if !complete {
 		return nil, errPoll
 	}
-	var out []appconfig.Known
+	var out []notices.Known
 	var first error
 	for line := range strings.SplitSeq(text, listenLine) {
 		k, err := knownOf(line)
 		if err != nil {
-			q.configs.Skip(k.Key, q.RemoteAddr, err)
+			q.configs.Notices().Skip(k.Key, q.RemoteAddr, err)
 			first = cmp.Or(first, err)
 			continue
 		}
@@ -66,14 +67,14 @@ func (s *Server) listened(q *request) ([]appconfig.Known, error) {
 }
 
 // knownOf reads one line of a long poll. With an error it returns as much of the name as there is.
-func knownOf(line string) (appconfig.Known, error) {
+func knownOf(line string) (notices.Known, error) {
 	f := strings.SplitN(line, listenField, 5)
 	if len(f) != 3 && len(f) != 4 {
-		return appconfig.Known{Key: naming.ServiceKey{Name: f[0]}}, errPoll
+		return notices.Known{Key: naming.ServiceKey{Name: f[0]}}, errPoll
 	}
 	f = append(f, "")
 	k := naming.ServiceKey{Namespace: cmp.Or(f[3], naming.DefaultNamespace), Group: f[1], Name: f[0]}
-	return appconfig.Known{Key: k, Public: f[3] == naming.DefaultNamespace, MD5: f[2]}, appconfig.CheckKey(k)
+	return notices.Known{Key: k, Public: f[3] == naming.DefaultNamespace, MD5: f[2]}, appconfig.CheckKey(k)
 }
 
 // listenConfigs answers a long poll once one of the configurations differs from what the client has.
@@ -89,7 +90,7 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 	}
 	caller := q.pass.Caller()
 	wakeCh := make(chan struct{}, 1)
-	w := q.configs.Watch(func() {
+	w := q.configs.Notices().Watch(func() {
 		select {
 		case wakeCh <- struct{}{}:
 		default:
@@ -135,20 +136,20 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 }
 
 // nextChanged returns the first changed configuration that the caller may read, if there is one.
-func (q *request) nextChanged(w *appconfig.Watcher) []appconfig.Known {
+func (q *request) nextChanged(w *notices.Watcher) []notices.Known {
 	for {
 		k, _, ok := w.Next(func() uint64 { return 1 })
 		if !ok {
 			return nil
 		}
 		if q.pass.Require(access.ReadConfig, k.Key) == nil {
-			return []appconfig.Known{k}
+			return []notices.Known{k}
 		}
 		w.Withhold(k.Key)
 	}
 }
 
-func encodeChanged(changed []appconfig.Known) string {
+func encodeChanged(changed []notices.Known) string {
 	var b strings.Builder
 	for _, k := range changed {
 		_, _ = b.WriteString(url.QueryEscape(k.Key.Name) + encodedField + url.QueryEscape(k.Key.Group))

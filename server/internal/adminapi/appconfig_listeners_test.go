@@ -10,17 +10,18 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/notices"
 )
 
 func TestListeners_OfAnAddressArePagedAndOnlyTheReadableOnes(t *testing.T) {
 	n := guarded(t)
-	var known []appconfig.Known
+	var known []notices.Known
 	for _, k := range [][2]string{{"public", "secret"}, {"shop", "a"}, {"shop", "b"}, {"shop", "c"}, {"shop", "d"}} {
-		known = append(known, appconfig.Known{Key: naming.ServiceKey{Namespace: k[0], Group: naming.DefaultGroup, Name: k[1]}})
+		known = append(known, notices.Known{Key: naming.ServiceKey{Namespace: k[0], Group: naming.DefaultGroup, Name: k[1]}})
 	}
-	for address, list := range map[string][][]appconfig.Known{"127.0.0.7": {known, known[1:2]}, "127.0.0.8": {known}} {
+	for address, list := range map[string][][]notices.Known{"127.0.0.7": {known, known[1:2]}, "127.0.0.8": {known}} {
 		for _, one := range list {
-			w := n.backend.Configs.Watch(func() {}, nil)
+			w := n.backend.Configs.Notices().Watch(func() {}, nil)
 			w.Identify(appconfig.Client{Address: address})
 			w.Listen(t.Context(), one)
 		}

@@ -44,7 +44,7 @@ func (d *Directory) ListenedBy(ctx context.Context, address, namespace string, v
 
 func (d *Directory) localListened(_ context.Context, q addressQuestion) ([]Listened, error) {
 	set := make(listenedSet)
-	d.store.Listened(func(c *appconfig.Client) bool { return naming.SameHost(q.Address, c.Address) }, func(k naming.ServiceKey, md5 string) {
+	d.store.Notices().Listened(func(c *appconfig.Client) bool { return naming.SameHost(q.Address, c.Address) }, func(k naming.ServiceKey, md5 string) {
 		if q.Namespace == "" || q.Namespace == k.Namespace {
 			set.add(Listened{k, 1, md5})
 		}

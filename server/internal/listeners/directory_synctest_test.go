@@ -18,6 +18,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/fanout"
+	"rollcall/server/internal/notices"
 )
 
 // node has records of its own, so that a test decides when it applies a write.
@@ -74,16 +75,16 @@ func publish(t testing.TB, content string, nodes ...*node) {
 }
 
 // report makes a watcher listen with the present content of its node.
-func (n *node) report(t testing.TB, w *appconfig.Watcher) {
+func (n *node) report(t testing.TB, w *notices.Watcher) {
 	t.Helper()
 	v, err := n.store.Get(t.Context(), shop())
 	require.NoError(t, err)
-	require.Empty(t, w.Listen(t.Context(), []appconfig.Known{{Key: shop(), MD5: v.MD5()}}))
+	require.Empty(t, w.Listen(t.Context(), []notices.Known{{Key: shop(), MD5: v.MD5()}}))
 }
 
-func (n *node) listen(t testing.TB, c appconfig.Client) *appconfig.Watcher {
+func (n *node) listen(t testing.TB, c appconfig.Client) *notices.Watcher {
 	t.Helper()
-	w := n.store.Watch(func() {}, func(naming.ServiceKey) bool { return false })
+	w := n.store.Notices().Watch(func() {}, func(naming.ServiceKey) bool { return false })
 	w.Identify(c)
 	n.report(t, w)
 	return w

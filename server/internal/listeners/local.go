@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/notices"
 )
 
 // question asks a node for the listeners of some configurations.
@@ -71,7 +72,7 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 	for _, k := range q.Keys {
 		s, now := share{Counts: make(map[string]Count)}, time.Now().UnixNano()
 		horizon := now - int64(q.Since+pollAbsence)
-		basis, err := d.store.Listeners(k, func(l *appconfig.Listener) {
+		basis, err := d.store.Listeners(k, func(l *notices.Listener) {
 			if q.Address != "" && !naming.SameHost(q.Address, l.Address) {
 				return
 			}
@@ -101,7 +102,7 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 	return a, nil
 }
 
-func (d *Directory) rowOf(k naming.ServiceKey, l *appconfig.Listener) row {
+func (d *Directory) rowOf(k naming.ServiceKey, l *notices.Listener) row {
 	r := row{api.ConfigListener{
 		ConfigName: api.ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name},
 		Address:    l.Address, Node: d.node, Transport: api.TransportGRPC, Client: l.ID, Agent: l.Agent, Tag: l.Tag, Labels: l.Labels,
@@ -113,7 +114,7 @@ func (d *Directory) rowOf(k naming.ServiceKey, l *appconfig.Listener) row {
 	return r
 }
 
-func stateOf(l *appconfig.Listener) api.ListenerState {
+func stateOf(l *notices.Listener) api.ListenerState {
 	switch {
 	case l.Current():
 		return api.ListenerCurrent
@@ -130,18 +131,18 @@ func stateOf(l *appconfig.Listener) api.ListenerState {
 }
 
 // spanOf describes an arrival or a departure. absent is the time since the departure, and since that of the question.
-func (d *Directory) spanOf(k naming.ServiceKey, l *appconfig.Listener, absent, since time.Duration) span {
+func (d *Directory) spanOf(k naming.ServiceKey, l *notices.Listener, absent, since time.Duration) span {
 	s := span{Who: fmt.Sprintf("%q %q %q %q", l.Address, l.Agent, l.Tag, l.Labels), Since: l.Since, Left: l.Left, Polls: l.Polls, Current: l.Current()}
 	s.TimedOut = l.Paused && !l.Told && time.Duration(l.Left-l.Since) > 2*clockSkew
 	var expected bool
 	switch {
 	case l.Left == 0:
-	case absent < appconfig.Absence:
+	case absent < notices.Absence:
 		expected = l.Paused || !s.Current
 	case l.Paused:
 		expected = !s.Current
 	default:
-		expected = l.Told && absent < since+appconfig.Absence
+		expected = l.Told && absent < since+notices.Absence
 	}
 	if expected {
 		s.Absent = new(d.rowOf(k, l))

@@ -36,5 +36,5 @@ func Remove(ctx context.Context, store *appconfig.Store, k naming.ServiceKey, ta
 			return err
 		}
 	}
-	return appconfig.Rule{Tag: strings.TrimPrefix(tag, "tag_")}.Check()
+	return appconfig.CheckRule(appconfig.Rule{Tag: strings.TrimPrefix(tag, "tag_")})
 }

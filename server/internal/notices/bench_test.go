@@ -1,12 +1,9 @@
-package appconfig
+package notices
 
 import (
 	"fmt"
-	"log/slog"
 	"runtime"
 	"testing"
-
-	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
 )
@@ -15,8 +12,7 @@ import (
 // compare it again, which clients ask for every few minutes: as 5,000 processes of Dubbo do.
 func BenchmarkListeners(b *testing.B) {
 	const clients, each, names = 5000, 200, 10_000
-	s := New(newRecords(), newKeys(newRecords(), "a"), DefaultLimits(), slog.New(slog.DiscardHandler), nil)
-	defer func() { require.NoError(b, s.Close()) }()
+	s := newNode(b)
 	known := func(client int) []Known {
 		out := make([]Known, each)
 		for k := range out {

@@ -1,4 +1,4 @@
-package appconfig
+package notices
 
 import (
 	"context"
@@ -7,15 +7,16 @@ import (
 	"time"
 
 	"rollcall/naming"
+	"rollcall/server/internal/release"
 )
 
-// Watcher tells one client which configurations have changed. Use [Store.Watch].
+// Watcher tells one client which configurations have changed. Use [Table.Watch].
 type Watcher struct {
-	store *Store
+	table *Table
 	wake  func()
 	may   func(naming.ServiceKey) bool
-	// The mutex of the store guards the rest.
-	client   *Client // is replaced, never modified
+	// The mutex of the table guards the rest.
+	client   *release.Client // is replaced, never modified
 	watches  map[*entry]*watch
 	queue    []*watch
 	inFlight map[uint64]*watch
@@ -31,11 +32,11 @@ type Watcher struct {
 type watch struct {
 	watcher *Watcher
 	entry   *entry
-	seq     uint64 // of the notice that is not acknowledged
-	place   int32  // in the entry's watches; -1: it has left them
-	sum     sum    // that the client has reported
-	toldAt  int64  // in milliseconds
-	public  bool   // the client calls the default namespace by its name
+	seq     uint64      // of the notice that is not acknowledged
+	place   int32       // in the entry's watches; -1: it has left them
+	sum     release.Sum // that the client has reported
+	toldAt  int64       // in milliseconds
+	public  bool        // the client calls the default namespace by its name
 	state   state
 	dirty   bool // it has changed again since the client was told
 	again   bool // the client was told twice
@@ -46,7 +47,7 @@ type watch struct {
 func (x *watch) current() bool { return !x.reading && x.sum == x.wanted() }
 
 // wanted returns the checksum of the content that the client would get.
-func (x *watch) wanted() sum { return x.entry.head.choose(x.watcher.client).Sum }
+func (x *watch) wanted() release.Sum { return x.entry.live.Choose(x.watcher.client).Sum }
 
 type state uint8
 
@@ -75,25 +76,25 @@ type Known struct {
 
 // Watch returns a watcher for one client. wake is called, with a lock held, when Next has something.
 // may reports whether the client may read a configuration by now; it is asked for withheld notices.
-func (s *Store) Watch(wake func(), may func(naming.ServiceKey) bool) *Watcher {
-	return &Watcher{store: s, wake: wake, may: may, client: new(Client), watches: make(map[*entry]*watch), inFlight: make(map[uint64]*watch)}
+func (t *Table) Watch(wake func(), may func(naming.ServiceKey) bool) *Watcher {
+	return &Watcher{table: t, wake: wake, may: may, client: new(release.Client), watches: make(map[*entry]*watch), inFlight: make(map[uint64]*watch)}
 }
 
 // Identify says which gray releases match the client. Call it before Listen.
-func (w *Watcher) Identify(c Client) {
-	w.store.mu.Lock()
-	defer w.store.mu.Unlock()
+func (w *Watcher) Identify(c release.Client) {
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
 	w.client = &c
 }
 
 // Listen starts to watch configurations, or updates the client's checksums of watched ones. It returns
 // those that differ. Of a denied one the client is notified once it may read it.
 func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
-	s := w.store
-	s.mu.Lock()
+	t := w.table
+	t.mu.Lock()
 	if w.serial == 0 && !w.closed {
-		s.serial++
-		w.serial, w.since, s.watchers[w] = s.serial, time.Now().UnixNano(), struct{}{}
+		t.serial++
+		w.serial, w.since, t.watchers[w] = t.serial, time.Now().UnixNano(), struct{}{}
 	}
 	var differ []*watch
 	var changed []Known
@@ -102,23 +103,23 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 		if w.closed {
 			break
 		}
-		x := w.add(s.enter(k.Key), k)
+		x := w.add(t.enter(k.Key), k)
 		_, twice := at[x]
 		switch {
 		case twice || x.current() && !k.Unsure:
 		case k.Denied:
-			s.withhold(x)
+			t.withhold(x)
 		default:
 			differ, at[x] = append(differ, x), k
 		}
 	}
-	s.mu.Unlock()
+	t.mu.Unlock()
 	if len(differ) == 0 {
 		return nil
 	}
-	err := s.certain(ctx)
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	err := t.source.Certain(ctx)
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, x := range differ {
 		k := at[x]
 		switch {
@@ -126,10 +127,10 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 		case x.current() || w.watches[x.entry] != x: // equal by now, or ended
 			continue
 		case err != nil: // compare again when there is a leader
-			s.unverified[x] = struct{}{}
-			s.remindLater()
+			t.unverified[x] = struct{}{}
+			t.remindLater()
 			continue
-		case s.missing(x):
+		case t.missing(x):
 			continue
 		}
 		changed = append(changed, k)
@@ -138,13 +139,13 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 }
 
 // missing reports whether a client has a configuration that was never here.
-func (s *Store) missing(x *watch) bool {
-	if x.entry.head != nil {
+func (t *Table) missing(x *watch) bool {
+	if x.entry.stored {
 		return false
 	}
-	s.unknown.Inc()
-	if s.notices.Allow() {
-		s.log.Warn("a client has a configuration that was never here: it keeps it. Was everything imported?", "dataId", x.entry.key.Name, "group", x.entry.key.Group, "namespace", x.entry.key.Namespace)
+	t.unknown.Inc()
+	if t.warnings.Allow() {
+		t.log.Warn("a client has a configuration that was never here: it keeps it. Was everything imported?", "dataId", x.entry.key.Name, "group", x.entry.key.Group, "namespace", x.entry.key.Namespace)
 	}
 	return true
 }
@@ -156,20 +157,20 @@ func (w *Watcher) add(e *entry, k Known) *watch {
 		x = &watch{watcher: w, entry: e, place: int32(len(e.watches))} //nolint:gosec // there are fewer
 		w.watches[e] = x
 		e.watches = append(e.watches, x)
-		w.store.watches++
+		w.table.watches++
 	}
-	delete(w.store.withheld, x)
-	x.sum, x.public, x.state, x.dirty, x.again, x.reading = parseSum(k.MD5), k.Public, silent, false, false, false
+	delete(w.table.withheld, x)
+	x.sum, x.public, x.state, x.dirty, x.again, x.reading = release.ParseSum(k.MD5), k.Public, silent, false, false, false
 	return x
 }
 
 // LenWith returns the number of configurations that would be watched after Listen.
 func (w *Watcher) LenWith(known []Known) int {
-	w.store.mu.Lock()
-	defer w.store.mu.Unlock()
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
 	n := len(w.watches)
 	for _, k := range known {
-		if w.watches[w.store.entries[k.Key]] == nil {
+		if w.watches[w.table.entries[k.Key]] == nil {
 			n++
 		}
 	}
@@ -178,12 +179,12 @@ func (w *Watcher) LenWith(known []Known) int {
 
 // Forget ends watches.
 func (w *Watcher) Forget(known []Known) {
-	w.store.mu.Lock()
-	defer w.store.mu.Unlock()
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
 	for _, k := range known {
-		if x := w.watches[w.store.entries[k.Key]]; x != nil {
+		if x := w.watches[w.table.entries[k.Key]]; x != nil {
 			w.end(x)
-			w.store.unlink(x)
+			w.table.unlink(x)
 		}
 	}
 }
@@ -192,24 +193,24 @@ func (w *Watcher) Forget(known []Known) {
 func (w *Watcher) end(x *watch) {
 	delete(w.watches, x.entry)
 	delete(w.inFlight, x.seq)
-	delete(w.store.withheld, x)
-	delete(w.store.unverified, x)
-	w.store.watches--
+	delete(w.table.withheld, x)
+	delete(w.table.unverified, x)
+	w.table.watches--
 	x.state = silent
 }
 
 // unlink removes an ended watch from its entry.
-func (s *Store) unlink(x *watch) {
+func (t *Table) unlink(x *watch) {
 	all, last := x.entry.watches, len(x.entry.watches)-1
 	all[x.place], all[last].place = all[last], x.place
 	all[last], x.entry.watches, x.place = nil, all[:last], -1
-	s.leave(x.entry)
+	t.leave(x.entry)
 }
 
 // Next returns the next configuration that has changed. seq is the number of the notice for Ack.
 func (w *Watcher) Next(seq func() uint64) (k Known, n uint64, ok bool) {
-	w.store.mu.Lock()
-	defer w.store.mu.Unlock()
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
 	for len(w.queue) > 0 {
 		x := w.queue[0]
 		w.queue = w.queue[1:]
@@ -225,8 +226,8 @@ func (w *Watcher) Next(seq func() uint64) (k Known, n uint64, ok bool) {
 		x.state, x.toldAt, x.seq = told, time.Now().UnixMilli(), n
 		x.reading = true
 		w.inFlight[n] = x
-		w.store.told = append(w.store.told, x)
-		w.store.remindLater()
+		w.table.told = append(w.table.told, x)
+		w.table.remindLater()
 		return Known{Key: x.entry.key, Public: x.public}, n, true
 	}
 	return k, 0, false
@@ -234,8 +235,8 @@ func (w *Watcher) Next(seq func() uint64) (k Known, n uint64, ok bool) {
 
 // Ack records that the client has received a notice. It reports whether there is one with this number.
 func (w *Watcher) Ack(seq uint64) bool {
-	w.store.mu.Lock()
-	defer w.store.mu.Unlock()
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
 	x := w.inFlight[seq]
 	if x == nil {
 		return false
@@ -248,7 +249,7 @@ func (w *Watcher) Ack(seq uint64) bool {
 }
 
 // tell queues a notice, unless the client has one already and has not looked yet.
-func (s *Store) tell(x *watch, now time.Time) {
+func (t *Table) tell(x *watch, now time.Time) {
 	switch {
 	case x.watcher.closed || x.current() || x.state == queued || x.state == withheld:
 		return
@@ -262,56 +263,56 @@ func (s *Store) tell(x *watch, now time.Time) {
 }
 
 // remindLater starts remind after a while, unless it will run already.
-func (s *Store) remindLater() {
-	if !s.timing {
-		s.timing = true
-		s.background(func() {
+func (t *Table) remindLater() {
+	if !t.timing {
+		t.timing = true
+		t.background(func() {
 			select {
 			case <-time.After(remindInterval):
-				s.remind()
-			case <-s.ctx.Done():
+				t.remind()
+			case <-t.ctx.Done():
 			}
 		})
 	}
 }
 
 // remind repeats notices, and compares the unverified watches again once there is a leader.
-func (s *Store) remind() {
-	s.release()
-	for s.sweep() {
+func (t *Table) remind() {
+	t.release()
+	for t.sweep() {
 	}
-	s.mu.Lock()
-	unverified := slices.Collect(maps.Keys(s.unverified))
-	s.mu.Unlock()
-	if len(unverified) > 0 && s.certain(s.ctx) != nil {
+	t.mu.Lock()
+	unverified := slices.Collect(maps.Keys(t.unverified))
+	t.mu.Unlock()
+	if len(unverified) > 0 && t.source.Certain(t.ctx) != nil {
 		unverified = nil
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	now := time.Now()
 	for _, x := range unverified {
-		if _, open := s.unverified[x]; open && !x.current() && !s.missing(x) {
-			s.tell(x, now)
+		if _, open := t.unverified[x]; open && !x.current() && !t.missing(x) {
+			t.tell(x, now)
 		}
-		delete(s.unverified, x)
+		delete(t.unverified, x)
 	}
-	s.told = slices.DeleteFunc(s.told, func(x *watch) bool {
+	t.told = slices.DeleteFunc(t.told, func(x *watch) bool {
 		since := now.Sub(time.UnixMilli(x.toldAt))
 		switch {
 		case x.state != told && x.state != acked:
 			return true
 		case x.dirty && since >= tellInterval:
-			s.tell(x, now)
+			t.tell(x, now)
 			return true
 		case since < ackTime:
 			return false
 		case x.state == told && !x.again:
 			x.again = true
-			s.tell(x, now)
+			t.tell(x, now)
 		}
 		return true
 	})
-	if s.timing = false; len(s.told)+len(s.unverified)+len(s.withheld)+len(s.departed.fresh) > 0 {
-		s.remindLater()
+	if t.timing = false; len(t.told)+len(t.unverified)+len(t.withheld)+len(t.departed.fresh) > 0 {
+		t.remindLater()
 	}
 }

@@ -1,4 +1,4 @@
-package appconfig
+package notices
 
 import (
 	"strings"
@@ -49,10 +49,10 @@ func (s *skips) add(k naming.ServiceKey) bool {
 
 // Skip reports an invalid member of a client's list of listeners. The other members are served: the SDK
 // puts the listeners of unrelated parts of an application into one list.
-func (s *Store) Skip(k naming.ServiceKey, client string, why error) {
+func (t *Table) Skip(k naming.ServiceKey, client string, why error) {
 	clip := func(s string) string { return strings.Clone(naming.Clip(s)) } // without the request that it is part of
 	k = naming.ServiceKey{Namespace: clip(k.Namespace), Group: clip(k.Group), Name: clip(k.Name)}
-	if s.skips.add(k) {
-		s.log.Warn("a client listens to an invalid name, and will never be notified of it", "dataId", k.Name, "group", k.Group, "namespace", k.Namespace, "client", client, "err", why)
+	if t.skips.add(k) {
+		t.log.Warn("a client listens to an invalid name, and will never be notified of it", "dataId", k.Name, "group", k.Group, "namespace", k.Namespace, "client", client, "err", why)
 	}
 }

@@ -1,4 +1,4 @@
-package appconfig
+package notices
 
 import (
 	"reflect"
@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/server/internal/release"
 )
 
 func TestWatch_FitsOneCacheLine(t *testing.T) {
@@ -13,18 +15,18 @@ func TestWatch_FitsOneCacheLine(t *testing.T) {
 }
 
 func TestListeners_ClosedWatchersAreForgotten(t *testing.T) {
-	bubble(t, func(t *testing.T, s *Store, _ *records) {
-		require.NoError(t, s.set(t, id("a"), Config{Content: "new"}, ""))
+	bubble(t, func(t *testing.T, s *node) {
+		s.set(id("a"), "new")
 		leave := func(content string) {
 			w := s.Watch(func() {}, nil)
-			w.Listen(t.Context(), []Known{{Key: id("a"), MD5: sumOf(content).String()}, {Key: id("unknown")}})
+			w.Listen(t.Context(), []Known{{Key: id("a"), MD5: release.SumOf(content).String()}, {Key: id("unknown")}})
 			w.Close()
 			time.Sleep(Absence + time.Second)
 		}
-		remembered := func() (n int, b Basis) {
-			b, err := s.Listeners(id("a"), func(*Listener) { n++ })
-			require.NoError(t, err)
-			return n, b
+		remembered := func() (n int, forgotten int64) {
+			live, _ := s.Live(id("a"))
+			forgotten = s.Listeners(id("a"), live, func(*Listener) { n++ })
+			return n, forgotten
 		}
 		leave("new")
 		leave("old")
@@ -36,14 +38,14 @@ func TestListeners_ClosedWatchersAreForgotten(t *testing.T) {
 		require.Zero(t, n)
 
 		s.mu.Lock()
-		require.Len(t, s.entries, 1)
+		require.Empty(t, s.entries)
 		require.Zero(t, s.watches+len(s.watchers)+s.departed.weight)
 		s.departed.weight = maxDeparted
 		s.mu.Unlock()
 		before := time.Now().UnixNano()
 		leave("old")
-		n, b := remembered()
+		n, forgotten := remembered()
 		require.Zero(t, n)
-		require.GreaterOrEqual(t, b.Forgotten, before, "a lack of room is reported")
+		require.GreaterOrEqual(t, forgotten, before, "a lack of room is reported")
 	})
 }
