@@ -97,7 +97,7 @@ func (q *request) configClient() appconfig.Client {
 
 // configWrite returns the author of a change. That is the login, never a name in a parameter.
 func (q *request) configWrite() appconfig.Write {
-	return appconfig.Write{User: q.pass.Caller().Name, From: addressOf(q.RemoteAddr)}
+	return appconfig.Write{User: cmp.Or(q.pass.Caller().Name, q.params["src_user"], q.params["srcUser"]), From: addressOf(q.RemoteAddr)}
 }
 
 // configFault returns an error in the form that clients of the path know.

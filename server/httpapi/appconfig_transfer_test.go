@@ -130,7 +130,7 @@ func TestImport_Policies(t *testing.T) {
 		require.JSONEq(t, `{"code":200,"message":"import success","data":`+want[0]+`}`, r.body)
 		first, second := n.storedConfig(t, "public/g/a"), n.storedConfig(t, "public/g/b")
 		require.Equal(t, want[1], first.Content+","+second.Content+","+n.storedConfig(t, "public/g/c").Content)
-		require.Equal(t, []string{"", "127.0.0.1", "import", "kept"}, []string{first.User, first.From, first.Note, second.Tags})
+		require.Equal(t, []string{"ann", "127.0.0.1", "import", "kept"}, []string{first.User, first.From, first.Note, second.Tags})
 	}
 }
 

@@ -52,3 +52,11 @@ func TestPublish_AuditHasRefusalsWithoutContents(t *testing.T) {
 	require.Regexp(t, `(?s)result="content is not valid xml, line 1.*result="Cas publish fail`, audit.String())
 	require.NotContains(t, audit.String(), "s3cret")
 }
+
+func TestPublish_WithoutLogin_TakesTheAuthorFromTheRequest(t *testing.T) {
+	n := start(t)
+	for path, name := range map[string]string{"/nacos/v1/cs/configs": "src_user", "/nacos/v2/cs/config": "srcUser"} {
+		require.Equal(t, http.StatusOK, n.do(t, "POST "+path+"?dataId=a&group=g", nil, url.Values{"content": {name}, name: {"by " + name}}).status)
+		require.Equal(t, "by "+name, n.storedConfig(t, "public/g/a").User)
+	}
+}
