@@ -32,8 +32,11 @@ type Error struct {
 	Message      string
 }
 
-func (e *Error) Error() string {
-	return fmt.Sprintf("%s, line %d, column %d: %s", e.Format, e.Line, e.Column, e.Message)
+func (e *Error) Error() string { return e.Place() + ": " + e.Message }
+
+// Place returns the format, the line and the column, which may be logged.
+func (e *Error) Place() string {
+	return fmt.Sprintf("%s, line %d, column %d", e.Format, e.Line, e.Column)
 }
 
 // FormatOf returns "yaml", "json", "xml", "toml" or "properties", or "" for a

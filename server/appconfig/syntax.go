@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -28,11 +29,20 @@ type SyntaxError struct {
 	invalid error
 }
 
-// Error returns the text for people, which may quote the content.
+// Error names the format, the line and the column, and nothing of the content. See [ForAuthor].
 func (e *SyntaxError) Error() string { return e.invalid.Error() }
 
 // Unwrap returns the [*naming.InvalidError].
 func (e *SyntaxError) Unwrap() error { return e.invalid }
+
+// ForAuthor adds the parser's message to a text about err, if that is a [*SyntaxError]. The message may quote
+// the content: write it into the answer only, and never into another error, which could reach a log.
+func ForAuthor(text string, err error) string {
+	if e, ok := errors.AsType[*SyntaxError](err); ok {
+		return strings.Replace(text, e.Fault.Place(), e.Fault.Error(), 1)
+	}
+	return text
+}
 
 // settings is the record of a namespace.
 type settings struct {
@@ -77,7 +87,7 @@ func (s *Store) checkSyntax(k naming.ServiceKey, c *Config, asked SyntaxMode) (*
 	if asked == "" {
 		next = fmt.Sprintf("Correct it: the namespace %s refuses syntax errors, see rollcall appconfig syntax", k.Namespace)
 	}
-	return nil, &SyntaxError{fault, invalid("content", "content is not valid %v. %s", fault, next)}
+	return nil, &SyntaxError{fault, invalid("content", "content is not valid %s. %s", fault.Place(), next)}
 }
 
 // warn reports a publication with a syntax error. It leaves out the message, which may quote the content.

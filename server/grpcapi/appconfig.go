@@ -111,7 +111,7 @@ func (s *Server) refuseConfig(c *call, err error) *wire.Payload {
 	if r.Param {
 		r.Text = "Param check invalid:" + r.Text
 	}
-	return wire.ConfigRefused(c.answer, r.Status, r.Text)
+	return wire.ConfigRefused(c.answer, r.Status, appconfig.ForAuthor(r.Text, err))
 }
 
 func (c *conn) ip() string {

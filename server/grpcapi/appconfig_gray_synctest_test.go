@@ -4,6 +4,7 @@ import (
 	"crypto/md5" //nolint:gosec // the protocol's checksum
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -242,5 +243,19 @@ func TestConfigPublish_FollowsSyntaxModeOfNamespace(t *testing.T) {
 			require.Contains(t, text, "line 2")
 		}
 		c.has(t, "a: [")
+	})
+}
+
+func TestConfigPublish_SyntaxError_IsQuotedToTheAuthorOnly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var audit strings.Builder
+		n := start(t)
+		n.useGuard(access.New(access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(&audit, nil))}, n.router, peernet.New("", nil), n.log, nil))
+		require.NoError(t, n.configs.SetSyntaxMode(t.Context(), "public", appconfig.SyntaxRefuse))
+		_, text := n.join(t).with(t, nil, wire.TypeConfigPublish, publication("password: *Hunter1", ""))
+		synctest.Wait()
+		require.Contains(t, text, "Hunter1")
+		require.Contains(t, audit.String(), "yaml, line 1, column 11")
+		require.NotContains(t, audit.String(), "Hunter1")
 	})
 }

@@ -203,7 +203,9 @@ func (s *Server) transferError(q *request, err error, outcomes []appconfig.Outco
 	}
 	r.Param, r.Text = false, strings.TrimSuffix(err.Error(), ".")+". "+state+"."
 	if _, quotes := errors.AsType[*appconfig.SyntaxError](err); quotes {
-		return &answerError{s.refuse(q.dialect, r, q.URL.Path), "a content has a syntax error. " + state}
+		audited := r.Text
+		r.Text = appconfig.ForAuthor(r.Text, err)
+		return &answerError{s.refuse(q.dialect, r, q.URL.Path), audited}
 	}
 	return r
 }

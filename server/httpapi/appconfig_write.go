@@ -3,12 +3,10 @@ package httpapi
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
 
-	"rollcall/internal/syntax"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/nacos"
 	"rollcall/server/internal/web"
@@ -45,7 +43,7 @@ func (s *Server) publishConfig(q *request) (any, error) {
 		return nil, q.publicationFault(err)
 	}
 	if fault := result.Warning; fault != nil {
-		q.w.Header().Set(warningHeader, syntaxPlace(fault))
+		q.w.Header().Set(warningHeader, "content is not valid "+fault.Place())
 	}
 	return configDone(q), nil
 }
@@ -60,16 +58,11 @@ func (q *request) publicationFault(err error) error {
 		a.Status, a.Code = http.StatusConflict, wire.CodeConflict
 		return a
 	}
-	if broken, ok := errors.AsType[*appconfig.SyntaxError](err); ok {
-		a.Text = syntaxPlace(broken.Fault) // the audit gets this, and the author the whole text
+	if _, broken := errors.AsType[*appconfig.SyntaxError](err); broken {
+		a.Wrapped = appconfig.ForAuthor(a.Wrapped, err) // the audit gets only Text
 		return a
 	}
 	return q.configFault(err)
-}
-
-// syntaxPlace describes a syntax error for places that are logged. Its message may quote the content.
-func syntaxPlace(fault *syntax.Error) string {
-	return fmt.Sprintf("content is not valid %s, line %d, column %d", fault.Format, fault.Line, fault.Column)
 }
 
 // removeConfig removes a configuration, or only the gray release of a tag.

@@ -104,12 +104,13 @@ func removeConfig(q *request, asked api.ConfigRemoval, _ none) (api.ConfigChange
 // configAfter returns the answer to a write, or its error in the terms of this API.
 func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result appconfig.Result, err error) (api.ConfigChanged, error) {
 	out := api.ConfigChanged{ConfigName: configName(k), Changed: result.Changed, DryRun: w.DryRun}
+	_, broken := errors.AsType[*appconfig.SyntaxError](err) // writeError needs it as it is
 	switch _, refused := errors.AsType[*naming.InvalidError](err); {
 	case errors.Is(err, appconfig.ErrChanged) && w.IfNumber != nil:
 		return out, q.configConflict(k, w)
 	case errors.Is(err, appconfig.ErrMissing) && !errors.Is(err, appconfig.ErrNoRelease):
 		return out, noSuchConfig(k)
-	case refused:
+	case refused && !broken:
 		e := translate(err)
 		first, rest, _ := strings.Cut(e.Text, " ")
 		if field := map[string]string{"desc": "description", "config_tags": "tags", "appName": "app", "encryptedDataKey": "dataKey", "version": "position"}[first]; field != "" {

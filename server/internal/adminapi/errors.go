@@ -17,7 +17,8 @@ import (
 
 // writeError answers with an [api.Error].
 func writeError(w http.ResponseWriter, err error) {
-	e := translate(err)
+	e := *translate(err)
+	e.Text = appconfig.ForAuthor(e.Text, err)
 	if e.Code == api.CodeUnauthenticated {
 		w.Header().Set("WWW-Authenticate", "Bearer")
 	}
