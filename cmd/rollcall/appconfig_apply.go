@@ -13,6 +13,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/internal/bundle"
+	"rollcall/naming"
 )
 
 func newConfigApply(t *tool) *cobra.Command {
@@ -20,7 +21,8 @@ func newConfigApply(t *tool) *cobra.Command {
 	c := &cobra.Command{
 		Use: "apply DIR|FILE.zip", Short: "Publish the configurations of a folder or a zip", Args: cobra.ExactArgs(1),
 		Long: `Publish the files GROUP/DATAID of a folder or a zip, such as an export of Rollcall or Nacos. Files that are
-in no folder belong to --group. With --group, the folders of other groups are left out.
+in no folder belong to --group. With --group, the folders of other groups are left out. If a zip has
+only one folder and no metadata, --group names the group of its files.
 
 All files are checked before the first one is written. Attributes that .metadata.yml does not name stay as
 they are, and an unchanged configuration gets no new version. If the command names an entry that is no
@@ -66,6 +68,9 @@ func (t *tool) openConfigFiles(c *cobra.Command, source string) (*bundle.Bundle,
 	}
 	b.Unrecognized = slices.DeleteFunc(b.Unrecognized, func(u bundle.Unrecognized) bool { return u.Missing })
 	if group := t.namedGroup(c); group != "" {
+		if b.LoneFolder != "" && b.LoneFolder != group {
+			printf(c.ErrOrStderr(), "note: the files of the folder %s are read as the group %s\n", b.LoneFolder, group)
+		}
 		others, err := b.KeepGroup(group)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("%s: %w", source, err), b.Close())
@@ -77,6 +82,24 @@ func (t *tool) openConfigFiles(c *cobra.Command, source string) (*bundle.Bundle,
 	return b, nil
 }
 
+// checkLoneFolder warns if the only folder of a zip would become a new group. With refuse that is an error.
+func (t *tool) checkLoneFolder(c *cobra.Command, cl *client.Admin, b *bundle.Bundle, refuse bool) error {
+	if b.LoneFolder == "" {
+		return nil
+	}
+	// A list that fails leaves the doubt, and the calls that follow report the cause.
+	found, err := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: t.namespace, Group: b.LoneFolder})
+	if len(found) > 0 {
+		return nil
+	}
+	text := fmt.Sprintf("%s. Name the group of its files: --group %s, or --group %q", b.Doubt(), naming.DefaultGroup, b.LoneFolder)
+	if refuse {
+		return errors.Join(err, fmt.Errorf("nothing was changed, because --prune would remove all other groups: %s", text))
+	}
+	printf(c.ErrOrStderr(), "warning: %s\n", text)
+	return nil
+}
+
 func (t *tool) applyConfigs(c *cobra.Command, cl *client.Admin, source string, q api.ImportQuery) error {
 	b, err := t.openConfigFiles(c, source)
 	if err != nil {
@@ -85,6 +108,9 @@ func (t *tool) applyConfigs(c *cobra.Command, cl *client.Admin, source string, q
 	defer func() { _ = b.Close() }() // it was only read
 	if q.Prune && len(b.Unrecognized) > 0 {
 		return fmt.Errorf("nothing was changed: --prune could remove a configuration whose file was not recognized. Move %s out of %s, or leave out --prune", b.Unrecognized[0].Path, source)
+	}
+	if err := t.checkLoneFolder(c, cl, b, q.Prune); err != nil {
+		return err
 	}
 	var zip bytes.Buffer
 	if err := bundle.NewZipWriter(&zip, bundle.FormatNew).Copy(b.Files); err != nil {

@@ -83,6 +83,9 @@ func (d *configDiff) files(source string) error {
 	}
 	defer func() { _ = b.Close() }() // it was only read
 	stored, err := d.listed(d.namespace)
+	if err == nil {
+		err = d.checkLoneFolder(d.command, d.server, b, false)
+	}
 	if err != nil {
 		return err
 	}

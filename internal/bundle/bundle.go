@@ -94,6 +94,9 @@ type Bundle struct {
 	Files        []File // at least one; in the order of the metadata, then in that of the source
 	Unrecognized []Unrecognized
 	Warnings     []string // about keys of the metadata that mean nothing here
+	// LoneFolder names the top folder of a zip without metadata, if all files are directly in it. It was read
+	// as their group, but may be only the folder that was packed. DEFAULT_GROUP is always a group.
+	LoneFolder string
 
 	closer io.Closer
 }
@@ -107,12 +110,24 @@ func (b *Bundle) Close() error {
 }
 
 // KeepGroup drops the files of other groups, and returns their number. It fails if no file is left.
+// The files of a [Bundle.LoneFolder] move into the group instead.
 func (b *Bundle) KeepGroup(group string) (dropped int, err error) {
+	if b.LoneFolder != "" {
+		for n := range b.Files {
+			b.Files[n].Group = group
+		}
+		b.LoneFolder = ""
+	}
 	all := len(b.Files)
 	if b.Files = slices.DeleteFunc(b.Files, func(f File) bool { return f.Group != group }); len(b.Files) == 0 {
 		return all, faultf(ErrEmpty, "it has no configuration in the group %q, but %d in other groups. Check the group", group, all)
 	}
 	return all - len(b.Files), nil
+}
+
+// Doubt describes the two meanings of a [Bundle.LoneFolder] whose group does not exist yet.
+func (b *Bundle) Doubt() string {
+	return fmt.Sprintf("the zip has no metadata and only the folder %q, which would become a new group but may be just the folder that was packed", b.LoneFolder)
 }
 
 // Options say how to read a source.

@@ -77,7 +77,21 @@ func ReadZip(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	return read(entries, root, o)
+	plain := root == "" && !slices.ContainsFunc(entries, func(e entry) bool { return isMetadata(e.base()) })
+	b, err := read(entries, root, o)
+	if err == nil && plain {
+		b.LoneFolder = loneFolder(b.Files)
+	}
+	return b, err
+}
+
+// loneFolder returns the group of files that are all in one folder other than DEFAULT_GROUP, or "".
+func loneFolder(files []File) string {
+	group := files[0].Group
+	if group == "DEFAULT_GROUP" || slices.ContainsFunc(files, func(f File) bool { return f.Group != group || path.Dir(f.Path) == "." }) {
+		return ""
+	}
+	return group
 }
 
 // zipRoot returns the folder that has the groups, with a slash at its end, or "" for the top of the zip.

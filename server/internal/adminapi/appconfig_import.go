@@ -38,6 +38,9 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 		return api.Imported{}, err
 	}
 	t.result.Warnings = b.Warnings
+	if err := t.checkLoneFolder(b, query.Prune); err != nil {
+		return api.Imported{}, err
+	}
 	for _, u := range b.Unrecognized {
 		if query.Prune && !u.Missing {
 			return api.Imported{}, invalid("remove it from the zip, or leave out prune", "prune could remove a configuration whose file was not recognized, such as %s: %s", web.Printable(u.Path), u.Reason)
@@ -120,6 +123,25 @@ func (q *request) newImport(namespace string, o api.ImportOptions) (*importRun, 
 		return t, nil
 	}
 	return t, invalid("send abort, skip or overwrite", "parameter policy is %q", web.Printable(o.Policy))
+}
+
+// checkLoneFolder warns if the only folder of a zip would become a new group, and refuses to prune then.
+func (t *importRun) checkLoneFolder(b *bundle.Bundle, prune bool) error {
+	if b.LoneFolder == "" {
+		return nil
+	}
+	present, err := t.Backend.Configs.Keys(t.Context(), appconfig.Filter{Namespace: t.result.Namespace, Key: func(k naming.ServiceKey) bool {
+		return k.Group == b.LoneFolder && t.Backend.Accounts.ListsConfig(t.Caller(), k)
+	}})
+	const hint = "name the group of its files with the parameter group"
+	switch {
+	case err != nil || len(present) > 0:
+		return err
+	case prune:
+		return invalid(hint, "nothing was written, because prune would remove all other groups: %s", b.Doubt())
+	}
+	t.result.Warnings = append(t.result.Warnings, b.Doubt()+"; "+hint)
+	return nil
 }
 
 // findSurplus finds the configurations of the namespace, or of a group, that have no item.

@@ -223,6 +223,9 @@ func (s *Seed) read(store *appconfig.Store) (items []appconfig.Item, closeAll fu
 			}
 			faults = append(faults, fmt.Errorf("%s: %s is no configuration: %s", source.Path, u.Path, u.Reason))
 		}
+		if b.LoneFolder != "" {
+			b.Warnings = append(b.Warnings, b.Doubt()+". In that case, name the unpacked folder")
+		}
 		for _, text := range b.Warnings {
 			s.log.Warn("doubtful appconfig-seed", "path", source.Path, "advice", text)
 		}
