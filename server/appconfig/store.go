@@ -121,9 +121,17 @@ func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg promet
 		}
 		reg.MustRegister(s.broken,
 			gauge("rollcall_appconfig_bytes", "Size of the configurations of applications; appconfig-limit is the most.", func() int64 { return s.size }),
-			gauge("rollcall_appconfig_live_bytes", "Size without former versions; at appconfig-limit publications are refused.", func() int64 { return s.live }))
+			gauge("rollcall_appconfig_live_bytes", "Size without former versions; at appconfig-limit publications are refused.", func() int64 { return s.live }),
+			gauge("rollcall_appconfig_limit_bytes", "The setting appconfig-limit.", func() int64 { return s.limits.Bytes }))
 	}
 	return s
+}
+
+// Usage returns the bytes of the live versions, and their limit.
+func (s *Store) Usage() (live, limit int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.live, s.limits.Bytes
 }
 
 // Start starts the maintenance.

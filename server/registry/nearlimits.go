@@ -7,11 +7,14 @@ type NearLimit struct {
 	Used, Most int    // of metadata in bytes
 }
 
+// Warns reports whether so much is used that operators should know.
+func (l NearLimit) Warns() bool { return l.Most > 0 && float64(l.Used)/float64(l.Most) >= warningShare }
+
 // NearLimits returns the limits that the metrics warn of. It examines no service.
 func (r *Registry) NearLimits() (out []NearLimit) {
 	add := func(g gauge, namespace string) {
-		if g.most > 0 && float64(g.used)/float64(g.most) >= warningShare {
-			out = append(out, NearLimit{"limit-" + string(g.limit), namespace, g.used, g.most})
+		if l := (NearLimit{"limit-" + string(g.limit), namespace, g.used, g.most}); l.Warns() {
+			out = append(out, l)
 		}
 	}
 	_, inUse := r.index.count(scope{})

@@ -16,6 +16,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/verdict"
 	"rollcall/naming"
+	"rollcall/server/appconfig"
 	"rollcall/server/checks"
 	"rollcall/server/internal/fanout"
 	"rollcall/server/registry"
@@ -32,6 +33,7 @@ type Nodes interface {
 // Reporter makes reports. Safe for concurrent use.
 type Reporter struct {
 	registry *registry.Registry
+	configs  *appconfig.Store
 	nodes    Nodes
 	shares   fanout.Question[struct{}, share]
 	switches fanout.Question[struct{}, map[string]string]
@@ -47,8 +49,8 @@ type share struct {
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
-func New(r *registry.Registry, nodes Nodes, checker *checks.Checker, questions *fanout.Nodes) *Reporter {
-	return &Reporter{r, nodes, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
+func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, questions *fanout.Nodes) *Reporter {
+	return &Reporter{r, configs, nodes, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
 		return share{r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r)}, nil
 	}), fanout.Register(questions, "switches", func(context.Context, struct{}) (map[string]string, error) {
 		return localSwitches(r), nil
@@ -73,7 +75,7 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	}
 	o := verdict.Overview(nodes, slices.Concat(
 		stoppingSwitches(r.registry.SharedSwitches()),
-		limitProblems(r.registry.NearLimits()), r.healthProblems(visible), checkProblems(troubles, visible), r.drainProblems(visible, time.Now()),
+		limitProblems(r.nearLimits()), r.healthProblems(visible), checkProblems(troubles, visible), r.drainProblems(visible, time.Now()),
 		switchProblems(shares),
 	))
 	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)

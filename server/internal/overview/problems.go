@@ -67,6 +67,18 @@ func shorten(problems []api.Problem, total int, rest, remedy string) []api.Probl
 	})
 }
 
+// configsFlag is the limit of the configurations, in MB.
+const configsFlag = "appconfig-limit"
+
+func (r *Reporter) nearLimits() []registry.NearLimit {
+	limits := r.registry.NearLimits()
+	live, most := r.configs.Usage()
+	if l := (registry.NearLimit{Flag: configsFlag, Used: int(live), Most: int(most)}); l.Warns() {
+		return append(limits, l)
+	}
+	return limits
+}
+
 func limitProblems(limits []registry.NearLimit) (out []api.Problem) {
 	percent := func(l registry.NearLimit) int { return 100 * l.Used / l.Most }
 	slices.SortStableFunc(limits, func(a, b registry.NearLimit) int { return cmp.Compare(percent(b), percent(a)) })
@@ -75,7 +87,7 @@ func limitProblems(limits []registry.NearLimit) (out []api.Problem) {
 		if l.Namespace != "" {
 			user = "namespace " + l.Namespace
 		}
-		if strings.HasSuffix(l.Flag, "-mb") {
+		if strings.HasSuffix(l.Flag, "-mb") || l.Flag == configsFlag {
 			amounts = fmt.Sprintf("%.1f of %d", float64(l.Used)/(1<<20), l.Most>>20)
 		}
 		out = append(out, api.Problem{
