@@ -137,13 +137,21 @@ func (s *Store) commit(ctx context.Context, c *snapshot, v, present *Version, dr
 	return after - before, s.update(ctx, c, u)
 }
 
-// admit returns an error if the live versions have no room to grow.
+// FullError refuses a write for [Limits.Bytes]. It is a [*naming.InvalidError] too.
+type FullError struct{ invalid error }
+
+func (e *FullError) Error() string { return e.invalid.Error() }
+
+// Unwrap returns the [*naming.InvalidError].
+func (e *FullError) Unwrap() error { return e.invalid }
+
+// admit returns a [*FullError] if the live versions have no room to grow.
 func (s *Store) admit(growth int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if size := s.live + growth; growth > 0 && size > s.limits.Bytes {
-		return invalid("content", "the configurations of all applications would have %d bytes: the limit is %d. "+
-			"Remove some, or start the nodes with a larger --appconfig-limit", size, s.limits.Bytes)
+		return &FullError{invalid("content", "the configurations of all applications would have %d bytes: the limit is %d. "+
+			"Remove some, or start the nodes with a larger --appconfig-limit", size, s.limits.Bytes)}
 	}
 	return nil
 }

@@ -278,6 +278,10 @@ func (t *importRun) stopped(err error) *api.ImportError {
 	if len(refused) > 0 {
 		out.Text, out.Hint = "the check refuses "+someOf(refused), "correct what the result names"
 	}
+	if _, full := errors.AsType[*appconfig.FullError](err); full && len(t.surplus) > 0 {
+		out.Hint = "pruning comes last, so the room that it frees does not count yet: first remove some of the configurations " +
+			"that have no file with rollcall appconfig remove (diff --prune lists them), or raise --appconfig-limit"
+	}
 	if broken {
 		out.Hint += "; force=true (--force) accepts syntax errors"
 	}
