@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/syntax"
 	"rollcall/internal/textfile"
+	"rollcall/server/appconfig"
 )
 
 func newConfigSyntax(t *tool) *cobra.Command {
@@ -65,7 +66,7 @@ func newConfigCheck(t *tool) *cobra.Command {
 		Use: "check FILE...", Short: "Find syntax errors in files, without a server", Args: cobra.MinimumNArgs(1),
 		Long: `Find the first syntax error of each YAML, JSON, XML, TOML or properties file, as a node would.
 The extension of a file decides its format, and - is standard input. The exit status is 1 if a file
-is broken or cannot be read, or if no file has a known format.`,
+is broken, unreadable, blank, too large or not UTF-8, or if no file has a known format.`,
 		Example:           "  rollcall appconfig check conf/*.yaml\n  rollcall appconfig check --type json - < rules",
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: func(c *cobra.Command, files []string) error {
@@ -98,7 +99,7 @@ is broken or cannot be read, or if no file has a known format.`,
 	return offline(c)
 }
 
-// checkFile reports a file that cannot be read as broken, without a line.
+// checkFile reports a file that cannot be read or published as broken, without a line.
 func checkFile(c *cobra.Command, file, kind string) checkedFile {
 	result := checkedFile{file, api.SyntaxVerdict{Format: syntax.FormatOf(kind, file)}}
 	var content string
@@ -110,6 +111,8 @@ func checkFile(c *cobra.Command, file, kind string) checkedFile {
 	}
 	if err != nil {
 		result.Broken, result.Message = true, err.Error()
+	} else if err := appconfig.CheckContent(content); err != nil {
+		result.Broken, result.Message = true, file+": "+err.Error()
 	} else if fault := syntax.Check(result.Format, content); fault != nil {
 		result.Broken, result.Line, result.Column, result.Message = true, fault.Line, fault.Column, fault.Message
 	}

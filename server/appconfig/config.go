@@ -111,6 +111,17 @@ func CheckSize(content string) error {
 	return nil
 }
 
+// CheckContent refuses a content that no node would publish, whatever its syntax.
+func CheckContent(content string) error {
+	if err := (&Config{Content: content}).check(); err != nil {
+		return err
+	}
+	if size := len(compress([]byte(content))); size > maxPacked {
+		return tooLarge(size, maxPacked)
+	}
+	return nil
+}
+
 // KeyFitsHeader reports whether an HTTP header can carry the data key. Stored keys can be older than that rule.
 func (c *Config) KeyFitsHeader() bool {
 	return len(c.DataKey) <= maxDataKey && !strings.ContainsFunc(c.DataKey, unicode.IsControl)
