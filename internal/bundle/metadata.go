@@ -20,13 +20,17 @@ import (
 const (
 	newMetadata = ".metadata.yml"
 	oldMetadata = ".meta.yml"
+	// longMetadata is a spelling of newMetadata that people use. Nacos does not read it.
+	longMetadata = ".metadata.yaml"
 
 	maxMetadataSize = 32 << 20
 	// maxMetadataSigns bounds the memory of the YAML parser, which needs one of a few signs for each node.
 	maxMetadataSigns = 25 * MaxFiles
 )
 
-func isMetadata(name string) bool { return name == newMetadata || name == oldMetadata }
+func isMetadata(name string) bool {
+	return name == newMetadata || name == longMetadata || name == oldMetadata
+}
 
 // field is an attribute with its key in .metadata.yml.
 type field struct {
@@ -60,6 +64,7 @@ func (a *Attributes) All() iter.Seq2[string, string] {
 
 // metadata is the content of either file.
 type metadata struct {
+	name     string // of the file
 	order    []key
 	items    map[key]Attributes // of the new format
 	lines    map[string]string  // of the old format
@@ -89,7 +94,7 @@ func readMetadata(e entry) (*metadata, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &metadata{}
+	m := &metadata{name: e.base()}
 	if e.base() == oldMetadata {
 		err = m.parseOld(raw)
 	} else {
@@ -176,7 +181,7 @@ func (m *metadata) parseItem(item *yaml.Node) error {
 		i := slices.IndexFunc(fields, func(f field) bool { return f.name == name })
 		switch {
 		case i < 0:
-			m.warn(fmt.Sprintf("%s has the unknown key %.64q, which is ignored", newMetadata, name))
+			m.warn(fmt.Sprintf("%s has the unknown key %.64q, which is ignored", m.name, name))
 			continue
 		case node.Kind != yaml.ScalarNode:
 			return fmt.Errorf("%s must be a text. Put it in quotes", name)

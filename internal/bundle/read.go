@@ -77,7 +77,7 @@ func (e entry) key(root, defaultGroup string) (k key, reason string) {
 // read checks the entries of a source whose groups are in the folder root.
 func read(entries []entry, root string, o Options) (*Bundle, error) {
 	b, m := &Bundle{Format: FormatOld}, &metadata{}
-	for _, name := range []string{newMetadata, oldMetadata} {
+	for _, name := range []string{newMetadata, longMetadata, oldMetadata} {
 		i := slices.IndexFunc(entries, func(e entry) bool { return e.path == root+name && e.unfit == "" })
 		if i < 0 {
 			continue
@@ -86,7 +86,7 @@ func read(entries []entry, root string, o Options) (*Bundle, error) {
 		if m, err = readMetadata(entries[i]); err != nil {
 			return nil, err
 		}
-		if name == newMetadata {
+		if name != oldMetadata {
 			b.Format = FormatNew
 		}
 		b.Warnings, entries = m.warnings, slices.Delete(entries, i, i+1)
@@ -125,7 +125,7 @@ func (b *Bundle) match(entries []entry, root string, m *metadata, o Options) ([]
 		switch _, listed := m.items[k]; {
 		case listed:
 		case o.OnlyListed && b.Format == FormatNew:
-			b.Unrecognized = append(b.Unrecognized, Unrecognized{Path: e.path, Reason: newMetadata + " has no item for it", Unlisted: true})
+			b.Unrecognized = append(b.Unrecognized, Unrecognized{Path: e.path, Reason: m.name + " has no item for it", Unlisted: true})
 		default:
 			rest = append(rest, k)
 		}
@@ -134,7 +134,7 @@ func (b *Bundle) match(entries []entry, root string, m *metadata, o Options) ([]
 		if _, ok := found[k]; ok {
 			order = append(order, k)
 		} else {
-			b.Unrecognized = append(b.Unrecognized, Unrecognized{Path: k.String(), Reason: newMetadata + " has an item for it, but there is no such file", Missing: true})
+			b.Unrecognized = append(b.Unrecognized, Unrecognized{Path: k.String(), Reason: m.name + " has an item for it, but there is no such file", Missing: true})
 		}
 	}
 	return append(order, rest...), found, nil
@@ -154,7 +154,7 @@ func (e *EmptyError) Error() string {
 	return text
 }
 
-// check reads each file once. It names several files with a wrong encoding, because they come in numbers.
+// check reads each file once. It names several files with a wrong encoding or size, because they come in numbers.
 func (b *Bundle) check(order []key, found map[key]entry, m *metadata) error {
 	const mostNamed = 20
 	var faults []error
@@ -167,11 +167,14 @@ func (b *Bundle) check(order []key, found map[key]entry, m *metadata) error {
 	for _, k := range order {
 		e := found[k]
 		raw, err := e.read(MaxFileSize)
-		if err != nil {
+		if err != nil && !errors.Is(err, ErrLimit) {
 			return err
 		}
-		if _, err := textfile.VerbatimFrom(e.String(), bytes.NewReader(raw)); err != nil {
-			if faults = append(faults, faultf(ErrEncoding, "%v", err)); len(faults) == mostNamed {
+		if _, notText := textfile.VerbatimFrom(e.String(), bytes.NewReader(raw)); notText != nil {
+			err = faultf(ErrEncoding, "%v", notText)
+		}
+		if err != nil {
+			if faults = append(faults, err); len(faults) == mostNamed {
 				break
 			}
 		}
@@ -182,7 +185,10 @@ func (b *Bundle) check(order []key, found map[key]entry, m *metadata) error {
 			Content: func() (string, error) { return e.reread(sum) },
 		})
 	}
-	return errors.Join(faults...)
+	if len(faults) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w\nmore faults may follow: names, blank files and syntax are checked once all files can be read", errors.Join(faults...))
 }
 
 func (e entry) reread(sum string) (string, error) {
