@@ -44,6 +44,9 @@ func (c *snapshot) numbered(number int64) (*Version, error) {
 	return c.version(number, true)
 }
 
+// ErrHistoryDropped is [ErrMissing] for a removed configuration that has no version left to restore.
+var ErrHistoryDropped = fmt.Errorf("%w, and its former versions are no longer kept", ErrMissing)
+
 // Restore publishes a former version again, with all its fields. Position 1 is the newest of [Restorable].
 // It fails with [ErrMissing] if there is neither a configuration nor a history.
 func (s *Store) Restore(ctx context.Context, k naming.ServiceKey, position int64, w Write) (Result, error) {
@@ -52,6 +55,8 @@ func (s *Store) Restore(ctx context.Context, k naming.ServiceKey, position int64
 		switch former := Restorable(history); {
 		case err != nil:
 			return nil, err
+		case len(former) == 0 && c.Last > 0 && len(c.Live) == 0:
+			return nil, ErrHistoryDropped
 		case len(former) == 0 && !c.exists():
 			return nil, ErrMissing
 		case len(former) == 0:

@@ -88,7 +88,22 @@ func restoreVersion(q *request, name api.ConfigName, asked api.ConfigRestore) (o
 	default:
 		result, err = q.Backend.Configs.Restore(q.Context(), k, *asked.Position, w)
 	}
+	if errors.Is(err, appconfig.ErrMissing) {
+		return out, nothingToRestore(k, err)
+	}
 	return q.configAfter(k, w, result, err)
+}
+
+// nothingToRestore explains [appconfig.ErrMissing]. The store may have dropped even the mark of a removal.
+func nothingToRestore(k naming.ServiceKey, err error) *api.Error {
+	e := noSuchConfig(k)
+	if !errors.Is(err, appconfig.ErrHistoryDropped) {
+		e.Text += "; if it was removed, its former versions are no longer kept"
+		return e
+	}
+	e.Text = fmt.Sprintf("%s in group %s of namespace %s was removed, and its former versions are no longer kept", k.Name, k.Group, k.Namespace)
+	e.Hint = "publish it again from a file; --appconfig-limit, --appconfig-versions and --appconfig-version-age bound the history"
+	return e
 }
 
 func removeConfig(q *request, asked api.ConfigRemoval, _ none) (api.ConfigChanged, error) {
