@@ -12,7 +12,16 @@ type Error struct {
 	Column int `json:"column,omitempty"`
 }
 
-func (e *Error) Error() string { return e.Text + "; " + e.Hint }
+// HintInvalid is the hint of [CodeInvalid] for a text that needs no other. It is for authors of HTTP requests.
+const HintInvalid = "correct the request; /openapi.yaml describes it"
+
+// Error returns the text and the hint. It leaves out [HintInvalid], because users of a program write no requests.
+func (e *Error) Error() string {
+	if e.Hint == HintInvalid {
+		return e.Text
+	}
+	return e.Text + "; " + e.Hint
+}
 
 // Code is the kind of an [Error]. Codes are added, never removed or renamed.
 type Code string

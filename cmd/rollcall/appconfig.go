@@ -84,6 +84,8 @@ func newConfigGet(t *tool) *cobra.Command {
 		}
 		return err
 	})
+	c.Long = `Print the content of a configuration byte for byte, also with -o json or another output format.
+rollcall appconfig list --name DATAID -o json prints its attributes.`
 	c.Flags().Int64Var(&number, "number", 0, "print the version with this NUMBER in the history")
 	return c
 }

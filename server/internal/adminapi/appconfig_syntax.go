@@ -21,17 +21,13 @@ func syntaxRoutes() []route {
 	}
 }
 
-// getSyntaxMode refuses an unknown namespace, unless a mode has outlived it and still applies.
+// getSyntaxMode accepts a namespace that has nothing yet, as a publication does.
 func getSyntaxMode(q *request, at api.SyntaxQuery, _ none) (api.SyntaxSetting, error) {
 	id := cmp.Or(at.Namespace, naming.DefaultNamespace)
 	if err := cmp.Or(naming.CheckNamespace(id), q.Require(access.ReadConfig, naming.ServiceKey{Namespace: id})); err != nil {
 		return api.SyntaxSetting{}, err
 	}
-	mode := q.Backend.Configs.SyntaxMode(id)
-	if mode == appconfig.SyntaxWarn && !q.namespaceExists(id) {
-		return api.SyntaxSetting{}, q.noSuchNamespace(id)
-	}
-	return api.SyntaxSetting{Namespace: id, Mode: string(mode)}, nil
+	return api.SyntaxSetting{Namespace: id, Mode: string(q.Backend.Configs.SyntaxMode(id))}, nil
 }
 
 func setSyntaxMode(q *request, at api.SyntaxQuery, c api.SyntaxChange) (api.SyntaxSetting, error) {

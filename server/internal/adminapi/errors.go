@@ -70,7 +70,7 @@ func translate(err error) *api.Error {
 	case broken != nil && broken.Rule == naming.RuleQuota:
 		code, hint = api.CodeLimit, "rollcall namespace list shows the usage"
 	case fault():
-		code, hint = api.CodeInvalid, "correct the request; /openapi.yaml describes it"
+		code, hint = api.CodeInvalid, api.HintInvalid
 	}
 	return &api.Error{Code: code, Text: err.Error(), Hint: hint}
 }
