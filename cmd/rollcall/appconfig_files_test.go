@@ -13,12 +13,13 @@ import (
 
 	"rollcall/client"
 	"rollcall/naming"
+	"rollcall/server"
 )
 
 // serveConfigFiles starts a server that commands call, and returns a client of it.
-func serveConfigFiles(t *testing.T) *client.Admin {
+func serveConfigFiles(t *testing.T, edits ...func(*server.Config)) *client.Admin {
 	t.Helper()
-	address := startServer(t)
+	address := startServer(t, edits...)
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("ROLLCALL_SERVER", address)
 	cl, err := client.NewAdmin(address, "", "test")

@@ -47,5 +47,8 @@ func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
 	require.Regexp(t, `public +refuse`, piped(t, "appconfig", "syntax", "refuse").out)
 	require.ErrorContains(t, typed(t, terminals{}, "a: {", "appconfig", "set", "shop.yaml").err, "line 1, column 5")
 	require.Equal(t, 2, exitCode(piped(t, "appconfig", "syntax", "strict").err))
-	require.ErrorContains(t, piped(t, "appconfig", "syntax", "off", "-n", "prod").err, "no namespace prod")
+
+	require.Regexp(t, `prod +warn`, appconfigExits(t, 0, "syntax", "-n", "prod").out, "before the first publication")
+	require.Regexp(t, `prod +refuse`, appconfigExits(t, 0, "syntax", "refuse", "-n", "prod").out)
+	require.ErrorContains(t, typed(t, terminals{}, "a: {", "appconfig", "set", "shop.yaml", "-n", "prod").err, "prod refuses")
 }

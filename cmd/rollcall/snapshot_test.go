@@ -30,11 +30,14 @@ func run(t *testing.T, args ...string) (string, error) {
 }
 
 // startServer starts a standalone node on free ports and returns its address.
-func startServer(t *testing.T) string {
+func startServer(t *testing.T, edits ...func(*server.Config)) string {
 	t.Helper()
 	cfg := server.DefaultConfig()
 	cfg.DataDir, cfg.Bind, cfg.Port = t.TempDir(), "127.0.0.1", 0
 	cfg.Auth = "observe"
+	for _, edit := range edits {
+		edit(&cfg)
+	}
 	n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
