@@ -110,7 +110,8 @@ func TestImport_BadRequests(t *testing.T) {
 	n.importFiles(t, "policy=merge", nil, "G/a", "1").requireError(t, 400, api.CodeInvalid, "abort, skip or overwrite")
 	n.importFiles(t, "namespace=a+b", nil, "G/a", "1").requireError(t, 400, api.CodeInvalid, "namespace")
 	n.importFiles(t, "group=*&prune=true", nil, "G/a", "1").requireError(t, 400, api.CodeInvalid, "group")
-	n.importFiles(t, "group=H&prune=true", nil, "G/a", "1").requireError(t, 400, api.CodeInvalid, "1 in other groups")
+	n.importFiles(t, "group=H&prune=true", nil, "G/a", "1", ".metadata.yml", "metadata: []").requireError(t, 400, api.CodeInvalid, "1 in other groups")
+	n.importFiles(t, "group=H&dryRun=true", nil, "G/a", "1").requireActions(t, 200, "created H/a") // without metadata, G may be no group
 	n.importFiles(t, "", nil, "G/a", strings.Repeat("x", bundle.MaxFileSize+1)).requireError(t, 413, api.CodeLimit, "G/a")
 	r := n.importFiles(t, "", nil, "G/a", "1", ".metadata.yml", "metadata: [{group: G, dataId: a, type: ymal}]")
 	require.Contains(t, r.requireActions(t, 400, "refused G/a").Items[0].Problem, `"ymal"`)
