@@ -20,11 +20,11 @@ const (
 	maxLabels     = 512      // bytes
 )
 
-// The rule of a gray release, and the client that it is matched with.
-type (
-	Rule   = release.Rule
-	Client = release.Client
-)
+// Rule selects the clients of a gray release.
+type Rule = release.Rule
+
+// Client is the reader of a configuration, as rules see it.
+type Client = release.Client
 
 // LabelRule returns the rule for clients that have all of some labels.
 func LabelRule(labels map[string]string) (Rule, error) {
