@@ -120,6 +120,7 @@ func ownAddresses(t *testing.T) (own []string) {
 
 // Gray releases by address, tag and label reach only the clients that match, also after the node of a
 // client is killed. Stopping a release takes its clients back, and promoting it reaches all.
+// Every SDK confirms a change, so that --wait succeeds.
 func TestRuntimes_AppConfigGray(t *testing.T) {
 	long(t)
 	const (
@@ -152,6 +153,11 @@ func TestRuntimes_AppConfigGray(t *testing.T) {
 	g.awaitConfigListeners(t, len(g.clients))
 	publishConfig(t, g.await(t), "app.yaml", g.main)
 	g.check(t, "publish main")
+
+	setRelease(t, g.await(t), "confirmed", "--tag", "blue", "--wait")
+	g.await(t).RequireTool(t, "appconfig", "gray", "promote", "app.yaml", "--wait")
+	g.main = "confirmed"
+	g.check(t, "wait for every SDK")
 
 	tagged := []string{"java2-tag", "java3-tag", "go-tag", "python3-tag"}
 	g.run(t,

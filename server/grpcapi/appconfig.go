@@ -48,12 +48,24 @@ func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Pa
 		// With this code clients keep their copy. A missing configuration would end it.
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest, nacos.Text(err))
 	case config == nil:
+		c.servedConfig(k, client, "")
 		return wire.ConfigMissing()
 	}
+	c.servedConfig(k, client, config.MD5())
 	return wire.ConfigContent{
 		Content: config.Content, Type: config.Type, MD5: config.MD5(), DataKey: config.DataKey, ModifiedMs: config.ModifiedMs,
 		Beta: config.Rule.Name() == release.BetaName,
 	}.Answer()
+}
+
+// servedConfig tells the watcher what the client has read, unless the query named a release by its tag.
+func (c *conn) servedConfig(k naming.ServiceKey, client appconfig.Client, md5 string) {
+	c.mu.Lock()
+	w := c.configs
+	c.mu.Unlock()
+	if w != nil && !client.Strict {
+		w.Served(k, md5)
+	}
 }
 
 func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.Payload {

@@ -120,6 +120,7 @@ func (t *Table) Changed(k naming.ServiceKey) {
 	e.live, e.stored = t.source.Live(k)
 	for _, x := range e.watches {
 		if old.Choose(x.watcher.client).Sum != x.wanted() {
+			x.asked = false
 			t.tell(x, now)
 		}
 	}

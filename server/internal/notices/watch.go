@@ -41,6 +41,7 @@ type watch struct {
 	dirty   bool // it has changed again since the client was told
 	again   bool // the client was told twice
 	reading bool // the client was told after its last report, so it may have any content
+	asked   bool // Served has caused a notice since the last change
 }
 
 // current reports whether the client has the content that it would get.
@@ -246,6 +247,24 @@ func (w *Watcher) Ack(seq uint64) bool {
 		x.state = acked
 	}
 	return true
+}
+
+// Served records that the client has read a content; md5 is empty if there is none. If it does not report
+// that checksum soon, it gets one more notice: the SDK 3.2 for Python would report it only after five minutes.
+func (w *Watcher) Served(k naming.ServiceKey, md5 string) {
+	t := w.table
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	x := w.watches[t.entries[k]]
+	if x == nil || x.asked || x.state == withheld || !x.entry.stored || x.sum == release.ParseSum(md5) {
+		return
+	}
+	if x.state == silent {
+		x.state = acked
+	}
+	x.asked, x.reading, x.dirty, x.toldAt = true, true, true, time.Now().UnixMilli()
+	t.told = append(t.told, x)
+	t.remindLater()
 }
 
 // tell queues a notice, unless the client has one already and has not looked yet.

@@ -126,3 +126,41 @@ func TestSkip_LogNamesEachSkippedListenerOnceAMinute(t *testing.T) {
 		require.Equal(t, 2, strings.Count(log.String(), "dataId=a/b"))
 	})
 }
+
+// The SDK 3.2 for Python listens with its old checksum, reads the content, and then is silent for minutes.
+func TestWatcher_AsksAClientThatHasReadToListenAgain(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		l := s.listener()
+		noticesAfterReading := func(k naming.ServiceKey, content string) int {
+			l.Served(k, release.SumOf(content).String())
+			require.Zero(t, l.told(), "the client is still storing the content")
+			time.Sleep(2 * tellInterval)
+			return l.told()
+		}
+		s.set(id("a"), "1")
+		require.False(t, l.has(t, id("a"), "1"))
+		require.Zero(t, noticesAfterReading(id("a"), "1"), "it has reported this content")
+
+		s.set(id("a"), "2")
+		require.Equal(t, 1, l.told())
+		require.True(t, l.has(t, id("a"), "1"))
+		require.Equal(t, 1, noticesAfterReading(id("a"), "2"))
+		require.True(t, l.has(t, id("a"), "1"))
+		require.Zero(t, noticesAfterReading(id("a"), "2"), "once for each change")
+
+		s.set(id("a"), "3")
+		require.True(t, l.has(t, id("a"), "2"))
+		s.set(id("a"), "2")
+		require.Equal(t, 1, noticesAfterReading(id("a"), "3"), "it has read a content that was taken back")
+
+		s.set(id("a"), "4")
+		require.True(t, l.has(t, id("a"), "2"))
+		l.Served(id("a"), release.SumOf("4").String())
+		require.False(t, l.has(t, id("a"), "4"))
+		time.Sleep(2 * ackTime)
+		require.Zero(t, l.told(), "it has listened again by itself")
+
+		require.False(t, l.has(t, id("never here"), "own"))
+		require.Zero(t, noticesAfterReading(id("never here"), ""))
+	})
+}
