@@ -59,6 +59,8 @@ func (operator) Nodes() []api.NodeState {
 
 func (operator) CompareNodes([]api.NodeState) {}
 
+func (o operator) Survey(context.Context) []api.NodeState { return o.Nodes() }
+
 func (operator) Checks(context.Context, naming.ServiceKey) api.Checks {
 	return api.Checks{Checks: []api.CheckState{{Namespace: "public", Group: "g", Service: "db"}}}
 }

@@ -52,6 +52,7 @@ type Backend struct {
 type Operator interface {
 	Nodes() []api.NodeState
 	CompareNodes(nodes []api.NodeState)
+	Survey(ctx context.Context) []api.NodeState
 	RemoveNode(ctx context.Context, node string) error
 	Drain(on bool) error
 	Leave() error
