@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+
 	"github.com/spf13/cobra"
 
 	"rollcall/client"
@@ -14,6 +16,11 @@ or its node is interrupted, the nodes complete the work. Earlier backups keep th
 			if c.Flags().Changed("namespace") || c.Flags().Changed("group") {
 				return "", usagef("one key encrypts the configurations of all namespaces and groups: leave out --namespace and --group")
 			}
-			return "replaced", cl.ReplaceConfigKey(c.Context())
+			err := cl.ReplaceConfigKey(c.Context())
+			if changeCutOff(err) {
+				return "", errors.New("the connection to the node ended without an answer, so the outcome is unknown. " +
+					"If the replacement has begun, the nodes complete it; to be sure of a new key, repeat the command")
+			}
+			return "replaced", err
 		})
 }

@@ -66,6 +66,13 @@ func (w stoppingWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
+// changeCutOff reports whether the connection of a request that may write has ended before the answer.
+func changeCutOff(err error) bool {
+	request, ok := errors.AsType[*url.Error](err)
+	return ok && !strings.EqualFold(request.Op, http.MethodGet) &&
+		(strings.HasSuffix(request.Error(), "EOF") || strings.Contains(request.Error(), "connection reset by peer"))
+}
+
 // advice returns the cause and the next step for errors that any call of a server can have; empty for others.
 func advice(c *cobra.Command, err error) string {
 	has := func(texts ...string) bool {
@@ -81,6 +88,9 @@ func advice(c *cobra.Command, err error) string {
 		return trust
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return "That port has no TLS: write http:// instead of https://"
+	case changeCutOff(err):
+		return "The connection ended without an answer. The change may have been made: look before you repeat it. " +
+			"If this is the gRPC port (9848 by default), name the main port, which is 1000 lower (8848)"
 	case unanswered && has("malformed HTTP", "connection reset by peer", ": EOF"):
 		return "The port gave no HTTP answer. If it is the gRPC port (9848 by default), name the main port, which is 1000 lower (8848)"
 	case errors.Is(err, client.ErrNotAllowed) || !has("token invalid!", "token expired!", "Invalid signature"):
