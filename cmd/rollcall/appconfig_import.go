@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/naming"
 )
@@ -57,7 +58,10 @@ can move one by one. What was changed here too stays as it is, and the command n
 			if err != nil {
 				return source.explain(err, "may read "+where)
 			}
-			if len(keys) == 0 {
+			if err := i.nameReleases(c.Context(), nacos, t.namespace, keys); err != nil {
+				return source.explain(err, "may read "+where)
+			}
+			if len(keys)+i.releases == 0 {
 				if !follow && i.listed > 0 {
 					return fmt.Errorf("%s has no configuration in %s, but %d in other groups: check --group", args[0], where, i.listed)
 				}
@@ -96,6 +100,8 @@ type configImport struct {
 	listed int    // configurations of all groups in the last list
 	dryRun bool
 	note   func(format string, args ...any)
+
+	releases int // that nameReleases has named
 
 	mu      sync.Mutex // for the workers of a round
 	known   map[naming.ServiceKey]imported
@@ -141,6 +147,22 @@ func (i *configImport) outdated(ctx context.Context) ([]naming.ServiceKey, error
 	return slices.SortedFunc(maps.Keys(listed), func(a, b naming.ServiceKey) int {
 		return strings.Compare(a.Group+" "+a.Name, b.Group+" "+b.Name)
 	}), nil
+}
+
+// nameReleases names the gray releases that only a node of Rollcall can list: all but those for addresses
+// of the listed configurations, which copy names.
+func (i *configImport) nameReleases(ctx context.Context, source *client.Admin, namespace string, listed []naming.ServiceKey) error {
+	all, err := source.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: namespace, Group: i.group})
+	if refusal, rollcall := errors.AsType[*api.Error](err); rollcall && refusal.Code != api.CodeNotFound {
+		return fmt.Errorf("list the gray releases of the source: %w", err)
+	}
+	for _, r := range all.Items {
+		if r.Rule.Addresses == "" || !slices.ContainsFunc(listed, func(k naming.ServiceKey) bool { return k.Group == r.Group && k.Name == r.DataID }) {
+			i.releases++
+			i.note("the gray release %s of %s in group %s is left out: start it here with rollcall appconfig gray set", r.Release, r.DataID, r.Group)
+		}
+	}
+	return nil
 }
 
 // copyAll is one round. It stops at the first error that concerns more than one configuration.
@@ -225,7 +247,7 @@ type configResult struct {
 }
 
 func (i *configImport) result(all int) configResult {
-	r := configResult{DryRun: i.dryRun, All: all}
+	r := configResult{DryRun: i.dryRun, All: all, Gray: i.releases}
 	for _, c := range i.known {
 		switch {
 		case c.fault != "":
