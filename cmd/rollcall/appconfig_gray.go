@@ -76,9 +76,22 @@ func newReleaseSet(t *tool) *cobra.Command {
 			return err
 		}
 		k := naming.ServiceKey{Namespace: t.namespace, Group: t.group, Name: args[0]}
-		return t.changeRelease(c, k, "published", wait, func(cl *client.Admin) (api.ConfigReleaseChanged, error) { return cl.SetRelease(c.Context(), k, change) })
+		return t.changeRelease(c, k, "published", wait, func(cl *client.Admin) (api.ConfigReleaseChanged, error) {
+			result, err := cl.SetRelease(c.Context(), k, change)
+			if err == nil {
+				noteMissingMain(c, cl, k)
+			}
+			return result, err
+		})
 	}
 	return c
+}
+
+// noteMissingMain points to a mistyped name. It is silent for a caller who may write but not read.
+func noteMissingMain(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) {
+	if config, err := cl.ReadConfig(c.Context(), k); err == nil && config.Number == 0 {
+		printf(c.ErrOrStderr(), "note: %s in group %s has no main content, so all other clients get none. If the name is wrong, use rollcall appconfig gray stop\n", k.Name, k.Group)
+	}
 }
 
 func newReleaseEnd(t *tool, verb, done, short string, end func(*client.Admin, context.Context, naming.ServiceKey, string, api.ConfigWrite) (api.ConfigReleaseChanged, error)) *cobra.Command {

@@ -96,3 +96,40 @@ func TestGray_EarlierReleaseIsNamedAndGetsNoWrite(t *testing.T) {
 		require.ErrorContains(t, configLine(t, "x", line).err, "too old", line)
 	}
 }
+
+func TestGray_FindsLabelsInAnyOrder(t *testing.T) {
+	t.Setenv("ROLLCALL_SERVER", startServer(t))
+	for _, verb := range []string{"stop", "promote"} {
+		configOut(t, "a", "gray set shop --label zone=a --label zone.part=b --label tier=web")
+		require.Equal(t, "a", configOut(t, "", "gray get shop label_zone.part=b,zone=a,tier=web"))
+		require.Contains(t, configOut(t, "", "gray "+verb+" shop label_zone=a,tier=web,zone.part=b"), "label_tier=web,zone=a,zone.part=b")
+	}
+}
+
+func TestGray_SaysThatTheMainContentIsMissing(t *testing.T) {
+	t.Setenv("ROLLCALL_SERVER", startServer(t))
+	configOut(t, "a", "set shop")
+	require.Empty(t, configLine(t, "b", "gray set shop --tag blue").errs)
+	s := configLine(t, "b", "gray set shpo --tag blue")
+	require.NoError(t, s.err)
+	require.Contains(t, s.errs, "shpo in group DEFAULT_GROUP has no main content")
+}
+
+func TestGray_ImportNamesTheReleasesOfRollcall(t *testing.T) {
+	from := startServer(t)
+	t.Setenv("ROLLCALL_SERVER", from)
+	configOut(t, "a", "set shop")
+	for _, line := range []string{"shop --tag blue", "shop --label zone=a", "shop --address 127.0.0.7", "only --address 127.0.0.7", "other --group G --tag red"} {
+		configOut(t, "b", "gray set "+line)
+	}
+	t.Setenv("ROLLCALL_SERVER", startServer(t))
+	s := configLine(t, "", "import "+from)
+	require.ErrorContains(t, s.err, "gray releases left out: 5")
+	for _, name := range []string{"tag_blue of shop", "label_zone=a of shop", "beta of only", "tag_red of other"} {
+		require.Contains(t, s.errs, name)
+	}
+	require.Equal(t, "a", configOut(t, "", "get shop"))
+	s = configLine(t, "", "import --group G "+from)
+	require.ErrorContains(t, s.err, "gray releases left out: 1")
+	require.NotContains(t, s.errs, "shop")
+}

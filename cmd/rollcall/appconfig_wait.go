@@ -106,6 +106,7 @@ func (w *configWait) await(c *cobra.Command, cl *client.Admin, name api.ConfigNa
 			settled = time.Now().Add(api.ListenerAbsence)
 		case list.Complete && list.Number >= own && time.Now().After(settled):
 			printf(c.ErrOrStderr(), "%s\n", confirmedSummary(name, list.Current))
+			warnOfDeparted(c, cl, name)
 			return nil
 		}
 		if time.Now().After(deadline) {
@@ -118,6 +119,27 @@ func (w *configWait) await(c *cobra.Command, cl *client.Admin, name api.ConfigNa
 		select {
 		case <-c.Context().Done():
 		case <-time.After(pollInterval):
+		}
+	}
+}
+
+// warnOfDeparted names the listeners that had left before the wait began, and that it has therefore not
+// waited for. They may be frozen, or have ended for good.
+func warnOfDeparted(c *cobra.Command, cl *client.Admin, name api.ConfigName) {
+	q := api.ConfigListenersQuery{ConfigName: name, Pending: true, SinceMs: api.MaxListenerLookback.Milliseconds(), Page: api.Page{Size: namedListeners}}
+	list, err := cl.ConfigListenersPage(c.Context(), q)
+	if err != nil {
+		printf(c.ErrOrStderr(), "warning: the listeners that have left %s cannot be read: %v\n", name.DataID, err)
+		return
+	}
+	list.Items = slices.DeleteFunc(list.Items, func(l api.ConfigListener) bool {
+		return l.State != api.ListenerAway && l.State != api.ListenerDisconnected
+	})
+	if list.Total = len(list.Items); list.Total > 0 {
+		printf(c.ErrOrStderr(), "warning: %s has listeners that left without confirming in the last %s, and are not back (at most %d are named):",
+			name.DataID, shortDuration(api.MaxListenerLookback), namedListeners)
+		for line := range strings.SplitSeq(pendingLines(&list), "\n") {
+			printf(c.ErrOrStderr(), "%s\n", line)
 		}
 	}
 }

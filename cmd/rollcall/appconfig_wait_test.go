@@ -148,6 +148,7 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 			s := configLine(t, step[0], step[1]+" --wait")
 			require.NoError(t, s.err, step[1])
 			require.Contains(t, s.errs, "confirmed by 3 of 3", step[1])
+			require.NotContains(t, s.errs, "warning", step[1])
 			require.JSONEq(t, step[2], configOut(t, "", "listeners polled --jq [.items[].number]|sort"), step[1])
 		}
 	})
@@ -201,6 +202,20 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 		awaitConfigOut(t, "gray get conn label_zone=a", "5")
 		require.NoError(t, conn.Close())
 		require.ErrorContains(t, outcome().err, "127.9.9.9 at node n3 (grpc raw:v1)")
+
+		for _, repeated := range []string{"gray set conn --label zone=a --wait", "listeners conn --wait"} {
+			s = configLine(t, "5", repeated)
+			require.NoError(t, s.err)
+			require.Regexp(t, `warning: .* left without confirming.*\n  127.9.9.9 at node n3`, s.errs)
+		}
+	})
+
+	t.Run("a burst of writes is no fault of a node", func(t *testing.T) {
+		for n := range 30 {
+			configOut(t, fmt.Sprint(n), "set burst")
+			require.NotContains(t, piped(t, "node", "list", "--server", nodes[n%3].HTTPAddr()).out, "has log index")
+			require.NotContains(t, piped(t, "status", "--server", nodes[n%3].HTTPAddr()).out, "has log index")
+		}
 	})
 
 	t.Run("a node does not answer", func(t *testing.T) {

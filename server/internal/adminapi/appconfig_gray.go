@@ -15,6 +15,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/listeners"
+	"rollcall/server/internal/release"
 	"rollcall/server/internal/web"
 )
 
@@ -103,6 +104,7 @@ func (q *request) allowedRelease(asked api.ConfigReleaseName) (k naming.ServiceK
 	if k, err = q.allowedConfig(asked.ConfigName); err != nil {
 		return k, "", err
 	}
+	asked.Release = release.Canonical(asked.Release)
 	// For an absent name this waits for the leader, so that the list below is not that of a lagging node.
 	if v, err := q.Backend.Configs.Release(q.Context(), k, asked.Release); v != nil || err != nil {
 		return k, asked.Release, err

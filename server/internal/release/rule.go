@@ -6,6 +6,7 @@ package release
 import (
 	"cmp"
 	"net/netip"
+	"slices"
 	"strings"
 )
 
@@ -63,6 +64,17 @@ func Named(name string) Rule {
 		return Rule{Labels: labels}
 	}
 	return Rule{Addresses: name}
+}
+
+// Canonical returns the name of a release with its labels in the order of [Rule.Name].
+func Canonical(name string) string {
+	labels := Named(name).Labels
+	if labels == "" {
+		return name
+	}
+	key := func(pair string) string { k, _, _ := strings.Cut(pair, "="); return k }
+	pairs := slices.SortedFunc(strings.SplitSeq(labels, ","), func(a, b string) int { return cmp.Compare(key(a), key(b)) })
+	return Rule{Labels: strings.Join(pairs, ",")}.Name()
 }
 
 func (c *Client) matches(r Rule) bool {
