@@ -68,6 +68,22 @@ proto: ## generate Go code from the .proto files
 	  protoc --plugin=protoc-gen-go=bin/protoc-gen-go --proto_path=. --go_out=. --go_opt=paths=source_relative "$${files[@]}"; \
 	  printf 'generated from %s\n' "$${files[@]}"
 
+UI := server/internal/console/ui
+
+$(UI)/node_modules: $(UI)/package-lock.json
+	cd $(UI) && npm ci --ignore-scripts && touch node_modules
+
+.PHONY: console
+console: $(UI)/node_modules ## build the web console from its sources (needs Node); commit the result
+	$(GO) test ./server/internal/adminapi -run '^TestConsole_' -update
+	cd $(UI) && $(GO) run ./build
+
+.PHONY: console-check
+console-check: $(UI)/node_modules ## types, format and lint of the console, and whether the built files are those of the sources
+	cd $(UI) && npx tsc && npx biome ci --error-on-warnings --colors=off
+	cd $(UI) && before=$$(cksum ../dist/*) && $(GO) run ./build && [ "$$before" = "$$(cksum ../dist/*)" ] || \
+	  { echo 'the built console differed from its sources: commit $(dir $(UI))dist' >&2; exit 1; }
+
 .PHONY: tools
 tools: $(GOLANGCI) ## install the pinned linter into bin/
 
@@ -126,6 +142,10 @@ test-cluster: build $(GOTESTSUM) ## real processes and whole clusters (RUN=regex
 	  --rerun-fails=1 --rerun-fails-max-failures=3 --rerun-fails-report $(CURDIR)/bin/flaky.txt \
 	  -- -count=1 -timeout 20m -run '$(RUN)' $(GOTESTFLAGS) || rc=$$?; \
 	  touch ../bin/flaky.txt; sed -i -n 's|^[^.]*\.\([^/]*\): .* runs, 1 failures$$|FLAKY \1|p' ../bin/flaky.txt; cat ../bin/flaky.txt; exit $$rc
+
+.PHONY: test-console
+test-console: build $(UI)/node_modules ## the web console in Chromium (RUN=regexp)
+	cd integration && ROLLCALL_TEST_CONSOLE=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 30m -run '$(RUN)' $(GOTESTFLAGS) ./console
 
 # The second command runs the tests of one node on a build with the race detector.
 .PHONY: test-long

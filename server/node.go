@@ -28,6 +28,7 @@ import (
 	"rollcall/server/internal/adminapi"
 	"rollcall/server/internal/audit"
 	"rollcall/server/internal/callers"
+	"rollcall/server/internal/console"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/explain"
 	"rollcall/server/internal/fanout"
@@ -274,7 +275,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 			Registry: n.registry, Router: router, Instances: directory, Events: eventLog, Callers: callersOfNodes, Checker: checker,
 		}, questions),
 	}))
-	port := web.New(web.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, TLS: tls}, n.http, httpLog, nacosAPI.FrontEnd(), ownAPI)
+	port := web.New(web.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, TLS: tls}, n.http, httpLog, console.FrontEnd(), nacosAPI.FrontEnd(), ownAPI)
 	n.add("http", port.Start, port.Close)
 	if n.lifecycle != nil {
 		n.add("lifecycle", n.lifecycle.Start, n.lifecycle.HandOver)

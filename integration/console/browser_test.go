@@ -1,0 +1,62 @@
+package console
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"sync"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/require"
+
+	"rollcall/integration"
+)
+
+//nolint:gochecknoglobals // one Chromium for all tests of the process
+var chromium struct {
+	once sync.Once
+	ctx  context.Context
+	err  error
+	stop func()
+}
+
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "3")
+	flag.Parse()
+	if os.Getenv("ROLLCALL_TEST_CONSOLE") == "" {
+		fmt.Println("SKIP: make test-console runs these tests (ROLLCALL_TEST_CONSOLE=1)") //nolint:forbidigo // for the caller
+		os.Exit(0)
+	}
+	code := m.Run()
+	if chromium.stop != nil {
+		chromium.stop()
+	}
+	integration.RemoveBinary()
+	os.Exit(code)
+}
+
+// browser returns the context of Chromium, which reaches no host but this machine.
+func browser(t testing.TB) context.Context {
+	t.Helper()
+	chromium.once.Do(func() {
+		var path string
+		if path, chromium.err = exec.LookPath("chromium"); chromium.err != nil {
+			return
+		}
+		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.IgnoreCertErrors,
+			chromedp.Flag("lang", "en-US"), chromedp.Flag("no-proxy-server", true), chromedp.WSURLReadTimeout(patience),
+			chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE localhost"))
+		allocator, endAllocator := chromedp.NewExecAllocator(context.Background(), options...)
+		ctx, end := chromedp.NewContext(allocator)
+		chromium.ctx, chromium.stop = ctx, func() { end(); endAllocator() }
+		chromium.err = chromedp.Do(ctx)
+	})
+	require.NoError(t, chromium.err, "install chromium and fonts-noto-cjk")
+	return chromium.ctx
+}
+
+// fullSize reports whether the tests run before a release, and may take long.
+func fullSize() bool { return os.Getenv("ROLLCALL_LONG") != "" }

@@ -1,0 +1,92 @@
+import type { ComponentChildren } from 'preact'
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { messages } from '../lib/i18n'
+import { useAction } from '../lib/query'
+import { Button, classes } from './button'
+import { Field, Input } from './form'
+import { Icon } from './icon'
+import { FailureNotice } from './notice'
+import { common } from './text'
+
+const t = messages({
+  type: [(name: string) => `Type ${name} to confirm`, (name) => `请输入 ${name} 以确认`],
+})
+
+interface DialogProps {
+  title: ComponentChildren
+  onClose: () => void
+  wide?: boolean
+  children: ComponentChildren
+}
+
+/** A modal dialog, open while it is rendered. The first field gets the focus, which returns afterwards. */
+export function Dialog({ title, onClose, wide, children }: DialogProps) {
+  const dialog = useRef<HTMLDialogElement>(null)
+  const id = useId()
+  useLayoutEffect(() => {
+    const [element, opener] = [dialog.current, document.activeElement]
+    element?.showModal()
+    element?.querySelector<HTMLElement>('input, select, textarea')?.focus()
+    return () => {
+      element?.close()
+      if (opener instanceof HTMLElement) opener.focus()
+    }
+  }, [])
+  return (
+    <dialog ref={dialog} class={classes('dialog', wide && 'wide')} aria-labelledby={id} onClose={onClose}>
+      <div class="head">
+        <h2 id={id}>{title}</h2>
+        <Button kind="quiet" small label={common.close} onClick={onClose}>
+          <Icon name="close" />
+        </Button>
+      </div>
+      {children}
+    </dialog>
+  )
+}
+
+interface FormDialogProps extends DialogProps {
+  /** The verb on the button. */
+  action: string
+  /** The dialog closes when it succeeds. Otherwise it shows the failure and keeps the input. */
+  onSubmit: () => Promise<unknown>
+  /** The action cannot be taken back. The children must state its consequence. */
+  danger?: boolean
+  /** A name that the user must type first. */
+  confirmBy?: string
+  disabled?: boolean
+}
+
+export function FormDialog({ action, onSubmit, danger, confirmBy, disabled, children, ...dialog }: FormDialogProps) {
+  const [typed, setTyped] = useState('')
+  const { run, busy, failure } = useAction(() => onSubmit().then(dialog.onClose))
+  const submit = (event: Event) => {
+    event.preventDefault()
+    void run()
+  }
+  return (
+    <Dialog {...dialog}>
+      <form class="stack" onSubmit={submit}>
+        {children}
+        {confirmBy && (
+          <Field label={t.type(confirmBy)}>
+            <Input value={typed} onChange={setTyped} mono />
+          </Field>
+        )}
+        <FailureNotice of={failure} />
+        <div class="row end">
+          <Button onClick={dialog.onClose}>{common.cancel}</Button>
+          <Button
+            submit
+            writes
+            kind={danger ? 'danger' : 'primary'}
+            busy={busy}
+            disabled={disabled || (!!confirmBy && typed !== confirmBy)}
+          >
+            {action}
+          </Button>
+        </div>
+      </form>
+    </Dialog>
+  )
+}

@@ -1,0 +1,61 @@
+import type { ComponentChildren } from 'preact'
+import type { Failure } from '../lib/api'
+import { translate } from '../lib/i18n'
+import type { Loaded } from '../lib/query'
+import { Button } from './button'
+import { Status, Text, type Tone } from './display'
+import { common, failures } from './text'
+
+interface NoticeProps {
+  tone: Tone
+  title: ComponentChildren
+  children?: ComponentChildren
+  actions?: ComponentChildren
+}
+
+/** A message within the page. Screen readers announce one with the tone bad. */
+export function Notice({ tone, title, children, actions }: NoticeProps) {
+  return (
+    <div class={`notice ${tone}`} role={tone === 'bad' ? 'alert' : undefined}>
+      <div>
+        <Status tone={tone}>{title}</Status>
+        {children && <div class="detail">{children}</div>}
+      </div>
+      {actions && <div class="row">{actions}</div>}
+    </div>
+  )
+}
+
+/** The translated code of a failure, with the cause and the next step in the words of the server. */
+export function FailureNotice({ of, retry }: { of: Failure | undefined; retry?: () => void }) {
+  if (!of) return null
+  const { code, text, hint } = of.body
+  return (
+    <Notice tone="bad" title={translate(failures, code)} actions={retry && <Button onClick={retry}>{common.retry}</Button>}>
+      {text && <Text whole>{hint ? `${text}; ${hint}` : text}</Text>}
+    </Notice>
+  )
+}
+
+/** Shows the data of a query once it is there, its failure, and the nodes that it lacks. */
+export function Await<T>({ query, children }: { query: Loaded<T>; children: (data: T) => ComponentChildren }) {
+  const { data, failure, reload } = query
+  const missing = (data as { missing?: string[] } | undefined)?.missing
+  return (
+    <>
+      {failure?.body.code !== 'offline' && <FailureNotice of={failure} retry={reload} />}
+      {!!missing?.length && <Notice tone="warn" title={common.missing(missing.join(', '))} />}
+      {data !== undefined ? children(data) : !failure && <p class="loading">{common.loading}</p>}
+    </>
+  )
+}
+
+/** Takes the place of an empty list, and says why it is empty and what to do. */
+export function Empty({ title, children }: { title: string; children?: ComponentChildren }) {
+  return (
+    <div class="empty">
+      <p class="title">{title}</p>
+      {children}
+    </div>
+  )
+}

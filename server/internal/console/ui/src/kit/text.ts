@@ -1,0 +1,46 @@
+import { number } from '../lib/format'
+import { messages } from '../lib/i18n'
+
+/** Words that many pages use. */
+export const common = messages({
+  cancel: ['Cancel', '取消'],
+  close: ['Close', '关闭'],
+  save: ['Save', '保存'],
+  undo: ['Undo', '撤销'],
+  copy: ['Copy', '复制'],
+  copied: ['Copied', '已复制'],
+  retry: ['Try again', '重试'],
+  loading: ['Loading…', '加载中…'],
+  all: ['All', '全部'],
+  name: ['Name', '名称'],
+  namespace: ['Namespace', '命名空间'],
+  group: ['Group', '分组'],
+  service: ['Service', '服务'],
+  address: ['Address', '地址'],
+  node: ['Node', '节点'],
+  time: ['Time', '时间'],
+  state: ['State', '状态'],
+  actions: ['Actions', '操作'],
+  more: ['More actions', '更多操作'],
+  ago: [(age: string) => `${age} ago`, (age) => `${age}前`],
+  now: ['just now', '刚刚'],
+  selected: [(n: number) => `${number(n)} selected`, (n) => `已选 ${number(n)} 项`],
+  missing: [
+    (nodes: string) => `No answer from ${nodes}: this may be incomplete.`,
+    (nodes) => `节点 ${nodes} 未应答，结果可能不完整。`,
+  ],
+})
+
+/** Headlines of failures, by the code of the error. */
+export const failures = messages({
+  invalid: ['This is not valid', '输入无效'],
+  unauthenticated: ['You are not logged in', '尚未登录'],
+  forbidden: ['You lack the permission', '没有权限'],
+  'not-found': ['Not found', '未找到'],
+  'wrong-method': ['This node does not know the request', '该节点不支持此请求'],
+  conflict: ['This conflicts with the present state', '与当前状态冲突'],
+  limit: ['A limit is reached', '已达到上限'],
+  internal: ['Something went wrong', '出现错误'],
+  unavailable: ['The cluster cannot do this now', '集群暂时无法处理'],
+  offline: ['The node does not answer. A change may or may not have been made.', '节点无应答，变更可能已生效，也可能未生效。'],
+})

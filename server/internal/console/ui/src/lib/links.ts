@@ -1,0 +1,14 @@
+import { href, type Params } from './router'
+import type { ServiceName } from './types.gen'
+
+// Links between pages. Each page reads the parameters that its link has.
+
+/** Further parameters: tab, and address for the instance that is open. */
+export const serviceLink = (s: ServiceName, more: Params = {}) =>
+  href('service', { ns: s.namespace, group: s.group, name: s.service, ...more })
+
+/** Further parameter: tab. */
+export const configLink = (c: { namespace: string; group: string; dataId: string }, more: Params = {}) =>
+  href('configuration', { ns: c.namespace, group: c.group, id: c.dataId, ...more })
+
+export const clientLink = (id: string) => href('clients', { id })

@@ -1,0 +1,70 @@
+import { useEffect } from 'preact/hooks'
+import { atom, useAtom } from './atom'
+
+export type Params = Record<string, string | number | boolean | undefined>
+
+/** The part of the URL behind #/. It holds view, filters and selection, so that it can be shared. */
+export interface Place {
+  page: string
+  params: URLSearchParams
+  namespace: string
+}
+
+export const defaultNamespace = 'public'
+export const defaultGroup = 'DEFAULT_GROUP'
+
+function read(): Place {
+  const [, page = '', query = ''] = /^#?\/?([^?]*)\??(.*)$/s.exec(location.hash) ?? []
+  const params = new URLSearchParams(query)
+  return { page: page || 'overview', params, namespace: params.get('ns') || defaultNamespace }
+}
+
+export const place = atom(read())
+export const usePlace = () => useAtom(place)
+
+/** Encodes parameters, without empty and false ones. */
+export function encode(params: Params): string {
+  const given = Object.entries(params).filter(([, value]) => value !== undefined && value !== '' && value !== false)
+  const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString()
+  return query && `?${query}`
+}
+
+/** Returns the link to a page, in the present namespace unless params has ns. */
+export function href(page: string, params: Params = {}): string {
+  const ns = params.ns ?? place.get().namespace
+  return `#/${page}${encode({ ...params, ns: ns === defaultNamespace ? undefined : ns })}`
+}
+
+/** Returns the link to the present page with some parameters changed. */
+export function hrefWith(changes: Params): string {
+  const { page, params } = place.get()
+  return href(page, { ...Object.fromEntries(params), ...changes })
+}
+
+export function go(link: string) {
+  location.hash = link
+}
+
+/** Changes parameters of the present page without an entry in the browser's history. */
+export function setParams(changes: Params) {
+  history.replaceState(null, '', hrefWith(changes))
+  place.set(read())
+}
+
+let unsaved: { question: string; stays: (next: Place) => boolean } | undefined
+
+/** Asks a question before the user leaves for a place that stays rejects, or closes the tab. An empty one asks nothing. */
+export function useLeaveGuard(question: string, stays: (next: Place) => boolean) {
+  useEffect(() => {
+    unsaved = question ? { question, stays } : undefined
+    return () => {
+      unsaved = undefined
+    }
+  })
+}
+
+addEventListener('beforeunload', (event) => unsaved && event.preventDefault())
+addEventListener('hashchange', (event) => {
+  if (unsaved && !unsaved.stays(read()) && !confirm(unsaved.question)) history.replaceState(null, '', event.oldURL)
+  else place.set(read())
+})

@@ -1,0 +1,123 @@
+import { cli, curl } from '../../kit/commands'
+import { Badge, Status, Text, Time } from '../../kit/display'
+import { Chips, Search, Select } from '../../kit/form'
+import { Card, Page } from '../../kit/layout'
+import { Await, Empty } from '../../kit/notice'
+import { Pager, setFilter, usePaging } from '../../kit/paging'
+import { Table } from '../../kit/table'
+import { common } from '../../kit/text'
+import { number } from '../../lib/format'
+import { messages } from '../../lib/i18n'
+import { serviceLink } from '../../lib/links'
+import { useQuery } from '../../lib/query'
+import { usePlace } from '../../lib/router'
+import type { ServiceRow } from '../../lib/types.gen'
+
+const t = messages({
+  title: ['Services', '服务'],
+  search: ['Name, ip:port or key=value', '名称、ip:port 或 key=value'],
+  anyGroup: ['All groups', '全部分组'],
+  unhealthy: ['Unhealthy', '不健康'],
+  empty: ['Empty', '无实例'],
+  protected: ['Protected', '保护中'],
+  overridden: ['Changed by hand', '人工修改'],
+  healthy: ['Healthy', '健康实例'],
+  callers: ['Callers', '调用方'],
+  changed: ['Changed', '最近变更'],
+  none: ['No services yet', '还没有服务'],
+  noMatch: ['No service matches', '没有匹配的服务'],
+})
+
+const states = ['unhealthy', 'empty', 'protected', 'overridden'] as const
+
+export function ServicesPage() {
+  const { namespace, params } = usePlace()
+  const [q = '', state = '', group = '', sort = ''] = ['q', 'state', 'group', 'sort'].map((name) => params.get(name) ?? '')
+  const query = { namespace, q, state, group, sort, ...usePaging() }
+  const list = useQuery('GET services', query, { topics: ['services'], every: 10_000, keep: true })
+  const sortBy = (order: string) => ({ active: sort === order, descending: !!order, set: () => setFilter({ sort: order }) })
+  const count = (name: 'all' | (typeof states)[number]) => list.data && number(list.data.counts[name])
+  return (
+    <Page title={t.title} commands={[cli(['service', 'list'], true), curl('services', query)]}>
+      <div class="row spread">
+        <Chips
+          label={common.state}
+          value={state}
+          onChange={(state) => setFilter({ state })}
+          options={[['', common.all, count('all')], ...states.map((s): [string, string, string?] => [s, t[s], count(s)])]}
+        />
+        <div class="row filters">
+          <Search label={t.search} value={q} onChange={(q) => setFilter({ q })} />
+          <Select
+            label={common.group}
+            value={group}
+            onChange={(group) => setFilter({ group })}
+            options={[['', t.anyGroup], ...(list.data?.groups ?? []).map((g): [string, string] => [g, g])]}
+          />
+        </div>
+      </div>
+      <Card flush>
+        <Await query={list}>
+          {(page) => (
+            <>
+              <Table
+                label={t.title}
+                rows={page.items}
+                rowKey={(s) => `${s.group}@@${s.service}`}
+                view={JSON.stringify([query, list.stale])}
+                link={serviceLink}
+                empty={<Empty title={q || state || group ? t.noMatch : t.none} />}
+                columns={[
+                  { title: common.service, cell: (s) => <Text>{s.service}</Text>, sort: sortBy('') },
+                  {
+                    title: common.group,
+                    cell: (s) => (
+                      <span class="muted">
+                        <Text>{s.group}</Text>
+                      </span>
+                    ),
+                  },
+                  {
+                    title: t.healthy,
+                    cell: (s) => <Health of={s} />,
+                    watch: (s) => `${s.healthy}/${s.instances}`,
+                    sort: sortBy('unhealthy'),
+                  },
+                  {
+                    title: t.callers,
+                    kind: 'number',
+                    cell: (s) => number(s.subscribers),
+                    watch: (s) => s.subscribers,
+                    sort: sortBy('subscribers'),
+                  },
+                  {
+                    title: t.changed,
+                    kind: 'fit',
+                    cell: (s) => (
+                      <span class="muted">
+                        <Time at={s.changed} />
+                      </span>
+                    ),
+                    sort: sortBy('changed'),
+                  },
+                ]}
+              />
+              <Pager list={page} />
+            </>
+          )}
+        </Await>
+      </Card>
+    </Page>
+  )
+}
+
+function Health({ of: { healthy, instances, states } }: { of: ServiceRow }) {
+  const tone = !instances ? 'idle' : !healthy ? 'bad' : healthy < instances ? 'warn' : 'good'
+  return (
+    <span class="row">
+      <Status tone={tone}>{instances ? `${number(healthy)} / ${number(instances)}` : t.empty}</Status>
+      {states?.includes('protected') && <Badge tone="warn">{t.protected}</Badge>}
+      {states?.includes('overridden') && <Badge tone="info">{t.overridden}</Badge>}
+    </span>
+  )
+}

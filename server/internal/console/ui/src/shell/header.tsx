@@ -1,0 +1,54 @@
+import { Button, Menu } from '../kit/button'
+import { Icon } from '../kit/icon'
+import { Tabs } from '../kit/layout'
+import { preference, useAtom } from '../lib/atom'
+import { language, messages } from '../lib/i18n'
+import { href, usePlace } from '../lib/router'
+import { UserMenu } from './login'
+import { NamespaceMenu } from './namespaces'
+import { sectionOf, sections, titles } from './pages'
+
+const t = messages({
+  pages: ['Pages', '页面'],
+  theme: ['Theme', '主题'],
+  system: ['Like the system', '跟随系统'],
+  light: ['Light', '浅色'],
+  dark: ['Dark', '深色'],
+  otherLanguage: ['中文', 'English'],
+})
+
+const themes = ['system', 'light', 'dark'] as const
+export const theme = preference('theme', themes, 'system')
+
+export function Header() {
+  const present = sectionOf(usePlace().page)
+  const chosen = useAtom(theme)
+  const allowed = sections.filter((s) => s.allowed())
+  return (
+    <header class="top">
+      <div class="bar">
+        <a class="brand" href={href('overview')}>
+          <img src="icon.svg" alt="" />
+          Rollcall
+        </a>
+        {allowed.length > 0 && <NamespaceMenu />}
+        <div class="tools row">
+          <span data-language>
+            <Button kind="quiet" onClick={() => language.set(language.get() === 'en' ? 'zh' : 'en')}>
+              {t.otherLanguage}
+            </Button>
+          </span>
+          <Menu quiet face={<Icon name="theme" />} label={t.theme}>
+            {themes.map((name) => (
+              <button key={name} type="button" aria-pressed={name === chosen} onClick={() => theme.set(name)}>
+                {t[name]} {name === chosen && <Icon name="check" />}
+              </button>
+            ))}
+          </Menu>
+          <UserMenu />
+        </div>
+      </div>
+      <Tabs label={t.pages} of={allowed.map((s) => ({ name: titles[s.name], link: href(s.name), current: s === present }))} />
+    </header>
+  )
+}

@@ -1,0 +1,70 @@
+import type { ComponentType } from 'preact'
+import { messages } from '../lib/i18n'
+import { may } from '../lib/session'
+import { ServicesPage } from '../pages/services/services'
+
+export const titles = messages({
+  overview: ['Overview', '概览'],
+  services: ['Services', '服务'],
+  configurations: ['Configurations', '配置'],
+  clients: ['Clients', '客户端'],
+  events: ['Events', '事件'],
+  nodes: ['Nodes', '节点'],
+  settings: ['Settings', '设置'],
+})
+
+/** An entry of the navigation. */
+export interface Section {
+  name: keyof typeof titles
+  /** The key after g. */
+  key?: string
+  allowed: () => boolean
+  /** By their names in the URL. The entry leads to the one with its own name. */
+  pages: Record<string, ComponentType>
+}
+
+export const sections: Section[] = [
+  {
+    name: 'overview',
+    key: 'o',
+    allowed: () => may('operator read'),
+    pages: {},
+  },
+  {
+    name: 'services',
+    key: 's',
+    allowed: () => may('service read'),
+    pages: { services: ServicesPage },
+  },
+  {
+    name: 'configurations',
+    key: 'c',
+    allowed: () => may('configuration read'),
+    pages: {},
+  },
+  {
+    name: 'clients',
+    key: 'l',
+    allowed: () => may('operator read'),
+    pages: {},
+  },
+  {
+    name: 'events',
+    key: 'e',
+    allowed: () => may('service read') || may('configuration read'),
+    pages: {},
+  },
+  {
+    name: 'nodes',
+    key: 'n',
+    allowed: () => may('operator read'),
+    pages: {},
+  },
+  {
+    name: 'settings',
+    allowed: () => may('operator read'),
+    pages: {},
+  },
+]
+
+export const sectionOf = (page: string) => sections.find((s) => Object.hasOwn(s.pages, page))
