@@ -1,0 +1,38 @@
+import { Badge, Status, Text } from '../../kit/display'
+import { duration } from '../../lib/format'
+import { messages } from '../../lib/i18n'
+
+export const words = messages({
+  application: ['Application', '应用'],
+  sdk: ['SDK', 'SDK'],
+  connected: ['Connected', '连接时间'],
+  list: ['Instance list', '实例列表'],
+  lastAck: ['Last acknowledged', '最近确认'],
+  current: ['Up to date', '已是最新'],
+  behind: [(time: string) => `${time} behind`, (time) => `落后 ${time}`],
+  pending: ['Being sent', '推送中'],
+})
+
+/** Whether a client has the newest lists. A push that is less than a second old is no trouble. */
+export function Lag({ current, behindMs }: { current: boolean; behindMs: number }) {
+  if (current) return <Status tone="good">{words.current}</Status>
+  return behindMs < 1000 ? (
+    <Status tone="idle">{words.pending}</Status>
+  ) : (
+    <Status tone="warn">{words.behind(duration(behindMs))}</Status>
+  )
+}
+
+/** A name that a client has reported. SDKs send "unknown" for none. */
+export const Reported = ({ name }: { name?: string }) =>
+  name && name !== 'unknown' ? <Text>{name}</Text> : <span class="muted">–</span>
+
+/** The SDK with its version, and the transport unless it is gRPC. */
+export function Sdk({ of: { agent, transport } }: { of: { agent: string; transport: string } }) {
+  return (
+    <>
+      {(agent || transport === 'grpc') && <Reported name={agent} />}{' '}
+      {transport !== 'grpc' && <Badge>{transport.toUpperCase()}</Badge>}
+    </>
+  )
+}

@@ -1,0 +1,104 @@
+import { Fragment } from 'preact'
+import { Badge, Status, Text } from '../../kit/display'
+import type { Query } from '../../lib/api'
+import { clock, number } from '../../lib/format'
+import { messages, translate } from '../../lib/i18n'
+import { configLink, serviceLink } from '../../lib/links'
+import { defaultGroup, href, place } from '../../lib/router'
+import { may } from '../../lib/session'
+import type { Event } from '../../lib/types.gen'
+import { causes, kinds, toneOf } from './words'
+
+const t = messages({
+  silent: [(time: string) => `no heartbeat for ${time}`, (time) => `${time} 内无心跳`],
+  heartbeat: [(at: string) => `last at ${at}`, (at) => `最后一次心跳 ${at}`],
+  until: [(at: string) => `until ${at}`, (at) => `至 ${at}`],
+  version: [(n: number) => `version ${n}`, (n) => `版本 ${n}`],
+  origin: [(n: number) => `from version ${n}`, (n) => `来自版本 ${n}`],
+  first: [(at: string) => `first at ${at}`, (at) => `首次发生于 ${at}`],
+  late: ['recorded late', '事后补记'],
+  broken: ['Syntax error', '语法错误'],
+})
+
+export function Kind({ of: e }: { of: Event }) {
+  return (
+    <span>
+      <Status tone={toneOf(e.kind)}>{translate(kinds, e.kind)}</Status> {e.count > 1 && <Badge>×{number(e.count)}</Badge>}
+    </span>
+  )
+}
+
+/** Links to what an event is about. It leaves out what the query has fixed. */
+export function Subject({ of: e, query = {} }: { of: Event; query?: Query<'GET events'> }) {
+  const { namespace = '', group = '', service = '', dataId, address } = e
+  if (!service && !dataId) return may('operator read') ? <a href={href('nodes')}>{e.actor}</a> : <Text>{e.actor}</Text>
+  const name = { namespace, group, service }
+  const named = dataId ? query.dataId !== dataId : !query.service
+  const scope = [namespace !== place.get().namespace && namespace, group !== defaultGroup && group].filter(Boolean).join(' · ')
+  const ofCaller = e.kind === 'push-failed' || e.kind === 'subscriber-dropped'
+  return (
+    <span class="subject">
+      {named && (
+        <a href={dataId ? configLink({ namespace, group, dataId }) : serviceLink(name)}>
+          <Text>{dataId ?? service}</Text>
+        </a>
+      )}
+      {named && scope && (
+        <span class="muted">
+          <Text>{scope}</Text>
+        </span>
+      )}
+      {address && address !== query.address && (
+        <a class="muted" href={serviceLink(name, ofCaller ? { tab: 'callers' } : { address })}>
+          <Text mono>{address.replace(/:0$/, '')}</Text>
+        </a>
+      )}
+    </span>
+  )
+}
+
+// The sentences of the server for these kinds say no more than the translated kind and cause.
+const selfExplaining = /^(connection-lost|replaced|changed|node-.*|(un)?protected|subscriber-dropped)$/
+
+/** Returns why an event has happened, as phrases. */
+function reasons(e: Event): string[] {
+  const silence = e.cause === 'heartbeat expired' && /^no heartbeat for (\S+)$/.exec(e.text ?? '')?.[1]
+  const [, end, reason] = (e.kind === 'drained' && /^until (\d{4}-[\d-]+T[\d:]+Z)(?:: (.*))?$/s.exec(e.text ?? '')) || []
+  const cause = e.cause !== 'registered' || e.kind !== 'registered' ? e.cause : undefined
+  return [
+    silence ? t.silent(silence) : cause && translate(causes, cause),
+    e.lastHeartbeat && t.heartbeat(clock(e.lastHeartbeat)),
+    e.version && t.version(e.version),
+    e.origin && t.origin(e.origin),
+    e.release,
+    end && t.until(clock(end)),
+    end ? reason : !silence && e.cause !== 'snapshot' && !selfExplaining.test(e.kind) && e.text,
+    e.first && t.first(clock(e.first)),
+    e.late && t.late,
+  ].filter((phrase): phrase is string => !!phrase)
+}
+
+/** The cause of an event, and the values before and after it. */
+export function Details({ of: e }: { of: Event }) {
+  const phrases = reasons(e)
+  return (
+    <>
+      {phrases.map((phrase, n) => (
+        <Fragment key={phrase}>
+          {n > 0 && ' · '}
+          <Text whole>{phrase}</Text>
+        </Fragment>
+      ))}
+      {e.broken && ' '}
+      {e.broken && <Badge tone="warn">{t.broken}</Badge>}
+      {(e.old || e.new) && !e.kind.endsWith('drained') && (
+        <span class="pairs">
+          {e.old && <bdi class="pair muted">{e.old}</bdi>}→<bdi class="pair">{e.new || '–'}</bdi>
+        </span>
+      )}
+    </>
+  )
+}
+
+/** Returns who has caused an event, unless that is its subject. */
+export const actorOf = (e: Event) => ((e.service || e.dataId) && e.actor !== e.address ? e.actor : undefined)
