@@ -4,9 +4,11 @@ import { Tabs } from '../kit/layout'
 import { preference, useAtom } from '../lib/atom'
 import { language, messages } from '../lib/i18n'
 import { href, usePlace } from '../lib/router'
+import { Help } from './help'
 import { UserMenu } from './login'
 import { NamespaceMenu } from './namespaces'
 import { sectionOf, sections, titles } from './pages'
+import { HeaderSearch } from './search'
 
 const t = messages({
   pages: ['Pages', '页面'],
@@ -32,6 +34,7 @@ export function Header() {
           Rollcall
         </a>
         {allowed.length > 0 && <NamespaceMenu />}
+        {allowed.length > 0 && <HeaderSearch />}
         <div class="tools row">
           <span data-language>
             <Button kind="quiet" onClick={() => language.set(language.get() === 'en' ? 'zh' : 'en')}>
@@ -45,6 +48,7 @@ export function Header() {
               </button>
             ))}
           </Menu>
+          <Help />
           <UserMenu />
         </div>
       </div>

@@ -1,6 +1,7 @@
 import type { ComponentType } from 'preact'
 import { messages } from '../lib/i18n'
 import { may } from '../lib/session'
+import { ConfigurationsPage } from '../pages/configurations/configurations'
 import { ServicesPage } from '../pages/services/services'
 
 export const titles = messages({
@@ -40,7 +41,7 @@ export const sections: Section[] = [
     name: 'configurations',
     key: 'c',
     allowed: () => may('configuration read'),
-    pages: {},
+    pages: { configurations: ConfigurationsPage },
   },
   {
     name: 'clients',
