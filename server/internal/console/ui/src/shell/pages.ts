@@ -1,6 +1,7 @@
 import type { ComponentType } from 'preact'
 import { messages } from '../lib/i18n'
 import { may } from '../lib/session'
+import { ConfigurationPage } from '../pages/configuration/configuration'
 import { ConfigurationsPage } from '../pages/configurations/configurations'
 import { ServicesPage } from '../pages/services/services'
 
@@ -41,7 +42,7 @@ export const sections: Section[] = [
     name: 'configurations',
     key: 'c',
     allowed: () => may('configuration read'),
-    pages: { configurations: ConfigurationsPage },
+    pages: { configuration: ConfigurationPage, configurations: ConfigurationsPage },
   },
   {
     name: 'clients',

@@ -1,0 +1,69 @@
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import type * as Script from '../../editor'
+import { classes } from '../../kit/button'
+import { Await } from '../../kit/notice'
+import { language } from '../../lib/i18n'
+import { useLoad } from '../../lib/query'
+import './configuration.css'
+
+export type Editor = ReturnType<typeof Script.mount>
+
+const phrases = {
+  en: { accept: 'Keep mine', reject: 'Take theirs' },
+  zh: {
+    accept: '保留我的',
+    reject: '采用对方的',
+    Find: '查找',
+    Replace: '替换为',
+    next: '下一个',
+    previous: '上一个',
+    all: '全部',
+    'match case': '区分大小写',
+    regexp: '正则表达式',
+    'by word': '全词匹配',
+    replace: '替换',
+    'replace all': '全部替换',
+    close: '关闭',
+    'Go to line': '跳转到行',
+    go: '跳转',
+    'current match': '当前匹配',
+    'on line': '所在行',
+    'replaced $ matches': '已替换 $ 处',
+    'replaced match on line $': '已替换第 $ 行的匹配',
+    '$ unchanged lines': '$ 行未变更',
+    'Control character': '控制字符',
+    'Selection deleted': '已删除所选内容',
+  },
+}
+
+let script: typeof Script | undefined
+let failures = 0 // a browser remembers a failed import by its URL
+
+export async function loadEditor(): Promise<typeof Script> {
+  script ??= (await import(new URL(`editor.js${failures ? `?${failures}` : ''}`, location.href).href).catch((error) => {
+    failures++
+    throw error
+  })) as typeof Script
+  return script
+}
+
+type Props = Omit<Script.Options, 'phrases'> & { handle?: { current: Editor | undefined } }
+
+/** A content in the editor, which is loaded when it is first needed. */
+export function Source(props: Props) {
+  const loading = useLoad(script ? '' : 'editor', loadEditor)
+  return script ? <Mounted {...props} mount={script.mount} /> : <Await query={loading}>{() => null}</Await>
+}
+
+function Mounted({ mount, handle, ...rest }: Props & Pick<typeof Script, 'mount'>) {
+  const host = useRef<HTMLDivElement>(null)
+  const editor = useRef<Editor | undefined>(undefined)
+  useLayoutEffect(() => {
+    const options = { ...rest, phrases: phrases[language.get()] }
+    if (editor.current) editor.current.update(options)
+    else if (host.current) editor.current = mount(host.current, options)
+    if (handle) handle.current = editor.current
+  })
+  useLayoutEffect(() => () => editor.current?.destroy(), [])
+  return <div ref={host} class={classes('editor', rest.original !== undefined && !handle && 'diff')} />
+}

@@ -1,0 +1,171 @@
+import { useRef, useState } from 'preact/hooks'
+import { Button, Menu } from '../../kit/button'
+import { cli, curl } from '../../kit/commands'
+import { Text, Time } from '../../kit/display'
+import { Field, Input } from '../../kit/form'
+import { Icon } from '../../kit/icon'
+import { Page, Tabs } from '../../kit/layout'
+import { Await, FailureNotice, Notice } from '../../kit/notice'
+import { common } from '../../kit/text'
+import { number } from '../../lib/format'
+import { messages } from '../../lib/i18n'
+import { useLoad } from '../../lib/query'
+import { defaultGroup, href, setParams, usePlace } from '../../lib/router'
+import { may } from '../../lib/session'
+import { Content } from './content'
+import { Delivery, type Published, Reach, useDelivery } from './delivery'
+import { Gray } from './gray'
+import { History } from './history'
+import { Listeners } from './listeners'
+import { author, changesOf, type Name, readLive, type Subject, type Version, words } from './model'
+import { Remove, removal } from './remove'
+
+const t = messages({
+  list: ['Configurations', '配置'],
+  create: ['New configuration', '新建配置'],
+  parts: ['Parts of the configuration', '配置的各部分'],
+  by: [(n: number, who: string) => `Version ${n} by ${who}`, (n, who) => `版本 ${n}，由 ${who} 发布`],
+  absent: ['This configuration does not exist', '该配置不存在'],
+  onlyGray: ['This configuration has only gray releases', '该配置只有灰度内容'],
+  back: ['If it was removed, its history can bring it back.', '如果已被删除，可从历史版本恢复。'],
+})
+
+const views = { history: History, listeners: Listeners, gray: Gray }
+
+export function ConfigurationPage() {
+  const { namespace, params } = usePlace()
+  const name = { namespace, group: params.get('group') || defaultGroup, dataId: params.get('id') ?? '' }
+  // Another name starts afresh, except when a new configuration gets its own.
+  const shown = useRef({ name: '', visit: 0 }).current
+  const keyOf = (n: Name) => `${n.group} ${n.dataId}`
+  if (shown.name !== keyOf(name)) Object.assign(shown, { name: keyOf(name), visit: shown.visit + 1 })
+  const settle = (next: Name) => {
+    shown.name = keyOf(next)
+    setParams({ group: next.group, id: next.dataId })
+  }
+  return <Configuration key={shown.visit} given={name} settle={settle} />
+}
+
+function Configuration({ given, settle }: { given: Name; settle: (name: Name) => void }) {
+  const { params } = usePlace()
+  const creating = !given.dataId
+  const [typed, setTyped] = useState(given)
+  const name = creating ? { ...typed, dataId: typed.dataId.trim(), group: typed.group.trim() || defaultGroup } : given
+  const query = useLoad(name.dataId && JSON.stringify(name), (signal) => readLive(name, signal), changesOf(name))
+  // What a publication has read counts until the query has something newer.
+  const [read, setRead] = useState<{ version: Version; over?: Version }>()
+  const latest = useRef(query.data)
+  latest.current = query.data
+  const known = read && read.over === query.data ? read.version : query.data
+  const live = known ?? {}
+  const [last, setLast] = useState<Published>()
+  const [removing, setRemoving] = useState(false)
+  const published = last?.number === live.number ? last : undefined
+  const delivery = useDelivery(name, creating ? 0 : live.number, published)
+
+  const subject: Subject = {
+    name,
+    live,
+    writable: may('configuration write', creating ? { namespace: name.namespace } : { ...name, name: name.dataId }),
+    changed(number, startedAt = Date.now()) {
+      query.reload()
+      if (number) setLast({ number, startedAt })
+    },
+  }
+  const tab = (['history', 'listeners', 'gray'] as const).find((view) => !creating && view === params.get('tab'))
+  const View = tab && views[tab]
+  const link = (tab?: string) => href('configuration', { group: params.get('group') ?? '', id: name.dataId, tab })
+  const releases = live.releases?.length ?? 0
+  const exists = !creating && !!(live.number || releases)
+  const command = (...verb: string[]) =>
+    cli(['appconfig', ...verb, name.dataId || 'app.yaml', ...(name.group === defaultGroup ? [] : ['--group', name.group])], true)
+
+  return (
+    <Page
+      title={creating ? t.create : name.dataId}
+      parent={[t.list, href('configurations')]}
+      commands={
+        creating ? [command('set')] : [command(...(tab === 'gray' ? [tab, 'list'] : [tab ?? 'get'])), curl('config', { ...name })]
+      }
+      about={
+        !creating && (
+          <>
+            <Text>{name.group}</Text>
+            {live.number && (
+              <>
+                · <Text>{t.by(live.number, author(live))}</Text> · <Time at={live.modifiedMs} />
+                <Text>{live.note && `· ${live.note}`}</Text>
+              </>
+            )}
+          </>
+        )
+      }
+      actions={
+        <>
+          {delivery && !published && <Reach of={delivery} gray={releases > 0} />}
+          {exists && subject.writable && (
+            <Menu face={<Icon name="more" />} label={common.more}>
+              <Button kind="danger" writes onClick={() => setRemoving(true)}>
+                {`${removal.remove}…`}
+              </Button>
+            </Menu>
+          )}
+        </>
+      }
+    >
+      {creating ? (
+        <div class="columns">
+          <Field label="Data ID">
+            <Input
+              mono
+              placeholder="app.yaml"
+              maxLength={256}
+              value={typed.dataId}
+              onChange={(dataId) => setTyped({ ...typed, dataId })}
+            />
+          </Field>
+          <Field label={common.group}>
+            <Input mono maxLength={128} value={typed.group} onChange={(group) => setTyped({ ...typed, group })} />
+          </Field>
+        </div>
+      ) : (
+        <Tabs
+          label={t.parts}
+          of={[
+            { name: words.content, link: link(), current: !tab },
+            { name: words.history, link: link('history'), current: tab === 'history' },
+            {
+              name: words.listeners,
+              link: link('listeners'),
+              current: tab === 'listeners',
+              count: delivery && number(delivery.current + delivery.pending),
+            },
+            { name: words.gray, link: link('gray'), current: tab === 'gray', count: releases ? String(releases) : '' },
+          ]}
+        />
+      )}
+      {creating || known ? (
+        <FailureNotice of={query.failure?.body.code === 'offline' ? undefined : query.failure} retry={query.reload} />
+      ) : (
+        <Await query={query}>{() => null}</Await>
+      )}
+      {published && <Delivery number={published.number} of={delivery} gray={releases > 0} onClose={() => setLast(undefined)} />}
+      {!creating && known && !live.number && (
+        <Notice tone="idle" title={releases ? t.onlyGray : t.absent}>
+          {!releases && t.back}
+        </Notice>
+      )}
+      {/* The editor stays while another tab is shown, with its text and what can be undone. */}
+      <div class="stack" hidden={!!tab || !(creating || known)}>
+        <Content
+          {...subject}
+          creating={creating}
+          settle={() => creating && settle(name)}
+          onRead={(version) => setRead({ version, over: latest.current })}
+        />
+      </div>
+      {View && known && <View {...subject} />}
+      {removing && <Remove {...subject} onClose={() => setRemoving(false)} />}
+    </Page>
+  )
+}

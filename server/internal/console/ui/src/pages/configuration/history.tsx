@@ -1,0 +1,167 @@
+import { useState } from 'preact/hooks'
+import { Button } from '../../kit/button'
+import { Dialog } from '../../kit/dialog'
+import { Badge, Text, Time } from '../../kit/display'
+import { Field, Select } from '../../kit/form'
+import { Card } from '../../kit/layout'
+import { Await, Empty } from '../../kit/notice'
+import { Pager, usePaging } from '../../kit/paging'
+import { Table } from '../../kit/table'
+import { common } from '../../kit/text'
+import { call } from '../../lib/api'
+import { messages, translate } from '../../lib/i18n'
+import { useLoad } from '../../lib/query'
+import { setParams, usePlace } from '../../lib/router'
+import { Changes } from './diff'
+import { author, changesOf, ifAbsent, type Name, type Subject, type Version, words } from './model'
+import { Replace } from './replace'
+
+const t = messages({
+  change: ['Change', '变更'],
+  author: ['Author', '操作人'],
+  live: ['Live', '生效中'],
+  none: ['No versions', '没有历史版本'],
+  nothing: ['Nothing', '空'],
+  from: ['From', '从'],
+  to: ['To', '到'],
+  back: ['Go back…', '回滚…'],
+  backTo: [(n: number) => `Go back to version ${n}`, (n) => `回滚到版本 ${n}`],
+  publish: ['Publish', '发布'],
+  how: ['Its content and attributes are published as a new version.', '其内容和属性将作为新版本发布。'],
+})
+
+const actions = messages({
+  created: ['Created', '创建'],
+  changed: ['Changed', '修改'],
+  restored: ['Restored', '回滚'],
+  promoted: ['Promoted', '灰度转正'],
+  removed: ['Removed', '删除'],
+  stopped: ['Stopped', '停止灰度'],
+})
+
+const hasContent = (v: Version) => v.action !== 'removed' && v.action !== 'stopped'
+
+export function History(subject: Subject) {
+  const { name, live, writable } = subject
+  const query = { ...name, ...usePaging() }
+  const list = useLoad(
+    JSON.stringify([query, live.number]),
+    (signal) => call('GET config/history', query, undefined, signal).catch(ifAbsent({ items: [], total: 0 })),
+    { ...changesOf(name), keep: true },
+  )
+  const [target, setTarget] = useState(0)
+  const versions: Version[] = list.data?.items?.filter(hasContent) ?? []
+  const compare = ({ number = 0 }: Version) => {
+    const previous = versions.find((v) => !v.release && (v.number ?? 0) < number)?.number
+    setParams({ a: previous ?? (list.data && 'next' in list.data ? live.number : 0), b: number })
+  }
+  return (
+    <Card flush>
+      <Await query={list}>
+        {(page) => (
+          <>
+            <Table<Version>
+              label={words.history}
+              rows={page.items}
+              rowKey={(v) => String(v.number)}
+              view={JSON.stringify([query, list.stale])}
+              empty={<Empty title={t.none} />}
+              columns={[
+                {
+                  title: words.version,
+                  kind: 'fit',
+                  cell: (v) => (
+                    <>
+                      {v.number} {v.live && <Badge tone="good">{t.live}</Badge>}
+                    </>
+                  ),
+                },
+                {
+                  title: t.change,
+                  cell: (v) => (
+                    <span class="row">
+                      {translate(actions, v.action ?? '')}
+                      {v.origin && <span class="muted">← {v.origin}</span>}
+                      {v.release && <Badge tone="info">{words.gray}</Badge>}
+                      {v.release && <Text mono>{v.release}</Text>}
+                      {v.broken && <Badge tone="bad">{words.broken}</Badge>}
+                    </span>
+                  ),
+                },
+                { title: words.note, cell: (v) => v.note && <Text>{v.note}</Text> },
+                { title: t.author, kind: 'fit', cell: (v) => <Text>{author(v)}</Text> },
+                { title: common.time, kind: 'fit', cell: (v) => <Time at={v.modifiedMs} as="clock" /> },
+                {
+                  title: common.actions,
+                  kind: 'actions',
+                  cell: (v) =>
+                    hasContent(v) && (
+                      <div class="row">
+                        {writable && !v.live && !v.release && (
+                          <Button small writes onClick={() => setTarget(v.number ?? 0)}>
+                            {t.back}
+                          </Button>
+                        )}
+                        <Button small onClick={() => compare(v)}>
+                          {words.compare}
+                        </Button>
+                      </div>
+                    ),
+                },
+              ]}
+            />
+            <Pager list={page} />
+          </>
+        )}
+      </Await>
+      <Comparison name={name} versions={[live, ...versions]} />
+      {target > 0 && (
+        <Replace
+          of={subject}
+          number={target}
+          title={t.backTo(target)}
+          action={t.publish}
+          write={(options) => call('POST config/restore', name, { ...options, number: target })}
+          onClose={() => setTarget(0)}
+        >
+          {t.how}
+        </Replace>
+      )}
+    </Card>
+  )
+}
+
+/** Compares the versions a and b of the URL, while it has b. The number 0 stands for no content. */
+export function Comparison({ name, versions }: { name: Name; versions: Version[] }) {
+  const { params } = usePlace()
+  const [a = 0, b = 0] = ['a', 'b'].map((side) => Number(params.get(side)) || 0)
+  const read = async (number: number): Promise<Version> => (number ? call('GET config', { ...name, number }) : {})
+  const pair = useLoad(params.has('b') ? `${a} ${b}` : '', () => Promise.all([read(a), read(b)]))
+  if (!params.has('b')) return null
+  const options = [...new Set([a, b, 0, ...versions.map((v) => v.number ?? 0)])]
+    .sort((x, y) => y - x)
+    .map((n): [string, string] => [String(n), n ? words.numbered(n) : t.nothing])
+  return (
+    <Dialog wide title={words.compare} onClose={() => setParams({ a: undefined, b: undefined })}>
+      <div class="stack">
+        <div class="columns">
+          <Field label={t.from}>
+            <Select value={String(a)} onChange={(a) => setParams({ a })} options={options} />
+          </Field>
+          <Field label={t.to}>
+            <Select value={String(b)} onChange={(b) => setParams({ b })} options={options} />
+          </Field>
+        </div>
+        <Await query={pair}>
+          {([x, y]) => (
+            // A gray release has no attributes of its own.
+            <Changes
+              before={x.release ? { ...y, content: x.content } : x}
+              after={y.release && !x.release ? { ...x, content: y.content } : y}
+            />
+          )}
+        </Await>
+      </div>
+    </Dialog>
+  )
+}

@@ -1,0 +1,81 @@
+import { Pairs, Status, Text } from '../../kit/display'
+import { Card } from '../../kit/layout'
+import { Await, Empty } from '../../kit/notice'
+import { Pager, usePaging } from '../../kit/paging'
+import { Table } from '../../kit/table'
+import { common } from '../../kit/text'
+import { number, plural } from '../../lib/format'
+import { messages, translate } from '../../lib/i18n'
+import { useQuery } from '../../lib/query'
+import { may } from '../../lib/session'
+import { changesOf, type Subject, words } from './model'
+
+export const listenerText = messages({
+  none: ['No listeners', '没有监听者'],
+  why: ['A client that reads without listening does not appear.', '只读取而不监听的客户端不会显示。'],
+  labels: ['Labels', '客户端标签'],
+  have: [
+    (n: number, of: number) => `${number(n)} of ${plural(of, 'listener')} ${of === 1 ? 'has' : 'have'} it`,
+    (n, of) => `${number(of)} 个监听者中 ${number(n)} 个已收到`,
+  ],
+  current: [
+    (n: number, of: number) => `${number(n)} of ${plural(of, 'listener')} up to date`,
+    (n, of) => `${number(of)} 个监听者中 ${number(n)} 个已是最新`,
+  ],
+})
+
+const states = messages({
+  current: ['Up to date', '已是最新'],
+  outdated: ['Outdated', '未更新'],
+  notified: ['Notified', '已通知'],
+  denied: ['May not read it', '无读取权限'],
+  away: ['Has not polled again', '尚未再次轮询'],
+  disconnected: ['Disconnected', '已断开'],
+})
+
+/** Returns an interval for reloads, or none after the login has expired: each would ask for it again. */
+export const polling = (ms: number) => (may('configuration read') ? ms : undefined)
+
+export function Listeners({ name }: Subject) {
+  const query = { ...name, ...usePaging() }
+  const list = useQuery('GET config/listeners', query, { ...changesOf(name), every: polling(2000) })
+  return (
+    <Card flush>
+      <Await query={list}>
+        {(page) => (
+          <>
+            <Table
+              label={words.listeners}
+              rows={page.items?.map((l, n) => ({ ...l, key: l.client || `${l.address} ${n}` }))}
+              rowKey={(l) => l.key}
+              view={JSON.stringify(query)}
+              empty={<Empty title={listenerText.none}>{listenerText.why}</Empty>}
+              columns={[
+                { title: common.address, cell: (l) => <Text mono>{l.address}</Text> },
+                {
+                  title: common.state,
+                  watch: (l) => l.state,
+                  cell: (l) => <Status tone={l.state === 'current' ? 'good' : 'warn'}>{translate(states, l.state)}</Status>,
+                },
+                {
+                  title: words.version,
+                  kind: 'fit',
+                  watch: (l) => l.number,
+                  cell: (l) => `${l.number ?? '–'}${l.state !== 'current' && l.wantedNumber ? ` → ${l.wantedNumber}` : ''}`,
+                },
+                { title: words.gray, cell: (l) => l.release && <Text mono>{l.release}</Text> },
+                {
+                  title: listenerText.labels,
+                  cell: (l) => <Pairs of={{ ...(l.tag && { tag: l.tag }), ...l.labels }} most={3} />,
+                },
+                { title: 'SDK', cell: (l) => <Text>{l.agent}</Text> },
+                { title: common.node, kind: 'fit', cell: (l) => <Text>{l.node}</Text> },
+              ]}
+            />
+            <Pager list={page} />
+          </>
+        )}
+      </Await>
+    </Card>
+  )
+}

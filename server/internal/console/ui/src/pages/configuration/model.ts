@@ -1,0 +1,74 @@
+import { call, failureOf } from '../../lib/api'
+import { messages } from '../../lib/i18n'
+import type { Config, Update } from '../../lib/types.gen'
+
+export type Name = Pick<Config, 'namespace' | 'group' | 'dataId'>
+
+export const attributes = ['type', 'description', 'app', 'tags', 'use', 'effect', 'schema'] as const
+export const fields = ['content', ...attributes] as const
+export type Field = (typeof fields)[number]
+
+/** A version as far as the pages need it. One without a number stands for a configuration that does not exist. */
+export type Version = Partial<Config>
+
+/** What the tabs know of the configuration. */
+export interface Subject {
+  name: Name
+  live: Version
+  writable: boolean
+  /** Reports a change. With the number of a new main content, the page shows the listeners receiving it. */
+  changed: (number?: number, startedAt?: number) => void
+}
+
+export const words = messages({
+  content: ['Content', '配置内容'],
+  type: ['Type', '格式'],
+  description: ['Description', '描述'],
+  app: ['Application', '所属应用'],
+  tags: ['Tags', '标签'],
+  use: ['Use', '用途'],
+  effect: ['Effect', '影响'],
+  schema: ['Schema', '约束'],
+  note: ['Note', '变更说明'],
+  version: ['Version', '版本'],
+  numbered: [(n: number) => `Version ${n}`, (n) => `版本 ${n}`],
+  gray: ['Gray release', '灰度发布'],
+  listeners: ['Listeners', '监听者'],
+  history: ['History', '历史版本'],
+  compare: ['Compare', '对比'],
+  broken: ['Syntax error', '语法错误'],
+})
+
+export const types = ['text', 'yaml', 'json', 'properties', 'xml', 'toml', 'html']
+
+export const typeOfName = (dataId: string) =>
+  types.find((type) =>
+    dataId
+      .toLowerCase()
+      .replace(/\.yml$/, '.yaml')
+      .endsWith(`.${type}`),
+  ) ?? 'text'
+
+/** Returns the format to highlight. As on the server, the name decides for the type text. */
+export const formatOf = ({ type, dataId = '' }: Version) => (type && type !== 'text' ? type : typeOfName(dataId))
+
+export const differing = (a: Version, b: Version) => fields.filter((field) => (a[field] ?? '') !== (b[field] ?? ''))
+
+export const author = (v: Version) => v.user || v.from || '?'
+
+/** Returns a handler that turns "not found" into a value. */
+export const ifAbsent =
+  <T>(value: T) =>
+  (error: unknown) => {
+    if (failureOf(error).body.code !== 'not-found') throw error
+    return value
+  }
+
+export const readLive = (name: Name, signal?: AbortSignal): Promise<Version> =>
+  call('GET config', name, undefined, signal).catch(ifAbsent({}))
+
+/** Reloads a query when the configuration changes. */
+export const changesOf = (name: Name) => ({
+  topics: ['events'],
+  when: (update: Update) => !!update.events?.some((e) => e.dataId === name.dataId && e.group === name.group),
+})

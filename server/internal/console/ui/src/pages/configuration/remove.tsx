@@ -1,0 +1,32 @@
+import { useState } from 'preact/hooks'
+import { FormDialog } from '../../kit/dialog'
+import { toast } from '../../kit/toast'
+import { call } from '../../lib/api'
+import { messages } from '../../lib/i18n'
+import type { Subject } from './model'
+import { NoteField } from './review'
+
+export const removal = messages({
+  remove: ['Remove', '删除'],
+  consequence: [
+    'Clients lose this configuration at once, and its gray releases end. The history can bring it back.',
+    '客户端将立即失去该配置，其灰度也会结束。之后可从历史版本恢复。',
+  ],
+  done: ['The configuration is removed', '配置已删除'],
+})
+
+export function Remove({ name, live, changed, onClose }: Subject & { onClose: () => void }) {
+  const [ifNumber] = useState(live.number ?? 0)
+  const [note, setNote] = useState('')
+  const remove = async () => {
+    await call('DELETE config', { ...name, note, ifNumber })
+    changed()
+    toast(removal.done)
+  }
+  return (
+    <FormDialog danger title={`${removal.remove} ${name.dataId}`} action={removal.remove} onSubmit={remove} onClose={onClose}>
+      <p>{removal.consequence}</p>
+      <NoteField value={note} onChange={setNote} />
+    </FormDialog>
+  )
+}

@@ -1,0 +1,40 @@
+import { useState } from 'preact/hooks'
+import { FormDialog } from '../../kit/dialog'
+import { Await, Notice } from '../../kit/notice'
+import { useQuery } from '../../lib/query'
+import type { ConfigChanged } from '../../lib/types.gen'
+import { Changes } from './diff'
+import { type Subject, words } from './model'
+import { NoteField } from './review'
+
+interface Props {
+  of: Subject
+  number: number
+  title: string
+  action: string
+  /** What the action does. */
+  children: string
+  write: (options: { note: string; ifNumber: number }) => Promise<ConfigChanged>
+  onClose: () => void
+}
+
+/** Makes a stored version the main content, after showing the diff. A change since the dialog opened is a conflict. */
+export function Replace({ of: { name, live, changed }, number, children, write, ...dialog }: Props) {
+  const [before] = useState(live)
+  const [note, setNote] = useState('')
+  const version = useQuery('GET config', { ...name, number })
+  const submit = async () => {
+    const startedAt = Date.now()
+    changed((await write({ note, ifNumber: before.number ?? 0 })).number, startedAt)
+  }
+  return (
+    <FormDialog wide {...dialog} disabled={!version.data} onSubmit={submit}>
+      <p>{children}</p>
+      <Await query={version}>
+        {(v) => <Changes before={before} after={v.release ? { ...before, content: v.content } : v} />}
+      </Await>
+      {version.data?.broken && <Notice tone="warn" title={words.broken} />}
+      <NoteField value={note} onChange={setNote} />
+    </FormDialog>
+  )
+}
