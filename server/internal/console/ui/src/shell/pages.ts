@@ -3,6 +3,7 @@ import { messages } from '../lib/i18n'
 import { may } from '../lib/session'
 import { ConfigurationPage } from '../pages/configuration/configuration'
 import { ConfigurationsPage } from '../pages/configurations/configurations'
+import { ServicePage } from '../pages/service/service'
 import { ServicesPage } from '../pages/services/services'
 
 export const titles = messages({
@@ -36,7 +37,7 @@ export const sections: Section[] = [
     name: 'services',
     key: 's',
     allowed: () => may('service read'),
-    pages: { services: ServicesPage },
+    pages: { services: ServicesPage, service: ServicePage },
   },
   {
     name: 'configurations',

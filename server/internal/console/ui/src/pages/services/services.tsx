@@ -1,3 +1,4 @@
+import { Button } from '../../kit/button'
 import { cli, curl } from '../../kit/commands'
 import { Badge, Status, Text, Time } from '../../kit/display'
 import { Chips, Search, Select } from '../../kit/form'
@@ -10,8 +11,11 @@ import { number } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { serviceLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
-import { usePlace } from '../../lib/router'
+import { defaultGroup, usePlace } from '../../lib/router'
 import type { ServiceRow } from '../../lib/types.gen'
+import { mayWrite } from '../service/data'
+import { HowToRegister, RegisterButton } from '../service/register'
+import { words } from '../service/text'
 
 const t = messages({
   title: ['Services', '服务'],
@@ -37,8 +41,21 @@ export function ServicesPage() {
   const list = useQuery('GET services', query, { topics: ['services'], every: 10_000, keep: true })
   const sortBy = (order: string) => ({ active: sort === order, descending: !!order, set: () => setFilter({ sort: order }) })
   const count = (name: 'all' | (typeof states)[number]) => list.data && number(list.data.counts[name])
+  const filtered = q || state || group || query.after
+  const first = { namespace, group: defaultGroup, service: 'orders' }
+  const empty = filtered ? (
+    <Empty title={t.noMatch}>
+      <Button onClick={() => setFilter({ q: '', state: '', group: '' })}>{words.clearFilters}</Button>
+    </Empty>
+  ) : (
+    <Empty title={t.none}>{mayWrite(first) && <HowToRegister service={first} />}</Empty>
+  )
   return (
-    <Page title={t.title} commands={[cli(['service', 'list'], true), curl('services', query)]}>
+    <Page
+      title={t.title}
+      actions={<RegisterButton primary={!filtered && list.data?.total === 0} service={{ namespace, group, service: '' }} />}
+      commands={[cli(['service', 'list'], true), curl('services', query)]}
+    >
       <div class="row spread">
         <Chips
           label={common.state}
@@ -66,7 +83,7 @@ export function ServicesPage() {
                 rowKey={(s) => `${s.group}@@${s.service}`}
                 view={JSON.stringify([query, list.stale])}
                 link={serviceLink}
-                empty={<Empty title={q || state || group ? t.noMatch : t.none} />}
+                empty={empty}
                 columns={[
                   { title: common.service, cell: (s) => <Text>{s.service}</Text>, sort: sortBy('') },
                   {

@@ -1,0 +1,44 @@
+import { Status, useNow } from '../../kit/display'
+import { duration } from '../../lib/format'
+import { messages, translate } from '../../lib/i18n'
+import type { Instance } from '../../lib/types.gen'
+import { words } from './text'
+
+const causes = messages({
+  registered: ['as registered', '注册时指定'],
+  connection: ['connected', '连接正常'],
+  heartbeat: ['heartbeats', '心跳正常'],
+  'no-heartbeat': ['no heartbeat', '无心跳'],
+  'check-passed': ['check passed', '检查通过'],
+  'check-failed': ['check failed', '检查失败'],
+  operator: ['set by hand', '人工设置'],
+})
+
+const t = messages({
+  silent: [(time: string) => `no heartbeat for ${time}`, (time) => `${time}无心跳`],
+  protected: ['Yes, by protection', '是（保护中）'],
+})
+
+export function Health({ of: { health, lastHeartbeat } }: { of: Instance }) {
+  return (
+    <>
+      <Status tone={health.healthy ? 'good' : 'bad'}>{health.healthy ? words.healthy : words.unhealthy}</Status>{' '}
+      <span class="muted">
+        {health.cause === 'no-heartbeat' && lastHeartbeat ? <Silence since={lastHeartbeat} /> : translate(causes, health.cause)}
+      </span>
+    </>
+  )
+}
+
+function Silence({ since }: { since: string }) {
+  return <>{t.silent(duration(useNow() - Date.parse(since)))}</>
+}
+
+export function Traffic({ of: i }: { of: Instance }) {
+  if (i.inTraffic)
+    return i.health.protected ? <Status tone="warn">{t.protected}</Status> : <Status tone="good">{words.yes}</Status>
+  return <Status tone="idle">{i.enabled ? words.no : translate(words, i.state)}</Status>
+}
+
+/** The weight, after the published one if that differs. */
+export const weightOf = (i: Instance) => (i.weight === i.published.weight ? `${i.weight}` : `${i.published.weight} → ${i.weight}`)

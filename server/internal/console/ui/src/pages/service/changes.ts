@@ -1,0 +1,103 @@
+import { toast } from '../../kit/toast'
+import { call, Failure } from '../../lib/api'
+import { messages } from '../../lib/i18n'
+import type { Instance, InstanceChange, InstanceResults, ServiceName } from '../../lib/types.gen'
+import { nameOf, written } from './data'
+import { words } from './text'
+
+// Each change throws unless it has succeeded for all instances, and else confirms itself.
+
+const t = messages({
+  drained: [(who: string) => `Drained ${who}`, (who) => `已摘流 ${who}`],
+  back: [(who: string) => `Back in traffic: ${who}`, (who) => `已上线 ${who}`],
+  stillOut: [(who: string) => `Out of traffic for another reason: ${who}`, (who) => `${who} 因其他原因仍不接收流量`],
+  changed: [(who: string) => `Changed ${who}`, (who) => `已修改 ${who}`],
+  cleared: [(who: string) => `Cleared the changes of ${who}`, (who) => `已清除 ${who} 的人工修改`],
+  deregistered: [(who: string) => `Deregistered ${who}`, (who) => `已注销 ${who}`],
+  partly: [(n: number, of: number) => `failed for ${n} of ${of}`, (n, of) => `${of} 个中有 ${n} 个失败`],
+})
+
+export const who = (list: Instance[]) => (list.length > 2 ? words.count(list.length) : list.map((i) => i.address).join(', '))
+
+type Target = ServiceName & { cluster: string; address: string }
+
+/** Makes one call for each cluster, because an address may be in several. */
+function byCluster<T>(list: Instance[], send: (target: Target) => Promise<T>) {
+  const firsts = new Map(list.map((i) => [i.cluster, i]))
+  const addresses = (cluster: string) => list.flatMap((i) => (i.cluster === cluster ? i.address : [])).join()
+  return Promise.all([...firsts].map(([cluster, i]) => send({ ...nameOf(i), cluster, address: addresses(cluster) })))
+}
+
+async function forAll(list: Instance[], send: (target: Target) => Promise<InstanceResults>) {
+  const results = await written(byCluster(list, send))
+  const failed = results.flatMap((r) => r.items ?? []).filter((item) => item.error)
+  const [first] = failed
+  if (first?.error)
+    throw new Failure({ ...first.error, text: `${t.partly(failed.length, list.length)}; ${first.address}: ${first.error.text}` })
+}
+
+const patch = (list: Instance[], change: InstanceChange) => forAll(list, (target) => call('PATCH instances', target, change))
+const undrain = (list: Instance[]) => written(byCluster(list, (target) => call('DELETE instances/drain', target)))
+const msUntil = (time: string | undefined) => (time ? Math.max(1, Date.parse(time) - Date.now()) : undefined)
+
+interface DrainOptions {
+  for?: string
+  reason?: string
+}
+
+const startDrain = (list: Instance[], options?: DrainOptions) =>
+  written(byCluster(list, (target) => call('POST instances/drain', { ...target, ...options, wait: '0s' })))
+
+/** Brings back the drain that an instance had, with its end. */
+function drainAgain(i: Instance) {
+  const { until, reason } = i.override?.drain ?? {}
+  return startDrain([i], { reason, for: until && `${msUntil(until)}ms` })
+}
+
+const isDrained = (i: Instance) => !!i.override?.drain
+
+export async function drain(list: Instance[], options?: DrainOptions) {
+  await startDrain(list, options)
+  toast(t.drained(who(list)), () =>
+    Promise.all([undrain(list.filter((i) => !isDrained(i))), ...list.filter(isDrained).map(drainAgain)]),
+  )
+}
+
+export async function putBack(list: Instance[]) {
+  const [drained, disabled] = [list.filter(isDrained), list.filter((i) => !i.enabled && !isDrained(i))]
+  await Promise.all([undrain(drained), patch(disabled, { enabled: true })])
+  const after = await byCluster(list, (target) => call('GET instances', { ...target, size: 500, consistent: true }))
+  const out = after.flatMap((page) => page.items ?? []).filter((i) => !i.inTraffic)
+  toast(out.length ? t.stillOut(who(out)) : t.back(who(list)), () =>
+    Promise.all([patch(disabled, { enabled: false }), ...drained.map(drainAgain)]),
+  )
+}
+
+export async function edit(list: Instance[], change: Pick<InstanceChange, 'weight' | 'metadata'>) {
+  await patch(list, change)
+  const undo = (i: Instance): InstanceChange => {
+    const keys = Object.keys(change.metadata ?? {})
+    // A key that is removed from a persistent instance leaves its registration, so clear does not bring it back.
+    const removes = keys.some((key) => change.metadata?.[key] === null)
+    if (!i.override && !removes && i.health.cause !== 'operator') return { clear: true }
+    return change.metadata
+      ? { metadata: Object.fromEntries(keys.map((key) => [key, i.metadata?.[key] ?? null])) }
+      : { weight: i.weight }
+  }
+  toast(t.changed(who(list)), () => Promise.all(list.map((i) => patch([i], undo(i)))))
+}
+
+export async function clearOverride(i: Instance) {
+  const { weight, enabled, metadata, expires, drain } = i.override ?? {}
+  const healthy = i.health.cause === 'operator' ? i.health.healthy : undefined
+  await patch([i], { clear: true })
+  toast(t.cleared(i.address), async () => {
+    await patch([i], { weight, metadata, healthy, enabled: drain ? undefined : enabled, expiresInMs: msUntil(expires) ?? 0 })
+    if (drain) await drainAgain(i)
+  })
+}
+
+export async function deregister(list: Instance[]) {
+  await forAll(list, (target) => call('DELETE instances', target))
+  toast(t.deregistered(who(list)))
+}

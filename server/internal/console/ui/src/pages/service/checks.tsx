@@ -1,0 +1,93 @@
+import { useState } from 'preact/hooks'
+import { FormDialog } from '../../kit/dialog'
+import { Facts, Text } from '../../kit/display'
+import { Checkbox, Field, Input, Select } from '../../kit/form'
+import { common } from '../../kit/text'
+import { call } from '../../lib/api'
+import { messages } from '../../lib/i18n'
+import type { CheckSettings, ServiceName } from '../../lib/types.gen'
+import { saved } from './data'
+import { words } from './text'
+
+const labels = messages({
+  port: ['Other port', '其他端口'],
+  intervalMs: ['Interval (ms)', '间隔（毫秒）'],
+  timeoutMs: ['Timeout (ms)', '超时（毫秒）'],
+  rise: ['Passes until healthy', '健康所需成功次数'],
+  fall: ['Failures until unhealthy', '不健康所需失败次数'],
+  path: ['Path', '路径'],
+  headers: ['Headers (a:1|b:2)', '请求头（a:1|b:2）'],
+  expectedCode: ['Expected status', '期望状态码'],
+  grpcService: ['gRPC service', 'gRPC 服务'],
+  user: ['User', '用户名'],
+  password: ['Password', '密码'],
+  command: ['Statement', 'SQL 语句'],
+  serverName: ['TLS server name', 'TLS 服务器名称'],
+  tls: ['TLS', 'TLS'],
+  verify: ['Verify the certificate', '校验证书'],
+  strict: ['Unhealthy if never reached', '从未连通即视为不健康'],
+})
+
+const t = messages({ none: ['No checks', '不检查'] })
+
+type Key = keyof typeof labels
+const numbers: Key[] = ['port', 'intervalMs', 'timeoutMs', 'rise', 'fall', 'expectedCode']
+const flags: Key[] = ['tls', 'verify', 'strict']
+const ofType: Record<string, Key[]> = {
+  TCP: ['port'],
+  HTTP: ['path', 'expectedCode', 'headers', 'port'],
+  GRPC: ['grpcService', 'port'],
+  MYSQL: ['user', 'password', 'command'],
+}
+
+/** Returns the settings that apply. */
+function keysOf({ type, tls }: CheckSettings): Key[] {
+  const own = ofType[type]
+  const secure: Key[] = tls ? ['verify', 'serverName'] : []
+  return own ? [...own, 'intervalMs', 'timeoutMs', 'rise', 'fall', 'strict', 'tls', ...secure] : []
+}
+
+export function CheckFacts({ of }: { of: CheckSettings }) {
+  const row = (key: Key): [string, preact.ComponentChild] => [
+    labels[key],
+    !!of[key] && <Text>{of[key] === true ? words.yes : String(of[key])}</Text>,
+  ]
+  return <Facts of={[[words.kind, of.type === 'NONE' ? t.none : of.type], ...keysOf(of).map(row)]} />
+}
+
+export function CheckDialog({ service, of, onClose }: { service: ServiceName; of: CheckSettings; onClose: () => void }) {
+  const [before] = useState(of)
+  const [form, setForm] = useState(of)
+  const set = (key: Key | 'type') => (value: string | boolean) => setForm((old) => ({ ...old, [key]: value }))
+  const save = () => {
+    // Untouched defaults stay defaults. A new type starts afresh, so it gets all that the form shows.
+    const keys = keysOf(form).filter((key) => form[key] !== before[key] || (form.type !== before.type && form[key]))
+    const values = Object.fromEntries(keys.map((key) => [key, numbers.includes(key) ? Number(form[key]) : form[key]]))
+    return saved(call('PATCH checks/settings', { ...service, cluster: of.cluster }, { ...values, type: form.type }))
+  }
+  const types = Object.keys(ofType).map((type): [string, string] => [type, type])
+  return (
+    <FormDialog title={words.check} action={common.save} onClose={onClose} onSubmit={save}>
+      <Field label={words.kind}>
+        <Select value={form.type} onChange={set('type')} options={[...types, ['NONE', t.none]]} />
+      </Field>
+      <div class="columns halves">
+        {keysOf(form).map((key) =>
+          flags.includes(key) ? (
+            <Checkbox key={key} value={!!form[key]} onChange={set(key)}>
+              {labels[key]}
+            </Checkbox>
+          ) : (
+            <Field key={key} label={labels[key]}>
+              <Input
+                type={numbers.includes(key) ? 'number' : key === 'password' ? key : 'text'}
+                value={String(form[key] ?? '')}
+                onChange={set(key)}
+              />
+            </Field>
+          ),
+        )}
+      </div>
+    </FormDialog>
+  )
+}

@@ -1,0 +1,130 @@
+import { useEffect, useState } from 'preact/hooks'
+import { Button } from '../../kit/button'
+import { FormDialog } from '../../kit/dialog'
+import { Progress, Text } from '../../kit/display'
+import { Field, Input, Select } from '../../kit/form'
+import { FailureNotice, Notice } from '../../kit/notice'
+import { common } from '../../kit/text'
+import { toastFailure } from '../../kit/toast'
+import { offlineSince } from '../../lib/api'
+import { useAtom } from '../../lib/atom'
+import { clock, duration, number, plural } from '../../lib/format'
+import { messages } from '../../lib/i18n'
+import type { Holders, Instance, ServiceName } from '../../lib/types.gen'
+import { drain, putBack, who } from './changes'
+import { mayWrite, useLive } from './data'
+import { words } from './text'
+
+const t = messages({
+  out: [(who: string) => `${who} out of traffic.`, (who) => `${who} 已摘流。`],
+  safe: ['Safe to stop.', '可以安全停止。'],
+  notYet: ['Do not stop yet.', '请先不要停止。'],
+  progress: [
+    (n: number, of: number) => `${number(n)} of ${plural(of, 'caller')} ${of === 1 ? 'has' : 'have'} the new list.`,
+    (n, of) => `${of} 个调用方中有 ${n} 个已收到新列表。`,
+  ],
+  noCallers: ['The service has no callers.', '该服务没有调用方。'],
+  waiting: ['Waiting for ', '正在等待 '],
+  poll: [(time: string) => `(next poll within ${time})`, (time) => `（${time}内再次轮询）`],
+  pushOff: [(nodes: string) => `Pushes are switched off on ${nodes}.`, (nodes) => `节点 ${nodes} 已关闭推送。`],
+  emptied: [
+    'No instance is left in traffic, and some SDKs ignore an empty list. Start another one first.',
+    '已没有实例接收流量，而部分 SDK 会忽略空列表。请先启动其他实例。',
+  ],
+  onRestart: ['The drain ends when the process starts again, or by hand.', '进程重新启动或手动上线后，摘流结束。'],
+  until: [(time: string) => `A drain ends at ${time} at the latest.`, (time) => `摘流最晚于 ${time} 结束。`],
+  end: ['End time', '结束时间'],
+  restart: ['When the process starts again', '进程重新启动时'],
+  after: [(time: string) => `After ${time}`, (time) => `${time}后`],
+  endHint: ['Choose a time for a process that pauses, as in a debugger.', '进程会暂停时（如调试），请选择一个时间。'],
+})
+
+/** Shows how far the drains of a service have come. It keeps no state, so every viewer sees the same. */
+export function Drains({ service }: { service: ServiceName }) {
+  const { data } = useLive('GET instances', { ...service, state: 'drained', size: 500 })
+  const drained = data?.items ?? []
+  // An answer about an earlier drain of the same address says nothing about this one.
+  const since = Math.max(...drained.map((i) => Date.parse(i.override?.drain?.since ?? '') || 0))
+  return (
+    <div class="drains" role="status">
+      {drained.length > 0 && <Drain key={since} service={service} of={drained} since={since} />}
+    </div>
+  )
+}
+
+/** Returns the polling clients that may have a list from before a drain, which a node applies within a second. */
+function latePollers({ pollers, polling, pollingMore }: Holders, since: number) {
+  const unlisted = pollingMore || polling > (pollers?.length ?? 0) // these may be a whole interval behind
+  const interval = (p: { lastPoll: string; nextPoll: string }) => Date.parse(p.nextPoll) - Date.parse(p.lastPoll)
+  return (pollers ?? []).filter((p) => Date.parse(p.lastPoll) < since + 1000 + (unlisted ? interval(p) : 0))
+}
+
+function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; since: number }) {
+  const [every, setEvery] = useState(500)
+  const [editing, setEditing] = useState(false)
+  const cluster = of.every((i) => i.cluster === of[0]?.cluster) ? of[0]?.cluster : ''
+  const { data, failure } = useLive('GET holders', { ...service, cluster, address: of.map((i) => i.address).join() }, { every })
+  const holders = useAtom(offlineSince) || failure ? undefined : data
+  const late = holders ? latePollers(holders, since) : []
+  const all = holders ? holders.acknowledged + holders.holding + holders.polling : 0
+  const done = all - (holders?.holding ?? 0) - late.length
+  const emptied = holders?.noneInTraffic && all > 0
+  const safe = !!holders?.complete && !late.length && !emptied
+  useEffect(() => setEvery(safe || emptied ? 5000 : 500), [safe, emptied])
+
+  const caller = (c: { app?: string; ip: string }) => (c.app && c.app !== 'unknown' ? `${c.app} ${c.ip}` : c.ip)
+  const awaited = [
+    ...(holders?.listingNodes ?? []).map((node) => `${common.node} ${node}`),
+    ...(holders?.pending ?? []).map(caller),
+    ...late.map((p) => `${caller(p)} ${t.poll(duration(Date.parse(p.nextPoll) - Date.now() + 999))}`),
+  ]
+  const [until] = of.flatMap((i) => i.override?.drain?.until ?? []).sort()
+  return (
+    <Notice
+      tone={safe ? 'good' : 'warn'}
+      title={`${t.out(who(of))} ${safe ? t.safe : holders || failure ? t.notYet : ''}`}
+      actions={
+        mayWrite(service) && (
+          <>
+            <Button writes onClick={() => setEditing(true)}>{`${t.end}…`}</Button>
+            <Button writes onClick={() => putBack(of).catch(toastFailure)}>
+              {words.back}
+            </Button>
+            {editing && <End of={of} onClose={() => setEditing(false)} />}
+          </>
+        )
+      }
+    >
+      <div class="drain" aria-live="off">
+        {all > 0 && <Progress done={done} of={all} label={t.progress(done, all)} />}
+        <p>
+          {all > 0 ? t.progress(done, all) : safe && t.noCallers} {until ? t.until(clock(until)) : t.onRestart}
+        </p>
+        {awaited.length > 0 && <Text>{t.waiting + awaited.slice(0, 5).join(', ') + (awaited.length > 5 ? ', …' : '')}</Text>}
+        {!!holders?.silentNodes?.length && <p>{common.missing(holders.silentNodes.join(', '))}</p>}
+        {holders?.pushOffNodes && <p>{t.pushOff(holders.pushOffNodes.join(', '))}</p>}
+        {emptied && <p>{t.emptied}</p>}
+        <FailureNotice of={failure} />
+      </div>
+    </Notice>
+  )
+}
+
+function End({ of, onClose }: { of: Instance[]; onClose: () => void }) {
+  const [after, setAfter] = useState('')
+  const [reason, setReason] = useState(of[0]?.override?.drain?.reason ?? '')
+  const times = [15, 60, 240, 1440, 10080].map((minutes): [string, string] => [
+    `${minutes}m`,
+    t.after(duration(minutes * 60_000)),
+  ])
+  return (
+    <FormDialog title={who(of)} action={common.save} onClose={onClose} onSubmit={() => drain(of, { for: after, reason })}>
+      <Field label={t.end} hint={t.endHint}>
+        <Select value={after} onChange={setAfter} options={[['', t.restart], ...times]} />
+      </Field>
+      <Field label={words.reason}>
+        <Input value={reason} onChange={setReason} maxLength={200} />
+      </Field>
+    </FormDialog>
+  )
+}

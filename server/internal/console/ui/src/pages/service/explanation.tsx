@@ -1,0 +1,46 @@
+import { Text } from '../../kit/display'
+import { Await, Notice } from '../../kit/notice'
+import { messages, translate } from '../../lib/i18n'
+import type { ServiceName } from '../../lib/types.gen'
+import { useLive } from './data'
+
+const reasons = messages({
+  'in-traffic': ['In traffic', '正在接收流量'],
+  drained: ['Out of traffic: drained', '不接收流量：已摘流'],
+  disabled: ['Out of traffic: disabled', '不接收流量：已下线'],
+  'no-weight': ['Out of traffic: its weight is 0', '不接收流量：权重为 0'],
+  unhealthy: ['Unhealthy', '不健康'],
+  protected: ['Unhealthy, but in traffic by protection', '不健康，但因保护阈值仍接收流量'],
+  expired: ['Gone: its heartbeats stopped', '已移除：心跳停止'],
+  'connection-lost': ['Gone: its connection ended', '已移除：连接断开'],
+  'orphan-removed': ['Gone: its node stopped', '已移除：所在节点停止'],
+  deregistered: ['Gone: deregistered', '已移除：已注销'],
+  replaced: ['Gone: replaced by its client', '已移除：被客户端替换'],
+  removed: ['Gone', '已移除'],
+  'never-registered': ['No record of this address', '没有该地址的记录'],
+  'wrong-kind': ['Hidden: it is of the other kind', '被隐藏：实例类型不符'],
+  'other-publisher': ['Hidden by a newer registration', '被更新的注册覆盖'],
+  'nodes-disagree': ['The nodes disagree about it', '各节点的数据不一致'],
+})
+
+/** Says why an address is in traffic, out of it, or gone. */
+export function Explanation({ of }: { of: ServiceName & { address: string; cluster: string } }) {
+  return (
+    <Await query={useLive('GET explain', of)}>
+      {(page) => {
+        const { reason = 'never-registered', steps } = page?.items?.[0] ?? {}
+        const findings = steps?.filter((s) => s.result === 'stop' || s.result === 'note') ?? []
+        const health = reason === 'in-traffic' ? (steps?.filter((s) => s.step === 'health' && s.result === 'ok') ?? []) : []
+        return (
+          <Notice tone={reason === 'in-traffic' ? 'good' : 'warn'} title={translate(reasons, reason)}>
+            {[...health, ...findings].map((s) => (
+              <p key={s.step}>
+                <Text whole>{s.text}</Text>
+              </p>
+            ))}
+          </Notice>
+        )
+      }}
+    </Await>
+  )
+}

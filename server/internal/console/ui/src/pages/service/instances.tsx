@@ -1,0 +1,134 @@
+import { Button, Menu } from '../../kit/button'
+import { Pairs, Text, Time } from '../../kit/display'
+import { Chips, Search, Select } from '../../kit/form'
+import { Icon } from '../../kit/icon'
+import { Card } from '../../kit/layout'
+import { Await, Empty } from '../../kit/notice'
+import { Pager, SelectionBar, setFilter, usePaging, useSelection } from '../../kit/paging'
+import { Table } from '../../kit/table'
+import { common } from '../../kit/text'
+import { messages } from '../../lib/i18n'
+import { useKey } from '../../lib/keys'
+import { hrefWith, usePlace } from '../../lib/router'
+import type { Instance, Service, ServiceName } from '../../lib/types.gen'
+import { Actions, drainNow } from './actions'
+import { Health, Traffic, weightOf } from './cells'
+import { defaultCluster, keyOf, mayWrite, useLive } from './data'
+import { Drains } from './drain'
+import { Override } from './override'
+import { InstancePanel } from './panel'
+import { HowToRegister } from './register'
+import { words } from './text'
+
+const t = messages({
+  search: ['ip, ip:port or key=value', 'ip、ip:port 或 key=value'],
+  anyCluster: ['All clusters', '全部集群'],
+  since: ['Registered', '注册时间'],
+  none: ['No instances', '没有实例'],
+})
+
+const states = ['healthy', 'unhealthy', 'drained', 'disabled', 'overridden'] as const
+
+/** Leaves out the keys that tune heartbeats, which would crowd out the others. */
+const ownMetadata = (i: Instance) =>
+  Object.fromEntries(Object.entries(i.metadata ?? {}).filter(([key]) => !key.startsWith('preserved.')))
+
+export function Instances({ service, about }: { service: ServiceName; about?: Service | null }) {
+  const { params } = usePlace()
+  const [q = '', state = '', cluster = '', address = '', within = ''] = ['q', 'state', 'cluster', 'address', 'in'].map(
+    (name) => params.get(name) ?? '',
+  )
+  const search = /[=!]/.test(q) ? { selector: q } : { address: q.trim().replace(/:$/, '') }
+  const query = { ...service, ...search, state, cluster, ...usePaging() }
+  const list = useLive('GET instances', query, { keep: true })
+  const rows = list.data?.items ?? []
+  const selection = useSelection()
+  const chosen = rows.filter((i) => selection.keys.includes(keyOf(i)))
+  const opened = rows.find((i) => i.address === address && (!within || i.cluster === within))
+  const link = (i: Instance) => hrefWith({ address: i.address, in: clusters.length > 1 && i.cluster })
+  const clusters = about?.clusters?.map((c) => c.name) ?? []
+  const writer = mayWrite(service)
+  const drainByKey = () => {
+    const focused = document.querySelector('tr:focus-within .row-link')?.getAttribute('href')
+    drainNow(chosen.length ? chosen : rows.filter((i) => (focused ? link(i) === focused : i === opened)))
+  }
+  useKey('d', writer && drainByKey)
+  const empty =
+    q || state || cluster || query.after ? (
+      <Empty title={words.noMatch}>
+        <Button onClick={() => setFilter({ q: '', state: '', cluster: '' })}>{words.clearFilters}</Button>
+      </Empty>
+    ) : (
+      <Empty title={t.none}>{writer && <HowToRegister service={service} kind={about?.kind} />}</Empty>
+    )
+  return (
+    <>
+      <Drains service={service} />
+      <div class="row spread">
+        <Chips
+          label={common.state}
+          value={state}
+          onChange={(state) => setFilter({ state })}
+          options={[['', common.all], ...states.map((s): [string, string] => [s, words[s]])]}
+        />
+        <div class="row filters">
+          <Search label={t.search} value={q} onChange={(q) => setFilter({ q })} />
+          {(clusters.length > 1 || cluster) && (
+            <Select
+              label={words.cluster}
+              value={cluster}
+              onChange={(cluster) => setFilter({ cluster })}
+              options={[['', t.anyCluster], ...clusters.map((c): [string, string] => [c, c])]}
+            />
+          )}
+        </div>
+      </div>
+      <div class="split">
+        <Card flush>
+          <Await query={list}>
+            {(page) => (
+              <>
+                <Table
+                  label={words.instances}
+                  rows={rows}
+                  rowKey={keyOf}
+                  view={JSON.stringify([query, list.stale])}
+                  link={link}
+                  current={opened && keyOf(opened)}
+                  selection={writer ? selection : undefined}
+                  empty={empty}
+                  columns={[
+                    { title: common.address, kind: 'fit', cell: (i) => <Text>{i.address}</Text> },
+                    clusters.some((c) => c !== defaultCluster) && { title: words.cluster, cell: (i) => <Text>{i.cluster}</Text> },
+                    { title: words.health, cell: (i) => <Health of={i} />, watch: (i) => i.health.healthy },
+                    { title: words.inTraffic, kind: 'fit', cell: (i) => <Traffic of={i} />, watch: (i) => i.inTraffic },
+                    { title: words.weight, kind: 'number', cell: weightOf, watch: weightOf },
+                    !address &&
+                      about?.kind !== 'persistent' && { title: t.since, kind: 'fit', cell: (i) => <Time at={i.registered} /> },
+                    !address && about?.kind !== 'persistent' && { title: common.node, kind: 'fit', cell: (i) => i.node },
+                    !address && { title: words.metadata, cell: (i) => <Pairs of={ownMetadata(i)} most={3} /> },
+                    {
+                      title: words.overridden,
+                      kind: 'actions',
+                      cell: (i) =>
+                        i.override && (
+                          <Menu quiet face={<Icon name="edit" />} label={words.overridden}>
+                            <Override of={i} />
+                          </Menu>
+                        ),
+                    },
+                  ]}
+                />
+                {page && <Pager list={page} />}
+              </>
+            )}
+          </Await>
+        </Card>
+        {address && <InstancePanel key={address + within} of={{ ...service, address, cluster: within }} />}
+      </div>
+      <SelectionBar count={writer ? chosen.length : 0} onClear={() => selection.set([])}>
+        <Actions of={chosen} />
+      </SelectionBar>
+    </>
+  )
+}

@@ -1,0 +1,89 @@
+import { Facts, Pairs, Text, Time } from '../../kit/display'
+import { Panel } from '../../kit/layout'
+import { FailureNotice } from '../../kit/notice'
+import { common } from '../../kit/text'
+import { messages } from '../../lib/i18n'
+import { clientLink } from '../../lib/links'
+import { setParams } from '../../lib/router'
+import { may } from '../../lib/session'
+import type { Instance, ServiceName } from '../../lib/types.gen'
+import { EventList } from '../events/list'
+import { Actions } from './actions'
+import { Health } from './cells'
+import { mayWrite, useLive } from './data'
+import { Explanation } from './explanation'
+import { Override } from './override'
+import { Check } from './probe'
+import { words } from './text'
+
+const t = messages({
+  published: ['As registered', '注册信息'],
+  enabled: ['Enabled', '启用'],
+  connection: ['Connection', '连接'],
+  others: ['Also registered by', '其他注册方'],
+  heartbeat: ['Last heartbeat', '最近心跳'],
+  events: ['Latest events', '最近事件'],
+})
+
+/** All about one address, also after its instance is gone. */
+export function InstancePanel({ of }: { of: ServiceName & { address: string; cluster: string } }) {
+  const { data, failure } = useLive('GET instances', of)
+  const instance = data?.items?.[0]
+  const { cluster: _, ...events } = of
+  return (
+    <Panel title={of.address} onClose={() => setParams({ address: '', in: '' })}>
+      <Explanation of={of} />
+      <FailureNotice of={failure} />
+      {instance && <Details of={instance} />}
+      <div class="part">
+        <h3>{t.events}</h3>
+        <EventList query={{ ...events, size: 20 }} compact />
+      </div>
+    </Panel>
+  )
+}
+
+function Details({ of: i }: { of: Instance }) {
+  const { weight, enabled, metadata } = i.published
+  const connection = i.connection && <Text mono>{i.connection}</Text>
+  return (
+    <>
+      {mayWrite(i) && (
+        <div class="row">
+          <Actions small of={[i]} />
+        </div>
+      )}
+      {i.override && <Override of={i} />}
+      <div class="part">
+        <h3>{t.published}</h3>
+        <Facts
+          of={[
+            [words.health, <Health of={i} />],
+            [words.kind, i.ephemeral ? words.ephemeral : words.persistent],
+            [words.cluster, <Text>{i.cluster}</Text>],
+            [words.weight, weight],
+            [t.enabled, !enabled && words.no],
+            [common.time, i.registered && <Time at={i.registered} as="clock" />],
+            [common.node, i.node],
+            [
+              t.connection,
+              i.connection ? (
+                may('operator read') ? (
+                  <a href={clientLink(i.connection)}>{connection}</a>
+                ) : (
+                  connection
+                )
+              ) : (
+                i.ephemeral && 'HTTP'
+              ),
+            ],
+            [t.others, i.otherPublishers && <Text mono>{i.otherPublishers.join(' ')}</Text>],
+            [t.heartbeat, i.lastHeartbeat && <Time at={i.lastHeartbeat} />],
+          ]}
+        />
+        <Pairs of={metadata} />
+      </div>
+      {!i.ephemeral && i.health.check !== 'NONE' && <Check of={i} />}
+    </>
+  )
+}

@@ -1,0 +1,85 @@
+import { cli, curl } from '../../kit/commands'
+import { Badge, Text } from '../../kit/display'
+import { Page, Tabs } from '../../kit/layout'
+import { Await, Empty } from '../../kit/notice'
+import { number } from '../../lib/format'
+import { messages, translate } from '../../lib/i18n'
+import { serviceLink } from '../../lib/links'
+import { defaultGroup, href, usePlace } from '../../lib/router'
+import { Callers } from '../callers/callers'
+import { Graph } from '../callers/graph'
+import { EventList } from '../events/list'
+import { useLive } from './data'
+import { Instances } from './instances'
+import { RegisterButton } from './register'
+import { Settings } from './settings'
+import { words } from './text'
+import './service.css'
+
+const t = messages({
+  services: ['Services', '服务'],
+  instances: ['Instances', '实例'],
+  callers: ['Callers', '调用方'],
+  graph: ['Graph', '调用关系'],
+  events: ['Events', '事件'],
+  settings: ['Settings', '设置'],
+  summary: [(n: string, of: string) => `${n} of ${of} in traffic`, (n, of) => `${of} 个实例中 ${n} 个接收流量`],
+  protected: ['Protection is active', '保护已触发'],
+  unknown: ['This service does not exist', '该服务不存在'],
+})
+
+// The tabs with the command and the route that show the same.
+const tabs = {
+  instances: ['instance list', 'instances'],
+  callers: ['subscribers', 'subscribers'],
+  graph: ['graph', 'graph'],
+  events: ['events', 'events'],
+  settings: ['service get', 'service'],
+} as const
+const tabNames = Object.keys(tabs) as (keyof typeof tabs)[]
+
+export function ServicePage() {
+  const { namespace, params } = usePlace()
+  const service = { namespace, group: params.get('group') || defaultGroup, service: params.get('name') ?? '' }
+  const tab = tabNames.find((name) => name === params.get('tab')) ?? 'instances'
+  const about = useLive('GET service', service)
+  const { data } = about
+  const name = service.group === defaultGroup ? service.service : `${service.group}@@${service.service}`
+  const [command, route] = tabs[tab]
+  const address = params.get('address')
+  return (
+    <Page
+      key={name}
+      title={service.service}
+      parent={[t.services, href('services')]}
+      about={
+        <>
+          <Text>{[service.group, data?.kind && translate(words, data.kind)].filter(Boolean).join(' · ')}</Text>
+          {data && <span>· {t.summary(number(data.inTraffic), number(data.instances))}</span>}
+          {data === null && <Badge>{t.unknown}</Badge>}
+          {data?.protected && <Badge tone="warn">{t.protected}</Badge>}
+        </>
+      }
+      actions={<RegisterButton service={service} kind={data?.kind} />}
+      commands={[
+        cli([...command.split(' '), name], true),
+        ...(address ? [cli(['explain', name, address], true), cli(['instance', 'drain', name, address], true)] : []),
+        curl(route, service),
+      ]}
+    >
+      <Tabs
+        label={service.service}
+        of={tabNames.map((n) => ({
+          name: t[n],
+          link: serviceLink(service, { tab: n !== 'instances' && n }),
+          current: n === tab,
+        }))}
+      />
+      {tab === 'instances' && <Instances service={service} about={data} />}
+      {tab === 'callers' && <Callers service={service} />}
+      {tab === 'graph' && <Graph service={service} />}
+      {tab === 'events' && <EventList query={service} />}
+      {tab === 'settings' && <Await query={about}>{(s) => (s ? <Settings of={s} /> : <Empty title={t.unknown} />)}</Await>}
+    </Page>
+  )
+}

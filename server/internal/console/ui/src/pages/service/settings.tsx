@@ -1,0 +1,113 @@
+import type { ComponentChild } from 'preact'
+import { useState } from 'preact/hooks'
+import { Button } from '../../kit/button'
+import { FormDialog } from '../../kit/dialog'
+import { Facts, Pairs, Text } from '../../kit/display'
+import { Field, Input } from '../../kit/form'
+import { Card } from '../../kit/layout'
+import { common } from '../../kit/text'
+import { toast } from '../../kit/toast'
+import { call } from '../../lib/api'
+import { messages } from '../../lib/i18n'
+import { go, href } from '../../lib/router'
+import type { Service } from '../../lib/types.gen'
+import { CheckDialog, CheckFacts } from './checks'
+import { mayWrite, nameOf, saved } from './data'
+import { useMetadata } from './metadata'
+import { words } from './text'
+
+const t = messages({
+  edit: ['Edit…', '编辑…'],
+  off: ['Off', '关闭'],
+  none: ['None', '无'],
+  protection: [
+    'While at most this share of the instances is healthy, callers get the unhealthy ones too. Empty: off.',
+    '健康实例的比例不高于此值时，调用方也会得到不健康的实例。留空表示关闭。',
+  ],
+  remove: ['Delete the service', '删除服务'],
+  consequence: [
+    'This removes its settings, health checks and changes by hand, and cannot be undone.',
+    '将删除其设置、健康检查和人工修改，且无法撤销。',
+  ],
+  notEmpty: ['Only a service without instances can be deleted.', '只能删除没有实例的服务。'],
+  removed: [(name: string) => `Deleted ${name}`, (name) => `已删除 ${name}`],
+})
+
+const percent = ({ protectThreshold: share }: Service) => (share === undefined ? '' : String(+(share * 100).toFixed(4)))
+
+export function Settings({ of }: { of: Service }) {
+  const [dialog, setDialog] = useState<ComponentChild>()
+  const close = () => setDialog(undefined)
+  const service = nameOf(of)
+  const writer = mayWrite(of)
+  const opener = (text: string, form: ComponentChild, disabled?: boolean) =>
+    writer && (
+      <Button small writes disabled={disabled} onClick={() => setDialog(form)}>
+        {text}
+      </Button>
+    )
+  const remove = async () => {
+    await call('DELETE service', service)
+    toast(t.removed(of.service))
+    go(href('services'))
+  }
+  return (
+    <div class="stack service-settings">
+      <Card title={common.service} actions={opener(t.edit, <Edit of={of} onClose={close} />)}>
+        <Facts
+          of={[
+            [words.protection, percent(of) ? `${percent(of)} %` : t.off],
+            [words.metadata, Object.keys(of.metadata ?? {}).length ? <Pairs of={of.metadata} /> : t.none],
+          ]}
+        />
+      </Card>
+      {of.kind !== 'ephemeral' &&
+        of.clusters?.map(({ name, check }) => (
+          <Card
+            key={name}
+            title={<Text>{`${words.check} · ${name}`}</Text>}
+            actions={opener(t.edit, <CheckDialog service={service} of={check} onClose={close} />)}
+          >
+            <CheckFacts of={check} />
+          </Card>
+        ))}
+      {writer && (
+        <Card>
+          <div class="row spread">
+            <p class="muted">{t.notEmpty}</p>
+            {opener(
+              `${t.remove}…`,
+              <FormDialog danger title={t.remove} action={t.remove} onClose={close} onSubmit={remove}>
+                <p>{t.consequence}</p>
+              </FormDialog>,
+              of.instances > 0,
+            )}
+          </div>
+        </Card>
+      )}
+      {dialog}
+    </div>
+  )
+}
+
+function Edit({ of, onClose }: { of: Service; onClose: () => void }) {
+  const [share, setShare] = useState(percent(of))
+  const metadata = useMetadata(of.metadata)
+  const protection =
+    share === percent(of) ? undefined : share ? { protectThreshold: Number(share) / 100 } : { noProtection: true }
+  const save = async () => saved(call('PATCH service', nameOf(of), { ...protection, metadata: metadata.changes() }))
+  return (
+    <FormDialog
+      title={common.service}
+      action={common.save}
+      disabled={!protection && metadata.untouched}
+      onClose={onClose}
+      onSubmit={save}
+    >
+      <Field label={`${words.protection} (%)`} hint={t.protection}>
+        <Input type="number" min={0} max={100} step="any" value={share} onChange={setShare} />
+      </Field>
+      {metadata.field}
+    </FormDialog>
+  )
+}
