@@ -75,10 +75,19 @@ export async function request(path: string, query: Params, init: RequestInit = {
     try {
       return await send(path, query, init)
     } catch (error) {
-      if (failureOf(error).body.code !== 'unauthenticated' || path === 'session' || !(await askForLogin())) throw error
+      if (path === 'session' || !(await lacksLogin(error)) || !(await askForLogin())) throw error
     }
   }
 }
+
+/** Routes in the earlier style answer a missing login as they do a missing right, so the session has to tell. */
+async function lacksLogin(error: unknown): Promise<boolean> {
+  return failureOf(error).body.code === 'forbidden'
+    ? call('GET session', {}).then((s) => !s.user, unauthenticated)
+    : unauthenticated(error)
+}
+
+const unauthenticated = (error: unknown) => failureOf(error).body.code === 'unauthenticated'
 
 /** Calls a route in the JSON dialect. */
 export async function call<R extends Route>(route: R, query: Query<R>, body?: Routes[R]['body'], signal?: AbortSignal) {
