@@ -46,6 +46,14 @@ export function TextArea({ value, onChange, placeholder }: Control<string> & { p
   )
 }
 
+/** Chooses one file. It becomes empty when its value does. */
+export function FileInput({ value, onChange, accept }: Control<File | undefined> & { accept?: string }) {
+  const clear = (input: HTMLInputElement | null) => {
+    if (input && !value) input.value = ''
+  }
+  return <input ref={clear} type="file" class="file" accept={accept} onChange={(e) => onChange(e.currentTarget.files?.[0])} />
+}
+
 /** Outside a Field it needs a label. */
 export function Select<T extends string>({
   value,

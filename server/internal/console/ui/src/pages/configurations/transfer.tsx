@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Dialog } from '../../kit/dialog'
 import { Text } from '../../kit/display'
-import { Checkbox, Field, Input, Select } from '../../kit/form'
+import { Checkbox, Field, FileInput, Input, Select } from '../../kit/form'
 import { Await, FailureNotice, Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { call, type Failure, failureOf, request } from '../../lib/api'
@@ -46,12 +46,7 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
   return (
     <Transfer title={t.import(namespace)} source={zip.file ? `${zip.serial}` : ''} send={send} onClose={onClose}>
       <Field label={t.file} hint={t.fileHint}>
-        <input
-          type="file"
-          class="zip"
-          accept=".zip"
-          onChange={(e) => setZip({ file: e.currentTarget.files?.[0], serial: zip.serial + 1 })}
-        />
+        <FileInput accept=".zip" value={zip.file} onChange={(file) => setZip({ file, serial: zip.serial + 1 })} />
       </Field>
     </Transfer>
   )
