@@ -33,13 +33,19 @@ export function may(permission: Permission, resource: Resource = {}): boolean {
   return !kind || (present.rules ?? []).some((rule) => covers(rule, kind, permission.endsWith('write') ? 'w' : 'r', resource))
 }
 
-function covers(rule: Rule, kind: string, action: string, resource: Resource): boolean {
-  const [, namespace, group = '', ruleKind = kind, name = '*'] =
+/** Returns the patterns of a rule. Its kind is naming, config, or empty for both. */
+export function scopeOf(rule: Rule) {
+  const [, namespace, group = '', kind = '', name = '*'] =
     /^([^:]*):(.*?):(?:(naming|config)\/(.+)|\*)$/s.exec(rule.resource) ?? []
+  return { namespace: namespace || 'public', group, kind, name }
+}
+
+function covers(rule: Rule, kind: string, action: string, resource: Resource): boolean {
+  const { namespace, group, kind: ruleKind, name } = scopeOf(rule)
   return (
     rule.action.includes(action) &&
-    ruleKind === kind &&
-    matches(namespace || 'public', resource.namespace) &&
+    (ruleKind || kind) === kind &&
+    matches(namespace, resource.namespace) &&
     matches(group, resource.group) &&
     matches(name, resource.name)
   )

@@ -5,6 +5,7 @@ import { ConfigurationPage } from '../pages/configuration/configuration'
 import { ConfigurationsPage } from '../pages/configurations/configurations'
 import { ServicePage } from '../pages/service/service'
 import { ServicesPage } from '../pages/services/services'
+import { SettingsPage } from '../pages/settings/settings'
 
 export const titles = messages({
   overview: ['Overview', '概览'],
@@ -66,7 +67,7 @@ export const sections: Section[] = [
   {
     name: 'settings',
     allowed: () => may('operator read'),
-    pages: {},
+    pages: { settings: SettingsPage },
   },
 ]
 

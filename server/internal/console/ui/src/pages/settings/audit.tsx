@@ -1,0 +1,189 @@
+import { useMemo } from 'preact/hooks'
+import { Text, Time } from '../../kit/display'
+import { Checkbox, Search, Select } from '../../kit/form'
+import { Card } from '../../kit/layout'
+import { Await, Empty } from '../../kit/notice'
+import { Pager, setFilter, usePaging } from '../../kit/paging'
+import { Table } from '../../kit/table'
+import { common } from '../../kit/text'
+import { duration } from '../../lib/format'
+import { messages, translate } from '../../lib/i18n'
+import { useQuery } from '../../lib/query'
+import { usePlace } from '../../lib/router'
+import type { AuditLine } from '../../lib/types.gen'
+import { Described, polled, words } from './parts'
+
+const t = messages({
+  actor: ['By', '操作者'],
+  findActor: ['Whole user name or IP address', '完整的用户名或 IP 地址'],
+  change: ['Change', '变更'],
+  values: ['Before and after', '变更前后'],
+  kind: ['Kind', '类型'],
+  anyKind: ['All kinds', '全部类型'],
+  anyNamespace: ['All namespaces', '全部命名空间'],
+  anyTime: ['Any time', '全部时间'],
+  last: [(span: string) => `Last ${span}`, (span) => `最近 ${span}`],
+  operators: ['Hide applications', '隐藏应用的例行操作'],
+  anonymous: ['No login', '未登录'],
+  none: ['No changes found', '没有找到变更记录'],
+  did: [(kind: string, action: string) => `${kind} ${action}`, (kind, action) => `${kind}${action}`],
+})
+
+const kindTexts = {
+  service: ['Service', '服务'],
+  cluster: ['Cluster', '集群'],
+  instance: ['Instance', '实例'],
+  override: ['Override', '人工修改'],
+  drain: ['Traffic', '流量'],
+  health: ['Health', '健康状态'],
+  configuration: ['Configuration', '配置'],
+  namespace: ['Namespace', '命名空间'],
+  switch: ['Switch', '开关'],
+  user: ['User', '用户'],
+  role: ['Role', '角色'],
+  token: ['Token', '令牌'],
+  key: ['Key', '密钥'],
+  node: ['Node', '节点'],
+  restore: ['Backup', '备份'],
+  request: ['Request', '请求'],
+} satisfies Record<string, [string, string]>
+const kinds = messages(kindTexts)
+
+const actions = messages({
+  created: ['created', '已创建'],
+  configured: ['configured', '已设置'],
+  changed: ['changed', '已修改'],
+  deleted: ['deleted', '已删除'],
+  removed: ['removed', '已移除'],
+  replaced: ['replaced', '已更换'],
+  restored: ['restored', '已恢复'],
+  reset: ['reset', '已重置'],
+  'set locally': ['set on one node', '已在单个节点设置'],
+  'reset locally': ['reset on one node', '已在单个节点重置'],
+  drained: ['drained', '已摘除'],
+  undrained: ['put back', '已恢复'],
+  left: ['left', '已退出'],
+  served: ['served', '已处理'],
+  'gray-published': ['in gray release', '已灰度发布'],
+  'gray-stopped': ['gray release stopped', '灰度已停止'],
+  'gray-promoted': ['gray release promoted', '灰度已转正'],
+})
+
+const hour = 3_600_000
+const option = (text: string): [string, string] => [text, text]
+
+export function Audit() {
+  const { params } = usePlace()
+  const [actor = '', kind = '', namespace = '', hours = '', operators = ''] = ['actor', 'kind', 'in', 'hours', 'operators'].map(
+    (name) => params.get(name) ?? '',
+  )
+  const spans = ['1', '24', '168', '720']
+  const since = useMemo(
+    () => (spans.includes(hours) ? new Date(Date.now() - Number(hours) * hour).toISOString() : undefined),
+    [hours],
+  )
+  const query = { actor, kind, namespace, since, routine: operators ? false : undefined, ...usePaging() }
+  const list = useQuery('GET audit', query, { ...polled, keep: true })
+  const known = useQuery('GET namespaces', { size: 500 }).data?.items?.map((n) => n.id) ?? []
+  return (
+    <>
+      <div class="row">
+        <Search label={t.findActor} value={actor} onChange={(actor) => setFilter({ actor })} />
+        <Select
+          label={t.kind}
+          value={kind}
+          onChange={(kind) => setFilter({ kind })}
+          options={[['', t.anyKind], ...Object.keys(kindTexts).map((k): [string, string] => [k, translate(kinds, k)])]}
+        />
+        <Select
+          label={common.namespace}
+          value={namespace}
+          onChange={(id) => setFilter({ in: id })}
+          options={[['', t.anyNamespace], ...[...new Set([...known, namespace])].filter(Boolean).map(option)]}
+        />
+        <Select
+          label={common.time}
+          value={hours}
+          onChange={(hours) => setFilter({ hours })}
+          options={[['', t.anyTime], ...spans.map((h): [string, string] => [h, t.last(duration(Number(h) * hour))])]}
+        />
+        <Checkbox value={!!operators} onChange={(operators) => setFilter({ operators })}>
+          {t.operators}
+        </Checkbox>
+      </div>
+      <Card flush>
+        <Await query={list}>
+          {(page) => (
+            <>
+              <Table
+                label={words.audit}
+                rows={page.items}
+                rowKey={(l) => l.id}
+                view={JSON.stringify([query, list.stale])}
+                empty={<Empty title={t.none} />}
+                columns={[
+                  { title: common.time, kind: 'fit', cell: (l) => <Time at={l.time} as="clock" /> },
+                  {
+                    title: t.change,
+                    cell: (l) => (
+                      <Described by={subject(l)}>{t.did(translate(kinds, l.kind), translate(actions, l.action))}</Described>
+                    ),
+                  },
+                  { title: t.values, cell: (l) => <Values of={l} /> },
+                  {
+                    title: t.actor,
+                    kind: 'fit',
+                    cell: (l) => (
+                      <Described by={`${l.from} → ${l.node}`}>
+                        <span title={l.agent}>
+                          <Text>{l.verified ? l.actor : t.anonymous}</Text>
+                        </span>
+                      </Described>
+                    ),
+                  },
+                ]}
+              />
+              <Pager list={page} />
+            </>
+          )}
+        </Await>
+      </Card>
+    </>
+  )
+}
+
+const subject = (l: AuditLine) =>
+  [l.name, l.service, l.cluster, l.group, l.namespace !== l.name && l.namespace].filter(Boolean).join(' · ')
+
+/** Returns the plain values within a value by their paths, such as metadata.zone. */
+function leaves(value: unknown, path = ''): [string, string][] {
+  if (value === undefined || value === null) return []
+  if (typeof value !== 'object') return [[path, String(value) || '""']]
+  return Object.entries(value).flatMap(([key, inner]) => leaves(inner, path ? `${path}.${key}` : key))
+}
+
+function Values({ of }: { of: AuditLine }) {
+  const [before, after] = [new Map(leaves(of.before)), new Map(leaves(of.after))]
+  // A hidden value that has changed looks the same on both sides.
+  const differs = (path: string) => before.get(path) !== after.get(path) || after.get(path) === '***'
+  return (
+    <div class="settings-lines">
+      {[...new Set([...before.keys(), ...after.keys()])].filter(differs).map((path) => (
+        <div key={path}>
+          {path && (
+            <span class="muted">
+              <Text>{path}</Text>{' '}
+            </span>
+          )}
+          {before.has(path) && (
+            <del class="muted">
+              <Text mono>{before.get(path)}</Text>
+            </del>
+          )}
+          {before.has(path) && after.has(path) && ' → '}
+          <Text mono>{after.get(path)}</Text>
+        </div>
+      ))}
+    </div>
+  )
+}

@@ -1,0 +1,211 @@
+import { useState } from 'preact/hooks'
+import { Button } from '../../kit/button'
+import { FormDialog } from '../../kit/dialog'
+import { Facts, Text, Time } from '../../kit/display'
+import { Checkbox, Field, FileInput, Input } from '../../kit/form'
+import { Card } from '../../kit/layout'
+import { FailureNotice, Notice } from '../../kit/notice'
+import { toast } from '../../kit/toast'
+import { failureOf, request } from '../../lib/api'
+import { saveFile } from '../../lib/download'
+import { bytes, number, plural } from '../../lib/format'
+import { messages } from '../../lib/i18n'
+import { useAction } from '../../lib/query'
+import { loadSession } from '../../lib/session'
+import type { BackupChange, Restored } from '../../lib/types.gen'
+import { useDialog, words } from './parts'
+
+const t = messages({
+  saveTitle: ['Save a backup', '保存备份'],
+  content: [
+    'One file with all persistent data. Ephemeral instances are not in it: their clients register them again.',
+    '一个包含全部持久化数据的文件。不含临时实例，客户端会重新注册它们。',
+  ],
+  keep: ['Keep a copy of the secret file too', '请同时保存一份密钥文件'],
+  sealed: [
+    'Configurations and keys in a backup are sealed with the secret of the cluster, which it does not contain.',
+    '备份中的配置和密钥由集群密钥加密，而备份本身不包含集群密钥。',
+  ],
+  download: ['Download backup', '下载备份'],
+  stale: ['Download what this node has', '下载本节点现有的数据'],
+  saved: ['The downloaded backup is complete', '下载的备份完整无损'],
+  unverified: ['Downloaded, but not verified', '已下载，但未能校验'],
+  restoreTitle: ['Restore a backup', '恢复备份'],
+  file: ['Backup file', '备份文件'],
+  harmless: ['Choosing a file changes nothing: it is verified first.', '选择文件后先进行校验，不会改变任何数据。'],
+  secret: ['Secret of the backup', '备份的密钥'],
+  secretHint: [
+    'Only if this cluster has another one: a line of the former secret file.',
+    '仅当本集群的密钥不同时需要：原密钥文件中的一行。',
+  ],
+  withoutSealed: ['The secret is lost: leave out what is sealed', '密钥已丢失：跳过加密的数据'],
+  dryRun: ['Verify and dry run', '校验并试运行'],
+  valid: ['The backup is intact. Nothing has changed yet.', '备份完好，尚未改变任何数据。'],
+  time: ['Data as of', '数据时间'],
+  size: ['Size', '大小'],
+  needs: ['Needs the secret', '所需密钥指纹'],
+  persistent: ['Persistent instances', '持久化实例'],
+  change: ['A restore would', '恢复将会'],
+  counts: [
+    (c: BackupChange) =>
+      `add ${plural(c.added, 'record')}, remove ${number(c.removed)}, alter ${number(c.altered)} and keep ${number(c.unchanged)}`,
+    (c) =>
+      `新增 ${number(c.added)} 条记录，删除 ${number(c.removed)} 条，修改 ${number(c.altered)} 条，保留 ${number(c.unchanged)} 条`,
+  ],
+  leftOut: ['This is left out', '以下内容将被跳过'],
+  authority: ['the certificate authority', '证书颁发机构'],
+  loginKeys: ['the keys of logins', '登录签名密钥'],
+  restore: ['Restore', '恢复'],
+  consequence: [
+    'This replaces all persistent data of the cluster. Everything since the backup is lost, also versions of configurations. Users and passwords are those of the backup, so you may have to log in again.',
+    '这将替换集群的全部持久化数据。备份之后的所有变更（包括配置版本）都会丢失。用户和密码将以备份为准，你可能需要重新登录。',
+  ],
+  restored: ['The backup is restored', '备份已恢复'],
+})
+
+interface Source {
+  file?: File
+  secret?: string
+  withoutSealed?: boolean
+}
+
+async function restore({ file, secret = '', withoutSealed }: Source, dryRun: boolean): Promise<Restored> {
+  const octets = String.fromCharCode(...new TextEncoder().encode(secret.trim())) // a header takes no other characters
+  const headers = octets ? { 'Rollcall-Backup-Secret': octets } : undefined
+  return (await request('snapshot', { dryRun, withoutSealed }, { method: 'POST', body: file, headers })).json()
+}
+
+export function Backup() {
+  return (
+    <div class="columns settings-backup">
+      <Save />
+      <Restore />
+    </div>
+  )
+}
+
+function Save() {
+  const [saved, setSaved] = useState<Restored | string>()
+  const { run, busy, failure } = useAction(async (stale: boolean) => {
+    setSaved(undefined)
+    const name = `rollcall-${new Date().toISOString().slice(0, 19).replaceAll(':', '')}Z.backup`
+    const file = new File([await (await request('snapshot', { stale })).blob()], name)
+    saveFile(file, name)
+    // A download that the node has broken off looks like a whole one. Only its checksum tells.
+    setSaved(await restore({ file, withoutSealed: true }, true).catch((error) => failureOf(error).message))
+  })
+  return (
+    <Card title={t.saveTitle}>
+      <p>{t.content}</p>
+      <Notice tone="info" title={t.keep}>
+        {t.sealed}
+      </Notice>
+      <div class="row">
+        <Button kind="primary" busy={busy} onClick={() => run(false)}>
+          {t.download}
+        </Button>
+        {failure?.body.code === 'unavailable' && <Button onClick={() => run(true)}>{t.stale}</Button>}
+      </div>
+      <FailureNotice of={failure} />
+      {typeof saved === 'string' ? (
+        <Notice tone="warn" title={t.unverified}>
+          {saved}
+        </Notice>
+      ) : (
+        saved && <Content title={t.saved} of={saved} />
+      )}
+    </Card>
+  )
+}
+
+function Restore() {
+  const [source, setSource] = useState<Source>({})
+  const [tried, setTried] = useState<{ source: Source; result: Restored }>()
+  const [dialog, show] = useDialog()
+  const { run, busy, failure } = useAction(async (source: Source) => {
+    setSource(source)
+    setTried(undefined)
+    setTried({ source, result: await restore(source, true) })
+  })
+  const result = tried?.source === source ? tried.result : undefined // only what was tried can be restored
+  const { configurations = [], authority, tokenKeys } = result?.leftOut ?? {}
+  const lost = [authority && t.authority, tokenKeys && t.loginKeys, ...configurations].filter(Boolean).join(', ')
+  const effect = result && (
+    <>
+      <p>
+        <strong>{t.change}</strong> {t.counts(result.change)}
+      </p>
+      {lost && (
+        <Notice tone="warn" title={t.leftOut}>
+          <Text whole>{lost}</Text>
+        </Notice>
+      )}
+    </>
+  )
+  const submit = async () => {
+    await restore(source, false)
+    setSource({})
+    toast(t.restored)
+    await loadSession().catch(() => undefined)
+  }
+  const confirm = show((p) => (
+    <FormDialog {...p} danger title={t.restoreTitle} action={t.restore} confirmBy="restore" onSubmit={submit}>
+      <p>{t.consequence}</p>
+      {effect}
+    </FormDialog>
+  ))
+  return (
+    <Card title={t.restoreTitle}>
+      <Field label={t.file} hint={t.harmless}>
+        <FileInput
+          value={source.file}
+          onChange={(file) => (file && !busy ? run({ ...source, file }) : setSource({ ...source, file }))}
+        />
+      </Field>
+      {source.file && (
+        <>
+          <Field label={t.secret} hint={t.secretHint}>
+            <Input
+              type="password"
+              autocomplete="new-password"
+              value={source.secret ?? ''}
+              onChange={(secret) => setSource({ ...source, secret })}
+            />
+          </Field>
+          <Checkbox value={!!source.withoutSealed} onChange={(withoutSealed) => setSource({ ...source, withoutSealed })}>
+            {t.withoutSealed}
+          </Checkbox>
+          <FailureNotice of={failure} />
+          {result && <Content title={t.valid} of={result} />}
+          {effect}
+          <div>
+            <Button writes={!!result} kind={result && 'danger'} busy={busy} onClick={result ? confirm : () => run(source)}>
+              {result ? `${t.restore}…` : t.dryRun}
+            </Button>
+          </div>
+        </>
+      )}
+      {dialog}
+    </Card>
+  )
+}
+
+function Content({ title, of: { snapshot: s } }: { title: string; of: Restored }) {
+  return (
+    <div class="stack" role="status">
+      <Notice tone="good" title={title} />
+      <Facts
+        of={[
+          [t.time, s.time && <Time at={s.time} as="clock" />],
+          [t.size, bytes(s.bytes)],
+          [words.services, number(s.services)],
+          [t.persistent, number(s.instances)],
+          [words.configurations, number(s.configurations)],
+          [words.users, number(s.users + s.applications)],
+          [words.tokens, number(s.tokens)],
+          [t.needs, s.secrets?.join(', ')],
+        ]}
+      />
+    </div>
+  )
+}

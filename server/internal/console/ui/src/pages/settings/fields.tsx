@@ -1,0 +1,59 @@
+import { Text } from '../../kit/display'
+import { Checkbox } from '../../kit/form'
+import { Await, Notice } from '../../kit/notice'
+import { messages, translate } from '../../lib/i18n'
+import type { Role } from '../../lib/types.gen'
+import { roleName, useAccounts } from './accounts'
+import { words } from './parts'
+
+// Parts that users, roles and tokens share.
+
+const t = messages({
+  first: ['From the first user on, every client needs a login', '创建第一个用户后，所有客户端都需要登录'],
+  force: ['Also if clients without a login are connected', '即使仍有未登录的客户端在连接也继续'],
+})
+
+const builtIn = messages({
+  ROLE_ADMIN: ['Everything', '全部权限'],
+  operator: ['Everything but users, namespaces, backups and cluster membership', '除用户、命名空间、备份和集群成员外的全部权限'],
+  monitor: ['Read all services, configurations, nodes, clients and metrics', '读取所有服务、配置、节点、客户端和指标'],
+  reader: ['Read all services and configurations', '读取所有服务和配置'],
+  writer: ['Read and write all services and configurations', '读写所有服务和配置'],
+})
+
+/** Says what a built-in role may do without rules. */
+export const explain = (role: Role) => role.builtIn && translate(builtIn, role.name)
+
+export const RoleNames = ({ of }: { of: string[] | null | undefined }) => <Text>{of?.map(roleName).join(', ') || '–'}</Text>
+
+export function RolesField({ value, onChange }: { value: string[]; onChange: (roles: string[]) => void }) {
+  return (
+    <fieldset class="settings-choices">
+      <legend>{words.roles}</legend>
+      <Await query={useAccounts('roles')}>
+        {(roles) =>
+          roles.map((role) => (
+            <Checkbox
+              key={role.name}
+              value={value.includes(role.name)}
+              onChange={(on) => onChange(on ? [...value, role.name] : value.filter((name) => name !== role.name))}
+            >
+              <Text>{roleName(role.name)}</Text> <small class="muted">{explain(role)}</small>
+            </Checkbox>
+          ))
+        }
+      </Await>
+    </fieldset>
+  )
+}
+
+/** Warns before the first user, which the server refuses without force while clients have no login. */
+export function FirstUser({ value, onChange }: { value: boolean; onChange: (force: boolean) => void }) {
+  return (
+    <Notice tone="warn" title={t.first}>
+      <Checkbox value={value} onChange={onChange}>
+        {t.force}
+      </Checkbox>
+    </Notice>
+  )
+}

@@ -1,0 +1,129 @@
+import { useState } from 'preact/hooks'
+import { Button } from '../../kit/button'
+import { Code } from '../../kit/commands'
+import { Dialog, FormDialog } from '../../kit/dialog'
+import { Facts, Text, Time } from '../../kit/display'
+import { Field, Input } from '../../kit/form'
+import { Card } from '../../kit/layout'
+import { Await, Empty, Notice } from '../../kit/notice'
+import { Table } from '../../kit/table'
+import { common } from '../../kit/text'
+import { toast } from '../../kit/toast'
+import { messages } from '../../lib/i18n'
+import type { Secret } from '../../lib/types.gen'
+import { addUser, change, useAccounts } from './accounts'
+import { FirstUser, RoleNames, RolesField } from './fields'
+import { AddButton, type Closable, Confirm, Intro, useDialog, words } from './parts'
+
+const t = messages({
+  about: ['An application uses its name as user name, and a token as password.', '应用以其名称作为用户名，以令牌作为密码。'],
+  add: ['New token', '新建令牌'],
+  none: ['No tokens yet', '还没有令牌'],
+  made: ['Created', '创建时间'],
+  known: ['It exists already, and keeps its roles and its other tokens.', '该应用已存在，其角色和其他令牌保持不变。'],
+  once: ['Copy the token now: it is not shown again', '请立即复制令牌，之后不会再显示'],
+  done: ['Done', '完成'],
+  deletion: [
+    'Clients that use this token are refused from now on. This cannot be undone.',
+    '使用该令牌的客户端将被拒绝，此操作无法撤销。',
+  ],
+})
+
+const shortID = (s: Secret) => s.id.slice(0, 12)
+
+interface Made {
+  name: string
+  secret: string
+}
+
+export function Tokens() {
+  const list = useAccounts('secrets')
+  const users = useAccounts('users').data
+  const [dialog, show] = useDialog()
+  const [made, setMade] = useState<Made>()
+  const forget = () => setMade(undefined)
+  const actions = (s: Secret) => {
+    const name = `${s.user} ${shortID(s)}`
+    const remove = () => change('DELETE', ['secrets', s.id]).then(() => toast(words.deleted(name)))
+    return (
+      <Button
+        small
+        writes
+        onClick={show((p) => (
+          <Confirm {...p} action={words.delete} name={name} onSubmit={remove}>
+            {t.deletion}
+          </Confirm>
+        ))}
+      >
+        {words.delete}
+      </Button>
+    )
+  }
+  return (
+    <>
+      <Intro text={t.about}>
+        <AddButton onClick={show((p) => <Add {...p} onMade={setMade} />)}>{t.add}</AddButton>
+      </Intro>
+      <Card flush>
+        <Await query={list}>
+          {(secrets) => (
+            <Table
+              label={words.tokens}
+              rows={[...secrets].sort((a, b) => a.user.localeCompare(b.user) || Date.parse(a.made) - Date.parse(b.made))}
+              rowKey={(s) => s.id}
+              empty={<Empty title={t.none} />}
+              columns={[
+                { title: words.application, cell: (s) => <Text>{s.user}</Text> },
+                { title: words.roles, cell: (s) => <RoleNames of={users?.find((u) => u.name === s.user)?.roles} /> },
+                { title: 'ID', kind: 'fit', cell: (s) => <code>{shortID(s)}</code> },
+                { title: t.made, kind: 'fit', cell: (s) => <Time at={s.made} /> },
+                { title: common.actions, kind: 'actions', cell: actions },
+              ]}
+            />
+          )}
+        </Await>
+      </Card>
+      {dialog ??
+        (made && (
+          <Dialog title={<Text>{`${t.add}: ${made.name}`}</Text>} onClose={forget}>
+            <div class="stack">
+              <Notice tone="warn" title={t.once} />
+              <Code>{made.secret}</Code>
+              <p class="muted">{t.about}</p>
+              <div class="row end">
+                <Button kind="primary" onClick={forget}>
+                  {t.done}
+                </Button>
+              </div>
+            </div>
+          </Dialog>
+        ))}
+    </>
+  )
+}
+
+function Add({ onMade, onClose }: Closable & { onMade: (made: Made) => void }) {
+  const users = useAccounts('users').data
+  const [name, setName] = useState('')
+  const [roles, setRoles] = useState<string[]>([])
+  const [force, setForce] = useState(false)
+  const known = users?.find((u) => u.name === name)
+  const submit = async () => {
+    if (!known) await addUser(name, '', roles, force)
+    const { secret } = await (await change('POST', ['secrets'], { username: name })).json()
+    onMade({ name, secret })
+  }
+  return (
+    <FormDialog title={t.add} action={words.create} disabled={!users} onSubmit={submit} onClose={onClose}>
+      <Field label={words.application} hint={known && t.known}>
+        <Input required value={name} onChange={setName} />
+      </Field>
+      {known ? (
+        <Facts of={[[words.roles, <RoleNames key="roles" of={known.roles} />]]} />
+      ) : (
+        <RolesField value={roles} onChange={setRoles} />
+      )}
+      {users?.length === 0 && <FirstUser value={force} onChange={setForce} />}
+    </FormDialog>
+  )
+}

@@ -1,0 +1,203 @@
+import { useState } from 'preact/hooks'
+import { Button } from '../../kit/button'
+import { FormDialog } from '../../kit/dialog'
+import { Badge, Status, Text } from '../../kit/display'
+import { Field, Input } from '../../kit/form'
+import { Card } from '../../kit/layout'
+import { Await, Empty, Notice } from '../../kit/notice'
+import { Table } from '../../kit/table'
+import { common } from '../../kit/text'
+import { toast, toastFailure } from '../../kit/toast'
+import { messages } from '../../lib/i18n'
+import { loadSession, session } from '../../lib/session'
+import type { User } from '../../lib/types.gen'
+import { addUser, adminRole, change, grant, useAccounts } from './accounts'
+import { FirstUser, RoleNames, RolesField } from './fields'
+import { AddButton, type Closable, Confirm, Intro, RowMenu, useDialog, words } from './parts'
+
+const t = messages({
+  about: ['People log in with a password, applications with a token.', '人员使用密码登录，应用使用令牌登录。'],
+  add: ['New user', '新建用户'],
+  none: ['No users yet', '还没有用户'],
+  you: ['You', '当前用户'],
+  active: ['Active', '正常'],
+  disabled: ['Disabled', '已禁用'],
+  disable: ['Disable', '禁用'],
+  enable: ['Enable', '启用'],
+  setRoles: ['Change roles', '修改角色'],
+  ownAdmin: ['You will no longer be an administrator, and cannot undo this', '你将不再是管理员，且无法自行撤销'],
+  password: ['Password', '密码'],
+  setPassword: ['Set password', '设置密码'],
+  rules: ['At least 10 characters, without the name or a common word.', '至少 10 个字符，不能包含用户名或常见词。'],
+  logOut: ['End logins', '结束登录'],
+  loginsEnd: ['All present logins with the password end. Tokens stay valid.', '当前使用密码的登录将全部结束，令牌仍然有效。'],
+  loggedOut: [(name: string) => `Ended the logins of ${name}`, (name) => `已结束 ${name} 的登录`],
+  deletion: [
+    'The user and all its tokens stop working. This cannot be undone.',
+    '该用户及其所有令牌将立即失效，此操作无法撤销。',
+  ],
+})
+
+const isSelf = (user: User) => user.name === session.get()?.user
+const update = (user: User, fields: Record<string, string>) => change('PUT', ['users', user.name], fields)
+
+async function toggle(user: User) {
+  await update(user, { disabled: String(!user.disabled) })
+  toast(words.changed(user.name), () => update(user, { disabled: String(user.disabled) }))
+}
+
+export function Users() {
+  const list = useAccounts('users')
+  const [dialog, show] = useDialog()
+  const actions = (user: User) => {
+    const { name } = user
+    const logOut = () => update(user, { logout: 'true' }).then(() => toast(t.loggedOut(name)))
+    const remove = () => change('DELETE', ['users', name]).then(() => toast(words.deleted(name)))
+    return (
+      <RowMenu of={name}>
+        <Button writes onClick={show((p) => <ChangeRoles {...p} of={user} />)}>
+          {t.setRoles}
+        </Button>
+        <Button writes onClick={show((p) => <SetPassword {...p} of={user} />)}>
+          {t.setPassword}
+        </Button>
+        {user.password && (
+          <Button
+            writes
+            onClick={show((p) => (
+              <Confirm {...p} action={t.logOut} name={name} onSubmit={logOut}>
+                {t.loginsEnd}
+              </Confirm>
+            ))}
+          >
+            {t.logOut}
+          </Button>
+        )}
+        {!isSelf(user) && (
+          <>
+            <Button writes onClick={() => toggle(user).catch(toastFailure)}>
+              {user.disabled ? t.enable : t.disable}
+            </Button>
+            <Button
+              writes
+              kind="danger"
+              onClick={show((p) => (
+                <Confirm {...p} action={words.delete} name={name} onSubmit={remove}>
+                  {t.deletion}
+                </Confirm>
+              ))}
+            >
+              {words.delete}
+            </Button>
+          </>
+        )}
+      </RowMenu>
+    )
+  }
+  return (
+    <>
+      <Intro text={t.about}>
+        <AddButton onClick={show((p) => <Add {...p} first={list.data?.length === 0} />)}>{t.add}</AddButton>
+      </Intro>
+      <Card flush>
+        <Await query={list}>
+          {(users) => (
+            <Table
+              label={words.users}
+              rows={users}
+              rowKey={(u) => u.name}
+              empty={<Empty title={t.none} />}
+              columns={[
+                {
+                  title: common.name,
+                  cell: (u) => (
+                    <span class="row">
+                      <Text>{u.name}</Text>
+                      {isSelf(u) && <Badge tone="info">{t.you}</Badge>}
+                      {!u.password && <Badge>{words.application}</Badge>}
+                    </span>
+                  ),
+                },
+                { title: words.roles, cell: (u) => <RoleNames of={u.roles} />, watch: (u) => u.roles?.join() },
+                {
+                  title: common.state,
+                  kind: 'fit',
+                  cell: (u) => <Status tone={u.disabled ? 'idle' : 'good'}>{u.disabled ? t.disabled : t.active}</Status>,
+                  watch: (u) => u.disabled,
+                },
+                { title: common.actions, kind: 'actions', cell: actions },
+              ]}
+            />
+          )}
+        </Await>
+      </Card>
+      {dialog}
+    </>
+  )
+}
+
+function PasswordField(control: { value: string; onChange: (password: string) => void }) {
+  return (
+    <Field label={t.password} hint={t.rules}>
+      <Input required type="password" autocomplete="new-password" {...control} />
+    </Field>
+  )
+}
+
+function Add({ first, onClose }: Closable & { first: boolean }) {
+  const [name, setName] = useState('')
+  const [password, setPassword] = useState('')
+  const [roles, setRoles] = useState(first ? [adminRole] : [])
+  const [force, setForce] = useState(false)
+  const submit = () => addUser(name, password, roles, force).then(() => toast(words.created(name)))
+  return (
+    <FormDialog title={t.add} action={words.create} onSubmit={submit} onClose={onClose}>
+      <Field label={common.name}>
+        <Input required value={name} onChange={setName} />
+      </Field>
+      <PasswordField value={password} onChange={setPassword} />
+      <RolesField value={roles} onChange={setRoles} />
+      {first && <FirstUser value={force} onChange={setForce} />}
+    </FormDialog>
+  )
+}
+
+function SetPassword({ of, onClose }: Closable & { of: User }) {
+  const [password, setPassword] = useState('')
+  const submit = () => update(of, { password }).then(() => toast(words.changed(of.name)))
+  return (
+    <FormDialog title={<Text>{`${t.setPassword}: ${of.name}`}</Text>} action={common.save} onSubmit={submit} onClose={onClose}>
+      <PasswordField value={password} onChange={setPassword} />
+      {of.password && <p>{t.loginsEnd}</p>}
+    </FormDialog>
+  )
+}
+
+function ChangeRoles({ of, onClose }: Closable & { of: User }) {
+  const before = of.roles ?? []
+  const [roles, setRoles] = useState(before)
+  const [held] = useState(new Set(before)) // follows each call, so that a second attempt makes only the missing ones
+  const resigns = isSelf(of) && before.includes(adminRole) && !roles.includes(adminRole)
+  const apply = async (wanted: string[]) => {
+    // The role admin goes last, because each call needs it.
+    for (const role of new Set([...[...wanted, ...held].filter((role) => role !== adminRole), adminRole])) {
+      const on = wanted.includes(role)
+      if (on !== held.has(role)) await grant(of.name, role, on)
+      held[on ? 'add' : 'delete'](role)
+    }
+    if (isSelf(of)) await loadSession()
+  }
+  const submit = () => apply(roles).then(() => toast(words.changed(of.name), resigns ? undefined : () => apply(before)))
+  return (
+    <FormDialog
+      title={<Text>{`${t.setRoles}: ${of.name}`}</Text>}
+      action={common.save}
+      danger={resigns}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <RolesField value={roles} onChange={setRoles} />
+      {resigns && <Notice tone="warn" title={t.ownAdmin} />}
+    </FormDialog>
+  )
+}
