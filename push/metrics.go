@@ -1,10 +1,12 @@
 package push
 
 import (
+	"math"
 	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
 )
 
 type metrics struct {
@@ -74,6 +76,24 @@ func (e *Engine) State(reset bool) State {
 	out.MaxMs = c.max.Milliseconds()
 	if reset {
 		c.state, c.sum, c.max = State{}, 0, 0
+	}
+	return out
+}
+
+// Delays returns the number of pushes since the start that were sent within each of some times after their
+// change, by that time in seconds. The key +Inf has all.
+func (e *Engine) Delays() map[float64]uint64 {
+	histograms := make(chan prometheus.Metric, 8) // one for each transport
+	e.metrics.delay.Collect(histograms)
+	close(histograms)
+	out := make(map[float64]uint64)
+	for h := range histograms {
+		var m dto.Metric
+		_ = h.Write(&m) // a histogram has no error
+		out[math.Inf(1)] += m.GetHistogram().GetSampleCount()
+		for _, b := range m.GetHistogram().GetBucket() {
+			out[b.GetUpperBound()] += b.GetCumulativeCount()
+		}
 	}
 	return out
 }

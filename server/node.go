@@ -25,6 +25,7 @@ import (
 	"rollcall/server/checks"
 	"rollcall/server/grpcapi"
 	"rollcall/server/httpapi"
+	"rollcall/server/internal/activity"
 	"rollcall/server/internal/adminapi"
 	"rollcall/server/internal/audit"
 	"rollcall/server/internal/callers"
@@ -262,10 +263,13 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	nacosAPI := httpapi.New(httpapi.Config{Version: version, Port: n.http.Addr().(*net.TCPAddr).Port}, udp, httpGate, n.registry, engine, guard, metrics, n.log)
 	n.add("udp", nacosAPI.Start, nacosAPI.Close)
 	httpLog := n.log.With("component", "http")
+	recent := activity.New(cfg.Node, engine.Delays)
+	router.Watch(recent.Changed)
+	n.add("activity", recent.Start, recent.Close)
 	directory := instances.New(n.registry, router, n.presence, checker, questions)
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls, Version: version, Log: httpLog,
-		Instances: directory, Events: eventLog, Callers: callersOfNodes, Viewers: viewers, Listeners: configListeners,
+		Instances: directory, Events: eventLog, Callers: callersOfNodes, Viewers: viewers, Activity: recent, Listeners: configListeners,
 		Metrics:       promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}),
 		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),

@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// browser returns the context of Chromium, which reaches no host but this machine.
+// browser returns the context of Chromium, which reaches only loopback and the namespaces of [integration.Network].
 func browser(t testing.TB) context.Context {
 	t.Helper()
 	chromium.once.Do(func() {
@@ -48,7 +48,7 @@ func browser(t testing.TB) context.Context {
 		}
 		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.IgnoreCertErrors,
 			chromedp.Flag("lang", "en-US"), chromedp.Flag("no-proxy-server", true), chromedp.WSURLReadTimeout(patience),
-			chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE localhost"))
+			chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE localhost, EXCLUDE 10.213.*"))
 		allocator, endAllocator := chromedp.NewExecAllocator(context.Background(), options...)
 		ctx, end := chromedp.NewContext(allocator)
 		chromium.ctx, chromium.stop = ctx, func() { end(); endAllocator() }

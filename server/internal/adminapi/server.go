@@ -12,6 +12,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/activity"
 	"rollcall/server/internal/audit"
 	"rollcall/server/internal/callers"
 	"rollcall/server/internal/events"
@@ -40,6 +41,7 @@ type Backend struct {
 	Clients       *callers.Directory
 	Accounts      *access.Guard
 	Overview      *overview.Reporter
+	Activity      *activity.Recorder
 	Explainer     *explain.Explainer
 	Operator      Operator
 	TLS           *access.TLS  // nil: plain text only

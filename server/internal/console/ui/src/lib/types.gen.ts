@@ -9,6 +9,7 @@ export interface Routes {
   'DELETE service': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: undefined }
   'DELETE session': { query: {  }; body: undefined; result: undefined }
   'DELETE switches': { query: { name: string; local?: boolean }; body: undefined; result: Switch }
+  'GET activity': { query: {  }; body: undefined; result: Activity }
   'GET appconfig/syntax': { query: { namespace?: string }; body: undefined; result: SyntaxSetting }
   'GET audit': { query: { size?: number; after?: string; since?: string; until?: string; actor?: string; kind?: string; namespace?: string; group?: string; service?: string; routine?: boolean; dataId?: string }; body: undefined; result: ListOfAuditLine }
   'GET checks/settings': { query: { namespace?: string; group?: string; service?: string; cluster?: string }; body: undefined; result: ListOfCheckSettings }
@@ -55,6 +56,18 @@ export interface Routes {
   'PUT appconfig/syntax': { query: { namespace?: string }; body: Partial<SyntaxChange>; result: SyntaxSetting }
   'PUT config/release': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigReleaseChange>; result: ConfigReleaseChanged }
   'PUT switches': { query: { name: string }; body: Partial<SwitchChange>; result: Switch }
+}
+
+export interface Activity {
+  node: string
+  samples: Array<ActivitySample> | null
+}
+
+export interface ActivitySample {
+  time: string
+  changesPerSecond: number
+  pushes: number
+  pushP99Ms: number
 }
 
 export interface AuditLine {

@@ -4,7 +4,10 @@ import { Tabs } from '../kit/layout'
 import { preference, useAtom } from '../lib/atom'
 import { language, messages } from '../lib/i18n'
 import { href, usePlace } from '../lib/router'
+import { may } from '../lib/session'
+import { NodeSummary } from '../pages/nodes/summary'
 import { Help } from './help'
+
 import { UserMenu } from './login'
 import { NamespaceMenu } from './namespaces'
 import { sectionOf, sections, titles } from './pages'
@@ -36,6 +39,7 @@ export function Header() {
         {allowed.length > 0 && <NamespaceMenu />}
         {allowed.length > 0 && <HeaderSearch />}
         <div class="tools row">
+          {may('operator read') && <NodeSummary />}
           <span data-language>
             <Button kind="quiet" onClick={() => language.set(language.get() === 'en' ? 'zh' : 'en')}>
               {t.otherLanguage}

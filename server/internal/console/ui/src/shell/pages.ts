@@ -1,9 +1,13 @@
 import type { ComponentType } from 'preact'
 import { messages } from '../lib/i18n'
 import { may } from '../lib/session'
+
 import { ConfigurationPage } from '../pages/configuration/configuration'
 import { ConfigurationsPage } from '../pages/configurations/configurations'
+import { NodesPage } from '../pages/nodes/nodes'
+import { OverviewPage } from '../pages/overview/overview'
 import { ServicePage } from '../pages/service/service'
+
 import { ServicesPage } from '../pages/services/services'
 import { SettingsPage } from '../pages/settings/settings'
 
@@ -32,7 +36,7 @@ export const sections: Section[] = [
     name: 'overview',
     key: 'o',
     allowed: () => may('operator read'),
-    pages: {},
+    pages: { overview: OverviewPage },
   },
   {
     name: 'services',
@@ -62,7 +66,7 @@ export const sections: Section[] = [
     name: 'nodes',
     key: 'n',
     allowed: () => may('operator read'),
-    pages: {},
+    pages: { nodes: NodesPage },
   },
   {
     name: 'settings',

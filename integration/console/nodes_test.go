@@ -1,0 +1,75 @@
+package console
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/integration"
+)
+
+func TestOverview_NamesAProblemAndLeadsToIt(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	b := open(t, n, "")
+	b.sees("Everything is all right", "1 node")
+	b.check("overview-empty")
+	register(t, n, "orders", 8080, nil)
+	register(t, n, "orders", 8081, integration.Params{"healthy": "false"})
+	b.sees("1 problem needs attention", "Unhealthy instances", "127.0.0.1:8081")
+	b.check("overview")
+	b.click("Show")
+	b.until("the service is open", func() bool { return eval[bool](b, "location.hash.includes('name=orders')") })
+}
+
+func TestNodes_DrainSilenceAndRemoval(t *testing.T) {
+	t.Parallel()
+	c := integration.StartCluster(t, 3)
+	own, other := c.Running()[0], c.Running()[2]
+	register(t, own, "orders", 8080, nil)
+	b := openAs(t, own, "ROLE_ADMIN", "nodes")
+	b.sees("3 nodes agree", "1 more may fail")
+	b.click("Drain")
+	b.until("the node drains", func() bool { return !own.Ready() })
+	b.click("Undo")
+	b.until("the node is ready", own.Ready)
+
+	other.Kill(t)
+	b.sees("1 node does not answer", "A voting node is down", "Unknown")
+	b.check("nodes")
+	b.click("css=tbody tr:has(.bad) [popovertarget]")
+	b.click("Remove…")
+	b.sees("2 of the 2 remaining voters answer")
+	require.False(t, b.offers("Remove"), "the name is not typed")
+	b.fill("Type "+c.Name(other)+" to confirm", c.Name(other))
+	b.click("Remove")
+	b.sees("2 nodes agree")
+}
+
+func TestNodes_PartitionShowsOnBothSidesAndHeals(t *testing.T) {
+	t.Parallel()
+	if !fullSize() {
+		t.Skip("SKIP: make test-long runs this test (ROLLCALL_LONG=1)")
+	}
+	network := integration.StartNetwork(t)
+	c := integration.StartCluster(t, 3, network.On())
+	nodes := c.Running()
+	majority, alone := openAs(t, nodes[0], "monitor", "nodes"), openAs(t, nodes[2], "monitor", "nodes")
+	majority.sees("3 nodes agree")
+	alone.sees("3 nodes agree")
+	require.False(t, majority.offers("css=[data-writes]"))
+
+	network.Isolate(t, nodes[2], nodes[0], nodes[1])
+	begun := time.Now()
+	register(t, nodes[0], "orders", 8080, nil)
+	majority.sees("1 node does not answer", "Unknown")
+	alone.sees("2 nodes do not answer", "Unknown")
+	t.Log("shown on both sides after", time.Since(begun))
+
+	network.Heal(t)
+	begun = time.Now()
+	majority.sees("3 nodes agree")
+	alone.sees("3 nodes agree")
+	t.Log("healed on both sides after", time.Since(begun))
+}

@@ -1,0 +1,105 @@
+import { useState } from 'preact/hooks'
+import { Button, Menu } from '../../kit/button'
+import { Code, cli } from '../../kit/commands'
+import { FormDialog } from '../../kit/dialog'
+import { Icon } from '../../kit/icon'
+import { Notice } from '../../kit/notice'
+import { common } from '../../kit/text'
+import { toast, toastFailure } from '../../kit/toast'
+import { request } from '../../lib/api'
+import { messages } from '../../lib/i18n'
+import type { NodeState } from '../../lib/types.gen'
+import { answers } from './agreement'
+
+const t = messages({
+  drain: ['Drain', '摘流'],
+  undrain: ['Accept clients', '恢复接入'],
+  draining: [(node: string) => `${node} is moving its clients to other nodes`, (node) => `${node} 正在把客户端迁往其他节点`],
+  accepting: [(node: string) => `${node} accepts clients again`, (node) => `${node} 已恢复接入客户端`],
+  leave: ['Leave the cluster', '退出集群'],
+  remove: ['Remove', '移除'],
+  leaves: [
+    (node: string) => `${node} moves its clients away, gives up its vote and ends. This console ends with it.`,
+    (node) => `${node} 将迁走客户端、放弃投票权并退出，本控制台也会随之断开。`,
+  ],
+  removes: [(node: string) => `${node} no longer counts for the quorum.`, (node) => `${node} 将不再计入多数派。`],
+  leaving: [(node: string) => `${node} has begun to leave`, (node) => `${node} 已开始退出`],
+  removed: [(node: string) => `${node} is removed`, (node) => `已移除 ${node}`],
+  majority: [
+    (up: number, all: number) => `${up} of the ${all} remaining voters answer.`,
+    (up, all) => `剩余 ${all} 个投票节点中有 ${up} 个应答。`,
+  ],
+  noMajority: [
+    'That is no majority, now or afterwards. Start the missing nodes first.',
+    '现在或之后无法形成多数派，请先启动缺失的节点。',
+  ],
+  elsewhere: [
+    'A node drains and leaves by itself. Open its console, or run:',
+    '摘流和退出由节点自己执行。请打开该节点的控制台，或运行：',
+  ],
+})
+
+const setDrain = (node: string, on: boolean): Promise<void> =>
+  request('drain', {}, { method: on ? 'POST' : 'DELETE' }).then(() =>
+    toast(on ? t.draining(node) : t.accepting(node), () => setDrain(node, !on)),
+  )
+
+export function NodeActions({ node, all }: { node: NodeState; all: NodeState[] }) {
+  const [asking, setAsking] = useState(false)
+  const more = <Icon name="more" />
+  if (answers(node) && !node.self) {
+    return (
+      <Menu quiet face={more} label={common.more}>
+        <div class="commands stack">
+          <p class="muted">{t.elsewhere}</p>
+          {[node.draining ? 'undrain' : 'drain', 'leave'].map((verb) => (
+            <Code key={verb}>{cli(['node', verb, node.name])}</Code>
+          ))}
+        </div>
+      </Menu>
+    )
+  }
+  return (
+    <div class="row">
+      {node.self && (
+        <Button small writes onClick={() => setDrain(node.name, !node.draining).catch(toastFailure)}>
+          {node.draining ? t.undrain : t.drain}
+        </Button>
+      )}
+      <Menu quiet face={more} label={common.more}>
+        <Button writes kind="danger" onClick={() => setAsking(true)}>
+          {node.self ? t.leave : t.remove}…
+        </Button>
+      </Menu>
+      {asking && <Departure node={node} all={all} onClose={() => setAsking(false)} />}
+    </div>
+  )
+}
+
+function Departure({ node, all, onClose }: { node: NodeState; all: NodeState[]; onClose: () => void }) {
+  const voters = all.filter((n) => n.voter)
+  const others = voters.filter((n) => n !== node)
+  const hasMajority = (some: NodeState[]) => 2 * some.filter(answers).length > some.length
+  const safe = hasMajority(voters) && hasMajority(others)
+  const action = node.self ? t.leave : t.remove
+  const submit = async () => {
+    await request(node.self ? 'leave' : `nodes/${encodeURIComponent(node.name)}`, {}, { method: node.self ? 'POST' : 'DELETE' })
+    toast((node.self ? t.leaving : t.removed)(node.name))
+  }
+  return (
+    <FormDialog
+      danger
+      title={`${action}: ${node.name}`}
+      action={action}
+      confirmBy={safe ? node.name : undefined}
+      disabled={!safe}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <p>{(node.self ? t.leaves : t.removes)(node.name)}</p>
+      <Notice tone={safe ? 'info' : 'bad'} title={t.majority(others.filter(answers).length, others.length)}>
+        {!safe && t.noMajority}
+      </Notice>
+    </FormDialog>
+  )
+}

@@ -1,0 +1,32 @@
+import { Status, useNow } from '../../kit/display'
+import { offlineSince } from '../../lib/api'
+import { useAtom } from '../../lib/atom'
+import { plural } from '../../lib/format'
+import { messages } from '../../lib/i18n'
+import { href } from '../../lib/router'
+import { answers, copyOf, faultsOf, useNodes } from './agreement'
+
+const t = messages({
+  alone: ['1 node', '单节点'],
+  agree: [(n: number) => `${n} nodes agree`, (n) => `${n} 个节点一致`],
+  silent: [(n: number) => `${plural(n, 'node does', 'nodes do')} not answer`, (n) => `${n} 个节点无应答`],
+  differ: ['Nodes differ', '节点不一致'],
+  faulty: [(n: number) => `${plural(n, 'node needs', 'nodes need')} attention`, (n) => `${n} 个节点需要关注`],
+})
+
+/** The state of the nodes in the header. It shows nothing while the node cannot be reached. */
+export function NodeSummary() {
+  const [nodes, now, offline] = [useNodes(), useNow(), useAtom(offlineSince)]
+  if (!nodes || offline) return null
+  const silent = nodes.filter((n) => !answers(n)).length
+  const faulty = nodes.filter((n) => faultsOf(n).length).length
+  const differ = nodes.some((holder) => holder.differs || nodes.some((origin) => copyOf(holder, origin, now).state === 'differs'))
+  const trouble = silent ? t.silent(silent) : differ ? t.differ : faulty ? t.faulty(faulty) : ''
+  return (
+    <a class="button quiet node-summary" href={href('nodes')}>
+      <Status tone={silent ? 'bad' : trouble ? 'warn' : 'good'}>
+        <span>{trouble || (nodes.length > 1 ? t.agree(nodes.length) : t.alone)}</span>
+      </Status>
+    </a>
+  )
+}
