@@ -102,8 +102,20 @@ type Client struct {
 // ClientsQuery selects a page of the clients of all nodes, sorted by IP address as text.
 type ClientsQuery struct {
 	Page
-	Text string `query:"q"`    // part of the id, address, application or agent, in any letter case
-	Node string `query:"node"` // empty: all
+	Text  string `query:"q"`     // part of the id, address, application or agent, in any letter case
+	Node  string `query:"node"`  // empty: all
+	Agent string `query:"agent"` // exactly this SDK and version; empty: all
+}
+
+// AgentsQuery selects a page of the agents of all clients, sorted as text.
+type AgentsQuery struct {
+	Page
+}
+
+// Agent is an SDK with its version, as clients report it.
+type Agent struct {
+	Agent   string `json:"agent"`
+	Clients int    `json:"clients"`
 }
 
 // ClientQuery names a client.

@@ -20,6 +20,11 @@ func (c *Admin) Holders(ctx context.Context, q api.HoldersQuery) (api.Holders, e
 	return callAPI[api.Holders](ctx, c, http.MethodGet, "holders", q, nil)
 }
 
+// Agents returns the SDKs and versions of all clients, from all pages.
+func (c *Admin) Agents(ctx context.Context) (api.List[api.Agent], error) {
+	return everyPage[api.Agent](ctx, c, "clients/agents", func(p api.Page) any { return api.AgentsQuery{Page: p} })
+}
+
 // Clients returns the clients of all nodes, from all pages. It ignores the page of the query.
 func (c *Admin) Clients(ctx context.Context, q api.ClientsQuery) (api.List[api.Client], error) {
 	return everyPage[api.Client](ctx, c, "clients", func(p api.Page) any {

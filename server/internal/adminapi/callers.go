@@ -19,6 +19,7 @@ func callerRoutes() []route {
 		call("GET", "holders", access.ReadService, "Clients that still have an instance in their lists", listHolders),
 		call("GET", "graph", access.ReadService, "Callers and callees of a service", showGraph),
 		call("GET", "clients", access.ReadOperator, "Clients of all nodes", listClients),
+		call("GET", "clients/agents", access.ReadOperator, "SDKs and versions of all clients, with their numbers", listAgents),
 		call("GET", "client", access.ReadOperator, "One client with its publications and subscriptions", showClient),
 	}
 }
@@ -90,11 +91,18 @@ func listClients(q *request, query api.ClientsQuery, _ none) (api.List[api.Clien
 	if err := q.knownNode(query.Node); err != nil {
 		return api.List[api.Client]{}, err
 	}
-	list, more := q.Backend.Clients.Clients(q.Context(), query.Text, query.Node, after, size)
+	list, more := q.Backend.Clients.Clients(q.Context(), query, after, size)
 	if more {
 		list.Next = nextPage(callers.ClientKey(list.Items[size-1].Caller))
 	}
 	return list, nil
+}
+
+func listAgents(q *request, query api.AgentsQuery, _ none) (api.List[api.Agent], error) {
+	all, missing := q.Backend.Clients.Agents(q.Context())
+	list, err := pageOf(all, query.Page, func(a api.Agent) string { return a.Agent })
+	list.Missing = missing
+	return list, err
 }
 
 // knownNode returns an error unless the name is empty or that of a node.

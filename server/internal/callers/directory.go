@@ -53,6 +53,7 @@ type Directory struct {
 
 	askClients fanout.Question[clientsQuestion, api.List[api.Client]]
 	askClient  fanout.Question[string, *api.ClientDetails]
+	askAgents  fanout.Question[struct{}, map[string]int]
 	askCalls   fanout.Question[callsQuestion, []calls]
 }
 
@@ -61,6 +62,7 @@ func NewDirectory(nodes *fanout.Nodes, c *Callers, router *consistency.Router, h
 	d := &Directory{callers: c, router: router, heartbeats: heartbeats, frontEnds: frontEnds}
 	d.askClients = fanout.Register(nodes, "clients", d.localClients)
 	d.askClient = fanout.Register(nodes, "client", d.localClient)
+	d.askAgents = fanout.Register(nodes, "agents", d.localAgents)
 	d.askCalls = fanout.Register(nodes, "calls", d.localCalls)
 	return d
 }
@@ -84,9 +86,9 @@ func (d *Directory) heartbeatSession(publisher string) Session {
 }
 
 type clientsQuestion struct {
-	Text, Node string
-	After      []byte // a ClientKey
-	Size       int
+	Text, Node, Agent string
+	After             []byte // a ClientKey
+	Size              int
 }
 
 // ClientKey is unique in the cluster, and gives the order of clients.
@@ -94,9 +96,9 @@ func ClientKey(c api.Caller) string { return c.IP + "\x00" + c.Client + "\x00" +
 
 // Clients returns up to size clients whose [ClientKey] follows after, and whether there are more. Each
 // node sends only as many.
-func (d *Directory) Clients(ctx context.Context, text, node, after string, size int) (list api.List[api.Client], more bool) {
-	answers, missing := d.askClients.AskAll(ctx, fanout.Timeout, clientsQuestion{strings.ToLower(text), node, []byte(after), size + 1})
-	list.Items, list.Missing = []api.Client{}, slices.DeleteFunc(missing, func(name string) bool { return node != "" && name != node })
+func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after string, size int) (list api.List[api.Client], more bool) {
+	answers, missing := d.askClients.AskAll(ctx, fanout.Timeout, clientsQuestion{strings.ToLower(q.Text), q.Node, q.Agent, []byte(after), size + 1})
+	list.Items, list.Missing = []api.Client{}, slices.DeleteFunc(missing, func(name string) bool { return q.Node != "" && name != q.Node })
 	for _, a := range answers {
 		list.Items, list.Total = append(list.Items, a.Value.Items...), list.Total+a.Value.Total
 	}
@@ -118,7 +120,7 @@ func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api
 	var page []keyed // sorted
 	matches := func(text string) bool { return q.Text == "" || strings.Contains(strings.ToLower(text), q.Text) }
 	consider := func(s Session) {
-		if !matches(s.ID) && !matches(s.IP) && !matches(s.App) && !matches(s.Agent) {
+		if q.Agent != "" && q.Agent != s.Agent || !matches(s.ID) && !matches(s.IP) && !matches(s.App) && !matches(s.Agent) {
 			return
 		}
 		list.Total++

@@ -14,7 +14,8 @@ export interface Routes {
   'GET audit': { query: { size?: number; after?: string; since?: string; until?: string; actor?: string; kind?: string; namespace?: string; group?: string; service?: string; routine?: boolean; dataId?: string }; body: undefined; result: ListOfAuditLine }
   'GET checks/settings': { query: { namespace?: string; group?: string; service?: string; cluster?: string }; body: undefined; result: ListOfCheckSettings }
   'GET client': { query: { id: string }; body: undefined; result: ClientDetails }
-  'GET clients': { query: { size?: number; after?: string; q?: string; node?: string }; body: undefined; result: ListOfClient }
+  'GET clients': { query: { size?: number; after?: string; q?: string; node?: string; agent?: string }; body: undefined; result: ListOfClient }
+  'GET clients/agents': { query: { size?: number; after?: string }; body: undefined; result: ListOfAgent }
   'GET config': { query: { namespace?: string; group?: string; dataId: string; number?: number }; body: undefined; result: Config }
   'GET config/history': { query: { namespace?: string; group?: string; dataId: string; size?: number; after?: string }; body: undefined; result: ListOfConfigState }
   'GET config/listeners': { query: { namespace?: string; group?: string; dataId: string; pending?: boolean; sinceMs?: number; size?: number; after?: string }; body: undefined; result: ConfigListeners }
@@ -68,6 +69,11 @@ export interface ActivitySample {
   changesPerSecond: number
   pushes: number
   pushP99Ms: number
+}
+
+export interface Agent {
+  agent: string
+  clients: number
 }
 
 export interface AuditLine {
@@ -677,6 +683,13 @@ export interface InstanceValues {
   weight: number
   enabled: boolean
   metadata: Record<string, string> | null
+}
+
+export interface ListOfAgent {
+  items: Array<Agent> | null
+  total: number
+  next?: string
+  missing?: Array<string>
 }
 
 export interface ListOfAuditLine {

@@ -1,11 +1,13 @@
 import type { ComponentType } from 'preact'
 import { messages } from '../lib/i18n'
 import { may } from '../lib/session'
-
+import { ClientsPage } from '../pages/clients/clients'
 import { ConfigurationPage } from '../pages/configuration/configuration'
 import { ConfigurationsPage } from '../pages/configurations/configurations'
+import { EventsPage } from '../pages/events/events'
 import { NodesPage } from '../pages/nodes/nodes'
 import { OverviewPage } from '../pages/overview/overview'
+
 import { ServicePage } from '../pages/service/service'
 
 import { ServicesPage } from '../pages/services/services'
@@ -54,13 +56,13 @@ export const sections: Section[] = [
     name: 'clients',
     key: 'l',
     allowed: () => may('operator read'),
-    pages: {},
+    pages: { clients: ClientsPage },
   },
   {
     name: 'events',
     key: 'e',
     allowed: () => may('service read') || may('configuration read'),
-    pages: {},
+    pages: { events: EventsPage },
   },
   {
     name: 'nodes',

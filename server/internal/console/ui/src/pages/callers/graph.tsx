@@ -11,6 +11,7 @@ import { useQuery } from '../../lib/query'
 import { setParams, usePlace } from '../../lib/router'
 import { serviceTopic } from '../../lib/stream'
 import type { Neighbor, ServiceName } from '../../lib/types.gen'
+import { Scope } from './parts'
 import './graph.css'
 
 const t = messages({
@@ -50,7 +51,7 @@ export function Graph({ service: { namespace, group, service } }: { service: Ser
       <Await query={graph}>
         {(g) => {
           const many = Math.max(g.callers?.length ?? 0, g.callees?.length ?? 0) > most
-          const side = { find, group, namespace, limit: all ? Infinity : most }
+          const side = { find, limit: all ? Infinity : most }
           return (
             <>
               {(many || find) && (
@@ -102,12 +103,9 @@ interface SideProps {
   of: Neighbor[]
   find: string
   limit: number
-  /** Those of the service in the centre, which need no mention. */
-  group: string
-  namespace: string
 }
 
-function Side({ name, of, find, limit, group, namespace }: SideProps) {
+function Side({ name, of, find, limit }: SideProps) {
   const found = of.filter((n) => n.name.toLowerCase().includes(find.toLowerCase()))
   const rest = found.length
     ? found.length > limit && t.more(number(found.length - limit))
@@ -127,17 +125,12 @@ function Side({ name, of, find, limit, group, namespace }: SideProps) {
             n.kind === 'service' &&
             serviceLink({ namespace: n.namespace ?? '', group: n.group ?? '', service: n.name }, { tab: 'graph' })
           const Box = link ? 'a' : 'div'
-          const scope = [n.namespace !== namespace && n.namespace, n.group !== group && n.group].filter(Boolean).join(' · ')
           return (
             <li key={[n.kind, n.namespace, n.group, n.name].join()}>
               <Box class="vertex" href={link || undefined}>
                 <strong>
                   <Text mono={n.kind === 'address'}>{n.name}</Text>
-                  {scope && (
-                    <span class="muted">
-                      <Text>{scope}</Text>
-                    </span>
-                  )}
+                  <Scope of={n} />
                 </strong>
                 <span class="row spread">
                   {link ? <Health of={n} /> : <span class="muted">{n.kind === 'address' ? t.unnamed : t.application}</span>}

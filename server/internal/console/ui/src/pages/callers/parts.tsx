@@ -1,12 +1,15 @@
 import { Badge, Status, Text } from '../../kit/display'
 import { duration } from '../../lib/format'
 import { messages } from '../../lib/i18n'
+import { defaultGroup, place } from '../../lib/router'
 
 export const words = messages({
   application: ['Application', '应用'],
   sdk: ['SDK', 'SDK'],
   connected: ['Connected', '连接时间'],
   list: ['Instance list', '实例列表'],
+  publishes: ['Publishes', '发布的服务'],
+  subscribes: ['Subscribes to', '订阅的服务'],
   lastAck: ['Last acknowledged', '最近确认'],
   current: ['Up to date', '已是最新'],
   behind: [(time: string) => `${time} behind`, (time) => `落后 ${time}`],
@@ -35,4 +38,14 @@ export function Sdk({ of: { agent, transport } }: { of: { agent: string; transpo
       {transport !== 'grpc' && <Badge>{transport.toUpperCase()}</Badge>}
     </>
   )
+}
+
+/** The namespace and the group beside a name, unless they are the present namespace and the default group. */
+export function Scope({ of: { namespace, group } }: { of: { namespace?: string; group?: string } }) {
+  const scope = [namespace !== place.get().namespace && namespace, group !== defaultGroup && group].filter(Boolean).join(' · ')
+  return scope ? (
+    <span class="muted">
+      <Text>{scope}</Text>
+    </span>
+  ) : null
 }

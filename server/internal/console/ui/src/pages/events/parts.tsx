@@ -4,9 +4,10 @@ import type { Query } from '../../lib/api'
 import { clock, number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import { configLink, serviceLink } from '../../lib/links'
-import { defaultGroup, href, place } from '../../lib/router'
+import { href } from '../../lib/router'
 import { may } from '../../lib/session'
 import type { Event } from '../../lib/types.gen'
+import { Scope } from '../callers/parts'
 import { causes, kinds, toneOf } from './words'
 
 const t = messages({
@@ -34,7 +35,6 @@ export function Subject({ of: e, query = {} }: { of: Event; query?: Query<'GET e
   if (!service && !dataId) return may('operator read') ? <a href={href('nodes')}>{e.actor}</a> : <Text>{e.actor}</Text>
   const name = { namespace, group, service }
   const named = dataId ? query.dataId !== dataId : !query.service
-  const scope = [namespace !== place.get().namespace && namespace, group !== defaultGroup && group].filter(Boolean).join(' · ')
   const ofCaller = e.kind === 'push-failed' || e.kind === 'subscriber-dropped'
   return (
     <span class="subject">
@@ -43,11 +43,7 @@ export function Subject({ of: e, query = {} }: { of: Event; query?: Query<'GET e
           <Text>{dataId ?? service}</Text>
         </a>
       )}
-      {named && scope && (
-        <span class="muted">
-          <Text>{scope}</Text>
-        </span>
-      )}
+      {named && <Scope of={e} />}
       {address && address !== query.address && (
         <a class="muted" href={serviceLink(name, ofCaller ? { tab: 'callers' } : { address })}>
           <Text mono>{address.replace(/:0$/, '')}</Text>
