@@ -21,7 +21,8 @@ const t = messages({
   none: ['Nothing matches in this namespace.', '此命名空间中没有匹配项。'],
 })
 
-const size = 5
+const size = 50 // read of each kind
+const shown = 5
 
 interface Hit {
   name: string
@@ -29,6 +30,16 @@ interface Hit {
   link: string
   /** It opens a list. */
   list?: boolean
+}
+
+/** Returns the hits with the name itself first, then those that begin with it, then those that have it. */
+function closest(q: string, hits: Hit[]): Hit[] {
+  const part = q.toLowerCase()
+  const rank = ({ name }: Hit) => {
+    const text = name.toLowerCase()
+    return +(text === part) + +text.startsWith(part) + +text.includes(part)
+  }
+  return hits.toSorted((a, b) => rank(b) - rank(a)).slice(0, shown)
 }
 
 function useHits(q: string) {
@@ -43,16 +54,22 @@ function useHits(q: string) {
   const all = (page: keyof typeof asked, total = 0): Hit[] =>
     total ? [{ name: t[page], about: number(total), link: href(page, { q }), list: true }] : []
   const hits: Hit[] = [
-    ...(services.data?.items ?? []).map((s) => ({
-      name: s.service,
-      about: `${common.service} · ${s.group}`,
-      link: serviceLink(s),
-    })),
-    ...(configs.data?.items ?? []).map((c) => ({
-      name: c.dataId,
-      about: `${t.configuration} · ${c.group}`,
-      link: configLink(c),
-    })),
+    ...closest(
+      q,
+      (services.data?.items ?? []).map((s) => ({
+        name: s.service,
+        about: `${common.service} · ${s.group}`,
+        link: serviceLink(s),
+      })),
+    ),
+    ...closest(
+      q,
+      (configs.data?.items ?? []).map((c) => ({
+        name: c.dataId,
+        about: `${t.configuration} · ${c.group}`,
+        link: configLink(c),
+      })),
+    ),
     ...all('services', services.data?.total),
     ...all('configurations', configs.data?.total),
   ]
@@ -106,6 +123,7 @@ export function HeaderSearch() {
         <input
           ref={input}
           type="search"
+          // biome-ignore lint/a11y/noRedundantRoles: the list is no datalist, and only the types of Preact demand that attribute
           role="combobox"
           list={undefined}
           aria-label={t.label}

@@ -11,7 +11,7 @@ import { common } from '../../kit/text'
 import { atom, useAtom } from '../../lib/atom'
 import { messages } from '../../lib/i18n'
 import { href, usePlace } from '../../lib/router'
-import { may } from '../../lib/session'
+import { may, session } from '../../lib/session'
 import { download } from './export'
 import { ConfigList } from './list'
 import { Matches } from './matches'
@@ -45,6 +45,7 @@ const filters = ['q', 'group', 'app', 'tag', 'type', 'gray']
 
 // A text to find in contents may be a secret, so it stays out of the URL and the browser's history.
 const soughtText = atom('')
+session.watch(() => soughtText.set(''))
 
 export function ConfigurationsPage() {
   const { namespace, params } = usePlace()

@@ -1,9 +1,9 @@
 import { Badge, Status, Text, type Tone } from '../../kit/display'
 import { Card } from '../../kit/layout'
 import { Table } from '../../kit/table'
+import { common } from '../../kit/text'
 import { number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
-import { words } from './shared'
 
 const t = messages({
   result: ['Result', '结果'],
@@ -83,7 +83,7 @@ export function Outcomes({ of, preview }: { of: Outcome[]; preview?: boolean }) 
           view={`${preview} ${rows.length}`}
           empty={null}
           columns={[
-            { title: words.title, cell: (o) => <Text>{o.name}</Text> },
+            { title: common.name, cell: (o) => <Text>{o.name}</Text> },
             { title: t.result, kind: 'fit', cell: (o) => <Status tone={tones[o.action] ?? 'idle'}>{word(o.action)}</Status> },
             rows.some((o) => o.problem) && {
               title: t.details,
@@ -92,7 +92,7 @@ export function Outcomes({ of, preview }: { of: Outcome[]; preview?: boolean }) 
                   <>
                     {!!o.line && <div>{t.at(o.line, o.column ?? 1)}</div>}
                     <span class="muted">
-                      <Text whole>{o.problem}</Text>
+                      <Text whole>{o.line ? o.problem.replace(/, line \d+, column \d+/, '') : o.problem}</Text>
                     </span>
                   </>
                 ),

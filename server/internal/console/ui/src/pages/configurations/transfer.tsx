@@ -18,7 +18,7 @@ import { keyOf } from './shared'
 const t = messages({
   import: [(namespace: string) => `Import into ${namespace}`, (namespace) => `导入到 ${namespace}`],
   file: ['Zip file', 'zip 文件'],
-  fileHint: ['An export of Nacos or Rollcall. You see a preview first.', 'Nacos 或 Rollcall 导出的文件，写入前会先显示预览。'],
+  fileHint: ['From Nacos or Rollcall. A preview comes first.', 'Nacos 或 Rollcall 导出的文件，写入前会先显示预览。'],
   clone: [(n: number) => `Clone ${plural(n, 'configuration')}`, (n) => `克隆 ${n} 个配置`],
   to: ['Into the namespace', '目标命名空间'],
   choose: ['Choose…', '请选择…'],
@@ -30,7 +30,7 @@ const t = messages({
   note: ['Note for the history', '变更说明'],
   force: ['Accept syntax errors', '允许语法错误'],
   write: [(n: number) => (n ? `Publish ${plural(n, 'configuration')}` : 'Publish'), (n) => (n ? `发布 ${n} 个配置` : '发布')],
-  blocked: ['Nothing can be published while one is refused.', '有配置被拒绝，无法发布任何配置。'],
+  blocked: ['Nothing can be published while a configuration is refused.', '有配置被拒绝，无法发布任何配置。'],
   nothing: ['There is nothing to publish.', '没有需要发布的配置。'],
 })
 

@@ -1,0 +1,54 @@
+package console
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+
+	"rollcall/integration"
+)
+
+func TestSearch_ByKeyboardAlone(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	register(t, n, "back-orders", 8080, nil)
+	register(t, n, "orders", 8081, nil)
+	register(t, n, "billing", 8082, nil)
+	register(t, n, "stock", 8083, integration.Params{
+		"metadata": `{"zone":"east","preserved.heart.beat.timeout":"3600000","preserved.ip.delete.timeout":"3600000"}`,
+	})
+	storeConfig(t, n, "orders.yaml", "a: 1", nil)
+	b := open(t, n, "configurations")
+	b.sees("orders.yaml")
+	arrives := func(place string) {
+		t.Helper()
+		b.until("the place is "+place, func() bool { return strings.HasSuffix(eval[string](b, "location.hash"), place) })
+	}
+
+	// Enter comes before the answer.
+	for _, search := range [][2]string{{"orde", "orders"}, {"127.0.0.1:8082", "billing"}, {"zone=east", "stock"}} {
+		b.press("/" + search[0] + kb.Enter)
+		arrives("#/service?group=DEFAULT_GROUP&name=" + search[1])
+	}
+	b.press("/nothing")
+	b.sees("Nothing matches")
+	b.press(kb.Escape)
+	b.lacks("Nothing matches")
+	b.press("/orders")
+	b.sees("orders Service · DEFAULT_GROUP back-orders Service · DEFAULT_GROUP orders.yaml Configuration · SHOP All matching services 2")
+	b.check("search")
+	b.press(kb.ArrowUp + kb.Enter)
+	arrives("#/configurations?q=orders")
+
+	b.press("?")
+	b.sees("Keyboard shortcuts", "g s Services")
+	b.check("keys")
+	b.press(kb.Escape)
+	b.lacks("Keyboard shortcuts")
+	b.press("gs")
+	b.sees("billing DEFAULT_GROUP")
+	b.until("j reaches a row", func() bool { b.press("j"); return b.offers("css=.row-link:focus") })
+	b.press("j" + kb.Enter)
+	arrives("name=billing")
+}
