@@ -77,15 +77,15 @@ func TestConfigurations_ImportExportAndClone(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
 	n.RequireTool(t, "namespace", "create", "stage")
-	b := openAs(t, n, "admin", "configurations")
+	b := openAs(t, n, "ROLE_ADMIN", "configurations")
 	b.sees("No configurations yet")
 	b.click("Import a zip…")
 	storeConfig(t, n, "old.yaml", "a: 1\n", nil)
 	storeConfig(t, n, "same.yaml", "a: 1\n", nil)
 	b.chooseZip(map[string]string{
-		"SHOP/old.yaml": "a: 2\n", "SHOP/same.yaml": "a: 1\n", "SHOP/new.yaml": "a: 3\n", "SHOP/bad.yaml": "a: 1\na: 2\n", "SHOP/too/deep.txt": "x",
+		"SHOP/old.yaml": "a: 2\n", "SHOP/same.yaml": "a: 1\n", "SHOP/new.yaml": "a: 3\n", "SHOP/bad.yaml": "a: 1\na: 2\n", "MAIL/too/deep.txt": "x",
 	})
-	b.sees("SHOP/bad.yaml Refused Line 2, column 1", "SHOP/too/deep.txt Not recognized", "SHOP/old.yaml Kept")
+	b.sees("SHOP/bad.yaml Refused Line 2, column 1", "MAIL/too/deep.txt Not recognized", "SHOP/old.yaml Kept")
 	require.False(t, b.offers("Publish"))
 	b.check("configurations-import")
 	b.click("Accept syntax errors")

@@ -15,6 +15,7 @@ import (
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration"
@@ -191,7 +192,11 @@ func (b *tab) choose(name, option string) {
 // press types keys; package kb has the special ones.
 func (b *tab) press(keys string) {
 	b.t.Helper()
-	b.do(chromedp.KeyEvent(keys))
+	b.do(chromedp.KeyEvent(keys, func(event *input.DispatchKeyEventParams) {
+		if event.Type == kb.KeyDown { // only after a raw one does a page that takes the key suppress its character
+			event.Type = input.DispatchKeyEventTypeRawKeyDown
+		}
+	}))
 }
 
 func (b *tab) resize(width, height int64) { b.do(chromedp.EmulateViewport(width, height)) }

@@ -30,7 +30,7 @@ const t = messages({
 
 const muted = (text: string | undefined) =>
   text && (
-    <span class="muted">
+    <span class="muted config-fact">
       <Text>{text}</Text>
     </span>
   )
