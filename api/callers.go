@@ -61,7 +61,7 @@ type Holders struct {
 	SilentNodes  []string  `json:"silentNodes"`       // nodes that did not answer; their clients are not counted
 	// PushOffNodes have pending subscribers and send no pushes, because the switch pushEnabled is off.
 	PushOffNodes []string `json:"pushOffNodes,omitempty"`
-	// UnknownAddress is set by GET holders if the address is not registered, overridden, recently lost or held.
+	// UnknownAddress is set by GET holders if no address is registered, overridden, recently lost or held.
 	UnknownAddress bool `json:"unknownAddress,omitempty"`
 	// NoneInTraffic is set by GET holders if the service has no instance in traffic; see [DrainResult].Emptied.
 	NoneInTraffic bool `json:"noneInTraffic,omitempty"`
@@ -83,7 +83,7 @@ const (
 // HoldersQuery selects instances of a service.
 type HoldersQuery struct {
 	ServiceName
-	Address string `query:"address,required"` // ip or ip:port
+	Address string `query:"address,required"` // ip or ip:port; several with commas
 	Cluster string `query:"cluster"`          // empty: any
 }
 

@@ -86,6 +86,8 @@ func TestCallers_EveryNodeKnowsTheClientsOfAllNodes(t *testing.T) {
 	const holders = "holders?service=orders&address=127.0.0.1:80"
 	h := askAboutCallers[api.Holders](t, nodes[0], holders)
 	require.Equal(t, []int{3, 0, 1, 3}, []int{h.Holding, h.Acknowledged, h.Polling, len(h.ListingNodes)})
+	h = askAboutCallers[api.Holders](t, nodes[0], "holders?service=orders&address=127.0.0.1:79,127.0.0.1:80")
+	require.Equal(t, 3, h.Holding, "a subscriber holds several addresses if it has one of them")
 
 	for _, n := range nodes {
 		wait(t, func() bool { return n.hosts("web") == 2 })

@@ -59,12 +59,15 @@ func listHolders(q *request, query api.HoldersQuery, _ none) (h api.Holders, err
 	if err != nil {
 		return h, err
 	}
-	at, err := selection.ParseAddress(query.Address)
+	f, err := selection.Parse(api.InstanceFilter{Address: query.Address})
 	if err != nil {
 		return h, err
 	}
-	h = q.Backend.Callers.Holders(q.Context(), callers.Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: query.Cluster})
-	f := selection.Filter{Addresses: []selection.Address{at}}
+	targets := make([]callers.Target, len(f.Addresses))
+	for n, at := range f.Addresses {
+		targets[n] = callers.Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: query.Cluster}
+	}
+	h = q.Backend.Callers.Holders(q.Context(), targets...)
 	registered, _ := q.Backend.Instances.Select(svc, f)
 	h.UnknownAddress = h.Complete && len(registered) == 0 && len(q.absentInstances(svc, f)) == 0
 	h.NoneInTraffic = q.noneInTraffic(svc, nil)
