@@ -24,6 +24,7 @@ export function Health({ of: { health, lastHeartbeat } }: { of: Instance }) {
     <>
       <Status tone={health.healthy ? 'good' : 'bad'}>{health.healthy ? words.healthy : words.unhealthy}</Status>{' '}
       <span class="muted">
+        {'· '}{' '}
         {health.cause === 'no-heartbeat' && lastHeartbeat ? <Silence since={lastHeartbeat} /> : translate(causes, health.cause)}
       </span>
     </>

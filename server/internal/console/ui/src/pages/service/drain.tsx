@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Progress, Text } from '../../kit/display'
@@ -31,6 +31,10 @@ const t = messages({
     'No instance is left in traffic, and some SDKs ignore an empty list. Start another one first.',
     '已没有实例接收流量，而部分 SDK 会忽略空列表。请先启动其他实例。',
   ],
+  lost: [
+    (n: number) => `${plural(n, 'caller')} disconnected before acknowledging, and may still use the old list.`,
+    (n) => `${n} 个调用方在确认前断开了连接，可能仍在使用旧列表。`,
+  ],
   onRestart: ['The drain ends when the process starts again, or by hand.', '进程重新启动或手动上线后，摘流结束。'],
   until: [(time: string) => `A drain ends at ${time} at the latest.`, (time) => `摘流最晚于 ${time} 结束。`],
   end: ['End time', '结束时间'],
@@ -39,7 +43,7 @@ const t = messages({
   endHint: ['Choose a time for a process that pauses, as in a debugger.', '进程会暂停时（如调试），请选择一个时间。'],
 })
 
-/** Shows how far the drains of a service have come. It keeps no state, so every viewer sees the same. */
+/** Shows how far the drains of a service have come. It reads them from the server, so a reload loses none. */
 export function Drains({ service }: { service: ServiceName }) {
   const { data } = useLive('GET instances', { ...service, state: 'drained', size: 500 })
   const drained = data?.items ?? []
@@ -59,6 +63,18 @@ function latePollers({ pollers, polling, pollingMore }: Holders, since: number) 
   return (pollers ?? []).filter((p) => Date.parse(p.lastPoll) < since + 1000 + (unlisted ? interval(p) : 0))
 }
 
+/** Counts the subscribers that left while they were waited for, until as many return. The server forgets them. */
+function useLost(holders: Holders | null | undefined) {
+  const seen = useRef({ holding: 0, total: 0, lost: 0 })
+  if (holders) {
+    const { holding, acknowledged } = holders
+    const left = seen.current.total - holding - acknowledged
+    const lost = seen.current.lost + Math.min(left, Math.max(0, seen.current.holding - holding))
+    seen.current = { holding, total: holding + acknowledged, lost: Math.max(0, lost) }
+  }
+  return seen.current.lost
+}
+
 function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; since: number }) {
   const [every, setEvery] = useState(500)
   const [editing, setEditing] = useState(false)
@@ -66,10 +82,11 @@ function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; s
   const { data, failure } = useLive('GET holders', { ...service, cluster, address: of.map((i) => i.address).join() }, { every })
   const holders = useAtom(offlineSince) || failure ? undefined : data
   const late = holders ? latePollers(holders, since) : []
-  const all = holders ? holders.acknowledged + holders.holding + holders.polling : 0
-  const done = all - (holders?.holding ?? 0) - late.length
+  const lost = useLost(holders)
+  const all = holders ? lost + holders.acknowledged + holders.holding + holders.polling : 0
+  const done = all - (holders?.holding ?? 0) - late.length - lost
   const emptied = holders?.noneInTraffic && all > 0
-  const safe = !!holders?.complete && !late.length && !emptied
+  const safe = !!holders?.complete && done === all && !emptied
   useEffect(() => setEvery(safe || emptied ? 5000 : 500), [safe, emptied])
 
   const caller = (c: { app?: string; ip: string }) => (c.app && c.app !== 'unknown' ? `${c.app} ${c.ip}` : c.ip)
@@ -103,6 +120,7 @@ function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; s
         {awaited.length > 0 && <Text>{t.waiting + awaited.slice(0, 5).join(', ') + (awaited.length > 5 ? ', …' : '')}</Text>}
         {!!holders?.silentNodes?.length && <p>{common.missing(holders.silentNodes.join(', '))}</p>}
         {holders?.pushOffNodes && <p>{t.pushOff(holders.pushOffNodes.join(', '))}</p>}
+        {lost > 0 && <p>{t.lost(lost)}</p>}
         {emptied && <p>{t.emptied}</p>}
         <FailureNotice of={failure} />
       </div>

@@ -1,7 +1,6 @@
 import { Button, Menu } from '../../kit/button'
-import { Pairs, Text, Time } from '../../kit/display'
+import { Badge, Pairs, Text, Time } from '../../kit/display'
 import { Chips, Search, Select } from '../../kit/form'
-import { Icon } from '../../kit/icon'
 import { Card } from '../../kit/layout'
 import { Await, Empty } from '../../kit/notice'
 import { Pager, SelectionBar, setFilter, usePaging, useSelection } from '../../kit/paging'
@@ -112,7 +111,7 @@ export function Instances({ service, about }: { service: ServiceName; about?: Se
                       kind: 'actions',
                       cell: (i) =>
                         i.override && (
-                          <Menu quiet face={<Icon name="edit" />} label={words.overridden}>
+                          <Menu quiet face={<Badge tone="info">{words.overridden}</Badge>}>
                             <Override of={i} />
                           </Menu>
                         ),

@@ -22,8 +22,8 @@ const t = messages({
   ephemeral: ['It stays for an hour without heartbeats.', '没有心跳时保留一小时。'],
   persistent: ['It stays until it is deregistered. The nodes check its port.', '保留到注销为止，节点会检查其端口。'],
   how: [
-    'Applications register through any Nacos client. To try it, run one of these; the instance appears here at once.',
-    '应用可通过任意 Nacos 客户端注册。运行下面任一命令即可试用，实例会立即出现在这里。',
+    'Applications register through any Nacos client. To try it, run one of these:',
+    '应用可通过任意 Nacos 客户端注册。运行下面任一命令即可试用：',
   ],
 })
 
@@ -35,12 +35,15 @@ const example = '127.0.0.1:8080'
 export function HowToRegister({ service, kind }: { service: ServiceName; kind?: string }) {
   const ephemeral = kind !== 'persistent'
   const name = service.group === defaultGroup ? service.service : `${service.group}@@${service.service}`
-  const body = JSON.stringify({ address: example, ephemeral, metadata: ephemeral ? forAnHour : undefined })
+  const body = JSON.stringify({ address: example, ephemeral, metadata: ephemeral ? forAnHour : undefined }, null, 1).replace(
+    /\n */g,
+    ' ',
+  )
   return (
     <>
       <p>{t.how}</p>
       <Code>{cli(['instance', 'register', name, example, ephemeral ? '--keep' : '--ephemeral=false'], true)}</Code>
-      <Code>{`${curl('instances', { ...service })} \\\n  ${shell('-H', 'Content-Type: application/json', '-d', body)}`}</Code>
+      <Code>{`${curl('instances', { ...service })} \\\n  -H 'Content-Type: application/json' \\\n  ${shell('-d', body)}`}</Code>
     </>
   )
 }

@@ -1,6 +1,6 @@
 import { cli, curl } from '../../kit/commands'
 import { Badge, Text } from '../../kit/display'
-import { Page, Tabs } from '../../kit/layout'
+import { Card, Page, Tabs } from '../../kit/layout'
 import { Await, Empty } from '../../kit/notice'
 import { number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
@@ -47,6 +47,11 @@ export function ServicePage() {
   const name = service.group === defaultGroup ? service.service : `${service.group}@@${service.service}`
   const [command, route] = tabs[tab]
   const address = params.get('address')
+  const facts = [
+    service.group,
+    data?.kind && translate(words, data.kind),
+    data && t.summary(number(data.inTraffic), number(data.instances)),
+  ]
   return (
     <Page
       key={name}
@@ -54,8 +59,7 @@ export function ServicePage() {
       parent={[t.services, href('services')]}
       about={
         <>
-          <Text>{[service.group, data?.kind && translate(words, data.kind)].filter(Boolean).join(' · ')}</Text>
-          {data && <span>· {t.summary(number(data.inTraffic), number(data.instances))}</span>}
+          <Text>{facts.filter(Boolean).join(' · ')}</Text>
           {data === null && <Badge>{t.unknown}</Badge>}
           {data?.protected && <Badge tone="warn">{t.protected}</Badge>}
         </>
@@ -78,7 +82,11 @@ export function ServicePage() {
       {tab === 'instances' && <Instances service={service} about={data} />}
       {tab === 'callers' && <Callers service={service} />}
       {tab === 'graph' && <Graph service={service} />}
-      {tab === 'events' && <EventList query={service} />}
+      {tab === 'events' && (
+        <Card flush>
+          <EventList query={service} />
+        </Card>
+      )}
       {tab === 'settings' && <Await query={about}>{(s) => (s ? <Settings of={s} /> : <Empty title={t.unknown} />)}</Await>}
     </Page>
   )
