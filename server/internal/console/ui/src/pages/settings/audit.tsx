@@ -9,7 +9,7 @@ import { common } from '../../kit/text'
 import { duration } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
-import { usePlace } from '../../lib/router'
+import { defaultGroup, usePlace } from '../../lib/router'
 import type { AuditLine } from '../../lib/types.gen'
 import { Described, polled, words } from './parts'
 
@@ -152,8 +152,20 @@ export function Audit() {
   )
 }
 
+/** Names the changed thing, without the parts that have their defaults. */
 const subject = (l: AuditLine) =>
-  [l.name, l.service, l.cluster, l.group, l.namespace !== l.name && l.namespace].filter(Boolean).join(' · ')
+  [
+    l.name,
+    l.service,
+    l.cluster !== 'DEFAULT' && l.cluster,
+    l.group !== defaultGroup && l.group,
+    l.namespace !== l.name && l.namespace,
+  ]
+    .filter(Boolean)
+    .join(' · ')
+
+/** Fields that only repeat the time, the actor or the version of their line. */
+const repeated = ['at', 'by', 'drained.by', 'drained.since', 'md5']
 
 /** Returns the plain values within a value by their paths, such as metadata.zone. */
 function leaves(value: unknown, path = ''): [string, string][] {
@@ -168,22 +180,24 @@ function Values({ of }: { of: AuditLine }) {
   const differs = (path: string) => before.get(path) !== after.get(path) || after.get(path) === '***'
   return (
     <div class="settings-lines">
-      {[...new Set([...before.keys(), ...after.keys()])].filter(differs).map((path) => (
-        <div key={path}>
-          {path && (
-            <span class="muted">
-              <Text>{path}</Text>{' '}
-            </span>
-          )}
-          {before.has(path) && (
-            <del class="muted">
-              <Text mono>{before.get(path)}</Text>
-            </del>
-          )}
-          {before.has(path) && after.has(path) && ' → '}
-          <Text mono>{after.get(path)}</Text>
-        </div>
-      ))}
+      {[...new Set([...before.keys(), ...after.keys()])]
+        .filter((path) => differs(path) && !repeated.includes(path))
+        .map((path) => (
+          <div key={path}>
+            {path && (
+              <span class="muted">
+                <Text>{`${path}:`}</Text>{' '}
+              </span>
+            )}
+            {before.has(path) && (
+              <del class="muted">
+                <Text>{before.get(path)}</Text>
+              </del>
+            )}
+            {before.has(path) && after.has(path) && ' → '}
+            <Text>{after.get(path)}</Text>
+          </div>
+        ))}
     </div>
   )
 }

@@ -5,7 +5,6 @@ import { Facts, Text, Time } from '../../kit/display'
 import { Checkbox, Field, FileInput, Input } from '../../kit/form'
 import { Card } from '../../kit/layout'
 import { FailureNotice, Notice } from '../../kit/notice'
-import { toast } from '../../kit/toast'
 import { failureOf, request } from '../../lib/api'
 import { saveFile } from '../../lib/download'
 import { bytes, number, plural } from '../../lib/format'
@@ -23,7 +22,7 @@ const t = messages({
   ],
   keep: ['Keep a copy of the secret file too', '请同时保存一份密钥文件'],
   sealed: [
-    'Configurations and keys in a backup are sealed with the secret of the cluster, which it does not contain.',
+    'Configurations and keys in a backup are sealed with the secret of the cluster. The backup does not contain it.',
     '备份中的配置和密钥由集群密钥加密，而备份本身不包含集群密钥。',
   ],
   download: ['Download backup', '下载备份'],
@@ -121,9 +120,11 @@ function Save() {
 function Restore() {
   const [source, setSource] = useState<Source>({})
   const [tried, setTried] = useState<{ source: Source; result: Restored }>()
+  const [restored, setRestored] = useState(false)
   const [dialog, show] = useDialog()
   const { run, busy, failure } = useAction(async (source: Source) => {
     setSource(source)
+    setRestored(false)
     setTried(undefined)
     setTried({ source, result: await restore(source, true) })
   })
@@ -145,7 +146,7 @@ function Restore() {
   const submit = async () => {
     await restore(source, false)
     setSource({})
-    toast(t.restored)
+    setRestored(true)
     await loadSession().catch(() => undefined)
   }
   const confirm = show((p) => (
@@ -184,6 +185,11 @@ function Restore() {
             </Button>
           </div>
         </>
+      )}
+      {restored && (
+        <div role="status">
+          <Notice tone="good" title={t.restored} />
+        </div>
       )}
       {dialog}
     </Card>

@@ -44,7 +44,7 @@ export function Intro({ text, children }: { text: string; children?: ComponentCh
 export function Described({ by, children }: { by: string | undefined; children: ComponentChildren }) {
   return (
     <div class="settings-lines">
-      <div>{children}</div>
+      <div class="settings-name">{children}</div>
       {by && (
         <span class="muted">
           <Text>{by}</Text>

@@ -133,7 +133,7 @@ function RuleLine({ role, rule }: { role: Role; rule: Rule }) {
     group !== '*' && t.inGroup(group),
   ]
   return (
-    <div class="settings-rule">
+    <div class="settings-line">
       <Text whole>{`${translate(t, rule.action)}: ${parts.filter(Boolean).join('')}`}</Text>
       <Button small writes kind="quiet" label={t.removeRule} onClick={remove}>
         <Icon name="close" />

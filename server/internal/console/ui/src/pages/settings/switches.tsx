@@ -146,8 +146,9 @@ export function Switches() {
 function Value({ of }: { of: Switch }) {
   return (
     <div class="settings-lines">
-      <div>
-        <Text mono>{of.value || '–'}</Text> {of.changed && <Badge tone="info">{t.changed}</Badge>}
+      <div class="settings-line">
+        <Text mono>{of.value || '–'}</Text>
+        {of.changed && <Badge tone="info">{t.changed}</Badge>}
       </div>
       {of.localValues?.map(({ node, value }) => (
         <Status key={node} tone="warn">
