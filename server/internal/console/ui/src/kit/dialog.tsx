@@ -32,8 +32,10 @@ export function Dialog({ title, onClose, wide, children }: DialogProps) {
       if (opener instanceof HTMLElement) opener.focus()
     }
   }, [])
+  // A dialog that another one has replaced gets the event too.
+  const closed = ({ target }: Event) => target instanceof Node && target.isConnected && onClose()
   return (
-    <dialog ref={dialog} class={classes('dialog', wide && 'wide')} aria-labelledby={id} onClose={onClose}>
+    <dialog ref={dialog} class={classes('dialog', wide && 'wide')} aria-labelledby={id} onClose={closed}>
       <div class="head">
         <h2 id={id}>{title}</h2>
         <Button kind="quiet" small label={common.close} onClick={onClose}>
