@@ -94,7 +94,11 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
             {live.number && (
               <>
                 · <Text>{t.by(live.number, author(live))}</Text> · <Time at={live.modifiedMs} />
-                <Text>{live.note && `· ${live.note}`}</Text>
+                {live.note && (
+                  <q>
+                    <Text>{live.note}</Text>
+                  </q>
+                )}
               </>
             )}
           </>
@@ -156,14 +160,13 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
         </Notice>
       )}
       {/* The editor stays while another tab is shown, with its text and what can be undone. */}
-      <div class="stack" hidden={!!tab || !(creating || known)}>
-        <Content
-          {...subject}
-          creating={creating}
-          settle={() => creating && settle(name)}
-          onRead={(version) => setRead({ version, over: latest.current })}
-        />
-      </div>
+      <Content
+        {...subject}
+        creating={creating}
+        hidden={!!tab || !(creating || known)}
+        settle={() => creating && settle(name)}
+        onRead={(version) => setRead({ version, over: latest.current })}
+      />
       {View && known && <View {...subject} />}
       {removing && <Remove {...subject} onClose={() => setRemoving(false)} />}
     </Page>

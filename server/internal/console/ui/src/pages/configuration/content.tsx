@@ -46,11 +46,12 @@ interface Props extends Subject {
   /** The name is still being typed, and live is what has that name now. settle makes it the name of the page. */
   creating: boolean
   settle: () => void
+  hidden: boolean
   /** Takes what the server has now, ahead of the stream. */
   onRead: (live: Version) => void
 }
 
-export function Content({ name, live, writable, changed, creating, settle, onRead }: Props) {
+export function Content({ name, live, writable, changed, creating, settle, hidden, onRead }: Props) {
   const [draft, setDraft] = useState<Draft>()
   const [note, setNote] = useState('')
   const [reviewing, setReviewing] = useState(false)
@@ -108,7 +109,7 @@ export function Content({ name, live, writable, changed, creating, settle, onRea
   }
 
   return (
-    <>
+    <div class="stack" hidden={hidden}>
       {conflict && (
         <div role="status">
           <Notice
@@ -197,7 +198,7 @@ export function Content({ name, live, writable, changed, creating, settle, onRea
       ) : (
         <Facts of={attributes.map((field) => [words[field], mine[field] && <Text key={field}>{mine[field]}</Text>])} />
       )}
-      {reviewing && conflict && (
+      {reviewing && !hidden && conflict && (
         <Conflict
           base={base}
           mine={mine}
@@ -209,7 +210,7 @@ export function Content({ name, live, writable, changed, creating, settle, onRea
           }}
         />
       )}
-      {reviewing && !conflict && draft && (
+      {reviewing && !hidden && !conflict && draft && (
         <Review
           before={base}
           after={mine}
@@ -221,6 +222,6 @@ export function Content({ name, live, writable, changed, creating, settle, onRea
           onClose={() => setReviewing(false)}
         />
       )}
-    </>
+    </div>
   )
 }
