@@ -101,9 +101,9 @@ func TestEvents_AreFilteredAndWaitForTheReader(t *testing.T) {
 	}
 	b.sees("1–50 of 52")
 	eval[bool](b, "scrollTo(0, 600), true")
-	register(t, n, hostile, 8082, nil)
+	register(t, n, "mail", 8082, nil)
 	b.sees("1 new")
-	require.NotContains(t, b.text(), "<script>", "rows stay while the page is scrolled into them")
+	require.NotContains(t, b.text(), "mail", "rows stay while the page is scrolled into them")
 	eval[bool](b, "scrollTo(0, 0), true")
 	n.RequireTool(t, "instance", "set", "orders", "127.0.0.1:8080", "--weight", "5")
 	n.RequireTool(t, "instance", "drain", "billing", "127.0.0.1:8081", "--reason", hostile)

@@ -60,7 +60,7 @@ export function Graph({ service: { namespace, group, service } }: { service: Ser
                   <Button onClick={() => setAll(!all)}>{all ? t.fewer : t.all}</Button>
                 </div>
               )}
-              <div class={classes('graph', all && many && 'long')}>
+              <div class="graph">
                 <Side {...side} name="callers" of={g.callers ?? []} />
                 <div class="centre">
                   <div class="vertex">

@@ -2,6 +2,7 @@ import { Badge, Status, Text } from '../../kit/display'
 import { duration } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { defaultGroup, place } from '../../lib/router'
+import './parts.css'
 
 export const words = messages({
   application: ['Application', '应用'],
@@ -28,7 +29,13 @@ export function Lag({ current, behindMs }: { current: boolean; behindMs: number 
 
 /** A name that a client has reported. SDKs send "unknown" for none. */
 export const Reported = ({ name }: { name?: string }) =>
-  name && name !== 'unknown' ? <Text>{name}</Text> : <span class="muted">–</span>
+  name && name !== 'unknown' ? (
+    <span class="reported">
+      <Text>{name}</Text>
+    </span>
+  ) : (
+    <span class="muted">–</span>
+  )
 
 /** The SDK with its version, and the transport unless it is gRPC. */
 export function Sdk({ of: { agent, transport } }: { of: { agent: string; transport: string } }) {
