@@ -49,14 +49,14 @@ func (b *tab) publishDraft(version int) {
 	b.sees(fmt.Sprintf("Version %d is published", version))
 }
 
-type storedConfig struct {
+type configVersion struct {
 	Content, Type, Note, Description string
 	Number                           int
 	Broken                           bool
 	Releases                         []struct{ Release string }
 }
 
-func appYAML(t testing.TB, n *integration.Node) (c storedConfig) {
+func appYAML(t testing.TB, n *integration.Node) (c configVersion) {
 	t.Helper()
 	n.Query(t, "GET", "/rollcall/v1/config", integration.Params{"dataId": "app.yaml"}).JSON(t, &c)
 	return c

@@ -94,11 +94,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
             {live.number && (
               <>
                 · <Text>{t.by(live.number, author(live))}</Text> · <Time at={live.modifiedMs} />
-                {live.note && (
-                  <q>
-                    <Text>{live.note}</Text>
-                  </q>
-                )}
+                {live.note && <Text>{`“${live.note}”`}</Text>}
               </>
             )}
           </>
