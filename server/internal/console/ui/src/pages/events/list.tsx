@@ -127,8 +127,12 @@ function Brief({ events, query }: { events: Event[]; query: Props['query'] }) {
             <Subject of={e} query={query} />
             <div class="why muted">
               <Details of={e} />
-              {e.actor?.includes('@') && <Text>{e.actor}</Text>}
             </div>
+            {e.actor?.includes('@') && (
+              <span class="muted">
+                <Text>{e.actor}</Text>
+              </span>
+            )}
           </div>
           <span class="muted">
             <Time at={e.time} as="clock" />
