@@ -51,11 +51,13 @@ type Session struct {
 	Roles       []string `json:"roles"`
 	Permissions []string `json:"permissions"` // those of services and configurations hold where Rules say
 	Rules       []Rule   `json:"rules"`
-	Enforced    bool     `json:"enforced"` // false: the node only reports refusals, and serves every request
+	Enforced    bool     `json:"enforced"`          // false: the node only reports refusals, and serves every request
+	NoUsers     bool     `json:"noUsers,omitempty"` // nobody can log in with a password yet
 }
 
 // Login is the body of a request that begins a session.
 type Login struct {
 	User     string `json:"user"`
 	Password string `json:"password"`
+	Link     string `json:"link,omitempty"` // the token of a [ConsoleLink], instead of both
 }

@@ -208,7 +208,7 @@ func TestOperators_AnswersToBelieve(t *testing.T) {
 		r, err := client.Do(q)
 		require.NoError(t, err)
 		require.NoError(t, r.Body.Close())
-		require.Equal(t, "/nacos/", r.Header.Get("Location"), "a proxy may serve HTTPS")
+		require.Equal(t, "nacos/", r.Header.Get("Location"), "a proxy may serve HTTPS, or add a prefix")
 	})
 	t.Run("of a connection", func(t *testing.T) {
 		other := newService(t)

@@ -39,6 +39,8 @@ type Config struct {
 	PeerPort  int    `koanf:"peer-port" doc:"port for gRPC between nodes; 0: port + 1001"`
 	RaftPort  int    `koanf:"raft-port" doc:"port for Raft; 0: port - 1000"`
 
+	Console string `koanf:"console" words:"on off" doc:"web console: on (at /console/ of the HTTP port), off, or host:port of a separate listener, which also serves /rollcall/v1"`
+
 	Join            string `koanf:"join" kind:"list" doc:"gossip addresses of other nodes, host:port, separated by commas; names are resolved again for each attempt"`
 	BootstrapExpect int    `koanf:"bootstrap-expect" doc:"number of new nodes that form a new cluster together; 0: join the cluster of the nodes in join, or without join run a standalone node"`
 	Cluster         string `koanf:"cluster" doc:"name of the cluster, equal on all nodes"`
@@ -132,7 +134,7 @@ func DefaultConfig() Config {
 	configs := appconfig.DefaultLimits()
 	return Config{
 		DataDir: "./rollcall-data",
-		Bind:    "0.0.0.0", Port: 8848,
+		Bind:    "0.0.0.0", Port: 8848, Console: consoleOn,
 		Cluster: "rollcall",
 		Auth:    authEnforce, Anonymous: access.AnonymousAuto, AnonymousFrom: "127.0.0.0/8,::1", TokenTTL: 5 * time.Hour, TLS: access.TLSOptional,
 		LogLevel: "info", LogFormat: "text",
@@ -226,6 +228,11 @@ func (c Config) Validate() error {
 	ports := []named{{"port", c.Port}, {"grpc-port", c.GRPCPort}}
 	if c.clustered() {
 		ports = append(ports, named{"raft-port", c.RaftPort}, named{"peer-port", c.PeerPort}, named{"gossip-port", c.GossipPort})
+	}
+	if _, port, ok := hostAndPort(c.Console); ok && !strings.HasSuffix(c.Console, ":") {
+		ports = append(ports, named{"console", port})
+	} else if c.consoleOnOwnPort() {
+		bad("console is %q: it must be on, off or host:port, such as 127.0.0.1:8080", c.Console)
 	}
 	for n, p := range ports {
 		if same := slices.IndexFunc(ports[:n], func(o named) bool { return o.port == p.port }); same >= 0 && p.port != 0 {

@@ -29,7 +29,6 @@ import (
 	"rollcall/server/internal/adminapi"
 	"rollcall/server/internal/audit"
 	"rollcall/server/internal/callers"
-	"rollcall/server/internal/console"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/explain"
 	"rollcall/server/internal/fanout"
@@ -39,7 +38,6 @@ import (
 	"rollcall/server/internal/overview"
 	"rollcall/server/internal/timers"
 	"rollcall/server/internal/transfer"
-	"rollcall/server/internal/web"
 	"rollcall/server/peers"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
@@ -50,10 +48,12 @@ type Node struct {
 	cfg        Config
 	log        *slog.Logger
 	http, grpc net.Listener
-	parts      []part // in the order of their start
+	console    net.Listener // may be http; nil: the console is off
+	parts      []part       // in the order of their start
 
 	persistent *raftstore.Store
 	router     *consistency.Router
+	guard      *access.Guard
 	presence   *presence.Tracker
 	drain      drain.State
 	registry   *registry.Registry
@@ -108,6 +108,10 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	}
 	n.add("UDP socket", nil, func() error { return ignoreClosed(udp.Close()) })
 	if n.grpc, err = n.listen(listenTCP, cfg.GRPCPort, "grpc-port"); err != nil {
+		return n, err
+	}
+	consolePlace, err := n.listenForConsole()
+	if err != nil {
 		return n, err
 	}
 	metrics := prometheus.NewRegistry()
@@ -194,6 +198,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		return n, err
 	}
 	guard := access.New(cfg.access(token, auditLog, notes.Add), router, network, n.log, metrics)
+	n.guard = guard
 	n.add("access", guard.Start, guard.Close)
 	tls, err := access.NewTLS(cfg.tls(), guard, metrics)
 	if err != nil {
@@ -260,7 +265,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	metrics.MustRegister(newMonitor(n.registry, engine, checker))
 	operator := operator{nodes, &backups{peers.NewBackups(n.persistent, cluster), network, guard, cfg.Node}, n.lifecycle, levels, clients}
 	httpGate := access.NewGate(guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: operator, Configs: configs, Listeners: configListeners})
-	nacosAPI := httpapi.New(httpapi.Config{Version: version, Port: n.http.Addr().(*net.TCPAddr).Port}, udp, httpGate, n.registry, engine, guard, metrics, n.log)
+	nacosAPI := httpapi.New(httpapi.Config{Version: version, Port: n.http.Addr().(*net.TCPAddr).Port, Console: cfg.consoleOnMainPort()}, udp, httpGate, n.registry, engine, guard, metrics, n.log)
 	n.add("udp", nacosAPI.Start, nacosAPI.Close)
 	httpLog := n.log.With("component", "http")
 	recent := activity.New(cfg.Node, engine.Delays)
@@ -269,7 +274,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	directory := instances.New(n.registry, router, n.presence, checker, questions)
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls, Version: version, Log: httpLog,
-		Instances: directory, Events: eventLog, Callers: callersOfNodes, Viewers: viewers, Activity: recent, Listeners: configListeners,
+		Instances: directory, Events: eventLog, Callers: callersOfNodes, Viewers: viewers, Activity: recent, Listeners: configListeners, Console: consolePlace,
 		Metrics:       promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}),
 		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),
@@ -279,8 +284,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 			Registry: n.registry, Router: router, Instances: directory, Events: eventLog, Callers: callersOfNodes, Checker: checker,
 		}, questions),
 	}))
-	port := web.New(web.Config{ShutdownTimeout: cfg.ShutdownTimeout / 2, TLS: tls}, n.http, httpLog, console.FrontEnd(), nacosAPI.FrontEnd(), ownAPI)
-	n.add("http", port.Start, port.Close)
+	n.serveHTTP(tls, httpLog, nacosAPI.FrontEnd(), ownAPI)
 	if n.lifecycle != nil {
 		n.add("lifecycle", n.lifecycle.Start, n.lifecycle.HandOver)
 	}
@@ -336,6 +340,9 @@ func (n *Node) Start() error {
 		}
 	}
 	n.log.Info("node started", "http", n.http.Addr().String(), "grpc", n.grpc.Addr().String(), "data", n.cfg.DataDir)
+	if url := n.ConsoleURL(); url != "" {
+		n.log.Info("web console", "url", url)
+	}
 	return nil
 }
 

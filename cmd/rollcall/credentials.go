@@ -123,7 +123,7 @@ func (t *tool) token(ctx context.Context, cl *client.Admin) (string, error) {
 	if token := strings.TrimSpace(os.Getenv("ROLLCALL_TOKEN")); token != "" {
 		return token, nil
 	}
-	if t.profile != nil && t.profile.TokenFile != "" && slices.Contains(t.servers, t.server) {
+	if !t.asOperator && t.profile != nil && t.profile.TokenFile != "" && slices.Contains(t.servers, t.server) {
 		token, err := textfile.Line(t.profile.TokenFile)
 		if err != nil {
 			return "", fmt.Errorf("token-file of the context %s: %w", t.context, err)
@@ -135,6 +135,9 @@ func (t *tool) token(ctx context.Context, cl *client.Admin) (string, error) {
 		return "", err
 	}
 	logins, operator := savedLogins(), ""
+	if t.asOperator {
+		logins = nil
+	}
 	if ofThisMachine(at.Host) {
 		operator = server.OperatorToken(t.dataDir, at.HostPort())
 	}

@@ -38,7 +38,7 @@ func groupCommands(root *cobra.Command) {
 		title    string
 		commands []string
 	}{
-		{"Find out what is wrong:", []string{"status", "explain", "events", "audit", "checks", "watch"}},
+		{"Find out what is wrong:", []string{"status", "console", "explain", "events", "audit", "checks", "watch"}},
 		{"Services and their callers:", []string{"service", "instance", "subscribers", "clients", "graph", "namespace", "appconfig"}},
 		{"Run a cluster:", []string{"server", "config", "secret", "node", "snapshot", "switch", "healthcheck", "bench"}},
 		{"Access:", []string{"login", "logout", "whoami", "user", "role", "token", "auth", "ca"}},

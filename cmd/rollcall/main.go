@@ -40,7 +40,7 @@ func newRoot() *cobra.Command {
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.SetOut(os.Stdout)
 	root.SetErr(printable.Writer(os.Stderr))
-	root.AddCommand(newServer(), newStatus(), newExplain(), newConfig(), newSecret(), newService(), newNamespace(), newInstance(), newWatch(), newEvents(), newChecks(), newAppConfig(), newNode(), newSnapshot(), newContext(), newLogin(), newLogout(), newWhoami(), newAudit(), newUser(), newRole(), newToken(), newAuth(), newCA(), newHealthcheck(), newBench(), newBenchLimit(), newVersion())
+	root.AddCommand(newServer(), newStatus(), newExplain(), newConfig(), newSecret(), newService(), newNamespace(), newInstance(), newWatch(), newEvents(), newChecks(), newAppConfig(), newNode(), newSnapshot(), newContext(), newLogin(), newLogout(), newWhoami(), newConsole(), newAudit(), newUser(), newRole(), newToken(), newAuth(), newCA(), newHealthcheck(), newBench(), newBenchLimit(), newVersion())
 	root.AddCommand(newSubscribers(), newClients(), newGraph())
 	root.AddCommand(newSwitch())
 	root.InitDefaultCompletionCmd()

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -33,15 +32,15 @@ node leave" removes it permanently.`,
 			if err != nil {
 				return err
 			}
-			return serve(c.Context(), cfg, warnings)
+			return serve(c, cfg, warnings)
 		},
 	}
 	addSettings(c.Flags())
 	return c
 }
 
-// serve runs a node until ctx ends.
-func serve(ctx context.Context, cfg server.Config, warnings []string) error {
+// serve runs a node until the context of the command ends.
+func serve(c *cobra.Command, cfg server.Config, warnings []string) error {
 	log, err := newLogger(cfg.LogLevel, cfg.LogFormat)
 	if err != nil {
 		return err
@@ -61,14 +60,16 @@ func serve(ctx context.Context, cfg server.Config, warnings []string) error {
 	if err := node.Start(); err != nil {
 		return errors.Join(err, node.Close())
 	}
+	stopAnnouncing := announceFirstStart(c, node)
 	var failure error
 	limit := cfg.ShutdownTimeout
 	select {
-	case <-ctx.Done():
+	case <-c.Context().Done():
 	case <-node.Left():
 		limit += server.LeaveTimeout
 	case failure = <-node.Failed():
 	}
+	stopAnnouncing()
 	log.Info("stopping", "within", limit)
 	closeCh := make(chan error, 1)
 	go func() { closeCh <- node.Close() }()

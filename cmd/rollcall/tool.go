@@ -18,6 +18,8 @@ import (
 
 // tool has the common options of the commands that call a server.
 type tool struct {
+	asOperator bool // saved logins do not count
+
 	command    *cobra.Command // that has the flags
 	server     string         // after check: the one of servers that is called
 	dataDir    string

@@ -16,6 +16,7 @@ type Caller struct {
 	login   string    // that of the password, or the id of a secret
 	expires time.Time // of the login; zero: never
 	session string    // id of a login that can be ended alone; see [Guard.BeginSession]
+	link    *digest   // of the session that a link has begun; see [Guard.BeginLinkSession]
 	changes *atomic.Uint64
 	find    func() rights // reads the present rights
 	known   atomic.Pointer[rights]

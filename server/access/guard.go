@@ -96,6 +96,9 @@ type Guard struct {
 	nameless  map[origin]*Caller // callers without a login
 	owner     *Caller
 
+	links        *lru.Cache[digest, time.Time] // unused ones, with their ends
+	linkSessions *lru.Cache[digest, *Caller]
+
 	report     report
 	refusals   *Refusals
 	auditLimit *rate.Limiter
@@ -122,6 +125,8 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 		reg.MustRegister(g.denied)
 	}
 	g.logins, _ = lru.New[string, *Caller](maxLogins) // fails only for a size of 0
+	g.links, _ = lru.New[digest, time.Time](maxLinks)
+	g.linkSessions, _ = lru.NewWithEvict(maxLinks, func(digest, *Caller) { g.changes.Add(1) })
 	g.passwords = newPasswords()
 	g.owner, g.nameless = g.operator(), make(map[origin]*Caller)
 	for _, o := range []origin{{}, {trusted: true}, {own: true}, {trusted: true, own: true}} {
@@ -187,6 +192,8 @@ func (g *Guard) byToken(token, from string) *Caller {
 				return g.refused(errLogin)
 			}
 			return g.owner
+		case strings.HasPrefix(token, linkSessionPrefix):
+			c = g.byLinkSession(token)
 		case strings.HasPrefix(token, secretPrefix):
 			c = g.bySecret(token)
 		default:

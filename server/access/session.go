@@ -35,6 +35,7 @@ func (g *Guard) BeginSession(ctx context.Context, name, password, from string) (
 
 // EndSession makes the token of a session invalid on all nodes. It ignores any other caller.
 func (g *Guard) EndSession(ctx context.Context, c *Caller) error {
+	g.EndLinkSession(c)
 	if c.session == "" {
 		return nil
 	}
@@ -52,8 +53,8 @@ func (g *Guard) EndSession(ctx context.Context, c *Caller) error {
 // Session describes a caller and its present rights.
 func (g *Guard) Session(c *Caller) api.Session {
 	r := c.rights()
-	s := api.Session{User: c.Name, Roles: []string{}, Permissions: []string{}, Rules: []api.Rule{}, Enforced: !g.cfg.Observe}
-	if c == g.owner {
+	s := api.Session{User: c.Name, Roles: []string{}, Permissions: []string{}, Rules: []api.Rule{}, Enforced: !g.cfg.Observe, NoUsers: !g.HasUsers()}
+	if c == g.owner || c.link != nil {
 		s.Roles = append(s.Roles, RoleAdmin)
 	} else if c.Name != "" {
 		s.Roles = slices.AppendSeq(s.Roles, maps.Keys(decode[userRecord](g.router.Record(userKey(c.Name))).Roles))

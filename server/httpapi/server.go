@@ -88,6 +88,7 @@ type Operator interface {
 
 // Config of the front end.
 type Config struct {
+	Console bool   // the port also serves the web console
 	Version string // of Rollcall
 	Port    int    // of HTTP
 }
@@ -126,10 +127,15 @@ func (s *Server) Close() error {
 }
 
 func redirect(q *request) (any, error) {
-	q.w.Header().Set("Location", "/nacos/") // relative: a proxy may serve HTTPS
+	q.w.Header().Set("Location", "nacos/") // relative: a proxy may serve HTTPS, or add a prefix
 	return answer{status: http.StatusFound}, nil
 }
 
 func (s *Server) page(q *request) (any, error) {
-	return answer{http.StatusOK, "text/html;charset=UTF-8", []byte("<!doctype html><title>Rollcall</title><h1>Rollcall " + q.toUsers(s.cfg.Version) + "</h1><p>A service registry for Nacos clients. State: <a href=\"/readyz\">/readyz</a>, <a href=\"/metrics\">/metrics</a>, <a href=\"/nacos/v1/ns/operator/metrics?onlyStatus=false\">counts</a>.</p>\n")}, nil
+	var console string
+	if s.cfg.Console {
+		console = ` Open the <a href="../console/">console</a>.`
+	}
+	return answer{http.StatusOK, "text/html;charset=UTF-8", []byte("<!doctype html><title>Rollcall</title><h1>Rollcall " + q.toUsers(s.cfg.Version) + "</h1><p>A service registry for Nacos clients." + console +
+		" State: <a href=\"../readyz\">/readyz</a>, <a href=\"../metrics\">/metrics</a>, <a href=\"v1/ns/operator/metrics?onlyStatus=false\">counts</a>.</p>\n")}, nil
 }

@@ -50,7 +50,7 @@ func TestServer_Paths(t *testing.T) {
 	}{
 		"GET /nacos/actuator/prometheus":                   {200, "rollcall_services 0", ""},
 		"GET /nacos/actuator/metrics":                      {200, `{"names":["rollcall_`, ""},
-		"GET /nacos":                                       {302, "", "Location: /nacos/"},
+		"GET /nacos":                                       {302, "", "Location: nacos/"},
 		"GET /nacos/":                                      {200, "Rollcall 1.2.3", "Content-Type: text/html;charset=UTF-8"},
 		"GET /nacos/index.html":                            {200, "Rollcall 1.2.3", ""},
 		"GET /":                                            {404, "Not found", "Content-Type: text/html;charset=utf-8"},

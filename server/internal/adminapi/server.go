@@ -44,6 +44,7 @@ type Backend struct {
 	Activity      *activity.Recorder
 	Explainer     *explain.Explainer
 	Operator      Operator
+	Console       Console
 	TLS           *access.TLS  // nil: plain text only
 	Metrics       http.Handler // for Prometheus
 	Version       string       // of Rollcall

@@ -12,7 +12,7 @@ import (
 func sessionRoutes() []route {
 	return []route{
 		call("GET", "session", access.Open, "The user, roles and permissions of the caller", session),
-		call("POST", "session", access.Open, "Log in with a name and a password; the answer sets a cookie", beginSession),
+		call("POST", "session", access.Open, "Log in with a name and a password, or with a link; the answer sets a cookie", beginSession),
 		call("DELETE", "session", access.Open, "End the login of the cookie", endSession),
 	}
 }
@@ -37,6 +37,12 @@ func (q *request) setCookie(token string, seconds int) {
 	})
 }
 
+// replaceCookie also ends the operator's session in the former cookie, which nobody could log out of any more.
+func (q *request) replaceCookie(token access.Token) {
+	q.Backend.Accounts.EndLinkSession(q.Caller())
+	q.setCookie(token.Text, int(token.TTL.Seconds()))
+}
+
 func (q *request) requireSameOrigin() error {
 	if web.CrossOrigin(q.Request) {
 		return &api.Error{Code: api.CodeForbidden, Text: "a page of another site may not log in or out", Hint: "open the page at the address of this server"}
@@ -48,6 +54,12 @@ func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
 	if err := q.requireSameOrigin(); err != nil {
 		return api.Session{}, err
 	}
+	if login.Link != "" {
+		if login.User+login.Password != "" {
+			return api.Session{}, invalid("send either a link, or a user and a password", "body.link excludes body.user and body.password")
+		}
+		return beginLinkSession(q, login.Link)
+	}
 	if login.User == "" || login.Password == "" {
 		return api.Session{}, invalid("send both", "body.user or body.password is missing")
 	}
@@ -56,7 +68,7 @@ func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
 		return s, &api.Error{Code: api.CodeUnauthenticated, Text: "the name or the password is wrong, or the user is disabled", Hint: "check both; an administrator can set a password with rollcall user password"}
 	}
 	if err == nil {
-		q.setCookie(token.Text, int(token.TTL.Seconds()))
+		q.replaceCookie(token)
 	}
 	return s, err
 }

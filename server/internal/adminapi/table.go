@@ -11,6 +11,7 @@ func table() []route {
 	return slices.Concat(
 		earlierRoutes(),
 		sessionRoutes(),
+		consoleRoutes(),
 		serviceListRoutes(),
 		namespaceRoutes(),
 		overviewRoutes(),

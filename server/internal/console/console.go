@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -54,6 +55,18 @@ func FrontEnd() web.FrontEnd {
 		{Method: http.MethodGet, Path: Path + "{$}", Permission: access.Open, Serve: serve, Summary: "The web console"},
 		{Method: http.MethodGet, Path: Path + "{file}", Permission: access.Open, Serve: serve, Summary: "A file of the web console", Parameters: web.ParametersOf("{file}", "")},
 	}}
+}
+
+// Alone returns the front ends of a port that serves only the console, and of api the routes that it calls.
+func Alone(api web.FrontEnd) []web.FrontEnd {
+	api.Routes = slices.DeleteFunc(slices.Clone(api.Routes), func(r web.Route) bool { return !strings.HasPrefix(r.Path, "/rollcall/v1/") })
+	unknown := func(w http.ResponseWriter, _ *http.Request, methods []string) bool {
+		if len(methods) == 0 {
+			web.Write(w, http.StatusNotFound, web.PlainText, []byte("Not found. This port serves only the web console at "+Path+", and /rollcall/v1.\n"))
+		}
+		return len(methods) == 0
+	}
+	return []web.FrontEnd{FrontEnd(), api, {Unrouted: unknown}}
 }
 
 func load(name string) file {

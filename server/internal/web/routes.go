@@ -133,7 +133,12 @@ func (t *router) unrouted(w http.ResponseWriter, r *http.Request, methods []stri
 		}
 	}
 	if len(methods) == 0 {
-		Write(w, http.StatusNotFound, "text/html;charset=utf-8", []byte("<!doctype html><title>404</title>Not found. Rollcall serves the naming API under /nacos, its description at /openapi.yaml, and /livez, /readyz and /metrics.\n"))
+		var console string
+		if t.paths["/console"] != nil {
+			console = "its web console at /console/, "
+		}
+		Write(w, http.StatusNotFound, "text/html;charset=utf-8", []byte("<!doctype html><title>404</title>Not found. Rollcall serves "+console+
+			"the naming API under /nacos, its description at /openapi.yaml, and /livez, /readyz and /metrics.\n"))
 		return
 	}
 	RefuseMethod(w, r, Allow(methods))

@@ -7,11 +7,12 @@ import './shell/shell.css'
 import { render } from 'preact'
 import { offlineSince } from './lib/api'
 import { bind } from './lib/keys'
-import { go, href } from './lib/router'
-import { loadSession, session } from './lib/session'
+import { go, href, place } from './lib/router'
+import { session } from './lib/session'
 import { theme } from './shell/header'
 import { sections } from './shell/pages'
 import { Shell } from './shell/shell'
+import { connect } from './shell/start'
 
 const applyTheme = () => document.documentElement.setAttribute('data-theme', theme.get())
 applyTheme()
@@ -20,8 +21,11 @@ theme.watch(applyTheme)
 for (const { name, key, allowed } of sections) if (key) bind(`g ${key}`, () => allowed() && go(href(name)))
 
 // The session is the cheapest call, so it also finds out when the node is back.
-const connect = () => loadSession().catch(() => undefined)
-void connect()
-setInterval(() => (offlineSince.get() || !session.get()) && connect(), 2000)
+const refresh = () => connect().catch(() => undefined)
+void refresh()
+setInterval(() => (offlineSince.get() || !session.get()) && refresh(), 2000)
+place.watch(() => place.get().params.has('login') && refresh())
+// Another tab may have logged in or out.
+document.addEventListener('visibilitychange', () => document.hidden || refresh())
 
 render(<Shell />, document.body)

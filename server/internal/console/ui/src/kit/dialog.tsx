@@ -50,6 +50,8 @@ export function Dialog({ title, onClose, wide, children }: DialogProps) {
 interface FormDialogProps extends DialogProps {
   /** The verb on the button. */
   action: string
+  /** Replaces the word Cancel. */
+  cancel?: string
   /** The dialog closes when it succeeds. Otherwise it shows the failure and keeps the input. */
   onSubmit: () => Promise<unknown>
   /** The action cannot be taken back. The children must state its consequence. */
@@ -59,7 +61,7 @@ interface FormDialogProps extends DialogProps {
   disabled?: boolean
 }
 
-export function FormDialog({ action, onSubmit, danger, confirmBy, disabled, children, ...dialog }: FormDialogProps) {
+export function FormDialog({ action, cancel, onSubmit, danger, confirmBy, disabled, children, ...dialog }: FormDialogProps) {
   const [typed, setTyped] = useState('')
   const { run, busy, failure } = useAction(() => onSubmit().then(dialog.onClose))
   const submit = (event: Event) => {
@@ -77,7 +79,7 @@ export function FormDialog({ action, onSubmit, danger, confirmBy, disabled, chil
         )}
         <FailureNotice of={failure} />
         <div class="row end">
-          <Button onClick={dialog.onClose}>{common.cancel}</Button>
+          <Button onClick={dialog.onClose}>{cancel ?? common.cancel}</Button>
           <Button
             submit
             writes

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { call, type Failure, failureOf, offlineSince, type Query, type Result, type Route } from './api'
 import { useAtom } from './atom'
-import { session } from './session'
+import { loginEnded, session } from './session'
 import { useStream } from './stream'
 import type { Update } from './types.gen'
 
@@ -66,15 +66,17 @@ export function useLoad<T>(key: string, load: (signal: AbortSignal) => Promise<T
     latest.current.reload = run
     void run()
     const unwatch = offlineSince.watch(() => offlineSince.get() || run())
+    const unwatchLogin = loginEnded.watch(() => loginEnded.get() || run())
     return () => {
       ended.abort()
       unwatch()
+      unwatchLogin()
     }
   }, [key, user])
 
   useEffect(() => {
     if (!every) return
-    const timer = setInterval(() => document.hidden || latest.current.reload(), every)
+    const timer = setInterval(() => document.hidden || loginEnded.get() || latest.current.reload(), every)
     return () => clearInterval(timer)
   }, [every])
 

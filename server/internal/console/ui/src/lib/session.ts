@@ -1,18 +1,66 @@
-import { call, failureOf } from './api'
+import { askForLogin, call, failureOf, loginRequest } from './api'
 import { atom } from './atom'
-import type { Rule, Session } from './types.gen'
+import type { Login, Rule, Session } from './types.gen'
 
 /** The user and their rights; undefined until the node has answered. The whole page renders again when it changes. */
 export const session = atom<Session | undefined>(undefined)
 
-/** Reads the session again. A cookie that is no longer valid is removed. */
-export async function loadSession() {
-  const next = await call('GET session', {}).catch(async (error) => {
+/** The login is no longer valid. The session keeps the former rights, so that the page and its input stay. */
+export const loginEnded = atom(false)
+
+/** Counts logouts and changes of the user. Nothing that was shown before one may stay. */
+export const visit = atom(0)
+
+let logins = 0 // an answer from before a login or logout is outdated
+
+/** Reports whether a caller has neither a login nor a right. */
+export const isStranger = (s = session.get()) => !!s?.enforced && !s.user && !s.permissions?.length
+
+function accept(next: Session) {
+  const former = session.get()
+  if (former?.user && former.user !== next.user) visit.set(visit.get() + 1)
+  if (JSON.stringify(next) !== JSON.stringify(former)) session.set(next)
+  loginEnded.set(false)
+}
+
+export async function logIn(login: Login) {
+  const next = await call('POST session', {}, login)
+  logins++
+  accept(next)
+  loginRequest.get()?.(true)
+}
+
+export async function logOut() {
+  try {
+    await call('DELETE session', {})
+  } finally {
+    logins++
+    await readSession().then(accept)
+  }
+}
+
+/** A cookie that is no longer valid is removed. */
+const readSession = () =>
+  call('GET session', {}).catch(async (error) => {
     if (failureOf(error).body.code !== 'unauthenticated') throw error
     await call('DELETE session', {}).catch(() => undefined) // it removes the cookie in any case
     return call('GET session', {})
   })
-  if (JSON.stringify(next) !== JSON.stringify(session.get())) session.set(next)
+
+/** Reads the session again, and asks for a login if it has ended. */
+export async function loadSession() {
+  const before = logins
+  const next = await readSession()
+  if (before !== logins) return
+  const [former, hadEnded] = [session.get(), loginEnded.get()]
+  if (!former || next.user || !(former.user || (isStranger(next) && !isStranger(former)))) {
+    accept(next)
+    if (hadEnded) loginRequest.get()?.(true) // another tab has logged in
+    return
+  }
+  if (former.noUsers !== next.noUsers) session.set({ ...former, noUsers: next.noUsers })
+  loginEnded.set(true)
+  if (!hadEnded) void askForLogin()
 }
 
 export type Permission = `${'service' | 'configuration' | 'operator'} ${'read' | 'write'}` | 'admin'

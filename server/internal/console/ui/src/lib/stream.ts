@@ -1,11 +1,12 @@
 import { useEffect, useRef } from 'preact/hooks'
-import { failureOf, reached, send } from './api'
+import { Failure, failureOf, reached, send } from './api'
 import { place } from './router'
-import { loadSession, session } from './session'
+import { loadSession, loginEnded, session } from './session'
+import { mayStream } from './turns'
 import type { ServiceName, Update } from './types.gen'
 
-// A tab has one stream for the topics of all its components. A hidden tab has none, because a browser
-// allows six connections to a host for all tabs together.
+// A tab has one stream for the topics of all its components. A hidden tab has none, and one of many
+// visible tabs may have to poll; see turns.ts.
 
 type Receiver = (update: Update) => void
 
@@ -37,9 +38,9 @@ export function useStream(topics: string[], receive: Receiver) {
 
 /** Opens the stream that the page needs now. */
 function adjust() {
-  const topics = document.hidden ? [] : [...new Set([...receivers].flatMap((r) => r.topics))].sort()
+  const topics = document.hidden || loginEnded.get() ? [] : [...new Set([...receivers].flatMap((r) => r.topics))].sort()
   const { namespace } = place.get()
-  const key = JSON.stringify([topics, namespace, session.get()?.user])
+  const key = JSON.stringify([topics, namespace, session.get()?.user, mayStream.get()])
   if (key === open?.key) return
   open?.closer.abort()
   open = { key, closer: new AbortController() }
@@ -51,9 +52,13 @@ function deliver(update: Update) {
 }
 
 async function follow(topics: string[], namespace: string, closed: AbortSignal) {
+  const poll = () => {
+    for (const topic of topics) deliver({ topic, revision: 0, reset: true })
+  }
   while (!closed.aborted) {
     try {
-      await read(topics, namespace, closed)
+      if (mayStream.get()) await read(topics, namespace, closed)
+      else poll()
     } catch (error) {
       const { code } = failureOf(error).body
       if (closed.aborted) return
@@ -61,7 +66,7 @@ async function follow(topics: string[], namespace: string, closed: AbortSignal) 
         reached(false) // the connection broke, or was silent
       else if (code === 'unauthenticated' || code === 'forbidden') await loadSession().catch(() => undefined)
       // A node that refuses the stream, as one with too many viewers does, may still answer reads.
-      else if (code !== 'offline') for (const topic of topics) deliver({ topic, revision: 0, reset: true })
+      else if (code !== 'offline') poll()
     }
     await new Promise((resume) => setTimeout(resume, retryPause))
   }
@@ -84,7 +89,10 @@ async function read(topics: string[], namespace: string, closed: AbortSignal) {
     rest = messages.pop() ?? ''
     for (const message of messages) {
       const data = message.split('\n').find((line) => line.startsWith('data: '))
-      if (data && !message.startsWith('event: error')) deliver(JSON.parse(data.slice('data: '.length)))
+      if (!data) continue
+      const content = JSON.parse(data.slice('data: '.length))
+      if (message.startsWith('event: error')) throw new Failure(content)
+      deliver(content)
     }
   }
 }
@@ -92,3 +100,5 @@ async function read(topics: string[], namespace: string, closed: AbortSignal) {
 document.addEventListener('visibilitychange', adjust)
 place.watch(() => setTimeout(adjust))
 session.watch(() => setTimeout(adjust))
+loginEnded.watch(() => setTimeout(adjust))
+mayStream.watch(adjust)

@@ -1,50 +1,120 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { Button, Menu } from '../kit/button'
-import { FormDialog } from '../kit/dialog'
+import { Dialog } from '../kit/dialog'
 import { Field, Input } from '../kit/form'
 import { Icon } from '../kit/icon'
+import { Card, Page } from '../kit/layout'
+import { FailureNotice, Notice } from '../kit/notice'
 import { toastFailure } from '../kit/toast'
-import { askForLogin, call, loginRequest } from '../lib/api'
+import { askForLogin, loginRequest } from '../lib/api'
 import { useAtom } from '../lib/atom'
 import { messages } from '../lib/i18n'
-import { loadSession, session } from '../lib/session'
+import { useAction } from '../lib/query'
+import { isStranger, loadSession, logIn, loginEnded, logOut, session } from '../lib/session'
+import { LinkCommand, offerAdministrator, startText } from './start'
 
 export const loginText = messages({
   logIn: ['Log in', '登录'],
   logOut: ['Log out', '退出登录'],
-  user: ['User', '用户名'],
-  password: ['Password', '密码'],
+  welcome: ['Welcome to Rollcall', '欢迎使用 Rollcall'],
+  noUsers: ['There are no users yet.', '目前还没有任何用户。'],
+  wrong: ['The user or the password is wrong', '用户名或密码错误'],
+  forgotten: [
+    'Check both. An administrator can set a new password, or enable a disabled user.',
+    '请检查后重试。管理员可以重设密码，或启用被禁用的用户。',
+  ],
+  ended: ['Your login has ended', '登录已失效'],
+  kept: ['Your input is kept. The page gets no updates until you log in.', '你的输入已保留。重新登录前，本页不会更新。'],
+  operator: ['Operator', '本机运维'],
 })
 const t = loginText
 
-/** Appears above the page whenever a call needs a login. */
-export function LoginDialog() {
-  const done = useAtom(loginRequest)
-  return done ? <Login done={done} /> : null
-}
+const operatorName = 'operator of this machine' // access.OperatorName
+const leave = () => logOut().catch(toastFailure)
 
-function Login({ done }: { done: (loggedIn: boolean) => void }) {
-  const [user, setUser] = useState(session.get()?.user ?? '')
+function LoginForm() {
+  const present = useAtom(session)
+  const [user, setUser] = useState(present?.user === operatorName ? '' : (present?.user ?? ''))
   const [password, setPassword] = useState('')
-  const submit = async () => {
-    session.set(await call('POST session', {}, { user, password }))
-    done(true)
+  const { run, busy, failure } = useAction(() => logIn({ user, password }))
+  const submit = (event: Event) => {
+    event.preventDefault()
+    void run()
   }
+  if (present?.noUsers)
+    return (
+      <div class="stack">
+        <p>{t.noUsers}</p>
+        <LinkCommand />
+      </div>
+    )
   return (
-    <FormDialog title={t.logIn} action={t.logIn} onSubmit={submit} onClose={() => done(false)}>
-      <Field label={t.user}>
+    <form class="stack" onSubmit={submit}>
+      <Field label={startText.user}>
         <Input name="user" autocomplete="username" required value={user} onChange={setUser} />
       </Field>
-      <Field label={t.password}>
+      <Field label={startText.password}>
         <Input name="password" type="password" autocomplete="current-password" required value={password} onChange={setPassword} />
       </Field>
-    </FormDialog>
+      {failure?.body.code === 'unauthenticated' ? (
+        <Notice tone="bad" title={t.wrong}>
+          {t.forgotten}
+        </Notice>
+      ) : (
+        <FailureNotice of={failure} />
+      )}
+      <Button submit kind="primary" busy={busy}>
+        {t.logIn}
+      </Button>
+    </form>
+  )
+}
+
+/** Takes the place of all pages for a caller without rights. */
+export function LoginPage() {
+  useEffect(() => document.querySelector<HTMLElement>('.login input')?.focus(), [])
+  return (
+    <div class="login">
+      <Page title={t.welcome}>
+        <Card>
+          <LoginForm />
+        </Card>
+      </Page>
+    </div>
+  )
+}
+
+/** Appears above the page whenever a call needs a login. */
+export function LoginDialog() {
+  const [done, ended] = [useAtom(loginRequest), useAtom(loginEnded)]
+  useEffect(() => {
+    if (done) loadSession().catch(() => undefined) // finds out whether a login has ended, and whether users exist
+  }, [done])
+  if (!done) return null
+  return (
+    <Dialog title={ended ? t.ended : t.logIn} onClose={() => done(false)}>
+      <div class="stack">
+        {ended && <p>{t.kept}</p>}
+        <LoginForm />
+      </div>
+    </Dialog>
+  )
+}
+
+/** Stays after the user has closed the dialog without a new login. */
+export function EndedNotice() {
+  if (!useAtom(loginEnded)) return null
+  return (
+    <Notice tone="warn" title={t.ended} actions={<Button onClick={askForLogin}>{t.logIn}</Button>}>
+      {t.kept}
+    </Notice>
   )
 }
 
 export function UserMenu() {
-  const user = useAtom(session)?.user
-  if (!user)
+  const present = useAtom(session)
+  if (!present || isStranger()) return null
+  if (!present.user)
     return (
       <Button kind="quiet" onClick={askForLogin}>
         {t.logIn}
@@ -53,12 +123,13 @@ export function UserMenu() {
   const face = (
     <>
       <Icon name="user" />
-      <bdi class="one-line">{user}</bdi>
+      <bdi class="one-line">{present.user === operatorName ? t.operator : present.user}</bdi>
     </>
   )
   return (
     <Menu quiet face={face}>
-      <Button onClick={() => call('DELETE session', {}).catch(toastFailure).then(loadSession)}>{t.logOut}</Button>
+      {present.noUsers && <Button onClick={() => offerAdministrator.set(true)}>{startText.first}</Button>}
+      <Button onClick={leave}>{t.logOut}</Button>
     </Menu>
   )
 }

@@ -9,10 +9,11 @@ import { useAtom } from '../lib/atom'
 import { duration } from '../lib/format'
 import { language, locale, messages } from '../lib/i18n'
 import { href, usePlace } from '../lib/router'
-import { session } from '../lib/session'
+import { isStranger, session, visit } from '../lib/session'
 import { Header } from './header'
-import { LoginDialog, loginText } from './login'
+import { EndedNotice, LoginDialog, LoginPage, loginText } from './login'
 import { sectionOf, sections } from './pages'
+import { FirstStart } from './start'
 
 const t = messages({
   skip: ['Skip to the content', '跳到正文'],
@@ -26,6 +27,7 @@ const t = messages({
 export function Shell() {
   useAtom(language)
   const known = useAtom(session)
+  const visits = useAtom(visit)
   const main = useRef<HTMLElement>(null)
   const { page, namespace } = usePlace()
   document.documentElement.lang = locale()
@@ -38,10 +40,11 @@ export function Shell() {
       <button type="button" class="skip button" onClick={() => main.current?.focus()}>
         {t.skip}
       </button>
-      <OfflineBanner />
-      <Header />
+      <Banner />
+      <Header key={visits} />
       <main ref={main} tabIndex={-1}>
-        {known && <Content key={`${page} ${namespace}`} page={page} />}
+        <FirstStart />
+{known && (isStranger() ? <LoginPage /> : <Content key={`${visits} ${page} ${namespace}`} page={page} />)}
       </main>
       <LoginDialog />
       <Toasts />
@@ -77,7 +80,7 @@ function Content({ page }: { page: string }) {
   )
 }
 
-function OfflineBanner() {
+function Banner() {
   const since = useAtom(offlineSince)
   return (
     <div class="banner" role="status">
@@ -86,6 +89,7 @@ function OfflineBanner() {
           <DataAge since={since} />
         </Notice>
       )}
+<EndedNotice />
     </div>
   )
 }

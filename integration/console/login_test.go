@@ -1,0 +1,84 @@
+package console
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/require"
+
+	"rollcall/integration"
+)
+
+func TestFirstStart_LinkLeadsToTheFirstAdministrator(t *testing.T) {
+	t.Parallel()
+	const password = "Qm4-vhtr-82Xw"
+	n := integration.StartNode(t)
+	register(t, n, "orders", 8080, nil)
+	link := strings.TrimSpace(n.RequireTool(t, "console"))
+	base, token, _ := strings.Cut(link, "#/?login=")
+
+	b := newTab(t, base)
+	b.do(chromedp.Navigate(link))
+	b.sees("Create the first administrator", "every client needs a login")
+	require.NotContains(t, eval[string](b, "navigation.entries().map((e) => e.url).join()"), token)
+	b.check("first-start")
+	b.click("Later")
+	b.click("Operator")
+	b.click("Create the first administrator")
+	b.fill("User", "anna")
+	b.fill("Password", password)
+	b.fill("Repeat the password", "another")
+	b.click("Create")
+	b.sees("The passwords differ")
+	b.fill("Repeat the password", password)
+	b.click("Create")
+	b.sees("Clients without a login use this node")
+	b.click("Create anyway")
+	b.sees("you are logged in", "anna")
+	require.Regexp(t, `anna.*ROLE_ADMIN`, n.RequireTool(t, "user", "list"))
+
+	b.visit("services")
+	b.sees("orders")
+	b.click("anna")
+	b.click("Log out")
+	b.sees("Welcome to Rollcall")
+	require.NotContains(t, b.text(), "orders")
+	require.NotContains(t, b.text(), "Services")
+
+	b.visit("?login=" + token)
+	b.sees("This link was used or has expired", "rollcall console")
+	b.fill("User", "anna")
+	b.fill("Password", "not the password")
+	b.click("Log in")
+	b.sees("The user or the password is wrong")
+	b.check("login")
+	require.Contains(t, n.Logs(), base)
+	require.NotContains(t, n.Logs(), token)
+}
+
+func TestLogin_Ends_PageAndInputStay(t *testing.T) {
+	t.Parallel()
+	const filter = "Name, ip:port or key=value"
+	// With --anonymous read no call of the page fails when the cookie is gone.
+	for _, anonymous := range []string{"auto", "read"} {
+		n := integration.StartNode(t, integration.WithArgs("--anonymous", anonymous))
+		password := n.AddUser(t, "anna", "admin")
+		register(t, n, "orders", 8080, nil)
+		b := open(t, n, "services")
+		b.logIn("anna", password)
+		b.fill(filter, "order")
+		b.sees("orders")
+
+		n.RequireTool(t, "auth", "rotate", "--now")
+		register(t, n, "orders-new", 8080, nil)
+		b.sees("Your login has ended")
+		b.click("Close")
+		b.sees("Your login has ended", "orders")
+		register(t, n, "orders-late", 8080, nil)
+		b.logIn("anna", password)
+		b.sees("orders-late")
+		b.lacks("Your login has ended")
+		require.Equal(t, "order", eval[string](b, "probe.find(%s).value", filter))
+	}
+}

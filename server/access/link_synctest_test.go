@@ -1,0 +1,40 @@
+package access
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/naming"
+)
+
+func TestLink_WorksOnceAndForAShortTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := guarded(t)
+		isAdmin := func(token string) bool { return g.byToken(token, elsewhere).May(Admin, naming.ServiceKey{}) }
+		begin := func(link string) string {
+			token, _, _ := g.BeginLinkSession(link, elsewhere)
+			return token.Text
+		}
+		first, _ := g.NewLink()
+		second, _ := g.NewLink()
+		late, _ := g.NewLink()
+		require.False(t, isAdmin(first), "a link is no token")
+
+		ended, expiring := begin(first), begin(second)
+		require.Empty(t, begin(first))
+		require.Empty(t, begin(""))
+		require.True(t, isAdmin(ended))
+		require.False(t, g.HasOperatorToken(g.byToken(ended, loopback)))
+		require.NoError(t, g.EndSession(t.Context(), g.byToken(ended, elsewhere)))
+		require.False(t, isAdmin(ended))
+
+		time.Sleep(linkTTL + time.Second)
+		require.Empty(t, begin(late))
+		require.True(t, isAdmin(expiring))
+		time.Sleep(g.cfg.TokenTTL)
+		require.False(t, isAdmin(expiring))
+	})
+}
