@@ -1,5 +1,5 @@
-# One configuration for both modules: `make lint` runs it over the root module and
-# over integration. Paths below are relative to this file.
+# One configuration for all modules: `make lint` runs it over the root module, integration
+# and the bundler of the console. Paths below are relative to this file.
 version: "2"
 
 run:

@@ -28,8 +28,10 @@ ARGS ?=
 # The race detector links C.
 RACE := CGO_ENABLED=1 $(GO)
 
-# The root module and the one with the tests that drive whole clusters.
-MODULES := . integration
+UI := server/internal/console/ui
+
+# The root module, the one with the tests that drive whole clusters, and the bundler of the console.
+MODULES := . integration $(UI)
 
 GOLANGCI_VERSION := v2.15.0
 GOLANGCI := $(CURDIR)/bin/golangci-lint-$(GOLANGCI_VERSION)
@@ -47,7 +49,7 @@ each-module = @rc=0; for m in $(MODULES); do echo "== module $$m"; (cd "$$m" && 
 
 .PHONY: help
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(firstword $(MAKEFILE_LIST))
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-19s %s\n", $$1, $$2}' $(firstword $(MAKEFILE_LIST))
 
 ## Running and building
 
@@ -67,8 +69,6 @@ proto: ## generate Go code from the .proto files
 	  [ $${#files[@]} -gt 0 ] || { echo 'no .proto files'; exit 0; }; \
 	  protoc --plugin=protoc-gen-go=bin/protoc-gen-go --proto_path=. --go_out=. --go_opt=paths=source_relative "$${files[@]}"; \
 	  printf 'generated from %s\n' "$${files[@]}"
-
-UI := server/internal/console/ui
 
 $(UI)/node_modules: $(UI)/package-lock.json
 	cd $(UI) && npm ci --ignore-scripts && touch node_modules
@@ -102,7 +102,7 @@ $(BENCHSTAT):
 ## Checks
 
 .PHONY: check
-check: fmt-check lint test gate race ## fmt-check, lint, test, gate, race
+check: fmt-check lint test gate race console-check test-console ## fmt-check, lint, test, gate, race, console-check, test-console
 
 .PHONY: fmt
 fmt: $(GOLANGCI) ## format all Go files
@@ -113,11 +113,11 @@ fmt-check: $(GOLANGCI) ## fail when a Go file is not formatted
 	$(GOLANGCI) fmt --diff
 
 .PHONY: lint
-lint: $(GOLANGCI) ## run the linters over both modules
+lint: $(GOLANGCI) ## run the linters over all modules
 	$(call each-module,$(GOLANGCI) run --allow-parallel-runners --config $(CURDIR)/.golangci.yml ./...)
 
 .PHONY: test
-test: ## the fast tests of both modules
+test: ## the fast tests of all modules
 	$(call each-module,$(GO) test $(GOTESTFLAGS) ./...)
 
 .PHONY: gate
@@ -147,10 +147,16 @@ test-cluster: build $(GOTESTSUM) ## real processes and whole clusters (RUN=regex
 test-console: build $(UI)/node_modules ## the web console in Chromium (RUN=regexp)
 	cd integration && ROLLCALL_TEST_CONSOLE=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 30m -run '$(RUN)' $(GOTESTFLAGS) ./console
 
+# The images are those of docs/console.md.
+.PHONY: console-screenshots
+console-screenshots: ## write the screenshots of the console into docs/images
+	ROLLCALL_TEST_IMAGES=$(CURDIR)/docs/images $(MAKE) test-console RUN='^TestScreenshots$$$$'
+
 # The second command runs the tests of one node on a build with the race detector.
 .PHONY: test-long
-test-long: build simulate ## before a release: all of integration at full size, clients and chaos included, and simulations
+test-long: build simulate console-check ## before a release: all of integration at full size, clients and chaos included, and simulations
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
+	ROLLCALL_LONG=1 $(MAKE) test-console
 	cd integration && ROLLCALL_RACE=1 $(GO) test -count=1 -timeout 30m -run '^Test([A-Z][0-9]|SDK)' $(GOTESTFLAGS) .
 
 .PHONY: test-chaos
