@@ -61,7 +61,23 @@ func openAs(t testing.TB, n *integration.Node, role, place string) *tab {
 // newTab returns an empty tab for the console at a URL.
 func newTab(t testing.TB, base string) *tab {
 	t.Helper()
-	ctx, end := chromedp.NewContext(browser(t), chromedp.WithNewBrowserContext())
+	return attach(t, browser(t), base, chromedp.WithNewBrowserContext())
+}
+
+// sibling returns an empty tab in the same profile, which stays visible as in a window of its own.
+func (b *tab) sibling() *tab {
+	b.t.Helper()
+	other := attach(b.t, b.ctx, b.base)
+	for _, visible := range []*tab{b, other} {
+		_, err := chromedp.Call(visible.ctx, emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true})
+		require.NoError(b.t, err)
+	}
+	return other
+}
+
+func attach(t testing.TB, parent context.Context, base string, options ...chromedp.ContextOption) *tab { //nolint:revive // t comes first in helpers
+	t.Helper()
+	ctx, end := chromedp.NewContext(parent, options...)
 	b := &tab{t: t, ctx: ctx, base: base}
 	t.Cleanup(func() {
 		end()

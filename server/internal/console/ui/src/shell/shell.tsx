@@ -44,7 +44,7 @@ export function Shell() {
       <Header key={visits} />
       <main ref={main} tabIndex={-1}>
         <FirstStart />
-{known && (isStranger() ? <LoginPage /> : <Content key={`${visits} ${page} ${namespace}`} page={page} />)}
+        {known && (isStranger() ? <LoginPage /> : <Content key={`${visits} ${page} ${namespace}`} page={page} />)}
       </main>
       <LoginDialog />
       <Toasts />
@@ -89,7 +89,7 @@ function Banner() {
           <DataAge since={since} />
         </Notice>
       )}
-<EndedNotice />
+      <EndedNotice />
     </div>
   )
 }

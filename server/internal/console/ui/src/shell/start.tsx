@@ -26,11 +26,18 @@ const t = messages({
   create: ['Create', '创建'],
   anyway: ['Create anyway', '仍然创建'],
   later: ['Later', '以后再说'],
-  clients: ['Clients without a login use this node, and will be refused.', '有未登录的客户端正在使用本节点，创建后它们将被拒绝。'],
+  clients: [
+    'Clients without a login use this node, and will be refused.',
+    '有未登录的客户端正在使用本节点，创建后它们将被拒绝。',
+  ],
   created: ['The administrator exists, and you are logged in.', '管理员已创建，你已登录。'],
   used: ['This link was used or has expired', '此链接已被使用或已过期'],
-  command: ['Run this on the machine of the node, and open the link that it prints:', '请在节点所在的机器上运行以下命令，并打开它输出的链接：'],
+  command: [
+    'Run this on the machine of the node, and open the link that it prints:',
+    '请在节点所在的机器上运行以下命令，并打开它输出的链接：',
+  ],
 })
+
 export { t as startText }
 
 export const offerAdministrator = atom(false)
@@ -99,7 +106,13 @@ function FirstAdministrator() {
     toast(t.created)
   }
   return (
-    <FormDialog title={t.first} action={force ? t.anyway : t.create} cancel={t.later} onSubmit={submit} onClose={() => offerAdministrator.set(false)}>
+    <FormDialog
+      title={t.first}
+      action={force ? t.anyway : t.create}
+      cancel={t.later}
+      onSubmit={submit}
+      onClose={() => offerAdministrator.set(false)}
+    >
       <p>{t.effect}</p>
       <Field label={t.user}>
         <Input name="user" autocomplete="username" required value={user} onChange={setUser} />
