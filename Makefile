@@ -150,7 +150,7 @@ test-console: build $(UI)/node_modules ## the web console in Chromium (RUN=regex
 # The images are those of docs/console.md.
 .PHONY: console-screenshots
 console-screenshots: ## write the screenshots of the console into docs/images
-	ROLLCALL_TEST_IMAGES=$(CURDIR)/docs/images $(MAKE) test-console RUN='^TestScreenshots$$$$'
+	ROLLCALL_TEST_IMAGES=$(CURDIR)/docs/images $(MAKE) test-console RUN=TestScreenshots
 
 # The second command runs the tests of one node on a build with the race detector.
 .PHONY: test-long
