@@ -63,7 +63,7 @@ func TestLogin_Ends_PageAndInputStay(t *testing.T) {
 	// With --anonymous read no call of the page fails when the cookie is gone.
 	for _, anonymous := range []string{"auto", "read"} {
 		n := integration.StartNode(t, integration.WithArgs("--anonymous", anonymous))
-		password := n.AddUser(t, "anna", "admin")
+		password := n.AddUser(t, "anna", "ROLE_ADMIN")
 		register(t, n, "orders", 8080, nil)
 		b := open(t, n, "services")
 		b.logIn("anna", password)

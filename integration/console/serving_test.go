@@ -50,7 +50,7 @@ func TestServing_TypedAddressesShowIt_AlsoBehindAProxy(t *testing.T) {
 		require.True(t, strings.HasPrefix(called, b.base) || called == proxied+"/rollcall/v1/session", called)
 	}
 
-	password := n.AddUser(t, "anna", "admin")
+	password := n.AddUser(t, "anna", "ROLE_ADMIN")
 	b.do(chromedp.Navigate(proxied + "/"))
 	b.logIn("anna", password)
 	b.visit("services")
@@ -66,7 +66,7 @@ func TestServing_WriteOfAnotherOrigin_IsRefused(t *testing.T) {
 		_, _ = io.WriteString(w, "<!doctype html><title>other</title>")
 	}))
 	t.Cleanup(other.Close)
-	b := openAs(t, n, "admin", "services")
+	b := openAs(t, n, "ROLE_ADMIN", "services")
 	addUser := func(name string) {
 		eval[bool](b, "fetch(%s, {method: 'POST', mode: 'no-cors', credentials: 'include'}).then(() => true, () => true)",
 			"http://"+n.Addr()+"/rollcall/v1/users?username="+name)
@@ -103,7 +103,7 @@ func TestServing_NodeStops_BannerUntilItIsBack(t *testing.T) {
 	t.Parallel()
 	const writable = "!!document.querySelector('[data-writes]:enabled')"
 	n := integration.StartNode(t)
-	b := openAs(t, n, "admin", "configurations")
+	b := openAs(t, n, "ROLE_ADMIN", "configurations")
 	b.until("a button changes something", func() bool { return eval[bool](b, writable) })
 	n.Stop(t)
 	b.sees("No connection to the node", "The data on this page is")

@@ -50,6 +50,7 @@ export interface Routes {
   'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; prune?: boolean; maxRemoved?: number }; body: Partial<Zip>; result: Imported }
   'POST configs/key': { query: {  }; body: undefined; result: undefined }
   'POST configs/search': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: Partial<ConfigSearch>; result: ConfigMatches }
+  'POST console/link': { query: {  }; body: undefined; result: ConsoleLink }
   'POST instances': { query: { namespace?: string; group?: string; service?: string }; body: Partial<Registration>; result: InstanceResult }
   'POST instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string; settle?: string; for?: string; reason?: string }; body: undefined; result: DrainResult }
   'POST namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
@@ -454,6 +455,12 @@ export interface ConfigWarning {
   column: number
 }
 
+export interface ConsoleLink {
+  token: string
+  expires: string
+  address?: string
+}
+
 export interface Counts {
   namespaces: number
   services: number
@@ -777,6 +784,7 @@ export interface LocalValue {
 export interface Login {
   user: string
   password: string
+  link?: string
 }
 
 export interface Namespace {
@@ -1055,6 +1063,7 @@ export interface Session {
   permissions: Array<string> | null
   rules: Array<Rule> | null
   enforced: boolean
+  noUsers?: boolean
 }
 
 export interface Step {
