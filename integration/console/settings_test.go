@@ -1,6 +1,8 @@
 package console
 
 import (
+	"crypto/sha256"
+	"encoding/base64"
 	"strings"
 	"testing"
 
@@ -103,7 +105,7 @@ func TestSettings_AccountsThatAnAdministratorCreatesWork(t *testing.T) {
 	require.Equal(t, 403, registers(token, "shop"))
 
 	b.click("Audit log")
-	b.sees("Namespace created shop", "Role created shop-team", "User created ben", "Token created", "Token deleted")
+	b.sees("Namespace created shop", "Role created shop-team", "User created ben", "roles.shop-team: true → removed", "Token created", "Token deleted")
 	require.NotContains(t, b.text(), password)
 	b.check("settings-audit")
 }
@@ -146,8 +148,26 @@ func TestSettings_SwitchAndBackupCanBeTakenBack(t *testing.T) {
 	choose("saved.slice(0, -1)")
 	b.sees("This is not valid")
 	require.False(t, b.offers("Restore…"))
+
+	sum := sha256.Sum256([]byte("another cluster"))
+	secret := base64.StdEncoding.EncodeToString(sum[:])
+	other := integration.StartNode(t, integration.WithSecret(secret))
+	other.Do(t, "POST", "/nacos/v1/cs/configs", integration.Params{"dataId": "far.txt", "group": "G", "content": "text"})
+	foreign := other.Do(t, "GET", "/rollcall/v1/snapshot", nil).Body
+	eval[bool](b, "!!(window.foreign = Uint8Array.from(atob(%s), (c) => c.charCodeAt(0)))", []byte(foreign))
+	choose("foreign")
+	b.sees("nothing was restored")
+	b.click("The secret is lost: leave out what is sealed")
+	b.click("Verify and dry run")
+	b.sees("This is left out", "public/G/far.txt")
+	b.click("The secret is lost: leave out what is sealed")
+	b.fill("Secret of the backup", secret)
+	b.click("Verify and dry run")
+	b.sees("The backup is intact", "Configurations 1")
+	b.lacks("This is left out")
+
 	choose("saved")
-	b.sees("The backup is intact", "A restore would")
+	b.sees("Configurations 0", "The backup is intact", "A restore would")
 	require.Equal(t, "23456", switchOf(t, n, name).Value)
 	b.check("settings-backup")
 	b.click("Restore…")

@@ -190,12 +190,12 @@ function Values({ of }: { of: AuditLine }) {
               </span>
             )}
             {before.has(path) && (
-              <del class="muted">
+              <span class="muted">
                 <Text>{before.get(path)}</Text>
-              </del>
+                {' → '}
+              </span>
             )}
-            {before.has(path) && after.has(path) && ' → '}
-            <Text>{after.get(path)}</Text>
+            {after.has(path) ? <Text>{after.get(path)}</Text> : <em>{translate(actions, 'removed')}</em>}
           </div>
         ))}
     </div>

@@ -165,17 +165,21 @@ function Restore() {
       </Field>
       {source.file && (
         <>
-          <Field label={t.secret} hint={t.secretHint}>
-            <Input
-              type="password"
-              autocomplete="new-password"
-              value={source.secret ?? ''}
-              onChange={(secret) => setSource({ ...source, secret })}
-            />
-          </Field>
-          <Checkbox value={!!source.withoutSealed} onChange={(withoutSealed) => setSource({ ...source, withoutSealed })}>
-            {t.withoutSealed}
-          </Checkbox>
+          {(!result || source.secret || source.withoutSealed) && (
+            <>
+              <Field label={t.secret} hint={t.secretHint}>
+                <Input
+                  type="password"
+                  autocomplete="new-password"
+                  value={source.secret ?? ''}
+                  onChange={(secret) => setSource({ ...source, secret })}
+                />
+              </Field>
+              <Checkbox value={!!source.withoutSealed} onChange={(withoutSealed) => setSource({ ...source, withoutSealed })}>
+                {t.withoutSealed}
+              </Checkbox>
+            </>
+          )}
           <FailureNotice of={failure} />
           {result && <Content title={t.valid} of={result} />}
           {effect}
