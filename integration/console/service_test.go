@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
@@ -90,7 +91,7 @@ func TestService_SafeToStopWaitsForEveryCaller(t *testing.T) {
 	eval[bool](b, `new MutationObserver(() => { window.saidSafe ||= probe.text().includes('Safe to stop') })
 		.observe(document.body, {subtree: true, childList: true, characterData: true}), true`)
 	b.click("Drain")
-	waiting := []string{"Do not stop yet.", "1 of 2 callers have the new list.", "Waiting for 127.0.0.77", "2 selected"}
+	waiting := []string{"Do not stop yet.", "1 of 2 callers have the new list.", "Waiting for integration 127.0.0.77", "2 selected"}
 	b.sees(waiting...)
 	b.check("service-draining")
 	require.False(t, eval[bool](b, "!!window.saidSafe"))
@@ -98,6 +99,7 @@ func TestService_SafeToStopWaitsForEveryCaller(t *testing.T) {
 	b.sees(waiting...)
 	require.NotContains(t, b.text(), "Safe to stop")
 
+	late.Collect(t, 100*time.Millisecond) // these pushes have timed out; the node repeats the last one
 	acknowledge(1)
 	b.sees("127.0.0.1:8080, 127.0.0.1:8081 out of traffic. Safe to stop.", "2 of 2 callers have the new list.")
 	b.click("Back into traffic")
