@@ -199,7 +199,7 @@ func (g *Guard) byToken(token, from string) *Caller {
 		default:
 			c = g.verify(token)
 		}
-		if c.Name != "" { // others must not displace those
+		if c.Name != "" && c.link == nil { // others must not displace those; links have their own table
 			g.logins.Add(token, c)
 		}
 	}

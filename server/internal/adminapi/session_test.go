@@ -23,7 +23,7 @@ func TestSession_DescribesTheCaller(t *testing.T) {
 	} {
 		require.JSONEq(t, want, n.do(t, get, header, nil).body)
 	}
-	require.JSONEq(t, `{"user":"","roles":[],"permissions":[`+data+`,"operator read"],"rules":[{"resource":"*:*:*","action":"rw"}],"enforced":true}`,
+	require.JSONEq(t, `{"user":"","roles":[],"permissions":[`+data+`,"operator read"],"rules":[{"resource":"*:*:*","action":"rw"}],"enforced":true,"noUsers":true}`,
 		open(t, operator{}, enforcing()).do(t, get, nil, nil).body, "before the first user")
 	require.Contains(t, start(t).do(t, get, nil, nil).body, `"enforced":false`)
 

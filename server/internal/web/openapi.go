@@ -88,6 +88,8 @@ func content(t reflect.Type) string {
 func tag(path string) string {
 	parts := strings.Split(strings.TrimPrefix(strings.TrimPrefix(path, "/nacos"), "/"), "/")
 	switch {
+	case parts[0] == "console":
+		return parts[0]
 	case len(parts) == 1:
 		return "node"
 	case len(parts) > 2 && parts[0] == "v3":
