@@ -80,6 +80,7 @@ func TestScreenshots(t *testing.T) {
 	save("drain", "en", "light")
 
 	b.visit("configuration?group=DEFAULT_GROUP&id=orders.yaml")
+	b.click("Close") // the toast of the drain
 	b.editorHas("pool-size")
 	b.typeAtLine(5, "6")
 	b.click("Review changes")
