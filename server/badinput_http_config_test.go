@@ -31,7 +31,12 @@ func badEndpointsConfig() (out []badEndpoint) {
 	}, history...)...)
 	add("/nacos/v2/cs/", badV2, append([][3]string{{"GET", "config/searchDetail", "pageNo=1&pageSize=1"}, {"GET", "history/detail", row}}, common...)...)
 	add("/nacos/v3/client/cs/", badV2, [3]string{"GET", "config", badConfig})
-	add("/nacos/v3/admin/cs/", badV2, append([][3]string{{"DELETE", "config/batch", "ids=1"}, {"GET", "config/export", badConfig}, {"GET", "listener", "ip=127.0.0.1"}}, v3...)...)
+	add("/nacos/v3/admin/cs/", badV2, append([][3]string{
+		{"DELETE", "config/batch", "ids=1"},
+		{"GET", "config/export", badConfig},
+		{"PUT", "config/metadata", badConfig + "&desc=d"},
+		{"GET", "listener", "ip=127.0.0.1"},
+	}, v3...)...)
 	for _, console := range []string{"/nacos/v3/console/cs/", "/v3/console/cs/"} {
 		add(console, badV2, append([][3]string{
 			{"DELETE", "config/batchDelete", "ids=1"},
