@@ -61,7 +61,10 @@ func (b *tab) exportBy(control string) map[string]string {
 	require.NoError(b.t, err)
 	b.click(control)
 	var saved *zip.ReadCloser
-	b.until("the zip is saved", func() bool { saved, err = zip.OpenReader(filepath.Join(folder, "configs-public.zip")); return err == nil })
+	b.until("the zip is saved", func() bool {
+		saved, err = zip.OpenReader(filepath.Join(folder, "configs-public.zip"))
+		return err == nil
+	})
 	files := map[string]string{}
 	for _, file := range saved.File {
 		content, err := fs.ReadFile(saved, file.Name)

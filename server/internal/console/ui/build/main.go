@@ -3,6 +3,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"log"
 	"os"
@@ -47,6 +48,9 @@ func writeLicenses(metafile string) error {
 	var packages []string
 	for _, match := range regexp.MustCompile(`"node_modules/((?:@[^/"]+/)?[^/"]+)/`).FindAllStringSubmatch(metafile, -1) {
 		packages = append(packages, match[1])
+	}
+	if len(packages) == 0 {
+		return errors.New("no package of node_modules is in the scripts: it must be a folder here, not a link")
 	}
 	slices.Sort(packages)
 	var all strings.Builder
