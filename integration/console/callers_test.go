@@ -107,7 +107,7 @@ func TestEvents_AreFilteredAndWaitForTheReader(t *testing.T) {
 	eval[bool](b, "scrollTo(0, 0), true")
 	n.RequireTool(t, "instance", "set", "orders", "127.0.0.1:8080", "--weight", "5")
 	n.RequireTool(t, "instance", "drain", "billing", "127.0.0.1:8081", "--reason", hostile)
-	b.sees("<script>alert(1)</script>", "weight=1 → weight=5", "Out of traffic billing")
+	b.sees("<script>alert(1)</script>", "weight=1 → weight=5", "Drained billing")
 	b.check("events")
 	b.click("Next page")
 	b.sees("51–55 of 55")

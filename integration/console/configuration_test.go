@@ -81,8 +81,15 @@ func TestConfiguration_FromCreationToGoingBack(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
 	b := openAs(t, n, "writer", "configuration")
+	storeConfig(t, n, "taken.yaml", "a: 1", nil)
 	b.fill("Data ID", "app.yaml")
 	b.typeAtLine(1, "pool: 1\rpool: 2")
+	for id, refusal := range map[string]string{"new one.yaml": "Use only A–Z", "taken.yaml": "A configuration with this name exists. Open it"} {
+		b.fill("Data ID", id)
+		b.sees(refusal)
+		require.False(t, b.offers("Review changes"), id)
+	}
+	b.fill("Data ID", "app.yaml")
 	b.sees("Syntax error in line 2")
 	b.click("Review changes")
 	b.sees("Publish anyway")
@@ -116,6 +123,7 @@ func TestConfiguration_FromCreationToGoingBack(t *testing.T) {
 
 	b.click("History")
 	b.sees("Created")
+	require.Contains(t, eval[string](b, "document.body.textContent"), "v1/config/history?")
 	b.check("configuration-history")
 	b.click("Compare")
 	b.editorHas("maxpool: 2\n", "maxpool: 20")

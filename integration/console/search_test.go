@@ -27,7 +27,7 @@ func TestSearch_ByKeyboardAlone(t *testing.T) {
 	}
 
 	// Enter comes before the answer.
-	for _, search := range [][2]string{{"orde", "orders"}, {"127.0.0.1:8082", "billing"}, {"zone=east", "stock"}} {
+	for _, search := range [][2]string{{"orde", "orders"}, {"127.0.0.1:8082", "billing&address=127.0.0.1%3A8082"}, {"zone=east", "stock"}} {
 		b.press("/" + search[0] + kb.Enter)
 		arrives("#/service?group=DEFAULT_GROUP&name=" + search[1])
 	}

@@ -37,7 +37,7 @@ func TestService_NewcomerDrainsTheFirstInstance(t *testing.T) {
 	b.sees("1 of 1 in traffic", "As registered")
 
 	b.press("d")
-	b.sees("127.0.0.1:8080 out of traffic. Safe to stop.", "Out of traffic: drained")
+	b.sees("127.0.0.1:8080 out of traffic. Safe to stop.", "Out of traffic: drained by hand ·")
 	require.Equal(t, api.InstanceDrained, instancesOf(t, n, "orders")[0].State)
 	b.click("End time…")
 	b.choose("End time", "After 1 h")

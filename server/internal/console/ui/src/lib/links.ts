@@ -12,3 +12,6 @@ export const configLink = (c: { namespace: string; group: string; dataId: string
   href('configuration', { ns: c.namespace, group: c.group, id: c.dataId, ...more })
 
 export const clientLink = (id: string) => href('clients', { id })
+
+/** Is serviceLink for a hit of a search. One by ip:port opens that instance. */
+export const hitLink = (s: ServiceName, q: string) => serviceLink(s, { address: /^([\d.]+|\[.+\]):\d+$/.test(q) && q })

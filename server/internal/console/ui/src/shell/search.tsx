@@ -6,7 +6,7 @@ import { common, failures } from '../kit/text'
 import { number } from '../lib/format'
 import { messages, translate } from '../lib/i18n'
 import { useKey } from '../lib/keys'
-import { configLink, serviceLink } from '../lib/links'
+import { configLink, hitLink } from '../lib/links'
 import { useQuery } from '../lib/query'
 import { go, href, usePlace } from '../lib/router'
 import { may } from '../lib/session'
@@ -59,7 +59,7 @@ function useHits(q: string) {
       (services.data?.items ?? []).map((s) => ({
         name: s.service,
         about: `${common.service} · ${s.group}`,
-        link: serviceLink(s),
+        link: hitLink(s, q),
       })),
     ),
     ...closest(

@@ -23,7 +23,7 @@ const t = messages({
   clients: [(n: number) => plural(n, 'client'), (n) => `${number(n)} 个客户端`],
   healthy: [(n: string, all: string) => `${n} of ${all} healthy`, (n, all) => `${n} / ${all} 健康`],
   empty: ['No instances in traffic', '没有在线实例'],
-  disabled: [(n: string) => `${n} out of traffic`, (n) => `${n} 个已下线`],
+  disabled: [(n: string) => `${n} out of traffic`, (n) => `${n} 个不接收流量`],
   application: ['Application', '应用'],
   unnamed: ['No name', '未命名'],
   search: ['Find a neighbour', '查找上下游'],

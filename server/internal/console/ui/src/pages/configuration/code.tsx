@@ -1,12 +1,17 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type * as Script from '../../editor'
 import { classes } from '../../kit/button'
-import { Await } from '../../kit/notice'
-import { language } from '../../lib/i18n'
+import { Await, Notice } from '../../kit/notice'
+import { Failure } from '../../lib/api'
+import { language, messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
 import './configuration.css'
 
 export type Editor = ReturnType<typeof Script.mount>
+
+const t = messages({
+  offline: ['The node does not answer. The editor opens when it is back.', '节点无应答，恢复后将自动打开编辑器。'],
+})
 
 const phrases = {
   en: { accept: 'Keep mine', reject: 'Take theirs' },
@@ -40,9 +45,9 @@ let script: typeof Script | undefined
 let failures = 0 // a browser remembers a failed import by its URL
 
 export async function loadEditor(): Promise<typeof Script> {
-  script ??= (await import(new URL(`editor.js${failures ? `?${failures}` : ''}`, location.href).href).catch((error) => {
+  script ??= (await import(new URL(`editor.js${failures ? `?${failures}` : ''}`, location.href).href).catch(() => {
     failures++
-    throw error
+    throw new Failure({ code: 'offline', text: '', hint: '' })
   })) as typeof Script
   return script
 }
@@ -51,7 +56,8 @@ type Props = Omit<Script.Options, 'phrases'> & { handle?: { current: Editor | un
 
 /** A content in the editor, which is loaded when it is first needed. */
 export function Source(props: Props) {
-  const loading = useLoad(script ? '' : 'editor', loadEditor)
+  const loading = useLoad(script ? '' : 'editor', loadEditor, { every: script ? 0 : 3000 })
+  if (!script && loading.failure) return <Notice tone="warn" title={t.offline} />
   return script ? <Mounted {...props} mount={script.mount} /> : <Await query={loading}>{() => null}</Await>
 }
 

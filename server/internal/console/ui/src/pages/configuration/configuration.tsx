@@ -2,7 +2,6 @@ import { useRef, useState } from 'preact/hooks'
 import { Button, Menu } from '../../kit/button'
 import { cli, curl } from '../../kit/commands'
 import { Text, Time } from '../../kit/display'
-import { Field, Input } from '../../kit/form'
 import { Icon } from '../../kit/icon'
 import { Page, Tabs } from '../../kit/layout'
 import { Await, FailureNotice, Notice } from '../../kit/notice'
@@ -18,6 +17,7 @@ import { Gray } from './gray'
 import { History } from './history'
 import { Listeners } from './listeners'
 import { author, changesOf, type Name, readLive, type Subject, type Version, words } from './model'
+import { NameFields, validName } from './name'
 import { Remove, removal } from './remove'
 
 const t = messages({
@@ -25,12 +25,14 @@ const t = messages({
   create: ['New configuration', '新建配置'],
   parts: ['Parts of the configuration', '配置的各部分'],
   by: [(n: number, who: string) => `Version ${n} by ${who}`, (n, who) => `版本 ${n}，由 ${who} 发布`],
+  noted: [(note: string) => `Note: ${note}`, (note) => `变更说明：${note}`],
   absent: ['This configuration does not exist', '该配置不存在'],
   onlyGray: ['This configuration has only gray releases', '该配置只有灰度内容'],
   back: ['If it was removed, its history can bring it back.', '如果已被删除，可从历史版本恢复。'],
 })
 
 const views = { history: History, listeners: Listeners, gray: Gray }
+const routes = { history: 'config/history', listeners: 'config/listeners', gray: 'configs/releases' }
 
 export function ConfigurationPage() {
   const { namespace, params } = usePlace()
@@ -51,7 +53,11 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
   const creating = !given.dataId
   const [typed, setTyped] = useState(given)
   const name = creating ? { ...typed, dataId: typed.dataId.trim(), group: typed.group.trim() || defaultGroup } : given
-  const query = useLoad(name.dataId && JSON.stringify(name), (signal) => readLive(name, signal), changesOf(name))
+  const query = useLoad(
+    !creating || validName(name) ? JSON.stringify(name) : '',
+    (signal) => readLive(name, signal),
+    changesOf(name),
+  )
   // What a publication has read counts until the query has something newer.
   const [read, setRead] = useState<{ version: Version; over?: Version }>()
   const latest = useRef(query.data)
@@ -85,7 +91,9 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       title={creating ? t.create : name.dataId}
       parent={[t.list, href('configurations')]}
       commands={
-        creating ? [command('set')] : [command(...(tab === 'gray' ? [tab, 'list'] : [tab ?? 'get'])), curl('config', { ...name })]
+        creating
+          ? [command('set')]
+          : [command(...(tab === 'gray' ? [tab, 'list'] : [tab ?? 'get'])), curl(tab ? routes[tab] : 'config', { ...name })]
       }
       about={
         !creating && (
@@ -94,7 +102,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
             {live.number && (
               <>
                 · <Text>{t.by(live.number, author(live))}</Text> · <Time at={live.modifiedMs} />
-                {live.note && <Text>{`“${live.note}”`}</Text>}
+                {live.note && <Text>{t.noted(live.note)}</Text>}
               </>
             )}
           </>
@@ -114,20 +122,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       }
     >
       {creating ? (
-        <div class="columns">
-          <Field label="Data ID">
-            <Input
-              mono
-              placeholder="app.yaml"
-              maxLength={256}
-              value={typed.dataId}
-              onChange={(dataId) => setTyped({ ...typed, dataId })}
-            />
-          </Field>
-          <Field label={common.group}>
-            <Input mono maxLength={128} value={typed.group} onChange={(group) => setTyped({ ...typed, group })} />
-          </Field>
-        </div>
+        <NameFields typed={typed} name={name} taken={!!live.number} onChange={setTyped} />
       ) : (
         <Tabs
           label={t.parts}

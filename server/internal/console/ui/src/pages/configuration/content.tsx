@@ -1,4 +1,4 @@
-import { useRef, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Badge, Facts, Status, Text } from '../../kit/display'
 import { Field, Input, Select } from '../../kit/form'
@@ -13,6 +13,7 @@ import { type Editor, Source } from './code'
 import { Conflict, conflictTitle } from './conflict'
 import { formOf } from './diff'
 import { attributes, differing, formatOf, readLive, type Subject, typeOfName, types, type Version, words } from './model'
+import { validName } from './name'
 import { type Publication, Review } from './review'
 import { syntaxText, useSyntax } from './syntax'
 
@@ -29,7 +30,6 @@ const t = messages({
   show: ['Show', '定位'],
   resolve: ['Compare and merge', '对比并合并'],
   kept: ['Your text is untouched.', '你的文本未受影响。'],
-  exists: ['A configuration with this name exists', '已存在同名配置'],
   merged: ['Merged. What differs from their version is marked.', '已合并，与对方版本的差异已标出。'],
   clashes: [
     (n: number) => `Places that both have changed: ${n}. Your lines stay unless you take theirs.`,
@@ -60,7 +60,12 @@ export function Content({ name, live, writable, changed, creating, settle, hidde
 
   const base = draft?.base ?? (creating ? {} : live)
   const mine: Version = { ...base, type: base.number ? base.type : typeOfName(name.dataId), ...draft?.edits, ...name }
-  const conflict = !!draft && !sending && (live.number ?? 0) !== (base.number ?? 0)
+  // The fields of the name say why it is refused.
+  const refused = creating && !sending && (!validName(name) || !!live.number)
+  useEffect(() => {
+    if (refused) setReviewing(false)
+  }, [refused])
+  const conflict = !creating && !!draft && !sending && (live.number ?? 0) !== (base.number ?? 0)
   const editable = writable || !!draft // an expired login takes the right away only until the next one
   const verdict = useSyntax(mine)
   const problem = verdict?.broken ? verdict : undefined
@@ -114,7 +119,7 @@ export function Content({ name, live, writable, changed, creating, settle, hidde
         <div role="status">
           <Notice
             tone="warn"
-            title={creating ? t.exists : conflictTitle(live)}
+            title={conflictTitle(live)}
             actions={<Button onClick={() => setReviewing(true)}>{t.resolve}</Button>}
           >
             {t.kept}
@@ -152,7 +157,7 @@ export function Content({ name, live, writable, changed, creating, settle, hidde
                   {t.discard}
                 </Button>
               )}
-              <Button kind="primary" writes disabled={!draft || !name.dataId || !mine.content} onClick={() => setReviewing(true)}>
+              <Button kind="primary" writes disabled={!draft || refused || !mine.content} onClick={() => setReviewing(true)}>
                 {t.review}
               </Button>
             </div>
@@ -205,7 +210,6 @@ export function Content({ name, live, writable, changed, creating, settle, hidde
           theirs={live}
           onClose={() => setReviewing(false)}
           onMerge={(edits, clashes) => {
-            settle()
             keep({ base: live, edits, clashes: live.number ? clashes : undefined })
           }}
         />

@@ -10,7 +10,7 @@ export const kinds = messages({
   'orphan-removed': ['Lost with its node', '随节点移除'],
   healthy: ['Healthy', '健康'],
   unhealthy: ['Unhealthy', '不健康'],
-  drained: ['Out of traffic', '已下线'],
+  drained: ['Drained', '已摘流'],
   undrained: ['Back in traffic', '已上线'],
   changed: ['Changed', '已修改'],
   'override-ended': ['Change by hand ended', '人工修改已结束'],

@@ -4,7 +4,7 @@ import { messages, translate } from '../../lib/i18n'
 import type { Instance } from '../../lib/types.gen'
 import { words } from './text'
 
-const causes = messages({
+export const healthCauses = messages({
   registered: ['as registered', '注册时指定'],
   connection: ['connected', '连接正常'],
   heartbeat: ['heartbeats', '心跳正常'],
@@ -25,7 +25,11 @@ export function Health({ of: { health, lastHeartbeat } }: { of: Instance }) {
       <Status tone={health.healthy ? 'good' : 'bad'}>{health.healthy ? words.healthy : words.unhealthy}</Status>{' '}
       <span class="muted">
         {'· '}{' '}
-        {health.cause === 'no-heartbeat' && lastHeartbeat ? <Silence since={lastHeartbeat} /> : translate(causes, health.cause)}
+        {health.cause === 'no-heartbeat' && lastHeartbeat ? (
+          <Silence since={lastHeartbeat} />
+        ) : (
+          translate(healthCauses, health.cause)
+        )}
       </span>
     </>
   )

@@ -1,8 +1,12 @@
 import { Text } from '../../kit/display'
 import { Await, Notice } from '../../kit/notice'
+import { clock } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
-import type { ServiceName } from '../../lib/types.gen'
+import type { Health, ServiceName, Step } from '../../lib/types.gen'
+import { causes } from '../events/words'
+import { healthCauses } from './cells'
 import { useLive } from './data'
+import { words } from './text'
 
 const reasons = messages({
   'in-traffic': ['In traffic', '正在接收流量'],
@@ -23,19 +27,38 @@ const reasons = messages({
   'nodes-disagree': ['The nodes disagree about it', '各节点的数据不一致'],
 })
 
+const t = messages({
+  on: [(node: string) => `on ${node}`, (node) => `节点 ${node}`],
+  by: [(who: string) => `by ${who}`, (who) => `操作人 ${who}`],
+})
+
+/** Says a step in the present language. One whose facts would not tell it keeps the sentence of the server. */
+function told({ step, cause, time, node, actor, text }: Step, health?: Health) {
+  if (!cause || !/^(registered|enabled|weight|health)$/.test(step)) return text
+  return [
+    cause === 'registered' && step !== 'registered' ? healthCauses.registered : translate(causes, cause),
+    cause === 'health check failed' && health?.text.split(' check failed: ')[1],
+    time && clock(time),
+    node && t.on(node),
+    cause === 'operator request' && actor && t.by(actor),
+  ]
+    .filter(Boolean)
+    .join(' · ')
+}
+
 /** Says why an address is in traffic, out of it, or gone. */
-export function Explanation({ of }: { of: ServiceName & { address: string; cluster: string } }) {
+export function Explanation({ of, health }: { of: ServiceName & { address: string; cluster: string }; health?: Health }) {
   return (
     <Await query={useLive('GET explain', of)}>
       {(page) => {
         const { reason = 'never-registered', steps } = page?.items?.[0] ?? {}
         const findings = steps?.filter((s) => s.result === 'stop' || s.result === 'note') ?? []
-        const health = reason === 'in-traffic' ? (steps?.filter((s) => s.step === 'health' && s.result === 'ok') ?? []) : []
         return (
           <Notice tone={reason === 'in-traffic' ? 'good' : 'warn'} title={translate(reasons, reason)}>
-            {[...health, ...findings].map((s) => (
+            {reason === 'in-traffic' && health?.healthy && <p>{`${words.healthy} · ${translate(healthCauses, health.cause)}`}</p>}
+            {findings.map((s) => (
               <p key={s.step}>
-                <Text whole>{s.text}</Text>
+                <Text whole>{told(s, health)}</Text>
               </p>
             ))}
           </Notice>

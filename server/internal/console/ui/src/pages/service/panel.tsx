@@ -32,7 +32,7 @@ export function InstancePanel({ of }: { of: ServiceName & { address: string; clu
   const { cluster: _, ...events } = of
   return (
     <Panel title={of.address} onClose={() => setParams({ address: '', in: '' })}>
-      <Explanation of={of} />
+      <Explanation of={of} health={instance?.health} />
       <FailureNotice of={failure} />
       {instance && <Details of={instance} />}
       <div class="part">

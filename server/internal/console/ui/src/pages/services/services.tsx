@@ -9,7 +9,7 @@ import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { number } from '../../lib/format'
 import { messages } from '../../lib/i18n'
-import { serviceLink } from '../../lib/links'
+import { hitLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { defaultGroup, usePlace } from '../../lib/router'
 import type { ServiceRow } from '../../lib/types.gen'
@@ -82,7 +82,7 @@ export function ServicesPage() {
                 rows={page.items}
                 rowKey={(s) => `${s.group}@@${s.service}`}
                 view={JSON.stringify([query, list.stale])}
-                link={serviceLink}
+                link={(s) => hitLink(s, q.trim())}
                 empty={empty}
                 columns={[
                   { title: common.service, cell: (s) => <Text>{s.service}</Text>, sort: sortBy('') },

@@ -60,7 +60,7 @@ const actions = messages({
   reset: ['reset', '已重置'],
   'set locally': ['set on one node', '已在单个节点设置'],
   'reset locally': ['reset on one node', '已在单个节点重置'],
-  drained: ['drained', '已摘除'],
+  drained: ['drained', '已摘流'],
   undrained: ['put back', '已恢复'],
   left: ['left', '已退出'],
   served: ['served', '已处理'],
