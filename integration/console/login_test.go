@@ -24,6 +24,16 @@ func TestFirstStart_LinkLeadsToTheFirstAdministrator(t *testing.T) {
 	require.NotContains(t, eval[string](b, "navigation.entries().map((e) => e.url).join()"), token)
 	b.check("first-start")
 	b.click("Later")
+	require.Contains(t, b.commands(), "curl -s http")
+
+	eval[bool](b, "!!fetch('../rollcall/v1/session', {method: 'DELETE'}).then(() => dispatchEvent(new Event('focus')))")
+	b.sees("Your login has ended", "in a new tab")
+	other := b.sibling()
+	other.do(chromedp.Navigate(strings.TrimSpace(n.RequireTool(t, "console"))))
+	other.sees("Create the first administrator")
+	eval[bool](b, "dispatchEvent(new Event('focus'))")
+	b.lacks("Your login has ended")
+
 	b.click("Operator")
 	b.click("Create the first administrator")
 	b.fill("User", "anna")
@@ -33,18 +43,22 @@ func TestFirstStart_LinkLeadsToTheFirstAdministrator(t *testing.T) {
 	b.sees("The passwords differ")
 	b.fill("Repeat the password", password)
 	b.click("Create")
-	b.sees("Clients without a login use this node")
+	b.sees("Clients without a login use this node", "--anonymous write")
 	b.click("Create anyway")
 	b.sees("you are logged in", "anna")
 	require.Regexp(t, `anna.*ROLE_ADMIN`, n.RequireTool(t, "user", "list"))
 
 	b.visit("services")
 	b.sees("orders")
+	require.Contains(t, b.commands(), "-u anna")
+	b.visit("service?name=-x")
+	b.until("the name is no flag", func() bool { return strings.Contains(b.commands(), " -- -x") })
 	b.click("anna")
 	b.click("Log out")
 	b.sees("Welcome to Rollcall")
 	require.NotContains(t, b.text(), "orders")
 	require.NotContains(t, b.text(), "Services")
+	require.NotContains(t, b.text(), "you are logged in")
 
 	b.visit("?login=" + token)
 	b.sees("This link was used or has expired", "rollcall console")
@@ -55,6 +69,26 @@ func TestFirstStart_LinkLeadsToTheFirstAdministrator(t *testing.T) {
 	b.check("login")
 	require.Contains(t, n.Logs(), base)
 	require.NotContains(t, n.Logs(), token)
+}
+
+func TestLogin_RightsInOneNamespace_StartsThere(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	n.Do(t, "POST", "/nacos/v1/cs/configs", integration.Params{"tenant": "shop", "dataId": "s.properties", "group": "DEFAULT_GROUP", "content": "a=1"})
+	n.AddUser(t, "anna", "ROLE_ADMIN")
+	for role, c := range map[string]struct{ rule, shown string }{
+		"team":   {"shop:*:*", "No services yet"},
+		"single": {"shop:DEFAULT_GROUP:config/s.properties", "s.properties"},
+	} {
+		n.RequireTool(t, "role", "allow", role, "r", c.rule)
+		b := open(t, n, "")
+		b.logIn(role, n.AddUser(t, role, role))
+		b.sees(c.shown)
+		require.Contains(t, eval[string](b, "location.hash"), "ns=shop")
+		b.visit("configuration?ns=other&id=a")
+		b.sees("You lack the permission")
+		require.False(t, b.offers("Try again"))
+	}
 }
 
 func TestLogin_Ends_PageAndInputStay(t *testing.T) {

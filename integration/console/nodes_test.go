@@ -13,7 +13,7 @@ func TestOverview_NamesAProblemAndLeadsToIt(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
 	b := open(t, n, "")
-	b.sees("Everything is all right", "1 node")
+	b.sees("Everything is all right", "1 node", "No services yet", "instance register")
 	b.check("overview-empty")
 	register(t, n, "orders", 8080, nil)
 	register(t, n, "orders", 8081, integration.Params{"healthy": "false"})
@@ -21,6 +21,13 @@ func TestOverview_NamesAProblemAndLeadsToIt(t *testing.T) {
 	b.check("overview")
 	b.click("Show")
 	b.until("the service is open", func() bool { return eval[bool](b, "location.hash.includes('name=orders')") })
+
+	b.visit("overview")
+	b.sees("1 / 1")
+	n.Stop(t)
+	b.sees("The present state is unknown", "? / 1")
+	b.visit("nodes")
+	b.sees("Unknown")
 }
 
 func TestNodes_DrainSilenceAndRemoval(t *testing.T) {

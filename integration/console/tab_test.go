@@ -163,6 +163,11 @@ func (b *tab) logIn(user, password string) {
 	b.until("the login ends", func() bool { return !b.offers("Password") })
 }
 
+// commands returns the commands that the page offers, also those in a closed menu.
+func (b *tab) commands() string {
+	return eval[string](b, "[...document.querySelectorAll('.code code')].map((c) => c.textContent).join(' ')")
+}
+
 func (b *tab) text() string { return eval[string](b, "probe.text()") }
 
 // sees waits until the page shows each text. Runs of white space count as one blank.

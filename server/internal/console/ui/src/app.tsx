@@ -5,10 +5,10 @@ import './style/layout.css'
 import './style/table.css'
 import './shell/shell.css'
 import { render } from 'preact'
-import { offlineSince } from './lib/api'
+import { offlineSince, writes } from './lib/api'
 import { bind } from './lib/keys'
 import { go, href, place } from './lib/router'
-import { session } from './lib/session'
+import { loginEnded, session } from './lib/session'
 import { theme } from './shell/header'
 import { sections } from './shell/pages'
 import { Shell } from './shell/shell'
@@ -27,5 +27,7 @@ setInterval(() => (offlineSince.get() || !session.get()) && refresh(), 2000)
 place.watch(() => place.get().params.has('login') && refresh())
 // Another tab may have logged in or out.
 document.addEventListener('visibilitychange', () => document.hidden || refresh())
+addEventListener('focus', refresh)
+writes.watch(() => loginEnded.get() && refresh())
 
 render(<Shell />, document.body)

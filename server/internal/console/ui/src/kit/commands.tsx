@@ -3,7 +3,7 @@ import { url } from '../lib/api'
 import { shell } from '../lib/format'
 import { messages } from '../lib/i18n'
 import { defaultNamespace, type Params, place } from '../lib/router'
-import { session } from '../lib/session'
+import { operatorName, session } from '../lib/session'
 import { Button, Menu } from './button'
 import { Icon } from './icon'
 import { common } from './text'
@@ -12,18 +12,30 @@ const t = messages({
   title: ['Commands for this page', '本页对应的命令'],
 })
 
-/** Returns a command of the command line for this server. inNamespace adds the present namespace. */
-export function cli(words: (string | false | undefined)[], inNamespace = false): string {
+type Word = string | false | undefined
+
+/**
+ * Returns a command of the command line for this server. inNamespace adds the present namespace.
+ * Arguments that users have named go into an inner list, because they may look like flags.
+ */
+export function cli(words: (Word | Word[])[], inNamespace = false): string {
   const server = new URL('..', location.href).href.slice(0, -1)
   const { namespace } = place.get()
   const elsewhere = !/^http:\/\/(127\.0\.0\.1|localhost):8848$/.test(server)
   const other = inNamespace && namespace !== defaultNamespace
-  return shell('rollcall', ...words, other && '--namespace', other && namespace, elsewhere && '--server', elsewhere && server)
+  const flags = [other && '--namespace', other && namespace, elsewhere && '--server', elsewhere && server]
+  const names = words.filter((word) => Array.isArray(word)).flat()
+  return names.some((name) => /^-/.test(name || ''))
+    ? shell('rollcall', ...words.flatMap((word) => (Array.isArray(word) ? [] : word)), ...flags, '--', ...names)
+    : shell('rollcall', ...words.flat(), ...flags)
 }
 
 /** Returns the curl command that reads a path below /rollcall/v1. */
-export const curl = (path: string, query?: Params) =>
-  shell('curl', '-s', session.get()?.user && '-u', session.get()?.user, url(path, query))
+export function curl(path: string, query?: Params): string {
+  const { user, noUsers } = session.get() ?? {}
+  const login = !noUsers && (user === operatorName ? 'USER' : user) // the operator has no password
+  return shell('curl', '-s', login && '-u', login, url(path, query))
+}
 
 /** Text to copy, such as a command. */
 export function Code({ children }: { children: string }) {

@@ -29,9 +29,15 @@ export function Notice({ tone, title, children, actions }: NoticeProps) {
 /** The translated code of a failure, with the cause and the next step in the words of the server. */
 export function FailureNotice({ of, retry }: { of: Failure | undefined; retry?: () => void }) {
   if (!of) return null
-  const { code, text, hint } = of.body
+  const { code, text } = of.body
+  const hint = !of.body.hint?.includes('/openapi.yaml') && of.body.hint // users of the console write no requests
+  const mayPass = !['invalid', 'forbidden', 'not-found'].includes(code)
   return (
-    <Notice tone="bad" title={translate(failures, code)} actions={retry && <Button onClick={retry}>{common.retry}</Button>}>
+    <Notice
+      tone="bad"
+      title={translate(failures, code)}
+      actions={mayPass && retry && <Button onClick={retry}>{common.retry}</Button>}
+    >
       {text && <Text whole>{hint ? `${text}; ${hint}` : text}</Text>}
     </Notice>
   )

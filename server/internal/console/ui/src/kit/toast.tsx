@@ -2,6 +2,7 @@ import { failureOf } from '../lib/api'
 import { atom, useAtom } from '../lib/atom'
 import { translate } from '../lib/i18n'
 import { useKey } from '../lib/keys'
+import { visit } from '../lib/session'
 import { Button } from './button'
 import { Status, Text } from './display'
 import { Icon } from './icon'
@@ -14,6 +15,7 @@ interface Toast {
 }
 
 const shown = atom<Toast | undefined>(undefined)
+visit.watch(() => shown.set(undefined))
 
 /** Confirms an action that has succeeded. With undo, the user can take it back for a while, also with the key u. */
 export function toast(text: string, undo?: () => Promise<unknown>) {

@@ -58,6 +58,9 @@ async function refusal(response: Response): Promise<Failure> {
   return new Failure({ code: codes[response.status] ?? 'internal', text: json.message ?? text, hint: '' })
 }
 
+/** Counts the changes that have succeeded. */
+export const writes = atom(0)
+
 /** Makes one request. It throws a Failure for anything but success. */
 export async function send(path: string, query: Params, init: RequestInit = {}): Promise<Response> {
   const response = await fetch(url(path, query), init).catch(() => init.signal?.throwIfAborted())
@@ -66,6 +69,7 @@ export async function send(path: string, query: Params, init: RequestInit = {}):
   reached(!absent)
   if (absent) throw new Failure({ code: 'offline', text: '', hint: '' })
   if (!response.ok) throw await refusal(response)
+  if ((init.method ?? 'GET') !== 'GET' && path !== 'session') writes.set(writes.get() + 1)
   return response
 }
 

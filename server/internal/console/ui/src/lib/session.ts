@@ -1,5 +1,5 @@
-import { askForLogin, call, failureOf, loginRequest } from './api'
-import { atom } from './atom'
+import { askForLogin, call, failureOf, loginRequest, offlineSince } from './api'
+import { atom, useAtom } from './atom'
 import type { Login, Rule, Session } from './types.gen'
 
 /** The user and their rights; undefined until the node has answered. The whole page renders again when it changes. */
@@ -8,8 +8,14 @@ export const session = atom<Session | undefined>(undefined)
 /** The login is no longer valid. The session keeps the former rights, so that the page and its input stay. */
 export const loginEnded = atom(false)
 
+/** Reports whether the page gets no updates, so that it must not claim that something is all right. */
+export const useOutdated = () => [useAtom(offlineSince), useAtom(loginEnded)].some(Boolean)
+
 /** Counts logouts and changes of the user. Nothing that was shown before one may stay. */
 export const visit = atom(0)
+
+/** The user of a login by link: access.OperatorName. */
+export const operatorName = 'operator of this machine'
 
 let logins = 0 // an answer from before a login or logout is outdated
 
@@ -55,7 +61,7 @@ export async function loadSession() {
   const [former, hadEnded] = [session.get(), loginEnded.get()]
   if (!former || next.user || !(former.user || (isStranger(next) && !isStranger(former)))) {
     accept(next)
-    if (hadEnded) loginRequest.get()?.(true) // another tab has logged in
+    if (hadEnded || (next.user && next.user !== former?.user)) loginRequest.get()?.(true) // another tab has logged in
     return
   }
   if (former.noUsers !== next.noUsers) session.set({ ...former, noUsers: next.noUsers })

@@ -10,7 +10,7 @@ import { askForLogin, loginRequest } from '../lib/api'
 import { useAtom } from '../lib/atom'
 import { messages } from '../lib/i18n'
 import { useAction } from '../lib/query'
-import { isStranger, loadSession, logIn, loginEnded, logOut, session } from '../lib/session'
+import { isStranger, loadSession, logIn, loginEnded, logOut, operatorName, session } from '../lib/session'
 import { LinkCommand, offerAdministrator, startText } from './start'
 
 export const loginText = messages({
@@ -29,7 +29,6 @@ export const loginText = messages({
 })
 const t = loginText
 
-const operatorName = 'operator of this machine' // access.OperatorName
 const leave = () => logOut().catch(toastFailure)
 
 function LoginForm() {

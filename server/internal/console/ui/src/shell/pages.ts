@@ -1,6 +1,6 @@
 import type { ComponentType } from 'preact'
 import { messages } from '../lib/i18n'
-import { may } from '../lib/session'
+import { may, type Resource } from '../lib/session'
 import { ClientsPage } from '../pages/clients/clients'
 import { ConfigurationPage } from '../pages/configuration/configuration'
 import { ConfigurationsPage } from '../pages/configurations/configurations'
@@ -28,7 +28,8 @@ export interface Section {
   name: keyof typeof titles
   /** The key after g. */
   key?: string
-  allowed: () => boolean
+  /** Without a resource: in any namespace. */
+  allowed: (where?: Resource) => boolean
   /** By their names in the URL. The entry leads to the one with its own name. */
   pages: Record<string, ComponentType>
 }
@@ -43,13 +44,13 @@ export const sections: Section[] = [
   {
     name: 'services',
     key: 's',
-    allowed: () => may('service read'),
+    allowed: (where) => may('service read', where),
     pages: { services: ServicesPage, service: ServicePage },
   },
   {
     name: 'configurations',
     key: 'c',
-    allowed: () => may('configuration read'),
+    allowed: (where) => may('configuration read', where),
     pages: { configuration: ConfigurationPage, configurations: ConfigurationsPage },
   },
   {
@@ -61,7 +62,7 @@ export const sections: Section[] = [
   {
     name: 'events',
     key: 'e',
-    allowed: () => may('service read') || may('configuration read'),
+    allowed: (where) => may('service read', where) || may('configuration read', where),
     pages: { events: EventsPage },
   },
   {

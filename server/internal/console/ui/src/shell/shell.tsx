@@ -8,8 +8,9 @@ import { askForLogin, failureOf, offlineSince } from '../lib/api'
 import { useAtom } from '../lib/atom'
 import { duration } from '../lib/format'
 import { language, locale, messages } from '../lib/i18n'
-import { href, usePlace } from '../lib/router'
-import { isStranger, session, visit } from '../lib/session'
+import { useQuery } from '../lib/query'
+import { href, hrefWith, usePlace } from '../lib/router'
+import { isStranger, scopeOf, session, visit } from '../lib/session'
 import { Header } from './header'
 import { EndedNotice, LoginDialog, LoginPage, loginText } from './login'
 import { sectionOf, sections } from './pages'
@@ -55,9 +56,22 @@ export function Shell() {
 function Content({ page }: { page: string }) {
   const [error, retry] = useErrorBoundary()
   const shown = useRef(false) // a page stays when the login expires, so that no input is lost
-  const first = sections.find((s) => s.allowed())
+  const { namespace, params } = usePlace()
+  const first = sections.find((s) => s.allowed({ namespace })) ?? sections.find((s) => s.allowed())
   const section = sectionOf(page)
   const Shown = section?.pages[page]
+  const lost = !shown.current && !params.has('ns') && !!section?.allowed() && !section.allowed({ namespace })
+  const namespaces = useQuery('GET namespaces', lost && { size: 500 })
+  if (lost) {
+    if (!namespaces.data && !namespaces.failure) return null
+    // A namespace in a rule may be a pattern, or may not exist yet.
+    const named = (session.get()?.rules ?? []).map((rule) => scopeOf(rule).namespace).filter((id) => !id.includes('*'))
+    const ns = [...(namespaces.data?.items ?? []).map((n) => n.id), ...named].find((id) => section?.allowed({ namespace: id }))
+    if (ns) {
+      location.replace(hrefWith({ ns }))
+      return null
+    }
+  }
   shown.current ||= !!section?.allowed()
   if (error) return <FailureNotice of={failureOf(error)} retry={retry} />
   if (Shown && shown.current) return <Shown />

@@ -27,14 +27,14 @@ const t = messages({
   anyway: ['Create anyway', '仍然创建'],
   later: ['Later', '以后再说'],
   clients: [
-    'Clients without a login use this node, and will be refused.',
-    '有未登录的客户端正在使用本节点，创建后它们将被拒绝。',
+    'Clients without a login use this node, and will be refused. To keep serving them until they have a login, first restart the node with --anonymous write.',
+    '有未登录的客户端正在使用本节点，创建后它们将被拒绝。如需在它们配置好账号前继续提供服务，请先加上 --anonymous write 重启节点。',
   ],
   created: ['The administrator exists, and you are logged in.', '管理员已创建，你已登录。'],
   used: ['This link was used or has expired', '此链接已被使用或已过期'],
   command: [
-    'Run this on the machine of the node, and open the link that it prints:',
-    '请在节点所在的机器上运行以下命令，并打开它输出的链接：',
+    'Run this on the machine of the node, and open the link that it prints in a new tab:',
+    '请在节点所在的机器上运行以下命令，并在新标签页中打开它输出的链接：',
   ],
 })
 

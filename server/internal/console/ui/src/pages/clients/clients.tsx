@@ -35,7 +35,7 @@ export function ClientsPage() {
   if (agent && !agents.some((a) => a.agent === agent)) versions.push([agent, agent.slice(0, 60)])
   const text = q || agent
   const commands = id
-    ? [cli(['clients', id]), curl('client', { id })]
+    ? [cli(['clients', [id]]), curl('client', { id })]
     : [cli(['clients', text && '--search', text, node && '--node', node]), curl('clients', query)]
   return (
     <Page title={t.title} commands={commands}>

@@ -84,7 +84,10 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
   const releases = live.releases?.length ?? 0
   const exists = !creating && !!(live.number || releases)
   const command = (...verb: string[]) =>
-    cli(['appconfig', ...verb, name.dataId || 'app.yaml', ...(name.group === defaultGroup ? [] : ['--group', name.group])], true)
+    cli(
+      ['appconfig', ...verb, [name.dataId || 'app.yaml'], ...(name.group === defaultGroup ? [] : ['--group', name.group])],
+      true,
+    )
 
   return (
     <Page

@@ -68,7 +68,7 @@ export function ConfigurationsPage() {
     value ? [`--${f}`, value] : [],
   )
   const commands = inContents
-    ? [cli(['appconfig', 'search', '-i', text || 'TEXT', '--namespace', namespace, ...flags])]
+    ? [cli(['appconfig', 'search', '-i', [text || 'TEXT'], '--namespace', namespace, ...flags])]
     : [cli(['appconfig', 'list', ...flags, gray && '--gray'], true), curl('configs', query)]
 
   const actions = (

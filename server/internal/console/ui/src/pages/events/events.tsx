@@ -33,7 +33,7 @@ export function EventsPage() {
   return (
     <Page
       title={t.title}
-      commands={[cli(['events', service, address, ...options]), curl('events', query)]}
+      commands={[cli(['events', [service, address], ...options]), curl('events', query)]}
       actions={
         <>
           {paused && <Status tone="idle">{t.paused}</Status>}

@@ -6,7 +6,7 @@ import { common } from '../../kit/text'
 import { duration, number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
-import { may } from '../../lib/session'
+import { may, useOutdated } from '../../lib/session'
 import type { NodeState } from '../../lib/types.gen'
 import { ProblemNotice } from '../overview/problems'
 import { NodeActions } from './actions'
@@ -50,12 +50,13 @@ const t = messages({
 export function NodesPage() {
   const nodes = useNodes()
   const overview = useQuery('GET overview', {}, { every: 3000 }).data
+  const outdated = useOutdated()
   const clustered = !!nodes && nodes.length > 1
-  const known = (cell: (n: NodeState) => string) => (n: NodeState) => (answers(n) ? cell(n) : '–')
+  const known = (cell: (n: NodeState) => string) => (n: NodeState) => (answers(n) && !outdated ? cell(n) : '–')
   return (
     <Page
       title={t.title}
-      about={clustered && overview && t.mayFail(overview.mayFail)}
+      about={clustered && !outdated && overview && t.mayFail(overview.mayFail)}
       commands={[cli(['node', 'list']), cli(['node', 'compare']), curl('nodes')]}
     >
       {overview?.problems?.map((p) => p.severity !== 'warning' && <ProblemNotice key={`${p.code} ${p.node}`} of={p} />)}
@@ -77,7 +78,11 @@ export function NodesPage() {
                 </span>
               ),
             },
-            { title: common.state, cell: (n) => <NodeStatus of={n} />, watch: (n) => `${answers(n)} ${n.ready}` },
+            {
+              title: common.state,
+              cell: (n) => (outdated ? <Status tone="idle">{t.unknown}</Status> : <NodeStatus of={n} />),
+              watch: (n) => `${answers(n)} ${n.ready}`,
+            },
             { title: t.role, cell: known((n) => translate(t, n.role) + (n.voter ? '' : `, ${t.noVote}`)), watch: (n) => n.role },
             { title: common.address, cell: (n) => <Text mono>{n.address}</Text> },
             {
@@ -93,7 +98,7 @@ export function NodesPage() {
           ]}
         />
       </Card>
-      {clustered && <Copies of={nodes} />}
+      {clustered && !outdated && <Copies of={nodes} />}
     </Page>
   )
 }

@@ -1,9 +1,8 @@
 import { Status, useNow } from '../../kit/display'
-import { offlineSince } from '../../lib/api'
-import { useAtom } from '../../lib/atom'
 import { plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { href } from '../../lib/router'
+import { useOutdated } from '../../lib/session'
 import { answers, copyOf, faultsOf, useNodes } from './agreement'
 
 const t = messages({
@@ -14,10 +13,10 @@ const t = messages({
   faulty: [(n: number) => `${plural(n, 'node needs', 'nodes need')} attention`, (n) => `${n} 个节点需要关注`],
 })
 
-/** The state of the nodes in the header. It shows nothing while the node cannot be reached. */
+/** The state of the nodes in the header. It shows nothing while the page gets no updates. */
 export function NodeSummary() {
-  const [nodes, now, offline] = [useNodes(), useNow(), useAtom(offlineSince)]
-  if (!nodes || offline) return null
+  const [nodes, now, outdated] = [useNodes(), useNow(), useOutdated()]
+  if (!nodes || outdated) return null
   const silent = nodes.filter((n) => !answers(n)).length
   const faulty = nodes.filter((n) => faultsOf(n).length).length
   const differ = nodes.some((holder) => holder.differs || nodes.some((origin) => copyOf(holder, origin, now).state === 'differs'))

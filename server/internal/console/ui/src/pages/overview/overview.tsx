@@ -7,15 +7,17 @@ import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
 import { href, usePlace } from '../../lib/router'
-import { may } from '../../lib/session'
+import { may, useOutdated } from '../../lib/session'
 import type { Overview } from '../../lib/types.gen'
 import { EventList } from '../events/list'
+import { NoServices } from '../services/services'
 import { ProblemNotice } from './problems'
 import { Trend } from './trend'
 
 const t = messages({
   title: ['Overview', '概览'],
   fine: ['Everything is all right', '一切正常'],
+  unknown: ['The present state is unknown', '当前状态未知'],
   problems: [(n: number) => `${plural(n, 'problem needs', 'problems need')} attention`, (n) => `${n} 个问题需要处理`],
   services: ['Services', '服务'],
   instances: ['Instances', '实例'],
@@ -38,6 +40,11 @@ export function OverviewPage() {
           <>
             <Problems of={report} />
             <Figures of={report} />
+            {seesServices && !report.counts.services && (
+              <Card flush>
+                <NoServices />
+              </Card>
+            )}
             {seesServices && (
               <Card flush title={t.latest} actions={<a href={href('events')}>{t.all}</a>}>
                 <EventList query={{ namespace, size: 8 }} compact />
@@ -52,11 +59,12 @@ export function OverviewPage() {
 
 function Problems({ of: report }: { of: Overview }) {
   const problems = report.problems ?? []
+  const outdated = useOutdated()
   return (
     <div class="stack problems">
       <p class="verdict" role="status">
-        <Status tone={!report.safe ? 'bad' : problems.length ? 'warn' : 'good'}>
-          {problems.length ? t.problems(problems.length) : t.fine}
+        <Status tone={outdated ? 'idle' : !report.safe ? 'bad' : problems.length ? 'warn' : 'good'}>
+          {outdated ? t.unknown : problems.length ? t.problems(problems.length) : t.fine}
         </Status>
       </p>
       {problems.map((p) => (
@@ -68,13 +76,14 @@ function Problems({ of: report }: { of: Overview }) {
 
 function Figures({ of: { counts, nodes } }: { of: Overview }) {
   const activity = useQuery('GET activity', {}, { every: 5000 }).data
+  const outdated = useOutdated()
   const samples = activity?.samples ?? []
   const [delay, last] = [samples.findLast((s) => s.pushes > 0)?.pushP99Ms, samples.at(-1)]
   const figures = [
     [t.services, number(counts.services), 'services'],
     [t.instances, number(counts.instances), 'services'],
     [t.connections, number(counts.connections), 'clients'],
-    [t.nodes, `${nodes?.filter((n) => n.ready).length} / ${nodes?.length}`, 'nodes'],
+    [t.nodes, `${outdated ? '?' : nodes?.filter((n) => n.ready).length} / ${nodes?.length}`, 'nodes'],
   ] as const
   return (
     <div class="figures">

@@ -42,7 +42,7 @@ export function HowToRegister({ service, kind }: { service: ServiceName; kind?: 
   return (
     <>
       <p>{t.how}</p>
-      <Code>{cli(['instance', 'register', name, example, ephemeral ? '--keep' : '--ephemeral=false'], true)}</Code>
+      <Code>{cli(['instance', 'register', [name, example], ephemeral ? '--keep' : '--ephemeral=false'], true)}</Code>
       <Code>{`${curl('instances', { ...service })} \\\n  -H 'Content-Type: application/json' \\\n  ${shell('-d', body)}`}</Code>
     </>
   )

@@ -66,8 +66,8 @@ export function ServicePage() {
       }
       actions={<RegisterButton service={service} kind={data?.kind} />}
       commands={[
-        cli([...command.split(' '), name], true),
-        ...(address ? [cli(['explain', name, address], true), cli(['instance', 'drain', name, address], true)] : []),
+        cli([...command.split(' '), [name]], true),
+        ...(address ? [cli(['explain', [name, address]], true), cli(['instance', 'drain', [name, address]], true)] : []),
         curl(route, service),
       ]}
     >

@@ -42,13 +42,12 @@ export function ServicesPage() {
   const sortBy = (order: string) => ({ active: sort === order, descending: !!order, set: () => setFilter({ sort: order }) })
   const count = (name: 'all' | (typeof states)[number]) => list.data && number(list.data.counts[name])
   const filtered = q || state || group || query.after
-  const first = { namespace, group: defaultGroup, service: 'orders' }
   const empty = filtered ? (
     <Empty title={t.noMatch}>
       <Button onClick={() => setFilter({ q: '', state: '', group: '' })}>{words.clearFilters}</Button>
     </Empty>
   ) : (
-    <Empty title={t.none}>{mayWrite(first) && <HowToRegister service={first} />}</Empty>
+    <NoServices />
   )
   return (
     <Page
@@ -126,6 +125,12 @@ export function ServicesPage() {
       </Card>
     </Page>
   )
+}
+
+/** Shows how to register the first instance. */
+export function NoServices() {
+  const first = { namespace: usePlace().namespace, group: defaultGroup, service: 'orders' }
+  return <Empty title={t.none}>{mayWrite(first) && <HowToRegister service={first} />}</Empty>
 }
 
 function Health({ of: { healthy, instances, states } }: { of: ServiceRow }) {
