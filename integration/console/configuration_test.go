@@ -81,7 +81,7 @@ func TestConfiguration_FromCreationToGoingBack(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
 	b := openAs(t, n, "writer", "configuration")
-	storeConfig(t, n, "taken.yaml", "a: 1", nil)
+	storeConfig(t, n, "taken.yaml", "a: 1", integration.Params{"group": "DEFAULT_GROUP"})
 	b.fill("Data ID", "app.yaml")
 	b.typeAtLine(1, "pool: 1\rpool: 2")
 	for id, refusal := range map[string]string{"new one.yaml": "Use only A–Z", "taken.yaml": "A configuration with this name exists. Open it"} {
