@@ -175,6 +175,7 @@ func (g *Guard) MakeAuthority(ctx context.Context) error {
 
 // ReplaceKeys makes a new key and deletes all others, which ends all logins.
 func (g *Guard) ReplaceKeys(ctx context.Context) error {
+	g.linkSessions.Purge()
 	old := g.records(collectionKeys)
 	if err := g.NewKey(ctx); err != nil {
 		return err

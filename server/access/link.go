@@ -44,10 +44,12 @@ func (g *Guard) BeginLinkSession(link, from string) (Token, api.Session, error) 
 	g.audit("login", OperatorName, from, nil, nil)
 	token := linkSessionPrefix + rand.Text()
 	key, c := digestOf(token), g.operator()
-	ofOperator := c.find
+	ofOperator, before := c.find, g.keys()
 	c.expires, c.link = time.Now().Add(g.cfg.TokenTTL), &key
 	c.find = func() rights {
-		if !g.linkSessions.Contains(key) {
+		now := g.keys()
+		replaced := len(before) > 0 && len(now) > 0 && now[0].number > before[len(before)-1].number // at any node
+		if replaced || !g.linkSessions.Contains(key) {
 			return rights{why: errToken}
 		}
 		return ofOperator()

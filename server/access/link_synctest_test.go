@@ -38,3 +38,22 @@ func TestLink_WorksOnceAndForAShortTime(t *testing.T) {
 		require.False(t, isAdmin(expiring))
 	})
 }
+
+func TestLink_SessionEndsWithAllLogins(t *testing.T) {
+	g := guarded(t)
+	for _, replace := range []func(){
+		func() { require.NoError(t, g.ReplaceKeys(t.Context())) },
+		func() { // as another node does
+			old := g.keys()
+			require.NoError(t, g.NewKey(t.Context()))
+			require.NoError(t, g.delete(t.Context(), keyKey(old[0].number)))
+		},
+	} {
+		link, _ := g.NewLink()
+		token, _, err := g.BeginLinkSession(link, elsewhere)
+		require.NoError(t, err)
+		require.True(t, g.byToken(token.Text, elsewhere).May(Admin, naming.ServiceKey{}))
+		replace()
+		require.False(t, g.byToken(token.Text, elsewhere).May(Admin, naming.ServiceKey{}))
+	}
+}
