@@ -15,11 +15,11 @@ import (
 	"rollcall/integration"
 )
 
-// instancesOf returns the instances of a service as the node has them.
-func instancesOf(t testing.TB, n *integration.Node, service string) []api.Instance {
+// instancesOf returns the instances of orders as the node has them.
+func instancesOf(t testing.TB, n *integration.Node) []api.Instance {
 	t.Helper()
 	var list api.List[api.Instance]
-	r := n.Do(t, "GET", "/rollcall/v1/instances", integration.Params{"service": service})
+	r := n.Do(t, "GET", "/rollcall/v1/instances", integration.Params{"service": "orders"})
 	require.NoError(t, json.Unmarshal([]byte(r.Body), &list), r.Body)
 	return list.Items
 }
@@ -38,18 +38,18 @@ func TestService_NewcomerDrainsTheFirstInstance(t *testing.T) {
 
 	b.press("d")
 	b.sees("127.0.0.1:8080 out of traffic. Safe to stop.", "Out of traffic: drained by hand ·")
-	require.Equal(t, api.InstanceDrained, instancesOf(t, n, "orders")[0].State)
+	require.Equal(t, api.InstanceDrained, instancesOf(t, n)[0].State)
 	b.click("End time…")
 	b.choose("End time", "After 1 h")
 	b.fill("Reason", hostile)
 	b.click("Save")
 	b.sees("A drain ends at", hostile)
-	require.NotZero(t, instancesOf(t, n, "orders")[0].Override.Drain.Until)
+	require.NotZero(t, instancesOf(t, n)[0].Override.Drain.Until)
 	b.check("service-drained")
 	b.click("Back into traffic")
 	b.sees("Back in traffic: 127.0.0.1:8080")
 	b.lacks("Safe to stop")
-	require.True(t, instancesOf(t, n, "orders")[0].InTraffic)
+	require.True(t, instancesOf(t, n)[0].InTraffic)
 
 	b.click("Weight…")
 	b.fill("Weight", "5")
@@ -57,12 +57,12 @@ func TestService_NewcomerDrainsTheFirstInstance(t *testing.T) {
 	b.sees("1 → 5")
 	b.click("Undo")
 	b.lacks("1 → 5")
-	require.Nil(t, instancesOf(t, n, "orders")[0].Override)
+	require.Nil(t, instancesOf(t, n)[0].Override)
 
 	b.click("Deregister…")
 	b.click("Deregister")
 	b.sees("Gone: deregistered", "No instances")
-	require.Empty(t, instancesOf(t, n, "orders"))
+	require.Empty(t, instancesOf(t, n))
 }
 
 func TestService_SafeToStopWaitsForEveryCaller(t *testing.T) {

@@ -12,17 +12,19 @@ import (
 	"rollcall/integration"
 )
 
-// switchOf returns a switch as the node has it.
-func switchOf(t testing.TB, n *integration.Node, name string) api.Switch {
+const triedSwitch = "pushCacheMillis"
+
+// switchOf returns triedSwitch as the node has it.
+func switchOf(t testing.TB, n *integration.Node) api.Switch {
 	t.Helper()
 	var list api.List[api.Switch]
 	n.Do(t, "GET", "/rollcall/v1/switches", nil).JSON(t, &list)
 	for _, s := range list.Items {
-		if s.Name == name {
+		if s.Name == triedSwitch {
 			return s
 		}
 	}
-	require.FailNow(t, "no switch "+name)
+	require.FailNow(t, "no switch "+triedSwitch)
 	return api.Switch{}
 }
 
@@ -112,7 +114,7 @@ func TestSettings_AccountsThatAnAdministratorCreatesWork(t *testing.T) {
 
 func TestSettings_SwitchAndBackupCanBeTakenBack(t *testing.T) {
 	t.Parallel()
-	const name = "pushCacheMillis"
+	const name = triedSwitch
 	n := integration.StartNode(t)
 	password := n.AddUser(t, "anna", "ROLE_ADMIN")
 	b := open(t, n, "")
@@ -123,11 +125,11 @@ func TestSettings_SwitchAndBackupCanBeTakenBack(t *testing.T) {
 		b.fill("Value", value)
 		b.click("Save")
 		b.sees(value + " Changed")
-		require.Equal(t, value, switchOf(t, n, name).Value)
+		require.Equal(t, value, switchOf(t, n).Value)
 	}
 	set("12345")
 	b.click("Undo")
-	b.until("the switch is reset", func() bool { return !switchOf(t, n, name).Changed })
+	b.until("the switch is reset", func() bool { return !switchOf(t, n).Changed })
 
 	// The page keeps the download instead of writing it to a folder, and then chooses it.
 	b.click("Backup")
@@ -168,7 +170,7 @@ func TestSettings_SwitchAndBackupCanBeTakenBack(t *testing.T) {
 
 	choose("saved")
 	b.sees("Configurations 0", "The backup is intact", "A restore would")
-	require.Equal(t, "23456", switchOf(t, n, name).Value)
+	require.Equal(t, "23456", switchOf(t, n).Value)
 	b.check("settings-backup")
 	b.click("Restore…")
 	b.sees("This replaces all persistent data")
@@ -176,7 +178,7 @@ func TestSettings_SwitchAndBackupCanBeTakenBack(t *testing.T) {
 	b.fill("Type restore to confirm", "restore")
 	b.click("Restore")
 	b.sees("The backup is restored")
-	require.False(t, switchOf(t, n, name).Changed)
+	require.False(t, switchOf(t, n).Changed)
 
 	b.click("Audit log")
 	b.sees("Backup restored", "Switch changed "+name+" 10000 → 12345 anna", "Switch reset")
