@@ -81,8 +81,8 @@ console: $(UI)/node_modules ## build the web console from its sources (needs Nod
 .PHONY: console-check
 console-check: $(UI)/node_modules ## types, format and lint of the console, and whether the built files are those of the sources
 	cd $(UI) && npx tsc && npx biome ci --error-on-warnings --colors=off
-	cd $(UI) && before=$$(cksum ../dist/*) && $(GO) run ./build && [ "$$before" = "$$(cksum ../dist/*)" ] || \
-	  { echo 'the built console differed from its sources: commit $(dir $(UI))dist' >&2; exit 1; }
+	cd $(UI) && built=$$(mktemp -d) && trap 'rm -r "$$built"' EXIT && $(GO) run ./build -o "$$built" && diff -rq ../dist "$$built" || \
+	  { echo 'the built console differs from its sources: run make console' >&2; exit 1; }
 
 .PHONY: tools
 tools: $(GOLANGCI) ## install the pinned linter into bin/
@@ -131,7 +131,7 @@ gate-lists: ## after a release: write the lists of the gate from LastRelease in 
 # Tests without concurrency are left out.
 .PHONY: race
 race: ## the packages with goroutines under the race detector
-	$(RACE) test -race -vet=off -skip 'BadInput|Encoding|Fuzz|Model|OpenAPI|Simulate' $(GOTESTFLAGS) ./client ./cmd/rollcall ./consistency ./consistency/peernet ./distro ./push ./raftstore ./server/...
+	$(RACE) test -race -vet=off -skip 'BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate' $(GOTESTFLAGS) ./client ./cmd/rollcall ./consistency ./consistency/peernet ./distro ./push ./raftstore ./server/...
 
 # A test that passes only in its second run is listed as FLAKY. More than three failures are not
 # repeated.

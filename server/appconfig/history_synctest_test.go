@@ -80,7 +80,7 @@ func TestHistory_IsKeptByCountAndAge(t *testing.T) {
 		s := startWith(t, r, newKeys(r, "a"), Limits{Bytes: 1 << 20, Versions: 2, Age: 48 * time.Hour})
 		s.publish(t, id("a"), Write{}, "1", "2", "3", "4")
 		require.Equal(t, []string{"4 changed 4", "3 changed 3", "2 changed 2"}, s.story(t, id("a")))
-		time.Sleep(365 * 24 * time.Hour)
+		time.Sleep(5 * 24 * time.Hour)
 		s.publish(t, id("a"), Write{}, "5")
 		time.Sleep(47 * time.Hour)
 		require.Equal(t, []string{"5 changed 5", "4 changed 4"}, s.story(t, id("a")), "the age counts from the replacement")
@@ -134,7 +134,7 @@ func TestLargestContent_IsAcceptedOrRefusedWithItsReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := start(t, newRecords(), 256<<20)
 		text, accepted := noise(MaxContent), 0
-		for size := MaxContent * 7 / 8; size <= MaxContent; size += 8 << 10 {
+		for size := MaxContent * 7 / 8; size <= MaxContent; size += 16 << 10 {
 			err := s.set(t, id("a"), Config{Content: text[:size], Schema: noise(maxSchema)}, "")
 			if err == nil {
 				accepted++

@@ -220,6 +220,7 @@ func TestStore_TakesOverWhatIsThere(t *testing.T) {
 func TestStore_AChangeWhileAllIsRead(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, r *records) {
 		require.NoError(t, s.set(t, id("a"), Config{Content: "1"}, ""))
+		synctest.Wait() // the first write starts maintenance
 		r.between = func() {
 			r.between = nil
 			require.NoError(t, s.set(t, id("a"), Config{Content: "2"}, ""))

@@ -4,6 +4,7 @@ package main
 import (
 	"cmp"
 	"errors"
+	"flag"
 	"fmt"
 	"log"
 	"os"
@@ -15,15 +16,15 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 )
 
-const out = "../dist"
-
 func main() {
-	if err := build(); err != nil {
+	out := flag.String("o", "../dist", "the folder that the built files replace")
+	flag.Parse()
+	if err := build(*out); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func build() error {
+func build(out string) error {
 	// Each script is complete: the editor shares no code with the application, which loads it by its URL.
 	entries, err := filepath.Glob("src/*.ts*")
 	if err = cmp.Or(err, os.RemoveAll(out)); err != nil {
@@ -40,11 +41,11 @@ func build() error {
 	if err := os.CopyFS(out, os.DirFS("static")); err != nil {
 		return err
 	}
-	return writeLicenses(result.Metafile)
+	return writeLicenses(out, result.Metafile)
 }
 
 // writeLicenses collects the licence of each package that is part of a script.
-func writeLicenses(metafile string) error {
+func writeLicenses(out, metafile string) error {
 	var packages []string
 	for _, match := range regexp.MustCompile(`"node_modules/((?:@[^/"]+/)?[^/"]+)/`).FindAllStringSubmatch(metafile, -1) {
 		packages = append(packages, match[1])
