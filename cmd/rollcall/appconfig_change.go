@@ -84,8 +84,8 @@ func newConfigRestore(t *tool) *cobra.Command {
 	r := &configRestoration{configWriter: configWriter{tool: t}}
 	c := t.configCommand("restore DATAID [POSITION]", "Publish a former version again; position 1 is the newest of them", r.readArgs, r.run)
 	c.Long = `Publish a former version again, with all its attributes. rollcall appconfig history shows two ways to
-name it. POSITION counts back from the present: 1 undoes the last change, and all positions shift with each
-change. --number takes the NUMBER of the version, which never changes.`
+name it. POSITION, the column VERSION, counts back from the present: 1 undoes the last change, and all positions
+shift with each change. --number takes the NUMBER of the version, which never changes.`
 	r.flags(c)
 	r.wait = t.configWaitFlag(c)
 	c.Flags().Int64Var(&r.number, "number", 0, "restore the version with this NUMBER in the history, instead of a POSITION")

@@ -15,7 +15,7 @@ import (
 
 func newConfigHistory(t *tool) *cobra.Command {
 	var all bool
-	const short = "List the versions of a configuration, also after its removal"
+	const short = "List the former versions of a configuration, also after its removal"
 	c := t.configCommand("history DATAID", short, cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) (err error) {
 		var versions []api.ConfigState
 		former := !all && t.output != "table" && !t.wide()
@@ -31,15 +31,19 @@ func newConfigHistory(t *tool) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return t.print(c.OutOrStdout(), versions, func(w io.Writer) { historyTable(w, versions) })
+		table := formerTable
+		if all {
+			table = historyTable
+		}
+		return t.print(c.OutOrStdout(), versions, func(w io.Writer) { table(w, versions) })
 	})
 	c.Long = short + `, the newest first.
 
-NUMBER never changes: get and restore take it with --number. POSITION counts the former versions back from
-the present, and shifts with each change: it is the argument of restore.
+VERSION is the position, counted back from the present. It shifts with each change, and is the argument of
+restore. NUMBER never changes: get and restore take it with --number.
 
 JSON and YAML have the five newest former versions with their contents; with --all, the rows of the table.`
-	c.Flags().BoolVar(&all, "all", false, "print every version in JSON and YAML too, without contents")
+	c.Flags().BoolVar(&all, "all", false, "also list the live version, removals and gray releases")
 	return c
 }
 
@@ -55,8 +59,18 @@ func formerVersions(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]
 	return versions, err
 }
 
+// formerTable begins with the columns that scripts know from release 7ef36c7.
+func formerTable(w io.Writer, versions []api.ConfigState) {
+	printf(w, "VERSION\tBYTES\tMD5\tPUBLISHED\tBY\tNUMBER\tNOTE\n")
+	for _, s := range versions {
+		if s.Position != 0 {
+			printf(w, "%d\t%d\t%s\t%s\t%s\t%s\t%s\n", s.Position, s.Bytes, s.MD5, changedAt(s), changedBy(s), numberCell(s.Number), cmp.Or(s.Note, "-"))
+		}
+	}
+}
+
 func historyTable(w io.Writer, versions []api.ConfigState) {
-	printf(w, "POSITION\tNUMBER\tACTION\tSTATE\tRELEASE\tBYTES\tMD5\tPUBLISHED\tBY\tNOTE\n")
+	printf(w, "VERSION\tNUMBER\tACTION\tSTATE\tRELEASE\tBYTES\tMD5\tPUBLISHED\tBY\tNOTE\n")
 	for _, s := range versions {
 		action := cmp.Or(s.Action, "-")
 		if s.Origin != 0 {

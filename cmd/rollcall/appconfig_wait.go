@@ -164,7 +164,7 @@ func checkStillServed(ctx context.Context, cl *client.Admin, name api.ConfigName
 			return nil
 		}
 	}
-	return fmt.Errorf("a later change has replaced version %d of %s before all listeners had confirmed it: see rollcall appconfig history %[2]s", number, name.DataID)
+	return fmt.Errorf("a later change has replaced version %d of %s before all listeners had confirmed it: see rollcall appconfig history --all %[2]s", number, name.DataID)
 }
 
 func confirmedSummary(name api.ConfigName, listeners int) string {

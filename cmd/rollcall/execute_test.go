@@ -109,7 +109,7 @@ func TestExecute_NodeOfAnEarlierRelease(t *testing.T) {
 	executeLine(t, "appconfig set b.yaml --app shop --tags x,y", 0, "published b.yaml")
 	executeLine(t, "appconfig list --name b* --type yaml", 0, "b.yaml")
 	executeLine(t, "appconfig list --name z*", 0, "note: the namespace")
-	executeLine(t, "appconfig history a", 0, "POSITION")
+	executeLine(t, "appconfig history a", 0, "VERSION")
 	for _, line := range []string{
 		"set b.yaml --tags=", "set a --note n", "set a --if-number 1", "set a --dry-run", "set a --keep-content --app x", "get a --number 1",
 		"restore a --number 1", "restore a 1 --note n", "remove a --if-number 1", "remove a --dry-run", "history a --all", "list -A", "list --gray", "list --tag x", "search x",

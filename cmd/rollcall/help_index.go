@@ -21,7 +21,7 @@ Who calls a service, and what does it call?      rollcall graph SERVICE
 Which service has this IP?                       rollcall explain IP
 Do all nodes agree?                              rollcall node compare
 List namespaces, or create one                   rollcall namespace list, rollcall namespace create ID
-Who changed a configuration?                     rollcall appconfig history DATAID
+Who changed a configuration?                     rollcall appconfig history DATAID --all
 Go back to a former configuration                rollcall appconfig restore DATAID 1
 Who changed anything else?                       rollcall audit
 What uses the memory?                            rollcall status
