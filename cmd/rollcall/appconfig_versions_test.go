@@ -45,7 +45,7 @@ func TestAppConfig_NumbersStayAndPositionsShift(t *testing.T) {
 	executeLine(t, "appconfig remove a --if-number 0", 1, "it has version 9")
 	executeLine(t, "appconfig remove a --dry-run", 0, "dry run")
 	executeLine(t, "appconfig remove a --if-number 9 --note unused", 0, "removed a")
-	executeLine(t, "appconfig history a", 0, "unused")
+	executeLine(t, "appconfig history a --all", 0, "unused")
 	executeLine(t, "appconfig get a --number 10", 1, "marks a removal")
 	executeLine(t, "appconfig get a --number 11", 1, "no version 11")
 }
