@@ -133,19 +133,24 @@ gate-lists: ## after a release: write the lists of the gate from LastRelease in 
 race: ## the packages with goroutines under the race detector
 	$(RACE) test -race -vet=off -skip 'BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate' $(GOTESTFLAGS) ./client ./cmd/rollcall ./consistency ./consistency/peernet ./distro ./push ./raftstore ./server/...
 
-# A test that passes only in its second run is listed as FLAKY. More than three failures are not
-# repeated.
+# $(call twice,packages) runs tests of integration. One that passes only in its second run is listed as
+# FLAKY. More than three failures are not repeated.
+define twice
+@rm -f bin/flaky.txt
+cd integration && rc=0; ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GOTESTSUM) --format standard-quiet --packages $(1) \
+  --rerun-fails=1 --rerun-fails-max-failures=3 --rerun-fails-report $(CURDIR)/bin/flaky.txt \
+  -- -count=1 -timeout 20m -run '$(RUN)' $(GOTESTFLAGS) || rc=$$?; \
+  touch ../bin/flaky.txt; sed -i -n 's|^[^.]*\.\([^/]*\): .* runs, 1 failures$$|FLAKY \1|p' ../bin/flaky.txt; cat ../bin/flaky.txt; exit $$rc
+endef
+
 .PHONY: test-cluster
 test-cluster: build $(GOTESTSUM) ## real processes and whole clusters (RUN=regexp); failed tests run a second time
-	@rm -f bin/flaky.txt
-	cd integration && rc=0; ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GOTESTSUM) --format standard-quiet --packages ./... \
-	  --rerun-fails=1 --rerun-fails-max-failures=3 --rerun-fails-report $(CURDIR)/bin/flaky.txt \
-	  -- -count=1 -timeout 20m -run '$(RUN)' $(GOTESTFLAGS) || rc=$$?; \
-	  touch ../bin/flaky.txt; sed -i -n 's|^[^.]*\.\([^/]*\): .* runs, 1 failures$$|FLAKY \1|p' ../bin/flaky.txt; cat ../bin/flaky.txt; exit $$rc
+	$(call twice,./...)
 
 .PHONY: test-console
-test-console: build $(UI)/node_modules ## the web console in Chromium (RUN=regexp)
-	cd integration && ROLLCALL_TEST_CONSOLE=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 30m -run '$(RUN)' $(GOTESTFLAGS) ./console
+test-console: export ROLLCALL_TEST_CONSOLE := 1
+test-console: build $(GOTESTSUM) $(UI)/node_modules ## the web console in Chromium (RUN=regexp)
+	$(call twice,./console)
 
 # The images are those of docs/console.md.
 .PHONY: console-screenshots

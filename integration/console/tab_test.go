@@ -102,12 +102,13 @@ func attach(t testing.TB, parent context.Context, base string, options ...chrome
 	return b
 }
 
-// note keeps errors, except those of requests to the node, which tests cause on purpose.
+// note keeps errors, except those that tests cause on purpose: refused calls, and requests to a stopped node.
 func (b *tab) note(m chromedp.ConsoleMessage) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	failed, ofAPI := m.Type == "error" || m.Exception != nil, m.Source == "network" && strings.Contains(m.URL, "/rollcall/v1/")
-	if failed && !ofAPI {
+	stopped := strings.HasPrefix(m.URL, b.base) && strings.Contains(m.Text, "net::ERR_CONNECTION_") // a browser loads the icon at any time
+	if failed && !ofAPI && !stopped {
 		b.faults = append(b.faults, m.URL+": "+m.Text)
 	}
 }
