@@ -244,7 +244,7 @@ func TestConfiguration_GrayReleaseAndReader(t *testing.T) {
 	b.click("Promote…")
 	b.editorHas("a: 10")
 	b.click("Promote")
-	b.sees("Version 4 is published")
+	b.sees("Version 4 is published", "1 of 1 listener")
 	b.lacks("Addresses")
 	b.click("Stop…")
 	b.click("Stop")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -192,7 +193,11 @@ func (b *tab) offers(name string) bool { return eval[bool](b, "!!probe.find(%s)"
 func (b *tab) click(name string) {
 	b.t.Helper()
 	var at []float64
-	b.until("the page offers "+name, func() bool { at = eval[[]float64](b, "probe.point(%s)", name); return len(at) > 0 })
+	b.until("the page offers "+name, func() bool { // at a place that is steady
+		before := at
+		at = eval[[]float64](b, "probe.point(%s)", name)
+		return len(at) > 0 && slices.Equal(at, before)
+	})
 	b.do(chromedp.MouseClickXY(at[0], at[1]), chromedp.MouseEvent(input.DispatchMouseEventTypeMouseMoved, 0, 0))
 }
 
