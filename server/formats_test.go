@@ -301,7 +301,8 @@ func (f *fixture) checkCluster(t *testing.T) {
 	for _, k := range []string{"1", "2", "3"} {
 		cfg := DefaultConfig()
 		cfg.Node, cfg.DataDir, cfg.Bind, cfg.SecretFile = "n"+k, f.unpack(t, "n"+k), network+k, secret
-		cfg.BootstrapExpect, cfg.Join = 3, network+"1:7847,"+network+"2:7847,"+network+"3:7847"
+		cfg.Port = 8748 // a node with the defaults has its ports on all addresses
+		cfg.BootstrapExpect, cfg.Join = 3, network+"1:7747,"+network+"2:7747,"+network+"3:7747"
 		cfg.ShutdownTimeout = time.Second
 		n, err := newNode(cfg)
 		if err != nil && strings.Contains(err.Error(), "assign requested address") {
