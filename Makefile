@@ -131,7 +131,7 @@ gate-lists: ## after a release: write the lists of the gate from LastRelease in 
 # Tests without concurrency are left out.
 .PHONY: race
 race: ## the packages with goroutines under the race detector
-	$(RACE) test -race -vet=off -skip 'BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate' $(GOTESTFLAGS) ./client ./cmd/rollcall ./consistency ./consistency/peernet ./distro ./push ./raftstore ./server/...
+	$(RACE) test -race -vet=off -skip 'BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate|^Test(Limit|Page|Publication)_|InSteps' $(GOTESTFLAGS) ./client ./cmd/rollcall ./consistency ./consistency/peernet ./distro ./push ./raftstore ./server/...
 
 # $(call twice,packages) runs tests of integration. One that passes only in its second run is listed as
 # FLAKY. More than three failures are not repeated.

@@ -226,9 +226,14 @@ func TestFormats(t *testing.T) {
 	require.GreaterOrEqual(t, len(formats), 4)
 	var running sync.WaitGroup // the tests wait most of the time, so more run at once than t.Parallel allows
 	defer running.Wait()
+	slots := make(chan struct{}, 5) // but not all: each hashes passwords, which is slow under the race detector
 	for _, format := range formats {
 		f := readFixture(t, format.Name())
-		run := func(name string, test func(*testing.T)) { t.Run(f.format+"/"+name, test) }
+		run := func(name string, test func(*testing.T)) {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			t.Run(f.format+"/"+name, test)
+		}
 		running.Go(func() {
 			for _, part := range []string{"log", "snapshot", "restored"} {
 				run("start "+part, func(t *testing.T) { f.checkStart(t, part) })
