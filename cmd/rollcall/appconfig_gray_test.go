@@ -3,6 +3,8 @@ package main
 import (
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -132,4 +134,23 @@ func TestGray_ImportNamesTheReleasesOfRollcall(t *testing.T) {
 	s = configLine(t, "", "import --group G "+from)
 	require.ErrorContains(t, s.err, "gray releases left out: 1")
 	require.NotContains(t, s.errs, "shop")
+}
+
+func TestGray_ImportSaysThatReleasesCouldNotBeListed(t *testing.T) {
+	from := startServer(t)
+	t.Setenv("ROLLCALL_SERVER", from)
+	configOut(t, "a", "set shop")
+	pass := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(&url.URL{Scheme: "http", Host: from}) }}
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/configs/releases") {
+			panic(http.ErrAbortHandler)
+		}
+		pass.ServeHTTP(w, r)
+	}))
+	defer proxy.Close()
+	t.Setenv("ROLLCALL_SERVER", startServer(t))
+	s := configLine(t, "", "import "+proxy.Listener.Addr().String())
+	require.NoError(t, s.err)
+	require.Contains(t, s.errs, "gray releases could not be listed")
+	require.Equal(t, "a", configOut(t, "", "get shop"))
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -155,6 +156,9 @@ func (i *configImport) nameReleases(ctx context.Context, source *client.Admin, n
 	all, err := source.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: namespace, Group: i.group})
 	if refusal, rollcall := errors.AsType[*api.Error](err); rollcall && refusal.Code != api.CodeNotFound {
 		return fmt.Errorf("list the gray releases of the source: %w", err)
+	}
+	if _, unanswered := errors.AsType[*url.Error](err); unanswered { // no failure: a proxy before Nacos may drop unknown paths
+		i.note("gray releases could not be listed, so those for tags and labels may be left out: %v", err)
 	}
 	for _, r := range all.Items {
 		if r.Rule.Addresses == "" || !slices.ContainsFunc(listed, func(k naming.ServiceKey) bool { return k.Group == r.Group && k.Name == r.DataID }) {
