@@ -27,7 +27,7 @@ type ImportOptions struct {
 	Note   string `query:"note"`   // for the history
 }
 
-// ImportQuery is the query of POST /rollcall/v1/configs/import, whose body is a zip.
+// ImportQuery is the query of POST /rollcall/v1/configs/import. The body is a zip.
 type ImportQuery struct {
 	Namespace string `query:"namespace"` // empty: public
 	// Group limits the import and Prune to one group, and is the group of files that are in no folder.

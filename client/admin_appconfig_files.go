@@ -28,7 +28,7 @@ func (c *Admin) ExportConfigs(ctx context.Context, s api.ConfigSelection, w io.W
 }
 
 // ImportConfigs publishes the configurations of a zip. The node checks all of them before it writes one. If
-// it refuses some or stops in the middle, the error comes with a result that says what was written.
+// it refuses some or stops in the middle, the error comes with a result that lists the written configurations.
 func (c *Admin) ImportConfigs(ctx context.Context, q api.ImportQuery, zip io.Reader) (api.Imported, error) {
 	return c.transfer(ctx, "import", queryOf(q), q.DryRun, zip)
 }

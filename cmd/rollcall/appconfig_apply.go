@@ -50,7 +50,7 @@ and needs --yes in a script.`,
 	return c
 }
 
-// openConfigFiles reads a folder or a zip, narrowed to --group, and warns of what it leaves out. Only entries
+// openConfigFiles reads a folder or a zip, narrowed to --group, and warns of skipped entries. Only entries
 // that exist stay in Unrecognized. The caller closes the bundle.
 func (t *tool) openConfigFiles(c *cobra.Command, source string) (*bundle.Bundle, error) {
 	b, err := bundle.Open(source, bundle.Options{DefaultGroup: t.group})

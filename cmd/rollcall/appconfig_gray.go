@@ -87,7 +87,7 @@ func newReleaseSet(t *tool) *cobra.Command {
 	return c
 }
 
-// noteMissingMain points to a mistyped name. It is silent for a caller who may write but not read.
+// noteMissingMain warns of a possibly mistyped data id. It prints nothing without the right to read.
 func noteMissingMain(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) {
 	if config, err := cl.ReadConfig(c.Context(), k); err == nil && config.Number == 0 {
 		printf(c.ErrOrStderr(), "note: %s in group %s has no main content, so all other clients get none. If the name is wrong, use rollcall appconfig gray stop\n", k.Name, k.Group)
