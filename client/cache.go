@@ -1,7 +1,12 @@
 package client
 
 import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,6 +17,7 @@ import (
 // cache holds the lists of all services that the application uses.
 type cache struct {
 	cfg      Config
+	log      *slog.Logger
 	notifier *notifier
 	disk     *diskCache                     // nil: none
 	stored   map[naming.ServiceKey]*Service // lists of the disk cache at the start; read only
@@ -28,15 +34,18 @@ type refresher interface{ refresh(svc naming.ServiceKey) }
 // entry holds the list of one service. The application sees shown, which comes from the
 // server, the disk cache or the failover files.
 type entry struct {
-	cache *cache
-	key   naming.ServiceKey
-	shown atomic.Pointer[snapshot] // nil: no list yet
+	listenerState
+	logged []*naming.Instance // list of the last log line; used by notify only
+	cache  *cache
+	key    naming.ServiceKey
+	shown  atomic.Pointer[snapshot] // nil: no list yet
 
 	mu            sync.Mutex
-	live          *Service // from the server or the disk cache; nil: none yet
-	failover      *Service // shown in place of live; nil: none
-	revision      uint64   // number of lists accepted from servers
-	session       uint64   // connection that the last one came over; 0: none
+	live          *Service  // from the server or the disk cache; nil: none yet
+	failover      *Service  // shown in place of live; nil: none
+	revision      uint64    // number of lists accepted from servers
+	session       uint64    // connection that the last one came over; 0: none
+	received      time.Time // of the last one
 	subscriptions []*Subscription
 
 	// During the grace period after a reconnect, live also has the instances that are
@@ -46,6 +55,9 @@ type entry struct {
 	expired    bool        // the grace period ends with the next list
 }
 
+// sourceServer is the source of a list that is not from a file.
+const sourceServer = "server"
+
 // snapshot is one list with its table for selection.
 type snapshot struct {
 	service Service
@@ -53,7 +65,7 @@ type snapshot struct {
 }
 
 func newCache(cfg Config, n *notifier) *cache {
-	return &cache{cfg: cfg, notifier: n, entries: make(map[naming.ServiceKey]*entry)}
+	return &cache{cfg: cfg, log: cfg.logger(), notifier: n, entries: make(map[naming.ServiceKey]*entry)}
 }
 
 // find returns a service's entry, nil if there is none.
@@ -103,11 +115,13 @@ func (c *cache) drop(e *entry) {
 func (c *cache) all() []*entry {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	out := make([]*entry, 0, len(c.entries))
-	for _, e := range c.entries {
-		out = append(out, e)
-	}
-	return out
+	return slices.Collect(maps.Values(c.entries))
+}
+
+func (c *cache) failoverOn() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.failover != nil
 }
 
 // setFailover replaces the lists of the failover files; nil switches failover off.
@@ -207,7 +221,7 @@ func (e *entry) timeLocked() int64 {
 func (e *entry) acceptLocked(s *Service, session uint64) {
 	reconnected := e.session != 0 && session > e.session
 	e.revision++
-	e.session = session
+	e.session, e.received = session, time.Now()
 	if e.live != nil && e.cache.cfg.EmptyProtection && !slices.ContainsFunc(s.Instances, selectable) && len(e.live.Instances) > 0 {
 		kept := *s
 		kept.Instances, kept.ReachedProtection = e.live.Instances, e.live.ReachedProtection
@@ -298,6 +312,49 @@ func (e *entry) showLocked() {
 	for _, sub := range e.subscriptions {
 		e.cache.notifier.add(sub)
 	}
+	if e.cache.log.Enabled(context.Background(), slog.LevelInfo) {
+		e.cache.notifier.add(e)
+	}
+}
+
+// current returns the list that the application sees, its source and its time: that of its
+// arrival from a server, or the one in its file. The source is empty while there is no list.
+func (e *entry) current() (list []*naming.Instance, source string, at time.Time) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	switch {
+	case e.failover != nil:
+		return e.failover.Instances, "failover", time.UnixMilli(e.failover.LastRefTimeMs)
+	case e.live == nil:
+		return nil, "", time.Time{}
+	case e.revision == 0:
+		return e.live.Instances, "cache", time.UnixMilli(e.live.LastRefTimeMs)
+	}
+	return e.live.Instances, sourceServer, e.received
+}
+
+// notify logs the difference from the list of the previous log line. The notifier calls it,
+// so that a slow logger holds no lock.
+func (e *entry) notify() {
+	list, source, _ := e.current()
+	added, removed, changed := diff(e.logged, list)
+	if e.logged = list; len(added)+len(removed)+len(changed) > 0 {
+		e.cache.log.Info("list changed", "service", e.key.Grouped(), "source", source, "instances", len(list),
+			"added", summary(added), "removed", summary(removed), "changed", summary(changed))
+	}
+}
+
+// summary returns the first addresses of a list and the number of the others.
+func summary(list []*naming.Instance) string {
+	const limit = 10
+	var out []string
+	for _, i := range list[:min(len(list), limit)] {
+		out = append(out, i.Key().Address())
+	}
+	if len(list) > limit {
+		out = append(out, fmt.Sprintf("and %d more", len(list)-limit))
+	}
+	return strings.Join(out, " ")
 }
 
 // sameList reports whether two lists share their instances and have the same time.

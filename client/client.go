@@ -57,11 +57,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}
-	log := cfg.Logger
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
-	log = log.With("component", "client", "namespace", cfg.Namespace)
+	log := cfg.logger()
 	c := &Client{cfg: cfg, log: log, metrics: newMetrics(), notifier: newNotifier()}
 	c.closing, c.end = context.WithCancel(context.Background())
 	c.close = sync.OnceValue(c.shutdown)

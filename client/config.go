@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -126,6 +127,10 @@ func DefaultConfig() Config {
 		Calls: 16, Callbacks: 4,
 		BeatInterval: naming.DefaultBeatInterval, PollInterval: time.Second, UDPPushes: true,
 	}
+}
+
+func (c Config) logger() *slog.Logger {
+	return cmp.Or(c.Logger, slog.New(slog.DiscardHandler)).With("component", "client", "namespace", c.Namespace)
 }
 
 // Validate returns an error that names each invalid value.

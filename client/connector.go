@@ -19,20 +19,22 @@ type connector struct {
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
 	now     atomic.Pointer[currentConn]
-	number  uint64 // of the last connection
+	lastErr atomic.Pointer[error] // of a connection or a login; nil: none yet
+	number  uint64                // of the last connection
 	pauses  backoff
 }
 
 // currentConn is the connection that the client uses.
 type currentConn struct {
-	conn       connection    // nil: not connected
+	conn       connection // nil: not connected
+	since      time.Time
 	replacedCh chan struct{} // closed when another currentConn has replaced this one
 }
 
 func newConnector(c *Client, servers *serverList) *connector {
 	k := &connector{client: c, servers: servers, pauses: backoff{min: c.cfg.BackoffMin, max: c.cfg.BackoffMax}}
 	k.ctx, k.cancel = context.WithCancel(context.Background())
-	k.now.Store(&currentConn{replacedCh: make(chan struct{})})
+	k.now.Store(&currentConn{since: time.Now(), replacedCh: make(chan struct{})})
 	return k
 }
 
@@ -48,7 +50,7 @@ func (k *connector) close() {
 func (k *connector) current() connection { return k.now.Load().conn }
 
 func (k *connector) set(conn connection) {
-	old := k.now.Swap(&currentConn{conn: conn, replacedCh: make(chan struct{})})
+	old := k.now.Swap(&currentConn{conn: conn, since: time.Now(), replacedCh: make(chan struct{})})
 	close(old.replacedCh)
 }
 
@@ -99,6 +101,7 @@ func (k *connector) connect() connection {
 			return conn
 		}
 		if k.ctx.Err() == nil {
+			k.lastErr.Store(&err)
 			k.client.log.Warn("connection failed", "err", err)
 			k.client.metrics.failed.Inc()
 		}
@@ -135,6 +138,7 @@ func (k *connector) dial(to server) (connection, error) {
 // an error of its own.
 func (k *connector) login(ctx context.Context, to server) {
 	if err := k.client.auth.renewIfDue(ctx, to); err != nil {
+		k.lastErr.Store(&err)
 		k.client.log.Warn("login failed", "server", to.String(), "err", err)
 	}
 }
@@ -163,6 +167,7 @@ func (k *connector) serve(conn connection) (next connection) {
 	k.set(nil)
 	k.client.redo.disconnected()
 	if s := conn.state(); k.ctx.Err() == nil {
+		k.lastErr.Store(new(context.Cause(s.ctx)))
 		k.client.log.Warn("connection lost", "server", s.server.String(), "conn", s.id, "err", context.Cause(s.ctx))
 		k.servers.continueAfter(k.ctx, s.server)
 	}
