@@ -87,6 +87,9 @@ type Config struct {
 	// The client asks the server again before it removes them. 0: none. Java providers of
 	// 2.x take up to 3 s to reconnect.
 	GracePeriod time.Duration
+	// DrainWait is the time for which Drain waits if the server does not name the callers. 0 means
+	// 12 s: 10 s between two polls of a caller, and 2 s for Nacos to pass a change on.
+	DrainWait time.Duration
 	// CloseTimeout bounds Close.
 	CloseTimeout time.Duration
 	// Calls is the number of concurrent calls for registrations and subscriptions.
@@ -183,6 +186,9 @@ func (c Config) Validate() error {
 	}
 	if c.GracePeriod < 0 || c.ConnectWait < 0 {
 		bad("GracePeriod is %v and ConnectWait is %v: they must not be negative", c.GracePeriod, c.ConnectWait)
+	}
+	if c.DrainWait < 0 {
+		bad("DrainWait is %v: it must not be negative; 0 selects the default", c.DrainWait)
 	}
 	if c.Calls < 1 || c.Calls > 1024 || c.Callbacks < 1 || c.Callbacks > 1024 {
 		bad("Calls is %d and Callbacks is %d: they must be from 1 to 1024", c.Calls, c.Callbacks)

@@ -69,6 +69,7 @@
 //   - UDP reader ([ModeHTTP] with [Config.UDPPushes]).
 //   - disk writer and failover watcher ([Config.CacheDir]).
 //   - notifier workers ([Config.Callbacks]): call the callbacks.
+//   - one for each service during a call of [Client.Drain], so that their waits overlap.
 //
 // [New] starts them and [Client.Close] waits for them, with one more goroutine for its time
 // limit. Pauses and grace periods use timers of the runtime.

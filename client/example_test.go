@@ -2,11 +2,13 @@ package client_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/balancer"
@@ -85,4 +87,41 @@ func ExampleClient_Resolver() {
 	must(err)
 	fmt.Println(answer.GetStatus())
 	// Output: SERVING
+}
+
+// A provider shuts down gracefully: it serves until no caller has its address.
+func ExampleClient_Drain() {
+	addr, stop := exampleServer()
+	defer stop()
+	ctx := context.Background()
+
+	cfg := client.DefaultConfig()
+	cfg.Servers = []string{addr}
+	provider, err := client.New(ctx, cfg)
+	must(err)
+	defer provider.Close()
+	web := httptest.NewServer(http.NotFoundHandler())
+	orders := naming.ServiceKey{Name: "orders"}
+	must(provider.Register(ctx, orders, naming.NewInstance("127.0.0.1", web.Listener.Addr().(*net.TCPAddr).Port)))
+
+	caller, err := client.New(ctx, cfg)
+	must(err)
+	defer caller.Close()
+	instance, err := caller.Select(ctx, orders, "")
+	must(err)
+	fmt.Println("before:", instance.IP)
+
+	// On SIGTERM: drain first, then complete the requests in progress.
+	draining, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	if err := provider.Drain(draining); err != nil {
+		fmt.Println("callers may still send requests:", err)
+	}
+	web.Close()
+
+	_, err = caller.Select(ctx, orders, "")
+	fmt.Println("after:", errors.Is(err, client.ErrNoInstance))
+	// Output:
+	// before: 127.0.0.1
+	// after: true
 }

@@ -32,6 +32,7 @@ type redoService struct {
 	queued  *sync.Cond    // signals a new call
 	changed *sync.Cond    // signals the end of calls, items and the connection
 	closed  bool
+	drained map[naming.ServiceKey][]string // addresses that Drain has deregistered, until it succeeds
 }
 
 // redoKey identifies an item. svc is the service, or the pattern of a watch.
@@ -87,7 +88,7 @@ type redoCall struct {
 }
 
 func newRedoService(cfg Config, log *slog.Logger, cache *cache, m *metrics) *redoService {
-	r := &redoService{cfg: cfg, log: log, cache: cache, metrics: m}
+	r := &redoService{cfg: cfg, log: log, cache: cache, metrics: m, drained: make(map[naming.ServiceKey][]string)}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.queued, r.changed = sync.NewCond(&r.mu), sync.NewCond(&r.mu)
 	for k := range r.items {

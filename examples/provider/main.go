@@ -1,10 +1,9 @@
 // Command provider serves HTTP as an instance of the service "orders". It registers once it
-// listens, and deregisters before it stops.
+// listens, and drains before it stops.
 package main
 
 import (
 	"context"
-	"errors"
 	"log"
 	"net"
 	"net/http"
@@ -60,8 +59,13 @@ func run() error {
 		return err
 	case <-ctx.Done():
 	}
-	// Deregister first, then complete the requests in progress.
+	// Serve until no caller has the instance in its list, then complete the requests in progress.
+	draining, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	defer cancel()
+	if err := registry.Drain(draining); err != nil {
+		log.Print("callers may still send requests: ", err)
+	}
 	last, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	return errors.Join(registry.Deregister(last, orders, self), web.Shutdown(last))
+	return web.Shutdown(last)
 }
