@@ -110,13 +110,12 @@ func (h *hostJSON) instance(svc naming.ServiceKey) *naming.Instance {
 
 // normal sorts instances by key, in place, and keeps the last one of each key.
 func normal(list []*naming.Instance) []*naming.Instance {
-	order := func(a, b *naming.Instance) int { return a.Key().Compare(b.Key()) }
-	if !slices.IsSortedFunc(list, order) {
-		slices.SortStableFunc(list, order)
+	if !slices.IsSortedFunc(list, byKey) {
+		slices.SortStableFunc(list, byKey)
 	}
 	out := list[:0]
 	for n, i := range list {
-		if n+1 < len(list) && order(i, list[n+1]) == 0 {
+		if n+1 < len(list) && byKey(i, list[n+1]) == 0 {
 			continue
 		}
 		out = append(out, i)

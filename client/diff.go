@@ -1,6 +1,7 @@
 package client
 
 import (
+	"slices"
 	"strings"
 
 	"rollcall/naming"
@@ -26,11 +27,18 @@ func (c *Change) empty() bool { return len(c.Added)+len(c.Removed)+len(c.Changed
 
 // diff compares two lists that are sorted by key.
 func diff(before, after []*naming.Instance) (added, removed, changed []*naming.Instance) {
+	return diffSorted(before, after, byKey, (*naming.Instance).Equal)
+}
+
+func byKey(a, b *naming.Instance) int { return a.Key().Compare(b.Key()) }
+
+// diffSorted compares two sorted lists. It calls equal only for different values of the same order.
+func diffSorted[T comparable](before, after []T, compare func(a, b T) int, equal func(a, b T) bool) (added, removed, changed []T) {
 	for len(before) > 0 && len(after) > 0 {
 		b, a := before[0], after[0]
 		order := 0
 		if b != a {
-			order = b.Key().Compare(a.Key())
+			order = compare(b, a)
 		}
 		switch {
 		case order < 0:
@@ -40,7 +48,7 @@ func diff(before, after []*naming.Instance) (added, removed, changed []*naming.I
 			added = append(added, a)
 			after = after[1:]
 		default:
-			if !a.Equal(b) {
+			if a != b && !equal(a, b) {
 				changed = append(changed, a)
 			}
 			before, after = before[1:], after[1:]
@@ -51,20 +59,7 @@ func diff(before, after []*naming.Instance) (added, removed, changed []*naming.I
 
 // union merges two sorted lists. For a key in both it takes the instance of the first one.
 func union(first, second []*naming.Instance) []*naming.Instance {
-	out := make([]*naming.Instance, 0, len(first)+len(second))
-	for len(first) > 0 && len(second) > 0 {
-		order := first[0].Key().Compare(second[0].Key())
-		if order <= 0 {
-			out = append(out, first[0])
-			first = first[1:]
-		} else {
-			out = append(out, second[0])
-		}
-		if order >= 0 {
-			second = second[1:]
-		}
-	}
-	return append(append(out, first...), second...)
+	return normal(slices.Concat(second, first))
 }
 
 // filter returns the instances that match a filter; an empty filter returns list itself.

@@ -87,7 +87,7 @@ func (w *Watch) notify() {
 	now, complete := w.item.pattern.list()
 	w.mu.Lock()
 	change := ServicesChange{Services: now}
-	change.Added, change.Removed = diffKeys(w.last, now)
+	change.Added, change.Removed, _ = diffSorted(w.last, now, naming.ServiceKey.Compare, nil)
 	if w.closed || !complete || w.notified && len(change.Added)+len(change.Removed) == 0 {
 		w.mu.Unlock()
 		return
@@ -95,23 +95,6 @@ func (w *Watch) notify() {
 	w.notified, w.last = true, now
 	w.mu.Unlock()
 	w.fn(change)
-}
-
-// diffKeys compares two sorted lists.
-func diffKeys(before, after []naming.ServiceKey) (added, removed []naming.ServiceKey) {
-	for len(before) > 0 && len(after) > 0 {
-		switch order := before[0].Compare(after[0]); {
-		case order < 0:
-			removed = append(removed, before[0])
-			before = before[1:]
-		case order > 0:
-			added = append(added, after[0])
-			after = after[1:]
-		default:
-			before, after = before[1:], after[1:]
-		}
-	}
-	return append(added, after...), append(removed, before...)
 }
 
 // pattern holds the names of the services that match a pattern.
