@@ -170,3 +170,17 @@ func TestFailover_SwitchedOnAndOff(t *testing.T) {
 	require.NoError(t, os.Remove(filepath.Join(folder, switchFile)))
 	w.await(host(1), host(2))
 }
+
+func TestDisk_FilesOfEarlierReleases(t *testing.T) {
+	a, b := naming.NewInstance("10.0.0.1", 8080), naming.NewInstance("10.0.0.2", 8081)
+	b.Cluster, b.Weight, b.Healthy, b.Metadata = "east", 2.5, false, map[string]string{"zone": "é 日本"}
+	for _, release := range []string{"6b4a145", "7ef36c7"} {
+		dir := t.TempDir()
+		require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/cache-"+release)))
+		list, err := dial(t, offline(t, dir)).Instances(bounded(t), naming.ServiceKey{Group: "shop", Name: "orders-" + release}, naming.Filter{})
+		require.NoError(t, err, release)
+		require.Len(t, list.Instances, 2, release)
+		require.True(t, a.Equal(list.Instances[0]), release)
+		require.True(t, b.Equal(list.Instances[1]), release)
+	}
+}
