@@ -118,10 +118,13 @@ func (c *cache) all() []*entry {
 	return slices.Collect(maps.Values(c.entries))
 }
 
-func (c *cache) failoverOn() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.failover != nil
+// each calls a function for all entries, each with its lock held.
+func (c *cache) each(locked func(*entry)) {
+	for _, e := range c.all() {
+		e.mu.Lock()
+		locked(e)
+		e.mu.Unlock()
+	}
 }
 
 // setFailover replaces the lists of the failover files; nil switches failover off.
@@ -129,31 +132,27 @@ func (c *cache) setFailover(lists map[naming.ServiceKey]*Service) {
 	c.mu.Lock()
 	c.failover = lists
 	c.mu.Unlock()
-	for _, e := range c.all() {
-		e.mu.Lock()
-		if e.failover != lists[e.key] {
-			e.failover = lists[e.key]
-			e.showLocked()
-		}
-		e.mu.Unlock()
-	}
+	c.each(func(e *entry) {
+		e.failover = lists[e.key]
+		e.showLocked()
+	})
 }
 
 // startGracePeriods starts the grace period of all entries, see Config.GracePeriod.
-func (c *cache) startGracePeriods() {
-	for _, e := range c.all() {
-		e.mu.Lock()
-		e.startGraceLocked()
-		e.mu.Unlock()
-	}
-}
+func (c *cache) startGracePeriods() { c.each((*entry).startGraceLocked) }
 
 // close stops the timers of all entries.
-func (c *cache) close() {
+func (c *cache) close() { c.each((*entry).endGraceLocked) }
+
+// quietTime is the time without a list after which the server may have lost a subscription.
+const quietTime = time.Minute
+
+// refreshQuiet subscribes again to the services without a list for quietTime.
+func (c *cache) refreshQuiet() {
 	for _, e := range c.all() {
-		e.mu.Lock()
-		e.endGraceLocked()
-		e.mu.Unlock()
+		if _, source, at := e.current(); source == sourceServer && time.Since(at) >= quietTime {
+			c.redo.refresh(e.key) // does nothing while a call is in progress or paused
+		}
 	}
 }
 

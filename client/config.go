@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -102,8 +103,14 @@ type Config struct {
 	// metadata of the instance sets another one. PollInterval is the shortest time between
 	// two polls of a service.
 	BeatInterval, PollInterval time.Duration
-	// UDPPushes requests pushes over UDP (ModeHTTP).
+	// BeatWorkers is the number of concurrent heartbeats and polls (ModeHTTP); 0: 4.
+	BeatWorkers int
+	// UDPPushes requests pushes over UDP (ModeHTTP). Only datagrams from Servers count.
 	UDPPushes bool
+	// UDPPort is the port for pushes; 0: any free one.
+	UDPPort int
+	// UDPAddress is the IP address to which servers push; empty: the own one towards the server.
+	UDPAddress string
 
 	// Hold is the former name of GracePeriod. It counts if it was changed and GracePeriod was not.
 	//
@@ -192,6 +199,15 @@ func (c Config) Validate() error {
 	}
 	if c.Calls < 1 || c.Calls > 1024 || c.Callbacks < 1 || c.Callbacks > 1024 {
 		bad("Calls is %d and Callbacks is %d: they must be from 1 to 1024", c.Calls, c.Callbacks)
+	}
+	if c.BeatWorkers < 0 || c.BeatWorkers > 1024 {
+		bad("BeatWorkers is %d: it must be from 1 to 1024, or 0 for the default", c.BeatWorkers)
+	}
+	if c.UDPPort < 0 || c.UDPPort > 65535 {
+		bad("UDPPort is %d: it must be from 1 to 65535, or 0 for any free port", c.UDPPort)
+	}
+	if ip := net.ParseIP(c.UDPAddress); c.UDPAddress != "" && !ip.IsGlobalUnicast() && !ip.IsLoopback() {
+		bad("UDPAddress is %q: it must be an IP address that servers can reach, without a port, or empty", c.UDPAddress)
 	}
 	if c.LoadCacheAtStart && c.CacheDir == "" {
 		bad("LoadCacheAtStart needs CacheDir: set it to the folder of the cache")

@@ -86,10 +86,7 @@ func (s *connState) callFailed(err error) {
 	refusal, refused := errors.AsType[*ServerError](err)
 	switch {
 	case !refused, refusal.Status >= 500: // a proxy answers with 5xx for a server that is down
-		select {
-		case s.checkCh <- struct{}{}:
-		default:
-		}
+		signal(s.checkCh)
 	case refusal.Code == codeUnregistered,
 		// Until a server has processed the setup, it may answer -401 on a good connection.
 		refusal.Code == codeGone && s.age() > s.client.cfg.ConnectTimeout:

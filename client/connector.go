@@ -179,6 +179,7 @@ func (k *connector) monitor(conn connection) (next connection) {
 	s, interval := conn.state(), k.client.cfg.HealthInterval
 	timer := time.NewTimer(interval)
 	defer timer.Stop()
+	sweep := time.Tick(quietTime / 12)
 	for {
 		check := false
 		select {
@@ -192,6 +193,9 @@ func (k *connector) monitor(conn connection) (next connection) {
 			if next := k.move(s, r); next != nil {
 				return next
 			}
+			continue
+		case <-sweep:
+			k.client.cache.refreshQuiet()
 			continue
 		case <-s.checkCh:
 			check = true

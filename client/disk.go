@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"rollcall/internal/textfile"
 	"rollcall/naming"
@@ -23,11 +24,10 @@ import (
 // (semantics.md 12.3). It replaces files atomically, but does not sync them: readLists skips
 // a file that a power failure has truncated.
 type diskCache struct {
+	listenerState
 	dir    string
 	log    *slog.Logger
-	wg     sync.WaitGroup
-	wakeCh chan struct{} // capacity 1: lists are pending
-	endCh  chan struct{}
+	writer *notifier // with one worker; the callbacks of the application cannot delay it
 
 	mu      sync.Mutex
 	pending map[naming.ServiceKey]*Service // the newest list of each service
@@ -38,23 +38,19 @@ func cacheFolder(cfg Config) string { return filepath.Join(cfg.CacheDir, "naming
 
 // newDiskCache creates the folder.
 func newDiskCache(cfg Config, log *slog.Logger) (*diskCache, error) {
-	d := &diskCache{
-		dir: cacheFolder(cfg), log: log, wakeCh: make(chan struct{}, 1), endCh: make(chan struct{}),
-		pending: make(map[naming.ServiceKey]*Service),
-	}
+	d := &diskCache{dir: cacheFolder(cfg), log: log, writer: newNotifier(), pending: make(map[naming.ServiceKey]*Service)}
 	if err := os.MkdirAll(d.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the folder of the disk cache: %w; set CacheDir to a writable folder", err)
 	}
 	return d, nil
 }
 
-func (d *diskCache) start() { d.wg.Go(d.run) }
+func (d *diskCache) start() { d.writer.start(1) }
 
 // close writes pending lists and waits for the goroutine.
 func (d *diskCache) close() {
-	close(d.endCh)
-	d.wg.Wait()
-	d.flush()
+	d.writer.close()
+	d.notify()
 }
 
 // changed queues a list for writing. It does not block.
@@ -62,46 +58,37 @@ func (d *diskCache) changed(s *Service) {
 	d.mu.Lock()
 	d.pending[s.Key] = s
 	d.mu.Unlock()
-	select {
-	case d.wakeCh <- struct{}{}:
-	default:
-	}
+	d.writer.add(d)
 }
 
-func (d *diskCache) run() {
-	for {
-		select {
-		case <-d.wakeCh:
-			d.flush()
-		case <-d.endCh:
-			return
-		}
-	}
-}
-
-func (d *diskCache) flush() {
+// notify writes the pending lists.
+func (d *diskCache) notify() {
 	d.mu.Lock()
 	lists := maps.Clone(d.pending)
 	clear(d.pending)
 	d.mu.Unlock()
 	for key, s := range lists {
-		if err := d.write(key, s); err != nil {
+		if err := writeList(d.dir, s, time.Time{}); err != nil {
 			d.log.Warn("write the disk cache", "service", key.Grouped(), "err", err)
 		}
 	}
 }
 
-func (d *diskCache) write(key naming.ServiceKey, s *Service) error {
-	info := &naming.ServiceInfo{
-		Key: key, Hosts: s.Instances, CacheMs: s.CacheMs, LastRefTimeMs: s.LastRefTimeMs, ReachedProtection: s.ReachedProtection,
+// writeList replaces the file of a list atomically. A zero modification time means now.
+func writeList(dir string, s *Service, modified time.Time) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
 	}
-	f, err := os.CreateTemp(d.dir, tempPattern)
+	info := &naming.ServiceInfo{
+		Key: s.Key, Hosts: s.Instances, CacheMs: s.CacheMs, LastRefTimeMs: s.LastRefTimeMs, ReachedProtection: s.ReachedProtection,
+	}
+	f, err := os.CreateTemp(dir, tempPattern)
 	if err != nil {
 		return err
 	}
 	_, err = f.Write(wire.ServiceInfoGRPC(info))
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), filepath.Join(d.dir, fileName(key)))
+	if err = errors.Join(err, f.Close(), os.Chtimes(f.Name(), modified, modified)); err == nil {
+		err = os.Rename(f.Name(), filepath.Join(dir, fileName(s.Key)))
 	}
 	if err != nil {
 		_ = os.Remove(f.Name())

@@ -62,13 +62,13 @@
 //
 // # Goroutines
 //
-//   - connector: connects and checks the connection.
+//   - connector: connects, checks the connection, and refreshes quiet subscriptions.
 //   - reader of each gRPC session: handles messages of the server.
 //   - redo workers ([Config.Calls]): make calls.
-//   - schedule of each HTTP session: one timer and four workers, for heartbeats and polls.
+//   - schedule of each HTTP session: one timer and [Config.BeatWorkers], for heartbeats and polls.
 //   - UDP reader ([ModeHTTP] with [Config.UDPPushes]).
-//   - disk writer and failover watcher ([Config.CacheDir]).
-//   - notifier workers ([Config.Callbacks]): call the callbacks.
+//   - disk writer, and a schedule with one worker for the failover switch and files ([Config.CacheDir]).
+//   - notifier workers ([Config.Callbacks]): call the callbacks and log changed lists.
 //   - one for each service during a call of [Client.Drain], so that their waits overlap.
 //
 // [New] starts them and [Client.Close] waits for them, with one more goroutine for its time
@@ -80,7 +80,7 @@
 // another server and registers everything there. Heartbeats keep instances registered, at the
 // interval that the server returns; an unknown instance (20404) is registered again. The
 // client polls each list before its subscription expires at the server, because pushes end
-// with it. It accepts datagrams from any address, because servers push from other ports. It
+// with it. It accepts datagrams from any port of its servers, and from no other address. It
 // does not acknowledge an invalid datagram, so that the server repeats it.
 //
 // # Decisions

@@ -35,7 +35,7 @@ func newHTTPClient(c *Client) *http.Client {
 			return &monitoredConn{conn, c}, nil
 		},
 		TLSHandshakeTimeout: c.cfg.ConnectTimeout,
-		MaxIdleConnsPerHost: c.cfg.Calls,
+		MaxIdleConnsPerHost: max(c.cfg.Calls, c.cfg.BeatWorkers),
 		IdleConnTimeout:     idleTimeout,
 	}
 	if c.cfg.TLS != nil {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -31,8 +32,8 @@ const codeUnknownInstance = 20404
 // maxPollPause is the longest pause between two polls.
 const maxPollPause = time.Minute
 
-// scheduleWorkers is the number of heartbeats and polls that are sent at once.
-const scheduleWorkers = 4
+// defaultBeatWorkers is the default of Config.BeatWorkers.
+const defaultBeatWorkers = 4
 
 // httpSession uses one server of 1.x, for as long as it answers. Heartbeats keep instances
 // registered, and polls and datagrams update lists.
@@ -61,13 +62,13 @@ func (c *Client) openHTTP(ctx context.Context, state *connState) (connection, er
 		heartbeats: make(map[naming.ServiceKey]map[naming.InstanceKey]*heartbeat), polls: make(map[naming.ServiceKey]*task),
 	}
 	if c.udp != nil {
-		s.ip = localIP(ctx, state.server)
+		s.ip = cmp.Or(c.cfg.UDPAddress, localIP(ctx, state.server))
 	}
 	if err := s.health(ctx); err != nil {
 		s.end(err)
 		return nil, err
 	}
-	s.schedule.start(scheduleWorkers)
+	s.schedule.start(cmp.Or(c.cfg.BeatWorkers, defaultBeatWorkers))
 	return s, nil
 }
 

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// schedule runs heartbeats and polls periodically.
+// schedule runs periodic tasks, such as heartbeats and polls.
 type schedule struct {
 	ctx    context.Context // ends with close
 	cancel context.CancelFunc
@@ -57,7 +57,7 @@ func (s *schedule) add(after time.Duration, run func(ctx context.Context) time.D
 	s.mu.Lock()
 	heap.Push(&s.tasks, t)
 	s.mu.Unlock()
-	s.wake()
+	signal(s.wakeCh)
 	return t
 }
 
@@ -89,13 +89,14 @@ func (s *schedule) runAllSoon() {
 	defer s.mu.Unlock()
 	if s.runAllAt.IsZero() {
 		s.runAllAt = s.lastRunAll.Add(2 * runWindow)
-		s.wake()
+		signal(s.wakeCh)
 	}
 }
 
-func (s *schedule) wake() {
+// signal fills a channel of capacity 1. It does not block.
+func signal(ch chan<- struct{}) {
 	select {
-	case s.wakeCh <- struct{}{}:
+	case ch <- struct{}{}:
 	default:
 	}
 }
@@ -155,7 +156,7 @@ func (s *schedule) work() {
 			return
 		case t := <-s.runCh:
 			s.runOnce(t)
-			s.wake()
+			signal(s.wakeCh)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"rollcall/internal/address"
 )
@@ -55,12 +56,14 @@ func parseServer(text string) (server, error) {
 }
 
 // serverList returns the configured servers in rounds: a random one first, then the
-// others in order. It resolves names again for each round. Only one goroutine may use it.
+// others in order. It resolves names again for each round. Only one goroutine may use it,
+// except for has.
 type serverList struct {
 	cfg     Config
 	servers []server // as configured
 	left    []server // of this round
 	started bool
+	known   atomic.Pointer[[]server] // as resolved last; nil: not yet
 }
 
 func newServerList(cfg Config) (*serverList, error) {
@@ -100,10 +103,7 @@ func (l *serverList) next(ctx context.Context) (s server, round bool, err error)
 
 // continueAfter continues the round with the servers that follow s.
 func (l *serverList) continueAfter(ctx context.Context, s server) {
-	all, err := l.resolve(ctx)
-	if err != nil {
-		return
-	}
+	all, _ := l.resolve(ctx) // without addresses the round stays as it is
 	if n := slices.Index(all, s); n >= 0 {
 		l.left = slices.Concat(all[n+1:], all[:n+1])
 	}
@@ -144,5 +144,15 @@ func (l *serverList) resolve(ctx context.Context) ([]server, error) {
 	if len(all) == 0 {
 		return nil, errors.Join(append(errs, errors.New("no server has an address"))...)
 	}
+	l.known.Store(new(slices.Clone(all)))
 	return all, nil
+}
+
+// has reports whether a server had this address when the names were resolved last.
+func (l *serverList) has(ip netip.Addr) bool {
+	all := l.known.Load()
+	return all != nil && slices.ContainsFunc(*all, func(s server) bool {
+		known, _ := netip.ParseAddr(s.ip)
+		return known.Unmap().WithZone("") == ip.Unmap().WithZone("")
+	})
 }

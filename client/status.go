@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"html/template"
+	"maps"
 	"math"
 	"net/http"
 	"net/url"
@@ -76,7 +77,7 @@ type reportInstance struct {
 func (c *Client) report() report {
 	now := c.connector.now.Load()
 	out := report{
-		Namespace: c.cfg.Namespace, Failover: c.cache.failoverOn(),
+		Namespace: c.cfg.Namespace, Failover: c.failover != nil && c.failover.on.Load(),
 		Registrations: c.rows(kindRegistration), Subscriptions: c.rows(kindSubscription), Watches: c.rows(kindWatch),
 	}
 	out.Connection.State, out.Connection.Since = Down, now.since
@@ -92,20 +93,15 @@ func (c *Client) report() report {
 // rows returns the items of a kind, sorted by group and name.
 func (c *Client) rows(k kind) []reportRow {
 	c.redo.mu.Lock()
-	items := make([]redoItem, 0, len(c.redo.items[k])) // copies, so that long lists are converted without the lock
-	for _, x := range c.redo.items[k] {
-		items = append(items, *x)
-	}
-	c.redo.mu.Unlock()
-	slices.SortFunc(items, func(a, b redoItem) int { return a.key.svc.Compare(b.key.svc) })
-	rows := make([]reportRow, len(items))
-	for n := range items {
-		rows[n] = c.row(&items[n])
+	defer c.redo.mu.Unlock()
+	rows := []reportRow{}
+	for _, svc := range slices.SortedFunc(maps.Keys(c.redo.items[k]), naming.ServiceKey.Compare) {
+		rows = append(rows, c.rowLocked(c.redo.items[k][svc]))
 	}
 	return rows
 }
 
-func (c *Client) row(x *redoItem) reportRow {
+func (c *Client) rowLocked(x *redoItem) reportRow {
 	row := reportRow{Group: x.key.svc.Group, Name: x.key.svc.Name, State: "pending", LastError: c.redacted(x.lastErr)}
 	if !x.want {
 		row.State = "removing"

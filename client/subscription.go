@@ -133,7 +133,7 @@ type notifier struct {
 	closed bool
 }
 
-// listener is a subscription or a watch.
+// listener is a subscription or a watch, or else logs or writes changed lists.
 type listener interface {
 	notify()
 	listening() *listenerState

@@ -10,7 +10,9 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"sync"
+	"time"
 
 	"rollcall/server/wire"
 )
@@ -30,9 +32,9 @@ type udpReceiver struct {
 }
 
 func newUDPReceiver(ctx context.Context, c *Client) (*udpReceiver, error) {
-	socket, err := new(net.ListenConfig).ListenPacket(ctx, "udp", ":0")
+	socket, err := new(net.ListenConfig).ListenPacket(ctx, "udp", fmt.Sprintf(":%d", c.cfg.UDPPort))
 	if err != nil {
-		return nil, fmt.Errorf("listen for pushes: %w; set UDPPushes to false to do without", err)
+		return nil, fmt.Errorf("listen for pushes on UDPPort %d: %w; choose a free port, 0 for any, or set UDPPushes to false", c.cfg.UDPPort, err)
 	}
 	return &udpReceiver{client: c, socket: socket, log: c.log.With("socket", socket.LocalAddr().String())}, nil
 }
@@ -48,6 +50,7 @@ func (u *udpReceiver) close() {
 
 func (u *udpReceiver) read() {
 	buffer := make([]byte, maxDatagram)
+	var warned time.Time
 	for {
 		n, from, err := u.socket.ReadFrom(buffer)
 		if errors.Is(err, net.ErrClosed) {
@@ -55,6 +58,13 @@ func (u *udpReceiver) read() {
 		}
 		if err != nil {
 			u.log.Debug("read datagram", "err", err) // such as an ICMP error for an earlier answer
+			continue
+		}
+		if !u.client.connector.servers.has(from.(*net.UDPAddr).AddrPort().Addr()) {
+			if time.Since(warned) > time.Hour {
+				warned = time.Now()
+				u.log.Warn("dropping datagrams from an address that is not in Servers; polls keep the lists current", "from", from.String())
+			}
 			continue
 		}
 		answer, err := u.datagram(buffer[:n])
@@ -113,14 +123,7 @@ func unzip(b []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := io.ReadAll(io.LimitReader(r, maxPush+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(out) > maxPush {
-		return nil, fmt.Errorf("more than %d bytes", maxPush)
-	}
-	return out, nil
+	return io.ReadAll(http.MaxBytesReader(nil, r, maxPush))
 }
 
 // dump returns the current lists by name, which servers can request.
