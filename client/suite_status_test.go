@@ -66,6 +66,7 @@ func (s statusSuite) run(t *testing.T) {
 }
 
 func (s statusSuite) page(t *testing.T, cfg client.Config, key naming.ServiceKey) {
+	t.Helper()
 	log := recordLog(&cfg)
 	c := dial(t, cfg)
 	w := subscribed(t, c, key, naming.Filter{})
@@ -99,6 +100,7 @@ func (s statusSuite) page(t *testing.T, cfg client.Config, key naming.ServiceKey
 }
 
 func (s statusSuite) failover(t *testing.T, cfg client.Config, key naming.ServiceKey) {
+	t.Helper()
 	cfg.CacheDir = t.TempDir()
 	c := dial(t, cfg)
 	w := subscribed(t, c, key, naming.Filter{})
@@ -116,6 +118,7 @@ func (s statusSuite) failover(t *testing.T, cfg client.Config, key naming.Servic
 }
 
 func (s statusSuite) quiet(t *testing.T, cfg client.Config, key naming.ServiceKey) {
+	t.Helper()
 	c := dial(t, cfg)
 	unchanged := key
 	unchanged.Name += "-unchanged"
@@ -134,6 +137,7 @@ func (s statusSuite) quiet(t *testing.T, cfg client.Config, key naming.ServiceKe
 
 // udp gets a change without a poll, at a set port and address.
 func (s statusSuite) udp(t *testing.T, cfg client.Config, key naming.ServiceKey) {
+	t.Helper()
 	provider := dial(t, cfg)
 	socket, port := listenUDP(t)
 	require.NoError(t, socket.Close())
@@ -152,6 +156,7 @@ func (s statusSuite) udp(t *testing.T, cfg client.Config, key naming.ServiceKey)
 
 // balancer reaches the server at another address than the one that it pushes from.
 func (s statusSuite) balancer(t *testing.T, cfg client.Config, key naming.ServiceKey) {
+	t.Helper()
 	provider := dial(t, cfg)
 	cfg.Servers = []string{s.proxy(t, "127.0.0.2", func(url.Values) {})}
 	log := recordLog(&cfg)
@@ -166,6 +171,7 @@ func (s statusSuite) balancer(t *testing.T, cfg client.Config, key naming.Servic
 
 // heartbeats keeps instances healthy with one worker, for longer than the server's timeout of 15 s.
 func (s statusSuite) heartbeats(t *testing.T, cfg client.Config, key naming.ServiceKey) {
+	t.Helper()
 	cfg.BeatWorkers = 1
 	c, list := dial(t, cfg), []naming.Instance{host(1), host(2), host(3)}
 	w := subscribed(t, c, key, naming.Filter{HealthyOnly: true})
