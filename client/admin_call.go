@@ -37,12 +37,13 @@ func (c *Admin) call(ctx context.Context, method, path string, q url.Values, int
 	if c.consistent && method == http.MethodGet && q != nil {
 		q.Set("consistent", "true")
 	}
-	status, text, err := exchange(ctx, c.http, c.agent, c.token, method, *c.url(path), q, headers...)
+	answer, err := exchange(ctx, c.http, c.agent, c.token, method, *c.url(path), q, headers...)
 	if err != nil {
 		return err
 	}
-	if status != http.StatusOK {
-		return c.refusal(status, text)
+	text := answer.body
+	if answer.status != http.StatusOK {
+		return c.refusal(answer.status, text)
 	}
 	if raw, ok := into.(*[]byte); ok {
 		*raw = text

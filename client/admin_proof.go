@@ -44,8 +44,8 @@ func (c *Admin) Identify(ctx context.Context) (Identity, error) {
 		}
 	}})
 	i := Identity{nonce: rand.Text()}
-	status, text, err := exchange(ctx, c.http, c.agent, c.token, http.MethodGet, *c.url("/rollcall/v1/proof"), url.Values{"nonce": {i.nonce}})
-	if err != nil || status != http.StatusOK || json.Unmarshal(text, &i.proof) != nil {
+	answer, err := exchange(ctx, c.http, c.agent, c.token, http.MethodGet, *c.url("/rollcall/v1/proof"), url.Values{"nonce": {i.nonce}})
+	if err != nil || answer.status != http.StatusOK || json.Unmarshal(answer.body, &i.proof) != nil {
 		return Identity{}, err
 	}
 	if i.proof.Signed(i.nonce) {

@@ -51,8 +51,7 @@ func (a *auth) renewIfDue(ctx context.Context, s server) error {
 // renewed replaces the token if err is the refusal of a call for lack of permission. It
 // reports whether the call is worth repeating.
 func (a *auth) renewed(ctx context.Context, s server, err error) bool {
-	refusal, refused := errors.AsType[*ServerError](err)
-	if !refused || refusal.Code != codeForbidden || a.client.cfg.Username == "" {
+	if !hasCode(err, codeForbidden) || a.client.cfg.Username == "" {
 		return false
 	}
 	a.mu.Lock()

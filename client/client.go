@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"sync"
 	"time"
@@ -27,6 +28,7 @@ type Client struct {
 	udp       *udpReceiver // nil: no pushes over UDP
 	disk      *diskCache   // nil: no disk cache
 	failover  *failover    // nil with disk
+	copies    configCopies
 	pickers   pickers
 	wg        sync.WaitGroup  // of Close, which waits for a limited time
 	closing   context.Context // ends when Close begins
@@ -58,7 +60,8 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}
 	log := cfg.logger()
-	c := &Client{cfg: cfg, log: log, metrics: newMetrics(), notifier: newNotifier()}
+	cfg.Labels = maps.Clone(cfg.Labels)
+	c := &Client{cfg: cfg, log: log, metrics: newMetrics(), notifier: newNotifier(), copies: configCopies{cfg.CacheDir, log}}
 	c.closing, c.end = context.WithCancel(context.Background())
 	c.close = sync.OnceValue(c.shutdown)
 	c.http = newHTTPClient(c)

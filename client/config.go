@@ -40,6 +40,9 @@ type Config struct {
 	Namespace string
 	// App is the name of the application, for operators of the server; may be empty.
 	App string
+	// Labels select gray releases of configurations. The label Vipserver-Tag is the client's tag, and
+	// the only one that ModeHTTP can send.
+	Labels map[string]string
 
 	// Username and Password are the credentials for the login; both empty: no login.
 	Username, Password string
@@ -58,7 +61,7 @@ type Config struct {
 	Lookup func(ctx context.Context, host string) ([]string, error)
 
 	// CacheDir is the folder of the disk cache and the failover files, in the format of
-	// other SDKs (semantics.md 12.3, 12.4); empty: neither.
+	// other SDKs (semantics.md 12.3, 12.4), and of the copies of configurations; empty: none of them.
 	CacheDir string
 	// LoadCacheAtStart uses the lists of the disk cache until a server has answered.
 	LoadCacheAtStart bool
@@ -160,6 +163,11 @@ func (c Config) Validate() error {
 	}
 	if err := naming.CheckNamespace(c.Namespace); err != nil {
 		bad("Namespace is %q: %w; use a namespace id, such as public", c.Namespace, err)
+	}
+	for name, value := range c.Labels {
+		if name == "" || value == "" || c.Mode == ModeHTTP && name != tagLabel {
+			bad("Labels has %q=%q: a label needs a name and a value, and ModeHTTP can send only %s", name, value, tagLabel)
+		}
 	}
 	if (c.Username == "") != (c.Password == "") {
 		bad("Username and Password must be set together; leave both empty for no login")

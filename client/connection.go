@@ -32,6 +32,15 @@ type connection interface {
 	// ErrUnsupported if the server accepts that over HTTP only, as those before 2.3 do.
 	persistent(ctx context.Context, operation string, svc naming.ServiceKey, i naming.Instance) error
 
+	// config reads a configuration. A missing one has no content.
+	config(ctx context.Context, k naming.ServiceKey) (AppConfig, error)
+	// publish stores a configuration, if it has the checksum oldMD5 or that is empty.
+	publish(ctx context.Context, k naming.ServiceKey, a AppConfig, oldMD5 string) error
+	removeConfig(ctx context.Context, k naming.ServiceKey) error
+	// listen reports whether the server has another checksum. If not, it sends a notice of the next change.
+	listen(ctx context.Context, k naming.ServiceKey, md5 string) (changed bool, err error)
+	unlisten(ctx context.Context, k naming.ServiceKey) error
+
 	// health checks that the server answers and knows the connection.
 	health(ctx context.Context) error
 	// callFailed closes or checks the connection, depending on the error of a call.

@@ -28,6 +28,7 @@ type Service struct {
 
 // message is an answer or a push.
 type message struct {
+	typ        string // of an answer
 	body       []byte
 	resultCode int
 	code       int // of a refusal: its errorCode, else its resultCode

@@ -76,19 +76,26 @@ func (d *diskCache) notify() {
 
 // writeList replaces the file of a list atomically. A zero modification time means now.
 func writeList(dir string, s *Service, modified time.Time) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
 	info := &naming.ServiceInfo{
 		Key: s.Key, Hosts: s.Instances, CacheMs: s.CacheMs, LastRefTimeMs: s.LastRefTimeMs, ReachedProtection: s.ReachedProtection,
 	}
-	f, err := os.CreateTemp(dir, tempPattern)
+	return replaceFile(filepath.Join(dir, fileName(s.Key)), wire.ServiceInfoGRPC(info), func(f *os.File) error {
+		return os.Chtimes(f.Name(), modified, modified)
+	})
+}
+
+// replaceFile replaces a file atomically, with the mode 0600. It calls finish before it closes the new file.
+func replaceFile(path string, content []byte, finish func(*os.File) error) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), tempPattern)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(wire.ServiceInfoGRPC(info))
-	if err = errors.Join(err, f.Close(), os.Chtimes(f.Name(), modified, modified)); err == nil {
-		err = os.Rename(f.Name(), filepath.Join(dir, fileName(s.Key)))
+	_, err = f.Write(content)
+	if err = errors.Join(err, finish(f), f.Close()); err == nil {
+		err = os.Rename(f.Name(), path)
 	}
 	if err != nil {
 		_ = os.Remove(f.Name())

@@ -1,6 +1,6 @@
 // Package client is the Go SDK: it registers an application's instances with a registry
 // that speaks the Nacos protocols, Rollcall or Nacos itself, discovers the instances of other
-// applications, and recovers from failures of servers and networks.
+// applications, watches configurations, and recovers from failures of servers and networks.
 //
 //	c, err := client.New(ctx, cfg)                   // cfg from DefaultConfig
 //	err = c.Register(ctx, svc, naming.NewInstance("10.0.0.7", 8080))
@@ -25,6 +25,7 @@
 //	connector, serverList   connect, reconnect, health checks (RpcClient, ServerListManager)
 //	grpcSession             one connection over gRPC (GrpcConnection)
 //	httpSession, heartbeat  one server of 1.x (NamingHttpClientProxy, BeatReactor)
+//	configEntry             one watched configuration (CacheData)
 //	udpReceiver             pushes over UDP (PushReceiver)
 //	diskCache, failover     files (DiskCache, FailoverReactor)
 //
@@ -58,6 +59,7 @@
 //
 //   - CacheDir/naming/NAMESPACE/GROUP%40%40NAME: a list in the JSON of gRPC, in one line.
 //     Other SDKs use the same files (semantics.md 12.3).
+//   - CacheDir/config/NAMESPACE/GROUP%40%40DATAID.HASH.json: type and content of a configuration.
 //   - CacheDir/naming/NAMESPACE/failover: files in the same format, and the switch (12.4).
 //
 // # Goroutines
@@ -66,6 +68,7 @@
 //   - reader of each gRPC session: handles messages of the server.
 //   - redo workers ([Config.Calls]): make calls.
 //   - schedule of each HTTP session: one timer and [Config.BeatWorkers], for heartbeats and polls.
+//   - long poll of each HTTP session, for watched configurations.
 //   - UDP reader ([ModeHTTP] with [Config.UDPPushes]).
 //   - disk writer, and a schedule with one worker for the failover switch and files ([Config.CacheDir]).
 //   - notifier workers ([Config.Callbacks]): call the callbacks and log changed lists.

@@ -14,6 +14,10 @@ var (
 	// ErrNoInstance is returned by Select for a service without a healthy and enabled
 	// instance of a weight above zero.
 	ErrNoInstance = errors.New("no instance can be selected")
+	// ErrNoConfig is returned by GetConfig for a configuration that does not exist.
+	ErrNoConfig = errors.New("the configuration does not exist")
+	// ErrConfigChanged is returned by CompareAndPublishConfig if the server has another content.
+	ErrConfigChanged = errors.New("the configuration has changed; read it again")
 	// ErrUnsupported is returned for an operation that the server does not support.
 	ErrUnsupported = errors.New("not supported by the server")
 )
@@ -58,4 +62,10 @@ func final(err error) bool {
 func isRefusal(err error) bool {
 	_, refused := errors.AsType[*ServerError](err)
 	return refused
+}
+
+// hasCode reports whether err is a server's refusal with a code.
+func hasCode(err error, code int) bool {
+	refusal, refused := errors.AsType[*ServerError](err)
+	return refused && refusal.Code == code
 }

@@ -94,9 +94,12 @@ func (s *grpcSession) open(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("open the stream: %w", err)
 	}
+	labels := map[string]string{"source": "sdk", "module": wire.ModuleNaming, "AppName": s.client.cfg.App}
+	for name, value := range s.client.cfg.Labels {
+		labels["app_"+name] = value
+	}
 	if err := s.send(wire.TypeConnectionSetup, request{
-		"clientVersion": grpcAgent, "tenant": s.client.cfg.Namespace, "module": "internal",
-		"labels":       map[string]string{"source": "sdk", "module": wire.ModuleNaming, "AppName": s.client.cfg.App},
+		"clientVersion": grpcAgent, "tenant": s.client.cfg.Namespace, "module": "internal", "labels": labels,
 		"abilityTable": map[string]bool{abilityFuzzyWatch: true, naming.MetaStart: true},
 	}); err != nil {
 		return fmt.Errorf("send the setup: %w", err)
@@ -151,8 +154,7 @@ func (s *grpcSession) ready(ctx context.Context) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		err := s.health(ctx)
-		if refusal, ok := errors.AsType[*ServerError](err); !ok || refusal.Code != codeUnregistered {
+		if err := s.health(ctx); !hasCode(err, codeUnregistered) {
 			return err
 		}
 	}
@@ -182,7 +184,7 @@ func (s *grpcSession) call(ctx context.Context, typ string, body request) (*mess
 	return answer, err
 }
 
-// invoke makes one call. The refusal of a server is a *ServerError.
+// invoke makes one call. The refusal of a server is a *ServerError, and comes with the answer.
 func (s *grpcSession) invoke(ctx context.Context, typ string, body request, options ...grpc.CallOption) (*message, error) {
 	b, err := json.Marshal(body)
 	if err != nil {
@@ -198,11 +200,12 @@ func (s *grpcSession) invoke(ctx context.Context, typ string, body request, opti
 	}
 	s.answered()
 	answer, err := decodeMessage(p.JSON())
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, fmt.Errorf("decode the answer to %s: %w", typ, err)
+	}
+	switch answer.typ = p.Type; {
 	case answer.resultCode != 200:
-		return nil, &ServerError{Server: s.server.String(), Request: typ, Code: answer.code, Message: answer.text}
+		return answer, &ServerError{Server: s.server.String(), Request: typ, Code: answer.code, Message: answer.text}
 	case p.Type != answerTo(typ):
 		return nil, fmt.Errorf("answer to %s has type %q, not %s", typ, p.Type, answerTo(typ))
 	}
@@ -216,6 +219,8 @@ func answerTo(typ string) string {
 		return wire.TypeQueryAnswer
 	case wire.TypePersistentInstance:
 		return wire.TypeInstanceAnswer
+	case wire.TypeConfigListen:
+		return wire.TypeConfigListenAnswer
 	}
 	return strings.TrimSuffix(typ, "Request") + "Response"
 }
@@ -275,6 +280,8 @@ func (s *grpcSession) handle(p *wire.Payload) (ack string, err error) {
 	switch p.Type {
 	case wire.TypeNotifySubscriber:
 		return "NotifySubscriberResponse", s.client.pushed(s.number, p.JSON())
+	case wire.TypeConfigNotify:
+		return "ConfigChangeNotifyResponse", s.configNotice(p.JSON())
 	case wire.TypeClientDetection:
 		return "ClientDetectionResponse", nil
 	case wire.TypeConnectReset:

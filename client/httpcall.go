@@ -55,35 +55,57 @@ func (c *Client) call(ctx context.Context, s server, method, path string, q url.
 }
 
 // send makes one request to a path below the root of the API and decodes the answer into
-// into: a *[]byte gets the body, nil ignores it, anything else is decoded from JSON. An
+// into: a *[]byte or *rawCall gets the body, nil ignores it, anything else is decoded from JSON. An
 // answer other than 200 is a *ServerError.
 func (c *Client) send(ctx context.Context, s server, method, path string, q url.Values, token string, into any) error {
 	u := url.URL{Scheme: s.scheme, Host: s.address(0), Path: s.path + path}
 	if s.scheme == "https" { // the certificate is for the name
 		u.Host = net.JoinHostPort(s.host, strconv.Itoa(s.port))
 	}
-	status, text, err := exchange(ctx, c.http, httpAgent, token, method, u, q)
+	h, headers := c.http, []string(nil)
+	if raw, ok := into.(*rawCall); ok {
+		if headers = raw.headers; raw.long {
+			h = &http.Client{Transport: h.Transport}
+		}
+	}
+	answer, err := exchange(ctx, h, httpAgent, token, method, u, q, headers...)
 	if err != nil {
 		return err
 	}
-	if status != http.StatusOK {
-		return newRefusal(s, method+" "+path, status, text)
+	if answer.status != http.StatusOK {
+		return newRefusal(s, method+" "+path, answer.status, answer.body)
 	}
 	switch into := into.(type) {
 	case nil:
 	case *[]byte:
-		*into = text
+		*into = answer.body
+	case *rawCall:
+		into.httpAnswer = answer
 	default:
-		if err := wire.Unmarshal(text, into); err != nil {
+		if err := wire.Unmarshal(answer.body, into); err != nil {
 			return fmt.Errorf("decode the answer of %s to %s %s: %w", s, method, path, err)
 		}
 	}
 	return nil
 }
 
-// exchange makes one request, with the parameters as a form for methods with a body, and
-// returns the status and the body of the answer. The token is not in the URL, which logs show.
-func exchange(ctx context.Context, h *http.Client, agent, token, method string, u url.URL, q url.Values, headers ...string) (status int, text []byte, err error) {
+// rawCall is a call that needs headers.
+type rawCall struct {
+	headers []string // of the request: names and values in turn
+	long    bool     // only the context limits its time
+	httpAnswer
+}
+
+// httpAnswer is an answer with its body.
+type httpAnswer struct {
+	status int
+	header http.Header
+	body   []byte
+}
+
+// exchange makes one request, with the parameters as a form for methods with a body.
+// The token is not in the URL, which logs show.
+func exchange(ctx context.Context, h *http.Client, agent, token, method string, u url.URL, q url.Values, headers ...string) (out httpAnswer, err error) {
 	var body io.Reader
 	if method == http.MethodPost || method == http.MethodPut {
 		body = strings.NewReader(q.Encode())
@@ -92,7 +114,7 @@ func exchange(ctx context.Context, h *http.Client, agent, token, method string, 
 	}
 	r, err := http.NewRequestWithContext(ctx, method, u.String(), body)
 	if err != nil {
-		return 0, nil, err
+		return out, err
 	}
 	r.Header.Set("User-Agent", agent)
 	authorize(r, token)
@@ -104,13 +126,14 @@ func exchange(ctx context.Context, h *http.Client, agent, token, method string, 
 	}
 	answer, err := h.Do(r)
 	if err != nil {
-		return 0, nil, fmt.Errorf("ask %s: %w", u.Host, err)
+		return out, fmt.Errorf("ask %s: %w", u.Host, err)
 	}
 	defer func() { _ = answer.Body.Close() }()
-	if text, err = io.ReadAll(io.LimitReader(answer.Body, maxAnswer)); err != nil {
-		return 0, nil, fmt.Errorf("read the answer of %s: %w", u.Host, err)
+	if out.body, err = io.ReadAll(io.LimitReader(answer.Body, maxAnswer)); err != nil {
+		return out, fmt.Errorf("read the answer of %s: %w", u.Host, err)
 	}
-	return answer.StatusCode, text, nil
+	out.status, out.header = answer.StatusCode, answer.Header
+	return out, nil
 }
 
 // authorize adds a token to a request, unless it is empty.

@@ -40,11 +40,14 @@ const defaultBeatWorkers = 4
 type httpSession struct {
 	*connState
 	schedule *schedule
-	ip       string // of this end
+	wg       sync.WaitGroup // listenLoop
+	ip       string         // of this end
 
 	mu         sync.Mutex
 	heartbeats map[naming.ServiceKey]map[naming.InstanceKey]*heartbeat
 	polls      map[naming.ServiceKey]*task
+	listened   map[naming.ServiceKey]string // checksums of the configurations in the long poll
+	endPoll    context.CancelFunc           // of the long poll
 }
 
 // heartbeat keeps one instance registered.
@@ -58,7 +61,7 @@ type heartbeat struct {
 
 func (c *Client) openHTTP(ctx context.Context, state *connState) (connection, error) {
 	s := &httpSession{
-		connState: state, schedule: newSchedule(),
+		connState: state, schedule: newSchedule(), listened: make(map[naming.ServiceKey]string), endPoll: func() {},
 		heartbeats: make(map[naming.ServiceKey]map[naming.InstanceKey]*heartbeat), polls: make(map[naming.ServiceKey]*task),
 	}
 	if c.udp != nil {
@@ -69,6 +72,7 @@ func (c *Client) openHTTP(ctx context.Context, state *connState) (connection, er
 		return nil, err
 	}
 	s.schedule.start(cmp.Or(c.cfg.BeatWorkers, defaultBeatWorkers))
+	s.wg.Go(s.listenLoop)
 	return s, nil
 }
 
@@ -97,6 +101,7 @@ func (c *Client) closedByServer() {
 func (s *httpSession) close() {
 	s.end(ErrClosed)
 	s.schedule.close()
+	s.wg.Wait()
 }
 
 func (s *httpSession) call(ctx context.Context, method, path string, q url.Values, into any) error {

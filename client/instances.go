@@ -191,7 +191,7 @@ func (c *Client) request(ctx context.Context, call func(context.Context, connect
 		return ErrNotConnected
 	}
 	err := call(ctx, conn)
-	if refusal, refused := errors.AsType[*ServerError](err); err == nil || refused && refusal.Code != codeUnregistered {
+	if refusal, refused := errors.AsType[*ServerError](err); err == nil || final(err) || refused && refusal.Code != codeUnregistered {
 		return err
 	}
 	conn.callFailed(err)

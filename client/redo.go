@@ -51,6 +51,10 @@ func (s *redoState) register() step {
 	return s.changed()
 }
 
+// keep follows a success that the application got without a server. Nobody would get the error of a
+// refusal, so the call is repeated after one.
+func (s *redoState) keep() { s.accepted = s.rev }
+
 // deregister follows a deregistration by the application.
 func (s *redoState) deregister() step {
 	s.want, s.accepted = false, 0

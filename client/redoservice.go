@@ -48,20 +48,25 @@ const (
 	kindRegistration kind = iota
 	kindSubscription
 	kindWatch
+	kindConfig
 	kinds
 )
 
 // String returns the name in logs and metrics.
-func (k kind) String() string { return [kinds]string{"registration", "subscription", "watch"}[k] }
+func (k kind) String() string {
+	return [kinds]string{"registration", "subscription", "watch", "configuration"}[k]
+}
 
 // redoItem is one registration, subscription or watch.
 type redoItem struct {
 	redoState
 	key          redoKey
-	users        int         // of a subscription or watch
-	entry        *entry      // of a subscription, else nil
-	pattern      *pattern    // of a watch, else nil
-	compareTimer *time.Timer // of a watch: the next full sync
+	users        int          // of a subscription or watch
+	entry        *entry       // of a subscription, else nil
+	pattern      *pattern     // of a watch, else nil
+	compareTimer *time.Timer  // of a watch or configuration: the next full sync
+	config       *configEntry // of a watched configuration, else nil
+	noticed      bool         // the configuration has changed during the call in progress
 
 	// Of a registration: the instances that the application wants, those of the call in
 	// progress, and those that a server accepted last.
@@ -219,13 +224,9 @@ func (r *redoService) acquire(ctx context.Context, key redoKey) (*redoItem, erro
 	if r.closed {
 		return nil, ErrClosed
 	}
-	x := r.itemLocked(key)
-	x.users++
-	next := stepNone
-	if !x.want {
-		next = x.register()
-	}
+	x, next := r.useLocked(key)
 	if x.entry != nil && x.entry.shown.Load() != nil {
+		x.keep()
 		r.doLocked(x, next)
 		return x, nil
 	}
@@ -234,6 +235,15 @@ func (r *redoService) acquire(ctx context.Context, key redoKey) (*redoItem, erro
 		return nil, err
 	}
 	return x, nil
+}
+
+// useLocked adds a user to an item, and returns it with its next step.
+func (r *redoService) useLocked(key redoKey) (*redoItem, step) {
+	x := r.itemLocked(key)
+	if x.users++; x.want {
+		return x, stepNone
+	}
+	return x, x.register()
 }
 
 // release removes a user. The last one ends the subscription or watch at the server.
@@ -262,6 +272,8 @@ func (r *redoService) itemLocked(key redoKey) *redoItem {
 	}
 	if key.kind == kindWatch {
 		x.pattern = newPattern(key.svc, r.cfg, r.cache.notifier)
+	}
+	if key.kind >= kindWatch {
 		x.compareTimer = time.AfterFunc(fullSync, func() {
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -454,6 +466,10 @@ func (r *redoService) send(conn connection, c redoCall, instances []naming.Insta
 	defer cancel()
 	x, register := c.item, c.step == stepRegister
 	switch {
+	case x.config != nil && register:
+		return x.config.sync(ctx, conn)
+	case x.config != nil:
+		return conn.unlisten(ctx, x.key.svc)
 	case x.pattern != nil && register:
 		return conn.watch(ctx, x.pattern)
 	case x.pattern != nil:
@@ -483,6 +499,10 @@ func (r *redoService) endLocked(conn connection, c redoCall, err error) {
 			x.acceptedInstances = x.sentInstances
 		}
 		r.doLocked(x, x.succeeded(c.number))
+		if x.noticed {
+			x.noticed = false
+			r.doLocked(x, x.resync())
+		}
 	case final(err):
 		rev := x.callRev
 		next, back := x.refused(c.number)
@@ -524,8 +544,10 @@ func (x *redoItem) stopPause() {
 
 func (x *redoItem) stopTimers() {
 	x.stopPause()
-	if x.pattern != nil {
+	if x.compareTimer != nil {
 		x.compareTimer.Stop()
+	}
+	if x.pattern != nil {
 		x.pattern.close()
 	}
 }

@@ -20,7 +20,7 @@ import (
 var statusHTML string
 
 // Handler returns a read-only page with what the client holds: its connection, registrations,
-// subscriptions with their lists, and watches. It answers with JSON for ?format=json or
+// subscriptions with their lists, watches and watched configurations. It answers with JSON for ?format=json or
 // Accept: application/json, and works under any path. The page has no credentials, but it has
 // addresses and metadata and asks for no login: serve it on an internal port.
 func (c *Client) Handler() http.Handler {
@@ -51,10 +51,11 @@ type report struct {
 		Since     time.Time `json:"since"`
 		LastError string    `json:"lastError,omitempty"`
 	} `json:"connection"`
-	Failover      bool        `json:"failover"`
-	Registrations []reportRow `json:"registrations"`
-	Subscriptions []reportRow `json:"subscriptions"`
-	Watches       []reportRow `json:"watches"`
+	Failover       bool        `json:"failover"`
+	Registrations  []reportRow `json:"registrations"`
+	Subscriptions  []reportRow `json:"subscriptions"`
+	Watches        []reportRow `json:"watches"`
+	Configurations []reportRow `json:"configurations"`
 }
 
 // reportRow is one item of the redoService.
@@ -67,6 +68,7 @@ type reportRow struct {
 	AgeSeconds *int64           `json:"ageSeconds,omitempty"` // nil: unknown
 	Instances  []reportInstance `json:"instances,omitempty"`
 	Services   []string         `json:"services,omitempty"`
+	MD5        string           `json:"md5,omitempty"` // of a configuration; its content may be a secret
 }
 
 type reportInstance struct {
@@ -79,6 +81,7 @@ func (c *Client) report() report {
 	out := report{
 		Namespace: c.cfg.Namespace, Failover: c.failover != nil && c.failover.on.Load(),
 		Registrations: c.rows(kindRegistration), Subscriptions: c.rows(kindSubscription), Watches: c.rows(kindWatch),
+		Configurations: c.rows(kindConfig),
 	}
 	out.Connection.State, out.Connection.Since = Down, now.since
 	if now.conn != nil {
@@ -118,6 +121,11 @@ func (c *Client) rowLocked(x *redoItem) reportRow {
 		}
 		if row.Source = source; at.UnixMilli() > 0 {
 			row.AgeSeconds = new(max(int64(time.Since(at).Seconds()), 0))
+		}
+	}
+	if a := x.config.current(); a != nil {
+		if row.MD5, row.Source = a.MD5(), sourceServer; a.Cached {
+			row.Source = "cache"
 		}
 	}
 	if x.pattern != nil {

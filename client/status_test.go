@@ -30,13 +30,14 @@ type statusPage struct {
 	}
 	Failover                              bool
 	Registrations, Subscriptions, Watches []statusRow
+	Configurations                        []statusRow
 }
 
 type statusRow struct {
-	Group, Name, State, LastError, Source string
-	AgeSeconds                            *int64
-	Services                              []string
-	Instances                             []struct {
+	Group, Name, State, LastError, Source, MD5 string
+	AgeSeconds                                 *int64
+	Services                                   []string
+	Instances                                  []struct {
 		IP     string
 		Weight any
 	}
