@@ -5,6 +5,7 @@ package integration
 import (
 	"context"
 	"fmt"
+	"os"
 	"runtime"
 	"testing"
 	"time"
@@ -88,17 +89,20 @@ func openNacosSDK(b *testing.B, n *Node, cacheDir string) comparedSDK {
 	}
 }
 
-// cacheDir returns a folder that outlasts the benchmark, because nacos-sdk-go still writes after it was closed.
+// cacheDir returns a new folder that outlasts the benchmark, because nacos-sdk-go still writes after it was closed.
 func cacheDir(b *testing.B) string {
 	b.Helper()
-	dir, err := theShared.scratch()
+	shared, err := theShared.scratch()
+	require.NoError(b, err)
+	dir, err := os.MkdirTemp(shared, "cache") //nolint:usetesting // see above
 	require.NoError(b, err)
 	return dir
 }
 
-// BenchmarkClientComparisonOutage kills the only node, and starts it again after 5 s. The length of the
+// BenchmarkClientComparisonOutage stops the only node, and starts it again after 5 s. The length of the
 // outage grows by 0.7 s in each round, so that it ends in different phases of the clients' retries.
-// Metrics are means; those that end in -ok are 1 if the call always succeeded.
+// Metrics are means; those that end in -ok are 1 if the call always succeeded. registered-again-s counts
+// from the start of the node's process.
 func BenchmarkClientComparisonOutage(b *testing.B) {
 	eachComparedSDK(b, func(b *testing.B, open openSDK) {
 		b.Helper()
@@ -126,16 +130,16 @@ func BenchmarkClientComparisonOutage(b *testing.B) {
 			eventually(b, soon, func() error { return running.pick("orders") })
 			<-time.After(time.Second) // for the disk cache
 
-			n.Kill(b)
+			n.Stop(b) // after a kill, the node would hold back its lists for some seconds
 			<-time.After(outage)
 			count("select-in-outage-ok", running.pick("orders"))
-			n.Restart(b)
 			began := time.Now()
+			n.Restart(b)
 			eventually(b, time.Minute, listed("orders"))
 			sums["registered-again-s"] += time.Since(began).Seconds()
 			outage += 700 * time.Millisecond
 
-			n.Kill(b)
+			n.Stop(b)
 			running.close()
 			began = time.Now()
 			late := open(b, n, dir)
