@@ -30,7 +30,7 @@ func Example() {
 	cfg.Servers = []string{addr}
 	registry, err := client.New(ctx, cfg)
 	must(err)
-	defer registry.Close()
+	defer func() { _ = registry.Close() }()
 
 	// The provider listens first, then registers.
 	orders := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -63,7 +63,7 @@ func ExampleClient_Resolver() {
 	cfg.Servers = []string{addr}
 	registry, err := client.New(ctx, cfg)
 	must(err)
-	defer registry.Close()
+	defer func() { _ = registry.Close() }()
 
 	// The provider.
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
@@ -82,7 +82,7 @@ func ExampleClient_Resolver() {
 		grpc.WithDefaultServiceConfig(`{"loadBalancingConfig":[{"`+client.BalancerName+`":{}}]}`),
 		grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must(err)
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	answer, err := grpc_health_v1.NewHealthClient(conn).Check(ctx, &grpc_health_v1.HealthCheckRequest{})
 	must(err)
 	fmt.Println(answer.GetStatus())
@@ -99,14 +99,14 @@ func ExampleClient_Drain() {
 	cfg.Servers = []string{addr}
 	provider, err := client.New(ctx, cfg)
 	must(err)
-	defer provider.Close()
+	defer func() { _ = provider.Close() }()
 	web := httptest.NewServer(http.NotFoundHandler())
 	orders := naming.ServiceKey{Name: "orders"}
 	must(provider.Register(ctx, orders, naming.NewInstance("127.0.0.1", web.Listener.Addr().(*net.TCPAddr).Port)))
 
 	caller, err := client.New(ctx, cfg)
 	must(err)
-	defer caller.Close()
+	defer func() { _ = caller.Close() }()
 	instance, err := caller.Select(ctx, orders, "")
 	must(err)
 	fmt.Println("before:", instance.IP)

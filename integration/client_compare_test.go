@@ -99,7 +99,7 @@ func cacheDir(b *testing.B) string {
 	return dir
 }
 
-// BenchmarkClientComparisonOutage stops the only node, and starts it again after 5 s. The length of the
+// BenchmarkClientComparisonOutage kills the only node, and starts it empty after 5 s. The length of the
 // outage grows by 0.7 s in each round, so that it ends in different phases of the clients' retries.
 // Metrics are means; those that end in -ok are 1 if the call always succeeded. registered-again-s counts
 // from the start of the node's process.
@@ -125,12 +125,17 @@ func BenchmarkClientComparisonOutage(b *testing.B) {
 					return err
 				}
 			}
+			// With its data, the node would list saved instances after a stop, and nothing for 5 s after a kill.
+			lose := func() {
+				n.Kill(b)
+				require.NoError(b, os.RemoveAll(n.DataDir()))
+			}
 			running := open(b, n, dir)
 			require.NoError(b, running.register("orders"))
 			eventually(b, soon, func() error { return running.pick("orders") })
 			<-time.After(time.Second) // for the disk cache
 
-			n.Stop(b) // after a kill, the node would hold back its lists for some seconds
+			lose()
 			<-time.After(outage)
 			count("select-in-outage-ok", running.pick("orders"))
 			began := time.Now()
@@ -139,7 +144,7 @@ func BenchmarkClientComparisonOutage(b *testing.B) {
 			sums["registered-again-s"] += time.Since(began).Seconds()
 			outage += 700 * time.Millisecond
 
-			n.Stop(b)
+			lose()
 			running.close()
 			began = time.Now()
 			late := open(b, n, dir)

@@ -20,7 +20,7 @@ func ExampleStart() {
 	cfg.Servers = []string{node.Addr()}
 	registry, err := client.New(t.Context(), cfg)
 	require.NoError(t, err)
-	defer registry.Close()
+	defer func() { _ = registry.Close() }()
 
 	orders := naming.ServiceKey{Name: "orders"}
 	require.NoError(t, registry.Register(t.Context(), orders, naming.NewInstance("127.0.0.1", 8080)))
