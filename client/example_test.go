@@ -34,7 +34,7 @@ func Example() {
 
 	// The provider listens first, then registers.
 	orders := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprint(w, "order ", r.URL.Query().Get("id"))
+		_, _ = fmt.Fprint(w, "order ", r.URL.Query().Get("id"))
 	}))
 	defer orders.Close()
 	self := naming.NewInstance("127.0.0.1", orders.Listener.Addr().(*net.TCPAddr).Port)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/client"
+	"rollcall/client" //nolint:depguard // an external test makes no import cycle
 	"rollcall/client/clienttest"
 	"rollcall/naming"
 )
