@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"rollcall/naming"
@@ -47,12 +46,7 @@ func (c *Client) GetConfig(ctx context.Context, key ConfigKey) (AppConfig, error
 	var got AppConfig
 	err = c.request(ctx, func(ctx context.Context, conn connection) (err error) {
 		for pauses := (backoff{min: c.cfg.BackoffMin, max: c.cfg.BackoffMax}); ; {
-			if got, err = conn.config(ctx, k); !hasCode(err, codeBusy) {
-				return err
-			}
-			select {
-			case <-time.After(pauses.next()):
-			case <-ctx.Done():
+			if got, err = conn.config(ctx, k); !hasCode(err, codeBusy) || !pauses.wait(ctx) {
 				return err
 			}
 		}

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -82,36 +83,39 @@ func (s *httpSession) changeListened(change func()) {
 	s.endPoll()
 }
 
-// listenLoop makes one long poll after another, until the session ends. A changed configuration leaves the
-// poll until it has been read.
+// listenLoop makes one long poll after another, until the session ends.
 func (s *httpSession) listenLoop() {
-	for pauses := (backoff{min: s.client.cfg.BackoffMin, max: s.client.cfg.BackoffMax}); ; {
-		select {
-		case <-time.After(pauses.next()):
-		case <-s.ctx.Done():
-			return
-		}
-		ctx, cancel := context.WithTimeout(s.ctx, longPoll+s.client.cfg.CallTimeout)
-		s.mu.Lock()
-		known := maps.Clone(s.listened)
-		s.endPoll = cancel
-		s.mu.Unlock()
-		if len(known) == 0 {
-			<-ctx.Done()
-		} else if keys, err := s.pollConfigs(ctx, known, "false"); err != nil && ctx.Err() == nil {
-			cancel()
+	for pauses := (backoff{min: s.client.cfg.BackoffMin, max: s.client.cfg.BackoffMax}); pauses.wait(s.ctx); {
+		if err := s.awaitChange(); err != nil {
 			s.log.Warn("poll of configurations failed", "err", err)
 			s.callFailed(err)
 			continue
-		} else {
-			for _, k := range keys {
-				s.changeListened(func() { delete(s.listened, k) })
-				s.client.redo.configChanged(k)
-			}
 		}
-		cancel()
 		pauses.reset()
 	}
+}
+
+// awaitChange makes one long poll. A changed configuration leaves the poll until it has been read.
+func (s *httpSession) awaitChange() error {
+	ctx, cancel := context.WithTimeout(s.ctx, longPoll+s.client.cfg.CallTimeout)
+	defer cancel()
+	s.mu.Lock()
+	known := maps.Clone(s.listened)
+	s.endPoll = cancel
+	s.mu.Unlock()
+	if len(known) == 0 {
+		<-ctx.Done()
+		return nil
+	}
+	changed, err := s.pollConfigs(ctx, known, "false")
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return nil
+	}
+	for _, k := range changed {
+		s.changeListened(func() { delete(s.listened, k) })
+		s.client.redo.configChanged(k)
+	}
+	return err
 }
 
 // pollConfigs returns the configurations with another checksum at the server.

@@ -22,7 +22,7 @@ func full(tb testing.TB, services, hosts int) *Client {
 		require.NoError(tb, err)
 		e.push(m.service, 1)
 		for _, clusters := range []string{"", "DEFAULT"} {
-			c.pickers.add(key, clusters, &Picker{entry: e, clusters: clusters})
+			c.pickers.Store(pickerKey{key, clusters}, &Picker{entry: e, clusters: clusters})
 		}
 	}
 	return c

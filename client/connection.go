@@ -95,7 +95,10 @@ func (s *connState) callFailed(err error) {
 	refusal, refused := errors.AsType[*ServerError](err)
 	switch {
 	case !refused, refusal.Status >= 500: // a proxy answers with 5xx for a server that is down
-		signal(s.checkCh)
+		select {
+		case s.checkCh <- struct{}{}:
+		default:
+		}
 	case refusal.Code == codeUnregistered,
 		// Until a server has processed the setup, it may answer -401 on a good connection.
 		refusal.Code == codeGone && s.age() > s.client.cfg.ConnectTimeout:

@@ -90,7 +90,7 @@ func (k *connector) run() {
 func (k *connector) connect() connection {
 	for k.ctx.Err() == nil {
 		to, round, err := k.servers.next(k.ctx)
-		if round && !k.pause() {
+		if round && !k.pauses.wait(k.ctx) {
 			return nil
 		}
 		var conn connection
@@ -107,18 +107,6 @@ func (k *connector) connect() connection {
 		}
 	}
 	return nil
-}
-
-// pause waits before another attempt; it returns false when the client is closed.
-func (k *connector) pause() bool {
-	timer := time.NewTimer(k.pauses.next())
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-k.ctx.Done():
-		return false
-	}
 }
 
 func (k *connector) dial(to server) (connection, error) {
@@ -221,7 +209,7 @@ func (k *connector) monitor(conn connection) (next connection) {
 // connections only to close them.
 func (k *connector) pauseIfShort(s *connState) {
 	if k.ctx.Err() == nil && s.age() < k.client.cfg.BackoffMax {
-		k.pause()
+		k.pauses.wait(k.ctx)
 	}
 }
 
@@ -256,6 +244,16 @@ type backoff struct{ min, max, last time.Duration }
 func (b *backoff) next() time.Duration {
 	b.last = min(max(2*b.last, b.min), b.max)
 	return b.last/2 + rand.N(b.last/2+1)
+}
+
+// wait waits for the next pause. It returns false at the end of ctx.
+func (b *backoff) wait(ctx context.Context) bool {
+	select {
+	case <-time.After(b.next()):
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 func (b *backoff) reset() { b.last = 0 }

@@ -67,7 +67,7 @@
 //   - connector: connects, checks the connection, and refreshes quiet subscriptions.
 //   - reader of each gRPC session: handles messages of the server.
 //   - redo workers ([Config.Calls]): make calls.
-//   - schedule of each HTTP session: one timer and [Config.BeatWorkers], for heartbeats and polls.
+//   - schedule of each HTTP session: [Config.BeatWorkers] workers, for heartbeats and polls.
 //   - long poll of each HTTP session, for watched configurations.
 //   - UDP reader ([ModeHTTP] with [Config.UDPPushes]).
 //   - disk writer, and a schedule with one worker for the failover switch and files ([Config.CacheDir]).

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,78 +16,119 @@ import (
 	"rollcall/naming"
 )
 
+// defaultDrainWait is explained at [Config.DrainWait].
+const defaultDrainWait = 12 * time.Second
+
 // Drain deregisters all ephemeral instances of the client, and blocks until no caller has them in its
 // list. Subscriptions and persistent instances remain. If the server does not name the callers, as Nacos,
-// Drain waits for [Config.DrainWait] instead. At the end of ctx the error names the remaining callers.
-// Other errors are a [*ServerError] for a refused deregistration, [ErrClosed], and [ErrNotConnected] if the
-// client was without its connection at some time. After an error, another call waits for the same instances.
-func (c *Client) Drain(ctx context.Context) (err error) {
+// Drain waits for [Config.DrainWait] instead.
+//
+// At the end of ctx the error names the remaining callers. Other errors are a [*ServerError] for a refused
+// deregistration, [ErrClosed], and [ErrNotConnected] if the client was without its connection at some time.
+// After an error, another call waits for the same instances.
+func (c *Client) Drain(ctx context.Context) error {
 	if c.closing.Err() != nil {
 		return fmt.Errorf("drain: %w", ErrClosed)
 	}
-	conn, r, endedCh := c.connector.current(), c.redo, make(chan error)
-	r.mu.Lock()
-	for svc, x := range r.items[kindRegistration] {
-		for _, i := range slices.Concat(x.instances, x.acceptedInstances) {
-			r.drained[svc] = append(r.drained[svc], i.Key().Address())
+	conn, leaving := c.connector.current(), c.redo.leaving()
+	var errs []error
+	var waits []*drainWait
+	for svc, addresses := range leaving {
+		if err := c.RegisterBatch(ctx, svc, nil); err != nil {
+			errs = append(errs, fmt.Errorf("drain %s: deregister: %w", svc.Grouped(), errors.Unwrap(err)))
+			continue
+		}
+		waits = append(waits, &drainWait{client: c, svc: svc, addresses: addresses, began: time.Now()})
+	}
+	for pauses := (backoff{min: 10 * time.Millisecond, max: 250 * time.Millisecond}); ; {
+		waits = slices.DeleteFunc(waits, func(w *drainWait) bool { return w.done(ctx) })
+		if len(waits) == 0 || !pauses.wait(ctx) || c.closing.Err() != nil {
+			break
 		}
 	}
-	services := len(r.drained)
-	for svc, addresses := range r.drained {
-		go func() { endedCh <- c.drain(ctx, conn, svc, slices.Compact(slices.Sorted(slices.Values(addresses)))) }()
+	for _, w := range waits {
+		errs = append(errs, fmt.Errorf("drain %s: %w: %w", w.svc.Grouped(), w.held, cmp.Or(context.Cause(ctx), ErrClosed)))
 	}
-	r.mu.Unlock()
-	for range services {
-		err = errors.Join(err, <-endedCh)
+	if len(errs) == 0 && len(leaving) > 0 && (conn == nil || conn.state().ctx.Err() != nil) {
+		return fmt.Errorf("drain: %w for some time: callers that lost their connection too may have the instances", ErrNotConnected)
 	}
-	return err
+	if len(errs) == 0 {
+		c.redo.mu.Lock()
+		defer c.redo.mu.Unlock()
+		maps.DeleteFunc(c.redo.drained, func(svc naming.ServiceKey, _ []string) bool { return leaving[svc] != nil })
+	}
+	return errors.Join(errs...)
 }
 
-// drain deregisters from one service and waits for its callers. first is the connection at the start, or nil.
-func (c *Client) drain(ctx context.Context, first connection, svc naming.ServiceKey, addresses []string) (held error) {
-	if err := c.redo.register(ctx, svc, func([]naming.Instance) []naming.Instance { return nil }); err != nil {
-		return fmt.Errorf("drain %s: deregister: %w", svc.Grouped(), err)
-	}
-	q := api.HoldersQuery{ServiceName: api.ServiceName{Namespace: svc.Namespace, Group: svc.Group, Service: svc.Name}, Address: strings.Join(addresses, ",")}
-	for began, complete := time.Now(), (time.Time{}); c.closing.Err() == nil; {
-		h, names, wait := api.Holders{}, []string{}, cmp.Or(c.cfg.DrainWait, 12*time.Second)
-		err := c.request(ctx, func(ctx context.Context, conn connection) error {
-			s := conn.state().server
-			s.path = address.Server{Path: s.path}.Root()
-			return c.call(ctx, s, http.MethodGet, "/rollcall/v1/holders", queryOf(q), &h)
-		})
-		for _, s := range h.Pending {
-			names = append(names, s.IP+" "+s.App+" "+s.Agent+" at "+s.Node)
-		}
-		for _, p := range h.Pollers { // they cannot acknowledge, and count until their lists expire
-			names, wait = append(names, p.IP+" "+p.App+" "+p.Agent+" at "+p.Node), h.Pollers[0].NextPoll.Sub(h.Pollers[0].LastPoll)*6/5
-		}
-		if h.Complete && complete.IsZero() {
-			complete = time.Now() // later polls get a list without the addresses
-		}
-		switch own := c.local(svc, false); {
-		case err != nil && ctx.Err() != nil && held != nil: // the answer before says more
-		case err != nil && !final(err):
-			held = err
-		case err != nil && time.Since(began) < wait:
-			held = fmt.Errorf("the server does not name the callers, and DrainWait (%v) has not passed", wait)
-		case err == nil && (!h.Complete || (h.Polling > 0 || h.PollingMore) && time.Since(complete) < wait):
-			held = fmt.Errorf("subscribers: %d, polling clients: %d %q, listing nodes %q, silent nodes %q", h.Holding, h.Polling, names, h.ListingNodes, h.SilentNodes)
-		case own != nil && slices.ContainsFunc(own.Instances, func(i *naming.Instance) bool { return slices.Contains(addresses, i.Key().Address()) }):
-			held = errors.New("the list of this client keeps an instance: see EmptyProtection, GracePeriod and the failover files")
-		case first == nil || first.state().ctx.Err() != nil:
-			return fmt.Errorf("drain %s: %w for some time: callers that lost their connection too may have the instances", svc.Grouped(), ErrNotConnected)
-		default:
-			c.redo.mu.Lock()
-			defer c.redo.mu.Unlock()
-			delete(c.redo.drained, svc)
-			return nil
-		}
-		select {
-		case <-time.After(min(10*time.Millisecond+time.Since(began)/2, 250*time.Millisecond)):
-		case <-ctx.Done():
-			return fmt.Errorf("drain %s: %w: %w", svc.Grouped(), held, context.Cause(ctx))
+// leaving returns the addresses of the registered instances, and those of a Drain that has not succeeded.
+func (r *redoService) leaving() map[naming.ServiceKey][]string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for svc, x := range r.items[kindRegistration] {
+		for _, i := range slices.Concat(x.instances, x.acceptedInstances) {
+			if !slices.Contains(r.drained[svc], i.Key().Address()) {
+				r.drained[svc] = append(r.drained[svc], i.Key().Address())
+			}
 		}
 	}
-	return fmt.Errorf("drain %s: %w", svc.Grouped(), ErrClosed)
+	return maps.Clone(r.drained)
+}
+
+// drainWait waits for the callers of one service.
+type drainWait struct {
+	client    *Client
+	svc       naming.ServiceKey
+	addresses []string
+	began     time.Time // of the deregistration
+	complete  time.Time // since then no node and no subscriber has the addresses
+	held      error     // why the wait goes on
+}
+
+// done asks the server once, and reports whether nobody has the addresses.
+func (w *drainWait) done(ctx context.Context) bool {
+	c := w.client
+	q := api.HoldersQuery{ServiceName: api.ServiceName{Namespace: w.svc.Namespace, Group: w.svc.Group, Service: w.svc.Name}, Address: strings.Join(w.addresses, ",")}
+	var h api.Holders
+	err := c.request(ctx, func(ctx context.Context, conn connection) error {
+		s := conn.state().server
+		s.path = address.Server{Path: s.path}.Root()
+		return c.call(ctx, s, http.MethodGet, "/rollcall/v1/holders", queryOf(q), &h)
+	})
+	wait := cmp.Or(c.cfg.DrainWait, defaultDrainWait)
+	switch {
+	case err == nil:
+		w.held = w.callers(h, wait)
+	case ctx.Err() != nil && w.held != nil: // the previous answer says more
+	case !final(err):
+		w.held = err
+	case time.Since(w.began) < wait:
+		w.held = fmt.Errorf("the server does not name the callers, and DrainWait (%v) has not passed", wait)
+	default:
+		w.held = nil
+	}
+	drained := func(i *naming.Instance) bool { return slices.Contains(w.addresses, i.Key().Address()) }
+	if own := c.local(w.svc, false); w.held == nil && own != nil && slices.ContainsFunc(own.Instances, drained) {
+		w.held = errors.New("the list of this client keeps an instance: see EmptyProtection, GracePeriod and the failover files")
+	}
+	return w.held == nil
+}
+
+// callers returns an error that names the callers in an answer, nil if none has the addresses. Polling
+// clients cannot acknowledge, and count until a list from before the deregistration has expired.
+func (w *drainWait) callers(h api.Holders, expiry time.Duration) error {
+	var names []string
+	for _, s := range h.Pending {
+		names = append(names, s.IP+" "+s.App+" "+s.Agent+" at "+s.Node)
+	}
+	for _, p := range h.Pollers {
+		names = append(names, p.IP+" "+p.App+" "+p.Agent+" at "+p.Node)
+		expiry = p.NextPoll.Sub(p.LastPoll) * 6 / 5
+	}
+	if h.Complete && w.complete.IsZero() {
+		w.complete = time.Now()
+	}
+	if h.Complete && (h.Polling == 0 && !h.PollingMore || time.Since(w.complete) >= expiry) {
+		return nil
+	}
+	return fmt.Errorf("subscribers: %d, polling clients: %d %q, listing nodes %q, silent nodes %q", h.Holding, h.Polling, names, h.ListingNodes, h.SilentNodes)
 }

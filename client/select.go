@@ -3,9 +3,9 @@ package client
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"math/rand/v2"
+	"sort"
 	"sync/atomic"
 
 	"rollcall/naming"
@@ -53,15 +53,7 @@ func (t *table) pick() *naming.Instance {
 
 // above returns the index of the first sum above x, or the last index if there is none.
 func above(sums []float64, x float64) int {
-	low, high := 0, len(sums)-1
-	for low < high {
-		if mid := (low + high) / 2; sums[mid] > x {
-			high = mid
-		} else {
-			low = mid + 1
-		}
-	}
-	return low
+	return sort.Search(len(sums)-1, func(n int) bool { return sums[n] > x })
 }
 
 // allTable returns the table of all instances, which it creates on the first call.
@@ -99,14 +91,15 @@ func (c *Client) Picker(ctx context.Context, svc naming.ServiceKey, clusters str
 	if err != nil {
 		return nil, fmt.Errorf("select from %s: %w", svc.Grouped(), err)
 	}
-	if p := c.pickers.find(key, clusters); p != nil {
-		return p, nil
+	if p, ok := c.pickers.Load(pickerKey{key, clusters}); ok {
+		return p.(*Picker), nil
 	}
 	item, err := c.redo.acquire(ctx, redoKey{kindSubscription, key}) // never released
 	if err != nil {
 		return nil, fmt.Errorf("select from %s: %w", key.Grouped(), err)
 	}
-	return c.pickers.add(key, clusters, &Picker{entry: item.entry, clusters: clusters}), nil
+	p, _ := c.pickers.LoadOrStore(pickerKey{key, clusters}, &Picker{entry: item.entry, clusters: clusters})
+	return p.(*Picker), nil
 }
 
 // Select returns a random instance of a service by weight, among the healthy and enabled
@@ -115,12 +108,12 @@ func (c *Client) Picker(ctx context.Context, svc naming.ServiceKey, clusters str
 // list in memory, without a lock. Callers share the instance: do not change it. Without a
 // selectable instance the error is [ErrNoInstance].
 func (c *Client) Select(ctx context.Context, svc naming.ServiceKey, clusters string) (*naming.Instance, error) {
-	p := c.pickers.find(c.complete(svc), clusters)
-	if p == nil {
-		var err error
-		if p, err = c.Picker(ctx, svc, clusters); err != nil {
-			return nil, err
-		}
+	if p, ok := c.pickers.Load(pickerKey{c.complete(svc), clusters}); ok {
+		return p.(*Picker).Pick()
+	}
+	p, err := c.Picker(ctx, svc, clusters)
+	if err != nil {
+		return nil, err
 	}
 	return p.Pick()
 }
@@ -151,46 +144,8 @@ func (p *Picker) table() *table {
 	return f.table
 }
 
-// pickers finds the Picker of a service and clusters without a lock. Maps are replaced, not
-// changed. There are several of them, so that add copies only a part.
-type pickers [64]atomic.Pointer[map[pickerKey]*Picker]
-
+// pickerKey is the key of a Picker in Client.pickers.
 type pickerKey struct {
 	svc      naming.ServiceKey
 	clusters string
-}
-
-func (ps *pickers) shard(name string) *atomic.Pointer[map[pickerKey]*Picker] {
-	h := uint32(2166136261) // FNV-1a
-	for n := range len(name) {
-		h = (h ^ uint32(name[n])) * 16777619
-	}
-	return &ps[h%uint32(len(ps))]
-}
-
-func (ps *pickers) find(svc naming.ServiceKey, clusters string) *Picker {
-	m := ps.shard(svc.Name).Load()
-	if m == nil {
-		return nil
-	}
-	return (*m)[pickerKey{svc, clusters}]
-}
-
-// add adds a Picker, unless there is one already, and returns the one to use.
-func (ps *pickers) add(svc naming.ServiceKey, clusters string, p *Picker) *Picker {
-	shard, key := ps.shard(svc.Name), pickerKey{svc, clusters}
-	for {
-		old := shard.Load()
-		next := make(map[pickerKey]*Picker)
-		if old != nil {
-			if have := (*old)[key]; have != nil {
-				return have
-			}
-			maps.Copy(next, *old)
-		}
-		next[key] = p
-		if shard.CompareAndSwap(old, &next) {
-			return p
-		}
-	}
 }

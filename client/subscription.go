@@ -122,7 +122,7 @@ func (s *Subscription) notify() {
 	s.ch <- change // does not block: this is the only sender
 }
 
-// notifier calls the callbacks of subscriptions and watches. It has a few goroutines, and
+// notifier calls the callbacks of subscriptions and watches, or the tasks of a schedule. It has a few goroutines, and
 // never runs one callback twice at the same time.
 type notifier struct {
 	wg sync.WaitGroup
@@ -133,7 +133,7 @@ type notifier struct {
 	closed bool
 }
 
-// listener is a subscription or a watch, or else logs or writes changed lists.
+// listener is a subscription, a watch, the log of a list, or a task.
 type listener interface {
 	notify()
 	listening() *listenerState
