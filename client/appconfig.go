@@ -136,12 +136,12 @@ var (
 // configKey completes and validates a key. Servers refuse an invalid one with the code that also means "try again".
 func (c *Client) configKey(key ConfigKey) (naming.ServiceKey, error) {
 	k := c.complete(naming.ServiceKey{Group: key.Group, Name: key.DataID})
-	const rule = "it must have 1 to %d ASCII letters, digits and the signs _ - . :"
+	const signs = "ASCII letters, digits and the signs _ - . :"
 	switch {
 	case !configDataID.MatchString(k.Name):
-		return k, fmt.Errorf("field DataID is %q: "+rule, naming.Clip(k.Name), 256)
+		return k, fmt.Errorf("field DataID is %q: it must have 1 to 256 %s", naming.Clip(k.Name), signs)
 	case !configGroup.MatchString(k.Group):
-		return k, fmt.Errorf("field Group is %q: "+rule, naming.Clip(k.Group), 128)
+		return k, fmt.Errorf("field Group is %q: it must have 1 to 128 %s", naming.Clip(k.Group), signs)
 	}
 	return k, nil
 }

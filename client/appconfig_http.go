@@ -18,7 +18,7 @@ const (
 	pathListener = "/v1/cs/configs/listener"
 	// tagLabel is the only label that HTTP carries, as a header.
 	tagLabel = "Vipserver-Tag"
-	// longPoll is the time for which a server holds a poll without a change (config.md 3).
+	// longPoll is the time for which a server holds a poll without a change (config.md 2).
 	longPoll = 30 * time.Second
 )
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -39,11 +38,7 @@ func (c *Client) WatchConfig(ctx context.Context, key ConfigKey, fn func(AppConf
 	if err != nil {
 		return nil, fmt.Errorf("watch configuration %s: %w", k.Grouped(), err)
 	}
-	e := w.item.config
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.watches = append(e.watches, w)
-	c.notifier.add(w)
+	c.notifier.attach(&w.item.config.watches, w)
 	return w, nil
 }
 
@@ -52,14 +47,10 @@ func (w *ConfigWatch) Current() AppConfig { return *w.item.config.current() }
 
 // Close ends the watch. It does not wait for a running callback. Further calls do nothing.
 func (w *ConfigWatch) Close() {
-	if w.closed.Swap(true) {
-		return
+	if !w.closed.Swap(true) {
+		w.client.notifier.detach(&w.item.config.watches, w)
+		w.client.redo.release(w.item)
 	}
-	e := w.item.config
-	e.mu.Lock()
-	e.watches = slices.DeleteFunc(e.watches, func(o *ConfigWatch) bool { return o == w })
-	e.mu.Unlock()
-	w.client.redo.release(w.item)
 }
 
 func (w *ConfigWatch) notify() {
@@ -71,13 +62,13 @@ func (w *ConfigWatch) notify() {
 
 // configEntry holds one watched configuration.
 type configEntry struct {
-	client *Client
-	key    naming.ServiceKey
+	client  *Client
+	key     naming.ServiceKey
+	watches audience
 
 	mu      sync.Mutex
 	now     *AppConfig // immutable; nil: none yet
 	session uint64     // connection that it came over; 0: none
-	watches []*ConfigWatch
 }
 
 // current returns the configuration, nil if there is none or e is nil.
@@ -123,10 +114,8 @@ func (e *configEntry) set(a AppConfig, session uint64) {
 	}
 	old := e.now
 	e.now, e.session = &a, session
-	for _, w := range e.watches {
-		e.client.notifier.add(w)
-	}
 	e.mu.Unlock()
+	e.client.notifier.addAll(&e.watches)
 	if old != nil && old.Content != a.Content {
 		e.client.log.Info("configuration changed", "dataId", e.key.Grouped(), "md5", a.MD5(), "bytes", len(a.Content))
 	}
@@ -175,10 +164,8 @@ func (r *redoService) configEntry(key naming.ServiceKey) *configEntry {
 
 // configChanged follows a server's notice about a configuration.
 func (r *redoService) configChanged(key naming.ServiceKey) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if x := r.items[kindConfig][key]; x != nil {
+	r.event(kindConfig, key, func(x *redoItem) step {
 		x.noticed = x.call != 0
-		r.doLocked(x, x.resync())
-	}
+		return x.resync()
+	})
 }

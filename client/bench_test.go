@@ -94,7 +94,7 @@ func BenchmarkMemoryPerSubscription(b *testing.B) {
 			s := *one
 			s.Instances = instances(1)
 			x.entry.push(&s, 1)
-			x.entry.attach(&Subscription{client: c, item: x, fn: func(Change) {}})
+			c.notifier.attach(&x.entry.subscriptions, &Subscription{client: c, item: x, fn: func(Change) {}})
 		}
 		b.ReportMetric(float64(inUse()-before)/subscriptions, "B/subscription")
 		runtime.KeepAlive(c)

@@ -35,18 +35,18 @@ type refresher interface{ refresh(svc naming.ServiceKey) }
 // server, the disk cache or the failover files.
 type entry struct {
 	listenerState
-	logged []*naming.Instance // list of the last log line; used by notify only
-	cache  *cache
-	key    naming.ServiceKey
-	shown  atomic.Pointer[snapshot] // nil: no list yet
+	logged        []*naming.Instance // list of the last log line; used by notify only
+	cache         *cache
+	key           naming.ServiceKey
+	shown         atomic.Pointer[snapshot] // nil: no list yet
+	subscriptions audience
 
-	mu            sync.Mutex
-	live          *Service  // from the server or the disk cache; nil: none yet
-	failover      *Service  // shown in place of live; nil: none
-	revision      uint64    // number of lists accepted from servers
-	session       uint64    // connection that the last one came over; 0: none
-	received      time.Time // of the last one
-	subscriptions []*Subscription
+	mu       sync.Mutex
+	live     *Service  // from the server or the disk cache; nil: none yet
+	failover *Service  // shown in place of live; nil: none
+	revision uint64    // number of lists accepted from servers
+	session  uint64    // connection that the last one came over; 0: none
+	received time.Time // of the last one
 
 	// During the grace period after a reconnect, live also has the instances that are
 	// missing at the server.
@@ -308,9 +308,7 @@ func (e *entry) showLocked() {
 	service := *s
 	service.Key = e.key
 	e.shown.Store(&snapshot{service: service})
-	for _, sub := range e.subscriptions {
-		e.cache.notifier.add(sub)
-	}
+	e.cache.notifier.addAll(&e.subscriptions)
 	if e.cache.log.Enabled(context.Background(), slog.LevelInfo) {
 		e.cache.notifier.add(e)
 	}
@@ -362,21 +360,4 @@ func sameList(a, b *Service) bool {
 		return false
 	}
 	return len(a.Instances) == 0 || &a.Instances[0] == &b.Instances[0]
-}
-
-// attach adds a subscription and notifies it if there is a list.
-func (e *entry) attach(s *Subscription) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.subscriptions = append(e.subscriptions, s)
-	if e.shown.Load() != nil {
-		e.cache.notifier.add(s)
-	}
-}
-
-// detach removes a subscription.
-func (e *entry) detach(s *Subscription) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.subscriptions = slices.DeleteFunc(e.subscriptions, func(x *Subscription) bool { return x == s })
 }

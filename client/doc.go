@@ -59,8 +59,8 @@
 //
 //   - CacheDir/naming/NAMESPACE/GROUP%40%40NAME: a list in the JSON of gRPC, in one line.
 //     Other SDKs use the same files (semantics.md 12.3).
-//   - CacheDir/config/NAMESPACE/GROUP%40%40DATAID.HASH.json: type and content of a configuration.
 //   - CacheDir/naming/NAMESPACE/failover: files in the same format, and the switch (12.4).
+//   - CacheDir/config/NAMESPACE/GROUP%40%40DATAID.HASH.json: type and content of a configuration.
 //
 // # Goroutines
 //
@@ -72,7 +72,6 @@
 //   - UDP reader ([ModeHTTP] with [Config.UDPPushes]).
 //   - disk writer, and a schedule with one worker for the failover switch and files ([Config.CacheDir]).
 //   - notifier workers ([Config.Callbacks]): call the callbacks and log changed lists.
-//   - one for each service during a call of [Client.Drain], so that their waits overlap.
 //
 // [New] starts them and [Client.Close] waits for them, with one more goroutine for its time
 // limit. Pauses and grace periods use timers of the runtime.

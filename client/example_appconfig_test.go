@@ -17,7 +17,7 @@ func ExampleClient_WatchConfig() {
 	cfg.Servers = []string{addr}
 	registry, err := client.New(ctx, cfg)
 	must(err)
-	defer registry.Close()
+	defer func() { _ = registry.Close() }()
 
 	key := client.ConfigKey{DataID: "shop.properties"}
 	must(registry.PublishConfig(ctx, client.AppConfig{Key: key, Content: "pool=10"}))

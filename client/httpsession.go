@@ -230,7 +230,7 @@ func (h *heartbeat) send(ctx context.Context) time.Duration {
 	if answer.Code == codeUnknownInstance {
 		h.light = false
 		log.Info("server does not know the instance, registering it again")
-		s.client.redo.notFound(h.svc)
+		s.client.redo.event(kindRegistration, h.svc, (*redoItem).notFound)
 	}
 	if d := time.Duration(answer.IntervalMs) * time.Millisecond; d > 0 {
 		return max(d, s.client.cfg.BackoffMin)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -204,4 +205,9 @@ func (c *Client) callResult(ctx context.Context, to server, method, path string,
 		return fmt.Errorf("decode the answer of %s to %s %s: %w", to, method, path, err)
 	}
 	return nil
+}
+
+// checkEncoding refuses metadata that is not UTF-8, which the encoders of JSON would alter.
+func checkEncoding(metadata map[string]string) error {
+	return naming.CheckMetadata(metadata, math.MaxInt)
 }

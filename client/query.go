@@ -2,7 +2,6 @@ package client
 
 import (
 	"encoding/json"
-	"math"
 	"net/url"
 	"strconv"
 	"time"
@@ -62,8 +61,3 @@ func heartbeatJSON(svc naming.ServiceKey, i naming.Instance, interval time.Durat
 
 // metadataParam returns metadata as a JSON object; nil is an empty one.
 func metadataParam(m map[string]string) string { return string(wire.AppendMetadata(nil, m)) }
-
-// checkEncoding refuses metadata that is not UTF-8, which the encoders of JSON would alter.
-func checkEncoding(metadata map[string]string) error {
-	return naming.CheckMetadata(metadata, math.MaxInt)
-}

@@ -287,13 +287,18 @@ func (r *redoService) itemLocked(key redoKey) *redoItem {
 	return x
 }
 
-// refresh asks the server for a service's list again.
-func (r *redoService) refresh(svc naming.ServiceKey) {
+// event passes an event to an item, if it exists.
+func (r *redoService) event(k kind, svc naming.ServiceKey, event func(*redoItem) step) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if x := r.items[kindSubscription][svc]; x != nil {
-		r.doLocked(x, x.resync())
+	if x := r.items[k][svc]; x != nil {
+		r.doLocked(x, event(x))
 	}
+}
+
+// refresh asks the server for a service's list again.
+func (r *redoService) refresh(svc naming.ServiceKey) {
+	r.event(kindSubscription, svc, (*redoItem).resync)
 }
 
 // refreshAll asks the server for all lists again.
@@ -302,15 +307,6 @@ func (r *redoService) refreshAll() {
 	defer r.mu.Unlock()
 	for _, x := range r.items[kindSubscription] {
 		r.doLocked(x, x.resync())
-	}
-}
-
-// notFound registers again in a service that the server does not know.
-func (r *redoService) notFound(svc naming.ServiceKey) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if x := r.items[kindRegistration][svc]; x != nil {
-		r.doLocked(x, x.notFound())
 	}
 }
 

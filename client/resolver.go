@@ -156,7 +156,7 @@ func (r *serviceResolver) run() {
 
 func (r *serviceResolver) update(s Service) {
 	t := newTable(s.Instances)
-	var endpoints []resolver.Endpoint
+	var state resolver.State
 	weights, before := make(map[string]*weight, len(t.sums)), 0.0
 	for n, i := range t.instances {
 		address := net.JoinHostPort(i.IP, strconv.Itoa(i.Port))
@@ -168,23 +168,16 @@ func (r *serviceResolver) update(s Service) {
 		w.bits.Store(math.Float64bits(t.sums[n] - before))
 		before = t.sums[n]
 		a := resolver.Address{Addr: address, Attributes: attributes.New(weightKey{}, w)}
-		endpoints = append(endpoints, resolver.Endpoint{Addresses: []resolver.Address{a}})
+		state.Addresses = append(state.Addresses, a)
+		state.Endpoints = append(state.Endpoints, resolver.Endpoint{Addresses: []resolver.Address{a}})
 	}
 	r.weights = weights
 	r.changes.Add(1)
-	if len(endpoints) == 0 {
+	if len(state.Endpoints) == 0 {
 		r.conn.ReportError(fmt.Errorf("%s: %w", r.svc.Grouped(), ErrNoInstance))
 	}
 	// On an error the balancer wants another update, which the next change is.
-	_ = r.conn.UpdateState(resolver.State{Endpoints: endpoints, Addresses: flat(endpoints)})
-}
-
-func flat(endpoints []resolver.Endpoint) []resolver.Address {
-	out := make([]resolver.Address, 0, len(endpoints))
-	for _, e := range endpoints {
-		out = append(out, e.Addresses...)
-	}
-	return out
+	_ = r.conn.UpdateState(state)
 }
 
 // Balancer returns a balancer for grpc-go that distributes calls by the weights of the

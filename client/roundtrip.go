@@ -48,7 +48,9 @@ func (t *roundTripper) RoundTrip(r *http.Request) (*http.Response, error) {
 	for {
 		i, err := t.choose(r, svc, tried)
 		if err != nil {
-			closeBody(r.Body)
+			if r.Body != nil {
+				_ = r.Body.Close()
+			}
 			return nil, fmt.Errorf("send to %s: %w", svc.Grouped(), err)
 		}
 		out := r.Clone(r.Context())
@@ -99,12 +101,6 @@ func retryable(r *http.Request, err error) bool {
 	var op *net.OpError
 	unsent := errors.As(err, &op) && op.Op == "dial"
 	return unsent && r.Context().Err() == nil && (r.Body == nil || r.Body == http.NoBody || r.GetBody != nil)
-}
-
-func closeBody(b io.Closer) {
-	if b != nil {
-		_ = b.Close()
-	}
 }
 
 // serviceOf returns the service for the host of a URL, and false for other hosts.

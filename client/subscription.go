@@ -68,7 +68,7 @@ func (s *Subscription) Close() {
 		close(s.ch)
 	}
 	s.mu.Unlock()
-	s.item.entry.detach(s)
+	s.client.notifier.detach(&s.item.entry.subscriptions, s)
 	s.client.redo.release(s.item)
 }
 
@@ -84,7 +84,7 @@ func (c *Client) subscribe(ctx context.Context, svc naming.ServiceKey, f naming.
 	if err != nil {
 		return nil, fmt.Errorf("subscribe to %s: %w", key.Grouped(), err)
 	}
-	s.item.entry.attach(s)
+	c.notifier.attach(&s.item.entry.subscriptions, s)
 	return s, nil
 }
 
@@ -120,90 +120,4 @@ func (s *Subscription) notify() {
 		s.base, s.first = before, first
 	}
 	s.ch <- change // does not block: this is the only sender
-}
-
-// notifier calls the callbacks of subscriptions and watches, or the tasks of a schedule. It has a few goroutines, and
-// never runs one callback twice at the same time.
-type notifier struct {
-	wg sync.WaitGroup
-
-	mu     sync.Mutex
-	queued *sync.Cond
-	queue  []listener // without duplicates
-	closed bool
-}
-
-// listener is a subscription, a watch, the log of a list, or a task.
-type listener interface {
-	notify()
-	listening() *listenerState
-}
-
-// listenerState is the state of a listener in the notifier, guarded by its mutex.
-type listenerState struct{ queued, running, again bool }
-
-func (s *listenerState) listening() *listenerState { return s }
-
-func newNotifier() *notifier {
-	n := new(notifier)
-	n.queued = sync.NewCond(&n.mu)
-	return n
-}
-
-func (n *notifier) start(workers int) {
-	for range workers {
-		n.wg.Go(n.work)
-	}
-}
-
-// close waits for running callbacks and ends the goroutines.
-func (n *notifier) close() {
-	n.mu.Lock()
-	n.closed = true
-	n.mu.Unlock()
-	n.queued.Broadcast()
-	n.wg.Wait()
-}
-
-// add calls notify of a listener soon. It does not block.
-func (n *notifier) add(l listener) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	switch s := l.listening(); {
-	case n.closed || s.queued:
-	case s.running:
-		s.again = true
-	default:
-		n.addLocked(l)
-	}
-}
-
-func (n *notifier) addLocked(l listener) {
-	l.listening().queued = true
-	n.queue = append(n.queue, l)
-	n.queued.Signal()
-}
-
-func (n *notifier) work() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for {
-		for len(n.queue) == 0 && !n.closed {
-			n.queued.Wait()
-		}
-		if n.closed {
-			return
-		}
-		l := n.queue[0]
-		n.queue = n.queue[1:]
-		s := l.listening()
-		s.queued, s.running = false, true
-		n.mu.Unlock()
-		l.notify()
-		n.mu.Lock()
-		if s.running = false; s.again {
-			s.again = false
-			n.addLocked(l)
-		}
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"rollcall/naming"
@@ -32,11 +33,11 @@ type Watch struct {
 	client *Client
 	item   *redoItem
 	fn     func(ServicesChange)
+	closed atomic.Bool
 
-	mu       sync.Mutex
+	// Used by notify only.
 	notified bool
 	last     []naming.ServiceKey // of the last change
-	closed   bool
 }
 
 // Watch calls fn with the services that match, once the server has sent all of them, and
@@ -65,19 +66,15 @@ func (c *Client) Watch(ctx context.Context, group, service string, fn func(Servi
 		return nil, fmt.Errorf("watch %s in %s: %w", service, group, err)
 	}
 	w := &Watch{client: c, item: item, fn: fn}
-	item.pattern.attach(w)
+	c.notifier.attach(&item.pattern.watches, w)
 	return w, nil
 }
 
 // Close ends the watch. It does not wait for a running callback, and no callback starts
 // after it.
 func (w *Watch) Close() {
-	w.mu.Lock()
-	closed := w.closed
-	w.closed = true
-	w.mu.Unlock()
-	if !closed {
-		w.item.pattern.detach(w)
+	if !w.closed.Swap(true) {
+		w.client.notifier.detach(&w.item.pattern.watches, w)
 		w.client.redo.release(w.item)
 	}
 }
@@ -85,15 +82,12 @@ func (w *Watch) Close() {
 // notify reports the current services if they differ from the last ones.
 func (w *Watch) notify() {
 	now, complete := w.item.pattern.list()
-	w.mu.Lock()
 	change := ServicesChange{Services: now}
 	change.Added, change.Removed, _ = diffSorted(w.last, now, naming.ServiceKey.Compare, nil)
-	if w.closed || !complete || w.notified && len(change.Added)+len(change.Removed) == 0 {
-		w.mu.Unlock()
+	if w.closed.Load() || !complete || w.notified && len(change.Added)+len(change.Removed) == 0 {
 		return
 	}
 	w.notified, w.last = true, now
-	w.mu.Unlock()
 	w.fn(change)
 }
 
@@ -102,13 +96,13 @@ type pattern struct {
 	key         naming.ServiceKey // group and name may have a * at their ends
 	notifier    *notifier
 	gracePeriod time.Duration
+	watches     audience
 
 	mu       sync.Mutex
 	services map[naming.ServiceKey]struct{}
 	sorted   []naming.ServiceKey // nil: to be sorted again
 	complete bool                // the server has sent all services
 	session  uint64              // connection of the last update
-	watches  []*Watch
 
 	// During the grace period after a reconnect, services that the server has removed stay
 	// in services until the timer fires.
@@ -126,19 +120,6 @@ func (p *pattern) String() string { return p.key.Namespace + ">>" + p.key.Group 
 // matches reports whether the pattern matches a service.
 func (p *pattern) matches(svc naming.ServiceKey) bool {
 	return svc.Namespace == p.key.Namespace && naming.Matches(p.key.Group, svc.Group) && naming.Matches(p.key.Name, svc.Name)
-}
-
-func (p *pattern) attach(w *Watch) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.watches = append(p.watches, w)
-	p.notifier.add(w)
-}
-
-func (p *pattern) detach(w *Watch) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.watches = slices.DeleteFunc(p.watches, func(o *Watch) bool { return o == w })
 }
 
 // close stops the timer.
@@ -214,9 +195,7 @@ func (p *pattern) update(session uint64, added, removed []naming.ServiceKey, fin
 
 func (p *pattern) notifyLocked() {
 	p.sorted = nil
-	for _, w := range p.watches {
-		p.notifier.add(w)
-	}
+	p.notifier.addAll(&p.watches)
 }
 
 // received returns the services that the server has sent, as in a request.
