@@ -24,7 +24,7 @@ func (*monitoredFake) health(context.Context) error { return nil }
 // monitored returns a client that monitors a fake connection until the end of the test.
 func monitored(t *testing.T, r *redoService) (*Client, *monitoredFake) {
 	t.Helper()
-	c := &Client{cfg: r.cfg, log: r.log, cache: r.cache, redo: r}
+	c := &Client{cfg: r.cfg, log: r.log, cache: r.cache, notifier: r.cache.notifier, redo: r}
 	c.auth, c.connector = newAuth(c), newConnector(c, nil)
 	conn := &monitoredFake{shared: c.newConnState(t.Context(), 1, server{})}
 	r.connected(conn)
