@@ -51,12 +51,11 @@ func (c *Client) GetConfig(ctx context.Context, key ConfigKey) (AppConfig, error
 			}
 		}
 	})
-	watched := c.redo.configEntry(k)
 	switch {
-	case err == nil && watched == nil: // a watch keeps the copy itself
-		c.copies.write(k, got)
+	case err == nil:
+		c.saveConfig(k, got)
 	case err != nil && !final(err) && !errors.Is(err, ErrClosed) && ctx.Err() == nil:
-		if saved := cmp.Or(watched.current(), c.copies.read(k)); saved != nil {
+		if saved := cmp.Or(c.redo.configEntry(k).current(), c.copies.read(k)); saved != nil {
 			c.log.Warn("no server answers, using the last configuration", "dataId", k.Grouped(), "err", err)
 			got, err = *saved, nil
 			got.Cached = true
@@ -111,7 +110,16 @@ func (c *Client) publish(ctx context.Context, a AppConfig, oldMD5 string) error 
 	if err != nil {
 		return fmt.Errorf("publish configuration %s: %w", k.Grouped(), err)
 	}
+	a.Type = cmp.Or(a.Type, "text")
+	c.saveConfig(k, a)
 	return nil
+}
+
+// saveConfig updates the copy on disk, unless a watch does that.
+func (c *Client) saveConfig(k naming.ServiceKey, a AppConfig) {
+	if c.redo.configEntry(k) == nil {
+		c.copies.write(k, a)
+	}
 }
 
 // RemoveConfig removes a configuration, and succeeds if there is none. It needs a connection.

@@ -61,7 +61,7 @@ func (c configCopies) write(k naming.ServiceKey, a AppConfig) {
 		b, _ := json.Marshal(configCopy{a.Type, a.Content}) // strings always encode
 		err = replaceFile(c.path(k), b, (*os.File).Sync)    // the copy is needed most after a power failure
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // another client may have removed it
 		c.log.Warn("write the copy of a configuration", "file", c.path(k), "err", err)
 	}
 }

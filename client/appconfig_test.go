@@ -84,10 +84,10 @@ func TestConfig_WatchStartsFromTheCopyAndCatchesUp(t *testing.T) {
 
 func TestConfig_ConnectedWatchSkipsAnOutdatedCopy(t *testing.T) {
 	t.Parallel()
-	cfg := withCopy(t, clienttest.Start(t))
-	c := dial(t, cfg)
-	publish(t, c, appKey(), "newer")
-	v, _ := watchedConfig(t, c, appKey())
+	node := clienttest.Start(t)
+	cfg := withCopy(t, node)
+	publish(t, dial(t, config(t, node)), appKey(), "newer")
+	v, _ := watchedConfig(t, dial(t, cfg), appKey())
 	v.next(t, "newer")
 }
 
@@ -219,4 +219,21 @@ func TestConfig_CompareAndPublishIsNotRepeatedAfterALostAnswer(t *testing.T) {
 	require.Error(t, err)
 	require.NotErrorIs(t, err, client.ErrConfigChanged)
 	require.Equal(t, 1, node.Calls(wire.TypeConfigPublish))
+}
+
+func TestConfig_OwnPublicationReachesTheCopy(t *testing.T) {
+	t.Parallel()
+	cfg := withCopy(t, clienttest.Start(t))
+	publish(t, dial(t, cfg), appKey(), "newer")
+	got, err := dial(t, offline(t, cfg.CacheDir)).GetConfig(bounded(t), appKey())
+	require.NoError(t, err)
+	require.Equal(t, client.AppConfig{Key: appKey(), Content: "newer", Type: "text", Cached: true}, got)
+}
+
+func TestConfig_TooLargeIsARefusal(t *testing.T) {
+	t.Parallel()
+	c := dial(t, config(t, clienttest.Start(t)))
+	var refusal *client.ServerError
+	require.ErrorAs(t, c.PublishConfig(bounded(t), client.AppConfig{Key: appKey(), Content: strings.Repeat("x", 11<<20)}), &refusal)
+	require.Contains(t, refusal.Message, "too large")
 }

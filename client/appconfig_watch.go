@@ -7,12 +7,13 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"rollcall/internal/work"
 	"rollcall/naming"
 )
 
 // ConfigWatch is a subscription to one configuration. Its methods are safe for concurrent use.
 type ConfigWatch struct {
-	listenerState
+	job    work.Job
 	client *Client
 	item   *redoItem
 	fn     func(AppConfig)
@@ -32,13 +33,14 @@ func (c *Client) WatchConfig(ctx context.Context, key ConfigKey, fn func(AppConf
 		err = errors.New("fn is nil; pass a function")
 	}
 	w := &ConfigWatch{client: c, fn: fn}
+	w.job.Run = w.notify
 	if err == nil {
 		w.item, err = c.redo.acquireConfig(ctx, &configEntry{client: c, key: k, now: c.copies.read(k)})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("watch configuration %s: %w", k.Grouped(), err)
 	}
-	c.notifier.attach(&w.item.config.watches, w)
+	c.notifier.Join(&w.item.config.watches, &w.job)
 	return w, nil
 }
 
@@ -48,7 +50,7 @@ func (w *ConfigWatch) Current() AppConfig { return *w.item.config.current() }
 // Close ends the watch. It does not wait for a running callback. Further calls do nothing.
 func (w *ConfigWatch) Close() {
 	if !w.closed.Swap(true) {
-		w.client.notifier.detach(&w.item.config.watches, w)
+		w.client.notifier.Leave(&w.item.config.watches, &w.job)
 		w.client.redo.release(w.item)
 	}
 }
@@ -64,7 +66,7 @@ func (w *ConfigWatch) notify() {
 type configEntry struct {
 	client  *Client
 	key     naming.ServiceKey
-	watches audience
+	watches work.Group
 
 	mu      sync.Mutex
 	now     *AppConfig // immutable; nil: none yet
@@ -115,7 +117,7 @@ func (e *configEntry) set(a AppConfig, session uint64) {
 	old := e.now
 	e.now, e.session = &a, session
 	e.mu.Unlock()
-	e.client.notifier.addAll(&e.watches)
+	e.client.notifier.AddGroup(&e.watches)
 	if old != nil && old.Content != a.Content {
 		e.client.log.Info("configuration changed", "dataId", e.key.Grouped(), "md5", a.MD5(), "bytes", len(a.Content))
 	}

@@ -7,13 +7,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/work"
 	"rollcall/naming"
 )
 
 // full returns a client with lists, without goroutines and servers.
 func full(tb testing.TB, services, hosts int) *Client {
 	tb.Helper()
-	c := &Client{cfg: DefaultConfig(), notifier: newNotifier()}
+	c := &Client{cfg: DefaultConfig(), notifier: work.NewQueue()}
 	c.cache = newCache(c.cfg, c.notifier)
 	for n := range services {
 		key := naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: fmt.Sprintf("service-%d", n)}
@@ -83,7 +84,7 @@ func BenchmarkMemoryPerSubscription(b *testing.B) {
 	one := list(1, 1)
 	for b.Loop() {
 		cfg := DefaultConfig()
-		c := &Client{cfg: cfg, notifier: newNotifier()}
+		c := &Client{cfg: cfg, notifier: work.NewQueue()}
 		c.cache = newCache(cfg, c.notifier)
 		c.redo = newRedoService(cfg, nil, c.cache, newMetrics())
 		before := inUse()
@@ -94,7 +95,9 @@ func BenchmarkMemoryPerSubscription(b *testing.B) {
 			s := *one
 			s.Instances = instances(1)
 			x.entry.push(&s, 1)
-			c.notifier.attach(&x.entry.subscriptions, &Subscription{client: c, item: x, fn: func(Change) {}})
+			sub := &Subscription{client: c, item: x, fn: func(Change) {}}
+			sub.job.Run = sub.notify
+			c.notifier.Join(&x.entry.subscriptions, &sub.job)
 		}
 		b.ReportMetric(float64(inUse()-before)/subscriptions, "B/subscription")
 		runtime.KeepAlive(c)

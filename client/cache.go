@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"rollcall/internal/work"
 	"rollcall/naming"
 )
 
@@ -18,7 +19,7 @@ import (
 type cache struct {
 	cfg      Config
 	log      *slog.Logger
-	notifier *notifier
+	notifier *work.Queue
 	disk     *diskCache                     // nil: none
 	stored   map[naming.ServiceKey]*Service // lists of the disk cache at the start; read only
 	redo     refresher
@@ -34,12 +35,12 @@ type refresher interface{ refresh(svc naming.ServiceKey) }
 // entry holds the list of one service. The application sees shown, which comes from the
 // server, the disk cache or the failover files.
 type entry struct {
-	listenerState
-	logged        []*naming.Instance // list of the last log line; used by notify only
+	job           work.Job
+	logged        []*naming.Instance // list of the last log line; used by logChange only
 	cache         *cache
 	key           naming.ServiceKey
 	shown         atomic.Pointer[snapshot] // nil: no list yet
-	subscriptions audience
+	subscriptions work.Group
 
 	mu       sync.Mutex
 	live     *Service  // from the server or the disk cache; nil: none yet
@@ -64,7 +65,7 @@ type snapshot struct {
 	table   atomic.Pointer[table] // nil until it is needed
 }
 
-func newCache(cfg Config, n *notifier) *cache {
+func newCache(cfg Config, n *work.Queue) *cache {
 	return &cache{cfg: cfg, log: cfg.logger(), notifier: n, entries: make(map[naming.ServiceKey]*entry)}
 }
 
@@ -82,6 +83,7 @@ func (c *cache) get(key naming.ServiceKey) *entry {
 	e := c.entries[key]
 	if e == nil {
 		e = &entry{cache: c, key: key, live: c.stored[key], failover: c.failover[key]}
+		e.job.Run = e.logChange
 		e.showLocked()
 		c.entries[key] = e
 	}
@@ -308,9 +310,9 @@ func (e *entry) showLocked() {
 	service := *s
 	service.Key = e.key
 	e.shown.Store(&snapshot{service: service})
-	e.cache.notifier.addAll(&e.subscriptions)
+	e.cache.notifier.AddGroup(&e.subscriptions)
 	if e.cache.log.Enabled(context.Background(), slog.LevelInfo) {
-		e.cache.notifier.add(e)
+		e.cache.notifier.Add(&e.job)
 	}
 }
 
@@ -330,9 +332,9 @@ func (e *entry) current() (list []*naming.Instance, source string, at time.Time)
 	return e.live.Instances, sourceServer, e.received
 }
 
-// notify logs the difference from the list of the previous log line. The notifier calls it,
+// logChange logs the difference from the list of the previous log line. The notifier calls it,
 // so that a slow logger holds no lock.
-func (e *entry) notify() {
+func (e *entry) logChange() {
 	list, source, _ := e.current()
 	added, removed, changed := diff(e.logged, list)
 	if e.logged = list; len(added)+len(removed)+len(changed) > 0 {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/internal/work"
 	"rollcall/naming"
 )
 
@@ -21,7 +22,7 @@ type Client struct {
 	metrics   *metrics
 	http      *http.Client
 	auth      *auth
-	notifier  *notifier
+	notifier  *work.Queue
 	cache     *cache
 	redo      *redoService
 	connector *connector
@@ -61,7 +62,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	}
 	log := cfg.logger()
 	cfg.Labels = maps.Clone(cfg.Labels)
-	c := &Client{cfg: cfg, log: log, metrics: newMetrics(), notifier: newNotifier(), copies: configCopies{cfg.CacheDir, log}}
+	c := &Client{cfg: cfg, log: log, metrics: newMetrics(), notifier: work.NewQueue(), copies: configCopies{cfg.CacheDir, log}}
 	c.closing, c.end = context.WithCancel(context.Background())
 	c.close = sync.OnceValue(c.shutdown)
 	c.http = newHTTPClient(c)
@@ -107,7 +108,7 @@ func (c *Client) start() {
 		c.disk.start()
 		c.failover.start()
 	}
-	c.notifier.start(c.cfg.Callbacks)
+	c.notifier.Start(c.cfg.Callbacks)
 	c.redo.start()
 	c.connector.start()
 }
@@ -140,7 +141,7 @@ func (c *Client) shutdown() error {
 			c.failover.close()
 			c.disk.close()
 		}
-		c.notifier.close()
+		c.notifier.Close()
 		c.http.CloseIdleConnections()
 		c.metrics.unregister()
 	})

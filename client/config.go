@@ -162,7 +162,7 @@ func (c Config) Validate() error {
 		bad("Mode is %d: it must be ModeGRPC or ModeHTTP", c.Mode)
 	}
 	if err := naming.CheckNamespace(c.Namespace); err != nil {
-		bad("Namespace is %q: %w; use a namespace id, such as public", c.Namespace, err)
+		bad("Namespace: %w; use a namespace id, such as public", err)
 	}
 	for name, value := range c.Labels {
 		if name == "" || value == "" || c.Mode == ModeHTTP && name != tagLabel {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"rollcall/internal/textfile"
+	"rollcall/internal/work"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -24,10 +25,10 @@ import (
 // (semantics.md 12.3). It replaces files atomically, but does not sync them: readLists skips
 // a file that a power failure has truncated.
 type diskCache struct {
-	listenerState
+	job    work.Job
 	dir    string
 	log    *slog.Logger
-	writer *notifier // with one worker; the callbacks of the application cannot delay it
+	writer *work.Queue // with one worker; the callbacks of the application cannot delay it
 
 	mu      sync.Mutex
 	pending map[naming.ServiceKey]*Service // the newest list of each service
@@ -38,19 +39,20 @@ func cacheFolder(cfg Config) string { return filepath.Join(cfg.CacheDir, "naming
 
 // newDiskCache creates the folder.
 func newDiskCache(cfg Config, log *slog.Logger) (*diskCache, error) {
-	d := &diskCache{dir: cacheFolder(cfg), log: log, writer: newNotifier(), pending: make(map[naming.ServiceKey]*Service)}
+	d := &diskCache{dir: cacheFolder(cfg), log: log, writer: work.NewQueue(), pending: make(map[naming.ServiceKey]*Service)}
+	d.job.Run = d.flush
 	if err := os.MkdirAll(d.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the folder of the disk cache: %w; set CacheDir to a writable folder", err)
 	}
 	return d, nil
 }
 
-func (d *diskCache) start() { d.writer.start(1) }
+func (d *diskCache) start() { d.writer.Start(1) }
 
 // close writes pending lists and waits for the goroutine.
 func (d *diskCache) close() {
-	d.writer.close()
-	d.notify()
+	d.writer.Close()
+	d.flush()
 }
 
 // changed queues a list for writing. It does not block.
@@ -58,11 +60,11 @@ func (d *diskCache) changed(s *Service) {
 	d.mu.Lock()
 	d.pending[s.Key] = s
 	d.mu.Unlock()
-	d.writer.add(d)
+	d.writer.Add(&d.job)
 }
 
-// notify writes the pending lists.
-func (d *diskCache) notify() {
+// flush writes the pending lists.
+func (d *diskCache) flush() {
 	d.mu.Lock()
 	lists := maps.Clone(d.pending)
 	clear(d.pending)

@@ -23,7 +23,7 @@ const defaultDrainWait = 12 * time.Second
 // list. Subscriptions and persistent instances remain. If the server does not name the callers, as Nacos,
 // Drain waits for [Config.DrainWait] instead.
 //
-// At the end of ctx the error names the remaining callers. Other errors are a [*ServerError] for a refused
+// The error names callers that remain at the end of ctx, or left without acknowledging. Other errors are a [*ServerError] for a refused
 // deregistration, [ErrClosed], and [ErrNotConnected] if the client was without its connection at some time.
 // After an error, another call waits for the same instances.
 func (c *Client) Drain(ctx context.Context) error {
@@ -38,10 +38,17 @@ func (c *Client) Drain(ctx context.Context) error {
 			errs = append(errs, fmt.Errorf("drain %s: deregister: %w", svc.Grouped(), errors.Unwrap(err)))
 			continue
 		}
-		waits = append(waits, &drainWait{client: c, svc: svc, addresses: addresses, began: time.Now()})
+		waits = append(waits, &drainWait{client: c, svc: svc, addresses: addresses, began: time.Now(), pending: make(map[string]string)})
 	}
 	for pauses := (backoff{min: 10 * time.Millisecond, max: 250 * time.Millisecond}); ; {
-		waits = slices.DeleteFunc(waits, func(w *drainWait) bool { return w.done(ctx) })
+		waits = slices.DeleteFunc(waits, func(w *drainWait) bool {
+			done := w.done(ctx)
+			if done && len(w.pending) > 0 {
+				const text = "drain %s: callers left without acknowledging, and may still use their lists: %q"
+				errs = append(errs, fmt.Errorf(text, w.svc.Grouped(), slices.Sorted(maps.Values(w.pending))))
+			}
+			return done
+		})
 		if len(waits) == 0 || !pauses.wait(ctx) || c.closing.Err() != nil {
 			break
 		}
@@ -79,21 +86,21 @@ type drainWait struct {
 	client    *Client
 	svc       naming.ServiceKey
 	addresses []string
-	began     time.Time // of the deregistration
-	complete  time.Time // since then no node and no subscriber has the addresses
-	held      error     // why the wait goes on
+	began     time.Time         // of the deregistration
+	complete  time.Time         // since then no node and no subscriber has the addresses
+	pending   map[string]string // names of subscribers by their id, until they are known to have acknowledged
+	held      error             // why the wait goes on
 }
 
 // done asks the server once, and reports whether nobody has the addresses.
 func (w *drainWait) done(ctx context.Context) bool {
 	c := w.client
-	q := api.HoldersQuery{ServiceName: api.ServiceName{Namespace: w.svc.Namespace, Group: w.svc.Group, Service: w.svc.Name}, Address: strings.Join(w.addresses, ",")}
+	name := api.ServiceName{Namespace: w.svc.Namespace, Group: w.svc.Group, Service: w.svc.Name}
 	var h api.Holders
-	err := c.request(ctx, func(ctx context.Context, conn connection) error {
-		s := conn.state().server
-		s.path = address.Server{Path: s.path}.Root()
-		return c.call(ctx, s, http.MethodGet, "/rollcall/v1/holders", queryOf(q), &h)
-	})
+	err := c.getAPI(ctx, "holders", api.HoldersQuery{ServiceName: name, Address: strings.Join(w.addresses, ",")}, &h)
+	if err == nil && h.Complete {
+		err = w.confirm(ctx, name)
+	}
 	wait := cmp.Or(c.cfg.DrainWait, defaultDrainWait)
 	switch {
 	case err == nil:
@@ -110,7 +117,38 @@ func (w *drainWait) done(ctx context.Context) bool {
 	if own := c.local(w.svc, false); w.held == nil && own != nil && slices.ContainsFunc(own.Instances, drained) {
 		w.held = errors.New("the list of this client keeps an instance: see EmptyProtection, GracePeriod and the failover files")
 	}
+	if w.held == nil && h.NoneInTraffic && h.Acknowledged > 0 {
+		c.log.Warn("drained the last instance; callers that ignore an empty list keep it", "service", w.svc.Grouped())
+	}
 	return w.held == nil
+}
+
+// confirm follows a complete answer. A pending subscriber has acknowledged if it is still subscribed; the
+// server also stops counting one that it has dropped.
+func (w *drainWait) confirm(ctx context.Context, name api.ServiceName) error {
+	q := api.SubscribersQuery{ServiceName: name, Sort: api.SubscribersByAddress, Page: api.Page{Size: api.MaxPageSize}}
+	for len(w.pending) > 0 {
+		var page api.List[api.Subscriber]
+		if err := w.client.getAPI(ctx, "subscribers", q, &page); err != nil {
+			return err
+		}
+		for _, s := range page.Items {
+			delete(w.pending, s.Client)
+		}
+		if q.After = page.Next; q.After == "" {
+			break
+		}
+	}
+	return nil
+}
+
+// getAPI queries a route of Rollcall's own API.
+func (c *Client) getAPI(ctx context.Context, route string, query, into any) error {
+	return c.request(ctx, func(ctx context.Context, conn connection) error {
+		s := conn.state().server
+		s.path = address.Server{Path: s.path}.Root()
+		return c.call(ctx, s, http.MethodGet, "/rollcall/v1/"+route, queryOf(query), into)
+	})
 }
 
 // callers returns an error that names the callers in an answer, nil if none has the addresses. Polling
@@ -118,10 +156,11 @@ func (w *drainWait) done(ctx context.Context) bool {
 func (w *drainWait) callers(h api.Holders, expiry time.Duration) error {
 	var names []string
 	for _, s := range h.Pending {
-		names = append(names, s.IP+" "+s.App+" "+s.Agent+" at "+s.Node)
+		w.pending[s.Client] = callerName(s.Caller)
+		names = append(names, callerName(s.Caller))
 	}
 	for _, p := range h.Pollers {
-		names = append(names, p.IP+" "+p.App+" "+p.Agent+" at "+p.Node)
+		names = append(names, callerName(p.Caller))
 		expiry = p.NextPoll.Sub(p.LastPoll) * 6 / 5
 	}
 	if h.Complete && w.complete.IsZero() {
@@ -132,3 +171,5 @@ func (w *drainWait) callers(h api.Holders, expiry time.Duration) error {
 	}
 	return fmt.Errorf("subscribers: %d, polling clients: %d %q, listing nodes %q, silent nodes %q", h.Holding, h.Polling, names, h.ListingNodes, h.SilentNodes)
 }
+
+func callerName(c api.Caller) string { return c.IP + " " + c.App + " " + c.Agent + " at " + c.Node }

@@ -238,3 +238,39 @@ func TestDrain_BehindAProxyWithTLSAndAContextPath(t *testing.T) {
 		require.True(t, asked.Load(), path)
 	}
 }
+
+func TestDrain_CallerThatLeavesWithoutAcknowledging(t *testing.T) {
+	t.Parallel()
+	caller := api.Subscriber{Caller: api.Caller{Client: "1", IP: "127.0.0.1", App: "reports"}}
+	for remains, want := range map[string]string{"1": "", "2": "127.0.0.1 reports"} {
+		var asked atomic.Bool
+		provider := drainer(t, withHolders(t, func(w http.ResponseWriter, r *http.Request) {
+			var answer any = api.Holders{Complete: true}
+			switch {
+			case strings.HasSuffix(r.URL.Path, "subscribers") && r.URL.Query().Get("after") == "":
+				answer = api.List[api.Subscriber]{Next: "next"}
+			case strings.HasSuffix(r.URL.Path, "subscribers"):
+				answer = api.List[api.Subscriber]{Items: []api.Subscriber{{Caller: api.Caller{Client: remains}}}}
+			case !asked.Swap(true):
+				answer = api.Holders{Holding: 1, Pending: []api.Subscriber{caller}}
+			}
+			_ = json.NewEncoder(w).Encode(answer)
+		}))
+		if err := provider.Drain(bounded(t)); want == "" {
+			require.NoError(t, err)
+		} else {
+			require.ErrorContains(t, err, `left without acknowledging, and may still use their lists: ["`+want)
+		}
+	}
+}
+
+func TestDrain_WarnsOfAnEmptyList(t *testing.T) {
+	t.Parallel()
+	cfg := config(t, clienttest.Start(t))
+	caller := dial(t, cfg)
+	log := recordLog(&cfg)
+	provider := drainer(t, cfg)
+	subscribed(t, caller, svc("s"), naming.Filter{}).await(host(1))
+	require.NoError(t, provider.Drain(bounded(t)))
+	require.Equal(t, 1, log.count("callers that ignore an empty list"))
+}

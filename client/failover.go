@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rollcall/internal/textfile"
+	"rollcall/internal/work"
 )
 
 // failoverSwitch is the name of the file that switches failover on with a line 1 and off
@@ -33,23 +34,23 @@ type failover struct {
 	dir      string
 	log      *slog.Logger
 	cache    *cache
-	schedule *schedule // has one worker, so modified needs no lock
+	schedule *work.Schedule // has one worker, so modified needs no lock
 	on       atomic.Bool
 	modified time.Time // modification time of the switch file
 }
 
 func newFailover(cfg Config, log *slog.Logger, cache *cache) *failover {
-	return &failover{cfg: cfg, dir: filepath.Join(cacheFolder(cfg), "failover"), log: log, cache: cache, schedule: newSchedule()}
+	return &failover{cfg: cfg, dir: filepath.Join(cacheFolder(cfg), "failover"), log: log, cache: cache, schedule: work.NewSchedule()}
 }
 
 func (f *failover) start() {
 	f.check()
 	interval, pause := f.cfg.failoverInterval(), firstBackup
-	f.schedule.add(interval, func(context.Context) time.Duration {
+	f.schedule.Add(interval, func(context.Context) time.Duration {
 		f.check()
 		return interval
 	})
-	f.schedule.add(pause, func(context.Context) time.Duration {
+	f.schedule.Add(pause, func(context.Context) time.Duration {
 		for _, e := range f.cache.all() {
 			if err := f.backup(e); err != nil {
 				f.log.Warn("failover file not written", "service", e.key.Grouped(), "err", err)
@@ -58,10 +59,10 @@ func (f *failover) start() {
 		pause = min(2*pause, time.Hour)
 		return pause
 	})
-	f.schedule.start(1)
+	f.schedule.Start(1)
 }
 
-func (f *failover) close() { f.schedule.close() }
+func (f *failover) close() { f.schedule.Close() }
 
 // backup writes a server's list to its failover file, if that is missing or a day older.
 // Files of the client have their lastRefTime as modification time; any other is an operator's.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -195,6 +196,10 @@ func (s *grpcSession) invoke(ctx context.Context, typ string, body request, opti
 	if err := s.conn.Invoke(ctx, callPath, q, p, options...); err != nil {
 		if status.Code(err) == codes.Unavailable {
 			s.end(fmt.Errorf("transport failed: %w", err))
+		}
+		if status.Code(err) == codes.ResourceExhausted && typ == wire.TypeConfigPublish {
+			text := "the content is too large: " + status.Convert(err).Message()
+			return nil, &ServerError{Server: s.server.String(), Request: typ, Code: http.StatusRequestEntityTooLarge, Message: text}
 		}
 		return nil, fmt.Errorf("%s: %w", typ, err)
 	}

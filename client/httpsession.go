@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/internal/work"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -39,13 +40,13 @@ const defaultBeatWorkers = 4
 // registered, and polls and datagrams update lists.
 type httpSession struct {
 	*connState
-	schedule *schedule
+	schedule *work.Schedule
 	wg       sync.WaitGroup // listenLoop
 	ip       string         // of this end
 
 	mu         sync.Mutex
 	heartbeats map[naming.ServiceKey]map[naming.InstanceKey]*heartbeat
-	polls      map[naming.ServiceKey]*task
+	polls      map[naming.ServiceKey]*work.Task
 	listened   map[naming.ServiceKey]string // checksums of the configurations in the long poll
 	endPoll    context.CancelFunc           // of the long poll
 }
@@ -55,14 +56,14 @@ type heartbeat struct {
 	session  *httpSession
 	svc      naming.ServiceKey
 	instance naming.Instance
-	task     *task
+	task     *work.Task
 	light    bool // the server needs no details; used by the task only
 }
 
 func (c *Client) openHTTP(ctx context.Context, state *connState) (connection, error) {
 	s := &httpSession{
-		connState: state, schedule: newSchedule(), listened: make(map[naming.ServiceKey]string), endPoll: func() {},
-		heartbeats: make(map[naming.ServiceKey]map[naming.InstanceKey]*heartbeat), polls: make(map[naming.ServiceKey]*task),
+		connState: state, schedule: work.NewSchedule(), listened: make(map[naming.ServiceKey]string), endPoll: func() {},
+		heartbeats: make(map[naming.ServiceKey]map[naming.InstanceKey]*heartbeat), polls: make(map[naming.ServiceKey]*work.Task),
 	}
 	if c.udp != nil {
 		s.ip = cmp.Or(c.cfg.UDPAddress, localIP(ctx, state.server))
@@ -71,7 +72,7 @@ func (c *Client) openHTTP(ctx context.Context, state *connState) (connection, er
 		s.end(err)
 		return nil, err
 	}
-	s.schedule.start(cmp.Or(c.cfg.BeatWorkers, defaultBeatWorkers))
+	s.schedule.Start(cmp.Or(c.cfg.BeatWorkers, defaultBeatWorkers))
 	s.wg.Go(s.listenLoop)
 	return s, nil
 }
@@ -94,13 +95,13 @@ func localIP(ctx context.Context, s server) string {
 func (c *Client) closedByServer() {
 	if s, ok := c.connector.current().(*httpSession); ok {
 		c.cache.startGracePeriods()
-		s.schedule.runAllSoon()
+		s.schedule.RunAllSoon()
 	}
 }
 
 func (s *httpSession) close() {
 	s.end(ErrClosed)
-	s.schedule.close()
+	s.schedule.Close()
 	s.wg.Wait()
 }
 
@@ -179,16 +180,16 @@ func (s *httpSession) addHeartbeat(svc naming.ServiceKey, i naming.Instance) {
 		s.heartbeats[svc] = all
 	}
 	if old := all[i.Key()]; old != nil {
-		s.schedule.stop(old.task)
+		s.schedule.Stop(old.task)
 	}
 	all[i.Key()] = h
-	h.task = s.schedule.add(i.BeatInterval(s.client.cfg.BeatInterval), h.send)
+	h.task = s.schedule.Add(i.BeatInterval(s.client.cfg.BeatInterval), h.send)
 }
 
 // remove deregisters an instance. First it ends the heartbeats, because one that arrives later
 // would register the instance again.
 func (s *httpSession) remove(ctx context.Context, h *heartbeat) error {
-	s.schedule.end(h.task)
+	s.schedule.End(h.task)
 	if err := s.call(ctx, http.MethodDelete, pathInstance, instanceQuery(h.svc, h.instance), nil); err != nil {
 		return err
 	}
@@ -248,7 +249,7 @@ func (s *httpSession) subscribe(ctx context.Context, e *entry) error {
 		return nil
 	}
 	pauses := backoff{min: s.client.cfg.PollInterval, max: maxPollPause}
-	s.polls[e.key] = s.schedule.add(s.client.cfg.PollInterval, func(ctx context.Context) time.Duration {
+	s.polls[e.key] = s.schedule.Add(s.client.cfg.PollInterval, func(ctx context.Context) time.Duration {
 		ctx, cancel := context.WithTimeout(ctx, s.client.cfg.CallTimeout)
 		defer cancel()
 		if err := s.poll(ctx, e); err != nil {
@@ -287,7 +288,7 @@ func (s *httpSession) unsubscribe(_ context.Context, svc naming.ServiceKey) erro
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if t := s.polls[svc]; t != nil {
-		s.schedule.stop(t)
+		s.schedule.Stop(t)
 		delete(s.polls, svc)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/work"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -42,7 +43,7 @@ func newEntry(change func(*Config)) *entry {
 	cfg := DefaultConfig()
 	cfg.GracePeriod = 0
 	change(&cfg)
-	return newCache(cfg, newNotifier()).get(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"})
+	return newCache(cfg, work.NewQueue()).get(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s"})
 }
 
 func TestEntry_OrderOfLists(t *testing.T) {
@@ -259,7 +260,7 @@ func TestConfig_Validate(t *testing.T) {
 		"Servers is empty":             func(c *Config) { c.Servers = nil },
 		"field Servers has":            func(c *Config) { c.Servers = []string{"a b"} },
 		"Mode is 7":                    func(c *Config) { c.Mode = 7 },
-		"Namespace is":                 func(c *Config) { c.Namespace = "a b" },
+		"Namespace: namespace is":      func(c *Config) { c.Namespace = "a b" },
 		"Username and Password":        func(c *Config) { c.Username = "x" },
 		"set only one":                 func(c *Config) { c.Username, c.Password, c.Token = "x", "y", "z" },
 		"GRPCOffset is":                func(c *Config) { c.GRPCOffset = 70000 },
@@ -390,7 +391,7 @@ func bigPush(n, sick int) []byte {
 
 func TestPattern_Matches(t *testing.T) {
 	matches := func(pattern, name string) bool {
-		return newPattern(naming.ServiceKey{Name: pattern}, DefaultConfig(), newNotifier()).matches(naming.ServiceKey{Name: name})
+		return newPattern(naming.ServiceKey{Name: pattern}, DefaultConfig(), work.NewQueue()).matches(naming.ServiceKey{Name: name})
 	}
 	for pattern, texts := range map[string][2]string{
 		"*": {"a  ab", ""}, "a": {"a", "ab ba b"}, "a*": {"a ab", "ba b"}, "*a": {"a ba", "ab b"}, "*a*": {"a ab ba bab", "b"},
@@ -402,7 +403,7 @@ func TestPattern_Matches(t *testing.T) {
 			require.False(t, matches(pattern, text), "%s %s", pattern, text)
 		}
 	}
-	p := newPattern(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s*"}, DefaultConfig(), newNotifier())
+	p := newPattern(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s*"}, DefaultConfig(), work.NewQueue())
 	require.Equal(t, "public>>g>>s*", p.String())
 	require.True(t, p.matches(naming.ServiceKey{Namespace: "public", Group: "g", Name: "s1"}))
 	require.False(t, p.matches(naming.ServiceKey{Namespace: "other", Group: "g", Name: "s1"}))

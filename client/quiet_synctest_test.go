@@ -28,10 +28,10 @@ func monitored(t *testing.T, r *redoService) (*Client, *monitoredFake) {
 	c.auth, c.connector = newAuth(c), newConnector(c, nil)
 	conn := &monitoredFake{shared: c.newConnState(t.Context(), 1, server{})}
 	r.connected(conn)
-	r.cache.notifier.start(1)
+	r.cache.notifier.Start(1)
 	c.connector.wg.Go(func() { c.connector.monitor(conn) })
 	t.Cleanup(c.connector.close)
-	t.Cleanup(r.cache.notifier.close)
+	t.Cleanup(r.cache.notifier.Close)
 	return c, conn
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/work"
 	"rollcall/naming"
 )
 
@@ -89,7 +90,7 @@ func inBubble(t *testing.T, test func(t *testing.T, r *redoService)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		cfg := DefaultConfig()
-		r := newRedoService(cfg, slog.New(slog.DiscardHandler), newCache(cfg, newNotifier()), newMetrics())
+		r := newRedoService(cfg, slog.New(slog.DiscardHandler), newCache(cfg, work.NewQueue()), newMetrics())
 		r.start()
 		test(t, r)
 		r.close()

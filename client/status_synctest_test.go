@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"rollcall/internal/work"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -13,8 +15,8 @@ func TestEntry_LogsEachChangeOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		e := newEntry(func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&out, nil)) })
-		e.cache.notifier.start(1)
-		defer e.cache.notifier.close()
+		e.cache.notifier.Start(1)
+		defer e.cache.notifier.Close()
 		logged := func(s *Service) string {
 			out.Reset()
 			e.push(s, 1)
@@ -41,5 +43,10 @@ func TestEntry_ComparesNothingBelowInfo(t *testing.T) {
 		c.Logger = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	})
 	e.push(list(1, 1), 1)
-	require.Empty(t, e.cache.notifier.queue)
+	e.cache.notifier.Start(1)
+	defer e.cache.notifier.Close()
+	doneCh := make(chan struct{})
+	e.cache.notifier.Add(&work.Job{Run: func() { close(doneCh) }})
+	<-doneCh
+	require.Empty(t, e.logged)
 }

@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"sync"
 
+	"rollcall/internal/work"
 	"rollcall/naming"
 )
 
 // Subscription is a subscription to the changes of one service. Its methods are safe for
 // concurrent use.
 type Subscription struct {
-	listenerState
+	job    work.Job
 	client *Client
 	item   *redoItem
 	filter naming.Filter
@@ -68,7 +69,7 @@ func (s *Subscription) Close() {
 		close(s.ch)
 	}
 	s.mu.Unlock()
-	s.client.notifier.detach(&s.item.entry.subscriptions, s)
+	s.client.notifier.Leave(&s.item.entry.subscriptions, &s.job)
 	s.client.redo.release(s.item)
 }
 
@@ -77,14 +78,14 @@ func (c *Client) subscribe(ctx context.Context, svc naming.ServiceKey, f naming.
 	if err == nil {
 		err = naming.CheckClusters(f.Clusters)
 	}
-	s.client, s.filter = c, f
+	s.client, s.filter, s.job.Run = c, f, s.notify
 	if err == nil {
 		s.item, err = c.redo.acquire(ctx, redoKey{kindSubscription, key})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("subscribe to %s: %w", key.Grouped(), err)
 	}
-	c.notifier.attach(&s.item.entry.subscriptions, s)
+	c.notifier.Join(&s.item.entry.subscriptions, &s.job)
 	return s, nil
 }
 

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/work"
 	"rollcall/naming"
 )
 
@@ -65,36 +65,11 @@ func TestEntry_GracePeriodAfterReconnect(t *testing.T) {
 	})
 }
 
-func TestSchedule(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSchedule()
-		s.start(2)
-		var fast, slow, once atomic.Int32
-		s.add(time.Second, func(context.Context) time.Duration { fast.Add(1); return time.Second })
-		stopped := s.add(2*time.Second, func(context.Context) time.Duration { slow.Add(1); return 2 * time.Second })
-		s.add(time.Minute, func(ctx context.Context) time.Duration {
-			once.Add(1)
-			<-ctx.Done()
-			return time.Hour
-		})
-		time.Sleep(10*time.Second + time.Millisecond)
-		require.EqualValues(t, 10, fast.Load())
-		require.EqualValues(t, 5, slow.Load())
-		s.stop(stopped)
-		s.stop(stopped)
-		time.Sleep(time.Minute)
-		require.EqualValues(t, 70, fast.Load())
-		require.EqualValues(t, 5, slow.Load())
-		require.EqualValues(t, 1, once.Load(), "one that blocks keeps its worker alone")
-		s.close()
-	})
-}
-
 func TestPattern_GracePeriodAfterReconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := DefaultConfig()
 		cfg.GracePeriod = time.Second
-		p := newPattern(naming.ServiceKey{Namespace: "public", Group: "*", Name: "*"}, cfg, newNotifier())
+		p := newPattern(naming.ServiceKey{Namespace: "public", Group: "*", Name: "*"}, cfg, work.NewQueue())
 		keys := func(names ...string) (out []naming.ServiceKey) {
 			for _, n := range names {
 				out = append(out, naming.ServiceKey{Namespace: "public", Group: "g", Name: n})
@@ -150,49 +125,5 @@ func TestAuth_RenewsTokens(t *testing.T) {
 		time.Sleep(91 * time.Second)
 		require.NoError(t, a.renewIfDue(t.Context(), server{}))
 		require.Equal(t, "t3", a.current(), "the old one expires soon")
-	})
-}
-
-func TestSchedule_RunAllSoon(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSchedule()
-		s.start(2)
-		var runs atomic.Int32
-		s.add(time.Hour, func(context.Context) time.Duration { runs.Add(1); return time.Hour })
-		s.runAllSoon()
-		time.Sleep(runWindow)
-		require.EqualValues(t, 1, runs.Load())
-		for range 100 {
-			s.runAllSoon()
-		}
-		time.Sleep(runWindow - 1)
-		require.EqualValues(t, 1, runs.Load(), "not in the next window")
-		time.Sleep(runWindow + 1)
-		require.EqualValues(t, 2, runs.Load(), "once for all calls")
-		time.Sleep(4 * runWindow)
-		require.EqualValues(t, 2, runs.Load())
-		s.close()
-	})
-}
-
-// A heartbeat that arrives after a deregistration would register the instance again.
-func TestSchedule_EndWaitsForARun(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSchedule()
-		s.start(2)
-		defer s.close()
-		var runs, ended atomic.Int32
-		task := s.add(time.Second, func(context.Context) time.Duration {
-			runs.Add(1)
-			time.Sleep(2 * time.Second)
-			ended.Add(1)
-			return time.Second
-		})
-		time.Sleep(1500 * time.Millisecond)
-		require.EqualValues(t, 1, runs.Load())
-		s.end(task)
-		require.EqualValues(t, 1, ended.Load())
-		time.Sleep(time.Minute)
-		require.EqualValues(t, 1, runs.Load())
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"rollcall/internal/work"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -29,7 +30,7 @@ type ServicesChange struct {
 // Watch is a subscription to the names of services. Its methods are safe for concurrent
 // use.
 type Watch struct {
-	listenerState
+	job    work.Job
 	client *Client
 	item   *redoItem
 	fn     func(ServicesChange)
@@ -66,7 +67,8 @@ func (c *Client) Watch(ctx context.Context, group, service string, fn func(Servi
 		return nil, fmt.Errorf("watch %s in %s: %w", service, group, err)
 	}
 	w := &Watch{client: c, item: item, fn: fn}
-	c.notifier.attach(&item.pattern.watches, w)
+	w.job.Run = w.notify
+	c.notifier.Join(&item.pattern.watches, &w.job)
 	return w, nil
 }
 
@@ -74,7 +76,7 @@ func (c *Client) Watch(ctx context.Context, group, service string, fn func(Servi
 // after it.
 func (w *Watch) Close() {
 	if !w.closed.Swap(true) {
-		w.client.notifier.detach(&w.item.pattern.watches, w)
+		w.client.notifier.Leave(&w.item.pattern.watches, &w.job)
 		w.client.redo.release(w.item)
 	}
 }
@@ -94,9 +96,9 @@ func (w *Watch) notify() {
 // pattern holds the names of the services that match a pattern.
 type pattern struct {
 	key         naming.ServiceKey // group and name may have a * at their ends
-	notifier    *notifier
+	notifier    *work.Queue
 	gracePeriod time.Duration
-	watches     audience
+	watches     work.Group
 
 	mu       sync.Mutex
 	services map[naming.ServiceKey]struct{}
@@ -110,7 +112,7 @@ type pattern struct {
 	graceTimer *time.Timer // nil: no grace period
 }
 
-func newPattern(key naming.ServiceKey, cfg Config, n *notifier) *pattern {
+func newPattern(key naming.ServiceKey, cfg Config, n *work.Queue) *pattern {
 	return &pattern{key: key, notifier: n, gracePeriod: cfg.GracePeriod, services: make(map[naming.ServiceKey]struct{})}
 }
 
@@ -195,7 +197,7 @@ func (p *pattern) update(session uint64, added, removed []naming.ServiceKey, fin
 
 func (p *pattern) notifyLocked() {
 	p.sorted = nil
-	p.notifier.addAll(&p.watches)
+	p.notifier.AddGroup(&p.watches)
 }
 
 // received returns the services that the server has sent, as in a request.
