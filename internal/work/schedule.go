@@ -37,10 +37,16 @@ func NewSchedule() *Schedule {
 // Start starts the workers.
 func (s *Schedule) Start(workers int) { s.workers.Start(workers) }
 
-// Close cancels running tasks and waits for the workers. A timer that fires later does nothing.
+// Close cancels running tasks and waits for the workers. It stops the timers, which would keep the tasks in memory.
 func (s *Schedule) Close() {
 	s.cancel()
 	s.workers.Close()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for t := range s.tasks {
+		t.timer.Stop()
+	}
+	clear(s.tasks)
 }
 
 // Add starts a task, with its first run after a delay.

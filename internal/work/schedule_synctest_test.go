@@ -78,3 +78,10 @@ func TestSchedule_EndWaitsForARun(t *testing.T) {
 		require.EqualValues(t, 1, runs.Load())
 	})
 }
+
+func TestSchedule_CloseStopsTheTimers(t *testing.T) {
+	s := NewSchedule()
+	task := s.Add(time.Hour, func(context.Context) time.Duration { return time.Hour })
+	s.Close()
+	require.False(t, task.timer.Stop())
+}
