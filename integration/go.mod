@@ -4,9 +4,6 @@ go 1.26.0
 
 replace rollcall => ../
 
-// raft-boltdb v2.3.1 imports a package that go-metrics dropped in v0.7.0.
-exclude github.com/hashicorp/go-metrics v0.7.0
-
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/chromedp/cdproto v0.160.1

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
 	"rollcall/raftstore/internal/boltcheck"
+	"rollcall/raftstore/internal/boltlog"
 )
 
 const (
@@ -56,7 +56,7 @@ type boltDisk struct {
 	size     atomic.Int64 // of the file at the last call of damage; bbolt never shortens it
 
 	mu    sync.RWMutex // held for reading during each call of store, so that shrink can replace it
-	store *raftboltdb.BoltStore
+	store *boltlog.Store
 	file  fs.FileInfo // of store
 }
 
@@ -78,16 +78,12 @@ func openDisk(dir string) (disk, error) {
 
 func (d *boltDisk) path() string { return filepath.Join(d.dir, logFile) }
 
-func openBolt(path string) (*raftboltdb.BoltStore, fs.FileInfo, error) {
-	store, err := raftboltdb.New(raftboltdb.Options{
-		Path: path,
-		BoltOptions: &bbolt.Options{
-			Timeout:         lockTimeout,
-			NoFreelistSync:  true,
-			FreelistType:    bbolt.FreelistMapType,
-			InitialMmapSize: initialMmap,
-		},
-		MsgpackUseNewTimeFormat: true,
+func openBolt(path string) (*boltlog.Store, fs.FileInfo, error) {
+	store, err := boltlog.Open(path, &bbolt.Options{
+		Timeout:         lockTimeout,
+		NoFreelistSync:  true,
+		FreelistType:    bbolt.FreelistMapType,
+		InitialMmapSize: initialMmap,
 	})
 	if err != nil {
 		return nil, nil, openError(path, err)
@@ -314,13 +310,13 @@ func (d *boltDisk) shrink() error {
 }
 
 // copyLocked copies the stable store and the entries after the last gap. Earlier ones are in a snapshot.
-func (d *boltDisk) copyLocked(to *raftboltdb.BoltStore) error {
+func (d *boltDisk) copyLocked(to *boltlog.Store) error {
 	for _, key := range stableKeys() {
 		value, err := d.store.Get([]byte(key))
 		if err == nil {
 			err = to.Set([]byte(key), value)
 		}
-		if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		if err != nil && !errors.Is(err, boltlog.ErrKeyNotFound) {
 			return err
 		}
 	}

@@ -11,7 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"rollcall/raftstore/internal/boltlog"
 )
 
 // Suffixes of the folders that a conversion puts beside Config.Dir.
@@ -170,7 +171,7 @@ func (c conversion) write(dir, id string, s *folderState) error {
 	if err != nil {
 		return err
 	}
-	logs, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, logFile), MsgpackUseNewTimeFormat: true})
+	logs, err := boltlog.Open(filepath.Join(dir, logFile), nil)
 	if err != nil {
 		return err
 	}

@@ -137,8 +137,8 @@
 //
 // Storage:
 //
-//   - The log store is raft-boltdb. Most programs with this library use it, and public
-//     tools can read its files.
+//   - The log store has the format of raft-boltdb, which public tools can read. That module
+//     itself (v2.3.1) does not compile with the go-metrics that raft and memberlist require.
 //   - Until there are two snapshots the whole log is kept, because it replaces the older
 //     one.
 //   - The store restores snapshots and committed entries itself, before the library runs.

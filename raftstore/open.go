@@ -8,7 +8,8 @@ import (
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"rollcall/raftstore/internal/boltlog"
 )
 
 const (
@@ -84,7 +85,7 @@ func (s *Store) openFolder() error {
 // serverID returns the id in the stable store. It creates one if the folder was never used.
 func (s *Store) serverID(used bool) (raft.ServerID, error) {
 	id, err := s.logs.Get([]byte(keyServerID))
-	if !errors.Is(err, raftboltdb.ErrKeyNotFound) {
+	if !errors.Is(err, boltlog.ErrKeyNotFound) {
 		return raft.ServerID(id), err
 	}
 	empty, err := s.empty()
@@ -105,7 +106,7 @@ func (s *Store) storedCluster() (string, error) {
 		return "", err
 	}
 	id, err := s.logs.Get([]byte(keyCluster))
-	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+	if errors.Is(err, boltlog.ErrKeyNotFound) {
 		err = nil
 	}
 	return string(id), err
