@@ -147,6 +147,10 @@ endef
 test-cluster: build $(GOTESTSUM) ## real processes and whole clusters (RUN=regexp); failed tests run a second time
 	$(call twice,./...)
 
+.PHONY: test-manual
+test-manual: build ## the part of test-cluster that runs the shell blocks of README and docs (RUN=/page.md)
+	cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -parallel 12 -run '$(RUN)' $(GOTESTFLAGS) ./manual
+
 .PHONY: test-console
 test-console: export ROLLCALL_TEST_CONSOLE := 1
 test-console: build $(GOTESTSUM) $(UI)/node_modules ## the web console in Chromium (RUN=regexp)

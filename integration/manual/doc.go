@@ -1,0 +1,28 @@
+// Package manual runs the shell blocks of the README and of docs/*.md, and compares what they print.
+//
+//	make test-manual                    # all pages
+//	make test-manual RUN=/drain.md      # one page; GOTESTFLAGS=-v shows all output, -short gives up sooner
+//
+// Each page gets one bash in an empty folder, which is also its home, on a host named n1 that has only
+// loopback addresses and its own processes. The commands run in the order of the page.
+//
+// # Blocks
+//
+// Each command of a block marked sh or console must exit with 0, or with N if it has the comment
+// "# exits with N". In a console block commands begin with "$ ", and the lines after one are all that it
+// prints, on both streams. The comparison ignores the amount of white space, and the values of durations,
+// times, dates and connection ids. The sign … stands for any text within a line, or alone for any lines.
+//
+// # Directives
+//
+// A comment on a line of its own, <!-- test: DIRECTIVE -->, is invisible to readers.
+//
+//	run COMMAND   runs a command that prepares what the text describes
+//	skip REASON   does not run the next block
+//	save FILE     writes the next block, of any language, to a file
+//	background    starts each command of the next block as in another terminal, and waits for the lines shown
+//	eventually    repeats each command of the next block until it does what the page says
+//
+// testdata/prelude.sh has functions for run, such as node and cluster. A page may have more in
+// testdata/PAGE.sh. $REPOSITORY is the root of the checkout.
+package manual

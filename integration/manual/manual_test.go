@@ -1,0 +1,141 @@
+package manual
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// patience returns the end of the time for one step, on a busy machine as well.
+func patience() <-chan time.Time {
+	if testing.Short() {
+		return time.After(15 * time.Second)
+	}
+	return time.After(90 * time.Second)
+}
+
+func TestManual(t *testing.T) {
+	t.Parallel()
+	binary := os.Getenv("ROLLCALL_BINARY")
+	if binary == "" {
+		t.Skip("SKIP: make test-manual runs the pages")
+	}
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	pages, err := filepath.Glob(root + "/docs/*.md")
+	require.NoError(t, err)
+	readmes, err := filepath.Glob(root + "/README*.md")
+	require.NoError(t, err)
+	for _, path := range append(readmes, pages...) {
+		name := strings.TrimPrefix(strings.TrimPrefix(path, root+"/"), "docs/")
+		if path == root+"/docs/README.md" {
+			name = "index.md"
+		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			text, err := os.ReadFile(path)
+			require.NoError(t, err)
+			steps, err := parse(t.Context(), string(text))
+			require.NoError(t, err)
+			sh := startShell(t, binary, root)
+			own := filepath.Join(root, "integration", "manual", "testdata", strings.TrimSuffix(name, "md")+"sh")
+			sh.do(t, step{command: fmt.Sprintf(`ip link set lo up && hostname n1 &&
+				. "$REPOSITORY/integration/manual/testdata/prelude.sh" && if [ -e %q ]; then . %[1]q; fi`, own)})
+			for _, s := range steps {
+				sh.do(t, s)
+			}
+		})
+	}
+}
+
+// shell is the bash of one page.
+type shell struct {
+	in       io.Writer
+	statusCh chan string // the exit status of each command; closed when bash ends
+	outputs  string      // folder with the output of each command
+	count    int
+}
+
+func startShell(t *testing.T, binary, root string) *shell {
+	t.Helper()
+	sh := &shell{statusCh: make(chan string, 1), outputs: t.TempDir()}
+	require.NoError(t, os.Symlink(binary, filepath.Join(sh.outputs, "rollcall")))
+	// With the first process of the namespace, all others end.
+	cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--uts", "--pid", "--mount-proc", "--kill-child", "bash", "-o", "pipefail")
+	cmd.Dir, cmd.Stderr = t.TempDir(), t.Output()
+	cmd.Env = []string{"PATH=" + sh.outputs + ":" + os.Getenv("PATH") + ":/usr/sbin", "HOME=" + cmd.Dir, "REPOSITORY=" + root, "LANG=C.UTF-8", "TZ=UTC"}
+	in, err := cmd.StdinPipe()
+	require.NoError(t, err)
+	out, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	sh.in = in
+	go func() {
+		defer close(sh.statusCh)
+		for lines := bufio.NewScanner(out); lines.Scan(); {
+			sh.statusCh <- lines.Text()
+		}
+	}()
+	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test has killed it
+	return sh
+}
+
+// do runs a step, and ends the test unless it does what the page says.
+func (sh *shell) do(t *testing.T, s step) {
+	t.Helper()
+	deadline := patience()
+	status, path := sh.run(t, s, deadline)
+	if s.mode == "background" {
+		s.output = append(s.output, "…")
+	}
+	for {
+		got, err := os.ReadFile(path)
+		require.NoError(t, err)
+		report := fmt.Sprintf("line %d: %s\nexit status %s, output:\n%s", s.line, s.command, status, got)
+		if status == strconv.Itoa(s.status) && (!s.compare || matches(s.output, string(got))) {
+			t.Log(report)
+			return
+		}
+		report += fmt.Sprintf("\nthe page has status %d and:\n%s", s.status, strings.Join(s.output, "\n"))
+		require.NotEmpty(t, s.mode, report)
+		select {
+		case <-time.After(100 * time.Millisecond):
+		case <-deadline:
+			require.FailNow(t, report)
+		}
+		if s.mode == "eventually" {
+			status, path = sh.run(t, s, patience())
+		}
+	}
+}
+
+// run runs a command once, and returns its exit status and the file with its output.
+func (sh *shell) run(t *testing.T, s step, deadline <-chan time.Time) (status, path string) {
+	t.Helper()
+	sh.count++
+	path = filepath.Join(sh.outputs, strconv.Itoa(sh.count))
+	require.NoError(t, os.WriteFile(path, nil, 0o600))
+	end := ";"
+	if s.mode == "background" {
+		end = "&"
+	}
+	// eval keeps a syntax error from ending the shell.
+	_, err := fmt.Fprintf(sh.in, "eval '%s' >>%q 2>&1 </dev/null %s echo $?\n", strings.ReplaceAll(s.command, "'", `'\''`), path, end)
+	require.NoError(t, err)
+	select {
+	case status = <-sh.statusCh:
+	case <-deadline:
+	}
+	got, _ := os.ReadFile(path)
+	require.NotEmpty(t, status, "line %d: %s\nhas not ended, or has ended the shell; output:\n%s", s.line, s.command, got)
+	return status, path
+}
