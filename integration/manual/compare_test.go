@@ -10,7 +10,7 @@ import (
 
 // volatile matches what differs from run to run: dates and times, connection ids, and durations.
 var volatile = regexp.MustCompile(`\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)?)?|\b\d\d:\d\d:\d\d(\.\d+)?` +
-	`|\b\d{13}_[\d.]+_\d+|\b(\d+(\.\d+)?(ms|µs|s|m|h))+\b`)
+	`|\b\d{13}_[\d.]+_\d+|\b\d+ ms\b|\b(\d+(\.\d+)?(ms|µs|s|m|h))+\b`)
 
 // normal returns the lines that are not empty, with single blanks and without volatile values.
 func normal(text string) (lines []string) {
@@ -44,6 +44,7 @@ func TestMatches(t *testing.T) {
 		{"a   b\n\nc", "a b\nc\n", true},
 		{"after 28ms at 2026-01-02 10:00:00", "after 1m2.5s at 2027-03-04 11:12:13", true},
 		{"a … c\n…\nz", "a b b c\nx\ny\nz", true},
+		{"took 0 ms", "took 12 ms", true},
 		{"", "", true},
 		{"", "a", false},
 		{"a", "a\nb", false},

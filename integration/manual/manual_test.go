@@ -69,6 +69,9 @@ func startShell(t *testing.T, binary, root string) *shell {
 	t.Helper()
 	sh := &shell{statusCh: make(chan string, 1), outputs: t.TempDir()}
 	require.NoError(t, os.Symlink(binary, filepath.Join(sh.outputs, "rollcall")))
+	self, err := os.Executable()
+	require.NoError(t, err)
+	require.NoError(t, os.Symlink(self, filepath.Join(sh.outputs, applicationName)))
 	// With the first process of the namespace, all others end.
 	cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--uts", "--pid", "--mount-proc", "--kill-child", "bash", "-o", "pipefail")
 	cmd.Dir, cmd.Stderr = t.TempDir(), t.Output()

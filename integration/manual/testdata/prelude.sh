@@ -57,3 +57,12 @@ provider() {
   echo $! >"$1-$3.pid"
   await test -s "$1-$3.log"
 }
+
+# application NAME [FLAG...]: starts a program with the Go SDK; stop NAME ends it. Its flags, such as
+# -register IP:PORT, -subscribe SERVICE and -config DATAID, are in ../application_test.go.
+application() {
+  : >"$1.log"
+  sdk-application -app "$@" >>"$1.log" 2>&1 &
+  echo $! >"$1.pid"
+  await grep -qx ready "$1.log"
+}
