@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -123,6 +124,15 @@ func TestConfigurationPage_IsCurrent(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "configuration.md"))
 	require.NoError(t, err)
 	require.Equal(t, settingsMarkdown(), string(page), "generate it again: go run ./cmd/rollcall config defaults --markdown > docs/configuration.md")
+}
+
+func TestConfigurationPage_HasEachSettingOnceUnderATopic(t *testing.T) {
+	page := settingsMarkdown()
+	for _, s := range settings() {
+		require.Equal(t, 1, strings.Count(page, "| `--"+s.flag()+"` |"), s.key)
+	}
+	_, without, _ := strings.Cut(page, "### Other settings")
+	require.Empty(t, without, "add these keys to settingsTopics")
 }
 
 // With an unknown setting in a manifest the node would not start.

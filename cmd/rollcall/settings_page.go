@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"path"
+	"slices"
 	"strings"
 )
 
@@ -9,6 +11,7 @@ import (
 const settingsExample = `node: n1
 data-dir: ~/rollcall
 bind: 127.0.0.1
+secret-file: ~/rollcall-secret
 bootstrap-expect: 3
 join: [127.0.0.1:7847, 127.0.0.2:7847, 127.0.0.3:7847]
 grace: 45s
@@ -21,13 +24,24 @@ const settingsIntroduction = `# Configuration
 
 Write the settings of a node into a YAML file, such as ´node.yaml´:
 
+<!-- test: save node.yaml -->
 ´´´yaml
 ` + settingsExample + `´´´
 
+This is the first of three nodes. Make the secret of the cluster, check the file, and start the node:
+
+´´´console
+$ rollcall secret new --file ~/rollcall-secret
+$ rollcall config validate --config node.yaml
+ok
+´´´
+
+<!-- test: background -->
 ´´´sh
-rollcall config validate --config node.yaml
 rollcall server --config node.yaml
 ´´´
+
+<!-- test: run await curl -fsS 127.0.0.1:8848/livez -->
 
 Flags override environment variables, which override the file of ´--config´ (or ´ROLLCALL_CONFIG´).
 An unknown key or variable is an error. [upgrade.md](upgrade.md#replace-deprecated-settings) lists the deprecated settings.
@@ -63,22 +77,63 @@ has one YAML document. The key of a certificate must not have a passphrase.
 
 ## All settings
 
-´rollcall config defaults --markdown´ generates this page.
-
-| YAML key | flag | environment | default | meaning |
-|---|---|---|---|---|
+´rollcall config defaults´ prints them in a terminal. With ´--markdown´ it generates this page.
 `
+
+// settingsTopic is a section of the page. Its keys are patterns of [path.Match], separated by blanks.
+type settingsTopic struct{ heading, keys string }
+
+// settingsTopics returns the sections in their order. A setting belongs to the first that matches, so
+// the last one has those without a topic.
+func settingsTopics() []settingsTopic {
+	return []settingsTopic{
+		{"Node", "node data-dir shutdown-timeout"},
+		{"Addresses and ports", "bind advertise port *-port console context-path trusted-proxies"},
+		{"Cluster", "join bootstrap-expect cluster secret-file insecure-peers leave-on-stop move-rate"},
+		{"Logins and TLS", "auth anonymous* token-ttl tls*"},
+		{"Logs and profiles", "log-* audit-log pprof"},
+		{"Heartbeats and connections", "beat-interval linger move-linger grace idle detect setup-wait"},
+		{"Services and overrides", "empty-service-expiry override-expiry keep-overrides"},
+		{"Pushes", "cache-time push.*"},
+		{"Health checks", "check-*"},
+		{"Configurations of applications", "appconfig-*"},
+		{"DNS", "dns*"},
+		{"Limits", "limit.* metadata-limit max-connections* fuzzy-*"},
+		{"Other settings", "*"},
+	}
+}
+
+func (t settingsTopic) matches(s setting) bool {
+	return slices.ContainsFunc(strings.Fields(t.keys), func(pattern string) bool {
+		ok, _ := path.Match(pattern, s.key) // an invalid pattern matches nothing
+		return ok
+	})
+}
 
 // settingsMarkdown returns docs/configuration.md.
 func settingsMarkdown() string {
 	var b strings.Builder
 	b.WriteString(strings.ReplaceAll(settingsIntroduction, "´", "`"))
-	for _, s := range settings() {
-		def := fmt.Sprint(s.def)
-		if def != "" {
-			def = "`" + def + "`"
+	rest := settings()
+	for _, topic := range settingsTopics() {
+		if !slices.ContainsFunc(rest, topic.matches) {
+			continue
 		}
-		fmt.Fprintf(&b, "| `%s` | `--%s` | `%s` | %s | %s |\n", s.key, s.flag(), s.env(), def, s.doc)
+		fmt.Fprintf(&b, "\n### %s\n\n| YAML key | flag | environment | default | meaning |\n|---|---|---|---|---|\n", topic.heading)
+		for _, s := range rest {
+			if topic.matches(s) {
+				b.WriteString(s.markdownRow())
+			}
+		}
+		rest = slices.DeleteFunc(rest, topic.matches)
 	}
 	return b.String()
+}
+
+func (s setting) markdownRow() string {
+	def := fmt.Sprint(s.def)
+	if def != "" {
+		def = "`" + def + "`"
+	}
+	return fmt.Sprintf("| `%s` | `--%s` | `%s` | %s | %s |\n", s.key, s.flag(), s.env(), def, s.doc)
 }
