@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -19,6 +20,11 @@ stored data are left alone, so the node may be running.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg, warnings, err := loadConfig(c.Flags())
+			nacos := nacosEnvironment(os.Getenv)
+			warnings = append(warnings, nacos.advice(cfg)...)
+			if text := nacos.lostCluster(cfg); text != "" && err == nil {
+				warnings = append(warnings, text)
+			}
 			for _, text := range warnings {
 				c.PrintErrln("warning:", text)
 			}

@@ -52,6 +52,10 @@ func serve(c *cobra.Command, cfg server.Config, warnings []string) error {
 			log.Warn("doubtful setting", "advice", text)
 		}
 	}
+	nacos := nacosEnvironment(os.Getenv)
+	for _, text := range nacos.advice(cfg) {
+		log.Warn("variable of Nacos's image", "advice", text)
+	}
 	limitMemory(log)
 	node, err := server.New(cfg, versionText(), log)
 	if err != nil {
@@ -61,6 +65,7 @@ func serve(c *cobra.Command, cfg server.Config, warnings []string) error {
 		return errors.Join(err, node.Close())
 	}
 	stopAnnouncing := announceFirstStart(c, node)
+	stopWarning := warnOfLostCluster(log, nacos.lostCluster(cfg))
 	var failure error
 	limit := cfg.ShutdownTimeout
 	select {
@@ -70,6 +75,7 @@ func serve(c *cobra.Command, cfg server.Config, warnings []string) error {
 	case failure = <-node.Failed():
 	}
 	stopAnnouncing()
+	stopWarning()
 	log.Info("stopping", "within", limit)
 	closeCh := make(chan error, 1)
 	go func() { closeCh <- node.Close() }()
@@ -85,6 +91,32 @@ func serve(c *cobra.Command, cfg server.Config, warnings []string) error {
 		}
 		return fmt.Errorf("not stopped within %v; all acknowledged data is on disk", limit)
 	}
+}
+
+// lostClusterInterval is the time after which warnOfLostCluster repeats itself.
+const lostClusterInterval = 5 * time.Minute
+
+// warnOfLostCluster logs a text, unless it is empty, now and then repeatedly until stop is called. It is an
+// error, which no log level hides, because such a node looks healthy in every other way.
+func warnOfLostCluster(log *slog.Logger, text string) (stop func()) {
+	if text == "" {
+		return func() {}
+	}
+	report := func() { log.Error("no cluster", "advice", text) }
+	report()
+	ticker, stopCh := time.NewTicker(lostClusterInterval), make(chan struct{})
+	go func() {
+		defer ticker.Stop()
+		for {
+			select {
+			case <-ticker.C:
+				report()
+			case <-stopCh:
+				return
+			}
+		}
+	}()
+	return func() { close(stopCh) }
 }
 
 // limitMemory sets the memory limit of the garbage collector to 90 % of the container's
