@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -67,7 +68,7 @@ func isPage(text []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(text), []
 // pathAdvice returns the next step after a call that the server does not know.
 func (c *Admin) pathAdvice() string {
 	if c.at.Path != address.DefaultPath {
-		return fmt.Sprintf("check the context path %q in the address; without one, %s is used", c.at.Path, address.DefaultPath)
+		return fmt.Sprintf("check the context path %q in the address; without one, %s is used", cmp.Or(c.at.Path, "/"), address.DefaultPath)
 	}
 	return "check the port and the context path in the address; a node of an earlier release may need an upgrade"
 }

@@ -15,6 +15,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/transfer"
+	"rollcall/server/internal/web"
 )
 
 // Config is the configuration of a node. The doc tags are the help texts of the flags and of
@@ -38,6 +39,8 @@ type Config struct {
 	GRPCPort  int    `koanf:"grpc-port" doc:"port for gRPC clients; 0: port + 1000"`
 	PeerPort  int    `koanf:"peer-port" doc:"port for gRPC between nodes; 0: port + 1001"`
 	RaftPort  int    `koanf:"raft-port" doc:"port for Raft; 0: port - 1000"`
+
+	ContextPath string `koanf:"context-path" doc:"path of Nacos's HTTP API, as contextPath in the clients, such as / or /registry; /nacos is always served too"`
 
 	Console string `koanf:"console" words:"on off" doc:"web console: on (at /console/ of the HTTP port), off, or host:port of a separate listener, which also serves /rollcall/v1"`
 
@@ -134,7 +137,7 @@ func DefaultConfig() Config {
 	configs := appconfig.DefaultLimits()
 	return Config{
 		DataDir: "./rollcall-data",
-		Bind:    "0.0.0.0", Port: 8848, Console: consoleOn,
+		Bind:    "0.0.0.0", Port: 8848, ContextPath: "/nacos", Console: consoleOn,
 		Cluster: "rollcall",
 		Auth:    authEnforce, Anonymous: access.AnonymousAuto, AnonymousFrom: "127.0.0.0/8,::1", TokenTTL: 5 * time.Hour, TLS: access.TLSOptional,
 		LogLevel: "info", LogFormat: "text",
@@ -169,6 +172,12 @@ func (c Config) withDerived() Config {
 		c.GossipPort = c.Port - portOffset - 1
 	}
 	return c
+}
+
+// contextPath returns ContextPath of a valid configuration.
+func (c Config) contextPath() web.ContextPath {
+	p, _ := web.ParseContextPath(c.ContextPath)
+	return p
 }
 
 // clustered reports whether the node has others.
@@ -241,6 +250,9 @@ func (c Config) Validate() error {
 		if p.port < 0 || p.port > 65535 {
 			bad("%s is %d: it must be from 0 to 65535; set it, or choose another --port", p.name, p.port)
 		}
+	}
+	if _, err := web.ParseContextPath(c.ContextPath); err != nil {
+		bad("context-path is %q: %w", c.ContextPath, err)
 	}
 	if c.BootstrapExpect < 0 || c.BootstrapExpect > 9 {
 		bad("bootstrap-expect is %d: it must be from 0 to 9", c.BootstrapExpect)

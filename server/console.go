@@ -43,7 +43,7 @@ func (n *Node) listenForConsole() (adminapi.Console, error) {
 
 // serveHTTP adds the main port, and that of the console if it has its own.
 func (n *Node) serveHTTP(tls *access.TLS, log *slog.Logger, nacosAPI, ownAPI web.FrontEnd) {
-	cfg := web.Config{ShutdownTimeout: n.cfg.ShutdownTimeout / 2, TLS: tls}
+	cfg := web.Config{ShutdownTimeout: n.cfg.ShutdownTimeout / 2, TLS: tls, ContextPath: n.cfg.contextPath()}
 	frontEnds := []web.FrontEnd{nacosAPI, ownAPI}
 	if n.cfg.consoleOnMainPort() {
 		frontEnds = []web.FrontEnd{console.FrontEnd(), nacosAPI, ownAPI}
@@ -52,6 +52,7 @@ func (n *Node) serveHTTP(tls *access.TLS, log *slog.Logger, nacosAPI, ownAPI web
 	n.add("http", port.Start, port.Close)
 	if n.cfg.consoleOnOwnPort() {
 		cfg.ShutdownTimeout /= 4 // the main port needs its half of the time afterwards
+		cfg.ContextPath = ""
 		own := web.New(cfg, n.console, log, console.Alone(ownAPI)...)
 		n.add("console", own.Start, own.Close)
 	}

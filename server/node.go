@@ -340,6 +340,9 @@ func (n *Node) Start() error {
 		}
 	}
 	n.log.Info("node started", "http", n.http.Addr().String(), "grpc", n.grpc.Addr().String(), "data", n.cfg.DataDir)
+	if p := n.cfg.contextPath(); !p.IsDefault() {
+		n.log.Info("context path of Nacos's API", "path", p.String(), "also", "/nacos")
+	}
 	if url := n.ConsoleURL(); url != "" {
 		n.log.Info("web console", "url", url)
 	}

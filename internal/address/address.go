@@ -2,6 +2,7 @@
 package address
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -20,12 +21,16 @@ const (
 	DefaultPath = "/nacos"
 )
 
+// RootPath is how an address names the context path /. A slash alone means [DefaultPath], because browsers
+// add one to every address.
+const RootPath = "/."
+
 // Server is the address of a server. Spellings that differ only in case, defaults or slashes are equal.
 type Server struct {
 	Scheme string // http or https
 	Host   string // a name in lower case, or an IP address without brackets
 	Port   int    // the main port
-	Path   string // the context path: not escaped, with a slash at the start and none at the end
+	Path   string // the context path: not escaped, with a slash at the start and none at the end; empty: the root
 	// Web is set for a URL without a port. Port is then DefaultPort, but a proxy may serve at the port
 	// of the scheme.
 	Web bool
@@ -36,12 +41,12 @@ func (s Server) HostPort() string { return net.JoinHostPort(s.Host, strconv.Itoa
 
 // String returns the URL of the context path, with the port.
 func (s Server) String() string {
-	return (&url.URL{Scheme: s.Scheme, Host: s.HostPort(), Path: s.Path}).String()
+	return (&url.URL{Scheme: s.Scheme, Host: s.HostPort(), Path: cmp.Or(s.Path, RootPath)}).String()
 }
 
 // Root returns the path that holds the context path, and Rollcall's own routes beside it. It is empty
 // unless a proxy adds a prefix.
-func (s Server) Root() string { return strings.TrimSuffix(path.Dir(s.Path), "/") }
+func (s Server) Root() string { return strings.TrimSuffix(path.Dir(cmp.Or(s.Path, "/")), "/") }
 
 // Parse reads [scheme://]host[:port][/path]. The error quotes the text, without a password in it.
 func Parse(text string) (Server, error) {
@@ -82,7 +87,9 @@ func parse(text string) (s Server, err error) {
 	if err != nil || !utf8.ValidString(context) || strings.ContainsAny(context, ",;@") || strings.ContainsFunc(context, unicode.IsControl) {
 		return s, errors.New("its path is invalid")
 	}
-	if s.Path = path.Clean("/" + context); s.Path == "/" {
+	if s.Path = path.Clean("/" + context); "/"+strings.TrimRight(context, "/") == RootPath {
+		s.Path = ""
+	} else if s.Path == "/" {
 		s.Path = DefaultPath
 	}
 	return s, nil

@@ -1,6 +1,7 @@
 package address_test
 
 import (
+	"cmp"
 	"net/url"
 	"testing"
 
@@ -13,6 +14,7 @@ var spellings = map[string]string{ //nolint:gochecknoglobals // shared with the 
 	"host":                            "http://host:8848/nacos",
 	" Host:1\r\n":                     "http://host:1/nacos",
 	"host:1/":                         "http://host:1/nacos",
+	"host:1/./":                       "http://host:1/.",
 	"host/nacos/":                     "http://host:8848/nacos",
 	"HTTP://host":                     "http://host:8848/nacos",
 	"http://host:8848/nacos/#/home":   "http://host:8848/nacos",
@@ -70,7 +72,7 @@ func FuzzParse(f *testing.F) {
 		}
 		u, err := url.Parse(s.String())
 		require.NoError(t, err)
-		require.Equal(t, [3]string{s.Scheme, s.HostPort(), s.Path}, [3]string{u.Scheme, u.Host, u.Path}, "net/http would call another server")
+		require.Equal(t, [3]string{s.Scheme, s.HostPort(), cmp.Or(s.Path, address.RootPath)}, [3]string{u.Scheme, u.Host, u.Path}, "net/http would call another server")
 		if host, _ := url.PathUnescape(s.Host); host == s.Host && url.PathEscape(host) != host {
 			return // a name that is not ASCII is written escaped
 		}

@@ -109,7 +109,7 @@ func unrouted(w http.ResponseWriter, r *http.Request, methods []string) bool {
 	case !isNacos(path):
 		return false
 	case len(methods) == 0 && isV3(path):
-		web.NewError(http.StatusNotFound, "No endpoint "+r.Method+" "+path+".").Write(w, r)
+		web.NewError(http.StatusNotFound, "No endpoint "+r.Method+" "+web.SentPath(r)+".").Write(w, r)
 	case len(methods) == 0:
 		web.NewError(http.StatusNotFound, "No message available").Write(w, r)
 	case r.Method == http.MethodOptions && (isV3(path) || strings.HasPrefix(path, "/nacos/v2/")):

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"path"
 	"sync"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/listeners"
 	"rollcall/server/internal/transfer"
+	"rollcall/server/internal/web"
 )
 
 // Registry is the part of registry.Registry that the front end calls.
@@ -127,15 +129,16 @@ func (s *Server) Close() error {
 }
 
 func redirect(q *request) (any, error) {
-	q.w.Header().Set("Location", "nacos/") // relative: a proxy may serve HTTPS, or add a prefix
+	q.w.Header().Set("Location", path.Base(web.SentPath(q.Request))+"/") // relative: a proxy may serve HTTPS, or add a prefix
 	return answer{status: http.StatusFound}, nil
 }
 
 func (s *Server) page(q *request) (any, error) {
+	root := web.ToRoot(q.Request)
 	var console string
 	if s.cfg.Console {
-		console = ` Open the <a href="../console/">console</a>.`
+		console = ` Open the <a href="` + root + `console/">console</a>.`
 	}
 	return answer{http.StatusOK, "text/html;charset=UTF-8", []byte("<!doctype html><title>Rollcall</title><h1>Rollcall " + q.toUsers(s.cfg.Version) + "</h1><p>A service registry for Nacos clients." + console +
-		" State: <a href=\"../readyz\">/readyz</a>, <a href=\"../metrics\">/metrics</a>, <a href=\"v1/ns/operator/metrics?onlyStatus=false\">counts</a>.</p>\n")}, nil
+		" State: <a href=\"" + root + "readyz\">/readyz</a>, <a href=\"" + root + "metrics\">/metrics</a>, <a href=\"v1/ns/operator/metrics?onlyStatus=false\">counts</a>.</p>\n")}, nil
 }

@@ -111,6 +111,9 @@ public class Story {
         properties.setProperty("serverAddr", System.getenv("SERVERS"));
         properties.setProperty("username", System.getenv("LOGIN_USER"));
         properties.setProperty("password", System.getenv("LOGIN_PASSWORD"));
+        if (System.getenv("CONTEXT_PATH") != null) {
+            properties.setProperty("contextPath", System.getenv("CONTEXT_PATH"));
+        }
         return NacosFactory.createNamingService(properties);
     }
 

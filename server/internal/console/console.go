@@ -129,6 +129,6 @@ func wantsPage(r *http.Request) bool {
 
 // redirect names the console relative to the request; http.Redirect would make the path absolute.
 func redirect(w http.ResponseWriter, r *http.Request) {
-	w.Header().Set("Location", "./"+strings.Repeat("../", strings.Count(r.URL.Path, "/")-1)+Path[1:])
+	w.Header().Set("Location", "./"+web.ToRoot(r)+Path[1:])
 	w.WriteHeader(http.StatusFound)
 }

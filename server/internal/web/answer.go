@@ -50,5 +50,5 @@ func (e *Error) Body(path string) []byte {
 
 // Write answers a request with the error.
 func (e *Error) Write(w http.ResponseWriter, r *http.Request) {
-	Write(w, e.Status, JSON, e.Body(r.URL.Path))
+	Write(w, e.Status, JSON, e.Body(SentPath(r)))
 }

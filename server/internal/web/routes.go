@@ -41,11 +41,12 @@ type router struct {
 	mux       *http.ServeMux
 	paths     map[string]map[string]*Route // by path and method
 	refusals  *access.Refusals
+	context   ContextPath
 }
 
 // newRouter panics for a route without a permission, and for two with the same method and path.
 func newRouter(frontEnds []FrontEnd, refusals *access.Refusals) *router {
-	t := &router{frontEnds, http.NewServeMux(), make(map[string]map[string]*Route), refusals}
+	t := &router{frontEnds: frontEnds, mux: http.NewServeMux(), paths: make(map[string]map[string]*Route), refusals: refusals}
 	for _, f := range frontEnds {
 		for _, r := range f.Routes {
 			if t.paths[r.Path] == nil {
@@ -64,6 +65,7 @@ func newRouter(frontEnds []FrontEnd, refusals *access.Refusals) *router {
 // ServeHTTP treats an unclean path as unknown, where the mux would redirect.
 func (t *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header()["X-Content-Type-Options"] = []string{"nosniff"} // answers repeat texts of clients, which a browser must not take for a page
+	r = t.context.rewrite(r)
 	for _, f := range t.frontEnds {
 		if f.Intercept != nil && f.Intercept(w, r) {
 			return
@@ -127,6 +129,12 @@ func (t *router) check(r *http.Request, p access.Permission) *Error {
 }
 
 func (t *router) unrouted(w http.ResponseWriter, r *http.Request, methods []string) {
+	if len(methods) == 0 {
+		if refusal := t.otherContext(r); refusal != nil {
+			refusal.Write(w, r)
+			return
+		}
+	}
 	for _, f := range t.frontEnds {
 		if f.Unrouted != nil && f.Unrouted(w, r, methods) {
 			return
@@ -138,7 +146,7 @@ func (t *router) unrouted(w http.ResponseWriter, r *http.Request, methods []stri
 			console = "its web console at /console/, "
 		}
 		Write(w, http.StatusNotFound, "text/html;charset=utf-8", []byte("<!doctype html><title>404</title>Not found. Rollcall serves "+console+
-			"the naming API under /nacos, its description at /openapi.yaml, and /livez, /readyz and /metrics.\n"))
+			"the naming API under "+t.context.String()+" (see --context-path), its description at /openapi.yaml, and /livez, /readyz and /metrics.\n"))
 		return
 	}
 	RefuseMethod(w, r, Allow(methods))

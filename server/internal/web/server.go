@@ -16,6 +16,7 @@ import (
 type Config struct {
 	ShutdownTimeout time.Duration // how long Close waits for running requests
 	TLS             *access.TLS   // nil: plain text only
+	ContextPath     ContextPath
 }
 
 // Server serves the port. Use [New].
@@ -43,6 +44,7 @@ type (
 // New returns a server on a listener, which it owns. It does not serve yet.
 func New(cfg Config, l net.Listener, log *slog.Logger, frontEnds ...FrontEnd) *Server {
 	s := &Server{cfg: cfg, router: newRouter(frontEnds, access.NewRefusals(log)), log: log, listener: l, callers: access.NewAddresses(), closingCh: make(chan struct{})}
+	s.router.context = cfg.ContextPath
 	if cfg.TLS != nil {
 		s.listener = cfg.TLS.Listen(l, "http/1.1")
 	}

@@ -107,7 +107,7 @@ func webLoad(ctx context.Context, cfg Config, method, path string, next func(c i
 		if err != nil {
 			return nil, fmt.Errorf("server is %w", err)
 		}
-		targets[server] = at.String() + strings.TrimPrefix(path, address.DefaultPath)
+		targets[server] = strings.TrimSuffix(at.String(), address.RootPath) + strings.TrimPrefix(path, address.DefaultPath)
 	}
 	one := func(ctx context.Context, server string, params url.Values) ([]byte, error) {
 		token, _ := splitToken(server)
