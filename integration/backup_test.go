@@ -13,19 +13,20 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// followBackupGuide runs the commands of a section of docs/backup.md, with its files in a folder.
+// followBackupGuide runs the rollcall commands of the first block in a section of docs/backup.md, with its files in a folder.
 func followBackupGuide(t *testing.T, n *Node, dir, heading string) (output string) {
 	t.Helper()
 	page, err := os.ReadFile("../docs/backup.md")
 	require.NoError(t, err)
 	_, section, _ := strings.Cut(string(page), "## "+heading+"\n")
-	_, block, _ := strings.Cut(section, "```sh\n")
+	_, block, _ := strings.Cut(section, "```console\n")
 	block, _, _ = strings.Cut(block, "```")
-	require.Contains(t, block, "rollcall ", heading)
+	require.Contains(t, block, "$ rollcall ", heading)
 	files := strings.NewReplacer("backup-1", filepath.Join(dir, "backup-1"), "old-secret", filepath.Join(dir, "old-secret"))
 	for line := range strings.Lines(strings.TrimSpace(block)) {
-		command, _, _ := strings.Cut(line, "#")
-		output += n.RequireTool(t, strings.Fields(files.Replace(command))[1:]...)
+		if command, ok := strings.CutPrefix(strings.TrimSpace(line), "$ rollcall "); ok {
+			output += n.RequireTool(t, strings.Fields(files.Replace(command))...)
+		}
 	}
 	return output
 }

@@ -1,0 +1,1 @@
+. "$REPOSITORY/integration/manual/testdata/terminals.sh"
