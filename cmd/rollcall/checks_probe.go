@@ -18,7 +18,7 @@ func newChecksProbe(t *tool) *cobra.Command {
 		Long: `Have each node probe the persistent instances of a service once, with the stored settings. This
 changes no health. The command exits with 1 unless every probe has passed.`,
 		Example: `  rollcall checks probe db
-  rollcall checks probe db 10.0.0.7:5432 -o json`,
+  rollcall checks probe db 127.0.0.1:5432 -o json`,
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: t.completeAddresses,
 		RunE: func(c *cobra.Command, args []string) error {
