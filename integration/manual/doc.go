@@ -24,5 +24,6 @@
 //	eventually    repeats each command of the next block until it does what the page says
 //
 // testdata/prelude.sh has functions for run, such as node and cluster. A page may have more in
-// testdata/PAGE.sh. $REPOSITORY is the root of the checkout.
+// testdata/<page>.sh. The function application starts a program with the Go SDK.
+// $REPOSITORY is the root of the checkout.
 package manual
