@@ -172,6 +172,12 @@ func (s *Store) Leads() (term uint64, complete bool) {
 	return l.term, !slices.ContainsFunc(s.servers(), func(server raft.Server) bool { return !view.byID[string(server.ID)].Alive })
 }
 
+// HasLeader reports whether this node leads or knows a leader.
+func (s *Store) HasLeader() bool {
+	l, _ := s.currentLeader()
+	return l.id != ""
+}
+
 // currentLeader returns the leader and a channel that is closed when that changes, and
 // when the store closes.
 func (s *Store) currentLeader() (leader, <-chan struct{}) {

@@ -14,6 +14,7 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/dnsapi"
 	"rollcall/server/internal/transfer"
 	"rollcall/server/internal/web"
 )
@@ -43,6 +44,10 @@ type Config struct {
 	ContextPath string `koanf:"context-path" doc:"path of Nacos's HTTP API, as contextPath in the clients, such as / or /registry; /nacos is always served too"`
 
 	Console string `koanf:"console" words:"on off" doc:"web console: on (at /console/ of the HTTP port), off, or host:port of a separate listener, which also serves /rollcall/v1"`
+
+	DNS           string        `koanf:"dns" doc:"ip:port for DNS over UDP and TCP, or :port for the address of bind; empty: disabled"`
+	DNSNamespaces string        `koanf:"dns-namespaces" kind:"list" doc:"namespaces whose services DNS shows to everybody, without a login, separated by commas; required with dns"`
+	DNSTTL        time.Duration `koanf:"dns-ttl" doc:"time for which resolvers may cache an answer, in whole seconds up to 1h"`
 
 	Join            string `koanf:"join" kind:"list" doc:"gossip addresses of other nodes, host:port, separated by commas; names are resolved again for each attempt"`
 	BootstrapExpect int    `koanf:"bootstrap-expect" doc:"number of new nodes that form a new cluster together; 0: join the cluster of the nodes in join, or without join run a standalone node"`
@@ -138,6 +143,7 @@ func DefaultConfig() Config {
 	return Config{
 		DataDir: "./rollcall-data",
 		Bind:    "0.0.0.0", Port: 8848, ContextPath: "/nacos", Console: consoleOn,
+		DNSTTL:  dnsapi.DefaultTTL,
 		Cluster: "rollcall",
 		Auth:    authEnforce, Anonymous: access.AnonymousAuto, AnonymousFrom: "127.0.0.0/8,::1", TokenTTL: 5 * time.Hour, TLS: access.TLSOptional,
 		LogLevel: "info", LogFormat: "text",
@@ -184,11 +190,14 @@ func (c Config) contextPath() web.ContextPath {
 func (c Config) clustered() bool { return c.Join != "" || c.BootstrapExpect > 1 }
 
 // joins returns the addresses in Join.
-func (c Config) joins() []string {
+func (c Config) joins() []string { return splitList(c.Join) }
+
+// splitList returns the items of a setting of the kind list.
+func splitList(list string) []string {
 	var out []string
-	for address := range strings.SplitSeq(c.Join, ",") {
-		if address = strings.TrimSpace(address); address != "" {
-			out = append(out, address)
+	for item := range strings.SplitSeq(list, ",") {
+		if item = strings.TrimSpace(item); item != "" {
+			out = append(out, item)
 		}
 	}
 	return out
@@ -243,6 +252,10 @@ func (c Config) Validate() error {
 	} else if c.consoleOnOwnPort() {
 		bad("console is %q: it must be on, off or host:port, such as 127.0.0.1:8080", c.Console)
 	}
+	if _, port, ok := hostAndPort(c.DNS); ok {
+		ports = append(ports, named{"dns", port})
+	}
+	errs = append(errs, c.dns().Validate())
 	for n, p := range ports {
 		if same := slices.IndexFunc(ports[:n], func(o named) bool { return o.port == p.port }); same >= 0 && p.port != 0 {
 			bad("%s and %s are both %d: each needs its own port", ports[same].name, p.name, p.port)

@@ -1,5 +1,5 @@
 // Package server builds one node: its configuration and the wiring of all parts. The parts
-// are below it: the front ends httpapi, grpcapi and adminapi, peers (calls between nodes), registry (use
+// are below it: the front ends httpapi, grpcapi, adminapi and dnsapi, peers (calls between nodes), registry (use
 // cases) and presence (liveness).
 //
 // # The life of a request

@@ -29,6 +29,7 @@ import (
 	"rollcall/server/internal/adminapi"
 	"rollcall/server/internal/audit"
 	"rollcall/server/internal/callers"
+	"rollcall/server/internal/dnsapi"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/explain"
 	"rollcall/server/internal/fanout"
@@ -59,6 +60,7 @@ type Node struct {
 	registry   *registry.Registry
 	configs    *appconfig.Store
 	seed       *transfer.Seed
+	dns        *dnsapi.Server   // nil: DNS is off
 	lifecycle  *peers.Lifecycle // nil on a standalone node
 
 	mu     sync.Mutex
@@ -285,6 +287,9 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		}, questions),
 	}))
 	n.serveHTTP(tls, httpLog, nacosAPI.FrontEnd(), ownAPI)
+	if err := n.serveDNS(metrics); err != nil {
+		return n, err
+	}
 	if n.lifecycle != nil {
 		n.add("lifecycle", n.lifecycle.Start, n.lifecycle.HandOver)
 	}
@@ -345,6 +350,9 @@ func (n *Node) Start() error {
 	}
 	if url := n.ConsoleURL(); url != "" {
 		n.log.Info("web console", "url", url)
+	}
+	if n.dns != nil {
+		n.log.Info("DNS without a login", "dns", n.dns.Addr(), "zone", dnsapi.Zone, "namespaces", n.cfg.DNSNamespaces)
 	}
 	return nil
 }

@@ -28,6 +28,7 @@ func (c Config) Preflight() error {
 	} else {
 		errs = append(errs, l.Close())
 	}
+	errs = append(errs, c.canListenForDNS())
 	if err := canCreateIn(c.DataDir); err != nil {
 		errs = append(errs, fmt.Errorf("data-dir is %q: %w; name a folder that this user can write", c.DataDir, err))
 	} else {

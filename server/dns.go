@@ -1,0 +1,47 @@
+package server
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"rollcall/server/internal/dnsapi"
+)
+
+func (c Config) dns() dnsapi.Config {
+	return dnsapi.Config{Address: c.DNS, Namespaces: splitList(c.DNSNamespaces), TTL: c.DNSTTL}
+}
+
+// serveDNS adds the DNS front end if it is on.
+func (n *Node) serveDNS(metrics prometheus.Registerer) (err error) {
+	cfg := n.cfg.dns()
+	if cfg.Address == "" {
+		return nil
+	}
+	if port, ok := strings.CutPrefix(cfg.Address, ":"); ok {
+		cfg.Address = net.JoinHostPort(n.cfg.Bind, port)
+	}
+	cfg.Advertise, _ = netip.ParseAddr(n.cfg.ip()) // Validate has checked it
+	if n.dns, err = dnsapi.New(cfg, n.registry, n.persistent.HasLeader, n.log, metrics); err != nil {
+		return err
+	}
+	n.router.Listen(n.dns.Changed)
+	n.add("dns", n.dns.Start, n.dns.Close)
+	return nil
+}
+
+// canListenForDNS returns an error if the setting names an address of another machine.
+func (c Config) canListenForDNS() error {
+	host, _, _ := net.SplitHostPort(c.DNS)
+	if host == "" {
+		return nil
+	}
+	l, err := listenTCP(net.JoinHostPort(host, "0"))
+	if err != nil {
+		return fmt.Errorf("dns is %q: %w; it must have an address of this machine, or only :port", c.DNS, err)
+	}
+	return l.Close()
+}

@@ -1,0 +1,135 @@
+package dnsapi
+
+import (
+	"encoding/binary"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"github.com/miekg/dns"
+
+	"rollcall/naming"
+)
+
+const (
+	headerSize  = 12
+	maxDatagram = 4096 // of answers, whatever a client offers, and of all questions
+)
+
+// respond returns the answer to a packet; nil if it gets none.
+func (s *Server) respond(packet []byte, overTCP bool) (out []byte) {
+	defer func() {
+		if fault := recover(); fault != nil {
+			s.log.Error("panic while serving a request", "fault", fault, "stack", string(debug.Stack()))
+		}
+	}()
+	const responseBit = 0x80
+	if len(packet) < headerSize || packet[2]&responseBit != 0 { // two servers would answer each other for ever
+		s.metrics.ignored.Inc()
+		return nil
+	}
+	m := s.reply(packet, overTCP)
+	out, err := m.Pack()
+	if err != nil {
+		s.log.Debug("cannot encode an answer", "err", err)
+		s.metrics.ignored.Inc()
+		return nil
+	}
+	s.metrics.answered(m)
+	return out
+}
+
+// reply returns the answer to a packet with the header of a request.
+func (s *Server) reply(packet []byte, overTCP bool) *dns.Msg {
+	var request dns.Msg
+	malformed := request.Unpack(packet) != nil || binary.BigEndian.Uint16(packet[4:]) != 1 || len(request.Question) != 1 ||
+		request.Question[0].Qclass == 0 // Unpack accepts a question that ends early
+	if malformed {
+		request.Question, request.Extra = nil, nil
+	}
+	m := new(dns.Msg).SetReply(&request)
+	size, offer := dns.MinMsgSize, request.IsEdns0()
+	if offer != nil {
+		size = min(max(size, int(offer.UDPSize())), maxDatagram)
+		m.SetEdns0(maxDatagram, offer.Do())
+	}
+	if overTCP {
+		size = dns.MaxMsgSize
+	}
+	switch {
+	case request.Opcode != dns.OpcodeQuery:
+		m.Rcode = dns.RcodeNotImplemented
+	case malformed || len(options(&request)) > 1:
+		m.Rcode = dns.RcodeFormatError
+	case offer != nil && offer.Version() != 0:
+		m.Rcode = dns.RcodeBadVers
+	default:
+		s.answer(m, size)
+	}
+	records := len(m.Answer) + len(m.Ns)
+	m.Truncate(size)
+	m.Truncated = len(m.Answer)+len(m.Ns) < records // missing additional records do not count (RFC 2181 9)
+	m.Compress = true
+	return m
+}
+
+// answer fills in the answer to a well-formed question.
+func (s *Server) answer(m *dns.Msg, size int) {
+	q := m.Question[0]
+	path := pathOf(q.Name)
+	switch {
+	case !strings.HasPrefix(path, Zone), q.Qclass != dns.ClassINET, q.Qtype == dns.TypeAXFR, q.Qtype == dns.TypeIXFR:
+		m.Rcode = dns.RcodeRefused
+	case q.Qtype == dns.TypeANY:
+		m.Rcode = dns.RcodeNotImplemented
+	case path == Zone && q.Qtype == dns.TypeSOA:
+		m.Answer = append(m.Answer, s.soa())
+	case path == Zone && q.Qtype == dns.TypeNS:
+		m.Answer = append(m.Answer, &dns.NS{Hdr: header(Zone, dns.TypeNS, s.ttl), Ns: nameServer})
+	case path == pathLong:
+		s.addAddress(m, s.self)
+	case path == Zone, structural(path):
+	case strings.HasPrefix(path, pathAddress):
+		if a, ok := addressAt(path); ok {
+			s.addAddress(m, a)
+		} else {
+			m.Rcode = dns.RcodeNameError
+		}
+	default:
+		s.answerForService(m, path, size)
+	}
+	m.Authoritative = m.Rcode == dns.RcodeSuccess || m.Rcode == dns.RcodeNameError
+	if m.Authoritative && len(m.Answer) == 0 {
+		m.Ns = append(m.Ns, s.soa())
+	}
+}
+
+func (s *Server) answerForService(m *dns.Msg, path string, size int) {
+	if s.registry.Ready() != nil || s.registry.ListsReady() != nil {
+		fail(m, dns.ExtendedErrorCodeNotReady, "this node is starting")
+		return
+	}
+	services, exists := s.index.find(path)
+	if len(services) > 1 {
+		services = slices.DeleteFunc(services, func(k naming.ServiceKey) bool { return !s.registry.Populated(k) })
+	}
+	switch {
+	case len(services) > 1:
+		fail(m, dns.ExtendedErrorCodeOther, "several services have this name: see the log of the node")
+	case len(services) == 1:
+		s.addInstances(m, s.registry.ServiceInfo(services[0], naming.Filter{}), size)
+	case exists:
+	case !s.hasLeader():
+		fail(m, dns.ExtendedErrorCodeNotReady, "this node has no leader and may lack services")
+	default:
+		m.Rcode = dns.RcodeNameError
+	}
+}
+
+// fail makes a resolver ask another node. Clients with EDNS get the reason (RFC 8914).
+func fail(m *dns.Msg, code uint16, reason string) {
+	m.Rcode = dns.RcodeServerFailure
+	if opt := m.IsEdns0(); opt != nil {
+		opt.Option = append(opt.Option, &dns.EDNS0_EDE{InfoCode: code, ExtraText: reason})
+	}
+}

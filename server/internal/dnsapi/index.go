@@ -1,0 +1,118 @@
+package dnsapi
+
+import (
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/google/btree"
+
+	"rollcall/naming"
+)
+
+// entry is one name of a service. Without a service it precedes all entries of its path.
+type entry struct {
+	path    string
+	service *naming.ServiceKey
+}
+
+func (e entry) before(o entry) bool {
+	switch {
+	case e.path != o.path:
+		return e.path < o.path
+	case e.service == nil || o.service == nil:
+		return o.service != nil
+	}
+	return e.service.Compare(*o.service) < 0
+}
+
+// index has the names of the services in the served namespaces.
+type index struct {
+	registry   Registry
+	namespaces []string
+	log        *slog.Logger
+
+	mu       sync.RWMutex
+	names    *btree.BTreeG[entry]
+	services map[naming.ServiceKey]struct{}
+	empty    map[naming.ServiceKey]struct{} // of services; they expire without a notice
+}
+
+func newIndex(registry Registry, namespaces []string, log *slog.Logger) *index {
+	const degree = 16
+	return &index{
+		registry: registry, namespaces: namespaces, log: log, names: btree.NewG(degree, entry.before),
+		services: make(map[naming.ServiceKey]struct{}), empty: make(map[naming.ServiceKey]struct{}),
+	}
+}
+
+// update adds or removes the names of a service, as the registry has it now.
+func (x *index) update(k naming.ServiceKey) {
+	if !slices.Contains(x.namespaces, k.Namespace) {
+		return
+	}
+	if other := x.store(k); other != nil {
+		x.log.Warn("two services have the same DNS name, which fails while both have instances; rename one",
+			"namespace", k.Namespace, "service", k.Grouped(), "other", other.Grouped())
+	}
+}
+
+// store returns another service with which a new one shares a name, or nil.
+func (x *index) store(k naming.ServiceKey) (other *naming.ServiceKey) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	listed := x.registry.Populated(k) // with the lock, so that the last caller stores the newest state
+	delete(x.empty, k)
+	if !listed {
+		if _, listed = x.registry.Service(k); listed {
+			x.empty[k] = struct{}{}
+		}
+	}
+	switch _, indexed := x.services[k]; {
+	case listed && !indexed:
+		own := naming.ServiceKey{Namespace: strings.Clone(k.Namespace), Group: strings.Clone(k.Group), Name: strings.Clone(k.Name)}
+		x.services[own] = struct{}{}
+		for _, path := range pathsOf(k) {
+			if others, _ := x.findLocked(path); others != nil {
+				other = &others[0]
+			}
+			x.names.ReplaceOrInsert(entry{path, &own})
+		}
+	case indexed && !listed:
+		delete(x.services, k)
+		for _, path := range pathsOf(k) {
+			x.names.Delete(entry{path, new(k)})
+		}
+	}
+	return other
+}
+
+// expire removes the empty services that the registry has dropped.
+func (x *index) expire() {
+	x.mu.RLock()
+	keys := slices.Collect(maps.Keys(x.empty))
+	x.mu.RUnlock()
+	for _, k := range keys {
+		x.update(k)
+	}
+}
+
+// find returns the services with a path, and whether any has this path or one below it.
+func (x *index) find(path string) (services []naming.ServiceKey, exists bool) {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return x.findLocked(path)
+}
+
+func (x *index) findLocked(path string) (services []naming.ServiceKey, exists bool) {
+	x.names.AscendGreaterOrEqual(entry{path: path}, func(e entry) bool {
+		exists = exists || strings.HasPrefix(e.path, path)
+		if e.path == path {
+			services = append(services, *e.service)
+		}
+		return e.path == path
+	})
+	return services, exists
+}

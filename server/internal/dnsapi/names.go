@@ -1,0 +1,113 @@
+package dnsapi
+
+import (
+	"encoding/hex"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/miekg/dns"
+
+	"rollcall/naming"
+)
+
+// Zone is the domain of all names.
+const Zone = "rollcall."
+
+const nameServer = "ns." + Zone
+
+// Limits of a name in a message, in bytes (RFC 1035 2.3.4).
+const (
+	maxLabel = 63
+	maxName  = 255
+)
+
+// A path is a name in lower case with its labels in reverse order, each followed by a dot. So the path of
+// a name is a prefix of the paths of all names below it.
+const (
+	pathShort   = Zone + "svc."
+	pathLong    = Zone + "ns."
+	pathAddress = Zone + "addr."
+)
+
+// pathOf returns the path of a name in the notation of zone files; empty if the name is invalid. A dot
+// within a label becomes a zero byte, which no service has.
+func pathOf(name string) string {
+	var wire, path [maxName + 1]byte
+	size, err := dns.PackDomainName(name, wire[:], 0, nil, false)
+	if err != nil || size == 0 || size > maxName {
+		return ""
+	}
+	end := size - 1
+	for rest := wire[:end]; len(rest) > 0; {
+		label := rest[1 : 1+rest[0]]
+		rest = rest[1+len(label):]
+		for n, c := range label {
+			switch {
+			case c == '.':
+				c = 0
+			case c >= 'A' && c <= 'Z':
+				c += 'a' - 'A'
+			}
+			path[len(rest)+n] = c
+		}
+		path[len(rest)+len(label)] = '.'
+	}
+	return string(path[:end])
+}
+
+// pathsOf returns the paths of those names of a service that DNS can carry.
+func pathsOf(k naming.ServiceKey) []string {
+	parents := []string{k.Group + ".grp." + k.Namespace + ".ns." + Zone}
+	if k.Namespace == naming.DefaultNamespace && k.Group == naming.DefaultGroup {
+		parents = append(parents, "svc."+Zone)
+	}
+	name := strings.ReplaceAll(k.Name, `\`, `\\`)
+	var paths []string
+	for _, parent := range parents {
+		paths = append(paths, pathOf(name+"."+parent), pathOf("_"+name+"._tcp."+parent))
+	}
+	return slices.DeleteFunc(paths, func(p string) bool { return p == "" })
+}
+
+// structural reports whether a path exists without any service. That includes NAMESPACE.ns and
+// grp.NAMESPACE.ns of any namespace, so they do not tell which are served.
+func structural(path string) bool {
+	if rest, ok := strings.CutPrefix(path, pathLong); ok {
+		_, rest, _ = strings.Cut(rest, ".")
+		return rest == "" || rest == "grp."
+	}
+	return path == pathShort || path == pathAddress
+}
+
+// addressOf returns the address of an instance; false if it has a host name.
+func addressOf(host string) (netip.Addr, bool) {
+	a, err := netip.ParseAddr(naming.WithoutBrackets(host))
+	return a.WithZone("").Unmap(), err == nil
+}
+
+// addressLabel spells an address as 10-0-0-1, or as 32 hexadecimal digits.
+func addressLabel(a netip.Addr) string {
+	if a.Is4() {
+		return strings.ReplaceAll(a.String(), ".", "-")
+	}
+	return hex.EncodeToString(a.AsSlice())
+}
+
+// addressAt returns the address that a path below pathAddress spells.
+func addressAt(path string) (netip.Addr, bool) {
+	label := strings.TrimSuffix(strings.TrimPrefix(path, pathAddress), ".")
+	a, _ := netip.ParseAddr(strings.ReplaceAll(label, "-", "."))
+	if b, err := hex.DecodeString(label); err == nil {
+		a, _ = netip.AddrFromSlice(b)
+	}
+	return a, a.IsValid() && addressLabel(a.Unmap()) == label
+}
+
+// targetOf returns the target of an instance's SRV record, and its address unless it has a host name.
+func targetOf(host string) (string, netip.Addr) {
+	if a, ok := addressOf(host); ok {
+		return addressLabel(a) + ".addr." + Zone, a
+	}
+	return dns.CanonicalName(host), netip.Addr{}
+}
