@@ -1,0 +1,4 @@
+# DNS for programs without an SDK.
+dns:
+  enabled: true
+  namespaces: [public, shop]

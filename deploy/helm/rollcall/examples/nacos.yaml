@@ -1,0 +1,8 @@
+# In the place of Nacos: clients keep their addresses, nacos-0.nacos-headless included.
+# Services and a StatefulSet of Nacos with these names must be gone from the namespace.
+fullnameOverride: nacos
+peerService: nacos-headless # nacos-hs after Nacos's Helm chart
+nacosServices: [nacos, nacos-cs, nacos-headless, nacos-hs]
+settings:
+  # Serves every request, also without a login. Remove it when `rollcall auth report` is empty.
+  auth: observe

@@ -1,0 +1,50 @@
+{{- define "rollcall.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
+{{- define "rollcall.peers" -}}
+{{ .Values.peerService | default (printf "%s-peers" (include "rollcall.name" .)) }}
+{{- end }}
+
+{{- define "rollcall.secret" -}}
+{{ .Values.secret.existing | default (include "rollcall.name" .) }}
+{{- end }}
+
+{{- define "rollcall.requiresTLS" -}}
+{{ if eq (lower (toString .Values.settings.tls)) "require" }}true{{ end }}
+{{- end }}
+
+{{/* The job in Prometheus. The alert rules tell clusters apart by it. */}}
+{{- define "rollcall.job" -}}
+rollcall/{{ .Release.Namespace }}/{{ include "rollcall.name" . }}
+{{- end }}
+
+{{- define "rollcall.selector" -}}
+app.kubernetes.io/name: rollcall
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* Name, namespace and labels of an object, from (list $ NAME) or (list $ NAME LABELS). */}}
+{{- define "rollcall.metadata" -}}
+{{- $root := first . -}}
+{{- $labels := include "rollcall.selector" $root | fromYaml -}}
+{{- $_ := set $labels "app.kubernetes.io/managed-by" $root.Release.Service -}}
+{{- range slice . 2 }}{{ $labels = merge $labels . }}{{ end -}}
+name: {{ index . 1 }}
+namespace: {{ $root.Release.Namespace | quote }}
+labels: {{- toYaml $labels | nindent 2 }}
+{{- end }}
+
+{{- define "rollcall.clientPorts" -}}
+- {name: http, port: 8848}
+- {name: grpc, port: 9848}
+{{- end }}
+
+{{/* A file of deploy/, from (list $ NAME). The folder files has symbolic links to them. */}}
+{{- define "rollcall.file" -}}
+{{- $text := (first .).Files.Get (printf "files/%s" (last .)) -}}
+{{- if not (contains "rollcall_" $text) -}}
+{{- fail (printf "files/%[1]s of the chart is a broken link: replace it with a copy of deploy/%[1]s" (last .)) -}}
+{{- end -}}
+{{ $text }}
+{{- end }}

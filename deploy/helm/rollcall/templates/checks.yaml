@@ -1,0 +1,46 @@
+{{- /* Rules that the schema cannot explain. lookup finds nothing when the chart is only rendered. */}}
+{{- $name := include "rollcall.name" . }}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" $name) }}
+{{- fail (printf "the release name %s cannot name a service: set fullnameOverride to at most 52 small letters, digits and dashes" $name) }}
+{{- end }}
+{{- if eq $name (include "rollcall.peers" .) }}
+{{- fail (printf "peerService is %s, which is the service for clients: choose another name" $name) }}
+{{- end }}
+{{- if not (and .Values.image.repository .Values.image.tag) }}
+{{- fail "image.repository and image.tag are required: there is no public image. Run `make image`, and push it to your registry" }}
+{{- end }}
+{{- if and .Values.dns.enabled (not .Values.dns.namespaces) }}
+{{- fail "dns.namespaces is empty: DNS has no login, so name the namespaces that it may serve, such as [public]" }}
+{{- end }}
+{{- if and .Values.serviceMonitor.enabled (not .Values.serviceMonitor.tokenSecret) }}
+{{- fail "serviceMonitor.tokenSecret is empty: /metrics needs a login. Name a Secret for the output of `rollcall token add prometheus --role monitor`" }}
+{{- end }}
+{{- if and .Values.prometheusRule.enabled (not .Values.serviceMonitor.enabled) }}
+{{- fail "prometheusRule.enabled needs serviceMonitor.enabled: the rules select its job" }}
+{{- end }}
+{{- if and (include "rollcall.requiresTLS" .) .Values.serviceMonitor.enabled (not .Values.serviceMonitor.tlsConfig) }}
+{{- fail "settings.tls is require, so the nodes refuse a scrape in plain text: set serviceMonitor.tlsConfig" }}
+{{- end }}
+
+{{- $values := dict "bootstrap-expect" "replicas" "join" "peerService" "secret-file" "secret" "insecure-peers" "secret" "data-dir" "storage" "shutdown-timeout" "terminationGracePeriodSeconds" "dns" "dns" "dns-namespaces" "dns" "dns-ttl" "dns" }}
+{{- range $key, $_ := .Values.settings }}
+{{- if hasKey $values $key }}
+{{- fail (printf "settings.%s is set by the chart: use the value %s" $key (get $values $key)) }}
+{{- else if has $key (list "node" "advertise" "bind" "cluster" "port" "grpc-port" "peer-port" "raft-port" "gossip-port") }}
+{{- fail (printf "settings.%s is set by the chart: remove it" $key) }}
+{{- end }}
+{{- end }}
+
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $running := int .spec.replicas }}
+{{- /* At most five nodes vote, and any of them may be among the removed ones. */}}
+{{- $fewest := sub $running (div (sub (min $running 5) 1) 2) }}
+{{- if lt (int $.Values.replicas) (int $fewest) }}
+{{- fail (printf "replicas is %d: going from %d to fewer than %d nodes at once can lose the quorum. See docs/kubernetes.md#change-the-number-of-nodes" (int $.Values.replicas) $running $fewest) }}
+{{- end }}
+{{- range .spec.template.spec.volumes }}
+{{- if and (eq .name "secret") (not $.Values.secret.existing) (ne .secret.secretName $name) }}
+{{- fail (printf "secret.existing is empty, but the nodes use the Secret %[1]s, and their data needs it: set secret.existing=%[1]s" .secret.secretName) }}
+{{- end }}
+{{- end }}
+{{- end }}

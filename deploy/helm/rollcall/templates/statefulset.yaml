@@ -1,0 +1,146 @@
+{{- $name := include "rollcall.name" . }}
+{{- $selector := include "rollcall.selector" . | fromYaml }}
+{{- $pods := dict "labelSelector" (dict "matchLabels" $selector) }}
+{{- $affinity := deepCopy .Values.affinity }}
+{{- if not $affinity.podAntiAffinity }}
+{{- $term := merge (dict "topologyKey" "kubernetes.io/hostname") $pods }}
+{{- if eq .Values.antiAffinity "required" }}
+{{- $_ := set $affinity "podAntiAffinity" (dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term)) }}
+{{- else if eq .Values.antiAffinity "preferred" }}
+{{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term))) }}
+{{- end }}
+{{- end }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "rollcall.metadata" (list . $name) | nindent 2 }}
+spec:
+  serviceName: {{ include "rollcall.peers" . }}
+  replicas: {{ .Values.replicas }}
+  # A node is ready only when it has reached a majority.
+  podManagementPolicy: Parallel
+  # A node that joins gets its vote 5 seconds after it has caught up.
+  minReadySeconds: 10
+  selector:
+    matchLabels: {{- toYaml $selector | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- merge (dict) $selector .Values.podLabels | toYaml | nindent 8 }}
+      annotations: {{- merge (dict "checksum/settings" (toYaml .Values.settings | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
+    spec:
+      # Service links would be variables such as ROLLCALL_PORT, which the node reads as settings.
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      {{- range $key, $value := dict "securityContext" .Values.podSecurityContext "affinity" $affinity "nodeSelector" .Values.nodeSelector "tolerations" .Values.tolerations "priorityClassName" .Values.priorityClassName }}
+      {{- with $value }}
+      {{- dict $key . | toYaml | nindent 6 }}
+      {{- end }}
+      {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        {{- ternary . (merge (deepCopy .) (deepCopy $pods)) (hasKey . "labelSelector") | list | toYaml | nindent 8 }}
+        {{- end }}
+      {{- end }}
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ quote . }}
+        {{- end }}
+      {{- end }}
+      containers:
+        - name: rollcall
+          image: {{ printf "%s:%s" .Values.image.repository .Values.image.tag | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args: [server, --config, /config/settings.yaml]
+          env:
+            - name: ROLLCALL_NODE
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: ROLLCALL_ADVERTISE
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            - name: ROLLCALL_CLUSTER
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: ROLLCALL_BOOTSTRAP_EXPECT
+              valueFrom: {configMapKeyRef: {name: {{ $name }}, key: bootstrap-expect}}
+            - {name: ROLLCALL_BIND, value: "0.0.0.0"}
+            - {name: ROLLCALL_DATA_DIR, value: /data}
+            - {name: ROLLCALL_JOIN, value: "{{ include "rollcall.peers" . }}:7847"}
+            - {name: ROLLCALL_SECRET_FILE, value: /secret/secret}
+            - {name: ROLLCALL_SHUTDOWN_TIMEOUT, value: {{ sub .Values.terminationGracePeriodSeconds 5 }}s}
+            {{- if .Values.dns.enabled }}
+            - {name: ROLLCALL_DNS, value: ":{{ .Values.dns.port }}"}
+            - {name: ROLLCALL_DNS_NAMESPACES, value: {{ join "," .Values.dns.namespaces | quote }}}
+            - {name: ROLLCALL_DNS_TTL, value: {{ .Values.dns.ttl }}}
+            {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          {{- with .Values.resources }}
+          resources: {{- toYaml . | nindent 12 }}
+          {{- end }}
+          ports:
+            - {name: http, containerPort: 8848}
+            - {name: grpc, containerPort: 9848}
+            - {name: peer, containerPort: 9849}
+            - {name: raft, containerPort: 7848}
+            - {name: gossip, containerPort: 7847}
+            - {name: gossip-udp, containerPort: 7847, protocol: UDP}
+            {{- if .Values.dns.enabled }}
+            - {name: dns, containerPort: {{ .Values.dns.port }}}
+            - {name: dns-udp, containerPort: {{ .Values.dns.port }}, protocol: UDP}
+            {{- end }}
+          {{- $live := "httpGet: {path: /livez, port: http}" }}
+          {{- $ready := "httpGet: {path: /readyz, port: http}" }}
+          {{- if include "rollcall.requiresTLS" . }}
+          {{- /* The node refuses the kubelet's plain text, and a new one has no certificate without a leader. */}}
+          {{- $live = "tcpSocket: {port: http}" }}
+          {{- $ready = "exec: {command: [/rollcall, healthcheck]}" }}
+          {{- end }}
+          startupProbe:
+            {{ $live }}
+            periodSeconds: 1
+            failureThreshold: 60
+          livenessProbe:
+            {{ $live }}
+            periodSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            {{ $ready }}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          {{- with .Values.securityContext }}
+          securityContext: {{- toYaml . | nindent 12 }}
+          {{- end }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: secret, mountPath: /secret, readOnly: true}
+            - {name: config, mountPath: /config, readOnly: true}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+      volumes:
+        - name: secret
+          secret:
+            secretName: {{ include "rollcall.secret" . | quote }}
+            defaultMode: 0440
+            items:
+              - {key: {{ ternary "secret" .Values.secret.key (empty .Values.secret.existing) | quote }}, path: secret}
+        - name: config
+          configMap: {name: {{ $name }}}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.storage.size }}

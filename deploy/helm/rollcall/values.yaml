@@ -1,0 +1,108 @@
+# docs/kubernetes.md explains the chart. A key that is not listed here is an error.
+
+# There is no public image: build one with `make image`, and push it to your registry.
+image:
+  repository: "" # required
+  tag: "" # required; quote a tag that looks like a number
+  pullPolicy: IfNotPresent
+  pullSecrets: [] # names
+
+# 1, or 3 to 9. Change it with `helm upgrade`, not with `kubectl scale`.
+replicas: 3
+
+# The name of the StatefulSet and of the service for clients; empty: that of the release.
+# Neither name can change after the installation.
+fullnameOverride: ""
+# The headless service that gives each pod a name; empty: NAME-peers.
+peerService: ""
+
+# The secret of the cluster. Backups need it.
+secret:
+  # A Secret that you manage; empty: the chart generates one, and never replaces or deletes it.
+  # Set it with tools that only render the chart, such as Argo CD.
+  existing: ""
+  key: secret # in the existing Secret
+
+# Keys of docs/configuration.md, such as {log-format: json, limit: {services: 1000}}.
+# A change restarts the pods, one at a time.
+settings: {}
+
+# Kubernetes does not allow a change of these after the installation.
+storage:
+  size: 1Gi
+  className: "" # empty: the default class
+
+# Pods without requests are evicted first. A CPU limit would delay heartbeats and elections.
+resources:
+  requests: {cpu: 250m, memory: 1Gi}
+  limits: {memory: 1Gi}
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+# More services for clients that know Nacos by one of these names: nacos, nacos-cs, and the
+# headless nacos-headless and nacos-hs.
+nacosServices: []
+
+# DNS has no login. Its service NAME-dns has port 53, and is only reachable within the cluster.
+dns:
+  enabled: false
+  namespaces: [] # of Rollcall, such as [public]; required
+  ttl: 1s
+  port: 8600 # in the pod
+  clusterIP: "" # a fixed address, for a forward rule of CoreDNS
+
+# Lets Kubernetes evict one pod at a time. A single node has no budget.
+disruptionBudget:
+  enabled: true
+
+# One pod per machine: preferred, required or none. affinity.podAntiAffinity replaces it.
+antiAffinity: preferred
+# An entry without a labelSelector gets that of the pods.
+topologySpreadConstraints: []
+affinity: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podLabels: {}
+podAnnotations: {}
+
+# The node gets 5 seconds less as its shutdown-timeout, so that clients can move.
+terminationGracePeriodSeconds: 30
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# This and prometheusRule need the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  # A Secret with the output of `rollcall token add prometheus --role monitor`; required.
+  tokenSecret: ""
+  tokenKey: token
+  interval: 15s
+  labels: {} # that your Prometheus selects
+  # With it the scrape uses https, which settings.tls: require needs.
+  tlsConfig: {}
+
+# The rules of deploy/alerts.yaml, for the job of serviceMonitor.
+prometheusRule:
+  enabled: false
+  labels: {}
+
+# deploy/grafana.json as a ConfigMap for Grafana's sidecar. One release is enough for all clusters.
+dashboard:
+  enabled: false
+  labels: {grafana_dashboard: "1"}
