@@ -163,7 +163,7 @@ console-screenshots: ## write the screenshots of the console into docs/images
 
 # The second command runs the tests of one node on a build with the race detector.
 .PHONY: test-long
-test-long: build simulate console-check ## before a release: all of integration at full size, clients and chaos included, and simulations
+test-long: build simulate console-check test-deploy ## before a release: all of integration at full size, clients and chaos included, and simulations
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
 	ROLLCALL_LONG=1 $(MAKE) test-console
 	cd integration && ROLLCALL_RACE=1 $(GO) test -count=1 -timeout 30m -run '^Test([A-Z][0-9]|SDK)' $(GOTESTFLAGS) .
@@ -176,6 +176,14 @@ test-chaos: build ## the part of test-long that makes random faults for CHAOS (1
 .PHONY: test-clients
 test-clients: build ## the part of test-long with unmodified clients in their own runtimes
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -v -timeout 2h -run '^TestRuntimes' .
+
+.PHONY: test-deploy
+test-deploy: export ROLLCALL_LONG := 1
+test-deploy: build ## the part of test-long with the Helm chart, the alert rules and the dashboard (needs helm and promtool)
+	@command -v helm >/dev/null || { echo 'helm is missing: see helm.sh, or install kubernetes-helm from conda-forge' >&2; exit 1; }
+	@command -v promtool >/dev/null || { echo 'promtool is missing: apt-get install prometheus' >&2; exit 1; }
+	$(GO) test -count=1 $(GOTESTFLAGS) ./deploy
+	cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -run '^Test(Helm|Kubernetes)_' $(GOTESTFLAGS) .
 
 .PHONY: test-compose
 test-compose: build ## the image and the compose file, driven from outside (needs a container engine)

@@ -46,6 +46,7 @@ spec:
   serviceName: rollcall-peers
   replicas: 3
   podManagementPolicy: Parallel
+  minReadySeconds: 10
   selector:
     matchLabels: {app: rollcall}
   template:
@@ -59,6 +60,7 @@ spec:
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -69,7 +71,7 @@ spec:
                   matchLabels: {app: rollcall}
       containers:
         - name: rollcall
-          image: rollcall:dev
+          image: rollcall:dev # change it to the name in your registry
           args: ["server"]
           env:
             - name: ROLLCALL_NODE
@@ -80,6 +82,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - {name: ROLLCALL_BIND, value: "0.0.0.0"}
             - {name: ROLLCALL_DATA_DIR, value: /data}
+            # Keep it equal to replicas.
             - {name: ROLLCALL_BOOTSTRAP_EXPECT, value: "3"}
             - {name: ROLLCALL_JOIN, value: "rollcall-peers:7847"}
             - {name: ROLLCALL_SECRET_FILE, value: /secret/secret}
@@ -105,6 +108,7 @@ spec:
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 2
+            timeoutSeconds: 2
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -14,6 +14,7 @@
 //	make test          the fast tests: only package compat's own, none of this package
 //	make test-cluster  all tests but the long ones, at every change (CI)
 //	make test-long     all tests at full size, before a release
+//	make test-deploy   the Helm chart, a part of make test-long (needs helm)
 //	make test-compose  TestCompose, against containers (CI)
 //
 // Two parts of make test-long have targets of their own: make test-chaos makes random

@@ -1,7 +1,10 @@
 package integration
 
 import (
+	"os"
+	"os/exec"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -58,4 +61,87 @@ func TestKubernetes_PodsDeletedOneByOne(t *testing.T) {
 	w.stop()
 	c.Check(t, f, w.all...)
 	f.Unharmed(t)
+}
+
+// addPods starts the pods of a rendered chart that c lacks, and does not wait for them. The chart
+// must have an existing secret.
+func (c *Cluster) addPods(t *testing.T, network *Network, m manifest) {
+	t.Helper()
+	set := m["StatefulSet/rollcall"]
+	for k := len(c.Nodes); k < int(set.Get("spec.replicas").Int()); k++ {
+		root := t.TempDir()
+		node, err := NewNode(WithDataDir(root+"/data"), network.On(), network.Named(set.Get("spec.serviceName").String()))
+		require.NoError(t, err)
+		node.name = "rollcall-" + strconv.Itoa(k)
+		node.args, node.env = m.container(t, root, node.name, node.host)
+		// The harness has flags of its own for both, which would override the variables.
+		node.args, node.open = append(node.args, "--bind", set.Get(containerPath+`env.#(name=="ROLLCALL_BIND").value`).String()), true
+		t.Cleanup(func() {
+			node.Close()
+			if t.Failed() {
+				t.Logf("output of %s:\n%s", node.name, node.log.tail())
+			}
+		})
+		c.Nodes = append(c.Nodes, node)
+		require.NoError(t, node.Launch())
+	}
+}
+
+// The added pods are a majority and cannot reach the first one, which is when they could start a cluster.
+func TestKubernetes_ChartScalesWithoutASecondCluster(t *testing.T) {
+	long(t)
+	t.Parallel()
+	network, c := StartNetwork(t), new(Cluster)
+	c.addPods(t, network, renderChart(t, "--set", "secret.existing=mine,replicas=1"))
+	c.awaitVoters(t, "rollcall-0")
+	first := c.Nodes[0]
+	first.RequireTool(t, "namespace", "create", "before")
+	first.Stop(t)
+
+	c.addPods(t, network, renderChart(t, "--set", "secret.existing=mine,replicas=5"))
+	require.Eventually(t, func() bool { return len(c.Nodes[4].Alive()) == 4 }, time.Minute, 100*time.Millisecond)
+	require.Never(t, func() bool { return c.Leader() != nil }, 5*time.Second, 100*time.Millisecond)
+	require.NoError(t, first.Start())
+	c.awaitVoters(t, "rollcall-0", "rollcall-1", "rollcall-2", "rollcall-3", "rollcall-4")
+
+	// The way back of docs/kubernetes.md.
+	c.Nodes[4].Stop(t)
+	c.Nodes[3].Stop(t)
+	for _, name := range []string{"rollcall-4", "rollcall-3"} {
+		first.RequireTool(t, "node", "remove", name, "--yes")
+	}
+	c.awaitVoters(t, "rollcall-0", "rollcall-1", "rollcall-2")
+	require.Contains(t, c.Nodes[2].RequireTool(t, "namespace", "list"), "before")
+}
+
+func TestKubernetes_ChartIsReadyWhenTLSIsRequired(t *testing.T) {
+	long(t)
+	t.Parallel()
+	m, c := renderChart(t, "--set", "secret.existing=mine,settings.tls=require"), new(Cluster)
+	c.addPods(t, StartNetwork(t), m)
+	container := m["StatefulSet/rollcall"].Get(containerPath + "@this")
+	require.NotContains(t, container.Raw, "httpGet")
+	path, err := binary.get()
+	require.NoError(t, err)
+	for _, node := range c.Nodes {
+		eventually(t, time.Minute, func() error {
+			return run(slices.Concat([]string{"ip", "netns", "exec", node.netns, "env", "-i"}, node.env,
+				[]string{path, container.Get("readinessProbe.exec.command.1").String()})...)
+		})
+	}
+}
+
+func TestKubernetes_PreStopHookDrains(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n, s := StartNode(t), newService(t)
+	Connect(t, n.GRPCAddr()).Register(t, s, Instance("127.0.0.7", 8080)).OK(t)
+	requireHosts(t, n, s, "127.0.0.7:8080")
+	hook := parseManifest(t, fileText(t, "../deploy/prestop.yaml"))["Deployment/checkout"].Get(containerPath + "lifecycle.preStop.exec.command").Array()
+	cmd := exec.CommandContext(t.Context(), hook[0].String(), hook[1].String(), hook[2].String())
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "POD_IP=127.0.0.7", "ROLLCALL_SERVER=" + n.Addr(), "ROLLCALL_TOKEN=" + n.AddApplication(t, "checkout", "writer")}
+	out, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	require.Contains(t, string(out), `"complete":true`)
+	requireHosts(t, n, s)
 }

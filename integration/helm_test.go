@@ -1,0 +1,326 @@
+package integration
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+	"go.yaml.in/yaml/v3"
+)
+
+const (
+	chartDir = "../deploy/helm/rollcall"
+	// The paths of the pod in a StatefulSet or Deployment, and of its container.
+	podPath       = "spec.template.spec."
+	containerPath = podPath + "containers.0."
+)
+
+// manifest holds objects of Kubernetes by kind/name.
+type manifest map[string]gjson.Result
+
+func parseManifest(t *testing.T, text string) manifest {
+	t.Helper()
+	m := make(manifest)
+	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
+		var object map[string]any
+		err := decoder.Decode(&object)
+		if errors.Is(err, io.EOF) {
+			return m
+		}
+		require.NoError(t, err)
+		if object != nil {
+			content, err := json.Marshal(object)
+			require.NoError(t, err)
+			o := gjson.ParseBytes(content)
+			key := o.Get("kind").String() + "/" + o.Get("metadata.name").String()
+			require.NotContains(t, m, key)
+			m[key] = o
+		}
+	}
+}
+
+func fileText(t *testing.T, path string) string {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	require.NoError(t, err)
+	return string(content)
+}
+
+// all returns the objects of a kind.
+func (m manifest) all(kind string) (objects []gjson.Result) {
+	for key, o := range m {
+		if strings.HasPrefix(key, kind+"/") {
+			objects = append(objects, o)
+		}
+	}
+	return objects
+}
+
+// helm runs a command for the chart in the namespace shop. It never reads the user's kubeconfig.
+func helm(t *testing.T, args ...string) (string, error) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "helm", append([]string{
+		args[0], "--namespace", "shop", "--set", "image.repository=rollcall,image.tag=dev",
+	}, args[1:]...)...)
+	cmd.Env = []string{"HOME=" + t.TempDir()}
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("%w: %s%s", err, out, &stderr)
+	}
+	return string(out), err
+}
+
+func renderChart(t *testing.T, args ...string) manifest {
+	t.Helper()
+	out, err := helm(t, append([]string{"template", "rollcall", chartDir}, args...)...)
+	require.NoError(t, err)
+	return parseManifest(t, out)
+}
+
+func exampleValues(name string) string { return "--values=" + chartDir + "/examples/" + name + ".yaml" }
+
+// container returns the arguments and variables of a pod as the kubelet resolves them, with its
+// volumes below root.
+func (m manifest) container(t *testing.T, root, pod, ip string) (args, env []string) {
+	t.Helper()
+	set := m.all("StatefulSet")[0]
+	for _, mount := range set.Get(containerPath + "volumeMounts").Array() {
+		dir := root + mount.Get("mountPath").String()
+		require.NoError(t, os.MkdirAll(dir, 0o700))
+		volume := set.Get(podPath + "volumes.#(name==" + mount.Get("name").Raw + ")")
+		for name, content := range m["ConfigMap/"+volume.Get("configMap.name").String()].Get("data").Map() {
+			require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content.String()), 0o600))
+		}
+		for _, item := range volume.Get("secret.items").Array() {
+			content := []byte(commonSecret()) // the user's
+			if secret, ok := m["Secret/"+volume.Get("secret.secretName").String()]; ok {
+				var err error
+				content, err = base64.StdEncoding.DecodeString(secret.Get("data." + item.Get("key").String()).String())
+				require.NoError(t, err)
+			}
+			require.NoError(t, os.WriteFile(filepath.Join(dir, item.Get("path").String()), content, 0o600))
+		}
+	}
+	rooted := func(value string) string {
+		if strings.HasPrefix(value, "/") {
+			return root + value
+		}
+		return value
+	}
+	for _, arg := range set.Get(containerPath + "args").Array() {
+		args = append(args, rooted(arg.String()))
+	}
+	fields := map[string]string{"metadata.name": pod, "metadata.namespace": "shop", "status.podIP": ip}
+	for _, v := range set.Get(containerPath + "env").Array() {
+		value := v.Get("value").Str + fields[v.Get("valueFrom.fieldRef.fieldPath").String()]
+		if ref := v.Get("valueFrom.configMapKeyRef"); ref.Exists() {
+			value = m["ConfigMap/"+ref.Get("name").String()].Get("data." + ref.Get("key").String()).Str
+		}
+		require.NotEmpty(t, value, v.Raw)
+		env = append(env, v.Get("name").String()+"="+rooted(value))
+	}
+	require.Equal(t, "server", args[0])
+	return args[1:], env
+}
+
+// validate runs `rollcall config validate` in the place of the first pod.
+func (m manifest) validate(t *testing.T) (string, error) {
+	t.Helper()
+	path, err := binary.get()
+	require.NoError(t, err)
+	args, env := m.container(t, t.TempDir(), "rollcall-0", "127.0.0.1")
+	cmd := exec.CommandContext(t.Context(), path, append([]string{"config", "validate"}, args...)...)
+	cmd.Env = env
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+func TestHelm_Examples(t *testing.T) {
+	long(t)
+	t.Parallel()
+	const set = "StatefulSet/rollcall "
+	// By example, then by object and path. An empty value requires that there is none.
+	wants := map[string]map[string]string{
+		"single": {
+			set + "spec.replicas": "1", set + containerPath + "resources.limits": `{"memory":"256Mi"}`,
+			"PodDisruptionBudget/rollcall kind": "", "ServiceMonitor/rollcall kind": "", "Service/rollcall-dns kind": "", "Service/nacos kind": "",
+			"Secret/rollcall immutable": "true", "Secret/rollcall metadata.annotations": `{"helm.sh/resource-policy":"keep"}`,
+		},
+		"production": {
+			set + "spec.replicas": "5", set + "spec.volumeClaimTemplates.0.spec.resources.requests.storage": "10Gi",
+			set + podPath + "affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.0.topologyKey": "kubernetes.io/hostname",
+			set + podPath + "topologySpreadConstraints.0.labelSelector.matchLabels.*instance":                       "rollcall",
+			set + podPath + "volumes.0.secret.secretName":                                                           "rollcall-secret",
+			"Secret/rollcall kind": "", "PodDisruptionBudget/rollcall spec.maxUnavailable": "1",
+			"ConfigMap/rollcall data.settings*":                      "audit-log: '-'\nlimit:\n  instances: 2000000\nlog-format: json",
+			"ServiceMonitor/rollcall spec.endpoints.0.authorization": `{"credentials":{"key":"token","name":"rollcall-prometheus"},"type":"Bearer"}`,
+		},
+		"nacos": {
+			"StatefulSet/nacos spec.serviceName": "nacos-headless", "Service/nacos-headless spec.publishNotReadyAddresses": "true",
+			"Service/nacos-hs spec.clusterIP": "None", "Service/nacos-hs spec.publishNotReadyAddresses": "",
+			"Service/nacos-cs spec.clusterIP": "", "Service/nacos-cs spec.ports.#.port": "[8848,9848]", "Service/nacos spec.type": "ClusterIP",
+		},
+		"dns": {
+			"Service/rollcall-dns spec.ports.#.targetPort": `["dns","dns-udp"]`, "Service/rollcall spec.ports.#.port": "[8848,9848]",
+			set + containerPath + `ports.#(name=="dns-udp")`:                     `{"containerPort":8600,"name":"dns-udp","protocol":"UDP"}`,
+			set + containerPath + `env.#(name=="ROLLCALL_DNS_NAMESPACES").value`: "public,shop",
+		},
+	}
+	examples, err := os.ReadDir(chartDir + "/examples")
+	require.NoError(t, err)
+	require.Len(t, examples, len(wants))
+	for name, want := range wants {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			_, err := helm(t, "lint", chartDir, "--strict", exampleValues(name))
+			require.NoError(t, err)
+			m := renderChart(t, exampleValues(name))
+			for place, value := range want {
+				object, path, _ := strings.Cut(place, " ")
+				require.Equal(t, value, m[object].Get(path).String(), place)
+			}
+			for _, service := range m.all("Service") {
+				require.Equal(t, m.all("StatefulSet")[0].Get("spec.template.metadata.labels").Raw, service.Get("spec.selector").Raw)
+			}
+			out, err := m.validate(t)
+			require.NoError(t, err, out)
+		})
+	}
+}
+
+func TestHelm_DefaultsAreThoseOfThePlainManifest(t *testing.T) {
+	long(t)
+	t.Parallel()
+	plain, chart := parseManifest(t, fileText(t, "../docs/kubernetes.yaml")), renderChart(t)
+	for key, object := range plain {
+		require.Contains(t, chart, key)
+		for _, path := range []string{
+			"spec.[ports,clusterIP,publishNotReadyAddresses,maxUnavailable,serviceName,replicas,podManagementPolicy,minReadySeconds]",
+			"spec.volumeClaimTemplates.0.spec", podPath + "[enableServiceLinks,terminationGracePeriodSeconds,securityContext]",
+			containerPath + "[image,resources,ports,startupProbe,livenessProbe,readinessProbe,securityContext]",
+			containerPath + `env.#(name!="ROLLCALL_BOOTSTRAP_EXPECT")#`,
+		} {
+			require.Equal(t, object.Get(path).Raw, chart[key].Get(path).Raw, key)
+		}
+	}
+}
+
+func TestHelm_ScalingRestartsNoPodAndSettingsDo(t *testing.T) {
+	long(t)
+	t.Parallel()
+	template := func(values string) string {
+		return renderChart(t, "--set", values)["StatefulSet/rollcall"].Get("spec.template").Raw
+	}
+	before := template("replicas=1")
+	require.Equal(t, before, template("replicas=5"))
+	require.NotEqual(t, before, template("settings.grace=1m"))
+}
+
+func TestHelm_MonitoringComesFromTheFilesOfDeploy(t *testing.T) {
+	long(t)
+	t.Parallel()
+	m := renderChart(t, exampleValues("production"))
+	require.JSONEq(t, fileText(t, "../deploy/grafana.json"), m["ConfigMap/rollcall-dashboard"].Get("data.rollcall*").String())
+	monitor := m["ServiceMonitor/rollcall"]
+	job := monitor.Get(`spec.endpoints.0.relabelings.#(targetLabel=="job").replacement`).String()
+	require.Equal(t, "rollcall/shop/rollcall", job)
+	require.YAMLEq(t, strings.ReplaceAll(fileText(t, "../deploy/alerts.yaml"), `job=~"rollcall.*"`, `job="`+job+`"`), m["PrometheusRule/rollcall"].Get("spec").Raw)
+	require.Subset(t, m["Service/rollcall-peers"].Get("metadata.labels").Value(), monitor.Get("spec.selector.matchLabels").Value())
+	require.NotSubset(t, m["Service/rollcall"].Get("metadata.labels").Value(), monitor.Get("spec.selector.matchLabels").Value())
+}
+
+func TestHelm_BadValuesAreErrors(t *testing.T) {
+	long(t)
+	t.Parallel()
+	for values, want := range map[string]string{
+		"replica=3":                    "replica",
+		"replicas=2":                   "replicas",
+		"storage.sise=1Gi":             "sise",
+		"storage.size=10":              "size",
+		"resources.limit.memory=1Gi":   "limit",
+		"nacosServices={nacos-server}": "nacosServices",
+		"image.repository=":            "there is no public image",
+		"peerService=rollcall":         "choose another name",
+		"dns.enabled=true":             "dns.namespaces is empty",
+		"serviceMonitor.enabled=true":  "/metrics needs a login",
+		"prometheusRule.enabled=true":  "needs serviceMonitor.enabled",
+		"settings.bootstrap-expect=1":  "use the value replicas",
+		"settings.port=8080":           "settings.port is set by the chart",
+		"settings.tls=require,serviceMonitor.enabled=true,serviceMonitor.tokenSecret=a": "set serviceMonitor.tlsConfig",
+	} {
+		_, err := helm(t, "template", "rollcall", chartDir, "--set", values)
+		require.ErrorContains(t, err, want, values)
+	}
+	out, err := renderChart(t, "--set", "settings.graze=1m").validate(t)
+	require.Error(t, err)
+	require.Contains(t, out, "graze")
+}
+
+// liveObjects starts an API server that has objects in the namespace shop, by resource/name, and
+// returns the flags with which helm template looks them up.
+func liveObjects(t *testing.T, objects map[string]string) []string {
+	t.Helper()
+	resources := func(version string, kinds ...string) string {
+		for k, kind := range kinds {
+			kinds[k] = fmt.Sprintf(`{"name":"%ss","kind":%q,"namespaced":true,"verbs":["get"]}`, strings.ToLower(kind), kind)
+		}
+		return fmt.Sprintf(`{"kind":"APIResourceList","groupVersion":%q,"resources":[%s]}`, version, strings.Join(kinds, ","))
+	}
+	answers := map[string]string{
+		"/version": `{"major":"1","minor":"34","gitVersion":"v1.34.0"}`,
+		"/api":     `{"kind":"APIVersions","versions":["v1"]}`,
+		"/apis": `{"kind":"APIGroupList","groups":[{"name":"apps","versions":[{"groupVersion":"apps/v1","version":"v1"}]},
+			{"name":"policy","versions":[{"groupVersion":"policy/v1","version":"v1"}]}]}`,
+		"/api/v1":         resources("v1", "Secret", "ConfigMap", "Service", "PersistentVolumeClaim"),
+		"/apis/apps/v1":   resources("apps/v1", "StatefulSet"),
+		"/apis/policy/v1": resources("policy/v1", "PodDisruptionBudget"),
+	}
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, name, _ := strings.Cut(r.URL.Path, "/namespaces/shop/")
+		if answer := answers[r.URL.Path] + objects[name]; answer != "" {
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = io.WriteString(w, answer)
+			return
+		}
+		http.NotFound(w, r)
+	}))
+	t.Cleanup(api.Close)
+	return []string{"--dry-run=server", "--disable-openapi-validation", "--kube-apiserver", api.URL}
+}
+
+func TestHelm_UpgradeKeepsSecretAndQuorum(t *testing.T) {
+	long(t)
+	t.Parallel()
+	const claim = `{"apiVersion":"v1","kind":"PersistentVolumeClaim","metadata":{"name":"data-rollcall-0"}}`
+	first := renderChart(t, "--set", "replicas=5")
+	secret := func(m manifest) string { return m["Secret/rollcall"].Get("data.secret").String() }
+	require.NotEqual(t, secret(first), secret(renderChart(t)))
+	running := liveObjects(t, map[string]string{
+		"secrets/rollcall": first["Secret/rollcall"].Raw, "statefulsets/rollcall": first["StatefulSet/rollcall"].Raw,
+		"persistentvolumeclaims/data-rollcall-0": claim,
+	})
+	require.Equal(t, secret(first), secret(renderChart(t, running...)))
+
+	for want, args := range map[string][]string{
+		"can lose the quorum":                 append([]string{"--set", "replicas=1"}, running...),
+		"a new secret cannot decrypt":         liveObjects(t, map[string]string{"persistentvolumeclaims/data-rollcall-0": claim}),
+		"set secret.existing=rollcall-secret": liveObjects(t, map[string]string{"statefulsets/rollcall": renderChart(t, exampleValues("production"))["StatefulSet/rollcall"].Raw}),
+	} {
+		_, err := helm(t, append([]string{"template", "rollcall", chartDir}, args...)...)
+		require.ErrorContains(t, err, want)
+	}
+}
