@@ -299,7 +299,7 @@ func liveObjects(t *testing.T, objects map[string]string) []string {
 		http.NotFound(w, r)
 	}))
 	t.Cleanup(api.Close)
-	return []string{"--dry-run=server", "--disable-openapi-validation", "--kube-apiserver", api.URL}
+	return []string{"--dry-run=server", "--disable-openapi-validation", "--take-ownership", "--kube-apiserver", api.URL}
 }
 
 func TestHelm_UpgradeKeepsSecretAndQuorum(t *testing.T) {
