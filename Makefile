@@ -180,7 +180,7 @@ test-clients: build ## the part of test-long with unmodified clients in their ow
 .PHONY: test-deploy
 test-deploy: export ROLLCALL_LONG := 1
 test-deploy: build ## the part of test-long with the Helm chart, the alert rules and the dashboard (needs helm and promtool)
-	@command -v helm >/dev/null || { echo 'helm is missing: see helm.sh, or install kubernetes-helm from conda-forge' >&2; exit 1; }
+	@command -v helm >/dev/null || { echo 'helm is missing: see https://helm.sh, or install kubernetes-helm from conda-forge' >&2; exit 1; }
 	@command -v promtool >/dev/null || { echo 'promtool is missing: apt-get install prometheus' >&2; exit 1; }
 	$(GO) test -count=1 $(GOTESTFLAGS) ./deploy
 	cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -run '^Test(Helm|Kubernetes)_' $(GOTESTFLAGS) .

@@ -27,6 +27,7 @@ func TestReferences_BrokenOnesAreFound(t *testing.T) {
 		{"a/a.go", `const name = "none.md"`, ""},
 		{"a/a.go", "// See https://example.com/none.md, *_test.go and app.yaml.", ""},
 		{"a/a.go", "// See protocol/twice.md.", ""},
+		{"a/a.yaml", "helm.sh/resource-policy: keep", ""},
 		{"docs/page.md", "[twice](twice.md)", ""},
 		{"a/a.go", "// See none.md.", "none.md does not exist"},
 		{"a/a.go", "/* See a/b.go. */", "a/b.go does not exist"},
@@ -150,7 +151,7 @@ func ofRepository(tree fs.FS, name, extension string) bool {
 		return false
 	}
 	if slices.Contains([]string{"md", "go", "proto", "sh"}, extension) {
-		return !strings.HasPrefix(name, "google/protobuf/")
+		return !strings.HasPrefix(name, "google/protobuf/") && name != "helm.sh" // the domain of Helm's annotations
 	}
 	folder, _, _ := strings.Cut(name, "/")
 	info, err := fs.Stat(tree, folder)
