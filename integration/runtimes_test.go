@@ -105,15 +105,15 @@ func serversVariable(nodes []*Node, address func(*Node) string) string {
 
 // runSteps runs an installed client: as a user against one node, or as an application with a
 // token against three. env returns its environment, including SERVERS.
-func runSteps(t *testing.T, folder, mode string, env func([]*Node) []string) {
+func runSteps(t *testing.T, folder, mode string, env func([]*Node) []string, options ...Option) {
 	t.Helper()
 	var nodes []*Node
 	var login, want string
 	if mode == "one" {
-		nodes = []*Node{StartNode(t)}
+		nodes = []*Node{StartNode(t, options...)}
 		login, want = nodes[0].AddUser(t, "runtime", "writer"), "restart"
 	} else {
-		nodes = StartCluster(t, 3).Nodes
+		nodes = StartCluster(t, 3, options...).Nodes
 		login, want = nodes[0].AddApplication(t, "runtime", "writer"), "kill"
 	}
 	for _, node := range nodes { // the Rust SDK repeats a failed login only after 30 s

@@ -62,6 +62,8 @@ type Config struct {
 	TokenTTL      time.Duration `koanf:"token-ttl" doc:"lifetime of the token that a client gets for its login; clients renew it"`
 	AuditLog      string        `koanf:"audit-log" kind:"path" doc:"file for a log of logins, refused requests and what operators do, as lines of JSON; -: standard output; empty: none"`
 
+	TrustedProxies string `koanf:"trusted-proxies" kind:"list" doc:"addresses and networks of proxies that may name the address of a client, by X-Forwarded-For or X-Real-IP for HTTP and by the PROXY protocol for gRPC, separated by commas; empty: none"`
+
 	TLS     string `koanf:"tls" words:"optional require off" doc:"encryption between clients and this node: optional, require (plain text only from this machine) or off"`
 	TLSCert string `koanf:"tls-cert" kind:"path" doc:"PEM file with the certificate for clients, read again when it changes; empty: the authority of the cluster issues one, see rollcall ca"`
 	TLSKey  string `koanf:"tls-key" kind:"path" doc:"PEM file with the key of tls-cert"`
@@ -310,7 +312,7 @@ func (c Config) Validate() error {
 	if !slices.Contains([]string{access.AnonymousAuto, access.AnonymousNone, access.AnonymousRead, access.AnonymousWrite}, c.Anonymous) {
 		bad("anonymous is %q: it must be auto, none, read or write", c.Anonymous)
 	}
-	for _, list := range []struct{ name, value string }{{"anonymous-from", c.AnonymousFrom}, {"check-allow", c.CheckAllow}, {"check-deny", c.CheckDeny}} {
+	for _, list := range []struct{ name, value string }{{"anonymous-from", c.AnonymousFrom}, {"trusted-proxies", c.TrustedProxies}, {"check-allow", c.CheckAllow}, {"check-deny", c.CheckDeny}} {
 		if _, err := access.ParsePrefixes(list.value); err != nil {
 			bad("%s: %w", list.name, err)
 		}

@@ -90,7 +90,8 @@ func TestGolden(t *testing.T) {
 	checking := nodeAddr(t, open)
 	// On a busy machine, health checks find closed ports before a recording is over. Some recordings of
 	// these two groups wait for it.
-	shared := nodeAddr(t, open, integration.WithArgs("--check-deny", "0.0.0.0/0"))
+	// Nacos believes the X-Forwarded-For of any client, as in the recording config-beta.
+	shared := nodeAddr(t, open, integration.WithArgs("--check-deny", "0.0.0.0/0", "--trusted-proxies", "127.0.0.1"))
 	for _, recording := range g.recordings {
 		t.Run(recording.Group, func(t *testing.T) {
 			if !ownGroups()[recording.Group] {

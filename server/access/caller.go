@@ -65,6 +65,7 @@ func (g *Guard) user(name, login string) *Caller {
 type origin struct {
 	trusted bool // Config.Anonymous applies to it
 	own     bool // it is a program on the machine of this node
+	proxied bool // it is a trusted proxy or behind one, and Config.Anonymous does not apply to it
 }
 
 // anonymous returns the caller of a request without a login. Its rights depend on the address.
@@ -75,6 +76,8 @@ func (g *Guard) anonymous(o origin) *Caller {
 		if g.ServesAnonymous() {
 			if mode, r.why = AnonymousWrite, errNoUsers; o.trusted {
 				r.why = errLocal
+			} else if o.proxied {
+				r.why = errProxied
 			}
 		}
 		switch {

@@ -67,6 +67,7 @@ type Credentials struct {
 	From               string // address of the sender, host:port
 	Agent              string // program of the sender
 	Relayed            bool   // the sender may be a proxy, or a browser with a page of another site
+	Via                Via    // how From is known
 }
 
 // Bearer returns the token in the value of an Authorization header. The scheme may have any case (RFC 9110).
@@ -129,7 +130,7 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 	g.linkSessions, _ = lru.NewWithEvict(maxLinks, func(digest, *Caller) { g.changes.Add(1) })
 	g.passwords = newPasswords()
 	g.owner, g.nameless = g.operator(), make(map[origin]*Caller)
-	for _, o := range []origin{{}, {trusted: true}, {own: true}, {trusted: true, own: true}} {
+	for _, o := range []origin{{}, {trusted: true}, {own: true}, {trusted: true, own: true}, {proxied: true}} {
 		g.nameless[o] = g.anonymous(o)
 	}
 	router.Listen(func(c consistency.ServiceChanged) {
@@ -159,24 +160,33 @@ func (g *Guard) Close() error {
 func (g *Guard) identify(ctx context.Context, c Credentials) *Caller {
 	switch {
 	case c.Token != "":
-		return g.byToken(c.Token, c.From)
+		caller := g.byToken(c.Token, c.From)
+		if caller == g.owner && c.Via == Forwarded { // no header may stand for this machine
+			return g.refused(errLogin)
+		}
+		return caller
 	case c.Username != "":
 		return g.byPassword(ctx, c.Username, c.Password, c.From)
 	}
-	trusted := (!c.Relayed || g.cfg.Anonymous != AnonymousAuto) && g.trusts(c.From)
+	trusted := (!c.Relayed || g.cfg.Anonymous != AnonymousAuto) && g.trusts(c.From, c.Via)
+	if c.Via != Direct {
+		return g.nameless[origin{trusted: trusted, proxied: !trusted}]
+	}
 	// A node that is bound to one address gets the requests of its machine from that address. An
 	// operator who trusts neither it nor the loopback may have a proxy there.
-	own := !c.Relayed && g.isOwn(c.From) && (trusted || g.trusts("127.0.0.1:0"))
-	return g.nameless[origin{trusted, own}]
+	own := !c.Relayed && g.isOwn(c.From) && (trusted || g.trusts("127.0.0.1:0", Direct))
+	return g.nameless[origin{trusted: trusted, own: own}]
 }
 
-func (g *Guard) trusts(from string) bool {
+// trusts reports whether Config.AnonymousFrom has a sender. Its loopback networks mean this machine, and so
+// never a proxy or its clients.
+func (g *Guard) trusts(from string, via Via) bool {
 	address, err := netip.ParseAddrPort(from)
 	if err != nil {
 		return false
 	}
 	for _, p := range g.cfg.AnonymousFrom {
-		if p.Contains(address.Addr().Unmap()) {
+		if p.Contains(address.Addr().Unmap()) && (via == Direct || !p.Addr().IsLoopback()) {
 			return true
 		}
 	}
@@ -188,7 +198,7 @@ func (g *Guard) byToken(token, from string) *Caller {
 	if !known {
 		switch {
 		case g.cfg.OperatorToken != "" && subtle.ConstantTimeCompare([]byte(token), []byte(g.cfg.OperatorToken)) == 1:
-			if !g.isOwn(from) && !g.trusts(from) { // a copy of the data folder must not be a login
+			if !g.isOwn(from) && !g.trusts(from, Direct) { // a copy of the data folder must not be a login
 				return g.refused(errLogin)
 			}
 			return g.owner
@@ -248,7 +258,7 @@ func (g *Guard) Refuse(c *Caller, a Attempt) error {
 	reason := "no permission"
 	if !why.Known {
 		reason = "no login"
-		if why != errLogin && why != errNoUsers && why != errLocal {
+		if why != errLogin && why != errNoUsers && why != errLocal && why != errProxied {
 			reason = "invalid login"
 		}
 	}

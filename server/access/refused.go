@@ -33,6 +33,7 @@ var (
 	errBusy      = &RefusedError{Text: "too many passwords to check: try again", Busy: true}
 	errGuesses   = &RefusedError{Reason: ReasonAddress, Text: "Too many wrong passwords came from this address: try again in a minute"}
 	errLocal     = &RefusedError{Reason: ReasonAddress, Text: "Without a login, this machine may only use services and read the state of nodes: run `rollcall` where it can read the data folder of the server (--data-dir), or log in"}
+	errProxied   = &RefusedError{Reason: ReasonAddress, Text: "This server has no users yet, and a caller behind one of its --trusted-proxies, or at the address of one, needs a login: run `rollcall user add NAME --role admin` on the machine of the server"}
 	errNoUsers   = &RefusedError{Reason: ReasonAddress, Text: "This server has no users yet, and serves only its own machine without a login: " +
 		"run `rollcall user add NAME` there, or start it with --anonymous write --anonymous-from ADDRESSES"}
 )

@@ -107,6 +107,11 @@ func (t *TLS) readFiles() error {
 // Wrap returns the connection to read from and write to: conn itself for plain text, or one that
 // decrypts. It blocks until the client has sent a byte. protocol is the one inside of TLS.
 func (t *TLS) Wrap(conn net.Conn, protocol string) (net.Conn, error) {
+	return t.WrapVia(conn, protocol, Direct)
+}
+
+// WrapVia is Wrap for a connection that may come from a trusted proxy, which is never this machine.
+func (t *TLS) WrapVia(conn net.Conn, protocol string, via Via) (net.Conn, error) {
 	if t.cfg.Mode == TLSOff {
 		return conn, nil
 	}
@@ -116,7 +121,7 @@ func (t *TLS) Wrap(conn net.Conn, protocol string) (net.Conn, error) {
 		return nil, err
 	case first == tlsHandshake:
 		return tls.Server(conn, &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{protocol}, GetCertificate: t.certificate}), nil
-	case t.cfg.Mode == TLSRequire && !isLoopback(conn.RemoteAddr()):
+	case t.cfg.Mode == TLSRequire && (via != Direct || !isLoopback(conn.RemoteAddr())):
 		return conn, errPlain
 	}
 	return conn, nil
@@ -283,6 +288,9 @@ func (c *PortConn) wrapped() *stream {
 
 // Plain reports whether the client should have used TLS. It blocks until the client has sent a byte.
 func (c *PortConn) Plain() bool { return errors.Is(c.wrapped().err, errPlain) }
+
+// RequiresTLS reports whether the port refuses plain text from other machines.
+func (c *PortConn) RequiresTLS() bool { return c.tls.cfg.Mode == TLSRequire }
 
 // Encrypted reports whether the client uses TLS. It blocks as Plain does.
 func (c *PortConn) Encrypted() bool {

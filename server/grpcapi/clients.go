@@ -19,7 +19,7 @@ func (s *Server) Clients() []naming.Client {
 	for _, c := range s.all() {
 		c.mu.Lock()
 		if c.naming && !c.closed {
-			_, port, _ := net.SplitHostPort(c.raw.RemoteAddr().String())
+			_, port, _ := net.SplitHostPort(c.from)
 			number, _ := strconv.Atoi(port)
 			out = append(out, naming.Client{
 				ID: c.id, Ephemeral: true, Connection: true, Updated: c.lastActive(),

@@ -28,11 +28,13 @@ type conn struct {
 	server    *Server
 	raw       net.Conn
 	id        string
-	from      string // address of the client, host:port
+	from      string     // address of the client, host:port
+	via       access.Via // how from is known
 	opened    time.Time
 	active    atomic.Int64  // last message of the client, in nanoseconds since the server's start
 	streaming atomic.Bool   // while a stream is open
-	checked   atomic.Bool   // after a server check
+	checks    atomic.Int32  // server checks
+	called    atomic.Bool   // after another call beside a stream
 	ready     chan struct{} // closed after the setup
 	stranger  stranger
 	reader    atomic.Pointer[access.Caller] // who subscribes
@@ -40,6 +42,7 @@ type conn struct {
 	mu         sync.Mutex
 	registered bool
 	client     push.Client
+	reportedIP string                       // in the setup; may be empty
 	setup      *wire.ConnectionSetupRequest // nil before the setup
 	naming     bool                         // the client may register and subscribe
 	subscriber *push.Subscriber             // nil unless naming
@@ -142,7 +145,7 @@ func (c *conn) isRegistered(ctx context.Context) bool {
 // there. The SDK opens a new connection for any error except "unregistered", which makes it send a
 // setup on the missing stream.
 func (c *conn) abandoned() bool {
-	return !c.checked.Load() && !c.streaming.Load() && time.Since(c.opened) > streamWait
+	return c.checks.Load() == 0 && !c.streaming.Load() && time.Since(c.opened) > streamWait
 }
 
 // age is how long ago the client was at another node at the latest: SDKs close a connection before
@@ -291,9 +294,11 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 		return err
 	}
 	if !c.streaming.CompareAndSwap(false, true) {
+		s.separation.secondStream(c)
 		return nil // a transport has one stream
 	}
 	defer c.streaming.Store(false)
+	defer s.separation.streamEnded(c, time.Now())
 	if useGzip(ss.Context()) {
 		ss = gzipStream{ss}
 	}
@@ -435,6 +440,9 @@ func (c *conn) handleSetup(p *wire.Payload) {
 		c.server.log.Debug("unreadable connection setup", "conn", c.id, "err", err)
 		return
 	}
+	c.mu.Lock()
+	c.reportedIP = p.ClientIP
+	c.mu.Unlock()
 	ip := p.ClientIP
 	if ip == "" {
 		ip, _, _ = net.SplitHostPort(c.from)
@@ -461,13 +469,17 @@ func (c *conn) handleSetup(p *wire.Payload) {
 type transport struct{ server *Server }
 
 func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	c, err := t.server.accept(raw)
+	from, via, rest, err := t.server.clientOf(raw)
 	if err != nil {
 		return nil, nil, err
 	}
-	tracked := &trackedConn{Conn: raw, conn: c}
+	c, err := t.server.accept(raw, from, via)
+	if err != nil {
+		return nil, nil, err
+	}
+	tracked := &trackedConn{Conn: rest, conn: c}
 	if t.server.cfg.TLS != nil {
-		stream, err := t.server.cfg.TLS.Wrap(raw, "h2")
+		stream, err := t.server.cfg.TLS.WrapVia(rest, "h2", via)
 		if err != nil {
 			if stream != nil { // otherwise the client has sent nothing
 				t.server.refusals.Add("connection without TLS", c.from)
@@ -514,7 +526,7 @@ type trackedConn struct {
 
 func (t *trackedConn) Read(p []byte) (int, error) {
 	n, err := t.Conn.Read(p)
-	if refused := t.conn.received(n); refused != nil {
+	if refused := t.conn.received(p[:n]); refused != nil {
 		return 0, refused
 	}
 	return n, err

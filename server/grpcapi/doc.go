@@ -22,6 +22,11 @@
 // If there are too many connections, the server closes the transport of a new one, and the
 // client tries the next server.
 //
+// # Proxies
+//
+// A trusted proxy may begin a connection with a header of the PROXY protocol, which names the client. A proxy
+// that forwards single calls breaks the protocol; the server warns of it. See proxy.go.
+//
 // # Fuzzy watch
 //
 // A client watches patterns of services. For each pattern it first receives the services

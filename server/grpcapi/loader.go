@@ -16,7 +16,7 @@ func (s *Server) ConnectionList() []api.Connection {
 	for _, c := range s.all() {
 		c.mu.Lock()
 		if c.registered && !c.closed {
-			ip, port, _ := net.SplitHostPort(c.raw.RemoteAddr().String())
+			ip, port, _ := net.SplitHostPort(c.from)
 			remote, _ := strconv.Atoi(port)
 			x := api.Connection{
 				ID: c.id, ClientIP: c.client.IP, RemoteIP: ip, RemotePort: remote, LocalPort: local,

@@ -50,13 +50,14 @@ type Clients interface {
 
 // Config configures the front end.
 type Config struct {
-	IP        string        // address of this server in messages to clients
-	Idle      time.Duration // time without a message after which a client is asked whether it is alive
-	Detect    time.Duration // timeout of the answer
-	SetupWait time.Duration // time for which a call waits for a setup in transit
-	MoveTime  time.Duration // time for a client to move to another node
-	Workers   uint32        // goroutines that serve calls; 0: one for each call
-	TLS       *access.TLS   // nil: plain text only
+	IP        string         // address of this server in messages to clients
+	Idle      time.Duration  // time without a message after which a client is asked whether it is alive
+	Detect    time.Duration  // timeout of the answer
+	SetupWait time.Duration  // time for which a call waits for a setup in transit
+	MoveTime  time.Duration  // time for a client to move to another node
+	Workers   uint32         // goroutines that serve calls; 0: one for each call
+	TLS       *access.TLS    // nil: plain text only
+	Proxies   access.Proxies // may name the client of a connection
 
 	MaxConnections      int // 0: no limit
 	MaxConnectionsPerIP int // 0: no limit
@@ -73,24 +74,25 @@ const window = 1 << 20
 
 // Server is the front end. Use [New].
 type Server struct {
-	cfg       Config
-	gate      *access.Gate[Backend]
-	clients   Clients
-	engine    *push.Engine
-	guard     *access.Guard
-	log       *slog.Logger
-	listener  net.Listener
-	grpc      *grpc.Server
-	started   time.Time
-	seq       atomic.Uint64 // last request id
-	ids       atomic.Int64  // time of the last connection id, in milliseconds
-	ejected   prometheus.Counter
-	requests  map[string]requestType
-	callers   *access.Addresses
-	refusals  *access.Refusals
-	strangers atomic.Int64 // bytes of all connections; see stranger
-	wg        sync.WaitGroup
-	once      sync.Once
+	cfg        Config
+	gate       *access.Gate[Backend]
+	clients    Clients
+	engine     *push.Engine
+	guard      *access.Guard
+	log        *slog.Logger
+	listener   net.Listener
+	grpc       *grpc.Server
+	started    time.Time
+	seq        atomic.Uint64 // last request id
+	ids        atomic.Int64  // time of the last connection id, in milliseconds
+	ejected    prometheus.Counter
+	requests   map[string]requestType
+	callers    *access.Addresses
+	refusals   *access.Refusals
+	separation *separation
+	strangers  atomic.Int64 // bytes of all connections; see stranger
+	wg         sync.WaitGroup
+	once       sync.Once
 
 	mu       sync.Mutex
 	conns    map[*conn]struct{}
@@ -110,6 +112,7 @@ func New(cfg Config, l net.Listener, gate *access.Gate[Backend], clients Clients
 		}),
 	}
 	s.requests, s.refusals = s.requestTypes(), access.NewRefusals(s.log)
+	s.separation = newSeparation(s.log)
 	if reg != nil {
 		reg.MustRegister(s.ejected, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "rollcall_connections", Help: "gRPC connections of clients.",
@@ -182,15 +185,13 @@ func (s *Server) Connections() int {
 }
 
 // accept returns the connection of a new transport.
-func (s *Server) accept(raw net.Conn) (*conn, error) {
-	from := raw.RemoteAddr().String()
+func (s *Server) accept(raw net.Conn, from string, via access.Via) (*conn, error) {
 	ip, port, _ := net.SplitHostPort(from)
-	if !s.callers.Add(ip) {
-		s.refusals.Add("too many connections of one address", ip)
-		return nil, fmt.Errorf("%s has too many connections", ip)
+	if err := s.countAddress(ip); err != nil {
+		return nil, err
 	}
 	c := &conn{
-		server: s, raw: raw, from: from, opened: time.Now(), ready: make(chan struct{}),
+		server: s, raw: raw, from: from, via: via, opened: time.Now(), ready: make(chan struct{}),
 		id:     fmt.Sprintf("%d_%s_%s", s.nextID(), ip, port),
 		wakeCh: make(chan struct{}, 1), outCh: make(chan *wire.Payload, outQueue), endCh: make(chan struct{}),
 	}

@@ -3,6 +3,8 @@ package grpcapi
 import (
 	"errors"
 	"sync/atomic"
+
+	"rollcall/server/access"
 )
 
 // gRPC has the login inside of messages. So what a caller sends must be limited before anything
@@ -23,14 +25,22 @@ type stranger struct {
 	bytes   atomic.Int64
 }
 
-var errStranger = errors.New("too much data before the first request")
+var (
+	errStranger  = errors.New("too much data before the first request")
+	errUntrusted = errors.New("PROXY protocol from an address that is not in --trusted-proxies")
+)
 
 // received counts what arrives. After an error the connection must end.
-func (c *conn) received(n int) error {
-	if n <= 0 || c.stranger.allowed.Load() {
+func (c *conn) received(data []byte) error {
+	n := len(data)
+	if n == 0 || c.stranger.allowed.Load() {
 		return nil
 	}
 	all, own := c.server.strangers.Add(int64(n)), c.stranger.bytes.Add(int64(n))
+	if own == int64(n) && c.via == access.Direct && access.BeginsWithProxyHeader(data) {
+		c.server.refusals.Add(errUntrusted.Error(), c.from)
+		return errUntrusted
+	}
 	if own > strangerBytes || all > strangersBytes && own > strangerLeast {
 		c.server.refusals.Add(errStranger.Error(), c.from)
 		return errStranger

@@ -91,6 +91,9 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		return nil, err
 	}
 	c.touch()
+	if p.Type != wire.TypeServerCheck && !c.called.Load() && c.streaming.Load() {
+		c.called.Store(true)
+	}
 	if s.gate.Ready() != nil { // also for requests that do not get as far as the gate
 		return wire.Starting(wire.TypeError, nil), nil //nolint:nilerr // the answer reports it
 	}
@@ -99,6 +102,9 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		return wire.ErrorAnswer(500, 302, "RequestHandler Not Found"), nil
 	}
 	if !typ.anytime && !c.isRegistered(ctx) {
+		if !c.streaming.Load() {
+			s.separation.strayCall(c, p.ClientIP)
+		}
 		if p.Type == wire.TypeHealthCheck && c.abandoned() {
 			return wire.ErrorAnswer(500, 500, "Connection is unregistered."), nil
 		}
@@ -114,7 +120,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 // answer passes a request through the gate to its handler.
 func (s *Server) answer(ctx context.Context, c *call) (answer *wire.Payload) {
 	asked := access.Request{
-		Permission: c.permission, Credentials: loginOf(c.payload, c.from),
+		Permission: c.permission, Credentials: loginOf(c.payload, c.from, c.via),
 		WithoutLists: c.payload.Type == wire.TypeSubscribeService, Describe: c.describe,
 	}
 	if c.permission == access.WriteConfig || c.payload.Type == wire.TypePersistentInstance { // only these are audited
@@ -140,8 +146,8 @@ func (s *Server) answer(ctx context.Context, c *call) (answer *wire.Payload) {
 }
 
 // loginOf reads the login of a request (protocol/security.md 1).
-func loginOf(p *wire.Payload, from string) access.Credentials {
-	out := access.Credentials{From: from}
+func loginOf(p *wire.Payload, from string, via access.Via) access.Credentials {
+	out := access.Credentials{From: from, Via: via}
 	if len(p.Headers) > 0 {
 		var bearer bool
 		if out.Token, bearer = access.Bearer(p.Header("Authorization")); !bearer {
@@ -176,7 +182,7 @@ func (c *conn) agent() string {
 }
 
 func (s *Server) serverCheck(_ context.Context, c *call, _ []byte) *wire.Payload {
-	c.checked.Store(true)
+	c.checks.Add(1)
 	return wire.ServerCheckAnswer(c.id)
 }
 

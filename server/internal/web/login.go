@@ -12,7 +12,7 @@ import (
 // Credentials reads the login of a request from its header and its parameters (protocol/security.md 1). basic
 // also accepts basic authentication.
 func Credentials(r *http.Request, p Params, basic bool) access.Credentials {
-	out := access.Credentials{From: r.RemoteAddr, Agent: Agent(r)}
+	out := access.Credentials{From: r.RemoteAddr, Agent: Agent(r), Via: viaOf(r)}
 	var bearer bool
 	if out.Token, bearer = access.Bearer(r.Header.Get("Authorization")); bearer {
 		return out
@@ -42,12 +42,12 @@ func Agent(r *http.Request) string {
 	return r.Header.Get("Client-Version")
 }
 
-// relayed reports whether somebody else than the sender may have made a request: a proxy passes it on,
-// or a browser makes it for a page of another site. Such a page can give its own host name the address
-// of this machine, but not an address or a name without dots.
+// relayed reports whether somebody else than the sender may have made a request: a proxy passes it on
+// for an unknown client, or a browser makes it for a page of another site. Such a page can give its own host
+// name the address of this machine, but not an address or a name without dots.
 func relayed(r *http.Request) bool {
 	for _, name := range [...]string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip"} {
-		if len(r.Header[name]) > 0 {
+		if len(r.Header[name]) > 0 && viaOf(r) != access.Forwarded {
 			return true
 		}
 	}

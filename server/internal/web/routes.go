@@ -117,7 +117,7 @@ func (t *router) byMethod(routes map[string]*Route) http.HandlerFunc {
 // check refuses plain text on a port with TLS, except for the state of the node, which is no secret.
 // It also refuses writes of pages of other sites.
 func (t *router) check(r *http.Request, p access.Permission) *Error {
-	if c, ok := r.Context().Value(connKey{}).(*access.PortConn); ok && c.Plain() && (p != access.Open || r.Method != http.MethodGet) {
+	if lacksTLS(r) && (p != access.Open || r.Method != http.MethodGet) {
 		t.refusals.Add("request without TLS", r.RemoteAddr)
 		return NewError(http.StatusForbidden, "This server requires TLS: use https://"+r.Host)
 	}

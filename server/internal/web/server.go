@@ -17,6 +17,7 @@ type Config struct {
 	ShutdownTimeout time.Duration // how long Close waits for running requests
 	TLS             *access.TLS   // nil: plain text only
 	ContextPath     ContextPath
+	Proxies         access.Proxies // may name the client of a request
 }
 
 // Server serves the port. Use [New].
@@ -61,6 +62,9 @@ func New(cfg Config, l net.Listener, log *slog.Logger, frontEnds ...FrontEnd) *S
 		ConnState:         s.track,
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
+	if len(cfg.Proxies) > 0 {
+		s.http.Handler = s.behindProxies(s.http.Handler)
+	}
 	return s
 }
 
@@ -70,9 +74,9 @@ func serverOf(r *http.Request) *Server { return r.Context().Value(serverKey{}).(
 // streams must end then.
 func Closing(r *http.Request) <-chan struct{} { return serverOf(r).closingCh }
 
-// track closes the connections of an address that has too many.
+// track closes the connections of an address that has too many. Trusted proxies are exempt.
 func (s *Server) track(c net.Conn, state http.ConnState) {
-	if state != http.StateNew && state != http.StateClosed {
+	if state != http.StateNew && state != http.StateClosed || s.cfg.Proxies.Trust(c.RemoteAddr().String()) {
 		return
 	}
 	ip, _, _ := net.SplitHostPort(c.RemoteAddr().String())
