@@ -1,0 +1,201 @@
+//go:build linux && !race
+
+package integration
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// nginxAddress is where the connections of nginx come from. Clients are at 127.0.0.1.
+const nginxAddress = "127.0.0.2"
+
+const separationWarning = "a proxy separates the calls"
+
+func trustNginx() Option { return WithArgs("--trusted-proxies", nginxAddress, "--audit-log", "-") }
+
+// startNginx runs nginx until the test ends, and returns it as a node without a process. In the
+// configuration, ports 18848 and 19848 become free ones, and the nodes replace 127.0.0.N:8848 and :9848.
+func startNginx(t *testing.T, config string, nodes ...*Node) *Node {
+	t.Helper()
+	port, err := freePort()
+	require.NoError(t, err)
+	proxy, dir := NodeAt("127.0.0.1", port), t.TempDir()
+	var temp strings.Builder
+	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
+		fmt.Fprintf(&temp, "%s_temp_path %s;\n", kind, dir)
+	}
+	pairs := []string{
+		"listen 18848", "listen " + proxy.Addr(), "listen 19848", "listen " + proxy.GRPCAddr(),
+		"proxy_pass ", "proxy_bind " + nginxAddress + "; proxy_pass ", "\nhttp {", "\nhttp {" + temp.String(),
+	}
+	for k := range 3 {
+		overHTTP, overGRPC := fmt.Sprintf("127.0.0.%d:8848", k+1), fmt.Sprintf("127.0.0.%d:9848", k+1)
+		if k < len(nodes) {
+			pairs = append(pairs, overHTTP, nodes[k].Addr(), overGRPC, nodes[k].GRPCAddr())
+		} else {
+			pairs = append(pairs, "server "+overHTTP+";", "", "server "+overGRPC+";", "")
+		}
+	}
+	file := filepath.Join(dir, "nginx.conf")
+	require.NoError(t, os.WriteFile(file, []byte(strings.NewReplacer(pairs...).Replace(config)), 0o600))
+	ctx, cancel := context.WithCancel(t.Context())
+	t.Cleanup(cancel)
+	cmd := group(ctx, "nginx", nil)
+	cmd.Args = append(cmd.Args, "-e", "stderr", "-c", file, "-g", "daemon off; master_process off; pid "+filepath.Join(dir, "pid")+";")
+	var log logBuffer
+	cmd.Stderr = &log
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() {
+		_ = cmd.Wait() // reports the signal
+		if t.Failed() {
+			t.Logf("log of nginx:\n%s", log.tail())
+		}
+	})
+	eventually(t, 30*time.Second, func() error {
+		c, err := new(net.Dialer).DialContext(ctx, "tcp", proxy.Addr())
+		if err != nil {
+			return err
+		}
+		return c.Close()
+	})
+	return proxy
+}
+
+func repositoryFile(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", path))
+	require.NoError(t, err)
+	return string(text)
+}
+
+// nginxBlocks returns the nginx blocks of docs/proxy.md.
+func nginxBlocks(t *testing.T) (blocks []string) {
+	t.Helper()
+	for _, match := range regexp.MustCompile("(?s)```nginx\n(.*?)```").FindAllStringSubmatch(repositoryFile(t, "docs/proxy.md"), -1) {
+		blocks = append(blocks, match[1])
+	}
+	return blocks
+}
+
+func logsOf(nodes []*Node) string {
+	var all strings.Builder
+	for _, n := range nodes {
+		all.WriteString(n.Logs())
+	}
+	return all.String()
+}
+
+func TestNginx_ThePageShowsTheFile(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, repositoryFile(t, "deploy/nginx.conf"), nginxBlocks(t)[0])
+}
+
+// Each SDK logs in, uses services across the loss of a node, and watches a configuration.
+func TestNginx_Java(t *testing.T) {
+	long(t)
+	config := repositoryFile(t, "deploy/nginx.conf")
+	for _, version := range []string{"1.4.7", "2.5.1"} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			program := installConfigProgram(t, "java", version)
+			for _, mode := range []string{"one", "three"} {
+				t.Run("naming-"+mode, func(t *testing.T) {
+					var nodes []*Node
+					runSteps(t, filepath.Dir(program.path), mode, func(started []*Node) []string {
+						nodes = started
+						return slices.Concat(program.env, []string{"SERVERS=" + startNginx(t, config, nodes...).Addr()})
+					}, trustNginx())
+					logs := logsOf(nodes)
+					require.Contains(t, logs, `"request":"login","caller":"runtime","from":"127.0.0.1:0"`)
+					require.NotContains(t, logs, `"from":"`+nginxAddress)
+					require.NotContains(t, logs, separationWarning)
+				})
+			}
+			t.Run("configuration", func(t *testing.T) {
+				c := StartCluster(t, 3, trustNginx(), WithArgs("--anonymous", "write", "--anonymous-from", "0.0.0.0/0"))
+				p := program.start(t, &Cluster{Nodes: []*Node{startNginx(t, config, c.Nodes...)}}, t.TempDir())
+				p.do(t, "get", "")
+				c.awaitConfigListeners(t, 1)
+				p.do(t, "publish first", "true")
+				p.notified(t, "first")
+				key := Params{"dataId": "app.yaml", "group": "DEFAULT_GROUP"}
+				require.Contains(t, c.Leader().Query(t, "GET", "/nacos/v1/cs/configs", key.With(Params{"show": "all"})).Body, `"createIp":"127.0.0.1"`)
+				c.Leader().Do(t, "POST", "/nacos/v1/cs/configs", key.With(Params{"content": "second"}))
+				p.notified(t, "second")
+				require.NotContains(t, logsOf(c.Nodes), `"from":"`+nginxAddress)
+			})
+		})
+	}
+}
+
+// The console works at the root, and below the prefix of the page's second block.
+func TestNginx_HTTP(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := StartNode(t, trustNginx())
+	proxy := startNginx(t, strings.Replace(repositoryFile(t, "deploy/nginx.conf"), "location / {", nginxBlocks(t)[1]+"location / {", 1), n)
+	require.Equal(t, 403, proxy.Query(t, "GET", "/nacos/v1/ns/instance/list", Params{"serviceName": "s"}).Status, "no rights of this machine")
+	password := n.AddUser(t, "anna", "admin")
+	for _, prefix := range []string{"", "/registry"} {
+		require.Contains(t, proxy.Query(t, "GET", prefix+"/console/", nil).Body, "<script")
+		session := proxy.Raw(t, "POST", prefix+"/rollcall/v1/session", "", fmt.Sprintf(`{"user":"anna","password":%q}`, password),
+			WithHeader("Content-Type", "application/json"), WithHeader("Origin", "http://"+proxy.Addr()), WithHeader("X-Forwarded-For", "127.0.0.9"))
+		require.Equal(t, 200, session.Status, session.Body)
+		cookie, _, _ := strings.Cut(session.Header.Get("Set-Cookie"), ";")
+
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		t.Cleanup(cancel)
+		r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+proxy.Addr()+prefix+"/rollcall/v1/stream?topics=services", nil)
+		require.NoError(t, err)
+		r.Header.Set("Cookie", cookie)
+		stream, err := http.DefaultClient.Do(r)
+		require.NoError(t, err)
+		require.Equal(t, 200, stream.StatusCode)
+		_, err = bufio.NewReader(stream.Body).ReadString('\n')
+		require.NoError(t, err, "the stream is not buffered")
+		require.NoError(t, stream.Body.Close())
+
+		login := Params{"username": "anna", "password": password}
+		large := strings.Repeat("{", 512<<10) // three times as long in a form
+		published := proxy.Raw(t, "POST", prefix+"/nacos/v1/cs/configs", login.encode(), Params{"dataId": "large", "group": "g", "content": large}.encode())
+		require.Equal(t, "true", published.Body)
+	}
+	requireOK(t, proxy.Query(t, "POST", "/nacos/v1/ns/instance", newService(t).at("127.0.0.1", 80).With(Params{
+		"username": "anna", "password": password, "metadata": metadataJSON(t, "k", strings.Repeat("字", 1000)),
+	})))
+	require.Contains(t, n.Logs(), `"caller":"anna","from":"127.0.0.1:0"`)
+	require.NotContains(t, n.Logs(), "127.0.0.9")
+}
+
+func TestNginx_GRPCPass_Warns(t *testing.T) {
+	long(t)
+	t.Parallel()
+	program := installConfigProgram(t, "java", "2.5.1")
+	for name, pool := range map[string]string{"connection for each call": "", "pool of connections": "keepalive 8;"} {
+		t.Run(name, func(t *testing.T) {
+			n := StartNode(t)
+			proxy := startNginx(t, "events {}\nhttp { access_log off; upstream node { server 127.0.0.1:9848; "+pool+" }"+
+				"server { listen 18848; } server { listen 19848 http2; location / { grpc_pass grpc://node; } } }", n)
+			program.start(t, &Cluster{Nodes: []*Node{proxy}}, t.TempDir())
+			eventually(t, time.Minute, func() error {
+				if count := strings.Count(n.Logs(), separationWarning); count != 1 {
+					return fmt.Errorf("%d warnings in %s", count, n.Logs())
+				}
+				return nil
+			})
+		})
+	}
+}
