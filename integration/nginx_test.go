@@ -148,7 +148,7 @@ func TestNginx_HTTP(t *testing.T) {
 	n := StartNode(t, trustNginx())
 	proxy := startNginx(t, strings.Replace(repositoryFile(t, "deploy/nginx.conf"), "location / {", nginxBlocks(t)[1]+"location / {", 1), n)
 	require.Equal(t, 403, proxy.Query(t, "GET", "/nacos/v1/ns/instance/list", Params{"serviceName": "s"}).Status, "no rights of this machine")
-	password := n.AddUser(t, "anna", "admin")
+	password := n.AddUser(t, "anna", "writer")
 	for _, prefix := range []string{"", "/registry"} {
 		require.Contains(t, proxy.Query(t, "GET", prefix+"/console/", nil).Body, "<script")
 		session := proxy.Raw(t, "POST", prefix+"/rollcall/v1/session", "", fmt.Sprintf(`{"user":"anna","password":%q}`, password),

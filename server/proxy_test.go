@@ -125,6 +125,7 @@ func TestTrustedProxies_RecordsNameTheClient(t *testing.T) {
 	require.Equal(t, "200 beta", forward(t, n, "GET", config, "X-Real-IP", "10.1.0.8"))
 	require.Equal(t, "200 main", forward(t, n, "GET", config, forwardedFor, "10.1.0.8, 10.1.0.9"))
 	require.Contains(t, forward(t, n, "GET", config+"&show=all"), `"createIp":"10.1.0.7"`)
+	require.Equal(t, "200 ok", forward(t, n, "POST", "/nacos/v1/ns/instance?serviceName=s&ip=127.0.0.1&port=80"))
 	require.Regexp(t, "^200", forward(t, n, "GET", someList, forwardedFor, "10.1.0.6"))
 	require.Contains(t, forward(t, n, "GET", "/rollcall/v1/subscribers?service=s"), "10.1.0.6")
 }
