@@ -85,6 +85,9 @@ func TestContextPath_ServesEveryRoute(t *testing.T) {
 					want, _ := request(t, n, method, path, nil)
 					got, body := request(t, n, method, other, nil)
 					require.Equal(t, want, got, "%s %s: %s", method, other, body)
+					if strings.Contains(body, `"timestamp"`) {
+						require.Contains(t, body, `"path":"`+other+`"`)
+					}
 				}
 			}
 		})

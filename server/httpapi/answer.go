@@ -109,15 +109,15 @@ func codeResult(code int, data any) raw {
 func restResult(data any) raw { return object("code", http.StatusOK, "message", nil, "data", data) }
 
 // refuse encodes an error.
-func (s *Server) refuse(d dialect, err error, path string) answer {
+func (s *Server) refuse(d dialect, err error, req *http.Request) answer {
 	if e, ok := errors.AsType[*web.Error](err); ok {
-		return filtered(e, path)
+		return filtered(e, req)
 	}
 	if e, ok := errors.AsType[*answerError](err); ok {
 		return e.answer
 	}
 	if why, refused := access.Refused(err); refused {
-		return refusal(d, why, path)
+		return refusal(d, why, req)
 	}
 	r := nacos.Refusal(err)
 	switch {
@@ -137,4 +137,6 @@ func (s *Server) refuse(d dialect, err error, path string) answer {
 }
 
 // filtered encodes an error in the form of requests that Nacos refuses before any handler.
-func filtered(e *web.Error, path string) answer { return answer{e.Status, jsonType, e.Body(path)} }
+func filtered(e *web.Error, r *http.Request) answer {
+	return answer{e.Status, jsonType, e.Body(web.SentPath(r))}
+}

@@ -205,7 +205,7 @@ func (s *Server) transferError(q *request, err error, outcomes []appconfig.Outco
 	if _, quotes := errors.AsType[*appconfig.SyntaxError](err); quotes {
 		audited := r.Text
 		r.Text = appconfig.ForAuthor(r.Text, err)
-		return &answerError{s.refuse(q.dialect, r, q.URL.Path), audited}
+		return &answerError{s.refuse(q.dialect, r, q.Request), audited}
 	}
 	return r
 }

@@ -18,22 +18,22 @@ func (q *request) toUsers(s string) string {
 }
 
 // refusal encodes a refusal as clients of the path know it (protocol/security.md 3).
-func refusal(d dialect, why *access.RefusedError, path string) answer {
+func refusal(d dialect, why *access.RefusedError, r *http.Request) answer {
 	status, message := http.StatusForbidden, nacos.Text(why)
 	switch {
 	case why.Busy:
 		status = http.StatusServiceUnavailable
 	case d.errors == line:
 		return answer{status, plainText, []byte(message + "\n")}
-	case strings.Contains(path, "/v3/") && why.Known:
+	case strings.Contains(r.URL.Path, "/v3/") && why.Known:
 		message = "Code: 403, Message: " + message + "."
-	case strings.Contains(path, "/v3/"):
+	case strings.Contains(r.URL.Path, "/v3/"):
 		if why.Reason == access.ReasonLogin {
 			message = "User not found! Please check user exist or password is right!"
 		}
 		message = "Code: 401, Message: " + message + "."
 	}
-	return filtered(web.NewError(status, message), path)
+	return filtered(web.NewError(status, message), r)
 }
 
 // login returns a token for a name and a password. A refusal must not be 404 or 501: clients would try

@@ -125,7 +125,7 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 	q := &request{Request: r, dialect: e.dialect, w: w, guard: s.guard, entry: e}
 	var err error
 	if q.params, err = s.parse(q); err != nil {
-		s.refuse(e.dialect, err, r.URL.Path).write(w)
+		s.refuse(e.dialect, err, r).write(w)
 		return
 	}
 	s.selectCall(q)
@@ -144,7 +144,7 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 	case errors.Is(err, access.ErrStarting):
 		unavailable("STARTING").write(w)
 	case err != nil:
-		a := s.refuse(e.dialect, err, r.URL.Path)
+		a := s.refuse(e.dialect, err, r)
 		if strings.HasPrefix(r.URL.Path, "/nacos/v1/cs/") && a.contentType != plainText {
 			a.contentType = jsonText
 		}

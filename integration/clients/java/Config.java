@@ -2,7 +2,9 @@ import com.alibaba.nacos.api.NacosFactory;
 import com.alibaba.nacos.api.config.ConfigService;
 import com.alibaba.nacos.api.config.listener.AbstractListener;
 import java.io.PrintStream;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.Scanner;
 
 /** Runs the commands of its standard input on one configuration; see ../README.md. */
@@ -13,7 +15,10 @@ public class Config {
     public static void main(String[] args) throws Exception {
         PrintStream out = System.out;
         System.setOut(System.err);
-        ConfigService sdk = NacosFactory.createConfigService(System.getenv("SERVERS"));
+        Properties properties = new Properties();
+        Map.of("serverAddr", "SERVERS", "contextPath", "CONTEXT_PATH", "username", "LOGIN_USER", "password", "LOGIN_PASSWORD")
+            .forEach((key, variable) -> properties.compute(key, (k, old) -> System.getenv(variable)));
+        ConfigService sdk = NacosFactory.createConfigService(properties);
         sdk.addListener(ID, GROUP, new AbstractListener() {
             @Override
             public void receiveConfigInfo(String content) {
