@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -51,6 +52,7 @@ type disk interface {
 // and turns bbolt's panics and memory faults into errors.
 type boltDisk struct {
 	dir      string
+	pinsOpen bool                  // the system can neither rename nor replace an open file
 	fault    atomic.Pointer[error] // the first damage
 	panicked atomic.Bool
 	size     atomic.Int64 // of the file at the last call of damage; bbolt never shortens it
@@ -61,7 +63,7 @@ type boltDisk struct {
 }
 
 func openDisk(dir string) (disk, error) {
-	d := &boltDisk{dir: dir}
+	d := &boltDisk{dir: dir, pinsOpen: runtime.GOOS == "windows"}
 	if err := d.verify(); err != nil {
 		return nil, err
 	}
@@ -293,7 +295,10 @@ func (d *boltDisk) shrink() error {
 		if err != nil {
 			return errors.Join(err, os.RemoveAll(path))
 		}
-		if err = d.copyLocked(store); err == nil {
+		if err = d.copyLocked(store); err == nil && d.pinsOpen {
+			return d.replaceClosedLocked(store, path)
+		}
+		if err == nil {
 			err = os.Rename(path, d.path())
 		}
 		if err != nil {
@@ -307,6 +312,25 @@ func (d *boltDisk) shrink() error {
 		}
 		return errors.Join(err, former.Close())
 	})
+}
+
+// replaceClosedLocked closes the store and its copy at path, renames the copy, and opens the result. If the
+// rename fails, the former file remains in use.
+func (d *boltDisk) replaceClosedLocked(copied *boltlog.Store, path string) error {
+	err := errors.Join(copied.Close(), d.store.Close())
+	if err == nil {
+		err = os.Rename(path, d.path())
+	}
+	if err != nil {
+		err = errors.Join(err, os.Remove(path))
+	}
+	store, file, openErr := openBolt(d.path())
+	if openErr != nil {
+		return d.fail(fmt.Errorf("it cannot be opened again: %w", errors.Join(err, openErr)))
+	}
+	d.store, d.file = store, file
+	d.size.Store(0)
+	return err
 }
 
 // copyLocked copies the stable store and the entries after the last gap. Earlier ones are in a snapshot.
