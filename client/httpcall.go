@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"rollcall/internal/neterr"
 	"rollcall/server/wire"
 )
 
@@ -171,7 +172,7 @@ type monitoredConn struct {
 
 func (c *monitoredConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if err != nil && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)) {
+	if err != nil && (errors.Is(err, io.EOF) || neterr.Is(err, syscall.ECONNRESET)) {
 		c.client.closedByServer()
 	}
 	return n, err

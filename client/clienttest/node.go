@@ -3,7 +3,6 @@ package clienttest
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/neterr"
 	"rollcall/naming"
 	"rollcall/server"
 )
@@ -163,7 +163,7 @@ func (n *Node) Restart(t testing.TB) {
 	t.Helper()
 	n.Stop(t)
 	node, err := server.New(n.cfg, "clienttest", n.log)
-	for tries := 1; err != nil && tries < portTries && errors.Is(err, syscall.EADDRINUSE); tries++ {
+	for tries := 1; err != nil && tries < portTries && neterr.Is(err, syscall.EADDRINUSE); tries++ {
 		node, err = server.New(n.cfg, "clienttest", n.log) // a port may be free for TCP only
 	}
 	require.NoError(t, err)

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -153,8 +154,11 @@ func ignoreClosed(err error) error {
 	return err
 }
 
-// syncFolder syncs the names of a folder to disk.
+// syncFolder syncs the names of a folder to disk. Windows cannot do that.
 func syncFolder(path string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
 	folder, err := os.Open(path)
 	if err != nil {
 		return err
