@@ -49,6 +49,9 @@ func execute(ctx context.Context, root *cobra.Command) error {
 		}
 		return fmt.Errorf("%w\n%s", err, next)
 	}
+	if next := lockedFolderAdvice(c, err); next != "" {
+		return fmt.Errorf("%w\n%s", explainSilence(c, err), next)
+	}
 	return explainSilence(c, err)
 }
 

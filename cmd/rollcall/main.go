@@ -20,6 +20,7 @@ var version = ""
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx = context.WithValue(ctx, packageConfigKey{}, packageConfig)
 	err := execute(context.WithValue(ctx, terminalKey{}, processTerminals()), newRoot())
 	stop()
 	if err != nil && !errors.Is(err, context.Canceled) {

@@ -64,6 +64,9 @@ func serve(c *cobra.Command, cfg server.Config, warnings []string) error {
 	if err := node.Start(); err != nil {
 		return errors.Join(err, node.Close())
 	}
+	if err := notifySystemd(c.Context()); err != nil {
+		log.Warn("systemd was not told of the start", "err", err)
+	}
 	stopAnnouncing := announceFirstStart(c, node)
 	stopWarning := warnOfLostCluster(log, nacos.lostCluster(cfg))
 	var failure error

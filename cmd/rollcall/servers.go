@@ -68,7 +68,7 @@ func (t *tool) resolve() error {
 	if err != nil {
 		return err
 	}
-	fill("data-dir", &t.dataDir, os.Getenv("ROLLCALL_DATA_DIR"), configuredDataDir())
+	fill("data-dir", &t.dataDir, os.Getenv("ROLLCALL_DATA_DIR"), configuredDataDir(os.Getenv(envPrefix+"CONFIG")), t.packagedDataDir())
 	if !pathExists(t.dataDir) {
 		if t.dataDir, err = expandHome(t.dataDir); err != nil { // as the server reads it
 			return usagef("data-dir: %s", err.Error())
@@ -98,9 +98,9 @@ func (t *tool) resolve() error {
 	return nil
 }
 
-// configuredDataDir returns the data folder in the settings file of ROLLCALL_CONFIG; empty: there is none.
-func configuredDataDir() string {
-	values, _ := fileValues(os.Getenv(envPrefix + "CONFIG")) // the server reports the faults of its file
+// configuredDataDir returns the data folder in a settings file; empty: there is none.
+func configuredDataDir(file string) string {
+	values, _ := fileValues(file) // the server reports the faults of its file
 	dir, _ := values["data-dir"].(string)
 	return dir
 }
