@@ -24,6 +24,11 @@ CHAOS ?= 10m
 SEED ?=
 # Arguments of the server that `make run` starts.
 ARGS ?=
+# `make install` writes below $(DESTDIR)$(PREFIX).
+PREFIX ?= /usr/local
+DESTDIR ?=
+# The systems that `make dist` builds for.
+PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
 # The race detector links C.
 RACE := CGO_ENABLED=1 $(GO)
@@ -39,6 +44,8 @@ GOTESTSUM_VERSION := v1.13.0
 GOTESTSUM := $(CURDIR)/bin/gotestsum-$(GOTESTSUM_VERSION)
 BENCHSTAT_VERSION := v0.0.0-20260908200009-22c9c6c9d4da
 BENCHSTAT := $(CURDIR)/bin/benchstat-$(BENCHSTAT_VERSION)
+NFPM_VERSION := v2.48.0
+NFPM := $(CURDIR)/bin/nfpm-$(NFPM_VERSION)
 
 COMPOSE := $(shell if docker compose version >/dev/null 2>&1; then echo docker compose; else echo docker-compose; fi)
 # A client without the buildx plugin can only use the engine's own builder.
@@ -53,13 +60,30 @@ help: ## list the targets
 
 ## Running and building
 
+# `go run` would report Ctrl-C as a failure.
 .PHONY: run
-run: ## start a standalone node (ARGS='--port 8858' adds flags)
-	$(GO) run ./cmd/rollcall server $(ARGS)
+run: build ## start a standalone node (ARGS='--port 8858' adds flags)
+	exec bin/rollcall server $(ARGS)
 
 .PHONY: build
 build: ## build the static binary bin/rollcall
 	$(GO) build -ldflags '-s -w -X main.version=$(VERSION)' -o bin/rollcall ./cmd/rollcall
+
+# Under sudo nothing is built: root may have no Go, and would own the result. A shell may leave the ~ of PREFIX=~/.local.
+INSTALL_ROOT = $(DESTDIR)$(if $(filter ~/%,$(firstword $(PREFIX))),$(PREFIX:~/%=$(HOME)/%),$(PREFIX))
+
+.PHONY: install
+install: $(if $(SUDO_USER),,build) ## install the binary and its shell completions below PREFIX (/usr/local)
+	@packaging/install.sh install '$(INSTALL_ROOT)'
+
+.PHONY: uninstall
+uninstall: ## remove what `make install` has installed
+	@packaging/install.sh uninstall '$(INSTALL_ROOT)'
+
+.PHONY: dist
+dist: VERSION = $(shell packaging/version.sh)
+dist: build $(if $(findstring linux,$(PLATFORMS)),$(NFPM)) ## archives, deb, rpm and checksums in bin/dist (PLATFORMS=linux/amd64 selects)
+	@GO='$(GO)' NFPM='$(NFPM)' VERSION='$(VERSION)' PLATFORMS='$(PLATFORMS)' packaging/dist.sh
 
 .PHONY: proto
 proto: ## generate Go code from the .proto files
@@ -98,6 +122,10 @@ $(GOTESTSUM):
 $(BENCHSTAT):
 	GOBIN=$(CURDIR)/bin $(GO) install golang.org/x/perf/cmd/benchstat@$(BENCHSTAT_VERSION)
 	mv bin/benchstat $@
+
+$(NFPM):
+	GOBIN=$(CURDIR)/bin $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)
+	mv bin/nfpm $@
 
 ## Checks
 
@@ -188,6 +216,10 @@ test-deploy: build ## the part of test-long with the Helm chart, the alert rules
 .PHONY: test-compose
 test-compose: build ## the image and the compose file, driven from outside (needs a container engine)
 	scripts/test-compose.sh
+
+.PHONY: test-dist
+test-dist: $(NFPM) ## install the last commit as deb, archive and clone, and use it (needs root, systemd, dpkg and rpm)
+	NFPM='$(NFPM)' scripts/test-dist.sh
 
 # Results that hardly depend on the speed and load of the machine.
 STEADY := .unit:(ratio OR cpu-ratio OR "allocs/op" OR "B/instance" OR "B/subscription" OR "B/conn" OR "RSS-MB")

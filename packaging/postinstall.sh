@@ -1,0 +1,17 @@
+#!/bin/sh
+# Creates the user. It starts and restarts nothing: a node of a cluster needs its settings before
+# its first start, and the nodes of a cluster must restart one at a time.
+set -e
+
+getent group rollcall >/dev/null || groupadd --system rollcall
+getent passwd rollcall >/dev/null ||
+  useradd --system --gid rollcall --home-dir /var/lib/rollcall --no-create-home --shell /usr/sbin/nologin --comment Rollcall rollcall
+
+if [ -d /run/systemd/system ]; then
+  systemctl daemon-reload || true
+  if systemctl is-active --quiet rollcall.service; then
+    echo 'The node still runs the former version. Restart it with: systemctl restart rollcall'
+    exit 0
+  fi
+fi
+echo 'The settings are in /etc/rollcall/rollcall.yaml. Start the node with: systemctl enable --now rollcall'

@@ -1,0 +1,19 @@
+# Settings of a Rollcall node. `rollcall config defaults` prints all of them.
+# A change takes effect at the next start of the node.
+
+data-dir: /var/lib/rollcall
+
+# HTTP and UDP use this port, and gRPC the port + 1000. Clients on other machines
+# are refused until they have a login: see `rollcall user add --help`.
+#bind: 0.0.0.0
+#port: 8848
+
+# Without these three settings the node is standalone. For a cluster, set them on
+# every node before its first start. `rollcall secret new` makes the secret.
+#bootstrap-expect: 3
+#join: [node1:7847, node2:7847, node3:7847]
+#secret-file: /etc/rollcall/secret
+
+#log-level: info
+#log-format: text
+#audit-log: /var/log/rollcall/audit.log

@@ -1,0 +1,227 @@
+#!/usr/bin/env bash
+# Builds the last commit outside the checkout, and uses it as a clone, as an archive and as a deb.
+#
+# The deb is installed on a throw-away machine: an overlay of this machine's root with its own mounts,
+# processes, network and control group, in which systemd boots. This needs root on Debian or Ubuntu.
+set -euo pipefail
+script=$(realpath "${BASH_SOURCE[0]}")
+
+fail() {
+  printf '\nFAIL: test-dist: %s\n' "$*" >&2
+  exit 1
+}
+
+step() { printf -- '-- %s\n' "$*"; }
+
+# prints PATTERN COMMAND... requires a command to succeed with matching output, and refuses to fail with it.
+prints() { ends 0 "$@"; }
+refuses() { ends 1 "$@"; }
+ends() {
+  local out failed=0
+  out=$("${@:3}" 2>&1) || failed=1
+  [[ $failed == "$1" && $out =~ $2 ]] || fail "${*:3}: want failed=$1 and /$2/, got failed=$failed and:"$'\n'"$out"
+}
+
+# eventually COMMAND... repeats a command until it succeeds.
+eventually() {
+  local end=$((SECONDS + 90))
+  until "$@" >/dev/null 2>&1; do
+    ((SECONDS < end)) || fail "$*: no success within 90 s:"$'\n'"$("$@" 2>&1)"
+    sleep 0.2
+  done
+}
+
+as() { runuser -u "$1" -- "${@:2}"; }
+
+registers_and_finds() {
+  eventually "$1" status
+  prints '^ok$' curl -sS 'http://127.0.0.1:8848/nacos/v1/ns/instance' -d 'serviceName=orders&ip=127.0.0.1&port=8080'
+  prints '"port":8080' curl -sS 'http://127.0.0.1:8848/nacos/v1/ns/instance/list?serviceName=orders'
+  prints '127.0.0.1:8080' "$1" instance list orders
+}
+
+# serves BINARY COMMAND... starts a node with a command, uses it, and stops it as Ctrl-C does.
+serves() {
+  ip link set lo up
+  set -m
+  "${@:2}" >node.log 2>&1 &
+  local job=$!
+  registers_and_finds "$1"
+  kill -INT -- -$job
+  wait $job || true # make passes the signal on
+  prints 'msg=stopped$' tail -n 1 node.log
+}
+
+# boot becomes the systemd of the throw-away machine. Of this machine's units and generators none runs.
+boot() {
+  local layers=$1/layers root=$1/layers/root
+  mkdir "$layers" && mount -t tmpfs tmpfs "$layers"
+  mkdir "$layers"/{upper,work,root}
+  mount -t overlay overlay -o "lowerdir=/,upperdir=$layers/upper,workdir=$layers/work" "$root"
+  mount -t proc proc "$root/proc"
+  mount --bind -o ro "$root/proc/sys" "$root/proc/sys"
+  mount -t sysfs -o ro sysfs "$root/sys"
+  mount -t cgroup2 cgroup2 "$root/sys/fs/cgroup"
+  for folder in dev run tmp; do mount -t tmpfs -o mode=755 tmpfs "$root/$folder"; done
+  chmod 1777 "$root/tmp"
+  cp -a /dev/{null,zero,full,random,urandom,tty} "$root/dev"
+  mkdir "$root/dist" && cp "$1"/*.deb "$script" "$root/dist"
+  cd "$root"
+  rm -rf etc/systemd/system/* usr/lib/systemd/system/*.wants usr/lib/systemd/system-generators
+  printf '[Unit]\nWants=systemd-journald.service\n' >etc/systemd/system/sysinit.target
+  mkdir old && pivot_root . old && umount -l /old
+  exec env -i container=test-dist setpriv --bounding-set -sys_time,-sys_module,-sys_boot,-sys_rawio \
+    /lib/systemd/systemd --unit=multi-user.target
+}
+
+unit() { systemctl show --value --property "$1" rollcall; }
+
+# administer runs on the throw-away machine, and does what docs/install.md says.
+administer() {
+  local config=/etc/rollcall/rollcall.yaml pid
+  trap '(($? == 0)) || journalctl --no-pager -n 30 -u rollcall' EXIT
+  eventually systemctl is-active multi-user.target
+
+  step 'deb: install and start'
+  prints 'systemctl enable --now rollcall' dpkg -i /dist/first.deb
+  prints '^$' systemd-analyze verify /usr/lib/systemd/system/rollcall.service
+  prints '' systemctl enable --now rollcall
+  prints '' rollcall status --wait
+  prints '^rollcall$' ps -o user= -p "$(unit MainPID)"
+  prints 'Seccomp:.2' cat "/proc/$(unit MainPID)/status"
+  prints '^700 rollcall$' stat -c '%a %U' /var/lib/rollcall
+  registers_and_finds rollcall
+  prints 'instance' bash -c 'source /usr/share/bash-completion/completions/rollcall && rollcall __complete inst'
+
+  step 'deb: the first commands, with and without the right to read the data folder'
+  prints '' as nobody rollcall status
+  prints 'http://127.0.0.1:8848/console/' rollcall console
+  refuses '/var/lib/rollcall. With sudo' as nobody rollcall console
+  echo 'tide-Lantern-47' >/tmp/password
+  refuses 'With sudo' as nobody rollcall user add anna --role admin --password-file /tmp/password
+  prints anna rollcall user add anna --role admin --password-file /tmp/password --force
+  refuses 'With sudo' as nobody rollcall service list
+  prints '' as nobody env HOME=/tmp rollcall login anna --password-file /tmp/password
+  prints anna as nobody env HOME=/tmp rollcall user list
+
+  step 'deb: restart after a crash; a wrong setting; another port'
+  pid=$(unit MainPID)
+  kill -KILL "$pid"
+  eventually bash -c '[[ $(systemctl show --value -p NRestarts rollcall) == 1 ]] && rollcall user list'
+  echo 'prot: 8858' >>$config
+  refuses '' systemctl restart rollcall
+  eventually bash -c 'journalctl -u rollcall | grep prot'
+  sed -i 's/^prot:/port:/; s/^#audit-log/audit-log/' $config
+  prints '' systemctl restart rollcall
+  prints '' rollcall status --wait
+  prints ':8858/console/' rollcall console
+  refuses 'With sudo' as nobody rollcall status
+
+  step 'deb: upgrade'
+  pid=$(unit MainPID)
+  prints 'systemctl restart rollcall' dpkg -i /dist/second.deb
+  prints "^$pid\$" unit MainPID
+  prints '^port: 8858$' tail -n 1 $config
+  prints '' systemctl restart rollcall
+  prints '' rollcall status --wait
+  prints anna rollcall user list
+
+  step 'deb: remove, purge, and install again'
+  prints '/var/lib/rollcall and the user rollcall are kept' dpkg -r rollcall
+  refuses '' pgrep -u rollcall
+  [[ -e $config && ! -L /etc/systemd/system/multi-user.target.wants/rollcall.service ]] || fail 'a removal must keep the settings and disable the unit'
+  prints 'are kept' dpkg -P rollcall
+  prints '' dpkg -i /dist/second.deb
+  prints '' systemctl start rollcall
+  prints '' rollcall status --wait
+  prints anna rollcall user list
+
+  step 'deb: a member of a cluster'
+  prints '' systemctl stop rollcall
+  prints '^success$' unit Result
+  rm -r /var/lib/rollcall
+  prints '' rollcall secret new /etc/rollcall/secret
+  chown rollcall: /etc/rollcall/secret
+  printf '%s\n' 'bind: 127.0.0.1' 'bootstrap-expect: 3' 'join: [127.0.0.2:7847]' 'secret-file: /etc/rollcall/secret' >>$config
+  prints '' timeout 60 systemctl start rollcall # without waiting for the others
+}
+
+clean_up() {
+  if [[ -n $machine ]]; then
+    kill -KILL "$machine"
+    wait "$machine" 2>/dev/null || true
+  fi
+  [[ -z $cgroup ]] || eventually find "$cgroup" -depth -type d -delete
+  rm -rf "$scratch"
+}
+
+main() {
+  [[ $(id -u) == 0 ]] || fail 'it needs root for its namespaces'
+  for program in curl dpkg ip rpm systemd-analyze unshare; do
+    command -v $program >/dev/null || fail "$program is missing"
+  done
+  scratch=$(mktemp -d) machine='' cgroup=''
+  trap clean_up EXIT
+  chmod 755 "$scratch"
+  unset SUDO_USER MAKEFLAGS MAKELEVEL "${!ROLLCALL_@}"
+  local arch first second alone=(unshare --net --pid --fork --kill-child "$script")
+  arch=$(dpkg --print-architecture)
+  local dist=(make dist "NFPM=$NFPM" "PLATFORMS=linux/$arch")
+
+  step 'clone: make install, make run, make uninstall'
+  git clone -q "file://$(git -C "$(dirname "$script")" rev-parse --show-toplevel)" "$scratch/clone"
+  cd "$scratch/clone"
+  prints installed make install DESTDIR="$scratch/stage" PREFIX=/usr
+  "${alone[@]}" serves "$scratch/stage/usr/bin/rollcall" make run
+  refuses 'sudo make install' as nobody env SUDO_USER=nobody make install PREFIX="$scratch/stage/usr"
+  refuses 'sudo make uninstall' as nobody make uninstall PREFIX="$scratch/stage/usr"
+  prints removed make uninstall DESTDIR="$scratch/stage" PREFIX=/usr
+  prints '^$' find "$scratch/stage" -type f
+
+  step 'archive'
+  prints SHA256SUMS "${dist[@]}"
+  first=$(packaging/version.sh)
+  (cd bin/dist && prints OK sha256sum -c SHA256SUMS)
+  cp bin/dist/*.deb "$scratch/first.deb"
+  tar -xzf bin/dist/*.tar.gz -C "$scratch"
+  (
+    cd "$scratch/rollcall_${first}_linux_$arch"
+    prints '' ls LICENSE NOTICE README.md completions/rollcall.{bash,zsh,fish}
+    refuses 'not a dynamic executable' ldd rollcall
+    [[ $(./rollcall version) == "$first" ]] || fail "the binary does not have the version $first"
+    "${alone[@]}" serves ./rollcall ./rollcall server --config rollcall.yaml
+  )
+
+  step 'rpm: contents and scripts'
+  local query=(rpm --dbpath "$scratch/rpmdb" -qp bin/dist/*.rpm)
+  prints '/usr/bin/rollcall -rwxr-xr-x' "${query[@]}" --qf '[%{FILENAMES} %{FILEMODES:perms}\n]'
+  prints '/etc/rollcall/rollcall.yaml cn' "${query[@]}" --qf '[%{FILENAMES} %{FILEFLAGS:fflags}\n]'
+  prints 'rollcall.service.*completions/rollcall.*rollcall.fish.*site-functions/_rollcall' "${query[@]}" --list
+  prints 'postinstall.*useradd.*preuninstall.*systemctl stop.*postuninstall.*are kept' "${query[@]}" --scripts
+
+  step 'source archive of the next commit, without git'
+  git -c user.name=test -c user.email=test@localhost commit -q --allow-empty -m next
+  git archive --prefix=source/ HEAD | tar -x -C "$scratch"
+  cd "$scratch/source"
+  prints SHA256SUMS "${dist[@]}"
+  cp bin/dist/*.deb "$scratch/second.deb"
+  for second in "$(dpkg-deb -f "$scratch/second.deb" Version)" "$(../clone/packaging/version.sh)"; do
+    prints '' dpkg --compare-versions "$first" lt "$second"
+    prints '^-1$' rpm --eval "%{lua:print(rpm.vercmp('$first', '$second'))}"
+  done
+
+  local parent init
+  parent=$(findmnt -nf -t cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgroup)
+  cgroup=$(mktemp -d "$parent/rollcall-test-XXXXXX")
+  (
+    echo $BASHPID >"$cgroup/cgroup.procs"
+    exec unshare --mount --net --pid --ipc --uts --cgroup --fork --kill-child "$script" boot "$scratch"
+  ) &
+  machine=$!
+  eventually pgrep -P $machine -x systemd
+  init=$(pgrep -P $machine -x systemd)
+  nsenter --all --target "$init" env -i PATH=/usr/sbin:/usr/bin HOME=/root /dist/test-dist.sh administer
+  echo 'ok: test-dist'
+}
+
+"${@:-main}"
