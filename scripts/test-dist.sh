@@ -46,9 +46,10 @@ serves() {
   set -m
   "${@:2}" >node.log 2>&1 &
   local job=$!
+  set +m
   registers_and_finds "$1"
   kill -INT -- -$job
-  wait $job || true # make passes the signal on
+  wait $job 2>/dev/null || true # make ends by the same signal
   prints 'msg=stopped$' tail -n 1 node.log
 }
 
@@ -65,6 +66,8 @@ boot() {
   for folder in dev run tmp; do mount -t tmpfs -o mode=755 tmpfs "$root/$folder"; done
   chmod 1777 "$root/tmp"
   cp -a /dev/{null,zero,full,random,urandom,tty} "$root/dev"
+  mkdir "$root"/dev/{pts,shm} && mount -t devpts -o newinstance,ptmxmode=666 devpts "$root/dev/pts"
+  ln -s pts/ptmx "$root/dev/ptmx"
   mkdir "$root/dist" && cp "$1"/*.deb "$script" "$root/dist"
   cd "$root"
   rm -rf etc/systemd/system/* usr/lib/systemd/system/*.wants usr/lib/systemd/system-generators
@@ -140,10 +143,25 @@ administer() {
   prints '' systemctl stop rollcall
   prints '^success$' unit Result
   rm -r /var/lib/rollcall
-  prints '' rollcall secret new /etc/rollcall/secret
+  prints '' rollcall secret new --file /etc/rollcall/secret
   chown rollcall: /etc/rollcall/secret
   printf '%s\n' 'bind: 127.0.0.1' 'bootstrap-expect: 3' 'join: [127.0.0.2:7847]' 'secret-file: /etc/rollcall/secret' >>$config
   prints '' timeout 60 systemctl start rollcall # without waiting for the others
+}
+
+# on_machine boots the throw-away machine with the packages in $scratch, and administers it.
+on_machine() {
+  local parent init
+  parent=$(findmnt -nf -t cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgroup)
+  cgroup=$(mktemp -d "$parent/rollcall-test-XXXXXX")
+  (
+    echo $BASHPID >"$cgroup/cgroup.procs"
+    exec unshare --mount --net --pid --ipc --uts --cgroup --fork --kill-child "$script" boot "$scratch"
+  ) &
+  machine=$!
+  eventually pgrep -P $machine -x systemd
+  init=$(pgrep -P $machine -x systemd)
+  nsenter --all --target "$init" env -i PATH=/usr/sbin:/usr/bin HOME=/root /dist/test-dist.sh administer
 }
 
 clean_up() {
@@ -210,17 +228,7 @@ main() {
     prints '^-1$' rpm --eval "%{lua:print(rpm.vercmp('$first', '$second'))}"
   done
 
-  local parent init
-  parent=$(findmnt -nf -t cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgroup)
-  cgroup=$(mktemp -d "$parent/rollcall-test-XXXXXX")
-  (
-    echo $BASHPID >"$cgroup/cgroup.procs"
-    exec unshare --mount --net --pid --ipc --uts --cgroup --fork --kill-child "$script" boot "$scratch"
-  ) &
-  machine=$!
-  eventually pgrep -P $machine -x systemd
-  init=$(pgrep -P $machine -x systemd)
-  nsenter --all --target "$init" env -i PATH=/usr/sbin:/usr/bin HOME=/root /dist/test-dist.sh administer
+  on_machine
   echo 'ok: test-dist'
 }
 

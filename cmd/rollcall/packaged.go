@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
-	"rollcall/client"
 	"rollcall/internal/address"
 	"rollcall/internal/neterr"
 )
@@ -39,7 +39,7 @@ func lockedFolderAdvice(c *cobra.Command, err error) string {
 		return ""
 	}
 	at, parseErr := address.Parse(t.server)
-	refused := errors.Is(err, client.ErrNotAllowed) && parseErr == nil && ofThisMachine(at.Host)
+	refused := strings.Contains(err.Error(), "`rollcall login USER`") && parseErr == nil && ofThisMachine(at.Host)
 	notFound := neterr.Is(err, syscall.ECONNREFUSED) && t.origin == "" && !t.given("server") // the folder has the port
 	if !refused && !notFound {
 		return ""
