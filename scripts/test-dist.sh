@@ -94,7 +94,8 @@ administer() {
   prints 'Seccomp:.2' cat "/proc/$(unit MainPID)/status"
   prints '^700 rollcall$' stat -c '%a %U' /var/lib/rollcall
   registers_and_finds rollcall
-  prints 'instance' bash -c 'source /usr/share/bash-completion/completions/rollcall && rollcall __complete inst'
+  prints '__start_rollcall' bash -c 'source /usr/share/bash-completion/completions/rollcall && complete -p rollcall'
+  prints '^ok$' as rollcall rollcall config validate --config $config
 
   step 'deb: the first commands, with and without the right to read the data folder'
   prints '' as nobody rollcall status
@@ -195,6 +196,18 @@ main() {
   refuses 'sudo make uninstall' as nobody make uninstall PREFIX="$scratch/stage/usr"
   prints removed make uninstall DESTDIR="$scratch/stage" PREFIX=/usr
   prints '^$' find "$scratch/stage" -type f
+
+  step 'clone: a module that imports the SDK'
+  (
+    mkdir "$scratch/module" && cd "$scratch/module"
+    printf 'package module\nimport _ "rollcall/client"\n' >a.go
+    printf 'package module\nimport _ "rollcall/client/clienttest"\n' >a_test.go
+    prints '' go mod init example.com/module
+    prints '' go mod edit -replace rollcall=../clone
+    prints '' go mod tidy
+    prints '' go get -u -t
+    prints '' go mod tidy
+  )
 
   step 'archive'
   prints SHA256SUMS "${dist[@]}"
