@@ -127,7 +127,7 @@ func TestTrustedProxies_RecordsNameTheClient(t *testing.T) {
 	require.Contains(t, forward(t, n, "GET", config+"&show=all"), `"createIp":"10.1.0.7"`)
 	require.Equal(t, "200 ok", forward(t, n, "POST", "/nacos/v1/ns/instance?serviceName=s&ip=127.0.0.1&port=80"))
 	require.Regexp(t, "^200", forward(t, n, "GET", someList, forwardedFor, "10.1.0.6"))
-	require.Contains(t, forward(t, n, "GET", "/rollcall/v1/subscribers?service=s"), "10.1.0.6")
+	require.Contains(t, forward(t, n, "GET", "/rollcall/v1/holders?service=s&address=127.0.0.1:80"), "10.1.0.6")
 }
 
 func TestTrustedProxies_WrongPasswordsCountForOneClient(t *testing.T) {
