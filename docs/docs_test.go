@@ -71,3 +71,19 @@ func TestArchitecture_NamesExist(t *testing.T) {
 		require.True(t, found, name[0])
 	}
 }
+
+func TestIndex_LeadsToEveryPage(t *testing.T) {
+	pages := read(t, "*.md")
+	index := pages["README.md"]
+	delete(pages, "README.md")
+	for page := range pages {
+		require.Contains(t, index, "]("+page+")")
+	}
+}
+
+func TestREADME_IsShortAndEqualInBothLanguages(t *testing.T) {
+	pages := read(t, "../README*.md")
+	facts := regexp.MustCompile(`\]\(docs/[^)]*\.md[^)]*\)|(?m)^\$ .*|\| [\d,.]+ `)
+	require.Equal(t, facts.FindAllString(pages["../README.md"], -1), facts.FindAllString(pages["../README.zh.md"], -1))
+	require.LessOrEqual(t, strings.Count(pages["../README.md"], "\n"), 130)
+}

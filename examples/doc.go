@@ -1,2 +1,2 @@
-// Package examples holds programs that use package client. README.md quotes them.
+// Package examples holds programs that use package client.
 package examples

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -17,19 +16,6 @@ import (
 
 	"rollcall/client/clienttest"
 )
-
-// The Go code in README.md is quoted from programs that compile and run.
-func TestREADME_QuotesTheExamples(t *testing.T) {
-	readme, err := os.ReadFile("../README.md")
-	require.NoError(t, err)
-	quotes := regexp.MustCompile("(?s)<!-- (examples/[a-z/]+\\.go) -->\n```go\n(.*?)```").FindAllStringSubmatch(string(readme), -1)
-	require.NotEmpty(t, quotes)
-	for _, quote := range quotes {
-		code, err := os.ReadFile(filepath.Join("..", quote[1]))
-		require.NoError(t, err)
-		require.Contains(t, strings.ReplaceAll(string(code), "\n\t", "\n"), quote[2])
-	}
-}
 
 // program is an example that runs.
 type program struct {

@@ -79,8 +79,8 @@ func TestAccess_CommandsOfTheREADME(t *testing.T) {
 	}
 	readme, err := os.ReadFile("../README.md")
 	require.NoError(t, err)
-	commands := regexp.MustCompile(`(?m)^curl (.*\\\n)*.*`).FindAllString(string(readme), 4)
-	require.Len(t, commands, 4)
+	commands := regexp.MustCompile(`curl -s .*`).FindAllString(string(readme), -1)
+	require.Len(t, commands, 2)
 	curl := func(n *Node, command string) string {
 		require.Contains(t, command, "127.0.0.1:8848")
 		command = strings.ReplaceAll(command, "127.0.0.1:8848", n.Addr()) + " -sS -w ' %{http_code}'"
@@ -89,7 +89,7 @@ func TestAccess_CommandsOfTheREADME(t *testing.T) {
 		return string(out)
 	}
 	local, remote := StartNode(t, WithoutSecret()), StartNode(t, WithArgs("--anonymous-from", "192.0.2.0/24"))
-	for k, want := range []string{"^ok", `"zone":"east"`, `"code":10200`, "^ok"} {
+	for k, want := range []string{"^ok", `"port":8080`} {
 		require.Regexp(t, "(?s)"+want+".* 200$", curl(local, commands[k]))
 		require.Regexp(t, "(?s)rollcall user add NAME.* 403$", curl(remote, commands[k]))
 	}
