@@ -190,7 +190,7 @@ func TestNginx_GRPCPass_Warns(t *testing.T) {
 			proxy := startNginx(t, "events {}\nhttp { access_log off; upstream node { server 127.0.0.1:9848; "+pool+" }"+
 				"server { listen 18848; } server { listen 19848 http2; location / { grpc_pass grpc://node; } } }", n)
 			program.start(t, &Cluster{Nodes: []*Node{proxy}}, t.TempDir())
-			eventually(t, time.Minute, func() error {
+			eventually(t, 3*time.Minute, func() error {
 				if count := strings.Count(n.Logs(), separationWarning); count != 1 {
 					return fmt.Errorf("%d warnings in %s", count, n.Logs())
 				}

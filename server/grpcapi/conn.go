@@ -298,7 +298,9 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 		return nil // a transport has one stream
 	}
 	defer c.streaming.Store(false)
-	defer s.separation.streamEnded(c, time.Now())
+	began := time.Now()
+	c.called.Store(false)
+	defer s.separation.streamEnded(c, began)
 	if useGzip(ss.Context()) {
 		ss = gzipStream{ss}
 	}
@@ -309,7 +311,7 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 	readCh := make(chan struct{})
 	s.wg.Go(func() {
 		defer close(readCh)
-		c.read(ss)
+		c.read(ss, began)
 	})
 	for {
 		select {
@@ -392,7 +394,7 @@ func (c *conn) write(ss grpc.ServerStream, p *wire.Payload) error {
 }
 
 // read handles the client's messages until the stream ends.
-func (c *conn) read(ss grpc.ServerStream) {
+func (c *conn) read(ss grpc.ServerStream, began time.Time) {
 	for {
 		p := new(wire.Payload)
 		if err := ss.RecvMsg(p); err != nil {
@@ -403,6 +405,7 @@ func (c *conn) read(ss grpc.ServerStream) {
 			c.aside(func() { c.handleSetup(p) })
 			continue
 		}
+		c.server.separation.streamAnswered(c, began)
 		var ack wire.Ack
 		if err := wire.Unmarshal(p.JSON(), &ack); err != nil {
 			c.server.log.Debug("unreadable message on the stream", "conn", c.id, "type", p.Type, "err", err)

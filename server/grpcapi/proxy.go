@@ -47,7 +47,7 @@ func (s *Server) countAddress(ip string) error {
 //
 // A call without a setup proves nothing: after a restart of the node, the libraries of SDKs send calls on a
 // transport that they have replaced by themselves. But there the next stream works. Behind such a proxy
-// one stream after the other ends without a call.
+// one stream after the other ends without a call, or one stays without calls.
 type separation struct {
 	log   *slog.Logger
 	warns rate.Sometimes
@@ -66,9 +66,11 @@ type suspect struct {
 }
 
 const (
-	maxSuspects   = 1024
-	maxReportedIP = 64 // bytes; the client chooses the text
-	unusedStreams = 3  // of one client, for a warning
+	maxSuspects    = 1024
+	maxReportedIP  = 64               // bytes; the client chooses the text
+	unusedStreams  = 2                // of one client, for a warning
+	unusedTime     = 15 * time.Second // of one stream, for a warning; idle SDKs call every 5 s
+	callsElsewhere = "the calls of a client arrive on other connections than its stream"
 )
 
 func newSeparation(log *slog.Logger) *separation {
@@ -110,13 +112,31 @@ func (s *separation) streamEnded(c *conn, began time.Time) {
 	}
 	suspicious := c.checks.Load() == 0 || !x.strayAt.Before(began)
 	// Several streams that end together count once: their process has ended, or this node stops.
-	if suspicious && (x.unused == 0 || began.After(x.unusedAt)) {
+	// The Java SDK opens the next stream before it ends the last, so a new stray call also separates two.
+	if suspicious && (x.unused == 0 || began.After(x.unusedAt) || x.strayAt.After(x.unusedAt)) {
 		x.unused, x.unusedAt = x.unused+1, time.Now()
 	}
 	proven := suspicious && x.unused >= unusedStreams
 	s.mu.Unlock()
 	if proven {
-		s.warn(c, "the calls of a client arrive on other connections than its stream")
+		s.warn(c, callsElsewhere)
+	}
+}
+
+// streamAnswered notes a message on a stream. A proxy with a pool sends calls on a connection that
+// an earlier stream has set up. They succeed, so the client keeps its unused stream and gets no pushes.
+func (s *separation) streamAnswered(c *conn, began time.Time) {
+	if c.called.Load() || time.Since(began) < unusedTime {
+		return
+	}
+	c.mu.Lock()
+	reportedIP := c.reportedIP
+	c.mu.Unlock()
+	s.mu.Lock()
+	proven := s.suspectLocked(c.from, reportedIP).strayAt.Sub(began) >= unusedTime
+	s.mu.Unlock()
+	if proven {
+		s.warn(c, callsElsewhere)
 	}
 }
 

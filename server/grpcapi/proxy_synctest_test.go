@@ -87,6 +87,25 @@ func TestSeparation_CallsElsewhere_WarnsOnceAMinute(t *testing.T) {
 	}
 }
 
+func TestSeparation_StreamStaysUnused_Warns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, w := startWarned(t)
+		c := n.begin(t, true)
+		answerFor := func(seconds int) {
+			for range seconds {
+				time.Sleep(time.Second)
+				c.say(t, "ClientDetectionResponse", "{}")
+			}
+		}
+		n.stray(t)
+		answerFor(20)
+		require.Empty(t, w.all(), "one call while the client reconnected")
+		n.stray(t)
+		answerFor(1)
+		require.Len(t, w.all(), 1)
+	})
+}
+
 func TestSeparation_SharedConnection_Warns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, w := startWarned(t)

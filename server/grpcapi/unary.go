@@ -101,10 +101,11 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 	if !ok {
 		return wire.ErrorAnswer(500, 302, "RequestHandler Not Found"), nil
 	}
-	if !typ.anytime && !c.isRegistered(ctx) {
-		if !c.streaming.Load() {
-			s.separation.strayCall(c, p.ClientIP)
-		}
+	served := typ.anytime || c.isRegistered(ctx)
+	if !typ.anytime && !c.streaming.Load() {
+		s.separation.strayCall(c, p.ClientIP)
+	}
+	if !served {
 		if p.Type == wire.TypeHealthCheck && c.abandoned() {
 			return wire.ErrorAnswer(500, 500, "Connection is unregistered."), nil
 		}
