@@ -236,7 +236,7 @@ main() {
   cd "$scratch/source"
   prints SHA256SUMS "${dist[@]}"
   cp bin/dist/*.deb "$scratch/second.deb"
-  for second in "$(dpkg-deb -f "$scratch/second.deb" Version)" "$(../clone/packaging/version.sh)"; do
+  for second in "$(dpkg-deb -f "$scratch/second.deb" Version)" "$("$scratch/clone/packaging/version.sh")"; do
     prints '' dpkg --compare-versions "$first" lt "$second"
     prints '^-1$' rpm --eval "%{lua:print(rpm.vercmp('$first', '$second'))}"
   done
