@@ -247,19 +247,27 @@ func TestHelm_BadValuesAreErrors(t *testing.T) {
 	long(t)
 	t.Parallel()
 	for values, want := range map[string]string{
-		"replica=3":                    "replica",
-		"replicas=2":                   "replicas",
-		"storage.sise=1Gi":             "sise",
-		"storage.size=10":              "size",
-		"resources.limit.memory=1Gi":   "limit",
-		"nacosServices={nacos-server}": "nacosServices",
-		"image.repository=":            "there is no public image",
-		"peerService=rollcall":         "choose another name",
-		"dns.enabled=true":             "dns.namespaces is empty",
-		"serviceMonitor.enabled=true":  "/metrics needs a login",
-		"prometheusRule.enabled=true":  "needs serviceMonitor.enabled",
-		"settings.bootstrap-expect=1":  "use the value replicas",
-		"settings.port=8080":           "settings.port is set by the chart",
+		"replica=3":                      "replica",
+		"replicas=2":                     "replicas",
+		"storage.sise=1Gi":               "sise",
+		"storage.size=10":                "size",
+		"resources.limit.memory=1Gi":     "limit",
+		"nacosServices={nacos-server}":   "nacosServices",
+		"image.repository=":              "there is no public image",
+		"peerService=rollcall":           "choose another name",
+		"dns.enabled=true":               "dns.namespaces is empty",
+		"serviceMonitor.enabled=true":    "/metrics needs a login",
+		"prometheusRule.enabled=true":    "needs serviceMonitor.enabled",
+		"settings.bootstrap-expect=1":    "use the value replicas",
+		"resources.limits.memory=512Mi":  "resources.requests.memory is 1Gi, above its limit 512Mi",
+		"resources.requests.memory=1.5G": "above its limit 1Gi",
+		"resources.limits.cpu=0.2":       "resources.requests.cpu is 250m",
+		"image.repository=r/x:v1":        "put the tag into image.tag",
+		"dns.ttl=2h":                     "dns.ttl is 2h",
+		"dns.namespaces={*}":             "namespaces",
+		"dns.clusterIP=foo":              "clusterIP",
+		"dns.port=8848":                  "dns.port is 8848",
+		"settings.port=8080":             "settings.port is set by the chart",
 		"settings.tls=require,serviceMonitor.enabled=true,serviceMonitor.tokenSecret=a": "set serviceMonitor.tlsConfig",
 	} {
 		_, err := helm(t, "template", "rollcall", chartDir, "--set", values)
@@ -268,6 +276,16 @@ func TestHelm_BadValuesAreErrors(t *testing.T) {
 	out, err := renderChart(t, "--set", "settings.graze=1m").validate(t)
 	require.Error(t, err)
 	require.Contains(t, out, "graze")
+}
+
+// Helm reads the words on and off as truth values.
+func TestHelm_OnAndOffStayWords(t *testing.T) {
+	long(t)
+	t.Parallel()
+	for _, values := range []string{"settings.console=false,settings.tls=false", "settings.console=true,image.repository=localhost:5000/rollcall"} {
+		out, err := renderChart(t, "--set", values).validate(t)
+		require.NoError(t, err, out)
+	}
 }
 
 // liveObjects starts an API server that has objects in the namespace shop, by resource/name, and

@@ -35,6 +35,13 @@ namespace: {{ $root.Release.Namespace | quote }}
 labels: {{- toYaml $labels | nindent 2 }}
 {{- end }}
 
+{{/* A quantity of Kubernetes as a plain number. */}}
+{{- define "rollcall.quantity" -}}
+{{- $units := dict "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- $unit := regexFind "[a-zA-Z]*$" (toString .) -}}
+{{ mulf (trimSuffix $unit (toString .)) (get $units $unit | default 1) }}
+{{- end }}
+
 {{- define "rollcall.clientPorts" -}}
 - {name: http, port: 8848}
 - {name: grpc, port: 9848}

@@ -9,6 +9,22 @@
 {{- if not (and .Values.image.repository .Values.image.tag) }}
 {{- fail "image.repository and image.tag are required: there is no public image. Run `make image`, and push it to your registry" }}
 {{- end }}
+{{- if regexMatch "[:@][^/]*$" .Values.image.repository }}
+{{- fail (printf "image.repository is %s: put the tag into image.tag" .Values.image.repository) }}
+{{- end }}
+{{- $resources := .Values.resources | default dict }}
+{{- range $kind, $request := $resources.requests }}
+{{- $limit := get ($resources.limits | default dict) $kind }}
+{{- if and $limit (gt (float64 (include "rollcall.quantity" $request)) (float64 (include "rollcall.quantity" $limit))) }}
+{{- fail (printf "resources.requests.%s is %v, above its limit %v: set both" $kind $request $limit) }}
+{{- end }}
+{{- end }}
+{{- if has (int .Values.dns.port) (list 7847 7848 8848 9848 9849) }}
+{{- fail (printf "dns.port is %d, which the node uses already: choose another, such as 8600" (int .Values.dns.port)) }}
+{{- end }}
+{{- if gt (sub (now | dateModify .Values.dns.ttl | unixEpoch) (now | unixEpoch)) 3600 }}
+{{- fail (printf "dns.ttl is %s: it must be at most 1h" .Values.dns.ttl) }}
+{{- end }}
 {{- if and .Values.dns.enabled (not .Values.dns.namespaces) }}
 {{- fail "dns.namespaces is empty: DNS has no login, so name the namespaces that it may serve, such as [public]" }}
 {{- end }}
