@@ -159,7 +159,7 @@ func askMany(b *testing.B, address string, records byte) (took time.Duration, qu
 		require.NoError(b, err)
 		require.NoError(b, conn.SetDeadline(start.Add(nodeWait)))
 		wg.Go(func() {
-			defer conn.Close()
+			defer func() { _ = conn.Close() }()
 			answer := make([]byte, dns.MinMsgSize)
 			for range each {
 				_, _ = conn.Write(question) // after an error the read fails

@@ -59,7 +59,7 @@ func forwardCall(t *testing.T, n *Node, header string) (string, error) {
 			return c, err
 		}))
 	require.NoError(t, err)
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	stream, err := conn.NewStream(t.Context(), &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, "/BiRequestStream/requestBiStream")
 	if err != nil {
 		return "", err

@@ -72,7 +72,7 @@ func runApplication() error {
 	if err != nil {
 		return err
 	}
-	fmt.Println("ready")
+	fmt.Println("ready") //nolint:forbidigo // the output of a program
 	<-ctx.Done()
 	return c.Close()
 }

@@ -102,7 +102,7 @@ func (s *Server) Start() error {
 // Close sends the answers that are in progress, and closes ports and connections.
 func (s *Server) Close() error {
 	if s.ctx.Err() != nil {
-		return nil
+		return nil //nolint:nilerr // closed already
 	}
 	s.cancel()
 	err := errors.Join(s.tcp.Close(), s.udp.SetReadDeadline(time.Now()), s.udp.SetWriteDeadline(time.Now().Add(writeTimeout)))

@@ -53,7 +53,7 @@ func TestServer_Close_EndsIdleConnections(t *testing.T) {
 func TestListen_ErrorsNameTheRemedy(t *testing.T) {
 	taken, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
 	require.NoError(t, err)
-	defer taken.Close()
+	defer func() { _ = taken.Close() }()
 	for _, address := range []string{taken.LocalAddr().String(), newFixture(t).Addr()} {
 		_, _, err = listen(address)
 		require.ErrorContains(t, err, address)

@@ -145,7 +145,7 @@ func (t *router) otherContext(r *http.Request) *Error {
 		}
 		wanted, err := ParseContextPath(sent[:n+1])
 		if err != nil || wanted.IsDefault() || wanted == t.context {
-			return nil
+			return nil //nolint:nilerr // no setting would give the path a route
 		}
 		if _, pattern := t.mux.Handler(&http.Request{URL: &url.URL{Path: address.DefaultPath + sent[n:]}}); pattern != "" {
 			return NewError(http.StatusNotFound, fmt.Sprintf("This node has the context path %s, not %s: set the client's contextPath to %[1]s, or start the node with --context-path %[2]s", t.context, wanted))
