@@ -20,7 +20,8 @@ contents:
   - {src: completions/rollcall.zsh, dst: /usr/share/zsh/vendor-completions/_rollcall, packager: deb}
   - {src: completions/rollcall.zsh, dst: /usr/share/zsh/site-functions/_rollcall, packager: rpm}
   - {dst: /usr/share/doc/rollcall, type: dir}
-  - {src: README.md, dst: /usr/share/doc/rollcall/README.md}
+  - {src: "*.md", dst: /usr/share/doc/rollcall/}
+  - {src: docs, dst: /usr/share/doc/rollcall/docs, type: tree}
   - {src: NOTICE, dst: /usr/share/doc/rollcall/NOTICE}
   - {src: LICENSE, dst: /usr/share/doc/rollcall/copyright, packager: deb}
   - {src: LICENSE, dst: /usr/share/doc/rollcall/LICENSE, packager: rpm, type: license}

@@ -1,11 +1,15 @@
 #!/bin/sh
-# Creates the user. It starts and restarts nothing: a node of a cluster needs its settings before
+# Creates the user and its folders, which `config validate` checks.
+# It starts and restarts nothing: a node of a cluster needs its settings before
 # its first start, and the nodes of a cluster must restart one at a time.
 set -e
 
 getent group rollcall >/dev/null || groupadd --system rollcall
 getent passwd rollcall >/dev/null ||
   useradd --system --gid rollcall --home-dir /var/lib/rollcall --no-create-home --shell /usr/sbin/nologin --comment Rollcall rollcall
+for folder in /var/lib/rollcall /var/log/rollcall; do
+  [ -e $folder ] || install -d -m 700 -o rollcall -g rollcall $folder
+done
 
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || true

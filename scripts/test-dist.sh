@@ -88,6 +88,7 @@ administer() {
   step 'deb: install and start'
   prints 'systemctl enable --now rollcall' dpkg -i /dist/first.deb
   prints '^$' systemd-analyze verify /usr/lib/systemd/system/rollcall.service
+  prints '^ok$' as rollcall rollcall config validate --config $config
   prints '' systemctl enable --now rollcall
   prints '' rollcall status --wait
   prints '^rollcall$' ps -o user= -p "$(unit MainPID)"
@@ -95,7 +96,7 @@ administer() {
   prints '^700 rollcall$' stat -c '%a %U' /var/lib/rollcall
   registers_and_finds rollcall
   prints '__start_rollcall' bash -c 'source /usr/share/bash-completion/completions/rollcall && complete -p rollcall'
-  prints '^ok$' as rollcall rollcall config validate --config $config
+  prints 'Move from Nacos' cat /usr/share/doc/rollcall/docs/migration.md
 
   step 'deb: the first commands, with and without the right to read the data folder'
   prints '' as nobody rollcall status
