@@ -24,7 +24,7 @@ func newBench() *cobra.Command {
 			if err := t.check(); err != nil {
 				return err
 			}
-			cfg.Scenario = args[0]
+			cfg.Scenario, cfg.Servers, cfg.Beside = args[0], splitAtCommas(cfg.Servers), splitAtCommas(cfg.Beside)
 			if !quiet {
 				cfg.Progress = os.Stderr
 			}
@@ -42,8 +42,9 @@ func newBench() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringSliceVar(&cfg.Servers, "server", cfg.Servers, "HTTP addresses of the servers, each host, host:port or URL, with TOKEN@ before it for a login, separated by commas")
-	f.StringSliceVar(&cfg.Beside, "beside", nil, "HTTP addresses of other servers to compare with, each measured in turn with the first")
+	// The error of a StringSlice would quote the tokens.
+	f.StringArrayVar(&cfg.Servers, "server", cfg.Servers, "HTTP `addresses` of the servers, each host, host:port or URL, with TOKEN@ before it for a login, separated by commas")
+	f.StringArrayVar(&cfg.Beside, "beside", nil, "HTTP `addresses` of other servers to compare with, each measured in turn with the first")
 	f.StringVarP(&t.output, "output", "o", t.output, "table, json or yaml")
 	f.IntVar(&cfg.Connections, "connections", cfg.Connections, "connections, distributed over the servers")
 	f.IntVar(&cfg.Workers, "workers", cfg.Workers, "concurrent calls on each gRPC connection")
@@ -58,6 +59,10 @@ func newBench() *cobra.Command {
 	f.BoolVar(&cfg.Limits, "limits", cfg.Limits, "also measure the same calls at a bare server, and show the ratio")
 	f.BoolVar(&quiet, "quiet", quiet, "do not show the progress on standard error")
 	return c
+}
+
+func splitAtCommas(lists []string) []string {
+	return strings.FieldsFunc(strings.Join(lists, ","), func(r rune) bool { return r == ',' })
 }
 
 func newBenchLimit() *cobra.Command {

@@ -51,3 +51,17 @@ func shown(t *testing.T, r *bench.Result) string {
 	require.NoError(t, w.Flush())
 	return out.String()
 }
+
+func TestBench_InvalidServer_ShowsNoCredential(t *testing.T) {
+	t.Parallel()
+	for _, flag := range []string{"--server", "--beside"} {
+		for _, server := range []string{`ann:"hidden@127.0.0.1:0`, "ann:hidden,x@127.0.0.1:0", "ann:x@hidden@127.0.0.1:0"} {
+			c := newBench()
+			c.SilenceErrors, c.SilenceUsage = true, true
+			c.SetArgs([]string{"register", flag, server})
+			err := c.ExecuteContext(t.Context())
+			require.ErrorContains(t, err, "127.0.0.1:0")
+			require.NotContains(t, err.Error(), "hidden")
+		}
+	}
+}

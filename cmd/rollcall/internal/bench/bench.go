@@ -65,10 +65,16 @@ func (c Config) Validate() error {
 		check(c.Rate == 0 || !s.unpaced, "rate is %d: scenario %s does not support it; remove --rate", c.Rate, c.Scenario)
 	}
 	check(len(c.Servers) > 0, "servers are missing: set host:port")
-	for _, server := range slices.Concat(c.Servers, c.Beside) {
-		_, plain := splitToken(server)
-		_, err := address.Parse(plain)
-		check(err == nil, "server is %v", err)
+	for _, servers := range [][]string{c.Servers, c.Beside} {
+		for n, server := range servers {
+			token, plain := splitToken(server)
+			_, err := address.Parse(plain)
+			if token == "" && strings.Contains(strings.Join(servers[n:], ""), "@") { // it may be the start of a credential
+				check(err == nil, "server %d of the list is invalid: it must be [TOKEN@]host:port, and a token has no comma", n+1)
+			} else {
+				check(err == nil, "server is %v", err)
+			}
+		}
 	}
 	check(c.Connections > 0, "connections is %d: it must be above zero", c.Connections)
 	check(c.Workers > 0, "workers is %d: it must be above zero", c.Workers)
@@ -328,7 +334,7 @@ func oneByOne(run func(context.Context, Config) (*Result, error)) func(context.C
 		for _, server := range cfg.Beside {
 			other, err := run(ctx, cfg.at(server))
 			if err != nil {
-				other = &Result{Scenario: cfg.Scenario, Servers: []string{server}, Errors: 1, Error: err.Error()}
+				other = &Result{Scenario: cfg.Scenario, Servers: shown(server), Errors: 1, Error: err.Error()}
 			}
 			r.Beside = append(r.Beside, other)
 		}
@@ -413,7 +419,7 @@ func (t *tally) drive(ctx context.Context, cfg Config, l *load) error {
 func (t *tally) result(cfg Config) *Result {
 	seconds := t.measured.Seconds()
 	r := &Result{
-		Scenario: cfg.Scenario, Servers: shown(cfg.Servers), Calls: t.calls.Load(), Errors: t.failed.Load(), Seconds: seconds,
+		Scenario: cfg.Scenario, Servers: shown(cfg.Servers...), Calls: t.calls.Load(), Errors: t.failed.Load(), Seconds: seconds,
 		Rate: median(t.rates), CPU: t.cpu.Seconds() / seconds, RSS: t.rss,
 	}
 	for _, what := range slices.Sorted(maps.Keys(t.times)) {

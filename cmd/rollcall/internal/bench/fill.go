@@ -51,7 +51,7 @@ func fill(ctx context.Context, cfg Config) (*Result, error) {
 	pause(ctx, cfg.Duration)
 	after, rss := processUsage(cfg.PID)
 	return &Result{
-		Scenario: cfg.Scenario, Servers: shown(cfg.Servers), Calls: int64(services), Seconds: took.Seconds(),
+		Scenario: cfg.Scenario, Servers: shown(cfg.Servers...), Calls: int64(services), Seconds: took.Seconds(),
 		Rate:  float64(services) / took.Seconds(),
 		Times: []Time{batches, subscriptions},
 		CPU:   (after - before).Seconds() / time.Since(began).Seconds(), RSS: rss,

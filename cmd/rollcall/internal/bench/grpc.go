@@ -15,8 +15,10 @@ import (
 
 	"github.com/tidwall/gjson"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
 
 	"rollcall/internal/address"
 	"rollcall/server/wire"
@@ -52,15 +54,12 @@ func (c countingConn) Read(p []byte) (int, error) {
 
 // splitToken returns the token and the address in a server's text: [TOKEN@]ADDRESS.
 func splitToken(server string) (token, plain string) {
-	token, plain, found := strings.Cut(server, "@")
-	if !found {
-		return "", server
-	}
-	return token, plain
+	at := strings.LastIndex(server, "@") // an address has none
+	return server[:max(at, 0)], server[at+1:]
 }
 
-// shown returns servers for a result, without their tokens.
-func shown(servers []string) []string {
+// shown returns servers for results and errors, without their tokens.
+func shown(servers ...string) []string {
 	out := make([]string, len(servers))
 	for n, s := range servers {
 		token, plain := splitToken(s)
@@ -106,7 +105,10 @@ func connect(ctx context.Context, server string) (*conn, error) {
 	}
 	if err := c.setUp(ctx); err != nil {
 		c.close()
-		return nil, fmt.Errorf("connect to %s: %w", server, err)
+		if errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded {
+			err = fmt.Errorf("%w; a proxy that forwards single gRPC calls causes this: it must forward the port as TCP, see docs/proxy.md", err)
+		}
+		return nil, fmt.Errorf("connect to %s: %w", shown(server)[0], err)
 	}
 	return c, nil
 }

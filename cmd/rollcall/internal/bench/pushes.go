@@ -174,7 +174,7 @@ func fanout(ctx context.Context, cfg Config) (*Result, error) {
 	}
 	after, rss := processUsage(cfg.PID)
 	return &Result{
-		Scenario: cfg.Scenario, Servers: shown(cfg.Servers), Calls: changes, Seconds: cfg.Duration.Seconds(),
+		Scenario: cfg.Scenario, Servers: shown(cfg.Servers...), Calls: changes, Seconds: cfg.Duration.Seconds(),
 		Rate:  float64(changes) / cfg.Duration.Seconds(),
 		Times: []Time{times("each subscriber", each), times("the first", first), times("half of them", half), times("the last", last)},
 		CPU:   (after - before).Seconds() / time.Since(began).Seconds(), RSS: rss,
@@ -194,7 +194,7 @@ func propagation(ctx context.Context, cfg Config) (*Result, error) {
 		return nil, err
 	}
 	return &Result{
-		Scenario: cfg.Scenario, Servers: shown(cfg.Servers), Calls: changes, Seconds: cfg.Duration.Seconds(),
+		Scenario: cfg.Scenario, Servers: shown(cfg.Servers...), Calls: changes, Seconds: cfg.Duration.Seconds(),
 		Rate: float64(changes) / cfg.Duration.Seconds(), Times: []Time{times("call to push", h)},
 	}, nil
 }

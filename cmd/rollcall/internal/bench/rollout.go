@@ -153,7 +153,7 @@ func rollout(ctx context.Context, cfg Config) (*Result, error) {
 	defer d.mu.Unlock()
 	seconds := time.Since(d.due(d.first)).Seconds()
 	return &Result{
-		Scenario: cfg.Scenario, Servers: shown(cfg.Servers), Calls: calls, Seconds: seconds, Rate: float64(calls) / seconds,
+		Scenario: cfg.Scenario, Servers: shown(cfg.Servers...), Calls: calls, Seconds: seconds, Rate: float64(calls) / seconds,
 		Times:  []Time{times("age of a change", d.ages), times("another service", otherAges)},
 		Pushes: d.pushes, PushBytes: d.bytes / d.pushes, WireBytes: (received(subscribers) - bytesBefore) / d.pushes,
 		CPU: (cpu - cpuBefore).Seconds() / seconds, RSS: rss,
