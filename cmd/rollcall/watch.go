@@ -113,7 +113,7 @@ func (t *tool) printService(c *cobra.Command, s client.Listing) error {
 		return t.printRecord(c.OutOrStdout(), s)
 	}
 	if t.output != "name" {
-		printf(c.OutOrStdout(), "%s  %s%s%s  %d instances\n", time.UnixMilli(s.LastRefTimeMs).Format(time.RFC3339Nano), s.Group, naming.Separator, s.Name, len(s.Hosts))
+		printf(c.OutOrStdout(), "%s  %s%s%s  %s\n", time.UnixMilli(s.LastRefTimeMs).Format(time.RFC3339Nano), s.Group, naming.Separator, s.Name, counted(len(s.Hosts), "instance"))
 	}
 	names := namesOf(s.Hosts, func(i client.ListedInstance) string { return hostPort(i.IP, i.Port) })
 	return t.printList(c, s, names, func(w io.Writer) { instanceTable(w, s) })
