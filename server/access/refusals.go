@@ -2,6 +2,7 @@ package access
 
 import (
 	"log/slog"
+	"net"
 	"sync"
 	"time"
 )
@@ -27,6 +28,9 @@ func NewRefusals(log *slog.Logger) *Refusals {
 // Add notes a refused caller. There must be few different reasons.
 func (r *Refusals) Add(reason, from string) {
 	if count := r.due(reason); count > 0 {
+		if ip, port, _ := net.SplitHostPort(from); port == "0" { // a proxy has named no port
+			from = ip
+		}
 		r.log.Warn("refused", "reason", reason, "from", from, "count", count)
 	}
 }

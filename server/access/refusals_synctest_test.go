@@ -25,3 +25,11 @@ func TestRefusals_OneLineAMinute(t *testing.T) {
 		require.Contains(t, log.String(), "from=10.0.0.2 count=600")
 	})
 }
+
+func TestRefusals_UnknownPortIsLeftOut(t *testing.T) {
+	for from, want := range map[string]string{"127.0.0.2:0": "127.0.0.2", "[::1]:0": "::1", "127.0.0.2:80": "127.0.0.2:80"} {
+		var log bytes.Buffer
+		NewRefusals(slog.New(slog.NewTextHandler(&log, nil))).Add("no login", from)
+		require.Contains(t, log.String(), " from="+want+" ")
+	}
+}
