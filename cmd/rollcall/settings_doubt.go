@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"rollcall/server"
+	"rollcall/server/access"
 )
 
 // shellVariable matches a path up to the end of the first name in it that has a variable of a shell.
@@ -34,6 +35,15 @@ func doubtfulSettings(cfg server.Config) (warnings []string) {
 	for _, name := range [][2]string{{"node", cfg.Node}, {"cluster", cfg.Cluster}} {
 		if strings.ContainsFunc(name[1], unicode.IsControl) {
 			warnings = append(warnings, fmt.Sprintf("%s is %q, with a control character that is part of the name: remove it before the first start", name[0], name[1]))
+		}
+	}
+	if cfg.DNS == "" && cfg.DNSNamespaces != "" {
+		warnings = append(warnings, fmt.Sprintf("dns-namespaces is %q, but dns is empty, so DNS is off: name its port, such as --dns :8600", cfg.DNSNamespaces))
+	}
+	proxies, _ := access.ParsePrefixes(cfg.TrustedProxies) // Validate reports the error
+	for _, network := range proxies {
+		if network.Bits() == 0 {
+			warnings = append(warnings, fmt.Sprintf("trusted-proxies has %s, so every client can claim any address: name only the addresses of the proxies", network))
 		}
 	}
 	return warnings
