@@ -24,6 +24,9 @@ nacos() {
     at_nacos checks set db -n shop --type none --cluster east
 }
 
+# wrong_password_fails: checks the function login of the page.
+wrong_password_fails() { mkdir wrong && (cd wrong && printf wrong >password && ! login "$OLD"); }
+
 # import_users: does what `rollcall user import` does with a real Nacos.
 import_users() { rollcall user add nacos --role admin --password-file password; }
 
