@@ -45,6 +45,12 @@ type Refused struct {
 	Count      int       `json:"count"`
 }
 
+// Refusal is an item of GET /rollcall/v1/refusals: a caller that one node has refused.
+type Refusal struct {
+	Node string `json:"node"`
+	Refused
+}
+
 // Session is the answer to GET /rollcall/v1/session.
 type Session struct {
 	User        string   `json:"user"` // empty: no login

@@ -86,6 +86,8 @@ const (
 	ProblemCheckUnreachable   ProblemCode = "check-unreachable"
 	ProblemCheckDisputed      ProblemCode = "check-disputed"
 	ProblemOldDrain           ProblemCode = "old-drain"
+	ProblemDNSName            ProblemCode = "dns-name"
+	ProblemDNSNamespace       ProblemCode = "dns-namespace"
 	ProblemLocalSwitch        ProblemCode = "local-switch"
 	ProblemMixedVersions      ProblemCode = "mixed-versions"
 )

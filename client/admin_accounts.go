@@ -126,3 +126,9 @@ func (c *Admin) ReplaceKey(ctx context.Context, now bool) error {
 func (c *Admin) Refused(ctx context.Context) (list []api.Refused, err error) {
 	return list, c.call(ctx, http.MethodGet, "/rollcall/v1/refused", nil, &list)
 }
+
+// Refusals returns the callers that all nodes have refused. Nodes of an earlier release are missing in
+// the list, and lack the route; see [LacksRoute] and [Admin.Refused].
+func (c *Admin) Refusals(ctx context.Context) (api.List[api.Refusal], error) {
+	return callAPI[api.List[api.Refusal]](ctx, c, http.MethodGet, "refusals", nil, nil)
+}

@@ -33,6 +33,13 @@ func (n *Node) serveDNS(metrics prometheus.Registerer) (err error) {
 	return nil
 }
 
+func (n *Node) dnsTroubles() dnsapi.Troubles {
+	if n.dns == nil {
+		return dnsapi.Troubles{}
+	}
+	return n.dns.Troubles()
+}
+
 // canListenForDNS returns an error if the setting names an address of another machine.
 func (c Config) canListenForDNS() error {
 	host, _, _ := net.SplitHostPort(c.DNS)

@@ -13,6 +13,7 @@ import (
 	"github.com/miekg/dns"
 	"github.com/stretchr/testify/require"
 
+	"rollcall/client"
 	"rollcall/naming"
 )
 
@@ -172,4 +173,39 @@ func askMany(b *testing.B, address string, records byte) (took time.Duration, qu
 	}
 	wg.Wait()
 	return time.Since(start), clients * each
+}
+
+func TestDNS_StatusShowsNamesThatFail(t *testing.T) {
+	cfg := dnsConfig(t)
+	cfg.DNSNamespaces = "public,pord,Dev"
+	n := runNode(t, cfg)
+	admin, err := client.NewAdmin(n.HTTPAddr(), "", "test")
+	require.NoError(t, err)
+	problems := func() (out []string) {
+		o, _, err := admin.Overview(t.Context())
+		require.NoError(t, err)
+		for _, p := range o.Problems {
+			require.NotEmpty(t, p.Remedy)
+			out = append(out, string(p.Code)+" "+p.Text)
+		}
+		return out
+	}
+	require.Empty(t, problems())
+
+	one := naming.NewInstance("127.0.0.2", 80)
+	key := func(namespace, name string) naming.ServiceKey {
+		return naming.ServiceKey{Namespace: namespace, Group: naming.DefaultGroup, Name: name}
+	}
+	for _, k := range []naming.ServiceKey{key("public", "orders"), key("public", "Orders"), key("dev", "cart")} {
+		require.NoError(t, n.registry.Register(t.Context(), k, "1", &one))
+	}
+	wait(t, func() bool { return len(problems()) == 2 })
+	require.Equal(t, []string{
+		"dns-name Orders: its DNS name fails, because DEFAULT_GROUP@@orders has the same one",
+		"dns-namespace --dns-namespaces has Dev, which has had no service; dev differs only in letter case",
+	}, problems())
+
+	require.NoError(t, n.registry.Deregister(t.Context(), key("public", "Orders"), "1", one.Key()))
+	require.NoError(t, n.registry.Register(t.Context(), key("Dev", "cart"), "1", &one))
+	wait(t, func() bool { return len(problems()) == 0 })
 }

@@ -162,6 +162,9 @@ func (t *tool) nodeClient(c *cobra.Command, args []string) (*client.Admin, error
 	}
 	// A proxy or a mapped port can put another node behind the address.
 	if nodes, err = cl.Nodes(c.Context()); err != nil {
+		if !target.Self && client.Lasting(err) {
+			err = fmt.Errorf("%w\nthis command calls that node itself: without a login, run it on the machine of %s with that node's data folder", err, target.Name)
+		}
 		return nil, fmt.Errorf("node %s: %w", target.Name, err)
 	}
 	if found, _ := t.findNode(nodes, nil); found.Name != target.Name || found.Cluster != target.Cluster {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,7 +14,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/address"
 	"rollcall/server/access"
 )
 
@@ -263,35 +263,56 @@ permission. Nodes with --auth observe have served them: when the list stays empt
 	return c
 }
 
-// report prints the refused callers of all nodes. The operator's token counts at one node only.
-func (t *tool) report(c *cobra.Command) error {
-	nodes, err := t.nodes(c)
+// refusals returns the refused callers of all nodes, and an error for each node that is missing. A node of
+// an earlier release answers no other node, so it is called directly, where the operator's token does not count.
+func (t *tool) refusals(c *cobra.Command) (all []api.Refusal, missing []error, err error) {
+	cl, err := t.client()
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	type refused struct {
-		Node string `json:"node"`
-		api.Refused
+	list, err := cl.Refusals(c.Context())
+	earlier := client.LacksRoute(err)
+	if !earlier && (err != nil || len(list.Missing) == 0) {
+		return list.Items, nil, err
 	}
-	all := []refused{}
-	var missing []error
-	at, _ := address.Parse(t.server) // nodes has checked it
-	for _, n := range nodes {
-		other := *t
-		if !n.Self {
-			other.server = at.Scheme + "://" + n.Address
-		}
-		var found []api.Refused
-		cl, err := other.client()
-		if err == nil {
-			found, err = cl.Refused(c.Context())
-		}
+	nodes, err := cl.Nodes(c.Context())
+	if err != nil {
+		return nil, nil, err
+	}
+	if earlier {
+		list.Missing = namesOf(nodes, func(n api.NodeState) string { return n.Name })
+	}
+	all = append([]api.Refusal{}, list.Items...)
+	for _, name := range list.Missing {
+		found, err := t.refusedAt(c.Context(), cl, nodes, name)
 		if err != nil {
-			missing = append(missing, fmt.Errorf("node %s is missing in the report: %w", n.Name, err))
+			missing = append(missing, fmt.Errorf("node %s is missing in the report: %w", name, err))
 		}
 		for _, r := range found {
-			all = append(all, refused{n.Name, r})
+			all = append(all, api.Refusal{Node: name, Refused: r})
 		}
+	}
+	return all, missing, nil
+}
+
+// refusedAt calls the node with a name. cl is the client of the node that has listed the nodes.
+func (t *tool) refusedAt(ctx context.Context, cl *client.Admin, nodes []api.NodeState, name string) (_ []api.Refused, err error) {
+	switch at := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == name }); {
+	case at < 0 || !nodes[at].Self && nodes[at].Address == "":
+		return nil, errors.New("it does not answer; see `rollcall node list`")
+	case !nodes[at].Self:
+		if cl, err = t.clientOf(ctx, t.addressOf(nodes[at])); err != nil {
+			return nil, err
+		}
+	}
+	return cl.Refused(ctx)
+}
+
+// report prints the refused callers of all nodes.
+func (t *tool) report(c *cobra.Command) error {
+	all, missing, err := t.refusals(c)
+	if err != nil {
+		return err
 	}
 	err = t.print(c.OutOrStdout(), all, func(w io.Writer) {
 		_, _ = fmt.Fprintln(w, "LAST\tCOUNT\tSINCE\tADDRESS\tCLIENT\tUSER\tREASON\tPERMISSION\tSERVICE\tNODE")

@@ -9,6 +9,7 @@ func overviewRoutes() []route {
 	return []route{
 		call("GET", "overview", access.ReadOperator, "Problems with their remedies, counts, nodes, and the largest users; needs no quorum", getOverview, anytime),
 		call("GET", "activity", access.ReadOperator, "Rate of changes and delay of pushes of this node in the last 15 minutes", getActivity, anytime),
+		call("GET", "refusals", access.ReadOperator, "Callers that any node refused, or would refuse if it did not only observe", listRefusals, anytime),
 	}
 }
 
@@ -18,4 +19,8 @@ func getOverview(q *request, _, _ none) (api.Overview, error) {
 
 func getActivity(q *request, _, _ none) (api.Activity, error) {
 	return q.Backend.Activity.Report(), nil
+}
+
+func listRefusals(q *request, _, _ none) (api.List[api.Refusal], error) {
+	return q.Backend.Refusals.List(q.Context()), nil
 }

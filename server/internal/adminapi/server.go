@@ -41,6 +41,7 @@ type Backend struct {
 	Clients       *callers.Directory
 	Accounts      *access.Guard
 	Overview      *overview.Reporter
+	Refusals      *overview.Refusals
 	Activity      *activity.Recorder
 	Explainer     *explain.Explainer
 	Operator      Operator

@@ -48,6 +48,9 @@ func (f *fixture) Ready() error                             { return f.starting 
 func (f *fixture) ListsReady() error                        { return f.returning }
 func (f *fixture) Search(naming.Search) []naming.ServiceKey { return nil }
 
+func (f *fixture) Namespaces() []naming.Namespace   { return []naming.Namespace{{ID: "dev"}} }
+func (f *fixture) NamespacesWithServices() []string { return nil }
+
 func (f *fixture) Populated(k naming.ServiceKey) bool {
 	s, _ := f.Service(k)
 	return len(s.Instances) > 0

@@ -38,6 +38,8 @@ type index struct {
 	names    *btree.BTreeG[entry]
 	services map[naming.ServiceKey]struct{}
 	empty    map[naming.ServiceKey]struct{} // of services; they expire without a notice
+	shared   map[string]struct{}            // paths of several services
+	used     map[string]bool                // namespaces that have had a service
 }
 
 func newIndex(registry Registry, namespaces []string, log *slog.Logger) *index {
@@ -45,6 +47,7 @@ func newIndex(registry Registry, namespaces []string, log *slog.Logger) *index {
 	return &index{
 		registry: registry, namespaces: namespaces, log: log, names: btree.NewG(degree, entry.before),
 		services: make(map[naming.ServiceKey]struct{}), empty: make(map[naming.ServiceKey]struct{}),
+		shared: make(map[string]struct{}), used: make(map[string]bool),
 	}
 }
 
@@ -73,10 +76,10 @@ func (x *index) store(k naming.ServiceKey) (other *naming.ServiceKey) {
 	switch _, indexed := x.services[k]; {
 	case listed && !indexed:
 		own := naming.ServiceKey{Namespace: strings.Clone(k.Namespace), Group: strings.Clone(k.Group), Name: strings.Clone(k.Name)}
-		x.services[own] = struct{}{}
+		x.services[own], x.used[own.Namespace] = struct{}{}, true
 		for _, path := range pathsOf(k) {
 			if others, _ := x.findLocked(path); others != nil {
-				other = &others[0]
+				other, x.shared[path] = &others[0], struct{}{}
 			}
 			x.names.ReplaceOrInsert(entry{path, &own})
 		}
@@ -84,6 +87,9 @@ func (x *index) store(k naming.ServiceKey) (other *naming.ServiceKey) {
 		delete(x.services, k)
 		for _, path := range pathsOf(k) {
 			x.names.Delete(entry{path, new(k)})
+			if rest, _ := x.findLocked(path); len(rest) < 2 {
+				delete(x.shared, path)
+			}
 		}
 	}
 	return other

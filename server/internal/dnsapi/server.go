@@ -29,6 +29,8 @@ const (
 type Registry interface {
 	Ready() error
 	ListsReady() error
+	Namespaces() []naming.Namespace
+	NamespacesWithServices() []string
 	Search(q naming.Search) []naming.ServiceKey
 	Populated(svc naming.ServiceKey) bool
 	Service(svc naming.ServiceKey) (naming.Service, bool)
@@ -44,6 +46,7 @@ type Server struct {
 	self      netip.Addr
 	log       *slog.Logger
 	metrics   metrics
+	created   time.Time
 
 	tcp   net.Listener
 	udp   *net.UDPConn
@@ -65,7 +68,7 @@ func New(cfg Config, registry Registry, hasLeader func() bool, log *slog.Logger,
 	s := &Server{
 		registry: registry, hasLeader: hasLeader, index: newIndex(registry, cfg.Namespaces, log), ttl: uint32(cfg.TTL / time.Second),
 		self: tcp.Addr().(*net.TCPAddr).AddrPort().Addr().Unmap(), log: log, metrics: newMetrics(reg),
-		tcp: tcp, udp: udp, slots: make(chan struct{}, maxConnections),
+		tcp: tcp, udp: udp, slots: make(chan struct{}, maxConnections), created: time.Now(),
 	}
 	if s.self.IsUnspecified() {
 		s.self = cfg.Advertise
@@ -92,8 +95,10 @@ func (s *Server) Start() error {
 	}
 	s.wg.Go(s.accept)
 	s.wg.Go(func() {
+		warned := make(map[Unused]bool)
 		for s.pause(expireInterval) {
 			s.index.expire()
+			s.warnOfUnused(time.Now(), warned)
 		}
 	})
 	return nil

@@ -18,6 +18,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/checks"
+	"rollcall/server/internal/dnsapi"
 	"rollcall/server/internal/fanout"
 	"rollcall/server/registry"
 )
@@ -46,12 +47,13 @@ type share struct {
 	Checks        []checks.Trouble
 	Recovering    bool              // it shows no lists until clients had time to register again
 	Switches      map[string]string // its local values
+	DNS           dnsapi.Troubles
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
-func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, questions *fanout.Nodes) *Reporter {
+func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, dns func() dnsapi.Troubles, questions *fanout.Nodes) *Reporter {
 	return &Reporter{r, configs, nodes, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
-		return share{r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r)}, nil
+		return share{r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns()}, nil
 	}), fanout.Register(questions, "switches", func(context.Context, struct{}) (map[string]string, error) {
 		return localSwitches(r), nil
 	}), questions.Self()}
@@ -76,7 +78,7 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	o := verdict.Overview(nodes, slices.Concat(
 		stoppingSwitches(r.registry.SharedSwitches()),
 		limitProblems(r.nearLimits()), r.healthProblems(visible), checkProblems(troubles, visible), r.drainProblems(visible, time.Now()),
-		switchProblems(shares),
+		dnsProblems(shares, visible), switchProblems(shares),
 	))
 	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)
 	for _, n := range namespaces {

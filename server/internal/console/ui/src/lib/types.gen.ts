@@ -31,6 +31,7 @@ export interface Routes {
   'GET instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; size?: number; after?: string; consistent?: boolean }; body: undefined; result: ListOfInstance }
   'GET namespaces': { query: { size?: number; after?: string }; body: undefined; result: ListOfNamespace }
   'GET overview': { query: {  }; body: undefined; result: Overview }
+  'GET refusals': { query: {  }; body: undefined; result: ListOfRefusal }
   'GET service': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: Service }
   'GET services': { query: { namespace?: string; group?: string; q?: string; state?: string; sort?: string; consistent?: boolean; size?: number; after?: string }; body: undefined; result: ServiceList }
   'GET session': { query: {  }; body: undefined; result: Session }
@@ -762,6 +763,13 @@ export interface ListOfProbe {
   missing?: Array<string>
 }
 
+export interface ListOfRefusal {
+  items: Array<Refusal> | null
+  total: number
+  next?: string
+  missing?: Array<string>
+}
+
 export interface ListOfSubscriber {
   items: Array<Subscriber> | null
   total: number
@@ -922,6 +930,19 @@ export interface Publication {
   group: string
   service: string
   addresses: Array<string> | null
+}
+
+export interface Refusal {
+  node: string
+  user: string
+  address: string
+  agent: string
+  reason: string
+  permission: string
+  service: string
+  since: string
+  last: string
+  count: number
 }
 
 export interface Refused {

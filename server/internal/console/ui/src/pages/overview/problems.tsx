@@ -34,6 +34,8 @@ const titles = messages({
   'check-unreachable': ['Health checks reach nothing', '健康检查不可达'],
   'check-disputed': ['Nodes dispute a health check', '健康检查结果不一致'],
   'old-drain': ['Drained for a long time', '实例长时间摘流'],
+  'dns-name': ['Services share a DNS name', '多个服务的 DNS 名称相同'],
+  'dns-namespace': ['DNS serves a namespace without services', 'DNS 命名空间中没有服务'],
   'local-switch': ['A node has its own switch value', '节点使用本地开关值'],
   'mixed-versions': ['An upgrade is not finished', '升级尚未完成'],
 })
@@ -41,8 +43,8 @@ const titles = messages({
 function placeOf({ code, namespace = '', group = '', service }: Problem): string {
   if (service) return serviceLink({ namespace, group, service })
   if (code.endsWith('switch')) return href('settings', { tab: 'switches' })
-  if (code === 'limit') return href('settings', { tab: 'namespaces' })
-  return /^(protected|unhealthy|check|old)/.test(code) ? href('services', { sort: 'unhealthy' }) : href('nodes')
+  if (code === 'limit' || code === 'dns-namespace') return href('settings', { tab: 'namespaces' })
+  return /^(protected|unhealthy|check|old|dns)/.test(code) ? href('services', { sort: 'unhealthy' }) : href('nodes')
 }
 
 /** A problem with its remedy. Commands in the words of the server stand between backticks. */
