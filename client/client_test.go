@@ -168,8 +168,7 @@ func TestClient_PersistentInstances(t *testing.T) {
 	eachMode(t, func(t *testing.T, mode client.Mode) {
 		node := clienttest.Start(t)
 		c := dial(t, configIn(t, mode, node))
-		i := host(1)
-		i.Ephemeral = false
+		i := persistentHost(t)
 		require.NoError(t, c.Register(bounded(t), svc("ledger"), i))
 		require.NoError(t, c.Close())
 		c = dial(t, configIn(t, mode, node))
@@ -184,11 +183,26 @@ func TestClient_PersistentInstances(t *testing.T) {
 	})
 }
 
+func TestClient_RefusalAfterTheCallHasReturnedIsLogged(t *testing.T) {
+	t.Parallel()
+	node := clienttest.Start(t)
+	node.Stop(t)
+	cfg := config(t, node)
+	cfg.ConnectWait = 0
+	log := recordLog(&cfg)
+	c := dial(t, cfg)
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	require.ErrorIs(t, c.Register(ended, svc("s"), host(1)), context.Canceled)
+	node.Answer("InstanceRequest", 1, 403)
+	node.Restart(t)
+	log.await(t, "request refused and given up")
+}
+
 func TestClient_RefusedRegistrations(t *testing.T) {
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
-	p := host(1)
-	p.Ephemeral = false
+	p := persistentHost(t)
 	require.NoError(t, c.Register(bounded(t), svc("kind"), p))
 	err := c.Register(bounded(t), svc("kind"), host(2))
 	var refusal *client.ServerError

@@ -59,8 +59,7 @@ func TestDrain_ReturnsWhenNoCallerHasTheInstances(t *testing.T) {
 	eachMode(t, func(t *testing.T, mode client.Mode) {
 		node := clienttest.Start(t)
 		provider, caller := drainer(t, configIn(t, mode, node)), dial(t, config(t, node))
-		stays, v6 := host(3), naming.NewInstance("fd00::1", 80)
-		stays.Ephemeral = false
+		stays, v6 := persistentHost(t), naming.NewInstance("fd00::1", 80)
 		require.NoError(t, provider.RegisterBatch(bounded(t), svc("two"), []naming.Instance{host(2), v6}))
 		require.NoError(t, provider.Register(bounded(t), svc("unused"), host(1)))
 		require.NoError(t, provider.Register(bounded(t), svc("persistent"), stays))

@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"sync"
 	"testing"
 	"time"
@@ -82,6 +85,16 @@ func svc(name string) naming.ServiceKey {
 
 func host(n int) naming.Instance {
 	return naming.NewInstance(fmt.Sprintf("10.0.%d.%d", n/250, n%250+1), 80)
+}
+
+// persistentHost returns a persistent instance at an open port of this machine, because servers probe it.
+func persistentHost(t *testing.T) naming.Instance {
+	t.Helper()
+	web := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(web.Close)
+	i := naming.NewInstance("127.0.0.1", web.Listener.Addr().(*net.TCPAddr).Port)
+	i.Ephemeral = false
+	return i
 }
 
 func addresses(list []*naming.Instance) []string {

@@ -19,7 +19,8 @@ import (
 // or Close. It sends several instances of one service as one batch. Register blocks until a
 // server has accepted the instance. If ctx ends first, Register returns the error of ctx,
 // and the client still registers the instance as soon as it is connected. If the server
-// refuses it, the error is a [*ServerError], and the previous registration remains.
+// refuses it, the error is a [*ServerError], or is logged after the end of ctx, and the previous
+// registration remains.
 //
 // A persistent instance (Ephemeral false) remains until it is deregistered, by any client.
 // It is registered only once, and needs a connection.

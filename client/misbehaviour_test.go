@@ -146,8 +146,7 @@ func TestClient_ServersWithoutAbilities(t *testing.T) {
 	w := subscribed(t, c, svc("s"), naming.Filter{})
 	require.NoError(t, c.Register(bounded(t), svc("s"), host(1)))
 	w.await(host(1))
-	p := host(2)
-	p.Ephemeral = false
+	p := persistentHost(t)
 	require.NoError(t, c.Register(bounded(t), svc("ledger"), p))
 	require.Zero(t, node.Calls(wire.TypePersistentInstance))
 	list, err := c.Instances(bounded(t), svc("ledger"), naming.Filter{})

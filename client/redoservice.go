@@ -506,6 +506,9 @@ func (r *redoService) endLocked(conn connection, c redoCall, err error) {
 			if x.instances = x.acceptedInstances; !x.want {
 				x.instances, x.users = nil, 0
 			}
+			if len(x.waiters) == 0 { // no caller gets the error
+				r.log.Error("request refused and given up", "kind", x.key.kind, "service", x.key.svc.Grouped(), "err", err)
+			}
 		} else {
 			r.log.Warn("request refused, will retry", "kind", x.key.kind, "service", x.key.svc.Grouped(), "err", err)
 		}

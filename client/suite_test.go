@@ -151,13 +151,12 @@ func suite(t *testing.T, address string, mode client.Mode) {
 
 	t.Run("persistent", func(t *testing.T) {
 		c, s := newClient(t), name("persistent")
-		i := host(1)
-		i.Ephemeral = false
+		i := persistentHost(t)
 		require.NoError(t, c.Register(bounded(t), s, i))
-		await(t, c, s, naming.Filter{}, "10.0.0.2:80")
+		await(t, c, s, naming.Filter{}, i.Key().Address())
 		require.NoError(t, c.Close())
 		c = newClient(t)
-		await(t, c, s, naming.Filter{}, "10.0.0.2:80")
+		await(t, c, s, naming.Filter{}, i.Key().Address())
 		require.NoError(t, c.Deregister(bounded(t), s, i))
 		await(t, c, s, naming.Filter{})
 	})
