@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -73,8 +75,8 @@ func (r *redoService) leaving() map[naming.ServiceKey][]string {
 	defer r.mu.Unlock()
 	for svc, x := range r.items[kindRegistration] {
 		for _, i := range slices.Concat(x.instances, x.acceptedInstances) {
-			if !slices.Contains(r.drained[svc], i.Key().Address()) {
-				r.drained[svc] = append(r.drained[svc], i.Key().Address())
+			if !slices.Contains(r.drained[svc], hostPort(&i)) {
+				r.drained[svc] = append(r.drained[svc], hostPort(&i))
 			}
 		}
 	}
@@ -113,7 +115,7 @@ func (w *drainWait) done(ctx context.Context) bool {
 	default:
 		w.held = nil
 	}
-	drained := func(i *naming.Instance) bool { return slices.Contains(w.addresses, i.Key().Address()) }
+	drained := func(i *naming.Instance) bool { return slices.Contains(w.addresses, hostPort(i)) }
 	if own := c.local(w.svc, false); w.held == nil && own != nil && slices.ContainsFunc(own.Instances, drained) {
 		w.held = errors.New("the list of this client keeps an instance: see EmptyProtection, GracePeriod and the failover files")
 	}
@@ -173,3 +175,8 @@ func (w *drainWait) callers(h api.Holders, expiry time.Duration) error {
 }
 
 func callerName(c api.Caller) string { return c.IP + " " + c.App + " " + c.Agent + " at " + c.Node }
+
+// hostPort returns the address of an instance for net.Dial and for Rollcall's API: IPv6 in brackets.
+func hostPort(i *naming.Instance) string {
+	return net.JoinHostPort(naming.WithoutBrackets(i.IP), strconv.Itoa(i.Port))
+}

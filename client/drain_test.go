@@ -273,3 +273,16 @@ func TestDrain_WarnsOfAnEmptyList(t *testing.T) {
 	require.NoError(t, provider.Drain(bounded(t)))
 	require.Equal(t, 1, log.count("callers that ignore an empty list"))
 }
+
+// Without brackets, fd00::1:80 is an address of its own, which nobody holds.
+func TestDrain_WaitsForCallersOfAnIPv6Address(t *testing.T) {
+	t.Parallel()
+	for _, ip := range []string{"fd00::1", "[fd00::2]"} {
+		node := clienttest.Start(t)
+		provider, i := dial(t, config(t, node)), naming.NewInstance(ip, 80)
+		require.NoError(t, provider.Register(bounded(t), svc("s"), i))
+		subscribed(t, dial(t, config(t, node)), svc("s"), naming.Filter{}).await(i)
+		node.DelayPushes(time.Hour)
+		require.ErrorIs(t, drainFails(t, provider, "subscribers: 1"), context.DeadlineExceeded)
+	}
+}

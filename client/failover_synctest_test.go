@@ -81,7 +81,9 @@ func TestFailover_RestartReplacesOnlyOldFiles(t *testing.T) {
 func TestFailover_LateListGetsItsFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := startFailover(t, t.TempDir())
+		r.entry.mu.Lock()
 		r.entry.live = list(1, 9) // from the disk cache
+		r.entry.mu.Unlock()
 		time.Sleep(15 * time.Second)
 		require.NoDirExists(t, r.dir)
 		require.Equal(t, []int{1}, r.after(15*time.Second, 1))

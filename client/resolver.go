@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"net"
 	"net/url"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -159,7 +157,7 @@ func (r *serviceResolver) update(s Service) {
 	var state resolver.State
 	weights, before := make(map[string]*weight, len(t.sums)), 0.0
 	for n, i := range t.instances {
-		address := net.JoinHostPort(i.IP, strconv.Itoa(i.Port))
+		address := hostPort(i)
 		w := r.weights[address]
 		if w == nil {
 			w = &weight{changes: &r.changes}

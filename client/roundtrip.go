@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	"rollcall/naming"
@@ -54,7 +53,7 @@ func (t *roundTripper) RoundTrip(r *http.Request) (*http.Response, error) {
 			return nil, fmt.Errorf("send to %s: %w", svc.Grouped(), err)
 		}
 		out := r.Clone(r.Context())
-		out.URL.Host = net.JoinHostPort(i.IP, strconv.Itoa(i.Port))
+		out.URL.Host = hostPort(i)
 		if out.Host == "" {
 			out.Host = r.URL.Host
 		}
@@ -86,7 +85,7 @@ func (t *roundTripper) choose(r *http.Request, svc naming.ServiceKey, tried stri
 	}
 	if now := p.table(); now != nil && tried != "" {
 		others := slices.DeleteFunc(slices.Clone(now.instances), func(i *naming.Instance) bool {
-			return net.JoinHostPort(i.IP, strconv.Itoa(i.Port)) == tried
+			return hostPort(i) == tried
 		})
 		if i := newTable(others).pick(); i != nil {
 			return i, nil
