@@ -32,6 +32,7 @@ PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 win
 
 # The race detector links C.
 RACE := CGO_ENABLED=1 $(GO)
+RACE_PACKAGES := ./client ./consistency ./consistency/peernet ./distro ./internal/work ./push ./raftstore ./server/...
 
 UI := server/internal/console/ui
 
@@ -159,7 +160,7 @@ gate-lists: ## after a release: write the lists of the gate from LastRelease in 
 # Tests without concurrency are left out.
 .PHONY: race
 race: ## the packages with goroutines under the race detector
-	$(RACE) test -race -vet=off -skip 'BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate|^Test(Limit|Page|Publication)_|InSteps' $(GOTESTFLAGS) ./client ./cmd/rollcall ./consistency ./consistency/peernet ./distro ./push ./raftstore ./server/...
+	$(RACE) test -race -vet=off -skip 'BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate|^Test(Limit|Page|Publication)_|InSteps' $(GOTESTFLAGS) $(RACE_PACKAGES)
 
 # $(call twice,packages) runs tests of integration. One that passes only in its second run is listed as
 # FLAKY. More than three failures are not repeated.
@@ -189,11 +190,12 @@ test-console: build $(GOTESTSUM) $(UI)/node_modules ## the web console in Chromi
 console-screenshots: ## write the screenshots of the console into docs/images
 	ROLLCALL_TEST_IMAGES=$(CURDIR)/docs/images $(MAKE) test-console RUN=TestScreenshots
 
-# The second command runs the tests of one node on a build with the race detector.
+# The last command runs the tests of one node on a build with the race detector.
 .PHONY: test-long
 test-long: build simulate console-check test-deploy ## before a release: all of integration at full size, clients and chaos included, and simulations
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
 	ROLLCALL_LONG=1 $(MAKE) test-console
+	$(MAKE) race RACE_PACKAGES=./cmd/rollcall
 	cd integration && ROLLCALL_RACE=1 $(GO) test -count=1 -timeout 30m -run '^Test([A-Z][0-9]|SDK)' $(GOTESTFLAGS) .
 
 .PHONY: test-chaos
