@@ -177,8 +177,9 @@ test-cluster: build $(GOTESTSUM) ## real processes and whole clusters (RUN=regex
 	$(call twice,./...)
 
 .PHONY: test-manual
-test-manual: build ## the part of test-cluster that runs the shell blocks of README and docs (RUN=/page.md)
-	cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -parallel 12 -run '$(RUN)' $(GOTESTFLAGS) ./manual
+test-manual: export ROLLCALL_TEST_MANUAL := 1
+test-manual: build $(GOTESTSUM) ## the shell blocks of README and docs (RUN=/page.md)
+	$(call twice,./manual)
 
 .PHONY: test-console
 test-console: export ROLLCALL_TEST_CONSOLE := 1
@@ -194,7 +195,7 @@ console-screenshots: ## write the screenshots of the console into docs/images
 .PHONY: test-long
 test-long: build simulate console-check test-deploy ## before a release: all of integration at full size, clients and chaos included, and simulations
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
-	ROLLCALL_LONG=1 $(MAKE) test-console
+	ROLLCALL_LONG=1 $(MAKE) test-console test-manual
 	$(MAKE) race RACE_PACKAGES=./cmd/rollcall
 	cd integration && ROLLCALL_RACE=1 $(GO) test -count=1 -timeout 30m -run '^Test([A-Z][0-9]|SDK)' $(GOTESTFLAGS) .
 

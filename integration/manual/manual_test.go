@@ -25,10 +25,11 @@ func patience() <-chan time.Time {
 
 func TestManual(t *testing.T) {
 	t.Parallel()
-	binary := os.Getenv("ROLLCALL_BINARY")
-	if binary == "" {
+	if os.Getenv("ROLLCALL_TEST_MANUAL") == "" {
 		t.Skip("SKIP: make test-manual runs the pages")
 	}
+	binary := os.Getenv("ROLLCALL_BINARY")
+	require.FileExists(t, binary, "ROLLCALL_BINARY")
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	pages, err := filepath.Glob(root + "/docs/*.md")
