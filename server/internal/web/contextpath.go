@@ -133,11 +133,12 @@ func ToRoot(r *http.Request) string {
 	return strings.Repeat("../", min(strings.Count(SentPath(r), "/"), strings.Count(r.URL.Path, "/"))-1)
 }
 
-// otherContext returns the refusal of a path that would have a route with another context path, or nil.
-func (t *router) otherContext(r *http.Request) *Error {
+// otherContext returns the advice for a path that would have a route with another context path; empty: none.
+// A valid context path has no character that means something in HTML.
+func (t *router) otherContext(r *http.Request) string {
 	sent := SentPath(r)
 	if path.Clean(sent) != sent || strings.Contains(strings.ToUpper(r.URL.RawPath), "%2F") {
-		return nil
+		return ""
 	}
 	for n := range min(len(sent), maxContextPath+1) {
 		if !beginsWith(sent[n:], nacosNames()) {
@@ -145,11 +146,11 @@ func (t *router) otherContext(r *http.Request) *Error {
 		}
 		wanted, err := ParseContextPath(sent[:n+1])
 		if err != nil || wanted.IsDefault() || wanted == t.context {
-			return nil //nolint:nilerr // no setting would give the path a route
+			return ""
 		}
 		if _, pattern := t.mux.Handler(&http.Request{URL: &url.URL{Path: address.DefaultPath + sent[n:]}}); pattern != "" {
-			return NewError(http.StatusNotFound, fmt.Sprintf("This node has the context path %s, not %s: set the client's contextPath to %[1]s, or start the node with --context-path %[2]s", t.context, wanted))
+			return fmt.Sprintf("This node has the context path %s, not %s: set the client's contextPath to %[1]s, or start the node with --context-path %[2]s", t.context, wanted)
 		}
 	}
-	return nil
+	return ""
 }

@@ -130,8 +130,8 @@ func (t *router) check(r *http.Request, p access.Permission) *Error {
 
 func (t *router) unrouted(w http.ResponseWriter, r *http.Request, methods []string) {
 	if len(methods) == 0 {
-		if refusal := t.otherContext(r); refusal != nil {
-			refusal.Write(w, r)
+		if advice := t.otherContext(r); advice != "" {
+			notFound(w, advice)
 			return
 		}
 	}
@@ -145,11 +145,16 @@ func (t *router) unrouted(w http.ResponseWriter, r *http.Request, methods []stri
 		if t.paths["/console"] != nil {
 			console = "its web console at /console/, "
 		}
-		Write(w, http.StatusNotFound, "text/html;charset=utf-8", []byte("<!doctype html><title>404</title>Not found. Rollcall serves "+console+
-			"the naming API under "+t.context.String()+" (see --context-path), its description at /openapi.yaml, and /livez, /readyz and /metrics.\n"))
+		notFound(w, "Rollcall serves "+console+
+			"the naming API under "+t.context.String()+" (see --context-path), its description at /openapi.yaml, and /livez, /readyz and /metrics.")
 		return
 	}
 	RefuseMethod(w, r, Allow(methods))
+}
+
+// notFound answers with a page, as Nacos does outside its context path. The advice is HTML.
+func notFound(w http.ResponseWriter, advice string) {
+	Write(w, http.StatusNotFound, "text/html;charset=utf-8", []byte("<!doctype html><title>404</title>Not found. "+advice+"\n"))
 }
 
 // Allow returns the header Allow for a path with these methods, in the order of Nacos.
