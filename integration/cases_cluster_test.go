@@ -170,6 +170,7 @@ func TestC151_MemberMarkedDown(t *testing.T) {
 }
 
 func TestC153_Growing(t *testing.T) {
+	long(t)
 	t.Parallel()
 	c := StartCluster(t, 3)
 	f := StartFleet(t, c.Nodes)

@@ -190,6 +190,7 @@ func TestC167_NoQuorum(t *testing.T) {
 }
 
 func TestC169_RemovedVoterCallsNoElections(t *testing.T) {
+	long(t)
 	t.Parallel()
 	network := StartNetwork(t)
 	c := StartCluster(t, 3, network.On())

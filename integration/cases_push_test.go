@@ -182,6 +182,7 @@ func TestC119_OldPushMustNotOverwriteNew(t *testing.T) {
 }
 
 func TestC121_UDPSubscriberLivesByPolling(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := sharedNode(t)
 	s, polled := newService(t), newService(t)
