@@ -20,7 +20,7 @@ import (
 
 func appKey() client.ConfigKey { return client.ConfigKey{Group: naming.DefaultGroup, DataID: "app"} }
 
-// withCopy returns settings whose folder has a copy of appKey with the content "saved". The node has it too.
+// withCopy publishes the content "saved" as appKey, and returns settings with a CacheDir that contains it.
 func withCopy(t *testing.T, node *clienttest.Node) client.Config {
 	t.Helper()
 	cfg := config(t, node)
@@ -137,7 +137,7 @@ func TestConfig_DamagedCopyIsNotUsed(t *testing.T) {
 	}
 }
 
-// The application got no error, so a later refusal must not end what it has asked for.
+// A watch or subscription that started from disk has returned no error, so it must survive a later refusal.
 func TestRedo_RefusalAfterAStartFromDiskIsRepeated(t *testing.T) {
 	t.Parallel()
 	node := clienttest.Start(t)

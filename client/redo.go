@@ -51,8 +51,8 @@ func (s *redoState) register() step {
 	return s.changed()
 }
 
-// keep follows a success that the application got without a server. Nobody would get the error of a
-// refusal, so the call is repeated after one.
+// keep makes the item retry after a refusal instead of giving up. It is for items that started from local
+// data: their call has returned already, so no caller would receive the error.
 func (s *redoState) keep() { s.accepted = s.rev }
 
 // deregister follows a deregistration by the application.

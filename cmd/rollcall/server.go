@@ -99,8 +99,8 @@ func serve(c *cobra.Command, cfg server.Config, warnings []string) error {
 // lostClusterInterval is the time after which warnOfLostCluster repeats itself.
 const lostClusterInterval = 5 * time.Minute
 
-// warnOfLostCluster logs a text, unless it is empty, now and then repeatedly until stop is called. It is an
-// error, which no log level hides, because such a node looks healthy in every other way.
+// warnOfLostCluster logs a non-empty text at once and periodically, until stop is called. It uses the level
+// error, which cannot be hidden, because such a node looks healthy in every other way.
 func warnOfLostCluster(log *slog.Logger, text string) (stop func()) {
 	if text == "" {
 		return func() {}

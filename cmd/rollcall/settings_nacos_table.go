@@ -3,7 +3,7 @@ package main
 // nacosSetting is a setting of Nacos, or several with the same advice. docs/nacos-settings.md has all of them.
 type nacosSetting struct {
 	variables  string // of Nacos's container image, separated by blanks
-	generic    string // further variables, whose names other programs or Kubernetes use too
+	generic    string // variables with common names, which alone do not indicate Nacos
 	properties string
 	advice     string
 	// translate returns our settings for the value of a variable; none: the value is invalid, or needs none.
