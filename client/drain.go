@@ -25,9 +25,9 @@ const defaultDrainWait = 12 * time.Second
 // list. Subscriptions and persistent instances remain. If the server does not name the callers, as Nacos,
 // Drain waits for [Config.DrainWait] instead.
 //
-// The error names callers that remain at the end of ctx, or left without acknowledging. Other errors are a [*ServerError] for a refused
-// deregistration, [ErrClosed], and [ErrNotConnected] if the client was without its connection at some time.
-// After an error, another call waits for the same instances.
+// The error names callers that remain at the end of ctx, or left without acknowledging. Other errors
+// are a [*ServerError] for a refused deregistration, [ErrClosed], and [ErrNotConnected] if the client was
+// without its connection at some time. After an error, another call waits for the same instances.
 func (c *Client) Drain(ctx context.Context) error {
 	if c.closing.Err() != nil {
 		return fmt.Errorf("drain: %w", ErrClosed)
@@ -58,8 +58,8 @@ func (c *Client) Drain(ctx context.Context) error {
 	for _, w := range waits {
 		errs = append(errs, fmt.Errorf("drain %s: %w: %w", w.svc.Grouped(), w.held, cmp.Or(context.Cause(ctx), ErrClosed)))
 	}
-	if len(errs) == 0 && len(leaving) > 0 && (conn == nil || conn.state().ctx.Err() != nil) {
-		return fmt.Errorf("drain: %w for some time: callers that lost their connection too may have the instances", ErrNotConnected)
+	if len(leaving) > 0 && (conn == nil || conn.state().ctx.Err() != nil) {
+		errs = append(errs, fmt.Errorf("drain: %w for some time: callers that lost their connection too may have the instances", ErrNotConnected))
 	}
 	if len(errs) == 0 {
 		c.redo.mu.Lock()
