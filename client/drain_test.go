@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -285,4 +286,26 @@ func TestDrain_WaitsForCallersOfAnIPv6Address(t *testing.T) {
 		node.DelayPushes(time.Hour)
 		require.ErrorIs(t, drainFails(t, provider, "subscribers: 1"), context.DeadlineExceeded)
 	}
+}
+
+func TestDrain_CallerLostWithTheOwnConnection_ReportsBoth(t *testing.T) {
+	t.Parallel()
+	node := clienttest.Start(t)
+	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: node.Addr()})
+	var questions atomic.Int32
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if questions.Add(1) == 2 { // the first answer has named the caller
+			node.Drop()
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	t.Cleanup(web.Close)
+	cfg := configOf(t, web.URL)
+	cfg.GRPCOffset += node.Port() - web.Listener.Addr().(*net.TCPAddr).Port
+	provider := drainer(t, cfg)
+	subscribed(t, dial(t, config(t, node)), svc("s"), naming.Filter{}).await(host(1))
+	node.DelayPushes(time.Hour)
+	err := provider.Drain(bounded(t))
+	require.ErrorIs(t, err, client.ErrNotConnected)
+	require.ErrorContains(t, err, "left without acknowledging")
 }
