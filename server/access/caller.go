@@ -22,6 +22,8 @@ type Caller struct {
 	known   atomic.Pointer[rights]
 }
 
+func (c *Caller) expired() bool { return !c.expires.IsZero() && time.Now().After(c.expires) }
+
 func (c *Caller) rights() *rights {
 	change := c.changes.Load() // before reading: a change meanwhile makes them outdated again
 	if r := c.known.Load(); r != nil && r.change == change {

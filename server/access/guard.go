@@ -142,13 +142,14 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 	return g
 }
 
-// Start starts the care for the keys.
+// Start starts the care for the keys and the remembered logins.
 func (g *Guard) Start() error {
 	g.wg.Go(g.careForKeys)
+	g.wg.Go(g.forgetLogins)
 	return nil
 }
 
-// Close waits for the goroutine of the guard.
+// Close waits for the goroutines of the guard.
 func (g *Guard) Close() error {
 	g.cancel()
 	g.wg.Wait()
@@ -213,10 +214,29 @@ func (g *Guard) byToken(token, from string) *Caller {
 			g.logins.Add(token, c)
 		}
 	}
-	if !c.expires.IsZero() && time.Now().After(c.expires) {
+	if c.expired() {
 		return g.refused(errExpired)
 	}
 	return c
+}
+
+// forgetLogins drops expired tokens and removed secrets from the cache each minute. Clients
+// renew their tokens, so it would otherwise fill up with those.
+func (g *Guard) forgetLogins() {
+	ticker := time.NewTicker(time.Minute)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-g.ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		for _, token := range g.logins.Keys() {
+			if c, ok := g.logins.Peek(token); ok && (c.expired() || c.expires.IsZero() && !c.rights().why.Known) {
+				g.logins.Remove(token)
+			}
+		}
+	}
 }
 
 func (g *Guard) byPassword(ctx context.Context, name, password, from string) *Caller {

@@ -124,3 +124,31 @@ func TestGuard_RefusedLoginsAreSlowed(t *testing.T) {
 		require.Equal(t, time.Second, time.Since(began))
 	})
 }
+
+// Each login makes a new token, and the cache has room for 100,000.
+func TestGuard_ForgetsEndedLogins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		router := consistency.NewRouter(storetest.NewFake(), storetest.NewFake())
+		g := guardOf(t, router, network(t, peernet.NewSecret()), func(c *Config) { c.TokenTTL = time.Minute })
+		require.NoError(t, g.Start())
+		defer func() { require.NoError(t, g.Close()) }()
+		require.NoError(t, g.ImportUser(t.Context(), "anna", cheap(t, "x"), RoleWriter))
+		secret, err := g.AddSecret(t.Context(), "anna")
+		require.NoError(t, err)
+		token, err := g.Login(t.Context(), "anna", "x", elsewhere)
+		require.NoError(t, err)
+		require.Empty(t, g.with(t, Credentials{Token: secret}))
+		require.Empty(t, g.with(t, Credentials{Token: token.Text}))
+
+		time.Sleep(time.Minute + time.Second)
+		require.ElementsMatch(t, []string{secret, token.Text}, g.logins.Keys())
+		time.Sleep(2 * time.Minute)
+		require.Equal(t, []string{secret}, g.logins.Keys())
+		require.Equal(t, errExpired.Text, g.with(t, Credentials{Token: token.Text}))
+
+		require.NoError(t, g.DeleteUser(t.Context(), "anna"))
+		time.Sleep(2 * time.Minute)
+		require.Empty(t, g.logins.Keys())
+		require.NotEmpty(t, g.with(t, Credentials{Token: secret}))
+	})
+}
