@@ -74,7 +74,7 @@ func TestNode_Serves(t *testing.T) {
 	require.Equal(t, 200, status)
 	for _, name := range []string{
 		"rollcall_services 2", "rollcall_instances 2", "rollcall_subscriptions 0", "rollcall_connections 0",
-		"rollcall_connections_ejected_total 0", "go_goroutines", "process_resident_memory_bytes",
+		"rollcall_connections_ejected_total 0", "go_goroutines", "go_gc_heap_live_bytes", "process_resident_memory_bytes",
 	} {
 		require.Contains(t, body, name)
 	}
