@@ -21,6 +21,7 @@ BENCHTIME ?= 1s
 BENCH ?= .
 FUZZTIME ?= 1m
 CHAOS ?= 10m
+SOAK ?= 60m
 SEED ?=
 # Arguments of the server that `make run` starts.
 ARGS ?=
@@ -203,6 +204,12 @@ test-long: build simulate console-check test-deploy ## before a release: all of 
 test-chaos: build ## the part of test-long that makes random faults for CHAOS (10m); SEED=n repeats the choices of a run
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_TEST_CHAOS=$(CHAOS) ROLLCALL_TEST_SEED=$(SEED) ROLLCALL_BINARY=$(CURDIR)/bin/rollcall \
 	  $(GO) test -count=1 -v -timeout 0 -run '^TestChaos$$' .
+
+.PHONY: soak
+soak: build ## three nodes under a steady mix for SOAK (60m); fails on growth, and draws it in bin/soak
+	rm -rf bin/soak
+	cd integration && ROLLCALL_TEST_SOAK='$(or $(SOAK),60m)' ROLLCALL_TEST_SOAK_DIR=$(CURDIR)/bin/soak ROLLCALL_BINARY=$(CURDIR)/bin/rollcall \
+	  $(GO) test -count=1 -v -timeout 0 -run '^TestSoak$$' ./soak
 
 .PHONY: test-clients
 test-clients: build ## the part of test-long with unmodified clients in their own runtimes

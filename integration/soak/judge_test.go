@@ -1,0 +1,109 @@
+package soak
+
+import (
+	"math"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// hourOf returns the samples of an hour. A value of NaN is a missing sample.
+func hourOf(q quantity, value func(minute float64) float64) *series {
+	s := &series{quantity: q, node: "n1"}
+	for at := sampleInterval; at < time.Hour; at += sampleInterval {
+		if v := value(at.Minutes()); !math.IsNaN(v) {
+			s.points = append(s.points, point{at, v})
+		}
+	}
+	return s
+}
+
+// from returns a value from a minute on, and 0 before it.
+func from(start, minute, value float64) float64 {
+	if minute < start {
+		return 0
+	}
+	return value
+}
+
+func TestJudge_Series(t *testing.T) {
+	heap, disk := quantities()[0], quantities()[4]
+	random := rand.New(rand.NewPCG(1, 2))
+	noise := func() float64 { return 5 * random.Float64() }
+	saw := func(minute float64) float64 { return 16 * math.Mod(minute, 7) / 7 }
+	for _, c := range []struct {
+		name      string
+		quantity  quantity
+		restarted bool
+		value     func(minute float64) float64
+		want      string // in the error; empty: none
+	}{
+		{"flat", heap, false, func(float64) float64 { return 30 }, ""},
+		{"noisy", heap, false, func(float64) float64 { return 30 + noise() }, ""},
+		{"sawtooth", heap, false, func(m float64) float64 { return 30 + saw(m) }, ""},
+		{"growth in the warm-up", heap, false, func(m float64) float64 { return 3 * min(m, 10) }, ""},
+		{"falling", heap, false, func(m float64) float64 { return 100 - m }, ""},
+		{"burst at the end", heap, false, func(m float64) float64 { return 30 + from(57, m, 50) }, ""},
+		{"within the share", heap, false, func(m float64) float64 { return 1000 + m/2 }, ""},
+		{
+			"slow leak", heap, false, func(m float64) float64 { return 30 + m/25 },
+			"n1, live heap (MB) has grown: floor 30.5 in minutes 10.0 to 26.7, floor 31.8 in minutes 43.3 to 60.0: +1.3, tolerance 1.0",
+		},
+		{"leak below noise", heap, false, func(m float64) float64 { return 30 + m/20 + noise() }, "has grown"},
+		{"leak below a sawtooth", heap, false, func(m float64) float64 { return 30 + m/10 + saw(m) }, "has grown"},
+		{"step", heap, false, func(m float64) float64 { return 30 + from(30, m, 2) }, "has grown"},
+		{"late leak", heap, false, func(m float64) float64 { return 30 + from(50, m, m-50) }, "has grown: maximum 30.0 in minutes 10.0 to 35.0"},
+		{"samples end", heap, false, func(m float64) float64 { return 30 + from(54, m, math.NaN()) }, "0 samples in minutes 55.0 to 60.0"},
+		{"memory of a restarted node", heap, true, func(m float64) float64 { return m }, ""},
+		{"disk of a restarted node", disk, true, func(m float64) float64 { return 60 + m }, "data folder (MB) has grown"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := hourOf(c.quantity, c.value)
+			s.restarted = c.restarted
+			figures, err := s.judge(judged(time.Hour))
+			if c.want != "" {
+				require.ErrorContains(t, err, c.want)
+				return
+			}
+			require.NoError(t, err)
+			require.Contains(t, figures, "n1, "+c.quantity.name)
+		})
+	}
+}
+
+func TestJudge_WarmUp(t *testing.T) {
+	for length, want := range map[time.Duration]time.Duration{30 * time.Minute: 5 * time.Minute, time.Hour: 10 * time.Minute, 24 * time.Hour: 10 * time.Minute} {
+		require.Equal(t, period{want, length}, judged(length))
+	}
+}
+
+func TestJudge_Rounds(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		succeeds func(second int) bool
+		want     string
+	}{
+		{"all", func(int) bool { return true }, ""},
+		{"a busy machine", func(s int) bool { return s%5 != 0 }, ""},
+		{"none in the warm-up", func(s int) bool { return s >= 600 }, ""},
+		{"none", func(int) bool { return false }, "0 of 1000 rounds have succeeded in minutes 10.0 to 26.7, and 750 must"},
+		{"half", func(s int) bool { return s%2 == 0 }, "500 of 1000"},
+		{"none in the last five minutes", func(s int) bool { return s < 3300 }, "700 of 1000 rounds have succeeded in minutes 43.3 to 60.0"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var succeeded []time.Duration
+			for second := range 3600 {
+				if c.succeeds(second) {
+					succeeded = append(succeeded, time.Duration(second)*time.Second)
+				}
+			}
+			if err := judgeRounds(judged(time.Hour), time.Second, succeeded); c.want == "" {
+				require.NoError(t, err)
+			} else {
+				require.ErrorContains(t, err, c.want)
+			}
+		})
+	}
+}

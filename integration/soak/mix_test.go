@@ -1,0 +1,109 @@
+package soak
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"rollcall/client"
+)
+
+// maxRounds bounds the rounds of a part that run at once. Further ones are left out, and count as failed.
+const maxRounds = 64
+
+// round is one use of a feature. It returns nil only if it has seen the effect.
+type round func(context.Context) error
+
+// part is one feature in the mix.
+type part struct {
+	name     string
+	interval time.Duration
+	round    round
+
+	mu        sync.Mutex
+	succeeded []time.Duration // starts of the rounds
+	failed    int
+	lastErr   error
+}
+
+func (c *cluster) mix() []*part {
+	const second = time.Second
+	return []*part{
+		{name: "gRPC clients", interval: second, round: c.visit(client.ModeGRPC)},
+		{name: "HTTP clients", interval: 2 * second, round: c.visit(client.ModeHTTP)},
+		{name: "lost connections", interval: second, round: c.loseConnection},
+		{name: "expired heartbeats", interval: 2 * second, round: c.expire},
+		{name: "batches", interval: second, round: c.batch},
+		{name: "fuzzy watches", interval: 5 * second, round: c.fuzzyWatch},
+		{name: "persistent instances", interval: 2 * second, round: c.persist},
+		{name: "health checks", interval: 4 * second, round: c.check},
+		{name: "drains", interval: 4 * second, round: c.drain},
+		{name: "DNS", interval: second / 2, round: c.resolve},
+		{name: "listeners over gRPC", interval: 4 * second, round: c.listen(client.ModeGRPC)},
+		{name: "listeners over HTTP", interval: 4 * second, round: c.listen(client.ModeHTTP)},
+		{name: "small configurations", interval: second, round: c.publishSmall},
+		{name: "large configurations", interval: second, round: c.publishLarge},
+		{name: "settings", interval: second, round: c.changeSettings},
+		{name: "sessions", interval: 10 * second, round: c.logIn}, // rare: the nodes keep each ended one for an hour
+		{name: "users", interval: 10 * second, round: c.addUser},
+		{name: "console streams", interval: 2 * second, round: c.follow},
+		{name: "console pages", interval: 5 * second, round: c.browse},
+		{name: "metrics", interval: 2 * second, round: c.scrape},
+		{name: "backups", interval: 30 * second, round: c.backUp},
+	}
+}
+
+// run begins a round after each interval until the context ends, and waits for the last ones.
+func (p *part) run(ctx context.Context, start time.Time) {
+	var rounds sync.WaitGroup
+	defer rounds.Wait()
+	running := make(chan struct{}, maxRounds)
+	for due := p.interval; pause(ctx, due-time.Since(start)); due += p.interval {
+		select {
+		case running <- struct{}{}:
+			rounds.Go(func() {
+				p.record(due, p.round.once(ctx))
+				<-running
+			})
+		default:
+			p.record(due, errors.New("too many earlier rounds have not ended"))
+		}
+	}
+}
+
+// once runs a round to its end, also after the end of the context.
+func (r round) once(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	defer cancel()
+	return r(ctx)
+}
+
+func (p *part) record(at time.Duration, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err != nil {
+		p.failed, p.lastErr = p.failed+1, err
+		return
+	}
+	p.succeeded = append(p.succeeded, at)
+}
+
+func (p *part) counts() (succeeded, failed int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.succeeded), p.failed
+}
+
+// cleanUp repeats a removal while a node or the leader is missing. The data of a failed round would look
+// like a leak otherwise.
+func cleanUp(remove round) {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	_ = await(ctx, func() error {
+		if err := remove(ctx); err != nil && !client.Lasting(err) {
+			return err
+		}
+		return nil
+	})
+}
