@@ -36,7 +36,7 @@ func BenchmarkWrites(b *testing.B) {
 			}
 			run("store", func(b *testing.B) func(consistency.Publication) error {
 				b.Helper()
-				lead := storesOverTCP(b, nodes).leader(b)
+				lead := storesOverTCP(b, nodes, func(*Config) {}).leader(b)
 				return func(p consistency.Publication) error { return lead.Publish(b.Context(), p) }
 			})
 			run("bare", func(b *testing.B) func(consistency.Publication) error {
@@ -58,7 +58,7 @@ func BenchmarkWrites(b *testing.B) {
 	}
 }
 
-func storesOverTCP(b *testing.B, nodes int) *membership {
+func storesOverTCP(b testing.TB, nodes int, tune func(*Config)) *membership {
 	b.Helper()
 	m := &membership{nodes: make(map[string]*Store)}
 	b.TempDir() // its removal comes after the cleanup
@@ -68,13 +68,13 @@ func storesOverTCP(b *testing.B, nodes int) *membership {
 		}
 	})
 	for n := range nodes {
-		m.start(b, fmt.Sprint("n", n), b.TempDir(), nodes, func(*Config) {})
+		m.start(b, fmt.Sprint("n", n), b.TempDir(), nodes, tune)
 	}
 	return m
 }
 
 // leader waits for a leader that accepts writes.
-func (m *membership) leader(b *testing.B) *Store {
+func (m *membership) leader(b testing.TB) *Store {
 	b.Helper()
 	var lead *Store
 	require.Eventually(b, func() bool {
@@ -153,7 +153,7 @@ func batches(b *testing.B, bare *Bare) func(consistency.Publication) error {
 // BenchmarkFailover measures the time from the death of the leader to the next accepted
 // write, with three nodes.
 func BenchmarkFailover(b *testing.B) {
-	m := storesOverTCP(b, 3)
+	m := storesOverTCP(b, 3, func(*Config) {})
 	var took []time.Duration
 	for b.Loop() {
 		lead := m.leader(b)

@@ -64,8 +64,9 @@ func DefaultConfig() Config {
 }
 
 // leaseTimeout is the time without contact to a majority after which a leader steps
-// down.
-func (c *Config) leaseTimeout() time.Duration { return c.HeartbeatTimeout * 4 / 5 }
+// down. Reads do not rely on it, and no follower starts an election sooner, so it is as long as
+// the library allows: up to the timeouts of the only voter, which must be below HeartbeatTimeout.
+func (c *Config) leaseTimeout() time.Duration { return c.HeartbeatTimeout * 49 / 50 }
 
 // stallTimeout is the time after which a blocked disk write or log entry counts as a
 // stall.

@@ -67,7 +67,7 @@
 // # Timings
 //
 //	heartbeat timeout     500 ms   a follower starts an election after one to two of it
-//	  lease               4/5      a leader without a majority steps down
+//	  lease               49/50    a leader without a majority steps down
 //	  leader's timeouts   2 x      it sends a heartbeat every 100 to 200 ms
 //	  stall               4 x      a blocked disk write or log entry ends leadership
 //	  stale               10 x     a restarted node without a leader serves its old state
@@ -198,6 +198,8 @@
 //     nodes that swap addresses would need changes in the right order, and it changes the
 //     address of a running peer without a lock. The transport uses the current address from
 //     the membership, and the stored one if the membership does not know the server.
+//   - Heartbeats have their own connection to each follower. In the library's pool a pipeline would
+//     take it, and the next heartbeat would wait for a new connection and its handshake.
 //   - A request to a follower has at most 1 MB. The library bounds it only by its number of entries,
 //     and repeats a request that a slow link cannot carry within the timeout for ever.
 //   - After an error, entries for a follower wait until it answers a heartbeat. The library

@@ -21,8 +21,7 @@ import (
 )
 
 const (
-	// maxOperationBytes bounds one write. Raft sends heartbeats and entries over the
-	// same connections.
+	// maxOperationBytes bounds one write, for which all later ones wait.
 	maxOperationBytes = 1 << 20
 
 	// One request to a follower has at most maxAppendBytes, or one entry. The library reads

@@ -15,6 +15,10 @@ import (
 
 const dialTimeout = 3 * time.Second
 
+// heartbeatSuffix ends the address for heartbeats. The library pools connections by address, so
+// entries cannot take that of the heartbeats. A new one may take seconds on a busy machine.
+const heartbeatSuffix = "/heartbeats"
+
 // streams listens and dials for Raft's network transport. The library's own stream layer
 // advertises only IP addresses, and does not close its connections.
 type streams struct {
@@ -76,7 +80,7 @@ func (s *streams) Accept() (net.Conn, error) {
 
 // Dial connects to the server with the id in the address; see withID.
 func (s *streams) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	id, address, ok := strings.Cut(string(to), "/")
+	id, address, ok := strings.Cut(strings.TrimSuffix(string(to), heartbeatSuffix), "/")
 	if !ok {
 		id, address = "", id
 	}

@@ -53,15 +53,20 @@ func (t *peerTransport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAd
 }
 
 func (t *peerTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	heartbeat := args.PrevLogEntry == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0
+	address := t.address(id, to)
+	if heartbeat && t.s.streams != nil {
+		address += heartbeatSuffix
+	}
 	err := t.s.stalled()
 	if err == nil {
 		bound(args)
 		round := t.confirmations.round.Load()
-		if err = t.Transport.AppendEntries(id, t.address(id, to), args, resp); err == nil && resp.Success {
+		if err = t.Transport.AppendEntries(id, address, args, resp); err == nil && resp.Success {
 			t.confirmations.add(id, confirmation{args.Term, round})
 		}
 	}
-	if args.PrevLogEntry == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0 {
+	if heartbeat {
 		t.recordHeartbeat(id, err)
 	} else if err != nil {
 		t.awaitHeartbeat(id)

@@ -306,3 +306,28 @@ func TestStore_LeaderHasLongerTimeouts(t *testing.T) {
 	<-time.After(3 * old.cfg.HeartbeatTimeout)
 	require.Equal(t, leadFactor*old.cfg.HeartbeatTimeout, timeout(old))
 }
+
+// A pipeline takes a connection for good, and a node with a full connection tracking table gets no new one.
+func TestHeartbeats_NeedNoNewConnection(t *testing.T) {
+	t.Parallel()
+	m := storesOverTCP(t, 2, patient)
+	lead := m.leader(t)
+	confirm := func() {
+		for range 3 {
+			require.NoError(t, lead.confirmLeadership(lead.raft.CurrentTerm()))
+		}
+	}
+	confirm()
+	for _, s := range m.nodes {
+		if s == lead {
+			continue
+		}
+		require.NoError(t, s.streams.Listener.Close())
+		for range transportPool {
+			if p, err := lead.transport.AppendEntriesPipeline(s.id, raft.ServerAddress(s.Addr())); err == nil {
+				require.NoError(t, p.Close())
+			}
+		}
+	}
+	confirm()
+}
