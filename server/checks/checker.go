@@ -95,6 +95,7 @@ type Checker struct {
 
 	listeners []func(Notice) // set before Start
 	pacer     pacer
+	spacer    spacer
 	reviews   reviews
 	questions questions
 
@@ -122,6 +123,7 @@ func New(cfg Config, store Store, cluster Cluster, timers Timers, switches func(
 		questions: questions{open: make(map[batchKey]*batch)},
 		services:  make(map[naming.ServiceKey][]check), targets: newIndex(), deleting: make(map[naming.ServiceKey]bool), byState: make(stateCounts),
 	}
+	c.pacer.turnCh, c.spacer = make(chan struct{}, 1), newSpacer(cfg, func() int { return len(c.flightCh) })
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.metrics = newMetrics(c, reg)
 	return c

@@ -38,8 +38,8 @@
 // # Outages
 //
 // Probes that may change a verdict go first and ignore the rate. When thousands of targets fail,
-// verdicts take longer, and the rest of the node keeps working: a [pacer] shares the processor, one
-// call asks a peer about many targets, and writes and reviews have limits.
+// verdicts take longer, and the rest of the node keeps working: a [pacer] shares the processor, a
+// [spacer] spreads timeouts, one call asks a peer about many targets, and writes and reviews have limits.
 //
 // # Goroutines
 //

@@ -41,7 +41,7 @@ type batchKey struct {
 type batch struct {
 	instances []Instance
 	results   []Result
-	doneCh    chan struct{} // closed when results is set
+	doneCh    chan struct{} // gets a value for each instance when results is set
 }
 
 // add adds an instance to a batch, and returns its index there.
@@ -50,7 +50,7 @@ func (q *questions) add(k batchKey, i Instance) (*batch, int) {
 	defer q.mu.Unlock()
 	b := q.open[k]
 	if b == nil || len(b.instances) == maxBatch {
-		b = &batch{doneCh: make(chan struct{})}
+		b = &batch{doneCh: make(chan struct{}, maxBatch)}
 		q.open[k] = b
 	}
 	b.instances = append(b.instances, i)
@@ -96,7 +96,10 @@ func (c *Checker) send(k batchKey, b *batch) {
 	ctx, cancel := context.WithTimeout(c.ctx, time.Second+time.Duration(len(nodes)+1)*k.timeout)
 	defer cancel()
 	b.results = c.cluster.Probe(ctx, k.node, b.instances)
-	close(b.doneCh)
+	for n := range b.instances { // closing the channel would wake all workers at once
+		b.doneCh <- struct{}{}
+		yieldAfter(n)
+	}
 }
 
 // Probe probes instances for another node, and returns the results in the same order.
@@ -111,6 +114,7 @@ func (c *Checker) Probe(ctx context.Context, instances []Instance) []Result {
 		}
 		e := probe.Endpoint{Host: probe.HostOf(i.IP), Port: checkedPort(instance, cluster), Settings: probe.SettingsOf(cluster.Checker)}
 		probes.Go(func() { results[n] = c.probe(ctx, e, false) })
+		yieldAfter(n)
 	}
 	probes.Wait()
 	return results

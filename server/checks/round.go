@@ -103,8 +103,8 @@ func (c *Checker) judgeLocked(r *round) outcome {
 
 // probe probes an endpoint once. ctx limits only the wait for its turn.
 func (c *Checker) probe(ctx context.Context, e probe.Endpoint, routine bool) Result {
-	queued := len(c.flightCh) == cap(c.flightCh)
-	if !acquire(ctx, c.flightCh) {
+	queued := len(c.flightCh) >= min(crowd, cap(c.flightCh))
+	if !c.spacer.wait(ctx) || !acquire(ctx, c.flightCh) {
 		return Result{Text: "this node has too many probes in progress"}
 	}
 	if queued || !routine { // other probes have just passed the pacer; see take

@@ -18,7 +18,7 @@ import (
 
 const (
 	writeTimeout = 5 * time.Second
-	maxWrites    = 256 // at a time, so that a registration does not wait behind thousands of verdicts
+	maxWrites    = 64 // at a time, so that a registration does not wait behind thousands of verdicts
 )
 
 // healthOf returns the health that checks have stored.
