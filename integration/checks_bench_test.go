@@ -41,18 +41,28 @@ func serveChecks(b *testing.B, kind string) int {
 	return portOf(l)
 }
 
-// ranInOwnNetwork runs a benchmark again in a new network namespace, and reports its metrics. It
-// returns false within that namespace. On a machine with a stateful firewall, thousands of probes
-// in a second fill the connection tracking table, and the kernel then drops packets, also on loopback.
-func ranInOwnNetwork(b *testing.B) bool {
-	b.Helper()
+// inOwnNetwork returns a command that runs this program in a new network namespace, and nil within
+// that namespace. On a machine with a stateful firewall, thousands of probes in a second fill the
+// connection tracking table, and the kernel then drops packets, also on loopback.
+func inOwnNetwork(tb testing.TB, args ...string) *exec.Cmd {
+	tb.Helper()
 	const variable = "ROLLCALL_TEST_OWN_NETWORK"
 	if os.Getenv(variable) != "" {
+		return nil
+	}
+	cmd := exec.CommandContext(tb.Context(), "unshare", "--map-root-user", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh", os.Args[0])
+	cmd.Args, cmd.Env, cmd.SysProcAttr = append(cmd.Args, args...), append(os.Environ(), variable+"=1"), childAttr()
+	return cmd
+}
+
+// ranInOwnNetwork runs a benchmark again by [inOwnNetwork], and reports its metrics. It returns false
+// within that namespace.
+func ranInOwnNetwork(b *testing.B) bool {
+	b.Helper()
+	cmd := inOwnNetwork(b, "-test.run=^$", "-test.benchtime=1x", "-test.bench=^"+strings.ReplaceAll(b.Name(), "/", "$/^")+"$")
+	if cmd == nil {
 		return false
 	}
-	cmd := exec.CommandContext(b.Context(), "unshare", "--map-root-user", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh",
-		os.Args[0], "-test.run=^$", "-test.benchtime=1x", "-test.bench=^"+strings.ReplaceAll(b.Name(), "/", "$/^")+"$")
-	cmd.Env = append(os.Environ(), variable+"=1")
 	output, err := cmd.CombinedOutput()
 	require.NoError(b, err, "%s", output)
 	result := regexp.MustCompile(`(?m)^` + b.Name() + `\S*\s+1\s+(.+)$`).FindSubmatch(output)

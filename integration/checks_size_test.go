@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/http"
@@ -397,55 +398,74 @@ func (h *host) close() {
 	h.waiting = nil
 }
 
-// A whole zone fails and returns. The cluster keeps its leader, accepts registrations, and takes no
-// other instance out. The log shows how long each step took.
+// A whole zone fails and returns, twice or as often as ROLLCALL_TEST_OUTAGES says. The cluster keeps its
+// leader, accepts registrations, and takes no other instance out. The log shows how long each step took.
 func TestChecks_MassOutage(t *testing.T) {
 	long(t)
+	if cmd := inOwnNetwork(t, "-test.v", "-test.run=^"+t.Name()+"$"); cmd != nil {
+		cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
+		require.NoError(t, cmd.Run())
+		return
+	}
+	outages, err := strconv.Atoi(cmp.Or(os.Getenv("ROLLCALL_TEST_OUTAGES"), "2"))
+	require.NoError(t, err)
 	const count, each = 50_000, 1000
 	c, other := StartCluster(t, 3), newService(t)
 	port := portOf(acceptAt(t, "0.0.0.0", 0))
 	registerRange(t, other, port, count, count+each, c.Nodes...)
-	var zone []*host
+	zone := make(map[*host]Service)
 	for first := 0; first < count; first += each {
 		h := &host{ip: "0.0.0.0"}
 		h.listen(t)
 		t.Cleanup(h.close)
-		zone = append(zone, h)
-		registerRange(t, newService(t), h.port, first, first+each, c.Nodes...)
+		zone[h] = newService(t)
+		registerRange(t, zone[h], h.port, first, first+each, c.Nodes...)
 	}
 	checksAre(t, "up", count+each, c.Nodes...)
+	total := func(name string, labels ...string) (sum int) {
+		for _, n := range c.Nodes {
+			sum += int(n.metric(t, name, labels...))
+		}
+		return sum
+	}
 	term := c.Nodes[0].metric(t, "rollcall_raft_term")
 	require.Positive(t, term)
-	for _, step := range []struct {
-		name   string
-		change func(*host)
-		down   int
-	}{
-		{"refused", (*host).close, count},
-		{"back", func(h *host) { h.listen(t) }, 0},
-		{"silent", func(h *host) { h.fallSilent(t) }, count},
-		{"back", func(h *host) { h.close(); h.listen(t) }, 0},
-	} {
+	elections := func() int { return int(c.Nodes[0].metric(t, "rollcall_raft_term") - term) }
+	step := func(name, state string, want int, change func(*host)) {
 		began, slowest := time.Now(), time.Duration(0)
-		for _, h := range zone {
-			step.change(h)
+		for h := range zone {
+			change(h)
 		}
-		for down := -1; down != step.down; pause(t, secs(0.2)) {
-			require.Less(t, time.Since(began), 5*time.Minute, "%s: %d are down", step.name, down)
-			down = 0
+		for found := -1; found != want; pause(t, secs(0.2)) {
+			require.Less(t, time.Since(began), 5*time.Minute, "%s: %d are %s", name, found, state)
 			for _, n := range c.Nodes {
 				sent := time.Now()
 				register(t, n, persistent(other.at("127.0.0.1", port)).With(Params{"metadata": fmt.Sprint("at=", sent.UnixNano())}))
 				slowest = max(slowest, time.Since(sent))
 				require.Less(t, n.metric(t, "process_open_fds"), 4096+2000.0)
-				down += int(n.metric(t, "rollcall_check_targets", `state="down"`))
 			}
+			found = total("rollcall_check_targets", `state="`+state+`"`)
 		}
-		t.Logf("%s: all noticed after %v; slowest registration %v; %.0f MB", step.name, time.Since(began).Round(time.Second),
-			slowest.Round(time.Millisecond), c.Nodes[0].metric(t, "process_resident_memory_bytes")/1e6)
-		require.InDelta(t, term, c.Nodes[0].metric(t, "rollcall_raft_term"), 0, "an election:\n%s", raftLines(c.Nodes))
+		t.Logf("%s: all noticed after %v; slowest registration %v; %.0f MB; %d elections so far", name, time.Since(began).Round(time.Second),
+			slowest.Round(time.Millisecond), c.Nodes[0].metric(t, "process_resident_memory_bytes")/1e6, elections())
 	}
-	require.Equal(t, 2*count, unhealthyLines(c.Nodes...))
+	for n := range outages {
+		if n%2 == 0 {
+			step(fmt.Sprint(n+1, " refused"), "down", count, (*host).close)
+		} else {
+			step(fmt.Sprint(n+1, " silent"), "down", count, func(h *host) { h.fallSilent(t) })
+		}
+		step(fmt.Sprint(n+1, " back"), "up", count+each+1, func(h *host) {
+			h.close()
+			h.listen(t)
+			if n >= 2 { // flapping instances return ever later, unless their checks change
+				configureChecks(t, c.Nodes[0], zone[h], fmt.Sprintf(`{"type":"TCP","timeout":"%dms"}`, 1000+n))
+			}
+		})
+	}
+	t.Logf("%d outages, %d elections", outages, elections())
+	require.Zero(t, elections(), raftLines(c.Nodes))
+	require.Equal(t, outages*count, unhealthyLines(c.Nodes...))
 }
 
 // raftLines returns what the nodes have logged about Raft. The end of a log has only verdicts.
