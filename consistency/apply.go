@@ -23,7 +23,7 @@ type Write struct {
 // publisher in one service should be adjacent; of two with one key the later counts. The
 // slice may be reused.
 func (d *DataStore) Apply(writes []Write) {
-	var loud []ServiceChanged
+	loud := make([]ServiceChanged, 0, 1) // on the stack
 	var known map[naming.ServiceKey]bool
 	d.mu.Lock()
 	for start := 0; start < len(writes); {
@@ -103,6 +103,9 @@ func (d *DataStore) applyLocked(group []Write) {
 		}
 	}
 	records = slices.DeleteFunc(records, func(r record) bool { return r.instance == nil })
-	s.setPublisher(publisher, slices.Clip(records))
+	if len(records) < cap(records) { // it is stored for long
+		records = slices.Clone(records)
+	}
+	s.setPublisher(publisher, records)
 	d.countLocked(s, len(records)-len(old), bytesOf(records)-bytesOf(old))
 }

@@ -88,6 +88,13 @@ func (d *DataStore) publishLocked(p Publication, records []record) (old []record
 		s = d.createLocked(p.Service)
 	}
 	s.revision++
+	var shared SharedMetadata
+	if s.last != nil {
+		shared.Last = s.last.Metadata
+	}
+	for n, r := range records {
+		records[n].instance = shared.Of(r.instance)
+	}
 	old = s.publishers[p.Publisher]
 	s.setPublisher(p.Publisher, records)
 	d.countLocked(s, len(records)-len(old), bytesOf(records)-bytesOf(old))

@@ -13,7 +13,9 @@ import (
 func (d *DataStore) Replace(datums []Datum, records []Record) {
 	fresh := NewDataStore()
 	writes := make([]Write, len(datums))
+	var metadata SharedMetadata
 	for n, dt := range datums {
+		dt.Instance = metadata.Of(dt.Instance)
 		writes[n].Datum = dt
 	}
 	fresh.Apply(writes)

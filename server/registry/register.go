@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 
 	"rollcall/consistency"
 	"rollcall/naming"
@@ -70,11 +69,10 @@ func (r *Registry) publish(ctx context.Context, p consistency.Publication, ephem
 	}
 	if st.Exists { // share the texts that are kept anyway
 		p.Service = st.Key
-		for n, i := range published {
-			if maps.Equal(i.Metadata, st.Metadata) {
-				published[n] = i.With(func(c *naming.Instance) { c.Metadata = st.Metadata })
-			}
-		}
+	}
+	shared := consistency.SharedMetadata{Last: st.Metadata}
+	for n, i := range published {
+		published[n] = shared.Of(i)
 	}
 	before := r.router.Store(ephemeral).Published(p.Service, p.Publisher)
 	err := r.roomForInstances(p, st, before)
