@@ -4,12 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 	"os"
 	"strings"
 	"time"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 
 	"rollcall/internal/printable"
@@ -57,6 +55,7 @@ func serve(c *cobra.Command, cfg server.Config, warnings []string) error {
 		log.Warn("variable of Nacos's image", "advice", text)
 	}
 	limitMemory(log)
+	paceCollector(c.Context())
 	node, err := server.New(cfg, versionText(), log)
 	if err != nil {
 		return err
@@ -120,18 +119,6 @@ func warnOfLostCluster(log *slog.Logger, text string) (stop func()) {
 		}
 	}()
 	return func() { close(stopCh) }
-}
-
-// limitMemory sets the memory limit of the garbage collector to 90 % of the container's
-// limit, unless GOMEMLIMIT is set. A growing node then collects more often before the kernel
-// kills it.
-func limitMemory(log *slog.Logger) {
-	switch limit, err := memlimit.Set(); {
-	case err != nil:
-		log.Debug("unknown memory limit, set GOMEMLIMIT", "err", err)
-	case limit < math.MaxInt64:
-		log.Info("memory limit", "bytes", limit)
-	}
 }
 
 func newLogger(level, format string) (*slog.Logger, error) {

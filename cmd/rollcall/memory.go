@@ -1,0 +1,52 @@
+package main
+
+import (
+	"context"
+	"log/slog"
+	"math"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+)
+
+// limitMemory sets the memory limit of the garbage collector to 90 % of the container's
+// limit, unless GOMEMLIMIT is set. A growing node then collects more often before the kernel
+// kills it.
+func limitMemory(log *slog.Logger) {
+	switch limit, err := memlimit.Set(); {
+	case err != nil:
+		log.Debug("unknown memory limit, set GOMEMLIMIT", "err", err)
+	case limit < math.MaxInt64:
+		log.Info("memory limit", "bytes", limit)
+	}
+}
+
+// Between two collections the heap may grow by the larger of these. With the default of Go, 100 %, a
+// small node under load collects several times a second, and a large one takes twice its data.
+const (
+	minGarbageBytes   = 64 << 20
+	minGarbagePercent = 50
+)
+
+// goMinHeapBytes is the heap below which Go does not collect at 100 %. It grows with the percentage.
+const goMinHeapBytes = 4 << 20
+
+// gcPercent returns the value of GOGC for the bytes that a collection has scanned.
+func gcPercent(liveBytes uint64) int {
+	return max(minGarbagePercent, int(100*minGarbageBytes/max(liveBytes, goMinHeapBytes))) //nolint:gosec // at most 1600
+}
+
+// paceCollector sets GOGC after each collection until ctx ends, unless the operator has set it. The memory
+// limit takes precedence over it.
+func paceCollector(ctx context.Context) {
+	if os.Getenv("GOGC") != "" || ctx.Err() != nil {
+		return
+	}
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}
+	metrics.Read(live)
+	debug.SetGCPercent(gcPercent(live[0].Value.Uint64() + live[1].Value.Uint64()))
+	runtime.AddCleanup(new(*byte), paceCollector, ctx) // the next collection frees the object
+}

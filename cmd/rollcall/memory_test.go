@@ -1,0 +1,51 @@
+package main
+
+import (
+	"context"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestGCPercent_AllowsTheLargerGarbage(t *testing.T) {
+	for liveMB, want := range map[uint64]int{0: 1600, 4: 1600, 16: 400, 64: 100, 128: 50, 4096: 50} {
+		require.Equal(t, want, gcPercent(liveMB<<20), "%d MB", liveMB)
+	}
+}
+
+func currentGCPercent() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/gogc:percent"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
+func TestPaceCollector_FollowsTheHeap(t *testing.T) {
+	t.Setenv("GOGC", "")
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	paceCollector(ctx)
+	await := func(fits func(percent uint64) bool) {
+		t.Helper()
+		require.Eventually(t, func() bool {
+			runtime.GC()
+			return fits(currentGCPercent())
+		}, time.Minute, time.Millisecond)
+	}
+
+	data := make([]byte, 4*minGarbageBytes)
+	await(func(percent uint64) bool { return percent == minGarbagePercent })
+	runtime.KeepAlive(data)
+	await(func(percent uint64) bool { return percent > minGarbagePercent })
+}
+
+func TestPaceCollector_KeepsTheValueOfTheOperator(t *testing.T) {
+	t.Setenv("GOGC", "7777")
+	defer debug.SetGCPercent(debug.SetGCPercent(7777))
+	paceCollector(t.Context())
+	require.EqualValues(t, 7777, currentGCPercent())
+}
