@@ -18,6 +18,7 @@ type request struct {
 	*http.Request
 	params
 	dialect
+	ctx   context.Context
 	w     http.ResponseWriter
 	guard *access.Guard
 	entry *entry
@@ -28,6 +29,9 @@ type request struct {
 	operator Operator
 	configs  *appconfig.Store
 }
+
+// Context returns the context of the request, which names its actor once it has passed the gate.
+func (q *request) Context() context.Context { return q.ctx }
 
 // written is the result of a handler that has written its response.
 type written struct{}
@@ -46,7 +50,7 @@ func (q *request) isV3() bool { return isV3(q.URL.Path) }
 // through returns a handler that passes requests to an [http.Handler].
 func through(h http.Handler) handler {
 	return func(q *request) (any, error) {
-		h.ServeHTTP(q.w, q.Request)
+		h.ServeHTTP(q.w, q.WithContext(q.ctx))
 		return written{}, nil
 	}
 }
@@ -122,7 +126,7 @@ func unrouted(w http.ResponseWriter, r *http.Request, methods []string) bool {
 }
 
 func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
-	q := &request{Request: r, dialect: e.dialect, w: w, guard: s.guard, entry: e}
+	q := &request{Request: r, ctx: r.Context(), dialect: e.dialect, w: w, guard: s.guard, entry: e}
 	var err error
 	if q.params, err = s.parse(q); err != nil {
 		s.refuse(e.dialect, err, r).write(w)
@@ -133,10 +137,7 @@ func (s *Server) serve(e *entry, w http.ResponseWriter, r *http.Request) {
 	basic := e.version == 0 || strings.HasPrefix(r.URL.Path, "/nacos/prometheus")
 	asked := access.Request{Permission: e.permission, Credentials: web.Credentials(r, q.params, basic), Describe: q.describe}
 	err = s.gate.Serve(r.Context(), asked, func(ctx context.Context, pass *access.Pass[Backend]) (err error) {
-		if ctx != r.Context() {
-			q.Request = r.WithContext(ctx)
-		}
-		q.pass, q.registry, q.operator, q.configs = pass, pass.Backend.Registry, pass.Backend.Operator, pass.Backend.Configs
+		q.ctx, q.pass, q.registry, q.operator, q.configs = ctx, pass, pass.Backend.Registry, pass.Backend.Operator, pass.Backend.Configs
 		result, err = q.result()
 		return err
 	})

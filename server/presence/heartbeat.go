@@ -124,9 +124,6 @@ func (t *Tracker) Deregistered(svc naming.ServiceKey, publisher string) {
 // keeps the client's timer from now on. It returns the instance, nil if the client is not
 // registered.
 func (t *Tracker) Heartbeat(svc naming.ServiceKey, publisher string, ago time.Duration) (*naming.Instance, error) {
-	if t.Published(svc, publisher) == nil {
-		return nil, nil
-	}
 	h := t.lock(key{svc, publisher})
 	defer h.mu.Unlock()
 	i, err := t.store.Heartbeat(svc, publisher) // it cannot expire now

@@ -50,8 +50,7 @@ func (r *Registry) overrideChanged(c consistency.Change) {
 }
 
 func (r *Registry) hasOverride(s subject) bool {
-	st, _ := r.router.Stat(s.service)
-	return st.Overrides > 0 && r.router.Record(consistency.OverrideKey(s.service, s.instance)).Version > 0
+	return r.router.Store(false).Stat(s.service).Overrides > 0 && r.router.Record(consistency.OverrideKey(s.service, s.instance)).Version > 0
 }
 
 // reviewTimer has the heartbeat timer of an instance examined, because an override can change its timeouts.

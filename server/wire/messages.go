@@ -237,7 +237,8 @@ func HealthCheckAnswer() *Payload {
 
 // InstanceAnswer confirms a registration or deregistration.
 func InstanceAnswer(typ, operation string) *Payload {
-	b := AppendString([]byte(`{"resultCode":200,"errorCode":0,"type":`), operation)
+	b := append(make([]byte, 0, 80), `{"resultCode":200,"errorCode":0,"type":`...)
+	b = AppendString(b, operation)
 	return answer(typ, append(b, `,"success":true}`...))
 }
 

@@ -14,12 +14,13 @@ import (
 )
 
 const (
-	currentFile  = "events.jsonl"
-	previousFile = "events.1.jsonl"
-	maxFileBytes = 16_000_000
-	maxLineBytes = 64 << 10
-	maxUnwritten = 12 << 20  // bytes that wait for a slow disk; the events of a full queue fit
-	maxRetried   = 512 << 10 // bytes that wait for a failing disk
+	currentFile    = "events.jsonl"
+	previousFile   = "events.1.jsonl"
+	maxFileBytes   = 16_000_000
+	usualLineBytes = 320
+	maxLineBytes   = 64 << 10
+	maxUnwritten   = 12 << 20  // bytes that wait for a slow disk; the events of a full queue fit
+	maxRetried     = 512 << 10 // bytes that wait for a failing disk
 )
 
 // files are the two files of JSON lines. They are written without sync: a crash of the process loses nothing

@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -203,6 +204,7 @@ func (l *Log) lock(ctx context.Context) error {
 // drainLocked turns the queue into events.
 func (l *Log) drainLocked() {
 	items, skipped := l.queue.take()
+	l.unwritten = slices.Grow(l.unwritten, min(len(items), maxReused)*usualLineBytes)
 	changed := make(map[naming.ServiceKey]bool)
 	for n := range items {
 		it := &items[n]
