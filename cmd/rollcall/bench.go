@@ -117,8 +117,11 @@ func printResult(w io.Writer, r *bench.Result) {
 			row("ratio to %s\t%.2f", name(x), x.Ratio)
 		}
 	}
-	if r.Limit != nil {
+	if r.Ratio > 0 {
 		row("ratio to the bare server\t%.2f", r.Ratio)
+	}
+	if r.CPURatio > 0 {
+		row("processor time relative to the bare server\t%.2f", r.CPURatio)
 	}
 	if r.Syncs > 0 {
 		row("4 KB made safe on this disk\t%.0f per second", r.Syncs)

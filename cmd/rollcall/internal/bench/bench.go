@@ -62,6 +62,7 @@ func (c Config) Validate() error {
 		errs = append(errs, fmt.Errorf("scenario is %q: it must be one of %s", c.Scenario, strings.Join(names, ", ")))
 	} else {
 		check(!c.Limits || s.limit, "limits: scenario %s has no bare server; remove --limits", c.Scenario)
+		check(!c.Limits || !s.unpaced || c.Slow == 0, "slow is %d: the bare server would wait for these subscribers; remove --slow or --limits", c.Slow)
 		check(c.Rate == 0 || !s.unpaced, "rate is %d: scenario %s does not support it; remove --rate", c.Rate, c.Scenario)
 	}
 	check(len(c.Servers) > 0, "servers are missing: set host:port")
@@ -121,7 +122,7 @@ func Scenarios() []Scenario {
 		{Name: "mixed", Does: "all of these except persistent ones at once; use it with --rate", run: func(ctx context.Context, cfg Config) (*Result, error) {
 			return measureCalls(ctx, cfg, mixedLoad)
 		}},
-		{Name: "fanout", Does: "repeated changes of one service with many subscribers", unpaced: true, run: oneByOne(fanout)},
+		{Name: "fanout", Does: "repeated changes of one service with many subscribers", limit: true, unpaced: true, run: oneByOne(fanout)},
 		{Name: "rollout", Does: "replace the --instances of a service one by one, --rate (20) per second, and measure how late --subscribers know", run: oneByOne(rollout)},
 		{Name: "propagation", Does: "time from a registration at the first server to a subscriber of the last one, one at a time or at a --rate", run: func(ctx context.Context, cfg Config) (*Result, error) {
 			if cfg.Rate > 0 {
@@ -158,6 +159,8 @@ type Result struct {
 	Syncs    float64   `json:"syncs,omitempty"`  // disk syncs of 4 KB per second, for persistent writes
 	CPU      float64   `json:"cpu,omitempty"`    // cores that the server used
 	RSS      int64     `json:"rss,omitempty"`    // memory of the server at the end, in bytes
+
+	CPURatio float64 `json:"cpuRatio,omitempty"` // scenario fanout: processor time relative to the bare server
 
 	Pushes    int64 `json:"pushes,omitempty"`
 	PushBytes int64 `json:"pushBytes,omitempty"` // mean size of the JSON of a push
@@ -332,7 +335,9 @@ func oneByOne(run func(context.Context, Config) (*Result, error)) func(context.C
 			return nil, err
 		}
 		for _, server := range cfg.Beside {
-			other, err := run(ctx, cfg.at(server))
+			beside := cfg.at(server)
+			beside.Limits = false
+			other, err := run(ctx, beside)
 			if err != nil {
 				other = &Result{Scenario: cfg.Scenario, Servers: shown(server), Errors: 1, Error: err.Error()}
 			}

@@ -92,7 +92,7 @@ func TestRun_EveryScenario(t *testing.T) {
 		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
 			cfg := short(addr, s.Name)
-			if !s.limit { // one change each second
+			if !s.limit || s.unpaced { // one change each second
 				cfg.Duration = 1500 * time.Millisecond
 			}
 			r := run(t, cfg)
@@ -120,6 +120,22 @@ func TestRun_Limits(t *testing.T) {
 			require.InDelta(t, r.Rate/r.Limit.Rate, r.Ratio, 1e-9)
 			require.Equal(t, strings.Contains(name, "persistent"), r.Syncs > 0)
 		})
+	}
+}
+
+// Long lists are compressed, short ones are not.
+func TestRun_FanoutLimitSendsTheSameBytes(t *testing.T) {
+	t.Parallel()
+	for _, instances := range []int{1, 50} {
+		cfg := short(node(t), "fanout")
+		cfg.Limits, cfg.Slow, cfg.Instances = true, 0, instances
+		r := run(t, cfg)
+		require.Equal(t, r.Calls*int64(cfg.Subscribers), r.Pushes)
+		require.Equal(t, r.Pushes, r.Limit.Pushes)
+		require.InEpsilon(t, r.PushBytes, r.Limit.PushBytes, 0.02)
+		for _, x := range []*Result{r, r.Limit} {
+			require.Equal(t, instances > 1, x.WireBytes < x.PushBytes, x.Scenario)
+		}
 	}
 }
 
@@ -256,7 +272,8 @@ func TestConfig_Validate(t *testing.T) {
 		"duration is 0s":      func(c *Config) { c.Duration = 0 },
 		"warm-up is -1ns":     func(c *Config) { c.WarmUp = -1 },
 		"servers are missing": func(c *Config) { c.Servers = nil },
-		"has no bare server":  func(c *Config) { c.Scenario, c.Limits = "fanout", true },
+		"has no bare server":  func(c *Config) { c.Scenario, c.Limits = "rollout", true },
+		"remove --slow":       func(c *Config) { c.Scenario, c.Limits, c.Slow = "fanout", true, 1 },
 		"rate is 5: scenario": func(c *Config) { c.Scenario, c.Rate = "fanout", 5 },
 	} {
 		cfg := DefaultConfig()

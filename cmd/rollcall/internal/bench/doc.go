@@ -11,7 +11,8 @@
 //
 // With limits, a separate process answers the same calls with constant bytes over a bare gRPC or
 // net/http server. For persistent writes it first appends each call to a hashicorp/raft log. Its
-// rate is the limit for the measured server.
+// rate is the limit for the measured server. In scenario fanout it sends one push of the measured
+// server to as many subscribers, and the processor times are compared.
 //
 // # Goroutines
 //

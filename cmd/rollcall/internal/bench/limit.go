@@ -74,16 +74,18 @@ func (l *limit) stop() {
 }
 
 // The kinds of bare servers: two protocols, each also with a hashicorp/raft log that every
-// request is written to.
+// request is written to, and two that push, see [broadcast].
 const (
 	bareGRPC     = "grpc"
 	bareHTTP     = "http"
 	bareGRPCRaft = "grpc-raft"
 	bareHTTPRaft = "http-raft"
+	barePush     = "push"
+	barePushGzip = "push-gzip"
 )
 
-// ServeLimit runs a bare server of kind grpc, http, grpc-raft or http-raft. It reads the answer,
-// in base64, from the first line of in, writes its address to out, and serves until in ends.
+// ServeLimit runs a bare server of kind grpc, http, grpc-raft, http-raft, push or push-gzip. It reads
+// the answer or push, in base64, from the first line of in, writes its address to out, and serves until in ends.
 func ServeLimit(kind string, in io.Reader, out io.Writer) error {
 	lines := bufio.NewReader(in)
 	line, err := lines.ReadString('\n')
@@ -114,17 +116,24 @@ func ServeLimit(kind string, in io.Reader, out io.Writer) error {
 	}
 	var serve func() error
 	var stop func()
+	overGRPC := func(handler grpc.StreamHandler, options ...grpc.ServerOption) {
+		s := grpc.NewServer(append(options, grpc.ForceServerCodecV2(wire.Codec{}), grpc.UnknownServiceHandler(handler),
+			// The settings of a node.
+			grpc.StaticStreamWindowSize(1<<20), grpc.StaticConnWindowSize(1<<20), grpc.NumStreamWorkers(256))...)
+		serve, stop = func() error { return s.Serve(l) }, s.Stop
+	}
 	switch kind {
 	case bareGRPC, bareGRPCRaft:
-		s := grpc.NewServer(grpc.ForceServerCodecV2(wire.Codec{}), grpc.UnknownServiceHandler(echo(answer, take)),
-			// The settings of a node.
-			grpc.StaticStreamWindowSize(1<<20), grpc.StaticConnWindowSize(1<<20), grpc.NumStreamWorkers(256))
-		serve, stop = func() error { return s.Serve(l) }, s.Stop
+		overGRPC(echo(answer, take))
+	case barePush:
+		overGRPC(newBroadcast(answer).serve)
+	case barePushGzip:
+		overGRPC(newBroadcast(answer).serve, grpc.RPCCompressor(grpc.NewGZIPCompressor())) //nolint:staticcheck // prepared messages ignore the compressor of a call
 	case bareHTTP, bareHTTPRaft:
 		s := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: page(answer, take)}
 		serve, stop = func() error { return s.Serve(l) }, func() { _ = s.Close() }
 	default:
-		return fmt.Errorf("kind is %q: it must be grpc, http, grpc-raft or http-raft", kind)
+		return fmt.Errorf("kind is %q: it must be grpc, http, grpc-raft, http-raft, push or push-gzip", kind)
 	}
 	go func() { // ends with in
 		_, _ = io.Copy(io.Discard, lines)

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/tidwall/gjson"
 )
 
@@ -20,6 +19,7 @@ const pushTime = 30 * time.Second
 type arrivals struct {
 	mu    sync.Mutex
 	mark  []byte // text of the expected version
+	body  []byte // of a push with that version
 	have  map[int]time.Time
 	want  int
 	allCh chan struct{}
@@ -39,6 +39,7 @@ func (a *arrivals) pushed(subscriber int, body []byte) {
 	if a.mark == nil || !bytes.Contains(body, a.mark) || !a.have[subscriber].IsZero() {
 		return
 	}
+	a.body = body
 	if a.have[subscriber] = now; len(a.have) == a.want {
 		close(a.allCh)
 	}
@@ -122,20 +123,20 @@ func (w *watched) change(ctx context.Context, instances, version, n int) ([]time
 // quiet is the pause between changes. It is longer than servers merge changes.
 const quiet = time.Second
 
-// rounds makes changes until the end of the duration, and passes the times of each to take.
-func rounds(ctx context.Context, cfg Config, w *watched, n int, take func(took []time.Duration)) (changes int64, err error) {
+// rounds calls change with rising versions until the end of the duration, with a pause after each call.
+// The calls of the warm-up are not measured.
+func rounds(ctx context.Context, cfg Config, rest time.Duration, change func(version int, measured bool) error) (changes int64, err error) {
 	began := time.Now()
 	for version := 1; time.Since(began) < cfg.WarmUp+cfg.Duration; version++ {
-		took, err := w.change(ctx, cfg.Instances, version, n)
-		if err != nil {
+		measured := time.Since(began) >= cfg.WarmUp
+		if err := change(version, measured); err != nil {
 			return changes, err
 		}
-		if time.Since(began) > cfg.WarmUp {
+		if measured {
 			changes++
-			take(took)
 			_, _ = fmt.Fprintf(cfg.Progress, "\r%s: %5.1f s, %d changes ", cfg.Scenario, time.Since(began).Seconds(), changes)
 		}
-		if !pause(ctx, quiet) {
+		if !pause(ctx, rest) {
 			return changes, ctx.Err()
 		}
 	}
@@ -146,41 +147,6 @@ func rounds(ctx context.Context, cfg Config, w *watched, n int, take func(took [
 	return changes, nil
 }
 
-// fanout measures changes of a service with many subscribers.
-func fanout(ctx context.Context, cfg Config) (*Result, error) {
-	w, err := watch(ctx, watchedService, cfg.Servers[0], cfg.Servers, cfg.Subscribers, cfg.Slow)
-	if err != nil {
-		return nil, err
-	}
-	defer w.close()
-	each, first, half, last := histogram(), histogram(), histogram(), histogram()
-	began := time.Now()
-	before, _ := processUsage(cfg.PID)
-	changes, err := rounds(ctx, cfg, w, cfg.Subscribers, func(took []time.Duration) {
-		one := histogram()
-		for _, d := range took {
-			record(one, d)
-		}
-		each.Merge(one)
-		for _, x := range []struct {
-			h *hdrhistogram.Histogram
-			q float64
-		}{{first, 0}, {half, 50}, {last, 100}} {
-			record(x.h, time.Duration(one.ValueAtQuantile(x.q))*time.Microsecond)
-		}
-	})
-	if err != nil {
-		return nil, err
-	}
-	after, rss := processUsage(cfg.PID)
-	return &Result{
-		Scenario: cfg.Scenario, Servers: shown(cfg.Servers...), Calls: changes, Seconds: cfg.Duration.Seconds(),
-		Rate:  float64(changes) / cfg.Duration.Seconds(),
-		Times: []Time{times("each subscriber", each), times("the first", first), times("half of them", half), times("the last", last)},
-		CPU:   (after - before).Seconds() / time.Since(began).Seconds(), RSS: rss,
-	}, nil
-}
-
 // propagation measures changes with one subscriber at the last server.
 func propagation(ctx context.Context, cfg Config) (*Result, error) {
 	w, err := watch(ctx, watchedService, cfg.Servers[0], cfg.Servers[len(cfg.Servers)-1:], 1, 0)
@@ -189,7 +155,13 @@ func propagation(ctx context.Context, cfg Config) (*Result, error) {
 	}
 	defer w.close()
 	h := histogram()
-	changes, err := rounds(ctx, cfg, w, 1, func(took []time.Duration) { record(h, took[0]) })
+	changes, err := rounds(ctx, cfg, quiet, func(version int, measured bool) error {
+		took, err := w.change(ctx, cfg.Instances, version, 1)
+		if err == nil && measured {
+			record(h, took[0])
+		}
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
