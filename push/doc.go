@@ -52,7 +52,9 @@
 //     connection, or let one slow connection delay others. A front end has one writer for
 //     each connection (gRPC) or one for all clients (UDP), and the engine wakes it.
 //   - All subscribers of a transport have the same acknowledgement timeout, so deadlines
-//     are a queue in order of time instead of a heap or one timer each.
+//     are a queue in order of time instead of a heap or one timer each. They may be 1 % late.
+//   - Over gRPC the subscribers of a list share the sequence number of a push, and so its bytes.
+//     Clients only return the number, and it is looked up for each subscriber.
 //   - A client may subscribe to one service several times with different filters. Nacos
 //     keeps only the last of these subscriptions, and the others receive nothing.
 package push

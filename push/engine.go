@@ -122,7 +122,7 @@ func (e *Engine) Close() error {
 
 // GRPC returns the policy of subscribers over gRPC.
 func (e *Engine) GRPC() Policy {
-	return Policy{Transport: "grpc", Ack: e.cfg.Ack, Retry: e.cfg.Retry}
+	return Policy{Transport: "grpc", Ack: e.cfg.Ack, Retry: e.cfg.Retry, SharedSeq: true}
 }
 
 // UDP returns the policy of subscribers over UDP. A datagram is repeated once, unchanged

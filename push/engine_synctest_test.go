@@ -2,6 +2,8 @@ package push
 
 import (
 	"log/slog"
+	"maps"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -583,12 +585,12 @@ func TestEngine_SequenceNumbers(t *testing.T) {
 			e.Notify(service("a"))
 			pass(300 * ms)
 		}
-		seen := make(map[uint64]bool)
+		seen := make(map[uint64]*naming.ServiceInfo)
 		for _, c := range all {
 			last := uint64(0)
 			for _, p := range c.take() {
-				require.False(t, seen[p.Seq], "numbers are unique")
-				seen[p.Seq] = true
+				require.True(t, seen[p.Seq] == nil || seen[p.Seq] == p.Info, "a number stands for one list")
+				seen[p.Seq] = p.Info
 				require.Greater(t, p.Seq, last)
 				require.Greater(t, p.Seq, started, "numbers of a former process do not come back")
 				require.Less(t, p.Seq, uint64(1)<<53)
@@ -621,11 +623,29 @@ func TestEngine_CloseDropsWhatIsNotFlushed(t *testing.T) {
 	})
 }
 
+func TestEngine_OnlyGRPCSubscribersShareTheNumberOfAChange(t *testing.T) {
+	bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
+		var all []*client
+		for _, policy := range []Policy{e.GRPC(), e.UDP(), e.UDP(), e.GRPC()} {
+			all = append(all, subscribed(t, e, policy, service("a"), accept))
+		}
+		r.set(service("a"), "c")
+		e.Notify(service("a"))
+		pass(time.Second)
+		transports := make(map[uint64][]string)
+		for _, c := range all {
+			seq := c.take()[0].Seq
+			transports[seq] = append(transports[seq], c.policy.Transport)
+		}
+		require.ElementsMatch(t, [][]string{{"grpc", "grpc"}, {"udp"}, {"udp"}}, slices.Collect(maps.Values(transports)))
+	})
+}
+
 func TestEngine_UDPLease(t *testing.T) {
 	bubble(t, func(t *testing.T, e *Engine, _ *registry, _ *prometheus.Registry) {
 		require.Equal(t, 70*time.Second, e.UDPLease(10*time.Second), "1.x clients ask for an empty service only once a minute")
 		require.Equal(t, 2*time.Minute, e.UDPLease(100*time.Second), "and not before their list expires")
-		require.Equal(t, Policy{Transport: "grpc", Ack: 5 * time.Second, Retry: time.Second}, e.GRPC())
+		require.Equal(t, Policy{Transport: "grpc", Ack: 5 * time.Second, Retry: time.Second, SharedSeq: true}, e.GRPC())
 		require.Equal(t, Policy{Transport: "udp", Ack: 10 * time.Second, Sends: 2, SameSeq: true}, e.UDP())
 	})
 }

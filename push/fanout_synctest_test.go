@@ -83,6 +83,27 @@ func TestFanOut_MergingFollowsTheCost(t *testing.T) {
 	}
 }
 
+// The test simulates one node of a cluster in which 100,000 clients subscribe to one service of 50
+// instances. docs/sizing.md quotes its log.
+func TestFanOut_HundredThousandSubscribers(t *testing.T) {
+	for _, x := range []struct{ nodes, processors int }{{3, 4}, {3, 16}, {9, 4}, {9, 16}} {
+		bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
+			e.cores = float64(x.processors*e.cfg.CPU) / 100
+			subscribers := 100_000 / x.nodes
+			for n := range 50 {
+				r.set(service("a"), fmt.Sprint(n))
+			}
+			pushes, began := crowd(e, service("a"), subscribers), time.Now()
+			for churn(e, r, 1, 0, service("a")); pushes.Load() < int64(subscribers); pass(ms) {
+				require.Less(t, time.Since(began), time.Minute)
+			}
+			each := pushCost + time.Duration(listBytes(r.ServiceInfo(service("a"), naming.Filter{}))*sendNsPerByte)
+			require.InEpsilon(t, float64(subscribers)*float64(each)/e.cores, time.Since(began)+burst, 0.05)
+			t.Logf("%d nodes with %d processors: the last subscriber has the change after %v", x.nodes, x.processors, time.Since(began))
+		})
+	}
+}
+
 func TestFanOut_ServicesShareTheLimit(t *testing.T) {
 	bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {
 		var services []naming.ServiceKey

@@ -12,6 +12,24 @@ import (
 type metrics struct {
 	sent, acked, failed *prometheus.CounterVec
 	latency, delay      *prometheus.HistogramVec
+	transports          *sync.Map // *transportMetrics by label
+}
+
+// transportMetrics saves each push the search for its label.
+type transportMetrics struct {
+	sent, acked    prometheus.Counter
+	latency, delay prometheus.Observer
+}
+
+func (m *metrics) of(transport string) *transportMetrics {
+	t, ok := m.transports.Load(transport)
+	if !ok {
+		t, _ = m.transports.LoadOrStore(transport, &transportMetrics{
+			m.sent.WithLabelValues(transport), m.acked.WithLabelValues(transport),
+			m.latency.WithLabelValues(transport), m.delay.WithLabelValues(transport),
+		})
+	}
+	return t.(*transportMetrics)
 }
 
 func newMetrics(reg prometheus.Registerer) metrics {
@@ -19,9 +37,10 @@ func newMetrics(reg prometheus.Registerer) metrics {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, []string{"transport"})
 	}
 	m := metrics{
-		sent:   counter("rollcall_push_sent_total", "Pushes handed to a transport, repeats included."),
-		acked:  counter("rollcall_push_acked_total", "Pushes that the client acknowledged before a newer push of the same subscription replaced them."),
-		failed: counter("rollcall_push_failed_total", "Pushes that were refused or not acknowledged in time."),
+		transports: new(sync.Map),
+		sent:       counter("rollcall_push_sent_total", "Pushes handed to a transport, repeats included."),
+		acked:      counter("rollcall_push_acked_total", "Pushes that the client acknowledged before a newer push of the same subscription replaced them."),
+		failed:     counter("rollcall_push_failed_total", "Pushes that were refused or not acknowledged in time."),
 		delay: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "rollcall_push_delay_seconds", Help: "Time from a change on this node to sending its push.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},

@@ -16,7 +16,8 @@ import (
 type content struct {
 	changedMs int64
 	hosts     []*naming.Instance
-	outdated  atomic.Int64 // when the view got a newer content, since the engine was created; 0: not yet
+	seq       atomic.Uint64 // of its last push with Policy.SharedSeq; 0: none
+	outdated  atomic.Int64  // when the view got a newer content, since the engine was created; 0: not yet
 }
 
 // ms returns ChangedMs of the list; 0 for nil.

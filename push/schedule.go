@@ -95,6 +95,10 @@ type tasks struct {
 	next     time.Time // when more tasks are due; zero: none
 }
 
+// timeoutSteps limits how often the timeouts with one delay wake the dispatcher within that delay. The pushes
+// of a fan-out expire microseconds apart, and nearly all have been acknowledged.
+const timeoutSteps = 100
+
 // take removes and returns the tasks that are due.
 func (s *schedule) take(now time.Time) (w tasks) {
 	s.mu.Lock()
@@ -108,8 +112,15 @@ func (s *schedule) take(now time.Time) (w tasks) {
 	if len(s.merge) > 0 {
 		w.next = s.merge.due(0)
 	}
-	for _, q := range s.timeouts {
-		w.timeouts = append(w.timeouts, q.take(now, &w.next)...)
+	for delay, q := range s.timeouts {
+		var next time.Time
+		due := q.take(now, &next)
+		if w.timeouts = append(w.timeouts, due...); len(due) > 0 {
+			q.restUntil = now.Add(delay / timeoutSteps)
+		}
+		if !next.IsZero() && (w.next.IsZero() || later(next, q.restUntil).Before(w.next)) {
+			w.next = later(next, q.restUntil)
+		}
 	}
 	return w
 }
@@ -177,8 +188,9 @@ type entry struct {
 
 // fifo holds entries with the same delay, and so in order of time.
 type fifo struct {
-	entries []entry
-	head    int
+	entries   []entry
+	head      int
+	restUntil time.Time // see timeoutSteps
 }
 
 // push adds an entry and reports whether the queue was empty.

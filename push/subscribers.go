@@ -33,6 +33,9 @@ type Policy struct {
 	Retry     time.Duration // delay before a repeat
 	Sends     int           // most times that a push is sent; 0: no limit
 	SameSeq   bool          // an unchanged push keeps its sequence number when it is repeated
+	// SharedSeq lets the subscribers of a list get it with the same sequence number, so that the
+	// transport can encode the push once. The numbers of one subscriber still rise.
+	SharedSeq bool
 }
 
 // Subscriber is one connection or UDP client. Its methods are safe for
@@ -41,14 +44,17 @@ type Subscriber struct {
 	engine  *Engine
 	client  Client
 	policy  Policy
+	metrics *transportMetrics
 	wake    func()
 	created time.Time
 
 	mu            sync.Mutex
 	subscriptions map[*view]*subscription
 	queue         []*subscription
+	single        [1]*subscription // memory for a queue of one
 	inFlight      map[uint64]*subscription
 	replaced      map[uint64]replacedPush // until their acknowledgement timeout; may be nil
+	lastSeq       uint64                  // with Policy.SharedSeq
 	lastAck       time.Time
 	refusals      int
 	closed        bool
@@ -102,7 +108,7 @@ func (c *Client) clip() {
 func (e *Engine) NewSubscriber(client Client, policy Policy, wake func()) *Subscriber {
 	client.clip()
 	return &Subscriber{
-		engine: e, client: client, policy: policy, wake: wake, created: time.Now(),
+		engine: e, client: client, policy: policy, metrics: e.metrics.of(policy.Transport), wake: wake, created: time.Now(),
 		subscriptions: make(map[*view]*subscription),
 		inFlight:      make(map[uint64]*subscription),
 	}
@@ -235,13 +241,10 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 			return Push{}, false
 		}
 		if len(s.queue) == 0 {
-			s.queue = nil
 			s.mu.Unlock()
 			return Push{}, false
 		}
-		x := s.queue[0]
-		s.queue[0] = nil
-		s.queue = s.queue[1:]
+		x := s.dequeueLocked()
 		x.queued = false
 		if x.force {
 			s.mu.Unlock()
@@ -255,21 +258,21 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 			s.mu.Unlock()
 			continue
 		}
-		seq := x.seq
+		seq, content := x.seq, x.view.contentOf(info, now)
 		if x.repeat && s.policy.SameSeq && info.ChangedMs == x.sent.ms() {
 			x.sends++
 		} else {
 			s.replaceLocked(x, info)
-			seq = s.engine.seq.Add(1)
+			seq = s.nextSeqLocked(content)
 			x.sends = 1
 		}
-		x.sent, x.seq, x.sentAt = x.view.contentOf(info, now), seq, now
+		x.sent, x.seq, x.sentAt = content, seq, now
 		x.unacked = min(x.unacked+1, window)
 		x.force, x.repeat, x.failed = false, false, 0
 		s.inFlight[seq] = x
 		s.mu.Unlock()
 
-		s.engine.metrics.sent.WithLabelValues(s.policy.Transport).Inc()
+		s.metrics.sent.Inc()
 		s.engine.schedule.after(s.policy.Ack, x, seq)
 		s.debug("push sent", seq, x)
 		if changed != 0 {
@@ -277,6 +280,31 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 		}
 		return Push{Seq: seq, Service: x.view.topic.key, Info: info}, true
 	}
+}
+
+// dequeueLocked removes the first subscription from the queue. An empty queue keeps room for one.
+func (s *Subscriber) dequeueLocked() *subscription {
+	x := s.queue[0]
+	s.queue[0] = nil
+	if len(s.queue) > 1 {
+		s.queue = s.queue[1:]
+	} else {
+		s.queue = s.single[:0]
+	}
+	return x
+}
+
+// nextSeqLocked returns the sequence number of a new push, which is above all that the subscriber has received.
+func (s *Subscriber) nextSeqLocked(c *content) uint64 {
+	if !s.policy.SharedSeq {
+		return s.engine.seq.Add(1)
+	}
+	seq := c.seq.Load()
+	for ; seq <= s.lastSeq; seq = c.seq.Load() {
+		c.seq.CompareAndSwap(seq, s.engine.seq.Add(1))
+	}
+	s.lastSeq = seq
+	return seq
 }
 
 // replaceLocked gives up the last push of a subscription, because the next one follows.
@@ -338,8 +366,8 @@ func (s *Subscriber) Ack(seq uint64, ok bool) {
 	}
 	s.debug("push acknowledged", seq, x)
 	s.engine.counts.note(true, took)
-	s.engine.metrics.acked.WithLabelValues(s.policy.Transport).Inc()
-	s.engine.metrics.latency.WithLabelValues(s.policy.Transport).Observe(took.Seconds())
+	s.metrics.acked.Inc()
+	s.metrics.latency.Observe(took.Seconds())
 }
 
 // lateDelay is the time from a change to its push above which the engine logs a warning.
@@ -348,7 +376,7 @@ const lateDelay = 2 * maxRest
 // recordDelay reports the time from a change to its push.
 func (s *Subscriber) recordDelay(x *subscription, delay time.Duration) {
 	e := s.engine
-	e.metrics.delay.WithLabelValues(s.policy.Transport).Observe(delay.Seconds())
+	s.metrics.delay.Observe(delay.Seconds())
 	if delay > lateDelay {
 		e.warn.Do(func() {
 			k := x.view.topic.key
@@ -407,7 +435,9 @@ func (s *Subscriber) enqueue(x *subscription) {
 		return
 	}
 	x.queued = true
-	s.queue = append(s.queue, x)
+	if s.queue = append(s.queue, x); len(s.queue) > 1 {
+		s.single[0] = nil // the queue has moved
+	}
 	s.mu.Unlock()
 	s.wake()
 }

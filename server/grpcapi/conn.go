@@ -58,9 +58,11 @@ type conn struct {
 	silence    *time.Timer
 	askedAt    time.Duration // unanswered question whether the client is alive, in the time of active; 0: none
 
-	wakeCh chan struct{}      // capacity 1: there are pushes
-	outCh  chan *wire.Payload // other messages; the connection is closed if it is full
-	endCh  chan struct{}      // closed to end the stream
+	out []*wire.Payload // messages other than pushes; the connection is closed if there are too many
+
+	// The writer of the stream waits for nothing else, since each further channel costs time for each push.
+	wakeCh chan struct{} // capacity 1
+	stall  stallTimer
 }
 
 // outQueue limits the messages other than pushes that wait for the stream.
@@ -72,9 +74,6 @@ const streamWait = time.Second
 
 // setupTimeout is the time between accepting a transport and its setup.
 const setupTimeout = 10 * time.Second
-
-// writeStall is the write timeout of the stream.
-const writeStall = 30 * time.Second
 
 // closeGrace is the delay between closing the stream and its transport, so that the client
 // reads the end of the stream first.
@@ -238,11 +237,12 @@ func (c *conn) checkSilence() {
 
 // sendLocked queues a message for the stream.
 func (c *conn) sendLocked(p *wire.Payload) {
-	select {
-	case c.outCh <- p:
-	default:
+	if len(c.out) == outQueue {
 		c.closeLocked("the client does not read its stream")
+		return
 	}
+	c.out = append(c.out, p)
+	c.wake()
 }
 
 // closeLocked closes the stream, and then the transport.
@@ -253,7 +253,7 @@ func (c *conn) closeLocked(reason string) {
 	c.reason = reason
 	c.server.log.Info("connection closed by the server", "conn", c.id, "reason", reason)
 	c.server.ejected.Inc()
-	close(c.endCh)
+	c.wake()
 	time.AfterFunc(closeGrace, func() { _ = c.raw.Close() })
 }
 
@@ -308,39 +308,46 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 	if err := ss.SendHeader(nil); err != nil {
 		return err
 	}
-	readCh := make(chan struct{})
+	defer c.stall.stop()
+	var ended atomic.Bool // the client closed its side
 	s.wg.Go(func() {
-		defer close(readCh)
 		c.read(ss, began)
+		ended.Store(true)
+		c.wake()
 	})
-	for {
-		select {
-		case <-readCh: // the client closed its side
-			return nil
-		case <-c.endCh: // an error, since some clients wait forever after an orderly end
-			return status.Error(codes.Unavailable, "connection closed by the server")
-		case p := <-c.outCh:
-			if err := c.write(ss, p); err != nil {
-				return err
-			}
-		case <-c.wakeCh:
-			if err := c.writePushes(ss); err != nil {
-				return err
-			}
-			if err := c.writeNotices(ss); err != nil {
-				return err
-			}
-			if err := c.writeConfigNotices(ss); err != nil {
-				return err
-			}
+	for !ended.Load() {
+		if err := c.writeAll(ss); err != nil {
+			return err
 		}
+		<-c.wakeCh
 	}
+	return nil
 }
 
-func (c *conn) writePushes(ss grpc.ServerStream) error {
+// writeAll sends all messages that wait.
+func (c *conn) writeAll(ss grpc.ServerStream) error {
 	c.mu.Lock()
-	subscriber := c.subscriber
+	closing, out, subscriber := c.reason != "", c.out, c.subscriber
+	c.out = nil
 	c.mu.Unlock()
+	if closing { // an error, since some clients wait forever after an orderly end
+		return status.Error(codes.Unavailable, "connection closed by the server")
+	}
+	for _, p := range out {
+		if err := c.write(ss, p); err != nil {
+			return err
+		}
+	}
+	if err := c.writePushes(ss, subscriber); err != nil {
+		return err
+	}
+	if err := c.writeNotices(ss); err != nil {
+		return err
+	}
+	return c.writeConfigNotices(ss)
+}
+
+func (c *conn) writePushes(ss grpc.ServerStream, subscriber *push.Subscriber) error {
 	if subscriber == nil {
 		return nil
 	}
@@ -353,7 +360,11 @@ func (c *conn) writePushes(ss grpc.ServerStream) error {
 			subscriber.Ack(p.Seq, false) // it is tried again: the permission may come back
 			continue
 		}
-		if err := c.write(ss, wire.NotifySubscriber(c.server.cfg.IP, p.Seq, p.Info)); err != nil {
+		message, err := c.server.pushes.message(ss, c.server.cfg.IP, p)
+		if err == nil {
+			err = c.write(ss, message)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -383,20 +394,22 @@ func (c *conn) writeNotices(ss grpc.ServerStream) error {
 
 // write sends one message. It blocks while the client does not read, for at most
 // writeStall.
-func (c *conn) write(ss grpc.ServerStream, p *wire.Payload) error {
-	stalled := time.AfterFunc(writeStall, func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.closeLocked(fmt.Sprintf("the client has not read its stream for %v", writeStall))
-	})
-	defer stalled.Stop()
-	return ss.SendMsg(p)
+func (c *conn) write(ss grpc.ServerStream, message any) error {
+	c.stall.begin()
+	defer c.stall.end()
+	return ss.SendMsg(message)
+}
+
+func (c *conn) closeStalled() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.closeLocked(fmt.Sprintf("the client has not read its stream for %v", writeStall))
 }
 
 // read handles the client's messages until the stream ends.
 func (c *conn) read(ss grpc.ServerStream, began time.Time) {
-	for {
-		p := new(wire.Payload)
+	var ack wire.Ack
+	for p := new(wire.Payload); ; *p, ack = (wire.Payload{}), (wire.Ack{}) {
 		if err := ss.RecvMsg(p); err != nil {
 			return
 		}
@@ -406,7 +419,6 @@ func (c *conn) read(ss grpc.ServerStream, began time.Time) {
 			continue
 		}
 		c.server.separation.streamAnswered(c, began)
-		var ack wire.Ack
 		if err := wire.Unmarshal(p.JSON(), &ack); err != nil {
 			c.server.log.Debug("unreadable message on the stream", "conn", c.id, "type", p.Type, "err", err)
 			continue

@@ -7,10 +7,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"sync"
+	"sync/atomic"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/encoding/gzip"
 
+	"rollcall/push"
 	"rollcall/server/wire"
 )
 
@@ -21,17 +23,48 @@ func useGzip(ctx context.Context) bool { return grpc.SetSendCompressor(ctx, gzip
 type gzipStream struct{ grpc.ServerStream }
 
 func (s gzipStream) SendMsg(m any) (err error) {
-	var prepared *grpc.PreparedMsg
-	if p := m.(*wire.Payload); p.HasLargeList() {
-		prepared, err = gzipped(p)
-	} else {
-		prepared = new(grpc.PreparedMsg)
-		err = prepared.Encode(s.ServerStream, p) // plain, as the stream was before useGzip
+	if p, ok := m.(*wire.Payload); ok {
+		if m, err = s.prepare(p); err != nil {
+			return err
+		}
 	}
-	if err != nil {
-		return err
+	return s.ServerStream.SendMsg(m)
+}
+
+// prepare encodes a payload. The result suits every gzipStream.
+func (s gzipStream) prepare(p *wire.Payload) (*grpc.PreparedMsg, error) {
+	if p.HasLargeList() {
+		return gzipped(p)
 	}
-	return s.ServerStream.SendMsg(prepared)
+	prepared := new(grpc.PreparedMsg)
+	return prepared, prepared.Encode(s.ServerStream, p) // plain, as the stream was before useGzip
+}
+
+// encodedPushes keeps the last pushes for gzip streams. The subscribers of a list get a change with the same
+// sequence number, so it is encoded once for all of them.
+type encodedPushes [64]atomic.Pointer[encodedPush]
+
+type encodedPush struct {
+	seq           uint64
+	lastRefTimeMs int64
+	message       *grpc.PreparedMsg
+}
+
+// message returns a push in the form in which a stream sends it at the lowest cost.
+func (e *encodedPushes) message(ss grpc.ServerStream, serverIP string, p push.Push) (any, error) {
+	stream, ok := ss.(gzipStream)
+	if !ok { // a payload refers to the list, and a prepared message would keep a copy of it
+		return wire.NotifySubscriber(serverIP, p.Seq, p.Info), nil
+	}
+	slot := &e[p.Seq%uint64(len(e))]
+	if known := slot.Load(); known != nil && known.seq == p.Seq && known.lastRefTimeMs == p.Info.LastRefTimeMs {
+		return known.message, nil
+	}
+	message, err := stream.prepare(wire.NotifySubscriber(serverIP, p.Seq, p.Info))
+	if err == nil {
+		slot.Store(&encodedPush{p.Seq, p.Info.LastRefTimeMs, message})
+	}
+	return message, err
 }
 
 // gzipped returns a message that the library sends as [wire.Gzipped], marked as compressed. The

@@ -7,10 +7,12 @@ import (
 	"io"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/encoding"
 
@@ -27,6 +29,36 @@ func TestGzip_CompressedRequestsAreRefused(t *testing.T) {
 func TestGzip_TheLibrarysCompressorStaysRegistered(t *testing.T) {
 	compressor := reflect.Indirect(reflect.ValueOf(encoding.GetCompressor("gzip")))
 	require.Equal(t, "google.golang.org/grpc/encoding/gzip", compressor.Type().PkgPath())
+}
+
+// The subscribers share encoded pushes, and more lists change at once than the server keeps.
+func TestGzip_EachSubscriberGetsTheListsOfItsServices(t *testing.T) {
+	n, services := start(t), 2*len(encodedPushes{})
+	clients := []*client{n.dial(t), n.dial(t)}
+	for _, c := range clients {
+		c.open(t)
+		c.say(t, wire.TypeConnectionSetup, "{}")
+		for k := range services {
+			c.call(t, wire.TypeSubscribeService, named(fmt.Sprint("s", k))+`,"subscribe":true}`)
+		}
+	}
+	for round := range 2 {
+		for k := range services {
+			n.set(t, service(fmt.Sprint("s", k)), host(fmt.Sprintf("10.0.%d.%d", round, k)))
+		}
+		for _, c := range clients {
+			have := make(map[string]bool)
+			require.Eventually(t, func() bool {
+				for _, p := range c.messages() {
+					list := gjson.GetBytes(p.JSON(), "serviceInfo")
+					if name := list.Get("name").Str; list.Get("hosts.0.ip").Str == fmt.Sprintf("10.0.%d.%s", round, strings.TrimPrefix(name, "s")) {
+						have[name] = true
+					}
+				}
+				return len(have) == services
+			}, time.Minute, time.Millisecond)
+		}
+	}
 }
 
 // gzipRecorder decompresses messages, and passes on their bytes as they were sent.

@@ -90,6 +90,7 @@ type Server struct {
 	callers    *access.Addresses
 	refusals   *access.Refusals
 	separation *separation
+	pushes     encodedPushes
 	strangers  atomic.Int64 // bytes of all connections; see stranger
 	wg         sync.WaitGroup
 	once       sync.Once
@@ -193,8 +194,9 @@ func (s *Server) accept(raw net.Conn, from string, via access.Via) (*conn, error
 	c := &conn{
 		server: s, raw: raw, from: from, via: via, opened: time.Now(), ready: make(chan struct{}),
 		id:     fmt.Sprintf("%d_%s_%s", s.nextID(), ip, port),
-		wakeCh: make(chan struct{}, 1), outCh: make(chan *wire.Payload, outQueue), endCh: make(chan struct{}),
+		wakeCh: make(chan struct{}, 1),
 	}
+	c.stall.stalled = c.closeStalled
 	c.touch()
 	s.mu.Lock()
 	defer s.mu.Unlock()

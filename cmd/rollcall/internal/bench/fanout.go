@@ -86,15 +86,33 @@ func fanout(ctx context.Context, cfg Config) (*Result, error) {
 	return a.result(changes), nil
 }
 
-// besideBare measures changes in turns with a bare server, which repeats the push of version 0.
-func (a *audience) besideBare(ctx context.Context) (*Result, error) {
-	before := a.conns[0].received.Load()
-	if err := a.tell(ctx, 0, false); err != nil {
-		return nil, err
+// sample registers the instances, of which only one will change, and returns the kind of bare server
+// that sends their list as this server does. The last push then has version 1.
+func (a *audience) sample(ctx context.Context) (kind string, err error) {
+	if a.cfg.Instances > 1 {
+		if err := a.conns[0].must(ctx, batchRequest(a.service, 1, a.cfg.Instances-1, 0)); err != nil {
+			return "", err
+		}
+		a.cfg.Instances = 1
 	}
-	kind := barePush
+	if err := a.tell(ctx, 2, false); err != nil { // all earlier pushes arrive before this one
+		return "", err
+	}
+	before := a.conns[0].received.Load()
+	if err := a.tell(ctx, 1, false); err != nil {
+		return "", err
+	}
 	if a.conns[0].received.Load()-before < int64(len(a.push())) {
-		kind = barePushGzip
+		return barePushGzip, nil
+	}
+	return barePush, nil
+}
+
+// besideBare measures changes in turns with a bare server, which repeats the push of version 1.
+func (a *audience) besideBare(ctx context.Context) (*Result, error) {
+	kind, err := a.sample(ctx)
+	if err != nil {
+		return nil, err
 	}
 	process, err := startLimit(ctx, kind, a.push())
 	if err != nil {
@@ -113,11 +131,11 @@ func (a *audience) besideBare(ctx context.Context) (*Result, error) {
 	}
 	defer bare.close()
 	changes, err := rounds(ctx, a.cfg, turnPause, func(version int, measured bool) error {
-		if err := a.tell(ctx, version, measured); err != nil {
+		if err := a.tell(ctx, 1+version, measured); err != nil {
 			return err
 		}
 		pause(ctx, turnPause)
-		return bare.tell(ctx, 0, measured)
+		return bare.tell(ctx, 1, measured)
 	})
 	if err != nil {
 		return nil, err
