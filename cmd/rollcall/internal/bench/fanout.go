@@ -11,7 +11,7 @@ import (
 
 // turnPause separates the changes of a server and of the bare one, for the last acknowledgements. It is
 // short, because the processor time of a server includes its idle work.
-const turnPause = 100 * time.Millisecond
+const turnPause = 30 * time.Millisecond
 
 // audience measures the changes of a service at one server.
 type audience struct {
