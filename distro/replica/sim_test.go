@@ -32,6 +32,8 @@ type sim struct {
 	conns   int
 	broken  []string // what was seen that must not be
 	quiet   bool     // no more faults
+
+	messages, bytes int // that all nodes have sent
 }
 
 type simEvent struct {

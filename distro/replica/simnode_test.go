@@ -236,6 +236,7 @@ func (n *simNode) pump(name string, p *simPump) {
 	}
 	run := n.run
 	p.busy = true
+	n.messages, n.bytes = n.messages+1, n.bytes+len(out)
 	end := func(after time.Duration) {
 		n.at(after, func() {
 			n.do(run, func() {
