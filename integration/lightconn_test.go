@@ -4,10 +4,13 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	byteorder "encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
+	"os"
 	"testing"
 	"time"
 
@@ -24,29 +27,65 @@ import (
 type lightConn struct {
 	socket     net.Conn
 	out, block bytes.Buffer // frames to send; the headers of one request
+	in         *bufio.Reader
+	login      map[string]string
+	callTime   time.Duration
 	framer     *http2.Framer
 	encoder    *hpack.Encoder
-	stream     uint32 // of the last request
+	stream     uint32 // of the next request
 }
 
 func connectLight(t *testing.T, addr string) *lightConn {
 	t.Helper()
-	socket, err := new(net.Dialer).DialContext(t.Context(), "tcp", addr)
+	c, err := dialLight(t.Context(), new(net.Dialer), addr, "", secs(120))
 	require.NoError(t, err)
-	t.Cleanup(func() { _ = socket.Close() })
-	c := &lightConn{socket: socket, stream: 1}
-	c.framer, c.encoder = http2.NewFramer(&c.out, bufio.NewReader(socket)), hpack.NewEncoder(&c.block)
-	_, _ = c.out.WriteString(http2.ClientPreface)
-	require.NoError(t, cmp.Or(socket.SetDeadline(time.Now().Add(secs(120))), c.framer.WriteSettings(),
-		c.send(streamPath, "ConnectionSetupRequest", Fields{"labels": Fields{"source": "sdk", "module": "naming"}})))
+	t.Cleanup(func() { _ = c.socket.Close() })
 	require.NoError(t, succeed(c, "HealthCheckRequest", Fields{}))
 	return c
 }
 
+// dialLight connects like an SDK: server check, stream, setup. The token may be empty.
+func dialLight(ctx context.Context, dialer *net.Dialer, addr, token string, callTime time.Duration) (*lightConn, error) {
+	socket, err := dialer.DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return nil, err
+	}
+	c := &lightConn{socket: socket, in: bufio.NewReader(socket), stream: 1, callTime: callTime}
+	if token != "" {
+		c.login = map[string]string{"accessToken": token}
+	}
+	c.framer, c.encoder = http2.NewFramer(&c.out, c.in), hpack.NewEncoder(&c.block)
+	_, _ = c.out.WriteString(http2.ClientPreface)
+	if err = cmp.Or(c.framer.WriteSettings(), succeed(c, "ServerCheckRequest", Fields{})); err == nil {
+		err = c.send(streamPath, "ConnectionSetupRequest", Fields{"labels": Fields{"source": "sdk", "module": "naming"}})
+	}
+	if err != nil {
+		_ = socket.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// idle discards what arrives for a time. It returns an error if the connection ends.
+func (c *lightConn) idle(d time.Duration) error {
+	for until := time.Now().Add(d); ; {
+		if err := c.socket.SetDeadline(until); err != nil {
+			return err
+		}
+		if _, err := c.in.Peek(1); errors.Is(err, os.ErrDeadlineExceeded) {
+			return nil
+		}
+		if _, err := c.framer.ReadFrame(); err != nil {
+			return err
+		}
+	}
+}
+
+// send begins a call.
 func (c *lightConn) send(path, kind string, body any) error {
 	data, err := toJSON(body)
 	if err == nil {
-		data, err = wire.Codec{}.Marshal(&wire.Payload{Type: kind, Body: data})
+		data, err = wire.Codec{}.Marshal(&wire.Payload{Type: kind, Headers: c.login, Body: data})
 	}
 	if err != nil {
 		return err
@@ -60,7 +99,8 @@ func (c *lightConn) send(path, kind string, body any) error {
 	message := append(byteorder.BigEndian.AppendUint32([]byte{0}, uint32(len(data))), data...)
 	err = cmp.Or(c.framer.WriteHeaders(http2.HeadersFrameParam{StreamID: c.stream, BlockFragment: c.block.Bytes(), EndHeaders: true}),
 		c.framer.WriteData(c.stream, path == unaryPath, message))
-	if err == nil {
+	c.stream += 2
+	if err = cmp.Or(err, c.socket.SetDeadline(time.Now().Add(c.callTime))); err == nil {
 		_, err = c.out.WriteTo(c.socket)
 	}
 	return err
@@ -69,7 +109,7 @@ func (c *lightConn) send(path, kind string, body any) error {
 // ask is like [Conn.ask].
 func (c *lightConn) ask(kind string, body, answer any) error {
 	const prefix = 5 // flag and length of a gRPC message
-	c.stream += 2
+	stream := c.stream
 	if err := c.send(unaryPath, kind, body); err != nil {
 		return err
 	}
@@ -78,7 +118,7 @@ func (c *lightConn) ask(kind string, body, answer any) error {
 		if err != nil {
 			return err
 		}
-		if frame.Header().StreamID != c.stream {
+		if frame.Header().StreamID != stream {
 			continue
 		}
 		switch f := frame.(type) {
