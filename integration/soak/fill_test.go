@@ -20,16 +20,20 @@ type store struct {
 	full    func(context.Context, *node) error
 }
 
-// stores returns them in the order in which they are filled. The Raft log is last, because its
-// snapshots hold the others.
-func (c *cluster) stores() []store {
-	return []store{
-		{"audit of operators", c.changeSettings, 32, auditFull(false)},
-		{"audit of applications", c.publishSmall, 32, auditFull(true)},
-		{"history of configurations", c.publishSmall, 32, reaches("rollcall_appconfig_bytes", 0.95*megabyte)},
-		{"events", c.batch, 1, eventsFull},
-		{"tombstones", c.batch, 1, reaches("rollcall_distro_tombstones", 1000)},
-		{"Raft log", c.publishLarge, 1, reaches("rollcall_raft_snapshots_total", 3)},
+// stores returns groups that are filled one after the other. The Raft log is last, because its snapshots
+// hold the others. Many workers share the syncs of the disk, which are slow on a busy machine.
+func (c *cluster) stores() [][]store {
+	return [][]store{
+		{
+			{"audit of operators", c.changeSettings, 96, auditFull(false)},
+			{"audit of applications", c.publishSmall, 192, auditFull(true)},
+			{"events", c.batch, 1, eventsFull},
+		},
+		{
+			{"history of configurations", c.publishSmall, 8, reaches("rollcall_appconfig_bytes", 0.95*megabyte)},
+			{"tombstones", c.batch, 1, reaches("rollcall_distro_tombstones", 1000)},
+			{"Raft log", c.publishLarge, 3, reaches("rollcall_raft_snapshots_total", 3)},
+		},
 	}
 }
 

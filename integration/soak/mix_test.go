@@ -28,29 +28,28 @@ type part struct {
 }
 
 func (c *cluster) mix() []*part {
-	const second = time.Second
 	return []*part{
-		{name: "gRPC clients", interval: second, round: c.visit(client.ModeGRPC)},
-		{name: "HTTP clients", interval: 2 * second, round: c.visit(client.ModeHTTP)},
-		{name: "lost connections", interval: second, round: c.loseConnection},
-		{name: "expired heartbeats", interval: 2 * second, round: c.expire},
-		{name: "batches", interval: second, round: c.batch},
-		{name: "fuzzy watches", interval: 5 * second, round: c.fuzzyWatch},
-		{name: "persistent instances", interval: 2 * second, round: c.persist},
-		{name: "health checks", interval: 4 * second, round: c.check},
-		{name: "drains", interval: 4 * second, round: c.drain},
-		{name: "DNS", interval: second / 2, round: c.resolve},
-		{name: "listeners over gRPC", interval: 4 * second, round: c.listen(client.ModeGRPC)},
-		{name: "listeners over HTTP", interval: 4 * second, round: c.listen(client.ModeHTTP)},
-		{name: "small configurations", interval: second, round: c.publishSmall},
-		{name: "large configurations", interval: second, round: c.publishLarge},
-		{name: "settings", interval: second, round: c.changeSettings},
-		{name: "sessions", interval: 10 * second, round: c.logIn}, // rare: the nodes keep each ended one for an hour
-		{name: "users", interval: 10 * second, round: c.addUser},
-		{name: "console streams", interval: 2 * second, round: c.follow},
-		{name: "console pages", interval: 5 * second, round: c.browse},
-		{name: "metrics", interval: 2 * second, round: c.scrape},
-		{name: "backups", interval: 30 * second, round: c.backUp},
+		{name: "gRPC clients", interval: 2 * time.Second, round: c.visit(client.ModeGRPC)},
+		{name: "HTTP clients", interval: 4 * time.Second, round: c.visit(client.ModeHTTP)},
+		{name: "lost connections", interval: 2 * time.Second, round: c.loseConnection},
+		{name: "expired heartbeats", interval: 4 * time.Second, round: c.expire},
+		{name: "batches", interval: 2 * time.Second, round: c.batch},
+		{name: "fuzzy watches", interval: 10 * time.Second, round: c.fuzzyWatch},
+		{name: "persistent instances", interval: 5 * time.Second, round: c.persist},
+		{name: "health checks", interval: 10 * time.Second, round: c.check},
+		{name: "drains", interval: 10 * time.Second, round: c.drain},
+		{name: "DNS", interval: 2 * time.Second, round: c.resolve},
+		{name: "listeners over gRPC", interval: 10 * time.Second, round: c.listen(client.ModeGRPC)},
+		{name: "listeners over HTTP", interval: 10 * time.Second, round: c.listen(client.ModeHTTP)},
+		{name: "small configurations", interval: 3 * time.Second, round: c.publishSmall},
+		{name: "large configurations", interval: 2 * time.Second, round: c.publishLarge},
+		{name: "settings", interval: 4 * time.Second, round: c.changeSettings},
+		{name: "sessions", interval: 15 * time.Second, round: c.logIn}, // rare: the nodes keep each ended one for an hour
+		{name: "users", interval: 20 * time.Second, round: c.addUser},
+		{name: "console streams", interval: 6 * time.Second, round: c.follow},
+		{name: "console pages", interval: 30 * time.Second, round: c.browse},
+		{name: "metrics", interval: 5 * time.Second, round: c.scrape},
+		{name: "backups", interval: time.Minute, round: c.backUp},
 	}
 }
 

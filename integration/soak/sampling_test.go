@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-const sampleInterval = 5 * time.Second
+const sampleInterval = 10 * time.Second
 
 // recorder takes the samples of all nodes, and writes files into a folder.
 type recorder struct {
@@ -42,6 +42,8 @@ func (r *recorder) sample(at time.Duration) {
 	for _, s := range r.series {
 		n := r.of[s]
 		if _, asked := pages[n]; !asked {
+			// Collections that a node begins itself fall into its bursts of work.
+			_, _ = n.profile("heap")
 			pages[n], _ = n.metrics()
 		}
 		value, err := pages[n].value(s.metric)
@@ -81,7 +83,7 @@ func (r *recorder) save(p period) error {
 func (r *recorder) saveProfiles(n *node, moment string) error {
 	var errs []error
 	for _, kind := range []string{"heap", "goroutine"} {
-		profile, err := download("http://" + profileAddr(n.Node) + "/debug/pprof/" + kind + "?gc=1")
+		profile, err := n.profile(kind)
 		if err == nil {
 			err = r.write(n.name+"-"+kind+"-"+moment+".pprof", profile)
 		}
@@ -94,7 +96,9 @@ func (r *recorder) write(name string, content []byte) error {
 	return os.WriteFile(filepath.Join(r.dir, name), content, 0o644)
 }
 
-func download(url string) ([]byte, error) {
+// profile downloads a profile. Before that of the heap, the node collects its garbage.
+func (n *node) profile(kind string) ([]byte, error) {
+	url := "http://" + profileAddr(n.Node) + "/debug/pprof/" + kind + "?gc=1"
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)

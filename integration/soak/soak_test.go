@@ -57,7 +57,7 @@ func TestSoak(t *testing.T) {
 	t.Logf("chart, samples, profiles and logs are in %s", dir)
 }
 
-// shortest is the run whose warm-up can fill the stores on an idle machine.
+// shortest is the least length of a run that has enough samples and rounds. Filling the stores may need more.
 const shortest = 10 * time.Minute
 
 // run is a soak in progress.
@@ -85,11 +85,20 @@ func (r *run) report(err error) {
 func (r *run) fill(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, r.judged.from)
 	defer cancel()
-	for _, s := range r.cluster.stores() {
-		if err := s.fill(ctx, r.cluster.nodes[0]); err != nil {
+	for _, group := range r.cluster.stores() {
+		var filling sync.WaitGroup
+		errs := make([]error, len(group))
+		for k, s := range group {
+			filling.Go(func() {
+				if errs[k] = s.fill(ctx, r.cluster.nodes[0]); errs[k] == nil {
+					r.t.Logf("%s: full: %s", r.elapsed(), s.name)
+				}
+			})
+		}
+		filling.Wait()
+		if err := errors.Join(errs...); err != nil {
 			return fmt.Errorf("a store is not full after the warm-up, and would look like a leak; choose a longer SOAK: %w", err)
 		}
-		r.t.Logf("%s: full: %s", r.elapsed(), s.name)
 	}
 	return nil
 }
