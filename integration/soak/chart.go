@@ -3,6 +3,8 @@ package soak
 import (
 	"image/color"
 	"io"
+	"math"
+	"strconv"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
@@ -68,6 +70,14 @@ func drawPanel(q quantity, all []*series, p period) (*plot.Plot, error) {
 	warmUp.Color, warmUp.Width = color.Gray{Y: 235}, 0
 	panel.Add(warmUp, plotter.NewGrid())
 	panel.Add(lines...)
-	panel.X.Max = 1.15 * p.to.Minutes() // room for the legend
+	panel.X.Max, panel.X.Tick.Marker = 1.2*p.to.Minutes(), minuteTicks(p.to.Minutes()) // with room for the legend
 	return panel, nil
+}
+
+// minuteTicks returns up to 13 marks, at multiples of five minutes.
+func minuteTicks(end float64) (ticks plot.ConstantTicks) {
+	for at := 0.0; at <= end; at += 5 * math.Ceil(end/60) {
+		ticks = append(ticks, plot.Tick{Value: at, Label: strconv.Itoa(int(at))})
+	}
+	return ticks
 }

@@ -42,8 +42,9 @@ func (r *recorder) sample(at time.Duration) {
 	for _, s := range r.series {
 		n := r.of[s]
 		if _, asked := pages[n]; !asked {
-			// Collections that a node begins itself fall into its bursts of work.
-			_, _ = n.profile("heap")
+			if !n.restarted {
+				n.collectGarbage()
+			}
 			pages[n], _ = n.metrics()
 		}
 		value, err := pages[n].value(s.metric)
@@ -81,6 +82,7 @@ func (r *recorder) save(p period) error {
 
 // saveProfiles writes the profiles of a node's heap and goroutines.
 func (r *recorder) saveProfiles(n *node, moment string) error {
+	n.collectGarbage()
 	var errs []error
 	for _, kind := range []string{"heap", "goroutine"} {
 		profile, err := n.profile(kind)
@@ -94,6 +96,14 @@ func (r *recorder) saveProfiles(n *node, moment string) error {
 
 func (r *recorder) write(name string, content []byte) error {
 	return os.WriteFile(filepath.Join(r.dir, name), content, 0o644)
+}
+
+// collectGarbage makes the live heap comparable. The node's own collections fall into its bursts of work,
+// and only a second one empties the pools of buffers, which hold several megabytes.
+func (n *node) collectGarbage() {
+	for range 2 {
+		_, _ = n.profile("heap") // the next call to the node reports a failure
+	}
 }
 
 // profile downloads a profile. Before that of the heap, the node collects its garbage.
