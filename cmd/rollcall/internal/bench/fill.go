@@ -18,16 +18,15 @@ const perService = 10
 // fill registers all instances, with one batch for each service, subscribes to the services in
 // turn, and measures the idle usage of the server.
 func fill(ctx context.Context, cfg Config) (*Result, error) {
-	conns, err := connectAll(ctx, cfg.Servers, cfg.Connections)
+	var listeners sync.WaitGroup
+	defer listeners.Wait()
+	conns, err := connectEach(ctx, cfg.Servers, cfg.Connections, func(_ int, c *conn) {
+		listeners.Go(func() { c.listen(func([]byte) {}) })
+	})
 	if err != nil {
 		return nil, err
 	}
-	var listeners sync.WaitGroup
-	defer listeners.Wait()
 	defer closeAll(conns)
-	for _, c := range conns {
-		listeners.Go(func() { c.listen(func([]byte) {}) })
-	}
 	services := (cfg.Instances + perService - 1) / perService
 	service := func(n int) string { return fmt.Sprintf("bench-fill-%d", n%services) }
 	began := time.Now()

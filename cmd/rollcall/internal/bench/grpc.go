@@ -207,6 +207,12 @@ func refusal(p *wire.Payload) error {
 
 // connectAll opens connections, distributed over the servers, 32 at a time.
 func connectAll(ctx context.Context, servers []string, n int) ([]*conn, error) {
+	return connectEach(ctx, servers, n, func(int, *conn) {})
+}
+
+// connectEach is like connectAll, and passes on each connection at once: a server closes those that
+// do not listen while thousands of others connect.
+func connectEach(ctx context.Context, servers []string, n int, connected func(k int, c *conn)) ([]*conn, error) {
 	conns := make([]*conn, n)
 	errs := make([]error, n)
 	slots := make(chan struct{}, 32)
@@ -215,7 +221,9 @@ func connectAll(ctx context.Context, servers []string, n int) ([]*conn, error) {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			conns[k], errs[k] = connect(ctx, servers[k%len(servers)])
+			if conns[k], errs[k] = connect(ctx, servers[k%len(servers)]); errs[k] == nil {
+				connected(k, conns[k])
+			}
 		})
 	}
 	wg.Wait()

@@ -84,14 +84,16 @@ func watch(ctx context.Context, service, publisher string, subscribers []string,
 		return nil, err
 	}
 	w.listeners.Go(func() { w.publisher.listen(func([]byte) {}) })
-	if w.conns, err = connectAll(ctx, subscribers, n+slow); err != nil {
-		w.close()
-		return nil, err
-	}
-	for k, c := range w.conns {
+	w.conns, err = connectEach(ctx, subscribers, n+slow, func(k int, c *conn) {
 		if k < n {
 			w.listeners.Go(func() { c.listen(func(body []byte) { w.arrivals.pushed(k, body) }) })
 		}
+	})
+	if err != nil {
+		w.close()
+		return nil, err
+	}
+	for _, c := range w.conns {
 		if err := c.must(ctx, subscribeRequest(service, true)); err != nil {
 			w.close()
 			return nil, fmt.Errorf("subscribe: %w", err)
