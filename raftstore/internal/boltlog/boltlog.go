@@ -9,6 +9,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"sync"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
@@ -25,8 +26,9 @@ var ErrKeyNotFound = errors.New("not found")
 
 // Store is a [raft.LogStore] and a [raft.StableStore]. Each write is one synced transaction.
 type Store struct {
-	db     *bbolt.DB
-	format codec.MsgpackHandle
+	db       *bbolt.DB
+	format   codec.MsgpackHandle
+	decoders sync.Pool // of *codec.Decoder; a new one costs more than a small entry
 }
 
 // Open opens a file, and creates it unless the options say read-only. The options may be nil.
@@ -36,6 +38,7 @@ func Open(path string, options *bbolt.Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{db: db}
+	s.decoders.New = func() any { return codec.NewDecoderBytes(nil, &s.format) }
 	if db.IsReadOnly() {
 		return s, nil
 	}
@@ -93,8 +96,10 @@ func (s *Store) GetLog(index uint64, entry *raft.Log) error {
 		if value == nil {
 			return raft.ErrLogNotFound
 		}
-		// A decoder of a reader copies, so the entry does not point into the mapped file.
-		return codec.NewDecoder(bytes.NewReader(value), &s.format).Decode(entry)
+		decoder := s.decoders.Get().(*codec.Decoder)
+		defer s.decoders.Put(decoder)
+		decoder.ResetBytes(value)
+		return decoder.Decode(entry) // it copies, so the entry does not point into the mapped file
 	})
 }
 
@@ -105,6 +110,7 @@ func (s *Store) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log
 func (s *Store) StoreLogs(entries []*raft.Log) error {
 	return s.write(func(tx *bbolt.Tx) error {
 		bucket := tx.Bucket([]byte(logBucket))
+		bucket.FillPercent = 1 // entries are appended, so the free half of a page would stay free
 		for _, entry := range entries {
 			var value bytes.Buffer
 			if err := codec.NewEncoder(&value, &s.format).Encode(entry); err != nil {

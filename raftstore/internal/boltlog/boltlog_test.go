@@ -85,3 +85,14 @@ func TestStore_Get_TellsEmptyFromMissing(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, value)
 }
+
+func TestStore_GetLog_EntryOutlivesTheFile(t *testing.T) {
+	t.Parallel()
+	s, want := open(t), raft.Log{Index: 1, Data: make([]byte, 10_000), Extensions: []byte("sum")}
+	require.NoError(t, s.StoreLogs([]*raft.Log{&want, {Index: 2, Data: []byte("other"), Extensions: []byte("new")}}))
+	var got raft.Log
+	require.NoError(t, s.GetLog(1, &got))
+	require.NoError(t, s.GetLog(2, new(raft.Log)))
+	require.NoError(t, s.Close())
+	require.Equal(t, want, got)
+}
