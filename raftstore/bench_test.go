@@ -241,10 +241,10 @@ func BenchmarkSnapshot(b *testing.B) {
 // snapshot is due. It reports the bytes of log and snapshot for each byte of changes.
 func BenchmarkWriteAmplification(b *testing.B) {
 	f := filledFSM(b, 500_000)
-	f.limit = DefaultConfig().SnapshotBytes
+	f.growth.limit = DefaultConfig().SnapshotBytes
 	persisted(b, f)
 	for b.Loop() {
-		entries, changed := due(b, f, math.MaxInt)
+		entries, changed := due(b, f, math.MaxInt, publishOperation(publication(service(1), host(1))))
 		b.ReportMetric(float64(entries), "changes/snapshot")
 		b.ReportMetric(float64(changed+len(persisted(b, f)))/float64(changed), "ratio")
 	}

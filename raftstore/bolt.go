@@ -358,7 +358,7 @@ func (d *boltDisk) copyLocked(to *boltlog.Store) error {
 		if err != nil {
 			return err
 		}
-		if batch, size = append(batch, entry), size+len(entry.Data)+entryCost; size >= copyBytes {
+		if batch, size = append(batch, entry), size+len(entry.Data)+os.Getpagesize(); size >= copyBytes {
 			if err := to.StoreLogs(withSums(batch)); err != nil {
 				return err
 			}

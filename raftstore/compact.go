@@ -51,7 +51,7 @@ func (s *Store) wastesSpace() bool {
 		return false
 	}
 	taken, _ := s.logs.logBytes()
-	snapshot := uint64(s.fsm.kept.Load())
+	snapshot := uint64(s.fsm.growth.kept.Load())
 	cycle := max(uint64(s.cfg.SnapshotBytes), snapshot*5/4)
 	scarce := free < minFreeBytes+cycle+snapshot
 	return scarce && taken > max(cycle/4, minShrinkBytes) || taken > max(8*cycle, minShrinkBytes)
@@ -67,8 +67,8 @@ func (s *Store) reclaim() error {
 		return err
 	}
 	for range keptSnapshots {
-		if free, err := s.logs.freeBytes(); err == nil && free < uint64(s.fsm.kept.Load()) {
-			return fmt.Errorf("the disk of %s has %d bytes of free space, and a snapshot needs %d", s.cfg.Dir, free, s.fsm.kept.Load())
+		if free, err := s.logs.freeBytes(); err == nil && free < uint64(s.fsm.growth.kept.Load()) {
+			return fmt.Errorf("the disk of %s has %d bytes of free space, and a snapshot needs %d", s.cfg.Dir, free, s.fsm.growth.kept.Load())
 		}
 		<-time.After(time.Millisecond) // the name of a snapshot has its index and the millisecond
 		if err := s.raft.Snapshot().Error(); err != nil {

@@ -44,8 +44,8 @@ type Config struct {
 	Interval  time.Duration
 	DeadAfter time.Duration // the leader removes a node that was not alive for this long
 
-	// SnapshotBytes is the size of the log that triggers a snapshot; each entry counts 4 KB more
-	// than its own size. The entries themselves must also exceed the last snapshot by a quarter.
+	// SnapshotBytes is the size of the entries that triggers a snapshot, if they also exceed the last
+	// snapshot by a quarter. Small entries trigger it sooner, so that they do not slow down a start.
 	// The log reaches back to the older of two snapshots, so it holds up to twice as much.
 	SnapshotBytes int64
 }

@@ -92,7 +92,7 @@
 //   - run (batcher) writes log entries and returns the results to the callers, until Close
 //     and the end of the last entry.
 //   - awaitReady makes the store ready once, then ends.
-//   - compact takes a snapshot after many written bytes and shrinks the log, until Close.
+//   - compact takes a snapshot when one is due and shrinks the log, until Close.
 //   - watchDisk detects stalls, a damaged log and a full disk, until Close.
 //   - relay and sendCommits (pipeline) run for each follower while the leader sends entries
 //     to it.
@@ -152,7 +152,8 @@
 //     index in the file commit. That file is written before a write is acknowledged, and shows
 //     the loss of whole transactions.
 //   - The library keeps a number of entries before a snapshot, whatever their size. Here the log
-//     reaches back to the older snapshot instead, and snapshots are taken by bytes.
+//     reaches back to the older snapshot instead, and snapshots are taken by the size of the log and
+//     by the time that a start would spend on it; see growth.
 //   - bbolt never shrinks its file. Free pages count as free space. When the disk is nearly full,
 //     or the file is far larger than the log needs, the store takes two snapshots, which empties
 //     the log, and copies the rest into a new file.

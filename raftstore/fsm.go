@@ -32,13 +32,8 @@ type fsm struct {
 	timeMs   uint64 // the largest time in any command
 	requests requests
 
-	// written is the size of the entries since the last snapshot in bytes, and entries is their
-	// number. fullCh gets a value when their cost exceeds limit and their size exceeds kept, the
-	// size of that snapshot, by a quarter. So the snapshots of a large state write less than the log.
-	written, entries int64
-	limit            int64
-	kept             atomic.Int64
-	fullCh           chan struct{} // of capacity 1
+	growth growth
+	fullCh chan struct{} // of capacity 1; gets a value when a snapshot is due
 
 	// fault is the error after which nothing is applied, or nil. failed is called with it once,
 	// and may be nil.
@@ -52,9 +47,6 @@ type fsm struct {
 	audited func(*AuditLine) // called for each new line; may be nil
 }
 
-// entryCost is the cost of a log entry in addition to its bytes: a page on disk.
-const entryCost = 4 << 10
-
 // result is the result of one operation.
 type result struct {
 	index uint64 // of the log entry that it is in, or was when it is a repetition
@@ -62,7 +54,7 @@ type result struct {
 }
 
 func newFSM(table *consistency.DataStore, limit int64) *fsm {
-	f := &fsm{table: table, limit: limit, fullCh: make(chan struct{}, 1), requests: newRequests()}
+	f := &fsm{table: table, growth: growth{limit: limit}, fullCh: make(chan struct{}, 1), requests: newRequests()}
 	f.index.init()
 	f.cluster.Store(new(string))
 	return f
@@ -136,12 +128,8 @@ func (f *fsm) apply(entry *raft.Log) ([]result, error) {
 		f.metrics.applied.Add(float64(len(results)))
 		f.metrics.batch.Observe(float64(len(results)))
 	}
-	f.written, f.entries = f.written+int64(len(entry.Data)), f.entries+1
-	if f.written+f.entries*entryCost > f.limit && f.written > f.kept.Load()*5/4 && f.staged.Load() == nil {
-		select {
-		case f.fullCh <- struct{}{}:
-		default:
-		}
+	if f.growth.add(len(entry.Data), len(results)); f.growth.due() && f.staged.Load() == nil {
+		wake(f.fullCh)
 	}
 	return results, nil
 }
@@ -193,8 +181,12 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if f.staged.Load() != nil {
 		return nil, errRestoring
 	}
-	f.written, f.entries = 0, 0
 	s := &snapshot{image: f.image()}
+	f.growth.restart(&s.image)
+	select {
+	case <-f.fullCh: // from entries that this snapshot covers
+	default:
+	}
 	s.written = func(bytes int64) {
 		f.snapshotKept(s.index, bytes)
 		if f.metrics != nil {
@@ -239,7 +231,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	f.format.Store(max(f.format.Load(), i.format))
 	f.timeMs = i.timeMs
 	f.cluster.Store(&i.cluster)
-	f.written, f.entries = 0, 0
+	f.growth.restart(i)
 	f.index.advance(i.index)
 	f.notice()
 	f.snapshotKept(i.index, counted.bytes)
@@ -248,7 +240,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 
 // snapshotKept updates the size and the metrics of the newest snapshot.
 func (f *fsm) snapshotKept(index uint64, bytes int64) {
-	f.kept.Store(bytes)
+	f.growth.kept.Store(bytes)
 	if f.metrics != nil {
 		f.metrics.snapshotKept(index, bytes, time.Now())
 	}

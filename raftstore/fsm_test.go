@@ -178,11 +178,11 @@ func TestVersionAt_GrowsAlongTheLog(t *testing.T) {
 	require.Less(t, maxOperations, 1<<positionBits)
 }
 
-// due writes entries to the FSM until it asks for a snapshot, and returns how many
+// due writes entries with some operations to the FSM until it asks for a snapshot, and returns how many
 // bytes they hold; 0 when it does not ask within most entries.
-func due(t testing.TB, f *fsm, most int) (entries, size int) {
+func due(t testing.TB, f *fsm, most int, operations ...*Operation) (entries, size int) {
 	t.Helper()
-	data := encodeCommand([][]byte{encoded(t, publishOperation(publication(service(1), host(1))))}, time.UnixMilli(1))
+	data := entriesOf(t, len(operations), func(n int) *Operation { return operations[n] })()
 	for n := range most {
 		f.Apply(&raft.Log{Index: f.index.load() + 1, Data: data})
 		select {
@@ -196,21 +196,39 @@ func due(t testing.TB, f *fsm, most int) (entries, size int) {
 
 // A large state is not written again for every few entries.
 func TestFSM_SnapshotsCostNoMoreThanTheLog(t *testing.T) {
-	const limit = 64 * entryCost
+	const limit, each = 256 << 10, 100 << 10
+	write := updateOperation(blob(0, each))
 	f := filledFSM(t, 1)
-	f.limit = limit
-	entries, size := due(t, f, 100)
-	require.InDelta(t, limit, entries*entryCost+size, 2*entryCost, "an entry counts with what it takes beside its bytes")
+	f.growth.limit = 4 * limit
+	_, size := due(t, f, 100, write)
+	require.InDelta(t, 4*limit, size, 2*each)
 
 	large := filledFSM(t, 5_000)
-	large.limit = limit
 	kept := len(persisted(t, large))
 	require.Greater(t, kept, 2*limit)
 	for name, f := range map[string]*fsm{"written": large, "restored": restored(t, large)} {
-		f.limit = limit
-		_, size := due(t, f, kept)
-		require.InDelta(t, kept*5/4, size, entryCost, name)
+		f.growth.limit = limit
+		_, size := due(t, f, kept, write)
+		require.InDelta(t, kept*5/4, size, 2*each, name)
 	}
+}
+
+// A start spends its time on entries and operations, however small they are.
+func TestFSM_SmallEntriesDoNotOutnumberTheState(t *testing.T) {
+	const items = 20_000
+	state, tiny := filledFSM(t, items/4), updateOperation(blob(0, 0))
+	state.growth.limit = DefaultConfig().SnapshotBytes
+	single, _ := due(t, restored(t, state), items, tiny)
+	require.Greater(t, single, items/4)
+	full, _ := due(t, restored(t, state), 2*items/maxOperations, slices.Repeat([]*Operation{tiny}, maxOperations)...)
+	require.Greater(t, full*maxOperations, single)
+}
+
+func TestFSM_SnapshotAnswersEarlierRequests(t *testing.T) {
+	f := filledFSM(t, 1)
+	wake(f.fullCh)
+	persisted(t, f)
+	require.Empty(t, f.fullCh)
 }
 
 // Most verdicts of health checks have an empty value.

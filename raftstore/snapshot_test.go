@@ -53,7 +53,7 @@ func persisted(t testing.TB, f *fsm) []byte {
 // restored returns another FSM with the content of f.
 func restored(t testing.TB, f *fsm) *fsm {
 	t.Helper()
-	out := newFSM(consistency.NewDataStore(), f.limit)
+	out := newFSM(consistency.NewDataStore(), f.growth.limit)
 	out.requests.limit = f.requests.limit
 	require.NoError(t, out.Restore(io.NopCloser(bytes.NewReader(persisted(t, f)))))
 	return out
