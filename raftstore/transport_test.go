@@ -311,10 +311,11 @@ func TestStore_LeaderHasLongerTimeouts(t *testing.T) {
 func TestHeartbeats_NeedNoNewConnection(t *testing.T) {
 	t.Parallel()
 	m := storesOverTCP(t, 2, patient)
-	lead := m.leader(t)
+	lead := ready(t, m.leader(t))
 	confirm := func() {
 		for range 3 {
-			require.NoError(t, lead.confirmLeadership(lead.raft.CurrentTerm()))
+			_, err := lead.ReadIndex(t.Context())
+			require.NoError(t, err)
 		}
 	}
 	confirm()
