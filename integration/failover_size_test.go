@@ -168,7 +168,7 @@ func TestFailover_TwentyThousandConnections(t *testing.T) {
 	}
 	for k, n := range survivors {
 		require.Empty(t, subscribers[k].Collect(t, secs(2)))
-		require.EqualValues(t, len(providers)-services, n.metric(t, "rollcall_instances"))
+		require.Equal(t, len(providers)-services, int(n.metric(t, "rollcall_instances")))
 		require.Zero(t, n.metric(t, "rollcall_distro_orphans"))
 		removals, _ := recordedEvents(t, n, "--since", killedAt.Format(time.RFC3339Nano), "--kind", "orphan-removed,connection-lost,expired,deregistered,replaced,unhealthy")
 		var removed []string

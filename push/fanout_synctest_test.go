@@ -84,7 +84,7 @@ func TestFanOut_MergingFollowsTheCost(t *testing.T) {
 }
 
 // The test simulates one node of a cluster in which 100,000 clients subscribe to one service of 50
-// instances. docs/sizing.md quotes its log.
+// instances.
 func TestFanOut_HundredThousandSubscribers(t *testing.T) {
 	for _, x := range []struct{ nodes, processors int }{{3, 4}, {3, 16}, {9, 4}, {9, 16}} {
 		bubble(t, func(t *testing.T, e *Engine, r *registry, _ *prometheus.Registry) {

@@ -11,7 +11,7 @@ import (
 )
 
 // The test logs what one node sends to its peers while instances change, without the headers of the
-// transport. The changes are spread evenly over the nodes. docs/sizing.md quotes the log.
+// transport. The changes are spread evenly over the nodes.
 func TestSimulate_Traffic(t *testing.T) {
 	t.Parallel()
 	if os.Getenv("ROLLCALL_LONG") == "" {
