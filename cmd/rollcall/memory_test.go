@@ -23,24 +23,22 @@ func currentGCPercent() uint64 {
 	return sample[0].Value.Uint64()
 }
 
-func TestPaceCollector_FollowsTheHeap(t *testing.T) {
+func TestPaceCollector_SetsThePercentageAfterEachCollection(t *testing.T) {
 	t.Setenv("GOGC", "")
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	paceCollector(ctx)
-	await := func(fits func(percent uint64) bool) {
-		t.Helper()
+
+	data := make([]byte, 4*minGarbageBytes) // earlier tests leave an unknown amount, so only a large heap is certain
+	for range 3 {
+		debug.SetGCPercent(100)
 		require.Eventually(t, func() bool {
 			runtime.GC()
-			return fits(currentGCPercent())
+			return currentGCPercent() == minGarbagePercent
 		}, time.Minute, time.Millisecond)
 	}
-
-	data := make([]byte, 4*minGarbageBytes)
-	await(func(percent uint64) bool { return percent == minGarbagePercent })
 	runtime.KeepAlive(data)
-	await(func(percent uint64) bool { return percent > minGarbagePercent })
 }
 
 func TestPaceCollector_KeepsTheValueOfTheOperator(t *testing.T) {
