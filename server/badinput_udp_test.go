@@ -52,7 +52,7 @@ func TestBadInput_UDP(t *testing.T) {
 			_, err = socket.WriteTo([]byte(text), from)
 			require.NoError(t, err)
 		}
-		require.NotContains(t, n.do(t, "GET", "/metrics", "", "", nil).body, `rollcall_push_acked_total{transport="udp"}`)
+		require.Contains(t, n.do(t, "GET", "/metrics", "", "", nil).body, `rollcall_push_acked_total{transport="udp"} 0`)
 		_, err = socket.WriteTo([]byte(`{"type":"push-ack","lastRefTime":"`+push.LastRefTime.String()+`","data":""}`), from)
 		require.NoError(t, err)
 		acknowledged = true
