@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"bytes"
 	"reflect"
 	"strconv"
 	"strings"
@@ -30,32 +29,25 @@ func readQuick(data []byte, v quick) bool {
 // plain reports whether a text is valid JSON without escaped surrogates and with few levels. The
 // limit protects the library, which is recursive.
 func plain(data []byte) bool {
-	return !bytes.Contains(data, []byte(`\ud`)) && !bytes.Contains(data, []byte(`\uD`)) && shallow(data) && utf8.Valid(data) && gjson.ValidBytes(data)
-}
-
-// shallow reports whether JSON has few levels.
-func shallow(data []byte) bool {
-	const maxLevels = 16
-	if bytes.Count(data, []byte("{"))+bytes.Count(data, []byte("[")) <= maxLevels {
-		return true
-	}
 	level, inText := 0, false
 	for n := 0; n < len(data); n++ {
 		switch c := data[n]; {
 		case c == '\\':
-			n++
+			if n++; n+1 < len(data) && data[n] == 'u' && (data[n+1] == 'd' || data[n+1] == 'D') {
+				return false
+			}
 		case c == '"':
 			inText = !inText
 		case inText:
 		case c == '{' || c == '[':
-			if level++; level > maxLevels {
+			if level++; level > 16 {
 				return false
 			}
 		case c == '}' || c == ']':
 			level--
 		}
 	}
-	return true
+	return utf8.Valid(data) && gjson.ValidBytes(data)
 }
 
 // each calls field for all fields of an object, until it returns false.

@@ -40,26 +40,18 @@ type router struct {
 	frontEnds []FrontEnd
 	mux       *http.ServeMux
 	paths     map[string]map[string]*Route // by path and method
-	literal   map[string]http.HandlerFunc  // of the paths without wildcards
 	refusals  *access.Refusals
 	context   ContextPath
 }
 
 // newRouter panics for a route without a permission, and for two with the same method and path.
 func newRouter(frontEnds []FrontEnd, refusals *access.Refusals) *router {
-	t := &router{
-		frontEnds: frontEnds, mux: http.NewServeMux(), refusals: refusals,
-		paths: make(map[string]map[string]*Route), literal: make(map[string]http.HandlerFunc),
-	}
+	t := &router{frontEnds: frontEnds, mux: http.NewServeMux(), paths: make(map[string]map[string]*Route), refusals: refusals}
 	for _, f := range frontEnds {
 		for _, r := range f.Routes {
 			if t.paths[r.Path] == nil {
 				t.paths[r.Path] = make(map[string]*Route)
-				h := t.byMethod(t.paths[r.Path])
-				t.mux.Handle(r.Path, h)
-				if !strings.Contains(r.Path, "{") {
-					t.literal[r.Path] = h
-				}
+				t.mux.Handle(r.Path, t.byMethod(t.paths[r.Path]))
 			}
 			if r.Permission == "" || t.paths[r.Path][r.Method] != nil {
 				panic("the route " + r.Method + " " + r.Path + " has no permission, or exists twice")
@@ -80,10 +72,6 @@ func (t *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	sent := r.URL.Path
-	if h := t.literal[sent]; h != nil && r.URL.RawPath == "" { // the mux would choose it too, but slowly
-		h(w, r)
-		return
-	}
 	if strings.HasPrefix(sent, "/rollcall/") { // a stored name may be "..", which callers escape
 		sent = r.URL.EscapedPath()
 	}

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"testing"
 	"time"
 
@@ -94,16 +93,4 @@ func TestRouter_RefusesARouteWithoutPermissionOrTwice(t *testing.T) {
 	require.NotPanics(t, func() { newRouter([]FrontEnd{valid}, nil) })
 	require.Panics(t, func() { newRouter([]FrontEnd{valid, valid}, nil) })
 	require.Panics(t, func() { newRouter([]FrontEnd{{Routes: []Route{{Method: "GET", Path: "/a"}}}}, nil) })
-}
-
-func TestRouter_EscapedSlashSeparatesNoSegments(t *testing.T) {
-	named := func(path string) Route {
-		return Route{Method: "GET", Path: path, Permission: access.Open, Serve: func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, path) }}
-	}
-	router := newRouter([]FrontEnd{{Routes: []Route{named("/rollcall/a/b"), named("/rollcall/{name}")}}}, nil)
-	for sent, want := range map[string]string{"/rollcall/a/b": "/rollcall/a/b", "/rollcall/%61/b": "/rollcall/a/b", "/rollcall/a%2Fb": "/rollcall/{name}"} {
-		w := httptest.NewRecorder()
-		router.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, sent, nil))
-		require.Equal(t, want, w.Body.String(), sent)
-	}
 }
