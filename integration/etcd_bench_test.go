@@ -93,7 +93,8 @@ func registerAtNode(c *Conn, service, _ string, instance []byte) error {
 	return err
 }
 
-// putAtEtcd sends a PutRequest, whose first fields are key and value. A refusal is a status of gRPC.
+// putAtEtcd sends a PutRequest with the key in field 1 and the value in field 2. etcd reports errors as a
+// gRPC status, so the body of the response is not checked.
 func putAtEtcd(c *Conn, service, ip string, instance []byte) error {
 	request := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), "/public/DEFAULT_GROUP/"+service+"/"+ip+":8080")
 	request = protowire.AppendBytes(protowire.AppendTag(request, 2, protowire.BytesType), instance)

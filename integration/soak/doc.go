@@ -5,9 +5,9 @@
 //
 // # The mix
 //
-// Each part of the mix begins a round at a fixed rate. A round uses names that no other one has, checks its
-// own effect, and removes what it has made. So the nodes have no reason to hold more at the end than at the
-// start. Node n3 is restarted now and then, by turns with SIGTERM and SIGKILL.
+// Each part of the mix begins a round at a fixed rate. A round creates data under unique names, verifies
+// it, and deletes it, so the amount of stored data stays constant.
+// Node n3 is restarted now and then, by turns with SIGTERM and SIGKILL.
 //
 // Some stores are bounded but would grow for hours at that rate: events, audit, history of configurations,
 // tombstones and the Raft log. Extra rounds fill them at the start, and the run fails unless they are full at

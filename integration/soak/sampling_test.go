@@ -36,7 +36,7 @@ func newRecorder(dir string, nodes []*node) *recorder {
 	return r
 }
 
-// sample adds a point to each series whose node answers. The judgement notices if too many are missing.
+// sample adds a point to each series, and skips nodes that do not answer. A series with too few points fails the run.
 func (r *recorder) sample(at time.Duration) {
 	pages := make(map[*node]metrics)
 	for _, s := range r.series {

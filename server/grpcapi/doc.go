@@ -46,7 +46,8 @@
 //   - For each stream: the library's handler goroutine writes, and one goroutine reads. Both
 //     end with the stream, and [Server.Close] waits for them. Another goroutine reads the
 //     setup and ends, because its stack grows and would stay in memory with the reader.
-//   - Timers of the runtime detect silence and repeat messages. No goroutine waits for them.
+//   - Timers of the runtime detect silence and stalled writes, and repeat messages. No goroutine
+//     waits for them.
 //
 // # Decisions
 //
