@@ -12,5 +12,5 @@
 // The package also has what the front ends use against strangers: a limit of connections for
 // each address, and a log of refusals that nobody can fill.
 //
-// Goroutines: two for each started [Guard]. One looks after the keys, the other forgets ended logins.
+// Goroutines: one for each started [Guard], which maintains the keys and drops expired logins from the cache.
 package access

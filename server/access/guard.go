@@ -142,14 +142,13 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 	return g
 }
 
-// Start starts the care for the keys and the remembered logins.
+// Start starts the maintenance of the keys and the cached logins.
 func (g *Guard) Start() error {
-	g.wg.Go(g.careForKeys)
-	g.wg.Go(g.forgetLogins)
+	g.wg.Go(g.maintain)
 	return nil
 }
 
-// Close waits for the goroutines of the guard.
+// Close waits for the goroutine of the guard.
 func (g *Guard) Close() error {
 	g.cancel()
 	g.wg.Wait()
@@ -220,21 +219,12 @@ func (g *Guard) byToken(token, from string) *Caller {
 	return c
 }
 
-// forgetLogins drops expired tokens and removed secrets from the cache each minute. Clients
-// renew their tokens, so it would otherwise fill up with those.
+// forgetLogins drops expired tokens and removed secrets from the cache. Clients renew their tokens, so
+// it would otherwise fill up with those.
 func (g *Guard) forgetLogins() {
-	ticker := time.NewTicker(time.Minute)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-g.ctx.Done():
-			return
-		case <-ticker.C:
-		}
-		for _, token := range g.logins.Keys() {
-			if c, ok := g.logins.Peek(token); ok && (c.expired() || c.expires.IsZero() && !c.rights().why.Known) {
-				g.logins.Remove(token)
-			}
+	for _, token := range g.logins.Keys() {
+		if c, ok := g.logins.Peek(token); ok && (c.expired() || c.expires.IsZero() && !c.rights().why.Known) {
+			g.logins.Remove(token)
 		}
 	}
 }

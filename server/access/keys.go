@@ -191,8 +191,8 @@ func (g *Guard) ReplaceKeys(ctx context.Context) error {
 	return nil
 }
 
-// careForKeys runs on the guard's goroutine. All nodes do the same, and one of them succeeds.
-func (g *Guard) careForKeys() {
+// maintain runs on the guard's goroutine. All nodes try to reseal the keys, and one of them succeeds.
+func (g *Guard) maintain() {
 	ticker := time.NewTicker(keyInterval)
 	defer ticker.Stop()
 	for {
@@ -201,6 +201,7 @@ func (g *Guard) careForKeys() {
 			return
 		case <-ticker.C:
 		}
+		g.forgetLogins()
 		g.Reseal(g.ctx)
 	}
 }
