@@ -74,13 +74,18 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	}
 	future, err := p.AppendPipeline.AppendEntries(args, resp)
 	if err == nil {
-		next := *args
-		if n := len(args.Entries); n > 0 {
-			next.PrevLogEntry, next.PrevLogTerm, next.Entries = args.Entries[n-1].Index, args.Entries[n-1].Term, nil
-		}
-		p.sent.Store(&next)
+		p.sent.Store(following(args))
 	}
 	return future, err
+}
+
+// following returns the request without entries that continues after another one.
+func following(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
+	next := *args
+	if n := len(args.Entries); n > 0 {
+		next.PrevLogEntry, next.PrevLogTerm, next.Entries = args.Entries[n-1].Index, args.Entries[n-1].Term, nil
+	}
+	return &next
 }
 
 // Close implements raft.AppendPipeline.
@@ -92,7 +97,8 @@ func (p *pipeline) Close() error {
 // sendCommits sends the commit index as the library does when nothing was written for a
 // while: in a request without entries. It uses another connection than the entries. If the
 // request arrives before the entries, the follower refuses it, send returns false, and
-// sendCommits tries again.
+// sendCommits tries again. It also does so if other followers have committed entries that
+// are not yet sent to this one.
 func (p *pipeline) sendCommits(send func(*raft.AppendEntriesRequest) (done bool)) {
 	var sent uint64
 	delay := commitDelay
@@ -113,6 +119,10 @@ func (p *pipeline) sendCommits(send func(*raft.AppendEntriesRequest) (done bool)
 				delay = retryDelay
 				continue
 			}
+		}
+		if leads && commit > next.PrevLogEntry {
+			delay = retryDelay
+			continue
 		}
 		sent, delay = index, commitDelay
 	}

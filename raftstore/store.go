@@ -201,7 +201,7 @@ func (s *Store) startLocked() error {
 	conf.NoLegacyTelemetry = true
 	conf.NoSnapshotRestoreOnStart = true // recovery has restored it
 
-	s.transport = &peerTransport{Transport: s.cfg.Transport, s: s, confirmations: newConfirmations(), unreachable: make(map[raft.ServerID]chan struct{})}
+	s.transport = newPeerTransport(s, s.cfg.Transport)
 	if s.streams != nil {
 		s.transport.Transport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: s.streams, MaxPool: transportPool, Timeout: transportTimeout,

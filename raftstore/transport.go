@@ -19,7 +19,16 @@ type peerTransport struct {
 	confirmations *confirmations
 
 	mu          sync.Mutex
-	unreachable map[raft.ServerID]chan struct{} // servers that did not answer the last heartbeat; closed by the next answer
+	unreachable map[raft.ServerID]chan struct{}              // servers that did not answer the last heartbeat; closed by the next answer
+	accepted    map[raft.ServerID]*raft.AppendEntriesRequest // where the next pipeline to a server continues; see following
+}
+
+func newPeerTransport(s *Store, in raft.Transport) *peerTransport {
+	return &peerTransport{
+		Transport: in, s: s, confirmations: newConfirmations(),
+		unreachable: make(map[raft.ServerID]chan struct{}),
+		accepted:    make(map[raft.ServerID]*raft.AppendEntriesRequest),
+	}
 }
 
 // address returns the address for the wrapped transport. For [streams] it contains the
@@ -41,6 +50,10 @@ func (t *peerTransport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAd
 		return nil, err
 	}
 	p := newPipeline(t.s, in)
+	t.mu.Lock()
+	p.sent.Store(t.accepted[id])
+	delete(t.accepted, id)
+	t.mu.Unlock()
 	t.s.wg.Go(p.relay)
 	t.s.wg.Go(func() {
 		p.sendCommits(func(args *raft.AppendEntriesRequest) bool {
@@ -66,10 +79,15 @@ func (t *peerTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, a
 			t.confirmations.add(id, confirmation{args.Term, round})
 		}
 	}
-	if heartbeat {
+	switch {
+	case heartbeat:
 		t.recordHeartbeat(id, err)
-	} else if err != nil {
+	case err != nil:
 		t.awaitHeartbeat(id)
+	case resp.Success:
+		t.mu.Lock()
+		t.accepted[id] = following(args)
+		t.mu.Unlock()
 	}
 	return err
 }

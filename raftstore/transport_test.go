@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -207,7 +208,7 @@ func TestPipeline_EndsWithARefusal(t *testing.T) {
 	s, err := New(testConfig(t.TempDir()))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()
-	p, err := (&peerTransport{Transport: leader, s: s}).AppendEntriesPipeline("f", follower.LocalAddr())
+	p, err := newPeerTransport(s, leader).AppendEntriesPipeline("f", follower.LocalAddr())
 	require.NoError(t, err)
 	defer func() { require.NoError(t, p.Close()) }()
 
@@ -270,6 +271,62 @@ func TestPipeline_RepeatsARefusedCommitIndex(t *testing.T) {
 	answerCh <- true
 	wg.Wait()
 }
+
+// The other followers can commit an entry at any time, whichever way the entry takes to this one.
+func TestPipeline_SendsTheCommitIndexOfEveryEntry(t *testing.T) {
+	t.Parallel()
+	for name, pipelined := range map[string]bool{"sent before the pipeline began": false, "sent after it was committed": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := ready(t, start(t, testConfig(t.TempDir())))
+			require.NoError(t, s.Publish(t.Context(), publication(service(1), host(1))))
+			term, commit := s.raft.CurrentTerm(), s.raft.CommitIndex()
+			follower := &acceptingFollower{}
+			transport := newPeerTransport(s, follower)
+			before := &raft.AppendEntriesRequest{Term: term, PrevLogEntry: commit - 1, PrevLogTerm: term, LeaderCommitIndex: commit - 1}
+			entry := *before
+			entry.Entries = []*raft.Log{{Index: commit, Term: term}}
+			if !pipelined {
+				before = &entry
+			}
+			require.NoError(t, transport.AppendEntries("f", "f", before, new(raft.AppendEntriesResponse)))
+			p, err := transport.AppendEntriesPipeline("f", "f")
+			require.NoError(t, err)
+			defer func() { require.NoError(t, p.Close()) }()
+			if pipelined {
+				require.Never(t, func() bool { return follower.commit.Load() >= commit }, 5*retryDelay, tick)
+				_, err = p.AppendEntries(&entry, new(raft.AppendEntriesResponse))
+				require.NoError(t, err)
+			}
+			require.Eventually(t, func() bool { return follower.commit.Load() == commit }, wait, tick)
+		})
+	}
+}
+
+// acceptingFollower accepts every request, and keeps the last commit index that came outside a pipeline.
+type acceptingFollower struct {
+	raft.Transport
+	commit atomic.Uint64
+}
+
+func (f *acceptingFollower) AppendEntries(_ raft.ServerID, _ raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	f.commit.Store(args.LeaderCommitIndex)
+	resp.Success = true
+	return nil
+}
+
+func (*acceptingFollower) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return silentPipeline{}, nil
+}
+
+// silentPipeline takes requests and never answers.
+type silentPipeline struct{}
+
+func (silentPipeline) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	return nil, nil
+}
+func (silentPipeline) Consumer() <-chan raft.AppendFuture { return nil }
+func (silentPipeline) Close() error                       { return nil }
 
 // A former leader keeps its long timeouts until another node leads.
 func TestStore_LeaderHasLongerTimeouts(t *testing.T) {
