@@ -47,6 +47,9 @@ type ServiceName struct {
 	GroupName   *Str `json:"groupName"`
 }
 
+// AnyRequest is what all naming requests have in common.
+type AnyRequest struct{ ServiceName }
+
 // Key returns the key of the service. A missing or empty namespace means public.
 func (n ServiceName) Key() naming.ServiceKey {
 	k := naming.ServiceKey{Namespace: text(n.Namespace), Group: text(n.GroupName), Name: text(n.ServiceName)}

@@ -176,6 +176,8 @@ func quickInstance(to **Instance, v gjson.Result) bool {
 	return each(v, (*to).field)
 }
 
+func (q *AnyRequest) quick(name string, v gjson.Result) bool { return q.field(name, v) }
+
 func (q *InstanceRequest) quick(name string, v gjson.Result) bool {
 	switch name {
 	case "type":

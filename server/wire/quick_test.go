@@ -12,7 +12,7 @@ import (
 // quickly returns the types that can be read without encoding/json.
 func quickly() []quick {
 	return []quick{
-		new(InstanceRequest), new(BatchInstanceRequest), new(ServiceQueryRequest), new(SubscribeServiceRequest), new(Ack), new(Beat),
+		new(AnyRequest), new(InstanceRequest), new(BatchInstanceRequest), new(ServiceQueryRequest), new(SubscribeServiceRequest), new(Ack), new(Beat),
 		new(ConfigPublishRequest),
 	}
 }
