@@ -35,6 +35,9 @@ func listAudit(q *request, query api.AuditQuery, _ none) (list api.List[api.Audi
 	begin := max(0, end-size)
 	list = api.List[api.AuditLine]{Items: append([]api.AuditLine{}, lines[begin:end]...), Total: len(lines)}
 	slices.Reverse(list.Items)
+	for n := range list.Items {
+		q.Backend.Audit.Reword(&list.Items[n])
+	}
 	if begin > 0 {
 		list.Next = nextPage(lines[begin].ID)
 	}

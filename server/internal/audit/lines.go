@@ -43,12 +43,12 @@ type Reader struct {
 	SwitchDefault func(name string) string
 }
 
-// Lines returns the lines that match a query, oldest first. It ignores the page.
+// Lines returns the lines that match a query, oldest first. It ignores the page. Pass those that
+// are shown to [Reader.Reword].
 func (r Reader) Lines(q api.AuditQuery) []api.AuditLine {
 	var out []api.AuditLine
 	for _, stored := range r.Store.Audit() {
 		if l := lineOf(stored); matches(q, &l) {
-			r.reword(&l)
 			out = append(out, l)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"rollcall/naming"
 )
 
-// reword describes a line in the terms of operators. The stored line describes a record: the first value
+// Reword describes a line in the terms of operators. The stored line describes a record: the first value
 // of a switch, for example, creates one.
-func (r Reader) reword(l *api.AuditLine) {
+func (r Reader) Reword(l *api.AuditLine) {
 	switch {
 	case l.Kind == api.AuditSwitch && l.Action == "created":
 		l.Action = "changed"
