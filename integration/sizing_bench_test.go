@@ -1,0 +1,118 @@
+//go:build linux && !race
+
+package integration
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The resources of one node.
+const (
+	needCores   = iota
+	needData    // bytes of memory, without garbage
+	needNetwork // bytes sent in a second
+	needDisk    // bytes written in a second
+)
+
+type need [needDisk + 1]float64
+
+// plus returns n + factor × other.
+func (n need) plus(factor float64, other need) need {
+	for k := range n {
+		n[k] += factor * other[k]
+	}
+	return n
+}
+
+func (n need) times(factor float64) need { return need{}.plus(factor, n) }
+
+// resident returns the memory of a node with so much data, as docs/sizing.md has it.
+func resident(data float64) float64 { return 40e6 + data + max(64e6, data/2) }
+
+// installation is the load of a whole cluster. Rates are per second. Ten instances are a service, which has a
+// subscriber at each node besides the "subscriptions". For that, the number of connections must be a multiple
+// of three, and have no common factor with that of the services.
+type installation map[string]int
+
+// sum returns the costs of all units.
+func (x installation) sum(costs map[string]need) (total need) {
+	for unit, count := range x {
+		total = total.plus(float64(count), costs[unit])
+	}
+	return total
+}
+
+// measure puts the load on a new cluster, and returns what one node needs.
+func (x installation) measure(b *testing.B, name string) (measured need, memory float64) {
+	b.Helper()
+	require.True(b, b.Run(name, func(b *testing.B) {
+		c := startSizedCluster(b)
+		subscriptions := 3*x["instances"]/10 + x["subscriptions"]
+		c.load("fill --connections %d --instances %d --subscribers %d", x["connections"], x["instances"], subscriptions)
+		c.await("rollcall_subscriptions", subscriptions)
+		c.await("rollcall_instances", 3*x["instances"])
+		for unit, scenario := range map[string]string{"changes": "register", "queries": "query", "heartbeats": "beat", "persistent": "grpc-persistent"} {
+			if x[unit] > 0 {
+				c.load("%s --connections 30 --rate %d", scenario, x[unit])
+			}
+		}
+		if x["pushes"] > 0 {
+			c.load("rollout --instances 10 --rate 10 --subscribers %d", x["pushes"]/10)
+		}
+		<-time.After(6 * time.Second)
+		measured, memory = c.watch(12 * time.Second) // a silent connection is checked every 6 s
+		b.ReportMetric(0, "ns/op")
+	}))
+	require.NotZero(b, memory, "-bench must select all parts")
+	return measured, memory
+}
+
+// BenchmarkSizing measures the unit costs of docs/sizing.md: it adds one kind of load at a time to a base.
+// Then it compares their sum with two clusters that have all kinds at once. The rates leave two cores enough
+// room for the nodes and the load generators. Run it with -benchtime 1x.
+func BenchmarkSizing(b *testing.B) {
+	base := installation{"connections": 21, "instances": 50_000, "subscriptions": 5000}
+	atBase, _ := base.measure(b, "base")
+	costOf := func(unit string, added int) need {
+		x := maps.Clone(base)
+		x[unit] += added
+		measured, _ := x.measure(b, fmt.Sprint(unit, "+", added))
+		cost := measured.plus(-1, atBase).times(1 / float64(added))
+		if base[unit] == 0 { // a rate holds no data; the connections of its load generator do
+			cost[needData] = 0
+		}
+		show("1,000 "+unit, cost.times(1000))
+		return cost
+	}
+	costs := map[string]need{
+		"connections": costOf("connections", 4500), "instances": costOf("instances", 150_000), "subscriptions": costOf("subscriptions", 80_000),
+		"changes": costOf("changes", 300), "pushes": costOf("pushes", 3000), "queries": costOf("queries", 300),
+		"heartbeats": costOf("heartbeats", 300), "persistent": costOf("persistent", 30),
+	}
+	costOf("changes", 3000) // they share messages and log entries
+	costOf("persistent", 1000)
+	fixed := atBase.plus(-1, base.sum(costs))
+	show("any node", fixed)
+
+	for _, x := range []installation{
+		{"connections": 1503, "instances": 20_000, "subscriptions": 10_000, "changes": 50, "pushes": 500, "queries": 50, "heartbeats": 50, "persistent": 5},
+		{"connections": 6003, "instances": 250_000, "subscriptions": 100_000, "changes": 300, "pushes": 3000, "queries": 300, "heartbeats": 300, "persistent": 30},
+	} {
+		predicted := fixed.plus(1, x.sum(costs))
+		measured, memory := x.measure(b, fmt.Sprint("all-", x["instances"]))
+		show(fmt.Sprintf("predicted, %.0f MB resident", resident(predicted[needData])/1e6), predicted)
+		show(fmt.Sprintf("measured, %.0f MB resident", memory/1e6), measured)
+	}
+}
+
+// show prints a result. The log of a benchmark would be cut after ten lines.
+func show(name string, n need) {
+	_, _ = fmt.Fprintf(os.Stdout, "%s: %.4f cores, %.2f MB of data, %.1f KB/s sent, %.1f KB/s written\n",
+		name, n[needCores], n[needData]/1e6, n[needNetwork]/1e3, n[needDisk]/1e3)
+}

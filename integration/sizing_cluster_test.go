@@ -1,0 +1,128 @@
+//go:build linux && !race
+
+package integration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// sizedCluster is three nodes under the load of rollcall bench, with a login. Each node has a network
+// interface of its own.
+type sizedCluster struct {
+	*Cluster
+	b       *testing.B
+	servers string
+}
+
+const sizingProfiles = "6060"
+
+func startSizedCluster(b *testing.B) sizedCluster {
+	b.Helper()
+	c := StartCluster(b, 3, StartNetwork(b).On(), WithArgs("--pprof", "0.0.0.0:"+sizingProfiles))
+	token := c.Nodes[0].AddApplication(b, "shop", "writer")
+	var servers []string
+	for _, n := range c.Nodes {
+		eventually(b, time.Minute, func() error {
+			conn, err := TryConnect(n.GRPCAddr(), WithLogin(token))
+			if err != nil {
+				return err
+			}
+			defer conn.Close()
+			return succeed(conn, "ServiceQueryRequest", Service{Name: "any"}.fields())
+		})
+		servers = append(servers, token+"@"+n.Addr())
+	}
+	return sizedCluster{c, b, strings.Join(servers, ",")}
+}
+
+// await waits until the sum of a metric over the nodes has reached a value.
+func (c sizedCluster) await(metric string, want int) {
+	eventually(c.b, 2*time.Minute, func() error {
+		have := 0
+		for _, n := range c.Nodes {
+			have += int(n.metric(c.b, metric))
+		}
+		if have < want {
+			return fmt.Errorf("%s is %d instead of %d", metric, have, want)
+		}
+		return nil
+	})
+}
+
+// load runs a scenario of rollcall bench until the benchmark ends.
+func (c sizedCluster) load(format string, args ...any) {
+	path, err := binary.get()
+	require.NoError(c.b, err)
+	ctx, cancel := context.WithCancel(context.Background())
+	words := strings.Fields(fmt.Sprintf("bench --quiet --duration 5m "+format, args...))
+	cmd := exec.CommandContext(ctx, path, append(words, "--server", c.servers)...) //nolint:gosec // the program under test
+	cmd.Env, cmd.Stderr, cmd.SysProcAttr = cleanEnv(), os.Stderr, childAttr()
+	require.NoError(c.b, cmd.Start())
+	c.b.Cleanup(func() {
+		cancel()
+		_ = cmd.Wait() // it was killed
+		require.Equal(c.b, -1, cmd.ProcessState.ExitCode(), "%s ended too early", format)
+	})
+}
+
+// watch returns the mean need of the nodes for a time, and their mean resident memory at its end.
+func (c sizedCluster) watch(d time.Duration) (mean need, rss float64) {
+	read := func() (total need, rss float64) {
+		for k, u := range usage(c.b, c.Nodes) {
+			cmd, _, err := c.Nodes[k].process()
+			require.NoError(c.b, err)
+			counts, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", cmd.Process.Pid))
+			require.NoError(c.b, err)
+			total = total.plus(1.0/3, need{needCores: u.cpu.Seconds(), needNetwork: float64(u.sent), needDisk: c.number(counts, `\nwrite_bytes: `)})
+			rss += float64(u.rss) / 3
+		}
+		return total, rss
+	}
+	before, _ := read()
+	began := time.Now()
+	<-time.After(d)
+	after, rss := read()
+	mean = after.plus(-1, before).times(1 / time.Since(began).Seconds())
+	for _, n := range c.Nodes {
+		mean[needData] += c.data(n) / 3
+	}
+	return mean, rss
+}
+
+// data returns the bytes of a node's stacks and live heap.
+func (c sizedCluster) data(n *Node) float64 {
+	var stats []byte
+	for range 2 { // the second collection empties the pools
+		url := "http://" + net.JoinHostPort(n.host, sizingProfiles) + "/debug/pprof/heap?gc=1&debug=1"
+		request, err := http.NewRequestWithContext(c.b.Context(), http.MethodGet, url, nil)
+		require.NoError(c.b, err)
+		answer, err := n.http.Do(request)
+		require.NoError(c.b, err)
+		stats, err = io.ReadAll(answer.Body)
+		require.NoError(c.b, errors.Join(err, answer.Body.Close()))
+	}
+	return c.number(stats, "# HeapAlloc = ") + c.number(stats, "# Stack = ")
+}
+
+// number returns the number behind a label.
+func (c sizedCluster) number(text []byte, label string) float64 {
+	found := regexp.MustCompile(label + `(\d+)`).FindSubmatch(text)
+	require.NotNil(c.b, found, label)
+	n, err := strconv.ParseFloat(string(found[1]), 64)
+	require.NoError(c.b, err)
+	return n
+}
