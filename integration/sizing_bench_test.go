@@ -51,22 +51,30 @@ func (x installation) sum(costs map[string]need) (total need) {
 // measure puts the load on a new cluster, and returns what one node needs.
 func (x installation) measure(b *testing.B, name string) (measured need, memory float64) {
 	b.Helper()
+	const settle, during = 6 * time.Second, 12 * time.Second // a silent connection is checked every 6 s
 	require.True(b, b.Run(name, func(b *testing.B) {
 		c := startSizedCluster(b)
 		subscriptions := 3*x["instances"]/10 + x["subscriptions"]
-		c.load("fill --connections %d --instances %d --subscribers %d", x["connections"], x["instances"], subscriptions)
+		c.hold("fill --connections %d --instances %d --subscribers %d", x["connections"], x["instances"], subscriptions)
 		c.await("rollcall_subscriptions", subscriptions)
 		c.await("rollcall_instances", 3*x["instances"])
+		var finishes []func()
 		for unit, scenario := range map[string]string{"changes": "register", "queries": "query", "heartbeats": "beat", "persistent": "grpc-persistent"} {
 			if x[unit] > 0 {
-				c.load("%s --connections 30 --rate %d", scenario, x[unit])
+				finishes = append(finishes, c.call(scenario, x[unit], settle+during))
 			}
 		}
 		if x["pushes"] > 0 {
-			c.load("rollout --instances 10 --rate 10 --subscribers %d", x["pushes"]/10)
+			c.hold("rollout --instances 10 --rate 10 --subscribers %d", x["pushes"]/10)
 		}
-		<-time.After(6 * time.Second)
-		measured, memory = c.watch(12 * time.Second) // a silent connection is checked every 6 s
+		<-time.After(settle)
+		pushes, began := c.total("rollcall_push_sent_total"), time.Now()
+		measured, memory = c.watch(during)
+		pushes = (c.total("rollcall_push_sent_total") - pushes) / time.Since(began).Seconds()
+		require.InDelta(b, x["pushes"], pushes, float64(x["pushes"])/10, "pushes a second")
+		for _, finish := range finishes {
+			finish()
+		}
 		b.ReportMetric(0, "ns/op")
 	}))
 	require.NotZero(b, memory, "-bench must select all parts")

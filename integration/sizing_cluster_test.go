@@ -3,7 +3,8 @@
 package integration
 
 import (
-	"context"
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -49,34 +50,54 @@ func startSizedCluster(b *testing.B) sizedCluster {
 	return sizedCluster{c, b, strings.Join(servers, ",")}
 }
 
-// await waits until the sum of a metric over the nodes has reached a value.
+// total returns the sum of a metric over the nodes.
+func (c sizedCluster) total(metric string) (sum float64) {
+	for _, n := range c.Nodes {
+		sum += n.metric(c.b, metric)
+	}
+	return sum
+}
+
+// await waits until the total of a metric has reached a value.
 func (c sizedCluster) await(metric string, want int) {
 	eventually(c.b, 2*time.Minute, func() error {
-		have := 0
-		for _, n := range c.Nodes {
-			have += int(n.metric(c.b, metric))
-		}
-		if have < want {
+		if have := int(c.total(metric)); have < want {
 			return fmt.Errorf("%s is %d instead of %d", metric, have, want)
 		}
 		return nil
 	})
 }
 
-// load runs a scenario of rollcall bench until the benchmark ends.
-func (c sizedCluster) load(format string, args ...any) {
+// start starts rollcall bench, which is killed when the benchmark ends.
+func (c sizedCluster) start(args string, out io.Writer) *exec.Cmd {
 	path, err := binary.get()
 	require.NoError(c.b, err)
-	ctx, cancel := context.WithCancel(context.Background())
-	words := strings.Fields(fmt.Sprintf("bench --quiet --duration 5m "+format, args...))
-	cmd := exec.CommandContext(ctx, path, append(words, "--server", c.servers)...) //nolint:gosec // the program under test
-	cmd.Env, cmd.Stderr, cmd.SysProcAttr = cleanEnv(), os.Stderr, childAttr()
+	cmd := exec.CommandContext(c.b.Context(), path, strings.Fields("bench --quiet --server "+c.servers+" "+args)...) //nolint:gosec // the program under test
+	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = cleanEnv(), out, os.Stderr, childAttr()
 	require.NoError(c.b, cmd.Start())
+	return cmd
+}
+
+// hold runs a scenario until the benchmark ends.
+func (c sizedCluster) hold(format string, args ...any) {
+	cmd := c.start(fmt.Sprintf(format+" --duration 5m", args...), nil)
 	c.b.Cleanup(func() {
-		cancel()
 		_ = cmd.Wait() // it was killed
 		require.Equal(c.b, -1, cmd.ProcessState.ExitCode(), "%s ended too early", format)
 	})
+}
+
+// call runs a scenario at a rate for a time. finish waits for its end, and requires that the nodes have kept up.
+func (c sizedCluster) call(scenario string, rate int, d time.Duration) (finish func()) {
+	var out bytes.Buffer
+	cmd := c.start(fmt.Sprintf("%s --connections 30 --rate %d --duration %v -o json", scenario, rate, d), &out)
+	return func() {
+		require.NoError(c.b, cmd.Wait(), scenario)
+		var result struct{ Rate, Errors float64 }
+		require.NoError(c.b, json.Unmarshal(out.Bytes(), &result))
+		require.Zero(c.b, result.Errors, scenario)
+		require.InEpsilon(c.b, rate, result.Rate, 0.1, "calls a second of %s", scenario)
+	}
 }
 
 // watch returns the mean need of the nodes for a time, and their mean resident memory at its end.
