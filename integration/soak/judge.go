@@ -9,6 +9,10 @@ import (
 // leastSamples is the number of samples that a period needs to have a floor.
 const leastSamples = 3
 
+// shortest is the least length of a run. Each third of its judged time must hold a whole cycle of the files of
+// events, about seven minutes. Otherwise the rise within a cycle looks like growth of the data folder.
+const shortest = 30 * time.Minute
+
 // period is a time of the run. It includes from, but not to.
 type period struct{ from, to time.Duration }
 

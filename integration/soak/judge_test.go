@@ -107,3 +107,11 @@ func TestJudge_Rounds(t *testing.T) {
 		})
 	}
 }
+
+func TestJudge_ShortestRun_SeesNoGrowthInACycleOfEventFiles(t *testing.T) {
+	for phase := range 7 {
+		s := hourOf(quantities()[4], func(m float64) float64 { return 45 + 16*math.Mod(m+float64(phase), 7)/7 })
+		_, err := s.judge(judged(shortest))
+		require.NoError(t, err, "phase %d", phase)
+	}
+}

@@ -57,8 +57,6 @@ func TestSoak(t *testing.T) {
 	t.Logf("chart, samples, profiles and logs are in %s", dir)
 }
 
-// shortest is the least length of a run that has enough samples and rounds. Filling the stores may need more.
-const shortest = 10 * time.Minute
 
 // run is a soak in progress.
 type run struct {
