@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"strconv"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
@@ -22,6 +23,27 @@ func limitMemory(log *slog.Logger) {
 	case limit < math.MaxInt64:
 		log.Info("memory limit", "bytes", limit)
 	}
+	warnOfMemorySettings(log, debug.SetMemoryLimit(-1)) // only reads
+}
+
+// leastMemoryLimit is about what an idle node takes.
+const leastMemoryLimit = 32 << 20
+
+// warnOfMemorySettings reports values that Go accepts without a word.
+func warnOfMemorySettings(log *slog.Logger, limit int64) {
+	if limit < leastMemoryLimit {
+		log.Warn("the memory limit is too low, so the node collects garbage all the time; give GOMEMLIMIT a unit, as in 512MiB, or the container more memory", "bytes", limit)
+	}
+	if value := os.Getenv("GOGC"); value != "" && !operatorSetsGOGC() {
+		log.Warn("GOGC is ignored: it must be a whole number, such as 200, or off", "value", value)
+	}
+}
+
+// operatorSetsGOGC reports whether the variable has a value that Go understands.
+func operatorSetsGOGC() bool {
+	value := os.Getenv("GOGC")
+	_, err := strconv.ParseInt(value, 10, 32)
+	return err == nil || value == "off"
 }
 
 // Between two collections the heap may grow by the larger of these. With the default of Go, 100 %, a
@@ -42,7 +64,7 @@ func gcPercent(liveBytes uint64) int {
 // paceCollector sets GOGC after each collection until ctx ends, unless the operator has set it. The memory
 // limit takes precedence over it.
 func paceCollector(ctx context.Context) {
-	if os.Getenv("GOGC") != "" || ctx.Err() != nil {
+	if operatorSetsGOGC() || ctx.Err() != nil {
 		return
 	}
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}

@@ -2,9 +2,12 @@ package main
 
 import (
 	"context"
+	"log/slog"
+	"math"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"strings"
 	"testing"
 	"time"
 
@@ -39,6 +42,25 @@ func TestPaceCollector_SetsThePercentageAfterEachCollection(t *testing.T) {
 		}, time.Minute, time.Millisecond)
 	}
 	runtime.KeepAlive(data)
+}
+
+func TestWarnOfMemorySettings(t *testing.T) {
+	for _, c := range []struct {
+		gogc  string
+		limit int64
+		want  string
+	}{
+		{"", math.MaxInt64, ""}, {"200", 512 << 20, ""}, {"off", 512 << 20, ""}, {"-1", 512 << 20, ""},
+		{"50%", math.MaxInt64, "value=50%"}, {"OFF", math.MaxInt64, "value=OFF"}, {"1.5", math.MaxInt64, "value=1.5"},
+		{"", 512, "bytes=512"}, {"", 0, "bytes=0"},
+	} {
+		t.Setenv("GOGC", c.gogc)
+		var out strings.Builder
+		warnOfMemorySettings(slog.New(slog.NewTextHandler(&out, nil)), c.limit)
+		require.Contains(t, out.String(), c.want)
+		require.Equal(t, c.want == "", out.Len() == 0, out.String())
+		require.Equal(t, c.gogc != "" && c.want == "", operatorSetsGOGC(), c.gogc)
+	}
 }
 
 func TestPaceCollector_KeepsTheValueOfTheOperator(t *testing.T) {
