@@ -35,10 +35,10 @@ func newBench() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := t.print(c.OutOrStdout(), r, func(w io.Writer) { printResult(w, r) }); err != nil || r.Errors == 0 {
+			if err := t.print(c.OutOrStdout(), r, func(w io.Writer) { printResult(w, r) }); err != nil {
 				return err
 			}
-			return fmt.Errorf("%d calls failed, such as: %s", r.Errors, r.Error)
+			return failedCalls(r)
 		},
 	}
 	f := c.Flags()
@@ -84,12 +84,28 @@ func scenarios() string {
 	return text.String()
 }
 
-func printResult(w io.Writer, r *bench.Result) {
-	row := func(format string, args ...any) { printf(w, format+"\n", args...) }
+// allResults returns the result of each measured server.
+func allResults(r *bench.Result) []*bench.Result {
 	all := append([]*bench.Result{r}, r.Beside...)
 	if r.Limit != nil {
 		all = append(all, r.Limit)
 	}
+	return all
+}
+
+// failedCalls returns an error for the first server at which calls have failed.
+func failedCalls(r *bench.Result) error {
+	for _, x := range allResults(r) {
+		if x.Errors > 0 {
+			return fmt.Errorf("%d calls failed at %s, such as: %s", x.Errors, strings.Join(x.Servers, ","), x.Error)
+		}
+	}
+	return nil
+}
+
+func printResult(w io.Writer, r *bench.Result) {
+	row := func(format string, args ...any) { printf(w, format+"\n", args...) }
+	all := allResults(r)
 	name := func(x *bench.Result) string {
 		if x == r.Limit {
 			return x.Scenario
@@ -122,6 +138,8 @@ func printResult(w io.Writer, r *bench.Result) {
 	}
 	if r.CPURatio > 0 {
 		row("processor time relative to the bare server\t%.2f", r.CPURatio)
+	} else if r.Limit != nil && r.Pushes > 0 && r.RSS == 0 {
+		row("processor time relative to the bare server\tunknown without --pid")
 	}
 	if r.Syncs > 0 {
 		row("4 KB made safe on this disk\t%.0f per second", r.Syncs)

@@ -43,6 +43,20 @@ an error of b:8848        refused
 `, shown(t, r))
 }
 
+func TestBench_FailsIfAnyServerHasErrors(t *testing.T) {
+	t.Parallel()
+	failed := &bench.Result{Servers: []string{"b:8848"}, Errors: 2, Error: "refused"}
+	require.NoError(t, failedCalls(&bench.Result{Beside: []*bench.Result{{}}}))
+	for _, r := range []*bench.Result{failed, {Beside: []*bench.Result{{}, failed}}, {Limit: failed}} {
+		require.EqualError(t, failedCalls(r), "2 calls failed at b:8848, such as: refused")
+	}
+}
+
+func TestBench_FanoutWithoutPID_SaysWhatIsMissing(t *testing.T) {
+	t.Parallel()
+	require.Contains(t, shown(t, &bench.Result{Scenario: "fanout", Pushes: 1, Limit: &bench.Result{}}), "unknown without --pid")
+}
+
 func shown(t *testing.T, r *bench.Result) string {
 	t.Helper()
 	var out bytes.Buffer

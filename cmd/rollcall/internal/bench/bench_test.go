@@ -139,6 +139,22 @@ func TestRun_FanoutLimitSendsTheSameBytes(t *testing.T) {
 	}
 }
 
+// A node keeps the instances of an earlier run for a moment.
+func TestFanout_EachRunHasItsOwnService(t *testing.T) {
+	t.Parallel()
+	cfg := short(node(t), "fanout")
+	var sizes []int
+	for _, cfg.Instances = range []int{50, 10} {
+		a, err := newAudience(t.Context(), cfg)
+		require.NoError(t, err)
+		t.Cleanup(a.close)
+		_, err = a.sample(t.Context())
+		require.NoError(t, err)
+		sizes = append(sizes, len(a.push()))
+	}
+	require.Less(t, sizes[1], sizes[0]/4)
+}
+
 func TestRun_Beside(t *testing.T) {
 	t.Parallel()
 	addr, other := node(t), node(t)
@@ -271,6 +287,8 @@ func TestConfig_Validate(t *testing.T) {
 		"rate is -1":          func(c *Config) { c.Rate = -1 },
 		"duration is 0s":      func(c *Config) { c.Duration = 0 },
 		"warm-up is -1ns":     func(c *Config) { c.WarmUp = -1 },
+		"pid is -7: ":         func(c *Config) { c.PID = -7 },
+		"beside-pid is -7: ":  func(c *Config) { c.Beside, c.BesidePIDs = []string{"127.0.0.1"}, []int{-7} },
 		"servers are missing": func(c *Config) { c.Servers = nil },
 		"has no bare server":  func(c *Config) { c.Scenario, c.Limits = "rollout", true },
 		"remove --slow":       func(c *Config) { c.Scenario, c.Limits, c.Slow = "fanout", true, 1 },

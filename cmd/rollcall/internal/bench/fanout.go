@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"net/netip"
 	"time"
@@ -26,7 +27,8 @@ type audience struct {
 }
 
 func newAudience(ctx context.Context, cfg Config) (*audience, error) {
-	w, err := watch(ctx, watchedService, cfg.Servers[0], cfg.Servers, cfg.Subscribers, cfg.Slow)
+	service := "bench-" + rand.Text()[:7] // the instances of an earlier run may still be there
+	w, err := watch(ctx, service, cfg.Servers[0], cfg.Servers, cfg.Subscribers, cfg.Slow)
 	return &audience{watched: w, cfg: cfg, each: histogram(), first: histogram(), half: histogram(), last: histogram()}, err
 }
 
