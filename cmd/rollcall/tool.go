@@ -52,7 +52,7 @@ func (t *tool) flags(c *cobra.Command) {
 	f.StringVar(&t.jq, "jq", "", "jq expression that filters the JSON output; strings are printed without quotes")
 	f.BoolVarP(&t.yes, "yes", "y", false, "do not ask for confirmation")
 	f.StringVarP(&t.namespace, "namespace", "n", naming.DefaultNamespace, "namespace id (ROLLCALL_NAMESPACE)")
-	f.StringVar(&t.group, "group", naming.DefaultGroup, "group of services without a group in their name")
+	f.StringVar(&t.group, "group", naming.DefaultGroup, "group of configurations, and of services without a group in their name")
 }
 
 // check validates the options, and fills in those that come from variables and the context.

@@ -57,7 +57,6 @@ func TestSoak(t *testing.T) {
 	t.Logf("chart, samples, profiles and logs are in %s", dir)
 }
 
-
 // run is a soak in progress.
 type run struct {
 	t        *testing.T
