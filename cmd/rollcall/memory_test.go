@@ -50,9 +50,15 @@ func TestWarnOfMemorySettings(t *testing.T) {
 		limit int64
 		want  string
 	}{
-		{"", math.MaxInt64, ""}, {"200", 512 << 20, ""}, {"off", 512 << 20, ""}, {"-1", 512 << 20, ""},
-		{"50%", math.MaxInt64, "value=50%"}, {"OFF", math.MaxInt64, "value=OFF"}, {"1.5", math.MaxInt64, "value=1.5"},
-		{"", 512, "bytes=512"}, {"", 0, "bytes=0"},
+		{"", math.MaxInt64, ""},
+		{"200", 512 << 20, ""},
+		{"off", 512 << 20, ""},
+		{"-1", 512 << 20, ""},
+		{"50%", math.MaxInt64, "value=50%"},
+		{"OFF", math.MaxInt64, "value=OFF"},
+		{"1.5", math.MaxInt64, "value=1.5"},
+		{"", 512, "bytes=512"},
+		{"", 0, "bytes=0"},
 	} {
 		t.Setenv("GOGC", c.gogc)
 		var out strings.Builder
