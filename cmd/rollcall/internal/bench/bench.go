@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -88,11 +89,14 @@ func (c Config) Validate() error {
 	check(c.Slow >= 0 && c.Rate >= 0, "slow is %d and rate is %d: they must not be negative", c.Slow, c.Rate)
 	check(c.Duration > 0, "duration is %v: it must be above zero", c.Duration)
 	check(c.WarmUp >= 0, "warm-up is %v: it must not be negative", c.WarmUp)
-	for flag, pids := range map[string][]int{"pid": {c.PID}, "beside-pid": c.BesidePIDs} {
-		for _, pid := range pids {
-			_, rss := processUsage(pid)
-			check(pid == 0 || rss > 0, "%s is %d: it must be a process that runs on this machine, with Linux; correct it or remove --%[1]s", flag, pid)
-		}
+	checkProcess := func(flag string, pid int) {
+		_, rss := processUsage(pid)
+		found := rss > 0 || runtime.GOOS != "linux" // other systems run the measurement without the figures of a process
+		check(pid == 0 || pid > 0 && found, "%s is %d: it must be a process that runs on this machine; correct it or remove --%[1]s", flag, pid)
+	}
+	checkProcess("pid", c.PID)
+	for _, pid := range c.BesidePIDs {
+		checkProcess("beside-pid", pid)
 	}
 	return errors.Join(errs...)
 }

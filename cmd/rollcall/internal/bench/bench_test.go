@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -274,6 +276,13 @@ func TestRun_EndsWithItsContext(t *testing.T) {
 	defer cancel()
 	_, err := Run(ctx, cfg)
 	require.ErrorIs(t, err, context.DeadlineExceeded)
+}
+
+func TestConfig_Validate_MissingProcess_IsRefusedWhereItCanBeSeen(t *testing.T) {
+	t.Parallel()
+	cfg := DefaultConfig()
+	cfg.PID = math.MaxInt32 // above the largest id of Linux
+	require.Equal(t, runtime.GOOS == "linux", cfg.Validate() != nil)
 }
 
 func TestConfig_Validate(t *testing.T) {
