@@ -62,6 +62,7 @@
 //
 //   - accept takes connections, acceptStreams the streams of one, receive the UDP packets; forget
 //     waits for the end of a connection that this node dialed.
+//   - One for each stream that this node has closed, until the other node closes it too.
 //   - The library's two, for TCP and UDP, and yamux's: three for each connection, and one for
 //     each stream until the other side has accepted it.
 //

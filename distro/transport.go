@@ -158,7 +158,7 @@ func (t *streams) DialAddressTimeout(to memberlist.Address, timeout time.Duratio
 		}
 		stream, err := session.OpenStream()
 		if err == nil {
-			return stream, stream.SetWriteDeadline(deadline)
+			return outgoing{stream, t}, stream.SetWriteDeadline(deadline)
 		}
 		// The connection has just broken, or has no stream ids left.
 		_ = session.Close()
