@@ -32,7 +32,7 @@ func (c *cluster) stores() [][]store {
 		{
 			{"history of configurations", c.publishSmall, 8, reaches("rollcall_appconfig_bytes", 0.95*megabyte)},
 			{"tombstones", c.batch, 1, reaches("rollcall_distro_tombstones", 1000)},
-			{"Raft log", c.publishLarge, 3, reaches("rollcall_raft_snapshots_total", 3)},
+			{"Raft log", c.publishLarge, 3, logFull()},
 		},
 	}
 }
@@ -60,15 +60,28 @@ func (s store) fill(ctx context.Context, n *node) error {
 
 func reaches(metric string, least float64) func(context.Context, *node) error {
 	return func(_ context.Context, n *node) error {
-		page, err := n.metrics()
-		if err != nil {
-			return err
-		}
-		value, err := page.value(metric)
+		value, err := n.metric(metric)
 		if err == nil && value < least {
 			err = fmt.Errorf("%s is %.0f, below %.0f", metric, value, least)
 		}
 		return err
+	}
+}
+
+// logFull returns a check that passes after four more snapshots. The file of the log keeps its largest size,
+// which is that of two whole cycles. The first cycle has begun before, and a backup can cut one short.
+func logFull() func(context.Context, *node) error {
+	const metric = "rollcall_raft_snapshots_total"
+	var enough func(context.Context, *node) error
+	return func(ctx context.Context, n *node) error {
+		if enough == nil {
+			before, err := n.metric(metric)
+			if err != nil {
+				return err
+			}
+			enough = reaches(metric, before+4)
+		}
+		return enough(ctx, n)
 	}
 }
 

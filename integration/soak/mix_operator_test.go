@@ -103,11 +103,7 @@ func (c *cluster) browse(ctx context.Context) error {
 }
 
 func (c *cluster) scrape(context.Context) error {
-	page, err := c.any().metrics()
-	if err != nil {
-		return err
-	}
-	return errorOf(page.value("rollcall_connections"))
+	return errorOf(c.any().metric("rollcall_connections"))
 }
 
 func (c *cluster) backUp(ctx context.Context) error {

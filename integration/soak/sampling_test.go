@@ -134,6 +134,14 @@ func (n *node) metrics() (metrics, error) {
 	return metrics(page), err
 }
 
+func (n *node) metric(name string) (float64, error) {
+	page, err := n.metrics()
+	if err != nil {
+		return 0, err
+	}
+	return page.value(name)
+}
+
 // value returns a metric without labels.
 func (m metrics) value(name string) (float64, error) {
 	_, rest, found := strings.Cut(string(m), "\n"+name+" ")
