@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -25,12 +28,11 @@ type store struct {
 func (c *cluster) stores() [][]store {
 	return [][]store{
 		{
-			{"audit of operators", c.changeSettings, 96, auditFull(false)},
-			{"audit of applications", c.publishSmall, 192, auditFull(true)},
+			{"audit", c.anyAudited(), 192, auditFull(time.Now())},
 			{"events", c.batch, 1, eventsFull},
 		},
 		{
-			{"history of configurations", c.publishSmall, 8, reaches("rollcall_appconfig_bytes", 0.95*megabyte)},
+			{"history of configurations", c.publishSmall, 8, historyFull},
 			{"tombstones", c.batch, 1, reaches("rollcall_distro_tombstones", 1000)},
 			{"Raft log", c.publishLarge, 3, logFull()},
 		},
@@ -85,16 +87,38 @@ func logFull() func(context.Context, *node) error {
 	}
 }
 
-// auditFull returns a check that passes once the audit has dropped a line.
-func auditFull(routine bool) func(context.Context, *node) error {
-	until := time.Now()
+// anyAudited returns a round that runs one of the audited parts, each as often as the mix does. Their lines
+// differ in size, so an audit that one part has filled would grow while the others replace its lines.
+func (c *cluster) anyAudited() round {
+	var rounds []round
+	for _, p := range c.mix() {
+		if p.audited {
+			rounds = append(rounds, slices.Repeat([]round{p.round}, int(time.Minute/p.interval))...)
+		}
+	}
+	return func(ctx context.Context) error { return rounds[rand.IntN(len(rounds))](ctx) }
+}
+
+// auditFull returns a check that passes once the audit has dropped the lines of the set-up, those of operators and
+// those of applications.
+func auditFull(setUp time.Time) func(context.Context, *node) error {
 	return func(ctx context.Context, n *node) error {
-		lines, err := n.admin.Audit(ctx, api.AuditQuery{Until: until, Routine: &routine})
+		lines, err := n.admin.Audit(ctx, api.AuditQuery{Until: setUp})
 		if err == nil && len(lines.Items) > 0 {
 			err = errors.New("it still has the lines of the set-up")
 		}
 		return err
 	}
+}
+
+// historyFull passes once the mark of the first removal is dropped. Marks are the last to give way to the limit.
+// Without one, the node no longer knows whether the configuration has ever existed.
+func historyFull(ctx context.Context, n *node) error {
+	_, err := n.admin.RestoreConfigVersion(ctx, keyOf(firstRemoved), api.ConfigRestore{Number: new(int64(99))})
+	if err != nil && strings.Contains(err.Error(), "if it was removed") {
+		return nil
+	}
+	return fmt.Errorf("it still has the removal of the set-up: %w", err)
 }
 
 // eventsFull passes once the file of events has been rotated. It holds more events than the memory.

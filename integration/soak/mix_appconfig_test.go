@@ -69,6 +69,13 @@ func (c *cluster) publishLarge(ctx context.Context) error {
 	return c.any().resident.PublishConfig(ctx, client.AppConfig{Key: client.ConfigKey{DataID: "large"}, Content: randomText(64 << 10)})
 }
 
+// firstRemoved is the configuration that has the oldest mark of a removal.
+const firstRemoved = "first-removed"
+
+func (c *cluster) removeFirst(ctx context.Context) error {
+	return c.published(ctx, client.ConfigKey{DataID: firstRemoved}, "gone", func() error { return nil })
+}
+
 // publishBallast uses most of --appconfig-limit, which has no lower value. The marks of removed
 // configurations then reach the limit soon.
 func (c *cluster) publishBallast(ctx context.Context) error {

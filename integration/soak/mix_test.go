@@ -20,6 +20,7 @@ type part struct {
 	name     string
 	interval time.Duration
 	round    round
+	audited  bool // its rounds add lines to the audit
 
 	mu        sync.Mutex
 	succeeded []time.Duration // starts of the rounds
@@ -35,17 +36,17 @@ func (c *cluster) mix() []*part {
 		{name: "expired heartbeats", interval: 4 * time.Second, round: c.expire},
 		{name: "batches", interval: 2 * time.Second, round: c.batch},
 		{name: "fuzzy watches", interval: 10 * time.Second, round: c.fuzzyWatch},
-		{name: "persistent instances", interval: 5 * time.Second, round: c.persist},
-		{name: "health checks", interval: 10 * time.Second, round: c.check},
-		{name: "drains", interval: 10 * time.Second, round: c.drain},
+		{name: "persistent instances", interval: 5 * time.Second, round: c.persist, audited: true},
+		{name: "health checks", interval: 10 * time.Second, round: c.check, audited: true},
+		{name: "drains", interval: 10 * time.Second, round: c.drain, audited: true},
 		{name: "DNS", interval: 2 * time.Second, round: c.resolve},
-		{name: "listeners over gRPC", interval: 10 * time.Second, round: c.listen(client.ModeGRPC)},
-		{name: "listeners over HTTP", interval: 10 * time.Second, round: c.listen(client.ModeHTTP)},
-		{name: "small configurations", interval: 3 * time.Second, round: c.publishSmall},
-		{name: "large configurations", interval: 2 * time.Second, round: c.publishLarge},
-		{name: "settings", interval: 4 * time.Second, round: c.changeSettings},
+		{name: "listeners over gRPC", interval: 10 * time.Second, round: c.listen(client.ModeGRPC), audited: true},
+		{name: "listeners over HTTP", interval: 10 * time.Second, round: c.listen(client.ModeHTTP), audited: true},
+		{name: "small configurations", interval: 3 * time.Second, round: c.publishSmall, audited: true},
+		{name: "large configurations", interval: 2 * time.Second, round: c.publishLarge, audited: true},
+		{name: "settings", interval: 4 * time.Second, round: c.changeSettings, audited: true},
 		{name: "sessions", interval: 15 * time.Second, round: c.logIn}, // rare: the nodes keep each ended one for an hour
-		{name: "users", interval: 20 * time.Second, round: c.addUser},
+		{name: "users", interval: 20 * time.Second, round: c.addUser, audited: true},
 		{name: "console streams", interval: 6 * time.Second, round: c.follow},
 		{name: "console pages", interval: 30 * time.Second, round: c.browse},
 		{name: "metrics", interval: 5 * time.Second, round: c.scrape},

@@ -32,6 +32,8 @@ func TestSoak(t *testing.T) {
 	t.Cleanup(r.judge) // after that of the cluster, which would bury the result under the logs of the nodes
 	r.cluster = startCluster(t)
 	require.NoError(t, round(r.cluster.publishBallast).once(interrupted))
+	require.NoError(t, round(r.cluster.removeFirst).once(interrupted))
+	require.ErrorContains(t, historyFull(interrupted, r.cluster.nodes[0]), "99", "the check must see the mark")
 	r.parts, r.recorder, r.start = r.cluster.mix(), newRecorder(dir, r.cluster.nodes), time.Now()
 	ctx, stop := context.WithTimeout(interrupted, length)
 	defer stop()
