@@ -2,11 +2,14 @@ package raftstore
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 // libraryLogger returns a logger for the Raft library that writes to log.
@@ -22,7 +25,7 @@ type bridge struct{ log *slog.Logger }
 
 // Accept implements hclog.SinkAdapter.
 func (b bridge) Accept(_ string, level hclog.Level, msg string, args ...any) {
-	l := bridgedLevel(level, msg)
+	l := bridgedLevel(level, msg, args)
 	if !b.log.Enabled(context.Background(), l) {
 		return
 	}
@@ -50,7 +53,7 @@ func routine(msg string) bool {
 		"failed to make request", "failed to decode incoming", "failed to contact", "failed to get previous log",
 		"appendEntries rejected", "rejecting vote request", "rejecting pre-vote request", "previous log term mis-match",
 		"failed to append to logs", "heartbeat timeout reached", "Election timeout reached", "no known peers", "not part of stable configuration",
-		"found temporary snapshot", "failed to get log", "failed to send snapshot to",
+		"found temporary snapshot", "failed to get log", "failed to send snapshot to", "failed to flush response", "peer has newer term",
 	} {
 		if strings.HasPrefix(msg, start) {
 			return true
@@ -59,9 +62,17 @@ func routine(msg string) bool {
 	return false
 }
 
-func bridgedLevel(level hclog.Level, msg string) slog.Level {
+// interrupted returns whether an argument of a message is the error of work that has ended with the leadership
+// or with the node.
+func interrupted(arg any) bool {
+	err, _ := arg.(error)
+	return slices.ContainsFunc([]error{context.Canceled, raft.ErrNotLeader, raft.ErrLeadershipLost, raft.ErrRaftShutdown},
+		func(end error) bool { return errors.Is(err, end) })
+}
+
+func bridgedLevel(level hclog.Level, msg string, args []any) slog.Level {
 	switch {
-	case level < hclog.Warn || routine(msg):
+	case level < hclog.Warn || routine(msg) || slices.ContainsFunc(args, interrupted):
 		return slog.LevelDebug
 	case level == hclog.Warn:
 		return slog.LevelWarn

@@ -1,11 +1,14 @@
 package raftstore
 
 import (
+	"context"
+	"io"
 	"log/slog"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 )
 
@@ -21,6 +24,11 @@ func TestLibraryLogger_Levels(t *testing.T) {
 		{func(l hclog.Logger) { l.Warn("heartbeat timeout reached, starting election") }, `level=DEBUG msg="heartbeat timeout reached, starting election"`},
 		{func(l hclog.Logger) { l.Error("failed to take snapshot") }, `level=ERROR msg="failed to take snapshot"`},
 		{func(l hclog.Logger) { l.Error("failed to heartbeat to", "peer", "a:1") }, `level=DEBUG msg="failed to heartbeat to" peer=a:1`},
+		{func(l hclog.Logger) { l.Error("failed to flush response") }, `level=DEBUG msg="failed to flush response"`},
+		{func(l hclog.Logger) { l.Error("peer has newer term, stopping") }, `level=DEBUG msg="peer has newer term, stopping"`},
+		{func(l hclog.Logger) { l.Error("m", "error", context.Canceled) }, `level=DEBUG msg=m err="context canceled"`},
+		{func(l hclog.Logger) { l.Error("m", "error", raft.ErrNotLeader) }, `level=DEBUG msg=m err="node is not the leader"`},
+		{func(l hclog.Logger) { l.Error("m", "error", io.ErrShortWrite) }, `level=ERROR msg=m err="short write"`},
 		{func(l hclog.Logger) { l.With("a", 1).Error("m") }, "level=ERROR msg=m a=1"},
 	} {
 		var out strings.Builder
