@@ -138,6 +138,8 @@ func judgeCopy(samples [][]api.NodeState, part, node string) string {
 		switch held := fingerprints(nodes[at])[part]; {
 		case held == original(nodes, part):
 			return copyEqual
+		case onlyEndedRunsDiffer(nodes, at, part):
+			state = copyChanging
 		case state == copyUnknown:
 			state, first = copyDiffers, held
 		case held != first && nodes[at].Differs == 0:
@@ -145,6 +147,16 @@ func judgeCopy(samples [][]api.NodeState, part, node string) string {
 		}
 	}
 	return state
+}
+
+// onlyEndedRunsDiffer reports whether the copy of nodes[at] is equal apart from the instances of runs that have
+// ended. Each node drops those at its own time.
+func onlyEndedRunsDiffer(nodes []api.NodeState, at int, part string) bool {
+	nodes = slices.Clone(nodes)
+	for k, n := range nodes {
+		nodes[k].Replicas = slices.DeleteFunc(slices.Clone(n.Replicas), func(r api.Replica) bool { return r.Gone != "" })
+	}
+	return fingerprints(nodes[at])[part] == original(nodes, part)
 }
 
 // nodesWith returns the nodes that have a copy in one of the states.
