@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -21,7 +22,7 @@ stored data are left alone, so the node may be running.`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg, warnings, err := loadConfig(c.Flags())
 			nacos := nacosEnvironment(os.Getenv)
-			warnings = append(warnings, nacos.advice(cfg)...)
+			warnings = slices.Concat(warnings, nacos.advice(cfg), memoryWarnings(memoryLimit()))
 			if text := nacos.lostCluster(cfg); text != "" && err == nil {
 				warnings = append(warnings, text)
 			}

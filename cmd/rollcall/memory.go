@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"math"
 	"os"
@@ -23,20 +24,26 @@ func limitMemory(log *slog.Logger) {
 	case limit < math.MaxInt64:
 		log.Info("memory limit", "bytes", limit)
 	}
-	warnOfMemorySettings(log, debug.SetMemoryLimit(-1)) // only reads
+	for _, text := range memoryWarnings(memoryLimit()) {
+		log.Warn("doubtful setting", "advice", text)
+	}
 }
+
+func memoryLimit() int64 { return debug.SetMemoryLimit(-1) } // only reads
 
 // leastMemoryLimit is about what an idle node takes.
 const leastMemoryLimit = 32 << 20
 
-// warnOfMemorySettings reports values that Go accepts without a word.
-func warnOfMemorySettings(log *slog.Logger, limit int64) {
+// memoryWarnings describes values that Go accepts without a word.
+func memoryWarnings(limit int64) (warnings []string) {
 	if limit < leastMemoryLimit {
-		log.Warn("the memory limit is too low, so the node collects garbage all the time; give GOMEMLIMIT a unit, as in 512MiB, or the container more memory", "bytes", limit)
+		warnings = append(warnings, fmt.Sprintf("the memory limit is %d bytes, so the node collects garbage all the time: "+
+			"give GOMEMLIMIT a unit, as in 512MiB, or the container more memory", limit))
 	}
 	if value := os.Getenv("GOGC"); value != "" && !operatorSetsGOGC() {
-		log.Warn("GOGC is ignored: it must be a whole number, such as 200, or off", "value", value)
+		warnings = append(warnings, fmt.Sprintf("GOGC is %q, and is ignored: it must be a whole number, such as 200, or off", value))
 	}
+	return warnings
 }
 
 // operatorSetsGOGC reports whether the variable has a value that Go understands.

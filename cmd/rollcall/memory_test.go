@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"log/slog"
 	"math"
 	"runtime"
 	"runtime/debug"
@@ -44,7 +43,7 @@ func TestPaceCollector_SetsThePercentageAfterEachCollection(t *testing.T) {
 	runtime.KeepAlive(data)
 }
 
-func TestWarnOfMemorySettings(t *testing.T) {
+func TestMemoryWarnings(t *testing.T) {
 	for _, c := range []struct {
 		gogc  string
 		limit int64
@@ -54,19 +53,23 @@ func TestWarnOfMemorySettings(t *testing.T) {
 		{"200", 512 << 20, ""},
 		{"off", 512 << 20, ""},
 		{"-1", 512 << 20, ""},
-		{"50%", math.MaxInt64, "value=50%"},
-		{"OFF", math.MaxInt64, "value=OFF"},
-		{"1.5", math.MaxInt64, "value=1.5"},
-		{"", 512, "bytes=512"},
-		{"", 0, "bytes=0"},
+		{"50%", math.MaxInt64, `GOGC is "50%"`},
+		{"OFF", math.MaxInt64, `GOGC is "OFF"`},
+		{"1.5", math.MaxInt64, `GOGC is "1.5"`},
+		{"", 512, "is 512 bytes"},
+		{"", 0, "is 0 bytes"},
 	} {
 		t.Setenv("GOGC", c.gogc)
-		var out strings.Builder
-		warnOfMemorySettings(slog.New(slog.NewTextHandler(&out, nil)), c.limit)
-		require.Contains(t, out.String(), c.want)
-		require.Equal(t, c.want == "", out.Len() == 0, out.String())
+		out := strings.Join(memoryWarnings(c.limit), "\n")
+		require.Contains(t, out, c.want)
+		require.Equal(t, c.want == "", out == "", out)
 		require.Equal(t, c.gogc != "" && c.want == "", operatorSetsGOGC(), c.gogc)
 	}
+}
+
+func TestConfigValidate_WarnsOfMemorySettings(t *testing.T) {
+	t.Setenv("GOGC", "50%")
+	executeLine(t, "config validate --bind 127.0.0.1 --data-dir "+t.TempDir(), 0, `warning: GOGC is "50%"`)
 }
 
 func TestPaceCollector_KeepsTheValueOfTheOperator(t *testing.T) {
