@@ -136,10 +136,13 @@ func printResult(w io.Writer, r *bench.Result) {
 	if r.Ratio > 0 {
 		row("ratio to the bare server\t%.2f", r.Ratio)
 	}
-	if r.CPURatio > 0 {
+	switch compared := r.Limit != nil && r.Pushes > 0; {
+	case r.CPURatio > 0:
 		row("processor time relative to the bare server\t%.2f", r.CPURatio)
-	} else if r.Limit != nil && r.Pushes > 0 && r.RSS == 0 {
+	case compared && r.RSS == 0:
 		row("processor time relative to the bare server\tunknown without --pid")
+	case compared:
+		row("processor time relative to the bare server\ttoo small to measure: raise --duration")
 	}
 	if r.Syncs > 0 {
 		row("4 KB made safe on this disk\t%.0f per second", r.Syncs)

@@ -57,6 +57,11 @@ func TestBench_FanoutWithoutPID_SaysWhatIsMissing(t *testing.T) {
 	require.Contains(t, shown(t, &bench.Result{Scenario: "fanout", Pushes: 1, Limit: &bench.Result{}}), "unknown without --pid")
 }
 
+func TestBench_FanoutTooShortForProcessorTime_SaysSo(t *testing.T) {
+	t.Parallel()
+	require.Contains(t, shown(t, &bench.Result{Scenario: "fanout", Pushes: 1, RSS: 1, Limit: &bench.Result{}}), "raise --duration")
+}
+
 func shown(t *testing.T, r *bench.Result) string {
 	t.Helper()
 	var out bytes.Buffer

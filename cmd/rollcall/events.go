@@ -191,7 +191,7 @@ func knownToEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery) error {
 
 func noteMissingEvents(c *cobra.Command, nodes []string) {
 	if len(nodes) > 0 {
-		printf(c.ErrOrStderr(), "note: no answer from %s; events that no other node has recorded are missing\n", strings.Join(nodes, ", "))
+		printf(c.ErrOrStderr(), "note: no answer from %s (down, or of an earlier release); events that no other node has recorded are missing\n", strings.Join(nodes, ", "))
 	}
 }
 
