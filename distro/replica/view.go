@@ -9,6 +9,7 @@ import (
 
 // at returns the entries at an address. The slice is valid until the next call.
 func (c *Core) at(a address) []*entry {
+	clear(c.found) // an entry in the spare capacity would keep its whole log from the garbage collector
 	c.found = c.found[:0]
 	for e := c.entries[a.hash]; e != nil; e = e.next {
 		if e.isAt(a) {
