@@ -229,6 +229,15 @@ func (n *Node) GRPCPort() int { return n.port + 1000 }
 // DataDir is the folder given to --data-dir.
 func (n *Node) DataDir() string { return n.dataDir }
 
+// PID returns the id of the running process.
+func (n *Node) PID() (int, error) {
+	cmd, _, err := n.process()
+	if err != nil {
+		return 0, err
+	}
+	return cmd.Process.Pid, nil
+}
+
 // Logs returns the output of the process, of all its runs.
 func (n *Node) Logs() string { return n.log.String() }
 

@@ -47,14 +47,25 @@ func (r *recorder) sample(at time.Duration) {
 			}
 			pages[n], _ = n.metrics()
 		}
-		value, err := pages[n].value(s.metric)
-		if s.survivesRestart() {
-			value, err = diskUsage(n.DataDir()), nil
-		}
-		if err == nil {
+		if value, err := n.measure(s.metric, pages[n]); err == nil {
 			s.points = append(s.points, point{at, value / s.scale})
 		}
 	}
+}
+
+// measure returns the present value of a quantity.
+func (n *node) measure(metric string, page metrics) (float64, error) {
+	switch metric {
+	case folderBytes:
+		return diskUsage(n.DataDir()), nil
+	case ownBytes:
+		pid, err := n.PID()
+		if err != nil {
+			return 0, err
+		}
+		return ownMemory(pid)
+	}
+	return page.value(metric)
 }
 
 // latest returns the newest values of all series in one line.
@@ -150,6 +161,18 @@ func (m metrics) value(name string) (float64, error) {
 	}
 	text, _, _ := strings.Cut(rest, "\n")
 	return strconv.ParseFloat(text, 64)
+}
+
+// ownMemory returns the resident bytes of a process that belong to no file.
+func ownMemory(pid int) (float64, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return 0, err
+	}
+	var kilobytes float64
+	_, rest, _ := strings.Cut(string(status), "RssAnon:")
+	_, err = fmt.Sscan(rest, &kilobytes)
+	return kilobytes * 1024, err
 }
 
 // diskUsage returns the bytes that a folder occupies, as du does. The length of the Raft log would
