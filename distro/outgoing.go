@@ -8,9 +8,9 @@ type outgoing struct {
 	transport *streams
 }
 
-// Close returns at once. The stream ends after the other node has answered or closed it, which it does after
-// one message. yamux v0.1.2 never acknowledges a stream that is closed before it is accepted, and then keeps its
-// id for the life of the connection.
+// Close returns at once. The stream ends after the other node has answered or closed it, which memberlist does
+// after one message or after its stream timeout. An earlier close would leak: yamux v0.1.2 never acknowledges a
+// stream that is closed before it is accepted, and then keeps its id for the life of the connection.
 func (s outgoing) Close() error {
 	t := s.transport
 	t.mu.Lock()

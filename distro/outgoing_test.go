@@ -36,15 +36,17 @@ func TestOutgoing_ClosedBeforeItIsAcceptedLeavesNothingBehind(t *testing.T) {
 	require.Zero(t, reflect.ValueOf(session).Elem().FieldByName("inflight").Len(), "ids of streams that yamux still holds")
 }
 
-func TestOutgoing_ShutdownDoesNotWaitForThePeer(t *testing.T) {
+func TestOutgoing_ShutdownEndsAStreamThatThePeerKeepsOpen(t *testing.T) {
 	t.Parallel()
-	a := listening(t)
-	to := stuck(t, "n2", true).gossip()
-	before, err := a.DialTimeout(to, soon)
+	a, b := listening(t), listening(t)
+	out, err := a.DialTimeout(addressOf(t, b), soon)
 	require.NoError(t, err)
-	after, err := a.DialTimeout(to, soon)
-	require.NoError(t, err)
-	require.NoError(t, before.Close())
-	require.NoError(t, a.Shutdown())
-	require.NoError(t, after.Close())
+	<-b.StreamCh() // accepted, so no timeout ends it
+	require.NoError(t, out.Close())
+
+	ended := make(chan error, 1)
+	go func() { ended <- a.Shutdown() }()
+	require.Eventually(t, func() bool { return len(ended) > 0 }, soon, time.Millisecond)
+	require.NoError(t, <-ended)
+	require.NoError(t, out.Close(), "after Shutdown")
 }
