@@ -1,0 +1,35 @@
+// Package panics turns a panic into an error, so that it ends one request and not the process.
+package panics
+
+import (
+	"errors"
+	"log/slog"
+	"runtime/debug"
+)
+
+// Error is a recovered panic. Its message is safe to show to a client: the value and the stack are only for [Log].
+type Error struct {
+	value any
+	stack []byte
+}
+
+func (*Error) Error() string { return "internal error; see the log of the node" }
+
+// Catch calls f and returns its error, or an [*Error] if f panics.
+func Catch(f func() error) (err error) {
+	defer func() {
+		if value := recover(); value != nil {
+			err = &Error{value: value, stack: debug.Stack()}
+		}
+	}()
+	return f()
+}
+
+// Log logs the value and the stack of the panic in err, with the attributes args. It reports whether err has one.
+func Log(log *slog.Logger, err error, args ...any) bool {
+	caught, ok := errors.AsType[*Error](err)
+	if ok {
+		log.With(args...).Error("panic while serving a request", "fault", caught.value, "stack", string(caught.stack))
+	}
+	return ok
+}
