@@ -28,8 +28,7 @@ var (
 	ErrTooLarge = errors.New("message too large")
 )
 
-// MaxMessage is the largest payload of Send, in bytes. The library refuses messages of 20
-// MiB.
+// MaxMessage is the largest payload of Send, in bytes. Nodes of release 8d5923b refuse messages of 20 MiB.
 const MaxMessage = 16 << 20
 
 // sendsPerPeer limits the concurrent messages to one node. It bounds the memory and the

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
 	"rollcall/raftstore/internal/boltcheck"
-	"rollcall/raftstore/internal/boltlog"
 )
 
 const (
@@ -58,7 +58,7 @@ type boltDisk struct {
 	size     atomic.Int64 // of the file at the last call of damage; bbolt never shortens it
 
 	mu    sync.RWMutex // held for reading during each call of store, so that shrink can replace it
-	store *boltlog.Store
+	store *raftboltdb.BoltStore
 	file  fs.FileInfo // of store
 }
 
@@ -80,13 +80,14 @@ func openDisk(dir string) (disk, error) {
 
 func (d *boltDisk) path() string { return filepath.Join(d.dir, logFile) }
 
-func openBolt(path string) (*boltlog.Store, fs.FileInfo, error) {
-	store, err := boltlog.Open(path, &bbolt.Options{
+func openBolt(path string) (*raftboltdb.BoltStore, fs.FileInfo, error) {
+	options := &bbolt.Options{
 		Timeout:         lockTimeout,
 		NoFreelistSync:  true,
 		FreelistType:    bbolt.FreelistMapType,
 		InitialMmapSize: initialMmap,
-	})
+	}
+	store, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, MsgpackUseNewTimeFormat: true})
 	if err != nil {
 		return nil, nil, openError(path, err)
 	}
@@ -316,7 +317,7 @@ func (d *boltDisk) shrink() error {
 
 // replaceClosedLocked closes the store and its copy at path, renames the copy, and opens the result. If the
 // rename fails, the former file remains in use.
-func (d *boltDisk) replaceClosedLocked(copied *boltlog.Store, path string) error {
+func (d *boltDisk) replaceClosedLocked(copied *raftboltdb.BoltStore, path string) error {
 	err := errors.Join(copied.Close(), d.store.Close())
 	if err == nil {
 		err = os.Rename(path, d.path())
@@ -334,13 +335,13 @@ func (d *boltDisk) replaceClosedLocked(copied *boltlog.Store, path string) error
 }
 
 // copyLocked copies the stable store and the entries after the last gap. Earlier ones are in a snapshot.
-func (d *boltDisk) copyLocked(to *boltlog.Store) error {
+func (d *boltDisk) copyLocked(to *raftboltdb.BoltStore) error {
 	for _, key := range stableKeys() {
 		value, err := d.store.Get([]byte(key))
 		if err == nil {
 			err = to.Set([]byte(key), value)
 		}
-		if err != nil && !errors.Is(err, boltlog.ErrKeyNotFound) {
+		if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 			return err
 		}
 	}

@@ -11,8 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"rollcall/raftstore/internal/boltlog"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
 // Suffixes of the folders that a conversion puts beside Config.Dir.
@@ -171,7 +170,7 @@ func (c conversion) write(dir, id string, s *folderState) error {
 	if err != nil {
 		return err
 	}
-	logs, err := boltlog.Open(filepath.Join(dir, logFile), nil)
+	logs, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, logFile), MsgpackUseNewTimeFormat: true})
 	if err != nil {
 		return err
 	}

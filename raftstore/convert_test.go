@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"rollcall/naming"
-	"rollcall/raftstore/internal/boltlog"
 	"rollcall/raftstore/internal/legacy"
 )
 
@@ -28,7 +28,7 @@ import (
 func legacyFolder(t *testing.T, dir string, switches int, servers ...string) Config {
 	t.Helper()
 	require.NoError(t, os.MkdirAll(dir, 0o700))
-	logs, err := boltlog.Open(filepath.Join(dir, logFile), nil)
+	logs, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, logFile), MsgpackUseNewTimeFormat: true})
 	require.NoError(t, err)
 	var c raft.Configuration
 	for _, id := range servers {

@@ -137,14 +137,13 @@
 //
 // Storage:
 //
-//   - The log store has the format of raft-boltdb, which public tools can read. That module
-//     itself (v2.3.1) does not compile with the go-metrics that raft and memberlist require.
+//   - The log store is raft-boltdb, whose files public tools can read. Its release v2.3.1 does not
+//     compile with go-metrics v0.7.0, so raft stays at v1.7.3 and memberlist at v0.6.0.
 //   - Until there are two snapshots the whole log is kept, because it replaces the older
 //     one.
 //   - The store restores snapshots and committed entries itself, before the library runs.
 //     The library falls back to an older snapshot without a check that the log continues
-//     there, and applies no entry before it has a leader. Its own option for that,
-//     RestoreCommittedLogs (v1.8.0), skips configurations.
+//     there, and applies no entry before it has a leader.
 //   - While the disk fails, writes of terms and votes wait. The library panics on an error
 //     there. To the other nodes this one looks unreachable, which Raft can handle.
 //   - bbolt has no checksums for its pages, and crashes on some damaged ones. So the start checks
@@ -206,7 +205,7 @@
 //   - After an error, entries for a follower wait until it answers a heartbeat. The library
 //     would retry after increasing delays, and a node that comes back would wait for up to
 //     ten seconds.
-//   - A pipeline to a follower ends with the first refusal. The library (v1.8.0) leaves its
+//   - A pipeline to a follower ends with the first refusal. The library (v1.7.3) leaves its
 //     sender blocked if more entries follow a refused one.
 //   - Close aborts all connections, because Raft waits for the answers to its requests, and
 //     a frozen peer never answers.

@@ -12,12 +12,12 @@ import (
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
 	"rollcall/consistency"
 	"rollcall/raftstore/internal/boltcheck"
-	"rollcall/raftstore/internal/boltlog"
 	"rollcall/raftstore/internal/legacy"
 )
 
@@ -27,7 +27,7 @@ const metaFile = "meta.json" // in the folder of one snapshot; the library's nam
 // no node can start on it until it is closed.
 type folder struct {
 	dir         string
-	logs        *boltlog.Store
+	logs        *raftboltdb.BoltStore
 	first, last uint64       // of the log
 	snapshots   []snapshotID // newest first
 }
@@ -46,7 +46,7 @@ func openFolder(dir string) (*folder, error) {
 		return file, err
 	}
 	err = catchFaults(func() (err error) {
-		if f.logs, err = boltlog.Open(f.logPath(), options); err != nil {
+		if f.logs, err = raftboltdb.New(raftboltdb.Options{Path: f.logPath(), BoltOptions: options}); err != nil {
 			return err
 		}
 		if err := boltcheck.File(f.logPath(), "conf", "logs"); err != nil {
@@ -111,7 +111,7 @@ func (f *folder) value(key string) (value string, err error) {
 		value = string(b)
 		return err
 	})
-	if err != nil && !errors.Is(err, boltlog.ErrKeyNotFound) {
+	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return "", f.unreadable(err)
 	}
 	return value, nil

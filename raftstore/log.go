@@ -62,17 +62,17 @@ func routine(msg string) bool {
 	return false
 }
 
-// interrupted returns whether an argument of a message is the error of work that has ended with the leadership
-// or with the node.
-func interrupted(arg any) bool {
+// harmless returns whether an argument of a message is the error of work that has ended with the leadership
+// or with the node, or of a snapshot that is not needed.
+func harmless(arg any) bool {
 	err, _ := arg.(error)
-	return slices.ContainsFunc([]error{context.Canceled, raft.ErrNotLeader, raft.ErrLeadershipLost, raft.ErrRaftShutdown},
-		func(end error) bool { return errors.Is(err, end) })
+	known := []error{context.Canceled, raft.ErrNotLeader, raft.ErrLeadershipLost, raft.ErrRaftShutdown, raft.ErrNothingNewToSnapshot}
+	return slices.ContainsFunc(known, func(target error) bool { return errors.Is(err, target) })
 }
 
 func bridgedLevel(level hclog.Level, msg string, args []any) slog.Level {
 	switch {
-	case level < hclog.Warn || routine(msg) || slices.ContainsFunc(args, interrupted):
+	case level < hclog.Warn || routine(msg) || slices.ContainsFunc(args, harmless):
 		return slog.LevelDebug
 	case level == hclog.Warn:
 		return slog.LevelWarn

@@ -28,6 +28,7 @@ func TestLibraryLogger_Levels(t *testing.T) {
 		{func(l hclog.Logger) { l.Error("peer has newer term, stopping") }, `level=DEBUG msg="peer has newer term, stopping"`},
 		{func(l hclog.Logger) { l.Error("m", "error", context.Canceled) }, `level=DEBUG msg=m err="context canceled"`},
 		{func(l hclog.Logger) { l.Error("m", "error", raft.ErrNotLeader) }, `level=DEBUG msg=m err="node is not the leader"`},
+		{func(l hclog.Logger) { l.Error("m", "error", raft.ErrNothingNewToSnapshot) }, `level=DEBUG msg=m err="nothing new to snapshot"`},
 		{func(l hclog.Logger) { l.Error("m", "error", io.ErrShortWrite) }, `level=ERROR msg=m err="short write"`},
 		{func(l hclog.Logger) { l.With("a", 1).Error("m") }, "level=ERROR msg=m a=1"},
 	} {

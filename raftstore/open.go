@@ -8,8 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
-
-	"rollcall/raftstore/internal/boltlog"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
 const (
@@ -85,7 +84,7 @@ func (s *Store) openFolder() error {
 // serverID returns the id in the stable store. It creates one if the folder was never used.
 func (s *Store) serverID(used bool) (raft.ServerID, error) {
 	id, err := s.logs.Get([]byte(keyServerID))
-	if !errors.Is(err, boltlog.ErrKeyNotFound) {
+	if !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return raft.ServerID(id), err
 	}
 	empty, err := s.empty()
@@ -106,7 +105,7 @@ func (s *Store) storedCluster() (string, error) {
 		return "", err
 	}
 	id, err := s.logs.Get([]byte(keyCluster))
-	if errors.Is(err, boltlog.ErrKeyNotFound) {
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		err = nil
 	}
 	return string(id), err

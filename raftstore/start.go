@@ -11,8 +11,7 @@ import (
 	"strings"
 
 	"github.com/hashicorp/raft"
-
-	"rollcall/raftstore/internal/boltlog"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
 const (
@@ -204,7 +203,7 @@ func (s *Store) replay(restored, newest, commit uint64) error {
 // checkStable returns an error if the stable store contradicts the log, whose last entry has a term.
 func (s *Store) checkStable(lastTerm uint64) error {
 	term, err := s.logs.GetUint64([]byte(keyCurrentTerm))
-	if err != nil && !errors.Is(err, boltlog.ErrKeyNotFound) {
+	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return err
 	}
 	if term < lastTerm {
@@ -236,7 +235,7 @@ func (s *Store) resetTerm() error {
 		return err
 	}
 	term, err := s.logs.GetUint64([]byte(keyCurrentTerm))
-	if errors.Is(err, boltlog.ErrKeyNotFound) || term > firstTerm && s.cfg.Expect != 1 {
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) || term > firstTerm && s.cfg.Expect != 1 {
 		return nil
 	}
 	return errors.Join(err, s.logs.SetUint64([]byte(keyCurrentTerm), 0))

@@ -206,8 +206,7 @@ main() {
     prints '' go mod init example.com/module
     prints '' go mod edit -replace rollcall=../clone
     prints '' go mod tidy
-    prints '' go get github.com/hashicorp/{go-metrics,memberlist,raft}@latest # -u also fails when any module asks for a newer Go
-    prints '' go mod tidy
+    prints '' go vet .
   )
 
   step 'archive'
