@@ -1,4 +1,4 @@
-# An application that leaves traffic before it stops; see docs/kubernetes.md. Its image needs sh and curl.
+# An application that leaves traffic before it stops; see docs/kubernetes.md. Its image needs sh, curl and sleep.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -11,8 +11,8 @@ spec:
     metadata:
       labels: {app: checkout}
     spec:
-      # The hook takes up to 20 seconds of these.
-      terminationGracePeriodSeconds: 45
+      # The hook takes up to 70 seconds. The rest is for the shutdown of the application.
+      terminationGracePeriodSeconds: 100
       containers:
         - name: checkout
           image: checkout:dev # yours
@@ -23,9 +23,11 @@ spec:
           lifecycle:
             preStop:
               exec:
+                # The sleep outlasts the caches of callers: 35 seconds in Spring Cloud, by default.
                 command:
                   - sh
                   - -c
                   - >-
-                    curl -fsS --max-time 20 -X POST -H "Authorization: Bearer $ROLLCALL_TOKEN"
-                    "http://$ROLLCALL_SERVER/rollcall/v1/instances/drain?address=$POD_IP&wait=15s&settle=1s"
+                    curl -fsS --max-time 30 -X POST -H "Authorization: Bearer $ROLLCALL_TOKEN"
+                    "http://$ROLLCALL_SERVER/rollcall/v1/instances/drain?address=$POD_IP&wait=20s";
+                    status=$?; sleep 40; exit $status
