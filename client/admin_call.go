@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"rollcall/internal/address"
+	"rollcall/internal/redirect"
 )
 
 // url returns the URL of an escaped path. The context path of the server replaces /nacos.
@@ -81,7 +82,7 @@ func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, h
 	}
 	unlimited := *c.http
 	unlimited.Timeout = 0
-	answer, err := unlimited.Do(r)
+	answer, err := redirect.Do(&unlimited, r)
 	if err != nil {
 		return nil, fmt.Errorf("ask %s: %w", c.base.Host, err)
 	}

@@ -99,7 +99,7 @@ func (s *connState) callFailed(err error) {
 		case s.checkCh <- struct{}{}:
 		default:
 		}
-	case refusal.Code == codeUnregistered,
+	case refusal.unregistered(),
 		// Until a server has processed the setup, it may answer -401 on a good connection.
 		refusal.Code == codeGone && s.age() > s.client.cfg.ConnectTimeout:
 		s.end(err)

@@ -196,7 +196,7 @@ func (k *connector) monitor(conn connection) (next connection) {
 		if check || s.idle() >= interval {
 			err := conn.health(k.ctx)
 			refusal, refused := errors.AsType[*ServerError](err)
-			if err != nil && (!refused || refusal.Code == codeUnregistered || refusal.Status >= 500) {
+			if err != nil && (!refused || refusal.unregistered() || refusal.Status >= 500) {
 				s.end(fmt.Errorf("health check failed: %w", err))
 				continue
 			}

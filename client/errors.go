@@ -45,11 +45,17 @@ const (
 	codeGone         = -401
 )
 
+// unregistered reports whether the server does not know the gRPC connection. Over HTTP, 301 is a redirect.
+func (e *ServerError) unregistered() bool { return e.Code == codeUnregistered && e.Status == 0 }
+
 // final reports whether it is pointless to repeat the request on the same connection.
 func final(err error) bool {
 	refusal, refused := errors.AsType[*ServerError](err)
 	if !refused {
 		return errors.Is(err, ErrUnsupported)
+	}
+	if refusal.Status/100 == 3 { // a redirect, whose status is no code of the protocol
+		return true
 	}
 	switch refusal.Code {
 	case codeStarting, codeUnregistered, codeGone, codeBusy:

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"rollcall/internal/neterr"
+	"rollcall/internal/redirect"
 	"rollcall/server/wire"
 )
 
@@ -125,7 +126,7 @@ func exchange(ctx context.Context, h *http.Client, agent, token, method string, 
 	for k := 0; k < len(headers); k += 2 {
 		r.Header.Set(headers[k], headers[k+1])
 	}
-	answer, err := h.Do(r)
+	answer, err := redirect.Do(h, r)
 	if err != nil {
 		return out, fmt.Errorf("ask %s: %w", u.Host, err)
 	}

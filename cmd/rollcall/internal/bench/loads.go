@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rollcall/internal/address"
+	"rollcall/internal/redirect"
 	"rollcall/server/wire"
 )
 
@@ -127,14 +128,14 @@ func webLoad(ctx context.Context, cfg Config, method, path string, next func(c i
 		if token != "" {
 			q.Header.Set("Authorization", "Bearer "+token)
 		}
-		r, err := web.Do(q)
+		r, err := redirect.Do(web, q)
 		if err != nil {
 			return nil, err
 		}
 		defer func() { _ = r.Body.Close() }()
 		answer, err := io.ReadAll(r.Body)
 		if err == nil && r.StatusCode != http.StatusOK {
-			err = fmt.Errorf("%s: %d %.200s", path, r.StatusCode, answer)
+			err = fmt.Errorf("%s: %d %.300s", path, r.StatusCode, answer)
 		}
 		return answer, err
 	}
