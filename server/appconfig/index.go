@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"weak"
 
 	"rollcall/consistency"
@@ -23,14 +24,73 @@ type entry struct {
 
 func (e *entry) compare(k naming.ServiceKey) int { return e.key.Compare(k) }
 
-// Changed is a listener of the records. Add it after that of the keys.
+// Changed is a listener of the records. Add it after that of the keys. It runs on the goroutine of the
+// state machine, so it only queues the name of the record.
 func (s *Store) Changed(e consistency.ServiceChanged) {
 	switch {
 	case e.Collection == Collection && e.Record != "":
-		s.note(e.Record)
+		s.enqueue(e.Record)
 	case e.Collection == Collection, e.Collection == consistency.CollectionDataKey:
 		s.Reload()
 	}
+}
+
+// pending has the names of the heads that have changed and are not in the index yet, each once.
+type pending struct {
+	mu    sync.Mutex
+	names map[string]struct{}
+}
+
+func (s *Store) enqueue(name string) {
+	s.pending.mu.Lock()
+	defer s.pending.mu.Unlock()
+	if s.ctx.Err() != nil {
+		return
+	}
+	if s.pending.names == nil {
+		s.pending.names = make(map[string]struct{})
+		s.wg.Go(s.catchUp)
+	}
+	s.pending.names[name] = struct{}{}
+}
+
+// catchUp returns when the index has every change of a head that was queued before the call, and the listeners are notified.
+func (s *Store) catchUp() {
+	s.noteMu.Lock()
+	defer s.noteMu.Unlock()
+	s.pending.mu.Lock()
+	names := s.pending.names
+	s.pending.names = nil
+	s.pending.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		s.noteLocked(name)
+	}
+}
+
+// indexedRecords are records whose writes and waits include the index, from which limits and notices are decided.
+type indexedRecords struct {
+	plainRecords
+	store *Store
+}
+
+// plainRecords can be embedded without hiding the method Records.
+type plainRecords = Records
+
+func (r indexedRecords) Update(ctx context.Context, u consistency.Update) error {
+	defer r.store.catchUp()
+	return r.plainRecords.Update(ctx, u)
+}
+
+func (r indexedRecords) WaitConsistent(ctx context.Context) error {
+	defer r.store.catchUp()
+	return r.plainRecords.WaitConsistent(ctx)
+}
+
+func (r indexedRecords) UntilUnchanged(ctx context.Context, write func() error) error {
+	return r.plainRecords.UntilUnchanged(ctx, func() error {
+		r.store.catchUp()
+		return write()
+	})
 }
 
 // Reload reads all heads again, in the background. Call it when their key may have changed.
@@ -54,7 +114,7 @@ func (s *Store) Reload() {
 }
 
 // indexed waits until the entries are complete. It fails if this node cannot decrypt the key, and logs
-// the names of records that have another key.
+// the name of each record that has another key, once.
 func (s *Store) indexed(ctx context.Context) error {
 	s.mu.Lock()
 	reloadedCh := s.reloadedCh
@@ -66,16 +126,29 @@ func (s *Store) indexed(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
-	s.mu.Lock()
-	sealed := maps.Clone(s.sealed)
-	s.mu.Unlock()
-	for name, err := range sealed {
-		if !errors.Is(err, errOtherKey) {
-			return err
-		}
-		s.log.Error("configuration cannot be read", "name", name, "err", err)
+	s.catchUp()
+	names, err := s.takeUnlogged()
+	for _, name := range names {
+		s.log.Error("configuration cannot be read", "name", name, "err", errOtherKey)
 	}
-	return nil
+	return err
+}
+
+// takeUnlogged returns the names of the records with another key that it has not returned before. It fails
+// if a record cannot be read for another reason.
+func (s *Store) takeUnlogged() (names []string, _ error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, err := range s.sealed {
+		if !errors.Is(err, errOtherKey) {
+			return names, err
+		}
+		if !s.logged[name] {
+			s.logged[name] = true
+			names = append(names, name)
+		}
+	}
+	return names, nil
 }
 
 func (s *Store) noteAll() {
@@ -95,11 +168,15 @@ func (s *Store) noteAll() {
 	}
 }
 
-// note reads the present head of a configuration, and notifies the listeners whose content it changes.
-// Those of a record that cannot be read keep what they have.
 func (s *Store) note(name string) {
 	s.noteMu.Lock()
 	defer s.noteMu.Unlock()
+	s.noteLocked(name)
+}
+
+// noteLocked reads the present head of a configuration, and notifies the listeners whose content it changes.
+// Those of a record that cannot be read keep what they have. The caller holds noteMu.
+func (s *Store) noteLocked(name string) {
 	var h *head
 	var err error
 	if r := s.records.Record(consistency.RecordKey{Collection: Collection, Name: name}); r.Version != 0 {
@@ -110,6 +187,7 @@ func (s *Store) note(name string) {
 		s.sealed[name] = err
 	} else {
 		delete(s.sealed, name)
+		delete(s.logged, name)
 		s.setHeadLocked(keyOf(name), h)
 	}
 	s.mu.Unlock()
@@ -146,6 +224,7 @@ func withMember(list []*entry, e *entry, member bool) []*entry {
 
 // Counts returns the number of configurations in each namespace that has some. It visits no configuration.
 func (s *Store) Counts() map[string]int {
+	s.catchUp()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return maps.Clone(s.counts)

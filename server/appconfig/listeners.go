@@ -33,6 +33,7 @@ type Basis struct {
 
 // Listeners is [notices.Table.Listeners] for the present versions of a configuration.
 func (s *Store) Listeners(k naming.ServiceKey, visit func(*notices.Listener)) (Basis, error) {
+	s.catchUp() // a listener that leaves from now on counts as outdated
 	c, err := s.load(k)
 	if err != nil {
 		return Basis{}, err

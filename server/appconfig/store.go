@@ -79,7 +79,8 @@ type Store struct {
 
 	importing *semaphore.Weighted // counts Item.Bytes
 
-	noteMu sync.Mutex // one reads a record at a time, so that the last one has the newest
+	noteMu  sync.Mutex // one reads a record at a time, so that the last one has the newest
+	pending pending
 
 	mu         sync.Mutex
 	closed     bool
@@ -89,6 +90,7 @@ type Store struct {
 	counts     map[string]int   // of listed entries, by namespace
 	size, live int64            // bytes of everything, and of the live versions
 	sealed     map[string]error // why a head cannot be read, by its name
+	logged     map[string]bool  // the names in sealed that the log has
 	reloads    int              // that are running
 	reloadedCh chan struct{}    // closed when the last of them ends
 	joins      map[naming.ServiceKey]*joining
@@ -97,15 +99,16 @@ type Store struct {
 // New returns a store that is not started. Register Changed with the records before they start.
 func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg prometheus.Registerer) *Store {
 	s := &Store{
-		records: records, keys: keys, limits: limits, log: log.With("component", "appconfig"),
+		keys: keys, limits: limits, log: log.With("component", "appconfig"),
 		warnings: rate.NewLimiter(rate.Every(time.Second), 20),
 		wakeCh:   make(chan struct{}, 1), trimming: make(turn, 1), importing: semaphore.NewWeighted(importBytes),
 		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
-		counts: make(map[string]int),
+		counts: make(map[string]int), logged: make(map[string]bool),
 		broken: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_appconfig_syntax_warnings_total", Help: "Configurations that were published in spite of a syntax error.",
 		}),
 	}
+	s.records = indexedRecords{records, s}
 	s.notices = notices.New(source{s}, s.log, reg)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	for k := range s.turns {
@@ -145,7 +148,9 @@ func (s *Store) Close() error {
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()
+	s.pending.mu.Lock() // enqueue starts no goroutine after this
 	s.cancel()
+	s.pending.mu.Unlock()
 	s.wg.Wait()
 	s.notices.Close()
 	return nil

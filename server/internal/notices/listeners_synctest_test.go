@@ -49,3 +49,17 @@ func TestListeners_ClosedWatchersAreForgotten(t *testing.T) {
 		require.GreaterOrEqual(t, forgotten, before, "a lack of room is reported")
 	})
 }
+
+func TestListeners_ClosedWatchersAreForgottenOnAQuietNode(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		s.set(id("a"), "new")
+		l := s.listener()
+		require.True(t, l.has(t, id("a"), "old"))
+		l.Close()
+		time.Sleep(Remembered + time.Second)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		require.Empty(t, s.entries)
+		require.False(t, s.timing)
+	})
+}

@@ -109,6 +109,7 @@ func (t *Table) background(fn func()) {
 }
 
 // Changed reads a configuration from the source again, and notifies the listeners whose content differs now.
+// It visits each listener, so do not call it from a listener of the persistent store.
 func (t *Table) Changed(k naming.ServiceKey) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -118,8 +119,13 @@ func (t *Table) Changed(k naming.ServiceKey) {
 	}
 	old, now := e.live, time.Now()
 	e.live, e.stored = t.source.Live(k)
+	sameRules := old.SameRules(e.live)
 	for _, x := range e.watches {
-		if old.Choose(x.watcher.client).Sum != x.wanted() {
+		before := old.At(int(x.choice)).Sum
+		if !sameRules {
+			x.choose()
+		}
+		if before != x.wanted() {
 			x.asked = false
 			t.tell(x, now)
 		}

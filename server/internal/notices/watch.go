@@ -37,6 +37,7 @@ type watch struct {
 	sum     release.Sum // that the client has reported
 	toldAt  int64       // in milliseconds
 	public  bool        // the client calls the default namespace by its name
+	choice  int8        // position of its version in the entry's live versions; -1: there is none
 	state   state
 	dirty   bool // it has changed again since the client was told
 	again   bool // the client was told twice
@@ -48,7 +49,12 @@ type watch struct {
 func (x *watch) current() bool { return !x.reading && x.sum == x.wanted() }
 
 // wanted returns the checksum of the content that the client would get.
-func (x *watch) wanted() release.Sum { return x.entry.live.Choose(x.watcher.client).Sum }
+func (x *watch) wanted() release.Sum { return x.entry.live.At(int(x.choice)).Sum }
+
+// choose matches the client against the rules. Call it when either has changed.
+func (x *watch) choose() {
+	x.choice = int8(x.entry.live.Index(x.watcher.client)) //nolint:gosec // a configuration has at most ten gray releases
+}
 
 type state uint8
 
@@ -86,6 +92,9 @@ func (w *Watcher) Identify(c release.Client) {
 	w.table.mu.Lock()
 	defer w.table.mu.Unlock()
 	w.client = &c
+	for _, x := range w.watches {
+		x.choose()
+	}
 }
 
 // Listen starts to watch configurations, or updates the client's checksums of watched ones. It returns
@@ -156,6 +165,7 @@ func (w *Watcher) add(e *entry, k Known) *watch {
 	x := w.watches[e]
 	if x == nil {
 		x = &watch{watcher: w, entry: e, place: int32(len(e.watches))} //nolint:gosec // there are fewer
+		x.choose()
 		w.watches[e] = x
 		e.watches = append(e.watches, x)
 		w.table.watches++
@@ -331,7 +341,8 @@ func (t *Table) remind() {
 		}
 		return true
 	})
-	if t.timing = false; len(t.told)+len(t.unverified)+len(t.withheld)+len(t.departed.fresh) > 0 {
+	t.timing = false
+	if len(t.told)+len(t.unverified)+len(t.withheld)+len(t.departed.fresh)+len(t.departed.kept) > 0 {
 		t.remindLater()
 	}
 }

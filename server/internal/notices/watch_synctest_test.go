@@ -164,3 +164,28 @@ func TestWatcher_AsksAClientThatHasReadToListenAgain(t *testing.T) {
 		require.Zero(t, noticesAfterReading(id("never here"), ""))
 	})
 }
+
+func TestChanged_MatchesClientsOnlyWhenTheRulesChange(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		publish := func(labels, main string) {
+			s.live.Store(id("a"), release.Set{{Sum: release.SumOf("gray"), Rule: release.Rule{Labels: labels}}, {Sum: release.SumOf(main)}})
+			s.Changed(id("a"))
+		}
+		publish("zone=a", "1")
+		l, labels := s.listener(), map[string]string{"zone": "a"}
+		l.Identify(release.Client{Labels: labels})
+		require.False(t, l.has(t, id("a"), "gray"))
+
+		labels["zone"] = "b" // another match would choose the main content
+		publish("zone=a", "2")
+		require.Zero(t, l.told())
+		require.False(t, l.has(t, id("a"), "gray"))
+
+		publish("zone=c", "2")
+		require.Equal(t, 1, l.told())
+		require.False(t, l.has(t, id("a"), "2"))
+
+		l.Identify(release.Client{Labels: map[string]string{"zone": "c"}})
+		require.True(t, l.has(t, id("a"), "2"))
+	})
+}

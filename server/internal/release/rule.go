@@ -5,7 +5,6 @@ package release
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"strings"
 )
@@ -77,10 +76,11 @@ func Canonical(name string) string {
 	return Rule{Labels: strings.Join(pairs, ",")}.Name()
 }
 
-func (c *Client) matches(r Rule) bool {
+func (c *Client) matches(l Live) bool {
+	r := l.Rule
 	switch {
 	case r.Addresses != "":
-		return c.Address != "" && listsAddress(r.Addresses, c.Address)
+		return c.Address != "" && l.parsedAddresses().has(c.Address)
 	case r.Tag != "":
 		return c.Tag == r.Tag
 	}
@@ -90,25 +90,4 @@ func (c *Client) matches(r Rule) bool {
 		}
 	}
 	return true
-}
-
-// listsAddress reports whether a list has an address in any spelling, or a network with it.
-func listsAddress(list, address string) bool {
-	ip, _ := netip.ParseAddr(address)
-	ip = ip.Unmap().WithZone("")
-	for member := range strings.SplitSeq(list, ",") {
-		switch member = strings.TrimSpace(member); {
-		case member == address:
-			return true
-		case strings.Contains(member, "/"):
-			if network, err := netip.ParsePrefix(member); err == nil && network.Contains(ip) {
-				return true
-			}
-		default:
-			if other, err := netip.ParseAddr(member); err == nil && other.Unmap() == ip {
-				return true
-			}
-		}
-	}
-	return false
 }
