@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -17,28 +16,24 @@ const nothingFound = "Imported file data is empty"
 
 // importConfigs imports a zip of either format.
 func (s *Server) importConfigs(q *request) (any, error) {
-	control := http.NewResponseController(q.w)
 	end := time.Now().Add(transferTimeout)
-	_, _ = control.SetReadDeadline(end), control.SetWriteDeadline(end.Add(time.Minute)) // the usual ones stay otherwise
-	ctx, cancel := context.WithDeadline(q.Context(), end)
-	defer cancel()
-	leave, err := s.uploads.Enter(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer leave()
-	var b *bundle.Bundle
-	err = q.ReadUpload(q.Request, transfer.MaxUpload, func(file io.Reader) (err error) {
-		if b, err = transfer.Receive(file, bundle.Options{OnlyListed: true}); err != nil {
-			return q.zipFailure(err)
-		}
-		return nil
+	_ = http.NewResponseController(q.w).SetWriteDeadline(end.Add(time.Minute)) // the usual one stays otherwise
+	q.Body = web.LongBody(q.w, q.Request, end)
+	upload, received := s.uploads.Begin(), false
+	defer upload.Close()
+	err := q.ReadUpload(q.Request, transfer.MaxUpload, func(file io.Reader) error {
+		received = true
+		return q.zipFailure(upload.Receive(q.Context(), file))
 	})
 	if err != nil {
 		return nil, err
 	}
-	if b == nil {
+	if !received {
 		return nil, &answerError{q.transferResult(codeNothingFound, nothingFound+": send the zip as the part named file of a multipart form", object()), "no file"}
+	}
+	b, err := upload.Open(q.Context(), bundle.Options{OnlyListed: true})
+	if err != nil {
+		return nil, q.zipFailure(err)
 	}
 	// Nacos ignores tenant here, and would import into the default namespace.
 	namespace, policy, err := q.transferTarget(cmp.Or(q.Word("namespace"), q.Word("namespaceId"), q.Word("tenant")))
@@ -61,9 +56,11 @@ func (s *Server) importConfigs(q *request) (any, error) {
 	return q.transferDone("import success", fields), nil
 }
 
-// zipFailure translates an error of package bundle.
+// zipFailure translates an error of package bundle, and returns nil and [transfer.ErrBusy] unchanged.
 func (q *request) zipFailure(err error) error {
 	switch {
+	case err == nil, errors.Is(err, transfer.ErrBusy):
+		return err
 	case errors.Is(err, bundle.ErrLimit):
 		return web.NewError(http.StatusRequestEntityTooLarge, "The zip is refused: "+err.Error()+".")
 	case errors.Is(err, bundle.ErrMetadata):

@@ -27,7 +27,7 @@ const (
 	codeNothingChosen = 100006
 )
 
-// transferTimeout bounds each step of a transfer: the upload with its wait for room, the writes, and a
+// transferTimeout bounds each step of a transfer: the upload, the writes, and a
 // pause of a download.
 const transferTimeout = 5 * time.Minute
 

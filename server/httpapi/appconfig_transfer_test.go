@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/internal/bundle"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/transfer"
@@ -360,4 +361,16 @@ func TestTransfer_MisplacedSelectorIsNoPlainCall(t *testing.T) {
 	}
 	require.Empty(t, n.backend.Configs.Counts())
 	require.Equal(t, "true", n.do(t, publish+"&import=false", nil, nil).body)
+}
+
+func TestImport_WithoutAFreeSlotAnswers503(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	for range 2 {
+		_, err := n.uploads.Begin().Open(t.Context(), bundle.Options{})
+		require.ErrorIs(t, err, bundle.ErrEmpty) // it keeps its slot until Close
+	}
+	r := n.upload(t, transferV1+"?import=true", nil, "file", zipOf(t, "G/a", "1"))
+	require.Equal(t, http.StatusServiceUnavailable, r.status, r.body)
+	require.Contains(t, r.body, "busy with other imports")
 }

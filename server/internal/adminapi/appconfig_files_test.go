@@ -3,10 +3,13 @@ package adminapi
 import (
 	"archive/zip"
 	"encoding/json"
+	"io"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -15,6 +18,7 @@ import (
 	"rollcall/internal/bundle"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/transfer"
 )
 
 // importFiles sends a zip with pairs of name and content.
@@ -208,4 +212,21 @@ func TestConfigFiles_RightsCountForEachConfiguration(t *testing.T) {
 	require.Equal(t, []string{"G/a=1"}, n.exportedFiles(t, "group=G", team))
 	require.Equal(t, []string{"G/a=1"}, n.exportedFiles(t, "partial=true", team))
 	n.importFiles(t, "prune=true&group=G", team, "G/b", "1").requireActions(t, 200, "created G/b", "removed G/a")
+}
+
+func TestImport_StalledUploadsBlockNobody(t *testing.T) {
+	n := withFiles(start(t))
+	for range 3 {
+		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", n.address)
+		require.NoError(t, err)
+		defer func() { _ = conn.Close() }()
+		require.NoError(t, conn.SetDeadline(time.Now().Add(wait)))
+		_, err = io.WriteString(conn, "POST /rollcall/v1/configs/import HTTP/1.1\r\nHost: "+n.address+
+			"\r\nExpect: 100-continue\r\nContent-Length: 9\r\n\r\nPK")
+		require.NoError(t, err)
+		_, err = conn.Read(make([]byte, 1)) // 100 Continue: the handler reads the body
+		require.NoError(t, err)
+	}
+	n.importFiles(t, "", nil, "G/a", "1").requireActions(t, 200, "created G/a")
+	require.Equal(t, api.CodeUnavailable, translate(transfer.ErrBusy).Code)
 }

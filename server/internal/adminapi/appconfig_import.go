@@ -28,12 +28,9 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 	if err = cmp.Or(err, checkScope(t.result.Namespace, query.Group)); err != nil {
 		return api.Imported{}, err
 	}
-	leave, err := uploads.Enter(q.Context())
-	if err != nil {
-		return api.Imported{}, err
-	}
-	defer leave()
-	b, err := q.readZip(query.Group)
+	upload := uploads.Begin()
+	defer upload.Close()
+	b, err := q.readZip(upload, query.Group)
 	if err != nil {
 		return api.Imported{}, err
 	}
@@ -57,16 +54,20 @@ func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads)
 }
 
 // readZip reads the body. A group that is not empty selects its files.
-func (q *request) readZip(group string) (*bundle.Bundle, error) {
+func (q *request) readZip(upload *transfer.Upload, group string) (*bundle.Bundle, error) {
 	if q.ContentLength > transfer.MaxUpload {
 		return nil, &api.Error{Code: api.CodeLimit, Text: transfer.ErrTooLarge.Error(), Hint: "rollcall appconfig apply --group sends one group"}
 	}
-	b, err := transfer.Receive(q.Body, bundle.Options{DefaultGroup: cmp.Or(group, naming.DefaultGroup)})
+	var b *bundle.Bundle
+	err := upload.Receive(q.Context(), web.LongBody(q.w, q.Request, time.Now().Add(uploadTimeout)))
+	if err == nil {
+		b, err = upload.Open(q.Context(), bundle.Options{DefaultGroup: cmp.Or(group, naming.DefaultGroup)})
+	}
 	if err == nil && group != "" {
 		_, err = b.KeepGroup(group)
 	}
-	if err == nil {
-		return b, nil
+	if err == nil || errors.Is(err, transfer.ErrBusy) {
+		return b, err
 	}
 	code := api.CodeInvalid
 	if errors.Is(err, bundle.ErrLimit) {
@@ -113,9 +114,8 @@ type importRun struct {
 
 // newImport returns a run also with an error, and gives the request the time for it.
 func (q *request) newImport(namespace string, o api.ImportOptions) (*importRun, error) {
-	control, now := http.NewResponseController(q.w), time.Now()
-	if err := errors.Join(control.SetReadDeadline(now.Add(uploadTimeout)), control.SetWriteDeadline(now.Add(importTimeout))); err != nil {
-		q.Backend.Log.Debug("extend the deadlines", "err", err)
+	if err := http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(importTimeout)); err != nil {
+		q.Backend.Log.Debug("extend the deadline", "err", err)
 	}
 	t := &importRun{request: q, options: o, result: api.Imported{Namespace: namespace, DryRun: o.DryRun, Items: []api.ImportedConfig{}}}
 	switch t.options.Policy = cmp.Or(o.Policy, api.PolicyAbort); t.options.Policy {

@@ -9,6 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/internal/web"
 )
 
 const (
@@ -60,11 +61,11 @@ func restoreSnapshot(q *request) (any, error) {
 	for _, secrets := range q.Header.Values(api.BackupSecretHeader) {
 		options.SecretFile = append(options.SecretFile, strings.ReplaceAll(secrets, ",", "\n")+"\n"...)
 	}
-	control, now := http.NewResponseController(q.w), time.Now()
-	if err := errors.Join(control.SetReadDeadline(now.Add(uploadTimeout)), control.SetWriteDeadline(now.Add(uploadTimeout+restoreTimeout))); err != nil {
-		q.Backend.Log.Debug("extend the deadlines", "err", err)
+	end := time.Now().Add(uploadTimeout)
+	if err := http.NewResponseController(q.w).SetWriteDeadline(end.Add(restoreTimeout)); err != nil {
+		q.Backend.Log.Debug("extend the deadline", "err", err)
 	}
-	restored, err := q.Backend.Operator.Restore(q.Context(), http.MaxBytesReader(q.w, q.Body, maxSnapshot), options)
+	restored, err := q.Backend.Operator.Restore(q.Context(), http.MaxBytesReader(q.w, web.LongBody(q.w, q.Request, end), maxSnapshot), options)
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		err = &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: fmt.Sprintf("the backup is larger than %d bytes", maxSnapshot)}
 	}

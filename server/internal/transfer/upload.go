@@ -5,7 +5,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"time"
 
+	"golang.org/x/sync/semaphore"
+
+	"rollcall/consistency"
 	"rollcall/internal/bundle"
 )
 
@@ -18,32 +22,84 @@ const maxEntries = 3 * bundle.MaxFiles
 // ErrTooLarge refuses a zip of more than [MaxUpload] bytes. It is a [bundle.ErrLimit].
 var ErrTooLarge = fmt.Errorf("%w: the zip has more than %d bytes. Divide it into several sets", bundle.ErrLimit, MaxUpload)
 
-// Uploads bounds the number of zips that a front end has in memory. Use [NewUploads].
-type Uploads struct{ slotsCh chan struct{} }
+const (
+	maxImports  = 2               // of a front end, at a time
+	busyTimeout = 5 * time.Second // for memory or a slot
+)
 
-// NewUploads returns room for two zips.
-func NewUploads() *Uploads { return &Uploads{make(chan struct{}, 2)} }
+// ErrBusy refuses an upload that finds no memory or no slot. It is a [consistency.ErrNotReady].
+var ErrBusy error = busy{}
 
-// Enter waits for room until the context ends. Call leave when the import has ended.
-func (u *Uploads) Enter(ctx context.Context) (leave func(), err error) {
-	select {
-	case u.slotsCh <- struct{}{}:
-		return func() { <-u.slotsCh }, nil
-	case <-ctx.Done():
-		return nil, fmt.Errorf("this node is busy with other imports, try again later: %w", ctx.Err())
+type busy struct{}
+
+func (busy) Error() string {
+	return "this node is busy with other imports, and nothing was written: try again later"
+}
+func (busy) Unwrap() error { return consistency.ErrNotReady }
+
+// Uploads bounds the bytes of the zips that a front end has in memory, and the number that it imports. An upload
+// takes memory as its bytes arrive and a slot only when it is complete, so a slow client holds no more than it
+// has sent. Use [NewUploads].
+type Uploads struct{ memory, slots *semaphore.Weighted }
+
+// NewUploads returns the limits for two zips of the largest size.
+func NewUploads() *Uploads {
+	return &Uploads{semaphore.NewWeighted(maxImports * MaxUpload), semaphore.NewWeighted(maxImports)}
+}
+
+// Begin starts an upload. Call Receive, then Open, and Close when the import has ended.
+func (u *Uploads) Begin() *Upload { return &Upload{limits: u} }
+
+// Upload is the zip of one request.
+type Upload struct {
+	limits *Uploads
+	zip    []byte // counts against the memory
+	opened bool   // it has a slot
+}
+
+// Receive reads the zip into memory. It fails with [ErrBusy], or with an error of package bundle.
+func (u *Upload) Receive(ctx context.Context, r io.Reader) error {
+	chunk := make([]byte, 32<<10)
+	for {
+		n, err := r.Read(chunk)
+		switch {
+		case err != nil && err != io.EOF: //nolint:errorlint // a wrapped one reports a truncated body
+			return fmt.Errorf("%w: the upload is incomplete (%w). Send it again", bundle.ErrUnreadable, err)
+		case len(u.zip)+n > MaxUpload:
+			return ErrTooLarge
+		case !acquire(ctx, u.limits.memory, n):
+			return ErrBusy
+		}
+		u.zip = append(u.zip, chunk[:n]...)
+		if err != nil {
+			return nil //nolint:nilerr // the end of the zip
+		}
 	}
 }
 
-// Receive reads a zip into memory and checks it. Its errors are those of package bundle.
-func Receive(r io.Reader, o bundle.Options) (*bundle.Bundle, error) {
-	zip, err := io.ReadAll(io.LimitReader(r, MaxUpload+1))
+// Open takes a slot and checks the zip. It fails with [ErrBusy], or with an error of package bundle.
+func (u *Upload) Open(ctx context.Context, o bundle.Options) (*bundle.Bundle, error) {
+	u.opened = acquire(ctx, u.limits.slots, 1)
 	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%w: the upload is incomplete (%w). Send it again", bundle.ErrUnreadable, err)
-	case len(zip) > MaxUpload:
-		return nil, ErrTooLarge
-	case bytes.Count(zip, []byte("PK\x01\x02")) > maxEntries: // before their list takes many times the size of the zip
+	case !u.opened:
+		return nil, ErrBusy
+	case bytes.Count(u.zip, []byte("PK\x01\x02")) > maxEntries: // before their list takes many times the size of the zip
 		return nil, fmt.Errorf("%w: the zip has more than %d entries. Divide it into several sets", bundle.ErrLimit, maxEntries)
 	}
-	return bundle.ReadZip(bytes.NewReader(zip), int64(len(zip)), o)
+	return bundle.ReadZip(bytes.NewReader(u.zip), int64(len(u.zip)), o)
+}
+
+// Close releases the memory and the slot.
+func (u *Upload) Close() {
+	u.limits.memory.Release(int64(len(u.zip)))
+	if u.opened {
+		u.limits.slots.Release(1)
+	}
+	u.zip, u.opened = nil, false
+}
+
+func acquire(ctx context.Context, from *semaphore.Weighted, n int) bool {
+	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
+	defer cancel()
+	return n == 0 || from.Acquire(ctx, int64(n)) == nil
 }
