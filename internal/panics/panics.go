@@ -1,4 +1,5 @@
 // Package panics turns a panic into an error, so that it ends one request and not the process.
+// Its groups pass a panic of a goroutine to the one that waits for it.
 package panics
 
 import (
@@ -19,10 +20,19 @@ func (*Error) Error() string { return "internal error; see the log of the node" 
 func Catch(f func() error) (err error) {
 	defer func() {
 		if value := recover(); value != nil {
-			err = &Error{value: value, stack: debug.Stack()}
+			err = Recovered(value)
 		}
 	}()
 	return f()
+}
+
+// Recovered returns the error for a result of recover. Call it in the deferred function. A panic that a group
+// has repeated keeps its first stack.
+func Recovered(value any) *Error {
+	if r, ok := value.(repeated); ok {
+		return r.first
+	}
+	return &Error{value: value, stack: debug.Stack()}
 }
 
 // Log logs the value and the stack of the panic in err, with the attributes args. It reports whether err has one.

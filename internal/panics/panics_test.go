@@ -29,3 +29,23 @@ func TestCatch_KeepsValueAndStackForTheLog(t *testing.T) {
 		require.Contains(t, logged.String(), want)
 	}
 }
+
+func TestGroups_RepeatAPanicInWait(t *testing.T) {
+	t.Parallel()
+	group, running := NewGroup(t.Context(), 1)
+	group.Go(func() error { return io.EOF })
+	require.Equal(t, io.EOF, group.Wait())
+	require.Error(t, running.Err())
+
+	group, _ = NewGroup(t.Context(), 1)
+	group.Go(func() error { return io.EOF })
+	group.Go(func() error {
+		var inner WaitGroup
+		inner.Go(func() { _ = explode() })
+		inner.Wait()
+		return nil
+	})
+	var caught *Error
+	require.ErrorAs(t, Catch(group.Wait), &caught, "an earlier error does not hide it")
+	require.Contains(t, string(caught.stack), "panics.explode")
+}

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"runtime/debug"
 
+	"rollcall/internal/panics"
 	"rollcall/naming"
 )
 
@@ -78,7 +78,8 @@ func (g *Gate[B]) Knows(ctx context.Context, c Credentials) bool {
 // Serve calls the handler if the node is ready and the caller has the permission for at least one
 // service; the handler checks the service itself with [Pass.Allow]. The context of a write names its
 // actor. Serve audits the request with the handler's error, and returns that error. A panic ends the
-// request with [ErrPanic], and not the node with all its clients.
+// request with [ErrPanic], and not the node with all its clients. That includes the goroutines of the
+// handler, if it starts them with a group of package panics.
 func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Context, *Pass[B]) error) (err error) {
 	g.guard.Note(r.Credentials.From)
 	if !r.Anytime {
@@ -94,7 +95,7 @@ func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Con
 			panic(fault) // the way of net/http to break off an answer
 		}
 		if fault != nil {
-			g.guard.log.Error("panic while serving a request", "request", r.Describe().Name, "client", r.Credentials.From, "fault", fault, "stack", string(debug.Stack()))
+			panics.Log(g.guard.log, panics.Recovered(fault), "request", r.Describe().Name, "client", r.Credentials.From)
 			err = ErrPanic
 		}
 		if _, refused := Refused(err); p.audited && !refused { // Guard.Refuse has audited a refusal

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/consistency"
+	"rollcall/internal/panics"
 	"rollcall/server/internal/notices"
 	"rollcall/server/internal/release"
 )
@@ -59,6 +61,20 @@ func TestKeys_LogsAnUnreadableRecordOnce(t *testing.T) {
 			}
 			require.Equal(t, lost, strings.Count(logged.String(), `"configuration cannot be read" name=public/g/a`))
 		}
+	})
+}
+
+func TestWriters_PanicEndsOnlyTheirRequest(t *testing.T) {
+	bubble(t, func(t *testing.T, s *Store, r *records) {
+		r.before = func(consistency.Update) error { panic("bug") }
+		items := []Item{{Key: id("a"), Bytes: importBytes, Edit: func(c *Config) error { c.Content = "1"; return nil }}}
+		require.Panics(t, func() { _, _ = s.Import(t.Context(), items, Overwrite, Write{}) }, "in the goroutine that the gate guards")
+		_, err := s.join(t.Context(), id("a"), Config{}, []string{"shop"}, Write{})
+		require.ErrorAs(t, err, new(*panics.Error))
+
+		r.before = nil
+		_, err = s.Import(t.Context(), items, Overwrite, Write{})
+		require.NoError(t, err, "all locks are free")
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rollcall/consistency"
+	"rollcall/internal/panics"
 	"rollcall/internal/quirks"
 	"rollcall/naming"
 	"rollcall/server/internal/release"
@@ -72,7 +73,11 @@ func (s *Store) writeJoins(k naming.ServiceKey, j *joining) {
 		}
 		s.mu.Unlock()
 		w := Write{User: b.write.User, From: b.write.From, Syntax: SyntaxOff} // an interface can be named like a file
-		b.result, b.err = s.Edit(consistency.WithAuthor(s.ctx, b.author), k, w, b.merge)
+		b.err = panics.Catch(func() (err error) {
+			b.result, err = s.Edit(consistency.WithAuthor(s.ctx, b.author), k, w, b.merge)
+			return err
+		})
+		panics.Log(s.log, b.err, "dataId", k.Name)
 		close(b.doneCh)
 	}
 }

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
 	"rollcall/consistency"
+	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/server/internal/notices"
 	"rollcall/server/internal/release"
@@ -173,10 +173,9 @@ func (t turn) run(ctx context.Context, fn func() error) error {
 const concurrency = 64
 
 // each calls fn for the numbers below n, concurrently. After an error it starts no further call, and
-// lets the others end, so that their outcome is known.
+// lets the others end, so that their outcome is known. A panic of fn continues in the caller.
 func each(ctx context.Context, n int, fn func(n int) error) error {
-	group, running := errgroup.WithContext(ctx)
-	group.SetLimit(concurrency)
+	group, running := panics.NewGroup(ctx, concurrency)
 	for i := 0; i < n && running.Err() == nil; i++ {
 		group.Go(func() error { return fn(i) })
 	}

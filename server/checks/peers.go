@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rollcall/consistency"
+	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/server/checks/internal/probe"
 )
@@ -105,7 +106,7 @@ func (c *Checker) send(k batchKey, b *batch) {
 // Probe probes instances for another node, and returns the results in the same order.
 func (c *Checker) Probe(ctx context.Context, instances []Instance) []Result {
 	results := make([]Result, len(instances))
-	var probes sync.WaitGroup
+	var probes panics.WaitGroup
 	for n, i := range instances {
 		instance, cluster := c.find(i), c.clusterOf(i)
 		if instance == nil || cluster.Checker.Type == naming.CheckNone {

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
@@ -293,6 +294,7 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 	if err != nil {
 		return err
 	}
+	defer c.closeOnPanic()
 	if !c.streaming.CompareAndSwap(false, true) {
 		s.separation.secondStream(c)
 		return nil // a transport has one stream
@@ -311,9 +313,10 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 	defer c.stall.stop()
 	var ended atomic.Bool // the client closed its side
 	s.wg.Go(func() {
+		defer c.wake()
+		defer ended.Store(true)
+		defer c.closeOnPanic()
 		c.read(ss, began)
-		ended.Store(true)
-		c.wake()
 	})
 	for !ended.Load() {
 		if err := c.writeAll(ss); err != nil {
@@ -322,6 +325,15 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 		<-c.wakeCh
 	}
 	return nil
+}
+
+// closeOnPanic logs a panic and closes the transport, so that the client connects again. Each goroutine of a
+// stream defers it.
+func (c *conn) closeOnPanic() {
+	if fault := recover(); fault != nil {
+		panics.Log(c.server.log, panics.Recovered(fault), "conn", c.id)
+		_ = c.raw.Close()
+	}
 }
 
 // writeAll sends all messages that wait.
@@ -433,6 +445,7 @@ func (c *conn) aside(fn func()) {
 	done := make(chan struct{})
 	c.server.wg.Go(func() {
 		defer close(done)
+		defer c.closeOnPanic()
 		fn()
 	})
 	<-done

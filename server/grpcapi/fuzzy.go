@@ -101,7 +101,10 @@ func (s *Server) fuzzyWatch(_ context.Context, c *call, body []byte) *wire.Paylo
 	if !w.replace(text, x) {
 		return s.refuse(c, wire.TypeFuzzyAnswer, errGone, nil)
 	}
-	time.AfterFunc(s.engine.FirstDelay(), func() { w.begin(x) })
+	time.AfterFunc(s.engine.FirstDelay(), func() {
+		defer c.closeOnPanic()
+		w.begin(x)
+	})
 	if found > s.cfg.FuzzyMatches {
 		return wire.FuzzyRefused(wire.CodeTooManyMatches)
 	}
@@ -165,7 +168,9 @@ func (w *fuzzyWatches) close() {
 
 // begin queues the first round of a watch.
 func (w *fuzzyWatches) begin(x *fuzzyWatch) {
+	defer w.conn.wake()
 	w.mu.Lock()
+	defer w.mu.Unlock()
 	if w.byPattern[x.pattern] == x {
 		kind := wire.FuzzyDiff
 		if x.initial {
@@ -180,8 +185,6 @@ func (w *fuzzyWatches) begin(x *fuzzyWatch) {
 		}
 		w.finishLocked(x)
 	}
-	w.mu.Unlock()
-	w.conn.wake()
 }
 
 // finishLocked queues the end of the first round if all its batches are acknowledged.

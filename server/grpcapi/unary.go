@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
@@ -81,7 +82,13 @@ func (s *Server) requestTypes() map[string]requestType {
 // order (grpc.md 2.7), then calls the handler.
 //
 //nolint:revive // the library decides the order of the parameters
-func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
+func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (out any, err error) {
+	defer func() { // for the work before and after the gate
+		if fault := recover(); fault != nil {
+			panics.Log(s.log, panics.Recovered(fault))
+			out, err = wire.ErrorAnswer(500, 500, access.ErrPanic.Error()), nil
+		}
+	}()
 	p := new(wire.Payload)
 	if err := decode(p); err != nil {
 		return nil, err

@@ -7,10 +7,9 @@ import (
 	"net/http"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"rollcall/api"
 	"rollcall/internal/bundle"
+	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
@@ -222,8 +221,7 @@ func refuseChange(edit func(*appconfig.Config) error, refusal error) func(*appco
 
 // prune removes the surplus until the first failure, and notes the outcomes.
 func (t *importRun) prune(w appconfig.Write, outcomes []api.ImportedConfig) error {
-	group, running := errgroup.WithContext(t.Context())
-	group.SetLimit(maxRemoving)
+	group, running := panics.NewGroup(t.Context(), maxRemoving)
 	for n := 0; n < len(t.surplus) && running.Err() == nil; n++ {
 		group.Go(func() error {
 			err := t.Backend.Configs.Remove(t.Context(), t.surplus[n], w)

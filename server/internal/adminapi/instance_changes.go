@@ -2,13 +2,13 @@ package adminapi
 
 import (
 	"cmp"
+	"context"
 	"reflect"
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"rollcall/api"
+	"rollcall/internal/panics"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/instances"
@@ -167,8 +167,7 @@ func eachInstance(list []api.Instance, dryRun bool, do func(*api.Instance) error
 	if dryRun {
 		return failures, nil
 	}
-	var writes errgroup.Group
-	writes.SetLimit(parallelWrites)
+	writes, _ := panics.NewGroup(context.Background(), parallelWrites)
 	for n := range list {
 		writes.Go(func() error {
 			failures[n] = do(&list[n])

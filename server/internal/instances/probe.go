@@ -3,10 +3,10 @@ package instances
 import (
 	"cmp"
 	"context"
-	"sync"
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/fanout"
@@ -42,7 +42,7 @@ func (d *Directory) probeHere(ctx context.Context, list []checks.Instance) ([]ap
 	_ = d.registry.AwaitConsistent(limited)
 	cancel()
 	out := make([]api.Probe, len(list))
-	var probes sync.WaitGroup
+	var probes panics.WaitGroup
 	for n := range list {
 		probes.Go(func() {
 			begin := time.Now()
