@@ -63,7 +63,7 @@ func (u *Upload) Receive(ctx context.Context, r io.Reader) error {
 	for {
 		n, err := r.Read(chunk)
 		switch {
-		case err != nil && err != io.EOF: //nolint:errorlint // a wrapped one reports a truncated body
+		case err != nil && err != io.EOF: // a wrapped one reports a truncated body
 			return fmt.Errorf("%w: the upload is incomplete (%w). Send it again", bundle.ErrUnreadable, err)
 		case len(u.zip)+n > MaxUpload:
 			return ErrTooLarge
