@@ -54,6 +54,7 @@ const (
 	SeverityFailing  Severity = "failing"  // persistent writes fail, or stored data cannot be read
 	SeverityDegraded Severity = "degraded" // the cluster does its job, but a node needs attention
 	SeverityWarning  Severity = "warning"  // the problem does not endanger the cluster
+	SeverityNotice   Severity = "notice"   // a setting that is meant to be temporary; it needs no action now
 )
 
 // ProblemCode is the kind of a [Problem]. Codes are added, never removed or renamed.
@@ -67,6 +68,8 @@ const (
 	ProblemUndecryptable    ProblemCode = "undecryptable"
 
 	ProblemDeadVoter       ProblemCode = "dead-voter"
+	ProblemNodeRemoved     ProblemCode = "node-removed"
+	ProblemDataLost        ProblemCode = "data-lost"
 	ProblemNodeDown        ProblemCode = "node-down"
 	ProblemNodeAhead       ProblemCode = "node-ahead"
 	ProblemNodeReadOnly    ProblemCode = "node-read-only"
@@ -78,8 +81,11 @@ const (
 	ProblemNodeNoVote      ProblemCode = "node-no-vote"
 	ProblemNodeSecret      ProblemCode = "node-secret"
 
+	ProblemNoInstances        ProblemCode = "no-instances"
+	ProblemIncomplete         ProblemCode = "incomplete"
 	ProblemSwitch             ProblemCode = "switch"
 	ProblemLimit              ProblemCode = "limit"
+	ProblemHistoryQuota       ProblemCode = "history-quota"
 	ProblemProtected          ProblemCode = "protected"
 	ProblemUnhealthy          ProblemCode = "unhealthy"
 	ProblemCheckMisconfigured ProblemCode = "check-misconfigured"
@@ -90,4 +96,6 @@ const (
 	ProblemDNSNamespace       ProblemCode = "dns-namespace"
 	ProblemLocalSwitch        ProblemCode = "local-switch"
 	ProblemMixedVersions      ProblemCode = "mixed-versions"
+
+	ProblemAuthObserve ProblemCode = "auth-observe"
 )
