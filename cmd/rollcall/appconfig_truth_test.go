@@ -90,7 +90,9 @@ func TestAppConfig_SetReadsTypes(t *testing.T) {
 		require.NoError(t, c.set(t, x[0], "1", "--type", x[1]))
 		require.Equal(t, x[2], c.details(t, x[0]).Type, x)
 	}
-	err := c.set(t, "f", "1", "--type", "jsno")
+	require.NoError(t, c.set(t, "f.json", "1", "--type", "conf"))
+	require.Equal(t, "text", c.details(t, "f.json").Type)
+	err := c.set(t, "f.json", "1", "--type", "jsno", "--keep-content")
 	require.ErrorAs(t, err, new(usageError))
 	require.ErrorContains(t, err, "json")
 }

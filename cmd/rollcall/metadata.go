@@ -12,8 +12,11 @@ import (
 // nextPair matches a comma with which another key=value begins. Other commas are part of a value.
 var nextPair = regexp.MustCompile(`,\s*([\pL\pN_./-]+\s*=)`)
 
-// trailingRemoval matches a key- after a pair, outside JSON.
-var trailingRemoval = regexp.MustCompile(`^\s*[^{\s].*,[^,=]+-(,|$)`)
+// jsonObject matches the beginning of a JSON object. Other keys may begin with a brace.
+var jsonObject = regexp.MustCompile(`^\s*\{\s*["}]`)
+
+// mixedRemoval matches a key- after or before a pair, outside JSON.
+var mixedRemoval = regexp.MustCompile(`^\s*[^{\s].*,[^,=]+-(,|$)|^[^{=]+-\s*,`)
 
 // Package json would replace half of a surrogate pair by U+FFFD.
 var (
@@ -21,14 +24,14 @@ var (
 	halfCharacter = regexp.MustCompile(`(?i)\\ud[89a-f]`)
 )
 
-// pairs reads the values of --metadata: key=value, several with commas, or a JSON object.
+// pairs reads the values of --metadata: key=value, several with commas, or a JSON object. An ambiguous text is one pair.
 func pairs(list []string) (map[string]string, error) {
 	if len(list) == 0 {
 		return nil, nil
 	}
 	out := make(map[string]string, len(list))
 	for _, text := range list {
-		if strings.HasPrefix(strings.TrimSpace(text), "{") {
+		if jsonObject.MatchString(text) {
 			if err := json.Unmarshal([]byte(text), &out); err != nil {
 				return nil, usagef("metadata is %q: it must be a JSON object of strings: %w", text, err)
 			}
@@ -37,19 +40,32 @@ func pairs(list []string) (map[string]string, error) {
 			}
 			continue
 		}
-		parts := strings.Split(nextPair.ReplaceAllString(text, "\x00$1"), "\x00") // no argument can hold a NUL
-		for _, p := range parts {
-			k, v, ok := strings.Cut(p, "=")
-			if k = strings.TrimSpace(k); !ok || k == "" || strings.Contains(k, ",") {
-				return nil, usagef("metadata is %q: it must be key=value", text)
-			}
-			if len(parts) > 1 && strings.Contains(v, "=") {
-				return nil, usagef(`metadata is %q, which may be one pair or several: repeat --metadata, or write {"key":"value"}`, text)
-			}
-			out[k] = v
+		if several, ok := splitPairs(text); ok {
+			maps.Copy(out, several)
+			continue
 		}
+		k, v, ok := strings.Cut(text, "=")
+		if !ok || k == "" {
+			return nil, usagef("metadata is %q: it must be key=value", text)
+		}
+		out[k] = v
 	}
 	return out, nil
+}
+
+// splitPairs reads key=value,key=value. It reports false if the text has another reading, as dsn=host=db1,port=5432 has.
+func splitPairs(text string) (map[string]string, bool) {
+	out := make(map[string]string)
+	parts := strings.Split(nextPair.ReplaceAllString(text, "\x00$1"), "\x00") // no argument can hold a NUL
+	for _, p := range parts {
+		k, v, ok := strings.Cut(p, "=")
+		k = strings.TrimSpace(k)
+		if !ok || k == "" || strings.Contains(k, ",") || len(parts) > 1 && strings.Contains(v, "=") {
+			return nil, false
+		}
+		out[k] = v
+	}
+	return out, true
 }
 
 const metadataChangesUsage = "key=value sets a key, key- removes it, and others stay; can be repeated"
@@ -68,7 +84,7 @@ func metadataChanges(list []string) (map[string]*string, error) {
 			}
 			continue
 		}
-		if trailingRemoval.MatchString(text) {
+		if mixedRemoval.MatchString(text) {
 			return nil, usagef(`metadata is %q, which may be one pair or a pair and a removal: repeat --metadata, or write {"key":"value"}`, text)
 		}
 		set, err := pairs([]string{text})

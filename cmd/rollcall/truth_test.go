@@ -78,13 +78,22 @@ func TestInstanceList_ValuesCannotForgeRows(t *testing.T) {
 func TestMetadataFlag_Forms(t *testing.T) {
 	for text, want := range map[string]string{
 		"a=b,c=d": "a=b c=d", "a=b, c=d": "a=b c=d", "a=x,y,c=": "a=x,y c=", "a=YQ==": `a="YQ=="`, "a=b c=d": `a="b c=d"`, `{"a":"b,c=d"}`: `a="b,c=d"`,
+		"dsn=host=db1,port=5432": `dsn="host=db1,port=5432"`, "url=http://h/?a=1,b=2": `url="http://h/?a=1,b=2"`,
+		"a=b,c=d=e": `a="b,c=d=e"`, "a,b=c": "a,b=c", "{a}=b": "{a}=b",
 	} {
 		got, err := pairs([]string{text})
 		require.NoError(t, err, text)
 		require.Equal(t, want, metadataText(got), text)
 	}
-	for _, text := range []string{"a", "=b", "a,b=c", "dn=cn=a,ou=b", `{"a":1}`} {
+	for _, text := range []string{"a", "=b", `{"a":1}`, `{"a":"b=c"`, "{a}"} {
 		_, err := pairs([]string{text})
+		require.Equal(t, 2, exitCode(err), text)
+	}
+	changes, err := metadataChanges([]string{"dn=cn=a,ou=b", "old-"})
+	require.NoError(t, err)
+	require.Equal(t, map[string]*string{"dn": new("cn=a,ou=b"), "old": nil}, changes)
+	for _, text := range []string{"old-,a=b", "a=b,old-"} {
+		_, err := metadataChanges([]string{text})
 		require.Equal(t, 2, exitCode(err), text)
 	}
 }
