@@ -10,11 +10,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -30,24 +32,32 @@ import (
 // firstRelease is the format of the first release.
 const firstRelease = "3"
 
+// fixtureAge keeps the previous versions of a fixture, whatever the date.
+const fixtureAge = 100 * 365 * 24 * time.Hour
+
 // fixture is what scripts/make-fixture.sh has made for one format.
 type fixture struct {
-	format   string
-	Password string `json:"password"` // of the user admin
-	Parts    map[string]struct {
-		Token   string `json:"token"` // of an application; empty: the program had no users
-		Answers map[string]struct {
-			Status int `json:"status"`
-			Body   any `json:"body"`
-		} `json:"answers"`
-	} `json:"parts"`
+	format, archive, admin string
+	Password               string                 `json:"password"` // of the user admin
+	Parts                  map[string]fixturePart `json:"parts"`
+	without                []string               // IPs of instances that are not compared
+	cached                 map[string]string      // contents in the cache of the SDK, by data id
+}
+
+// fixturePart is what the program has answered for a directory or a backup.
+type fixturePart struct {
+	Token   string `json:"token"` // of an application; empty: the program had no users
+	Answers map[string]struct {
+		Status int `json:"status"`
+		Body   any `json:"body"`
+	} `json:"answers"`
 }
 
 func readFixture(t *testing.T, format string) *fixture {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join("testdata", "formats", format, "expected.json"))
 	require.NoError(t, err)
-	f := &fixture{format: format}
+	f := &fixture{format: format, archive: filepath.Join("testdata", "formats", format, "data.tar.gz"), admin: "admin"}
 	require.NoError(t, json.Unmarshal(b, f))
 	return f
 }
@@ -56,7 +66,7 @@ func readFixture(t *testing.T, format string) *fixture {
 // the fixture has none of this name.
 func (f *fixture) unpack(t *testing.T, name string) string {
 	t.Helper()
-	archive, err := os.ReadFile(filepath.Join("testdata", "formats", f.format, "data.tar.gz"))
+	archive, err := os.ReadFile(f.archive)
 	require.NoError(t, err)
 	unzipped, err := gzip.NewReader(bytes.NewReader(archive))
 	require.NoError(t, err)
@@ -67,6 +77,7 @@ func (f *fixture) unpack(t *testing.T, name string) string {
 			return filepath.Join(dir, name)
 		}
 		require.NoError(t, err)
+		h.Name = strings.TrimPrefix(h.Name, "./")
 		if h.Typeflag == tar.TypeDir || !strings.HasPrefix(h.Name+"/", name+"/") {
 			continue
 		}
@@ -128,7 +139,7 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 		var login struct {
 			Token string `json:"accessToken"`
 		}
-		require.NoError(t, json.Unmarshal([]byte(call("POST", "/nacos/v1/auth/login?username=admin&password="+f.Password, 200)), &login))
+		require.NoError(t, json.Unmarshal([]byte(call("POST", "/nacos/v1/auth/login?username="+f.admin+"&password="+f.Password, 200)), &login))
 		token = login.Token
 	}
 	// After this write, the node has applied its whole log.
@@ -141,9 +152,29 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 			require.NoError(t, json.Unmarshal([]byte(body), &got), target)
 		}
 		if want.Body != nil {
-			require.Equal(t, want.Body, withFieldsOf(want.Body, got), target)
+			model := f.compared(want.Body)
+			require.Equal(t, model, withFieldsOf(model, f.compared(got)), target)
 		}
 	}
+}
+
+// compared returns a copy of an answer without the instances that are not compared.
+func (f *fixture) compared(answer any) any {
+	object, ok := answer.(map[string]any)
+	if !ok {
+		return answer
+	}
+	object = maps.Clone(object)
+	for name, value := range object {
+		if list, ok := value.([]any); ok {
+			object[name] = slices.DeleteFunc(slices.Clone(list), func(item any) bool {
+				fields, _ := item.(map[string]any)
+				ip, _ := fields["ip"].(string)
+				return slices.Contains(f.without, ip)
+			})
+		}
+	}
+	return object
 }
 
 // withFieldsOf returns a JSON value without the fields that the model lacks. Metadata stays whole.
@@ -154,7 +185,7 @@ func withFieldsOf(model, value any) any {
 		for name := range v {
 			if _, ok := m[name]; !ok {
 				delete(v, name)
-			} else if name == "configCount" { // earlier programs answered with a constant
+			} else if name == "configCount" && m[name] == 0.0 { // earlier programs answered with a constant
 				v[name] = m[name]
 			} else if name != "metadata" {
 				v[name] = withFieldsOf(m[name], v[name])
@@ -173,7 +204,7 @@ func withFieldsOf(model, value any) any {
 func folderConfig(t *testing.T, dir string) Config {
 	t.Helper()
 	cfg := nodeConfig(t)
-	cfg.DataDir, cfg.Auth = dir, DefaultConfig().Auth
+	cfg.DataDir, cfg.Auth, cfg.AppConfigVersionAge = dir, DefaultConfig().Auth, fixtureAge
 	return cfg
 }
 
@@ -244,8 +275,39 @@ func TestFormats(t *testing.T) {
 			run("sdk-cache", f.checkCache)
 		})
 		if f.format != firstRelease { // see TestNew_ClusterOfTheFirstRelease_IsRefusedUnchanged
-			running.Go(func() { run("cluster", f.checkCluster) })
+			running.Go(func() { run("cluster", func(t *testing.T) { f.checkCluster(t, "n") }) })
 		}
+	}
+}
+
+// The archive has data directories, a backup and a cache of the SDK that release 8d5923b has written, with its
+// answers. Its passwords, tokens and secrets were made for it.
+func TestFormats_Release8d5923b(t *testing.T) {
+	t.Parallel()
+	f := &fixture{
+		archive: filepath.Join("testdata", "releases", "8d5923b.tar.gz"), admin: "anna", Password: "Zx9-kqpw-77Lm",
+		cached: map[string]string{"app.yaml": "greeting: ü\n", "a:b.c-d": "x=1"},
+	}
+	var standalone, cluster fixturePart
+	require.NoError(t, json.Unmarshal(readAll(t, f.unpack(t, "expected-standalone.json")), &standalone))
+	require.NoError(t, json.Unmarshal(readAll(t, f.unpack(t, "expected-cluster.json")), &cluster))
+	f.Parts = map[string]fixturePart{"standalone-15": standalone, "standalone-9": standalone, "backup": standalone, "cluster": cluster}
+	if time.Now().After(time.Date(2027, time.December, 26, 0, 0, 0, 0, time.UTC)) { // a drain and an override end on that day
+		f.without = []string{"127.1.3.2", "127.1.3.3"}
+	}
+	for name, check := range map[string]func(*testing.T){
+		"after SIGTERM": func(t *testing.T) { f.checkStart(t, "standalone-15") },
+		"after SIGKILL": func(t *testing.T) { f.checkStart(t, "standalone-9") },
+		"cluster":       func(t *testing.T) { f.checkCluster(t, "cluster-n") },
+		"sdk-cache":     f.checkCache,
+		"backup": func(t *testing.T) {
+			f.check(t, restoredNode(t, readAll(t, f.unpack(t, "backup")), f.secretFile(t, "standalone-15/secret")), "backup")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			check(t)
+		})
 	}
 }
 
@@ -298,17 +360,18 @@ func (f *fixture) checkBackup(t *testing.T) {
 	}
 }
 
-func (f *fixture) checkCluster(t *testing.T) {
+// checkCluster starts the directories with the prefix and the numbers 1 to 3.
+func (f *fixture) checkCluster(t *testing.T, prefix string) {
 	t.Helper()
 	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
 	secret := f.secretFile(t, "cluster-secret")
 	var nodes []*Node
 	for _, k := range []string{"1", "2", "3"} {
 		cfg := DefaultConfig()
-		cfg.Node, cfg.DataDir, cfg.Bind, cfg.SecretFile = "n"+k, f.unpack(t, "n"+k), network+k, secret
+		cfg.Node, cfg.DataDir, cfg.Bind, cfg.SecretFile = "n"+k, f.unpack(t, prefix+k), network+k, secret
 		cfg.Port = 8748 // a node with the defaults has its ports on all addresses
 		cfg.BootstrapExpect, cfg.Join = 3, network+"1:7747,"+network+"2:7747,"+network+"3:7747"
-		cfg.ShutdownTimeout = time.Second
+		cfg.ShutdownTimeout, cfg.AppConfigVersionAge = time.Second, fixtureAge
 		n, err := newNode(cfg)
 		if err != nil && strings.Contains(err.Error(), "assign requested address") {
 			t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
@@ -344,6 +407,11 @@ func (f *fixture) checkCache(t *testing.T) {
 		require.Len(t, s.Instances, 1, name)
 		want.ID = s.Instances[0].ID
 		require.True(t, want.Equal(s.Instances[0]), "%s: %+v", name, s.Instances[0])
+	}
+	for id, content := range f.cached {
+		config, err := c.GetConfig(t.Context(), client.ConfigKey{DataID: id})
+		require.NoError(t, err, id)
+		require.Equal(t, content, config.Content)
 	}
 }
 
