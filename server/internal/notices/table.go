@@ -12,7 +12,8 @@
 //
 // # Goroutines
 //
-// A short-lived one repeats notices and forgets closed watchers. It ends with Close.
+// A short-lived one repeats notices and forgets closed watchers. It ends with Close. A timer starts it
+// when the oldest closed watcher expires.
 package notices
 
 import (
@@ -45,6 +46,7 @@ type Table struct {
 	unknown  prometheus.Counter
 	warnings *rate.Limiter
 	skips    *skips
+	expiry   *time.Timer // starts remind when the oldest closed watcher expires
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
@@ -81,6 +83,11 @@ func New(source Source, log *slog.Logger, reg prometheus.Registerer) *Table {
 		}),
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
+	t.expiry = time.AfterFunc(Remembered, func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.remindLater()
+	})
 	if reg != nil {
 		reg.MustRegister(t.unknown, t.skips.total, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "rollcall_appconfig_listeners", Help: "Configurations that the clients of this node listen to.",
@@ -99,6 +106,7 @@ func (t *Table) Close() {
 	t.cancel()
 	t.mu.Unlock()
 	t.wg.Wait()
+	t.expiry.Stop()
 }
 
 // background runs a function unless the table is closed. The caller holds the lock.

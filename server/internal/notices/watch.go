@@ -342,7 +342,9 @@ func (t *Table) remind() {
 		return true
 	})
 	t.timing = false
-	if len(t.told)+len(t.unverified)+len(t.withheld)+len(t.departed.fresh)+len(t.departed.kept) > 0 {
+	if len(t.told)+len(t.unverified)+len(t.withheld)+len(t.departed.fresh) > 0 {
 		t.remindLater()
+	} else if kept := t.departed.kept; len(kept) > 0 {
+		t.expiry.Reset(time.Unix(0, kept[0].left).Add(Remembered).Sub(now))
 	}
 }
