@@ -59,6 +59,31 @@ func TestServing_TypedAddressesShowIt_AlsoBehindAProxy(t *testing.T) {
 	b.sees("orders")
 }
 
+func TestServing_RedirectedWrite_FailsAndShowsTheLocation(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	node := &httputil.ReverseProxy{ErrorLog: log.New(io.Discard, "", 0), Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(&url.URL{Scheme: "http", Host: n.Addr()})
+		r.SetXForwarded()
+	}}
+	routes := http.NewServeMux()
+	routes.Handle("/", node)
+	routes.Handle("POST /rollcall/v1/namespaces", http.RedirectHandler("/rollcall/v1/services", http.StatusFound))
+	proxy := httptest.NewServer(routes)
+	t.Cleanup(proxy.Close)
+
+	password := n.AddUser(t, "anna", "ROLE_ADMIN")
+	b := newTab(t, proxy.URL+"/console/")
+	b.visit("")
+	b.logIn("anna", password)
+	b.visit("settings")
+	b.click("New namespace")
+	b.fill("ID", "shop")
+	b.click("Create")
+	b.sees("the POST request was redirected to " + proxy.URL + "/rollcall/v1/services")
+	require.NotContains(t, n.RequireTool(t, "namespace", "list", "-o", "name"), "shop")
+}
+
 func TestServing_WriteOfAnotherOrigin_IsRefused(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)

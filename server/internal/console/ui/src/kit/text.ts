@@ -43,4 +43,5 @@ export const failures = messages({
   internal: ['Something went wrong', '出现错误'],
   unavailable: ['The cluster cannot do this now', '集群暂时无法处理'],
   offline: ['The node does not answer. A change may or may not have been made.', '节点无应答，变更可能已生效，也可能未生效。'],
+  redirected: ['A proxy has redirected the change. It may not have been made.', '代理重定向了此变更，变更可能未生效。'],
 })

@@ -6,7 +6,7 @@ export type Route = keyof Routes
 export type Query<R extends Route> = Routes[R]['query']
 export type Result<R extends Route> = Routes[R]['result']
 
-/** A failed call. Its code is one of docs/api.md, or "offline" if no node has answered. */
+/** A failed call. Its code is one of docs/api.md, "offline" if no node has answered, or "redirected". */
 export class Failure extends Error {
   constructor(readonly body: ErrorBody) {
     super(body.text)
@@ -64,12 +64,18 @@ export const writes = atom(0)
 /** Makes one request. It throws a Failure for anything but success. */
 export async function send(path: string, query: Params, init: RequestInit = {}): Promise<Response> {
   const response = await fetch(url(path, query), init).catch(() => init.signal?.throwIfAborted())
+  const writing = (init.method ?? 'GET') !== 'GET'
+  // After 301, 302 or 303 a browser can repeat a write as GET, and it does not tell which redirect it has followed.
+  if (writing && response?.redirected) {
+    const text = `the ${init.method} request was redirected to ${response.url.split('?')[0]}`
+    throw new Failure({ code: 'redirected', text, hint: 'let the proxy forward it, or open the console at that address' })
+  }
   // Only a proxy answers with these statuses, or with a page.
   const absent = !response || [502, 504].includes(response.status) || !!response.headers.get('Content-Type')?.includes('html')
   reached(!absent)
   if (absent) throw new Failure({ code: 'offline', text: '', hint: '' })
   if (!response.ok) throw await refusal(response)
-  if ((init.method ?? 'GET') !== 'GET' && path !== 'session') writes.set(writes.get() + 1)
+  if (writing && path !== 'session') writes.set(writes.get() + 1)
   return response
 }
 
