@@ -28,7 +28,7 @@ import (
 //
 //   - kind:"list": also as a YAML sequence or a repeated flag; the field has commas.
 //   - kind:"path": with ~ for the home folder.
-//   - words:"a b": these words in any letter case.
+//   - words:"a b": these words in any letter case. For a duration, never is math.MaxInt64.
 //   - unit:"MB": a size in B, KB, MB or GB, also with another one of these units.
 type Config struct {
 	Node    string `koanf:"node" doc:"name of this node, unique in the cluster; empty: the host name"`
@@ -98,9 +98,9 @@ type Config struct {
 	CheckAllow    string `koanf:"check-allow" kind:"list" doc:"networks whose addresses are checked, separated by commas; empty: all but those that are never checked, such as 169.254.0.0/16"`
 	CheckDeny     string `koanf:"check-deny" kind:"list" doc:"networks whose addresses are not checked, separated by commas"`
 
-	AppConfigLimit      int           `koanf:"appconfig-limit" unit:"MB" doc:"maximum size of all configurations that applications store here, in MB"`
-	AppConfigVersions   int           `koanf:"appconfig-versions" doc:"former versions that are kept of each configuration; 0 means the default"`
-	AppConfigVersionAge time.Duration `koanf:"appconfig-version-age" doc:"how long a former version of a configuration is kept after it was replaced; 0 means the default"`
+	AppConfigLimit      int           `koanf:"appconfig-limit" unit:"MB" doc:"maximum size of all configurations that applications store here, in MB; the newest five previous versions of each may exceed it"`
+	AppConfigVersions   int           `koanf:"appconfig-versions" doc:"maximum number of previous versions of each configuration; 0: 100, and always the newest five of the main content"`
+	AppConfigVersionAge time.Duration `koanf:"appconfig-version-age" words:"never" doc:"time after its replacement at which a previous version of a configuration is dropped, or never; 0: 30 days, but the newest five of the main content are kept"`
 	AppConfigSeed       string        `koanf:"appconfig-seed" kind:"paths" doc:"folder or zip with configurations that the first start of a cluster loads into the namespace public, or NAMESPACE=PATH; several are separated by commas"`
 
 	Limit Limits `koanf:"limit"`
@@ -141,7 +141,6 @@ const maxClusterName = 64
 
 // DefaultConfig returns the configuration of a standalone node with the ports of Nacos.
 func DefaultConfig() Config {
-	configs := appconfig.DefaultLimits()
 	return Config{
 		DataDir: "./rollcall-data",
 		Bind:    "0.0.0.0", Port: 8848, ContextPath: "/nacos", Console: consoleOn,
@@ -158,9 +157,9 @@ func DefaultConfig() Config {
 		ShutdownTimeout: 10 * time.Second,
 		MoveRate:        100,
 		CheckRate:       5000, CheckInFlight: 4096,
-		AppConfigLimit: int(configs.Bytes >> 20), AppConfigVersions: configs.Versions, AppConfigVersionAge: configs.Age,
-		Limit: defaultLimits(),
-		Push:  push.DefaultConfig(),
+		AppConfigLimit: int(appconfig.DefaultLimits().Bytes >> 20),
+		Limit:          defaultLimits(),
+		Push:           push.DefaultConfig(),
 	}
 }
 
@@ -332,7 +331,7 @@ func (c Config) Validate() error {
 		bad("appconfig-versions is %d: it must be from 1 to %d", c.AppConfigVersions, appconfig.MaxVersions)
 	}
 	if c.AppConfigVersionAge < 0 {
-		bad("appconfig-version-age is %s: it must be above zero", c.AppConfigVersionAge)
+		bad("appconfig-version-age is %s: it must be above zero, or never", c.AppConfigVersionAge)
 	}
 	if c.CheckRate <= 0 || c.CheckInFlight <= 0 {
 		bad("check-rate is %d and check-in-flight is %d: they must be above zero; the switch check turns health checks off", c.CheckRate, c.CheckInFlight)

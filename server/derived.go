@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -147,10 +146,8 @@ func (c Config) checks(members *distro.Members) checks.Config {
 	return out
 }
 
-// appConfig takes defaults for the settings that a program written for an earlier release leaves zero.
 func (c Config) appConfig() appconfig.Limits {
-	d := appconfig.DefaultLimits()
-	return appconfig.Limits{Bytes: int64(c.AppConfigLimit) << 20, Versions: cmp.Or(c.AppConfigVersions, d.Versions), Age: cmp.Or(c.AppConfigVersionAge, d.Age)}
+	return appconfig.Limits{Bytes: int64(c.AppConfigLimit) << 20, Versions: c.AppConfigVersions, Age: c.AppConfigVersionAge}
 }
 
 func (c Config) presence() presence.Config {

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"encoding/pem"
 	"fmt"
+	"math"
 	"math/big"
 	"os"
 	"strconv"
@@ -97,6 +98,8 @@ func TestSettings_MeanTheSameInEverySource(t *testing.T) {
 		{"port", "08858", 8858},
 		{"appconfig-limit", "2 GiB", 2048},
 		{"appconfig-limit", "64mb", 64},
+		{"appconfig-version-age", "Never", time.Duration(math.MaxInt64)},
+		{"appconfig-version-age", "30d", 720 * time.Hour},
 		{"join", "127.0.0.1:1, 127.0.0.1:2 [::1]:3,", "127.0.0.1:1,127.0.0.1:2,[::1]:3"},
 	} {
 		inEverySource(t, c.key, c.text, func(t *testing.T, got any, err error) {
@@ -125,6 +128,8 @@ func TestSettings_RefusalQuotesWhatWasWritten(t *testing.T) {
 		{"check-rate", "true", "whole number"},
 		{"check-rate", "99999999999999999999", "too large"},
 		{"appconfig-limit", "100KB", "whole number of MB"},
+		{"appconfig-version-age", "forever", "never also works"},
+		{"grace", "never", "it must be a duration"},
 		{"keep-overrides", "ture", "true or false"},
 		{"tls", "false", "optional, require or off"},
 		{"auth", "Enforc", "enforce or observe"},

@@ -21,6 +21,8 @@ func (s setting) parse(text string) (any, error) {
 	switch _, isDuration := s.def.(time.Duration); {
 	case !s.isPath() && !utf8.ValidString(text):
 		return nil, errNotUTF8
+	case isDuration && s.tag.Get("words") == "never":
+		return parseSettingAge(word)
 	case isDuration:
 		return parseSettingDuration(word)
 	case def.Kind() == reflect.Bool:
@@ -69,6 +71,18 @@ var (
 // minNanoseconds is the least duration that may be a plain number, as programs in Go write it. A smaller
 // number is more likely meant as seconds or milliseconds.
 const minNanoseconds = 100 * time.Millisecond
+
+// parseSettingAge also accepts never, which is the longest duration.
+func parseSettingAge(word string) (time.Duration, error) {
+	if word == "never" {
+		return math.MaxInt64, nil
+	}
+	d, err := parseSettingDuration(word)
+	if err != nil {
+		return 0, fmt.Errorf("%w; never also works", err)
+	}
+	return d, nil
+}
 
 func parseSettingDuration(word string) (time.Duration, error) {
 	inHours := daysOrWeeks.ReplaceAllStringFunc(blankAtUnit.ReplaceAllString(word, "$1$2$3$4"), func(part string) string {

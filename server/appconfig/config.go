@@ -12,7 +12,7 @@ import (
 	"rollcall/naming"
 )
 
-// Config is a content with its attributes. The store sets the last three fields.
+// Config is a content with its attributes. The store sets the times and the author.
 type Config struct {
 	Content     string `json:"content"`
 	Type        string `json:"type,omitempty"` // one of Types
@@ -29,6 +29,8 @@ type Config struct {
 	ModifiedMs int64  `json:"modifiedMs"`
 	User       string `json:"user,omitempty"` // author of the last change
 	From       string `json:"from,omitempty"` // the address of that client
+
+	stored exemption // zero unless it was read from a version that exceeds a limit
 }
 
 // same reports whether an update changes nothing.

@@ -25,7 +25,11 @@
 //   - Each node tells its own clients what has changed, from the log that all nodes apply; see package notices.
 //   - Contents are secrets. Records are encrypted with the data key, which only the secret of the cluster
 //     reveals. A node that cannot decrypt a record refuses to read it, and never says that it does not exist.
-//   - Only live versions can fill the limit. Former ones and the marks of removals give way to them.
+//   - Only live versions can fill the limit. Previous ones and the marks of removals give way to them, but for
+//     the protected ones: the newest five of a main content. These can fill a multiple of the limit; see retention.go.
+//   - [Limits.Versions] and [Limits.Age] apply to all previous versions. Their defaults, which zero selects, spare
+//     the newest five. A node drops by its own limits, from the newest head and on the condition that it is unchanged.
+//   - A value that is stored already passes every limit; see stored.go.
 //
 // # Goroutines
 //

@@ -25,6 +25,7 @@ type former struct {
 	Number  int64 `json:"n"`
 	Size    int64 `json:"size"`
 	EndedMs int64 `json:"endedMs"`
+	Kind    kind  `json:"kind,omitempty"`
 }
 
 // smallest is the number of bytes that a configuration counts for at least.
@@ -62,7 +63,7 @@ func (h *head) releases() release.Set {
 	return h.Live
 }
 
-// sizes returns the bytes that count against the limit: all, and those that cannot be dropped.
+// sizes returns the bytes that count against the limit: all, and those of the live versions.
 func (h *head) sizes() (all, kept int64) {
 	if h == nil {
 		return 0, 0
@@ -102,13 +103,13 @@ func (h *head) with(v *Version, size int64) *head {
 	next := &head{Last: v.Number, ModifiedMs: v.ModifiedMs, Former: slices.Clone(h.Former)}
 	for _, l := range h.Live {
 		if v.Action == Removed || l.Rule.Name() == v.Rule.Name() || v.Action == Promoted && l.Number == v.Origin {
-			next.Former = append(next.Former, former{l.Number, l.Size, v.ModifiedMs})
+			next.Former = append(next.Former, former{l.Number, l.Size, v.ModifiedMs, kindOf(l.Rule, true)})
 		} else {
 			next.Live = append(next.Live, l)
 		}
 	}
 	if !v.HasContent() {
-		next.Former = append(next.Former, former{v.Number, size, v.ModifiedMs})
+		next.Former = append(next.Former, former{v.Number, size, v.ModifiedMs, kindOther})
 		return next
 	}
 	next.Live = append(next.Live, release.Live{Number: v.Number, Size: size, Sum: release.ParseSum(v.Checksum), Rule: v.Rule})

@@ -129,9 +129,7 @@ func (r *records) storedBytes() (size int) {
 
 func start(t testing.TB, r *records, limit int64) *Store {
 	t.Helper()
-	limits := DefaultLimits()
-	limits.Bytes = limit
-	return startWith(t, r, newKeys(r, "a"), limits)
+	return startWith(t, r, newKeys(r, "a"), Limits{Bytes: limit})
 }
 
 func startWith(t testing.TB, r *records, k *keys, limits Limits) *Store {

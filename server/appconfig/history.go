@@ -34,7 +34,11 @@ func Restorable(history []*Version) []*Version {
 
 // Version returns one version with its content; nil if it is certain that there is no such version.
 func (s *Store) Version(ctx context.Context, k naming.ServiceKey, number int64) (*Version, error) {
-	return s.find(ctx, k, func(c *snapshot) (*Version, error) { return c.numbered(number) })
+	v, err := s.find(ctx, k, func(c *snapshot) (*Version, error) { return c.numbered(number) })
+	if v != nil {
+		v.exempt()
+	}
+	return v, err
 }
 
 func (c *snapshot) numbered(number int64) (*Version, error) {

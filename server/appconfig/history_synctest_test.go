@@ -94,7 +94,7 @@ func TestLimit_OldestVersionsGiveWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecords()
 		s := start(t, r, 100<<10)
-		s.publish(t, id("old"), Write{}, noise(20<<10), noise(20<<10))
+		s.publish(t, id("old"), Write{Rule: Rule{Tag: "t"}}, noise(20<<10), noise(20<<10))
 		for range 20 {
 			s.publish(t, id("busy"), Write{}, noise(20<<10))
 			require.LessOrEqual(t, s.size, int64(100<<10))

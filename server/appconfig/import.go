@@ -94,7 +94,7 @@ func (s *Store) plan(ctx context.Context, items []Item, policy Policy, w Write) 
 		}
 		return outcomes[n].failure(items[n].Key)
 	})
-	var growth int64
+	var total growth
 	aborted, seen := false, make(map[naming.ServiceKey]bool, len(items))
 	for n, item := range items {
 		o := &outcomes[n]
@@ -107,14 +107,15 @@ func (s *Store) plan(ctx context.Context, items []Item, policy Policy, w Write) 
 		case o.Effect == EffectSkipped && policy == Abort:
 			o.Effect, aborted = EffectConflict, true
 		}
-		if seen[item.Key], growth = true, growth+o.growth; err == nil {
+		seen[item.Key], total = true, growth{total.live + o.growth.live, total.kept + o.growth.kept}
+		if err == nil {
 			err = o.failure(item.Key)
 		}
 	}
 	if err != nil {
 		return outcomes, err
 	}
-	return outcomes, s.admit(growth)
+	return outcomes, s.admit(total)
 }
 
 func (s *Store) importItem(ctx context.Context, item Item, w Write) Outcome {

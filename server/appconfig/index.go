@@ -202,6 +202,7 @@ func (s *Store) setHeadLocked(k naming.ServiceKey, h *head) {
 	}
 	allBefore, liveBefore := e.head.sizes()
 	all, live := h.sizes()
+	s.protected += h.protectedBytes() - e.head.protectedBytes()
 	s.size, s.live, e.head = s.size+all-allBefore, s.live+live-liveBefore, h
 	listed := len(s.listed)
 	s.listed = withMember(s.listed, e, h.exists())

@@ -29,13 +29,19 @@ type Result struct {
 	Version *Version      // the new one, or without a change the live one, which may be nil
 	Changed bool          // false: nothing had to be written
 	Warning *syntax.Error // of a content that was published in spite of it
-	growth  int64         // of the live bytes
+	growth  growth
 }
 
 // Set publishes a configuration as Nacos does: it replaces all fields but empty tags.
 func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, w Write) (Result, error) {
-	if err := cmp.Or(CheckKey(k), c.check()); err != nil {
+	if err := CheckKey(k); err != nil {
 		return Result{}, err
+	}
+	if c.check() != nil {
+		stored, _ := s.load(k) // empty with an error
+		if err := stored.checkChange(&c); err != nil {
+			return Result{}, err
+		}
 	}
 	if quirks.IsDubboMapping(k) && w.IfMD5 != "" && w.Rule == (Rule{}) {
 		if names, ok := quirks.DubboApplications(c.Content); ok {
@@ -61,12 +67,13 @@ func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit fun
 	result, err := s.change(ctx, k, w, func(c *snapshot, present *Version) (_ *Version, err error) {
 		v, before := &Version{Action: Created, Rule: w.Rule}, new(Version)
 		if warning = nil; present != nil {
+			present.exempt()
 			v.Action, v.Config, v.Broken, before = Changed, present.Config, present.Broken, present
 		}
 		if err := edit(&v.Config); err != nil {
 			return nil, err
 		}
-		if err := cmp.Or(v.check(), c.fitRelease(v)); err != nil || before.same(&v.Config) && before.Rule == v.Rule {
+		if err := cmp.Or(c.checkChange(&v.Config), c.fitRelease(v)); err != nil || before.same(&v.Config) && before.Rule == v.Rule {
 			return nil, err
 		}
 		if before.Content != v.Content || before.Type != v.Type {

@@ -115,7 +115,8 @@ func (s *Store) encryptAgain(ctx context.Context, r consistency.Record, ring *ke
 }
 
 // convert replaces a legacy record by a head and versions with the same numbers. Their age counts from now,
-// because the legacy record keeps them without a time limit.
+// because the legacy record keeps them without a time limit. The live version counts for no more than the
+// record did, so that the conversion takes no space from publications.
 func (s *Store) convert(ctx context.Context, c *snapshot, ring *keyring) error {
 	ctx = ownWork(ctx)
 	h := &head{Last: c.Last, ModifiedMs: c.ModifiedMs}
@@ -123,9 +124,9 @@ func (s *Store) convert(ctx context.Context, c *snapshot, ring *keyring) error {
 	for _, v := range c.inline {
 		u := ring.seal(versionKey(c.key, v.Number), v.pack()...)
 		if versions = append(versions, u); c.isLive(v.Number) {
-			h.Live = release.Set{{Number: v.Number, Size: int64(len(u.Value)), Sum: release.ParseSum(v.Checksum)}}
+			h.Live = release.Set{{Number: v.Number, Size: int64(min(len(u.Value), len(c.source))), Sum: release.ParseSum(v.Checksum)}}
 		} else {
-			h.Former = append(h.Former, former{v.Number, int64(len(u.Value)), time.Now().UnixMilli()})
+			h.Former = append(h.Former, former{v.Number, int64(len(u.Value)), time.Now().UnixMilli(), kindOf(v.Rule, v.HasContent())})
 		}
 	}
 	u := ring.seal(c.record.RecordKey, h.pack())

@@ -45,7 +45,8 @@ type Keys interface {
 	MakeAuthority(ctx context.Context) error
 }
 
-// Limits say how much the store keeps.
+// Limits say how much the store keeps. A zero Versions or Age selects the value of [DefaultLimits], and exempts
+// the newest five previous versions of each main content from it.
 type Limits struct {
 	Bytes    int64         // of all versions, as they are stored
 	Versions int           // former ones of each configuration, at most [MaxVersions]
@@ -55,7 +56,7 @@ type Limits struct {
 // MaxVersions bounds [Limits.Versions], because each publication writes the list of the versions.
 const MaxVersions = 1000
 
-// DefaultLimits returns the limits of a node without settings.
+// DefaultLimits returns the default values. A node without settings leaves Versions and Age zero; see [Limits].
 func DefaultLimits() Limits { return Limits{Bytes: 256 << 20, Versions: 100, Age: 30 * 24 * time.Hour} }
 
 // Store keeps configurations. Safe for concurrent use.
@@ -89,6 +90,7 @@ type Store struct {
 	released   []*entry         // that have gray releases, sorted by key
 	counts     map[string]int   // of listed entries, by namespace
 	size, live int64            // bytes of everything, and of the live versions
+	protected  int64            // bytes of the previous versions that are never dropped for space
 	sealed     map[string]error // why a head cannot be read, by its name
 	logged     map[string]bool  // the names in sealed that the log has
 	reloads    int              // that are running
@@ -123,7 +125,7 @@ func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg promet
 			})
 		}
 		reg.MustRegister(s.broken,
-			gauge("rollcall_appconfig_bytes", "Size of the configurations of applications; appconfig-limit is the most.", func() int64 { return s.size }),
+			gauge("rollcall_appconfig_bytes", "Size of the configurations of applications, with their previous versions.", func() int64 { return s.size }),
 			gauge("rollcall_appconfig_live_bytes", "Size without former versions; at appconfig-limit publications are refused.", func() int64 { return s.live }),
 			gauge("rollcall_appconfig_limit_bytes", "The setting appconfig-limit.", func() int64 { return s.limits.Bytes }))
 	}

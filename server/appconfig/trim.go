@@ -23,6 +23,7 @@ func (s *Store) maintain() {
 	ticker, resume := time.NewTicker(cleanInterval), time.NewTicker(resumeInterval)
 	defer ticker.Stop()
 	defer resume.Stop()
+	warned := false
 	for {
 		var err error
 		select {
@@ -40,7 +41,20 @@ func (s *Store) maintain() {
 		if err = cmp.Or(s.rewrite(s.ctx), err); err != nil && s.ctx.Err() == nil {
 			s.log.Warn("maintenance of configurations failed, and is repeated within an hour", "err", err)
 		}
+		warned = s.warnOfHistory(warned)
 	}
+}
+
+// warnOfHistory reports whether protected versions make the store exceed its limit, and logs that unless it has warned.
+func (s *Store) warnOfHistory(warned bool) bool {
+	live, limit := s.Usage()
+	protected := s.ProtectedBytes()
+	exceeds := protected > 0 && live+protected > limit
+	if exceeds && !warned {
+		s.log.Warn("configurations exceed --appconfig-limit, because their newest previous versions are not dropped for space",
+			"bytes", live+protected, "limit", limit)
+	}
+	return exceeds
 }
 
 // wake makes maintain rewrite the records.
@@ -51,10 +65,10 @@ func (s *Store) wake() {
 	}
 }
 
-// cut says what to drop of one configuration.
+// cut says what to drop of one configuration, besides its expired versions.
 type cut struct {
-	former    []former
-	removedMs int64 // the time of a removal whose mark goes once no version is left; 0: none
+	former    []former // for space
+	removedMs int64    // the time of a removal whose mark goes once no version is left; 0: none
 }
 
 // cuts are chosen from the heads that this node has, and applied to the newest ones.
@@ -88,9 +102,10 @@ func (s *Store) heads() map[naming.ServiceKey]*head {
 func (s *Store) expire(ctx context.Context) error {
 	chosen := make(cuts)
 	for k, h := range s.heads() {
+		recent := h.recent()
 		for n, f := range h.Former {
-			if n < len(h.Former)-s.limits.Versions || time.Since(time.UnixMilli(f.EndedMs)) >= s.limits.Age {
-				chosen.add(k, f)
+			if s.expired(h, n, f.Kind == kindMain && slices.Contains(recent, n)) {
+				chosen[k] = cut{}
 			}
 		}
 		if len(h.Live) == 0 && time.Since(time.UnixMilli(h.ModifiedMs)) >= removalMemory {
@@ -100,26 +115,45 @@ func (s *Store) expire(ctx context.Context) error {
 	return s.drop(ctx, chosen)
 }
 
-// makeRoom drops former versions, the oldest first, and then the marks of removals, while the store
+func (s *Store) expired(h *head, n int, recent bool) bool {
+	return s.limits.tooMany(h, n, recent) || s.limits.tooOld(h, n, recent)
+}
+
+// makeRoom drops unprotected versions, the oldest first, and then the marks of removals, while the store
 // exceeds its limit. It frees a hundredth more, so that few publications have to wait for it.
 func (s *Store) makeRoom(ctx context.Context) {
-	excess := func() int64 {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		return s.size - max(s.limits.Bytes, s.live)
-	}
-	if excess() <= 0 {
+	if s.excess() <= 0 {
 		return
 	}
 	err := s.trimming.run(ctx, func() error {
-		if bytes := excess(); bytes > 0 {
-			return s.drop(ctx, oldest(s.heads(), bytes, s.limits.Bytes/100))
+		bytes := s.excess()
+		if bytes <= 0 {
+			return nil
 		}
-		return nil
+		heads := s.heads()
+		ring, err := s.keyring()
+		if err != nil {
+			return err
+		}
+		if ring.version != 0 { // the conversion is about to protect their versions
+			maps.DeleteFunc(heads, func(_ naming.ServiceKey, h *head) bool { return h.legacy })
+		}
+		return s.drop(ctx, oldest(heads, bytes, s.limits.Bytes/100))
 	})
 	if err != nil { // the next publication tries again
 		s.log.Debug("drop former versions", "err", err)
 	}
+}
+
+// excess returns the number of bytes to drop. While protected versions make the store exceed its limit, the
+// others have a tenth of the limit, so that a removal can still be undone.
+func (s *Store) excess() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.protected > 0 && s.live+s.protected > s.limits.Bytes {
+		return s.size - s.live - s.protected - s.limits.Bytes/10
+	}
+	return s.size - max(s.limits.Bytes, s.live)
 }
 
 // oldest chooses what to drop to free some bytes. Only former versions go for the spare ones.
@@ -130,10 +164,13 @@ func oldest(heads map[naming.ServiceKey]*head, bytes, spare int64) cuts {
 	}
 	var versions, marks []candidate
 	for k, h := range heads {
-		for _, f := range h.Former {
-			versions = append(versions, candidate{f, k})
+		protected := h.protected()
+		for n, f := range h.Former {
+			if !slices.Contains(protected, n) {
+				versions = append(versions, candidate{f, k})
+			}
 		}
-		if len(h.Live) == 0 {
+		if len(h.Live) == 0 && len(protected) == 0 {
 			marks = append(marks, candidate{former{Size: int64(len(h.source)), EndedMs: h.ModifiedMs}, k})
 		}
 	}
@@ -161,23 +198,21 @@ func (s *Store) drop(ctx context.Context, chosen cuts) error {
 }
 
 func (s *Store) dropFrom(ctx context.Context, c *snapshot, chosen cut) error {
-	h := *c.head
-	h.Former = nil
-	var dropped []former
-	for _, f := range c.Former {
-		if slices.Contains(chosen.former, f) {
-			dropped = append(dropped, f)
-		} else {
-			h.Former = append(h.Former, f)
-		}
-	}
+	h := c.classified()
+	unchanged, recent, protected := slices.Equal(h.Former, c.Former), h.recent(), h.protected()
+	dropped := h.remove(func(n int) bool {
+		isChosen := slices.ContainsFunc(chosen.former, func(f former) bool {
+			return f.Number == h.Former[n].Number && f.EndedMs == h.Former[n].EndedMs
+		})
+		return isChosen && !slices.Contains(protected, n) || s.expired(h, n, slices.Contains(recent, n))
+	})
 	forget := chosen.removedMs != 0 && chosen.removedMs == h.ModifiedMs && len(h.Live) == 0
 	switch {
 	case forget && c.legacy:
 		return s.update(ctx, c, consistency.Update{Delete: true})
 	case forget && len(h.Former) == 0:
 		return s.update(ctx, c, consistency.Update{Delete: true, With: deletions(c.key, dropped)})
-	case len(dropped) == 0:
+	case c.legacy, unchanged && len(dropped) == 0:
 		return nil
 	}
 	ring, err := s.makeKey(ctx)

@@ -19,8 +19,8 @@ const (
 	maxWrite = 1<<20 - 2<<10
 	// maxPacked is the size of a content after compression.
 	maxPacked = 1<<20 - 4<<10
-	// maxDropped is the number of versions that a publication drops. Maintenance drops further ones.
-	maxDropped = maxReleases + 2
+	// maxDropped is the number of oldest versions that a publication can drop. Maintenance drops further ones.
+	maxDropped = maxReleases + 2 + recentVersions
 )
 
 func tooLarge(size, limit int) error {
@@ -104,37 +104,47 @@ func (v *Version) stamp(number int64, present *Version, w Write) {
 	}
 }
 
-// commit checks the limits and writes a version. It returns by how many bytes the live versions grow.
-func (s *Store) commit(ctx context.Context, c *snapshot, v, present *Version, dryRun bool) (growth int64, err error) {
+// growth is the number of bytes that a change adds to the live versions, and to those with the protected ones.
+type growth struct{ live, kept int64 }
+
+func growthOf(before, after *head) growth {
+	_, liveBefore := before.sizes()
+	_, live := after.sizes()
+	return growth{live - liveBefore, live - liveBefore + after.protectedBytes() - before.protectedBytes()}
+}
+
+// commit checks the limits and writes a version.
+func (s *Store) commit(ctx context.Context, c *snapshot, v, present *Version, dryRun bool) (growth, error) {
 	parts := v.pack()
 	if size := len(parts[partContent]); size > maxPacked {
-		return 0, tooLarge(size, maxPacked)
+		return growth{}, tooLarge(size, maxPacked)
 	}
-	_, before := c.sizes()
-	_, after := c.with(v, sealedSize(parts...)).sizes()
-	if err := s.admit(after - before); err != nil || dryRun {
-		return after - before, err
+	before := c.classified()
+	h := before.with(v, sealedSize(parts...))
+	recent := h.recent()
+	dropped := h.remove(func(n int) bool {
+		return n < maxDropped && s.limits.tooMany(h, n, slices.Contains(recent, n))
+	})
+	grown := growthOf(before, h)
+	if err := s.admit(grown); err != nil || dryRun {
+		return grown, err
 	}
 	note := v.audited(c.record.RecordKey, present)
 	ring, err := s.makeKey(ctx)
 	switch {
 	case errors.Is(err, errOldMember) && v.Rule == (Rule{}):
-		return after - before, s.writeLegacy(ctx, c, v, note)
+		return grown, s.writeLegacy(ctx, c, v, note)
 	case err != nil:
-		return 0, err
+		return growth{}, err
 	case c.legacy:
-		return 0, cmp.Or(s.convert(ctx, c, ring), consistency.ErrConflict) // and start again
+		return growth{}, cmp.Or(s.convert(ctx, c, ring), consistency.ErrConflict) // and start again
 	}
-	h := c.with(v, sealedSize(parts...))
-	excess := min(max(len(h.Former)-s.limits.Versions, 0), maxDropped)
-	dropped := h.Former[:excess]
-	h.Former = h.Former[excess:]
 	u := ring.seal(c.record.RecordKey, h.pack())
 	u.Note, u.With = note, append(deletions(c.key, dropped), ring.unchanged(), ring.seal(versionKey(c.key, v.Number), parts...))
 	if over := writeSize(u) + 2*len(v.Note) - maxWrite; over > 0 {
-		return 0, tooLarge(len(parts[partContent]), len(parts[partContent])-over)
+		return growth{}, tooLarge(len(parts[partContent]), len(parts[partContent])-over)
 	}
-	return after - before, s.update(ctx, c, u)
+	return grown, s.update(ctx, c, u)
 }
 
 // FullError refuses a write for [Limits.Bytes]. It is a [*naming.InvalidError] too.
@@ -145,13 +155,18 @@ func (e *FullError) Error() string { return e.invalid.Error() }
 // Unwrap returns the [*naming.InvalidError].
 func (e *FullError) Unwrap() error { return e.invalid }
 
-// admit returns a [*FullError] if the live versions have no room to grow.
-func (s *Store) admit(growth int64) error {
+// admit returns a [*FullError] if the live versions would exceed the limit, or with the protected ones its ceiling.
+func (s *Store) admit(g growth) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if size := s.live + growth; growth > 0 && size > s.limits.Bytes {
+	if size := s.live + g.live; g.live > 0 && size > s.limits.Bytes {
 		return &FullError{invalid("content", "the configurations of all applications would have %d bytes: the limit is %d. "+
 			"Remove some, or start the nodes with a larger --appconfig-limit", size, s.limits.Bytes)}
+	}
+	if size := s.live + s.protected + g.kept; g.kept > 0 && size/ceiling >= s.limits.Bytes {
+		return &FullError{invalid("content", "the configurations of all applications and their protected previous versions would have %d bytes: "+
+			"the limit is %d times %d. Remove some, or start the nodes with a larger --appconfig-limit, or with --appconfig-version-age",
+			size, ceiling, s.limits.Bytes)}
 	}
 	return nil
 }
