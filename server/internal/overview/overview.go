@@ -77,8 +77,8 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	}
 	o := verdict.Overview(nodes, slices.Concat(
 		stoppingSwitches(r.registry.SharedSwitches()),
-		limitProblems(r.nearLimits()), r.healthProblems(visible), checkProblems(troubles, visible), r.drainProblems(visible, time.Now()),
-		dnsProblems(shares, visible), switchProblems(shares),
+		limitProblems(r.nearLimits()), historyProblems(r.configs), r.healthProblems(visible), checkProblems(troubles, visible),
+		r.drainProblems(visible, time.Now()), dnsProblems(shares, visible), switchProblems(shares),
 	))
 	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)
 	for _, n := range namespaces {
