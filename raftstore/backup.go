@@ -153,7 +153,8 @@ func (s *Store) DryRun(r io.Reader) (Backup, BackupChange, error) {
 func (s *Store) compare(i *image) (c BackupChange, err error) {
 	encodings := func(i *image) (map[any][]byte, error) {
 		out := make(map[any][]byte)
-		for key, r := range i.content() {
+		data := image{datums: i.datums, records: withoutClusterRecords(i.records)}
+		for key, r := range data.content() {
 			b, err := encode(r.GetOperation())
 			if err != nil {
 				return nil, err

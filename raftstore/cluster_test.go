@@ -256,7 +256,10 @@ func (p *peersOf) Peers() []Peer {
 			if st.Cluster != "" && n.Store != nil { // what connections of the real transport do
 				_ = n.cfg.Network.Join(st.Cluster)
 			}
-			o.peer = Peer{Name: o.name, ID: st.ID, Addr: st.Addr, Expect: o.expect, HasState: st.HasState, ReadOnly: st.ReadOnly != nil, Format: st.Format}
+			o.peer = Peer{
+				Name: o.name, ID: st.ID, Addr: st.Addr, Expect: o.expect, HasState: st.HasState,
+				ReadOnly: st.ReadOnly != nil, Format: st.Format, DataLost: o.DataLost(),
+			}
 		}
 		if o.peer.ID != "" {
 			p := o.peer

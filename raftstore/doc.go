@@ -58,7 +58,8 @@
 // for 5 s, while there are fewer than five voters or a voter has failed for 30 s. It
 // removes a server that was not alive for 72 h, or that has a healthy successor with the
 // same name or address. At least three servers remain. If the number of voters is even, it
-// removes a dead one after 5 s, because the others need a smaller majority then.
+// removes a dead one after 5 s, because the others need a smaller majority then. Such a node may be
+// partitioned and still serve clients, so the leader first writes a record of it; see Store.Removed.
 //
 // Raft's configuration defines which servers exist. The membership (gossip) only tells
 // which of them are alive and where they are. So a membership that is empty for a moment

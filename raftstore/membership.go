@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,7 @@ type Peer struct {
 	Alive    bool
 	ReadOnly bool   // its disk accepts no writes
 	Format   uint32 // newest format of operations that it reads; see [State]
+	DataLost bool   // see [Store.DataLost]
 }
 
 // Peers connects a store to the other nodes of its cluster. The store calls it from
@@ -47,10 +49,16 @@ type view struct {
 	endpoints map[string]endpoint  // by id; also of servers that the membership has forgotten
 	formats   map[string]uint32    // by id, as last reported; see [Peer]
 	away      map[string]time.Time // by id: when this node first saw the server not alive
+	members   map[string]uint64    // by name: the log index up to which [Store.Members] lists the node
 	since     time.Time            // when the set of expected nodes last changed
 }
 
 func (v *view) name(id string) string { return v.endpoints[id].name }
+
+// nameOf is name for a server that may be newer than the view.
+func (v *view) nameOf(server raft.Server) string {
+	return cmp.Or(v.name(string(server.ID)), parseEndpoint(server.Address).name)
+}
 
 func (s *Store) view() *view { return s.membership.Load() }
 
@@ -101,7 +109,7 @@ func (s *Store) updateView() {
 	old, now, self := s.view(), time.Now(), s.self()
 	v := &view{
 		peers: []Peer{self}, byID: make(map[string]Peer), endpoints: make(map[string]endpoint),
-		formats: make(map[string]uint32), away: make(map[string]time.Time), since: now,
+		formats: make(map[string]uint32), away: make(map[string]time.Time), members: make(map[string]uint64), since: now,
 	}
 	if s.peers != nil {
 		for _, p := range s.peers.Peers() {
@@ -122,6 +130,7 @@ func (s *Store) updateView() {
 				v.endpoints[id] = parseEndpoint(server.Address)
 			}
 		}
+		v.members[v.name(id)] = configuredNow
 		if _, ok := v.formats[id]; !ok {
 			v.formats[id] = old.formats[id]
 		}
@@ -132,6 +141,7 @@ func (s *Store) updateView() {
 			}
 		}
 	}
+	maps.Copy(v.members, s.departing(old.members, v.members))
 	if slices.Equal(candidates(v, s.cfg.Expect), candidates(old, s.cfg.Expect)) {
 		v.since = old.since
 	}
@@ -243,6 +253,9 @@ func (s *Store) nameCluster() error {
 	if *s.fsm.cluster.Load() == id && s.fsm.staged.Load() == nil {
 		return nil
 	}
+	if err := s.recordLoss(); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), s.cfg.WriteTimeout)
 	defer cancel()
 	return s.submit(ctx, &Operation{Change: &Operation_SetCluster{id}})
@@ -273,9 +286,9 @@ func (s *Store) addPeers() {
 	}
 }
 
-// Remove removes a dead node from Raft, by its name or server id. It runs on the leader;
-// other nodes return a *consistency.RedirectError. The error is a *naming.InvalidError
-// if Raft does not know the node, or if the node is alive: the leader would add it again.
+// Remove removes a dead node from Raft and from [Store.Removed], by its name or server id. It runs on
+// the leader; other nodes return a *consistency.RedirectError. The error is a *naming.InvalidError
+// if neither has the node, or if the node is alive: the leader would add it again.
 func (s *Store) Remove(ctx context.Context, node string) error {
 	if err := s.awaitLeader(ctx, true); err != nil {
 		return err
@@ -298,12 +311,30 @@ func (s *Store) Remove(ctx context.Context, node string) error {
 			return fmt.Errorf("remove node %s: %w", node, err)
 		}
 		s.log.Info("node removed from raft by an operator", "peer", view.name(id), "id", id)
-		return nil
+		return s.forget(view.name(id))
 	}
 	if alive {
 		return &naming.InvalidError{Fault: naming.FaultValue, Field: "node", Text: "node " + node + " is alive and would be added again: stop it first"}
 	}
+	if err := s.WaitConsistent(ctx); err != nil { // a new leader may not have applied the record of a removal yet
+		return err
+	}
+	for _, r := range s.Records(naming.ServiceKey{}, collectionRemoved) {
+		if r.Name == node || string(r.Value) == node {
+			return s.forget(r.Name)
+		}
+	}
 	return &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "node", Text: "raft has no node " + node + ": `rollcall node list` shows the nodes"}
+}
+
+// CheckFormat returns the error that [Store.Write] has on the leader if a member cannot read an encoded
+// operation. Another node may know less about the members, so only the leader's refusal is certain.
+func (s *Store) CheckFormat(operation []byte) error {
+	format, err := formatOf(operation)
+	if err != nil {
+		return err
+	}
+	return s.checkMembers(format)
 }
 
 // replaced returns whether a dead server has a healthy successor: a living node with its

@@ -173,7 +173,7 @@ func (p *pilot) FetchServerStats(ctx context.Context, servers map[raft.ServerID]
 // for servers that passed FilterFailedServerRemovals.
 func (p *pilot) RemoveFailedServer(server *autopilot.Server) {
 	p.s.log.Info("removing a dead node from raft", "peer", server.Name, "id", string(server.ID))
-	if err := p.s.raft.RemoveServer(server.ID, 0, enqueueTimeout).Error(); err != nil {
+	if err := p.s.removeDead(server.ID, server.Name); err != nil {
 		p.s.log.Warn("dead node was not removed from raft", "peer", server.Name, "id", string(server.ID), "err", err)
 	}
 }
@@ -257,6 +257,7 @@ func (p *pilot) CalculatePromotionsAndDemotions(c *autopilot.Config, state *auto
 // also returns a dead one: without it, a smaller majority is needed, and another node may fail.
 // That is so after another node has taken its place, whatever its name.
 func (p *pilot) FilterFailedServerRemovals(_ *autopilot.Config, state *autopilot.State, failed *autopilot.FailedServers) *autopilot.FailedServers {
+	p.s.forgetReturned() // the library calls this once per Interval, on the goroutine of RemoveFailedServer
 	view := p.s.view()
 	healthy := func(id string) bool {
 		s, ok := state.Servers[raft.ServerID(id)]

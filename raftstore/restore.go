@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"rollcall/consistency"
+	"rollcall/naming"
 )
 
 // maxPartBytes is the size after which a part of a restore ends.
@@ -28,7 +29,7 @@ var errRestoring = errors.New("a restore is in progress")
 var faultPoint = func(string) {} //nolint:gochecknoglobals // set only by an overlay of the build
 
 // Restore replaces the data of all nodes by a backup, or changes none. The cluster keeps its
-// id and Raft's configuration, so the backup can come from another cluster. Only the leader
+// id, Raft's configuration and [Store.Removed], so the backup can come from another cluster. Only the leader
 // restores; other nodes return a *consistency.RedirectError. Concurrent writes wait and are
 // applied to the restored state. After ErrUnknownOutcome the restore may have taken place, and
 // can be repeated; after other errors nothing has changed.
@@ -50,7 +51,10 @@ func (s *Store) Restore(ctx context.Context, r io.Reader) (Backup, BackupChange,
 	}
 	s.log.Warn("all persistent data is replaced by a backup", "index", b.Index, "services", b.Services, "instances", b.Instances)
 	faultPoint("verified")
-	err = s.batcher.alone(ctx, func() error { return s.writeParts(ctx, i) })
+	err = s.batcher.alone(ctx, func() error {
+		i.records = append(withoutClusterRecords(i.records), s.Records(naming.ServiceKey{}, collectionRemoved)...)
+		return s.writeParts(ctx, i)
+	})
 	if errors.Is(err, errNotAccepted) {
 		err = fmt.Errorf("%w: %w", consistency.ErrNoLeader, err)
 	}
