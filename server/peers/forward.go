@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -25,6 +26,7 @@ type replicated interface {
 	consistency.Persistent
 	Write(ctx context.Context, operation []byte, request string) (index uint64, err error)
 	WaitShown(ctx context.Context, index uint64) error
+	CheckFormat(operation []byte) error
 }
 
 // sender makes a write on another node and returns the index of its log entry.
@@ -75,6 +77,9 @@ func (f *forwarding) write(ctx context.Context, operation []byte, id string) err
 		again := errors.Is(err, consistency.ErrUnknownOutcome)
 		if redirect, ok := errors.AsType[*consistency.RedirectError](err); ok {
 			err = f.forward(trying, redirect.Node, &peerpb.WriteRequest{Operation: operation, Request: id})
+			if errors.Is(err, consistency.ErrNotReady) { // an older leader gives a confusing reason
+				err = cmp.Or(f.CheckFormat(operation), err)
+			}
 			again = !errors.Is(err, consistency.ErrReadOnly) && !errors.Is(err, consistency.ErrNotReady) && !errors.Is(err, consistency.ErrConflict)
 		}
 		if err == nil {

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ type scripted struct {
 	script []answered
 	tries  []string // "here" or the name of the node, and the id of the request
 	shown  uint64   // the index that was waited for
+	old    error    // of CheckFormat
 }
 
 // answered is what becomes of one try.
@@ -41,6 +43,8 @@ func (s *scripted) WaitShown(_ context.Context, index uint64) error {
 	s.shown = index
 	return nil
 }
+
+func (s *scripted) CheckFormat([]byte) error { return s.old }
 
 func (s *scripted) send(_ context.Context, node string, q *peerpb.WriteRequest) (uint64, error) {
 	return s.try(node, q.GetRequest())
@@ -123,4 +127,12 @@ func TestForwarding_LeaderThatIsNotReached(t *testing.T) {
 	require.ErrorIs(t, err, consistency.ErrNoLeader)
 	require.NotErrorIs(t, err, consistency.ErrUnknownOutcome)
 	require.ErrorContains(t, err, "node n2")
+}
+
+func TestForwarding_RefusalOfAnOlderLeaderIsReplaced(t *testing.T) {
+	refused := fmt.Errorf("%w: node n2: a newer version has written this", consistency.ErrNotReady)
+	for _, old := range []error{nil, fmt.Errorf("upgrade n2: %w", consistency.ErrNotReady)} {
+		s := &scripted{script: []answered{{err: &consistency.RedirectError{Node: "n2"}}, {err: refused}}, old: old}
+		require.Equal(t, cmp.Or(old, refused), s.forwarding().write(t.Context(), nil, "id"))
+	}
 }
