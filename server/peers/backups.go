@@ -175,7 +175,7 @@ func (c *client) restoreOn(ctx context.Context, node string, content io.Reader) 
 }
 
 // restore serves restoreOn of another node.
-func (s *Service) restore(_ any, stream grpc.ServerStream) error {
+func (s *Service) restore(stream grpc.ServerStream) error {
 	if _, _, err := s.Persistent.Restore(stream.Context(), &chunks{stream: stream}); err != nil {
 		return statusOf(err)
 	}

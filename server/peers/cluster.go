@@ -48,6 +48,8 @@ type persistentStore interface {
 	leadership
 	Electorate() (awaitsVote, lacksVoter bool)
 	Leads() (term uint64, complete bool)
+	Members() []string
+	Removed() []string
 }
 
 // ephemeralStore is the part of distro.Store that Cluster uses.
@@ -231,7 +233,7 @@ func (c *Cluster) Peers() []raftstore.Peer {
 func raftPeer(s *peerpb.StateReply) raftstore.Peer {
 	return raftstore.Peer{
 		ID: s.GetRaftId(), Expect: int(s.GetExpect()), HasState: s.GetHasState(),
-		ReadOnly: s.GetReadOnly() != "", Format: s.GetFormat(),
+		ReadOnly: s.GetReadOnly() != "", Format: s.GetFormat(), DataLost: s.GetDataLost(),
 	}
 }
 

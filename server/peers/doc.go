@@ -9,6 +9,8 @@
 // server that it is for, so that a call never reaches another node that has got its address.
 //
 // One call, Ask, carries the questions of package fanout, such as those about subscribers and events.
+// They concern every node that may serve clients, also one that was removed automatically. A node with an
+// empty disk serves none before it is in Raft. A panic in a handler ends only its call.
 //
 // Every node polls the state of the others each second. raftstore decides about membership in
 // Raft from these states, and operators see them.

@@ -101,6 +101,10 @@ func (leader) Leads() (term uint64, complete bool) { return 1, true }
 
 func (leader) PeersChanged() {}
 
+func (leader) Members() []string { return nil }
+
+func (leader) Removed() []string { return nil }
+
 func (leader) WhileLeads(ctx context.Context, _ string) (context.Context, context.CancelFunc) {
 	return context.WithCancel(ctx)
 }

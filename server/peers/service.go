@@ -11,10 +11,13 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"rollcall/consistency"
 	"rollcall/distro"
+	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/raftstore"
@@ -75,20 +78,20 @@ func NewService(l net.Listener, log *slog.Logger) *Service {
 // The calls check no permission: the listener admits only nodes that have the cluster's secret.
 func (s *Service) calls() []grpc.MethodDesc {
 	return []grpc.MethodDesc{
-		unary("Writes", s.writes),
-		unary("ReadIndex", s.readIndex),
-		unary("Stats", s.stats),
-		unary("State", s.state),
-		unary("Register", s.register),
-		unary("Deregister", s.deregister),
-		unary("Beat", s.beat),
-		unary("Renew", s.renew),
-		unary("Remove", s.remove),
-		unary("Rebalance", s.rebalance),
-		unary("Subscribers", s.subscribers),
-		unary("Probe", s.probe),
-		unary("Checks", s.checks),
-		unary("Ask", s.ask),
+		unary(s.log, "Writes", s.writes),
+		unary(s.log, "ReadIndex", s.readIndex),
+		unary(s.log, "Stats", s.stats),
+		unary(s.log, "State", s.state),
+		unary(s.log, "Register", s.register),
+		unary(s.log, "Deregister", s.deregister),
+		unary(s.log, "Beat", s.beat),
+		unary(s.log, "Renew", s.renew),
+		unary(s.log, "Remove", s.remove),
+		unary(s.log, "Rebalance", s.rebalance),
+		unary(s.log, "Subscribers", s.subscribers),
+		unary(s.log, "Probe", s.probe),
+		unary(s.log, "Checks", s.checks),
+		unary(s.log, "Ask", s.ask),
 	}
 }
 
@@ -96,14 +99,18 @@ func (s *Service) calls() []grpc.MethodDesc {
 func unary[Q any, P interface {
 	*Q
 	proto.Message
-}](name string, serve func(context.Context, P) (proto.Message, error),
+}](log *slog.Logger, name string, serve func(context.Context, P) (proto.Message, error),
 ) grpc.MethodDesc {
 	return grpc.MethodDesc{MethodName: name, Handler: func(_ any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		request := P(new(Q))
 		if err := decode(request); err != nil {
 			return nil, err
 		}
-		reply, err := serve(ctx, request)
+		var reply proto.Message
+		err := contain(log, name, func() (err error) {
+			reply, err = serve(ctx, request)
+			return err
+		})
 		if err != nil {
 			return nil, statusOf(err)
 		}
@@ -111,12 +118,23 @@ func unary[Q any, P interface {
 	}}
 }
 
+// contain runs the handler of a call. A panic ends only that call.
+func contain(log *slog.Logger, call string, handler func() error) error {
+	err := panics.Catch(handler)
+	if panics.Log(log, err, "call", call) {
+		return status.Error(codes.Internal, err.Error())
+	}
+	return err
+}
+
 // Start starts to serve.
 func (s *Service) Start(h Handlers) error {
 	s.Handlers = h
 	desc := &grpc.ServiceDesc{
 		ServiceName: serviceName, HandlerType: (*any)(nil), Methods: s.calls(),
-		Streams: []grpc.StreamDesc{{StreamName: "Restore", ClientStreams: true, Handler: s.restore}},
+		Streams: []grpc.StreamDesc{{StreamName: "Restore", ClientStreams: true, Handler: func(_ any, stream grpc.ServerStream) error {
+			return contain(s.log, "Restore", func() error { return s.restore(stream) })
+		}}},
 	}
 	s.grpc.RegisterService(desc, s)
 	s.wg.Go(func() {
@@ -143,8 +161,11 @@ func (s *Service) writes(ctx context.Context, q *peerpb.WritesRequest) (proto.Me
 	var each sync.WaitGroup
 	for n, w := range q.GetWrites() {
 		each.Go(func() {
-			index, err := s.Persistent.Write(ctx, w.GetOperation(), w.GetRequest())
-			reply.Writes[n] = &peerpb.WriteReply{Index: index}
+			reply.Writes[n] = new(peerpb.WriteReply)
+			err := contain(s.log, "Writes", func() (err error) {
+				reply.Writes[n].Index, err = s.Persistent.Write(ctx, w.GetOperation(), w.GetRequest())
+				return err
+			})
 			if err != nil {
 				reply.Writes[n].Fault = faultOf(err)
 			}

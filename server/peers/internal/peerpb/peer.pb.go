@@ -449,17 +449,18 @@ type StateReply struct {
 	Version       string                 `protobuf:"bytes,13,opt,name=version,proto3" json:"version,omitempty"`
 	Holdings      []*Holding             `protobuf:"bytes,14,rep,name=holdings,proto3" json:"holdings,omitempty"`
 	Ready         bool                   `protobuf:"varint,15,opt,name=ready,proto3" json:"ready,omitempty"`
-	Stale         bool                   `protobuf:"varint,16,opt,name=stale,proto3" json:"stale,omitempty"`                      // no leader since the start: persistent data may be old
-	ReadOnly      string                 `protobuf:"bytes,17,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"` // why the disk accepts no persistent data; empty if it does
-	NotReady      string                 `protobuf:"bytes,18,opt,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"` // why clients should not use the node; empty if they may
-	Connections   int32                  `protobuf:"varint,19,opt,name=connections,proto3" json:"connections,omitempty"`          // gRPC clients that were not asked to move
-	Load          float64                `protobuf:"fixed64,20,opt,name=load,proto3" json:"load,omitempty"`                       // load average of one minute
-	Cpu           float64                `protobuf:"fixed64,21,opt,name=cpu,proto3" json:"cpu,omitempty"`                         // used share of all processors
-	Format        uint32                 `protobuf:"varint,23,opt,name=format,proto3" json:"format,omitempty"`                    // newest format of Raft operations that the node reads
-	NoLeader      string                 `protobuf:"bytes,24,opt,name=no_leader,json=noLeader,proto3" json:"no_leader,omitempty"` // why the node has no leader; empty if it has one
-	Undecryptable string                 `protobuf:"bytes,25,opt,name=undecryptable,proto3" json:"undecryptable,omitempty"`       // which stored data the node cannot decrypt; empty if it can read all
-	Warnings      []string               `protobuf:"bytes,26,rep,name=warnings,proto3" json:"warnings,omitempty"`                 // faults that do not affect clients yet
-	Secrets       []string               `protobuf:"bytes,27,rep,name=secrets,proto3" json:"secrets,omitempty"`                   // fingerprints; the first one is in use
+	Stale         bool                   `protobuf:"varint,16,opt,name=stale,proto3" json:"stale,omitempty"`                       // no leader since the start: persistent data may be old
+	ReadOnly      string                 `protobuf:"bytes,17,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`  // why the disk accepts no persistent data; empty if it does
+	NotReady      string                 `protobuf:"bytes,18,opt,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`  // why clients should not use the node; empty if they may
+	Connections   int32                  `protobuf:"varint,19,opt,name=connections,proto3" json:"connections,omitempty"`           // gRPC clients that were not asked to move
+	Load          float64                `protobuf:"fixed64,20,opt,name=load,proto3" json:"load,omitempty"`                        // load average of one minute
+	Cpu           float64                `protobuf:"fixed64,21,opt,name=cpu,proto3" json:"cpu,omitempty"`                          // used share of all processors
+	Format        uint32                 `protobuf:"varint,23,opt,name=format,proto3" json:"format,omitempty"`                     // newest format of Raft operations that the node reads
+	NoLeader      string                 `protobuf:"bytes,24,opt,name=no_leader,json=noLeader,proto3" json:"no_leader,omitempty"`  // why the node has no leader; empty if it has one
+	Undecryptable string                 `protobuf:"bytes,25,opt,name=undecryptable,proto3" json:"undecryptable,omitempty"`        // which stored data the node cannot decrypt; empty if it can read all
+	Warnings      []string               `protobuf:"bytes,26,rep,name=warnings,proto3" json:"warnings,omitempty"`                  // faults that do not affect clients yet
+	Secrets       []string               `protobuf:"bytes,27,rep,name=secrets,proto3" json:"secrets,omitempty"`                    // fingerprints; the first one is in use
+	DataLost      bool                   `protobuf:"varint,28,opt,name=data_lost,json=dataLost,proto3" json:"data_lost,omitempty"` // the persistent data was lost, and has not been replaced
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -667,6 +668,13 @@ func (x *StateReply) GetSecrets() []string {
 		return x.Secrets
 	}
 	return nil
+}
+
+func (x *StateReply) GetDataLost() bool {
+	if x != nil {
+		return x.DataLost
+	}
+	return false
 }
 
 // RebalanceRequest asks a node to move its surplus of gRPC clients to other nodes.
@@ -2201,7 +2209,7 @@ const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"last_index\x18\x02 \x01(\x04R\tlastIndex\x12\x1d\n" +
 	"\n" +
 	"contact_ms\x18\x03 \x01(\x12R\tcontactMs\"\x0e\n" +
-	"\fStateRequest\"\xb2\x05\n" +
+	"\fStateRequest\"\xcf\x05\n" +
 	"\n" +
 	"StateReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x17\n" +
@@ -2230,7 +2238,8 @@ const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"\tno_leader\x18\x18 \x01(\tR\bnoLeader\x12$\n" +
 	"\rundecryptable\x18\x19 \x01(\tR\rundecryptable\x12\x1a\n" +
 	"\bwarnings\x18\x1a \x03(\tR\bwarnings\x12\x18\n" +
-	"\asecrets\x18\x1b \x03(\tR\asecrets\"*\n" +
+	"\asecrets\x18\x1b \x03(\tR\asecrets\x12\x1b\n" +
+	"\tdata_lost\x18\x1c \x01(\bR\bdataLost\"*\n" +
 	"\x10RebalanceRequest\x12\x16\n" +
 	"\x06factor\x18\x01 \x01(\x01R\x06factor\"\x10\n" +
 	"\x0eRebalanceReply\"\x85\x01\n" +
