@@ -33,6 +33,12 @@ type NodeState struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Secrets are the fingerprints of the node's secrets. The first one is in use.
 	Secrets []string `json:"secrets,omitempty"`
+	// DataLost reports that the persistent data was lost, and neither a leader nor a restore has replaced it.
+	DataLost bool `json:"dataLost,omitempty"`
+	// Removed reports that the cluster has automatically removed the node, which may still serve clients.
+	Removed bool `json:"removed,omitempty"`
+	// Format is the newest data format that the node reads; 0: unknown.
+	Format uint32 `json:"format,omitempty"`
 
 	Version     string `json:"version"`
 	Cluster     string `json:"cluster"`  // id of the cluster that the node belongs to; empty: none yet

@@ -32,18 +32,22 @@ func convertFolder(cfg Config, log *slog.Logger) error {
 	return nil
 }
 
-// warnOfLostData logs a warning if a node has run on the data folder, and its persistent data is gone.
-// That is the repair of a damaged log, or a volume that is not mounted.
-func warnOfLostData(cfg Config, log *slog.Logger) {
+// markLostData marks the store and logs a warning if a node has run on the data folder, and its persistent
+// data is gone. That is the repair of a damaged log, or a volume that is not mounted.
+func markLostData(cfg Config, log *slog.Logger) error {
 	dir := filepath.Join(cfg.DataDir, "raft")
 	if entries, _ := os.ReadDir(dir); len(entries) > 0 || !exists(cfg.bootFile()) {
-		return
+		return nil
 	}
 	next := "the node starts empty and without users: restore a backup with `rollcall snapshot restore`, or stop it and put the folder back"
 	if cfg.clustered() {
-		next = "the other nodes send the data. If none of them has it, start all nodes with empty data folders, and restore a backup"
+		next = "the leader sends the data. If a majority of the nodes has lost it, see docs/backup.md#recover-from-a-lost-majority"
 	}
 	log.Warn("the persistent data of the last run is missing", "folder", dir, "next", next)
+	if err := raftstore.MarkLost(dir); err != nil {
+		return fmt.Errorf("data-dir: %w", err)
+	}
+	return nil
 }
 
 func exists(path string) bool {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -15,7 +16,7 @@ func TestFolder_LostDataIsAWarning(t *testing.T) {
 	cfg.DataDir = t.TempDir()
 	logged := func() string {
 		var log strings.Builder
-		warnOfLostData(cfg, slog.New(slog.NewTextHandler(&log, nil)))
+		require.NoError(t, markLostData(cfg, slog.New(slog.NewTextHandler(&log, nil))))
 		return log.String()
 	}
 	require.Empty(t, logged(), "a first start")
@@ -23,6 +24,35 @@ func TestFolder_LostDataIsAWarning(t *testing.T) {
 	require.Contains(t, logged(), "restore a backup")
 	require.NoError(t, os.MkdirAll(filepath.Join(cfg.DataDir, "raft", "snapshots"), 0o750))
 	require.Empty(t, logged())
+}
+
+func TestFolder_LostDataIsAProblemUntilARestore(t *testing.T) {
+	t.Parallel()
+	cfg := nodeConfig(t)
+	lost := func(n *Node) bool {
+		status, body := request(t, n, "GET", "/rollcall/v1/overview", nil)
+		require.Equal(t, 200, status, body)
+		return strings.Contains(body, `"data-lost"`)
+	}
+	n := runNode(t, cfg)
+	require.False(t, lost(n))
+	var backup bytes.Buffer
+	_, err := n.persistent.Save(&backup)
+	require.NoError(t, err)
+	require.NoError(t, n.Close())
+
+	require.NoError(t, os.RemoveAll(filepath.Join(cfg.DataDir, "raft")))
+	n = runNode(t, cfg)
+	require.True(t, lost(n))
+	require.NoError(t, n.Close())
+	n = runNode(t, cfg)
+	require.True(t, lost(n), "after another restart")
+
+	_, _, err = n.persistent.Restore(t.Context(), &backup)
+	require.NoError(t, err)
+	require.False(t, lost(n))
+	require.NoError(t, n.Close())
+	require.False(t, lost(runNode(t, cfg)))
 }
 
 func TestFolder_AFormerMemberFoundsNoClusterAlone(t *testing.T) {

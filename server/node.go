@@ -135,7 +135,9 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	if _, err := secrets.read(); err != nil {
 		return n, err
 	}
-	warnOfLostData(cfg, n.log)
+	if err := markLostData(cfg, n.log); err != nil {
+		return n, err
+	}
 	var cluster *peers.Cluster // nil on a standalone node
 	if n.persistent, err = raftstore.New(cfg.raft(network, n.log, metrics)); err != nil {
 		if op := (*net.OpError)(nil); errors.As(err, &op) {

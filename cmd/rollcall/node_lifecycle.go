@@ -107,7 +107,9 @@ func newNodeRemove(t *tool) *cobra.Command {
 		`Remove a dead node from the Raft cluster, by its name, so that it no longer counts for
 the quorum. The server can be any node; the cluster needs a leader. Live nodes cannot be
 removed, because they would join again. Dead nodes are removed automatically after 72
-hours, or when a healthy node has the same name or address.`,
+hours, or when a healthy node takes their place. Unless that has the same name, waits for
+drains and configurations fail until you run this command: a partitioned node still serves
+its clients. Make sure that the node is stopped.`,
 		cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
 			return "removed " + args[0], cl.RemoveNode(c.Context(), args[0])
 		})
@@ -152,7 +154,7 @@ func (t *tool) nodeClient(c *cobra.Command, args []string) (*client.Admin, error
 	case err != nil:
 		return nil, err
 	case !target.Alive:
-		return nil, fmt.Errorf("the node %s is down: start it, or remove it with `rollcall node remove %[1]s`", target.Name)
+		return nil, fmt.Errorf("the node %s is down: start it; if it is gone for good, run `rollcall node remove %[1]s`", target.Name)
 	case !target.Self:
 		t.server = t.addressOf(target)
 	}

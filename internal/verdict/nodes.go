@@ -38,12 +38,23 @@ func silence(n api.NodeState) string {
 	return n.Name + " is down"
 }
 
-// silenceRemedy recommends a removal only if it can succeed: it needs a quorum.
+// silenceRemedy recommends a removal only if it can succeed: it needs a quorum, and a node that gossip has lost.
 func silenceRemedy(n api.NodeState, t tally) string {
-	if t.quorumLost() {
-		return "start or reconnect " + n.Name + "; no node can be removed without a quorum"
+	switch {
+	case t.stuck():
+		return "start or reconnect " + n.Name + "; no node can be removed without a quorum, see " + recovery
+	case n.Alive:
+		return "check that " + n.Name + " runs, and that its peer port is open"
 	}
 	return "start or reconnect " + n.Name + "; if it is gone for good, run `rollcall node remove " + n.Name + "`"
+}
+
+// awaitLeader returns a fix that relies on the leader, unless there may never be one.
+func awaitLeader(t tally, remedy string) string {
+	if t.stuck() {
+		return "this needs a quorum: start the voting nodes with their data, or see " + recovery
+	}
+	return remedy
 }
 
 func deadVoters(n api.NodeState, t tally) []api.Problem {
@@ -51,20 +62,31 @@ func deadVoters(n api.NodeState, t tally) []api.Problem {
 	for _, name := range n.FormerVoters {
 		out = append(out, api.Problem{
 			Code: api.ProblemDeadVoter, Node: name, Text: "a former member " + name + " still counts for the quorum",
-			Remedy: "wait: the leader removes it once its replacement is healthy",
+			Remedy: awaitLeader(t, "wait: the leader removes it once its replacement is healthy"),
 		})
 	}
 	return out
 }
 
 func down(n api.NodeState, t tally) []api.Problem {
-	return when(!n.Voter && !n.Answers(), api.ProblemNodeDown, silence(n), silenceRemedy(n, t))
+	return when(!n.Voter && !n.Answers() && !n.Removed, api.ProblemNodeDown, silence(n), silenceRemedy(n, t))
 }
 
+// ahead relies on the follower's state being older than the leader's. Only applied entries show that the data
+// differs: a leader replaces the others.
 func ahead(n api.NodeState, t tally) []api.Problem {
-	return when(n.Role == "follower" && t.leader.Name != "" && n.LastIndex > t.leader.LastIndex, api.ProblemNodeAhead,
+	remedy := "wait: the next persistent write replaces these entries"
+	switch {
+	case n.AppliedIndex <= t.leader.LastIndex:
+	case t.following > t.quorum():
+		remedy = "save its data with `rollcall snapshot save FILE --stale --server " + n.Address + "`, " +
+			"then stop it, move its raft directory away, and start it"
+	default:
+		remedy = "save its data with `rollcall snapshot save FILE --stale --server " + n.Address + "`, and keep it running: the quorum needs it"
+	}
+	return when(n.Role == "follower" && t.leader.Name != "" && n.Term <= t.leader.Term && n.LastIndex > t.leader.LastIndex, api.ProblemNodeAhead,
 		fmt.Sprintf("%s has log index %d, above the %d of the leader %s: its persistent data may differ", n.Name, n.LastIndex, t.leader.LastIndex, t.leader.Name),
-		"if this outlasts the next write, save its data with `rollcall snapshot save FILE --stale --server "+n.Address+"`, then restart it without its folder raft")
+		awaitLeader(t, remedy))
 }
 
 func readOnly(n api.NodeState, _ tally) []api.Problem {
@@ -79,9 +101,9 @@ func leaderless(n api.NodeState, t tally) []api.Problem {
 		"wait if it has just started; otherwise check its Raft port "+n.RaftAddress)
 }
 
-func lagging(n api.NodeState, _ tally) []api.Problem {
+func lagging(n api.NodeState, t tally) []api.Problem {
 	return when(n.Lag > maxLag, api.ProblemNodeLagging, fmt.Sprintf("%s lags %d log entries behind the leader", n.Name, n.Lag),
-		"wait until it has caught up; if the lag grows, check its disk and network")
+		awaitLeader(t, "wait until it has caught up; if the lag grows, check its disk and network"))
 }
 
 func disagreeing(n api.NodeState, _ tally) []api.Problem {
@@ -96,13 +118,13 @@ func unreachable(n api.NodeState, _ tally) []api.Problem {
 	return when(n.Answers() && n.Unreachable != "", api.ProblemNodeUnreachable, n.Name+" "+n.Unreachable, "open that port between all nodes")
 }
 
-func notReady(n api.NodeState, _ tally) []api.Problem {
+func notReady(n api.NodeState, t tally) []api.Problem {
 	if n.Answers() && n.Draining {
 		return when(true, api.ProblemNodeNotReady, n.Name+" is draining or shutting down",
 			"finish its maintenance, or run `rollcall node undrain --server "+n.Address+"`")
 	}
 	return when(n.Answers() && !n.Ready, api.ProblemNodeNotReady, strings.TrimSuffix(n.Name+" is not ready: "+n.NotReady, ": "),
-		"wait if it has just started; docs/failures.md lists the other reasons")
+		awaitLeader(t, "wait if it has just started; docs/failures.md lists the other reasons"))
 }
 
 func voteless(n api.NodeState, t tally) []api.Problem {

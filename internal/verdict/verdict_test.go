@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -56,6 +57,11 @@ func TestOf(t *testing.T) {
 		"two full disks": {
 			3, func(n nodes) { n[1].ReadOnly, n[2].ReadOnly = "full", "full" }, "failing", 0, []string{"no-writable-quorum ", "node-read-only n2", "node-read-only n3"},
 		},
+		"mixed formats":         {3, func(n nodes) { n[0].Format, n[1].Format = 6, 4 }, OK, 1, []string{"mixed-versions "}},
+		"removed":               {4, func(n nodes) { n[3] = api.NodeState{Name: "n4", Removed: true} }, OK, 1, []string{"node-removed n4"}},
+		"lost data":             {1, func(n nodes) { n[0].DataLost = true }, "degraded", 0, []string{"data-lost "}},
+		"data on its way":       {3, func(n nodes) { n[1].DataLost = true }, OK, 1, nil},
+		"above a former leader": {3, func(n nodes) { n[1].LastIndex, n[1].Term = 10, 1 }, OK, 1, nil},
 		"lost quorum": {
 			3, func(n nodes) { n[0].NoLeader, n[1], n[2] = "x", dead("n2"), dead("n3") }, "failing", 0, []string{"no-quorum ", "dead-voter n2", "dead-voter n3"},
 		},
@@ -98,4 +104,41 @@ func TestOf_RecommendsRemovalOnlyWithAQuorum(t *testing.T) {
 		require.NotContains(t, p.Remedy, "node remove")
 	}
 	require.Contains(t, problems[0].Remedy, "docs/backup.md#recover-from-a-lost-majority")
+}
+
+func TestOf_RecommendsNoRemovalOfANodeThatGossipReaches(t *testing.T) {
+	all := sound(3)
+	all[2].Role = "unknown"
+	require.NotContains(t, Of(all).Problems[0].Remedy, "node remove")
+}
+
+func TestOf_RecommendsAnEmptyDirectoryOnlyForDataThatDiffers(t *testing.T) {
+	const advice = "move its raft directory"
+	for size, spare := range map[int]bool{2: false, 3: true} {
+		all := sound(size)
+		all[1].LastIndex++
+		require.NotContains(t, Of(all).Problems[0].Remedy, advice)
+		all[1].AppliedIndex = all[1].LastIndex
+		require.Equal(t, spare, strings.Contains(Of(all).Problems[0].Remedy, advice))
+	}
+}
+
+// Two of three nodes have started with empty disks.
+func TestOf_RefersToTheRecoveryWithoutAQuorum(t *testing.T) {
+	for asked, formerVoters := range [][]string{{"n2", "n3"}, nil} {
+		all := sound(3)
+		for k := range all {
+			all[k].Self, all[k].Role, all[k].NoLeader = k == asked, "follower", "x"
+			if k > 0 {
+				all[k].Voter, all[k].Ready, all[k].LastIndex, all[k].DataLost = false, false, 0, true
+			}
+		}
+		all[asked].FormerVoters = formerVoters
+		problems := Of(all).Problems
+		require.Len(t, problems, 3+len(formerVoters))
+		for _, p := range problems {
+			require.Contains(t, p.Remedy, recovery)
+			require.NotContains(t, p.Remedy, "wait")
+		}
+	}
 }

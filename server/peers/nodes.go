@@ -57,7 +57,7 @@ func (n *Operator) State() *peerpb.StateReply {
 		Role: string(s.Role), Voter: s.Voter, Term: s.Term, LastIndex: s.LastIndex, AppliedIndex: s.AppliedIndex,
 		Leader: s.LeaderName, Version: n.Version, Stale: s.Stale, ReadOnly: errorText(s.ReadOnly),
 		NoLeader: n.noLeader(s), Undecryptable: errorText(n.Secrets.Undecryptable()), Warnings: n.Secrets.Warnings(), Secrets: n.Secrets.Fingerprints(),
-		Load: load, Cpu: min(load/float64(runtime.NumCPU()), 1),
+		DataLost: n.Persistent.DataLost(), Load: load, Cpu: min(load/float64(runtime.NumCPU()), 1),
 	}
 }
 
@@ -70,7 +70,9 @@ func errorText(err error) string {
 
 // noLeader returns why this node has no leader, or "".
 func (n *Operator) noLeader(s raftstore.State) string {
-	return leaderless(s, func(node string) bool { return n.Cluster != nil && n.Cluster.states.Fresh(node) != nil })
+	return leaderless(s, func(server raftstore.Server) bool {
+		return n.Cluster != nil && n.Cluster.states.Fresh(server.Name).GetRaftId() == server.ID
+	})
 }
 
 // Self returns the state of this node.
@@ -102,6 +104,11 @@ func (n *Operator) nodesWith(own *peerpb.StateReply, stateOf func(node string) *
 				out = append(out, api.NodeState{Name: server.Name, Role: "unknown", Voter: server.Voter})
 			case server.Voter && !server.Alive:
 				out[0].FormerVoters = append(out[0].FormerVoters, cmp.Or(server.Name, server.ID))
+			}
+		}
+		for _, name := range n.Persistent.Removed() {
+			if !slices.ContainsFunc(out, func(o api.NodeState) bool { return o.Name == name }) {
+				out = append(out, api.NodeState{Name: name, Role: "unknown", Removed: true})
 			}
 		}
 	}
@@ -151,6 +158,7 @@ func nodeState(s *peerpb.StateReply) api.NodeState {
 		Stale: s.GetStale(), ReadOnly: s.GetReadOnly(), NotReady: s.GetNotReady(),
 		NoLeader: s.GetNoLeader(), Undecryptable: s.GetUndecryptable(), Warnings: s.GetWarnings(), Secrets: s.GetSecrets(),
 		Leader: s.GetLeader(), Connections: int(s.GetConnections()), Load: s.GetLoad(), CPU: s.GetCpu(),
+		Format: s.GetFormat(), DataLost: s.GetDataLost(),
 	}
 	for _, h := range s.GetHoldings() {
 		o.Instances += int(h.GetInstances())

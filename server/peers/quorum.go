@@ -8,8 +8,9 @@ import (
 	"rollcall/raftstore"
 )
 
-// leaderless returns why a store has no leader, or "". answers reports whether another node answers calls.
-func leaderless(s raftstore.State, answers func(node string) bool) string {
+// leaderless returns why a store has no leader, or "". answers reports whether another server answers
+// calls; a node that has its name and an empty disk is not that server.
+func leaderless(s raftstore.State, answers func(raftstore.Server) bool) string {
 	if s.Leader != "" && s.LastContact >= 0 && s.LastContact < contactTimeout {
 		return ""
 	}
@@ -19,7 +20,7 @@ func leaderless(s raftstore.State, answers func(node string) bool) string {
 		if !server.Voter {
 			continue
 		}
-		if voters++; server.ID != s.ID && !answers(server.Name) {
+		if voters++; server.ID != s.ID && !answers(server) {
 			silent = append(silent, cmp.Or(server.Name, server.ID))
 		}
 	}
@@ -30,7 +31,8 @@ func leaderless(s raftstore.State, answers func(node string) bool) string {
 	case voters == 0:
 		return "no leader: this node is no member of a cluster yet; " + effect + ". Start all nodes of --bootstrap-expect, and check --join"
 	case voters-len(silent) < quorum:
-		return fmt.Sprintf("no quorum: %d of %d voting nodes are reachable and %d are needed; %s. Start or reconnect %s",
+		return fmt.Sprintf("no quorum: %d of %d voting nodes are reachable and %d are needed; %s. Start or reconnect %s; "+
+			"if their data is lost, see docs/backup.md#recover-from-a-lost-majority",
 			voters-len(silent), voters, quorum, effect, strings.Join(silent, ", "))
 	}
 	return "no leader: none is elected yet; " + effect + ". If this lasts, check the Raft ports and the disks of the nodes"

@@ -14,9 +14,7 @@ func nodes(q *request) (any, error) {
 	nodes := q.Backend.Operator.Nodes()
 	q.Backend.Operator.CompareNodes(nodes)
 	// These states have different ages, so after a burst of writes their logs differ without a fault.
-	if slices.ContainsFunc(verdict.Of(nodes).Problems, func(p api.Problem) bool {
-		return p.Code == api.ProblemNodeAhead || p.Code == api.ProblemNodeLagging
-	}) {
+	if verdict.LogsDiffer(nodes) {
 		nodes = q.Backend.Operator.Survey(q.Context())
 	}
 	return api.Nodes{Nodes: nodes}, nil

@@ -842,6 +842,9 @@ export interface NodeState {
   undecryptable?: string
   warnings?: Array<string>
   secrets?: Array<string>
+  dataLost?: boolean
+  removed?: boolean
+  format?: number
   version: string
   cluster: string
   notReady: string
