@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	judgement "rollcall/internal/verdict"
 )
 
 func newNode() *cobra.Command {
@@ -30,6 +31,11 @@ cannot decrypt stored data.`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			nodes, err := t.nodes(c)
+			if err == nil && judgement.LogsDiffer(nodes) { // a node of an earlier release has not asked its peers again
+				var s status
+				s, err = t.status(c.Context())
+				nodes = s.Nodes
+			}
 			if err != nil {
 				return err
 			}
@@ -118,6 +124,9 @@ func nodeTable(w io.Writer, nodes []api.NodeState, wide bool) {
 				printf(w, "(%s: %s)\n", n.Name, why)
 			}
 		}
+		if n.Removed {
+			printf(w, "(%s was removed automatically; if it is gone for good, run `rollcall node remove %[1]s`)\n", n.Name)
+		}
 		if n.Unreachable != "" {
 			printf(w, "(%s %s)\n", n.Name, n.Unreachable)
 		}
@@ -132,6 +141,8 @@ func nodeTable(w io.Writer, nodes []api.NodeState, wide bool) {
 // nodeCondition returns the state of a node in one word, its worst.
 func nodeCondition(n api.NodeState) string {
 	switch {
+	case n.Removed:
+		return "removed"
 	case !n.Alive:
 		return "down"
 	case !responds(n):
@@ -167,6 +178,8 @@ func persistence(n api.NodeState) string {
 		return "stale"
 	case n.NoLeader != "":
 		return "no-leader"
+	case n.DataLost:
+		return "data-lost"
 	}
 	return "ok"
 }
