@@ -51,6 +51,9 @@ func TestInstances_FactsAndRemovalsReachOtherNodes(t *testing.T) {
 	svc := naming.ServiceKey{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: "connected"}
 	require.NoError(t, c.Register(t.Context(), svc, naming.NewInstance("127.0.0.1", 1)))
 	require.NoError(t, c.Register(t.Context(), svc, naming.NewInstance("127.0.0.1", 2)))
+	for _, n := range nodes { // a node that receives only the tombstone has nothing to remove
+		wait(t, func() bool { return n.hosts("connected") == 2 })
+	}
 	i := find("connected", 2).Items[0]
 	require.Equal(t, []string{holder.cfg.Node, api.HealthConnection}, []string{i.Node, i.Health.Cause})
 	_, err = admin.RemoveInstances(t.Context(), api.InstanceTarget{InstanceFilter: api.InstanceFilter{ServiceName: i.ServiceName, Address: i.Address}})
