@@ -60,6 +60,9 @@ shown to administrators only. Without --namespace and SERVICE, all namespaces ar
 			if err != nil {
 				return err
 			}
+			if list.Total == 0 {
+				noteUnrecorded(c, cl)
+			}
 			if q.Service != "" && list.Total == 0 {
 				return fmt.Errorf("no recorded change of service %s in namespace %s matches: check the filters, and the name with `rollcall service list`", args[0], q.Namespace)
 			}
@@ -133,6 +136,19 @@ func fetchAudit(ctx context.Context, cl *client.Admin, q api.AuditQuery, limit i
 		all.Items, all.Total, q.After = append(all.Items, page.Items...), page.Total, page.Next
 		if page.Next == "" || len(all.Items) == limit {
 			return all, nil
+		}
+	}
+}
+
+// auditFormat is the data format that all nodes must read before changes are recorded.
+const auditFormat = 5
+
+// noteUnrecorded explains an empty audit during an upgrade.
+func noteUnrecorded(c *cobra.Command, cl *client.Admin) {
+	nodes, _ := cl.Nodes(c.Context()) // without them there is no note
+	for _, n := range nodes {
+		if n.Format != 0 && n.Format < auditFormat {
+			printf(c.ErrOrStderr(), "note: the upgrade is not finished: no change is recorded until node %s is upgraded\n", n.Name)
 		}
 	}
 }
