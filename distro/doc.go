@@ -80,7 +80,8 @@
 // Envelope of a message: a version byte, now 1; a byte of kind; the sender's boot id in 8 bytes;
 // the text of its name; the payload. The payloads of Store are described in package replica.
 //
-// Package peernet encrypts connections and UDP packets, and drops those of other clusters.
+// Package peernet encrypts connections and UDP packets, and drops those of other clusters. The library (v0.6.0)
+// must get no other input: it limits neither user messages nor decompression, and panics on some malformed messages.
 //
 // # Decisions
 //
