@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"rollcall/api"
+	"rollcall/internal/panics"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/callers"
@@ -87,7 +87,7 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 			present = append(present, *s.instance)
 		}
 	}
-	var calls sync.WaitGroup
+	var calls panics.WaitGroup
 	var settings api.Events
 	calls.Go(func() { g.views, g.missing = x.views.AskAll(ctx, fanout.Timeout, viewQuestion{svc, addresses}) })
 	calls.Go(func() { x.from.Instances.Complete(ctx, svc, present) })

@@ -3,7 +3,7 @@
 // Questions and answers travel as JSON, so their fields can only be added. A node that does not answer
 // in time, or is too old to know the question, is named as missing; its data is never guessed.
 //
-// A question runs one goroutine for each node until it returns.
+// A question runs one goroutine for each node until it returns. A panic in one continues in the caller.
 package fanout
 
 import (
@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"rollcall/internal/panics"
 )
 
 // Timeout is how long a read waits for other nodes.
@@ -23,7 +25,7 @@ const Timeout = time.Second
 type Peers interface {
 	// Names returns their names, also of members that are down.
 	Names() []string
-	// Ask passes a question to [Nodes.Answer] of a node.
+	// Ask passes a question to [Nodes.Answer] of a node. Its errors name the node.
 	Ask(ctx context.Context, node, name string, question []byte) ([]byte, error)
 }
 
@@ -91,6 +93,30 @@ func (q Question[Q, A]) AskAll(ctx context.Context, timeout time.Duration, quest
 
 // AskExcept is AskAll without some nodes, such as those that missed the question before.
 func (q Question[Q, A]) AskExcept(ctx context.Context, timeout time.Duration, question Q, except []string) (answers []Answer[A], missing []string) {
+	answers, failures := q.gather(ctx, timeout, question, except)
+	return answers, Names(failures)
+}
+
+// Gather is AskAll with the cause for each missing node.
+func (q Question[Q, A]) Gather(ctx context.Context, timeout time.Duration, question Q) ([]Answer[A], []Failure) {
+	return q.gather(ctx, timeout, question, nil)
+}
+
+// Failure is a node without an answer. The error is for users, and names the node.
+type Failure struct {
+	Node string
+	Err  error
+}
+
+// Names returns the nodes of some failures.
+func Names(failures []Failure) (names []string) {
+	for _, f := range failures {
+		names = append(names, f.Node)
+	}
+	return names
+}
+
+func (q Question[Q, A]) gather(ctx context.Context, timeout time.Duration, question Q, except []string) (answers []Answer[A], failures []Failure) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	names := []string{q.nodes.self}
@@ -99,14 +125,14 @@ func (q Question[Q, A]) AskExcept(ctx context.Context, timeout time.Duration, qu
 	}
 	names = slices.DeleteFunc(names, func(node string) bool { return slices.Contains(except, node) })
 	var mu sync.Mutex
-	var calls sync.WaitGroup
+	var calls panics.WaitGroup
 	for _, node := range names {
 		calls.Go(func() {
 			value, err := q.ask(ctx, node, question)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				missing = append(missing, node)
+				failures = append(failures, Failure{node, err})
 			} else {
 				answers = append(answers, Answer[A]{node, value})
 			}
@@ -114,20 +140,28 @@ func (q Question[Q, A]) AskExcept(ctx context.Context, timeout time.Duration, qu
 	}
 	calls.Wait()
 	slices.SortFunc(answers, func(a, b Answer[A]) int { return strings.Compare(a.Node, b.Node) })
-	slices.Sort(missing)
-	return answers, missing
+	slices.SortFunc(failures, func(a, b Failure) int { return strings.Compare(a.Node, b.Node) })
+	return answers, failures
 }
 
 func (q Question[Q, A]) ask(ctx context.Context, node string, question Q) (a A, err error) {
 	if node == q.nodes.self {
-		return q.local(ctx, question)
+		a, err = q.local(ctx, question)
+		if err != nil {
+			return a, fmt.Errorf("node %s: %w", node, err)
+		}
+		return a, nil
 	}
 	encoded, err := json.Marshal(question)
-	if err == nil {
-		encoded, err = q.nodes.peers.Ask(ctx, node, q.name, encoded)
+	if err != nil {
+		return a, fmt.Errorf("encode the request to node %s: %w", node, err)
 	}
-	if err == nil {
-		err = json.Unmarshal(encoded, &a)
+	encoded, err = q.nodes.peers.Ask(ctx, node, q.name, encoded)
+	if err != nil {
+		return a, err
 	}
-	return a, err
+	if err := json.Unmarshal(encoded, &a); err != nil {
+		return a, fmt.Errorf("decode the answer of node %s: %w", node, err)
+	}
+	return a, nil
 }

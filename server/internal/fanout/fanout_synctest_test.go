@@ -2,6 +2,7 @@ package fanout
 
 import (
 	"context"
+	"io"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -46,4 +47,21 @@ func TestAskAll_Standalone(t *testing.T) {
 	answers, missing := greet(New("a", nil)).AskAll(t.Context(), time.Minute, "hello")
 	require.Equal(t, []Answer[string]{{"a", "hello from a"}}, answers)
 	require.Empty(t, missing)
+}
+
+func TestGather_KeepsTheCauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		nodes := New("a", network{[]string{"old", "silent"}, map[string]*Nodes{"old": New("old", nil)}})
+		q := Register(nodes, "fail", func(context.Context, string) (string, error) { return "", io.ErrUnexpectedEOF })
+		_, failures := q.Gather(t.Context(), Timeout, "")
+		require.Equal(t, []string{"a", "old", "silent"}, Names(failures))
+		require.EqualError(t, failures[0].Err, "node a: unexpected EOF")
+		require.ErrorContains(t, failures[1].Err, "does not know")
+		require.ErrorIs(t, failures[2].Err, context.DeadlineExceeded)
+	})
+}
+
+func TestAskAll_PanicsInTheCaller(t *testing.T) {
+	q := Register(New("a", nil), "panic", func(context.Context, string) (string, error) { panic("fault") })
+	require.Panics(t, func() { q.AskAll(t.Context(), Timeout, "") })
 }
