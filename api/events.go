@@ -34,6 +34,7 @@ const (
 	EventProtected         EventKind = "protected"
 	EventUnprotected       EventKind = "unprotected"
 	EventPushFailed        EventKind = "push-failed"
+	EventPushDenied        EventKind = "push-denied"
 	EventSubscriberDropped EventKind = "subscriber-dropped"
 )
 
@@ -64,7 +65,7 @@ func EventKinds() []EventKind {
 		EventHealthy, EventUnhealthy, EventDrained, EventUndrained, EventChanged, EventOverrideEnded,
 		EventCheckDisputed, EventCheckUnreachable, EventCheckMisconfigured, EventCheckFlapping,
 		EventServiceCreated, EventServiceChanged, EventServiceRemoved, EventProtected, EventUnprotected,
-		EventPushFailed, EventSubscriberDropped, EventNodeJoined, EventNodeLost, EventNodeLeft, EventSkipped,
+		EventPushFailed, EventPushDenied, EventSubscriberDropped, EventNodeJoined, EventNodeLost, EventNodeLeft, EventSkipped,
 		EventConfigCreated, EventConfigChanged, EventConfigRestored, EventConfigRemoved, EventGrayPublished, EventGrayStopped, EventGrayPromoted,
 	}
 }

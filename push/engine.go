@@ -307,7 +307,7 @@ func (e *Engine) failed(x *subscription, seq uint64, repeat bool) {
 	if !repeat || policy.Sends == 0 {
 		e.metrics.failed.WithLabelValues(policy.Transport).Inc()
 		e.counts.note(false, 0)
-		e.report(x, false)
+		e.report(x, Failure{})
 	}
 	if repeat {
 		e.schedule.after(policy.Retry, x, seq)

@@ -6,15 +6,17 @@ import "rollcall/naming"
 type Failure struct {
 	Service naming.ServiceKey
 	Client  Client
-	Dropped bool // the subscription has ended; otherwise a push was refused or not acknowledged
+	Dropped bool // the subscription has ended
+	Denied  bool // the client may no longer read the service. Without either, a push was refused or not acknowledged
 }
 
 // ListenFailures adds a receiver of failures; call it before Start. fn must not block.
 func (e *Engine) ListenFailures(fn func(Failure)) { e.failures = append(e.failures, fn) }
 
-func (e *Engine) report(x *subscription, dropped bool) {
+func (e *Engine) report(x *subscription, f Failure) {
+	f.Service, f.Client = x.view.topic.key, x.subscriber.client
 	for _, fn := range e.failures {
-		fn(Failure{x.view.topic.key, x.subscriber.client, dropped})
+		fn(f)
 	}
 }
 
@@ -28,6 +30,6 @@ func (s *Subscriber) Drop() {
 	s.mu.Unlock()
 	s.Close()
 	for _, x := range all {
-		s.engine.report(x, true)
+		s.engine.report(x, Failure{Dropped: true})
 	}
 }

@@ -62,7 +62,7 @@ func (s *Subscriber) confirmLocked(x *subscription, c *content) {
 		x.acked = c
 	}
 	if c.ms() >= x.sent.ms() {
-		x.unknown = false
+		x.unknown, x.denied = false, false
 	}
 	x.view.topic.progressed()
 }
@@ -92,6 +92,8 @@ type Progress struct {
 	Holds bool
 	// Dropped is set if the subscriber was closed while it had the subscription. Its client keeps its list.
 	Dropped bool
+	// Denied is set while pushes are withheld; see [Subscriber.Deny].
+	Denied bool
 }
 
 // Progress returns the subscriptions to a service on this node, in no particular order. match selects
@@ -227,7 +229,8 @@ func (in inspection) progress(x *subscription) Progress {
 	s.mu.Lock()
 	p := Progress{
 		Subscription: Subscription{s.client, v.filter.Clusters}, Service: v.topic.key, Transport: s.policy.Transport,
-		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: x.acked.ms() >= newest.ms(), Dropped: x.dropped,
+		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: x.acked.ms() >= newest.ms(),
+		Dropped: x.dropped, Denied: x.denied,
 	}
 	acked, unsubscribed, unknown := x.acked, x.finished && !x.dropped, x.unknown || x.acked == nil
 	possible := []*content{acked, newest, x.sent}

@@ -4,10 +4,12 @@ import (
 	"context"
 	"log/slog"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
@@ -193,5 +195,46 @@ func BenchmarkPolled(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		e.Polled(client, "http", list)
+	}
+}
+
+func TestDeny_IsReportedOnceAndBlamesNobody(t *testing.T) {
+	for name, policy := range map[string]func(*Engine) Policy{"gRPC": (*Engine).GRPC, "UDP": (*Engine).UDP} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, e *Engine, r *registry, reg *prometheus.Registry) {
+				var denials, others atomic.Int32
+				e.ListenFailures(func(f Failure) {
+					if f.Denied {
+						denials.Add(1)
+					} else {
+						others.Add(1)
+					}
+				})
+				var allowed atomic.Bool
+				c := subscribed(t, e, policy(e), service("a"), func(c *client, p Push) {
+					if allowed.Load() {
+						accept(c, p)
+					} else {
+						c.Deny(p.Seq)
+					}
+				})
+				r.set(service("a"), "c")
+				e.Notify(service("a"))
+				pass(time.Minute + 500*ms)
+				require.Len(t, c.take(), 61, "it is offered each second")
+				p := c.Progress()[0]
+				require.True(t, p.Denied)
+				require.False(t, p.Current)
+				require.Zero(t, p.Refusals)
+				require.Equal(t, []int32{1, 0}, []int32{denials.Load(), others.Load()})
+				require.Zero(t, counters(t, reg, "rollcall_push_failed_total")[p.Transport])
+
+				allowed.Store(true)
+				pass(time.Second)
+				p = c.Progress()[0]
+				require.True(t, p.Current)
+				require.False(t, p.Denied)
+			})
+		})
 	}
 }

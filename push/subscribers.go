@@ -67,7 +67,8 @@ type subscription struct {
 	view       *view
 	index      int32 // in the subscriptions of the topic; guarded by Engine.mu
 
-	sends    int32         // number of times that sent was sent
+	sends    int16         // number of times that sent was sent
+	denied   bool          // the last push was withheld
 	sent     *content      // of the last push; nil: none
 	acked    *content      // newest that the client has; nil: none
 	sentAt   time.Duration // since the engine was created
@@ -221,6 +222,7 @@ func (s *Subscriber) finishLocked(x *subscription) {
 // repeat it.
 func (s *Subscriber) failLocked(x *subscription, seq uint64) (repeat bool) {
 	delete(s.inFlight, seq)
+	x.denied = false
 	repeat = s.policy.Sends == 0 || int(x.sends) < s.policy.Sends
 	if repeat {
 		x.failed = seq
@@ -259,7 +261,7 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 			continue
 		}
 		seq, content := x.seq, x.view.contentOf(info, now)
-		if x.repeat && s.policy.SameSeq && info.ChangedMs == x.sent.ms() {
+		if x.repeat && seq != 0 && s.policy.SameSeq && info.ChangedMs == x.sent.ms() {
 			x.sends++
 		} else {
 			s.replaceLocked(x, info)
@@ -368,6 +370,25 @@ func (s *Subscriber) Ack(seq uint64, ok bool) {
 	s.engine.counts.note(true, took)
 	s.metrics.acked.Inc()
 	s.metrics.latency.Observe(took.Seconds())
+}
+
+// Deny reports that a push was not sent, because the client may not read the service. That is no fault of the
+// client. The push is offered again, since the permission may return.
+func (s *Subscriber) Deny(seq uint64) {
+	s.mu.Lock()
+	x := s.inFlight[seq]
+	if x == nil {
+		s.mu.Unlock()
+		return
+	}
+	delete(s.inFlight, seq)
+	first := !x.denied
+	x.denied, x.failed, x.seq = true, seq, 0
+	s.mu.Unlock()
+	if first {
+		s.engine.report(x, Failure{Denied: true})
+	}
+	s.engine.schedule.after(s.engine.cfg.Retry, x, seq)
 }
 
 // lateDelay is the time from a change to its push above which the engine logs a warning.

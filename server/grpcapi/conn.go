@@ -369,7 +369,7 @@ func (c *conn) writePushes(ss grpc.ServerStream, subscriber *push.Subscriber) er
 			return nil
 		}
 		if !c.mayRead(p.Service) {
-			subscriber.Ack(p.Seq, false) // it is tried again: the permission may come back
+			subscriber.Deny(p.Seq)
 			continue
 		}
 		message, err := c.server.pushes.message(ss, c.server.cfg.IP, p)

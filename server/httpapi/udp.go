@@ -250,6 +250,8 @@ func (u *udp) push() {
 				}
 				if u.mayRead(c, p.Service) {
 					u.send(c, p)
+				} else {
+					c.subscriber.Deny(p.Seq)
 				}
 			}
 		}

@@ -15,8 +15,11 @@ func (l *Log) PushFailed(f push.Failure) {
 	e := About(api.EventPushFailed, f.Service)
 	e.Address, e.Actor = naming.Address(f.Client.IP, f.Client.Port), f.Client.ID
 	e.Text = "the subscriber refused a push or did not acknowledge it"
-	if f.Dropped {
+	switch {
+	case f.Dropped:
 		e.Kind, e.Text = api.EventSubscriberDropped, "the UDP subscriber stopped querying"
+	case f.Denied:
+		e.Kind, e.Text = api.EventPushDenied, "the subscriber may not read the service, so the node sends it no list"
 	}
 	e.Text += "; its agent is " + cmp.Or(f.Client.Agent, "unknown")
 	l.Record(e)
