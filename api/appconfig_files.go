@@ -72,6 +72,7 @@ type ImportedConfig struct {
 	Group  string `json:"group"`
 	DataID string `json:"dataId"`
 	Action string `json:"action"`
+	Number int64  `json:"number,omitempty"` // of the version that has the content of the file; 0 in a dry run
 	// Problem is the reason of a refusal or failure, or a syntax error that was forced.
 	Problem string `json:"problem,omitempty"`
 	Line    int    `json:"line,omitempty"` // of a syntax error, from 1

@@ -39,14 +39,16 @@ type AddressListenersQuery struct {
 // nodes that are too old to answer.
 type ConfigListeners struct {
 	List[ConfigListener]
-	// Complete means that every node has answered for the same version, and that no listener is pending.
-	// It is true without any listener, too.
+	// Complete means that every node has answered for the same version, and that no listener is pending or may
+	// be reconnecting. It is true without any listener, too.
 	Complete bool `json:"complete"`
 	Current  int  `json:"current"`
 	Pending  int  `json:"pending"`
 	// Uncertain are the nodes that may lack the newest change, or had no room for all listeners that left.
 	Uncertain []string `json:"uncertain,omitempty"`
 	Number    int64    `json:"number"` // of the newest change
+	// UnknownNodes are the missing nodes with their causes, and the nodes whose clients may be reconnecting.
+	UnknownNodes []UnknownNode `json:"unknownNodes,omitempty"`
 }
 
 // ConfigListener is one client that listens to one configuration.

@@ -29,8 +29,11 @@ type Subscriber struct {
 	BehindMs int64     `json:"behindMs"`           // age of the oldest change that it has not acknowledged
 	LastAck  time.Time `json:"lastAck,omitzero"`   // of the client, for any service
 	Refusals int       `json:"refusals"`           // pushes that the client refused, for any service
-	// Disconnected is set in [Holders] if the client lost its connection during a drain, before it acknowledged.
+	// Disconnected is set in [Holders] if the client lost its connection during a wait, before it acknowledged,
+	// and is not back.
 	Disconnected bool `json:"disconnected,omitempty"`
+	// Denied is set if the client may no longer read the service, so that its node withholds the newest list.
+	Denied bool `json:"denied,omitempty"`
 }
 
 // Poller is a client that queries a service and has no subscription to it.
@@ -47,7 +50,7 @@ const MaxHolders = 500
 // Holders tells which clients may still send requests to some instances. Its numbers count a client
 // once for each service.
 type Holders struct {
-	// Complete is set if all nodes have answered, none lists the instances, and no subscriber is pending.
+	// Complete is set if the clients of all nodes are known, no node lists the instances, and no subscriber is pending.
 	Complete     bool         `json:"complete"`
 	Acknowledged int          `json:"acknowledged"` // subscribers that have a list without the instances
 	Holding      int          `json:"holding"`      // the other subscribers
@@ -59,6 +62,8 @@ type Holders struct {
 	NextPoll     time.Time `json:"nextPoll,omitzero"` // the latest of all polling clients
 	ListingNodes []string  `json:"listingNodes"`      // nodes that still give an instance to clients
 	SilentNodes  []string  `json:"silentNodes"`       // nodes that did not answer; their clients are not counted
+	// UnknownNodes are the silent nodes with their causes, and the nodes whose clients may be reconnecting.
+	UnknownNodes []UnknownNode `json:"unknownNodes,omitempty"`
 	// PushOffNodes have pending subscribers and send no pushes, because the switch pushEnabled is off.
 	PushOffNodes []string `json:"pushOffNodes,omitempty"`
 	// UnknownAddress is set by GET holders if no address is registered, overridden, recently lost or held.

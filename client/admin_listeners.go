@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"time"
 
 	"rollcall/api"
 )
@@ -29,6 +30,15 @@ func (c *Admin) ConfigListeners(ctx context.Context, q api.ConfigListenersQuery)
 			return all, nil
 		}
 	}
+}
+
+// WaitForListeners waits until every listener has confirmed some configurations, or the timeout of the request
+// has passed. Check the field Complete of the result; its field Continue lets another call go on, at any node.
+func (c *Admin) WaitForListeners(ctx context.Context, w api.ConfigWait) (api.ConfigProgress, error) {
+	timeout, _ := time.ParseDuration(w.Timeout) // the server refuses an invalid one
+	ctx, cancel := context.WithTimeout(ctx, min(max(timeout, 0), api.MaxWaitTimeout)+apiTimeout)
+	defer cancel()
+	return callAPI[api.ConfigProgress](ctx, c, http.MethodPost, "configs/wait", nil, w)
 }
 
 // AddressListeners returns what the clients at an address listen to, from all pages.

@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -40,14 +41,14 @@ func (c *Client) Drain(ctx context.Context) error {
 			errs = append(errs, fmt.Errorf("drain %s: deregister: %w", svc.Grouped(), errors.Unwrap(err)))
 			continue
 		}
-		waits = append(waits, &drainWait{client: c, svc: svc, addresses: addresses, began: time.Now(), pending: make(map[string]string)})
+		waits = append(waits, &drainWait{client: c, svc: svc, addresses: addresses, began: time.Now()})
 	}
 	for pauses := (backoff{min: 10 * time.Millisecond, max: 250 * time.Millisecond}); ; {
 		waits = slices.DeleteFunc(waits, func(w *drainWait) bool {
 			done := w.done(ctx)
-			if done && len(w.pending) > 0 {
+			if done && len(w.lost) > 0 {
 				const text = "drain %s: callers left without acknowledging, and may still use their lists: %q"
-				errs = append(errs, fmt.Errorf(text, w.svc.Grouped(), slices.Sorted(maps.Values(w.pending))))
+				errs = append(errs, fmt.Errorf(text, w.svc.Grouped(), w.lost))
 			}
 			return done
 		})
@@ -88,21 +89,18 @@ type drainWait struct {
 	client    *Client
 	svc       naming.ServiceKey
 	addresses []string
-	began     time.Time         // of the deregistration
-	complete  time.Time         // since then no node and no subscriber has the addresses
-	pending   map[string]string // names of subscribers by their id, until they are known to have acknowledged
-	held      error             // why the wait goes on
+	began     time.Time // of the deregistration
+	complete  time.Time // since then no node and no subscriber has the addresses
+	state     string    // of the wait on the server
+	lost      []string  // the subscribers that left without acknowledging, if nobody else is waited for
+	held      error     // why the wait goes on
 }
 
-// done asks the server once, and reports whether nobody has the addresses.
+// done asks the server once, and reports whether nobody is left to wait for.
 func (w *drainWait) done(ctx context.Context) bool {
 	c := w.client
-	name := api.ServiceName{Namespace: w.svc.Namespace, Group: w.svc.Group, Service: w.svc.Name}
-	var h api.Holders
-	err := c.getAPI(ctx, "holders", api.HoldersQuery{ServiceName: name, Address: strings.Join(w.addresses, ",")}, &h)
-	if err == nil && h.Complete {
-		err = w.confirm(ctx, name)
-	}
+	w.lost = nil
+	h, err := w.ask(ctx)
 	wait := cmp.Or(c.cfg.DrainWait, defaultDrainWait)
 	switch {
 	case err == nil:
@@ -125,41 +123,42 @@ func (w *drainWait) done(ctx context.Context) bool {
 	return w.held == nil
 }
 
-// confirm follows a complete answer. A pending subscriber has acknowledged if it is still subscribed; the
-// server also stops counting one that it has dropped.
-func (w *drainWait) confirm(ctx context.Context, name api.ServiceName) error {
-	q := api.SubscribersQuery{ServiceName: name, Sort: api.SubscribersByAddress, Page: api.Page{Size: api.MaxPageSize}}
-	for len(w.pending) > 0 {
-		var page api.List[api.Subscriber]
-		if err := w.client.getAPI(ctx, "subscribers", q, &page); err != nil {
-			return err
-		}
-		for _, s := range page.Items {
-			delete(w.pending, s.Client)
-		}
-		if q.After = page.Next; q.After == "" {
-			break
-		}
-	}
-	return nil
-}
-
-// getAPI queries a route of Rollcall's own API.
-func (c *Client) getAPI(ctx context.Context, route string, query, into any) error {
-	return c.request(ctx, func(ctx context.Context, conn connection) error {
+// ask continues the wait on the server by one round.
+func (w *drainWait) ask(ctx context.Context) (api.Holders, error) {
+	name := api.ServiceName{Namespace: w.svc.Namespace, Group: w.svc.Group, Service: w.svc.Name}
+	query := queryOf(api.HoldersQuery{ServiceName: name, Address: strings.Join(w.addresses, ",")})
+	var raw rawCall
+	raw.json, _ = json.Marshal(api.Wait{Continue: w.state}) // strings have no error
+	err := w.client.request(ctx, func(ctx context.Context, conn connection) error {
 		s := conn.state().server
 		s.path = address.Server{Path: s.path}.Root()
-		return c.call(ctx, s, http.MethodGet, "/rollcall/v1/"+route, queryOf(query), into)
+		return w.client.call(ctx, s, http.MethodPost, "/rollcall/v1/holders/wait", query, &raw)
 	})
+	if err != nil {
+		return api.Holders{}, err
+	}
+	var p api.HoldersProgress
+	if err := json.Unmarshal(raw.body, &p); err != nil {
+		return api.Holders{}, fmt.Errorf("decode the callers: %w", err)
+	}
+	w.state = p.Continue
+	return p.Holders, nil
 }
 
-// callers returns an error that names the callers in an answer, nil if none has the addresses. Polling
+// callers returns an error that names the callers in an answer, nil if none is waited for. Polling
 // clients cannot acknowledge, and count until a list from before the deregistration has expired.
 func (w *drainWait) callers(h api.Holders, expiry time.Duration) error {
-	var names []string
+	var names, lost []string
 	for _, s := range h.Pending {
-		w.pending[s.Client] = callerName(s.Caller)
 		names = append(names, callerName(s.Caller))
+		if s.Disconnected {
+			lost = append(lost, callerName(s.Caller))
+		}
+	}
+	// A caller that has ended never returns, and ctx may have no deadline.
+	if len(lost) > 0 && len(lost) == len(h.Pending) && len(h.UnknownNodes)+len(h.ListingNodes) == 0 {
+		w.lost = lost
+		return nil
 	}
 	for _, p := range h.Pollers {
 		names = append(names, callerName(p.Caller))
@@ -171,7 +170,14 @@ func (w *drainWait) callers(h api.Holders, expiry time.Duration) error {
 	if h.Complete && (h.Polling == 0 && !h.PollingMore || time.Since(w.complete) >= expiry) {
 		return nil
 	}
-	return fmt.Errorf("subscribers: %d, polling clients: %d %q, listing nodes %q, silent nodes %q", h.Holding, h.Polling, names, h.ListingNodes, h.SilentNodes)
+	text := fmt.Sprintf("subscribers: %d, polling clients: %d %q, listing nodes %q, silent nodes %q", h.Holding, h.Polling, names, h.ListingNodes, h.SilentNodes)
+	for _, n := range h.UnknownNodes {
+		text += "; " + n.Text
+	}
+	if slices.ContainsFunc(h.Pending, func(s api.Subscriber) bool { return s.Denied }) {
+		text += "; some subscribers may not read the service, and get no list"
+	}
+	return errors.New(text)
 }
 
 func callerName(c api.Caller) string { return c.IP + " " + c.App + " " + c.Agent + " at " + c.Node }

@@ -179,6 +179,8 @@ func TestDrain_IncompleteAnswers(t *testing.T) {
 	for want, h := range map[string]api.Holders{
 		`silent nodes ["n2"]`:  {SilentNodes: []string{"n2"}},
 		`listing nodes ["n3"]`: {ListingNodes: []string{"n3"}},
+		"n2 has restarted":     {UnknownNodes: []api.UnknownNode{{Text: "node n2 has restarted"}}},
+		"may not read":         {Holding: 1, Pending: []api.Subscriber{{Denied: true}}},
 		"polling clients":      {Complete: true, PollingMore: true},
 	} {
 		cfg := withHolders(t, func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(h) })
@@ -223,9 +225,9 @@ func TestDrain_BehindAProxyWithTLSAndAContextPath(t *testing.T) {
 		var asked atomic.Bool
 		web := httptest.NewTLSServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(&url.URL{Scheme: "http", Host: node.Addr()})
-			if r.In.URL.Path == root+"/rollcall/v1/holders" {
+			if r.In.URL.Path == root+"/rollcall/v1/holders/wait" {
 				asked.Store(true)
-				r.Out.URL.Path = "/rollcall/v1/holders"
+				r.Out.URL.Path = "/rollcall/v1/holders/wait"
 			} else if _, call, ok := strings.Cut(r.In.URL.Path, "/v1/"); ok {
 				r.Out.URL.Path = "/nacos/v1/" + call
 			}
@@ -242,26 +244,18 @@ func TestDrain_BehindAProxyWithTLSAndAContextPath(t *testing.T) {
 func TestDrain_CallerThatLeavesWithoutAcknowledging(t *testing.T) {
 	t.Parallel()
 	caller := api.Subscriber{Caller: api.Caller{Client: "1", IP: "127.0.0.1", App: "reports"}}
-	for remains, want := range map[string]string{"1": "", "2": "127.0.0.1 reports"} {
-		var asked atomic.Bool
-		provider := drainer(t, withHolders(t, func(w http.ResponseWriter, r *http.Request) {
-			var answer any = api.Holders{Complete: true}
-			switch {
-			case strings.HasSuffix(r.URL.Path, "subscribers") && r.URL.Query().Get("after") == "":
-				answer = api.List[api.Subscriber]{Next: "next"}
-			case strings.HasSuffix(r.URL.Path, "subscribers"):
-				answer = api.List[api.Subscriber]{Items: []api.Subscriber{{Caller: api.Caller{Client: remains}}}}
-			case !asked.Swap(true):
-				answer = api.Holders{Holding: 1, Pending: []api.Subscriber{caller}}
-			}
-			_ = json.NewEncoder(w).Encode(answer)
-		}))
-		if err := provider.Drain(bounded(t)); want == "" {
-			require.NoError(t, err)
-		} else {
-			require.ErrorContains(t, err, `left without acknowledging, and may still use their lists: ["`+want)
+	provider := drainer(t, withHolders(t, func(w http.ResponseWriter, r *http.Request) {
+		var wait api.Wait
+		_ = json.NewDecoder(r.Body).Decode(&wait)
+		answer := api.HoldersProgress{Holders: api.Holders{Holding: 1, Pending: []api.Subscriber{caller}}, Continue: wait.Continue + "."}
+		answer.Pending[0].Disconnected = wait.Continue != ""
+		if wait.Continue == "." {
+			answer.UnknownNodes = []api.UnknownNode{{Node: "n2", Reason: api.UnknownReconnecting}}
+			answer.Pending[0].App = "may return"
 		}
-	}
+		_ = json.NewEncoder(w).Encode(answer)
+	}))
+	require.ErrorContains(t, provider.Drain(bounded(t)), `left without acknowledging, and may still use their lists: ["127.0.0.1 reports`)
 }
 
 func TestDrain_WarnsOfAnEmptyList(t *testing.T) {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -64,13 +65,21 @@ func (c *Client) send(ctx context.Context, s server, method, path string, q url.
 	if s.scheme == "https" { // the certificate is for the name
 		u.Host = net.JoinHostPort(s.host, strconv.Itoa(s.port))
 	}
-	h, headers := c.http, []string(nil)
-	if raw, ok := into.(*rawCall); ok {
-		if headers = raw.headers; raw.long {
-			h = &http.Client{Transport: h.Transport}
-		}
+	h, raw := c.http, new(rawCall)
+	if r, ok := into.(*rawCall); ok {
+		raw = r
 	}
-	answer, err := exchange(ctx, h, httpAgent, token, method, u, q, headers...)
+	if raw.long {
+		h = &http.Client{Transport: h.Transport}
+	}
+	var answer httpAnswer
+	var err error
+	if raw.json != nil {
+		u.RawQuery = q.Encode()
+		answer, err = roundTrip(ctx, h, httpAgent, token, method, u, bytes.NewReader(raw.json), "Content-Type", "application/json")
+	} else {
+		answer, err = exchange(ctx, h, httpAgent, token, method, u, q, raw.headers...)
+	}
 	if err != nil {
 		return err
 	}
@@ -91,9 +100,10 @@ func (c *Client) send(ctx context.Context, s server, method, path string, q url.
 	return nil
 }
 
-// rawCall is a call that needs headers.
+// rawCall is a call that needs headers or a body.
 type rawCall struct {
 	headers []string // of the request: names and values in turn
+	json    []byte   // the body of the request; nil: the parameters
 	long    bool     // only the context limits its time
 	httpAnswer
 }
@@ -107,22 +117,22 @@ type httpAnswer struct {
 
 // exchange makes one request, with the parameters as a form for methods with a body.
 // The token is not in the URL, which logs show.
-func exchange(ctx context.Context, h *http.Client, agent, token, method string, u url.URL, q url.Values, headers ...string) (out httpAnswer, err error) {
-	var body io.Reader
+func exchange(ctx context.Context, h *http.Client, agent, token, method string, u url.URL, q url.Values, headers ...string) (httpAnswer, error) {
 	if method == http.MethodPost || method == http.MethodPut {
-		body = strings.NewReader(q.Encode())
-	} else {
-		u.RawQuery = q.Encode()
+		headers = append([]string{"Content-Type", "application/x-www-form-urlencoded"}, headers...)
+		return roundTrip(ctx, h, agent, token, method, u, strings.NewReader(q.Encode()), headers...)
 	}
+	u.RawQuery = q.Encode()
+	return roundTrip(ctx, h, agent, token, method, u, nil, headers...)
+}
+
+func roundTrip(ctx context.Context, h *http.Client, agent, token, method string, u url.URL, body io.Reader, headers ...string) (out httpAnswer, err error) {
 	r, err := http.NewRequestWithContext(ctx, method, u.String(), body)
 	if err != nil {
 		return out, err
 	}
 	r.Header.Set("User-Agent", agent)
 	authorize(r, token)
-	if body != nil {
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	}
 	for k := 0; k < len(headers); k += 2 {
 		r.Header.Set(headers[k], headers[k+1])
 	}

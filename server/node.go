@@ -152,6 +152,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		return n.persistent.Start(cluster)
 	}, n.persistent.Close)
 	n.add("secret", func() error { return secrets.create(n.persistent) }, func() error { return nil })
+	_, noBootFile := os.Stat(cfg.bootFile())
 	boot, err := distro.NextBoot(cfg.bootFile())
 	if err != nil {
 		return n, err
@@ -216,7 +217,6 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	}
 	n.seed = transfer.NewSeed(sources, n.log)
 	n.registry = registry.New(cfg.registry(), router, n.presence, wheel, &n.drain, engine, seeded{others, n.seed}, n.log, metrics)
-	callersOfNodes := callers.New(questions, engine, n.registry, router, n.persistent)
 	viewers := new(live.Hub)
 	router.Listen(viewers.Changed) // after the listener of the registry
 	nodesThatProbe := checks.Cluster(checks.Alone{})
@@ -239,9 +239,11 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 			configs.Reload()
 		}
 	})
-	configListeners := listeners.New(questions, configs, router)
 	grpcGate := access.NewGate(guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: configs})
 	clients := grpcapi.New(cfg.grpc(tls), n.grpc, grpcGate, n.registry, engine, guard, n.log, metrics)
+	transit := n.newTransit(noBootFile == nil, members, clients)
+	callersOfNodes := callers.New(questions, engine, n.registry, router, n.persistent, transit)
+	configListeners := listeners.New(questions, configs, router, transit)
 	nodes := &peers.Operator{
 		Version: version, Address: cfg.address(), GRPCAddress: cfg.grpcAddress(), Persistent: n.persistent, Ephemeral: ephemeral, DrainState: &n.drain,
 		Registry: n.registry, Clients: clients, Cluster: cluster, Checker: checker, Secrets: sealing{secrets, guard, configs},

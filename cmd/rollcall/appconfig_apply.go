@@ -14,10 +14,12 @@ import (
 	"rollcall/client"
 	"rollcall/internal/bundle"
 	"rollcall/naming"
+	"rollcall/server/appconfig"
 )
 
 func newConfigApply(t *tool) *cobra.Command {
 	q := api.ImportQuery{ImportOptions: api.ImportOptions{Policy: api.PolicyOverwrite}}
+	var wait *configWait
 	c := &cobra.Command{
 		Use: "apply DIR|FILE.zip", Short: "Publish the configurations of a folder or a zip", Args: cobra.ExactArgs(1),
 		Long: `Publish the files GROUP/DATAID of a folder or a zip, such as an export of Rollcall or Nacos. Files that are
@@ -29,16 +31,18 @@ they are, and an unchanged configuration gets no new version. If the command nam
 configuration, it publishes the rest and exits with 1.
 
 --prune also removes the configurations of the namespace, or of --group, that have no file. It asks first,
-and needs --yes in a script.`,
+and needs --yes in a script.
+
+--wait waits for the listeners of all files, the unchanged ones too, and of what --prune has removed.`,
 		Example: `  rollcall appconfig apply ./configs --dry-run
-  rollcall appconfig apply ./configs -n prod --prune --note 'release 12'`,
+  rollcall appconfig apply ./configs -n prod --prune --note 'release 12' --wait`,
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, err := t.client()
 			if err != nil {
 				return err
 			}
 			q.Namespace, q.Group = t.namespace, t.namedGroup(c)
-			return t.applyConfigs(c, cl, args[0], q)
+			return t.applyConfigs(c, cl, args[0], q, wait)
 		},
 	}
 	f := c.Flags()
@@ -46,6 +50,7 @@ and needs --yes in a script.`,
 	f.BoolVar(&q.Prune, "prune", false, "remove the configurations that have no file")
 	f.BoolVar(&q.Force, "force", false, "publish files with syntax errors too")
 	f.StringVar(&q.Note, "note", "", "reason of the change, for the history")
+	wait = t.configWaitFlag(c)
 	t.yesFlag(c)
 	return c
 }
@@ -100,7 +105,7 @@ func (t *tool) checkLoneFolder(c *cobra.Command, cl *client.Admin, b *bundle.Bun
 	return nil
 }
 
-func (t *tool) applyConfigs(c *cobra.Command, cl *client.Admin, source string, q api.ImportQuery) error {
+func (t *tool) applyConfigs(c *cobra.Command, cl *client.Admin, source string, q api.ImportQuery, wait *configWait) error {
 	b, err := t.openConfigFiles(c, source)
 	if err != nil {
 		return err
@@ -119,6 +124,16 @@ func (t *tool) applyConfigs(c *cobra.Command, cl *client.Admin, source string, q
 	send := func(q api.ImportQuery) (api.Imported, error) {
 		return cl.ImportConfigs(c.Context(), q, bytes.NewReader(zip.Bytes()))
 	}
+	keys := make([]naming.ServiceKey, 0, len(b.Files))
+	for _, f := range b.Files {
+		// The import names a file with an invalid name, and refuses it.
+		if k := (naming.ServiceKey{Namespace: q.Namespace, Group: f.Group, Name: f.DataID}); appconfig.CheckKey(k) == nil {
+			keys = append(keys, k)
+		}
+	}
+	if err := wait.begin(c, cl, keys...); err != nil {
+		return err
+	}
 
 	first := q
 	first.DryRun = q.DryRun || q.Prune
@@ -135,11 +150,23 @@ func (t *tool) applyConfigs(c *cobra.Command, cl *client.Admin, source string, q
 	for _, u := range b.Unrecognized {
 		result.Unrecognized = append(result.Unrecognized, api.UnrecognizedFile{Path: u.Path, Reason: u.Reason})
 	}
-	if err == nil && len(b.Unrecognized) > 0 {
-		err = errUnrecognized(source)
-	}
 	result.DryRun = q.DryRun
-	return errors.Join(t.printImported(c, result), err)
+	if err := errors.Join(t.printImported(c, result), err); err != nil {
+		return err
+	}
+	err = wait.end(c, cl, changesOf(result)...)
+	if len(b.Unrecognized) > 0 {
+		return errors.Join(err, errUnrecognized(source))
+	}
+	return err
+}
+
+func changesOf(result api.Imported) (changes []api.ConfigChanged) {
+	for _, i := range result.Items {
+		name := api.ConfigName{Namespace: result.Namespace, Group: i.Group, DataID: i.DataID}
+		changes = append(changes, api.ConfigChanged{ConfigName: name, Number: i.Number, DryRun: result.DryRun})
+	}
+	return changes
 }
 
 func errUnrecognized(source string) error {

@@ -48,7 +48,7 @@ func (i *configImport) follow(ctx context.Context) error {
 		wait := min(followPause<<min(failures, 5), longestPause)
 		failures++
 		i.note("try again in %v: %v", wait, err)
-		pauseImport(ctx, wait)
+		pauseFor(ctx, wait)
 		f.nextList = time.Time{} // a list finds all that was missed
 	}
 }
@@ -69,7 +69,7 @@ func (f *configFollower) round(ctx context.Context) error {
 		return err
 	}
 	if f.changes == before { // Nacos answers at once while its cache differs from its database
-		pauseImport(ctx, min(followPause, time.Until(f.nextList)))
+		pauseFor(ctx, min(followPause, time.Until(f.nextList)))
 	}
 	return nil
 }
@@ -99,11 +99,4 @@ func (f *configFollower) poll(ctx context.Context) []naming.ServiceKey {
 		<-ctx.Done()
 	}
 	return keys
-}
-
-func pauseImport(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

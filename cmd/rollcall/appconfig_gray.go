@@ -207,7 +207,7 @@ func newReleaseList(t *tool) *cobra.Command {
 				names = slices.Compact(namesOf(list.Items, func(r api.ConfigRelease) string { return r.DataID }))
 			}
 			err = t.printList(c, list, names, func(w io.Writer) { releaseTable(w, list.Items) })
-			return cmp.Or(err, listenersUnknown(list.Missing, nil))
+			return cmp.Or(err, listenersUnknown(list.Missing, nil, nil))
 		},
 	}
 	t.readFlags(c)

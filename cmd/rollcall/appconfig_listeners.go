@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -58,11 +57,11 @@ func (l *listenerList) run(c *cobra.Command, args []string) error {
 		return l.ofAddress(c, cl)
 	}
 	k := naming.ServiceKey{Namespace: t.namespace, Group: t.group, Name: args[0]}
-	if limit := *l.wait.limit; limit > 0 {
+	if *l.wait.limit > 0 {
 		if err := l.wait.begin(c, cl, k); err != nil {
 			return err
 		}
-		if err := l.wait.await(c, cl, configNameOf(k), 0, time.Now().Add(limit)); err != nil {
+		if err := l.wait.await(c, cl, api.ConfigVersion{ConfigName: configNameOf(k)}); err != nil {
 			return err
 		}
 	}
@@ -75,7 +74,7 @@ func (l *listenerList) run(c *cobra.Command, args []string) error {
 	}
 	addresses := namesOf(list.Items, func(l api.ConfigListener) string { return l.Address })
 	err = t.printList(c, list, addresses, func(w io.Writer) { l.table(w, list.Items) })
-	return cmp.Or(err, listenersUnknown(list.Missing, list.Uncertain))
+	return cmp.Or(err, listenersUnknown(list.Missing, list.Uncertain, list.UnknownNodes))
 }
 
 func (l *listenerList) ofAddress(c *cobra.Command, cl *client.Admin) error {
@@ -96,7 +95,7 @@ func (l *listenerList) ofAddress(c *cobra.Command, cl *client.Admin) error {
 	})
 	list.Total = len(list.Items)
 	err = t.print(c.OutOrStdout(), list, func(w io.Writer) { l.table(w, list.Items) })
-	return cmp.Or(err, listenersUnknown(list.Missing, nil))
+	return cmp.Or(err, listenersUnknown(list.Missing, nil, nil))
 }
 
 func (l *listenerList) table(w io.Writer, all []api.ConfigListener) {
@@ -138,10 +137,15 @@ func listenerLabels(l *api.ConfigListener) string {
 }
 
 // listenersUnknown returns an error if the listeners of some nodes cannot be judged.
-func listenersUnknown(missing, uncertain []string) error {
+func listenersUnknown(missing, uncertain []string, causes []api.UnknownNode) error {
 	var parts []string
 	if len(missing) > 0 {
-		parts = append(parts, "no answer from "+strings.Join(missing, ", ")+" (down, or of an earlier release), so the listeners there are unknown")
+		parts = append(parts, "no answer from "+strings.Join(missing, ", ")+", so the listeners there are unknown")
+	}
+	for _, n := range causes {
+		if n.Reason == api.UnknownSilent {
+			parts = append(parts, n.Text)
+		}
 	}
 	if len(uncertain) > 0 {
 		parts = append(parts, strings.Join(uncertain, ", ")+" may lack the newest change, or listeners that have left")

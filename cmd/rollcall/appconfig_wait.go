@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,13 +12,15 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
 )
 
 const (
 	defaultConfigWait = 30 * time.Second
 	longestConfigWait = 10 * time.Minute // below api.MaxListenerLookback
 	namedListeners    = 20               // in the error of a wait
+	// waitStep is how long one request of a wait blocks. The progress is shown, and a node that fails is
+	// replaced, between two of them.
+	waitStep = time.Second
 )
 
 // configWait is the --wait of a command that changes configurations. Call begin before the change, and
@@ -48,12 +49,21 @@ func (w *configWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.Se
 	if *w.limit > longestConfigWait {
 		return usagef("--wait is %s: the limit is %s, because nodes forget the listeners that have left", shortDuration(*w.limit), shortDuration(longestConfigWait))
 	}
+	var probe api.ConfigWait
 	for _, k := range keys {
-		list, err := cl.ConfigListenersPage(c.Context(), api.ConfigListenersQuery{ConfigName: configNameOf(k), Pending: true, Page: api.Page{Size: 1}})
-		if e, ok := errors.AsType[*api.Error](err); err != nil && (client.LacksRoute(err) || !ok || e.Code != api.CodeNotFound) {
-			return fmt.Errorf("nothing was changed, because --wait cannot read the listeners of %s: %w", k.Name, listenersError(err))
+		probe.Configs = append(probe.Configs, api.ConfigVersion{ConfigName: configNameOf(k)})
+	}
+	if len(keys) > 0 {
+		p, err := cl.WaitForListeners(c.Context(), probe)
+		if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound || client.LacksRoute(err) {
+			return fmt.Errorf("nothing was changed, because the node is too old for --wait: upgrade it, or call one that is upgraded (%w)", err)
 		}
-		w.known[configNameOf(k)] = list.Number
+		if err != nil {
+			return fmt.Errorf("nothing was changed, because --wait cannot read the listeners: %w", err)
+		}
+		for _, item := range p.Items {
+			w.known[item.ConfigName] = item.Number
+		}
 	}
 	w.began = time.Now()
 	return nil
@@ -61,66 +71,95 @@ func (w *configWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.Se
 
 // end waits for the listeners of the changes, which are stored.
 func (w *configWait) end(c *cobra.Command, cl *client.Admin, changes ...api.ConfigChanged) error {
-	if *w.limit == 0 {
-		return nil
-	}
-	deadline := time.Now().Add(*w.limit)
-	var failures []error
+	var versions []api.ConfigVersion
 	for _, change := range changes {
 		if !change.DryRun {
-			failures = append(failures, w.await(c, cl, change.ConfigName, change.Number, deadline))
+			versions = append(versions, api.ConfigVersion{ConfigName: change.ConfigName, Number: change.Number})
 		}
 	}
-	if err := errors.Join(failures...); err != nil {
+	if *w.limit == 0 || len(versions) == 0 {
+		return nil
+	}
+	if err := w.await(c, cl, versions...); err != nil {
 		return fmt.Errorf("the change is stored and stays in effect, but %w", err)
 	}
 	return nil
 }
 
-// await returns nil when all listeners of a configuration are current. It asks at least once. own is the
-// number of the version that they must get; 0: any.
-func (w *configWait) await(c *cobra.Command, cl *client.Admin, name api.ConfigName, own int64, deadline time.Time) error {
-	newest := max(own, w.known[name])
-	var settled time.Time // by then the clients of a node that was silent have arrived somewhere
+// await returns nil when the server has found that all listeners have confirmed the versions. It asks at least once.
+func (w *configWait) await(c *cobra.Command, cl *client.Admin, versions ...api.ConfigVersion) error {
+	deadline, request := time.Now().Add(*w.limit), api.ConfigWait{Configs: slices.Clone(versions)}
+	var failures []error
+	var last api.ConfigProgress // with the items that are pending
 	var shown string
-	for {
-		q := api.ConfigListenersQuery{ConfigName: name, Pending: true, SinceMs: time.Since(w.began).Milliseconds(), Page: api.Page{Size: namedListeners}}
-		list, err := cl.ConfigListenersPage(c.Context(), q)
-		if err == nil && list.Number > newest {
-			printf(c.ErrOrStderr(), "note: %s was changed again during the wait, and is at version %d\n", name.DataID, list.Number)
-			newest, err = list.Number, checkStillServed(c.Context(), cl, name, own)
-			if err != nil {
-				return err
-			}
-		}
+	listeners := 0
+	for len(request.Configs) > 0 {
+		request.SinceMs = time.Since(w.began).Milliseconds()
+		p, err := cl.WaitForListeners(c.Context(), request)
 		refusal, refused := errors.AsType[*api.Error](err)
-		text := pendingSummary(&list)
+		var text string
 		switch {
 		case c.Context().Err() != nil:
 			return fmt.Errorf("the wait was interrupted: %w", c.Context().Err())
-		case refused && refusal.Code != api.CodeUnavailable || client.LacksRoute(err):
-			return fmt.Errorf("the listeners of %s cannot be read: %w", name.DataID, listenersError(err))
+		case refused && refusal.Code != api.CodeUnavailable && refusal.Code != api.CodeNotFound:
+			return fmt.Errorf("the listeners cannot be read: %w", err)
 		case err != nil:
-			text, settled, cl = err.Error(), time.Now().Add(api.ListenerAbsence), w.tool.reselect(c.Context(), cl)
-		case len(list.Missing) > 0:
-			settled = time.Now().Add(api.ListenerAbsence)
-		case list.Complete && list.Number >= own && time.Now().After(settled):
-			printf(c.ErrOrStderr(), "%s\n", confirmedSummary(name, list.Current))
-			warnOfDeparted(c, cl, name)
-			return nil
+			text, cl = err.Error(), w.tool.reselect(c.Context(), cl)
+			pauseFor(c.Context(), pollInterval)
+		default:
+			confirmed, ended := w.record(c, &request, &p)
+			listeners, failures, last, text = listeners+confirmed, append(failures, ended...), p, pendingSummary(&p)
 		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("%s is not confirmed after %s: %s%s", name.DataID, shortDuration(*w.limit), text, pendingLines(&list))
-		}
-		if text != shown {
+		switch {
+		case len(request.Configs) == 0:
+		case time.Now().After(deadline):
+			unconfirmed := fmt.Errorf("%s not confirmed after %s: %s%s", subjectOf(request.Configs), shortDuration(*w.limit), text, pendingLines(last.Items...))
+			return errors.Join(append(failures, unconfirmed)...)
+		case text != shown && request.Timeout != "":
 			shown = text
 			progress(c, "waiting: %s", text)
 		}
-		select {
-		case <-c.Context().Done():
-		case <-time.After(pollInterval):
+		request.Timeout = min(max(0, time.Until(deadline)), waitStep).String()
+	}
+	if len(failures) > 0 {
+		return errors.Join(failures...)
+	}
+	printf(c.ErrOrStderr(), "%s\n", confirmedSummary(versions, listeners))
+	for _, v := range versions {
+		warnOfDeparted(c, cl, v.ConfigName)
+	}
+	return nil
+}
+
+// record removes the configurations whose wait has ended from an answer and from the next request. It returns the
+// number of listeners that have confirmed them, and an error for each that cannot be confirmed.
+func (w *configWait) record(c *cobra.Command, next *api.ConfigWait, p *api.ConfigProgress) (listeners int, failures []error) {
+	asked, answered := next.Configs, p.Items
+	next.Continue, next.Configs, p.Items = p.Continue, nil, nil
+	for n, v := range asked {
+		if n >= len(answered) {
+			failures = append(failures, fmt.Errorf("the answer of the node lacks %s", v.DataID))
+			continue
+		}
+		item := answered[n]
+		if v.Number > 0 && item.Number > max(v.Number, w.known[v.ConfigName]) {
+			w.known[v.ConfigName] = item.Number
+			printf(c.ErrOrStderr(), "note: %s was changed again during the wait, and is at version %d\n", v.DataID, item.Number)
+		}
+		switch item.State {
+		case api.DeliveryConfirmed:
+			listeners += item.Current
+		case api.DeliveryReplaced:
+			const text = "a later change has replaced version %d of %s before all listeners had confirmed it: see rollcall appconfig history --all %[2]s"
+			failures = append(failures, fmt.Errorf(text, v.Number, v.DataID))
+		case api.DeliveryNotFound:
+			text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", item.DataID, item.Group, item.Namespace)
+			failures = append(failures, &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see rollcall appconfig list"})
+		default:
+			next.Configs, p.Items = append(next.Configs, v), append(p.Items, item)
 		}
 	}
+	return listeners, failures
 }
 
 // warnOfDeparted names the listeners that had left before the wait began, and that it has therefore not
@@ -135,73 +174,82 @@ func warnOfDeparted(c *cobra.Command, cl *client.Admin, name api.ConfigName) {
 	list.Items = slices.DeleteFunc(list.Items, func(l api.ConfigListener) bool {
 		return l.State != api.ListenerAway && l.State != api.ListenerDisconnected
 	})
-	if list.Total = len(list.Items); list.Total > 0 {
+	if len(list.Items) > 0 {
 		printf(c.ErrOrStderr(), "warning: %s has listeners that left without confirming in the last %s, and are not back (at most %d are named):",
 			name.DataID, shortDuration(api.MaxListenerLookback), namedListeners)
-		for line := range strings.SplitSeq(pendingLines(&list), "\n") {
+		for line := range strings.SplitSeq(pendingLines(api.ConfigDelivery{Listeners: list.Items}), "\n") {
 			printf(c.ErrOrStderr(), "%s\n", line)
 		}
 	}
 }
 
-// checkStillServed fails if a later change has undone the version with a number, unless that is 0.
-func checkStillServed(ctx context.Context, cl *client.Admin, name api.ConfigName, number int64) error {
-	if number == 0 {
-		return nil
+// subjectOf begins a sentence about some configurations.
+func subjectOf(versions []api.ConfigVersion) string {
+	if len(versions) == 1 {
+		return versions[0].DataID + " is"
 	}
-	history, err := cl.ConfigHistory(ctx, naming.ServiceKey{Namespace: name.Namespace, Group: name.Group, Name: name.DataID})
-	if err != nil {
-		return fmt.Errorf("the history of %s cannot be read: %w", name.DataID, err)
-	}
-	if n := slices.IndexFunc(history, func(v api.ConfigState) bool { return v.Number == number }); n >= 0 {
-		own, served := history[n], "" // the checksum for the same clients
-		if n = slices.IndexFunc(history, func(v api.ConfigState) bool {
-			return v.Live && (v.Release == own.Release || own.MD5 != "" && v.Action == string(appconfig.Promoted) && v.Origin == number)
-		}); n >= 0 {
-			served = history[n].MD5
-		}
-		if served == own.MD5 {
-			return nil
-		}
-	}
-	return fmt.Errorf("a later change has replaced version %d of %s before all listeners had confirmed it: see rollcall appconfig history --all %[2]s", number, name.DataID)
+	return countConfigs(len(versions)) + " are"
 }
 
-func confirmedSummary(name api.ConfigName, listeners int) string {
-	if listeners == 0 {
-		return fmt.Sprintf("note: %s has no listeners on any node, so no client has confirmed it", name.DataID)
+func confirmedSummary(versions []api.ConfigVersion, listeners int) string {
+	switch {
+	case listeners > 0:
+		return fmt.Sprintf("%s confirmed by %d of %[2]d listeners", subjectOf(versions), listeners)
+	case len(versions) == 1:
+		return fmt.Sprintf("note: %s has no listeners on any node, so no client has confirmed it", versions[0].DataID)
 	}
-	return fmt.Sprintf("%s is confirmed by %d of %[2]d listeners", name.DataID, listeners)
+	return "note: these configurations have no listeners on any node, so no client has confirmed them"
 }
 
-// pendingSummary says why a list is not complete.
-func pendingSummary(list *api.ConfigListeners) string {
+// pendingSummary says why a wait is not complete.
+func pendingSummary(p *api.ConfigProgress) string {
 	var parts []string
-	if list.Pending > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %d listeners have not confirmed", list.Pending, list.Pending+list.Current))
+	pending, current := 0, 0
+	for _, item := range p.Items {
+		pending, current = pending+item.Pending, current+item.Current
 	}
-	if err := listenersUnknown(list.Missing, list.Uncertain); err != nil {
+	if pending > 0 {
+		parts = append(parts, fmt.Sprintf("%d of %d listeners have not confirmed", pending, pending+current))
+	}
+	var silent []string
+	for _, n := range p.UnknownNodes {
+		if n.Reason == api.UnknownSilent {
+			silent = append(silent, n.Node)
+		} else {
+			parts = append(parts, n.Text)
+		}
+	}
+	if err := listenersUnknown(silent, p.Uncertain, p.UnknownNodes); err != nil {
 		parts = append(parts, err.Error())
 	}
 	if len(parts) == 0 {
-		return "a node was unreachable a moment ago, and its clients may still be reconnecting"
+		return "the node has not read the newest change yet"
 	}
 	return strings.Join(parts, "; ")
 }
 
-// pendingLines names the listeners of a page, each on a new line.
-func pendingLines(list *api.ConfigListeners) string {
+// pendingLines names the first pending listeners, each on a new line.
+func pendingLines(items ...api.ConfigDelivery) string {
 	reasons := map[api.ListenerState]string{
 		api.ListenerOutdated: "it reports another content", api.ListenerNotified: "it has not listened again since its notice",
 		api.ListenerDenied: "it may not read the configuration", api.ListenerAway: "it has not polled again",
 		api.ListenerDisconnected: "its connection has ended",
 	}
 	var text strings.Builder
-	for _, l := range list.Items {
-		printf(&text, "\n  %s at node %s (%s), %s: %s", l.Address, l.Node, strings.TrimSpace(l.Transport+" "+l.Agent), l.State, reasons[l.State])
+	named, pending := 0, 0
+	for _, item := range items {
+		prefix := ""
+		if len(items) > 1 {
+			prefix = item.Group + "/" + item.DataID + ": "
+		}
+		shown := item.Listeners[:min(len(item.Listeners), namedListeners-named)]
+		for _, l := range shown {
+			printf(&text, "\n  %s%s at node %s (%s), %s: %s", prefix, l.Address, l.Node, strings.TrimSpace(l.Transport+" "+l.Agent), l.State, reasons[l.State])
+		}
+		named, pending = named+len(shown), pending+item.Pending
 	}
-	if more := list.Total - len(list.Items); more > 0 {
-		printf(&text, "\n  and %d more: see rollcall appconfig listeners --pending", more)
+	if pending > named {
+		printf(&text, "\n  and %d more: see rollcall appconfig listeners --pending", pending-named)
 	}
 	return text.String()
 }

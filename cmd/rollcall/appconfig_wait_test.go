@@ -9,6 +9,8 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -208,6 +210,33 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 			require.NoError(t, s.err)
 			require.Regexp(t, `warning: .* left without confirming.*\n  127.9.9.9 at node n3`, s.errs)
 		}
+	})
+
+	t.Run("apply", func(t *testing.T) {
+		dir := t.TempDir()
+		apply := func(content, flags string) cliOutcome {
+			for _, name := range []string{"first", "second"} {
+				require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
+			}
+			return configLine(t, "", "apply "+dir+" "+flags)
+		}
+		s := apply("1", "--wait")
+		require.NoError(t, s.err)
+		require.Contains(t, s.errs, "no listeners")
+		startPoller(t, "first", "", always, nodes[1])
+		awaitConfigOut(t, "listeners first --jq .current", "1")
+		_, report := connectListener(t, nodes[2], "second")
+		report("1")
+
+		require.NoError(t, apply("2", "--wait --dry-run").err)
+		for range 2 { // it also waits for files that are unchanged
+			require.ErrorContains(t, apply("2", "--wait=10ms").err, "127.9.9.9 at node n3")
+		}
+		report("2")
+		s = apply("2", "--wait")
+		require.NoError(t, s.err)
+		require.Contains(t, s.errs, "2 configurations are confirmed by 2 of 2 listeners")
+		require.ErrorContains(t, configLine(t, "", "listeners absent --wait").err, "there is no configuration absent")
 	})
 
 	t.Run("a burst of writes is no fault of a node", func(t *testing.T) {

@@ -83,7 +83,7 @@ func (t *tool) clientDetails(w io.Writer, c api.ClientDetails) {
 		printf(w, "\nSUBSCRIBES\tNAMESPACE\tCLUSTERS\tLIST\n")
 	}
 	for _, s := range c.Subscribes {
-		printf(w, "%s\t%s\t%s\t%s\n", serviceArgument(s.Group, s.Service), s.Namespace, cmp.Or(s.Clusters, "all"), listState(s.Current, s.BehindMs))
+		printf(w, "%s\t%s\t%s\t%s\n", serviceArgument(s.Group, s.Service), s.Namespace, cmp.Or(s.Clusters, "all"), subscriptionState(s))
 	}
 }
 

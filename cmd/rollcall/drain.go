@@ -224,8 +224,11 @@ func drainTable(w io.Writer, r api.DrainResult) {
 		if !s.LastAck.IsZero() {
 			last = age(time.Since(s.LastAck)) + " ago"
 		}
-		if s.Disconnected {
+		switch {
+		case s.Disconnected:
 			last += ", disconnected"
+		case s.Denied:
+			last += ", denied"
 		}
 		printf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", s.IP, drainedServiceText(s.ServiceName), s.Client, s.Node, s.Agent, last)
 	}
@@ -258,20 +261,29 @@ func drainObstacles(h api.Holders) (causes, advice string) {
 			all, advice = append(all, cause), cmp.Or(advice, step)
 		}
 	}
-	disconnected := 0
+	disconnected, denied := 0, 0
 	for _, s := range h.Pending {
-		if s.Disconnected {
+		switch {
+		case s.Disconnected:
 			disconnected++
+		case s.Denied:
+			denied++
 		}
 	}
 	note(len(h.SilentNodes) > 0, "no answer from node "+strings.Join(h.SilentNodes, ", ")+", so its subscribers are unknown",
 		"start or remove a node that is down, or upgrade one of an earlier release: see rollcall node list")
+	for _, n := range h.UnknownNodes {
+		note(true, n.Text, "")
+	}
 	note(len(h.PushOffNodes) > 0, "the switch pushEnabled is off at node "+strings.Join(h.PushOffNodes, ", "),
 		"turn it on with rollcall switch set pushEnabled true, and repeat the command")
 	note(len(h.ListingNodes) > 0, "still listed by node "+strings.Join(h.ListingNodes, ", "), repeat)
 	note(disconnected > 0, fmt.Sprintf("subscribers lost their connection before they acknowledged (%d)", disconnected),
 		"check that those clients have stopped or reconnected, because a repeated drain does not count them")
-	note(h.Holding > disconnected && len(h.PushOffNodes) == 0, fmt.Sprintf("subscribers have not acknowledged (%d)", h.Holding-disconnected), repeat)
+	note(denied > 0, fmt.Sprintf("subscribers may not read the service, so they get no new list (%d)", denied),
+		"give them the permission, or stop them: see rollcall auth report")
+	slow := h.Holding - disconnected - denied
+	note(slow > 0 && len(h.PushOffNodes) == 0, fmt.Sprintf("subscribers have not acknowledged (%d)", slow), repeat)
 	note(len(all) == 0, "the node shut down during the wait", repeat)
-	return strings.Join(all, "; "), advice
+	return strings.Join(all, "; "), cmp.Or(advice, repeat)
 }

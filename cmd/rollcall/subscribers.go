@@ -87,7 +87,7 @@ func (t *tool) subscriberTable(w io.Writer, all []api.Subscriber) {
 		printf(w, "\tTRANSPORT\tCLUSTERS\tAGE\tLAST ACK\tREFUSALS")
 	}
 	for _, s := range all {
-		printf(w, "\n%s\t%s\t%s\t%s\t%s\t%s", s.Client, s.IP, cmp.Or(s.App, "-"), cmp.Or(s.Agent, "-"), s.Node, listState(s.Current, s.BehindMs))
+		printf(w, "\n%s\t%s\t%s\t%s\t%s\t%s", s.Client, s.IP, cmp.Or(s.App, "-"), cmp.Or(s.Agent, "-"), s.Node, subscriptionState(s))
 		if t.wide() {
 			printf(w, "\t%s\t%s\t%s\t%s\t%d", s.Transport, cmp.Or(s.Clusters, "all"), ageOrDash(s.Since), ageOrDash(s.LastAck), s.Refusals)
 		}
@@ -96,6 +96,13 @@ func (t *tool) subscriberTable(w io.Writer, all []api.Subscriber) {
 }
 
 // listState says whether a client has the newest list.
+func subscriptionState(s api.Subscriber) string {
+	if s.Denied && !s.Current {
+		return "denied"
+	}
+	return listState(s.Current, s.BehindMs)
+}
+
 func listState(current bool, behindMs int64) string {
 	switch behind := time.Duration(behindMs) * time.Millisecond; {
 	case current:
@@ -121,6 +128,9 @@ func (t *tool) showHolders(c *cobra.Command, cl *client.Admin, q api.HoldersQuer
 	}
 	if h.NoneInTraffic && h.Acknowledged+h.Holding+h.Polling > 0 {
 		defer printf(c.ErrOrStderr(), "warning: %s has no instance in traffic; %s\n", q.Service, emptyListRisk)
+	}
+	for _, n := range h.UnknownNodes {
+		defer printf(c.ErrOrStderr(), "warning: %s\n", n.Text)
 	}
 	if h.UnknownAddress {
 		return fmt.Errorf("%s has no instance at %s, and no subscriber has one: the address is wrong, or the instance was removed; "+

@@ -137,3 +137,11 @@ func await(c *cobra.Command, limit time.Duration, pending func(context.Context) 
 		}
 	}
 }
+
+// pauseFor returns after d, or when ctx ends.
+func pauseFor(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}

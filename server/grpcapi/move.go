@@ -69,13 +69,27 @@ func (s *Server) Expel(ago time.Duration) int {
 	for _, c := range s.all() {
 		c.mu.Lock()
 		if !c.resetAt.IsZero() && time.Since(c.resetAt) >= ago && !c.closed && c.reason == "" {
-			c.resetAt = time.Now() // the client moves when the connection closes
+			c.movesLocked() // the client moves when the connection closes
 			c.closeLocked("the client was asked to move to another node and is still connected")
 			n++
 		}
 		c.mu.Unlock()
 	}
 	return n
+}
+
+// LastMove returns when a client was last asked to move, or expelled; zero if none was.
+func (s *Server) LastMove() time.Time {
+	if at := s.lastMove.Load(); at != nil {
+		return *at
+	}
+	return time.Time{}
+}
+
+// movesLocked records that the client goes to another node now.
+func (c *conn) movesLocked() {
+	c.resetAt = time.Now()
+	c.server.lastMove.Store(new(c.resetAt))
 }
 
 // all returns every connection, set up or not.
@@ -113,7 +127,7 @@ func (c *conn) reset(ip string, port int, again bool) bool {
 	if !c.presentLocked() || c.movingLocked() && !again {
 		return false
 	}
-	c.resetAt = time.Now()
+	c.movesLocked()
 	c.sendLocked(wire.ConnectReset(c.server.cfg.IP, c.server.seq.Add(1), c.id, ip, text))
 	return true
 }

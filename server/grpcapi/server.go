@@ -85,6 +85,7 @@ type Server struct {
 	started    time.Time
 	seq        atomic.Uint64 // last request id
 	ids        atomic.Int64  // time of the last connection id, in milliseconds
+	lastMove   atomic.Pointer[time.Time]
 	ejected    prometheus.Counter
 	requests   map[string]requestType
 	callers    *access.Addresses

@@ -21,7 +21,11 @@ func (r *Registry) AbsentInstances(within naming.ServiceKey) (all []AbsentInstan
 			(within.Name == "" || within.Name == k.Name)
 	}
 	candidates := make(map[subject]*naming.Instance)
-	for _, svc := range r.router.Services(within.Namespace) {
+	services := []naming.ServiceKey{within}
+	if within.Namespace == "" || within.Group == "" || within.Name == "" {
+		services = r.router.Services(within.Namespace)
+	}
+	for _, svc := range services {
 		if !fits(svc) {
 			continue
 		}

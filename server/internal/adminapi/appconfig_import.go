@@ -190,7 +190,11 @@ func (t *importRun) run() (api.Imported, error) {
 	}
 	outcomes, err := t.Backend.Configs.Import(t.Context(), t.items, policy, w)
 	for n, o := range outcomes {
-		t.result.Items = append(t.result.Items, importedConfig(t.items[n].Key, o))
+		item := importedConfig(t.items[n].Key, o)
+		if o.Version != nil && !w.DryRun && o.Effect != appconfig.EffectSkipped {
+			item.Number = o.Version.Number
+		}
+		t.result.Items = append(t.result.Items, item)
 	}
 	for _, k := range t.surplus {
 		t.result.Items = append(t.result.Items, api.ImportedConfig{Group: k.Group, DataID: k.Name, Action: api.ImportPending})

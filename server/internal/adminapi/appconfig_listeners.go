@@ -17,6 +17,7 @@ func listenerRoutes() []route {
 	return []route{
 		call("GET", "config/listeners", access.ReadConfig, "Listeners of a configuration on all nodes, and whether each has its content", listListeners),
 		call("GET", "configs/listeners", access.ReadConfig, "Configurations that the clients at an address listen to; namespace=* lists all namespaces", listListened),
+		call("POST", "configs/wait", access.ReadConfig, "Wait until every listener has confirmed some configurations", waitForListeners),
 	}
 }
 
@@ -47,16 +48,17 @@ func listListeners(q *request, asked api.ConfigListenersQuery, _ none) (out api.
 	if err != nil {
 		return out, err
 	}
-	if limit := api.MaxListenerLookback.Milliseconds(); asked.SinceMs < 0 || asked.SinceMs > limit {
-		return out, invalid("nodes remember no longer", "parameter sinceMs is %d: it must be from 0 to %d", asked.SinceMs, limit)
+	sel.Pending = asked.Pending
+	sel.Since, err = lookback("parameter sinceMs", asked.SinceMs)
+	if err != nil {
+		return out, err
 	}
-	sel.Pending, sel.Since = asked.Pending, time.Duration(asked.SinceMs)*time.Millisecond
 	f := q.Backend.Listeners.Find(q.Context(), []naming.ServiceKey{k}, sel)
 	sum := f.Summaries[k]
 	answered := len(f.Missing)+len(f.Uncertain) == 0
 	out = api.ConfigListeners{
-		List: listenerList(&f, sum.Pending), Complete: answered && sum.Pending == 0,
-		Current: sum.Current, Pending: sum.Pending, Uncertain: f.Uncertain, Number: sum.Last,
+		List: listenerList(&f, sum.Pending), Complete: answered && sum.Pending == 0 && len(f.Unknown) == 0,
+		Current: sum.Current, Pending: sum.Pending, Uncertain: f.Uncertain, Number: sum.Last, UnknownNodes: f.Unknown,
 	}
 	if !asked.Pending {
 		out.Total += sum.Current
@@ -65,6 +67,13 @@ func listListeners(q *request, asked api.ConfigListenersQuery, _ none) (out api.
 		return out, noSuchConfig(k)
 	}
 	return out, nil
+}
+
+func lookback(name string, ms int64) (time.Duration, error) {
+	if limit := api.MaxListenerLookback.Milliseconds(); ms < 0 || ms > limit {
+		return 0, invalid("nodes remember no longer", "%s is %d: it must be from 0 to %d", name, ms, limit)
+	}
+	return time.Duration(ms) * time.Millisecond, nil
 }
 
 func listListened(q *request, asked api.AddressListenersQuery, _ none) (list api.List[api.ConfigListener], err error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"rollcall/api"
 	"rollcall/internal/selection"
@@ -17,6 +18,7 @@ func callerRoutes() []route {
 	return []route{
 		call("GET", "subscribers", access.ReadService, "Subscribers of a service on all nodes, the outdated ones first", listSubscribers),
 		call("GET", "holders", access.ReadService, "Clients that still have an instance in their lists", listHolders),
+		call("POST", "holders/wait", access.ReadService, "Wait until no subscriber has an instance in its list", waitForHolders),
 		call("GET", "graph", access.ReadService, "Callers and callees of a service", showGraph),
 		call("GET", "clients", access.ReadOperator, "Clients of all nodes", listClients),
 		call("GET", "clients/agents", access.ReadOperator, "SDKs and versions of all clients, with their numbers", listAgents),
@@ -54,7 +56,12 @@ func listSubscribers(q *request, query api.SubscribersQuery, _ none) (list api.L
 	return list, q.knownOrUsed(svc, len(all))
 }
 
-func listHolders(q *request, query api.HoldersQuery, _ none) (h api.Holders, err error) {
+func listHolders(q *request, query api.HoldersQuery, _ none) (api.Holders, error) {
+	return q.holders(query, new(callers.Wait), 0)
+}
+
+// holders continues a wait for the subscribers of some instances.
+func (q *request) holders(query api.HoldersQuery, w *callers.Wait, timeout time.Duration) (h api.Holders, err error) {
 	svc, err := q.allowedService(query.ServiceName)
 	if err != nil {
 		return h, err
@@ -67,7 +74,9 @@ func listHolders(q *request, query api.HoldersQuery, _ none) (h api.Holders, err
 	for n, at := range f.Addresses {
 		targets[n] = callers.Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: query.Cluster}
 	}
-	h = q.Backend.Callers.Holders(q.Context(), targets...)
+	ctx, cancel := q.waitContext(timeout)
+	defer cancel()
+	h = q.Backend.Callers.Await(ctx, w, targets, timeout)
 	registered, _ := q.Backend.Instances.Select(svc, f)
 	h.UnknownAddress = h.Complete && len(registered) == 0 && len(q.absentInstances(svc, f)) == 0
 	h.NoneInTraffic = q.noneInTraffic(svc, nil)

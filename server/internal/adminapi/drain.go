@@ -3,14 +3,12 @@ package adminapi
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"rollcall/api"
+	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/callers"
@@ -107,8 +105,7 @@ func (q *request) writeDrains(targets []drainTarget, write func(context.Context,
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.Context()), drainWriteTimeout)
 	defer cancel()
 	var written atomic.Int64
-	writers, writing := errgroup.WithContext(ctx)
-	writers.SetLimit(drainWriters)
+	writers, writing := panics.NewGroup(ctx, drainWriters)
 	for _, t := range targets {
 		writers.Go(func() error {
 			err := write(writing, t)
@@ -128,34 +125,24 @@ func (q *request) writeDrains(targets []drainTarget, write func(context.Context,
 	return err
 }
 
-// awaitHolders waits until no subscriber has a target, and then for settle. A shutdown of this node ends
-// the wait with an incomplete result.
+// awaitHolders waits until no subscriber has a target, and then for settle.
 func (q *request) awaitHolders(targets []drainTarget, wait, settle time.Duration) api.Holders {
-	// A writer without deadlines needs no extension.
-	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(wait + settle + time.Minute))
-	ctx, cancel := context.WithCancel(q.Context())
+	ctx, cancel := q.waitContext(wait + settle)
 	defer cancel()
-	closing := web.Closing(q.Request)
-	go func() {
-		select {
-		case <-closing:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
 	instances := make([]callers.Target, len(targets))
 	for n, t := range targets {
 		instances[n] = callers.Target{Service: t.service, IP: t.IP, Port: t.Port, Cluster: t.Cluster}
 	}
-	h := q.Backend.Callers.Await(ctx, instances, wait)
+	var w callers.Wait
+	h := q.Backend.Callers.Await(ctx, &w, instances, wait)
 	if settle > 0 {
 		settled := time.After(settle)
-		if !h.Complete { // pending subscribers may disconnect during this time too
-			h = callers.KeepDisconnected(h, q.Backend.Callers.Await(ctx, instances, settle))
+		if !h.Complete {
+			h = q.Backend.Callers.Await(ctx, &w, instances, settle)
 		}
 		select {
 		case <-settled:
-			h = callers.KeepDisconnected(h, q.Backend.Callers.Holders(ctx, instances...))
+			h = q.Backend.Callers.Await(ctx, &w, instances, 0)
 		case <-ctx.Done():
 			h.Complete = false
 		}

@@ -30,6 +30,7 @@ import (
 	"rollcall/server/appconfig"
 	"rollcall/server/checks"
 	"rollcall/server/internal/callers"
+	"rollcall/server/internal/confirm"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/fanout"
 	"rollcall/server/internal/instances"
@@ -137,7 +138,8 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	configs := appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
 	router.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
-	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: listeners.New(fanout.New("n1", nil), configs, router), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
+	transit := confirm.NewTransit("n1", func() time.Duration { return 0 }, func() time.Time { return time.Time{} })
+	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: listeners.New(fanout.New("n1", nil), configs, router, transit), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
 	t.Cleanup(func() { require.NoError(t, checker.Close()) })
 	n.backend.Instances = instances.New(reg, router, tracker, checker, fanout.New("n1", nil))

@@ -10,6 +10,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/push"
+	"rollcall/server/internal/confirm"
 	"rollcall/server/internal/fanout"
 )
 
@@ -30,9 +31,10 @@ type Callers struct {
 	engine   *push.Engine
 	registry Registry
 	log      Log
+	transit  *confirm.Transit
 
 	askSubscribers fanout.Question[naming.ServiceKey, []api.Subscriber]
-	askHolders     fanout.Question[holdersQuestion, api.Holders]
+	askHolders     fanout.Question[holdersQuestion, holdersAnswer]
 
 	mu      sync.RWMutex
 	waiting map[chan struct{}]naming.ServiceKey // for a change of the service; capacity 1
@@ -40,8 +42,10 @@ type Callers struct {
 
 // New registers the questions of the package. Call it after the registry has added its listener to the
 // router, so that a change is visible in the registry's lists when it is reported here.
-func New(nodes *fanout.Nodes, engine *push.Engine, registry Registry, router *consistency.Router, log Log) *Callers {
-	c := &Callers{node: nodes.Self(), engine: engine, registry: registry, log: log, waiting: make(map[chan struct{}]naming.ServiceKey)}
+func New(nodes *fanout.Nodes, engine *push.Engine, registry Registry, router *consistency.Router, log Log, transit *confirm.Transit) *Callers {
+	c := &Callers{
+		node: nodes.Self(), engine: engine, registry: registry, log: log, transit: transit, waiting: make(map[chan struct{}]naming.ServiceKey),
+	}
 	c.askSubscribers = fanout.Register(nodes, "subscribers", c.localSubscribers)
 	c.askHolders = fanout.Register(nodes, "holders", c.localHolders)
 	router.Listen(c.changed)
@@ -81,7 +85,7 @@ func (c *Callers) localSubscribers(_ context.Context, svc naming.ServiceKey) (ou
 func (c *Callers) subscriber(p push.Progress) api.Subscriber {
 	return api.Subscriber{
 		Caller: c.caller(p.Client, p.Transport), ServiceName: nameOf(p.Service), Clusters: p.Clusters, Since: p.Since,
-		Current: p.Current, BehindMs: p.Behind.Milliseconds(), LastAck: p.LastAck, Refusals: p.Refusals,
+		Current: p.Current, BehindMs: p.Behind.Milliseconds(), LastAck: p.LastAck, Refusals: p.Refusals, Denied: p.Denied,
 	}
 }
 

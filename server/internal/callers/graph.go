@@ -21,10 +21,10 @@ type calls struct {
 	Publishes, Uses []naming.ServiceKey
 }
 
-func setOf(services []naming.ServiceKey) map[naming.ServiceKey]bool {
-	set := make(map[naming.ServiceKey]bool, len(services))
-	for _, svc := range services {
-		set[svc] = true
+func setOf[T comparable](list []T) map[T]bool {
+	set := make(map[T]bool, len(list))
+	for _, element := range list {
+		set[element] = true
 	}
 	return set
 }

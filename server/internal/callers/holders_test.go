@@ -15,14 +15,17 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
 	"rollcall/push"
+	"rollcall/server/internal/confirm"
 	"rollcall/server/internal/fanout"
 )
 
-// replica is a node without subscribers. It applies the log at one time, and lists the instance until it is told not to.
+// replica is a node. It applies the log at one time, and lists the instance until it is told not to.
 type replica struct {
+	push.Source
 	*Callers
 	nodes     *fanout.Nodes
 	appliesAt time.Time
+	movedAt   time.Time
 	listed    atomic.Bool
 	down      atomic.Bool
 }
@@ -32,16 +35,21 @@ func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
 	engine, err := push.New(push.DefaultConfig(), slog.New(slog.DiscardHandler), nil)
 	require.NoError(t, err)
 	r := &replica{nodes: fanout.New(name, peers)}
-	r.Callers = New(r.nodes, engine, r, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), r)
+	transit := confirm.NewTransit(name, func() time.Duration { return 0 }, func() time.Time { return r.movedAt })
+	r.Callers = New(r.nodes, engine, r, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), r, transit)
+	require.NoError(t, engine.Start(r))
+	t.Cleanup(func() { require.NoError(t, engine.Close()) })
 	return r
 }
 
 func (r *replica) ServiceInfo(naming.ServiceKey, naming.Filter) *naming.ServiceInfo {
 	if r.listed.Load() {
-		return &naming.ServiceInfo{Hosts: []*naming.Instance{{IP: "[0::1]", Port: 80}}}
+		return &naming.ServiceInfo{Hosts: []*naming.Instance{{IP: "[0::1]", Port: 80}}, ChangedMs: 1}
 	}
-	return new(naming.ServiceInfo)
+	return &naming.ServiceInfo{ChangedMs: 2}
 }
+
+func (*replica) Idle(naming.ServiceKey) {}
 
 func (*replica) AppliedIndex() uint64 { return 1 }
 
@@ -85,13 +93,13 @@ func TestAwait_WaitsForANodeThatLagsAndNamesIt(t *testing.T) {
 				n2, began := newReplica(t, "n2", nil), time.Now()
 				n1 := newReplica(t, "n1", n2)
 				delay(n2)
-				for _, wait := range []time.Duration{0, time.Second} {
-					h := n1.Await(t.Context(), []Target{leaving}, wait)
+				for _, timeout := range []time.Duration{0, time.Second} {
+					h := n1.Await(t.Context(), new(Wait), []Target{leaving}, timeout)
 					require.False(t, h.Complete)
 					require.Equal(t, []string{"n2"}, append(h.ListingNodes, h.SilentNodes...))
 				}
-				require.True(t, n1.Await(t.Context(), []Target{leaving}, time.Minute).Complete)
-				require.Equal(t, lag, time.Since(began))
+				require.True(t, n1.Await(t.Context(), new(Wait), []Target{leaving}, time.Minute).Complete)
+				require.InDelta(t, lag, time.Since(began), float64(fanout.Timeout/4))
 			})
 		})
 	}

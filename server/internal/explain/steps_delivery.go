@@ -32,7 +32,10 @@ func clusterFilter(f *facts) outcome {
 		"it is in cluster "+f.cluster+", and the client subscribes only to "+strings.Join(filters, " and "))
 }
 
-const pushesOff = "the switch pushEnabled is off, so subscribers learn of changes only when they poll"
+const (
+	pushesOff  = "the switch pushEnabled is off, so subscribers learn of changes only when they poll"
+	deniedText = "the client may not read the service, so its node withholds the list: see rollcall auth report"
+)
 
 func subscriber(f *facts) outcome {
 	if f.client == "" {
@@ -60,7 +63,10 @@ func subscriber(f *facts) outcome {
 	behind := time.Duration(s.BehindMs) * time.Millisecond
 	why := api.Finding{Reason: api.ReasonPushPending, Time: f.now.Add(-behind).UTC(), Node: s.Node, Actor: s.Client}
 	text := "the client has not acknowledged a push for " + behind.String()
-	if s.Refusals > 0 {
+	switch {
+	case s.Denied:
+		why.Reason, text = string(api.EventPushDenied), deniedText
+	case s.Refusals > 0:
 		why.Reason, text = string(api.EventPushFailed), fmt.Sprintf("%s, and has refused %d", text, s.Refusals)
 	}
 	return stop(why, headline, text)
@@ -77,10 +83,13 @@ func polling(f *facts, p api.Poller, headline string) outcome {
 }
 
 func allSubscribers(f *facts) outcome {
-	current := 0
+	current, denied := 0, 0
 	for _, s := range f.subscribers {
-		if s.Current {
+		switch {
+		case s.Current:
 			current++
+		case s.Denied:
+			denied++
 		}
 	}
 	text := fmt.Sprintf("%d of %d subscribers have the newest list", current, len(f.subscribers))
@@ -89,6 +98,8 @@ func allSubscribers(f *facts) outcome {
 		return skipped()
 	case !f.switches.PushEnabled:
 		return note(api.ReasonPushOff, pushesOff)
+	case denied > 0:
+		return note(string(api.EventPushDenied), fmt.Sprintf("%s; %d may not read the service: see rollcall auth report", text, denied))
 	case current < len(f.subscribers):
 		return note(api.ReasonPushPending, text)
 	}

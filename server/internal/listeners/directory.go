@@ -8,6 +8,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/confirm"
 	"rollcall/server/internal/fanout"
 )
 
@@ -26,13 +27,14 @@ type Directory struct {
 	node      string
 	store     *appconfig.Store
 	log       Log
+	transit   *confirm.Transit
 	listeners fanout.Question[question, answer]
 	listened  fanout.Question[addressQuestion, []Listened]
 }
 
 // New registers the questions of a directory.
-func New(nodes *fanout.Nodes, store *appconfig.Store, log Log) *Directory {
-	d := &Directory{node: nodes.Self(), store: store, log: log}
+func New(nodes *fanout.Nodes, store *appconfig.Store, log Log, transit *confirm.Transit) *Directory {
+	d := &Directory{node: nodes.Self(), store: store, log: log, transit: transit}
 	d.listeners = fanout.Register(nodes, "config.listeners", d.local)
 	d.listened = fanout.Register(nodes, "config.listened", d.localListened)
 	return d
@@ -71,6 +73,9 @@ type Summary struct {
 	Count
 	Releases map[string]Count // by name; the empty one for the main content
 	Last     int64            // the number of the newest change
+
+	uncertain bool                     // a node may lack the newest change
+	connected map[confirm.Identity]int // only for a wait; it includes those that are expected back
 }
 
 func (s *Summary) add(release string, c Count) {
@@ -84,24 +89,35 @@ type Found struct {
 	Summaries map[naming.ServiceKey]Summary
 	Missing   []string // nodes without an answer
 	Uncertain []string // see [api.ConfigListeners]
+	confirm.Round
 }
 
 // Find returns the listeners of some configurations on all nodes, sorted by configuration and address.
 func (d *Directory) Find(ctx context.Context, keys []naming.ServiceKey, sel Selection) Found {
-	answers, missing := d.listeners.AskAll(ctx, askTimeout, question{keys, sel})
-	f := Found{Items: []api.ConfigListener{}, Summaries: make(map[naming.ServiceKey]Summary), Missing: missing}
+	return d.find(ctx, new(confirm.Nodes), question{Keys: keys, Selection: sel})
+}
+
+func (d *Directory) find(ctx context.Context, nodes *confirm.Nodes, q question) Found {
+	keys, sel := q.Keys, q.Selection
+	answers, failures := d.listeners.Gather(ctx, askTimeout, q)
+	f := Found{Items: []api.ConfigListener{}, Summaries: make(map[naming.ServiceKey]Summary), Missing: fanout.Names(failures)}
 	var rows []row
+	statuses := make(map[string]confirm.Status)
 	for _, a := range answers {
-		rows = append(rows, a.Value.Rows...)
+		rows, statuses[a.Node] = append(rows, a.Value.Rows...), a.Value.Status
 	}
+	f.Round = nodes.Observe(statuses, failures)
 	for n, k := range keys {
-		sum := Summary{Releases: make(map[string]Count)}
+		sum := Summary{Releases: make(map[string]Count), connected: make(map[confirm.Identity]int)}
 		var spans []span
 		for _, a := range answers {
 			s := a.Value.Shares[n]
 			sum.Last = max(sum.Last, s.Last)
 			for release, count := range s.Counts {
 				sum.add(release, count)
+			}
+			for identity, count := range s.Connected {
+				sum.connected[identity] += count
 			}
 			for _, one := range s.Spans {
 				one.node = a.Node
@@ -110,12 +126,14 @@ func (d *Directory) Find(ctx context.Context, keys []naming.ServiceKey, sel Sele
 		}
 		for _, a := range answers {
 			if s := a.Value.Shares[n]; s.Uncertain || s.Last != sum.Last {
-				f.Uncertain = append(f.Uncertain, a.Node)
+				f.Uncertain, sum.uncertain = append(f.Uncertain, a.Node), true
 			}
 		}
 		for _, r := range absent(spans) {
 			current := r.State == api.ListenerCurrent
-			if sum.add(r.Release, Count{}.with(current)); sel.selects(r.position(), current) {
+			sum.add(r.Release, Count{}.with(current))
+			sum.connected[identityOf(&r.ConfigListener)]++
+			if sel.selects(r.position(), current) {
 				rows = append(rows, r)
 			}
 		}

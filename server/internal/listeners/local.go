@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/confirm"
 	"rollcall/server/internal/notices"
 )
 
@@ -18,6 +19,7 @@ import (
 type question struct {
 	Keys []naming.ServiceKey
 	Selection
+	Identities bool // fill share.Connected
 }
 
 // share is the answer of one node for one configuration.
@@ -26,10 +28,12 @@ type share struct {
 	Uncertain bool
 	Counts    map[string]Count // of the present listeners, by release
 	Spans     []span
+	Connected map[confirm.Identity]int `json:",omitempty"` // the present listeners
 }
 
 // answer has a share for each key of the question, and the first selected ones of the present listeners.
 type answer struct {
+	confirm.Status
 	Shares []share
 	Rows   []row
 }
@@ -68,9 +72,10 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 	asking, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	behind := d.log.WaitConsistent(asking) != nil
+	a.Status = d.transit.Status()
 	var limit *Position // of the last row that can be on the page
 	for _, k := range q.Keys {
-		s, now := share{Counts: make(map[string]Count)}, time.Now().UnixNano()
+		s, now := share{Counts: make(map[string]Count), Connected: make(map[confirm.Identity]int)}, time.Now().UnixNano()
 		horizon := now - int64(q.Since+pollAbsence)
 		basis, err := d.store.Listeners(k, func(l *notices.Listener) {
 			if q.Address != "" && !naming.SameHost(q.Address, l.Address) {
@@ -81,6 +86,9 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 			}
 			if l.Left != 0 {
 				return
+			}
+			if q.Identities {
+				s.Connected[identityOf(&api.ConfigListener{Address: l.Address, Agent: l.Agent, Tag: l.Tag, Labels: l.Labels})]++
 			}
 			release := l.Rule().Name()
 			s.Counts[release] = s.Counts[release].with(l.Current())
@@ -104,7 +112,7 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 
 func (d *Directory) rowOf(k naming.ServiceKey, l *notices.Listener) row {
 	r := row{api.ConfigListener{
-		ConfigName: api.ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name},
+		ConfigName: nameOf(k),
 		Address:    l.Address, Node: d.node, Transport: api.TransportGRPC, Client: l.ID, Agent: l.Agent, Tag: l.Tag, Labels: l.Labels,
 		State: stateOf(l), MD5: l.MD5(), Release: l.Rule().Name(),
 	}, l.Serial}

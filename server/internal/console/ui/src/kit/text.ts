@@ -25,6 +25,10 @@ export const common = messages({
   ago: [(age: string) => `${age} ago`, (age) => `${age}前`],
   now: ['just now', '刚刚'],
   selected: [(n: number) => `${number(n)} selected`, (n) => `已选 ${number(n)} 项`],
+  reconnecting: [
+    (nodes: string) => `Clients of ${nodes} may still be reconnecting.`,
+    (nodes) => `节点 ${nodes} 的客户端可能仍在重新连接。`,
+  ],
   missing: [
     (nodes: string) => `No answer from ${nodes}: this may be incomplete.`,
     (nodes) => `节点 ${nodes} 未应答，结果可能不完整。`,

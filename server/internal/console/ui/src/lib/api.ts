@@ -75,7 +75,7 @@ export async function send(path: string, query: Params, init: RequestInit = {}):
   reached(!absent)
   if (absent) throw new Failure({ code: 'offline', text: '', hint: '' })
   if (!response.ok) throw await refusal(response)
-  if (writing && path !== 'session') writes.set(writes.get() + 1)
+  if (writing && path !== 'session' && !path.endsWith('/wait')) writes.set(writes.get() + 1)
   return response
 }
 

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { call, type Failure, failureOf, offlineSince, type Query, type Result, type Route } from './api'
 import { useAtom } from './atom'
 import { loginEnded, session } from './session'
@@ -84,6 +84,21 @@ export function useLoad<T>(key: string, load: (signal: AbortSignal) => Promise<T
 
   if (state.key === key) return { ...state, reload }
   return key && keep ? { data: state.data, stale: true, reload } : { reload }
+}
+
+/** Is useLoad for a wait on the server, which each read continues. Another key begins a new one. */
+export function useWait<T extends { continue: string } | null>(
+  key: string,
+  ask: (state: string | undefined, signal: AbortSignal) => Promise<T>,
+  liveness?: Liveness,
+): Loaded<T> {
+  const wait = useMemo<{ state?: string }>(() => ({}), [key])
+  const load = async (signal: AbortSignal) => {
+    const answer = await ask(wait.state, signal)
+    wait.state = answer?.continue ?? wait.state
+    return answer
+  }
+  return useLoad(key, load, liveness)
 }
 
 /** Runs something that the user has asked for, and tells whether it is under way or has failed. */

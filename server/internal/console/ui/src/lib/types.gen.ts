@@ -51,7 +51,9 @@ export interface Routes {
   'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; prune?: boolean; maxRemoved?: number }; body: Partial<Zip>; result: Imported }
   'POST configs/key': { query: {  }; body: undefined; result: undefined }
   'POST configs/search': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: Partial<ConfigSearch>; result: ConfigMatches }
+  'POST configs/wait': { query: {  }; body: Partial<ConfigWait>; result: ConfigProgress }
   'POST console/link': { query: {  }; body: undefined; result: ConsoleLink }
+  'POST holders/wait': { query: { namespace?: string; group?: string; service?: string; address: string; cluster?: string }; body: Partial<Wait>; result: HoldersProgress }
   'POST instances': { query: { namespace?: string; group?: string; service?: string }; body: Partial<Registration>; result: InstanceResult }
   'POST instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string; settle?: string; for?: string; reason?: string }; body: undefined; result: DrainResult }
   'POST namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
@@ -294,6 +296,17 @@ export interface ConfigChanged {
   warning?: ConfigWarning
 }
 
+export interface ConfigDelivery {
+  namespace: string
+  group: string
+  dataId: string
+  number?: number
+  state: string
+  current: number
+  pending: number
+  listeners?: Array<ConfigListener>
+}
+
 export interface ConfigLine {
   line: number
   excerpt: string
@@ -328,6 +341,7 @@ export interface ConfigListeners {
   pending: number
   uncertain?: Array<string>
   number: number
+  unknownNodes?: Array<UnknownNode>
 }
 
 export interface ConfigMatch {
@@ -343,6 +357,14 @@ export interface ConfigMatch {
 export interface ConfigMatches {
   items: Array<ConfigMatch> | null
   next?: string
+}
+
+export interface ConfigProgress {
+  complete: boolean
+  items: Array<ConfigDelivery> | null
+  unknownNodes?: Array<UnknownNode>
+  uncertain?: Array<string>
+  continue: string
 }
 
 export interface ConfigRelease {
@@ -450,6 +472,20 @@ export interface ConfigState {
   releaseCount?: number
 }
 
+export interface ConfigVersion {
+  namespace: string
+  group: string
+  dataId: string
+  number?: number
+}
+
+export interface ConfigWait {
+  timeout?: string
+  continue?: string
+  configs: Array<ConfigVersion> | null
+  sinceMs?: number
+}
+
 export interface ConfigWarning {
   text: string
   line: number
@@ -492,6 +528,7 @@ export interface DrainResult {
   nextPoll?: string
   listingNodes: Array<string> | null
   silentNodes: Array<string> | null
+  unknownNodes?: Array<UnknownNode>
   pushOffNodes?: Array<string>
   unknownAddress?: boolean
   noneInTraffic?: boolean
@@ -599,9 +636,28 @@ export interface Holders {
   nextPoll?: string
   listingNodes: Array<string> | null
   silentNodes: Array<string> | null
+  unknownNodes?: Array<UnknownNode>
   pushOffNodes?: Array<string>
   unknownAddress?: boolean
   noneInTraffic?: boolean
+}
+
+export interface HoldersProgress {
+  complete: boolean
+  acknowledged: number
+  holding: number
+  pending: Array<Subscriber> | null
+  polling: number
+  pollingMore?: boolean
+  pollers: Array<Poller> | null
+  nextPoll?: string
+  listingNodes: Array<string> | null
+  silentNodes: Array<string> | null
+  unknownNodes?: Array<UnknownNode>
+  pushOffNodes?: Array<string>
+  unknownAddress?: boolean
+  noneInTraffic?: boolean
+  continue: string
 }
 
 export interface Imported {
@@ -616,6 +672,7 @@ export interface ImportedConfig {
   group: string
   dataId: string
   action: string
+  number?: number
   problem?: string
   line?: number
   column?: number
@@ -1118,6 +1175,7 @@ export interface Subscriber {
   lastAck?: string
   refusals: number
   disconnected?: boolean
+  denied?: boolean
 }
 
 export interface Switch {
@@ -1161,6 +1219,12 @@ export interface SyntaxVerdict {
   message?: string
 }
 
+export interface UnknownNode {
+  node: string
+  reason: string
+  text: string
+}
+
 export interface UnrecognizedFile {
   path: string
   reason: string
@@ -1181,6 +1245,11 @@ export interface User {
   roles: Array<string> | null
   disabled: boolean
   password: boolean
+}
+
+export interface Wait {
+  timeout?: string
+  continue?: string
 }
 
 export interface Zip {

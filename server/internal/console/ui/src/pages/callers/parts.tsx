@@ -14,12 +14,14 @@ export const words = messages({
   lastAck: ['Last acknowledged', '最近确认'],
   current: ['Up to date', '已是最新'],
   behind: [(time: string) => `${time} behind`, (time) => `落后 ${time}`],
+  denied: ['No permission', '无权限'],
   pending: ['Being sent', '推送中'],
 })
 
 /** Whether a client has the newest lists. A push that is less than a second old is no trouble. */
-export function Lag({ current, behindMs }: { current: boolean; behindMs: number }) {
+export function Lag({ current, behindMs, denied }: { current: boolean; behindMs: number; denied?: boolean }) {
   if (current) return <Status tone="good">{words.current}</Status>
+  if (denied) return <Status tone="warn">{words.denied}</Status>
   return behindMs < 1000 ? (
     <Status tone="idle">{words.pending}</Status>
   ) : (

@@ -5,7 +5,7 @@ import { Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import { useLoad } from '../../lib/query'
+import { useWait } from '../../lib/query'
 import type { ConfigListeners } from '../../lib/types.gen'
 import { listenerText, polling } from './listeners'
 import { changesOf, type Name } from './model'
@@ -19,23 +19,26 @@ export type Published = { number: number; startedAt: number }
 
 const longestLookback = 600_000
 
-/** Counts the listeners. After a publication, those that have left without confirming it count too. */
-export function useDelivery(name: Name, number: number | undefined, published: Published | undefined) {
-  const read = (signal: AbortSignal) => {
+type Delivered = Pick<ConfigListeners, 'complete' | 'current' | 'pending' | 'unknownNodes' | 'uncertain'>
+
+/** Counts the listeners. After a publication it waits for all that were there, also if they leave. */
+export function useDelivery(name: Name, number: number | undefined, published: Published | undefined): Delivered | undefined {
+  const ask = (state: string | undefined, signal: AbortSignal) => {
     const sinceMs = published && Math.min(Math.max(0, Date.now() - published.startedAt), longestLookback)
-    return call('GET config/listeners', { ...name, pending: true, size: 1, sinceMs }, undefined, signal)
+    return call('POST configs/wait', {}, { configs: [name], sinceMs, continue: published && state }, signal)
   }
-  const { data, failure } = useLoad(number ? JSON.stringify([name, number, published]) : '', read, {
+  const { data, failure } = useWait(number ? JSON.stringify([name, number, published]) : '', ask, {
     ...changesOf(name),
     every: polling(published ? 1000 : 5000),
   })
-  return !failure && data && data.number >= (number ?? 0) ? data : undefined
+  const [item] = data?.items ?? []
+  return !failure && data && item && (item.number ?? 0) >= (number ?? 0) ? { ...data, ...item } : undefined
 }
 
 /** gray: some listeners should have another content than the main one. */
-export function Reach({ of, gray }: { of: ConfigListeners; gray: boolean }) {
+export function Reach({ of, gray }: { of: Delivered; gray: boolean }) {
   const all = of.current + of.pending
-  const doubt = of.missing?.length || of.uncertain?.length || (!of.complete && !of.pending)
+  const doubt = of.unknownNodes?.length || of.uncertain?.length || (!of.complete && !of.pending)
   return (
     <Status tone={!of.complete ? 'warn' : all ? 'good' : 'idle'}>
       {all ? listenerText[gray ? 'current' : 'have'](of.current, all) : listenerText.none}
@@ -44,17 +47,7 @@ export function Reach({ of, gray }: { of: ConfigListeners; gray: boolean }) {
   )
 }
 
-export function Delivery({
-  number,
-  of,
-  gray,
-  onClose,
-}: {
-  number: number
-  of?: ConfigListeners
-  gray: boolean
-  onClose: () => void
-}) {
+export function Delivery({ number, of, gray, onClose }: { number: number; of?: Delivered; gray: boolean; onClose: () => void }) {
   return (
     <div role="status">
       <Notice

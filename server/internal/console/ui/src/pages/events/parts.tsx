@@ -35,7 +35,7 @@ export function Subject({ of: e, query = {} }: { of: Event; query?: Query<'GET e
   if (!service && !dataId) return may('operator read') ? <a href={href('nodes')}>{e.actor}</a> : <Text>{e.actor}</Text>
   const name = { namespace, group, service }
   const named = dataId ? query.dataId !== dataId : !query.service
-  const ofCaller = e.kind === 'push-failed' || e.kind === 'subscriber-dropped'
+  const ofCaller = ['push-failed', 'push-denied', 'subscriber-dropped'].includes(e.kind)
   return (
     <span class="subject">
       {named && (

@@ -24,6 +24,7 @@ export const kinds = messages({
   protected: ['Protection began', '触发保护'],
   unprotected: ['Protection ended', '解除保护'],
   'push-failed': ['Push failed', '推送失败'],
+  'push-denied': ['Push denied', '推送被拒（无权限）'],
   'subscriber-dropped': ['Caller dropped', '调用方已移除'],
   'config-created': ['Configuration created', '配置已创建'],
   'config-changed': ['Configuration changed', '配置已修改'],
@@ -64,14 +65,14 @@ export const causes = messages({
 export const families = {
   instances: 'registered deregistered replaced expired connection-lost orphan-removed drained undrained changed override-ended',
   health: 'healthy unhealthy check-disputed check-unreachable check-misconfigured check-flapping',
-  services: 'service-created service-changed service-removed protected unprotected push-failed subscriber-dropped',
+  services: 'service-created service-changed service-removed protected unprotected push-failed push-denied subscriber-dropped',
   configurations: 'config-created config-changed config-restored config-removed gray-published gray-stopped gray-promoted',
   nodes: 'node-joined node-lost node-left skipped',
 }
 
 const tones: [Tone, RegExp][] = [
   ['bad', /^(expired|connection-lost|orphan-removed|node-lost)$/],
-  ['warn', /^(unhealthy|check-.*|protected|push-failed)$/],
+  ['warn', /^(unhealthy|check-.*|protected|push-failed|push-denied)$/],
   ['good', /^(registered|healthy|undrained|unprotected|node-joined)$/],
   ['idle', /^(deregistered|replaced|skipped)$|-(removed|dropped|stopped|left)$/],
 ]

@@ -18,6 +18,10 @@ export const mayWrite = (s: ServiceName) => may('service write', { ...s, name: s
 export const keyOf = (i: { address: string; cluster: string }) =>
   i.cluster === defaultCluster ? i.address : `${i.address} (${i.cluster})`
 
+/** Turns the failure for something that does not exist into null. */
+export const orNull = <T>(answer: Promise<T>) =>
+  answer.catch((e) => (failureOf(e).body.code === 'not-found' ? null : Promise.reject(e)))
+
 const writes = atom(0)
 
 /** Has the page read again after a change, also after one that has failed in part. */
@@ -28,12 +32,11 @@ export const written = <T>(change: Promise<T>) => change.finally(() => writes.se
  * has only what clients see, so the rest is read at an interval.
  */
 export function useLive<R extends Route>(route: R, query: Query<R> & ServiceName, liveness?: Liveness) {
-  const loaded = useLoad(
-    JSON.stringify([route, query]),
-    (signal) =>
-      call(route, query, undefined, signal).catch((e) => (failureOf(e).body.code === 'not-found' ? null : Promise.reject(e))),
-    { topics: [serviceTopic(query)], every: 5000, ...liveness },
-  )
+  const loaded = useLoad(JSON.stringify([route, query]), (signal) => orNull(call(route, query, undefined, signal)), {
+    topics: [serviceTopic(query)],
+    every: 5000,
+    ...liveness,
+  })
   useEffect(() => writes.watch(loaded.reload), [])
   return loaded
 }

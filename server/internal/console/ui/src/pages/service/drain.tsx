@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Progress, Text } from '../../kit/display'
@@ -6,13 +6,15 @@ import { Field, Input, Select } from '../../kit/form'
 import { FailureNotice, Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { toastFailure } from '../../kit/toast'
-import { offlineSince } from '../../lib/api'
+import { call, offlineSince } from '../../lib/api'
 import { useAtom } from '../../lib/atom'
 import { clock, duration, number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
+import { useWait } from '../../lib/query'
+import { serviceTopic } from '../../lib/stream'
 import type { Holders, Instance, ServiceName } from '../../lib/types.gen'
 import { drain, putBack, who } from './changes'
-import { mayWrite, useLive } from './data'
+import { mayWrite, orNull, useLive } from './data'
 import { words } from './text'
 
 const t = messages({
@@ -34,6 +36,10 @@ const t = messages({
   lost: [
     (n: number) => `${plural(n, 'caller')} disconnected before acknowledging, and may still use the old list.`,
     (n) => `${n} 个调用方在确认前断开了连接，可能仍在使用旧列表。`,
+  ],
+  denied: [
+    (n: number) => `${plural(n, 'caller')} may not read the service, and cannot get the new list.`,
+    (n) => `${n} 个调用方没有该服务的读权限，无法收到新列表。`,
   ],
   onRestart: ['The drain ends when the process starts again, or by hand.', '进程重新启动或手动上线后，摘流结束。'],
   until: [(time: string) => `A drain ends at ${time} at the latest.`, (time) => `摘流最晚于 ${time} 结束。`],
@@ -63,28 +69,24 @@ function latePollers({ pollers, polling, pollingMore }: Holders, since: number) 
   return (pollers ?? []).filter((p) => Date.parse(p.lastPoll) < since + 1000 + (unlisted ? interval(p) : 0))
 }
 
-/** Counts the subscribers that left while they were waited for, until as many return. The server forgets them. */
-function useLost(holders: Holders | null | undefined) {
-  const seen = useRef({ holding: 0, total: 0, lost: 0 })
-  if (holders) {
-    const { holding, acknowledged } = holders
-    const left = seen.current.total - holding - acknowledged
-    const lost = seen.current.lost + Math.min(left, Math.max(0, seen.current.holding - holding))
-    seen.current = { holding, total: holding + acknowledged, lost: Math.max(0, lost) }
-  }
-  return seen.current.lost
-}
-
 function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; since: number }) {
   const [every, setEvery] = useState(500)
   const [editing, setEditing] = useState(false)
   const cluster = of.every((i) => i.cluster === of[0]?.cluster) ? of[0]?.cluster : ''
-  const { data, failure } = useLive('GET holders', { ...service, cluster, address: of.map((i) => i.address).join() }, { every })
+  const query = { ...service, cluster, address: of.map((i) => i.address).join() }
+  // The key stays while instances are put back, so that the wait still knows the callers that it has lost.
+  const { data, failure } = useWait(
+    JSON.stringify(service),
+    (state, signal) => orNull(call('POST holders/wait', query, { continue: state }, signal)),
+    { topics: [serviceTopic(service)], every },
+  )
   const holders = useAtom(offlineSince) || failure ? undefined : data
   const late = holders ? latePollers(holders, since) : []
-  const lost = useLost(holders)
-  const all = holders ? lost + holders.acknowledged + holders.holding + holders.polling : 0
-  const done = all - (holders?.holding ?? 0) - late.length - lost
+  const lost = holders?.pending?.filter((s) => s.disconnected).length ?? 0
+  const denied = holders?.pending?.filter((s) => s.denied && !s.disconnected).length ?? 0
+  const reconnecting = holders?.unknownNodes?.flatMap((n) => (n.reason === 'reconnecting' ? n.node : [])) ?? []
+  const all = holders ? holders.acknowledged + holders.holding + holders.polling : 0
+  const done = all - (holders?.holding ?? 0) - late.length
   const emptied = holders?.noneInTraffic && all > 0
   const safe = !!holders?.complete && done === all && !emptied
   useEffect(() => setEvery(safe || emptied ? 5000 : 500), [safe, emptied])
@@ -92,7 +94,7 @@ function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; s
   const caller = (c: { app?: string; ip: string }) => (c.app && c.app !== 'unknown' ? `${c.app} ${c.ip}` : c.ip)
   const awaited = [
     ...(holders?.listingNodes ?? []).map((node) => `${common.node} ${node}`),
-    ...(holders?.pending ?? []).map(caller),
+    ...(holders?.pending ?? []).filter((s) => !s.disconnected).map(caller),
     ...late.map((p) => `${caller(p)} ${t.poll(duration(Date.parse(p.nextPoll) - Date.now() + 999))}`),
   ]
   const [until] = of.flatMap((i) => i.override?.drain?.until ?? []).sort()
@@ -120,6 +122,8 @@ function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; s
         {awaited.length > 0 && <Text>{t.waiting + awaited.slice(0, 5).join(', ') + (awaited.length > 5 ? ', …' : '')}</Text>}
         {!!holders?.silentNodes?.length && <p>{common.missing(holders.silentNodes.join(', '))}</p>}
         {holders?.pushOffNodes && <p>{t.pushOff(holders.pushOffNodes.join(', '))}</p>}
+        {reconnecting.length > 0 && <p>{common.reconnecting(reconnecting.join(', '))}</p>}
+        {denied > 0 && <p>{t.denied(denied)}</p>}
         {lost > 0 && <p>{t.lost(lost)}</p>}
         {emptied && <p>{t.emptied}</p>}
         <FailureNotice of={failure} />

@@ -1,0 +1,33 @@
+package server
+
+import (
+	"time"
+
+	"rollcall/distro"
+	"rollcall/server/grpcapi"
+	"rollcall/server/internal/confirm"
+)
+
+// newTransit tells waits when this node or a peer has lost its clients. Peers also notice the restart of a node
+// that has lost its data directory, and with it the evidence that it ran before.
+func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpcapi.Server) *confirm.Transit {
+	interval := func() time.Duration { return time.Duration(n.registry.Switches().PushCacheMs) * time.Millisecond }
+	transit := confirm.NewTransit(n.cfg.Node, interval, clients.LastMove)
+	if members != nil {
+		members.Listen(func(e distro.Event) {
+			switch {
+			case e.Kind == distro.Died, e.Kind == distro.Left:
+				transit.Stopped(e.Member.Name)
+			case e.Before.Name != "" && e.Member.Boot != e.Before.Boot:
+				transit.Restarted(e.Member.Name)
+			}
+		})
+	}
+	n.add("transit", func() error {
+		if ranBefore {
+			transit.Restarted(n.cfg.Node)
+		}
+		return nil
+	}, func() error { return nil })
+	return transit
+}
