@@ -72,7 +72,7 @@ func numberedContents(t *testing.T, n *Node, id string) (out []string) {
 // While the builds are mixed, under an old leader and under a new one, all nodes write the former format.
 func TestAppConfig_UpgradeToVersions(t *testing.T) {
 	long(t)
-	_, previous := BuildRevision(t, "7ef36c7")
+	_, previous := BuildRevision(t, SecondRelease)
 	c := StartCluster(t, 3, WithProgram(previous))
 	upgrade := func(n *Node) {
 		n.Stop(t)

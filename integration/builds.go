@@ -8,13 +8,17 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
 // LastRelease is the commit that upgrade tests start from, and that package gate compares with.
-const LastRelease = "7ef36c7"
+const LastRelease = "8d5923b"
+
+// SecondRelease is the oldest release whose nodes can be upgraded one by one. It has neither drains nor format 6.
+const SecondRelease = "7ef36c7"
 
 // PreviousBuild builds the server of [LastRelease], and returns the path and the revision.
 // ROLLCALL_TEST_PREVIOUS names another revision.
@@ -25,8 +29,8 @@ func PreviousBuild(tb testing.TB) (path, revision string) {
 	return path, revision
 }
 
-// BuildRevision returns the source tree of a revision, and the server built from it. It skips the
-// test in a copy of the source without the history.
+// BuildRevision returns the source tree of a revision, and the server built from it. The server is built once, and
+// kept in bin/releases. It skips the test in a copy of the source without the history.
 func BuildRevision(tb testing.TB, revision string) (source, path string) {
 	tb.Helper()
 	module, err := moduleDir()
@@ -37,18 +41,28 @@ func BuildRevision(tb testing.TB, revision string) (source, path string) {
 		out, err := cmd.CombinedOutput()
 		return strings.TrimSpace(string(out)), err
 	}
-	dir := tb.TempDir()
-	archive := filepath.Join(dir, "source.tar")
-	if out, err := git("archive", "--output", archive, revision); err != nil {
+	commit, err := git("rev-parse", "--verify", revision+"^{commit}")
+	if err != nil {
 		if shallow, _ := git("rev-parse", "--is-shallow-repository"); shallow != "false" {
-			tb.Skipf("SKIP: NO PREVIOUS BUILD: %s needs a clone with the whole history (git fetch --unshallow): %s", revision, out)
+			tb.Skipf("SKIP: NO PREVIOUS BUILD: %s needs a clone with the whole history (git fetch --unshallow): %s", revision, commit)
 		}
-		tb.Fatalf("git archive %s: %v: %s", revision, err, out)
+		tb.Fatalf("git rev-parse %s: %v: %s", revision, err, commit)
 	}
-	source, path = filepath.Join(dir, "source"), filepath.Join(dir, "rollcall")
-	require.NoError(tb, os.Mkdir(source, 0o750))
+	source, archive := tb.TempDir(), filepath.Join(tb.TempDir(), "source.tar")
+	out, err := git("archive", "--output", archive, commit)
+	require.NoError(tb, err, out)
 	require.NoError(tb, run("tar", "-xf", archive, "-C", source))
-	compile(tb, source, path)
+
+	path = filepath.Join(module, "bin", "releases", commit, "rollcall")
+	require.NoError(tb, os.MkdirAll(filepath.Dir(path), 0o750))
+	lock, err := os.Open(filepath.Dir(path)) // other tests and test binaries may need the same build
+	require.NoError(tb, err)
+	defer func() { _ = lock.Close() }()
+	require.NoError(tb, syscall.Flock(int(lock.Fd()), syscall.LOCK_EX))
+	if _, err := os.Stat(path); err != nil {
+		compile(tb, source, path+".partial", "-ldflags=-s -w")
+		require.NoError(tb, os.Rename(path+".partial", path))
+	}
 	return source, path
 }
 

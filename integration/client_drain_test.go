@@ -98,10 +98,10 @@ func TestClientDrain_WithLoginAndTLS(t *testing.T) {
 	})
 }
 
-func TestClientDrain_LastRelease(t *testing.T) {
+func TestClientDrain_SecondRelease(t *testing.T) {
 	long(t)
 	t.Parallel()
-	program, _ := PreviousBuild(t)
+	_, program := BuildRevision(t, SecondRelease)
 	cfg := drainConfig(client.ModeGRPC, StartNode(t, WithProgram(program)).Addr())
 	cfg.DrainWait = time.Second
 	provider, began := drainingClient(t, cfg, naming.ServiceKey{Name: "orders"}), time.Now()

@@ -157,11 +157,11 @@ func TestInstanceDrain_WaitsLongerThanTheTimeoutsOfHTTP(t *testing.T) {
 	require.Contains(t, n.RequireTool(t, "instance", "drain", "127.0.0.7", "--settle", "65s"), "complete after 1m")
 }
 
-// Nodes of the last release honour a drain and keep its fields. They cannot report their subscribers.
-func TestInstanceDrain_WithNodesOfTheLastRelease(t *testing.T) {
+// Nodes of the second release honour a drain and keep its fields. They cannot report their subscribers.
+func TestInstanceDrain_WithNodesOfTheSecondRelease(t *testing.T) {
 	long(t)
 	t.Parallel()
-	previous, _ := PreviousBuild(t)
+	_, previous := BuildRevision(t, SecondRelease)
 	c := StartCluster(t, 3, WithProgram(previous))
 	c.await(t)
 	upgraded, old := c.Nodes[0], c.Nodes[1]

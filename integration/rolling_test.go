@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"os"
@@ -42,15 +43,19 @@ func TestRolling_Restart(t *testing.T) {
 	f.RetriedOnce(t)
 }
 
-// The nodes of the last release are replaced one after the other by those of the present build, with the
+// The nodes of a release are replaced one after the other by those of the present build, with the
 // same data, under writes of instances and configurations. Logins of either build are valid on both.
 func TestRolling_Upgrade(t *testing.T) {
 	t.Parallel()
-	previous, revision := PreviousBuild(t)
-	t.Logf("the previous build is %s", revision)
-	t.Run("with a secret", func(t *testing.T) { upgrade(t, WithProgram(previous)) })
-	if fullSize() {
-		t.Run("without a secret", func(t *testing.T) { upgrade(t, WithProgram(previous), WithoutSecret()) })
+	for _, revision := range []string{SecondRelease, cmp.Or(os.Getenv("ROLLCALL_TEST_PREVIOUS"), LastRelease)} {
+		t.Run("from "+revision, func(t *testing.T) {
+			t.Parallel()
+			_, previous := BuildRevision(t, revision)
+			t.Run("with a secret", func(t *testing.T) { upgrade(t, WithProgram(previous)) })
+			if fullSize() {
+				t.Run("without a secret", func(t *testing.T) { upgrade(t, WithProgram(previous), WithoutSecret()) })
+			}
+		})
 	}
 }
 

@@ -36,7 +36,8 @@ func startCluster(tb testing.TB, p program, source string, seen entries) *cluste
 	cert, key := writeCertificate(tb)
 	c := &cluster{
 		Cluster: integration.StartCluster(tb, 3, integration.WithProgram(p.path), integration.WithArgs(
-			"--tls-cert", cert, "--tls-key", key, "--push-udp-ack", "100ms")),
+			"--tls-cert", cert, "--tls-key", key, "--push-udp-ack", "100ms",
+			"--limit-namespaces", "1", "--dns", "127.0.0.1:0", "--dns-namespaces", "public")),
 		program: p, backup: filepath.Join(tb.TempDir(), "backup"),
 	}
 	n := c.Nodes[0]
@@ -70,6 +71,7 @@ func startCluster(tb testing.TB, p program, source string, seen entries) *cluste
 	for _, content := range []string{"a: 1", "a: 2"} {
 		do("POST", "/nacos/v1/cs/configs", integration.Params{"dataId": dataID, "group": "DEFAULT_GROUP", "content": content})
 	}
+	do("POST", "/nacos/v1/cs/configs", integration.Params{"dataId": dataID, "group": "DEFAULT_GROUP", "content": "a: [", "tag": "blue"})
 	n.Do(tb, "GET", "/nacos/v1/ns/instance/list", integration.Params{"serviceName": service}, integration.WithoutLogin()) // is refused
 
 	seen.addMetrics(tb, sdkMetrics(tb, source, n))

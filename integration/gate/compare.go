@@ -20,9 +20,15 @@ func (p *packages) incompatible(tb testing.TB, released map[string]string) (out 
 		files := token.NewFileSet()
 		f, err := parser.ParseFile(files, path, text, parser.SkipObjectResolution)
 		require.NoError(tb, err)
-		imports, all := split(f)
+		shared, all := split(f)
 		for name, d := range all {
-			for _, change := range p.compare(files, imports, d, p.lookup(path+"."+name), name) {
+			if !token.IsExported(name) { // apidiff compares such a type through the declarations that use it
+				shared = append(shared, d.decls...)
+				delete(all, name)
+			}
+		}
+		for name, d := range all {
+			for _, change := range p.compare(files, shared, d, p.lookup(path+"."+name), name) {
 				out = append(out, "go "+path+": "+change)
 			}
 		}
@@ -58,7 +64,7 @@ func split(f *ast.File) (imports []ast.Decl, all map[string]declaration) {
 
 // compare checks one declaration against the present object of its name. Comparing whole packages would
 // report a type that has moved and left an alias.
-func (p *packages) compare(files *token.FileSet, imports []ast.Decl, d declaration, present types.Object, name string) (out []string) {
+func (p *packages) compare(files *token.FileSet, shared []ast.Decl, d declaration, present types.Object, name string) (out []string) {
 	if present == nil {
 		return []string{name + ": removed"}
 	}
@@ -71,7 +77,7 @@ func (p *packages) compare(files *token.FileSet, imports []ast.Decl, d declarati
 		}
 	}
 	checker := types.Config{Importer: p, IgnoreFuncBodies: true}
-	released, err := checker.Check("released", files, []*ast.File{{Name: ast.NewIdent("released"), Decls: slices.Concat(imports, d.decls)}}, nil)
+	released, err := checker.Check("released", files, []*ast.File{{Name: ast.NewIdent("released"), Decls: slices.Concat(shared, d.decls)}}, nil)
 	if err != nil { // it names something that is gone
 		return []string{name + ": " + err.Error()}
 	}

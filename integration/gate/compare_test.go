@@ -16,10 +16,15 @@ func tree(t *testing.T, sources map[string]string) *packages {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module m\ngo 1.26\n"), 0o600))
 	for name, text := range sources {
-		require.NoError(t, os.Mkdir(filepath.Join(dir, name), 0o750))
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name, "x.go"), []byte("package "+name+"\n"+text), 0o600))
+		require.NoError(t, os.MkdirAll(filepath.Join(dir, name), 0o750))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name, "x.go"), []byte("package "+filepath.Base(name)+"\n"+text), 0o600))
 	}
 	return loadPackages(t, dir, "m")
+}
+
+func TestLoadPackages_FindsWhatAnotherModuleCanImport(t *testing.T) {
+	p := tree(t, map[string]string{"sdk": `import _ "errors"`, "sdk/deep": "", "sdk/internal/wire": "", "internal": "", "main": "func main() {}"})
+	require.ElementsMatch(t, []string{"m/sdk", "m/sdk/deep"}, p.importable)
 }
 
 func TestIncompatible_NamesBreaksOnly(t *testing.T) {
@@ -30,6 +35,8 @@ func TestIncompatible_NamesBreaksOnly(t *testing.T) {
 			type Client struct{ secret string }
 			func (*Client) Nodes(limit int) []wire.Node { return nil }
 			type Store interface{ Get() string }
+			type source interface{ Read() string }
+			func Load(source) {}
 			type List[T any] struct{ Items []T }
 			func (List[T]) First() (t T) { return }
 			`,
@@ -63,6 +70,7 @@ func TestIncompatible_NamesBreaksOnly(t *testing.T) {
 		"a generic method is gone":       {replace("sdk", "First", "Last"), "First: removed"},
 		"a parameter changes":            {replace("sdk", "limit int", "limit uint"), "(*Client).Nodes: changed"},
 		"an interface grows":             {replace("sdk", "Get() string", "Get() string; Put()"), "Store.Put: added"},
+		"an unexported interface grows":  {replace("sdk", "Read() string", "Read() string; Close()"), "Close: added"},
 		"a named type loses a method":    {replace("wire", "Alive", "Up"), "go m/wire: Node.Alive: removed"},
 		"its constant is gone":           {replace("wire", "Leader", "Chief"), "go m/wire: Leader: removed"},
 		"it cannot be compared any more": {replace("wire", "Name string", "Name string; tags []string"), "comparable"},

@@ -24,7 +24,6 @@ func (p *packages) publicAPI(tb testing.TB, roots ...string) []types.Object {
 		if found[object] || object.Pkg() == nil || !strings.HasPrefix(object.Pkg().Path()+"/", p.module+"/") {
 			return
 		}
-		require.True(tb, object.Exported(), "the public API names %s, which the gate cannot refer to: export it", object)
 		found[object] = true
 		visit(object.Type())
 		if _, ok := object.(*types.TypeName); ok {
@@ -125,14 +124,14 @@ func exportedMethods(t types.Type) (out []*types.Selection) {
 	return out
 }
 
-// declarations returns a Go file without bodies for each package of the objects, by path. Each name has
+// declarations returns a Go file without bodies for each package of the objects, by path. Each exported name has
 // its package, so that a declaration can be checked alone against another version of all the others.
 func declarations(tb testing.TB, objects []types.Object) map[string]string {
 	tb.Helper()
 	files := make(map[*types.Package]*file)
 	for _, object := range objects {
 		if files[object.Pkg()] == nil {
-			files[object.Pkg()] = &file{imports: make(map[string]bool)}
+			files[object.Pkg()] = &file{own: regexp.MustCompile(`\b` + object.Pkg().Name() + `\.(\p{Ll})`), imports: make(map[string]bool)}
 		}
 		files[object.Pkg()].declare(object)
 	}
@@ -148,6 +147,7 @@ func declarations(tb testing.TB, objects []types.Object) map[string]string {
 
 // file collects the declarations of one package.
 type file struct {
+	own     *regexp.Regexp  // the package name before an unexported type
 	imports map[string]bool // quoted
 	body    strings.Builder
 }
@@ -155,10 +155,11 @@ type file struct {
 func (f *file) printf(format string, args ...any) { _, _ = fmt.Fprintf(&f.body, format+"\n", args...) }
 
 func (f *file) text(t types.Type) string {
-	return types.TypeString(t, func(pkg *types.Package) string {
+	text := types.TypeString(t, func(pkg *types.Package) string {
 		f.imports[`"`+pkg.Path()+`"`] = true
 		return pkg.Name()
 	})
+	return f.own.ReplaceAllString(text, "$1")
 }
 
 // generatedName is the name that the compiler gives to a result of a function that ranges over another.
@@ -183,7 +184,11 @@ func (f *file) declare(object types.Object) {
 	case *types.Var:
 		f.printf("\nvar %s %s", name, f.text(t))
 	case *types.Func:
-		f.printf("\nfunc %s%s", name, f.signature(t))
+		body := ""
+		if object.Signature().TypeParams().Len() > 0 { // the type checker requires one
+			body = " {}"
+		}
+		f.printf("\nfunc %s%s%s", name, f.signature(t), body)
 	case *types.TypeName:
 		if alias, ok := t.(*types.Alias); ok {
 			f.printf("\ntype %s = %s", name, f.text(alias.Rhs()))

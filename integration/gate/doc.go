@@ -4,8 +4,11 @@
 //	make gate        compares the tree with the lists in testdata
 //	make gate-lists  writes the lists from the commit integration.LastRelease
 //
-// testdata/go has the Go API: one file of declarations for each package. They are compared by the
-// rules of apidiff. The files are text, because export data depends on the version of Go.
+// make gate also runs the manual of the last release: see package manual.
+//
+// testdata/go has the Go API: one file of declarations for each package that another module can import, and for
+// the internal types that those name. They are compared by the rules of apidiff.
+// The files are text, because export data depends on the version of Go.
 //
 // testdata/interfaces.txt has everything else, one entry on a line. The gate observes the binary and a
 // cluster of it, so it does not depend on how the code is organised:
@@ -19,6 +22,6 @@
 //	encodes   the Go type has this field in JSON; this covers fields that are omitted when empty
 //	metric    a node or the SDK exports it, with this type and label
 //
-// testdata/earlier.txt has entries of the same kinds that only earlier releases show. It is written
-// by hand: add a name there when it becomes hidden, or the next lists will not have it.
+// make gate-lists keeps each entry of earlier releases that the last one still offers, so hidden names remain
+// covered. Where releases conflict, the last one applies.
 package gate

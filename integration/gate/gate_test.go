@@ -13,11 +13,10 @@ import (
 )
 
 const (
-	module      = "rollcall"
-	listFile    = "testdata/interfaces.txt"
-	earlierFile = "testdata/earlier.txt"
-	goFolder    = "testdata/go"
-	heading     = "# What " + integration.LastRelease + " offers. Written by make gate-lists.\n"
+	module   = "rollcall"
+	listFile = "testdata/interfaces.txt"
+	goFolder = "testdata/go"
+	heading  = "# What " + integration.LastRelease + " offers. Written by make gate-lists.\n"
 )
 
 // only skips a test unless a target of the Makefile runs it: it starts processes.
@@ -33,9 +32,9 @@ func TestGate(t *testing.T) {
 	list, err := os.ReadFile(listFile)
 	require.NoError(t, err)
 	require.True(t, strings.HasPrefix(string(list), heading), "the lists are not those of %s: run make gate-lists", integration.LastRelease)
-	want, api := readEntries(t, listFile, earlierFile), readDeclarations(t)
+	want, api := readEntries(t, listFile), readDeclarations(t)
 	const source = "../.."
-	b := &build{program{os.Getenv("ROLLCALL_BINARY"), t.TempDir()}, loadPackages(t, source, module), make(entries)}
+	b := newBuild(t, source, os.Getenv("ROLLCALL_BINARY"), module)
 
 	t.Run("the Go API is kept", func(t *testing.T) { requireKept(t, b.types.incompatible(t, api)) })
 

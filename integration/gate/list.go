@@ -17,17 +17,15 @@ func (e entries) add(words ...string) { e[strings.Join(words, " ")] = true }
 
 func (e entries) sorted() []string { return slices.Sorted(maps.Keys(e)) }
 
-// readEntries returns the entries of all files, without comments.
-func readEntries(tb testing.TB, paths ...string) entries {
+// readEntries returns the entries of a file, without comments.
+func readEntries(tb testing.TB, path string) entries {
 	tb.Helper()
+	text, err := os.ReadFile(path)
+	require.NoError(tb, err)
 	out := make(entries)
-	for _, path := range paths {
-		text, err := os.ReadFile(path)
-		require.NoError(tb, err)
-		for line := range strings.Lines(string(text)) {
-			if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
-				out.add(line)
-			}
+	for line := range strings.Lines(string(text)) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			out.add(line)
 		}
 	}
 	return out
@@ -36,21 +34,27 @@ func readEntries(tb testing.TB, paths ...string) entries {
 // build is a source tree with its binary.
 type build struct {
 	program
-	types *packages
-	seen  entries // what a running cluster has shown
+	types     *packages
+	described entries // the commands and flags in its help
+	seen      entries // what a running cluster has shown
+}
+
+func newBuild(tb testing.TB, source, binary, module string) *build {
+	tb.Helper()
+	p := program{binary, tb.TempDir()}
+	return &build{program: p, types: loadPackages(tb, source, module), described: p.commands(tb), seen: make(entries)}
 }
 
 // missing returns the entries that the build does not offer.
 func (b *build) missing(tb testing.TB, want entries) (out []string) {
 	tb.Helper()
-	described := b.commands(tb)
 	for _, entry := range want.sorted() {
 		var kept bool
 		switch kind, subject, _ := strings.Cut(entry, " "); kind {
 		case "command":
-			kept = described[entry] || b.hasCommand(tb, subject)
+			kept = b.described[entry] || b.hasCommand(tb, subject)
 		case "flag":
-			kept = described[entry] || b.hasFlag(tb, subject)
+			kept = b.described[entry] || b.hasFlag(tb, subject)
 		case "key":
 			kept = b.hasKey(tb, subject)
 		case "variable":

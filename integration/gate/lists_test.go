@@ -20,18 +20,26 @@ import (
 func TestWriteLists(t *testing.T) {
 	only(t, "gate-lists")
 	source, binary := integration.BuildRevision(t, integration.LastRelease)
-	b := &build{program{binary, t.TempDir()}, loadPackages(t, source, module), make(entries)}
+	b := newBuild(t, source, binary, module)
+	objects := b.types.publicAPI(t, b.types.importable...)
+	api := declarations(t, objects)
+	requireKept(t, b.types.incompatible(t, api))
 
 	startCluster(t, b.program, source, b.seen).observe(t, b.seen, func() bool { return false })
-	for _, name := range declaredMetrics(t, source) {
-		sampled := slices.ContainsFunc(b.seen.sorted(), func(entry string) bool { return strings.HasPrefix(entry, "metric "+name+" ") })
-		require.True(t, sampled, "%s has no sample: make startCluster cause one", name)
-	}
+	unsampled := slices.DeleteFunc(declaredMetrics(t, source), func(name string) bool {
+		return slices.ContainsFunc(b.seen.sorted(), func(entry string) bool { return strings.HasPrefix(entry, "metric "+name+" ") })
+	})
+	require.Empty(t, unsampled, "these metrics have no sample: make startCluster cause one")
 
-	list := maps.Clone(b.seen)
-	maps.Copy(list, b.commands(t))
+	// Entries of earlier releases remain if the last one still offers them, perhaps under a hidden name.
+	list := readEntries(t, listFile)
+	for _, entry := range b.missing(t, list) {
+		t.Logf("%s does not offer: %s", integration.LastRelease, entry)
+		delete(list, entry)
+	}
+	maps.Copy(list, b.seen)
+	maps.Copy(list, b.described)
 	maps.Copy(list, b.settings(t))
-	objects := b.types.publicAPI(t, "rollcall/client", "rollcall/client/clienttest", "rollcall/naming", "rollcall/server")
 	// The fields that a benchmark prints depend on its scenario and its results.
 	result := b.types.lookup("rollcall/cmd/rollcall/internal/bench.Result")
 	require.NotNil(t, result, "the type that command bench prints has another name")
@@ -41,8 +49,6 @@ func TestWriteLists(t *testing.T) {
 			list.addEncoding(object)
 		}
 	}
-	api := declarations(t, objects)
-	requireKept(t, b.types.incompatible(t, api))
 	requireKept(t, b.missing(t, list))
 
 	require.NoError(t, os.WriteFile(listFile, []byte(heading+strings.Join(list.sorted(), "\n")+"\n"), 0o600))

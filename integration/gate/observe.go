@@ -44,13 +44,22 @@ func (c *cluster) observe(tb testing.TB, seen entries, complete func() bool) {
 func (c *cluster) addAnswers(tb testing.TB, seen entries) {
 	tb.Helper()
 	n := c.Nodes[0]
+	parameters := map[string]integration.Params{ // of the routes that need some
+		"appconfig/versions": {"dataId": dataID, "group": "DEFAULT_GROUP"},
+		"checks/settings":    {"service": service},
+		"config":             {"dataId": dataID},
+		"config/history":     {"dataId": dataID},
+		"config/listeners":   {"dataId": dataID},
+		"config/release":     {"dataId": dataID, "release": "tag_blue"},
+		"explain":            {"service": service},
+		"graph":              {"service": service},
+		"instances":          {"service": service},
+		"service":            {"service": service},
+		"subscribers":        {"service": service},
+	}
 	for _, entry := range seen.sorted() {
 		if path, ok := strings.CutPrefix(entry, "route GET "); ok && strings.HasPrefix(path, "/rollcall/v1/") && !strings.Contains(path, "{") {
-			var p integration.Params
-			if strings.HasSuffix(path, "/versions") {
-				p = integration.Params{"dataId": dataID, "group": "DEFAULT_GROUP"}
-			}
-			if r := n.Do(tb, "GET", path, p); r.Status == http.StatusOK {
+			if r := n.Do(tb, "GET", path, parameters[strings.TrimPrefix(path, "/rollcall/v1/")]); r.Status == http.StatusOK {
 				seen.addJSON("GET "+path, r.Body)
 			}
 		}
@@ -68,6 +77,9 @@ func (c *cluster) addOutputs(tb testing.TB, seen entries) {
 		"appconfig history": {dataID}, "appconfig list": nil, "auth report": nil, "checks": nil, "instance list": {service},
 		"node list": nil, "node state": nil, "role list": nil, "service list": nil, "snapshot inspect": {c.backup},
 		"snapshot restore": {c.backup, "--dry-run"}, "token list": nil, "user list": nil, "watch": {service},
+		"appconfig gray list": nil, "appconfig listeners": {dataID}, "audit": nil, "checks get": {service}, "clients": nil,
+		"events": nil, "explain": {service}, "graph": {service}, "namespace list": nil, "node compare": nil, "service get": {service},
+		"status": nil, "subscribers": {service}, "switch list": nil, "whoami": nil,
 	} {
 		c.addOutput(tb, seen, command, args...)
 	}

@@ -19,29 +19,36 @@ import (
 // packages has the types of a module and of all that it imports.
 type packages struct {
 	types.Importer
-	module string
+	module     string
+	importable []string // the packages of the module that another module can import
 }
 
 // loadPackages compiles the module in a folder. The importer of the standard library always reads what the
 // compiler of the same version writes.
 func loadPackages(tb testing.TB, source, module string) *packages {
 	tb.Helper()
+	const format = `{{.ImportPath}}|{{if and (not .DepOnly) .GoFiles (ne .Name "main")}}library{{end}}|{{.Export}}`
 	var stderr strings.Builder
-	cmd := exec.CommandContext(tb.Context(), "go", "list", "-e", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", "./...")
+	cmd := exec.CommandContext(tb.Context(), "go", "list", "-e", "-export", "-deps", "-f", format, "./...")
 	cmd.Dir, cmd.Stderr = source, &stderr
 	out, err := cmd.Output()
 	require.NoError(tb, err, "%s", &stderr)
 	files := make(map[string]string)
+	p := &packages{module: module}
 	for line := range strings.Lines(string(out)) {
-		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
-		files[path] = file
+		fields := strings.SplitN(strings.TrimSpace(line), "|", 3)
+		files[fields[0]] = fields[2]
+		if fields[1] == "library" && !slices.Contains(strings.Split(fields[0], "/"), "internal") {
+			p.importable = append(p.importable, fields[0])
+		}
 	}
-	return &packages{module: module, Importer: importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
+	p.Importer = importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
 		if files[path] == "" {
 			return nil, fmt.Errorf("package %s is gone or does not compile", path)
 		}
 		return os.Open(files[path])
-	})}
+	})
+	return p
 }
 
 // lookup returns the object PATH.NAME, or nil.
