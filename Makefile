@@ -151,8 +151,10 @@ test: ## the fast tests of all modules
 	$(call each-module,$(GO) test $(GOTESTFLAGS) ./...)
 
 .PHONY: gate
-gate: build ## fail when a Go identifier, command, setting, route, JSON field or metric of the last release is gone
-	cd integration && ROLLCALL_TEST_GATE=$@ ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -run '^TestGate$$' $(GOTESTFLAGS) ./gate
+gate: export ROLLCALL_TEST_GATE := gate
+gate: RUN = ^TestGate$$
+gate: build $(GOTESTSUM) ## fail when a name of the last release is gone, or a command of its manual has another exit code
+	$(call twice,'./gate ./manual')
 
 .PHONY: gate-lists
 gate-lists: ## after a release: write the lists of the gate from LastRelease in integration/builds.go
@@ -166,11 +168,11 @@ race: ## the packages with goroutines under the race detector
 # $(call twice,packages) runs tests of integration. One that passes only in its second run is listed as
 # FLAKY. More than three failures are not repeated.
 define twice
-@rm -f bin/flaky.txt
+@rm -f bin/flaky-$@.txt
 cd integration && rc=0; ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GOTESTSUM) --format standard-quiet --packages $(1) \
-  --rerun-fails=1 --rerun-fails-max-failures=3 --rerun-fails-report $(CURDIR)/bin/flaky.txt \
+  --rerun-fails=1 --rerun-fails-max-failures=3 --rerun-fails-report $(CURDIR)/bin/flaky-$@.txt \
   -- -count=1 -timeout 20m -run '$(RUN)' $(GOTESTFLAGS) || rc=$$?; \
-  touch ../bin/flaky.txt; sed -i -n 's|^[^.]*\.\([^/]*\): .* runs, 1 failures$$|FLAKY \1|p' ../bin/flaky.txt; cat ../bin/flaky.txt; exit $$rc
+  touch ../bin/flaky-$@.txt; sed -i -n 's|^[^.]*\.\([^/]*\): .* runs, 1 failures$$|FLAKY \1|p' ../bin/flaky-$@.txt; cat ../bin/flaky-$@.txt; exit $$rc
 endef
 
 .PHONY: test-cluster

@@ -25,6 +25,7 @@ const applicationName = "sdk-application"
 
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) != applicationName {
+		_ = flag.Set("test.parallel", "6") // pages wait most of the time; the command line may say otherwise
 		m.Run()
 		return
 	}

@@ -26,4 +26,13 @@
 // testdata/prelude.sh has functions for run, such as node and cluster. A page may have more in
 // testdata/<page>.sh. The function application starts a program with the Go SDK.
 // $REPOSITORY is the root of the checkout.
+//
+// # The last release
+//
+// make gate runs the pages of integration.LastRelease, with the functions of that release, in two setups:
+//
+//	binary  every command is the present binary
+//	client  "rollcall server" is the present binary, and every other command is that of the release
+//
+// It compares only exit codes. testdata/corrected.txt lists the codes that have changed on purpose.
 package manual

@@ -32,30 +32,53 @@ func TestManual(t *testing.T) {
 	require.FileExists(t, binary, "ROLLCALL_BINARY")
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
-	pages, err := filepath.Glob(root + "/docs/*.md")
-	require.NoError(t, err)
-	readmes, err := filepath.Glob(root + "/README*.md")
-	require.NoError(t, err)
-	for _, path := range append(readmes, pages...) {
-		name := strings.TrimPrefix(strings.TrimPrefix(path, root+"/"), "docs/")
-		if path == root+"/docs/README.md" {
-			name = "index.md"
-		}
+	for name, path := range pages(t, root) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			text, err := os.ReadFile(path)
-			require.NoError(t, err)
-			steps, err := parse(t.Context(), string(text))
-			require.NoError(t, err)
-			sh := startShell(t, binary, root)
-			own := filepath.Join(root, "integration", "manual", "testdata", strings.TrimSuffix(name, "md")+"sh")
-			sh.do(t, step{command: fmt.Sprintf(`ip link set lo up && hostname n1 &&
-				. "$REPOSITORY/integration/manual/testdata/prelude.sh" && if [ -e %q ]; then . %[1]q; fi`, own)})
-			for _, s := range steps {
+			sh := startPage(t, binary, root, name)
+			for _, s := range readSteps(t, path) {
 				sh.do(t, s)
 			}
 		})
 	}
+}
+
+// pages returns the paths of the pages in a source tree, by name.
+func pages(t *testing.T, root string) map[string]string {
+	t.Helper()
+	docs, err := filepath.Glob(root + "/docs/*.md")
+	require.NoError(t, err)
+	require.NotEmpty(t, docs)
+	readmes, err := filepath.Glob(root + "/README*.md")
+	require.NoError(t, err)
+	out := make(map[string]string)
+	for _, path := range append(readmes, docs...) {
+		name := filepath.Base(path)
+		if path == root+"/docs/README.md" {
+			name = "index.md"
+		}
+		out[name] = path
+	}
+	return out
+}
+
+func readSteps(t *testing.T, path string) []step {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	steps, err := parse(t.Context(), string(text))
+	require.NoError(t, err)
+	return steps
+}
+
+// startPage starts a shell with the functions that the source tree has for a page.
+func startPage(t *testing.T, binary, root, name string) *shell {
+	t.Helper()
+	sh := startShell(t, binary, root)
+	own := filepath.Join(root, "integration", "manual", "testdata", strings.TrimSuffix(name, "md")+"sh")
+	sh.do(t, step{command: fmt.Sprintf(`ip link set lo up && hostname n1 &&
+		. "$REPOSITORY/integration/manual/testdata/prelude.sh" && if [ -e %q ]; then . %[1]q; fi`, own)})
+	return sh
 }
 
 // shell is the bash of one page.
@@ -98,14 +121,11 @@ func (sh *shell) do(t *testing.T, s step) {
 	t.Helper()
 	deadline := patience()
 	status, path := sh.run(t, s, deadline)
-	if s.mode == "background" {
-		s.output = append(s.output, "…")
-	}
 	for {
 		got, err := os.ReadFile(path)
 		require.NoError(t, err)
 		report := fmt.Sprintf("line %d: %s\nexit status %s, output:\n%s", s.line, s.command, status, got)
-		if status == strconv.Itoa(s.status) && (!s.compare || matches(s.output, string(got))) {
+		if status == strconv.Itoa(s.status) && s.accepts(string(got)) {
 			t.Log(report)
 			return
 		}

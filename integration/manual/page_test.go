@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -20,6 +21,18 @@ type step struct {
 	compare bool     // output is all that it prints
 	output  []string // lines
 	mode    string   // empty, background or eventually
+
+	alternatives [][]string // to output
+}
+
+// accepts reports whether a command has printed what the step expects. One in the background may print more.
+func (s step) accepts(got string) bool {
+	return !s.compare || slices.ContainsFunc(append([][]string{s.output}, s.alternatives...), func(want []string) bool {
+		if s.mode == "background" {
+			want = append(slices.Clip(want), "…")
+		}
+		return matches(want, got)
+	})
 }
 
 var (
