@@ -34,6 +34,8 @@ PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 win
 # The race detector links C.
 RACE := CGO_ENABLED=1 $(GO)
 RACE_PACKAGES := ./client ./consistency ./consistency/peernet ./distro ./internal/work ./push ./raftstore ./server/...
+# Tests without concurrency, which the race detector leaves out.
+RACE_SKIP := BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate|^Test(Limit|Page|Publication)_|InSteps
 
 UI := server/internal/console/ui
 
@@ -160,10 +162,22 @@ gate: build $(GOTESTSUM) ## fail when a name of the last release is gone, or a c
 gate-lists: ## after a release: write the lists of the gate from LastRelease in integration/builds.go
 	cd integration && ROLLCALL_TEST_GATE=$@ $(GO) test -count=1 -run '^TestWriteLists$$' $(GOTESTFLAGS) ./gate
 
-# Tests without concurrency are left out.
 .PHONY: race
 race: ## the packages with goroutines under the race detector
-	$(RACE) test -race -vet=off -skip 'BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate|^Test(Limit|Page|Publication)_|InSteps' $(GOTESTFLAGS) $(RACE_PACKAGES)
+	$(RACE) test -race -vet=off -skip '$(RACE_SKIP)' $(GOTESTFLAGS) $(RACE_PACKAGES)
+
+# server/access runs whole, because it hashes passwords with a lower cost under the race detector.
+.PHONY: test-rest
+test-rest: ## the part of `make test` that neither `make race` nor `make test-cluster` runs
+	@raced=$$($(GO) list $(RACE_PACKAGES) | grep -vx rollcall/server/access); rc=0; \
+	  $(GO) test $(GOTESTFLAGS) $$($(GO) list ./... | grep -vxF "$$raced") || rc=1; \
+	  $(GO) test -run '$(RACE_SKIP)' $(GOTESTFLAGS) $$raced || rc=1; \
+	  (cd $(UI) && $(GO) test $(GOTESTFLAGS) ./...) || rc=1; exit $$rc
+
+.PHONY: compile-tests
+compile-tests: ## fill the build cache for `make test` and `make race`
+	$(GO) list -test -export ./... >/dev/null
+	$(RACE) list -race -test -export $(RACE_PACKAGES) >/dev/null
 
 # $(call twice,packages) runs tests of integration. One that passes only in its second run is listed as
 # FLAKY. More than three failures are not repeated.
