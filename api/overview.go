@@ -4,11 +4,13 @@ import "time"
 
 // Overview is the answer to GET /rollcall/v1/overview.
 type Overview struct {
-	Summary string `json:"summary"` // one sentence
+	Summary string `json:"summary"` // for people
 	// Safe reports that no problem has the severity failing or degraded: maintenance may go on with the next node.
 	Safe     bool      `json:"safe"`
 	MayFail  int       `json:"mayFail"`  // further voting nodes that may fail before the quorum is lost
 	Problems []Problem `json:"problems"` // worst first
+	// Notices have the severity notice. They are not problems, and do not change the exit code of `rollcall status`.
+	Notices []Problem `json:"notices,omitempty"`
 
 	Counts Counts      `json:"counts"`
 	Nodes  []NodeState `json:"nodes"`
@@ -42,7 +44,7 @@ type Problem struct {
 	Namespace string    `json:"namespace,omitempty"`
 	Group     string    `json:"group,omitempty"`
 	Service   string    `json:"service,omitempty"`
-	Count     int       `json:"count,omitempty"` // of affected instances, checks or further services
+	Count     int       `json:"count,omitempty"` // of affected instances, callers, checks, nodes or further services
 	Since     time.Time `json:"since,omitzero"`
 }
 

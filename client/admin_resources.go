@@ -85,6 +85,13 @@ func (c *Admin) DeleteService(ctx context.Context, svc api.ServiceName) error {
 	return err
 }
 
+// DismissOutage ends the problem [api.ProblemNoInstances] of a retired service. It is reported again after the service
+// has had an instance in traffic.
+func (c *Admin) DismissOutage(ctx context.Context, svc api.ServiceName) error {
+	_, err := callAPI[struct{}](ctx, c, http.MethodPost, "service/dismiss", svc, nil)
+	return err
+}
+
 // CheckSettings returns the check settings of one or all clusters of a service.
 func (c *Admin) CheckSettings(ctx context.Context, name api.ClusterName) (api.List[api.CheckSettings], error) {
 	return callAPI[api.List[api.CheckSettings]](ctx, c, http.MethodGet, "checks/settings", name, nil)

@@ -225,19 +225,22 @@ func (l *serviceList) table(w io.Writer, list *listedServices) {
 		}
 		printf(w, "%s\n", cells[len(cells)-1])
 	}
-	row("NAMESPACE", []string{"DISABLED"}, "SERVICE", "GROUP", "HEALTHY", "SUBSCRIBERS", "STATE", "CHANGED")
+	row("NAMESPACE", []string{"DISABLED", "IN-TRAFFIC"}, "SERVICE", "GROUP", "HEALTHY", "SUBSCRIBERS", "STATE", "CHANGED")
 	for _, s := range list.Items {
-		healthy, subscribers, state, changed, disabled := "-", "-", "-", "-", "-"
+		healthy, subscribers, state, changed, disabled, inTraffic := "-", "-", "-", "-", "-", "-"
 		if !list.namesOnly {
 			healthy = fmt.Sprintf("%d/%d", s.Healthy, s.Instances)
 		}
 		if list.Counts != nil {
 			subscribers, state, disabled = strconv.Itoa(s.Subscribers), cmp.Or(strings.Join(s.States, ","), "ok"), strconv.Itoa(s.Disabled)
 		}
+		if s.InTraffic != nil {
+			inTraffic = strconv.Itoa(*s.InTraffic)
+		}
 		if !s.Changed.IsZero() {
 			changed = age(time.Since(s.Changed))
 		}
-		row(s.Namespace, []string{disabled}, s.Service, s.Group, healthy, subscribers, state, changed)
+		row(s.Namespace, []string{disabled, inTraffic}, s.Service, s.Group, healthy, subscribers, state, changed)
 	}
 	if len(list.Items) < list.Total {
 		printf(w, "(%d of %d; --page and --size show more)\n", len(list.Items), list.Total)

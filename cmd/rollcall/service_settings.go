@@ -14,7 +14,7 @@ import (
 
 // serviceCommands returns the commands for one service.
 func serviceCommands(t *tool) []*cobra.Command {
-	commands := []*cobra.Command{newServiceGet(t), newServiceSet(t), newServiceDelete(t)}
+	commands := []*cobra.Command{newServiceGet(t), newServiceSet(t), newServiceDelete(t), newServiceDismiss(t)}
 	for _, c := range commands {
 		c.Args, c.ValidArgsFunction = cobra.ExactArgs(1), t.completeServices
 	}
@@ -120,6 +120,27 @@ func newServiceDelete(t *tool) *cobra.Command {
 	}
 	t.yesFlag(c)
 	return c
+}
+
+func newServiceDismiss(t *tool) *cobra.Command {
+	return &cobra.Command{
+		Use:   "dismiss SERVICE",
+		Short: "Stop reporting that a retired service has callers and no instance",
+		Long: `End the problem no-instances of a service that was retired on purpose, in the status and in the metric.
+If the service has an instance in traffic again and loses it, that is reported.`,
+		Example: `  rollcall service dismiss orders
+  rollcall service dismiss orders --namespace test`,
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, svc, err := t.ask(args[0])
+			if err != nil {
+				return err
+			}
+			if err := cl.DismissOutage(c.Context(), serviceNameOf(svc)); err != nil {
+				return err
+			}
+			return t.confirm(c, "dismissed the outage of "+svc.Grouped(), nil)
+		},
+	}
 }
 
 func (t *tool) printServiceSettings(c *cobra.Command, s api.Service) error {

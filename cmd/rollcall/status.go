@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,7 +29,7 @@ func newStatus() *cobra.Command {
 		Short: "Is everything all right? Show problems with their remedies, and what uses the most memory",
 		Long: `Show the problems of the cluster and its services, worst first, each with its remedy. Below them are
 the nodes, how many more of them may fail, and the namespaces and services that use the most memory.
-The command needs no quorum. The exit code is 1 if there is a problem.
+The command needs no quorum. The exit code is 1 if there is a problem; a notice leaves it at 0.
 
 With --wait it returns as soon as the cluster is safe: every member is up, ready, up to date and has
 its vote. Then the exit code is 0, also with warnings such as unhealthy instances or mixed versions.
@@ -134,10 +135,11 @@ func (t *tool) printStatus(c *cobra.Command, s status) error {
 	codes := namesOf(s.Problems, func(p api.Problem) string { return string(p.Code) })
 	return t.printList(c, s.Overview, codes, func(w io.Writer) {
 		printf(w, "%s\n", s.Summary)
-		if len(s.Problems) > 0 {
+		listed := slices.Concat(s.Problems, s.Notices)
+		if len(listed) > 0 {
 			printf(w, "\n")
 		}
-		for _, p := range s.Problems {
+		for _, p := range listed {
 			printf(w, "%s\t%s\t%s\n\t\t-> %s\n", p.Severity, p.Code, p.Text, p.Remedy)
 		}
 		t.statusNodes(w, s.Overview)

@@ -244,23 +244,26 @@ func (x *index) review() {
 
 // summary describes the effective instances of a service.
 type summary struct {
-	instances, healthy, disabled int
-	states                       states // of shownStates
+	instances, healthy, disabled, inTraffic int
+	states                                  states // of shownStates
 }
 
 func summarize(s *naming.Service) summary {
 	out := summary{instances: len(s.Instances)}
+	protected := s.Settings != nil && naming.Filter{}.View(s).ReachedProtection
 	for _, i := range s.Effective() {
 		if i.Healthy {
 			out.healthy++
 		}
 		if !i.Enabled {
 			out.disabled++
+		} else if i.Weight > 0 && (i.Healthy || protected) {
+			out.inTraffic++
 		}
 		out.states = out.states.with(stateOverridden, s.Overrides[i.Key()] != nil)
 	}
 	out.states = out.states.with(stateUnhealthy, out.healthy < out.instances).with(stateEmpty, out.instances == 0).
-		with(stateProtected, s.Settings != nil && naming.Filter{}.View(s).ReachedProtection)
+		with(stateProtected, protected)
 	return out
 }
 

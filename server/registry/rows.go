@@ -95,7 +95,9 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 func (q *ServiceQuery) rank(e entry) int64 {
 	switch q.Sort {
 	case api.SortUnhealthy:
-		return int64(e.unhealthy)
+		if e.unhealthy > 0 {
+			return int64(e.unhealthy)<<32 - int64(e.instances) // 1 of 1 precedes 1 of 2
+		}
 	case api.SortInstances:
 		return int64(e.instances)
 	case api.SortSubscribers:
@@ -122,6 +124,7 @@ func (r *Registry) ServiceRow(k naming.ServiceKey) api.ServiceRow {
 	found := summarize(&s)
 	row := api.ServiceRow{
 		ServiceName: serviceName(k), Instances: found.instances, Healthy: found.healthy, Disabled: found.disabled, States: []string{},
+		InTraffic: new(found.inTraffic),
 	}
 	if e := r.index.get(k); e.changed != 0 {
 		row.Changed = time.Unix(0, e.changed).UTC().Truncate(time.Millisecond)

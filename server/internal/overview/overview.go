@@ -3,23 +3,25 @@
 // A report needs no quorum: it reads this node's replicas, and asks the other nodes directly. Package
 // verdict judges the nodes. This package adds the problems of applications, which are only warnings.
 //
-// The package stores nothing. A report runs a few goroutines until it returns.
+// The package stores nothing; package outage remembers the services that have lost their instances.
+// A report runs a few goroutines until it returns.
 package overview
 
 import (
 	"context"
 	"math"
 	"slices"
-	"sync"
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/panics"
 	"rollcall/internal/verdict"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/checks"
 	"rollcall/server/internal/dnsapi"
 	"rollcall/server/internal/fanout"
+	"rollcall/server/internal/outage"
 	"rollcall/server/registry"
 )
 
@@ -36,6 +38,7 @@ type Reporter struct {
 	registry *registry.Registry
 	configs  *appconfig.Store
 	nodes    Nodes
+	outages  *outage.Tracker
 	shares   fanout.Question[struct{}, share]
 	switches fanout.Question[struct{}, map[string]string]
 	self     string
@@ -48,12 +51,18 @@ type share struct {
 	Recovering    bool              // it shows no lists until clients had time to register again
 	Switches      map[string]string // its local values
 	DNS           dnsapi.Troubles
+	Outages       []outage.Report
+	Observes      bool // it runs with --auth observe
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
-func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, dns func() dnsapi.Troubles, questions *fanout.Nodes) *Reporter {
-	return &Reporter{r, configs, nodes, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
-		return share{r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns()}, nil
+func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, dns func() dnsapi.Troubles,
+	outages *outage.Tracker, observes bool, questions *fanout.Nodes,
+) *Reporter {
+	return &Reporter{r, configs, nodes, outages, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
+		return share{
+			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), observes,
+		}, nil
 	}), fanout.Register(questions, "switches", func(context.Context, struct{}) (map[string]string, error) {
 		return localSwitches(r), nil
 	}), questions.Self()}
@@ -62,7 +71,7 @@ func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *c
 // Report returns the overview. It names and counts only visible services; nil: all.
 func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) bool) api.Overview {
 	var nodes []api.NodeState
-	var survey sync.WaitGroup
+	var survey panics.WaitGroup
 	survey.Go(func() { nodes = r.nodes.Survey(ctx) })
 	shares, missing := r.shares.AskAll(ctx, fanout.Timeout, struct{}{})
 	survey.Wait()
@@ -76,10 +85,11 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 		}
 	}
 	o := verdict.Overview(nodes, slices.Concat(
-		stoppingSwitches(r.registry.SharedSwitches()),
+		outageProblems(shares, visible), incompleteProblems(missing, nodes), stoppingSwitches(r.registry.SharedSwitches()),
 		limitProblems(r.nearLimits()), historyProblems(r.configs), r.healthProblems(visible), checkProblems(troubles, visible),
 		r.drainProblems(visible, time.Now()), dnsProblems(shares, visible), switchProblems(shares),
 	))
+	addNotices(&o, shares)
 	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)
 	for _, n := range namespaces {
 		o.Counts.Services += n.Services

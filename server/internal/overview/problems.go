@@ -114,7 +114,7 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) []api.Pr
 			"repair the instances; "+command("explain", k)+" shows the causes"))
 	}
 	protected = shorten(protected, page.Total, "protected services", "`rollcall service list --state protected` shows them")
-	page = r.registry.Services(registry.ServiceQuery{State: api.ServiceUnhealthy, Visible: visible, Size: 2 * maxNamed})
+	page = r.registry.Services(registry.ServiceQuery{State: api.ServiceUnhealthy, Sort: api.SortUnhealthy, Visible: visible, Size: 2 * maxNamed})
 	for _, s := range page.Rows {
 		k := keyOf(s.ServiceName)
 		if slices.ContainsFunc(protected, func(p api.Problem) bool {
@@ -126,7 +126,6 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) []api.Pr
 		unhealthy = append(unhealthy, about(api.ProblemUnhealthy, k, s.Instances-s.Healthy,
 			fmt.Sprintf("%d of %d instances are unhealthy", s.Instances-s.Healthy, s.Instances), command("explain", k)+" shows the causes"))
 	}
-	slices.SortStableFunc(unhealthy, func(a, b api.Problem) int { return cmp.Compare(b.Count, a.Count) })
 	return append(protected, shorten(unhealthy, page.Total, "services with unhealthy instances", "`rollcall service list --state unhealthy` shows them")...)
 }
 

@@ -10,6 +10,8 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/checks"
+	"rollcall/server/internal/fanout"
+	"rollcall/server/internal/outage"
 )
 
 func TestOldDrains_CountRegisteredInstancesWithoutAnEnd(t *testing.T) {
@@ -42,4 +44,27 @@ func TestCheckProblems_AreSummedFilteredAndBounded(t *testing.T) {
 	require.Equal(t, "db1", problems[0].Service)
 	require.Equal(t, 2, problems[0].Count)
 	require.Equal(t, "services with checks that are unreachable: 3 more", problems[maxNamed].Text)
+}
+
+func TestOutageProblems_AreFilteredAndBounded(t *testing.T) {
+	var s share
+	for n := range 14 {
+		r := outage.Report{Callers: []uint64{1, 2}}
+		r.Loss.Service.Name = fmt.Sprint("db", n)
+		s.Outages = append(s.Outages, r)
+	}
+	problems := outageProblems([]fanout.Answer[share]{{Node: "n1", Value: s}}, func(k naming.ServiceKey) bool { return k.Name != "db0" })
+	require.Len(t, problems, maxNamed+1)
+	require.Equal(t, "db1", problems[0].Service)
+	require.Equal(t, 2, problems[0].Count)
+	require.Equal(t, 3, problems[maxNamed].Count)
+}
+
+func TestIncompleteProblems_ListNodesThatAreNotKnownToBeDown(t *testing.T) {
+	nodes := []api.NodeState{{Name: "up", Alive: true, Role: "follower"}, {Name: "down"}}
+	require.Empty(t, incompleteProblems([]string{"down"}, nodes))
+	problems := incompleteProblems([]string{"down", "unlisted", "up"}, nodes)
+	require.Len(t, problems, 1)
+	require.Equal(t, api.SeverityWarning, problems[0].Severity, "status --wait must succeed beside legacy nodes")
+	require.Contains(t, problems[0].Text, "no report from unlisted, up:")
 }

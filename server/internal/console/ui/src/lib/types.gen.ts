@@ -57,6 +57,7 @@ export interface Routes {
   'POST instances': { query: { namespace?: string; group?: string; service?: string }; body: Partial<Registration>; result: InstanceResult }
   'POST instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string; settle?: string; for?: string; reason?: string }; body: undefined; result: DrainResult }
   'POST namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
+  'POST service/dismiss': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: undefined }
   'POST session': { query: {  }; body: Partial<Login>; result: Session }
   'PUT appconfig/syntax': { query: { namespace?: string }; body: Partial<SyntaxChange>; result: SyntaxSetting }
   'PUT config/release': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigReleaseChange>; result: ConfigReleaseChanged }
@@ -941,6 +942,7 @@ export interface Overview {
   safe: boolean
   mayFail: number
   problems: Array<Problem> | null
+  notices?: Array<Problem>
   counts: Counts
   nodes: Array<NodeState> | null
   namespaces: Array<Namespace> | null
@@ -1127,6 +1129,7 @@ export interface ServiceRow {
   disabled: number
   subscribers: number
   states: Array<string> | null
+  inTraffic?: number
   changed: string
 }
 

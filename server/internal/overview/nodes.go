@@ -1,0 +1,48 @@
+package overview
+
+import (
+	"slices"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/server/internal/fanout"
+)
+
+// incompleteProblems warns of the nodes that did not send their share, unless they are reported as down.
+func incompleteProblems(missing []string, nodes []api.NodeState) []api.Problem {
+	missing = slices.DeleteFunc(slices.Clone(missing), func(name string) bool {
+		return slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Name == name && !n.Answers() })
+	})
+	if len(missing) == 0 {
+		return nil
+	}
+	return []api.Problem{{
+		Code: api.ProblemIncomplete, Severity: api.SeverityWarning, Count: len(missing),
+		Text:   "no report from " + strings.Join(missing, ", ") + ": problems of the subscribers and health checks there are unknown",
+		Remedy: "run `rollcall status` again; if this remains, check the load, the peer port and the version of these nodes",
+	}}
+}
+
+// addNotices adds the notices to an overview, and to its summary.
+func addNotices(o *api.Overview, shares []fanout.Answer[share]) {
+	var observing []string
+	for _, s := range shares {
+		if s.Value.Observes {
+			observing = append(observing, s.Node)
+		}
+	}
+	if len(observing) == 0 {
+		return
+	}
+	text := "--auth observe is set on " + strings.Join(observing, ", ")
+	o.Notices = append(o.Notices, api.Problem{
+		Code: api.ProblemAuthObserve, Severity: api.SeverityNotice, Count: len(observing),
+		Text:   text + ": every request is served without a permission check, also those of administrators",
+		Remedy: "when `rollcall auth report` shows no new requests, restart these nodes without `--auth observe`",
+	})
+	if len(o.Problems) == 0 {
+		o.Summary = "There are no problems, but " + text + "."
+	} else {
+		o.Summary += " Note that " + text + "."
+	}
+}
