@@ -53,6 +53,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lacks the secret of stored data."
           description: "Add that secret to the secret file. `rollcall status` names it. See docs/monitoring.md#rollcallundecryptable."
+      - alert: RollcallServiceWithoutInstances
+        expr: max by (job) (rollcall_services_without_instances{job=~"rollcall.*"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A service of {{ $labels.job }} has callers and no instance in traffic."
+          description: "`rollcall status` shows the service and the cause. See docs/monitoring.md#rollcallservicewithoutinstances."
       - alert: RollcallFollowerLags
         expr: rollcall_raft_peer_lag_seconds{job=~"rollcall.*"} > 5
         for: 2m

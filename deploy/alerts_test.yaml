@@ -108,6 +108,21 @@ tests:
             exp_annotations:
               summary: "n1 lacks the secret of stored data."
               description: "Add that secret to the secret file. `rollcall status` names it. See docs/monitoring.md#rollcallundecryptable."
+  - name: "ServiceWithoutInstances: callers that move to another node keep it firing"
+    interval: 1m
+    input_series:
+      - {series: 'rollcall_services_without_instances{job="rollcall", instance="n1"}', values: 1x9 0x10}
+      - {series: 'rollcall_services_without_instances{job="rollcall", instance="n2"}', values: 0x9 1x10}
+      - {series: 'rollcall_services_without_instances{job="rollcall-test", instance="n1"}', values: 0x9 1 0x9}
+    alert_rule_test:
+      - {alertname: RollcallServiceWithoutInstances, eval_time: 0m, exp_alerts: []}
+      - alertname: RollcallServiceWithoutInstances
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: rollcall}
+            exp_annotations:
+              summary: "A service of rollcall has callers and no instance in traffic."
+              description: "`rollcall status` shows the service and the cause. See docs/monitoring.md#rollcallservicewithoutinstances."
   - name: "FollowerLags: 5 s do not fire"
     interval: 1m
     input_series:
