@@ -11,12 +11,13 @@ import { may, useOutdated } from '../../lib/session'
 import type { Overview } from '../../lib/types.gen'
 import { EventList } from '../events/list'
 import { NoServices } from '../services/services'
-import { ProblemNotice } from './problems'
+import { ProblemNotice, toneOf } from './problems'
 import { Trend } from './trend'
 
 const t = messages({
   title: ['Overview', '概览'],
   fine: ['Everything is all right', '一切正常'],
+  notices: [(n: number) => `No problems, but ${plural(n, 'notice', 'notices')}`, (n) => `没有问题，但有 ${n} 条提示`],
   unknown: ['The present state is unknown', '当前状态未知'],
   problems: [(n: number) => `${plural(n, 'problem needs', 'problems need')} attention`, (n) => `${n} 个问题需要处理`],
   services: ['Services', '服务'],
@@ -59,15 +60,16 @@ export function OverviewPage() {
 
 function Problems({ of: report }: { of: Overview }) {
   const problems = report.problems ?? []
+  const notices = report.notices ?? []
+  const listed = [...problems, ...notices]
   const outdated = useOutdated()
+  const summary = problems.length ? t.problems(problems.length) : notices.length ? t.notices(notices.length) : t.fine
   return (
     <div class="stack problems">
       <p class="verdict" role="status">
-        <Status tone={outdated ? 'idle' : !report.safe ? 'bad' : problems.length ? 'warn' : 'good'}>
-          {outdated ? t.unknown : problems.length ? t.problems(problems.length) : t.fine}
-        </Status>
+        <Status tone={outdated ? 'idle' : listed[0] ? toneOf(listed[0]) : 'good'}>{outdated ? t.unknown : summary}</Status>
       </p>
-      {problems.map((p) => (
+      {listed.map((p) => (
         <ProblemNotice key={[p.code, p.node, p.namespace, p.group, p.service].join()} of={p} linked />
       ))}
     </div>

@@ -25,7 +25,7 @@ const t = messages({
   empty: ['Empty', '无实例'],
   protected: ['Protected', '保护中'],
   overridden: ['Changed by hand', '人工修改'],
-  healthy: ['Healthy', '健康实例'],
+  sick: [(n: string) => `${n} unhealthy`, (n) => `${n} 个不健康`],
   callers: ['Callers', '调用方'],
   changed: ['Changed', '最近变更'],
   none: ['No services yet', '还没有服务'],
@@ -94,9 +94,9 @@ export function ServicesPage() {
                     ),
                   },
                   {
-                    title: t.healthy,
+                    title: words.inTraffic,
                     cell: (s) => <Health of={s} />,
-                    watch: (s) => `${s.healthy}/${s.instances}`,
+                    watch: (s) => `${s.inTraffic}/${s.healthy}/${s.instances}`,
                     sort: sortBy('unhealthy'),
                   },
                   {
@@ -133,11 +133,12 @@ export function NoServices() {
   return <Empty title={t.none}>{mayWrite(first) && <HowToRegister service={first} />}</Empty>
 }
 
-function Health({ of: { healthy, instances, states } }: { of: ServiceRow }) {
-  const tone = !instances ? 'idle' : !healthy ? 'bad' : healthy < instances ? 'warn' : 'good'
+function Health({ of: { healthy, inTraffic = healthy, instances, subscribers, states } }: { of: ServiceRow }) {
+  const tone = !instances && !subscribers ? 'idle' : !inTraffic ? 'bad' : healthy < instances ? 'warn' : 'good'
   return (
     <span class="row">
-      <Status tone={tone}>{instances ? `${number(healthy)} / ${number(instances)}` : t.empty}</Status>
+      <Status tone={tone}>{instances ? `${number(inTraffic)} / ${number(instances)}` : t.empty}</Status>
+      {healthy < instances && <Badge tone="warn">{t.sick(number(instances - healthy))}</Badge>}
       {states?.includes('protected') && <Badge tone="warn">{t.protected}</Badge>}
       {states?.includes('overridden') && <Badge tone="info">{t.overridden}</Badge>}
     </span>
