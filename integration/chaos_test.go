@@ -175,18 +175,22 @@ func (c *chaos) equip(t *testing.T) (options []Option) {
 	return options
 }
 
+// testSeed returns ROLLCALL_TEST_SEED or a new seed, and logs it.
+func testSeed(t *testing.T) uint64 {
+	t.Helper()
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("ROLLCALL_TEST_SEED"), strconv.FormatInt(time.Now().UnixNano(), 10)), 10, 64)
+	require.NoError(t, err)
+	t.Logf("seed %d: repeat with ROLLCALL_TEST_SEED=%d", seed, seed)
+	return seed
+}
+
 // TestChaos makes faults for ROLLCALL_TEST_CHAOS. ROLLCALL_TEST_SEED repeats the choices
 // of a run, but not their exact timing.
 func TestChaos(t *testing.T) {
 	long(t)
 	d, err := time.ParseDuration(cmp.Or(os.Getenv("ROLLCALL_TEST_CHAOS"), "10m"))
 	require.NoError(t, err)
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("ROLLCALL_TEST_SEED"); text != "" {
-		seed, err = strconv.ParseUint(text, 10, 64)
-		require.NoError(t, err)
-	}
-	t.Logf("seed %d: repeat with ROLLCALL_TEST_SEED=%d", seed, seed)
+	seed := testSeed(t)
 	c := &chaos{random: rand.New(rand.NewPCG(seed, 1)), started: make(map[string]int)}
 	c.Cluster = StartCluster(t, 3, c.equip(t)...)
 	w := c.startWriters(t)

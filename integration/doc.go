@@ -5,6 +5,7 @@
 // clients, which can also send invalid requests. [Fleet] is a group of clients that behave
 // like SDKs. [Network] gives each node a host of its own in a network namespace.
 // [Cluster.Check] requires that all nodes agree and that no acknowledged write is lost.
+// TestClaims makes faults, and verifies each success of a wait or of status against clients.
 //
 // # What runs where
 //
@@ -35,7 +36,7 @@
 //	ROLLCALL_TEST_CHAOS     duration of TestChaos (10m)
 //	ROLLCALL_TEST_OUTAGES   number of outages in TestChecks_MassOutage (2)
 //	ROLLCALL_TEST_ETCD      client addresses of three etcd members for BenchmarkPersistent_BesideEtcd
-//	ROLLCALL_TEST_SEED      repeats the choices of a TestChaos
+//	ROLLCALL_TEST_SEED      repeats the choices of a TestChaos or TestClaims
 //
 // Goroutines: one per process that waits for its exit, and one per [Conn] that reads its
 // stream.

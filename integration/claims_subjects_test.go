@@ -1,0 +1,290 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	claimClock = "15:04:05.000"
+	// claimedIP is the address of all instances. Claim number n of a service drains port n.
+	claimedIP = "127.1.0.1"
+	// drainable is the number of instances that a service has for its claims.
+	drainable = 150
+)
+
+// claimSubject is a service or a configuration, with its clients. Its claims are numbered, and made one at a time.
+type claimSubject struct {
+	command   string // drain, set, apply or status
+	name      string
+	dir       string // has the file of a configuration
+	witnesses []*witness
+	random    *rand.Rand
+	number    int
+	proved    atomic.Int64 // start of the last successful claim, in Unix nanoseconds
+	last      atomic.Value // the text of the last claim
+}
+
+func (s *claimSubject) isConfig() bool { return s.command == "set" || s.command == "apply" }
+
+// outdated reports whether a client holds what the present claim says that nobody holds.
+func (s *claimSubject) outdated(held []int) bool {
+	if s.isConfig() {
+		return held[0] < s.number
+	}
+	return slices.Contains(held, s.number)
+}
+
+func (s *claimSubject) instance(port int) Params {
+	return Service{Name: s.name}.at(claimedIP, port).With(Params{"ephemeral": "false"})
+}
+
+// addSubject creates a subject with two clients at each node, and waits until they hold it.
+func (c *claimChecker) addSubject(t *testing.T, command string) *claimSubject {
+	t.Helper()
+	c.subjects++
+	s := &claimSubject{command: command, name: fmt.Sprint(command, "-", c.subjects), dir: t.TempDir()}
+	s.random = rand.New(rand.NewPCG(c.random.Uint64(), 0))
+	want := []int{0}
+	if s.isConfig() {
+		s.name += ".yaml"
+		c.Nodes[0].RequireTool(t, "appconfig", "set", s.name, s.writeFile(t))
+	} else {
+		want = []int{drainable + 1} // is never drained by a claim
+		for port := drainable; port > 0 && command == "drain"; port-- {
+			want = slices.Insert(want, 0, port)
+		}
+		createService(t, c.Nodes[0], Service{Name: s.name}, Params{"ephemeral": "false"})
+		c.Nodes[0].RequireTool(t, "checks", "set", s.name, "--type", "none")
+		for _, port := range want {
+			register(t, c.Nodes[0], s.instance(port))
+		}
+	}
+	for _, node := range c.Nodes {
+		overGRPC, overHTTP := c.addWitness(t, s, "gRPC"), c.addWitness(t, s, "1.x")
+		if s.isConfig() {
+			c.clients.Go(func() { overGRPC.listenOverGRPC(t.Context(), node) })
+			c.clients.Go(func() { overHTTP.longPoll(t.Context(), node) })
+			continue
+		}
+		socket, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.ParseIP(overHTTP.ip)})
+		require.NoError(t, err)
+		c.clients.Go(func() { overGRPC.subscribeOverGRPC(t.Context(), node) })
+		c.clients.Go(func() { overHTTP.subscribeOverUDP(t.Context(), node, socket) })
+	}
+	eventually(t, claimPatience, func() error {
+		for _, w := range s.witnesses {
+			if got := w.testify(); !slices.Equal(got.held, want) {
+				return fmt.Errorf("%s client of %s holds %v: %q", w.kind, s.name, got.held, got.log)
+			}
+		}
+		return nil
+	})
+	return s
+}
+
+// addWitness gives each client an address of its own, because nodes tell long polls apart by nothing else.
+func (c *claimChecker) addWitness(t *testing.T, s *claimSubject, kind string) *witness {
+	t.Helper()
+	w := &witness{kind: kind, ip: c.network.address(testHost - 1 - len(c.witnesses)), subject: s.name, nodes: c.Nodes}
+	require.NoError(t, run("ip", "addr", "add", w.ip+"/24", "dev", fmt.Sprintf("rc%dx", c.network.third)))
+	s.witnesses, c.witnesses = append(s.witnesses, w), append(c.witnesses, w)
+	return w
+}
+
+func (s *claimSubject) writeFile(t *testing.T) string {
+	t.Helper()
+	path := filepath.Join(s.dir, s.name)
+	if err := os.WriteFile(path, []byte(versionedContent(s.number)), 0o600); err != nil {
+		t.Error(err)
+	}
+	return path
+}
+
+// claim is one run of a command.
+type claim struct {
+	began, ended time.Time
+	code         int
+	text         string // for a report: command, times and output
+}
+
+// ask runs a command at any running node, also a frozen or partitioned one.
+func (c *claimChecker) ask(t *testing.T, s *claimSubject, args ...string) claim {
+	t.Helper()
+	running := c.Running()
+	node := running[int(s.random.Uint32())%len(running)]
+	began := time.Now()
+	stdout, stderr, code := node.Tool(t, args...)
+	ended := time.Now()
+	text := fmt.Sprintf("`%s` at %s, from %s to %s, exit code %d:\n%s%s",
+		strings.Join(args, " "), node.name, began.Format(claimClock), ended.Format(claimClock), code, stdout, stderr)
+	s.last.Store(text)
+	return claim{began, ended, code, text}
+}
+
+// claimChange makes the present change of a subject with --wait, and verifies a success against its clients.
+func (c *claimChecker) claimChange(t *testing.T, s *claimSubject, wait time.Duration) claim {
+	t.Helper()
+	args := []string{"instance", "drain", s.name, claimedIP + ":" + strconv.Itoa(s.number)}
+	switch s.command {
+	case "set":
+		args = []string{"appconfig", "set", s.name, s.writeFile(t)}
+	case "apply":
+		args = []string{"appconfig", "apply", filepath.Dir(s.writeFile(t))}
+	}
+	result := c.ask(t, s, append(args, "--wait="+wait.String())...)
+	if result.code != 0 {
+		c.count(s.command + " incomplete")
+		return result
+	}
+	evidence, excused := "", false
+	for _, w := range s.witnesses {
+		got := w.testify()
+		switch {
+		case !s.outdated(got.held):
+		case got.forgotten(result.began, result.ended):
+			excused = true
+		default:
+			evidence += fmt.Sprintf("%s client %s has held the outdated state since %s:\n  %s\n",
+				w.kind, w.ip, got.since.Format(claimClock), strings.Join(got.log, "\n  "))
+		}
+	}
+	if excused && evidence == "" {
+		c.count("excused: a client was without a connection")
+	}
+	c.judge(t, s, result, evidence)
+	return result
+}
+
+// claimStatus runs status, and verifies a success against the partitions. During an outage of the
+// subject it also verifies it against the clients.
+func (c *claimChecker) claimStatus(t *testing.T, s *claimSubject, outage bool) claim {
+	t.Helper()
+	partitioned, empty := c.partitioned.Load(), outage && s.allEmpty()
+	result := c.ask(t, s, "status")
+	evidence := ""
+	if partitioned != nil && partitioned == c.partitioned.Load() {
+		c.count("status during a partition")
+		evidence += *partitioned + "\n"
+	}
+	if empty && s.allEmpty() {
+		c.count("status during an outage")
+		evidence += "no subscriber of " + s.name + " has had an instance in traffic since before the call\n"
+	}
+	if result.code == 0 {
+		c.judge(t, s, result, evidence)
+	}
+	return result
+}
+
+func (c *claimChecker) judge(t *testing.T, s *claimSubject, success claim, evidence string) {
+	t.Helper()
+	s.proved.Store(success.began.UnixNano())
+	if evidence == "" {
+		c.verified.Add(1)
+		c.count(s.command + " verified")
+		return
+	}
+	const reported = 3 // for each command
+	if c.count(s.command+" FALSE") <= reported {
+		t.Errorf("false success with seed %d: %s%s", c.seed, success.text, evidence)
+	}
+}
+
+func (s *claimSubject) allEmpty() bool {
+	return !slices.ContainsFunc(s.witnesses, func(w *witness) bool { return len(w.testify().held) > 0 })
+}
+
+// outageCause is a request that takes the only instance of a service out of traffic.
+type outageCause struct {
+	method string
+	params Params
+}
+
+func outageCauses() []outageCause {
+	return []outageCause{{http.MethodDelete, nil}, {http.MethodPut, Params{"enabled": "false"}}, {http.MethodPut, Params{"weight": "0"}}}
+}
+
+// claimOutage runs status while the subject has no instance in traffic. It waits at most the given time
+// for the clients to learn that.
+func (c *claimChecker) claimOutage(t *testing.T, s *claimSubject, cause outageCause, wait time.Duration) {
+	t.Helper()
+	write := func(method string, p Params) bool {
+		running := c.Running()
+		r, err := running[rand.IntN(len(running))].TryRaw(method, v1Instance, s.instance(drainable+1).With(p).encode(), "")
+		return err == nil && r.Status == http.StatusOK
+	}
+	if write(cause.method, cause.params) {
+		for end := time.Now().Add(wait); !s.allEmpty() && time.Now().Before(end); {
+			pause(t, 20*time.Millisecond)
+		}
+		c.claimStatus(t, s, true)
+	}
+	for end := time.Now().Add(claimPatience); t.Context().Err() == nil && time.Now().Before(end); pause(t, 200*time.Millisecond) {
+		if write(http.MethodPost, nil) && write(http.MethodPut, Params{"enabled": "true", "weight": "1"}) {
+			return
+		}
+	}
+}
+
+// keepClaiming makes claims about a subject until ctx ends. After a failure it repeats the command or goes on.
+func (c *claimChecker) keepClaiming(ctx context.Context, t *testing.T, s *claimSubject) {
+	t.Helper()
+	waits := []time.Duration{2 * time.Second, 8 * time.Second, 25 * time.Second}
+	for failed := false; ctx.Err() == nil; sleepUnlessDone(ctx, time.Duration(s.random.Int64N(int64(3*time.Second)))) {
+		choice, repeat := s.random.IntN(len(waits)), s.random.IntN(2) == 0
+		switch {
+		case s.command != "status":
+			if !failed || !repeat {
+				s.number = min(s.number+1, drainable)
+			}
+			failed = c.claimChange(t, s, waits[choice]).code != 0
+		case choice == 0:
+			causes := outageCauses()
+			c.claimOutage(t, s, causes[s.random.IntN(len(causes))], time.Second)
+		default:
+			c.claimStatus(t, s, false)
+		}
+	}
+}
+
+// requireSuccess makes the claims of a cluster without faults, and reports whether they succeeded.
+func (c *claimChecker) requireSuccess(t *testing.T, s *claimSubject) bool {
+	t.Helper()
+	var result claim
+	if s.command == "status" {
+		for _, cause := range outageCauses() {
+			result = c.awaitStatus(t, s) // so that the outage is the only problem
+			c.claimOutage(t, s, cause, claimPatience)
+		}
+	} else {
+		s.number = min(s.number+1, drainable)
+		result = c.claimChange(t, s, claimPatience)
+	}
+	if result.code != 0 {
+		t.Errorf("failure without a fault, with seed %d: %s", c.seed, result.text)
+	}
+	return result.code == 0
+}
+
+func (c *claimChecker) awaitStatus(t *testing.T, s *claimSubject) claim {
+	t.Helper()
+	for end := time.Now().Add(claimPatience); ; pause(t, 500*time.Millisecond) {
+		if result := c.claimStatus(t, s, false); result.code == 0 || time.Now().After(end) {
+			return result
+		}
+	}
+}
