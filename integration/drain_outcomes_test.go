@@ -3,6 +3,7 @@ package integration
 import (
 	"errors"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -83,4 +84,30 @@ func TestInstanceDrain_ExplainsItsOutcome(t *testing.T) {
 	says(0, "ignore an empty list", "subscribers", "orders", "--holding", "127.0.0.7:80")
 	n.Do(t, "PATCH", "/nacos/v1/ns/instance", Params{"serviceName": "orders", "ip": "127.0.0.7", "port": "80", "enabled": "false"})
 	says(0, "stays disabled", "instance", "undrain", "127.0.0.7")
+}
+
+func TestInstanceDrain_DoesNotBlameASubscriberWithoutPermission(t *testing.T) {
+	t.Parallel()
+	n, svc := StartNode(t), Service{Name: "orders"}
+	Connect(t, n.GRPCAddr()).Register(t, svc, Instance("127.0.0.7", 80)).OK(t)
+	n.RequireTool(t, "role", "allow", "shop", "r", "public:*:*")
+	Connect(t, n.GRPCAddr(), WithLogin(n.AddApplication(t, "shop", "shop")), WithClientIP("127.0.0.77")).Subscribe(t, svc, "")
+	n.RequireTool(t, "role", "deny", "shop", "r", "public:*:*")
+
+	eventually(t, secs(30), func() error {
+		_, stderr, code := n.Tool(t, "instance", "drain", "orders", "127.0.0.7:80", "--wait=2s")
+		require.Equal(t, 1, code)
+		if !strings.Contains(stderr, "subscribers may not read the service") {
+			return errors.New(stderr)
+		}
+		return nil
+	})
+	require.Contains(t, n.RequireTool(t, "subscribers", "orders"), "denied")
+	require.Contains(t, n.RequireTool(t, "events", "orders"), "push-denied")
+	require.NotContains(t, n.RequireTool(t, "events", "orders"), "push-failed")
+	explained, _, _ := n.Tool(t, "explain", "orders", "127.0.0.7:80", "--client", "127.0.0.77")
+	require.Contains(t, explained, "may not read the service")
+
+	n.RequireTool(t, "role", "allow", "shop", "r", "public:*:*")
+	n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:80", "--wait=1m")
 }
