@@ -19,6 +19,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/distro"
+	"rollcall/internal/panics"
 )
 
 // Members are the live nodes of the cluster, this one included; see distro.Members.
@@ -170,7 +171,7 @@ func callOthers[R any, P interface {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var mu sync.Mutex
-	var calls sync.WaitGroup
+	var calls panics.WaitGroup
 	for _, node := range others(members) {
 		calls.Go(func() {
 			reply := P(new(R))

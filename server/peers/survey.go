@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/panics"
 	"rollcall/raftstore"
 	"rollcall/server/peers/internal/peerpb"
 )
@@ -61,7 +62,7 @@ func (n *Operator) askStates(ctx context.Context, names []string) survey {
 	own := n.State()
 	out := survey{own.GetNode(): own}
 	var mu sync.Mutex
-	var calls sync.WaitGroup
+	var calls panics.WaitGroup
 	for _, node := range names {
 		if node == own.GetNode() {
 			continue

@@ -8,13 +8,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/panics"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/checks"
@@ -70,7 +68,7 @@ func (x *Explainer) Explain(ctx context.Context, q Question) (out api.Explanatio
 	subjects, total := x.present(q)
 	// With a service and an address, the facts do not depend on the events: a silent node delays both at once.
 	gathered := make(map[naming.ServiceKey]*gathering)
-	var early sync.WaitGroup
+	var early panics.WaitGroup
 	if q.Service.Name != "" && q.Address != nil {
 		g, present := new(gathering), slices.Collect(maps.Values(subjects))
 		gathered[q.Service] = g
@@ -120,8 +118,7 @@ func (x *Explainer) gatherPage(ctx context.Context, q Question, all subjects, pa
 			byService[s.service] = append(byService[s.service], s)
 		}
 	}
-	var group errgroup.Group
-	group.SetLimit(maxGathering)
+	group, _ := panics.NewGroup(ctx, maxGathering)
 	for svc, of := range byService {
 		g, addresses := new(gathering), make([]selection.Address, len(of))
 		for n, s := range of {
