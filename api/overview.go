@@ -70,7 +70,6 @@ const (
 	ProblemUndecryptable    ProblemCode = "undecryptable"
 
 	ProblemDeadVoter       ProblemCode = "dead-voter"
-	ProblemNodeRemoved     ProblemCode = "node-removed"
 	ProblemDataLost        ProblemCode = "data-lost"
 	ProblemNodeDown        ProblemCode = "node-down"
 	ProblemNodeAhead       ProblemCode = "node-ahead"
@@ -83,6 +82,7 @@ const (
 	ProblemNodeNoVote      ProblemCode = "node-no-vote"
 	ProblemNodeSecret      ProblemCode = "node-secret"
 
+	ProblemNodeRemoved        ProblemCode = "node-removed"
 	ProblemNoInstances        ProblemCode = "no-instances"
 	ProblemIncomplete         ProblemCode = "incomplete"
 	ProblemSwitch             ProblemCode = "switch"
