@@ -16,6 +16,9 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // The times of the Java SDK 1.x.
@@ -25,12 +28,8 @@ const (
 	sdkPollPenalty   = 2 * time.Second // after a failed long poll, at most
 )
 
-const (
-	// forgottenAfter is how long a client must be without a connection until no node has to know it.
-	forgottenAfter = 15 * time.Second
-	// observationLag is how much later than a node the test may notice that a connection began or ended.
-	observationLag = time.Second
-)
+// observationLag is how much later than a node the test may notice that a connection began or ended.
+const observationLag = time.Second
 
 // witness is a client of one service or configuration. It behaves like an SDK, and records what it holds
 // and when it had no connection.
@@ -46,22 +45,29 @@ type witness struct {
 
 // testimony is the state of a witness at one moment.
 type testimony struct {
-	held    []int // the ports of the instances in traffic, or the version of the content
-	since   time.Time
-	node    *Node
-	until   time.Time    // the end of its connection or UDP subscription; zero while that is open-ended
-	absence [2]time.Time // the last time without a connection that was long enough to be forgotten
-	log     []string
+	held   []int // the ports of the instances in traffic, or the version of the content
+	since  time.Time
+	node   *Node
+	leaves absence // begins with the end of its connection or UDP subscription; zero while that is open-ended
+	left   absence // the previous one, which has ended
+	log    []string
 }
 
-// forgotten reports whether the documented limit of a wait applies: the client has had no connection
-// since before the wait began, and for longer than forgottenAfter.
-func (s *testimony) forgotten(began, ended time.Time) bool {
-	from, to := s.until, ended
-	if ended.Sub(s.absence[1]) < observationLag { // it returned while the command was exiting
-		from, to = s.absence[0], s.absence[1]
+// absence is a time in which a client has no connection.
+type absence struct {
+	node     *Node // that it has left
+	from, to time.Time
+	timedOut bool // the client has given up a call
+}
+
+// absenceAt returns the absence that may have lasted until a command ended.
+func (s *testimony) absenceAt(ended time.Time) absence {
+	if ended.Sub(s.left.to) < observationLag { // it returned while the command was exiting
+		return s.left
 	}
-	return !from.IsZero() && from.Before(began) && to.Sub(from) > forgottenAfter-observationLag
+	a := s.leaves
+	a.to = ended
+	return a
 }
 
 func (w *witness) testify() testimony {
@@ -81,12 +87,13 @@ func (w *witness) connected(node *Node, lease time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s, now := &w.state, time.Now()
-	if !s.until.IsZero() && now.Sub(s.until) > forgottenAfter-observationLag {
-		s.absence = [2]time.Time{s.until, now}
+	if !s.leaves.from.IsZero() && now.Sub(s.leaves.from) > observationLag {
+		s.left = s.leaves
+		s.left.to = now
 	}
-	s.node, s.until = node, time.Time{}
+	s.node, s.leaves = node, absence{}
 	if lease > 0 {
-		s.until = now.Add(lease)
+		s.leaves = absence{node: node, from: now.Add(lease)}
 	}
 	w.noteLocked("is at %s", node.name)
 }
@@ -95,8 +102,9 @@ func (w *witness) connected(node *Node, lease time.Duration) {
 func (w *witness) disconnected(node *Node, cause any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if s, now := &w.state, time.Now(); s.node == node && (s.until.IsZero() || s.until.After(now)) {
-		s.until = now
+	if s, now := &w.state, time.Now(); s.node == node && (s.leaves.from.IsZero() || s.leaves.from.After(now)) {
+		err, _ := cause.(error)
+		s.leaves = absence{node: node, from: now, timedOut: status.Code(err) == codes.DeadlineExceeded}
 		w.noteLocked("left %s: %v", node.name, cause)
 	}
 }

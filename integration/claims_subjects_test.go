@@ -155,7 +155,7 @@ func (c *claimChecker) claimChange(t *testing.T, s *claimSubject, wait time.Dura
 		got := w.testify()
 		switch {
 		case !s.outdated(got.held):
-		case got.forgotten(result.began, result.ended):
+		case c.excused(got.absenceAt(result.ended), result.began):
 			excused = true
 		default:
 			evidence += fmt.Sprintf("%s client %s has held the outdated state since %s:\n  %s\n",

@@ -33,6 +33,51 @@ type claimChecker struct {
 
 	mu     sync.Mutex
 	counts map[string]int
+	losses []*clientLoss
+}
+
+// clientLoss is a fault by which a node loses its clients. Waits must allow them a time to reconnect.
+type clientLoss struct {
+	node     *Node
+	from, to time.Time // to is zero while it lasts
+	grace    time.Duration
+}
+
+// The times of docs/waits.md.
+const (
+	restartGrace = 15 * time.Second
+	pauseGrace   = 5 * time.Second
+)
+
+// loseClients records the beginning of such a fault.
+func (c *claimChecker) loseClients(node *Node, grace time.Duration) (end func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	l := &clientLoss{node: node, from: time.Now(), grace: grace}
+	c.losses = append(c.losses, l)
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		l.to = time.Now()
+	}
+}
+
+// excused reports whether a documented limit applies: the client had no connection when the wait began, and it has
+// had the time to reconnect if its node is to blame.
+func (c *claimChecker) excused(a absence, began time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if a.from.IsZero() || a.from.After(a.to) {
+		return false
+	}
+	before := a.from.Before(began.Add(observationLag))
+	for _, l := range c.losses {
+		if l.node == a.node && !a.from.Before(l.from) && (l.to.IsZero() || a.from.Before(l.to)) {
+			// A node that stops before it has answered has not told the wait about its clients.
+			return (before || l.from.Before(began.Add(observationLag))) && a.to.Sub(a.from) > l.grace-observationLag
+		}
+	}
+	return before || a.timedOut // without a fault, only a busy machine causes a timeout
 }
 
 // claimFault is a fault of one node. A majority of the nodes remains.
@@ -177,6 +222,7 @@ func (c *claimChecker) partition(t *testing.T, node *Node) {
 
 func (c *claimChecker) freeze(t *testing.T, node *Node) {
 	t.Helper()
+	defer c.loseClients(node, pauseGrace)()
 	node.Pause(t)
 	defer node.Resume(t)
 	c.hold(t, time.Second, 20*time.Second)
@@ -184,12 +230,14 @@ func (c *claimChecker) freeze(t *testing.T, node *Node) {
 
 func (c *claimChecker) kill(t *testing.T, node *Node) {
 	t.Helper()
+	defer c.loseClients(node, restartGrace)()
 	node.Kill(t)
 	c.startAgain(t, node, 8*time.Second)
 }
 
 func (c *claimChecker) restart(t *testing.T, node *Node) {
 	t.Helper()
+	defer c.loseClients(node, restartGrace)()
 	node.Stop(t)
 	c.startAgain(t, node, 0)
 }
@@ -199,6 +247,7 @@ func (c *claimChecker) restartAndKill(t *testing.T, node *Node) {
 	c.restart(t, node)
 	next := c.Nodes[(slices.Index(c.Nodes, node)+1)%len(c.Nodes)]
 	t.Logf("%s %s: kill", time.Now().Format(claimClock), next.name)
+	defer c.loseClients(next, restartGrace)()
 	next.Kill(t)
 	c.startAgain(t, next, 0)
 }

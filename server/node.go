@@ -241,7 +241,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	})
 	grpcGate := access.NewGate(guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: configs})
 	clients := grpcapi.New(cfg.grpc(tls), n.grpc, grpcGate, n.registry, engine, guard, n.log, metrics)
-	transit := n.newTransit(noBootFile == nil, members, clients)
+	transit := n.newTransit(noBootFile == nil, members, clients, wheel)
 	callersOfNodes := callers.New(questions, engine, n.registry, router, n.persistent, transit)
 	configListeners := listeners.New(questions, configs, router, transit)
 	nodes := &peers.Operator{

@@ -6,13 +6,14 @@ import (
 	"rollcall/distro"
 	"rollcall/server/grpcapi"
 	"rollcall/server/internal/confirm"
+	"rollcall/server/internal/timers"
 )
 
 // newTransit tells waits when this node or a peer has lost its clients. Peers also notice the restart of a node
 // that has lost its data directory, and with it the evidence that it ran before.
-func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpcapi.Server) *confirm.Transit {
+func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpcapi.Server, wheel *timers.Wheel) *confirm.Transit {
 	interval := func() time.Duration { return time.Duration(n.registry.Switches().PushCacheMs) * time.Millisecond }
-	transit := confirm.NewTransit(n.cfg.Node, interval, clients.LastMove)
+	transit := confirm.NewTransit(confirm.Node{Name: n.cfg.Node, QueryInterval: interval, Moved: clients.LastMove, Resumed: wheel.Resumed})
 	if members != nil {
 		members.Listen(func(e distro.Event) {
 			switch {

@@ -140,7 +140,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	configs := appconfig.New(router, n.guard, appconfig.DefaultLimits(), log, nil)
 	n.persistent.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
-	transit := confirm.NewTransit("n1", func() time.Duration { return 0 }, func() time.Time { return time.Time{} })
+	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = Backend{n.registry, o, configs, listeners.New(fanout.New("n1", nil), configs, router, transit)}
 	n.listener, cfg.Port = l, l.Addr().(*net.TCPAddr).Port
 	n.Server = New(cfg, socket, access.NewGate(n.guard, n.registry, n.backend), n.registry, n.engine, n.guard, n.metrics, log)

@@ -138,7 +138,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	configs := appconfig.New(router, guard, appconfig.DefaultLimits(), log, nil)
 	router.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
-	transit := confirm.NewTransit("n1", func() time.Duration { return 0 }, func() time.Time { return time.Time{} })
+	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
 	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: listeners.New(fanout.New("n1", nil), configs, router, transit), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
 	t.Cleanup(func() { require.NoError(t, checker.Close()) })

@@ -26,6 +26,7 @@ type replica struct {
 	nodes     *fanout.Nodes
 	appliesAt time.Time
 	movedAt   time.Time
+	resumedAt time.Time
 	listed    atomic.Bool
 	down      atomic.Bool
 }
@@ -35,8 +36,9 @@ func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
 	engine, err := push.New(push.DefaultConfig(), slog.New(slog.DiscardHandler), nil)
 	require.NoError(t, err)
 	r := &replica{nodes: fanout.New(name, peers)}
-	transit := confirm.NewTransit(name, func() time.Duration { return 0 }, func() time.Time { return r.movedAt })
-	r.Callers = New(r.nodes, engine, r, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), r, transit)
+	node := confirm.Undisturbed(name)
+	node.Moved, node.Resumed = func() time.Time { return r.movedAt }, func() time.Time { return r.resumedAt }
+	r.Callers = New(r.nodes, engine, r, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), r, confirm.NewTransit(node))
 	require.NoError(t, engine.Start(r))
 	t.Cleanup(func() { require.NoError(t, engine.Close()) })
 	return r

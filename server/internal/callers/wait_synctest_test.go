@@ -140,6 +140,7 @@ func TestAwait_GivesTheClientsOfANodeTheTimeToReconnect(t *testing.T) {
 	}{
 		"restarted":             {(*duo).restart, 15 * time.Second},
 		"stopped":               {func(d *duo) { d.n1.transit.Stopped("n2"); d.removed = true }, 15 * time.Second},
+		"been paused":           {func(d *duo) { d.n2.resumedAt = time.Now() }, 5 * time.Second},
 		"asked clients to move": {func(d *duo) { d.n2.movedAt = time.Now() }, 5 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

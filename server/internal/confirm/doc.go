@@ -4,8 +4,8 @@
 // A wait asks all nodes in rounds ([Run]). It is complete in a round in which all of these hold:
 //
 //   - Every node has answered. A node that was removed automatically still has to ([Nodes]).
-//   - No client is between two nodes: those of a node that has stopped, restarted or asked them to move
-//     have had the time to reconnect ([Transit]).
+//   - No client is between two nodes: those of a node that has stopped, restarted, paused or asked them to
+//     move have had the time to reconnect ([Transit]).
 //   - No node reports a client that has not confirmed.
 //   - Every such client that an earlier round has seen has confirmed or is back ([Roster]).
 //

@@ -14,12 +14,18 @@ const (
 	queryInterval = 10 * time.Second
 )
 
+// Node tells a [Transit] about its node.
+type Node struct {
+	Name          string
+	QueryInterval func() time.Duration // between two queries of a UDP subscriber
+	Moved         func() time.Time     // when it last asked a client to move
+	Resumed       func() time.Time     // when it last continued after a pause
+}
+
 // Transit knows when clients may be between two nodes, so that no node reports them. Safe for concurrent use.
 type Transit struct {
-	node     string
-	run      uint64
-	interval func() time.Duration
-	lastMove func() time.Time
+	node Node
+	run  uint64
 
 	mu     sync.Mutex
 	losses map[string]loss // by node
@@ -30,10 +36,9 @@ type loss struct {
 	event string
 }
 
-// NewTransit returns the Transit of a node. interval returns the present time between two queries of a UDP
-// subscriber, and lastMove when the node last asked a client to move.
-func NewTransit(node string, interval func() time.Duration, lastMove func() time.Time) *Transit {
-	return &Transit{node: node, run: rand.Uint64() | 1, interval: interval, lastMove: lastMove, losses: make(map[string]loss)}
+// NewTransit returns the Transit of a node.
+func NewTransit(node Node) *Transit {
+	return &Transit{node: node, run: rand.Uint64() | 1, losses: make(map[string]loss)}
 }
 
 // Restarted records that a node has restarted, and has forgotten its clients.
@@ -67,10 +72,12 @@ type Reconnecting struct {
 // Status returns the status of this node. Call it before reading the clients.
 func (t *Transit) Status() Status {
 	s := Status{Run: t.run}
-	if left := reconnectTime - time.Since(t.lastMove()); left > 0 {
-		s.Reconnecting = append(s.Reconnecting, Reconnecting{t.node, "asked clients to move", left})
+	for _, l := range []loss{{t.node.Moved(), "asked clients to move"}, {t.node.Resumed(), "been paused"}} {
+		if left := reconnectTime - time.Since(l.at); left > 0 {
+			s.Reconnecting = append(s.Reconnecting, Reconnecting{t.node.Name, l.event, left})
+		}
 	}
-	returnTime := max(t.interval(), queryInterval) + reconnectTime
+	returnTime := max(t.node.QueryInterval(), queryInterval) + reconnectTime
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for node, l := range t.losses {
@@ -81,4 +88,10 @@ func (t *Transit) Status() Status {
 		}
 	}
 	return s
+}
+
+// Undisturbed returns a node that never loses clients by itself, for tests.
+func Undisturbed(name string) Node {
+	never := func() time.Time { return time.Time{} }
+	return Node{Name: name, QueryInterval: func() time.Duration { return queryInterval }, Moved: never, Resumed: never}
 }

@@ -48,7 +48,7 @@ func startNode(t testing.TB, name string) *node {
 	t.Cleanup(func() { require.NoError(t, store.Close()) })
 	n := new(node)
 	n.nodes = fanout.New(name, n)
-	n.Directory = New(n.nodes, store, n, confirm.NewTransit(name, func() time.Duration { return 0 }, func() time.Time { return time.Time{} }))
+	n.Directory = New(n.nodes, store, n, confirm.NewTransit(confirm.Undisturbed(name)))
 	return n
 }
 

@@ -15,6 +15,8 @@ type Wheel struct {
 	log       *slog.Logger
 	start     time.Time
 	restarted atomic.Int64 // duration since start
+	due       atomic.Int64 // when run should wake up, likewise; 0: it does not run
+	resumed   atomic.Pointer[time.Time]
 
 	stopCh    chan struct{}
 	wg        sync.WaitGroup
@@ -33,6 +35,8 @@ const (
 	idleTicks = 5
 	// pause is how late a tick must run to count as a pause of the process.
 	pause = 10 * tick
+	// longPause is a pause in which clients may give up the node: the calls of SDKs time out after 3 s.
+	longPause = 2 * pause
 )
 
 // New returns a wheel that is not started.
@@ -64,6 +68,18 @@ func (w *Wheel) Restart() { w.restarted.Store(int64(time.Since(w.start))) }
 // earliest: before, this node may have missed what clients did.
 func (w *Wheel) Restarted() time.Time { return w.start.Add(time.Duration(w.restarted.Load())) }
 
+// Resumed returns when the process last continued after a long pause; zero if it had none. It is right also
+// before the goroutine of the wheel has noticed.
+func (w *Wheel) Resumed() time.Time {
+	if due := time.Duration(w.due.Load()); due != 0 && time.Since(w.start)-due > longPause {
+		w.resumed.Store(new(time.Now()))
+	}
+	if at := w.resumed.Load(); at != nil {
+		return *at
+	}
+	return time.Time{}
+}
+
 // At plans a call of fn, which runs up to one tick late and never early. fn must not
 // wait for disk or network.
 func (w *Wheel) At(when time.Time, fn func(now time.Time)) {
@@ -88,12 +104,15 @@ func (w *Wheel) slot(when time.Time) int64 { return int64((when.Sub(w.start) + t
 func (w *Wheel) run() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	defer w.due.Store(0)
 	now := time.Now()
 	for {
 		for _, fn := range w.take(now) {
 			fn(now)
 		}
 		next := w.start.Add(tick * time.Duration(w.nextTick()))
+		w.Resumed() // records a pause before its evidence is replaced
+		w.due.Store(int64(next.Sub(w.start)))
 		timer.Reset(time.Until(next))
 		select {
 		case <-w.stopCh:

@@ -106,3 +106,23 @@ func TestTimers_ReportPauseBeforeTasksRun(t *testing.T) {
 		})
 	}
 }
+
+func TestWheel_ResumedTellsOfALongPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := New(slog.New(slog.DiscardHandler))
+		require.NoError(t, w.Start())
+		defer func() { require.NoError(t, w.Close()) }()
+		stall := func(d time.Duration) { // the goroutine of the wheel stands in for the process
+			w.At(time.Now(), func(time.Time) { time.Sleep(d) })
+		}
+		stall(longPause / 2)
+		time.Sleep(time.Minute)
+		require.Zero(t, w.Resumed())
+
+		stall(time.Minute)
+		time.Sleep(30 * time.Second)
+		require.Equal(t, time.Now(), w.Resumed(), "before the goroutine runs again")
+		time.Sleep(time.Minute)
+		require.InDelta(t, 30*time.Second, time.Since(w.Resumed()), float64(2*tick))
+	})
+}
