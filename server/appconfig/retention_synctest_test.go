@@ -2,6 +2,8 @@ package appconfig
 
 import (
 	"bytes"
+	"crypto/rand"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -271,4 +273,27 @@ func TestStoredValues_AboveNewerLimits_PassUnchanged(t *testing.T) {
 			require.NoError(t, s.set(t, id("odd"), odd("again"), ""))
 		})
 	}
+}
+
+func TestRetention_AboveTheLimit_ARemovalCanBeUndone_AndALowerCountAppliesSoon(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := newRecords()
+		s := startWith(t, r, newKeys(r, "a"), Limits{Bytes: 1 << 20})
+		for _, name := range []string{"a", "b", "c", "d"} {
+			for range 6 {
+				random := make([]byte, 150_000)
+				_, _ = rand.Read(random) // it has no error
+				s.publish(t, id(name), Write{}, base64.StdEncoding.EncodeToString(random))
+			}
+		}
+		require.NoError(t, s.Remove(t.Context(), id("a"), Write{}))
+		time.Sleep(2 * cleanInterval)
+		require.Contains(t, s.restorable(t, "a"), int64(6))
+
+		restarted := startWith(t, r, newKeys(r, "a"), Limits{Bytes: 1 << 20, Versions: 1})
+		restarted.Reload()
+		time.Sleep(time.Minute)
+		require.LessOrEqual(t, len(restarted.restorable(t, "b")), 1)
+	})
 }

@@ -20,7 +20,7 @@ const (
 
 // maintain runs on each node. Of equal writes one succeeds.
 func (s *Store) maintain() {
-	ticker, resume := time.NewTicker(cleanInterval), time.NewTicker(resumeInterval)
+	ticker, resume := time.NewTicker(resumeInterval), time.NewTicker(resumeInterval) // new limits apply soon after a start
 	defer ticker.Stop()
 	defer resume.Stop()
 	warned := false
@@ -28,6 +28,7 @@ func (s *Store) maintain() {
 		var err error
 		select {
 		case <-ticker.C:
+			ticker.Reset(cleanInterval)
 			err = s.expire(s.ctx)
 			s.makeRoom(s.ctx)
 		case <-resume.C:
@@ -146,14 +147,15 @@ func (s *Store) makeRoom(ctx context.Context) {
 }
 
 // excess returns the number of bytes to drop. While protected versions make the store exceed its limit, the
-// others have a tenth of the limit, so that a removal can still be undone.
+// others have what the live versions leave of it, so that a removal can still be undone.
 func (s *Store) excess() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.protected > 0 && s.live+s.protected > s.limits.Bytes {
-		return s.size - s.live - s.protected - s.limits.Bytes/10
+	excess := s.size - max(s.limits.Bytes, s.live)
+	if s.live+s.protected > s.limits.Bytes {
+		return excess - s.protected
 	}
-	return s.size - max(s.limits.Bytes, s.live)
+	return excess
 }
 
 // oldest chooses what to drop to free some bytes. Only former versions go for the spare ones.

@@ -165,7 +165,7 @@ func (s *Store) admit(g growth) error {
 	}
 	if size := s.live + s.protected + g.kept; g.kept > 0 && size/ceiling >= s.limits.Bytes {
 		return &FullError{invalid("content", "the configurations of all applications and their protected previous versions would have %d bytes: "+
-			"the limit is %d times %d. Remove some, or start the nodes with a larger --appconfig-limit, or with --appconfig-version-age",
+			"the limit is %d times %d. Remove some, or start the nodes with a larger --appconfig-limit, or with a lower --appconfig-versions",
 			size, ceiling, s.limits.Bytes)}
 	}
 	return nil
