@@ -13,14 +13,14 @@ type Live struct {
 	Sum    Sum   `json:"md5"`
 	Rule   Rule  `json:"rule,omitzero"`
 
-	addresses func() *addressSet // parses the rule once; nil unless the version was decoded
+	addresses *func() *addressSet // parses the rule once; nil unless the version was decoded. A pointer keeps Live comparable
 }
 
 func (l Live) parsedAddresses() *addressSet {
 	if l.addresses == nil {
 		return parseAddresses(l.Rule.Addresses)
 	}
-	return l.addresses()
+	return (*l.addresses)()
 }
 
 // Set has the live versions of a configuration by precedence, so the main content is the last. It is
@@ -32,7 +32,7 @@ func (s *Set) UnmarshalJSON(text []byte) error {
 	err := json.Unmarshal(text, (*[]Live)(s))
 	for n, l := range *s {
 		if list := l.Rule.Addresses; list != "" {
-			(*s)[n].addresses = sync.OnceValue(func() *addressSet { return parseAddresses(list) })
+			(*s)[n].addresses = new(sync.OnceValue(func() *addressSet { return parseAddresses(list) }))
 		}
 	}
 	return err
