@@ -166,14 +166,6 @@ gate-lists: ## after a release: write the lists of the gate from LastRelease in 
 race: ## the packages with goroutines under the race detector
 	$(RACE) test -race -vet=off -skip '$(RACE_SKIP)' $(GOTESTFLAGS) $(RACE_PACKAGES)
 
-# server/access runs whole, because it hashes passwords with a lower cost under the race detector.
-.PHONY: test-rest
-test-rest: ## the part of `make test` that neither `make race` nor `make test-cluster` runs
-	@raced=$$($(GO) list $(RACE_PACKAGES) | grep -vx rollcall/server/access); rc=0; \
-	  $(GO) test $(GOTESTFLAGS) $$($(GO) list ./... | grep -vxF "$$raced") || rc=1; \
-	  $(GO) test -run '$(RACE_SKIP)' $(GOTESTFLAGS) $$raced || rc=1; \
-	  (cd $(UI) && $(GO) test $(GOTESTFLAGS) ./...) || rc=1; exit $$rc
-
 .PHONY: compile-tests
 compile-tests: ## fill the build cache for `make test` and `make race`
 	$(GO) list -test -export ./... >/dev/null
