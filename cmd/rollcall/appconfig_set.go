@@ -82,8 +82,8 @@ func (p *configPublication) change(c *cobra.Command, args []string) (api.ConfigC
 	case kind == "" && p.kind != "" && p.keepContent:
 		return change, unknownConfigType(p.kind)
 	case kind == "" && p.kind != "":
-		kind = "text" // as for a publication by an SDK
-		printf(c.ErrOrStderr(), "warning: %v; text is used instead\n", unknownConfigType(p.kind))
+		// Release 7ef36c7 accepts any type. A typing error must not replace the stored type, and with it the syntax check.
+		printf(c.ErrOrStderr(), "warning: %v; --type is ignored\n", unknownConfigType(p.kind))
 	case p.keepContent && len(args) > 0:
 		return change, usagef("--keep-content reads no file: leave out the flag or %s", args[0])
 	case p.keepContent && cmp.Or(change.Type, change.Description, change.App, change.Tags, change.DataKey) == nil:

@@ -90,9 +90,11 @@ func TestAppConfig_SetReadsTypes(t *testing.T) {
 		require.NoError(t, c.set(t, x[0], "1", "--type", x[1]))
 		require.Equal(t, x[2], c.details(t, x[0]).Type, x)
 	}
-	require.NoError(t, c.set(t, "f.json", "1", "--type", "conf"))
-	require.Equal(t, "text", c.details(t, "f.json").Type)
-	err := c.set(t, "f.json", "1", "--type", "jsno", "--keep-content")
+	for name, want := range map[string]string{"f.conf": "text", "a": "yaml"} { // an unknown type replaces none
+		require.NoError(t, c.set(t, name, "2", "--type", "conf"))
+		require.Equal(t, want, c.details(t, name).Type)
+	}
+	err := c.set(t, "c.JSON", "1", "--type", "jsno", "--keep-content")
 	require.ErrorAs(t, err, new(usageError))
 	require.ErrorContains(t, err, "json")
 }

@@ -82,8 +82,8 @@ func (l *serviceList) query(c *cobra.Command) (api.ServicesQuery, error) {
 	switch {
 	case l.allNamespaces && l.output == "name":
 		return q, usagef("-o name prints no namespaces, so the next command would look in the wrong one: list one with --namespace, or use --jq '.items[] | [.namespace, .group, .service] | @tsv'")
-	case l.page < 1 || l.size < 1:
-		return q, usagef("page is %d and size is %d: they must be 1 or more", l.page, l.size)
+	case l.page < 0 || l.size < 0:
+		return q, usagef("page is %d and size is %d: they must be 0 or more", l.page, l.size)
 	case c.Flags().Changed("search") && strings.TrimSpace(l.search) == "":
 		return q, usagef("search is %q: it must be a part of a name, an IP, an IP:PORT or key=value", l.search)
 	case c.Flags().Changed("state") && !slices.Contains(api.ServiceStates(), l.state):
@@ -128,13 +128,18 @@ func (l *serviceList) run(c *cobra.Command) error {
 }
 
 // pageEnd returns the number of services up to the end of the page.
-func (l *serviceList) pageEnd() int { return min(l.page, math.MaxInt/l.size) * l.size }
+// It is at least 1, because 0 would mean all.
+func (l *serviceList) pageEnd() int {
+	size := max(l.size, 1)
+	return min(max(l.page, 1), math.MaxInt/size) * size
+}
 
 func (l *serviceList) pageOf(rows []api.ServiceRow) []api.ServiceRow {
-	if l.page-1 > len(rows)/l.size {
+	skipped := max(l.page, 1) - 1 // as in Nacos, page 0 is the first
+	if l.size == 0 || skipped > len(rows)/l.size {
 		return rows[:0]
 	}
-	rows = rows[(l.page-1)*l.size:]
+	rows = rows[skipped*l.size:]
 	return rows[:min(len(rows), l.size)]
 }
 

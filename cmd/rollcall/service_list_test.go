@@ -53,9 +53,11 @@ func TestServiceList_ListsAllGroupsAndSearches(t *testing.T) {
 	executeLine(t, "service list --group job", 0, "its groups are DEFAULT_GROUP, jobs")
 	executeLine(t, "service list -n shpo", 1, "the namespaces are shop, public")
 	executeLine(t, "service list --page 9223372036854775807", 0, "(0 of 3;")
-	for _, options := range []string{"--state sick", "--sort age", "--search=", "--size 0"} {
+	for _, options := range []string{"--state sick", "--sort age", "--search=", "--size -1"} {
 		executeLine(t, "service list "+options, 2, "must be")
 	}
+	require.Equal(t, piped(t, "service", "list", "-o", "name", "--page", "1").out, piped(t, "service", "list", "-o", "name", "--page", "0").out)
+	require.JSONEq(t, "[true,0]", piped(t, "service", "list", "--size", "0", "--jq", "[.count>0,(.services|length)]").out)
 }
 
 func TestServiceList_ServerWithOnlyTheListsOfNacos(t *testing.T) {

@@ -69,5 +69,8 @@ func restoreSnapshot(q *request) (any, error) {
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		err = &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: fmt.Sprintf("the backup is larger than %d bytes", maxSnapshot)}
 	}
+	if errors.Is(err, web.ErrStalled) {
+		err = &naming.InvalidError{Fault: naming.FaultValue, Field: "body", Text: "the backup is incomplete, and nothing was restored: " + web.ErrStalled.Error()}
+	}
 	return restored, err
 }

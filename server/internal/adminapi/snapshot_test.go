@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/server/internal/web"
 )
 
 // shelf plays the backups of a node.
@@ -100,6 +101,8 @@ func TestSnapshot_Restore(t *testing.T) {
 	n.do(t, "POST /rollcall/v1/snapshot?withoutSealed=true", nil, url.Values{"a": {"1"}})
 	require.True(t, s.options.WithoutSealed)
 	require.Equal(t, 400, n.do(t, "POST /rollcall/v1/snapshot?dryRun=2", nil, url.Values{"a": {"1"}}).status)
+	s.fault = web.ErrStalled
+	require.Equal(t, 400, n.do(t, "POST /rollcall/v1/snapshot", nil, url.Values{"a": {"1"}}).status)
 	s.fault = errors.New("no leader")
 	r = n.do(t, "POST /rollcall/v1/snapshot", nil, url.Values{"a": {"1"}})
 	require.Equal(t, 500, r.status)

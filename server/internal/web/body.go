@@ -16,6 +16,9 @@ func LongBody(w http.ResponseWriter, r *http.Request, end time.Time) io.ReadClos
 	return &longBody{r.Body, http.NewResponseController(w), end}
 }
 
+// ErrStalled is in the error of a [LongBody] that makes no progress.
+var ErrStalled = errors.New("the client has sent no data")
+
 type longBody struct {
 	io.ReadCloser
 	control *http.ResponseController
@@ -37,7 +40,7 @@ func (b *longBody) Read(p []byte) (int, error) {
 	case errors.Is(err, io.EOF):
 		_ = b.control.SetReadDeadline(time.Time{})
 	case deadline.Before(b.end) && !time.Now().Before(deadline):
-		err = fmt.Errorf("the client has sent no data for %v: %w", stallTimeout, err)
+		err = fmt.Errorf("%w for %v: %w", ErrStalled, stallTimeout, err)
 	}
 	return n, err
 }
