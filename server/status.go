@@ -1,6 +1,8 @@
 package server
 
 import (
+	"path/filepath"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/push"
@@ -14,7 +16,7 @@ import (
 func (n *Node) newOverview(nodes overview.Nodes, checker *checks.Checker, questions *fanout.Nodes, engine *push.Engine,
 	metrics prometheus.Registerer,
 ) *overview.Reporter {
-	outages := outage.New(n.router, engine, questions, n.log, metrics)
+	outages := outage.New(filepath.Join(n.cfg.DataDir, "called-services"), n.router, engine, questions, n.log, metrics)
 	n.add("outages", outages.Start, outages.Close)
 	return overview.New(n.registry, n.configs, nodes, checker, n.dnsTroubles, outages, n.guard.Observes(), questions)
 }

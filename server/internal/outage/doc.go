@@ -9,6 +9,8 @@
 //   - A loss begins in memory, which needs no quorum. A node that starts copies the losses of its peers.
 //   - A node that has callers of the service stores the loss as a persistent record. The record survives
 //     restarts, gives all nodes the same start time, and holds the dismissal by an operator.
+//   - A node lists its subscribed services with ephemeral instances in a file. After a restart, each of them that
+//     has no instance is a loss.
 //   - A loss ends when an instance is in traffic. It never expires while it has callers. Without callers it is kept
 //     for [retention], because they may be restarting.
 //
@@ -17,7 +19,7 @@
 // # Cost
 //
 // A write only marks its service, and the usual registration does not even do that. Marked services and
-// losses are examined once a second. Nothing reads the other services.
+// losses are examined once a second. Of the other services, only the subscribed ones are counted.
 //
 // # Goroutines
 //

@@ -29,6 +29,7 @@ const (
 // Clients are the callers at this node; see [push.Engine].
 type Clients interface {
 	Subscribers(svc naming.ServiceKey) []push.Subscription
+	SubscribedServices() []naming.ServiceKey
 	Polls(svc naming.ServiceKey) (polls []push.Poll, more bool)
 }
 
@@ -53,6 +54,7 @@ type Tracker struct {
 	reports fanout.Question[question, []Report]
 	log     *slog.Logger
 	started time.Time
+	file    string // see markCalled
 
 	reviewing sync.Mutex // guards losses; writers never wait for it
 	losses    map[naming.ServiceKey]noted
@@ -61,7 +63,8 @@ type Tracker struct {
 	marked map[naming.ServiceKey]loss // services that may have lost their last instance in traffic
 
 	// Only the goroutine uses these.
-	copied   bool // the losses of the peers
+	copied   bool                       // the losses of the peers
+	called   map[naming.ServiceKey]bool // as in the file
 	swept    time.Time
 	uncalled map[naming.ServiceKey]time.Time // since when a record has had no callers
 
@@ -70,10 +73,10 @@ type Tracker struct {
 	wg     sync.WaitGroup
 }
 
-// New returns a tracker that is not started. Call it before the stores start.
-func New(router *consistency.Router, clients Clients, nodes *fanout.Nodes, log *slog.Logger, reg prometheus.Registerer) *Tracker {
+// New returns a tracker that is not started. Call it before the stores start. It keeps the called services in file.
+func New(file string, router *consistency.Router, clients Clients, nodes *fanout.Nodes, log *slog.Logger, reg prometheus.Registerer) *Tracker {
 	t := &Tracker{
-		router: router, clients: clients, log: log.With("component", "outage"), started: time.Now(),
+		router: router, clients: clients, log: log.With("component", "outage"), started: time.Now(), file: file,
 		losses: make(map[naming.ServiceKey]noted), marked: make(map[naming.ServiceKey]loss),
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
@@ -81,6 +84,7 @@ func New(router *consistency.Router, clients Clients, nodes *fanout.Nodes, log *
 	for _, k := range router.Services("") {
 		t.marked[k] = loss{Service: k, Since: t.started}
 	}
+	t.markCalled()
 	router.Watch(t.watch)
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "rollcall_services_without_instances",
@@ -115,6 +119,9 @@ func (t *Tracker) run() {
 		}
 		if err := t.store(); err != nil {
 			t.log.Debug("store outages", "err", err)
+		}
+		if err := t.saveCalled(); err != nil {
+			t.log.Debug("save the called services", "err", err)
 		}
 		t.copyLosses()
 		if err := t.sweep(); err != nil {

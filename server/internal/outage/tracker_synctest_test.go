@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -27,6 +28,7 @@ func orders() naming.ServiceKey {
 // fixture is a cluster whose nodes share the stores, and has the callers of orders.
 type fixture struct {
 	t                     *testing.T
+	dir                   string
 	ephemeral, persistent *storetest.Fake
 	router                *consistency.Router
 
@@ -74,13 +76,20 @@ func (n node) Subscribers(k naming.ServiceKey) (all []push.Subscription) {
 	return all
 }
 
+func (n node) SubscribedServices() []naming.ServiceKey {
+	if len(n.Subscribers(orders())) == 0 {
+		return nil
+	}
+	return []naming.ServiceKey{orders()}
+}
+
 func (node) Polls(naming.ServiceKey) ([]push.Poll, bool) { return nil, false }
 
 func run(t *testing.T, test func(t *testing.T, f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{
-			t: t, ephemeral: storetest.NewFake(), persistent: storetest.NewFake(),
+			t: t, dir: t.TempDir(), ephemeral: storetest.NewFake(), persistent: storetest.NewFake(),
 			nodes: make(map[string]*fanout.Nodes), callers: make(map[string][]string),
 		}
 		f.router = consistency.NewRouter(f.ephemeral, f.persistent)
@@ -90,7 +99,7 @@ func run(t *testing.T, test func(t *testing.T, f *fixture)) {
 
 func (f *fixture) start(name string) *Tracker {
 	nodes := fanout.New(name, node{f, name})
-	tracker := New(f.router, node{f, name}, nodes, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
+	tracker := New(filepath.Join(f.dir, name), f.router, node{f, name}, nodes, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.nodes[name] = nodes
@@ -285,5 +294,22 @@ func TestTracker_BoundsLossesWithoutCallers(t *testing.T) {
 		f.call("n1", "a")
 		f.lose()
 		require.Len(t, outages(n1), 1)
+	})
+}
+
+func TestTracker_ReportsInstancesThatWereLostInACrash(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		crashed := f.start("a")
+		f.call("a", "web")
+		f.publish(orders(), consistency.CauseNone, new(naming.NewInstance("127.0.0.1", 80)))
+		time.Sleep(2 * interval)
+		require.NoError(t, crashed.Close())
+
+		f.ephemeral = storetest.NewFake()
+		f.router = consistency.NewRouter(f.ephemeral, f.persistent)
+		restarted := f.start("a")
+		require.Len(t, Merge(restarted.Reports()), 1)
+		f.publish(orders(), consistency.CauseNone, new(naming.NewInstance("127.0.0.1", 80)))
+		require.Empty(t, Merge(restarted.Reports()))
 	})
 }

@@ -42,3 +42,13 @@ func outageProblems(shares []fanout.Answer[share], visible func(naming.ServiceKe
 	return shorten(out, len(outages), "services without an instance in traffic",
 		"`rollcall service list -A -o wide --sort subscribers` shows the instances in traffic")
 }
+
+// untracked returns the nodes that have subscribers, and are too old to report their outages.
+func untracked(shares []fanout.Answer[share]) (nodes []string) {
+	for _, s := range shares {
+		if !s.Value.TracksOutages && s.Value.Subscriptions > 0 {
+			nodes = append(nodes, s.Node)
+		}
+	}
+	return nodes
+}

@@ -53,6 +53,7 @@ type share struct {
 	DNS           dnsapi.Troubles
 	Outages       []outage.Report
 	Observes      bool // it runs with --auth observe
+	TracksOutages bool // false in release 8d5923b
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
@@ -61,7 +62,7 @@ func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *c
 ) *Reporter {
 	return &Reporter{r, configs, nodes, outages, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
 		return share{
-			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), observes,
+			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), observes, true,
 		}, nil
 	}), fanout.Register(questions, "switches", func(context.Context, struct{}) (map[string]string, error) {
 		return localSwitches(r), nil
@@ -85,7 +86,7 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 		}
 	}
 	o := verdict.Overview(nodes, slices.Concat(
-		outageProblems(shares, visible), incompleteProblems(missing, nodes), stoppingSwitches(r.registry.SharedSwitches()),
+		outageProblems(shares, visible), incompleteProblems(slices.Concat(missing, untracked(shares)), nodes), stoppingSwitches(r.registry.SharedSwitches()),
 		limitProblems(r.nearLimits()), historyProblems(r.configs), r.healthProblems(visible), checkProblems(troubles, visible),
 		r.drainProblems(visible, time.Now()), dnsProblems(shares, visible), switchProblems(shares),
 	))
