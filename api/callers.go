@@ -89,7 +89,7 @@ const (
 type HoldersQuery struct {
 	ServiceName
 	Address string `query:"address,required"` // ip or ip:port; several with commas
-	Cluster string `query:"cluster"`          // empty: any
+	Cluster string `query:"cluster"`          // several with commas; empty: any
 }
 
 // Client is a gRPC connection, a subscriber over UDP, or an address that sends heartbeats over HTTP.

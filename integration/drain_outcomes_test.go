@@ -86,6 +86,17 @@ func TestInstanceDrain_ExplainsItsOutcome(t *testing.T) {
 	says(0, "stays disabled", "instance", "undrain", "127.0.0.7")
 }
 
+func TestHolders_ChecksTheCluster(t *testing.T) {
+	t.Parallel()
+	n := StartNode(t)
+	Connect(t, n.GRPCAddr()).Register(t, Service{Name: "orders"}, Instance("127.0.0.7", 80)).OK(t)
+	holders := func(cluster string) string {
+		return n.Query(t, "GET", "/rollcall/v1/holders", Params{"service": "orders", "address": "127.0.0.7:80", "cluster": cluster}).Body
+	}
+	require.Contains(t, holders("default"), `"unknownAddress":true`)
+	require.Contains(t, holders("east,DEFAULT"), `"complete":false`)
+}
+
 func TestInstanceDrain_DoesNotBlameASubscriberWithoutPermission(t *testing.T) {
 	t.Parallel()
 	n, svc := StartNode(t), Service{Name: "orders"}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strings"
 	"time"
 
 	"rollcall/distro"
@@ -13,7 +14,10 @@ import (
 // that has lost its data directory, and with it the evidence that it ran before.
 func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpcapi.Server, wheel *timers.Wheel) *confirm.Transit {
 	interval := func() time.Duration { return time.Duration(n.registry.Switches().PushCacheMs) * time.Millisecond }
-	transit := confirm.NewTransit(confirm.Node{Name: n.cfg.Node, QueryInterval: interval, Moved: clients.LastMove, Resumed: wheel.Resumed})
+	transit := confirm.NewTransit(confirm.Node{
+		Name: n.cfg.Node, QueryInterval: interval, Moved: clients.LastMove, Resumed: wheel.Resumed,
+		SlowConnected: func() time.Time { return newestPythonClient(clients) },
+	})
 	if members != nil {
 		members.Listen(func(e distro.Event) {
 			switch {
@@ -31,4 +35,15 @@ func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpc
 		return nil
 	}, func() error { return nil })
 	return transit
+}
+
+// newestPythonClient returns when a client with the Python SDK last connected. That SDK reconnects at once, but
+// repeats its subscriptions only every 30 s.
+func newestPythonClient(clients *grpcapi.Server) (newest time.Time) {
+	for s := range clients.Sessions() {
+		if strings.HasPrefix(s.Client.Agent, "Nacos-Python-") && s.Since.After(newest) {
+			newest = s.Since
+		}
+	}
+	return newest
 }

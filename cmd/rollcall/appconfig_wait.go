@@ -101,7 +101,7 @@ func (w *configWait) await(c *cobra.Command, cl *client.Admin, versions ...api.C
 		switch {
 		case c.Context().Err() != nil:
 			return fmt.Errorf("the wait was interrupted: %w", c.Context().Err())
-		case refused && refusal.Code != api.CodeUnavailable && refusal.Code != api.CodeNotFound:
+		case refused && !slices.Contains(passingRefusals(), refusal.Code):
 			return fmt.Errorf("the listeners cannot be read: %w", err)
 		case err != nil:
 			text, cl = err.Error(), w.tool.reselect(c.Context(), cl)
@@ -129,6 +129,11 @@ func (w *configWait) await(c *cobra.Command, cl *client.Admin, versions ...api.C
 		warnOfDeparted(c, cl, v.ConfigName)
 	}
 	return nil
+}
+
+// passingRefusals can end at another node, or with the token that a restarted node has written.
+func passingRefusals() []api.Code {
+	return []api.Code{api.CodeUnavailable, api.CodeNotFound, api.CodeUnauthenticated}
 }
 
 // record removes the configurations whose wait has ended from an answer and from the next request. It returns the

@@ -158,6 +158,9 @@ func drainError(c *cobra.Command, args []string, err error) error {
 	if client.LacksRoute(err) {
 		return fmt.Errorf("this server cannot drain instances: upgrade it, or disable the instance with PUT /nacos/v1/ns/instance?enabled=false: %w", err)
 	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return errors.New("the node closed the connection before it answered, so the outcome is unknown: repeat the command")
+	}
 	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound && len(args) == 1 && !c.Flags().Changed("selector") {
 		if _, noIP := netip.ParseAddr(args[0]); noIP != nil && !strings.Contains(args[0], ":") {
 			return usagef("no instance has the host name %s: if it is a service, add IP:PORT or --selector\nusage: %s", args[0], c.UseLine())

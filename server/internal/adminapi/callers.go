@@ -66,13 +66,15 @@ func (q *request) holders(query api.HoldersQuery, w *callers.Wait, timeout time.
 	if err != nil {
 		return h, err
 	}
-	f, err := selection.Parse(api.InstanceFilter{Address: query.Address})
+	f, err := selection.Parse(api.InstanceFilter{Address: query.Address, Cluster: query.Cluster})
 	if err != nil {
 		return h, err
 	}
-	targets := make([]callers.Target, len(f.Addresses))
-	for n, at := range f.Addresses {
-		targets[n] = callers.Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: query.Cluster}
+	var targets []callers.Target
+	for _, at := range f.Addresses {
+		for cluster := range strings.SplitSeq(query.Cluster, ",") {
+			targets = append(targets, callers.Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: strings.TrimSpace(cluster)})
+		}
 	}
 	ctx, cancel := q.waitContext(timeout)
 	defer cancel()

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf16"
@@ -30,6 +31,9 @@ const maxBody = 4 << 20
 
 // maxContentBody has room for the largest configuration with each byte escaped as \u00XX, and its attributes.
 const maxContentBody = 6*appconfig.MaxContent + 1<<20
+
+// embeddedStruct matches the name of a Go type in the path of a field. Fields of the API begin in lower case.
+var embeddedStruct = regexp.MustCompile(`\.[A-Z]\w*`)
 
 // none stands for the query, the body or the result of a route that has none.
 type none struct{}
@@ -195,7 +199,7 @@ func (q *request) readBody(t reflect.Type, limit int64, into any) error {
 	}
 	err = json.Unmarshal(body, into)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return invalid("send "+expected(wrong.Type), "%s has a JSON %s", strings.TrimSuffix("body."+wrong.Field, "."), web.Printable(wrong.Value))
+		return invalid("send "+expected(wrong.Type), "%s has a JSON %s", embeddedStruct.ReplaceAllString(strings.TrimSuffix("body."+wrong.Field, "."), ""), web.Printable(wrong.Value))
 	}
 	if err != nil {
 		return invalid("/openapi.yaml has its schema", "the body cannot be read: %s", web.Printable(err.Error()))

@@ -20,6 +20,7 @@ func TestWait_ChecksItsRequest(t *testing.T) {
 	const own = `{"namespace":"shop","dataId":"a"}`
 	post(`{"configs":[`+own+`,{"dataId":"secret"}]}`).requireError(t, http.StatusForbidden, api.CodeForbidden, "no role")
 	for body, words := range map[string]string{
+		`{"timeout":5}`:                         "body.timeout has a JSON number",
 		`{}`:                                    "body.configs is empty",
 		`{"configs":[` + own + `,` + own + `]}`: "body.configs.1 repeats a",
 		`{"configs":[` + own + `],"timeout":"5"}`:                     `body.timeout is "5"`,

@@ -72,7 +72,7 @@ func clientIdentity(s api.Subscriber) confirm.Identity {
 
 // localHolders waits until this node does not list the instances and none of its subscribers has them.
 func (c *Callers) localHolders(ctx context.Context, q holdersQuestion) (holdersAnswer, error) {
-	a := holdersAnswer{Status: c.transit.Status(), Connected: make(map[confirm.Identity]int)}
+	a := holdersAnswer{Status: c.transit.SubscriberStatus(), Connected: make(map[confirm.Identity]int)}
 	services := byService(q.Targets)
 	progress := make(map[naming.ServiceKey]func() []push.Progress)
 	for svc, ts := range services {

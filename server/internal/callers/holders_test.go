@@ -27,6 +27,7 @@ type replica struct {
 	appliesAt time.Time
 	movedAt   time.Time
 	resumedAt time.Time
+	slowAt    time.Time
 	listed    atomic.Bool
 	down      atomic.Bool
 }
@@ -38,6 +39,7 @@ func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
 	r := &replica{nodes: fanout.New(name, peers)}
 	node := confirm.Undisturbed(name)
 	node.Moved, node.Resumed = func() time.Time { return r.movedAt }, func() time.Time { return r.resumedAt }
+	node.SlowConnected = func() time.Time { return r.slowAt }
 	r.Callers = New(r.nodes, engine, r, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), r, confirm.NewTransit(node))
 	require.NoError(t, engine.Start(r))
 	t.Cleanup(func() { require.NoError(t, engine.Close()) })

@@ -25,8 +25,8 @@ func (c *Callers) Holders(ctx context.Context, instances ...Target) api.Holders 
 // Await waits until no node lists the instances and every subscriber has acknowledged a list without them; see
 // package confirm. After the timeout it returns those that have not, and another call continues w. Each node first
 // applies the persistent changes that this node has applied. Await does not wait for polling clients.
-func (c *Callers) Await(ctx context.Context, w *Wait, instances []Target, timeout time.Duration) (h api.Holders) {
-	index, first := c.log.AppliedIndex(), true
+func (c *Callers) Await(ctx context.Context, w *Wait, instances []Target, timeout time.Duration) api.Holders {
+	h, index, first := merge(nil), c.log.AppliedIndex(), true
 	confirm.Run(ctx, timeout, func(left time.Duration) bool {
 		// Short rounds keep the roster up to date, in case a node restarts.
 		q := holdersQuestion{Targets: instances, Index: index, Wait: min(left, fanout.Timeout)}
@@ -34,9 +34,15 @@ func (c *Callers) Await(ctx context.Context, w *Wait, instances []Target, timeou
 			q.Wait, first = 0, false
 		}
 		q.Pending = w.pendingIDs()
-		h = w.observe(c.askHolders.Gather(ctx, q.Wait+fanout.Timeout, q))
+		answers, failures := c.askHolders.Gather(ctx, q.Wait+fanout.Timeout, q)
+		if ctx.Err() == nil { // otherwise the failures are no fault of the nodes
+			h = w.observe(answers, failures)
+		}
 		return h.Complete
 	})
+	if ctx.Err() != nil && !h.Complete {
+		h.UnknownNodes = append(h.UnknownNodes, confirm.Interrupted(c.node))
+	}
 	return h
 }
 
@@ -79,7 +85,7 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 	})
 
 	h := merge(answers)
-	h.SilentNodes, h.UnknownNodes = append([]string{}, fanout.Names(failures)...), round.Unknown
+	h.SilentNodes, h.UnknownNodes = append(h.SilentNodes, fanout.Names(failures)...), round.Unknown
 	h.Holding += len(w.Subscribers.Lost) - len(disconnected)
 	for _, lost := range w.Subscribers.Lost {
 		lost.Row.Disconnected = true
@@ -95,7 +101,7 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 
 // merge adds up the answers, without their pending subscribers.
 func merge(answers []fanout.Answer[holdersAnswer]) api.Holders {
-	h := api.Holders{Pending: []api.Subscriber{}, Pollers: []api.Poller{}, ListingNodes: []string{}}
+	h := api.Holders{Pending: []api.Subscriber{}, Pollers: []api.Poller{}, ListingNodes: []string{}, SilentNodes: []string{}}
 	for _, a := range answers {
 		part := a.Value
 		h.Acknowledged += part.Acknowledged

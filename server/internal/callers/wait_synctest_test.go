@@ -13,6 +13,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/confirm"
+	"rollcall/server/internal/fanout"
 )
 
 // duo is a wait at n1 for an instance that the subscribers of both nodes have had.
@@ -157,6 +158,37 @@ func TestAwait_GivesTheClientsOfANodeTheTimeToReconnect(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAwait_WaitsForASlowSDKThatHasReconnected(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		d.n1.slowAt = time.Now()
+		require.True(t, d.await(0).Complete, "no node has lost clients")
+		d.n1.transit.Stopped("n2")
+		require.False(t, d.await(10*time.Second).Complete)
+		d.n1.slowAt = time.Now()
+		require.True(t, d.await(time.Minute).Complete)
+		require.InDelta(t, 32*time.Second, time.Since(d.n1.slowAt), float64(time.Second/4))
+	})
+}
+
+func TestAwait_ALegacyNodeThatWasSilentMayHaveRestarted(t *testing.T) {
+	var w Wait
+	pending := holdersAnswer{Holders: api.Holders{Holding: 1, Pending: []api.Subscriber{{Caller: api.Caller{Node: "old"}}}}}
+	w.observe([]fanout.Answer[holdersAnswer]{{Node: "old", Value: pending}}, nil)
+	w.observe(nil, []fanout.Failure{{Node: "old", Err: context.DeadlineExceeded}})
+	require.Equal(t, 1, w.observe([]fanout.Answer[holdersAnswer]{{Node: "old"}}, nil).Holding)
+}
+
+func TestAwait_AShutdownBlamesNoOtherNode(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		d.subscribe(d.n2)
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(1500*time.Millisecond, cancel)
+		h := d.n1.Await(ctx, new(Wait), []Target{{Service: db(), IP: "::1"}}, time.Minute)
+		require.Equal(t, 1, h.Holding)
+		require.Equal(t, []api.UnknownNode{confirm.Interrupted("n1")}, h.UnknownNodes)
+	})
 }
 
 func TestTargets_Match(t *testing.T) {

@@ -19,6 +19,9 @@ type Nodes struct {
 	Answered bool
 }
 
+// unknownRun differs from every run. A legacy node cannot tell whether it has restarted while it was silent.
+const unknownRun = 2
+
 // Return is the time by which the clients that a node has lost can be back.
 type Return struct {
 	Event string
@@ -42,6 +45,9 @@ func (n *Nodes) Observe(answers map[string]Status, failures []fanout.Failure) Ro
 	r := Round{silent: make(map[string]bool), remembers: make(map[string]bool)}
 	for _, f := range failures {
 		r.silent[f.Node] = true
+		if run, seen := n.Runs[f.Node]; seen && (Status{Run: run}).Legacy() {
+			n.Runs[f.Node] = unknownRun
+		}
 		r.Unknown = append(r.Unknown, api.UnknownNode{Node: f.Node, Reason: api.UnknownSilent, Text: f.Err.Error()})
 	}
 	for node, s := range answers {
@@ -52,7 +58,7 @@ func (n *Nodes) Observe(answers map[string]Status, failures []fanout.Failure) Ro
 	now := time.Now()
 	for _, s := range answers {
 		for _, c := range s.Reconnecting {
-			if by := now.Add(c.Left); !n.Answered && by.After(n.Returns[c.Node].By) {
+			if by := now.Add(c.Left); (!c.Brief || !n.Answered) && by.After(n.Returns[c.Node].By) {
 				n.Returns[c.Node] = Return{c.Event, by}
 			}
 		}
@@ -66,4 +72,9 @@ func (n *Nodes) Observe(answers map[string]Status, failures []fanout.Failure) Ro
 	}
 	slices.SortFunc(r.Unknown, func(a, b api.UnknownNode) int { return strings.Compare(a.Node, b.Node) })
 	return r
+}
+
+// Interrupted describes the node whose shutdown ends a wait.
+func Interrupted(node string) api.UnknownNode {
+	return api.UnknownNode{Node: node, Reason: api.UnknownReconnecting, Text: "node " + node + " has shut down during the wait"}
 }

@@ -86,16 +86,29 @@ export function useLoad<T>(key: string, load: (signal: AbortSignal) => Promise<T
   return key && keep ? { data: state.data, stale: true, reload } : { reload }
 }
 
-/** Is useLoad for a wait on the server, which each read continues. Another key begins a new one. */
-export function useWait<T extends { continue: string } | null>(
+/** The storage of a browser can be full or turned off. */
+function orNothing<T>(access: () => T) {
+  try {
+    return access()
+  } catch {
+    return undefined
+  }
+}
+
+/** Is useLoad for a wait on the server, which each read continues, also after a reload. Another key begins a new one. */
+export function useWait<T extends { complete: boolean; continue: string } | null>(
   key: string,
   ask: (state: string | undefined, signal: AbortSignal) => Promise<T>,
   liveness?: Liveness,
 ): Loaded<T> {
-  const wait = useMemo<{ state?: string }>(() => ({}), [key])
+  const slot = `wait ${key}`
+  const wait = useMemo(() => ({ state: orNothing(() => sessionStorage.getItem(slot)) ?? undefined }), [slot])
   const load = async (signal: AbortSignal) => {
     const answer = await ask(wait.state, signal)
     wait.state = answer?.continue ?? wait.state
+    orNothing(() =>
+      answer && !answer.complete ? sessionStorage.setItem(slot, answer.continue) : sessionStorage.removeItem(slot),
+    )
     return answer
   }
   return useLoad(key, load, liveness)

@@ -76,7 +76,7 @@ function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; s
   const query = { ...service, cluster, address: of.map((i) => i.address).join() }
   // The key stays while instances are put back, so that the wait still knows the callers that it has lost.
   const { data, failure } = useWait(
-    JSON.stringify(service),
+    JSON.stringify([service, since]),
     (state, signal) => orNull(call('POST holders/wait', query, { continue: state }, signal)),
     { topics: [serviceTopic(service)], every },
   )
