@@ -170,14 +170,15 @@ func (w *drainWait) callers(h api.Holders, expiry time.Duration) error {
 	if h.Complete && (h.Polling == 0 && !h.PollingMore || time.Since(w.complete) >= expiry) {
 		return nil
 	}
-	text := fmt.Sprintf("subscribers: %d, polling clients: %d %q, listing nodes %q, silent nodes %q", h.Holding, h.Polling, names, h.ListingNodes, h.SilentNodes)
+	const counts = "subscribers: %d, polling clients: %d %q, listing nodes %q, silent nodes %q"
+	causes := []string{fmt.Sprintf(counts, h.Holding, h.Polling, names, h.ListingNodes, h.SilentNodes)}
 	for _, n := range h.UnknownNodes {
-		text += "; " + n.Text
+		causes = append(causes, n.Text)
 	}
 	if slices.ContainsFunc(h.Pending, func(s api.Subscriber) bool { return s.Denied }) {
-		text += "; some subscribers may not read the service, and get no list"
+		causes = append(causes, "some subscribers may not read the service, and get no list")
 	}
-	return errors.New(text)
+	return errors.New(strings.Join(causes, "; "))
 }
 
 func callerName(c api.Caller) string { return c.IP + " " + c.App + " " + c.Agent + " at " + c.Node }

@@ -107,7 +107,7 @@ func TestClaims(t *testing.T) {
 		{"restart", (*claimChecker).restart, 25 * time.Second},
 		{"freeze", (*claimChecker).freeze, 0},
 		{"freeze", (*claimChecker).freeze, 10 * time.Second},
-		{"no fault", func(*claimChecker, *testing.T, *Node) {}, 50 * time.Second},
+		{"no fault", (*claimChecker).noFault, 50 * time.Second},
 	}...)
 	for _, nodes := range []int{3, 4, 5} { // of four, a silent one is removed automatically
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
@@ -219,6 +219,8 @@ func (c *claimChecker) partition(t *testing.T, node *Node) {
 	c.partitioned.Store(nil)
 	c.network.Heal(t)
 }
+
+func (*claimChecker) noFault(t *testing.T, _ *Node) { t.Helper() }
 
 func (c *claimChecker) freeze(t *testing.T, node *Node) {
 	t.Helper()

@@ -41,7 +41,7 @@ func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpc
 // repeats its subscriptions only every 30 s.
 func newestPythonClient(clients *grpcapi.Server) (newest time.Time) {
 	for s := range clients.Sessions() {
-		if strings.HasPrefix(s.Client.Agent, "Nacos-Python-") && s.Since.After(newest) {
+		if strings.HasPrefix(s.Agent, "Nacos-Python-") && s.Since.After(newest) {
 			newest = s.Since
 		}
 	}
