@@ -16,9 +16,11 @@ const (
 	MaxSize     = 1 << 30
 )
 
+const defaultGroup = "DEFAULT_GROUP"
+
 // Every error of a reader is one of these for [errors.Is]. Its text names the file and the next step.
 var (
-	ErrUnreadable = errors.New("the zip or folder cannot be read")
+	ErrUnreadable = errors.New("the source cannot be read")
 	ErrMetadata   = errors.New("the metadata is not valid")
 	ErrEmpty      = errors.New("there is no configuration")
 	ErrLimit      = errors.New("a limit is exceeded")
@@ -61,9 +63,10 @@ func Named(value string) *string {
 
 // File is one configuration of a source.
 type File struct {
+	Namespace     string // empty unless the source is a dump
 	Group, DataID string
 	Attributes
-	Path string // in the source, with slashes
+	Path string // in the source, with slashes; for a dump, the name and the line of the row
 	Size int    // in bytes
 	MD5  string // of the content, in hexadecimal
 	// Content reads the file again, byte for byte. It fails if the file has changed since it was checked.
@@ -76,6 +79,14 @@ type Unrecognized struct {
 	Reason string // a sentence about the path, such as "it is a link"
 	// Unlisted marks a file without an item (see [Options]), Missing an item without a file.
 	Unlisted, Missing bool
+}
+
+// Name is a file that was left out, with the configuration that it would be.
+type Name struct {
+	Namespace     string // as in [File]
+	Group, DataID string
+	Path          string
+	Reason        string // a sentence that includes the path; only in [Bundle.Skipped]
 }
 
 // Format is the kind of metadata.
@@ -91,11 +102,15 @@ const (
 // Bundle is a source that has been checked.
 type Bundle struct {
 	Format       Format
+	Dump         bool   // the source is a MySQL dump, so each file has a namespace
 	Files        []File // at least one; in the order of the metadata, then in that of the source
 	Unrecognized []Unrecognized
-	Warnings     []string // about keys of the metadata that mean nothing here
+	Warnings     []string
+	Guesses      []string // a sentence for each place where the source has a second meaning
+	Ignored      []Name   // files of operating systems, editors and other tools
+	Skipped      []Name   // see [Options.SkipInvalid]
 	// LoneFolder names the top folder of a zip without metadata, if all files are directly in it. It was read
-	// as their group, but may be only the folder that was packed. DEFAULT_GROUP is always a group.
+	// as their group, but may be only the folder that was packed. It is empty if the folder is a known group.
 	LoneFolder string
 
 	closer io.Closer
@@ -110,14 +125,23 @@ func (b *Bundle) Close() error {
 }
 
 // KeepGroup drops the files of other groups, and returns their number. It fails if no file is left.
-// The files of a [Bundle.LoneFolder] move into the group instead.
+// The files of a [Bundle.LoneFolder] move into the group instead, which is a guess.
 func (b *Bundle) KeepGroup(group string) (dropped int, err error) {
-	if b.LoneFolder != "" {
+	if b.LoneFolder != "" && b.LoneFolder != group {
+		b.Guesses = append(b.Guesses, fmt.Sprintf("the files of the folder %q are read as the group %q", b.LoneFolder, group))
 		for n := range b.Files {
 			b.Files[n].Group = group
 		}
-		b.LoneFolder = ""
 	}
+	for _, names := range []*[]Name{&b.Ignored, &b.Skipped} {
+		for n, name := range *names {
+			if name.Group == b.LoneFolder {
+				(*names)[n].Group = group
+			}
+		}
+		*names = slices.DeleteFunc(*names, func(n Name) bool { return n.Group != group })
+	}
+	b.LoneFolder = ""
 	all := len(b.Files)
 	if b.Files = slices.DeleteFunc(b.Files, func(f File) bool { return f.Group != group }); len(b.Files) == 0 {
 		return all, faultf(ErrEmpty, "it has no configuration in the group %q, but %d in other groups. Check the group", group, all)
@@ -135,7 +159,17 @@ type Options struct {
 	// DefaultGroup is the group of files that are in no folder. If it is empty, they are unrecognized.
 	DefaultGroup string
 	// OnlyListed makes a file unrecognized if there is a .metadata.yml without an item for it, as in Nacos.
+	// Ignored files within a group are unrecognized too.
 	OnlyListed bool
+	// IsGroup reports whether a group exists. The folder of such a group is never a parent. It may be nil.
+	IsGroup func(name string) bool
+	// SkipInvalid puts a file that is too large or not UTF-8 into [Bundle.Skipped], instead of failing.
+	SkipInvalid bool
+}
+
+// knownGroup reports whether the name of a folder is that of a group.
+func (o Options) knownGroup(folder string) bool {
+	return folder == defaultGroup || o.IsGroup != nil && o.IsGroup(plainName(folder))
 }
 
 // TypeOf returns the type that the end of a data id stands for, or "text".

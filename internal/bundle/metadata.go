@@ -2,11 +2,13 @@ package bundle
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"iter"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -24,8 +26,14 @@ const (
 	longMetadata = ".metadata.yaml"
 
 	maxMetadataSize = 32 << 20
-	// maxMetadataSigns bounds the memory of the YAML parser, which needs one of a few signs for each node.
-	maxMetadataSigns = 25 * MaxFiles
+	// The YAML parser needs about 250 bytes for each value, so their number is bounded by that of the files. The
+	// spare values leave room for items without a file, and for an item whose longest texts are all punctuation.
+	valuesPerFile = 25
+	spareValues   = 40_000
+	// maxAliased bounds the bytes that aliases add.
+	maxAliased = 4 << 20
+	// maxItemName is above the length of every valid name. Results quote the names of items.
+	maxItemName = 1 << 10
 )
 
 func isMetadata(name string) bool {
@@ -68,8 +76,20 @@ type metadata struct {
 	order    []key
 	items    map[key]Attributes // of the new format
 	lines    map[string]string  // of the old format
+	long     map[string]string  // groups and data ids, by their [shortName]
 	warnings []string
+
+	values, aliased int // so far
 }
+
+// lists reports whether the metadata has an item or a line for a configuration.
+func (m *metadata) lists(k key) bool {
+	a, listed := m.attributes(k)
+	return listed && (m.items != nil || a != Attributes{})
+}
+
+// nameOf returns the group or data id that a folder or file stands for.
+func (m *metadata) nameOf(file string) string { return cmp.Or(m.long[file], plainName(file)) }
 
 func (m *metadata) attributes(k key) (a Attributes, listed bool) {
 	if m.items != nil {
@@ -89,7 +109,19 @@ func oldKey(k key) string {
 	return k.group + "." + k.dataID
 }
 
-func readMetadata(e entry) (*metadata, error) {
+// takeMetadata reads the metadata of the folder root, which has room for a number of files, and returns the
+// other entries. The result has no name if there is none.
+func takeMetadata(entries []entry, root string, files int) (*metadata, []entry, error) {
+	for _, name := range []string{newMetadata, longMetadata, oldMetadata} {
+		if i := slices.IndexFunc(entries, func(e entry) bool { return e.path == root+name && e.unfit == "" }); i >= 0 {
+			m, err := readMetadata(entries[i], files)
+			return m, slices.Delete(entries, i, i+1), err
+		}
+	}
+	return &metadata{}, entries, nil
+}
+
+func readMetadata(e entry, files int) (*metadata, error) {
 	raw, err := e.read(maxMetadataSize)
 	if err != nil {
 		return nil, err
@@ -98,7 +130,7 @@ func readMetadata(e entry) (*metadata, error) {
 	if e.base() == oldMetadata {
 		err = m.parseOld(raw)
 	} else {
-		err = m.parseNew(raw)
+		err = m.parseNew(raw, spareValues+valuesPerFile*min(files, MaxFiles))
 	}
 	switch {
 	case errors.Is(err, ErrLimit):
@@ -127,40 +159,89 @@ func (m *metadata) parseOld(raw []byte) error {
 	return nil
 }
 
-// parseNew takes all values as text, as Nacos does. The parser handles byte order marks and line ends.
-func (m *metadata) parseNew(raw []byte) error {
-	signs := 0
-	for _, sign := range []byte(",:-?[{") {
-		signs += bytes.Count(raw, []byte{sign})
-	}
-	if signs > maxMetadataSigns {
-		return faultf(ErrLimit, "it has too many values. Divide the configurations into several sets")
-	}
-	m.items = map[key]Attributes{}
-	for documents := yaml.NewDecoder(bytes.NewReader(raw)); ; {
-		var document yaml.Node
-		if err := documents.Decode(&document); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
+func tooManyValues() error {
+	return faultf(ErrLimit, "it has too many values for the number of files. Remove unknown keys and the items that have no file, "+
+		"or divide the configurations into several sets")
+}
+
+// parseNew takes all values but null as text, and refuses more than most of them. The parser handles byte order
+// marks and line ends.
+func (m *metadata) parseNew(raw []byte, most int) error {
+	m.items, m.long = map[key]Attributes{}, map[string]string{}
+	dash := append([]byte("\n"), itemStart.Find(raw)...)
+	for head, lines := "", 0; len(raw) > 0; head = "metadata:\n" {
+		end := affordable(raw, most)
+		if end < len(raw) { // the signs may be within texts, so parse whole items first and count their values
+			end = bytes.LastIndex(raw[:end], dash) + 1
+			if end == 0 || len(dash) == 1 {
+				return tooManyValues()
+			}
+		}
+		piece := io.MultiReader(strings.NewReader(head), bytes.NewReader(raw[:end]))
+		if err := m.parsePiece(piece, max(lines-1, 0), most); err != nil {
 			return err
 		}
-		if err := m.parseDocument(document.Content[0]); err != nil {
+		lines, raw = lines+bytes.Count(raw[:end], []byte("\n")), raw[end:]
+	}
+	return nil
+}
+
+var itemStart = regexp.MustCompile(`(?m)^ *- `)
+
+// affordable returns the length of the beginning of raw that has at most most of the signs, of which the parser
+// needs one for each value or comment.
+func affordable(raw []byte, most int) int {
+	for i, c := range raw {
+		if strings.IndexByte(",:-?[{#", c) >= 0 {
+			most--
+		}
+		if most < 0 {
+			return i
+		}
+	}
+	return len(raw)
+}
+
+func (m *metadata) parsePiece(piece io.Reader, linesBefore, most int) error {
+	for documents := yaml.NewDecoder(piece); ; {
+		var document yaml.Node
+		switch err := documents.Decode(&document); {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil && linesBefore > 0:
+			return fmt.Errorf("counted from line %d: %w", linesBefore+1, err)
+		case err != nil:
+			return err
+		}
+		m.values += countValues(&document)
+		if m.values > most {
+			return tooManyValues()
+		}
+		if err := m.parseDocument(document.Content[0], linesBefore); err != nil {
 			return err
 		}
 	}
 }
 
-func (m *metadata) parseDocument(root *yaml.Node) error {
+func countValues(node *yaml.Node) int {
+	n := 1
+	for _, child := range node.Content {
+		n += countValues(child)
+	}
+	return n
+}
+
+func (m *metadata) parseDocument(root *yaml.Node, linesBefore int) error {
 	if root.Tag == "!!null" {
 		return nil
 	}
 	if root.Kind != yaml.MappingNode || len(root.Content) != 2 || root.Content[0].Value != "metadata" ||
 		root.Content[1].Kind != yaml.SequenceNode && root.Content[1].Tag != "!!null" {
-		return fmt.Errorf("line %d: it must have the one key metadata, with a list of items", root.Line)
+		return fmt.Errorf("line %d: it must have the one key metadata, with a list of items", linesBefore+root.Line)
 	}
 	for _, item := range root.Content[1].Content {
 		if err := m.parseItem(item); err != nil {
-			return fmt.Errorf("line %d: %w", item.Line, err)
+			return fmt.Errorf("line %d: %w", linesBefore+item.Line, err)
 		}
 	}
 	return nil
@@ -177,18 +258,24 @@ func (m *metadata) parseItem(item *yaml.Node) error {
 		name, node := pair[0].Value, pair[1]
 		if node.Kind == yaml.AliasNode {
 			node = node.Alias
+			m.aliased += len(node.Value)
 		}
 		i := slices.IndexFunc(fields, func(f field) bool { return f.name == name })
 		switch {
 		case i < 0:
 			m.warn(fmt.Sprintf("%s has the unknown key %.64q, which is ignored", m.name, name))
 			continue
+		case m.aliased > maxAliased:
+			return faultf(ErrLimit, "its aliases stand for more than %d bytes. Write the values out", maxAliased)
 		case node.Kind != yaml.ScalarNode:
 			return fmt.Errorf("%s must be a text. Put it in quotes", name)
 		case *fields[i].value != nil:
 			return fmt.Errorf("the item has %s twice. Begin each item with a dash", name)
 		}
 		text := node.Value
+		if node.Tag == "!!null" && name != "group" && name != "dataId" {
+			text = ""
+		}
 		if node.Tag == "!!binary" { // Nacos writes a text with control characters so
 			if err := node.Decode(&text); err != nil {
 				return err
@@ -198,6 +285,14 @@ func (m *metadata) parseItem(item *yaml.Node) error {
 	}
 	if group == nil || dataID == nil || strings.TrimSpace(*group) == "" || strings.TrimSpace(*dataID) == "" {
 		return errors.New("the item needs group and dataId")
+	}
+	for _, name := range []string{*group, *dataID} {
+		if len(name) > maxItemName {
+			return fmt.Errorf("the name %.64q has %d bytes, which is too long for a group or data id. Shorten it", name, len(name))
+		}
+		if 3*len(name) > maxFileName { // an escape has three bytes
+			m.long[shortName(name)] = name
+		}
 	}
 	if a.Type != nil {
 		a.Type = Named(typeName(strings.TrimSpace(*a.Type)))

@@ -1,9 +1,12 @@
 package bundle
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net/url"
+	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -29,10 +32,33 @@ func clutter(name string) bool {
 		around("", "~") || around("#", "#") || around(".#", "") || around(".", ".swp") || around(".", ".swo")
 }
 
+// toolFolder reports whether a folder is hidden, as .circleci is, or was added by jar.
+func toolFolder(name string) bool {
+	return strings.HasPrefix(name, ".") && name != ".." && !strings.Contains(name, "%") || name == "META-INF"
+}
+
+func hasClutter(path string) bool { return slices.ContainsFunc(strings.Split(path, "/"), clutter) }
+
+// ignores reports whether a path is no configuration unless the metadata has an item for it.
+func (o Options) ignores(path string) bool {
+	parts := strings.Split(path, "/")
+	return hasClutter(path) || slices.ContainsFunc(parts[:len(parts)-1], func(p string) bool { return toolFolder(p) && !o.knownGroup(p) })
+}
+
+// maxFileName is the length in bytes that common file systems allow.
+const maxFileName = 255
+
+// shortName returns the file name for a name that is too long for one. It is no valid escape of any name.
+func shortName(name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return fmt.Sprintf("%%%%%s-%x", url.QueryEscape(name[:min(len(name), 40)]), sum[:12])
+}
+
 // fileName returns the name of the file or folder for a data id or group. The first n bytes are escaped
 // in any case.
 func fileName(name string, n int, onDisk bool) string {
-	if clutter(name) || isMetadata(strings.ToLower(name)) {
+	device := onDisk && runtime.GOOS == "windows" && !filepath.IsLocal(name) // such as NUL
+	if device || clutter(name) || isMetadata(strings.ToLower(name)) {
 		n = max(n, 1)
 	}
 	dropsLastDot := onDisk || name == "." || name == ".." // Windows does so
@@ -46,6 +72,9 @@ func fileName(name string, n int, onDisk bool) string {
 		default:
 			out.WriteByte(c)
 		}
+	}
+	if onDisk && out.Len() > maxFileName {
+		return shortName(name)
 	}
 	return out.String()
 }

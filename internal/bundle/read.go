@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"path"
-	"slices"
 	"strings"
 
 	"rollcall/internal/printable"
@@ -20,6 +19,7 @@ type entry struct {
 	open  func() (io.ReadCloser, error)
 	size  int    // as declared; another real size is an error
 	unfit string // the reason why it cannot be a configuration
+	err   error  // of listing it, which matters only if it is not ignored
 }
 
 func (e entry) String() string { return printable.Text(e.path) }
@@ -36,25 +36,37 @@ func (e entry) changed() error {
 
 func (e entry) read(limit int) ([]byte, error) {
 	if e.size > limit {
-		return nil, faultf(ErrLimit, "%s has more than %d bytes, which is the limit. Divide it", e, limit)
+		return nil, tooLarge(e.String(), limit)
+	}
+	return e.head(limit)
+}
+
+func tooLarge(name string, limit int) error {
+	return faultf(ErrLimit, "%s has more than %d bytes, which is the limit. Divide it", name, limit)
+}
+
+// head returns the file, or its first limit+1 bytes.
+func (e entry) head(limit int) ([]byte, error) {
+	if e.err != nil {
+		return nil, e.err
 	}
 	r, err := e.open()
 	if err != nil {
 		return nil, e.unreadable(err)
 	}
 	defer r.Close()
-	raw, err := io.ReadAll(io.LimitReader(r, int64(e.size)+1))
+	raw, err := io.ReadAll(io.LimitReader(r, int64(min(e.size, limit))+1))
 	if err != nil {
 		return nil, e.unreadable(err)
 	}
-	if len(raw) != e.size {
+	if len(raw) != min(e.size, limit+1) {
 		return nil, e.changed()
 	}
 	return raw, nil
 }
 
 // key returns the configuration that an entry holds, or the reason why it holds none.
-func (e entry) key(root, defaultGroup string) (k key, reason string) {
+func (e entry) key(root, looseGroup string, m *metadata) (k key, reason string) {
 	name, inside := strings.CutPrefix(e.path, root)
 	group, dataID, grouped := strings.Cut(name, "/")
 	switch {
@@ -67,31 +79,24 @@ func (e entry) key(root, defaultGroup string) (k key, reason string) {
 	case strings.Contains(dataID, "/"):
 		return key{}, "it is in a folder within a group"
 	case grouped:
-		return key{plainName(group), plainName(dataID)}, ""
-	case defaultGroup == "":
+		return key{m.nameOf(group), m.nameOf(dataID)}, ""
+	case looseGroup == "":
 		return key{}, "it is not in the folder of a group"
 	}
-	return key{defaultGroup, plainName(name)}, ""
+	return key{looseGroup, m.nameOf(name)}, ""
 }
 
-// read checks the entries of a source whose groups are in the folder root.
-func read(entries []entry, root string, o Options) (*Bundle, error) {
-	b, m := &Bundle{Format: FormatOld}, &metadata{}
-	for _, name := range []string{newMetadata, longMetadata, oldMetadata} {
-		i := slices.IndexFunc(entries, func(e entry) bool { return e.path == root+name && e.unfit == "" })
-		if i < 0 {
-			continue
-		}
-		var err error
-		if m, err = readMetadata(entries[i]); err != nil {
-			return nil, err
-		}
-		if name != oldMetadata {
-			b.Format = FormatNew
-		}
-		b.Warnings, entries = m.warnings, slices.Delete(entries, i, i+1)
-		break
+// read checks the entries of a source whose groups are in the folder root. The metadata has room for a number of files.
+func read(entries []entry, root string, files int, o Options) (*Bundle, error) {
+	m, entries, err := takeMetadata(entries, root, files)
+	if err != nil {
+		return nil, err
 	}
+	b := &Bundle{Format: FormatOld, Warnings: m.warnings}
+	if m.items != nil {
+		b.Format = FormatNew
+	}
+	entries = b.dropIgnored(entries, root, m, o)
 	if n := max(len(entries), len(m.order)); n > MaxFiles {
 		return nil, faultf(ErrLimit, "it has %d entries: the limit is %d. Divide it into several sets", n, MaxFiles)
 	}
@@ -99,13 +104,34 @@ func read(entries []entry, root string, o Options) (*Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(order) == 0 {
-		return nil, &EmptyError{b.Unrecognized}
-	}
-	if err := b.check(order, found, m); err != nil {
+	if err := b.check(order, found, m, o); err != nil {
 		return nil, err
 	}
 	return b, nil
+}
+
+// dropIgnored returns the entries without those of other tools, which it notes. It keeps one that is the only
+// file for an item of the metadata.
+func (b *Bundle) dropIgnored(entries []entry, root string, m *metadata, o Options) (kept []entry) {
+	ignored := func(e entry) bool { return o.ignores(strings.TrimPrefix(e.path, root)) }
+	taken := make(map[key]bool, len(entries))
+	for _, e := range entries {
+		if k, reason := e.key(root, o.DefaultGroup, m); reason == "" && !ignored(e) {
+			taken[k] = true
+		}
+	}
+	for _, e := range entries {
+		switch k, reason := e.key(root, o.DefaultGroup, m); {
+		case !ignored(e), reason == "" && !taken[k] && m.lists(k):
+			kept = append(kept, e)
+		case reason == "" && !taken[k]:
+			b.Ignored = append(b.Ignored, Name{Group: k.group, DataID: k.dataID, Path: e.path})
+			if o.OnlyListed {
+				b.Unrecognized = append(b.Unrecognized, Unrecognized{Path: e.path, Reason: "its name is ignored", Unlisted: true})
+			}
+		}
+	}
+	return kept
 }
 
 // match returns the configurations in their order and their entries, and notes what is unrecognized.
@@ -113,7 +139,10 @@ func (b *Bundle) match(entries []entry, root string, m *metadata, o Options) ([]
 	found := make(map[key]entry, len(entries))
 	var order, rest []key
 	for _, e := range entries {
-		k, reason := e.key(root, o.DefaultGroup)
+		if e.err != nil {
+			return nil, nil, e.err
+		}
+		k, reason := e.key(root, o.DefaultGroup, m)
 		if reason != "" {
 			b.Unrecognized = append(b.Unrecognized, Unrecognized{Path: e.path, Reason: reason})
 			continue
@@ -154,41 +183,71 @@ func (e *EmptyError) Error() string {
 	return text
 }
 
-// check reads each file once. It names several files with a wrong encoding or size, because they come in numbers.
-func (b *Bundle) check(order []key, found map[key]entry, m *metadata) error {
-	const mostNamed = 20
-	var faults []error
+// check reads each file once.
+func (b *Bundle) check(order []key, found map[key]entry, m *metadata, o Options) error {
 	total := 0
 	for _, k := range order {
 		if total += min(found[k].size, MaxFileSize); total > MaxSize {
 			return faultf(ErrLimit, "it has more than %d bytes unpacked, which is the limit. Divide it into several sets", MaxSize)
 		}
 	}
+	c := collector{Bundle: b, skip: o.SkipInvalid}
 	for _, k := range order {
 		e := found[k]
-		raw, err := e.read(MaxFileSize)
-		if err != nil && !errors.Is(err, ErrLimit) {
+		raw, err := e.head(MaxFileSize)
+		if err != nil {
 			return err
 		}
-		if _, notText := textfile.VerbatimFrom(e.String(), bytes.NewReader(raw)); notText != nil {
-			err = faultf(ErrEncoding, "%v", notText)
-		}
-		if err != nil {
-			if faults = append(faults, err); len(faults) == mostNamed {
-				break
-			}
+		if !m.lists(k) && TypeOf(k.dataID) == "text" && isDump(raw) {
+			const reason = "it is a MySQL dump. To publish the configurations in it, name that file itself, unpacked"
+			b.Unrecognized = append(b.Unrecognized, Unrecognized{Path: e.path, Reason: reason})
+			continue
 		}
 		sum := Checksum(raw)
 		a, _ := m.attributes(k)
-		b.Files = append(b.Files, File{
+		c.add(raw, File{
 			Group: k.group, DataID: k.dataID, Attributes: a, Path: e.path, Size: len(raw), MD5: sum,
 			Content: func() (string, error) { return e.reread(sum) },
 		})
 	}
-	if len(faults) == 0 {
-		return nil
+	return c.end()
+}
+
+// collector adds files to a bundle. It names several files with a wrong encoding or size, because they come in numbers.
+type collector struct {
+	*Bundle
+	skip   bool
+	faults []error
+}
+
+func (c *collector) add(content []byte, f File) {
+	const mostNamed = 20
+	var fault error
+	if name := printable.Text(f.Path); len(content) > MaxFileSize {
+		fault = tooLarge(name, MaxFileSize)
+	} else if _, err := textfile.VerbatimFrom(name, bytes.NewReader(content)); err != nil {
+		fault = faultf(ErrEncoding, "%v", err)
 	}
-	return fmt.Errorf("%w\nmore faults may follow: names, blank files and syntax are checked once all files can be read", errors.Join(faults...))
+	if fault == nil {
+		c.Files = append(c.Files, f)
+		return
+	}
+	c.Skipped = append(c.Skipped, Name{Namespace: f.Namespace, Group: f.Group, DataID: f.DataID, Path: f.Path, Reason: fault.Error()})
+	if len(c.faults) < mostNamed {
+		c.faults = append(c.faults, fault)
+	}
+}
+
+// end returns the faults, unless they are skipped and a file is left.
+func (c *collector) end() error {
+	switch {
+	case len(c.faults) > 0 && (!c.skip || len(c.Files) == 0):
+		const more = "more faults may follow: names, blank files and syntax are checked once all files can be read"
+		return fmt.Errorf("%w\n%s", errors.Join(c.faults...), more)
+	case len(c.Files) == 0:
+		return &EmptyError{c.Unrecognized}
+	}
+	return nil
 }
 
 func (e entry) reread(sum string) (string, error) {

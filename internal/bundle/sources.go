@@ -2,7 +2,9 @@ package bundle
 
 import (
 	"archive/zip"
+	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -13,7 +15,7 @@ import (
 	"rollcall/internal/printable"
 )
 
-// Open reads a folder, or a file as a zip. The caller closes the bundle.
+// Open reads a folder, or a file as [Read] does. The caller closes the bundle.
 func Open(name string, o Options) (*Bundle, error) {
 	info, err := os.Stat(name)
 	switch {
@@ -22,13 +24,13 @@ func Open(name string, o Options) (*Bundle, error) {
 	case info.IsDir():
 		return ReadFolder(os.DirFS(name), o)
 	case !info.Mode().IsRegular():
-		return nil, faultf(ErrUnreadable, "it is neither a folder nor a regular file. Save the zip in a file first")
+		return nil, faultf(ErrUnreadable, "it is neither a folder nor a regular file. Save it in a file first")
 	}
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, faultf(ErrUnreadable, "it cannot be read: %v", cause(err))
 	}
-	b, err := ReadZip(file, info.Size(), o)
+	b, err := Read(file, info.Size(), o)
 	if err != nil {
 		_ = file.Close() // it was only read
 		return nil, err
@@ -45,6 +47,28 @@ func cause(err error) error {
 	return err
 }
 
+// Read reads a zip or a MySQL dump, whichever the content is.
+func Read(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
+	if _, err := zip.NewReader(r, size); size == 0 || !errors.Is(err, zip.ErrFormat) {
+		return ReadZip(r, size, o)
+	}
+	if size > maxDumpSize {
+		const advice = "Pack it again, or dump only the table config_info"
+		return nil, faultf(ErrLimit, "it is not a zip file, and a MySQL dump may have at most %d bytes. %s", maxDumpSize, advice)
+	}
+	raw := make([]byte, size)
+	if _, err := io.ReadFull(io.NewSectionReader(r, 0, size), raw); err != nil {
+		return nil, faultf(ErrUnreadable, "it cannot be read: %v", cause(err))
+	}
+	switch {
+	case bytes.HasPrefix(raw, []byte("PK")):
+		return ReadZip(r, size, o)
+	case bytes.HasPrefix(raw, []byte("\x1f\x8b")):
+		return nil, faultf(ErrUnreadable, "it is not a zip file, but a gzip file. Unpack it first")
+	}
+	return readDump(raw, o)
+}
+
 // ReadZip reads a zip of either format, also one with parent folders around the groups. The contents are
 // read from r on demand. The list of entries takes memory in proportion to size, which the caller limits.
 func ReadZip(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
@@ -56,16 +80,21 @@ func ReadZip(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
 		return nil, faultf(ErrUnreadable, "it is not a zip file, or only a part of one (%v). Export or pack it again", err)
 	}
 	var entries []entry
+	unclaimed := uint64(size)
 	for _, f := range archive.File {
+		if f.CompressedSize64 > unclaimed { // files that share their bytes unpack to any multiple of the zip
+			return nil, faultf(ErrUnreadable, "its files overlap, or it is only a part of a zip. Pack it again")
+		}
+		unclaimed -= f.CompressedSize64
 		name := strings.ReplaceAll(f.Name, `\`, "/")
 		parts := slices.DeleteFunc(strings.Split(name, "/"), func(p string) bool { return p == "" || p == "." })
-		if len(parts) == 0 || strings.HasSuffix(name, "/") || f.Mode().IsDir() || slices.ContainsFunc(parts, clutter) {
+		if len(parts) == 0 || strings.HasSuffix(name, "/") || f.Mode().IsDir() {
 			continue
 		}
 		e := entry{path: strings.Join(parts, "/"), open: f.Open, size: int(min(f.UncompressedSize64, MaxSize))}
 		switch {
 		case f.Flags&1 != 0:
-			return nil, faultf(ErrUnreadable, "%s is protected by a password. Pack it without one", e)
+			e.err = faultf(ErrUnreadable, "%s is protected by a password. Pack it without one", e)
 		case slices.Contains(parts, ".."):
 			e.unfit = "its path leaves the zip"
 		case !f.Mode().IsRegular():
@@ -73,30 +102,46 @@ func ReadZip(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
 		}
 		entries = append(entries, e)
 	}
-	root, err := zipRoot(entries)
+	root, err := zipRoot(entries, o)
 	if err != nil {
 		return nil, err
 	}
-	plain := root == "" && !slices.ContainsFunc(entries, func(e entry) bool { return isMetadata(e.base()) })
-	b, err := read(entries, root, o)
+	plain := !slices.ContainsFunc(entries, func(e entry) bool { return isMetadata(e.base()) && !hasClutter(e.path) })
+	b, err := read(entries, root, len(entries), o)
 	if err == nil && plain {
-		b.LoneFolder = loneFolder(b.Files)
+		b.noteLayout(root, o)
 	}
 	return b, err
 }
 
-// loneFolder returns the group of files that are all in one folder other than DEFAULT_GROUP, or "".
-func loneFolder(files []File) string {
-	group := files[0].Group
-	if group == "DEFAULT_GROUP" || slices.ContainsFunc(files, func(f File) bool { return f.Group != group || path.Dir(f.Path) == "." }) {
-		return ""
+// noteLayout records how the folders of a zip without metadata were read.
+func (b *Bundle) noteLayout(root string, o Options) {
+	folders := map[string]bool{} // "" for files in no group
+	for _, f := range b.Files {
+		folders[path.Dir("/" + strings.TrimPrefix(f.Path, root))[1:]] = true
 	}
-	return group
+	for _, f := range b.Skipped {
+		folders[path.Dir("/" + strings.TrimPrefix(f.Path, root))[1:]] = true
+	}
+	known := false
+	for folder := range folders {
+		known = known || folder != "" && o.knownGroup(folder)
+	}
+	parent := fmt.Sprintf("the folder %q of the zip is read as the parent of the groups, not as a group", strings.TrimSuffix(root, "/"))
+	switch {
+	case root == "" && len(folders) == 1 && !folders[""] && !known:
+		b.LoneFolder = b.Files[0].Group
+	case root == "":
+	case known && !folders[""]:
+		b.Warnings = append(b.Warnings, parent)
+	default:
+		b.Guesses = append(b.Guesses, parent)
+	}
 }
 
 // zipRoot returns the folder that has the groups, with a slash at its end, or "" for the top of the zip.
-func zipRoot(entries []entry) (string, error) {
-	entries = slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return e.unfit != "" })
+func zipRoot(entries []entry, o Options) (string, error) {
+	entries = slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return e.unfit != "" || hasClutter(e.path) })
 	var roots []string
 	for _, e := range entries {
 		if folder, name := path.Split(e.path); isMetadata(name) {
@@ -113,6 +158,9 @@ func zipRoot(entries []entry) (string, error) {
 	if len(entries) == 0 {
 		return "", nil
 	}
+	if slices.ContainsFunc(entries, func(e entry) bool { return !o.ignores(e.path) }) { // else the parent itself is hidden
+		entries = slices.DeleteFunc(entries, func(e entry) bool { return o.ignores(e.path) })
+	}
 	// Without metadata, a folder is a parent if it has all files, and some of them in further folders.
 	common, deepest := entries[0].path, 0
 	for _, e := range entries {
@@ -125,7 +173,7 @@ func zipRoot(entries []entry) (string, error) {
 	end := 0
 	for ; deepest > 1; deepest-- {
 		folder, _, ok := strings.Cut(common[end:], "/")
-		if !ok || folder == "DEFAULT_GROUP" {
+		if !ok || o.knownGroup(folder) {
 			break
 		}
 		end += len(folder) + 1
@@ -139,29 +187,29 @@ func ReadFolder(folder fs.FS, o Options) (*Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	return read(entries, "", o)
+	return read(entries, "", MaxFiles, o)
 }
 
 // list appends the entries of the top folder or of a group.
 func list(entries []entry, folder fs.FS, dir string) ([]entry, error) {
 	found, err := fs.ReadDir(folder, dir)
 	if err != nil {
-		return nil, faultf(ErrUnreadable, "the folder %s cannot be read: %v", printable.Text(dir), cause(err))
+		return entries, faultf(ErrUnreadable, "the folder %s cannot be read: %v", printable.Text(dir), cause(err))
 	}
 	for _, f := range found {
-		if clutter(f.Name()) {
-			continue
-		}
 		name := path.Join(dir, f.Name())
 		e := entry{path: name, open: func() (io.ReadCloser, error) { return folder.Open(name) }}
 		info, err := fs.Stat(folder, name)
 		switch {
 		case err != nil:
-			return nil, e.unreadable(err)
+			e.err = e.unreadable(err)
 		case info.IsDir() && dir == ".":
-			if entries, err = list(entries, folder, name); err != nil {
-				return nil, err
+			entries, e.err = list(entries, folder, name)
+			if e.err == nil {
+				continue
 			}
+			e.path, e.unfit = name+"/", "it cannot be listed"
+		case info.IsDir() && toolFolder(f.Name()):
 			continue
 		case info.IsDir():
 			e.unfit = "it is a folder within a group"

@@ -2,11 +2,15 @@ package bundle
 
 import (
 	"archive/zip"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"maps"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"time"
 )
@@ -14,13 +18,15 @@ import (
 // Writer writes configurations one by one, and keeps only their names and metadata. After an error the
 // output is incomplete; a zip that was not closed cannot be read.
 type Writer struct {
-	format   Format
-	onDisk   bool
-	put      func(name, content string) error
-	finish   func() error
-	metadata []byte
-	added    map[key]bool
-	owners   map[string]string // on disk: the group or data id that has a path, by the path in lower case
+	format Format
+	onDisk bool
+	put    func(name, content string) error
+	finish func() error
+	order  []key // of the metadata
+	added  map[key]Attributes
+	kept   map[key]Attributes // items of the folder that the output is merged into
+	paths  map[key]string     // files of that folder
+	owners map[string]string  // on disk: the group or data id that has a path, by the path in lower case
 }
 
 // NewZipWriter returns a writer of a zip that Nacos can import. [Writer.Close] does not close w.
@@ -35,7 +41,7 @@ func NewZipWriter(w io.Writer, format Format) *Writer {
 		}
 		return err
 	}
-	return &Writer{format: format, put: put, finish: archive.Close, added: map[key]bool{}}
+	return &Writer{format: format, put: put, finish: archive.Close, added: map[key]Attributes{}}
 }
 
 // NewFolderWriter returns a writer of the new format into a folder. It replaces no file, and only the owner
@@ -52,7 +58,41 @@ func NewFolderWriter(folder *os.Root) *Writer {
 		_, err = file.WriteString(content)
 		return errors.Join(err, file.Close())
 	}
-	return &Writer{onDisk: true, put: put, finish: func() error { return nil }, added: map[key]bool{}, owners: map[string]string{}}
+	return &Writer{onDisk: true, put: put, finish: func() error { return nil }, added: map[key]Attributes{}, owners: map[string]string{}}
+}
+
+// MergeInto prepares a writer from [NewFolderWriter] for output that is moved into an existing folder. A
+// configuration gets the path that it has there, and the metadata keeps the items that are not replaced. It
+// returns the name of the folder's metadata if the new file does not replace it: remove that one afterwards.
+func (w *Writer) MergeInto(folder fs.FS) (obsolete string, err error) {
+	entries, err := list(nil, folder, ".")
+	if err != nil {
+		return "", err
+	}
+	m, entries, err := takeMetadata(entries, "", MaxFiles)
+	if err != nil {
+		return "", err
+	}
+	w.kept, w.paths = map[key]Attributes{}, map[key]string{}
+	maps.Copy(w.kept, m.items)
+	for _, e := range new(Bundle).dropIgnored(entries, "", m, Options{DefaultGroup: defaultGroup}) {
+		k, reason := e.key("", defaultGroup, m)
+		w.owners[strings.ToLower(e.path)] = "" // it is taken, whatever it is
+		if reason != "" {
+			continue
+		}
+		w.paths[k] = e.path
+		if group, _, grouped := strings.Cut(e.path, "/"); grouped {
+			w.owners[strings.ToLower(group)] = k.group
+		}
+		if m.lists(k) {
+			w.kept[k], _ = m.attributes(k)
+		}
+	}
+	if m.name == newMetadata {
+		return "", nil
+	}
+	return m.name, nil
 }
 
 // Add writes a configuration. [FormatOld] keeps only App and DataKey of the attributes.
@@ -78,37 +118,36 @@ func (w *Writer) Copy(files []File) error {
 }
 
 func (w *Writer) add(k key, content string, a Attributes) error {
-	switch {
+	switch _, twice := w.added[k]; {
 	case k.group == "" || k.dataID == "":
 		return fmt.Errorf("write %q: group and data id must not be empty", k)
-	case w.added[k]:
+	case twice:
 		return fmt.Errorf("write %q: %w", k, ErrDuplicate)
 	}
-	w.added[k] = true
-	if err := w.put(w.place(w.place("", k.group)+"/", k.dataID), content); err != nil {
+	w.added[k], w.order = a, append(w.order, k)
+	name, exists := w.paths[k]
+	if !exists {
+		name = w.place(w.place("", k.group)+"/", k.dataID)
+	}
+	if err := w.put(name, content); err != nil {
 		return fmt.Errorf("write %q: %w", k, err)
 	}
-	if w.format == FormatOld {
-		w.metadata = append(w.metadata, oldLines(k, a)...)
-		return nil
-	}
-	item, err := newItem(k, a)
-	if err != nil {
-		return fmt.Errorf("write the metadata of %q: %w", k, err)
-	}
-	w.metadata = append(w.metadata, item...)
 	return nil
 }
 
 // place returns the path of a name in a folder. Escapes of different names differ in more than case, so
-// the search ends.
+// the search ends when all bytes are escaped.
 func (w *Writer) place(folder, name string) string {
-	for n := 0; ; n++ {
+	n := 0
+	if folder == "" && w.format == FormatOld && toolFolder(name) { // it has no item that marks it as a group
+		n = 1
+	}
+	for ; ; n++ {
 		place := folder + fileName(name, n, w.onDisk)
 		if !w.onDisk {
 			return place
 		}
-		if owner, taken := w.owners[strings.ToLower(place)]; !taken || owner == name {
+		if owner, taken := w.owners[strings.ToLower(place)]; !taken || owner == name || n >= len(name) {
 			w.owners[strings.ToLower(place)] = name
 			return place
 		}
@@ -117,14 +156,33 @@ func (w *Writer) place(folder, name string) string {
 
 // Close writes the metadata and completes the output.
 func (w *Writer) Close() error {
+	if len(w.kept) > 0 {
+		maps.Copy(w.kept, w.added)
+		w.added = w.kept
+		w.order = slices.SortedFunc(maps.Keys(w.added), func(a, b key) int {
+			return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.dataID, b.dataID))
+		})
+	}
+	var metadata []byte
+	for _, k := range w.order {
+		if w.format == FormatOld {
+			metadata = append(metadata, oldLines(k, w.added[k])...)
+			continue
+		}
+		item, err := newItem(k, w.added[k])
+		if err != nil {
+			return fmt.Errorf("write the metadata of %q: %w", k, err)
+		}
+		metadata = append(metadata, item...)
+	}
 	var err error
 	switch {
-	case w.format == FormatNew && len(w.metadata) == 0:
+	case w.format == FormatNew && len(metadata) == 0:
 		err = w.put(newMetadata, "metadata: []\n")
 	case w.format == FormatNew:
-		err = w.put(newMetadata, "metadata:\n"+string(w.metadata))
-	case len(w.metadata) > 0:
-		err = w.put(oldMetadata, string(w.metadata))
+		err = w.put(newMetadata, "metadata:\n"+string(metadata))
+	case len(metadata) > 0:
+		err = w.put(oldMetadata, string(metadata))
 	}
 	if err != nil {
 		return fmt.Errorf("write the metadata: %w", err)

@@ -55,6 +55,7 @@ func TestZipWriter_AttributesComeBack(t *testing.T) {
 
 func TestWriters_OddNamesComeBack(t *testing.T) {
 	names := []string{".", "..", "...", "..data", "a.", "ab", "AB", "Ab", "aB", ".git", ".DS_Store", ".metadata.yml", ".meta.yml", "a:b", "../x", `a\b`, "%2E"}
+	names = append(names, ".circleci", "META-INF", strings.Repeat("x", 256), strings.Repeat("x", 254)+".", strings.Repeat("X", 254)+".")
 	fill := func(w *bundle.Writer) (want []string) {
 		for _, group := range names {
 			for _, id := range names {
@@ -92,4 +93,36 @@ func TestWriters_OddNamesComeBack(t *testing.T) {
 		require.Equal(t, fs.FileMode(0o600), info.Mode())
 	}
 	require.ErrorIs(t, bundle.NewFolderWriter(root).Add("ab", "ab", "other", bundle.Attributes{}), fs.ErrExist)
+}
+
+func TestFolderWriter_MergeInto_KeepsPathsAndOtherItems(t *testing.T) {
+	t.Parallel()
+	const items = "metadata:\n- {group: H, dataId: b, appName: shop}\n- {group: G, dataId: AB, appName: old}\n"
+	for name, metadata := range map[string]string{".metadata.yml": items, ".metadata.yaml": items, ".meta.yml": "H.b.app=shop\nG.AB.app=old"} {
+		dir := folderOf(t, "loose", "old", "G/ab", "stays", "G/%41B", "old", "H/b", "stays", name, metadata)
+		staged := t.TempDir()
+		root, err := os.OpenRoot(staged)
+		require.NoError(t, err)
+		w := bundle.NewFolderWriter(root)
+		obsolete, err := w.MergeInto(os.DirFS(dir))
+		require.NoError(t, err)
+		require.Equal(t, name != ".metadata.yml", obsolete == name)
+		for _, k := range [][2]string{{"DEFAULT_GROUP", "loose"}, {"G", "AB"}, {"G", "aB"}, {"h", "c"}} {
+			require.NoError(t, w.Add(k[0], k[1], "new", bundle.Attributes{}))
+		}
+		require.NoError(t, w.Close())
+		require.NoError(t, root.Close())
+
+		b, err := bundle.Open(staged, bundle.Options{DefaultGroup: "DEFAULT_GROUP"})
+		require.NoError(t, err)
+		var paths []string
+		for _, f := range b.Files {
+			paths = append(paths, f.Path)
+			require.Nil(t, f.App)
+		}
+		require.Equal(t, []string{"loose", "G/%41B", "G/%61B", "%68/c"}, paths)
+		written, err := os.ReadFile(filepath.Join(staged, ".metadata.yml"))
+		require.NoError(t, err)
+		require.Contains(t, string(written), "- group: H\n  dataId: b\n  appName: shop\n")
+	}
 }

@@ -1,0 +1,150 @@
+package bundle
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"rollcall/internal/printable"
+	"rollcall/internal/textfile"
+)
+
+const (
+	maxDumpSize      = 256 << 20
+	defaultNamespace = "public"
+)
+
+var (
+	fillsConfigTable = regexp.MustCompile(`(?im)(^\x{feff}?|;|\*/)\s*((insert|replace)\s+(\w+\s+){0,3}|create\s+table\s+(if\s+not\s+exists\s+)?)` +
+		"(\\S+\\.)?[`\"]?config_info\\b")
+	mysqldumpHeader = regexp.MustCompile(`(?m)^\x{feff}?-- (MySQL|MariaDB) dump \d`)
+)
+
+// isDump reports whether a text has a statement that creates or fills config_info.
+func isDump(raw []byte) bool {
+	named := bytes.Contains(raw, []byte(configTable)) || bytes.Contains(raw, []byte("CONFIG_INFO")) // much faster than the pattern
+	return named && fillsConfigTable.Match(raw)
+}
+
+// dumpText returns a dump as the mysql client sends it, which reads CRLF as LF also within strings. The result need
+// not be UTF-8, because other tables may have binary columns.
+func dumpText(raw []byte) (string, error) {
+	if bytes.HasPrefix(raw, []byte("\xff\xfe")) || bytes.HasPrefix(raw, []byte("\xfe\xff")) { // PowerShell redirects as UTF-16
+		text, err := textfile.ReadFrom("it", bytes.NewReader(raw))
+		if err != nil {
+			return "", faultf(ErrEncoding, "%v", err)
+		}
+		raw = []byte(text)
+	}
+	if !isDump(raw) {
+		return "", faultf(ErrUnreadable, "it is not a zip file, and not a MySQL dump in UTF-8 with the table config_info")
+	}
+	if mysqldumpHeader.Match(raw[:min(len(raw), 1<<10)]) && !bytes.Contains(raw, []byte("\n-- Dump completed")) {
+		return "", faultf(ErrUnreadable, "line %d: mysqldump ends with the line \"-- Dump completed\", which is missing, so the dump is "+
+			"probably truncated. Copy or dump it again, or add that line if you have shortened it", 1+bytes.Count(raw, []byte("\n")))
+	}
+	return strings.ReplaceAll(string(raw), "\r\n", "\n"), nil
+}
+
+// readDump returns the rows of config_info as files.
+func readDump(raw []byte, o Options) (*Bundle, error) {
+	text, err := dumpText(raw)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := runDump(text)
+	if err != nil {
+		return nil, err
+	}
+	if len(rows) == 0 {
+		return nil, faultf(ErrEmpty, "it is a MySQL dump without rows of config_info. Dump the table with its data")
+	}
+	b := &Bundle{Dump: true}
+	c := collector{Bundle: b, skip: o.SkipInvalid}
+	var stale []string
+	for _, r := range b.mergeDefaultNamespaces(rows) {
+		content := []byte(r.columns["content"].text)
+		f, err := r.file(content)
+		if err != nil {
+			return nil, err
+		}
+		if stored := r.columns["md5"].text; stored != "" && !strings.EqualFold(stored, f.MD5) {
+			stale = append(stale, printable.Text(f.Path))
+		}
+		c.add(content, f)
+	}
+	if len(stale) > 0 {
+		b.Warnings = append(b.Warnings, fmt.Sprintf("the column md5 does not match the content in %d of the rows, such as %s. "+
+			"That is usual in a dump that was edited; the contents are used as they are", len(stale), stale[0]))
+	}
+	if err := c.end(); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// mergeDefaultNamespaces leaves one row for each configuration. Nacos 2 stores the default namespace as an empty
+// text, and Nacos 3 copies those rows to "public".
+func (b *Bundle) mergeDefaultNamespaces(rows []*row) (merged []*row) {
+	const mostNamed = 10
+	places := make(map[rowKey]int, len(rows))
+	for _, r := range rows {
+		k := r.key().withDefaults()
+		n, twice := places[k]
+		if !twice {
+			places[k], merged = len(merged), append(merged, r)
+			continue
+		}
+		other := r
+		if r.key().tenant == defaultNamespace {
+			merged[n], other = r, merged[n]
+		}
+		if other.columns["content"] != merged[n].columns["content"] && len(b.Guesses) < mostNamed {
+			b.Guesses = append(b.Guesses, fmt.Sprintf("%s has two contents, in the namespaces '' and public: line %d is used, and line %d is not",
+				printable.Text(k.group+"/"+k.dataID), merged[n].line, other.line))
+		}
+	}
+	return merged
+}
+
+func (k rowKey) withDefaults() rowKey {
+	return rowKey{cmp.Or(k.tenant, defaultNamespace), cmp.Or(k.group, defaultGroup), k.dataID}
+}
+
+// file returns the configuration of a row. NULL clears an attribute, and a missing column does not name it.
+func (r *row) file(content []byte) (File, error) {
+	k, text := r.key().withDefaults(), r.columns["content"].text
+	f := File{
+		Namespace: k.tenant, Group: k.group, DataID: k.dataID, Size: len(content), MD5: Checksum(content),
+		Path:    fmt.Sprintf("%s/%s/%s (line %d)", k.tenant, k.group, k.dataID, r.line),
+		Content: func() (string, error) { return text, nil },
+	}
+	for _, c := range []field{
+		{"data_id", nil},
+		{"group_id", nil},
+		{"tenant_id", nil},
+		{"content", nil},
+		{"type", &f.Type},
+		{"app_name", &f.App},
+		{"c_desc", &f.Description},
+		{"encrypted_data_key", &f.DataKey},
+		{"c_use", &f.Use},
+		{"effect", &f.Effect},
+		{"c_schema", &f.Schema},
+	} {
+		switch v, set := r.columns[c.name]; {
+		case v.unknown:
+			return f, faultf(ErrUnreadable, "line %d: only a database can compute the value of %s. %s", r.line, c.name, dumpAgain)
+		case (!set || v.null) && (c.name == "data_id" || c.name == "content"):
+			return f, faultf(ErrUnreadable, "line %d: the row has no %s. Add it, or remove the row", r.line, c.name)
+		case set && c.value != nil:
+			*c.value = &v.text
+		}
+	}
+	if f.Type != nil {
+		f.Type = Named(typeName(strings.TrimSpace(*f.Type)))
+	}
+	return f, nil
+}

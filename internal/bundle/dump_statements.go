@@ -1,0 +1,374 @@
+package bundle
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const (
+	configTable = "config_info"
+	// nacosColumns are the columns of that table in Nacos's schema. The last one came with Nacos 2.1.
+	nacosColumns = "id data_id group_id content md5 gmt_create gmt_modified src_user src_ip app_name tenant_id " +
+		"c_desc c_use effect type c_schema encrypted_data_key"
+
+	// Limits that keep the cost of a dump in proportion to its size.
+	maxColumns    = 64
+	maxEdits      = 1000    // statements UPDATE and DELETE, each of which visits all rows
+	maxNesting    = 32      // of functions
+	spareComputed = 4 << 20 // bytes that functions may return beyond the size of the dump
+)
+
+// value is the content of a column. Its text is empty if it is NULL or unknown.
+type value struct {
+	text    string
+	null    bool
+	unknown bool // only a database could compute it, such as NOW()
+}
+
+// row is a row of config_info. It lacks the columns that no statement has set.
+type row struct {
+	line    int
+	columns map[string]value
+	deleted bool
+}
+
+// rowKey is the unique key of config_info.
+type rowKey struct{ tenant, group, dataID string }
+
+func (r *row) key() rowKey {
+	return rowKey{r.columns["tenant_id"].text, r.columns["group_id"].text, r.columns["data_id"].text}
+}
+
+// script runs the statements of a dump on the table config_info.
+type script struct {
+	scanner
+	start    int    // line of the current statement
+	open     int    // line of a BEGIN or LOCK TABLES that has not ended
+	database string // of the last USE
+	owner    string // the database of the rows
+	columns  []string
+	rows     []*row
+	byKey    map[rowKey]*row
+	edits    int
+	room     int // bytes that functions may still return
+}
+
+// runDump returns the rows that config_info has after a dump was loaded.
+func runDump(text string) ([]*row, error) {
+	s := &script{scanner: scanner{rest: text}, byKey: map[rowKey]*row{}, room: len(text) + spareComputed}
+	for s.next(); s.kind != endOfDump; s.next() {
+		s.start = s.line
+		if s.is("delimiter") {
+			s.skipRoutines()
+			continue
+		}
+		s.statement()
+		if !s.is(";") {
+			s.unsupported()
+		}
+	}
+	if s.open > 0 {
+		s.truncated(s.open, "transaction or table lock")
+	}
+	return slices.DeleteFunc(s.rows, func(r *row) bool { return r.deleted }), s.err
+}
+
+// unsupported fails at the current token.
+func (s *script) unsupported() {
+	line := s.line
+	s.skipStatement()
+	if s.kind == endOfDump {
+		s.fail(ErrUnreadable, s.start, "the statement that begins here does not end with a semicolon, so the dump is probably truncated. "+
+			"Copy or dump it again")
+	}
+	s.fail(ErrUnreadable, line, "this is not valid SQL, or not a form that dumps use. %s", dumpAgain)
+}
+
+const dumpAgain = "Correct it, or load the file into MySQL and dump config_info with mysqldump"
+
+func (s *script) expect(texts ...string) {
+	if !s.accept(texts...) {
+		s.unsupported()
+	}
+}
+
+func (s *script) skipStatement() {
+	for s.kind != endOfDump && !s.is(";") {
+		s.next()
+	}
+}
+
+var usualDelimiter = regexp.MustCompile(`(?im)(\A|^[ \t]*delimiter)[ \t]+;[ \t]*$`)
+
+// skipRoutines passes over the definitions of procedures and triggers, which have a delimiter of their own.
+func (s *script) skipRoutines() {
+	end := usualDelimiter.FindStringIndex(s.rest)
+	if end == nil {
+		s.truncated(s.start, "DELIMITER block")
+		return
+	}
+	s.take(end[1])
+}
+
+// statement reads up to the semicolon, unless the statement has a form that it does not know.
+func (s *script) statement() {
+	if s.kind != word {
+		return
+	}
+	switch verb := strings.ToLower(s.text); verb {
+	case "insert", "replace":
+		s.insert(verb == "replace")
+	case "update", "delete":
+		s.edit(verb == "delete")
+	case "create":
+		s.create()
+	case "drop", "truncate":
+		s.drop(verb == "truncate")
+	case "use":
+		s.next()
+		s.database = s.name()
+	case "begin", "start", "lock":
+		s.open = s.start
+		s.skipStatement()
+	case "commit", "unlock":
+		s.open = 0
+		s.skipStatement()
+	case "set":
+		for ; s.kind != endOfDump && !s.is(";"); s.next() {
+			if strings.Contains(strings.ToUpper(s.text), "NO_BACKSLASH_ESCAPES") {
+				s.fail(ErrUnreadable, s.line, "the mode NO_BACKSLASH_ESCAPES is not supported. %s", dumpAgain)
+			}
+		}
+	case "alter", "analyze", "change", "flush", "grant", "optimize", "revoke", "select", "show":
+		s.skipStatement()
+	}
+}
+
+// name reads the name of a database, table or column, in lower case.
+func (s *script) name() string {
+	if s.kind == sign || s.kind == endOfDump {
+		s.unsupported()
+	}
+	name := strings.ToLower(s.text)
+	s.next()
+	return name
+}
+
+// table reads the name of a table, and reports whether it is config_info.
+func (s *script) table() bool {
+	database, table := s.database, s.name()
+	if s.is(".") {
+		s.next()
+		database, table = table, s.name()
+	}
+	if table != configTable {
+		return false
+	}
+	if len(s.byKey) > 0 && database != s.owner && database != "" && s.owner != "" {
+		s.fail(ErrDuplicate, s.start, "the databases %.64q and %.64q both have config_info. Dump only one of them", s.owner, database)
+	}
+	s.owner = database
+	return true
+}
+
+// list reads items that are separated by commas.
+func (s *script) list(item func()) {
+	for item(); s.is(","); item() {
+		s.next()
+	}
+}
+
+// skipItem passes over tokens up to the comma or parenthesis that ends an item of a list.
+func (s *script) skipItem() {
+	for depth := 0; s.kind != endOfDump && !s.is(";") && (depth > 0 || !s.is(",") && !s.is(")")); s.next() {
+		if s.is("(") {
+			depth++
+		} else if s.is(")") {
+			depth--
+		}
+	}
+}
+
+func (s *script) addColumn(columns []string) []string {
+	if len(columns) == maxColumns {
+		s.fail(ErrLimit, s.line, "config_info has more than %d columns, so it is not the table of Nacos", maxColumns)
+	}
+	return append(columns, s.name())
+}
+
+func (s *script) create() {
+	s.open = 0 // it commits
+	s.next()
+	if s.accept("table") {
+		s.skipWords("if", "not", "exists")
+		if s.table() && s.accept("(") {
+			s.columns = nil
+			s.list(func() {
+				if !slices.ContainsFunc(strings.Fields("primary unique key index constraint fulltext foreign check"), s.is) {
+					s.columns = s.addColumn(s.columns)
+				}
+				s.skipItem()
+			})
+		}
+	}
+	s.skipStatement()
+}
+
+// skipWords passes over optional keywords, and reports whether IGNORE was among them.
+func (s *script) skipWords(words ...string) (ignore bool) {
+	for slices.ContainsFunc(words, s.is) {
+		ignore = ignore || s.is("ignore")
+		s.next()
+	}
+	return ignore
+}
+
+func (s *script) drop(truncate bool) {
+	s.next()
+	if truncate || s.is("table") {
+		s.skipWords("table", "if", "exists")
+		s.list(func() {
+			if s.table() {
+				s.rows, s.byKey = nil, map[rowKey]*row{}
+			}
+		})
+	}
+	s.skipStatement()
+}
+
+func (s *script) insert(replace bool) {
+	s.next()
+	ignore := s.skipWords("low_priority", "high_priority", "delayed", "ignore", "into")
+	if !s.table() {
+		s.skipStatement()
+		return
+	}
+	columns := s.columns
+	if s.is("(") {
+		s.next()
+		columns = nil
+		s.list(func() { columns = s.addColumn(columns) })
+		s.expect(")")
+	}
+	s.expect("values", "value")
+	s.list(func() {
+		r := s.row(columns)
+		switch first := s.byKey[r.key()]; {
+		case first != nil && ignore:
+			return
+		case first != nil && replace:
+			first.deleted = true
+			delete(s.byKey, r.key())
+		}
+		s.rows = append(s.rows, r)
+		s.index(r)
+		if len(s.rows) > MaxFiles {
+			s.fail(ErrLimit, r.line, "config_info has more than %d rows, which is the limit. Divide the dump", MaxFiles)
+		}
+	})
+}
+
+func (s *script) index(r *row) {
+	if first, twice := s.byKey[r.key()]; twice {
+		s.fail(ErrDuplicate, r.line, "the row has the same data id, group and namespace as that in line %d. Remove one", first.line)
+	}
+	s.byKey[r.key()] = r
+}
+
+// row reads the values of one row. Without names of columns, it assumes Nacos's schema.
+func (s *script) row(columns []string) *row {
+	r := &row{line: s.line, columns: map[string]value{}}
+	if columns == nil {
+		columns = strings.Fields(nacosColumns)
+	}
+	n := 0
+	s.expect("(")
+	s.list(func() {
+		v := s.expression(0)(r)
+		if !s.is(",") && !s.is(")") { // an operator
+			v = value{unknown: true}
+			s.skipItem()
+		}
+		if n < len(columns) {
+			r.columns[columns[n]] = v
+		}
+		n++
+	})
+	s.expect(")")
+	if older := s.columns == nil && n == 16 && len(columns) == 17 && columns[16] == "encrypted_data_key"; n != len(columns) && !older {
+		s.fail(ErrUnreadable, r.line, "the row has %d values for %d columns. Dump it again with mysqldump --complete-insert", n, len(columns))
+	}
+	return r
+}
+
+// edit runs an UPDATE or a DELETE, whose condition compares columns with = and joins them with AND.
+func (s *script) edit(remove bool) {
+	s.next()
+	s.skipWords("low_priority", "quick", "ignore", "from")
+	if !s.table() {
+		s.skipStatement()
+		return
+	}
+	s.edits++
+	var set, where []pair
+	if !remove {
+		s.expect("set")
+		s.list(func() { set = s.addPair(set) })
+	}
+	for joint := "where"; s.is(joint); joint = "and" {
+		s.next()
+		where = s.addPair(where)
+	}
+	if s.edits > maxEdits {
+		s.fail(ErrLimit, s.start, "more than %d statements update config_info or delete from it. %s", maxEdits, dumpAgain)
+	}
+	for _, r := range s.rows {
+		if r.deleted || !s.is(";") || slices.ContainsFunc(where, func(p pair) bool { return !s.equal(r, p) }) {
+			continue
+		}
+		delete(s.byKey, r.key())
+		r.deleted = remove
+		for _, p := range set {
+			r.columns[p.column] = p.value(r)
+		}
+		if !remove {
+			s.index(r)
+		}
+	}
+}
+
+// pair is an assignment or a comparison.
+type pair struct {
+	column string
+	value  expression
+}
+
+func (s *script) addPair(pairs []pair) []pair {
+	p := pair{column: s.name()}
+	if len(pairs) == maxColumns || !slices.Contains(strings.Fields(nacosColumns), p.column) {
+		s.unsupported()
+	}
+	s.expect("=")
+	p.value = s.expression(0)
+	return append(pairs, p)
+}
+
+func (s *script) equal(r *row, p pair) bool {
+	a, b := r.column(p.column), p.value(r)
+	if a.unknown || b.unknown || a.text != b.text && strings.EqualFold(a.text, b.text) { // letter case depends on the collation
+		s.fail(ErrUnreadable, s.start, "only a database can tell whether the condition on %s selects the row of line %d. %s",
+			p.column, r.line, dumpAgain)
+	}
+	return !a.null && !b.null && a.text == b.text
+}
+
+// column returns the value of a column, or its default in Nacos's schema.
+func (r *row) column(name string) value {
+	v, set := r.columns[name]
+	if name == "id" && (!set || v.null) { // the database numbers the row
+		return value{unknown: true}
+	}
+	v.null = v.null || !set && name != "tenant_id"
+	return v
+}
