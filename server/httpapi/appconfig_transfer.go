@@ -140,13 +140,26 @@ func (q *request) transferTarget(namespace string) (string, appconfig.Policy, er
 	if err := q.registry.AwaitConsistent(q.Context()); err != nil {
 		return "", 0, err
 	}
-	switch _, err = q.registry.Namespace(namespace); {
-	case faulty(err, naming.FaultNamespaceUnknown) && q.version == 1:
-		err = q.transferFailure(codeNoNamespaceV1, "目标 namespace 不存在")
-	case faulty(err, naming.FaultNamespaceUnknown):
-		err = q.transferFailure(wire.CodeNamespaceUnknown, wire.CodeMessage(wire.CodeNamespaceUnknown))
-	}
+	err = q.checkTransferNamespace(namespace)
 	return namespace, map[string]appconfig.Policy{"": appconfig.Abort, "abort": appconfig.Abort, "skip": appconfig.Skip, "overwrite": appconfig.Overwrite}[word], err
+}
+
+// checkTransferNamespace refuses a namespace that was not created and has no configurations.
+func (q *request) checkTransferNamespace(namespace string) error {
+	if _, err := q.registry.Namespace(namespace); !faulty(err, naming.FaultNamespaceUnknown) {
+		return err
+	}
+	if q.configs.Counts()[namespace] > 0 {
+		return nil
+	}
+	code, message := wire.CodeNamespaceUnknown, wire.CodeMessage(wire.CodeNamespaceUnknown)
+	if q.version == 1 {
+		code, message = codeNoNamespaceV1, "目标 namespace 不存在"
+	}
+	if !q.entry.clones() { // a clone keeps the text that the recordings of Nacos have
+		message += fmt.Sprintf(": no namespace has the id %s. Check the id, or run: rollcall namespace create %[1]s", namespace)
+	}
+	return q.transferFailure(code, message)
 }
 
 // transfer checks and writes the items of an import or a clone, and returns the fields of the result.

@@ -159,6 +159,12 @@ func TestTransfer_EveryExportImportsOnEveryPath(t *testing.T) {
 	}
 }
 
+func TestImport_NamespaceWithConfigurations_NeedNotBeCreated(t *testing.T) {
+	n := start(t)
+	n.putConfig(t, "dev/g/a", appconfig.Config{Content: "1"})
+	require.Contains(t, n.upload(t, importV1+"&namespace=dev", nil, "file", zipOf(t, "g/b", "2")).body, `"succCount":1`)
+}
+
 func TestImport_HandMadeZipAndUnrecognizedEntries(t *testing.T) {
 	n := start(t)
 	n.putConfig(t, "public/g/a", appconfig.Config{Content: "old", Description: "old", DataKey: "old"})
@@ -181,8 +187,9 @@ func TestImport_RefusalsWriteNothing(t *testing.T) {
 		status int
 		want   string
 	}{
-		{importV1 + "&namespace=none", good, 200, `{"code":100001,"message":"目标 namespace 不存在","data":{"succCount":0}}`},
-		{importV3 + "namespaceId=none", good, 200, `{"code":22001,"message":"namespace not exist","data":{"succCount":0}}`},
+		{importV1 + "&namespace=none", good, 200, `{"code":100001,"message":"目标 namespace 不存在: no namespace has the id none.`},
+		{importV3 + "namespaceId=none", good, 200, `{"code":22001,"message":"namespace not exist: no namespace has the id none.`},
+		{importV3 + "namespaceId=none", good, 200, `rollcall namespace create none","data":{"succCount":0}}`},
 		{importV1, with(".metadata.yml", "{["), 200, `"code":100002`},
 		{importV3, []string{"file", good[1][:len(good[1])-30]}, 200, `"code":100004`},
 		{importV3, with("g/gbk", "\xc4\xe3"), 200, `"code":100004`},
