@@ -61,6 +61,18 @@ func TestSeed_LoadsBeforeReady_AndOnlyOnce(t *testing.T) {
 	}
 }
 
+func TestSeed_Dump_LoadsItsNamespaces(t *testing.T) {
+	dump := func(rows string) string {
+		return filepath.Join(seedFolder(t, "a.sql", "INSERT INTO config_info (tenant_id, data_id, content) VALUES "+rows+";"), "a.sql")
+	}
+	cfg := nodeConfig(t)
+	cfg.AppConfigSeed = dump("('', 'a', '1'), ('dev', 'a', '2')") + ",test=" + dump("('test', 'b', '3'), ('', 'b', '4')")
+	n := runNode(t, cfg)
+	for k, want := range map[[2]string]string{{"", "a"}: "1", {"dev", "a"}: "2", {"test", "b"}: "3", {"", "b"}: ""} {
+		require.Equal(t, want, configCall(t, n, "GET", k[0], k[1], ""), k)
+	}
+}
+
 func TestSeed_ClusterHasHadConfigurations_IsNotRead(t *testing.T) {
 	cfg := nodeConfig(t)
 	n := runNode(t, cfg)
@@ -89,7 +101,10 @@ func TestSeed_Interrupted_IsCompletedWithoutUndoingChanges(t *testing.T) {
 
 func TestSeed_Faulty_StopsTheNodeAndCanBeCorrected(t *testing.T) {
 	cfg := nodeConfig(t)
+	dump := filepath.Join(seedFolder(t, "a.sql", "INSERT INTO config_info (data_id, content) VALUES ('a', 'wrong');"), "a.sql")
 	for seed, text := range map[string]string{
+		"dev=" + dump: "no configuration in the namespace dev",
+
 		seedFolder(t, "a", "wrong", "b.json", "{\n secret"): "DEFAULT_GROUP/b.json of namespace public: line 2",
 		seedFolder(t, "a", "wrong", "G/old/b", "1"):         "G/old is no configuration",
 		seedFolder(t): "has no configuration",

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,22 +21,23 @@ import (
 	"rollcall/server/appconfig"
 )
 
-// Source is a folder or a zip with the seed of a namespace.
+// Source is a folder, a zip or a MySQL dump. Namespace is empty if the setting names none. It is the target
+// of a folder or a zip, and selects from a dump.
 type Source struct{ Namespace, Path string }
 
 // ParseSources reads the setting appconfig-seed: PATH or NAMESPACE=PATH, separated by commas.
 func ParseSources(setting string) ([]Source, error) {
 	var out []Source
 	for text := range strings.FieldsFuncSeq(setting, func(r rune) bool { return r == ',' }) {
-		source := Source{naming.DefaultNamespace, text}
+		source := Source{Path: text}
 		if namespace, path, ok := strings.Cut(text, "="); ok && !strings.ContainsAny(namespace, `/\`) {
+			if namespace == "" || path == "" {
+				return nil, fmt.Errorf("appconfig-seed has %q: write PATH or NAMESPACE=PATH", text)
+			}
+			if err := naming.CheckNamespace(namespace); err != nil {
+				return nil, fmt.Errorf("appconfig-seed has %q: %w", text, err)
+			}
 			source = Source{namespace, path}
-		}
-		if source.Namespace == "" || source.Path == "" {
-			return nil, fmt.Errorf("appconfig-seed has %q: write PATH or NAMESPACE=PATH", text)
-		}
-		if err := naming.CheckNamespace(source.Namespace); err != nil {
-			return nil, fmt.Errorf("appconfig-seed has %q: %w", text, err)
 		}
 		out = append(out, source)
 	}
@@ -226,10 +228,15 @@ func (s *Seed) read(store *appconfig.Store) (items []appconfig.Item, closeAll fu
 		if b.LoneFolder != "" {
 			b.Warnings = append(b.Warnings, b.Doubt()+". In that case, name the unpacked folder")
 		}
-		for _, text := range b.Warnings {
+		for _, text := range slices.Concat(b.Warnings, b.Guesses) {
 			s.log.Warn("doubtful appconfig-seed", "path", source.Path, "advice", text)
 		}
-		for _, item := range StrictItems(source.Namespace, b.Files) {
+		selected := source.items(b)
+		if len(selected) == 0 {
+			faults = append(faults, fmt.Errorf("%s has no configuration in the namespace %s: name one that it has, such as %s, or none",
+				source.Path, source.Namespace, naming.Clip(b.Files[0].Namespace)))
+		}
+		for _, item := range selected {
 			items = append(items, appconfig.Item{Key: item.Key, Edit: func(c *appconfig.Config) error {
 				if history, err := store.History(item.Key); err != nil || len(history) > 0 {
 					return cmp.Or(err, appconfig.ErrChanged)
@@ -239,6 +246,16 @@ func (s *Seed) read(store *appconfig.Store) (items []appconfig.Item, closeAll fu
 		}
 	}
 	return items, closeAll, errors.Join(faults...)
+}
+
+// items returns the items of the files that the source selects.
+func (s Source) items(b *bundle.Bundle) (items []appconfig.Item) {
+	for n, f := range b.Files {
+		if !b.Dump || s.Namespace == "" || s.Namespace == f.Namespace {
+			items = append(items, StrictItems(cmp.Or(f.Namespace, s.Namespace, naming.DefaultNamespace), b.Files[n:n+1])...)
+		}
+	}
+	return items
 }
 
 // storeAudit is the [consistency.Auditor] of work that only writes records, whose lines the store makes.
