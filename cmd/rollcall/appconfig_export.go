@@ -36,7 +36,9 @@ func newConfigExport(t *tool) *cobra.Command {
 --group only those of one group. A name that ends in .zip gives a zip that Nacos can import too.
 
 The files appear only when the export is complete, and only you can read them. Former versions and gray
-releases are not exported. "rollcall appconfig apply" publishes the files again.`,
+releases are not exported. "rollcall appconfig apply" publishes the files again.
+
+With --force, an export into an existing folder keeps the other files and their attributes.`,
 		Example: `  rollcall appconfig export ./configs
   rollcall appconfig export prod.zip -n prod --group SHOP`,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -55,7 +57,7 @@ releases are not exported. "rollcall appconfig apply" publishes the files again.
 			}
 			result := configExport{File: target, Namespace: t.namespace, Configurations: len(files)}
 			for _, f := range files {
-				if f.DataKey != nil {
+				if *f.DataKey != "" {
 					result.Encrypted++
 				}
 			}
@@ -73,7 +75,7 @@ releases are not exported. "rollcall appconfig apply" publishes the files again.
 	f := c.Flags()
 	f.StringVar(&selection.DataID, "name", "", "only the data ids that match a pattern, in which * stands for any text")
 	f.BoolVar(&selection.Partial, "partial", false, "leave out what you may not read, instead of failing")
-	f.BoolVar(&force, "force", false, "replace the zip, or the files of the same names in the folder")
+	f.BoolVar(&force, "force", false, "replace the zip, or the same configurations in the folder")
 	return c
 }
 
@@ -118,7 +120,7 @@ func checkExportTarget(target string, force bool) error {
 }
 
 // saveExport fetches a zip into a private folder, verifies it, and moves it or its files to target. It
-// returns the files without their contents.
+// returns the files without their contents, and with all attributes named.
 func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File, err error) {
 	parent := filepath.Dir(target)
 	info, err := os.Stat(target)
@@ -132,13 +134,19 @@ func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
 
-	complete := filepath.Join(work, "export.zip")
-	err = writePrivate(complete, fetch)
+	complete, obsolete := filepath.Join(work, "complete"), ""
+	b, err := fetchExport(filepath.Join(work, "fetched.zip"), fetch)
 	if err == nil {
-		files, complete, err = unpackExport(complete, !isZipName(target))
+		defer func() { _ = b.Close() }() // it was only read
+		files = b.Files
+		if isZipName(target) {
+			err = writePrivate(complete, func(w io.Writer) error { return bundle.NewZipWriter(w, bundle.FormatNew).Copy(files) })
+		} else {
+			obsolete, err = unpackExport(files, complete, target, merge)
+		}
 	}
 	if err == nil && merge {
-		return files, moveInto(target, path.Join(filepath.Base(work), filepath.Base(complete)))
+		return files, moveInto(target, path.Join(filepath.Base(work), filepath.Base(complete)), obsolete)
 	}
 	if err == nil {
 		err = os.Rename(complete, target)
@@ -157,29 +165,48 @@ func writePrivate(name string, write func(io.Writer) error) error {
 	return cmp.Or(write(file), file.Sync(), file.Close())
 }
 
-// unpackExport verifies a zip. It returns the name of the zip, or with unpack that of a new folder beside it.
-func unpackExport(zip string, unpack bool) (files []bundle.File, name string, err error) {
+// fetchExport saves a zip and verifies it. It names the attributes that the server has left out because they
+// are empty, so that apply clears them. The caller closes the bundle.
+func fetchExport(zip string, fetch func(io.Writer) error) (*bundle.Bundle, error) {
+	if err := writePrivate(zip, fetch); err != nil {
+		return nil, err
+	}
 	b, err := bundle.Open(zip, bundle.Options{})
 	if err != nil {
-		return nil, "", fmt.Errorf("the export could not be applied again: %w", err)
+		return nil, fmt.Errorf("the export could not be applied again: %w", err)
 	}
-	defer func() { _ = b.Close() }() // it was only read
-	if !unpack {
-		return b.Files, zip, nil
+	for n := range b.Files {
+		a := &b.Files[n].Attributes
+		for _, value := range []**string{&a.App, &a.Description, &a.Tags, &a.DataKey, &a.Use, &a.Effect, &a.Schema} {
+			*value = cmp.Or(*value, new(""))
+		}
 	}
-	name = filepath.Join(filepath.Dir(zip), "files")
+	return b, nil
+}
+
+// unpackExport writes files into the new folder name. With merge, they fit into the folder target, and
+// obsolete is that of [bundle.Writer.MergeInto].
+func unpackExport(files []bundle.File, name, target string, merge bool) (obsolete string, err error) {
 	if err := os.Mkdir(name, 0o700); err != nil {
-		return nil, "", err
+		return "", err
 	}
 	root, err := os.OpenRoot(name)
 	if err != nil {
-		return nil, "", err
+		return "", err
 	}
-	return b.Files, name, errors.Join(bundle.NewFolderWriter(root).Copy(b.Files), root.Close())
+	defer func() { err = errors.Join(err, root.Close()) }()
+	w := bundle.NewFolderWriter(root)
+	if merge {
+		if obsolete, err = w.MergeInto(os.DirFS(target)); err != nil {
+			return "", fmt.Errorf("the attributes of its files would be lost, so correct this or choose another folder: %w", err)
+		}
+	}
+	return obsolete, w.Copy(files)
 }
 
-// moveInto moves the files of the folder from, which is within target, to the same places in target.
-func moveInto(target, from string) error {
+// moveInto moves the files of the folder from, which is within target, to the same places in target. It then
+// removes the file obsolete, if that is not empty.
+func moveInto(target, from, obsolete string) error {
 	root, err := os.OpenRoot(target) // follows no link that leaves target
 	if err != nil {
 		return err
@@ -194,6 +221,9 @@ func moveInto(target, from string) error {
 		}
 		return root.Rename(name, to)
 	})
+	if err == nil && obsolete != "" {
+		err = root.Remove(obsolete)
+	}
 	if err = errors.Join(err, root.Close()); err != nil {
 		return fmt.Errorf("%s has only a part of the export: %w", target, err)
 	}

@@ -33,7 +33,7 @@ func (s *Server) export(q *request, format bundle.Format) (any, error) {
 		return nil, q.configFault(err)
 	}
 	out := &download{q: q}
-	err = transfer.Export(q.Context(), q.configs, keys, bundle.NewZipWriter(out, format))
+	err = transfer.Export(q.Context(), q.configs, keys, bundle.NewZipWriter(out, format), false)
 	if err != nil && out.begun {
 		s.log.Warn("an export of configurations was not sent completely", "client", q.RemoteAddr, "err", err)
 		panic(http.ErrAbortHandler)

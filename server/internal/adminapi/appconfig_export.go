@@ -33,7 +33,7 @@ func exportConfigs(q *request, s api.ConfigSelection, _ none) (web.Zip, error) {
 		return web.Zip{}, err
 	}
 	out := bundle.NewZipWriter(zipDownload{q, keys[0].Namespace}, bundle.FormatNew)
-	return web.Zip{}, transfer.Export(q.Context(), q.Backend.Configs, keys, out)
+	return web.Zip{}, transfer.Export(q.Context(), q.Backend.Configs, keys, out, true)
 }
 
 // zipDownload is a [download] with a file name.

@@ -11,7 +11,9 @@ import (
 // Export writes the main contents of configurations with their attributes, one at a time, and closes the
 // writer. It leaves out those that do not exist. After an error the writer is not closed, and the caller
 // must break off its answer: Nacos imports the beginning of a zip.
-func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKey, w *bundle.Writer) error {
+//
+// With nameEmpty, an import of the result clears the attributes that are empty now. Nacos's exports leave them out.
+func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKey, w *bundle.Writer, nameEmpty bool) error {
 	for _, k := range keys {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -25,8 +27,11 @@ func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKe
 		}
 		var named bundle.Attributes
 		for _, a := range attributes(&named, &v.Config) {
-			*a.named = bundle.Named(*a.stored)
+			if nameEmpty || *a.stored != "" {
+				*a.named = new(*a.stored)
+			}
 		}
+		named.DataKey = bundle.Named(v.DataKey) // older commands report every named key as an encrypted content
 		if err := w.Add(k.Group, k.Name, v.Content, named); err != nil {
 			return err
 		}
