@@ -132,7 +132,7 @@ func TestReadZip_NullInMetadata_IsEmpty(t *testing.T) {
 func TestReadZip_MetadataOutOfProportion_IsRefused(t *testing.T) {
 	t.Parallel()
 	const item = "metadata:\n- group: G\n  dataId: a\n"
-	aliases := item + "  desc: &a !!binary " + strings.Repeat("YWFh", 1<<18) + "\n"
+	aliases := item + "  desc: &a !!binary " + strings.Repeat("YWFh", 1<<17) + "\n"
 	for n := range 5 {
 		aliases += fmt.Sprintf("- {group: G, dataId: b%d, desc: *a}\n", n)
 	}
@@ -140,6 +140,7 @@ func TestReadZip_MetadataOutOfProportion_IsRefused(t *testing.T) {
 		"one list":   item + "  x: [" + strings.Repeat("a,", 50_000) + "]",
 		"many lists": "metadata:\n- {group: G, dataId: a, x: [" + strings.Repeat("a,", 30_000) + "]}\n- x: [" + strings.Repeat("a,", 30_000) + "]",
 		"comments":   item + strings.Repeat("#\n\n", 50_000),
+		"one text":   item + "  desc: " + strings.Repeat("a", 2<<20),
 		"aliases":    aliases,
 	} {
 		_, err := readZip(zipOf(t, "G/a", "1", ".metadata.yml", metadata), bundle.Options{})

@@ -26,12 +26,14 @@ const (
 	longMetadata = ".metadata.yaml"
 
 	maxMetadataSize = 32 << 20
-	// The YAML parser needs about 250 bytes for each value, so their number is bounded by that of the files. The
-	// spare values leave room for items without a file, and for an item whose longest texts are all punctuation.
+	// The YAML parser needs about 250 bytes for each value and 10 for each byte, so both are bounded by the number of
+	// files. The spare amounts leave room for items without a file, and for an item whose texts are all punctuation.
+	bytesPerFile  = 48 << 10
+	spareBytes    = 1 << 20
 	valuesPerFile = 25
 	spareValues   = 40_000
 	// maxAliased bounds the bytes that aliases add.
-	maxAliased = 4 << 20
+	maxAliased = 2 << 20
 	// maxItemName is above the length of every valid name. Results quote the names of items.
 	maxItemName = 1 << 10
 )
@@ -122,7 +124,7 @@ func takeMetadata(entries []entry, root string, files int) (*metadata, []entry, 
 }
 
 func readMetadata(e entry, files int) (*metadata, error) {
-	raw, err := e.read(maxMetadataSize)
+	raw, err := e.read(min(maxMetadataSize, spareBytes+bytesPerFile*min(files, maxMetadataSize/bytesPerFile)))
 	if err != nil {
 		return nil, err
 	}

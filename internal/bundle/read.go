@@ -55,14 +55,15 @@ func (e entry) head(limit int) ([]byte, error) {
 		return nil, e.unreadable(err)
 	}
 	defer r.Close()
-	raw, err := io.ReadAll(io.LimitReader(r, int64(min(e.size, limit))+1))
-	if err != nil {
+	size := min(e.size, limit)
+	raw := bytes.NewBuffer(make([]byte, 0, size+1+bytes.MinRead)) // it never grows
+	if _, err := raw.ReadFrom(io.LimitReader(r, int64(size)+1)); err != nil {
 		return nil, e.unreadable(err)
 	}
-	if len(raw) != min(e.size, limit+1) {
+	if raw.Len() != min(e.size, limit+1) {
 		return nil, e.changed()
 	}
-	return raw, nil
+	return raw.Bytes(), nil
 }
 
 // key returns the configuration that an entry holds, or the reason why it holds none.
@@ -225,7 +226,7 @@ func (c *collector) add(content []byte, f File) {
 	var fault error
 	if name := printable.Text(f.Path); len(content) > MaxFileSize {
 		fault = tooLarge(name, MaxFileSize)
-	} else if _, err := textfile.VerbatimFrom(name, bytes.NewReader(content)); err != nil {
+	} else if err := textfile.Check(name, content); err != nil {
 		fault = faultf(ErrEncoding, "%v", err)
 	}
 	if fault == nil {

@@ -156,7 +156,7 @@ func TestReadZip_Faults(t *testing.T) {
 		"list as a text": {withMetadata("metadata:\n- configTags: [a]"), bundle.ErrMetadata, "configTags must be a text"},
 		"key twice":      {withMetadata("metadata:\n- group: a\n  group: b"), bundle.ErrMetadata, "group twice"},
 		"item twice":     {withMetadata(itemA + "---\n" + itemA), bundle.ErrMetadata, "second item"},
-		"many values":    {withMetadata("metadata: [" + strings.Repeat("a,", 3_000_000)), bundle.ErrLimit, "too many values"},
+		"many values":    {withMetadata("metadata: [" + strings.Repeat("a,", 100_000)), bundle.ErrLimit, "too many values"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := readZip(c.raw, bundle.Options{})

@@ -73,7 +73,7 @@ func Read(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
 // read from r on demand. The list of entries takes memory in proportion to size, which the caller limits.
 func ReadZip(r io.ReaderAt, size int64, o Options) (*Bundle, error) {
 	if size == 0 {
-		return nil, faultf(ErrEmpty, "the zip has no bytes. Export it again")
+		return nil, faultf(ErrEmpty, "it has no bytes. Export it again")
 	}
 	archive, err := zip.NewReader(r, size)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // nothing is unpacked to disk

@@ -65,10 +65,18 @@ func VerbatimFrom(name string, r io.Reader) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if !utf8.Valid(raw) || foreignFormat(raw) != "" {
-		return "", notUTF8(name, raw)
+	if err := Check(name, raw); err != nil {
+		return "", err
 	}
 	return string(raw), nil
+}
+
+// Check returns the error of [Verbatim] for bytes that are in memory.
+func Check(name string, raw []byte) error {
+	if !utf8.Valid(raw) || foreignFormat(raw) != "" {
+		return notUTF8(name, raw)
+	}
+	return nil
 }
 
 func open(path string, read func(string, io.Reader) (string, error)) (string, error) {
