@@ -24,34 +24,37 @@ import (
 // field with a successor tag is deprecated: its doc tag is part of the warning.
 //
 // A setting is a string, a bool, a signed integer or a duration, and a struct is a group of
-// settings. Further tags say how people may write a value:
+// settings. Further tags say how people may write a value. A string needs kind or words:
 //
+//   - kind:"text": as written.
 //   - kind:"list": also as a YAML sequence or a repeated flag; the field has commas.
-//   - kind:"path": with ~ for the home folder.
+//   - kind:"path": with ~ for the home directory.
+//   - kind:"paths": a list of PATH or NAME=PATH.
+//   - kind:"listen": host:port, or :port for the address of Bind.
 //   - words:"a b": these words in any letter case. For a duration, never is math.MaxInt64.
 //   - unit:"MB": a size in B, KB, MB or GB, also with another one of these units.
 type Config struct {
-	Node    string `koanf:"node" doc:"name of this node, unique in the cluster; empty: the host name"`
+	Node    string `koanf:"node" kind:"text" doc:"name of this node, unique in the cluster; empty: the host name"`
 	DataDir string `koanf:"data-dir" kind:"path" doc:"folder for persistent data, created if it does not exist"`
 
-	Bind      string `koanf:"bind" doc:"IP address to listen on"`
-	Advertise string `koanf:"advertise" doc:"IP address of this node for clients and other nodes; empty: bind, or the first address of the host"`
+	Bind      string `koanf:"bind" kind:"text" doc:"IP address to listen on"`
+	Advertise string `koanf:"advertise" kind:"text" doc:"IP address of this node for clients and other nodes; empty: bind, or the first address of the host"`
 	Port      int    `koanf:"port" doc:"port for HTTP and UDP; the defaults of the other ports depend on it"`
 	GRPCPort  int    `koanf:"grpc-port" doc:"port for gRPC clients; 0: port + 1000"`
 	PeerPort  int    `koanf:"peer-port" doc:"port for gRPC between nodes; 0: port + 1001"`
 	RaftPort  int    `koanf:"raft-port" doc:"port for Raft; 0: port - 1000"`
 
-	ContextPath string `koanf:"context-path" doc:"path of Nacos's HTTP API, as contextPath in the clients, such as / or /registry; /nacos is always served too"`
+	ContextPath string `koanf:"context-path" kind:"text" doc:"path of Nacos's HTTP API, as contextPath in the clients, such as / or /registry; /nacos is always served too"`
 
-	Console string `koanf:"console" words:"on off" doc:"web console: on (at /console/ of the HTTP port), off, or host:port of a separate listener, which also serves /rollcall/v1"`
+	Console string `koanf:"console" kind:"listen" words:"on off" doc:"web console: on (at /console/ of the HTTP port), off, or host:port of a separate listener, which also serves /rollcall/v1; :port uses the address of bind"`
 
-	DNS           string        `koanf:"dns" doc:"ip:port for DNS over UDP and TCP, or :port for the address of bind; empty: disabled"`
+	DNS           string        `koanf:"dns" kind:"listen" doc:"ip:port for DNS over UDP and TCP, or :port for the address of bind; empty: disabled"`
 	DNSNamespaces string        `koanf:"dns-namespaces" kind:"list" doc:"namespaces whose services DNS shows to everybody, without a login, separated by commas; required with dns"`
 	DNSTTL        time.Duration `koanf:"dns-ttl" doc:"time for which resolvers may cache an answer, in whole seconds up to 1h"`
 
 	Join            string `koanf:"join" kind:"list" doc:"gossip addresses of other nodes, host:port, separated by commas; names are resolved again for each attempt"`
 	BootstrapExpect int    `koanf:"bootstrap-expect" doc:"number of new nodes that form a new cluster together; 0: join the cluster of the nodes in join, or without join run a standalone node"`
-	Cluster         string `koanf:"cluster" doc:"name of the cluster, equal on all nodes"`
+	Cluster         string `koanf:"cluster" kind:"text" doc:"name of the cluster, equal on all nodes"`
 	GossipPort      int    `koanf:"gossip-port" doc:"port for gossip over TCP and UDP; 0: port - 1001"`
 	SecretFile      string `koanf:"secret-file" kind:"path" doc:"file with the secret of the cluster, equal on all nodes; made by rollcall secret new. Of several lines the first is used and all are accepted; the file is read again when it changes"`
 	InsecurePeers   bool   `koanf:"insecure-peers" doc:"run a cluster without a secret: any host that can connect to the ports between nodes can read, change and delete all data"`
@@ -71,7 +74,7 @@ type Config struct {
 	LogLevel  string `koanf:"log-level" words:"debug info warn error" doc:"debug, info, warn or error"`
 	LogFormat string `koanf:"log-format" words:"text json" doc:"text or json"`
 
-	Pprof string `koanf:"pprof" doc:"host:port for profiles of this process at /debug/pprof/, without access control: use 127.0.0.1; empty: disabled"`
+	Pprof string `koanf:"pprof" kind:"listen" doc:"host:port for profiles of this process at /debug/pprof/, without access control: use 127.0.0.1; :port uses the address of bind; empty: disabled"`
 
 	BeatInterval        time.Duration `koanf:"beat-interval" doc:"heartbeat interval for HTTP clients, unless the instance's metadata sets another one"`
 	CacheTime           time.Duration `koanf:"cache-time" doc:"time for which clients may cache a list (cacheMillis)"`
@@ -111,7 +114,7 @@ type Config struct {
 	// SecretFile they take the place of its lines.
 	//
 	// Deprecated: Use SecretFile.
-	GossipKey string `koanf:"gossip-key" successor:"secret-file" doc:"in a cluster without secret-file its keys are the secret"`
+	GossipKey string `koanf:"gossip-key" kind:"text" successor:"secret-file" doc:"in a cluster without secret-file its keys are the secret"`
 	// GraceSilent is the grace period of a node that only does not answer; 0: six times Grace.
 	//
 	// Deprecated: Use Grace.
@@ -163,9 +166,15 @@ func DefaultConfig() Config {
 	}
 }
 
-// withDerived sets the ports that derive from the main port. With port 0 the system chooses
-// every port.
+// withDerived sets the ports that derive from the main port, and the hosts that derive from
+// Bind. With port 0 the system chooses every port.
 func (c Config) withDerived() Config {
+	for _, address := range []*string{&c.Console, &c.DNS, &c.Pprof} {
+		port, hostless := strings.CutPrefix(*address, ":")
+		if _, _, valid := hostAndPort(*address); valid && hostless && net.ParseIP(c.Bind) != nil {
+			*address = net.JoinHostPort(c.Bind, port)
+		}
+	}
 	if c.GRPCPort == 0 && c.Port != 0 {
 		c.GRPCPort = c.Port + portOffset
 	}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
@@ -86,4 +87,21 @@ func TestConfig_Validate(t *testing.T) {
 	for _, says := range []string{"idle is", "data-dir is", "metadata-limit is"} {
 		require.ErrorContains(t, err, says, "each fault is named")
 	}
+}
+
+func TestConfig_EveryListenAddressWithoutAHostUsesBind(t *testing.T) {
+	t.Parallel()
+	var keys []string
+	for field := range reflect.TypeFor[Config]().Fields() {
+		if field.Tag.Get("kind") != "listen" {
+			continue
+		}
+		keys = append(keys, field.Tag.Get("koanf"))
+		for given, want := range map[string]string{":8080": "[::1]:8080", "0.0.0.0:8080": "0.0.0.0:8080", ":70000": ":70000", "": ""} {
+			cfg := Config{Bind: "::1"}
+			reflect.ValueOf(&cfg).Elem().FieldByIndex(field.Index).SetString(given)
+			require.Equal(t, want, reflect.ValueOf(cfg.withDerived()).FieldByIndex(field.Index).String(), field.Name)
+		}
+	}
+	require.Subset(t, keys, []string{"console", "dns", "pprof"})
 }

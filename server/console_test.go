@@ -11,7 +11,7 @@ import (
 
 func TestConsole_IsWhereTheSettingSays(t *testing.T) {
 	t.Parallel()
-	for setting, onMain := range map[string]bool{"": true, "on": true, "off": false, "127.0.0.1:0": false} {
+	for setting, onMain := range map[string]bool{"": true, "on": true, "off": false, "127.0.0.1:0": false, ":0": false} {
 		cfg := nodeConfig(t)
 		cfg.Console = setting
 		n := runNode(t, cfg)
@@ -28,6 +28,7 @@ func TestConsole_IsWhereTheSettingSays(t *testing.T) {
 			continue
 		}
 		require.NoError(t, err)
+		require.True(t, strings.HasPrefix(n.console.Addr().String(), cfg.Bind+":"), "%q listens on %s", setting, n.console.Addr())
 		require.True(t, strings.HasPrefix(link, n.ConsoleURL()+"#"), link)
 		for path, served := range map[string]bool{"console/": true, "rollcall/v1/services": true, "nacos/": onMain, "metrics": onMain} {
 			r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, strings.TrimSuffix(n.ConsoleURL(), "console/")+path, nil)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -20,9 +19,6 @@ func (n *Node) serveDNS(metrics prometheus.Registerer) (err error) {
 	cfg := n.cfg.dns()
 	if cfg.Address == "" {
 		return nil
-	}
-	if port, ok := strings.CutPrefix(cfg.Address, ":"); ok {
-		cfg.Address = net.JoinHostPort(n.cfg.Bind, port)
 	}
 	cfg.Advertise, _ = netip.ParseAddr(n.cfg.ip()) // Validate has checked it
 	if n.dns, err = dnsapi.New(cfg, n.registry, n.persistent.HasLeader, n.log, metrics); err != nil {

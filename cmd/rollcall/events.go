@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -137,11 +136,10 @@ func parseMoment(option, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	if d, err := time.ParseDuration(text); err == nil && d >= 0 {
+	word := strings.ToLower(strings.TrimSpace(text))
+	_, notNumber := parseSettingNumber(word) // a plain number may be a Unix time
+	if d, err := parseSettingDuration(word); err == nil && (d == 0 || d > 0 && notNumber != nil) {
 		return time.Now().Add(-d), nil
-	}
-	if days, err := strconv.ParseUint(strings.TrimSuffix(text, "d"), 10, 16); err == nil && strings.HasSuffix(text, "d") {
-		return time.Now().AddDate(0, 0, -int(days)), nil
 	}
 	for _, layout := range []string{time.RFC3339, time.DateTime, time.DateOnly} {
 		if at, err := time.ParseInLocation(layout, text, time.Local); err == nil {

@@ -3,16 +3,16 @@ package main
 import (
 	"errors"
 	"fmt"
-	"slices"
+	"regexp"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-var errNotUTF8 = errors.New("it is not UTF-8: convert it with iconv, or set the terminal to UTF-8")
+// pathArgument matches the placeholder of an argument that may be a path, such as DIR|FILE.zip.
+var pathArgument = regexp.MustCompile(`FILE|DIR|PATH`)
 
 // readAsSettings makes the flags and arguments of a command, and of those below it, read values as settings do.
 func readAsSettings(c *cobra.Command) {
@@ -21,9 +21,9 @@ func readAsSettings(c *cobra.Command) {
 	}
 	wrap := func(f *pflag.Flag) {
 		switch v := f.Value.(type) {
-		case *settingFlag, *waitValue, *serverValue, inputFlag:
+		case *settingFlag, *waitValue, *serverValue, *inputFlag:
 		default:
-			f.Value = inputFlag{v, f.Name}
+			f.Value = &inputFlag{Value: v, flag: f, command: c}
 			if f.DefValue == "[]" || f.DefValue == "0s" { // the help hides these only for the types of pflag
 				f.DefValue = ""
 			}
@@ -40,9 +40,11 @@ func readAsSettings(c *cobra.Command) {
 			name := "argument"
 			if n < len(names) {
 				name = strings.Trim(names[n], "[]")
+			} else if len(names) > 0 && strings.Contains(names[len(names)-1], "...") {
+				name = strings.Trim(names[len(names)-1], "[]")
 			}
 			var err error
-			if args[n], err = inputText(strings.ToLower(name), text); err != nil {
+			if args[n], err = readArgument(name, text); err != nil {
 				return withUsage(c, fmt.Errorf("%s is %q: %w", name, text, err))
 			}
 		}
@@ -50,53 +52,54 @@ func readAsSettings(c *cobra.Command) {
 	}
 }
 
-// inputText reads the text of a flag or an argument. Only the name of a file may have any encoding.
-func inputText(name, text string) (string, error) {
+// readArgument reads an argument by its placeholder in the usage line. The name of a file may be any text,
+// because it often comes from a pattern of the shell.
+func readArgument(placeholder, text string) (string, error) {
+	k := kindText
 	switch {
-	case strings.HasSuffix(name, "file") || slices.Contains([]string{"ca", "config", "data-dir"}, name):
+	case pathArgument.MatchString(placeholder):
 		if strings.HasPrefix(text, "~/") && !pathExists(text) {
 			return expandHome(text)
 		}
-	case !utf8.ValidString(text):
-		return "", errNotUTF8
-	case slices.Contains([]string{"output", "action", "scenario"}, name):
-		return strings.ToLower(text), nil
+		return text, nil
+	case placeholder == "ACTION" || placeholder == "SCENARIO":
+		k = kindWord
 	}
-	return text, nil
+	value, err := k.parse(text)
+	return fmt.Sprint(value), err
 }
 
-// inputFlag hands a value to a flag of pflag in the one notation that both read alike.
+// inputFlag reads a value by its kind, and hands it to a flag of pflag in the one notation that both read alike.
 type inputFlag struct {
 	pflag.Value
-	name string
+	flag    *pflag.Flag
+	command *cobra.Command // for warnings
+	given   bool
 }
 
-func (f inputFlag) Set(text string) error {
-	text, err := inputText(f.name, text)
+func (f *inputFlag) Set(text string) error {
+	k := flagKind(f.flag)
+	if f.given && f.Type() == "string" { // the slices of pflag grow by themselves
+		text = k.repeat(f.String(), text)
+	}
+	value, err := k.parse(text)
 	if err != nil {
 		return err
 	}
-	var value any = text
-	switch word := strings.ToLower(strings.TrimSpace(text)); f.Type() {
-	case "bool":
-		value, err = parseSettingBool(word)
-	case "duration":
-		value, err = parseSettingDuration(word)
-	case "int":
-		value, err = parseSettingNumber(word)
-	case "float64", "intSlice":
-		value = strings.ReplaceAll(word, ", ", ",")
+	text, warnings, err := k.resolve(f.flag.Name, fmt.Sprint(value))
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = f.Value.Set(fmt.Sprint(value))
+	for _, warning := range warnings {
+		f.command.PrintErrln("warning:", warning)
 	}
-	switch {
+	f.given = true
+	switch err := f.Value.Set(text); {
 	case errors.Is(err, strconv.ErrRange):
 		return errSettingRange
-	case errors.Is(err, strconv.ErrSyntax) && f.Type() == "intSlice":
-		return errors.New("it must be whole numbers, separated by commas")
 	case errors.Is(err, strconv.ErrSyntax):
-		return errors.New("it must be a number, such as 2 or 0.5")
+		return errors.New("it must be whole numbers, separated by commas")
+	default:
+		return err
 	}
-	return err
 }

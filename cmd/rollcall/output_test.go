@@ -64,6 +64,7 @@ func TestWaitFlag_TakesAnOptionalDuration(t *testing.T) {
 	for line, want := range map[string]time.Duration{
 		"a": 0, "a --wait": time.Minute, "--wait a": time.Minute, "a --wait=5s": 5 * time.Second,
 		"a --wait 5s": 5 * time.Second, "--wait 5s a": 5 * time.Second, "--wait 5s": time.Minute, "a --wait=false": 0,
+		"a --wait=yes": time.Minute, "a --wait=0": 0,
 	} {
 		c := &cobra.Command{Use: "x NAME", Args: cobra.ExactArgs(1), RunE: cobra.ExactArgs(1)}
 		wait := waitFlag(c, time.Minute)

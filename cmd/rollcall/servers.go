@@ -33,8 +33,9 @@ const (
 // serverValue is the value of --server. It leads from a command to its tool.
 type serverValue struct{ t *tool }
 
-func (v *serverValue) Set(text string) (err error) {
-	v.t.server, err = inputText("server", text)
+func (v *serverValue) Set(text string) error {
+	v.t.server = text
+	_, err := kindText.parse(text)
 	return err
 }
 
@@ -69,12 +70,15 @@ func (t *tool) resolve() error {
 		return err
 	}
 	fill("data-dir", &t.dataDir, os.Getenv("ROLLCALL_DATA_DIR"), configuredDataDir(os.Getenv(envPrefix+"CONFIG")), t.packagedDataDir())
-	if !pathExists(t.dataDir) {
-		if t.dataDir, err = expandHome(t.dataDir); err != nil { // as the server reads it
-			return usagef("data-dir: %s", err.Error())
+	fill("ca", &t.ca, os.Getenv("ROLLCALL_CA"), p.CA)
+	for name, path := range map[string]*string{"data-dir": &t.dataDir, "ca": &t.ca} {
+		if pathExists(*path) {
+			continue
+		}
+		if *path, err = expandHome(*path); err != nil { // a variable may have ~
+			return usagef("%s: %s", name, err.Error())
 		}
 	}
-	fill("ca", &t.ca, os.Getenv("ROLLCALL_CA"), p.CA)
 	fill("namespace", &t.namespace, variable("NAMESPACE"), p.Namespace)
 
 	switch local := server.OperatorAddress(t.dataDir); {

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -32,12 +33,27 @@ func (s setting) env() string {
 	return envPrefix + strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(s.key))
 }
 
-func (s setting) isList() bool { return s.tag.Get("kind") == "list" || s.isPaths() }
+// kind returns how the setting is read; empty: it is a string without a tag for that.
+func (s setting) kind() kind {
+	if !s.isText() {
+		return typeKind(s.typeName())
+	}
+	if s.tag.Get("kind") == "" && s.tag.Get("words") != "" {
+		return kindWord
+	}
+	return kind(s.tag.Get("kind"))
+}
 
-// isPaths reports whether a setting is a list whose items may contain blanks.
-func (s setting) isPaths() bool { return s.tag.Get("kind") == "paths" }
-
-func (s setting) isPath() bool { return s.tag.Get("kind") == "path" }
+// typeName returns the name that pflag has for the type of the setting.
+func (s setting) typeName() string {
+	if _, ok := s.def.(time.Duration); ok {
+		return "duration"
+	}
+	if reflect.ValueOf(s.def).CanInt() {
+		return "int"
+	}
+	return reflect.TypeOf(s.def).Kind().String()
+}
 
 func (s setting) isText() bool { return reflect.TypeOf(s.def).Kind() == reflect.String }
 
@@ -110,29 +126,16 @@ func mergeSettings(file, variables, flags givenValues) (cfg server.Config, warni
 		if text, set := os.LookupEnv(s.env()); set && text == "" && s.isText() && !field.IsZero() && flags[s.key] == nil {
 			warnings = append(warnings, fmt.Sprintf("%s is empty, which means unset, so %s keeps its value: remove the variable, or clear the setting with --%s=", s.env(), s.key, s.flag()))
 		}
-		if !s.isPath() {
-			continue
-		}
-		doubts, err := checkVariable(s.key, field.String())
-		warnings, errs = append(warnings, doubts...), append(errs, err)
-		switch path, err := expandHome(field.String()); {
-		case path != field.String() && pathExists(field.String()): // a node may have its data there
-			warnings = append(warnings, fmt.Sprintf("%s is %q, which exists in the working folder and is used in place of the home folder: write ./%[2]s, or move it", s.key, field.String()))
-		case err != nil:
-			errs = append(errs, fmt.Errorf("%s: %w", s.key, err))
-		default:
-			field.SetString(path)
+		if s.isText() {
+			value, doubts, err := s.kind().resolve(s.key, field.String())
+			warnings, errs = append(warnings, doubts...), append(errs, err)
+			field.SetString(value)
 		}
 	}
 	warnings = append(warnings, applyDeprecated(&cfg, func(key string) bool { return given[key] })...)
 	warnings = append(warnings, doubtfulSettings(cfg)...)
 	_, errLog := newLogger(cfg.LogLevel, cfg.LogFormat)
 	return cfg, warnings, errors.Join(append(errs, cfg.Validate(), errLog)...)
-}
-
-func pathExists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
 }
 
 // foreign reports whether a variable with our prefix is not a setting of the server. It

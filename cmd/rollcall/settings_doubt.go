@@ -3,29 +3,13 @@ package main
 import (
 	"fmt"
 	"net"
-	"regexp"
+	"os"
 	"strings"
 	"unicode"
 
 	"rollcall/server"
 	"rollcall/server/access"
 )
-
-// shellVariable matches a path up to the end of the first name in it that has a variable of a shell.
-var shellVariable = regexp.MustCompile(`^(.*?)(?:\$[{(]?[A-Za-z_]|%[A-Za-z_]\w+%)[^/\\]*`)
-
-// checkVariable refuses a path that begins with a variable, unless it exists: a node may have its data there.
-// A variable further on gets a warning.
-func checkVariable(key, path string) (warnings []string, err error) {
-	m := shellVariable.FindStringSubmatch(path)
-	switch {
-	case m == nil:
-		return nil, nil
-	case m[1] == "" && !pathExists(m[0]):
-		return nil, fmt.Errorf("%s is %q: variables are not replaced; write the whole path, or ~/ for the home folder", key, path)
-	}
-	return []string{fmt.Sprintf("%s is %q, which is used as written: variables are not replaced", key, path)}, nil
-}
 
 // doubtfulSettings returns warnings about values with which a node runs, but which are hardly meant.
 func doubtfulSettings(cfg server.Config) (warnings []string) {
@@ -44,6 +28,20 @@ func doubtfulSettings(cfg server.Config) (warnings []string) {
 	for _, network := range proxies {
 		if network.Bits() == 0 {
 			warnings = append(warnings, fmt.Sprintf("trusted-proxies has %s, so every client can claim any address: name only the addresses of the proxies", network))
+		}
+	}
+	return append(warnings, missingSeeds(cfg)...)
+}
+
+// missingSeeds returns a warning for each seed that does not exist, unless the node has run before and may not need it.
+func missingSeeds(cfg server.Config) (warnings []string) {
+	if stored, _ := os.ReadDir(cfg.DataDir); len(stored) > 0 { // Preflight reports the error
+		return nil
+	}
+	for item := range strings.SplitSeq(cfg.AppConfigSeed, ",") {
+		if _, path := splitNamedPath(item); path != "" && !pathExists(path) {
+			const text = "appconfig-seed has %q, which does not exist, so the first start of a cluster fails: correct the path"
+			warnings = append(warnings, fmt.Sprintf(text, path))
 		}
 	}
 	return warnings

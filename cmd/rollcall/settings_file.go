@@ -141,10 +141,10 @@ func (f *settingsFile) readValue(s setting, node *yaml.Node) {
 	switch {
 	case isYAMLNull(node):
 		return
-	case s.isList() && node.Kind == yaml.SequenceNode && node.Decode(&items) == nil:
+	case s.kind().isList() && node.Kind == yaml.SequenceNode && node.Decode(&items) == nil:
 		text = strings.Join(items, ",")
 	case node.Kind == yaml.ScalarNode && node.Decode(&text) == nil:
-	case s.isList():
+	case s.kind().isList():
 		f.fail(node, "%s must be a list of single values, such as [a, b]; put a value with brackets or a blank after a colon in quotes", s.key)
 		return
 	default:

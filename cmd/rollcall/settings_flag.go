@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"reflect"
-	"time"
 
 	"github.com/spf13/pflag"
 )
@@ -38,10 +36,9 @@ type settingFlag struct {
 	given bool
 }
 
-// Set adds to a list, unless text is empty. It replaces any other value.
 func (f *settingFlag) Set(text string) error {
-	if f.isList() && f.given && text != "" {
-		text = f.String() + "," + text
+	if f.given {
+		text = f.kind().repeat(f.String(), text)
 	}
 	value, err := f.parse(text)
 	if err == nil {
@@ -53,12 +50,4 @@ func (f *settingFlag) Set(text string) error {
 func (f *settingFlag) String() string { return fmt.Sprint(f.value) }
 
 // Type names the value in the help.
-func (f *settingFlag) Type() string {
-	if _, ok := f.def.(time.Duration); ok {
-		return "duration"
-	}
-	if reflect.ValueOf(f.def).CanInt() {
-		return "int"
-	}
-	return reflect.TypeOf(f.def).Kind().String()
-}
+func (f *settingFlag) Type() string { return f.typeName() }

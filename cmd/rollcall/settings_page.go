@@ -47,27 +47,33 @@ Flags override environment variables, which override the file of ´--config´ (o
 An unknown key or variable is an error. [upgrade.md](upgrade.md#replace-deprecated-settings) lists the deprecated settings.
 
 ´config validate´ checks the values, the address of ´bind´, the secret, the certificate with its key, and that
-´data-dir´ and ´audit-log´ can be written. Run it on the machine and as the user of the node. It neither takes the
-node's ports nor opens its stored data, so the node may be running.
+´data-dir´ and ´audit-log´ can be written. While ´data-dir´ is empty, it warns of an ´appconfig-seed´ that does not
+exist. Run it on the machine and as the user of the node. It neither takes the node's ports nor opens its stored
+data, so the node may be running.
 
 ## Values
 
-A value means the same in the file, in a variable and in a flag. The flags of the other commands read numbers,
-durations, truth values and ´~/´ in the same way. Everything but the name of a file must be UTF-8. A wrong value
-exits with 2 if a flag causes it, and otherwise with 1.
+A value means the same in the file, in a variable and in a flag. The flags of the other commands have the same
+kinds. Everything but a path must be UTF-8. A wrong value exits with 2 if a flag causes it, and otherwise with 1.
 
 | kind | how to write it |
 |---|---|
-| duration | with its unit: ´500ms´, ´10s´, ´1h30m´, ´1d´ (24 hours), ´2w´; a plain number only as nanoseconds, in whole milliseconds from 100 ms on |
+| duration | with its unit: ´500ms´, ´10s´, ´1h30m´, ´1d´ (24 hours), ´2w´ |
 | number | ´5000´ or ´5_000´; ´5.000´, ´5,000´ and ´010´ are refused as ambiguous |
 | size | a number in the unit of the setting, or with ´KB´, ´MB´ or ´GB´; 1 KB is 1024 bytes |
-| truth value | ´true´, ´yes´, ´on´, ´1´, or ´false´, ´no´, ´off´, ´0´; as a flag ´--leave-on-stop´ or ´--leave-on-stop=no´ |
+| boolean | ´true´, ´yes´, ´on´, ´1´, or ´false´, ´no´, ´off´, ´0´; as a flag ´--leave-on-stop´ or ´--leave-on-stop=no´ |
 | word, such as ´enforce´ | in any letter case |
-| list | ´a,b´, a YAML sequence, or a repeated flag; it replaces the list of a weaker source |
-| path | a leading ´~/´ is the home folder; a relative path begins in the working folder; variables such as ´$HOME´ are not replaced |
+| list | ´a,b´ with ASCII commas, a YAML sequence, or a repeated flag; it replaces the list of a weaker source |
+| path | a leading ´~/´ is the home directory; a relative path begins in the working directory; variables such as ´$HOME´ are not replaced |
+| listen address | ´host:port´, or ´:port´ for the address of ´bind´ |
 
-Of any other repeated flag the last one holds. An empty variable is unset, and so is a key without a value or with a
-lone ´~´. To clear a text or a list, write ´key: ""´ or ´--key=´.
+Of any other repeated flag the last one applies. An empty variable is unset, and so is a key without a value or with a
+lone ´~´. To clear a text, a path or a list, write ´key: ""´ or ´--key=´.
+
+The paths ´on´, ´off´, ´yes´, ´no´, ´true´, ´false´ and ´none´ are refused unless such a file exists: write ´./off´ to create one.
+
+A duration without a unit is accepted only as nanoseconds, in whole milliseconds from 100 ms on. A number that looks like
+days in milliseconds, such as ´2592000000´, is refused.
 
 ## Files
 

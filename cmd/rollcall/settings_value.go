@@ -4,49 +4,33 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 )
 
-// parse reads a value, whatever its source is. The error states the rule; the caller adds the name and the text.
+// parse is [kind.parse] with the words and the unit of a setting.
 func (s setting) parse(text string) (any, error) {
-	word, def := strings.ToLower(strings.TrimSpace(text)), reflect.ValueOf(s.def)
-	switch _, isDuration := s.def.(time.Duration); {
-	case !s.isPath() && !utf8.ValidString(text):
-		return nil, errNotUTF8
-	case isDuration && s.tag.Get("words") == "never":
+	word := strings.ToLower(strings.TrimSpace(text))
+	switch k, words := s.kind(), strings.Fields(s.tag.Get("words")); {
+	case k == kindDuration && slices.Contains(words, "never"):
 		return parseSettingAge(word)
-	case isDuration:
-		return parseSettingDuration(word)
-	case def.Kind() == reflect.Bool:
-		return parseSettingBool(word)
-	case def.CanInt():
+	case k == kindInt:
 		n, err := parseSettingSize(word, s.tag.Get("unit"))
-		if err == nil && def.OverflowInt(n) {
+		if err == nil && reflect.ValueOf(s.def).OverflowInt(n) {
 			err = errSettingRange
 		}
 		return n, err
-	case s.isPaths():
-		paths := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == '\n' })
-		return strings.Join(namesOf(paths, strings.TrimSpace), ","), nil
-	case s.isList():
-		return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }), ","), nil
-	case s.isPath() && strings.ContainsFunc(text, unicode.IsControl):
-		return nil, errors.New("a path must not have a line end or another control character")
+	case slices.Contains(words, word):
+		return word, nil
+	case k == kindWord:
+		return kindText.parse(text) // server.Config.Validate quotes a wrong word as it was written
+	default:
+		return k.parse(text)
 	}
-	for known := range strings.FieldsSeq(s.tag.Get("words")) {
-		if word == known {
-			return known, nil
-		}
-	}
-	return text, nil // server.Config.Validate quotes a wrong word as it was written
 }
 
 func parseSettingBool(word string) (bool, error) {
@@ -68,9 +52,13 @@ var (
 	errSettingRange = errors.New("the number is too large")
 )
 
-// minNanoseconds is the least duration that may be a plain number, as programs in Go write it. A smaller
-// number is more likely meant as seconds or milliseconds.
-const minNanoseconds = 100 * time.Millisecond
+// isNanoseconds reports whether a plain number is a duration as programs in Go write it. One below 100ms is more
+// likely meant as seconds or milliseconds. So is 2592000000, which is 30 days in milliseconds, and hardly 2.592s.
+func isNanoseconds(n int64) bool {
+	d := time.Duration(n)
+	wholeDaysInMs := n%(24*time.Hour).Milliseconds() == 0
+	return d >= 100*time.Millisecond && d%time.Millisecond == 0 && (d%time.Second == 0 || !wholeDaysInMs)
+}
 
 // parseSettingAge also accepts never, which is the longest duration.
 func parseSettingAge(word string) (time.Duration, error) {
@@ -100,7 +88,7 @@ func parseSettingDuration(word string) (time.Duration, error) {
 	switch {
 	case err == nil:
 		return d, nil
-	case errNumber == nil && time.Duration(ns) >= minNanoseconds && time.Duration(ns)%time.Millisecond == 0:
+	case errNumber == nil && isNanoseconds(ns):
 		return time.Duration(ns), nil
 	case plainNumber.MatchString(word):
 		return 0, fmt.Errorf("a duration needs its unit, such as %ss or %[1]sms", word)
@@ -147,20 +135,4 @@ func parseSettingNumber(word string) (int64, error) {
 		return 0, errSettingRange
 	}
 	return int64(f), nil
-}
-
-// expandHome replaces a leading ~, which a shell leaves in files, in quotes and in --flag=~/path.
-func expandHome(path string) (string, error) {
-	rest, ok := strings.CutPrefix(path, "~")
-	if !ok {
-		return path, nil
-	}
-	if rest != "" && !os.IsPathSeparator(rest[0]) {
-		return "", fmt.Errorf("%q names the home folder of another user: write the whole path, or ./%s", path, path)
-	}
-	home, err := os.UserHomeDir()
-	if err != nil {
-		return "", fmt.Errorf("%q begins with ~, but %w: write the whole path", path, err)
-	}
-	return filepath.Join(home, rest), nil
 }

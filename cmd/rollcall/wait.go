@@ -47,16 +47,18 @@ func (v *waitValue) Set(text string) error {
 	if v.next = -1; text == shortDuration(v.def) {
 		v.next = v.command.Flags().NArg()
 	}
-	switch word := strings.ToLower(strings.TrimSpace(text)); word {
-	case "true":
-		v.limit = v.def
-	case "false":
+	word := strings.ToLower(strings.TrimSpace(text))
+	limit, err := parseSettingDuration(word)
+	switch on, notBool := parseSettingBool(word); {
+	case notBool == nil && !on:
 		v.limit = 0
+	case notBool == nil && word != "1": // 1 is rather a duration without its unit
+		v.limit = v.def
+	case err != nil:
+		return err
+	case limit < 0:
+		return errors.New("it must be a duration with a unit, such as 30s or 5m, or 0")
 	default:
-		limit, err := time.ParseDuration(word)
-		if err != nil || limit < 0 {
-			return errors.New("it must be a duration with a unit, such as 30s or 5m, or 0")
-		}
 		v.limit = limit
 	}
 	return nil
