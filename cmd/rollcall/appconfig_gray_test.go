@@ -65,6 +65,7 @@ func TestGray_RefusesBadInputWithoutAWrite(t *testing.T) {
 		"--address 127.0.0.1,":       `addresses has ""`,
 		"--address 127.0.0.1/8":      "write 127.0.0.0/8",
 		"--label zone":               "KEY=VALUE",
+		"--label a=1\uff0cb=2":       "full-width comma",
 		"--label k=a --label k=b":    "twice",
 		"--tag blue --wait=11m":      "the limit is 10m",
 		"--address 127.0.0.0/33":     "without a port",

@@ -20,12 +20,23 @@ func TestInput_FlagsReadValuesAsSettingsDo(t *testing.T) {
 		{"instance list a -o JSON", `"port": 42397`},
 		{"secret new --file ~/sec", ""},
 		{"secret fingerprint ~/sec", ""},
+		{"appconfig set a.txt ~/sec --tags a --tags b", ""},
+		{"appconfig list -o json", `"a,b"`},
+		{"appconfig export ~/dir", ""},
+		{"appconfig check --type properties ~/sec ~/sec", ""},
+		{"instance register c 127.0.0.1:2 --metadata k=a\uff0cz", ""},
+		{"instance list c --selector k=a\uff0cz", "127.0.0.1"},
+		{"events c --since 1W", "127.0.0.1:2"},
 	} {
 		out, err := run(t, strings.Fields(c[0])...)
 		require.NoError(t, err, c[0])
 		require.Contains(t, out, c[1])
 	}
 	require.FileExists(t, filepath.Join(home, "sec"))
+	require.DirExists(t, filepath.Join(home, "dir"))
+	t.Setenv("ROLLCALL_CA", "~/sec")
+	_, err := run(t, "service", "list")
+	require.ErrorContains(t, err, filepath.Join(home, "sec"))
 	out, err := run(t, "instance", "register", "--help")
 	require.NoError(t, err)
 	require.NotRegexp(t, `default (\[\]|false|0|"")?\)`, out)
@@ -46,6 +57,13 @@ func TestInput_RefusalsNameTheRule(t *testing.T) {
 		{register + "--weight 0,5", 2, "must be a number"},
 		{register + "--metadata k=\xff", 2, "not UTF-8"},
 		{register + `--metadata {"k":"\ud800"}`, 2, "half a character"},
+		{register + "--metadata a=1\uff0cb=2", 2, "full-width"},
+		{"instance list a --selector k!=a\uff0cz", 2, "full-width"},
+		{"instance list a --selector !k\uff0cz", 2, "full-width"},
+		{"instance list a --selector a=1\uff0cb=2", 2, "full-width"},
+		{"instance drain", 2, "IP[:PORT]... is missing"},
+		{"node drain --wait=1", 2, "needs its unit"},
+		{"events --since 1700000000", 2, "must be an age"},
 		{"instance list \xff", 2, "not UTF-8"},
 		{"config validate --node \xff", 2, "not UTF-8"},
 		{"config validate --auth foo", 2, "enforce or observe"},
@@ -61,6 +79,9 @@ func TestInput_RefusalsNameTheRule(t *testing.T) {
 		require.Equal(t, c.code, code, "%q: %s", c.line, message)
 		require.Contains(t, message, c.want)
 	}
+	code, message := exitOf(t, "role", "allow", "team", "r", " shop:*:*")
+	require.Equal(t, 2, code, message)
+	require.Contains(t, message, `write "shop:*:*"`)
 }
 
 func TestInput_DoubtfulValuesGetAWarning(t *testing.T) {
@@ -71,6 +92,16 @@ func TestInput_DoubtfulValuesGetAWarning(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, warnings, 1, key)
 		require.Contains(t, warnings[0], key+" is ")
+	}
+}
+
+func TestInput_MissingSeedGetsAWarningUntilTheNodeHasData(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.MkdirAll("used/raft", 0o700))
+	for dir, count := range map[string]int{"new": 1, "used": 0} {
+		_, warnings, err := mergeSettings(nil, nil, givenValues{"data-dir": dir, "appconfig-seed": "a=used,b=absent"})
+		require.NoError(t, err)
+		require.Equal(t, count, strings.Count(strings.Join(warnings, "\n"), "appconfig-seed has"), dir)
 	}
 }
 

@@ -106,7 +106,10 @@ func wrongArguments(c *cobra.Command, args []string, err error) error {
 	if n := slices.IndexFunc(names, func(name string) bool { return name[0] == '-' }); n >= 0 {
 		names = names[:n]
 	}
-	if len(args) < len(names) {
+	required := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name[0] == '[' })
+	if len(args) < len(required) {
+		err = fmt.Errorf("%s is missing", required[len(args)])
+	} else if len(args) < len(names) {
 		err = fmt.Errorf("%s is missing", names[len(args)])
 	} else if len(args) > len(names) {
 		extra := args[len(names)]

@@ -93,6 +93,9 @@ func allow(ctx context.Context, cl *client.Admin, name string, r api.Rule) (done
 	if stored == access.RoleAdmin {
 		return "", fmt.Errorf("the role %s may do everything already: choose another name", name)
 	}
+	if trimmed := strings.TrimSpace(r.Resource); trimmed != r.Resource {
+		return "", usagef("resource is %q: it must not begin or end with a space; write %q", r.Resource, trimmed)
+	}
 	roles, err := cl.Roles(ctx)
 	if err != nil {
 		return "", err

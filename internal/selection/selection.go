@@ -82,6 +82,10 @@ func parseRequirement(text string) (r requirement, err error) {
 	if r.key == "" || r.key[0] == '!' || !r.compare && strings.ContainsAny(r.key, " ()<>") {
 		return r, invalid("selector", text, "be key=value, key!=value, key or !key, several with commas")
 	}
+	// A value that must be equal may be Chinese text. Elsewhere the comma is meant as a separator, and would select too much.
+	if _, rest, found := strings.Cut(text, "\uff0c"); found && (r.negate || !r.compare || strings.Contains(rest, "=")) {
+		return r, invalid("selector", text, "have ASCII commas between its parts, not full-width ones (U+FF0C)")
+	}
 	return r, nil
 }
 

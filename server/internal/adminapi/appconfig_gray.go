@@ -179,6 +179,9 @@ func strictRule(asked api.ConfigRule) (rule appconfig.Rule, err error) {
 	if asked.Labels != "" {
 		labels := make(map[string]string)
 		for pair := range strings.SplitSeq(asked.Labels, ",") {
+			if _, rest, _ := strings.Cut(pair, "\uff0c"); strings.Contains(rest, "=") {
+				return rule, invalid("separate labels with an ASCII comma", "labels has %q, with a full-width comma", web.Printable(pair))
+			}
 			key, value, _ := strings.Cut(pair, "=")
 			if _, twice := labels[key]; twice {
 				return rule, invalid("a client must have all labels: make a gray release for each value", "labels has the key %q twice", web.Printable(key))
