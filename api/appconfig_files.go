@@ -25,17 +25,35 @@ type ImportOptions struct {
 	DryRun bool   `query:"dryRun"` // only report what would change
 	Force  bool   `query:"force"`  // accept contents with syntax errors
 	Note   string `query:"note"`   // for the history
+	// Plan is the [Imported.Plan] of a dry run. If the request would now do anything else, it writes nothing and
+	// fails with [CodeConflict] and the present plan.
+	Plan string `query:"plan"`
+	Diff bool   `query:"diff"` // fill [ImportedConfig.Diff] in a dry run
 }
 
-// ImportQuery is the query of POST /rollcall/v1/configs/import. The body is a zip.
+// ImportQuery is the query of POST /rollcall/v1/configs/import. The body is a zip or a MySQL dump.
 type ImportQuery struct {
-	Namespace string `query:"namespace"` // empty: public
+	// Namespace receives the files of a zip; empty: public. Of a dump it selects one namespace, or [AllNamespaces].
+	Namespace string `query:"namespace"`
 	// Group limits the import and Prune to one group, and is the group of files that are in no folder.
 	Group string `query:"group"`
 	ImportOptions
 	Prune bool `query:"prune"` // remove the configurations that the zip lacks
 	// MaxRemoved refuses the import if Prune would remove more, for example more than a person has confirmed.
 	MaxRemoved *int `query:"maxRemoved"`
+	// SkipInvalid skips files that are blank, too large or not UTF-8, or have an invalid name. Prune keeps their
+	// configurations.
+	SkipInvalid bool `query:"skipInvalid"`
+}
+
+// RemoveConfigsQuery is the query of DELETE /rollcall/v1/configs. See [ImportOptions] for the last four fields.
+type RemoveConfigsQuery struct {
+	Namespace string `query:"namespace"`        // absent: public
+	Configs   string `query:"configs,required"` // GROUP/DATAID, separated by commas
+	DryRun    bool   `query:"dryRun"`
+	Note      string `query:"note"`
+	Plan      string `query:"plan"`
+	Diff      bool   `query:"diff"`
 }
 
 // CloneQuery is the query of POST /rollcall/v1/configs/clone.
@@ -51,13 +69,13 @@ const (
 	ImportChanged   = "changed"
 	ImportRemoved   = "removed"
 	ImportUnchanged = "unchanged"
-	ImportSkipped   = "skipped" // by PolicySkip
+	ImportSkipped   = "skipped" // by PolicySkip or SkipInvalid
 	ImportRefused   = "refused" // by the check before the first write
 	ImportFailed    = "failed"  // after a timeout, it may still take effect
 	ImportPending   = "pending" // not written, because another one was refused or has failed
 )
 
-// Imported is the result of an import or a clone.
+// Imported is the result of an import, a clone or a bulk removal. That of a dry run is the plan.
 type Imported struct {
 	Namespace string           `json:"namespace"`
 	DryRun    bool             `json:"dryRun"`
@@ -65,6 +83,8 @@ type Imported struct {
 	// Unrecognized has the entries of the zip that are no configurations.
 	Unrecognized []UnrecognizedFile `json:"unrecognized,omitempty"`
 	Warnings     []string           `json:"warnings,omitempty"`
+	// Plan identifies the changes of a dry run and the versions that they replace; see [ImportOptions].
+	Plan string `json:"plan,omitempty"`
 }
 
 // ImportedConfig is the outcome for one configuration.
@@ -77,6 +97,30 @@ type ImportedConfig struct {
 	Problem string `json:"problem,omitempty"`
 	Line    int    `json:"line,omitempty"` // of a syntax error, from 1
 	Column  int    `json:"column,omitempty"`
+	// Namespace is set if that of the result is [AllNamespaces].
+	Namespace string `json:"namespace,omitempty"`
+
+	// The other fields are set only in a plan.
+
+	Seen     int64 `json:"seen,omitempty"`     // the version of the stored main content; 0: there is none
+	Releases int   `json:"releases,omitempty"` // the gray releases that a removal stops
+	// Listeners and Diff are set for a change of a configuration that the caller may read.
+	Listeners *int        `json:"listeners,omitempty"`
+	Diff      *ConfigDiff `json:"diff,omitempty"`
+}
+
+// ConfigDiff is a planned change of a configuration.
+type ConfigDiff struct {
+	Content    string            `json:"content,omitempty"` // a unified diff
+	Attributes []AttributeChange `json:"attributes,omitempty"`
+	Truncated  bool              `json:"truncated,omitempty"` // a size limit has cut off all or part of it
+}
+
+// AttributeChange is a change of an attribute, which is named by its key in .metadata.yml.
+type AttributeChange struct {
+	Name string `json:"name"`
+	From string `json:"from"`
+	To   string `json:"to"`
 }
 
 // UnrecognizedFile is an entry of a zip that was not imported.

@@ -27,8 +27,9 @@ func (c *Admin) ExportConfigs(ctx context.Context, s api.ConfigSelection, w io.W
 	return nil
 }
 
-// ImportConfigs publishes the configurations of a zip. The node checks all of them before it writes one. If
-// it refuses some or stops in the middle, the error comes with a result that lists the written configurations.
+// ImportConfigs publishes the configurations of a zip or a MySQL dump. The node checks all of them before it writes
+// one. If it refuses some or stops in the middle, the error comes with a result that lists the written configurations.
+// If it refuses [api.ImportOptions.Plan], the result is the present plan.
 func (c *Admin) ImportConfigs(ctx context.Context, q api.ImportQuery, zip io.Reader) (api.Imported, error) {
 	return c.transfer(ctx, "import", queryOf(q), q.DryRun, zip)
 }

@@ -2,222 +2,282 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
+	"os"
 	"slices"
 	"strings"
+	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/internal/bundle"
+	"rollcall/internal/printable"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
 )
 
+// configApply has the options of appconfig apply.
+type configApply struct {
+	*tool
+	query api.ImportQuery
+	wait  *configWait
+
+	command *cobra.Command
+	server  *client.Admin
+	files   *bundle.Bundle
+	body    []byte
+}
+
 func newConfigApply(t *tool) *cobra.Command {
-	q := api.ImportQuery{ImportOptions: api.ImportOptions{Policy: api.PolicyOverwrite}}
-	var wait *configWait
+	a := &configApply{tool: t}
+	a.query.Policy = api.PolicyOverwrite
 	c := &cobra.Command{
-		Use: "apply DIR|FILE.zip", Short: "Publish the configurations of a folder or a zip", Args: cobra.ExactArgs(1),
-		Long: `Publish the files GROUP/DATAID of a folder or a zip, such as an export of Rollcall or Nacos. Files that are
-in no folder belong to --group. With --group, the folders of other groups are left out. If a zip has
-only one folder and no metadata, --group names the group of its files.
+		Use: "apply DIR|FILE.zip|FILE.sql", Short: "Publish the configurations of a directory, a zip or a MySQL dump", Args: cobra.ExactArgs(1),
+		Long: `Publish the files GROUP/DATAID of a directory or a zip, such as an export of Rollcall or Nacos. Files that are
+in no directory belong to --group. With --group, the other groups are left out. If a zip has only one
+directory, which is no group yet, and no metadata, --group names the group of its files.
+
+A MySQL dump of config_info names its own namespaces. -n selects one of them, and --prune needs that.
+
+The command makes a plan, and applies exactly that plan: it never overwrites or removes what has changed
+in between. --dry-run prints the plan with diffs and the numbers of listeners.
 
 All files are checked before the first one is written. Attributes that .metadata.yml does not name stay as
 they are, and an unchanged configuration gets no new version. If the command names an entry that is no
 configuration, it publishes the rest and exits with 1.
 
---prune also removes the configurations of the namespace, or of --group, that have no file. It asks first,
-and needs --yes in a script.
+--prune also removes the configurations of the namespace, or of --group, that have no file. It shows the plan
+and asks first, and needs --yes in a script. It refuses to remove anything on a guess.
 
 --wait waits for the listeners of all files, the unchanged ones too, and of what --prune has removed.`,
 		Example: `  rollcall appconfig apply ./configs --dry-run
   rollcall appconfig apply ./configs -n prod --prune --note 'release 12' --wait`,
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, err := t.client()
-			if err != nil {
-				return err
-			}
-			q.Namespace, q.Group = t.namespace, t.namedGroup(c)
-			return t.applyConfigs(c, cl, args[0], q, wait)
-		},
+		RunE: a.run,
 	}
 	f := c.Flags()
-	f.BoolVar(&q.DryRun, "dry-run", false, "only say what would change")
-	f.BoolVar(&q.Prune, "prune", false, "remove the configurations that have no file")
-	f.BoolVar(&q.Force, "force", false, "publish files with syntax errors too")
-	f.StringVar(&q.Note, "note", "", "reason of the change, for the history")
-	wait = t.configWaitFlag(c)
+	f.BoolVar(&a.query.DryRun, "dry-run", false, "only print the plan")
+	f.BoolVar(&a.query.Prune, "prune", false, "remove the configurations that have no file")
+	f.BoolVar(&a.query.Force, "force", false, "publish files with syntax errors too")
+	f.BoolVar(&a.query.SkipInvalid, "skip-invalid", false, "skip files that are blank, too large or not UTF-8, or have an invalid name")
+	f.StringVar(&a.query.Note, "note", "", "reason of the change, for the history")
+	a.wait = t.configWaitFlag(c)
 	t.yesFlag(c)
 	return c
 }
 
-// openConfigFiles reads a folder or a zip, narrowed to --group, and warns of skipped entries. Only entries
-// that exist stay in Unrecognized. The caller closes the bundle.
-func (t *tool) openConfigFiles(c *cobra.Command, source string) (*bundle.Bundle, error) {
-	b, err := bundle.Open(source, bundle.Options{DefaultGroup: t.group})
+// openConfigFiles reads a directory, a zip or a dump, narrowed to --group and to a namespace of the dump, and warns of
+// skipped entries and guesses. Only entries that exist stay in Unrecognized. The caller closes the bundle.
+func (t *tool) openConfigFiles(c *cobra.Command, cl *client.Admin, source, ofDump string, skipInvalid bool) (*bundle.Bundle, error) {
+	isGroup := func(group string) bool {
+		// Without an answer the layout stays a guess, and the calls that follow report the cause.
+		return slices.ContainsFunc([]bool{false, true}, func(gray bool) bool {
+			found, _ := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: t.namespace, Group: group, Gray: gray})
+			return len(found) > 0
+		})
+	}
+	b, err := bundle.Open(source, bundle.Options{DefaultGroup: cmp.Or(t.group, naming.DefaultGroup), IsGroup: isGroup, SkipInvalid: skipInvalid})
 	if errors.Is(err, bundle.ErrUnreadable) && !isZipName(source) && bundle.TypeOf(source) != "text" {
 		return nil, fmt.Errorf("%s: %w\nFor a single file, use rollcall appconfig set DATAID FILE, or diff DATAID FILE", source, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", source, err)
 	}
-	for _, text := range b.Warnings {
+	namespace := t.namespace
+	if b.Dump {
+		namespace = ofDump
+	}
+	if err := b.Narrow(namespace, t.namedGroup(c)); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", source, err), b.Close())
+	}
+	for _, text := range slices.Concat(b.Warnings, b.Guesses) {
 		printf(c.ErrOrStderr(), "warning: %s\n", text)
+	}
+	if b.LoneFolder != "" {
+		printf(c.ErrOrStderr(), "warning: %s. Name the group of its files: --group %s, or --group %q\n", b.Doubt(), naming.DefaultGroup, b.LoneFolder)
 	}
 	for _, u := range b.Unrecognized {
 		printf(c.ErrOrStderr(), "warning: %s is left out: %s\n", u.Path, u.Reason)
 	}
 	b.Unrecognized = slices.DeleteFunc(b.Unrecognized, func(u bundle.Unrecognized) bool { return u.Missing })
-	if group := t.namedGroup(c); group != "" {
-		if b.LoneFolder != "" && b.LoneFolder != group {
-			printf(c.ErrOrStderr(), "note: the files of the folder %s are read as the group %s\n", b.LoneFolder, group)
-		}
-		others, err := b.KeepGroup(group)
-		if err != nil {
-			return nil, errors.Join(fmt.Errorf("%s: %w", source, err), b.Close())
-		}
-		if others > 0 {
-			printf(c.ErrOrStderr(), "note: --group leaves out %s of other groups\n", countConfigs(others))
-		}
-	}
 	return b, nil
 }
 
-// checkLoneFolder warns if the only folder of a zip would become a new group. With refuse that is an error.
-func (t *tool) checkLoneFolder(c *cobra.Command, cl *client.Admin, b *bundle.Bundle, refuse bool) error {
-	if b.LoneFolder == "" {
-		return nil
+func (a *configApply) run(c *cobra.Command, args []string) error {
+	a.command = c
+	for _, flag := range []string{"namespace", "group"} {
+		if f := c.Flag(flag); a.query.Prune && f.Changed && f.Value.String() == "" {
+			return fmt.Errorf("nothing was changed: --%s is empty, so it is unclear what --prune should remove. Give it a value, or leave it out", flag)
+		}
 	}
-	// A list that fails leaves the doubt, and the calls that follow report the cause.
-	found, err := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: t.namespace, Group: b.LoneFolder})
-	if len(found) > 0 {
-		return nil
+	var err error
+	if a.server, err = a.client(); err != nil {
+		return err
 	}
-	text := fmt.Sprintf("%s. Name the group of its files: --group %s, or --group %q", b.Doubt(), naming.DefaultGroup, b.LoneFolder)
-	if refuse {
-		return errors.Join(err, fmt.Errorf("nothing was changed, because --prune would remove all other groups: %s", text))
+	ofDump := api.AllNamespaces
+	if c.Flags().Changed("namespace") || a.namespace != naming.DefaultNamespace || os.Getenv(envPrefix+"NAMESPACE") != "" {
+		ofDump = cmp.Or(a.namespace, naming.DefaultNamespace)
 	}
-	printf(c.ErrOrStderr(), "warning: %s\n", text)
-	return nil
-}
-
-func (t *tool) applyConfigs(c *cobra.Command, cl *client.Admin, source string, q api.ImportQuery, wait *configWait) error {
-	b, err := t.openConfigFiles(c, source)
+	if a.files, err = a.openConfigFiles(c, a.server, args[0], ofDump, a.query.SkipInvalid); err != nil {
+		return err
+	}
+	defer func() { _ = a.files.Close() }() // it was only read
+	a.query.Namespace, a.query.Group = a.namespace, a.namedGroup(c)
+	if a.files.Dump {
+		if a.query.Prune && ofDump == api.AllNamespaces {
+			return errors.New("nothing was changed: a dump can have several namespaces, and --prune applies to one. Name it with -n")
+		}
+		a.query.Namespace = ofDump
+		a.body, err = os.ReadFile(args[0])
+	} else {
+		a.body, err = packConfigFiles(a.files)
+	}
 	if err != nil {
-		return err
+		return fmt.Errorf("%s: %w", args[0], err)
 	}
-	defer func() { _ = b.Close() }() // it was only read
-	if q.Prune && len(b.Unrecognized) > 0 {
-		return fmt.Errorf("nothing was changed: --prune could remove a configuration whose file was not recognized. Move %s out of %s, or leave out --prune", b.Unrecognized[0].Path, source)
-	}
-	if err := t.checkLoneFolder(c, cl, b, q.Prune); err != nil {
-		return err
-	}
-	var zip bytes.Buffer
-	if err := bundle.NewZipWriter(&zip, bundle.FormatNew).Copy(b.Files); err != nil {
-		return fmt.Errorf("%s: %w", source, err)
-	}
-	send := func(q api.ImportQuery) (api.Imported, error) {
-		return cl.ImportConfigs(c.Context(), q, bytes.NewReader(zip.Bytes()))
-	}
-	keys := make([]naming.ServiceKey, 0, len(b.Files))
-	for _, f := range b.Files {
-		// The import names a file with an invalid name, and refuses it.
-		if k := (naming.ServiceKey{Namespace: q.Namespace, Group: f.Group, Name: f.DataID}); appconfig.CheckKey(k) == nil {
-			keys = append(keys, k)
-		}
-	}
-	if err := wait.begin(c, cl, keys...); err != nil {
-		return err
-	}
-
-	first := q
-	first.DryRun = q.DryRun || q.Prune
-	result, err := send(first)
-	if err == nil && first != q {
-		if q.MaxRemoved, err = t.confirmPrune(c, result); err != nil {
-			return err
-		}
-		result, err = send(q)
-	}
-	if err != nil && len(result.Items) == 0 {
-		return err
-	}
-	for _, u := range b.Unrecognized {
-		result.Unrecognized = append(result.Unrecognized, api.UnrecognizedFile{Path: u.Path, Reason: u.Reason})
-	}
-	result.DryRun = q.DryRun
-	if err := errors.Join(t.printImported(c, result), err); err != nil {
-		return err
-	}
-	err = wait.end(c, cl, changesOf(result)...)
-	if len(b.Unrecognized) > 0 {
-		return errors.Join(err, errUnrecognized(source))
+	err = a.planAndApply()
+	if len(a.files.Unrecognized) > 0 && !a.query.Prune {
+		return errors.Join(err, errUnrecognized(args[0]))
 	}
 	return err
 }
 
+// packConfigFiles returns a zip. It has a blank file for each skipped one, which the server skips too, and does not prune.
+func packConfigFiles(b *bundle.Bundle) ([]byte, error) {
+	files := slices.Clone(b.Files)
+	for _, n := range b.Skipped {
+		files = append(files, bundle.File{Group: n.Group, DataID: n.DataID, Content: func() (string, error) { return "", nil }})
+	}
+	var zip bytes.Buffer
+	err := bundle.NewZipWriter(&zip, bundle.FormatNew).Copy(files)
+	return zip.Bytes(), err
+}
+
+func (a *configApply) planAndApply() error {
+	c, q := a.command, a.query
+	plan, err := a.plan()
+	if err != nil {
+		plan.DryRun = q.DryRun
+		return a.report(plan, err)
+	}
+	var keys []naming.ServiceKey
+	for _, change := range changesOf(plan) {
+		keys = append(keys, naming.ServiceKey{Namespace: change.Namespace, Group: change.Group, Name: change.DataID})
+	}
+	var removed []bundle.Name
+	for _, i := range plan.Items {
+		if i.Action == api.ImportRemoved {
+			removed = append(removed, bundle.Name{Group: i.Group, DataID: i.DataID})
+		}
+	}
+	if q.Prune {
+		// The server cannot see how the files were read: it gets them in a zip with a certain layout.
+		if err := a.files.CheckPrune(removed); err != nil {
+			return fmt.Errorf("nothing was changed: %w; or leave out --prune", err)
+		}
+	}
+	if err := a.wait.begin(c, a.server, keys...); err != nil {
+		return err
+	}
+	if q.DryRun {
+		return a.report(plan, nil)
+	}
+	if len(removed) > 0 {
+		if err := a.confirmPrune(plan, len(removed)); err != nil {
+			return err
+		}
+	}
+	q.Plan = plan.Plan
+	if q.Plan == "" { // an older node has no plans, and can check only the number of removals
+		q.MaxRemoved = new(len(removed))
+	}
+	result, err := a.send(q)
+	if err != nil && result.Plan != "" {
+		lines := append([]string{"nothing was changed, because configurations have changed since the plan was made. Run the command again"},
+			planDifferences(plan, result)...)
+		return errors.New(strings.Join(lines, "\n  "))
+	}
+	if err := a.report(result, err); err != nil {
+		return err
+	}
+	return a.wait.end(c, a.server, changesOf(result)...)
+}
+
+// plan makes a dry run, with diffs if it is going to be shown.
+func (a *configApply) plan() (api.Imported, error) {
+	q := a.query
+	q.DryRun, q.Diff = true, q.DryRun || q.Prune && !a.yes
+	plan, err := a.send(q)
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid && q.Diff && len(plan.Items) == 0 {
+		q.Diff = false // an older node refuses the parameter
+		return a.send(q)
+	}
+	return plan, err
+}
+
+// send calls the server, and completes its result with what only the reader of the files knows.
+func (a *configApply) send(q api.ImportQuery) (api.Imported, error) {
+	result, err := a.server.ImportConfigs(a.command.Context(), q, bytes.NewReader(a.body))
+	if a.files.Dump {
+		result.Warnings = slices.DeleteFunc(result.Warnings, func(text string) bool { return slices.Contains(a.files.Warnings, text) })
+		return result, err
+	}
+	for _, u := range a.files.Unrecognized {
+		result.Unrecognized = append(result.Unrecognized, api.UnrecognizedFile{Path: u.Path, Reason: u.Reason})
+	}
+	reasons := make(map[[2]string]string, len(a.files.Skipped))
+	for _, n := range a.files.Skipped {
+		reasons[[2]string{n.Group, n.DataID}] = n.Reason
+	}
+	for n, i := range result.Items {
+		result.Items[n].Problem = cmp.Or(reasons[[2]string{i.Group, i.DataID}], i.Problem)
+	}
+	return result, err
+}
+
+// report prints a result, if there is one, and returns its error.
+func (a *configApply) report(result api.Imported, err error) error {
+	if err != nil && len(result.Items) == 0 {
+		return err
+	}
+	a.warnOf(result)
+	return errors.Join(a.printImported(a.command, result), err)
+}
+
+func (a *configApply) warnOf(result api.Imported) {
+	for _, text := range result.Warnings {
+		printf(a.command.ErrOrStderr(), "warning: %s\n", text)
+	}
+}
+
+// confirmPrune shows a plan with removals, and asks whether to apply it.
+func (a *configApply) confirmPrune(plan api.Imported, removals int) error {
+	if !a.yes {
+		w := a.command.ErrOrStderr()
+		a.warnOf(plan)
+		a.writePlannedDiffs(w, true, plan)
+		table := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
+		a.importedTable(printable.Writer(table), plan)
+		if err := table.Flush(); err != nil {
+			return err
+		}
+	}
+	return a.confirmFirst(a.command, fmt.Sprintf("This removes %s from the namespace %s", countConfigs(removals), plan.Namespace))
+}
+
+// changesOf returns the configurations of a result that were not skipped.
 func changesOf(result api.Imported) (changes []api.ConfigChanged) {
 	for _, i := range result.Items {
-		name := api.ConfigName{Namespace: result.Namespace, Group: i.Group, DataID: i.DataID}
-		changes = append(changes, api.ConfigChanged{ConfigName: name, Number: i.Number, DryRun: result.DryRun})
+		if i.Action != api.ImportSkipped {
+			name := api.ConfigName{Namespace: cmp.Or(i.Namespace, result.Namespace), Group: i.Group, DataID: i.DataID}
+			changes = append(changes, api.ConfigChanged{ConfigName: name, Number: i.Number, DryRun: result.DryRun})
+		}
 	}
 	return changes
 }
 
 func errUnrecognized(source string) error {
 	return fmt.Errorf("%s has entries that are no configurations; see the warnings. Move each to GROUP/DATAID, or out of it", source)
-}
-
-// confirmPrune asks whether to remove what a dry run has found, and returns how many that are.
-func (t *tool) confirmPrune(c *cobra.Command, preview api.Imported) (*int, error) {
-	removed := slices.DeleteFunc(preview.Items, func(i api.ImportedConfig) bool { return i.Action != api.ImportRemoved })
-	if len(removed) == 0 {
-		return new(0), nil
-	}
-	if !t.yes {
-		for _, i := range removed {
-			printf(c.ErrOrStderr(), "no file for %s/%s\n", i.Group, i.DataID)
-		}
-	}
-	return new(len(removed)), t.confirmFirst(c, fmt.Sprintf("This removes %s from the namespace %s", countConfigs(len(removed)), preview.Namespace))
-}
-
-// printImported prints the configurations that change or have a problem, and the sums. -o wide prints all.
-func (t *tool) printImported(c *cobra.Command, result api.Imported) error {
-	counts := make(map[string]int)
-	var shown []api.ImportedConfig
-	for _, i := range result.Items {
-		counts[i.Action]++
-		if i.Action != api.ImportUnchanged || i.Problem != "" || t.wide() {
-			shown = append(shown, i)
-		}
-	}
-	if counts[api.ImportRefused] > 0 && !t.wide() {
-		shown = slices.DeleteFunc(shown, func(i api.ImportedConfig) bool { return i.Action == api.ImportPending })
-	}
-	var sums []string
-	for _, action := range []string{api.ImportCreated, api.ImportChanged, api.ImportRemoved, api.ImportUnchanged, api.ImportRefused, api.ImportFailed, api.ImportPending} {
-		if counts[action] > 0 {
-			sums = append(sums, fmt.Sprint(counts[action], " ", action))
-		}
-	}
-	return t.printList(c, result, namesOf(shown, func(i api.ImportedConfig) string { return i.DataID }), func(w io.Writer) {
-		for _, i := range shown {
-			if i.Problem == "" {
-				printf(w, "%s\t%s/%s\n", i.Action, i.Group, i.DataID)
-			} else {
-				printf(w, "%s\t%s/%s: %s\n", i.Action, i.Group, i.DataID, i.Problem)
-			}
-		}
-		printf(w, "namespace %s: %s", result.Namespace, strings.Join(sums, ", "))
-		if result.DryRun {
-			printf(w, " (dry run: nothing was written)")
-		}
-		printf(w, "\n")
-	})
 }

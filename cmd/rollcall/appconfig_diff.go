@@ -11,6 +11,7 @@ import (
 	"github.com/aymanbagabas/go-udiff"
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/internal/bundle"
 	"rollcall/internal/printable"
@@ -37,7 +38,7 @@ func newConfigDiff(t *tool) *cobra.Command {
 		Use: "diff [DIR|FILE.zip|DATAID] [FILE]", Short: "Compare configurations with files, with former versions or with another namespace", Args: cobra.MaximumNArgs(2),
 		Long: `Print the differences between configurations as a unified diff. The arguments say what is compared:
 
-  DIR or FILE.zip               the server with the files: what apply would change
+  DIR, FILE.zip or FILE.sql     the server with the files: what apply would change
   DATAID FILE                   a configuration with a file, or with - standard input
   DATAID --from-number N        a former version with the present one, or with --to-number
   [DATAID] --to-namespace ID    the namespace, or one configuration, with another namespace
@@ -118,17 +119,11 @@ type configPair struct {
 
 // configDifference is one item of the output.
 type configDifference struct {
-	Group      string            `json:"group"`
-	DataID     string            `json:"dataId"`
-	Change     string            `json:"change"` // added, removed or changed
-	Attributes []attributeChange `json:"attributes,omitempty"`
-	Diff       string            `json:"diff,omitempty"`
-}
-
-type attributeChange struct {
-	Name string `json:"name"`
-	From string `json:"from"`
-	To   string `json:"to"`
+	Group      string                `json:"group"`
+	DataID     string                `json:"dataId"`
+	Change     string                `json:"change"` // added, removed or changed
+	Attributes []api.AttributeChange `json:"attributes,omitempty"`
+	Diff       string                `json:"diff,omitempty"`
 }
 
 // compare returns the difference of a pair; nil if there is none. It reads no contents with equal checksums.
@@ -137,7 +132,7 @@ func (p configPair) compare() (*configDifference, error) {
 	to := maps.Collect(p.to.attributes.All())
 	for name, from := range p.from.attributes.All() {
 		if value, named := to[name]; named && value != from {
-			out.Attributes = append(out.Attributes, attributeChange{name, from, value})
+			out.Attributes = append(out.Attributes, api.AttributeChange{Name: name, From: from, To: value})
 		}
 	}
 	if p.from.md5 != p.to.md5 {
@@ -193,16 +188,20 @@ func (d *configDiff) show(pairs []configPair) error {
 	return nil
 }
 
-// write prints a difference. A pipe gets the bytes of the contents, so that patch can read them.
 func (d *configDiff) write(difference *configDifference) {
-	w, diff := d.command.OutOrStdout(), difference.Diff
-	for _, a := range difference.Attributes {
-		printf(w, "%s/%s: %s changes from %s to %s\n", difference.Group, difference.DataID, a.Name, strconv.Quote(a.From), strconv.Quote(a.To))
+	w, name := d.command.OutOrStdout(), difference.Group+"/"+difference.DataID
+	if difference.Diff == "" && difference.Attributes == nil {
+		printf(w, "%s: %s, but empty\n", name, difference.Change)
 	}
-	if diff == "" && difference.Attributes == nil {
-		printf(w, "%s/%s: %s, but empty\n", difference.Group, difference.DataID, difference.Change)
+	writeDiff(w, terminalsOf(d.command).out, name, difference.Attributes, difference.Diff)
+}
+
+// writeDiff prints the changes of a configuration. A pipe gets the bytes of the contents, so that patch can read them.
+func writeDiff(w io.Writer, terminal bool, name string, attributes []api.AttributeChange, diff string) {
+	for _, a := range attributes {
+		printf(w, "%s: %s changes from %s to %s\n", name, a.Name, strconv.Quote(a.From), strconv.Quote(a.To))
 	}
-	if terminalsOf(d.command).out {
+	if terminal {
 		w, diff = printable.Writer(w), strings.ReplaceAll(diff, "\ufeff", `\ufeff`)
 	}
 	_, _ = io.WriteString(w, diff) // a failed write ends the command; see execute

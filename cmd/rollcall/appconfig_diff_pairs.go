@@ -77,15 +77,12 @@ func paired(from, to map[[2]string]configSide, all bool) []configPair {
 
 // files compares the server with a folder or a zip.
 func (d *configDiff) files(source string) error {
-	b, err := d.openConfigFiles(d.command, source)
+	b, err := d.openConfigFiles(d.command, d.server, source, d.namespace, false)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = b.Close() }() // it was only read
 	stored, err := d.listed(d.namespace)
-	if err == nil {
-		err = d.checkLoneFolder(d.command, d.server, b, false)
-	}
 	if err != nil {
 		return err
 	}
@@ -102,9 +99,34 @@ func (d *configDiff) files(source string) error {
 			stored[name] = side
 		}
 	}
+	if d.prune {
+		if err := d.addGrayOnly(stored, files); err != nil {
+			return err
+		}
+	}
 	err = d.show(paired(stored, files, d.prune))
 	if len(b.Unrecognized) > 0 && (err == nil || errors.Is(err, errDifferent)) {
 		return errUnrecognized(source)
+	}
+	return err
+}
+
+// addGrayOnly adds the configurations that have only gray releases and no file, because prune removes those too.
+func (d *configDiff) addGrayOnly(stored, files map[[2]string]configSide) error {
+	ctx := d.command.Context()
+	gray, err := d.server.FindConfigs(ctx, api.ConfigsQuery{Namespace: d.namespace, Group: d.namedGroup(d.command), Gray: true})
+	for _, s := range gray {
+		name := [2]string{s.Group, s.DataID}
+		if _, hasFile := files[name]; hasFile || s.Release == "" {
+			continue
+		}
+		side := d.listedSide(s)
+		side.label += " (gray release " + s.Release + ")"
+		side.content = func() (string, error) {
+			c, err := d.server.ReadConfigVersion(ctx, naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.DataID}, s.Number)
+			return c.Content, err
+		}
+		stored[name] = side
 	}
 	return err
 }
@@ -128,7 +150,7 @@ func (d *configDiff) versions(k naming.ServiceKey) error {
 	version := func(number int64) (configSide, error) {
 		c, err := d.server.ReadConfigVersion(d.command.Context(), k, number)
 		side := d.readSide(c)
-		side.label += fmt.Sprintf(" (number %d)", number)
+		side.label += fmt.Sprintf(" (version %d)", number)
 		return side, err
 	}
 	p := configPair{group: k.Group, dataID: k.Name}

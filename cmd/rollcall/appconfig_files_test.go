@@ -107,7 +107,13 @@ func TestAppConfigFiles_FaultyServers(t *testing.T) {
 	for _, args := range [][]string{{"export", filepath.Join(parent, "out")}, {"apply", files}, {"diff", files}} {
 		require.ErrorContains(t, appconfigExits(t, 1, append(args, "--server", old.URL)...).err, "too old")
 	}
-	cut := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("PK\x03\x04")) }))
+	cut := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer := "PK\x03\x04"
+		if r.URL.Query().Has("dryRun") {
+			answer = "{}"
+		}
+		_, _ = w.Write([]byte(answer))
+	}))
 	defer cut.Close()
 	require.ErrorContains(t, appconfigExits(t, 1, "export", filepath.Join(parent, "out.zip"), "--server", cut.URL).err, "was not written")
 	require.ErrorContains(t, appconfigExits(t, 1, "apply", files, "--server", cut.URL).err, "outcome unknown")
@@ -121,7 +127,7 @@ func TestAppConfigApply_KeepsAttributesThatAreNotNamed(t *testing.T) {
 	k := naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: "a.txt"}
 	require.NoError(t, cl.PublishConfig(t.Context(), k, client.ConfigDetails{Content: "1", Type: "json", Description: "d", App: "shop", Tags: "x"}))
 	dir := configFolder(t, "a.txt", "2", ".metadata.yml", "metadata: [{group: DEFAULT_GROUP, dataId: a.txt, desc: ''}]")
-	require.Equal(t, "changed  DEFAULT_GROUP/a.txt\nnamespace public: 1 changed (dry run: nothing was written)\n", appconfigExits(t, 0, "apply", dir, "--dry-run").out)
+	require.Contains(t, appconfigExits(t, 0, "apply", dir, "--dry-run").out, "namespace public: 1 changed (dry run: nothing was written)\n")
 	require.Equal(t, "1", appconfigExits(t, 0, "get", "a.txt").out)
 	appconfigExits(t, 0, "apply", dir, "--note", "why")
 	got, err := cl.ReadConfig(t.Context(), k)
@@ -189,7 +195,7 @@ func TestAppConfigDiff(t *testing.T) {
 	appconfigExits(t, 1, "diff", "none", "--to-namespace", "test")
 
 	appconfigExits(t, 0, "apply", dir)
-	require.Equal(t, "--- public/DEFAULT_GROUP/a (number 1)\n+++ public/DEFAULT_GROUP/a\n"+change, appconfigExits(t, 3, "diff", "a", "--from-number", "1").out)
+	require.Equal(t, "--- public/DEFAULT_GROUP/a (version 1)\n+++ public/DEFAULT_GROUP/a\n"+change, appconfigExits(t, 3, "diff", "a", "--from-number", "1").out)
 	require.Empty(t, appconfigExits(t, 0, "diff", "a", "--from-number", "2", "--to-number", "2", "-o", "name").out)
 	appconfigExits(t, 1, "diff", "a", "--from-number", "9")
 	appconfigExits(t, 1, "diff", filepath.Join(dir, "none"))

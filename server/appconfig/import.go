@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"rollcall/naming"
+	"rollcall/server/internal/release"
 )
 
 // Item is one configuration of an import.
@@ -16,6 +17,8 @@ type Item struct {
 	Edit func(*Config) error
 	// Bytes is the size of the content, if it is known. Fewer large items than small ones run at a time.
 	Bytes int
+	// Remove makes the item a removal with its gray releases. It needs no Edit.
+	Remove bool
 }
 
 // importBytes bounds the contents on which the imports of a node work at a time.
@@ -38,6 +41,7 @@ type Effect string
 const (
 	EffectCreated   Effect = "created"
 	EffectChanged   Effect = "changed"
+	EffectRemoved   Effect = "removed"
 	EffectUnchanged Effect = "unchanged"
 	EffectSkipped   Effect = "skipped"   // by the policy
 	EffectConflict  Effect = "conflict"  // it exists, and has ended an import with [Abort]
@@ -50,34 +54,66 @@ type Outcome struct {
 	Result
 	Effect Effect
 	Err    error
+	Seen   Seen
 }
 
-// Import checks all items, the limit included, and only then writes them. It returns an outcome for each
-// item, in their order. After an error of the check nothing is written, and each faulty item has its
-// error. After a failed write, the outcomes say which items are written.
+// Seen is the state of a configuration on which an [Outcome] is based.
+type Seen struct {
+	Number int64  // of the main content; 0: there is none
+	MD5    string // of the main content, because the numbers of a legacy record repeat
+	// For a removal: the number of gray releases, and the highest number of a live version.
+	Releases int
+	Newest   int64
+}
+
+// Import checks all items, the limit included, and only then writes them, the removals last. It returns an
+// outcome for each item, in their order. After an error of the check nothing is written, and each faulty item
+// has its error. After a failed write, the outcomes say which items are written.
 func (s *Store) Import(ctx context.Context, items []Item, policy Policy, w Write) ([]Outcome, error) {
+	return s.ImportIf(ctx, items, policy, w, nil)
+}
+
+// ImportIf is [Store.Import] that passes the outcomes of a successful check to approve, unless that is nil. It returns
+// them with an error of approve, and writes nothing then. Otherwise an item fails with [ErrChanged] if its configuration
+// is no longer as the check has seen it.
+func (s *Store) ImportIf(ctx context.Context, items []Item, policy Policy, w Write, approve func([]Outcome) error) ([]Outcome, error) {
 	if policy != Overwrite {
 		w.IfNumber = new(int64)
 	}
 	outcomes, err := s.plan(ctx, items, policy, w)
+	if err == nil && approve != nil {
+		if err := approve(outcomes); err != nil {
+			return outcomes, err
+		}
+	}
 	if w.DryRun && err == nil {
 		return outcomes, nil
 	}
 	for n, o := range outcomes {
 		if o.Changed {
-			outcomes[n] = Outcome{Effect: EffectUnwritten}
+			outcomes[n] = Outcome{Effect: EffectUnwritten, Seen: o.Seen}
 		}
 	}
-	if err != nil {
-		return outcomes, err
+	write := func(removals bool) error {
+		return each(ctx, len(items), func(n int) error {
+			if outcomes[n].Effect != EffectUnwritten || items[n].Remove != removals {
+				return nil
+			}
+			var expected *Seen
+			if approve != nil {
+				expected = new(outcomes[n].Seen)
+			}
+			outcomes[n] = s.importItem(ctx, items[n], w, expected)
+			return outcomes[n].failure(items[n].Key)
+		})
 	}
-	return outcomes, each(ctx, len(items), func(n int) error {
-		if outcomes[n].Effect != EffectUnwritten {
-			return nil
-		}
-		outcomes[n] = s.importItem(ctx, items[n], w)
-		return outcomes[n].failure(items[n].Key)
-	})
+	if err == nil {
+		err = write(false)
+	}
+	if err == nil {
+		err = write(true)
+	}
+	return outcomes, err
 }
 
 // plan is the dry run of an import.
@@ -88,7 +124,7 @@ func (s *Store) plan(ctx context.Context, items []Item, policy Policy, w Write) 
 	}
 	w.DryRun = true
 	err := each(ctx, len(items), func(n int) error {
-		outcomes[n] = s.importItem(ctx, items[n], w)
+		outcomes[n] = s.importItem(ctx, items[n], w, nil)
 		if _, faulty := errors.AsType[*naming.InvalidError](outcomes[n].Err); faulty {
 			return nil // go on, to name all
 		}
@@ -118,22 +154,64 @@ func (s *Store) plan(ctx context.Context, items []Item, policy Policy, w Write) 
 	return outcomes, s.admit(total)
 }
 
-func (s *Store) importItem(ctx context.Context, item Item, w Write) Outcome {
+// importItem writes an item. With expected, it fails unless the configuration is in that state.
+func (s *Store) importItem(ctx context.Context, item Item, w Write, expected *Seen) Outcome {
+	if item.Remove {
+		return s.removeItem(ctx, item.Key, w, expected)
+	}
 	size := int64(min(item.Bytes, importBytes))
 	if err := s.importing.Acquire(ctx, size); err != nil {
 		return Outcome{Effect: EffectFailed, Err: err}
 	}
 	defer s.importing.Release(size)
-	result, err := s.Edit(ctx, item.Key, w, item.Edit)
+	if expected != nil {
+		w.IfNumber, w.IfMD5 = &expected.Number, expected.MD5
+	}
+	var seen Seen
+	result, err := s.Edit(ctx, item.Key, w, func(c *Config) error {
+		seen.MD5 = ""
+		if c.Content != "" {
+			seen.MD5 = release.SumOf(c.Content).String()
+		}
+		return item.Edit(c)
+	})
 	switch {
-	case errors.Is(err, ErrChanged):
+	case errors.Is(err, ErrChanged) && expected == nil:
 		return Outcome{Effect: EffectSkipped}
 	case err != nil:
 		return Outcome{Effect: EffectFailed, Err: err}
 	}
-	o := Outcome{Result: result, Effect: EffectUnchanged}
-	if o.Version = o.Version.described(); o.Changed {
-		o.Effect = Effect(o.Version.Action)
+	o := Outcome{Result: result, Effect: EffectUnchanged, Seen: seen}
+	o.Version, o.Seen.Number = o.Version.described(), o.Version.Number
+	if o.Changed {
+		o.Effect, o.Seen.Number = Effect(o.Version.Action), o.Version.Replaces
+	}
+	return o
+}
+
+// removeItem is [Store.importItem] for a removal. A configuration that does not exist is unchanged.
+func (s *Store) removeItem(ctx context.Context, k naming.ServiceKey, w Write, expected *Seen) Outcome {
+	o := Outcome{Effect: EffectUnchanged}
+	w.IfNumber = nil // a policy applies only to contents
+	_, err := s.change(ctx, k, w, func(c *snapshot, main *Version) (*Version, error) {
+		if len(c.Live) == 0 {
+			return nil, nil
+		}
+		o.Seen = Seen{Releases: len(c.releases())}
+		if main != nil {
+			o.Seen.Number, o.Seen.MD5 = main.Number, main.MD5()
+		}
+		for _, l := range c.Live {
+			o.Seen.Newest = max(o.Seen.Newest, l.Number)
+		}
+		if expected != nil && o.Seen != *expected {
+			return nil, ErrChanged
+		}
+		o.Effect, o.Changed = EffectRemoved, true
+		return &Version{Action: Removed}, nil
+	})
+	if err != nil {
+		return Outcome{Effect: EffectFailed, Err: err}
 	}
 	return o
 }

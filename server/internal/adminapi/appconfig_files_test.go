@@ -187,7 +187,8 @@ func TestClone_CopiesAllAttributes(t *testing.T) {
 	k.Namespace = "test"
 	v, err := n.backend.Configs.Get(t.Context(), k)
 	require.NoError(t, err)
-	require.Equal(t, original, withoutAuthor(v.Config))
+	original.CreatedMs, original.ModifiedMs, original.User, original.From = v.CreatedMs, v.ModifiedMs, v.User, v.From
+	require.Equal(t, original, v.Config)
 }
 
 func TestConfigFiles_RightsCountForEachConfiguration(t *testing.T) {

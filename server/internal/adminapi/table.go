@@ -31,6 +31,7 @@ func table() []route {
 		syntaxRoutes(),
 		configKeyRoutes(),
 		configFileRoutes(),
+		configRemovalRoutes(),
 	)
 }
 

@@ -1,11 +1,15 @@
 // Package transfer moves sets of configurations into and out of the store: it receives zips, turns
 // their files and the sources of a clone into the items of [appconfig.Store.Import], and writes exports.
-// The front ends check the rights before they call it. [Seed] loads files into a new cluster.
+// [Change] is the use case of import, clone and bulk removal: it makes a plan, and applies exactly that plan.
+// The front ends check the permissions, or pass in the check. [Seed] loads files into a new cluster.
 //
 // # Decisions
 //
 //   - An upload stays in memory, packed. Contents are secrets, and a temporary file would not be encrypted.
 //   - Items read their content again for the write, so that a set is never in memory unpacked.
+//   - No node stores a plan. Its id is a hash, and the request that applies it carries the files again, so any node
+//     can serve it. A refusal returns the present plan, which the caller compares with its own.
+//   - A plan is no transaction. A write that comes in after the comparison stops the change at that configuration.
 //
 // # Goroutines
 //

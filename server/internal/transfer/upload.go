@@ -79,6 +79,10 @@ func (u *Upload) Receive(ctx context.Context, r io.Reader) error {
 
 // Open takes a slot and checks the zip. It fails with [ErrBusy], or with an error of package bundle.
 func (u *Upload) Open(ctx context.Context, o bundle.Options) (*bundle.Bundle, error) {
+	return u.open(ctx, o, bundle.ReadZip)
+}
+
+func (u *Upload) open(ctx context.Context, o bundle.Options, read func(io.ReaderAt, int64, bundle.Options) (*bundle.Bundle, error)) (*bundle.Bundle, error) {
 	u.opened = acquire(ctx, u.limits.slots, 1)
 	switch {
 	case !u.opened:
@@ -86,7 +90,7 @@ func (u *Upload) Open(ctx context.Context, o bundle.Options) (*bundle.Bundle, er
 	case bytes.Count(u.zip, []byte("PK\x01\x02")) > maxEntries: // before their list takes many times the size of the zip
 		return nil, fmt.Errorf("%w: the zip has more than %d entries. Divide it into several sets", bundle.ErrLimit, maxEntries)
 	}
-	return bundle.ReadZip(bytes.NewReader(u.zip), int64(len(u.zip)), o)
+	return read(bytes.NewReader(u.zip), int64(len(u.zip)), o)
 }
 
 // Close releases the memory and the slot.

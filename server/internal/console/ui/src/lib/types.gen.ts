@@ -3,6 +3,7 @@
 export interface Routes {
   'DELETE config': { query: { namespace?: string; group?: string; dataId: string; note?: string; ifNumber?: number; dryRun?: boolean }; body: undefined; result: ConfigChanged }
   'DELETE config/release': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean }; body: undefined; result: ConfigReleaseChanged }
+  'DELETE configs': { query: { namespace?: string; configs: string; dryRun?: boolean; note?: string; plan?: string; diff?: boolean }; body: undefined; result: Imported }
   'DELETE instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean }; body: undefined; result: InstanceResults }
   'DELETE instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean }; body: undefined; result: DrainChange }
   'DELETE namespaces': { query: { namespace: string }; body: undefined; result: undefined }
@@ -47,8 +48,8 @@ export interface Routes {
   'POST checks/probe': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string }; body: undefined; result: ListOfProbe }
   'POST config/release/promote': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean }; body: undefined; result: ConfigReleaseChanged }
   'POST config/restore': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigRestore>; result: ConfigChanged }
-  'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; configs?: string; partial?: boolean; to: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string }; body: undefined; result: Imported }
-  'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; prune?: boolean; maxRemoved?: number }; body: Partial<Zip>; result: Imported }
+  'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; configs?: string; partial?: boolean; to: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean }; body: undefined; result: Imported }
+  'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; prune?: boolean; maxRemoved?: number; skipInvalid?: boolean }; body: Partial<Zip>; result: Imported }
   'POST configs/key': { query: {  }; body: undefined; result: undefined }
   'POST configs/search': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: Partial<ConfigSearch>; result: ConfigMatches }
   'POST configs/wait': { query: {  }; body: Partial<ConfigWait>; result: ConfigProgress }
@@ -79,6 +80,12 @@ export interface ActivitySample {
 export interface Agent {
   agent: string
   clients: number
+}
+
+export interface AttributeChange {
+  name: string
+  from: string
+  to: string
 }
 
 export interface AuditLine {
@@ -306,6 +313,12 @@ export interface ConfigDelivery {
   current: number
   pending: number
   listeners?: Array<ConfigListener>
+}
+
+export interface ConfigDiff {
+  content?: string
+  attributes?: Array<AttributeChange>
+  truncated?: boolean
 }
 
 export interface ConfigLine {
@@ -667,6 +680,7 @@ export interface Imported {
   items: Array<ImportedConfig> | null
   unrecognized?: Array<UnrecognizedFile>
   warnings?: Array<string>
+  plan?: string
 }
 
 export interface ImportedConfig {
@@ -677,6 +691,11 @@ export interface ImportedConfig {
   problem?: string
   line?: number
   column?: number
+  namespace?: string
+  seen?: number
+  releases?: number
+  listeners?: number
+  diff?: ConfigDiff
 }
 
 export interface Instance {

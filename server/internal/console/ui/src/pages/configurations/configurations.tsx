@@ -22,7 +22,7 @@ import { ImportDialog } from './transfer'
 const t = messages({
   create: ['New configuration', '新建配置'],
   import: ['Import…', '导入…'],
-  importZip: ['Import a zip…', '导入 zip…'],
+  importZip: ['Import…', '导入…'],
   exportAll: ['Export all', '导出全部'],
   syntax: ['Syntax check…', '语法检查…'],
   findName: ['Find a data id', '搜索 Data ID'],

@@ -14,7 +14,7 @@ import { useQuery } from '../../lib/query'
 import { may } from '../../lib/session'
 import type { ConfigState } from '../../lib/types.gen'
 import { download } from './export'
-import { useRemoval } from './removal'
+import { RemovalDialog } from './removal'
 import { keyOf, live, words } from './shared'
 import { CloneDialog } from './transfer'
 
@@ -41,8 +41,8 @@ export function ConfigList({ query, empty }: { query: Query<'GET configs'> & { n
   const list = useQuery('GET configs', query, live)
   const selection = useSelection()
   const [cloned, setCloned] = useState<string>()
+  const [removed, setRemoved] = useState<string>()
   const clear = () => selection.set([])
-  const removal = useRemoval(namespace, clear)
   const rows = list.data?.items ?? []
   const chosen = rows.filter((c) => selection.keys.includes(keyOf(c)))
   const configs = chosen.map(keyOf).join(',')
@@ -91,13 +91,13 @@ export function ConfigList({ query, empty }: { query: Query<'GET configs'> & { n
           </Button>
         )}
         {chosen.every((c) => may('configuration write', { namespace, group: c.group, name: c.dataId })) && (
-          <Button writes busy={removal.busy} onClick={() => removal.start(chosen)}>
+          <Button writes onClick={() => setRemoved(configs)}>
             {t.remove}
           </Button>
         )}
       </SelectionBar>
       {cloned && <CloneDialog namespace={namespace} configs={cloned} onClose={() => setCloned(undefined)} />}
-      {removal.dialogs}
+      {removed && <RemovalDialog namespace={namespace} configs={removed} onDone={clear} onClose={() => setRemoved(undefined)} />}
     </>
   )
 }

@@ -1,14 +1,21 @@
 import { Badge, Status, Text, type Tone } from '../../kit/display'
 import { Card } from '../../kit/layout'
+import { Notice } from '../../kit/notice'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
+import type { Imported, ImportedConfig } from '../../lib/types.gen'
+import { PlannedDiff } from './planned'
+import { keyOf } from './shared'
 
 const t = messages({
   result: ['Result', '结果'],
   preview: ['Preview', '预览'],
   details: ['Details', '详情'],
+  listeners: ['Listeners', '监听者'],
+  namespace: [(id: string) => `namespace ${id}`, (id) => `命名空间 ${id}`],
+  moved: ['Changed since the last preview', '自上次预览后已变化'],
   at: [(line: number, column: number) => `Line ${line}, column ${column}`, (line, column) => `第 ${line} 行，第 ${column} 列`],
   further: [(n: string) => `and ${n} more`, (n) => `另有 ${n} 项`],
 })
@@ -21,12 +28,14 @@ const done = messages({
   removed: ['Removed', '已删除'],
   created: ['Created', '已新建'],
   pending: ['Not written', '未写入'],
+  invalid: ['Skipped', '已跳过'],
   skipped: ['Kept', '保留原样'],
   unchanged: ['Unchanged', '无变化'],
 })
 
 const planned = messages({
   changed: ['To change', '将修改'],
+  removed: ['To remove', '将删除'],
   created: ['To create', '将新建'],
   pending: ['Held back', '暂不写入'],
 })
@@ -36,6 +45,7 @@ const tones: Record<string, Tone> = {
   failed: 'bad',
   refused: 'bad',
   unrecognized: 'warn',
+  invalid: 'warn',
   changed: 'info',
   removed: 'good',
   created: 'good',
@@ -46,19 +56,38 @@ const tones: Record<string, Tone> = {
 const order = Object.keys(tones)
 const mostRows = 500
 
-export interface Outcome {
-  name: string
-  action: string
-  problem?: string
-  line?: number
-  column?: number
+type Outcome = Partial<ImportedConfig> & { name: string; action: string }
+
+const nameOf = (i: ImportedConfig) => (i.namespace ? `${i.namespace}/${keyOf(i)}` : keyOf(i))
+const stateOf = (i: ImportedConfig) => JSON.stringify([nameOf(i), i.action, i.seen, i.releases, i.diff])
+
+/** A plan or a result. It marks the rows that differ from an outdated plan. */
+export function Result({ of, outdated }: { of: Imported; outdated?: Imported }) {
+  const before = new Set(outdated?.items?.map(stateOf))
+  const items = of.items ?? []
+  const outcomes = [
+    ...items.map((i) => ({ ...i, name: nameOf(i), action: i.action === 'skipped' && i.problem ? 'invalid' : i.action })),
+    ...(of.unrecognized ?? []).map((file) => ({ name: file.path, action: 'unrecognized', problem: file.reason })),
+  ]
+  const moved = new Set(items.filter((i) => outdated && !before.has(stateOf(i))).map(nameOf))
+  return (
+    <>
+      {of.warnings?.map((warning) => (
+        <Notice key={warning} tone="warn" title={<Text whole>{warning}</Text>} />
+      ))}
+      {outcomes.length > 0 && <Outcomes of={outcomes} namespace={of.namespace} preview={of.dryRun} moved={moved} />}
+    </>
+  )
 }
 
 /** What has happened to each configuration, or in a preview what would. */
-export function Outcomes({ of, preview }: { of: Outcome[]; preview?: boolean }) {
-  const rows = of.toSorted((a, b) => order.indexOf(a.action) - order.indexOf(b.action) || +!a.problem - +!b.problem)
+function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace: string; preview: boolean; moved: Set<string> }) {
+  const rows = of.toSorted(
+    (a, b) =>
+      +moved.has(b.name) - +moved.has(a.name) || order.indexOf(a.action) - order.indexOf(b.action) || +!a.problem - +!b.problem,
+  )
   const word = (action: string) => translate(preview && translate(planned, action) !== action ? planned : done, action)
-  const title = preview ? t.preview : t.result
+  const title = `${preview ? t.preview : t.result}${namespace === '*' ? '' : `: ${t.namespace(namespace)}`}`
   const counts = [...new Set(rows.map((o) => o.action))].map((action) => (
     <Badge key={action} tone={tones[action]}>
       {word(action)} {number(rows.filter((o) => o.action === action).length)}
@@ -85,17 +114,25 @@ export function Outcomes({ of, preview }: { of: Outcome[]; preview?: boolean }) 
           columns={[
             { title: common.name, cell: (o) => <Text>{o.name}</Text> },
             { title: t.result, kind: 'fit', cell: (o) => <Status tone={tones[o.action] ?? 'idle'}>{word(o.action)}</Status> },
-            rows.some((o) => o.problem) && {
+            rows.some((o) => o.problem || o.diff || moved.has(o.name)) && {
               title: t.details,
-              cell: (o) =>
-                o.problem && (
-                  <>
-                    {!!o.line && <div>{t.at(o.line, o.column ?? 1)}</div>}
+              cell: (o) => (
+                <>
+                  {moved.has(o.name) && <Badge tone="warn">{t.moved}</Badge>}
+                  {!!o.line && <div>{t.at(o.line, o.column ?? 1)}</div>}
+                  {o.problem && (
                     <span class="muted">
                       <Text whole>{o.line ? o.problem.replace(/, line \d+, column \d+/, '') : o.problem}</Text>
                     </span>
-                  </>
-                ),
+                  )}
+                  {o.diff && <PlannedDiff of={o.diff} seen={o.seen} releases={o.releases} open={o.action === 'changed'} />}
+                </>
+              ),
+            },
+            rows.some((o) => o.listeners != null) && {
+              title: t.listeners,
+              kind: 'number',
+              cell: (o) => o.listeners != null && number(o.listeners),
             },
           ]}
         />

@@ -2,22 +2,24 @@ import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Dialog } from '../../kit/dialog'
-import { Text } from '../../kit/display'
 import { Checkbox, Field, FileInput, Input, Select } from '../../kit/form'
 import { Await, FailureNotice, Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
-import { call, type Failure, failureOf, request } from '../../lib/api'
+import { call, request } from '../../lib/api'
 import { plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
-import { useAction, useLoad, useQuery } from '../../lib/query'
+import { useAction, useQuery } from '../../lib/query'
 import { may } from '../../lib/session'
 import type { Imported } from '../../lib/types.gen'
-import { Outcomes } from './outcomes'
-import { keyOf } from './shared'
+import { Result } from './outcomes'
+import { planWords, type Step, usePlan } from './plan'
 
 const t = messages({
   import: [(namespace: string) => `Import into ${namespace}`, (namespace) => `导入到 ${namespace}`],
-  file: ['Zip file', 'zip 文件'],
+  importAll: ['Import into the namespaces of the dump', '导入到转储中的各命名空间'],
+  all: ['All namespaces of the dump', '转储中的全部命名空间'],
+  skipInvalid: ['Skip files that cannot be published', '跳过无法发布的文件'],
+  file: ['Zip file or MySQL dump', 'zip 文件或 MySQL 转储'],
   fileHint: ['From Nacos or Rollcall. A preview comes first.', 'Nacos 或 Rollcall 导出的文件，写入前会先显示预览。'],
   clone: [(n: number) => `Clone ${plural(n, 'configuration')}`, (n) => `克隆 ${n} 个配置`],
   to: ['Into the namespace', '目标命名空间'],
@@ -36,17 +38,39 @@ const t = messages({
 
 const policies = ['skip', 'overwrite', 'abort'] as const
 
-type Options = { policy: string; force: boolean; dryRun?: boolean; note?: string }
+type Options = Step & { policy: string; force: boolean }
 type Send = (options: Options, signal?: AbortSignal) => Promise<Imported>
 
 export function ImportDialog({ namespace, onClose }: { namespace: string; onClose: () => void }) {
-  const [zip, setZip] = useState<{ file?: File; serial: number }>({ serial: 0 })
+  const [chosen, setChosen] = useState<{ file?: File; serial: number }>({ serial: 0 })
+  const [all, setAll] = useState(true)
+  const [skipInvalid, setSkipInvalid] = useState(false)
+  const dump = /\.sql$/i.test(chosen.file?.name ?? '')
+  const query = { namespace: dump && all ? '*' : namespace, skipInvalid }
   const send: Send = async (options, signal) =>
-    (await request('configs/import', { namespace, ...options }, { method: 'POST', body: zip.file, signal })).json()
+    (await request('configs/import', { ...query, ...options }, { method: 'POST', body: chosen.file, signal })).json()
+  const options = chosen.file && (
+    <>
+      {dump && (
+        <Checkbox value={all} onChange={setAll}>
+          {t.all}
+        </Checkbox>
+      )}
+      <Checkbox value={skipInvalid} onChange={setSkipInvalid}>
+        {t.skipInvalid}
+      </Checkbox>
+    </>
+  )
   return (
-    <Transfer title={t.import(namespace)} source={zip.file ? `${zip.serial}` : ''} send={send} onClose={onClose}>
+    <Transfer
+      title={query.namespace === '*' ? t.importAll : t.import(namespace)}
+      source={chosen.file ? JSON.stringify([chosen.serial, query]) : ''}
+      send={send}
+      options={options}
+      onClose={onClose}
+    >
       <Field label={t.file} hint={t.fileHint}>
-        <FileInput accept=".zip" value={zip.file} onChange={(file) => setZip({ file, serial: zip.serial + 1 })} />
+        <FileInput accept=".zip,.sql" value={chosen.file} onChange={(file) => setChosen({ file, serial: chosen.serial + 1 })} />
       </Field>
     </Transfer>
   )
@@ -74,41 +98,26 @@ export function CloneDialog({ namespace, configs, onClose }: { namespace: string
   )
 }
 
-interface Report {
-  result: Imported
-  failure?: Failure
-}
-
-/** A refused or stopped import is an error that still has the outcome for each configuration. */
-const reportOf = (answer: Promise<Imported>): Promise<Report> =>
-  answer.then(
-    (result) => ({ result }),
-    (error) => {
-      const failure = failureOf(error)
-      const { result } = failure.body as { result?: Imported }
-      if (!result) throw error
-      return { result, failure }
-    },
-  )
-
 interface TransferProps {
   title: string
   /** Identifies what the children have chosen; empty until then. */
   source: string
   send: Send
+  /** Further checkboxes. */
+  options?: ComponentChildren
   onClose: () => void
   children: ComponentChildren
 }
 
-/** Shows a dry run for the present options, publishes only after it has passed, and then shows the result. */
-function Transfer({ title, source, send, onClose, children }: TransferProps) {
+/** Shows the plan for the present options, applies exactly that plan, and then shows the result. */
+function Transfer({ title, source, send, options, onClose, children }: TransferProps) {
   const [policy, setPolicy] = useState<string>(policies[0])
   const [force, setForce] = useState(false)
   const [note, setNote] = useState('')
-  const [final, setFinal] = useState<Report>()
-  const dryRun = (signal: AbortSignal) => reportOf(send({ policy, force, dryRun: true }, signal))
-  const preview = useLoad(final || !source ? '' : JSON.stringify([source, policy, force]), dryRun, { keep: true })
-  const publish = useAction(() => reportOf(send({ policy, force, note })).then(setFinal))
+  const { preview, final, outdated, ready, apply } = usePlan(source && JSON.stringify([source, policy, force]), (step, signal) =>
+    send({ policy, force, ...step }, signal),
+  )
+  const publish = useAction(() => apply(note))
   const items = preview.data?.result.items ?? []
   const writes = preview.data?.failure ? 0 : items.filter((i) => i.action === 'created' || i.action === 'changed').length
   return (
@@ -130,6 +139,7 @@ function Transfer({ title, source, send, onClose, children }: TransferProps) {
                 <Input value={note} onChange={setNote} maxLength={256} />
               </Field>
             </div>
+            {options && <div class="row">{options}</div>}
             {source && (
               <Await query={preview}>
                 {({ result, failure }) => (
@@ -140,7 +150,8 @@ function Transfer({ title, source, send, onClose, children }: TransferProps) {
                       <FailureNotice of={failure} />
                     )}
                     {!failure && !writes && <Notice tone="idle" title={t.nothing} />}
-                    <Result of={result} />
+                    {outdated && <Notice tone="warn" title={planWords.outdated} />}
+                    <Result of={result} outdated={outdated} />
                   </>
                 )}
               </Await>
@@ -160,7 +171,7 @@ function Transfer({ title, source, send, onClose, children }: TransferProps) {
             kind="primary"
             writes={!final}
             busy={publish.busy}
-            disabled={!final && (!writes || preview.stale || !!preview.failure)}
+            disabled={!final && (!writes || !ready)}
             onClick={final ? onClose : () => publish.run()}
           >
             {final ? common.close : t.write(writes)}
@@ -168,20 +179,5 @@ function Transfer({ title, source, send, onClose, children }: TransferProps) {
         </div>
       </div>
     </Dialog>
-  )
-}
-
-function Result({ of: { items, unrecognized = [], warnings, dryRun } }: { of: Imported }) {
-  const outcomes = [
-    ...(items ?? []).map((i) => ({ ...i, name: keyOf(i) })),
-    ...unrecognized.map((file) => ({ name: file.path, action: 'unrecognized', problem: file.reason })),
-  ]
-  return (
-    <>
-      {warnings?.map((warning) => (
-        <Notice key={warning} tone="warn" title={<Text>{warning}</Text>} />
-      ))}
-      {outcomes.length > 0 && <Outcomes of={outcomes} preview={dryRun} />}
-    </>
   )
 }

@@ -1,0 +1,89 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+// beforeApplying returns the address of a proxy to the test's server, which calls fn between a plan and its application.
+func beforeApplying(t *testing.T, fn func()) string {
+	t.Helper()
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: os.Getenv("ROLLCALL_SERVER")})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("plan") {
+			fn()
+		}
+		r.RemoteAddr = "" // so that the proxy does not name the caller
+		proxy.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func TestAppConfigApply_Plan(t *testing.T) {
+	cl := serveConfigFiles(t)
+	stored := func(namespace string) string { return appconfigExits(t, 0, "list", "-n", namespace, "-o", "name").out }
+
+	t.Run("the question shows it", func(t *testing.T) {
+		appconfigExits(t, 0, "apply", "-n", "ask", configFolder(t, "G/a", "1\n", "G/b", "1\n"))
+		dir := configFolder(t, "G/a", "2\n")
+		appconfigExits(t, 0, "gray", "set", "gray", filepath.Join(dir, "G/a"), "-n", "ask", "--group", "G", "--tag", "blue")
+		require.Contains(t, appconfigExits(t, 3, "diff", dir, "-n", "ask", "--prune").out, "--- ask/G/gray (gray release")
+		s := typed(t, terminals{true, true, true}, "y\n", "appconfig", "apply", dir, "-n", "ask", "--prune")
+		require.NoError(t, s.err)
+		require.Contains(t, s.errs, "--- ask/G/a (version 1)\n+++ ask/G/a\n@@ -1 +1 @@\n-1\n+2\nchanged  G/a (version 1, 0 listeners)\n"+
+			"removed  G/b (version 1, 0 listeners)\nremoved  G/gray (1 gray release, 0 listeners)\nnamespace ask: 1 changed, 2 removed")
+		appconfigExits(t, 0, "diff", dir, "-n", "ask", "--prune")
+	})
+	t.Run("a change in between is named", func(t *testing.T) {
+		appconfigExits(t, 0, "apply", "-n", "race", configFolder(t, "G/a", "1"))
+		published := make(chan error, 1)
+		proxy := beforeApplying(t, func() {
+			published <- cl.PublishConfig(t.Context(), naming.ServiceKey{Namespace: "race", Group: "G", Name: "a"}, client.ConfigDetails{Content: "3"})
+		})
+		s := appconfigExits(t, 1, "apply", "-n", "race", configFolder(t, "G/a", "2", "G/b", "2"), "--server", proxy)
+		require.ErrorContains(t, s.err, "G/a: planned changed (version 1), now changed (version 2)")
+		require.NoError(t, <-published)
+		require.Equal(t, "a\n", stored("race"))
+	})
+	t.Run("a guess removes nothing", func(t *testing.T) {
+		appconfigExits(t, 0, "apply", configFolder(t, "G/%2Egitlab-ci.yml", "a: 1"))
+		dir := configFolder(t, "G/a", "1", "G/.gitlab-ci.yml", "a: 1")
+		for want, flags := range map[string][]string{"is ignored": nil, "--namespace is empty": {"-n", ""}, "--group is empty": {"--group", ""}} {
+			require.ErrorContains(t, appconfigExits(t, 1, append([]string{"apply", dir, "--prune", "--yes"}, flags...)...).err, want)
+		}
+		require.Equal(t, ".gitlab-ci.yml\n", stored("public"))
+	})
+	t.Run("a skipped file is not pruned", func(t *testing.T) {
+		appconfigExits(t, 0, "apply", "-n", "skip", configFolder(t, "G/blank", "1", "G/gbk", "1", "G/large", "1", "G/old", "1"))
+		dir := configFolder(t, "G/a", "1", "G/blank", " ", "G/gbk", "\xc4\xe3", "G/large", strings.Repeat("a", 2<<20+1), "G/订单", "1")
+		appconfigExits(t, 1, "apply", "-n", "skip", dir, "--prune", "--yes")
+		s := appconfigExits(t, 0, "apply", "-n", "skip", dir, "--prune", "--yes", "--skip-invalid", "--wait")
+		require.Contains(t, s.out, "G/gbk is not UTF-8")
+		require.Contains(t, s.out, "namespace skip: 1 created, 1 removed, 4 skipped")
+		require.Equal(t, "a\nblank\ngbk\nlarge\n", stored("skip"))
+	})
+	t.Run("a dump names its namespaces", func(t *testing.T) {
+		dump := filepath.Join(configFolder(t, "db.sql", "INSERT INTO config_info (data_id, group_id, content, tenant_id) VALUES "+
+			"('a','G','1','dev'), ('b','G','2','prod');"), "db.sql")
+		appconfigExits(t, 0, "apply", "-n", "dev", configFolder(t, "G/old", "1"))
+		require.ErrorContains(t, appconfigExits(t, 1, "apply", dump, "--prune", "--yes").err, "Name it with -n")
+		require.ErrorContains(t, appconfigExits(t, 1, "apply", dump, "-n", "test").err, "only in dev, prod")
+		require.Contains(t, appconfigExits(t, 3, "diff", dump, "-n", "prod").out, "+2")
+		s := appconfigExits(t, 0, "apply", dump, "-n", "dev", "--prune", "--yes")
+		require.Equal(t, "created  G/a\nremoved  G/old\nnamespace dev: 1 created, 1 removed\n", s.out)
+		require.Equal(t, 1, strings.Count(s.errs, "left out: prod"))
+		require.Equal(t, "created  prod/G/b\nnamespace dev: 1 unchanged\nnamespace prod: 1 created\n", appconfigExits(t, 0, "apply", dump).out)
+	})
+}

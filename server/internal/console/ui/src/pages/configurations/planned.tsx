@@ -1,0 +1,41 @@
+import { Text } from '../../kit/display'
+import { plural } from '../../lib/format'
+import { messages } from '../../lib/i18n'
+import type { ConfigDiff } from '../../lib/types.gen'
+
+const t = messages({
+  content: ['Content', '内容'],
+  version: [(n: number) => `Diff against version ${n}`, (n) => `与版本 ${n} 的差异`],
+  releases: [(n: number) => `Stops ${plural(n, 'gray release')}`, (n) => `终止 ${n} 个灰度发布`],
+  truncated: ['The diff is too large to be shown in full.', '差异过大，未完整显示。'],
+})
+
+/** The change of one row of a plan. */
+export function PlannedDiff({ of, seen, releases, open }: { of: ConfigDiff; seen?: number; releases?: number; open: boolean }) {
+  // The first two lines name the files. Lines of one kind share an element, because a plan can have very many.
+  const runs = (of.content ?? '').replace(/^(?:[^\n]*\n){2}/, '').match(/([^\n])[^\n]*\n(?:\1[^\n]*\n)*/g) ?? []
+  return (
+    <>
+      {!!releases && <div>{t.releases(releases)}</div>}
+      {(of.content || of.attributes || of.truncated) && (
+        <details class="planned" open={open}>
+          <summary>{seen ? t.version(seen) : t.content}</summary>
+          {of.attributes?.map((a) => (
+            <div key={a.name}>
+              <Text>{`${a.name}: ${a.from || '–'} → ${a.to || '–'}`}</Text>
+            </div>
+          ))}
+          {runs.length > 0 && (
+            <pre>
+              {runs.map((run, n) => {
+                const Tag = run[0] === '+' ? 'ins' : run[0] === '-' ? 'del' : 'span'
+                return <Tag key={n}>{run.replaceAll('\r', '\\r').replaceAll('\ufeff', '\\ufeff')}</Tag>
+              })}
+            </pre>
+          )}
+          {of.truncated && <p class="muted">{t.truncated}</p>}
+        </details>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,110 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"rollcall/api"
+	"rollcall/internal/bundle"
+	"rollcall/naming"
+	"rollcall/server/appconfig"
+)
+
+// Open reads an upload, which is a zip or a dump, and narrows it to the namespace and the group of the query.
+// It fails with [ErrBusy], or with a fault of the upload.
+func (c *Change) Open(ctx context.Context, upload *Upload, q api.ImportQuery) (*bundle.Bundle, error) {
+	isGroup := func(group string) bool {
+		// Without an answer the layout stays a guess, which prunes nothing.
+		keys, _ := c.stored(ctx, q.Namespace, func(k naming.ServiceKey) bool { return k.Group == group && c.MayRead(k) })
+		return len(keys) > 0
+	}
+	o := bundle.Options{DefaultGroup: cmp.Or(q.Group, naming.DefaultGroup), IsGroup: isGroup, SkipInvalid: q.SkipInvalid}
+	b, err := upload.open(ctx, o, bundle.Read)
+	if err != nil {
+		return nil, err
+	}
+	return b, b.Narrow(q.Namespace, q.Group)
+}
+
+// Import publishes the files that [Change.Open] has read, and prunes if the query says so. The caller has checked
+// the permissions for the scope of prune.
+func (c *Change) Import(ctx context.Context, b *bundle.Bundle, q api.ImportQuery) (api.Imported, error) {
+	result := api.Imported{Namespace: q.Namespace, Warnings: slices.Concat(b.Warnings, b.Guesses)}
+	if b.LoneFolder != "" {
+		result.Warnings = append(result.Warnings, b.Doubt()+"; name the group of its files with the parameter group")
+	}
+	for _, u := range b.Unrecognized {
+		result.Unrecognized = append(result.Unrecognized, api.UnrecognizedFile{Path: u.Path, Reason: u.Reason})
+	}
+	var items []appconfig.Item
+	var skipped []api.ImportedConfig
+	hasFile := make(map[naming.ServiceKey]bool)
+	skip := func(k naming.ServiceKey, reason string) {
+		item := reported(&result, k, appconfig.Outcome{Effect: appconfig.EffectSkipped})
+		item.Problem = reason
+		skipped, hasFile[k] = append(skipped, item), true
+	}
+	for _, n := range b.Skipped {
+		skip(naming.ServiceKey{Namespace: cmp.Or(n.Namespace, q.Namespace), Group: n.Group, Name: n.DataID}, n.Reason)
+	}
+	for n, item := range StrictItems(q.Namespace, b.Files) {
+		item.Key.Namespace = cmp.Or(b.Files[n].Namespace, q.Namespace)
+		if q.SkipInvalid {
+			content, err := b.Files[n].Content()
+			if err != nil {
+				return api.Imported{}, err
+			}
+			if fault := cmp.Or(appconfig.CheckKey(item.Key), appconfig.CheckContent(content)); fault != nil {
+				skip(item.Key, fault.Error())
+				continue
+			}
+		}
+		items, hasFile[item.Key] = append(items, item), true
+	}
+	if q.Prune {
+		surplus, err := c.surplus(ctx, b, q, hasFile)
+		if err != nil {
+			return api.Imported{}, err
+		}
+		items = append(items, removals(surplus)...)
+	}
+	result, err := c.run(ctx, result, items)
+	if result.Items != nil {
+		result.Items = append(result.Items, skipped...)
+	}
+	return result, err
+}
+
+// surplus returns the configurations of the namespace, or of the group, that have no file.
+func (c *Change) surplus(ctx context.Context, b *bundle.Bundle, q api.ImportQuery, hasFile map[naming.ServiceKey]bool) ([]naming.ServiceKey, error) {
+	keys, err := c.stored(ctx, q.Namespace, func(k naming.ServiceKey) bool { return !hasFile[k] && (q.Group == "" || k.Group == q.Group) })
+	if err != nil {
+		return nil, err
+	}
+	names := make([]bundle.Name, len(keys))
+	for n, k := range keys {
+		names[n] = bundle.Name{Group: k.Group, DataID: k.Name}
+	}
+	if err := b.CheckPrune(names); err != nil {
+		return nil, &api.Error{Code: api.CodeInvalid, Text: "nothing was written: " + err.Error(), Hint: "or leave out prune"}
+	}
+	if q.MaxRemoved != nil && len(keys) > *q.MaxRemoved {
+		text := fmt.Sprintf("nothing was written: prune would remove %d configurations, and only %d are allowed", len(keys), *q.MaxRemoved)
+		return nil, &api.Error{Code: api.CodeConflict, Text: text, Hint: "look at a dry run, and try again"}
+	}
+	return keys, nil
+}
+
+// stored returns the sorted keys of some configurations of a namespace, also of those that have only gray releases.
+func (c *Change) stored(ctx context.Context, namespace string, selects func(naming.ServiceKey) bool) ([]naming.ServiceKey, error) {
+	keys, err := c.Store.Keys(ctx, appconfig.Filter{Namespace: namespace, Key: selects})
+	if err != nil {
+		return nil, err
+	}
+	released, err := c.Store.Keys(ctx, appconfig.Filter{Namespace: namespace, Key: selects, Released: true})
+	keys = append(keys, released...)
+	slices.SortFunc(keys, naming.ServiceKey.Compare)
+	return slices.Compact(keys), err
+}
