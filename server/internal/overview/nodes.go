@@ -23,6 +23,33 @@ func incompleteProblems(missing []string, nodes []api.NodeState) []api.Problem {
 	}}
 }
 
+func unreached(nodes []api.NodeState) (names []string) {
+	for _, n := range nodes {
+		if !n.Answers() {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// markUnreachable notes the nodes that answer this node, but not all others. Connections can fail in one direction.
+func markUnreachable(nodes []api.NodeState, shares []fanout.Answer[share]) {
+	callers := make(map[string][]string)
+	for _, s := range shares {
+		// A node that is starting has not called the others yet.
+		if slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Name == s.Node && n.Ready }) {
+			for _, name := range s.Value.Unreached {
+				callers[name] = append(callers[name], s.Node)
+			}
+		}
+	}
+	for k, n := range nodes {
+		if from := callers[n.Name]; len(from) > 0 && n.Answers() && n.Unreachable == "" {
+			nodes[k].Unreachable = "does not answer " + strings.Join(from, ", ") + " at its gossip port or its peer port"
+		}
+	}
+}
+
 // addNotices adds the notices to an overview, and to its summary.
 func addNotices(o *api.Overview, shares []fanout.Answer[share]) {
 	var observing []string

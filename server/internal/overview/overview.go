@@ -31,6 +31,8 @@ const largest = 5
 // Nodes returns the present state of all nodes; see peers.Operator.
 type Nodes interface {
 	Survey(ctx context.Context) []api.NodeState
+	// Nodes asks no other node: it returns the states of the last few seconds.
+	Nodes() []api.NodeState
 }
 
 // Reporter makes reports. Safe for concurrent use.
@@ -52,8 +54,9 @@ type share struct {
 	Switches      map[string]string // its local values
 	DNS           dnsapi.Troubles
 	Outages       []outage.Report
-	Observes      bool // it runs with --auth observe
-	TracksOutages bool // false in release 8d5923b
+	Observes      bool     // it runs with --auth observe
+	TracksOutages bool     // false in release 8d5923b
+	Unreached     []string // the nodes that do not answer it
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
@@ -63,6 +66,7 @@ func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *c
 	return &Reporter{r, configs, nodes, outages, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
 		return share{
 			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), observes, true,
+			unreached(nodes.Nodes()),
 		}, nil
 	}), fanout.Register(questions, "switches", func(context.Context, struct{}) (map[string]string, error) {
 		return localSwitches(r), nil
@@ -76,6 +80,7 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	survey.Go(func() { nodes = r.nodes.Survey(ctx) })
 	shares, missing := r.shares.AskAll(ctx, fanout.Timeout, struct{}{})
 	survey.Wait()
+	markUnreachable(nodes, shares)
 
 	var troubles []checks.Trouble
 	subscriptions := 0

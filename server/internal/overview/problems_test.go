@@ -68,3 +68,15 @@ func TestIncompleteProblems_ListNodesThatAreNotKnownToBeDown(t *testing.T) {
 	require.Equal(t, api.SeverityWarning, problems[0].Severity, "status --wait must succeed beside legacy nodes")
 	require.Contains(t, problems[0].Text, "no report from unlisted, up:")
 }
+
+func TestMarkUnreachable_BelievesTheReadyPeers(t *testing.T) {
+	t.Parallel()
+	nodes := []api.NodeState{
+		{Name: "n1", Alive: true, Ready: true}, {Name: "n2", Alive: true, Ready: true}, {Name: "starting", Alive: true}, {Name: "down"},
+	}
+	markUnreachable(nodes, []fanout.Answer[share]{
+		{Node: "n2", Value: share{Unreached: []string{"n1", "down"}}}, {Node: "starting", Value: share{Unreached: []string{"n1", "n2"}}},
+	})
+	require.Contains(t, nodes[0].Unreachable, "does not answer n2 at")
+	require.Empty(t, nodes[1].Unreachable+nodes[3].Unreachable)
+}
