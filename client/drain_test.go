@@ -286,9 +286,11 @@ func TestDrain_CallerLostWithTheOwnConnection_ReportsBoth(t *testing.T) {
 	t.Parallel()
 	node := clienttest.Start(t)
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: node.Addr()})
+	caller := dial(t, config(t, node))
 	var questions atomic.Int32
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if questions.Add(1) == 2 { // the first answer has named the caller
+			_ = caller.Close() // so that it does not return
 			node.Drop()
 		}
 		forward.ServeHTTP(w, r)
@@ -297,7 +299,7 @@ func TestDrain_CallerLostWithTheOwnConnection_ReportsBoth(t *testing.T) {
 	cfg := configOf(t, web.URL)
 	cfg.GRPCOffset += node.Port() - web.Listener.Addr().(*net.TCPAddr).Port
 	provider := drainer(t, cfg)
-	subscribed(t, dial(t, config(t, node)), svc("s"), naming.Filter{}).await(host(1))
+	subscribed(t, caller, svc("s"), naming.Filter{}).await(host(1))
 	node.DelayPushes(time.Hour)
 	err := provider.Drain(bounded(t))
 	require.ErrorIs(t, err, client.ErrNotConnected)

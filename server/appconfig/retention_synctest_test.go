@@ -69,6 +69,12 @@ func (s *Store) restorable(t *testing.T, name string) (out []int64) {
 	return out
 }
 
+func (s *Store) storedBytes() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.size
+}
+
 func counting(n int) (contents []string) {
 	for k := range n {
 		contents = append(contents, fmt.Sprint(k+1))
@@ -93,8 +99,9 @@ func TestUpgrade_NearlyFullStoreKeepsItsHistory(t *testing.T) {
 		s.publish(t, id("odd"), Write{}, "starts the conversion")
 		time.Sleep(time.Minute)
 		require.Zero(t, r.legacyCount())
-		require.Greater(t, s.size, 2*old.Limit)
-		require.LessOrEqual(t, s.live, old.Size, "the conversion leaves as much space for publications as there was")
+		require.Greater(t, s.storedBytes(), 2*old.Limit)
+		live, _ := s.Usage()
+		require.LessOrEqual(t, live, old.Size, "the conversion leaves as much space for publications as there was")
 		s.publish(t, id("new"), Write{}, "1", "2", "3")
 		s.publish(t, id("changed0"), Write{}, "1")
 
@@ -167,7 +174,7 @@ func TestRetention_RemovedConfigurationKeepsFiveForThirtyDays(t *testing.T) {
 		require.Equal(t, []int64{6, 5, 4, 3, 2}, s.restorable(t, "a"))
 		time.Sleep(2 * day)
 		require.Empty(t, s.story(t, id("a")))
-		require.Zero(t, s.size)
+		require.Zero(t, s.storedBytes())
 	})
 }
 
@@ -221,7 +228,7 @@ func TestLimit_BoundsProtectedVersions_AndRemovalFreesThem(t *testing.T) {
 		}
 		require.ErrorAs(t, err, new(*FullError))
 		require.ErrorContains(t, err, "protected previous versions")
-		require.LessOrEqual(t, s.size, int64(8*limit))
+		require.LessOrEqual(t, s.storedBytes(), int64(8*limit))
 		require.Equal(t, []int64{3, 2, 1}, s.restorable(t, "0"))
 		large := func(c *Config) error { c.Content = noise(40 << 10); return nil }
 		require.NoError(t, s.Remove(t.Context(), id("0"), Write{}))

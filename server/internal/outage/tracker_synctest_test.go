@@ -165,7 +165,10 @@ func TestTracker_ReportsEachCause(t *testing.T) {
 			f.call("n2", "b", "c")
 			require.Empty(t, outages(n1, n2), "the service has never had an instance")
 			f.register()
-			require.Empty(t, n1.marked, "a registration costs nothing later")
+			n1.mu.Lock()
+			marked := len(n1.marked)
+			n1.mu.Unlock()
+			require.Zero(t, marked, "a registration costs nothing later")
 			pass(time.Hour)
 			require.Empty(t, outages(n1, n2))
 

@@ -13,6 +13,8 @@ import (
 
 type faultyNodes struct{}
 
+func (faultyNodes) Nodes() []api.NodeState { return nil }
+
 func (faultyNodes) Survey(context.Context) []api.NodeState { panic("fault") }
 
 func TestReport_PanicOfTheSurvey_EndsOnlyTheRequest(t *testing.T) {
