@@ -3,7 +3,9 @@ package adminapi
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
+	"slices"
 
 	"rollcall/naming"
 	"rollcall/server/access"
@@ -88,8 +90,30 @@ func (q *request) readForm(g *gate, in input, permission access.Permission) (err
 	return err
 }
 
-// prepare waits for a consistent read if the request asks for one, and checks the required parameters.
+// refuseIgnored refuses a change with a parameter that limits the effect of the other routes, and that this one lacks.
+func (q *request) refuseIgnored(parameters []web.Parameter) error {
+	has := func(name string) bool {
+		return slices.ContainsFunc(parameters, func(p web.Parameter) bool { return p.Name == name })
+	}
+	for _, name := range []string{"dryRun", "namespace"} {
+		if _, sent := q.Params[name]; !sent || has(name) || q.Method == http.MethodGet || q.Method == http.MethodHead {
+			continue
+		}
+		next := "/openapi.yaml lists its parameters"
+		if name == "namespace" && has("namespaceId") {
+			next = "send namespaceId"
+		}
+		text := fmt.Sprintf("nothing was changed, because this endpoint has no parameter '%s': %s", name, next)
+		return &naming.InvalidError{Fault: naming.FaultValue, Field: name, Text: text}
+	}
+	return nil
+}
+
+// prepare waits for a consistent read if the request asks for one, and checks the parameters.
 func (q *request) prepare(parameters []web.Parameter, consistent bool) error {
+	if err := q.refuseIgnored(parameters); err != nil {
+		return err
+	}
 	if consistent {
 		wait, err := q.Flag("consistent")
 		if wait {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -83,4 +84,25 @@ func TestChecks_ShowOnlyWhatIsAllowed(t *testing.T) {
 	n := guarded(t)
 	require.Contains(t, n.do(t, "GET /rollcall/v1/checks", n.login(t, "reader"), nil).body, `"db"`)
 	require.JSONEq(t, `{"checks":[]}`, n.do(t, "GET /rollcall/v1/checks", n.login(t, "shop"), nil).body)
+}
+
+func TestEarlierRoutes_RefuseAChangeThatWouldIgnoreItsLimits(t *testing.T) {
+	c := startConfigs(t)
+	c.patch("a", `{"content":"1"}`)
+	for _, r := range New(nil).Routes {
+		if r.Error != nil || r.Method == http.MethodGet {
+			continue
+		}
+		for _, name := range []string{"namespace", "dryRun"} {
+			if name == "dryRun" && r.Path == prefix+"snapshot" {
+				continue
+			}
+			path := strings.NewReplacer("{", "", "}", "").Replace(r.Path)
+			a := c.do(t, r.Method+" "+path+"?dataId=a&group=DEFAULT_GROUP&"+name+"=true", c.login, nil)
+			require.Equal(t, http.StatusBadRequest, a.status, path)
+			require.Contains(t, a.body, "no parameter '"+name+"'", path)
+		}
+	}
+	require.Equal(t, "1", c.read("a").Content)
+	require.Equal(t, http.StatusOK, c.do(t, "GET /rollcall/v1/appconfig?dryRun=true", c.login, nil).status)
 }
