@@ -95,3 +95,10 @@ func TestGray_Refusals(t *testing.T) {
 	}
 	require.Equal(t, "1", n.ok(t, "GET /nacos/v1/cs/configs"+keyA).body)
 }
+
+func TestGray_BetaForAPattern_GetsAWarning(t *testing.T) {
+	n := start(t)
+	const publish = "POST /nacos/v1/cs/configs" + keyA + "&content=beta"
+	require.Empty(t, n.ok(t, publish, "betaIps", "127.0.0.1, 127.1.0.0/16,").header.Get(warningHeader))
+	require.Contains(t, n.ok(t, publish, "betaIps", "127.0.0.1,127.0.0.*").header.Get(warningHeader), `"127.0.0.*"`)
+}

@@ -3,17 +3,20 @@ package httpapi
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
 
+	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/release"
 	"rollcall/server/internal/web"
 	"rollcall/server/wire"
 )
 
-// warningHeader reports the syntax error of a content that was published. The body is Nacos's.
+// warningHeader reports a doubt about a publication, such as a syntax error. The body is Nacos's.
 const warningHeader = "Rollcall-Warning"
 
 // maxRemoved is the number of ids in one removal.
@@ -44,6 +47,9 @@ func (s *Server) publishConfig(q *request) (any, error) {
 	}
 	if fault := result.Warning; fault != nil {
 		q.w.Header().Set(warningHeader, "content is not valid "+fault.Place())
+	}
+	if member := release.Unmatchable(w.Rule); member != "" {
+		q.w.Header().Add(warningHeader, fmt.Sprintf("betaIps has %+q, which is no address or network such as 10.0.0.0/24", naming.Clip(member)))
 	}
 	return configDone(q), nil
 }

@@ -1,6 +1,7 @@
 package release
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -42,4 +43,18 @@ func (s *addressSet) has(address string) bool {
 		network, err := ip.Unmap().Prefix(bits)
 		return err == nil && s.networks[network]
 	})
+}
+
+// Unmatchable returns a member of a rule's addresses that is no address and no network, such as 10.0.0.*; empty:
+// there is none. It matches only a client that reports this very text as its address.
+func Unmatchable(r Rule) string {
+	if r.Addresses == "" {
+		return ""
+	}
+	texts := parseAddresses(r.Addresses).texts
+	delete(texts, "")
+	if len(texts) == 0 {
+		return ""
+	}
+	return slices.Min(slices.Collect(maps.Keys(texts)))
 }
