@@ -141,6 +141,7 @@ type ConfigChanged struct {
 	Changed bool  `json:"changed"` // false: it was like that already
 	DryRun  bool  `json:"dryRun,omitempty"`
 	Number  int64 `json:"number,omitempty"` // of the new version, or else of the present one
+	Origin  int64 `json:"origin,omitempty"` // the version that was restored or promoted
 	// MD5 is the checksum of the content. It is absent if the caller has not sent the content and may not read it.
 	MD5 string `json:"md5,omitempty"`
 	// Warning is the syntax error of a content that was accepted in spite of it.

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/hint"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -36,7 +37,8 @@ func (c *Admin) Config(ctx context.Context, k naming.ServiceKey) (string, error)
 func missingConfig(k naming.ServiceKey) error {
 	return &refusedError{
 		status: http.StatusNotFound, code: wire.CodeNotFound,
-		text: fmt.Sprintf("there is no configuration %s in group %s of namespace %s: see rollcall appconfig list", k.Name, k.Group, cmp.Or(k.Namespace, naming.DefaultNamespace)),
+		text: fmt.Sprintf("there is no configuration %s in group %s of namespace %s: see %s",
+			k.Name, k.Group, cmp.Or(k.Namespace, naming.DefaultNamespace), hint.Configs(k.Namespace)),
 	}
 }
 
@@ -118,9 +120,9 @@ func (c *Admin) republishConfig(ctx context.Context, k naming.ServiceKey, versio
 	case len(all) == 0 && d.Content == "":
 		return missingConfig(k)
 	case len(all) == 0:
-		return fmt.Errorf("version is %d, but %s has no former version", version, k.Name)
+		return fmt.Errorf("position is %d, but %s has no previous version", version, k.Name)
 	case version < 1 || version > len(all):
-		return fmt.Errorf("version is %d: it must be a number from 1 to %d, see rollcall appconfig history %s", version, len(all), k.Name)
+		return fmt.Errorf("position is %d: it must be a number from 1 to %d, see %s", version, len(all), hint.Config("history", k))
 	case d.DataKey != "" || strings.HasPrefix(k.Name, "cipher-"): // the prefix of encrypted configurations
 		return fmt.Errorf("%s is encrypted, and %s cannot restore the key of a former version: upgrade that node, or call one that is upgraded", k.Name, c.base.Host)
 	}

@@ -32,6 +32,7 @@ type NacosConfig struct {
 	DataKey     string `json:"encryptedDataKey"`
 	MD5         string `json:"md5"` // of the content that Nacos has stored
 	Stamp       string `json:"-"`   // see [NacosReader.List]
+	Note        string `json:"-"`   // that [Admin.CopyConfig] writes into the history, if the node keeps notes
 }
 
 // Checksum returns the checksum of the content, empty if there is none.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"rollcall/api"
 	"rollcall/internal/quirks"
 	"rollcall/naming"
 )
@@ -24,6 +25,41 @@ func (c *Admin) CopyConfig(ctx context.Context, k naming.ServiceKey, from NacosC
 	if needed, err := c.WouldCopyConfig(ctx, k, from, before); !needed {
 		return false, err
 	}
+	noted := from.Note != "" && !quirks.IsDubboMapping(k) // only the Nacos call merges a mapping
+	var err error
+	if noted {
+		err = c.copyWithNote(ctx, k, from, before)
+	}
+	if !noted || LacksRoute(err) {
+		err = c.copyAsNacos(ctx, k, from, before)
+	}
+	if hasStatus(err, http.StatusConflict) {
+		return false, ErrChangedHere
+	}
+	return err == nil, configFault(err)
+}
+
+func (c *Admin) copyWithNote(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) error {
+	here, err := c.ReadConfig(ctx, k)
+	if e, ok := errors.AsType[*api.Error](err); err != nil && (!ok || e.Code != api.CodeNotFound) {
+		return err
+	}
+	if here.MD5 != before {
+		return ErrChangedHere
+	}
+	w := api.ConfigWrite{Note: from.Note, IfNumber: &here.Number}
+	if from.Content == "" {
+		_, err = c.DeleteConfig(ctx, k, w)
+		return err
+	}
+	_, err = c.ChangeConfig(ctx, k, api.ConfigChange{
+		Content: &from.Content, Type: &from.Type, Description: &from.Description, App: &from.App, Tags: &from.Tags, DataKey: &from.DataKey,
+		ConfigWrite: w, NamespaceMode: true,
+	})
+	return err
+}
+
+func (c *Admin) copyAsNacos(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) error {
 	q := configQuery(k)
 	method := http.MethodDelete
 	if from.Content != "" {
@@ -34,11 +70,7 @@ func (c *Admin) CopyConfig(ctx context.Context, k naming.ServiceKey, from NacosC
 			q.Set(name, value)
 		}
 	}
-	err := c.call(ctx, method, configPath, q, nil, "casMd5", cmp.Or(before, "none"))
-	if hasStatus(err, http.StatusConflict) {
-		return false, ErrChangedHere
-	}
-	return err == nil, configFault(err)
+	return c.call(ctx, method, configPath, q, nil, "casMd5", cmp.Or(before, "none"))
 }
 
 // WouldCopyConfig reports whether [Admin.CopyConfig] would write, and writes nothing.

@@ -12,6 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/hint"
 	"rollcall/naming"
 )
 
@@ -25,12 +26,14 @@ settings of the server itself.)
 
   rollcall appconfig set shop.yaml ./shop.yaml
   rollcall appconfig get shop.yaml
-  rollcall appconfig history shop.yaml`,
+  rollcall appconfig history shop.yaml
+  rollcall appconfig rollback shop.yaml`,
+		PersistentPreRun: t.readConfigScope,
 	}
 	t.flags(c)
 	c.AddCommand(
-		newConfigList(t), newConfigGet(t), newConfigSet(t), newConfigRemove(t), newConfigHistory(t), newConfigRestore(t), newConfigSearch(t),
-		newConfigGray(t), newConfigListeners(t),
+		newConfigList(t), newConfigGet(t), newConfigSet(t), newConfigRemove(t), newConfigHistory(t), newConfigRollback(t),
+		newConfigRestore(t), newConfigSearch(t), newConfigGray(t), newConfigListeners(t),
 		newConfigImport(t),
 		newConfigSyntax(t),
 		newConfigCheck(t),
@@ -86,7 +89,7 @@ func newConfigGet(t *tool) *cobra.Command {
 	})
 	c.Long = `Print the content of a configuration byte for byte, also with -o json or another output format.
 rollcall appconfig list --name DATAID -o json prints its attributes.`
-	c.Flags().Int64Var(&number, "number", 0, "print the version with this NUMBER in the history")
+	c.Flags().Int64Var(&number, "number", 0, "print this version instead of the live one")
 	return c
 }
 
@@ -96,7 +99,7 @@ func versionContent(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, num
 	case client.LacksRoute(err):
 		return "", lacksOptions(c, "number")
 	case err == nil && v.Content == "":
-		return "", fmt.Errorf("version %d of %s marks a removal and has no content: see rollcall appconfig history %[2]s", number, k.Name)
+		return "", fmt.Errorf("version %d of %s marks a removal and has no content: see %s", number, k.Name, hint.Config("history", k))
 	}
 	return v.Content, err
 }

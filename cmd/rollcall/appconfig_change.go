@@ -9,6 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/hint"
 	"rollcall/naming"
 )
 
@@ -23,7 +24,7 @@ type configWriter struct {
 func (w *configWriter) flags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&w.note, "note", "", "reason for the change, which the history shows")
-	f.Int64Var(&w.ifNumber, "if-number", 0, "fail unless the present version has this NUMBER; 0: unless there is none")
+	f.Int64Var(&w.ifNumber, "if-number", 0, "fail unless this is the live version; 0: unless there is none")
 	f.BoolVar(&w.dryRun, "dry-run", false, "check everything, and change nothing")
 }
 
@@ -35,15 +36,20 @@ func (w *configWriter) options(c *cobra.Command) api.ConfigWrite {
 	return options
 }
 
-// report prints the result of a change. done is the verb: published, restored or removed.
+// report prints the result of a change. done is the verb: published, rolled back, restored or removed.
 func (w *configWriter) report(c *cobra.Command, done string, k naming.ServiceKey, r api.ConfigChanged) error {
 	r.ConfigName = api.ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name}
-	text := fmt.Sprintf("%s %s in group %s", done, k.Name, k.Group)
+	text := done + " " + configText(k)
+	if r.Origin != 0 {
+		text += fmt.Sprint(" to version ", r.Origin)
+	}
 	switch {
 	case !r.Changed:
-		text = fmt.Sprintf("nothing changed: %s in group %s is published already as version %d", k.Name, k.Group, r.Number)
+		text = fmt.Sprintf("nothing changed: %s is published already as version %d", configText(k), r.Number)
 	case r.DryRun:
 		text = "dry run: would have " + text
+	case r.Origin != 0:
+		text += fmt.Sprint(", published as version ", r.Number)
 	case r.Number != 0 && done != "removed":
 		text += fmt.Sprint(" as version ", r.Number)
 	}
@@ -82,13 +88,15 @@ type configRestoration struct {
 
 func newConfigRestore(t *tool) *cobra.Command {
 	r := &configRestoration{configWriter: configWriter{tool: t}}
-	c := t.configCommand("restore DATAID [POSITION]", "Publish a former version again; position 1 is the newest of them", r.readArgs, r.run)
-	c.Long = `Publish a former version again, with all its attributes. rollcall appconfig history shows two ways to
-name it. POSITION, the column VERSION, counts back from the present: 1 undoes the last change, and all positions
-shift with each change. --number takes the NUMBER of the version, which never changes.`
+	c := t.configCommand("restore DATAID [POSITION]", "Publish a previous version again; rollback replaces this command", r.readArgs, r.run)
+	c.Hidden = true
+	c.Long = `Publish a previous version again, with all its attributes. Prefer rollcall appconfig rollback.
+
+--number takes the version. POSITION is not a version: it counts the rows of rollcall appconfig history from the
+top, so 1 undoes the last change, and all positions shift with each change.`
 	r.flags(c)
 	r.wait = t.configWaitFlag(c)
-	c.Flags().Int64Var(&r.number, "number", 0, "restore the version with this NUMBER in the history, instead of a POSITION")
+	c.Flags().Int64Var(&r.number, "number", 0, "version to restore, instead of a POSITION")
 	return c
 }
 
@@ -97,12 +105,12 @@ func (r *configRestoration) readArgs(c *cobra.Command, args []string) (err error
 	case err != nil:
 		return err
 	case c.Flags().Changed("number") == (len(args) == 2):
-		return usagef("name the version either by its POSITION or with --number: see rollcall appconfig history %s", args[0])
+		return usagef("name the version either by its POSITION or with --number, or use rollcall appconfig rollback")
 	case len(args) == 1:
 		return nil
 	}
 	if r.position, err = strconv.ParseInt(args[1], 10, strconv.IntSize); err != nil {
-		return usagef("position is %q: it must be a number, see rollcall appconfig history %s", args[1], args[0])
+		return usagef("position is %q: it must be a number. To go one step back, use rollcall appconfig rollback", args[1])
 	}
 	return nil
 }
@@ -123,6 +131,9 @@ func (r *configRestoration) run(c *cobra.Command, cl *client.Admin, k naming.Ser
 	}
 	if err != nil {
 		return err
+	}
+	if asked.Position != nil {
+		printf(c.ErrOrStderr(), "note: %d is a position, not a version. To name a version, use %s --to VERSION\n", r.position, hint.Config("rollback", k))
 	}
 	if err := r.report(c, "restored", k, result); err != nil {
 		return err

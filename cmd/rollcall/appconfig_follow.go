@@ -1,10 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/naming"
 )
@@ -23,6 +26,7 @@ type configFollower struct {
 	*configImport
 	nextList time.Time
 	noPolls  bool
+	adopted  bool
 }
 
 // follow copies changes until the context ends. It fails if a server keeps refusing the login.
@@ -53,7 +57,47 @@ func (i *configImport) follow(ctx context.Context) error {
 	}
 }
 
+// replaceable returns the checksum of the content here that the import may replace; empty: none. base is the
+// last content that both servers had during this run. The history adds what an earlier run has written.
+func (i *configImport) replaceable(ctx context.Context, k naming.ServiceKey, base string) (string, error) {
+	history, err := i.to.ConfigHistory(ctx, k)
+	if e, ok := errors.AsType[*api.Error](err); client.LacksRoute(err) || ok && e.Code != api.CodeUnavailable && e.Code != api.CodeInternal {
+		return base, nil // it is new, or the copy reports the refusal
+	}
+	history = slices.DeleteFunc(history, func(s api.ConfigState) bool { return s.Release != "" })
+	switch n := slices.IndexFunc(history, func(s api.ConfigState) bool { return s.Note == i.mark }); {
+	case n < 0:
+		return base, err
+	case n == 0:
+		return history[0].MD5, nil
+	case history[0].MD5 == "": // removed here: a checksum keeps the import from creating it again
+		return cmp.Or(base, history[n].MD5), nil
+	case history[0].MD5 == history[n].MD5: // changed here, if only in an attribute
+		return "", nil
+	}
+	return base, nil
+}
+
+// adopt adds the copies of an earlier run that Nacos no longer lists, so that their removal is copied too.
+func (f *configFollower) adopt(ctx context.Context) error {
+	here, err := f.to.FindConfigs(ctx, api.ConfigsQuery{Namespace: f.namespace, Group: f.group})
+	if e, ok := errors.AsType[*api.Error](err); ok && (e.Code == api.CodeForbidden || e.Code == api.CodeUnauthenticated) || client.LacksRoute(err) {
+		err = nil // the next copy reports a refusal
+	}
+	for _, s := range here {
+		k := naming.ServiceKey{Namespace: f.namespace, Group: s.Group, Name: s.DataID}
+		if _, known := f.known[k]; !known && s.Note == f.mark {
+			f.known[k] = imported{sum: s.MD5, base: s.MD5}
+		}
+	}
+	f.adopted = err == nil
+	return err
+}
+
 func (f *configFollower) round(ctx context.Context) error {
+	if !f.adopted {
+		return f.adopt(ctx)
+	}
 	began := time.Now()
 	if !began.Before(f.nextList) {
 		keys, err := f.outdated(ctx)

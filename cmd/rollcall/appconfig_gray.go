@@ -11,6 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/hint"
 	"rollcall/naming"
 )
 
@@ -90,7 +91,8 @@ func newReleaseSet(t *tool) *cobra.Command {
 // noteMissingMain warns of a possibly mistyped data id. It prints nothing without the right to read.
 func noteMissingMain(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) {
 	if config, err := cl.ReadConfig(c.Context(), k); err == nil && config.Number == 0 {
-		printf(c.ErrOrStderr(), "note: %s in group %s has no main content, so all other clients get none. If the name is wrong, use rollcall appconfig gray stop\n", k.Name, k.Group)
+		printf(c.ErrOrStderr(), "note: %s has no main content, so all other clients get none. If the name is wrong, use %s\n",
+			configText(k), hint.Config("gray stop", k))
 	}
 }
 
@@ -137,7 +139,7 @@ func (t *tool) changeRelease(c *cobra.Command, k naming.ServiceKey, done string,
 		done = "unchanged:"
 	}
 	err = t.print(c.OutOrStdout(), result, func(w io.Writer) {
-		printf(w, "%s gray release %s of %s in group %s, version %d\n", done, result.Release, k.Name, k.Group, result.Number)
+		printf(w, "%s gray release %s of %s, version %d\n", done, result.Release, configText(k), result.Number)
 	})
 	if err != nil {
 		return err
@@ -200,7 +202,11 @@ func newReleaseList(t *tool) *cobra.Command {
 				return listenersError(err)
 			}
 			if len(list.Items) == 0 && !t.structured() {
-				printf(c.ErrOrStderr(), "note: %s has no gray release\n", cmp.Or(q.DataID, "the namespace "+t.namespace))
+				what := scopeText(q.Namespace, q.Group)
+				if q.DataID != "" {
+					what = q.DataID + " in " + what
+				}
+				printf(c.ErrOrStderr(), "note: %s has no gray release\n", what)
 			}
 			names := namesOf(list.Items, func(r api.ConfigRelease) string { return r.Release })
 			if q.DataID == "" {

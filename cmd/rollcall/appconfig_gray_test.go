@@ -115,7 +115,7 @@ func TestGray_SaysThatTheMainContentIsMissing(t *testing.T) {
 	require.Empty(t, configLine(t, "b", "gray set shop --tag blue").errs)
 	s := configLine(t, "b", "gray set shpo --tag blue")
 	require.NoError(t, s.err)
-	require.Contains(t, s.errs, "shpo in group DEFAULT_GROUP has no main content")
+	require.Contains(t, s.errs, "shpo in group DEFAULT_GROUP of namespace public has no main content")
 }
 
 func TestGray_ImportNamesTheReleasesOfRollcall(t *testing.T) {

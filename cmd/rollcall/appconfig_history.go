@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,7 +16,7 @@ import (
 
 func newConfigHistory(t *tool) *cobra.Command {
 	var all bool
-	const short = "List the former versions of a configuration, also after its removal"
+	const short = "List the previous versions of a configuration, also after its removal"
 	c := t.configCommand("history DATAID", short, cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) (err error) {
 		var versions []api.ConfigState
 		former := !all && t.output != "table" && !t.wide()
@@ -31,6 +32,9 @@ func newConfigHistory(t *tool) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if !t.structured() && !all && !slices.ContainsFunc(versions, func(s api.ConfigState) bool { return s.Position != 0 }) {
+			printf(c.ErrOrStderr(), "note: %s has no previous version; --all also lists the live one\n", configText(k))
+		}
 		table := formerTable
 		if all {
 			table = historyTable
@@ -39,10 +43,9 @@ func newConfigHistory(t *tool) *cobra.Command {
 	})
 	c.Long = short + `, the newest first.
 
-VERSION is the position, counted back from the present. It shifts with each change, and is the argument of
-restore. NUMBER never changes: get and restore take it with --number.
+Each change gets the next VERSION, which never changes. rollback takes it with --to, and get with --number.
 
-JSON and YAML have the five newest former versions with their contents; with --all, the rows of the table.`
+JSON and YAML have the five newest previous versions with their contents; with --all, the rows of the table.`
 	c.Flags().BoolVar(&all, "all", false, "also list the live version, removals and gray releases")
 	return c
 }
@@ -59,22 +62,21 @@ func formerVersions(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]
 	return versions, err
 }
 
-// formerTable begins with the columns that scripts know from release 7ef36c7.
 func formerTable(w io.Writer, versions []api.ConfigState) {
-	printf(w, "VERSION\tBYTES\tMD5\tPUBLISHED\tBY\tNUMBER\tNOTE\n")
+	printf(w, "VERSION\tBYTES\tMD5\tPUBLISHED\tBY\tNOTE\n")
 	for _, s := range versions {
 		if s.Position != 0 {
-			printf(w, "%d\t%d\t%s\t%s\t%s\t%s\t%s\n", s.Position, s.Bytes, s.MD5, changedAt(s), changedBy(s), numberCell(s.Number), cmp.Or(s.Note, "-"))
+			printf(w, "%s\t%d\t%s\t%s\t%s\t%s\n", numberCell(s.Number), s.Bytes, s.MD5, changedAt(s), changedBy(s), cmp.Or(s.Note, "-"))
 		}
 	}
 }
 
 func historyTable(w io.Writer, versions []api.ConfigState) {
-	printf(w, "VERSION\tNUMBER\tACTION\tSTATE\tRELEASE\tBYTES\tMD5\tPUBLISHED\tBY\tNOTE\n")
+	printf(w, "VERSION\tACTION\tSTATE\tRELEASE\tBYTES\tMD5\tPUBLISHED\tBY\tNOTE\n")
 	for _, s := range versions {
 		action := cmp.Or(s.Action, "-")
 		if s.Origin != 0 {
-			action += fmt.Sprint(" number ", s.Origin)
+			action += fmt.Sprint(" version ", s.Origin)
 		}
 		var marks []string
 		if s.Live {
@@ -83,7 +85,7 @@ func historyTable(w io.Writer, versions []api.ConfigState) {
 		if s.Broken {
 			marks = append(marks, "broken")
 		}
-		printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", numberCell(s.Position), numberCell(s.Number), action, cmp.Or(strings.Join(marks, ","), "-"),
+		printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", numberCell(s.Number), action, cmp.Or(strings.Join(marks, ","), "-"),
 			cmp.Or(s.Release, "-"), numberCell(s.Bytes), cmp.Or(s.MD5, "-"), changedAt(s), changedBy(s), cmp.Or(s.Note, "-"))
 	}
 }

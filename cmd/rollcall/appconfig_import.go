@@ -17,7 +17,10 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/address"
+	"rollcall/internal/hint"
 	"rollcall/naming"
+	"rollcall/server/appconfig"
 )
 
 // newConfigImport returns the command that copies the configurations of a Nacos server.
@@ -28,16 +31,19 @@ func newConfigImport(t *tool) *cobra.Command {
 		Use: "import NACOS", Short: "Copy the configurations of a namespace from a Nacos server", Args: cobra.ExactArgs(1),
 		Long: `Copy the configurations of a namespace from a running Nacos server, given as host:port or URL, with
 their types, descriptions and tags; with --group only those of one group. What exists here already stays
-as it is. Import before you move the clients that read them. For a zip or a folder, use appconfig apply.
+as it is. Import before you move the clients that read them. For a zip, a directory or a MySQL dump, use
+appconfig apply.
 
 The command names each configuration that is different here, is refused, or has a gray release, and then
 exits with 1.
 
 With --follow, the command then copies each change at the Nacos server until you stop it, so that clients
-can move one by one. What was changed here too stays as it is, and the command names it.`,
+can move one by one. What was changed here too stays as it is, and the command names it. After a restart,
+--follow catches up with each configuration whose last version here was imported from the same address.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if _, err := os.Stat(args[0]); namesFile(args[0]) || err == nil && strings.Contains(args[0], "/") {
-				return usagef("%q looks like a file, and files are not read: name a running Nacos server, or publish a zip or a folder with rollcall appconfig apply %[1]s", args[0])
+				return usagef("%q looks like a file, and files are not read: name a running Nacos server. "+
+					"For a zip, a directory or a MySQL dump, use rollcall appconfig apply %[1]s%s", args[0], t.givenScope())
 			}
 			cl, err := t.client()
 			if err != nil {
@@ -47,8 +53,10 @@ can move one by one. What was changed here too stays as it is, and the command n
 			if err != nil {
 				return err
 			}
+			at, _ := address.Parse(args[0]) // open has accepted it
 			i := &configImport{
-				from: nacos.NacosReader(t.namespace), to: cl, dryRun: dryRun, known: make(map[naming.ServiceKey]imported),
+				from: nacos.NacosReader(t.namespace), to: cl, namespace: t.namespace, mark: "imported from " + at.HostPort(),
+				dryRun: dryRun, follows: follow, known: make(map[naming.ServiceKey]imported),
 				note: func(format string, args ...any) { importNote(c, format, args...) },
 			}
 			where := "the namespace " + t.namespace
@@ -59,7 +67,7 @@ can move one by one. What was changed here too stays as it is, and the command n
 			if err != nil {
 				return source.explain(err, "may read "+where)
 			}
-			if err := i.nameReleases(c.Context(), nacos, t.namespace, keys); err != nil {
+			if err := i.nameReleases(c.Context(), nacos, keys); err != nil {
 				return source.explain(err, "may read "+where)
 			}
 			if len(keys)+i.releases == 0 {
@@ -95,12 +103,15 @@ can move one by one. What was changed here too stays as it is, and the command n
 // configImport copies configurations from a Nacos server, in rounds. A round copies each one at most once, so
 // that an older content never replaces a newer one.
 type configImport struct {
-	from   *client.NacosReader
-	to     *client.Admin
-	group  string // empty: all
-	listed int    // configurations of all groups in the last list
-	dryRun bool
-	note   func(format string, args ...any)
+	from      *client.NacosReader
+	to        *client.Admin
+	namespace string
+	group     string // empty: all
+	mark      string // the note of the versions that the import writes; a later run recognizes them by it
+	listed    int    // configurations of all groups in the last list
+	dryRun    bool
+	follows   bool
+	note      func(format string, args ...any)
 
 	releases int // that nameReleases has named
 
@@ -152,8 +163,8 @@ func (i *configImport) outdated(ctx context.Context) ([]naming.ServiceKey, error
 
 // nameReleases names the gray releases that only a node of Rollcall can list: all but those for addresses
 // of the listed configurations, which copy names.
-func (i *configImport) nameReleases(ctx context.Context, source *client.Admin, namespace string, listed []naming.ServiceKey) error {
-	all, err := source.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: namespace, Group: i.group})
+func (i *configImport) nameReleases(ctx context.Context, source *client.Admin, listed []naming.ServiceKey) error {
+	all, err := source.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: i.namespace, Group: i.group})
 	if refusal, rollcall := errors.AsType[*api.Error](err); rollcall && refusal.Code != api.CodeNotFound {
 		return fmt.Errorf("list the gray releases of the source: %w", err)
 	}
@@ -163,7 +174,8 @@ func (i *configImport) nameReleases(ctx context.Context, source *client.Admin, n
 	for _, r := range all.Items {
 		if r.Rule.Addresses == "" || !slices.ContainsFunc(listed, func(k naming.ServiceKey) bool { return k.Group == r.Group && k.Name == r.DataID }) {
 			i.releases++
-			i.note("the gray release %s of %s in group %s is left out: start it here with rollcall appconfig gray set", r.Release, r.DataID, r.Group)
+			k := naming.ServiceKey{Namespace: i.namespace, Group: r.Group, Name: r.DataID}
+			i.note("the gray release %s of %s in group %s is left out: start it here with %s", r.Release, k.Name, k.Group, hint.Config("gray set", k))
 		}
 	}
 	return nil
@@ -225,15 +237,29 @@ func (i *configImport) transfer(ctx context.Context, k naming.ServiceKey, was im
 	if err == nil && from.Content != "" {
 		now.beta, err = i.from.Beta(ctx, k)
 	}
-	if err != nil || from.Content == "" && was.base == "" { // the import removes only its own copies
+	base := was.base
+	switch {
+	case err != nil:
 		return now, err
+	case from.DataID != "" && strings.TrimSpace(from.Content) == "":
+		return now, fmt.Errorf("%w: it is empty, and clients take an empty content for none. Write a comment into it", client.ErrConfigRefused)
+	case from.Content == "" && base == "": // the import removes only its own copies
+		return now, nil
+	case i.follows:
+		if base, err = i.replaceable(ctx, k, base); err != nil {
+			return now, err
+		}
 	}
 	now.stamp, now.sum = from.Stamp, from.Checksum()
+	from.Note = i.mark
+	if !slices.Contains(appconfig.Types(), from.Type) {
+		from.Type = "text"
+	}
 	write := i.to.CopyConfig
 	if i.dryRun {
 		write = i.to.WouldCopyConfig
 	}
-	changed, err := write(ctx, k, from, was.base)
+	changed, err := write(ctx, k, from, base)
 	if err == nil {
 		now.base, now.copied = now.sum, now.copied || changed
 	}
@@ -242,16 +268,17 @@ func (i *configImport) transfer(ctx context.Context, k naming.ServiceKey, was im
 
 // configResult counts the configurations of an import.
 type configResult struct {
-	DryRun    bool `json:"dryRun"`
-	All       int  `json:"all"`
-	Copied    int  `json:"copied"`
-	Same      int  `json:"same"`
-	NotCopied int  `json:"notCopied"`
-	Gray      int  `json:"grayReleases"`
+	Namespace string `json:"namespace"`
+	DryRun    bool   `json:"dryRun"`
+	All       int    `json:"all"`
+	Copied    int    `json:"copied"`
+	Same      int    `json:"same"`
+	NotCopied int    `json:"notCopied"`
+	Gray      int    `json:"grayReleases"`
 }
 
 func (i *configImport) result(all int) configResult {
-	r := configResult{DryRun: i.dryRun, All: all, Gray: i.releases}
+	r := configResult{Namespace: i.namespace, DryRun: i.dryRun, All: all, Gray: i.releases}
 	for _, c := range i.known {
 		switch {
 		case c.fault != "":
@@ -276,7 +303,7 @@ func (r configResult) write(w io.Writer) {
 	if r.Same > 0 {
 		same = fmt.Sprintf("; the same here already: %d", r.Same)
 	}
-	printf(w, "%s %d of %d configurations%s\n", verb, r.Copied, r.All, same)
+	printf(w, "%s %d of %d configurations to namespace %s%s\n", verb, r.Copied, r.All, r.Namespace, same)
 }
 
 // incomplete returns an error if some client would get another content here than at Nacos.

@@ -98,7 +98,7 @@ func (l *configList) table(w io.Writer, all []api.ConfigState) {
 		}
 		printf(w, "\n")
 	}
-	row("NAMESPACE", "DATAID", "GROUP", "TYPE", "BYTES", "CHANGED", "BY", "NUMBER", "STATE", "APP", "TAGS", "DESCRIPTION")
+	row("NAMESPACE", "DATAID", "GROUP", "TYPE", "BYTES", "CHANGED", "BY", "VERSION", "STATE", "APP", "TAGS", "DESCRIPTION")
 	for _, s := range all {
 		var marks []string
 		if s.ReleaseCount > 0 {

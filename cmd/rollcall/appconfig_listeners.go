@@ -69,8 +69,12 @@ func (l *listenerList) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return listenersError(err)
 	}
-	if list.Complete && list.Current == 0 && *l.wait.limit == 0 && !t.structured() {
-		printf(c.ErrOrStderr(), "note: %s has no listeners; clients that only read it do not appear here\n", k.Name)
+	switch {
+	case !list.Complete || *l.wait.limit > 0 || t.structured():
+	case list.Current == 0:
+		printf(c.ErrOrStderr(), "note: %s has no listeners; clients that only read it do not appear here\n", configText(k))
+	case l.pending:
+		printf(c.ErrOrStderr(), "note: all listeners of %s are current\n", configText(k))
 	}
 	addresses := namesOf(list.Items, func(l api.ConfigListener) string { return l.Address })
 	err = t.printList(c, list, addresses, func(w io.Writer) { l.table(w, list.Items) })
@@ -87,13 +91,21 @@ func (l *listenerList) ofAddress(c *cobra.Command, cl *client.Admin) error {
 	if err != nil {
 		return listenersError(err)
 	}
-	if list.Total+len(list.Missing) == 0 && !t.structured() {
-		printf(c.ErrOrStderr(), "note: no client at %s listens to a configuration that you may read\n", l.address)
+	var group string
+	if t.given("group") {
+		group = t.group
 	}
 	list.Items = slices.DeleteFunc(list.Items, func(x api.ConfigListener) bool {
-		return l.pending && x.State == api.ListenerCurrent || c.Flags().Changed("group") && x.Group != t.group
+		return l.pending && x.State == api.ListenerCurrent || group != "" && x.Group != group
 	})
 	list.Total = len(list.Items)
+	if list.Total+len(list.Missing) == 0 && !t.structured() {
+		who := "client"
+		if l.pending {
+			who = "pending client"
+		}
+		printf(c.ErrOrStderr(), "note: no %s at %s listens to a configuration that you may read in %s\n", who, l.address, scopeText(q.Namespace, group))
+	}
 	err = t.print(c.OutOrStdout(), list, func(w io.Writer) { l.table(w, list.Items) })
 	return cmp.Or(err, listenersUnknown(list.Missing, nil, nil))
 }

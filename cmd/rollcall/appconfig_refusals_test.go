@@ -92,8 +92,8 @@ func TestAppConfig_FullStore(t *testing.T) {
 	t.Run("dropped history", func(t *testing.T) {
 		appconfigExits(t, 0, "remove", "0.txt")
 		appconfigExits(t, 0, "apply", configFolder(t, "2.txt", noise(600<<10)))
-		require.ErrorContains(t, appconfigExits(t, 1, "restore", "0.txt", "1").err, "was removed, and its former versions are no longer kept")
-		require.ErrorContains(t, appconfigExits(t, 1, "restore", "never", "1").err, "if it was removed, its former versions are no longer kept")
+		require.ErrorContains(t, appconfigExits(t, 1, "restore", "0.txt", "1").err, "was removed, and its previous versions are no longer kept")
+		require.ErrorContains(t, appconfigExits(t, 1, "restore", "never", "1").err, "if it was removed, its previous versions are no longer kept")
 	})
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 
@@ -47,7 +48,14 @@ func (s *configSearch) run(c *cobra.Command, args []string) error {
 	case t.output == "name" && !t.given("namespace"):
 		return usagef("-o name cannot tell namespaces apart: add --namespace, or use -o json")
 	}
-	found, err := s.fetch(c, args[0])
+	in := api.ConfigSearchQuery{Namespace: api.AllNamespaces, DataID: s.pattern, Page: api.Page{Size: api.MaxPageSize}}
+	if t.given("namespace") {
+		in.Namespace = t.namespace
+	}
+	if t.given("group") {
+		in.Group = t.group
+	}
+	found, err := s.fetch(c, in, args[0])
 	switch {
 	case client.LacksRoute(err):
 		return errors.New("this server is Nacos or an earlier release, which cannot search: upgrade the node")
@@ -57,23 +65,19 @@ func (s *configSearch) run(c *cobra.Command, args []string) error {
 		err = t.print(c.OutOrStdout(), found, func(w io.Writer) { matchesTable(w, found) })
 	}
 	if err == nil && len(found) == 0 {
-		return errors.New("the text is in none of the configurations that were searched: check its spelling, or try --ignore-case")
+		where := scopeText(in.Namespace, in.Group)
+		if s.pattern != "" {
+			where += " whose data id matches " + s.pattern
+		}
+		return fmt.Errorf("the text is in none of the configurations that you may read in %s: check its spelling, or try --ignore-case", where)
 	}
 	return err
 }
 
-func (s *configSearch) fetch(c *cobra.Command, text string) ([]api.ConfigMatch, error) {
-	t := s.tool
-	cl, err := t.client()
+func (s *configSearch) fetch(c *cobra.Command, in api.ConfigSearchQuery, text string) ([]api.ConfigMatch, error) {
+	cl, err := s.tool.client()
 	if err != nil {
 		return nil, err
-	}
-	in := api.ConfigSearchQuery{Namespace: api.AllNamespaces, DataID: s.pattern, Page: api.Page{Size: api.MaxPageSize}}
-	if t.given("namespace") {
-		in.Namespace = t.namespace
-	}
-	if t.given("group") {
-		in.Group = t.group
 	}
 	found := []api.ConfigMatch{}
 	for match, err := range cl.SearchConfigs(c.Context(), in, api.ConfigSearch{Text: text, IgnoreCase: s.ignoreCase}) {

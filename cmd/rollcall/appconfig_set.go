@@ -130,7 +130,7 @@ func publishAsNacos(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, cha
 	d.Tags, d.DataKey = *cmp.Or(change.Tags, &d.Tags), *cmp.Or(change.DataKey, &d.DataKey)
 	err = cl.PublishConfig(c.Context(), k, d)
 	if err == nil && unread != nil {
-		c.PrintErrln("warning: the former version could not be read, so its type, description and data key were not kept:", unread)
+		c.PrintErrln("warning: the previous version could not be read, so its type, description and data key were not kept:", unread)
 	}
 	return api.ConfigChanged{Changed: true, MD5: client.NacosConfig{Content: d.Content}.Checksum()}, err
 }

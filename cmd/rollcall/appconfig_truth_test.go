@@ -136,7 +136,7 @@ func TestAppConfig_NothingMatchedFails(t *testing.T) {
 		require.NotErrorAs(t, err, new(usageError), args)
 	}
 	_, err := c.run(t, "restore", "a", "1")
-	require.ErrorContains(t, err, "no former version")
+	require.ErrorContains(t, err, "no previous version")
 	_, err = c.run(t, "restore", "a", "last")
 	require.ErrorAs(t, err, new(usageError))
 	out, err := c.run(t, "list", "--group", "G2")

@@ -29,9 +29,9 @@ func TestAppConfig_NumbersStayAndPositionsShift(t *testing.T) {
 	require.Contains(t, requireSet(t, "v7", "a"), "nothing changed")
 	require.Contains(t, requireSet(t, "v8", "a", "--dry-run"), "dry run")
 	executeLine(t, "appconfig set a --if-number 6", 1, "it has version 7")
-	require.Regexp(t, `NOTE\n1 +2 .* 6 +note6\n`, executeLine(t, "appconfig history a", 0, "VERSION  BYTES"))
-	table := executeLine(t, "appconfig history a --all", 0, "VERSION  NUMBER")
-	require.Regexp(t, `(?m)^- +7 +changed +live .* note7\n1 +6 +changed `, table)
+	require.Regexp(t, `NOTE\n6 +2 .* note6\n`, executeLine(t, "appconfig history a", 0, "VERSION  BYTES"))
+	table := executeLine(t, "appconfig history a --all", 0, "VERSION  ACTION")
+	require.Regexp(t, `(?m)^7 +changed +live .* note7\n6 +changed `, table)
 	require.Equal(t, "v6,v5,v4,v3,v2\n", piped(t, "appconfig", "history", "a", "--jq", `map(.content) | join(",")`).out)
 	require.Equal(t, "7\n", piped(t, "appconfig", "history", "a", "--all", "--jq", "length").out)
 

@@ -11,6 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/hint"
 	"rollcall/naming"
 )
 
@@ -155,11 +156,12 @@ func (w *configWait) record(c *cobra.Command, next *api.ConfigWait, p *api.Confi
 		case api.DeliveryConfirmed:
 			listeners += item.Current
 		case api.DeliveryReplaced:
-			const text = "a later change has replaced version %d of %s before all listeners had confirmed it: see rollcall appconfig history --all %[2]s"
-			failures = append(failures, fmt.Errorf(text, v.Number, v.DataID))
+			const text = "a later change has replaced version %d of %s before all listeners had confirmed it: see %s"
+			k := naming.ServiceKey{Namespace: v.Namespace, Group: v.Group, Name: v.DataID}
+			failures = append(failures, fmt.Errorf(text, v.Number, v.DataID, hint.Config("history --all", k)))
 		case api.DeliveryNotFound:
 			text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", item.DataID, item.Group, item.Namespace)
-			failures = append(failures, &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see rollcall appconfig list"})
+			failures = append(failures, &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see " + hint.Configs(item.Namespace)})
 		default:
 			next.Configs, p.Items = append(next.Configs, v), append(p.Items, item)
 		}
@@ -241,6 +243,7 @@ func pendingLines(items ...api.ConfigDelivery) string {
 		api.ListenerDisconnected: "its connection has ended",
 	}
 	var text strings.Builder
+	var cut naming.ServiceKey // a configuration with listeners that are not named
 	named, pending := 0, 0
 	for _, item := range items {
 		prefix := ""
@@ -251,10 +254,13 @@ func pendingLines(items ...api.ConfigDelivery) string {
 		for _, l := range shown {
 			printf(&text, "\n  %s%s at node %s (%s), %s: %s", prefix, l.Address, l.Node, strings.TrimSpace(l.Transport+" "+l.Agent), l.State, reasons[l.State])
 		}
+		if item.Pending > len(shown) {
+			cut = naming.ServiceKey{Namespace: item.Namespace, Group: item.Group, Name: item.DataID}
+		}
 		named, pending = named+len(shown), pending+item.Pending
 	}
 	if pending > named {
-		printf(&text, "\n  and %d more: see rollcall appconfig listeners --pending", pending-named)
+		printf(&text, "\n  and %d more: see %s", pending-named, hint.Config("listeners --pending", cut))
 	}
 	return text.String()
 }

@@ -27,7 +27,7 @@ func newAudit() *cobra.Command {
 		Use: "audit [SERVICE]", Short: "Show who changed what, and when", Args: cobra.MaximumNArgs(1),
 		Long: `Show the changes that operators have made, with their authors and the values before and after. The
 newest is last. All nodes have the same last 10,000. Users, roles, tokens, keys and restores are
-shown to administrators only. Without --namespace and SERVICE, all namespaces are shown.`,
+shown to administrators only. Without --namespace, --data-id and SERVICE, all namespaces are shown.`,
 		Example:           "  rollcall audit orders --since 2h\n  rollcall audit --actor anna --kind switch -o json\n  rollcall audit --data-id shop.yaml",
 		ValidArgsFunction: t.completeServices,
 		RunE: func(c *cobra.Command, args []string) (err error) {
@@ -66,6 +66,9 @@ shown to administrators only. Without --namespace and SERVICE, all namespaces ar
 			if q.Service != "" && list.Total == 0 {
 				return fmt.Errorf("no recorded change of service %s in namespace %s matches: check the filters, and the name with `rollcall service list`", args[0], q.Namespace)
 			}
+			if list.Total == 0 && q.Namespace+q.Group != "" && !t.structured() {
+				printf(c.ErrOrStderr(), "note: searched only in %s\n", scopeText(cmp.Or(q.Namespace, api.AllNamespaces), q.Group))
+			}
 			return t.printList(c, list, namesOf(list.Items, func(l api.AuditLine) string { return l.ID }), func(w io.Writer) { t.writeAudit(w, list.Items) })
 		},
 	}
@@ -77,7 +80,7 @@ shown to administrators only. Without --namespace and SERVICE, all namespaces ar
 	f.StringVar(&until, "until", "", "only changes before this age or time")
 	f.StringVar(&q.Actor, "actor", "", "only changes by this user, or from this IP address")
 	f.StringVar(&q.Kind, "kind", "", "only this kind: "+strings.Join(api.AuditKinds(), ", "))
-	f.StringVar(&q.DataID, "data-id", "", "only changes of this configuration")
+	f.StringVar(&q.DataID, "data-id", "", "only changes of this configuration in --namespace and --group")
 	f.IntVar(&limit, "limit", 0, "only this number of the newest lines; 0: all")
 	f.BoolVar(&operators, "operators", false, "leave out the routine changes of applications")
 	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(api.AuditKinds(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists

@@ -34,7 +34,7 @@ func newEvents() *cobra.Command {
 		Use:   "events [SERVICE] [IP[:PORT]]",
 		Short: "Show what has happened to instances, services, configurations and nodes, and why",
 		Long: "Show what has happened to instances, services, configurations and nodes, and why, oldest first.\n" +
-			"Without a service it shows all namespaces, unless one is chosen.\n\nKinds: " + strings.Join(eventKinds(), ", "),
+			"Without a service or a configuration it shows all namespaces, unless one is chosen.\n\nKinds: " + strings.Join(eventKinds(), ", "),
 		Example: "  rollcall events orders --since 15m\n  rollcall events 10.0.0.7:8080\n  rollcall events --kind expired,connection-lost --follow\n  rollcall events --data-id shop.yaml",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -65,7 +65,7 @@ func newEvents() *cobra.Command {
 	f.StringVar(&o.until, "until", "", "only events until then; written like --since")
 	f.StringSliceVar(&o.kinds, "kind", nil, "only these kinds, separated by commas")
 	f.StringVar(&o.actor, "actor", "", "only events by this user, address, client or node")
-	f.StringVar(&o.dataID, "data-id", "", "only events of this configuration, or with '*' of all configurations")
+	f.StringVar(&o.dataID, "data-id", "", "only events of this configuration in --namespace and --group, or with '*' of all configurations")
 	f.IntVar(&o.limit, "limit", 0, "only so many of the newest events; 0: all, or 20 with --follow and without --since")
 	f.BoolVarP(&o.follow, "follow", "f", false, "go on printing new events, until interrupted")
 	c.PreRun = func(c *cobra.Command, _ []string) {
@@ -113,10 +113,11 @@ func (t *tool) eventQuery(c *cobra.Command, args []string, o eventOptions) (q ap
 		q.ServiceName = serviceNameOf(svc)
 		return q, err
 	}
-	if c.Flags().Changed("namespace") || t.namespace != naming.DefaultNamespace {
+	oneConfig := o.dataID != "" && o.dataID != api.AllConfigs
+	if c.Flags().Changed("namespace") || t.namespace != naming.DefaultNamespace || oneConfig {
 		q.Namespace = t.namespace
 	}
-	if c.Flags().Changed("group") || o.dataID != "" && o.dataID != api.AllConfigs {
+	if c.Flags().Changed("group") || oneConfig {
 		q.Group = t.group
 	}
 	return q, nil
@@ -157,7 +158,8 @@ func (t *tool) printEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery,
 	}
 	noteMissingEvents(c, list.Missing)
 	if len(list.Items) == 0 && !t.structured() {
-		printf(c.ErrOrStderr(), "no such events; events are stored since %s\n", list.Since.Local().Format(time.DateTime))
+		printf(c.ErrOrStderr(), "no such events in %s; events are stored since %s\n",
+			scopeText(cmp.Or(q.Namespace, api.AllNamespaces), q.Group), list.Since.Local().Format(time.DateTime))
 		return nil
 	}
 	return t.printList(c, list, namesOf(list.Items, func(e api.Event) string { return e.ID }), func(w io.Writer) {
@@ -180,7 +182,7 @@ func knownToEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery) error {
 	if refusal, ok := errors.AsType[*api.Error](err); ok && refusal.Code == api.CodeNotFound {
 		config := api.EventQuery{ServiceName: api.ServiceName{Namespace: q.Namespace, Group: q.Group}, DataID: q.Service}
 		if all, _ := cl.AllEvents(c.Context(), config, 1); len(all.Items) > 0 { // without an answer there is no hint
-			return fmt.Errorf("%s is a configuration, not a service: use rollcall events --data-id %[1]s", q.Service)
+			return fmt.Errorf("%s is a configuration, not a service: use rollcall events --data-id %[1]s -n %s --group %s", q.Service, q.Namespace, q.Group)
 		}
 		return err
 	}

@@ -25,6 +25,7 @@ var examples = map[string][2]string{
 	"appconfig search":     {"db1.internal", "-i password -n test -o json"},
 	"appconfig remove":     {"shop.yaml", "shop.yaml --group SHOP"},
 	"appconfig history":    {"shop.yaml", "shop.yaml --all -o json"},
+	"appconfig rollback":   {"shop.yaml --wait", "shop.yaml --to 12 -n test --note 'pool too large'"},
 	"appconfig restore":    {"shop.yaml 1", "shop.yaml --number 12 -n test"},
 	"appconfig import":     {"nacos1:8848", "nacos1:8848 -n test"},
 	"login":                {"anna", "anna --server n1:8848 --password-file password"},

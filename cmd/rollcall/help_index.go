@@ -22,7 +22,7 @@ Which service has this IP?                       rollcall explain IP
 Do all nodes agree?                              rollcall node compare
 List namespaces, or create one                   rollcall namespace list, rollcall namespace create ID
 Who changed a configuration?                     rollcall appconfig history DATAID --all
-Go back to a former configuration                rollcall appconfig restore DATAID 1
+Roll back a configuration                        rollcall appconfig rollback DATAID
 Who changed anything else?                       rollcall audit
 What uses the memory?                            rollcall status
 

@@ -149,6 +149,7 @@ func (m *mockNacos) shown(id string) mockObject {
 
 func (m *mockNacos) config(r *http.Request) (int, any) {
 	id := r.FormValue("dataId")
+	_, stored := m.configs[id]
 	missing := mockObject{"code": 20004, "message": "resource not found"}
 	beta := r.FormValue("beta") != "" || strings.HasSuffix(r.URL.Path, "/beta")
 	switch {
@@ -161,7 +162,7 @@ func (m *mockNacos) config(r *http.Request) (int, any) {
 			m.onPage()
 		}
 		return m.data(mockPage(r, all))
-	case m.v3 && (m.configs[id] == "" || beta && m.betas[id] == ""):
+	case m.v3 && (!stored || beta && m.betas[id] == ""):
 		return http.StatusNotFound, missing
 	case beta && m.betas[id] == "":
 		return http.StatusOK, mockObject{"data": nil}
@@ -169,7 +170,7 @@ func (m *mockNacos) config(r *http.Request) (int, any) {
 		return m.data(mockObject{"grayRule": fmt.Sprintf(`{"expr":%q}`, m.betas[id])})
 	case beta:
 		return http.StatusOK, mockObject{"data": mockObject{"betaIps": m.betas[id]}}
-	case m.configs[id] == "":
+	case !stored:
 		return http.StatusOK, ""
 	case r.URL.Path == "/v3/client/cs/config":
 		return m.data(mockObject{"content": m.configs[id], "encryptedDataKey": ""}) // as after a restart

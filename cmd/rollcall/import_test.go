@@ -121,7 +121,7 @@ func TestConfigImport_TellsWhatHappened(t *testing.T) {
 		}{
 			{"dry run", func() {}, []string{"--dry-run"}, []string{"would copy 1 of 1"}, ""},
 			{"first run", func() {}, nil, []string{"copied 1 of 1"}, ""},
-			{"second run", func() {}, nil, []string{"copied 0 of 1 configurations; the same here already: 1"}, ""},
+			{"second run", func() {}, nil, []string{"copied 0 of 1 configurations to namespace shop; the same here already: 1"}, ""},
 			{"other group", func() {}, []string{"--group", "G2"}, nil, "no configuration in the group G2"},
 			{"gray release", func() { m.betas = map[string]string{"a.yaml": "127.0.0.9"} }, nil, []string{"a.yaml in group DEFAULT_GROUP has a gray release for 127.0.0.9"}, "gray releases left out: 1"},
 			{"different", func() { m.betas, m.configs["a.yaml"] = nil, "a: 2" }, nil, []string{"a.yaml in group DEFAULT_GROUP stays as it is"}, "configurations left out: 1"},

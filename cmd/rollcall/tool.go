@@ -18,7 +18,8 @@ import (
 
 // tool has the common options of the commands that call a server.
 type tool struct {
-	asOperator bool // saved logins do not count
+	asOperator    bool // saved logins do not count
+	writesConfigs bool // the next client checks the namespace
 
 	command    *cobra.Command // that has the flags
 	server     string         // after check: the one of servers that is called
@@ -109,7 +110,12 @@ func (t *tool) clientWithin(ctx context.Context) (*client.Admin, error) {
 		return nil, err
 	}
 	token, err := t.token(ctx, cl)
-	return cl.WithToken(token), err
+	cl = cl.WithToken(token)
+	if err == nil && t.writesConfigs {
+		t.writesConfigs = false
+		err = t.checkNamespaceID(ctx, cl, t.namespace)
+	}
+	return cl, err
 }
 
 // trusted returns which certificates of servers are trusted: those of --ca, or else of the system.

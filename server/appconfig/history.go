@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rollcall/consistency"
+	"rollcall/internal/hint"
 	"rollcall/naming"
 )
 
@@ -64,9 +65,9 @@ func (s *Store) Restore(ctx context.Context, k naming.ServiceKey, position int64
 		case len(former) == 0 && !c.exists():
 			return nil, ErrMissing
 		case len(former) == 0:
-			return nil, invalid("version", "version is %d, but %s has no former version", position, k.Name)
+			return nil, invalid("version", "version is %d, but %s has no previous version", position, k.Name)
 		case position < 1 || position > int64(len(former)):
-			return nil, invalid("version", "version is %d: it must be a number from 1 to %d, see rollcall appconfig history %s", position, len(former), k.Name)
+			return nil, invalid("version", "version is %d: it must be a number from 1 to %d, see %s", position, len(former), hint.Config("history", k))
 		default:
 			return c.version(former[position-1].Number, true)
 		}
@@ -85,7 +86,7 @@ func (s *Store) RestoreNumber(ctx context.Context, k naming.ServiceKey, number i
 		case v == nil:
 			return nil, NoVersion(k, number)
 		case !v.HasContent():
-			return nil, invalid("number", "number is %d, but that version of %s marks a removal and has no content: see rollcall appconfig history %[2]s", number, k.Name)
+			return nil, invalid("number", "%s has no content in version %d, which marks a removal: see %s", k.Name, number, hint.Config("history", k))
 		default:
 			return v, nil
 		}
@@ -94,7 +95,7 @@ func (s *Store) RestoreNumber(ctx context.Context, k naming.ServiceKey, number i
 
 // NoVersion returns the error for a number that a configuration does not have.
 func NoVersion(k naming.ServiceKey, number int64) error {
-	text := fmt.Sprintf("%s has no version %d, or keeps it no longer: see rollcall appconfig history %[1]s", k.Name, number)
+	text := fmt.Sprintf("%s has no version %d, or keeps it no longer: see %s", k.Name, number, hint.Config("history", k))
 	return &naming.InvalidError{Fault: naming.FaultResourceUnknown, Field: "number", Text: text}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/bundle"
+	"rollcall/internal/hint"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
@@ -114,19 +115,20 @@ func (q *request) allowedRelease(asked api.ConfigReleaseName) (k naming.ServiceK
 	for _, v := range releases {
 		names = append(names, v.Rule.Name())
 	}
-	hint := listKnown("gray releases", names)
+	next := listKnown("gray releases", names)
 	if !q.Backend.Accounts.ListsConfig(q.Caller(), k) {
-		hint = "rollcall appconfig gray list shows them to a user who may read it"
+		next = hint.Config("gray list", k) + " shows them to a user who may read it"
 	}
 	switch {
 	case err != nil:
 		return k, "", err
 	case len(names) == 0:
-		return k, "", cmp.Or(q.existingConfig(k), error(&api.Error{Code: api.CodeNotFound, Text: k.Name + " has no gray release", Hint: "rollcall appconfig gray set starts one"}))
+		text := fmt.Sprintf("%s has no gray release in group %s of namespace %s", k.Name, k.Group, k.Namespace)
+		return k, "", cmp.Or(q.existingConfig(k), error(&api.Error{Code: api.CodeNotFound, Text: text, Hint: hint.Config("gray set", k) + " starts one"}))
 	case asked.Release != "":
-		return k, "", &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("%s has no gray release %q", k.Name, web.Printable(asked.Release)), Hint: hint}
+		return k, "", &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("%s has no gray release %q", k.Name, web.Printable(asked.Release)), Hint: next}
 	case len(names) > 1:
-		return k, "", invalid(hint, "%s has %d gray releases, so one must be named", k.Name, len(names))
+		return k, "", invalid(next, "%s has %d gray releases, so one must be named", k.Name, len(names))
 	}
 	return k, names[0], nil
 }

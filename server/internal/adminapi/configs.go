@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"rollcall/api"
+	"rollcall/internal/hint"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
@@ -19,7 +20,7 @@ func configRoutes() []route {
 		call("PATCH", "config", access.WriteConfig, "Publish a content or attributes; the others stay as they are", publishConfig, withContent),
 		call("DELETE", "config", access.WriteConfig, "Remove a configuration with its gray releases; its history stays", removeConfig),
 		call("GET", "config/history", access.ReadConfig, "Versions of a configuration without their contents, the newest first", configHistory),
-		call("POST", "config/restore", access.WriteConfig, "Publish a former version again", restoreVersion),
+		call("POST", "config/restore", access.WriteConfig, "Publish a previous version again", restoreVersion),
 	}
 }
 
@@ -38,7 +39,7 @@ func configName(k naming.ServiceKey) api.ConfigName {
 
 func noSuchConfig(k naming.ServiceKey) *api.Error {
 	text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", k.Name, k.Group, k.Namespace)
-	return &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see rollcall appconfig list"}
+	return &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see " + hint.Configs(k.Namespace)}
 }
 
 // configState describes a version, with its content if that was read.
@@ -89,7 +90,7 @@ func (q *request) noSuchVersion(k naming.ServiceKey, number int64) error {
 	case len(history) == 0:
 		return noSuchConfig(k)
 	}
-	return &api.Error{Code: api.CodeNotFound, Text: appconfig.NoVersion(k, number).Error(), Hint: fmt.Sprint("its newest number is ", history[0].Number)}
+	return &api.Error{Code: api.CodeNotFound, Text: appconfig.NoVersion(k, number).Error(), Hint: fmt.Sprint("its newest version is ", history[0].Number)}
 }
 
 func configHistory(q *request, asked api.ConfigHistoryQuery, _ none) (out api.List[api.ConfigState], err error) {

@@ -98,10 +98,10 @@ func restoreVersion(q *request, name api.ConfigName, asked api.ConfigRestore) (o
 func nothingToRestore(k naming.ServiceKey, err error) *api.Error {
 	e := noSuchConfig(k)
 	if !errors.Is(err, appconfig.ErrHistoryDropped) {
-		e.Text += "; if it was removed, its former versions are no longer kept"
+		e.Text += "; if it was removed, its previous versions are no longer kept"
 		return e
 	}
-	e.Text = fmt.Sprintf("%s in group %s of namespace %s was removed, and its former versions are no longer kept", k.Name, k.Group, k.Namespace)
+	e.Text = fmt.Sprintf("%s in group %s of namespace %s was removed, and its previous versions are no longer kept", k.Name, k.Group, k.Namespace)
 	e.Hint = "publish it again from a file; --appconfig-limit, --appconfig-versions and --appconfig-version-age bound the history"
 	return e
 }
@@ -136,6 +136,9 @@ func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result app
 		return out, err
 	}
 	if v := result.Version; v != nil {
+		if result.Changed {
+			out.Origin = v.Origin
+		}
 		if out.Number = v.Number; q.Backend.Accounts.ListsConfig(q.Caller(), k) {
 			out.MD5 = v.MD5()
 		}

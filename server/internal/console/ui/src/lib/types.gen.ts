@@ -300,6 +300,7 @@ export interface ConfigChanged {
   changed: boolean
   dryRun?: boolean
   number?: number
+  origin?: number
   md5?: string
   warning?: ConfigWarning
 }
@@ -431,6 +432,7 @@ export interface ConfigReleaseChanged {
   changed: boolean
   dryRun?: boolean
   number?: number
+  origin?: number
   md5?: string
   warning?: ConfigWarning
   release: string

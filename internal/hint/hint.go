@@ -1,0 +1,24 @@
+// Package hint builds the command lines that errors suggest as the next step.
+package hint
+
+import (
+	"cmp"
+
+	"rollcall/naming"
+)
+
+// Config returns an appconfig command, such as "history", for one configuration. It names even the default
+// namespace, because the reader's context may select another one.
+func Config(command string, k naming.ServiceKey) string {
+	line := "rollcall appconfig " + command + " " + k.Name + " -n " + cmp.Or(k.Namespace, naming.DefaultNamespace)
+	if k.Group != "" && k.Group != naming.DefaultGroup {
+		line += " --group " + k.Group
+	}
+	return line
+}
+
+// Configs returns the command that lists a namespace. It covers all groups, because a configuration that
+// was not found may be in another one.
+func Configs(namespace string) string {
+	return "rollcall appconfig list -n " + cmp.Or(namespace, naming.DefaultNamespace)
+}
