@@ -94,9 +94,6 @@ func (f *inputFlag) Set(text string) error {
 		f.command.PrintErrln("warning:", warning)
 	}
 	f.given = true
-	if slice, ok := f.Value.(pflag.SliceValue); ok && text == "" && k == kindTags {
-		return slice.Replace(nil)
-	}
 	switch err := f.Value.Set(text); {
 	case errors.Is(err, strconv.ErrRange):
 		return errSettingRange

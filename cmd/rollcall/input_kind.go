@@ -61,8 +61,8 @@ func flagKind(f *pflag.Flag) kind {
 	if s, ok := f.Value.(*settingFlag); ok {
 		return s.kind()
 	}
-	if k := stringFlagKind(f.Name); f.Value.Type() == "string" || k.isList() {
-		return k
+	if f.Value.Type() == "string" {
+		return stringFlagKind(f.Name)
 	}
 	return typeKind(f.Value.Type())
 }
