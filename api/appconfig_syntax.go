@@ -30,10 +30,11 @@ type SyntaxText struct {
 	Content string `json:"content"`
 }
 
-// SyntaxVerdict is the result of a check. The position of the first error counts from 1, in characters.
+// SyntaxVerdict is the result of a check. The position of the first error or warning counts from 1, in characters.
 type SyntaxVerdict struct {
 	Format  string `json:"format"` // yaml, json, xml, toml or properties; empty: the text was not checked
 	Broken  bool   `json:"broken"`
+	Warning bool   `json:"warning,omitempty"` // the text is valid YAML, but Spring Boot cannot load it
 	Line    int    `json:"line,omitempty"`
 	Column  int    `json:"column,omitempty"`
 	Message string `json:"message,omitempty"` // may quote the text

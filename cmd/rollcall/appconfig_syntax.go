@@ -66,7 +66,8 @@ func newConfigCheck(t *tool) *cobra.Command {
 		Use: "check FILE...", Short: "Find syntax errors in files, without a server", Args: cobra.MinimumNArgs(1),
 		Long: `Find the first syntax error of each YAML, JSON, XML, TOML or properties file, as a node would.
 The extension of a file decides its format, and - is standard input. The exit status is 1 if a file
-is broken, unreadable, blank, too large or not UTF-8, or if no file has a known format.`,
+is broken, unreadable, blank, too large or not UTF-8, or if no file has a known format.
+Valid YAML that Spring Boot cannot load gets a warning, which does not change the exit status.`,
 		Example:           "  rollcall appconfig check conf/*.yaml\n  rollcall appconfig check --type json - < rules",
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: func(c *cobra.Command, files []string) error {
@@ -114,7 +115,8 @@ func checkFile(c *cobra.Command, file, kind string) checkedFile {
 	} else if err := appconfig.CheckContent(content); err != nil {
 		result.Broken, result.Message = true, file+": "+err.Error()
 	} else if fault := syntax.Check(result.Format, content); fault != nil {
-		result.Broken, result.Line, result.Column, result.Message = true, fault.Line, fault.Column, fault.Message
+		result.Broken, result.Warning = !fault.Warning, fault.Warning
+		result.Line, result.Column, result.Message = fault.Line, fault.Column, fault.Message
 	}
 	return result
 }
@@ -122,6 +124,8 @@ func checkFile(c *cobra.Command, file, kind string) checkedFile {
 func writeCheckedFiles(w io.Writer, results []checkedFile) {
 	for _, r := range results {
 		switch {
+		case r.Warning:
+			printf(w, "%s:%d:%d: warning: Spring Boot cannot load this: %s\n", r.File, r.Line, r.Column, r.Message)
 		case r.Line > 0:
 			printf(w, "%s:%d:%d: %s\n", r.File, r.Line, r.Column, r.Message)
 		case r.Broken:

@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -10,7 +11,9 @@ import (
 func TestAppConfigCheck_NamesFileLineAndColumn(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("ROLLCALL_SERVER", stoppedServer())
-	for name, content := range map[string]string{"good.yml": "\uFEFFa: ${x}\r\n", "bad.yaml": "a: 1\na: 2\n", "bad.xml": "<a>\x1b</a>", "notes.txt": "{"} {
+	for name, content := range map[string]string{
+		"good.yml": "\uFEFFa: ${x}\r\n", "bad.yaml": "a: 1\na: 2\n", "tab.yaml": "a:\t1\n", "bad.xml": "<a>\x1b</a>", "notes.txt": "{",
+	} {
 		require.NoError(t, os.WriteFile(name, []byte(content), 0o600))
 	}
 	for _, c := range []struct {
@@ -20,6 +23,8 @@ func TestAppConfigCheck_NamesFileLineAndColumn(t *testing.T) {
 	}{
 		{[]string{"good.yml", "notes.txt"}, 0, "good.yml: valid yaml\nnotes.txt: not checked"},
 		{[]string{"bad.yaml", "good.yml"}, 1, "bad.yaml:2:1: the key is already defined in line 1\ngood.yml: valid"},
+		{[]string{"tab.yaml"}, 0, "tab.yaml:1:3: warning: Spring Boot cannot load this: a tab"},
+		{[]string{"tab.yaml", "--jq", ".[0] | .warning and (.broken | not)"}, 0, "true\n"},
 		{[]string{"bad.xml"}, 1, "bad.xml:1:"},
 		{[]string{"absent.yaml"}, 1, "absent.yaml"},
 		{[]string{"notes.txt"}, 1, "not checked"},
@@ -51,4 +56,13 @@ func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
 	require.Regexp(t, `prod +warn`, appconfigExits(t, 0, "syntax", "-n", "prod").out, "before the first publication")
 	require.Regexp(t, `prod +refuse`, appconfigExits(t, 0, "syntax", "refuse", "-n", "prod").out)
 	require.ErrorContains(t, typed(t, terminals{}, "a: {", "appconfig", "set", "shop.yaml", "-n", "prod").err, "prod refuses")
+
+	const tagged, warning = "rules:\n- !SHARDING\n  tables: {}\n", "not valid yaml for Spring Boot, line 2, column 3: !SHARDING"
+	set := typed(t, terminals{}, tagged, "appconfig", "set", "shards.yaml", "-n", "prod")
+	require.NoError(t, set.err)
+	require.Contains(t, set.errs, warning)
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "more.yaml"), []byte(tagged), 0o600))
+	require.Contains(t, appconfigExits(t, 0, "apply", dir, "-n", "prod").out, warning)
+	require.NotContains(t, appconfigExits(t, 0, "list", "-n", "prod", "-o", "json").out, "broken")
 }

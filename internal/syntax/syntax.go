@@ -2,7 +2,10 @@
 // configuration.
 //
 // A text passes if its format's specification or the usual reader in Java
-// accepts it. Placeholders such as ${x} and @x@ pass where a value can stand.
+// accepts it. Valid YAML that Spring Boot cannot load gets a warning.
+// Placeholders such as ${x} and @x@ pass where a value can stand, except in
+// YAML, which Spring parses before it replaces them.
+//
 // The package expands no alias or entity, reads nothing but its argument, and
 // starts no goroutine. Time and memory grow in proportion to the text.
 package syntax
@@ -30,13 +33,19 @@ type Error struct {
 	Format       string
 	Line, Column int
 	Message      string
+	Warning      bool // the text is valid YAML that Spring Boot cannot load: no reason to refuse it
 }
 
 func (e *Error) Error() string { return e.Place() + ": " + e.Message }
 
-// Place returns the format, the line and the column, which may be logged.
+// Place returns the format, the line and the column, which may be logged. It
+// completes the words "not valid".
 func (e *Error) Place() string {
-	return fmt.Sprintf("%s, line %d, column %d", e.Format, e.Line, e.Column)
+	format := e.Format
+	if e.Warning {
+		format += " for Spring Boot"
+	}
+	return fmt.Sprintf("%s, line %d, column %d", format, e.Line, e.Column)
 }
 
 // FormatOf returns "yaml", "json", "xml", "toml" or "properties", or "" for a
@@ -56,10 +65,10 @@ func FormatOf(configType, name string) string {
 	return format
 }
 
-// Check returns the first error in content, or nil if it is valid or format is
-// not one that FormatOf returns. Of a YAML text with more than 300,000 entries,
-// or 100,000 in flow style, it checks only the start. Large texts wait for each
-// other.
+// Check returns the first error in content, or else its first warning. It
+// returns nil if there is neither, or format is not one that FormatOf returns.
+// Of a YAML text with more than 300,000 entries, or 100,000 in flow style, it
+// checks only the start. Large texts wait for each other.
 func Check(format, content string) *Error {
 	check := checkerOf(format)
 	if check == nil {

@@ -15,17 +15,10 @@ func validTexts() map[string][]string {
 		"yaml": {
 			"", "# only a comment\n", "---\n", "a: 1\n---\na: 2\n...\n---\n# empty\n",
 			"base: &b {x: 1}\nmore: &m {y: 1}\nc:\n  <<: *b\n  <<: *m\n  x: 2\n",
-			"a: &默认 1\nb: *默认\nc: &x.y 1\nd: *x.y\n", "a: &a [*a]\n",
-			"a: !secret x\nb: !!com.example.Bean {c: 1}\nd: !!int text\n",
-			"%YAML 1.1\n---\na: 1\n%YAML 1.1\n---\n", "%YAML 1.2\n%TAG !e! tag:example.com,2000:\n%OTHER x\n---\na: !e!x 1\n",
-			`a: "\/ \uD83D\uDE00 \ud83d\ude00 \U0001F600"`, "名字: 值 😀\n", "a: x\u2028y\n",
-			"a:\t1\t# c\nb: |\n  \tx\n\t\nc:\n-\t1\n\t# c\n", "{\n\t\"a\": [\n\t\t1\n\t]\n}\n",
-			strings.Repeat("k", 1000) + ": 1\n", "? " + strings.Repeat("k", 5000) + "\n: 1\n",
-			"1: a\n\"1\": b\n", "a: 1" + strings.Repeat("0", 400), "a: 2024-13-45\n",
-			"a: \"x\"#c\nb: [1]#c\nc: \"#fff\"\n", "a: [-, +, http://h:1/?q]\n",
-			"a: ${x}\nb: ${x:d}\nc: ${a:${b}}\nd: @x@\ne: @project.version@-1\nf: ${open\ng: ${x:}\n",
-			"a: [${x}, ${y:1,2}, ${a:${b:}}, @x@, p-${x}]\nb: {k: ${x:http://h:1/?q}, ${k}: 1}\n",
-			"${a}: 1\n${b}: 2\n@c@: 3\n", `{a: "${", b: "}"}`, "- @a@\n- me@example.com\n",
+			"a: &默认 1\nb: *默认\n", "%YAML 1.2\n%TAG !e! tag:example.com,2000:\n%OTHER x\n---\na: !!str 1\n",
+			`a: "\uD83D\uDE00 \ud83d\ude00 \U0001F600"`, "名字: 值 😀\n", "a: 1\t# c\nb: |\n  \tx\n",
+			"? " + strings.Repeat("k", 5000) + "\n: 1\n", "a: \"x\"#c\nb: [1]#c\nc: \"#fff\"\n", "a: [-, +, http://h:1/]\n",
+			"${a}: 1\n${b}: ${x:${y}}\n", `{a: "${", b: "}"}`,
 		},
 		"json": {
 			"{}", "1", "\"text\"\n", "{\n\t\"a\": [1e999, 123456789012345678901234567890, -0.0]\n}\n",
@@ -78,10 +71,13 @@ func TestCheck_BrokenText_NamesPlaceAndCause(t *testing.T) {
 		{"yaml", "${a}: 1\n${a}: 2\n", "2:1", "defined in line 1"},
 		{"yaml", "名字: \"x\nb: 1\n", "1:5", "not closed"},
 		{"yaml", "a: 1\nb:2\nc: 3\n", "2:1", "expected ':'"},
-		{"yaml", "a: [${名字}, @x@, }\n", "1:17", "expected node"},
+		{"yaml", "a: [名字, }\n", "1:9", "expected node"},
+		{"yaml", "a: [名字, ${x}]\n", "1:10", "${...} cannot stand inside [ ] or { }; put the value in quotes"},
+		{"yaml", "a:\t!x 1\n---\nb: *\n", "3:5", "put the value in quotes"},
+		{"yaml", `a: "C:\dir"`, "1:7", "use single quotes"},
 		{"yaml", "a: [1, 2\n", "1:9", "expected ','"},
 		{"yaml", "a: *none\n", "1:4", "unknown anchor"},
-		{"yaml", "a: @x\n", "1:4", "cannot start"},
+		{"yaml", "a: @x@\n", "1:4", "cannot start with @; put it in quotes"},
 		{"yaml", "a: ${x: y}\n", "1:7", "mapping values"},
 		{"yaml", "a: 1\n名: \x01\n", "2:4", "control"},
 		{"json", "", "1:1", "unexpected end"},
@@ -124,6 +120,7 @@ func TestCheck_BrokenText_NamesPlaceAndCause(t *testing.T) {
 			for _, form := range savedForms(c.text) {
 				err := Check(c.format, form)
 				require.NotNil(t, err)
+				require.False(t, err.Warning)
 				require.Equal(t, c.place, fmt.Sprintf("%d:%d", err.Line, err.Column), err.Message)
 				require.Contains(t, err.Message, c.cause)
 			}

@@ -1,10 +1,10 @@
 package syntax
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -13,36 +13,61 @@ import (
 
 func checkYAML(text string) *Error {
 	masked := maskYAML(text)
-	err := parseYAML(masked)
-	if err != nil && strings.Contains(err.Message, "comment without preceding whitespace") {
-		// SnakeYAML needs no space between a quote or bracket and a comment.
-		err = parseYAML(regexp.MustCompile(`(["'\[\]{},])#`).ReplaceAllString(masked, "$1 #"))
+	err, warning := parseYAML(masked, text)
+	if err == nil {
+		return cmp.Or(warning, springCharacter(text))
 	}
-	// A mask does not know whether it lies in a string, so it can break a text.
-	if err != nil && masked != text && parseYAML(text) == nil {
-		return nil
+	for _, comments := range []bool{false, true} {
+		if comments && !strings.Contains(err.Message, "comment without preceding whitespace") {
+			break
+		}
+		if spaced := spaceYAML(text, comments); spaced != text {
+			next, warning := parseYAML(maskYAML(spaced), spaced)
+			if next == nil {
+				return cmp.Or(warning, springCharacter(text))
+			}
+			if next.Line > err.Line || next.Line == err.Line && next.Message != err.Message {
+				err = next
+			}
+		}
+	}
+	if masked != text {
+		// A mask does not know whether it lies in a string, so it can break a text.
+		if next, warning := parseYAML(text, text); next == nil {
+			return cmp.Or(warning, springCharacter(text))
+		}
 	}
 	return err
 }
 
-func parseYAML(text string) *Error {
+// parseYAML returns the first error of text, or else its first warning.
+// unmasked is the same text as its author wrote it.
+func parseYAML(text, unmasked string) (fault, warning *Error) {
 	var input io.Reader = strings.NewReader(text)
 	if length := affordableYAML(text); length < len(text) {
 		input = io.MultiReader(io.LimitReader(input, int64(length)), limitReached{})
 	}
+	source := &yamlSource{text: unmasked}
 	loader, err := yaml.NewLoader(input)
 	for err == nil {
 		var document yaml.Node
-		if err = loader.Load(&document); err == nil {
-			if duplicate := duplicateYAMLKey(&document); duplicate != nil {
-				return duplicate
-			}
+		if err = loader.Load(&document); err != nil {
+			break
+		}
+		if duplicate := duplicateYAMLKey(&document, false); duplicate != nil {
+			return duplicate, nil
+		}
+		if warning == nil {
+			warning = cmp.Or(source.start(&document), springWarning(source, document.Content[0], nil))
 		}
 	}
 	if loadErr, ok := errors.AsType[*yaml.LoadError](err); ok && !errors.Is(err, errLimit) {
-		return yamlError(text, loadErr)
+		return yamlError(text, loadErr), nil
 	}
-	return nil
+	if warning == nil && errors.Is(err, io.EOF) {
+		warning = source.between(len(unmasked))
+	}
+	return nil, warning
 }
 
 // affordableYAML returns the length of the start of text that the parser reads
@@ -85,18 +110,23 @@ type limitReached struct{}
 func (limitReached) Read([]byte) (int, error) { return 0, errLimit }
 
 // duplicateYAMLKey finds a key that its mapping has already. Like Spring, it
-// allows several merge keys, and keys that replace merged ones.
-func duplicateYAMLKey(node *yaml.Node) *Error {
+// allows several merge keys, keys that replace merged ones, and repetitions in
+// a node that is merged.
+func duplicateYAMLKey(node *yaml.Node, merged bool) *Error {
 	type key struct{ tag, value string }
-	lines := map[key]int{}
+	lines, isMapping := map[key]int{}, node.Kind == yaml.MappingNode
 	for i, child := range node.Content {
-		if node.Kind == yaml.MappingNode && i%2 == 0 && child.Kind == yaml.ScalarNode && child.Tag != "!!merge" {
-			if line, ok := lines[key{child.Tag, child.Value}]; ok {
+		if isMapping && !merged && i%2 == 0 && child.Kind == yaml.ScalarNode && child.Tag != "!!merge" {
+			k := key{child.Tag, child.Value}
+			if k.tag == "!!str" && !isSpringString(child) {
+				k.tag = "" // on is not "on" in YAML 1.1
+			}
+			if line, ok := lines[k]; ok {
 				return &Error{Line: child.Line, Column: child.Column, Message: duplicateKey(line)}
 			}
-			lines[key{child.Tag, child.Value}] = child.Line
+			lines[k] = child.Line
 		}
-		if err := duplicateYAMLKey(child); err != nil {
+		if err := duplicateYAMLKey(child, merged && !isMapping || isMapping && i%2 == 1 && node.Content[i-1].Tag == "!!merge"); err != nil {
 			return err
 		}
 	}
@@ -107,7 +137,7 @@ func duplicateYAMLKey(node *yaml.Node) *Error {
 // its start and not the place where the parser gave up.
 func yamlError(text string, err *yaml.LoadError) *Error {
 	if err.Stage == yaml.ReaderStage {
-		return errorAt(text, err.Mark.Index, err.Message)
+		return errorAt(text, err.Mark.Index, err.Message+"; remove the character")
 	}
 	mark, message := err.Mark, err.Message
 	switch {
@@ -122,10 +152,34 @@ func yamlError(text string, err *yaml.LoadError) *Error {
 	if !ok {
 		offset = endOf(text)
 	}
-	if strings.HasPrefix(text[offset:], "\t") {
-		message = "YAML is indented with spaces, not tabs"
+	return errorAt(text, offset, withFix(message, text[:offset], text[offset:], err))
+}
+
+// withFix adds the usual fix to the message of an error between before and rest.
+func withFix(message, before, rest string, err *yaml.LoadError) string {
+	const quotes = "put the value in quotes"
+	switch context := err.ContextMsg; {
+	case strings.HasPrefix(rest, "\t"):
+		return "YAML is indented with spaces, not tabs"
+	case strings.HasPrefix(rest, "@") && err.Stage == yaml.ScannerStage && err.Mark == err.ContextMark:
+		return "a value cannot start with @; put it in quotes. Maven replaces @name@ only in the files of a build"
+	case strings.HasSuffix(before, "$") && strings.HasPrefix(rest, "{"):
+		return "${...} cannot stand inside [ ] or { }; " + quotes
+	case err.Stage == yaml.ComposerStage:
+		return message + "; define it earlier in the document, or " + quotes
+	case strings.Contains(context, "quoted scalar") && strings.HasPrefix(rest, `\`), strings.Contains(message, "hexadecimal"):
+		return message + `; write \\ for a backslash, or use single quotes`
+	case strings.Contains(context, "simple key"):
+		return message + "; write key: value, with a space after the colon"
+	case context == "", strings.Contains(context, "block"):
+		return message + "; correct the indentation, or put the whole value in quotes"
+	case strings.Contains(context, "flow"):
+		return message + "; check the commas and brackets, or " + quotes
+	case strings.Contains(context, "next token"), strings.HasSuffix(context, "alias"), strings.HasSuffix(context, "anchor"),
+		strings.HasSuffix(context, "tag"), strings.HasSuffix(context, "node"):
+		return message + "; " + quotes
 	}
-	return errorAt(text, offset, message)
+	return message
 }
 
 // offsetOf returns the byte offset of a position, or false at the end of text.

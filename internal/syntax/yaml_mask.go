@@ -11,12 +11,12 @@ import (
 func maskYAML(text string) string {
 	var out strings.Builder
 	out.Grow(len(text))
-	for line := range strings.Lines(maskYAMLPlaceholders(maskYAMLAnchors(maskYAMLDirectives(text)))) {
+	for line := range strings.Lines(maskYAMLAnchors(maskYAMLDirectives(text))) {
 		out.WriteString(maskYAMLTabs(line))
 	}
 	return strings.NewReplacer(
 		// Escapes of surrogates become escapes of private characters.
-		`\uD`, `\uE`, `\ud`, `\ue`,
+		`\uD`, `\uE`, `\ud`, `\ue`, `\U0000D`, `\U0000E`, `\U0000d`, `\U0000e`,
 		// SnakeYAML reads a lone dash in a flow collection as text.
 		"-,", "－,", "-]", "－]", "-}", "－}",
 		// Only YAML 1.1 ends a line at these, and no editor does.
@@ -24,39 +24,19 @@ func maskYAML(text string) string {
 	).Replace(out.String())
 }
 
-// maskYAMLPlaceholders gives the indicators in placeholders their full-width
-// forms. ": " and " #" keep their meaning, because Spring parses a file before
-// it replaces placeholders.
-func maskYAMLPlaceholders(text string) string {
-	if !strings.ContainsAny(text, "$@") {
-		return text
-	}
-	ends, end := placeholders(text), 0
-	var out strings.Builder
-	out.Grow(len(text))
-	for i, r := range text {
-		end = max(end, int(ends[i]))
-		if i < end && (strings.ContainsRune("@{}[],?", r) || r == ':' && text[i+1] != ' ') {
-			r += '！' - '!'
-		}
-		out.WriteRune(r)
-	}
-	return out.String()
-}
-
 // maskYAMLTabs replaces the tabs of a line that do not indent.
 func maskYAMLTabs(line string) string {
 	rest := strings.TrimLeft(line, " \t")
 	indent := line[:len(line)-len(rest)]
 	switch {
+	case !strings.Contains(line, "\t"):
+		return line
 	case rest == "" || rest == "\n":
 		return rest
 	case rest[0] == '#':
 		return strings.ReplaceAll(line, "\t", " ")
-	case strings.Contains(rest, "\t"):
-		return indent + strings.ReplaceAll(rest, "\t", " ")
 	}
-	return line
+	return indent + strings.ReplaceAll(rest, "\t", " ")
 }
 
 // maskYAMLDirectives turns versions and unknown directives into comments.
@@ -87,4 +67,49 @@ func maskYAMLAnchors(text string) string {
 		}
 		return r
 	}, text)
+}
+
+// spaceYAML adds the spaces that the parser needs and SnakeYAML does not: before
+// a colon that ends an anchor, after a colon and as indentation in a flow
+// collection, and if comments is set, between a quote or bracket and a comment.
+// It guesses where collections start.
+func spaceYAML(text string, comments bool) string {
+	text = regexp.MustCompile(`((?:^|\s)&[^\s:]+)(:\S)`).ReplaceAllString(text, "$1 $2")
+	if comments {
+		text = regexp.MustCompile(`(["'\[\]{},])#`).ReplaceAllString(text, "$1 #")
+	}
+	opening := regexp.MustCompile(`^ *(?:- +)*(?:(?:"[^"]*"|'[^']*'|[^#"'\[{](?:[^#]|\S#)*?)\s*:\s+)??(?:[&!]\S* +)*[\[{]`)
+	var out strings.Builder
+	var depth, indent int
+	for i, length := 0, 0; i < len(text) && out.Len() < 2*len(text)+largeText; i += length {
+		rest := text[i:]
+		length = 1
+		switch c := rest[0]; {
+		case depth == 0:
+			length = min(lengthBefore(rest, "\n")+1, len(rest))
+			if indent = len(opening.FindString(rest[:length])); indent > 0 {
+				depth, length = 1, indent
+			}
+		case (c == '"' || c == '\'') && strings.IndexByte(blanks+",:[{'", text[i-1]) >= 0:
+			length = quotedLength(rest, rest[:1])
+		case c == '#' && strings.IndexByte(blanks, text[i-1]) >= 0:
+			length = lengthBefore(rest, "\n")
+		case c == '[' || c == '{':
+			depth++
+		case c == ']' || c == '}':
+			if depth--; depth == 0 {
+				length = lengthBefore(rest, "\n")
+			}
+		}
+		out.WriteString(rest[:length])
+		switch {
+		case depth == 0 && i+length == len(text):
+			return out.String()
+		case depth > 0 && rest[0] == '\n':
+			out.WriteString(strings.Repeat(" ", indent))
+		case depth > 0 && (strings.HasPrefix(rest, ":[") || strings.HasPrefix(rest, ":{")):
+			out.WriteByte(' ')
+		}
+	}
+	return text
 }

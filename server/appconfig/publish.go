@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"rollcall/internal/quirks"
 	"rollcall/internal/syntax"
@@ -22,13 +23,15 @@ type Write struct {
 	IfNumber *int64
 	Syntax   SyntaxMode // empty: that of the namespace
 	DryRun   bool       // check everything, and write nothing
+
+	unknownType *string // the type that [Store.Set] has replaced with text, such as yml
 }
 
 // Result is the outcome of a change.
 type Result struct {
 	Version *Version      // the new one, or without a change the live one, which may be nil
 	Changed bool          // false: nothing had to be written
-	Warning *syntax.Error // of a content that was published in spite of it
+	Warning *syntax.Error // the error or warning of a content that was published in spite of it
 	growth  growth
 }
 
@@ -36,6 +39,9 @@ type Result struct {
 func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, w Write) (Result, error) {
 	if err := CheckKey(k); err != nil {
 		return Result{}, err
+	}
+	if !slices.Contains(Types(), c.Type) {
+		w.unknownType = new(c.Type)
 	}
 	if c.check() != nil {
 		stored, _ := s.load(k) // empty with an error
@@ -77,12 +83,12 @@ func (s *Store) Edit(ctx context.Context, k naming.ServiceKey, w Write, edit fun
 			return nil, err
 		}
 		if before.Content != v.Content || before.Type != v.Type {
-			warning, err = s.checkSyntax(k, &v.Config, w.Syntax)
-			v.Broken = warning != nil
+			warning, err = s.checkSyntax(k, &v.Config, formatOf(k, &v.Config, &before.Config, w), w.Syntax)
+			v.Broken = warning != nil && !warning.Warning
 		}
 		return v, err
 	})
-	if result.Warning = warning; warning != nil && err == nil && !w.DryRun {
+	if result.Warning = warning; warning != nil && !warning.Warning && err == nil && !w.DryRun {
 		s.warn(k, warning, w)
 	}
 	return result, err

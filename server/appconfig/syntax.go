@@ -72,15 +72,25 @@ func (s *Store) SetSyntaxMode(ctx context.Context, namespace string, mode Syntax
 	return s.records.Update(ctx, consistency.Update{RecordKey: settingsKey(namespace), Set: fields})
 }
 
-// checkSyntax returns the fault of a content, or a [*SyntaxError] if the mode refuses it. A content that
-// its client has encrypted has no syntax.
-func (s *Store) checkSyntax(k naming.ServiceKey, c *Config, asked SyntaxMode) (*syntax.Error, error) {
+// formatOf returns the format in which a publication is checked. An unknown or missing type is stored as text,
+// but the application goes on parsing the content as before, so the type that it replaces still decides.
+func formatOf(k naming.ServiceKey, c, before *Config, w Write) string {
+	format := syntax.FormatOf(c.Type, k.Name)
+	if w.unknownType == nil {
+		return format
+	}
+	return cmp.Or(format, syntax.FormatOf(*w.unknownType, ""), syntax.FormatOf(before.Type, ""))
+}
+
+// checkSyntax returns the fault of a content, or a [*SyntaxError] if the mode refuses it. No mode refuses a
+// warning. A content that its client has encrypted has no syntax.
+func (s *Store) checkSyntax(k naming.ServiceKey, c *Config, format string, asked SyntaxMode) (*syntax.Error, error) {
 	mode := cmp.Or(asked, s.SyntaxMode(k.Namespace))
 	if mode == SyntaxOff || c.DataKey != "" || strings.HasPrefix(k.Name, "cipher-") {
 		return nil, nil
 	}
-	fault := syntax.Check(syntax.FormatOf(c.Type, k.Name), c.Content)
-	if fault == nil || mode != SyntaxRefuse {
+	fault := syntax.Check(format, c.Content)
+	if fault == nil || fault.Warning || mode != SyntaxRefuse {
 		return fault, nil
 	}
 	next := "Correct it, or force the publication"

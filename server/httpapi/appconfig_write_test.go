@@ -38,6 +38,28 @@ func TestPublish_FollowsTheSyntaxModeOfTheNamespace(t *testing.T) {
 	}
 }
 
+func TestPublish_UnknownType_IsCheckedAsTheStoredType(t *testing.T) {
+	n := start(t)
+	require.NoError(t, n.backend.Configs.SetSyntaxMode(t.Context(), "public", appconfig.SyntaxRefuse))
+	for _, c := range []struct {
+		kind, content string
+		status        int
+		stored        string
+	}{
+		{"json", "{}", http.StatusOK, "json"},
+		{"jsno", "{", http.StatusBadRequest, "json"},
+		{"", "{", http.StatusBadRequest, "json"},
+		{"text", "{", http.StatusOK, "text"},
+		{"yml", "a: [", http.StatusBadRequest, "text"},
+		{"json", "[]", http.StatusOK, "json"},
+		{"yml", "a: 1", http.StatusOK, "text"},
+	} {
+		got := n.do(t, "POST /nacos/v1/cs/configs?dataId=a&group=g", nil, url.Values{"type": {c.kind}, "content": {c.content}})
+		require.Equal(t, c.status, got.status, c)
+		require.Equal(t, c.stored, n.storedConfig(t, "public/g/a").Type, c)
+	}
+}
+
 func TestPublish_AuditHasRefusalsWithoutContents(t *testing.T) {
 	var audit bytes.Buffer
 	n := open(t, Config{}, operator{})

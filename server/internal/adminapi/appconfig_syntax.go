@@ -54,7 +54,8 @@ func checkSyntax(_ *request, _ none, text api.SyntaxText) (api.SyntaxVerdict, er
 		return verdict, err
 	}
 	if fault := syntax.Check(verdict.Format, text.Content); fault != nil {
-		verdict.Broken, verdict.Line, verdict.Column, verdict.Message = true, fault.Line, fault.Column, fault.Message
+		verdict.Broken, verdict.Warning = !fault.Warning, fault.Warning
+		verdict.Line, verdict.Column, verdict.Message = fault.Line, fault.Column, fault.Message
 	}
 	return verdict, nil
 }

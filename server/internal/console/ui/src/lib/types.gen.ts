@@ -1238,6 +1238,7 @@ export interface SyntaxText {
 export interface SyntaxVerdict {
   format: string
   broken: boolean
+  warning?: boolean
   line?: number
   column?: number
   message?: string

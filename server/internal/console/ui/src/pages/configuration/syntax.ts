@@ -7,6 +7,7 @@ import type { Version } from './model'
 
 export const syntaxText = messages({
   at: [(line: number) => `Syntax error in line ${line}`, (line) => `第 ${line} 行有语法错误`],
+  warning: [(line: number) => `Spring Boot cannot load line ${line}`, (line) => `Spring Boot 无法加载第 ${line} 行`],
   valid: [(format: string) => `Valid ${format}`, (format) => `${format} 语法正确`],
 })
 

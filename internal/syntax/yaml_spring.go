@@ -1,0 +1,163 @@
+package syntax
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// springDepth is the default nesting limit of SnakeYAML, which Spring Boot keeps.
+const springDepth = 50
+
+var sexagesimal = regexp.MustCompile(`^[-+]?[1-9][0-9_]*(:[0-5]?[0-9])+$`)
+
+// springWarning returns the first node that Spring Boot cannot turn into
+// properties, or whose source its scanner refuses. parents are the collections
+// around node, below the document.
+func springWarning(source *yamlSource, node *yaml.Node, parents []*yaml.Node) *Error {
+	inFlow := len(parents) > 0 && parents[len(parents)-1].Style&yaml.FlowStyle != 0
+	if warning := source.read(node, inFlow); warning != nil {
+		return warning
+	}
+	switch {
+	case len(parents) > springDepth:
+		return warningAt(node, fmt.Sprintf("it is nested more than %d levels deep; use keys with dots", springDepth))
+	case strings.ContainsAny(node.Anchor, "/.*&"):
+		return warningAt(node, "the name of an anchor cannot contain / . * or &; rename it, or put a value that starts with & in quotes")
+	case slices.Contains(parents, node.Alias):
+		return warningAt(node, "the alias refers to a collection that contains it; remove it")
+	}
+	if message := springTag(node); message != "" {
+		return warningAt(node, message)
+	}
+	keys, parents := map[any]int{}, append(parents, node)
+	for i, child := range node.Content {
+		var warning *Error
+		switch isKey := node.Kind == yaml.MappingNode && i%2 == 0; {
+		case isKey && child.Tag == "!!merge":
+			if !mergeable(node.Content[i+1]) {
+				return warningAt(child, "<< takes a mapping or a list of mappings; put it in quotes if it is an ordinary key")
+			}
+			continue
+		case isKey:
+			warning = springKey(child, keys, parents)
+		}
+		if warning = cmp.Or(warning, springWarning(source, child, parents)); warning != nil {
+			return warning
+		}
+	}
+	return nil
+}
+
+func warningAt(node *yaml.Node, message string) *Error {
+	return &Error{Line: node.Line, Column: node.Column, Message: message, Warning: true}
+}
+
+func warningAtOffset(text string, offset int, message string) *Error {
+	warning := errorAt(text, offset, message)
+	warning.Warning = true
+	return warning
+}
+
+// springTag returns a message if Spring Boot has no value for the tag of node.
+func springTag(node *yaml.Node) string {
+	if node.Style&yaml.TaggedStyle == 0 {
+		if node.Tag == "!!merge" {
+			return "<< is a key, not a value; put it in quotes"
+		}
+		return ""
+	}
+	kind, valid := yaml.ScalarNode, true
+	switch node.Tag {
+	case "!!str", "!!null", "!!bool", "!!timestamp":
+	case "!!int", "!!float":
+		valid = strings.ContainsAny(node.Value, "0123456789.")
+	case "!!binary":
+		_, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(node.Value), ""))
+		valid = err == nil
+	case "!!map", "!!set":
+		kind = yaml.MappingNode
+	case "!!seq", "!!omap", "!!pairs":
+		kind = yaml.SequenceNode
+	default:
+		return fmt.Sprintf("%s is an unknown tag; put the value in quotes, unless the file is for a program that knows the tag", node.Tag)
+	}
+	if node.Kind != kind || !valid {
+		return fmt.Sprintf("the value does not fit the tag %s; remove the tag", node.Tag)
+	}
+	return ""
+}
+
+// springKey adds a key to the lines of its mapping's keys.
+func springKey(key *yaml.Node, lines map[any]int, parents []*yaml.Node) *Error {
+	isScalar, isList := key.Kind == yaml.ScalarNode, func(n *yaml.Node) bool { return n.Kind == yaml.SequenceNode }
+	switch {
+	case key.Kind == yaml.AliasNode:
+		return nil
+	case key.Tag == "!!null":
+		return warningAt(key, "a key cannot be null; put it in quotes")
+	case (!isScalar || !isSpringString(key)) && slices.ContainsFunc(parents, isList):
+		return warningAt(key, "a key inside a list must be a string, not a number or a boolean such as no; put it in quotes")
+	case !isScalar:
+		return nil
+	}
+	value := springValue(key)
+	if line, ok := lines[value]; ok {
+		return warningAt(key, fmt.Sprintf("the key means the same as the one in line %d; rename it, or put both in quotes", line))
+	}
+	lines[value] = key.Line
+	return nil
+}
+
+// springValue returns a scalar as a boolean or an integer of YAML 1.1, or else as a string.
+func springValue(node *yaml.Node) any {
+	if node.Style != 0 {
+		return node.Value
+	}
+	switch node.Value {
+	case "true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON":
+		return true
+	case "false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF":
+		return false
+	}
+	if node.Tag == "!!int" {
+		if number, err := strconv.ParseInt(node.Value, 0, 64); err == nil {
+			return number
+		}
+	}
+	return node.Value
+}
+
+// isSpringString reports whether a scalar is neither a boolean nor a number of YAML 1.1, such as 1.5 or 12:30.
+func isSpringString(node *yaml.Node) bool {
+	if _, ok := springValue(node).(string); !ok || node.Style != 0 {
+		return ok
+	}
+	return (node.Tag != "!!float" || !strings.Contains(node.Value, ".")) && !sexagesimal.MatchString(node.Value)
+}
+
+// springCharacter returns a warning for an invisible character that YAML 1.1 treats differently.
+func springCharacter(text string) *Error {
+	if i := strings.IndexFunc(text, func(r rune) bool { return r >= 0x7F && r <= 0x9F && r != 0x85 }); i >= 0 {
+		return warningAtOffset(text, i, "the text has an invisible control character; remove it")
+	}
+	if i := strings.IndexAny(text, "\u0085\u2028\u2029"); i >= 0 {
+		if err, _ := parseYAML(text, text); err != nil {
+			return warningAtOffset(text, i, "an invisible character ends the line in YAML 1.1; remove it")
+		}
+	}
+	return nil
+}
+
+// mergeable reports whether node can be the value of the key <<. It does not
+// read a list behind an alias, which any number of merges could repeat.
+func mergeable(node *yaml.Node) bool {
+	isScalar := func(n *yaml.Node) bool { return cmp.Or(n.Alias, n).Kind == yaml.ScalarNode }
+	return !isScalar(node) && (node.Kind != yaml.SequenceNode || !slices.ContainsFunc(node.Content, isScalar))
+}
