@@ -33,7 +33,9 @@ func TestAppConfigExport_IsTheInverseOfApply(t *testing.T) {
 		appconfigExits(t, 0, append([]string{"export", dir, "--force"}, selection...)...)
 	}
 	for _, source := range []string{dir, zip} {
-		changed := client.ConfigDetails{Content: "9", Type: "json", Description: "d", App: "a", Tags: "t", DataKey: "k", Use: "u", Effect: "e", Schema: "s"}
+		changed := client.ConfigDetails{
+			Content: "9", Type: "json", Description: "d", App: "a", Tags: "t", DataKey: "k", Use: "u", Effect: "e", Schema: "s",
+		}
 		for k := range all {
 			require.NoError(t, cl.PublishConfig(t.Context(), k, changed))
 		}

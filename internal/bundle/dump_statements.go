@@ -88,9 +88,10 @@ func (s *script) unsupported() {
 const dumpAgain = "Correct it, or load the file into MySQL and dump config_info with mysqldump"
 
 func (s *script) expect(texts ...string) {
-	if !s.accept(texts...) {
+	if !slices.ContainsFunc(texts, s.is) {
 		s.unsupported()
 	}
+	s.next()
 }
 
 func (s *script) skipStatement() {
@@ -200,19 +201,23 @@ func (s *script) addColumn(columns []string) []string {
 func (s *script) create() {
 	s.open = 0 // it commits
 	s.next()
-	if s.accept("table") {
-		s.skipWords("if", "not", "exists")
-		if s.table() && s.accept("(") {
-			s.columns = nil
-			s.list(func() {
-				if !slices.ContainsFunc(strings.Fields("primary unique key index constraint fulltext foreign check"), s.is) {
-					s.columns = s.addColumn(s.columns)
-				}
-				s.skipItem()
-			})
-		}
+	defer s.skipStatement()
+	if !s.is("table") {
+		return
 	}
-	s.skipStatement()
+	s.skipWords("table", "if", "not", "exists")
+	ours := s.table()
+	if !ours || !s.is("(") {
+		return
+	}
+	s.next()
+	s.columns = nil
+	s.list(func() {
+		if !slices.ContainsFunc(strings.Fields("primary unique key index constraint fulltext foreign check"), s.is) {
+			s.columns = s.addColumn(s.columns)
+		}
+		s.skipItem()
+	})
 }
 
 // skipWords passes over optional keywords, and reports whether IGNORE was among them.
@@ -229,7 +234,8 @@ func (s *script) drop(truncate bool) {
 	if truncate || s.is("table") {
 		s.skipWords("table", "if", "exists")
 		s.list(func() {
-			if s.table() {
+			ours := s.table()
+			if ours {
 				s.rows, s.byKey = nil, map[rowKey]*row{}
 			}
 		})
@@ -240,7 +246,8 @@ func (s *script) drop(truncate bool) {
 func (s *script) insert(replace bool) {
 	s.next()
 	ignore := s.skipWords("low_priority", "high_priority", "delayed", "ignore", "into")
-	if !s.table() {
+	ours := s.table()
+	if !ours {
 		s.skipStatement()
 		return
 	}
@@ -306,7 +313,8 @@ func (s *script) row(columns []string) *row {
 func (s *script) edit(remove bool) {
 	s.next()
 	s.skipWords("low_priority", "quick", "ignore", "from")
-	if !s.table() {
+	ours := s.table()
+	if !ours {
 		s.skipStatement()
 		return
 	}

@@ -29,7 +29,8 @@ func rowsOf(t *testing.T, text string) []string {
 }
 
 // wholeDump is in the style of mysqldump. Its table has an unusual order of columns.
-var wholeDump = strings.ReplaceAll(`-- MySQL dump 10.13  Distrib 8.0.36
+func wholeDump() string {
+	return strings.ReplaceAll(`-- MySQL dump 10.13  Distrib 8.0.36
 /*!40101 SET NAMES utf8mb4 */;
 USE ~nacos~;
 DROP TABLE IF EXISTS ~config_info~;
@@ -51,15 +52,16 @@ CREATE PROCEDURE p() BEGIN SELECT 1; DELETE FROM config_info; END ;;
 DELIMITER ;
 -- Dump completed
 `, "~", "`")
+}
 
 func TestRead_Dump_InEveryEncoding(t *testing.T) {
 	t.Parallel()
-	windows := "\ufeff" + strings.ReplaceAll(wholeDump, "\n", "\r\n")
+	windows := "\ufeff" + strings.ReplaceAll(wholeDump(), "\n", "\r\n")
 	var wide []byte
 	for _, r := range windows {
 		wide = append(wide, byte(r), byte(r>>8))
 	}
-	for _, text := range []string{wholeDump, windows, string(wide), wholeDump + "INSERT INTO blobs VALUES ('\xff\x00');"} {
+	for _, text := range []string{wholeDump(), windows, string(wide), wholeDump() + "INSERT INTO blobs VALUES ('\xff\x00');"} {
 		require.Equal(t, []string{"public/G/a=说明: 1\r\n", "dev/G/a=two\nlines; -- /* kept"}, rowsOf(t, text))
 	}
 }
@@ -165,8 +167,8 @@ func TestRead_Dump_Faults(t *testing.T) {
 
 func TestRead_Dump_TruncatedAnywhere_IsAnError(t *testing.T) {
 	t.Parallel()
-	for n := range len(wholeDump) - 1 {
-		_, err := readDump(wholeDump[:n])
+	for n := range len(wholeDump()) - 1 {
+		_, err := readDump(wholeDump()[:n])
 		require.Error(t, err, n)
 	}
 	bare := insert + `('a','G','it''s\n'), ('b','G',0x61);`
@@ -187,7 +189,7 @@ func TestRead_DumpAmongFiles_IsNotPublished(t *testing.T) {
 }
 
 func FuzzRead_Dump(f *testing.F) {
-	f.Add(wholeDump)
+	f.Add(wholeDump())
 	f.Add(insert + "('a','G',x'61'); UPDATE config_info SET content = REPLACE(content, 'a', 'b') WHERE data_id = 'a';")
 	f.Fuzz(func(t *testing.T, text string) {
 		if b, err := readDump(text); err == nil {

@@ -48,17 +48,6 @@ func (s *scanner) is(text string) bool {
 	return (s.kind == word || s.kind == sign) && strings.EqualFold(s.text, text)
 }
 
-// accept passes the current token if it is one of some keywords or signs.
-func (s *scanner) accept(texts ...string) bool {
-	for _, text := range texts {
-		if s.is(text) {
-			s.next()
-			return true
-		}
-	}
-	return false
-}
-
 // take consumes n bytes.
 func (s *scanner) take(n int) string {
 	text := s.rest[:n]
