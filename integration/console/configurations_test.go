@@ -128,6 +128,20 @@ func TestConfigurations_ImportExportAndClone(t *testing.T) {
 	require.Equal(t, "a: 9\n", storedConfig(t, n, "stage", "old.yaml"))
 	b.click("Close")
 
+	dump := filepath.Join(t.TempDir(), "db.sql")
+	const rows = "('d','SHOP','1',''), ('d','SHOP','2','stage'), ('blank','SHOP','','')"
+	require.NoError(t, os.WriteFile(dump, []byte("INSERT INTO config_info (data_id, group_id, content, tenant_id) VALUES "+rows+";"), 0o600))
+	b.click("Import…")
+	b.sees("MySQL dump")
+	b.do(chromedp.SetUploadFiles("input[type=file]", []string{dump}))
+	b.sees("public/SHOP/blank Refused")
+	b.click("Skip files that cannot be published")
+	b.sees("public/SHOP/blank Skipped", "stage/SHOP/d To create")
+	b.click("Publish 2 configurations")
+	b.sees("stage/SHOP/d Created")
+	require.Equal(t, "2", storedConfig(t, n, "stage", "d"))
+	b.click("Close")
+
 	b.click("More actions")
 	b.click("Syntax check…")
 	b.choose("If a content has a syntax error", "Refuse it")

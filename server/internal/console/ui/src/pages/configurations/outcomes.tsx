@@ -47,7 +47,7 @@ const tones: Record<string, Tone> = {
   unrecognized: 'warn',
   invalid: 'warn',
   changed: 'info',
-  removed: 'good',
+  removed: 'warn',
   created: 'good',
   pending: 'idle',
   skipped: 'idle',

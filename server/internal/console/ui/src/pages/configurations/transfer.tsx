@@ -49,7 +49,7 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
   const query = { namespace: dump && all ? '*' : namespace, skipInvalid }
   const send: Send = async (options, signal) =>
     (await request('configs/import', { ...query, ...options }, { method: 'POST', body: chosen.file, signal })).json()
-  const options = chosen.file && (
+  const options = (
     <>
       {dump && (
         <Checkbox value={all} onChange={setAll}>
@@ -139,7 +139,6 @@ function Transfer({ title, source, send, options, onClose, children }: TransferP
                 <Input value={note} onChange={setNote} maxLength={256} />
               </Field>
             </div>
-            {options && <div class="row">{options}</div>}
             {source && (
               <Await query={preview}>
                 {({ result, failure }) => (
@@ -156,10 +155,15 @@ function Transfer({ title, source, send, options, onClose, children }: TransferP
                 )}
               </Await>
             )}
-            {(force || items.some((i) => i.line)) && (
-              <Checkbox value={force} onChange={setForce}>
-                {t.force}
-              </Checkbox>
+            {source && (
+              <div class="row">
+                {options}
+                {(force || items.some((i) => i.line)) && (
+                  <Checkbox value={force} onChange={setForce}>
+                    {t.force}
+                  </Checkbox>
+                )}
+              </div>
             )}
             <FailureNotice of={publish.failure} />
           </>
