@@ -221,7 +221,8 @@ func (a *configApply) plan() (api.Imported, error) {
 func (a *configApply) send(q api.ImportQuery) (api.Imported, error) {
 	result, err := a.server.ImportConfigs(a.command.Context(), q, bytes.NewReader(a.body))
 	if a.files.Dump {
-		result.Warnings = slices.DeleteFunc(result.Warnings, func(text string) bool { return slices.Contains(a.files.Warnings, text) })
+		printed := slices.Concat(a.files.Warnings, a.files.Guesses)
+		result.Warnings = slices.DeleteFunc(result.Warnings, func(text string) bool { return slices.Contains(printed, text) })
 		return result, err
 	}
 	for _, u := range a.files.Unrecognized {

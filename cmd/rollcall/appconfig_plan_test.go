@@ -85,5 +85,11 @@ func TestAppConfigApply_Plan(t *testing.T) {
 		require.Equal(t, "created  G/a\nremoved  G/old\nnamespace dev: 1 created, 1 removed\n", s.out)
 		require.Equal(t, 1, strings.Count(s.errs, "left out: prod"))
 		require.Equal(t, "created  prod/G/b\nnamespace dev: 1 unchanged\nnamespace prod: 1 created\n", appconfigExits(t, 0, "apply", dump).out)
+
+		const twice = "INSERT INTO config_info (data_id, group_id, content, tenant_id) VALUES ('d','G','1',''), ('d','G','2','public');"
+		require.NoError(t, os.WriteFile(dump, []byte(twice), 0o600))
+		require.Equal(t, 1, strings.Count(appconfigExits(t, 0, "apply", dump).errs, "warning:"))
+		appconfigExits(t, 0, "apply", configFolder(t, "G/old", "1"))
+		require.ErrorContains(t, appconfigExits(t, 1, "apply", dump, "-n", "public", "--prune", "--yes").err, "rows from the dump")
 	})
 }

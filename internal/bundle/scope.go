@@ -60,8 +60,11 @@ func (b *Bundle) CheckPrune(removed []Name) error {
 			first, b.Doubt(), b.LoneFolder)
 	}
 	if len(b.Guesses) > 0 {
-		return fmt.Errorf("prune would remove %s on a guess: %s. Apply the unpacked directory that has the groups, or a zip with .metadata.yml",
-			first, b.Guesses[0])
+		fix := "Apply the unpacked directory that has the groups, or a zip with .metadata.yml"
+		if b.Dump {
+			fix = "Delete the obsolete rows from the dump"
+		}
+		return fmt.Errorf("prune would remove %s on a guess: %s. %s", first, b.Guesses[0], fix)
 	}
 	ignored := make(map[key]string, len(b.Ignored))
 	for _, n := range b.Ignored {
