@@ -25,7 +25,7 @@ const (
 	kindPath     kind = "path"     // see resolvePath
 	kindListen   kind = "listen"   // host:port; the server completes :port with bind
 	kindList     kind = "list"     // items between commas or spaces
-	kindTags     kind = "tags"     // items between commas, which may have spaces
+	kindTags     kind = "tags"     // items between commas, which may have spaces and full-width commas
 	kindPaths    kind = "paths"    // PATH or NAME=PATH between commas
 	kindRepeated kind = "repeated" // texts, one in each use of the flag
 )
@@ -104,7 +104,7 @@ func (k kind) parse(text string) (any, error) {
 
 // parseList returns the items with only commas between them.
 func (k kind) parseList(text string) (string, error) {
-	if k != kindPaths && strings.Contains(text, "\uff0c") {
+	if k == kindList && strings.Contains(text, "\uff0c") {
 		return "", errors.New("it has a full-width comma (U+FF0C): separate the items with an ASCII comma")
 	}
 	items := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == '\n' || k == kindList && unicode.IsSpace(r) })

@@ -42,7 +42,7 @@ func kindCases(k kind) []kindCase {
 			refuses("Off", "must be a path"), refuses("$HOME/a", "not replaced"), refuses("~bob/a", "another user"), refuses("a\rb", "control"),
 		},
 		kindList: {reads("1,2,3", "1, 2 3,"), reads("1,2", "1", "2"), refuses("1\uff0c2", "full-width comma")},
-		kindTags: {reads("a b,c", "a b, c,"), reads("a,b", "a", "b"), reads("", "a", ""), refuses("a\uff0cb", "full-width comma")},
+		kindTags: {reads("a b,c", "a b, c,"), reads("a,b", "a", "b"), reads("", "a", ""), reads("a\uff0cb", "a\uff0cb")},
 		kindPaths: {
 			reads("/home/ann/a b,n=/home/ann/c,./d=~", "~/a b, n=~/c,./d=~"), reads("a,b", "a", "b"), reads("", "a", ""),
 			refuses("n=off", "must be a path"), refuses("a,$HOME/b", "not replaced"),

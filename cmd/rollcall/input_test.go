@@ -57,7 +57,6 @@ func TestInput_RefusalsNameTheRule(t *testing.T) {
 		{register + "--weight 0,5", 2, "must be a number"},
 		{register + "--metadata k=\xff", 2, "not UTF-8"},
 		{register + `--metadata {"k":"\ud800"}`, 2, "half a character"},
-		{register + "--metadata a=1\uff0cb=2", 2, "full-width"},
 		{"instance list a --selector k!=a\uff0cz", 2, "full-width"},
 		{"instance list a --selector !k\uff0cz", 2, "full-width"},
 		{"instance list a --selector a=1\uff0cb=2", 2, "full-width"},

@@ -12,9 +12,6 @@ import (
 // nextPair matches a comma with which another key=value begins. Other commas are part of a value.
 var nextPair = regexp.MustCompile(`,\s*([\pL\pN_./-]+\s*=)`)
 
-// fullWidthPair matches another key=value after a full-width comma, which is no separator.
-var fullWidthPair = regexp.MustCompile(`\x{ff0c}\s*[\w./-]+\s*=`)
-
 // jsonObject matches the beginning of a JSON object. Other keys may begin with a brace.
 var jsonObject = regexp.MustCompile(`^\s*\{\s*["}]`)
 
@@ -42,9 +39,6 @@ func pairs(list []string) (map[string]string, error) {
 				return nil, usagef(`metadata is %q: an escape from \ud800 to \udfff is half a character, and needs its other half`, text)
 			}
 			continue
-		}
-		if fullWidthPair.MatchString(text) {
-			return nil, usagef(`metadata is %q: separate pairs with an ASCII comma, not a full-width one, or write {"key":"value"}`, text)
 		}
 		if several, ok := splitPairs(text); ok {
 			maps.Copy(out, several)

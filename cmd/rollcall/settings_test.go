@@ -129,6 +129,7 @@ func TestSettings_RefusalQuotesWhatWasWritten(t *testing.T) {
 		{"check-rate", "99999999999999999999", "too large"},
 		{"appconfig-limit", "100KB", "whole number of MB"},
 		{"appconfig-version-age", "forever", "never also works"},
+		{"appconfig-version-age", "600000000", "needs its unit"},
 		{"grace", "never", "it must be a duration"},
 		{"keep-overrides", "ture", "true or false"},
 		{"tls", "false", "optional, require or off"},

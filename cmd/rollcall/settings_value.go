@@ -66,8 +66,11 @@ func parseSettingAge(word string) (time.Duration, error) {
 		return math.MaxInt64, nil
 	}
 	d, err := parseSettingDuration(word)
-	if err != nil {
+	switch {
+	case err != nil:
 		return 0, fmt.Errorf("%w; never also works", err)
+	case plainNumber.MatchString(word) && d > 0 && d < time.Hour: // a misread unit would delete history
+		return 0, errors.New("a duration needs its unit, such as 30d or 12h; never also works")
 	}
 	return d, nil
 }
