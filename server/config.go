@@ -104,7 +104,7 @@ type Config struct {
 	AppConfigLimit      int           `koanf:"appconfig-limit" unit:"MB" doc:"maximum size of all configurations that applications store here, in MB; the newest five previous versions of each may exceed it"`
 	AppConfigVersions   int           `koanf:"appconfig-versions" doc:"maximum number of previous versions of each configuration; 0: 100, and always the newest five of the main content"`
 	AppConfigVersionAge time.Duration `koanf:"appconfig-version-age" words:"never" doc:"time after its replacement at which a previous version of a configuration is dropped, or never; 0: 30 days, but the newest five of the main content are kept"`
-	AppConfigSeed       string        `koanf:"appconfig-seed" kind:"paths" doc:"folder or zip with configurations that the first start of a cluster loads into the namespace public, or NAMESPACE=PATH; several are separated by commas"`
+	AppConfigSeed       string        `koanf:"appconfig-seed" kind:"paths" doc:"directory, zip or MySQL dump with configurations that the first start of a cluster loads into the namespace public, or NAMESPACE=PATH; several are separated by commas"`
 
 	Limit Limits `koanf:"limit"`
 

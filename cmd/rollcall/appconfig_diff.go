@@ -35,12 +35,12 @@ type configDiff struct {
 func newConfigDiff(t *tool) *cobra.Command {
 	d := &configDiff{tool: t}
 	c := &cobra.Command{
-		Use: "diff [DIR|FILE.zip|DATAID] [FILE]", Short: "Compare configurations with files, with former versions or with another namespace", Args: cobra.MaximumNArgs(2),
+		Use: "diff [DIR|FILE.zip|DATAID] [FILE]", Short: "Compare configurations with files, with previous versions or with another namespace", Args: cobra.MaximumNArgs(2),
 		Long: `Print the differences between configurations as a unified diff. The arguments say what is compared:
 
   DIR, FILE.zip or FILE.sql     the server with the files: what apply would change
   DATAID FILE                   a configuration with a file, or with - standard input
-  DATAID --from-number N        a former version with the present one, or with --to-number
+  DATAID --from-number N        a previous version with the live one, or with --to-number
   [DATAID] --to-namespace ID    the namespace, or one configuration, with another namespace
 
 The exit code is 0 without differences, 3 with differences, and 1 if the comparison has failed.`,
@@ -57,8 +57,8 @@ The exit code is 0 without differences, 3 with differences, and 1 if the compari
 		},
 	}
 	f := c.Flags()
-	f.Int64Var(&d.fromNumber, "from-number", 0, "compare the version with this NUMBER in the history")
-	f.Int64Var(&d.toNumber, "to-number", 0, "with the version that has this NUMBER; default: the present one")
+	f.Int64Var(&d.fromNumber, "from-number", 0, "version to compare")
+	f.Int64Var(&d.toNumber, "to-number", 0, "compare it with this version; default: the live one")
 	f.StringVar(&d.toNamespace, "to-namespace", "", "compare with this namespace")
 	f.BoolVar(&d.prune, "prune", false, "also show the configurations that have no file in the folder or zip")
 	c.MarkFlagsMutuallyExclusive("from-number", "to-namespace", "prune")

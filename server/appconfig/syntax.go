@@ -95,7 +95,7 @@ func (s *Store) checkSyntax(k naming.ServiceKey, c *Config, format string, asked
 	}
 	next := "Correct it, or force the publication"
 	if asked == "" {
-		next = fmt.Sprintf("Correct it: the namespace %s refuses syntax errors, see rollcall appconfig syntax", k.Namespace)
+		next = fmt.Sprintf("Correct it: the namespace %s refuses syntax errors, see rollcall appconfig syntax -n %[1]s", k.Namespace)
 	}
 	return nil, &SyntaxError{fault, invalid("content", "content is not valid %s. %s", fault.Place(), next)}
 }

@@ -88,6 +88,9 @@ func (c *Change) diff(ctx context.Context, item appconfig.Item, seen int64) (*ap
 		}
 		out.Attributes = changedAttributes(&before, &after)
 	}
+	if before.Content == "" || after.Content == "" { // the diff is the content itself, and the rest would be truncated
+		before.Content, after.Content = before.Content[:min(maxDiff, len(before.Content))], after.Content[:min(maxDiff, len(after.Content))]
+	}
 	out.Content = udiff.Unified(from, to, before.Content, after.Content)
 	if len(out.Content) > maxDiff {
 		whole := out.Content[:strings.LastIndexByte(out.Content[:maxDiff], '\n')+1]

@@ -182,6 +182,11 @@ export function Content({ name, live, writable, changed, creating, settle, hidde
                   {t.show}
                 </Button>
               </>
+            ) : verdict?.warning ? (
+              <>
+                <Status tone="warn">{syntaxText.warning(verdict.line ?? 1)}</Status>
+                <Text>{verdict.message}</Text>
+              </>
             ) : (
               verdict?.format && <Status tone="good">{syntaxText.valid(verdict.format)}</Status>
             )}

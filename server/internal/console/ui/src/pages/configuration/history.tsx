@@ -24,8 +24,8 @@ const t = messages({
   nothing: ['Nothing', '空'],
   from: ['From', '从'],
   to: ['To', '到'],
-  back: ['Go back…', '回滚…'],
-  backTo: [(n: number) => `Go back to version ${n}`, (n) => `回滚到版本 ${n}`],
+  back: ['Roll back…', '回滚…'],
+  backTo: [(n: number) => `Roll back to version ${n}`, (n) => `回滚到版本 ${n}`],
   publish: ['Publish', '发布'],
   how: ['Its content and attributes are published as a new version.', '其内容和属性将作为新版本发布。'],
 })
