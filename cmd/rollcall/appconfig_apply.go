@@ -27,6 +27,7 @@ type configApply struct {
 
 	command *cobra.Command
 	server  *client.Admin
+	source  string
 	files   *bundle.Bundle
 	body    []byte
 }
@@ -68,16 +69,19 @@ and asks first, and needs --yes in a script. It refuses to remove anything on a 
 	return c
 }
 
+// hasGroup reports whether the namespace has a group. Without an answer it has none, and the calls that follow
+// report the cause.
+func (t *tool) hasGroup(c *cobra.Command, cl *client.Admin, group string) bool {
+	return slices.ContainsFunc([]bool{false, true}, func(gray bool) bool {
+		found, _ := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: t.namespace, Group: group, Gray: gray})
+		return len(found) > 0
+	})
+}
+
 // openConfigFiles reads a directory, a zip or a dump, narrowed to --group and to a namespace of the dump, and warns of
 // skipped entries and guesses. Only entries that exist stay in Unrecognized. The caller closes the bundle.
 func (t *tool) openConfigFiles(c *cobra.Command, cl *client.Admin, source, ofDump string, skipInvalid bool) (*bundle.Bundle, error) {
-	isGroup := func(group string) bool {
-		// Without an answer the layout stays a guess, and the calls that follow report the cause.
-		return slices.ContainsFunc([]bool{false, true}, func(gray bool) bool {
-			found, _ := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: t.namespace, Group: group, Gray: gray})
-			return len(found) > 0
-		})
-	}
+	isGroup := func(group string) bool { return t.hasGroup(c, cl, group) }
 	b, err := bundle.Open(source, bundle.Options{DefaultGroup: cmp.Or(t.group, naming.DefaultGroup), IsGroup: isGroup, SkipInvalid: skipInvalid})
 	if errors.Is(err, bundle.ErrUnreadable) && !isZipName(source) && bundle.TypeOf(source) != "text" {
 		return nil, fmt.Errorf("%s: %w\nFor a single file, use rollcall appconfig set DATAID FILE, or diff DATAID FILE", source, err)
@@ -106,11 +110,9 @@ func (t *tool) openConfigFiles(c *cobra.Command, cl *client.Admin, source, ofDum
 }
 
 func (a *configApply) run(c *cobra.Command, args []string) error {
-	a.command = c
-	for _, flag := range []string{"namespace", "group"} {
-		if f := c.Flag(flag); a.query.Prune && f.Changed && f.Value.String() == "" {
-			return fmt.Errorf("nothing was changed: --%s is empty, so it is unclear what --prune should remove. Give it a value, or leave it out", flag)
-		}
+	a.command, a.source = c, args[0]
+	if empty := a.emptyScope(); a.query.Prune && empty != "" {
+		return fmt.Errorf("nothing was changed: %s is empty, so it is unclear what --prune should remove. Give it a value, or leave it out", empty)
 	}
 	var err error
 	if a.server, err = a.client(); err != nil {
@@ -128,6 +130,11 @@ func (a *configApply) run(c *cobra.Command, args []string) error {
 	if a.files.Dump {
 		if a.query.Prune && ofDump == api.AllNamespaces {
 			return errors.New("nothing was changed: a dump can have several namespaces, and --prune applies to one. Name it with -n")
+		}
+		if ofDump == api.AllNamespaces {
+			if err := a.checkDumpNamespaces(); err != nil {
+				return err
+			}
 		}
 		a.query.Namespace = ofDump
 		a.body, err = os.ReadFile(args[0])
@@ -174,7 +181,11 @@ func (a *configApply) planAndApply() error {
 	}
 	if q.Prune {
 		// The server cannot see how the files were read: it gets them in a zip with a certain layout.
-		if err := a.files.CheckPrune(removed); err != nil {
+		err := a.files.CheckPrune(removed)
+		if err == nil && len(removed) > 0 {
+			err = a.checkGroupDirectory()
+		}
+		if err != nil {
 			return fmt.Errorf("nothing was changed: %w; or leave out --prune", err)
 		}
 	}
@@ -185,6 +196,9 @@ func (a *configApply) planAndApply() error {
 		return a.report(plan, nil)
 	}
 	if len(removed) > 0 {
+		if plan.Plan == "" {
+			printf(c.ErrOrStderr(), "warning: this node is older, and does not refuse configurations that change from now on\n")
+		}
 		if err := a.confirmPrune(plan, len(removed)); err != nil {
 			return err
 		}

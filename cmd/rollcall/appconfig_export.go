@@ -146,6 +146,9 @@ func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File
 		}
 	}
 	if err == nil && merge {
+		err = checkGroupTargets(complete, target)
+	}
+	if err == nil && merge {
 		return files, moveInto(target, path.Join(filepath.Base(work), filepath.Base(complete)), obsolete)
 	}
 	if err == nil {
@@ -202,6 +205,19 @@ func unpackExport(files []bundle.File, name, target string, merge bool) (obsolet
 		}
 	}
 	return obsolete, w.Copy(files)
+}
+
+// checkGroupTargets fails unless each group of an export is a real directory in target, or missing. A link
+// could lead to the files of another group.
+func checkGroupTargets(export, target string) error {
+	groups, err := os.ReadDir(export)
+	for _, group := range groups {
+		name := filepath.Join(target, group.Name())
+		if info, err := os.Lstat(name); err == nil && group.IsDir() && !info.IsDir() {
+			return fmt.Errorf("%s is a link or a file, where a group needs its directory: remove it, or choose another directory", name)
+		}
+	}
+	return err
 }
 
 // moveInto moves the files of the folder from, which is within target, to the same places in target. It then

@@ -90,6 +90,51 @@ func TestAppConfigApply_Plan(t *testing.T) {
 		require.NoError(t, os.WriteFile(dump, []byte(twice), 0o600))
 		require.Equal(t, 1, strings.Count(appconfigExits(t, 0, "apply", dump).errs, "warning:"))
 		appconfigExits(t, 0, "apply", configFolder(t, "G/old", "1"))
-		require.ErrorContains(t, appconfigExits(t, 1, "apply", dump, "-n", "public", "--prune", "--yes").err, "rows from the dump")
+		require.ErrorContains(t, appconfigExits(t, 1, "apply", dump, "-n", "public", "--prune", "--yes").err, "a complete dump")
+	})
+	t.Run("an empty variable removes nothing", func(t *testing.T) {
+		dir := configFolder(t, "G/a", "1")
+		t.Setenv("ROLLCALL_NAMESPACE", "")
+		require.ErrorContains(t, appconfigExits(t, 1, "apply", dir, "--prune", "--yes").err, "ROLLCALL_NAMESPACE is empty")
+		appconfigExits(t, 0, "apply", dir, "--prune", "--yes", "-n", "named")
+	})
+	t.Run("the directory of a group is not the namespace", func(t *testing.T) {
+		dir := configFolder(t, "SHOP/a", "1", "DEFAULT_GROUP/b", "1")
+		appconfigExits(t, 0, "apply", dir, "-n", "part")
+		for _, group := range []string{"SHOP", "DEFAULT_GROUP"} {
+			args := []string{"apply", filepath.Join(dir, group), "-n", "part", "--prune", "--yes"}
+			require.ErrorContains(t, appconfigExits(t, 1, args...).err, "--group "+group)
+			appconfigExits(t, 0, append(args, "--group", group)...)
+		}
+		appconfigExits(t, 0, "diff", dir, "-n", "part", "--prune")
+	})
+	t.Run("skipped files alone remove nothing", func(t *testing.T) {
+		appconfigExits(t, 0, "apply", "-n", "bad", configFolder(t, "G/a", "1", "G/b", "1"))
+		args := []string{"apply", "-n", "bad", "--prune", "--yes", "--skip-invalid"}
+		require.ErrorContains(t, appconfigExits(t, 1, append(args, configFolder(t, "G/a", " "))...).err, "every file is skipped")
+		appconfigExits(t, 0, append(args, configFolder(t, "G/a", "1", "G/b ", "1"))...)
+		require.Equal(t, "a\nb\n", stored("bad"))
+	})
+	t.Run("an empty parameter switches off no safeguard", func(t *testing.T) {
+		appconfigExits(t, 0, "apply", "-n", "api", configFolder(t, "G/a", "1"))
+		for _, name := range []string{"plan", "dryRun"} {
+			address := "http://" + os.Getenv("ROLLCALL_SERVER") + "/rollcall/v1/configs?namespace=api&configs=G/a&" + name + "="
+			request, err := http.NewRequestWithContext(t.Context(), http.MethodDelete, address, nil)
+			require.NoError(t, err)
+			response, err := http.DefaultClient.Do(request)
+			require.NoError(t, err)
+			require.NoError(t, response.Body.Close())
+			require.Equal(t, http.StatusBadRequest, response.StatusCode, name)
+		}
+		require.Equal(t, "a\n", stored("api"))
+	})
+	t.Run("an export does not write through a link", func(t *testing.T) {
+		appconfigExits(t, 0, "apply", "-n", "link", configFolder(t, "A/a", "1", "G/a", "2"))
+		dir := configFolder(t, "A/a", "old")
+		require.NoError(t, os.Symlink("A", filepath.Join(dir, "G")))
+		require.ErrorContains(t, appconfigExits(t, 1, "export", dir, "-n", "link", "--force").err, "is a link")
+		content, err := os.ReadFile(filepath.Join(dir, "A", "a"))
+		require.NoError(t, err)
+		require.Equal(t, "old", string(content))
 	})
 }

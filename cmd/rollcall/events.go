@@ -138,8 +138,7 @@ func parseMoment(option, text string) (time.Time, error) {
 		return time.Time{}, nil
 	}
 	word := strings.ToLower(strings.TrimSpace(text))
-	_, notNumber := parseSettingNumber(word) // a plain number may be a Unix time
-	if d, err := parseSettingDuration(word); err == nil && (d == 0 || d > 0 && notNumber != nil) {
+	if d, err := parseSettingDuration(word); err == nil && (d == 0 || d > 0 && !plainNumber.MatchString(word)) { // that may be a Unix time
 		return time.Now().Add(-d), nil
 	}
 	for _, layout := range []string{time.RFC3339, time.DateTime, time.DateOnly} {

@@ -63,6 +63,9 @@ func readDump(raw []byte, o Options) (*Bundle, error) {
 	}
 	b := &Bundle{Dump: true}
 	c := collector{Bundle: b, skip: o.SkipInvalid}
+	if strings.Contains("\n"+text, "\n-- WHERE: ") {
+		b.Guesses = append(b.Guesses, "the dump was made with --where, so it may lack configurations")
+	}
 	var stale []string
 	for _, r := range b.mergeDefaultNamespaces(rows) {
 		content := []byte(r.columns["content"].text)
@@ -77,7 +80,7 @@ func readDump(raw []byte, o Options) (*Bundle, error) {
 	}
 	if len(stale) > 0 {
 		b.Warnings = append(b.Warnings, fmt.Sprintf("the column md5 does not match the content in %d of the rows, such as %s. "+
-			"That is usual in a dump that was edited; the contents are used as they are", len(stale), stale[0]))
+			"The dump was edited, or has lost characters by a wrong character set; the contents are used as they are", len(stale), stale[0]))
 	}
 	if err := c.end(); err != nil {
 		return nil, err
@@ -137,7 +140,7 @@ func (r *row) file(content []byte) (File, error) {
 		switch v, set := r.columns[c.name]; {
 		case v.unknown:
 			return f, faultf(ErrUnreadable, "line %d: only a database can compute the value of %s. %s", r.line, c.name, dumpAgain)
-		case (!set || v.null) && (c.name == "data_id" || c.name == "content"):
+		case (!set || v.null) && c.name == "data_id", !set && c.name == "content": // a content of NULL is blank
 			return f, faultf(ErrUnreadable, "line %d: the row has no %s. Add it, or remove the row", r.line, c.name)
 		case set && c.value != nil:
 			*c.value = &v.text

@@ -100,6 +100,17 @@ func (s *script) skipStatement() {
 	}
 }
 
+// skipOther passes over the rest of a statement that must not change config_info. Without its semicolon, it would
+// hide the next one. writes says that the statement itself can change any table that it names.
+func (s *script) skipOther(writes bool) {
+	for ; s.kind != endOfDump && !s.is(";"); s.next() {
+		writes = writes || s.is("insert") || s.is("replace") || s.is("update") || s.is("delete")
+		if writes && s.kind != literal && strings.EqualFold(s.text, configTable) {
+			s.hiddenChange(s.line)
+		}
+	}
+}
+
 var usualDelimiter = regexp.MustCompile(`(?im)(\A|^[ \t]*delimiter)[ \t]+;[ \t]*$`)
 
 // skipRoutines passes over the definitions of procedures and triggers, which have a delimiter of their own.
@@ -131,18 +142,16 @@ func (s *script) statement() {
 		s.database = s.name()
 	case "begin", "start", "lock":
 		s.open = s.start
-		s.skipStatement()
+		s.skipOther(false)
 	case "commit", "unlock":
 		s.open = 0
-		s.skipStatement()
+		s.skipOther(false)
 	case "set":
-		for ; s.kind != endOfDump && !s.is(";"); s.next() {
-			if strings.Contains(strings.ToUpper(s.text), "NO_BACKSLASH_ESCAPES") {
-				s.fail(ErrUnreadable, s.line, "the mode NO_BACKSLASH_ESCAPES is not supported. %s", dumpAgain)
-			}
-		}
+		rest := s.rest
+		s.skipOther(false)
+		s.checkSettings(s.start, rest[:len(rest)-len(s.rest)])
 	case "alter", "analyze", "change", "flush", "grant", "optimize", "revoke", "select", "show":
-		s.skipStatement()
+		s.skipOther(false)
 	}
 }
 
@@ -201,7 +210,7 @@ func (s *script) addColumn(columns []string) []string {
 func (s *script) create() {
 	s.open = 0 // it commits
 	s.next()
-	defer s.skipStatement()
+	defer s.skipOther(false)
 	if !s.is("table") {
 		return
 	}
@@ -239,8 +248,13 @@ func (s *script) drop(truncate bool) {
 				s.rows, s.byKey = nil, map[rowKey]*row{}
 			}
 		})
+	} else if s.is("database") || s.is("schema") {
+		s.skipWords("database", "schema", "if", "exists")
+		if len(s.byKey) > 0 && (s.owner == "" || strings.EqualFold(s.text, s.owner)) {
+			s.unsupported()
+		}
 	}
-	s.skipStatement()
+	s.skipOther(false)
 }
 
 func (s *script) insert(replace bool) {
@@ -248,7 +262,7 @@ func (s *script) insert(replace bool) {
 	ignore := s.skipWords("low_priority", "high_priority", "delayed", "ignore", "into")
 	ours := s.table()
 	if !ours {
-		s.skipStatement()
+		s.skipOther(false)
 		return
 	}
 	columns := s.columns
@@ -315,7 +329,7 @@ func (s *script) edit(remove bool) {
 	s.skipWords("low_priority", "quick", "ignore", "from")
 	ours := s.table()
 	if !ours {
-		s.skipStatement()
+		s.skipOther(true)
 		return
 	}
 	s.edits++

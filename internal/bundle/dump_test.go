@@ -130,6 +130,13 @@ func TestRead_Dump_BothSpellingsOfPublic(t *testing.T) {
 	require.Len(t, b.Guesses, 2)
 }
 
+func TestRead_Dump_OfSomeRows_IsNoReasonToPrune(t *testing.T) {
+	t.Parallel()
+	b, err := readDump("-- WHERE:  group_id='G'\n" + insert + "('a','G','1');")
+	require.NoError(t, err)
+	require.ErrorContains(t, b.CheckPrune([]bundle.Name{{Group: "H", DataID: "b"}}), "--where")
+}
+
 func TestRead_Dump_Faults(t *testing.T) {
 	t.Parallel()
 	const good = insert + "('a','G','secret');\n"
@@ -141,7 +148,7 @@ func TestRead_Dump_Faults(t *testing.T) {
 		good + good:                         "line 2: the row has the same data id, group and namespace as that in line 1",
 		good + doubling:                     "line 2: the functions of the dump compute too much",
 		good + insert + "('b','secret');":   "line 2: the row has 2 values for 3 columns",
-		good + insert + "('b','G',NULL);":   "line 2: the row has no content",
+		good + insert + "(NULL,'G','1');":   "line 2: the row has no data_id",
 		good + insert + "('b','G',@x);":     "line 2: only a database can compute the value of content",
 		good + insert + "('b','G','a'+1);":  "line 2: only a database can compute the value of content",
 		good + insert + "('b','G',X'6');":   "line 2: a hexadecimal literal",
@@ -154,6 +161,16 @@ func TestRead_Dump_Faults(t *testing.T) {
 		"USE a;" + good + "USE b;" + good:   `line 2: the databases "a" and "b"`,
 
 		"SET sql_mode='NO_BACKSLASH_ESCAPES';" + good:               "line 1: the mode",
+		"SET standard_conforming_strings = on;" + good:              "line 1: the mode",
+		"SET NAMES gbk;" + good:                                     "line 1: the dump has the character set gbk",
+		"/*!40101 SET NAMES 'latin1' */;" + good:                    "line 1: the dump has the character set latin1",
+		"SET NAMES utf8\n" + good:                                   "line 2: config_info is changed within another statement",
+		"LOCK TABLES config_info WRITE\n" + good:                    "line 2: config_info is changed within another statement",
+		"INSERT INTO users VALUES ('a')\n" + good:                   "line 2: config_info is changed within another statement",
+		"CREATE TABLE config_info (a int)\n" + good:                 "line 2: config_info is changed within another statement",
+		good + "/*!40000 REPLACE INTO config_info VALUES (1) */;":   "line 2: config_info is changed within another statement",
+		good + "DELETE c FROM config_info c;":                       "line 2: config_info is changed within another statement",
+		good + "DROP DATABASE nacos;":                               "line 2: this is not valid SQL, or not a form",
 		good + "INSERT INTO config_info SELECT * FROM other;":       "line 2: this is not valid SQL, or not a form",
 		good + "DELETE FROM config_info WHERE data_id='a' OR id=2;": "line 2: this is not valid SQL, or not a form",
 		good + "DELETE FROM config_info WHERE id = 1;":              "line 2: only a database can tell",

@@ -62,7 +62,7 @@ func (b *Bundle) CheckPrune(removed []Name) error {
 	if len(b.Guesses) > 0 {
 		fix := "Apply the unpacked directory that has the groups, or a zip with .metadata.yml"
 		if b.Dump {
-			fix = "Delete the obsolete rows from the dump"
+			fix = "Apply a complete dump with one row for each configuration"
 		}
 		return fmt.Errorf("prune would remove %s on a guess: %s. %s", first, b.Guesses[0], fix)
 	}

@@ -3,6 +3,7 @@ package bundle
 import (
 	"encoding/hex"
 	"fmt"
+	"regexp"
 	"strings"
 )
 
@@ -43,6 +44,27 @@ func (s *scanner) truncated(line int, what string) {
 	s.fail(ErrUnreadable, line, "the dump ends within the %s that begins here, so it is probably truncated. Copy or dump it again", what)
 }
 
+func (s *scanner) hiddenChange(line int) {
+	s.fail(ErrUnreadable, line, "config_info is changed within another statement or a comment; a semicolon may be missing. %s", dumpAgain)
+}
+
+var (
+	changesConfigTable = regexp.MustCompile(`(?is)\b(insert|replace|update|delete)\b.*\bconfig_info\b`)
+	otherEscapes       = regexp.MustCompile(`(?i)NO_BACKSLASH_ESCAPES|standard_conforming_strings`)
+	setsNames          = regexp.MustCompile(`(?i)\bnames\s+['"]?(\w{1,32})`)
+	readableNames      = regexp.MustCompile(`(?i)^(utf8|binary|ascii|default)`)
+)
+
+// checkSettings fails if the text of a SET statement changes what strings mean.
+func (s *scanner) checkSettings(line int, text string) {
+	if mode := otherEscapes.FindString(text); mode != "" {
+		s.fail(ErrUnreadable, line, "the mode %s is not supported. %s", mode, dumpAgain)
+	}
+	if m := setsNames.FindStringSubmatch(text); m != nil && !readableNames.MatchString(m[1]) {
+		s.fail(ErrEncoding, line, "the dump has the character set %s. Dump it again with --default-character-set=utf8mb4", m[1])
+	}
+}
+
 // is reports whether the current token is a keyword or sign.
 func (s *scanner) is(text string) bool {
 	return (s.kind == word || s.kind == sign) && strings.EqualFold(s.text, text)
@@ -71,7 +93,14 @@ func (s *scanner) skipSpace() {
 				s.truncated(s.lines+1, "comment")
 				return
 			}
+			line := s.lines + 1
 			s.take(len(comment) + len("/**/"))
+			if strings.HasPrefix(comment, "!") || strings.HasPrefix(comment, "M!") { // MySQL runs it
+				s.checkSettings(line, comment)
+				if changesConfigTable.MatchString(comment) {
+					s.hiddenChange(line)
+				}
+			}
 		default:
 			return
 		}

@@ -5,9 +5,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"rollcall/api"
 	"rollcall/internal/bundle"
+	"rollcall/internal/printable"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )
@@ -45,6 +47,8 @@ func (c *Change) Import(ctx context.Context, b *bundle.Bundle, q api.ImportQuery
 		item := reported(&result, k, appconfig.Outcome{Effect: appconfig.EffectSkipped})
 		item.Problem = reason
 		skipped, hasFile[k] = append(skipped, item), true
+		k.Group, k.Name = strings.TrimSpace(k.Group), strings.TrimSpace(k.Name) // the name that was probably meant
+		hasFile[k] = true
 	}
 	for _, n := range b.Skipped {
 		skip(naming.ServiceKey{Namespace: cmp.Or(n.Namespace, q.Namespace), Group: n.Group, Name: n.DataID}, n.Reason)
@@ -62,6 +66,10 @@ func (c *Change) Import(ctx context.Context, b *bundle.Bundle, q api.ImportQuery
 			}
 		}
 		items, hasFile[item.Key] = append(items, item), true
+	}
+	if len(items) == 0 && len(skipped) > 0 {
+		text := "nothing was written: every file is skipped, such as " + printable.Text(skipped[0].DataID) + ": " + skipped[0].Problem
+		return api.Imported{}, &api.Error{Code: api.CodeInvalid, Text: text, Hint: "correct the files"}
 	}
 	if q.Prune {
 		surplus, err := c.surplus(ctx, b, q, hasFile)
