@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,12 +27,12 @@ type configFollower struct {
 	*configImport
 	nextList time.Time
 	noPolls  bool
-	adopted  bool
 }
 
 // follow copies changes until the context ends. It fails if a server keeps refusing the login.
 func (i *configImport) follow(ctx context.Context) error {
 	f := &configFollower{configImport: i, nextList: time.Now().Add(listPause)}
+	i.verbose = true
 	failures, denials := 0, 0
 	for {
 		err := f.round(ctx)
@@ -59,10 +60,13 @@ func (i *configImport) follow(ctx context.Context) error {
 
 // replaceable returns the checksum of the content here that the import may replace; empty: none. base is the
 // last content that both servers had during this run. The history adds what an earlier run has written.
-func (i *configImport) replaceable(ctx context.Context, k naming.ServiceKey, base string) (string, error) {
+func (i *configImport) replaceable(ctx context.Context, k naming.ServiceKey, base string, removal bool) (string, error) {
 	history, err := i.to.ConfigHistory(ctx, k)
 	if e, ok := errors.AsType[*api.Error](err); client.LacksRoute(err) || ok && e.Code != api.CodeUnavailable && e.Code != api.CodeInternal {
 		return base, nil // it is new, or the copy reports the refusal
+	}
+	if removal && slices.ContainsFunc(history, func(s api.ConfigState) bool { return s.Live && s.Release != "" }) {
+		return "", nil // the gray release was started here, and would be removed too
 	}
 	history = slices.DeleteFunc(history, func(s api.ConfigState) bool { return s.Release != "" })
 	switch n := slices.IndexFunc(history, func(s api.ConfigState) bool { return s.Note == i.mark }); {
@@ -78,26 +82,42 @@ func (i *configImport) replaceable(ctx context.Context, k naming.ServiceKey, bas
 	return base, nil
 }
 
-// adopt adds the copies of an earlier run that Nacos no longer lists, so that their removal is copied too.
-func (f *configFollower) adopt(ctx context.Context) error {
-	here, err := f.to.FindConfigs(ctx, api.ConfigsQuery{Namespace: f.namespace, Group: f.group})
+// adopt adds the copies of an earlier run, so that a removal in between is copied too.
+func (i *configImport) adopt(ctx context.Context) error {
+	here, err := i.to.FindConfigs(ctx, api.ConfigsQuery{Namespace: i.namespace, Group: i.group})
 	if e, ok := errors.AsType[*api.Error](err); ok && (e.Code == api.CodeForbidden || e.Code == api.CodeUnauthenticated) || client.LacksRoute(err) {
-		err = nil // the next copy reports a refusal
+		return nil // the next copy reports a refusal
 	}
 	for _, s := range here {
-		k := naming.ServiceKey{Namespace: f.namespace, Group: s.Group, Name: s.DataID}
-		if _, known := f.known[k]; !known && s.Note == f.mark {
-			f.known[k] = imported{sum: s.MD5, base: s.MD5}
+		if s.Note == i.mark {
+			i.known[naming.ServiceKey{Namespace: i.namespace, Group: s.Group, Name: s.DataID}] = imported{sum: s.MD5, base: s.MD5, adopted: true}
 		}
 	}
-	f.adopted = err == nil
 	return err
 }
 
-func (f *configFollower) round(ctx context.Context) error {
-	if !f.adopted {
-		return f.adopt(ctx)
+// addGone adds the known configurations that a list of Nacos lacks, so that their removal is copied. If most are
+// gone at once, Nacos has more likely lost its database, and the import forgets them instead.
+func (i *configImport) addGone(listed map[naming.ServiceKey]string) {
+	gone := slices.DeleteFunc(slices.Collect(maps.Keys(i.known)), func(k naming.ServiceKey) bool {
+		_, found := listed[k]
+		return found
+	})
+	if 2*len(gone) > len(i.known) && (len(gone) > 1 || i.known[gone[0]].adopted) {
+		i.note("the source lacks %d of %d imported configurations, and may have lost its data: the copies stay. "+
+			"If they are obsolete, use rollcall appconfig remove", len(gone), len(i.known))
+		for _, k := range gone {
+			delete(i.known, k)
+		}
+		gone = nil
 	}
+	for _, k := range gone {
+		listed[k] = ""
+	}
+	i.gone = len(gone)
+}
+
+func (f *configFollower) round(ctx context.Context) error {
 	began := time.Now()
 	if !began.Before(f.nextList) {
 		keys, err := f.outdated(ctx)
@@ -108,8 +128,15 @@ func (f *configFollower) round(ctx context.Context) error {
 		f.nextList = time.Now().Add(max(listPause, took, min(listRest*took, longestPause)))
 		return f.copyAll(ctx, keys)
 	}
-	before := f.changes
-	if err := f.copyAll(ctx, f.poll(ctx)); err != nil {
+	before, keys := f.changes, f.poll(ctx)
+	if len(keys) > 1 && 2*len(keys) > len(f.known) { // a list tells whether Nacos has lost them
+		changed, err := f.outdated(ctx)
+		if err != nil {
+			return err
+		}
+		keys = changed
+	}
+	if err := f.copyAll(ctx, keys); err != nil {
 		return err
 	}
 	if f.changes == before { // Nacos answers at once while its cache differs from its database

@@ -63,6 +63,11 @@ can move one by one. What was changed here too stays as it is, and the command n
 			if c.Flags().Changed("group") {
 				i.group, where = t.group, "the group "+t.group+" of "+where
 			}
+			if follow {
+				if err := i.adopt(c.Context()); err != nil {
+					return err
+				}
+			}
 			keys, err := i.outdated(c.Context())
 			if err != nil {
 				return source.explain(err, "may read "+where)
@@ -79,8 +84,9 @@ can move one by one. What was changed here too stays as it is, and the command n
 				}
 				i.note("%s has no configuration in %s yet", args[0], where)
 			}
+			all := len(keys) - i.gone
 			failed := i.copyAll(c.Context(), keys)
-			result := i.result(len(keys))
+			result := i.result(all)
 			if err := errors.Join(failed, t.print(c.OutOrStdout(), result, result.write)); err != nil {
 				return fmt.Errorf("the import is incomplete: %w", err)
 			}
@@ -89,7 +95,7 @@ can move one by one. What was changed here too stays as it is, and the command n
 					return fmt.Errorf("changes are no longer copied: %w", err)
 				}
 			}
-			return i.result(len(keys)).incomplete()
+			return i.result(all).incomplete()
 		},
 	}
 	c.Flags().BoolVar(&follow, "follow", false, "then copy each change, until you stop the command")
@@ -109,8 +115,10 @@ type configImport struct {
 	group     string // empty: all
 	mark      string // the note of the versions that the import writes; a later run recognizes them by it
 	listed    int    // configurations of all groups in the last list
+	gone      int    // known configurations that the last list lacks
 	dryRun    bool
 	follows   bool
+	verbose   bool // it reports each copy, and not only each removal
 	note      func(format string, args ...any)
 
 	releases int // that nameReleases has named
@@ -129,6 +137,8 @@ type imported struct {
 	fault  string // why the content is not here
 	beta   string // the clients of its gray release
 
+	adopted bool // it is the copy of an earlier run, and this one has not read it at Nacos
+
 	retryAt time.Time // after a fault
 }
 
@@ -144,11 +154,7 @@ func (i *configImport) outdated(ctx context.Context) ([]naming.ServiceKey, error
 		return nil, err
 	}
 	i.listed = len(listed)
-	for k := range i.known {
-		if _, ok := listed[k]; !ok {
-			listed[k] = ""
-		}
-	}
+	i.addGone(listed)
 	maps.DeleteFunc(listed, func(k naming.ServiceKey, stamp string) bool {
 		c := i.known[k]
 		if c.fault != "" {
@@ -210,6 +216,9 @@ func (i *configImport) copy(ctx context.Context, k naming.ServiceKey) error {
 		now.fault = "stays as it is: " + err.Error()
 	case errors.Is(err, client.ErrConfigRefused):
 		now.fault = "is " + err.Error()
+	case errors.Is(err, client.ErrNotAllowed) && was.adopted: // a list omits what the user may not read
+		i.note("%s in group %s stays as it is: %v", k.Name, k.Group, err)
+		now = imported{}
 	case err != nil:
 		return err
 	}
@@ -246,7 +255,7 @@ func (i *configImport) transfer(ctx context.Context, k naming.ServiceKey, was im
 	case from.Content == "" && base == "": // the import removes only its own copies
 		return now, nil
 	case i.follows:
-		if base, err = i.replaceable(ctx, k, base); err != nil {
+		if base, err = i.replaceable(ctx, k, base, from.Content == ""); err != nil {
 			return now, err
 		}
 	}
@@ -262,6 +271,11 @@ func (i *configImport) transfer(ctx context.Context, k naming.ServiceKey, was im
 	changed, err := write(ctx, k, from, base)
 	if err == nil {
 		now.base, now.copied = now.sum, now.copied || changed
+		if changed && from.Content == "" {
+			i.note("removed %s", configText(k))
+		} else if changed && i.verbose {
+			i.note("copied %s", configText(k))
+		}
 	}
 	return now, err
 }

@@ -89,7 +89,7 @@ func (l *configList) fetch(c *cobra.Command, q api.ConfigsQuery) ([]api.ConfigSt
 
 func (l *configList) table(w io.Writer, all []api.ConfigState) {
 	row := func(namespace, dataID, group, kind, bytes, at, by, number, state, app, tags, description string) {
-		if l.allNamespaces {
+		if l.allNamespaces || l.tool.namespace == api.AllNamespaces {
 			printf(w, "%s\t", namespace)
 		}
 		printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s", dataID, group, kind, bytes, at, by, number, state)

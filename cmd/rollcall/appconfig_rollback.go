@@ -72,6 +72,9 @@ func (r *configRollback) run(c *cobra.Command, cl *client.Admin, k naming.Servic
 	if err := r.report(c, "rolled back", k, result); err != nil {
 		return err
 	}
+	if live.Number != r.to && live.MD5 != "" && versionIn(history, r.to).MD5 == live.MD5 {
+		printf(c.ErrOrStderr(), "warning: the content stays the same, because version %d has it too: %s\n", r.to, see)
+	}
 	return r.wait.end(c, cl, result)
 }
 

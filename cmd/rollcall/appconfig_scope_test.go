@@ -133,6 +133,9 @@ func TestAppConfig_Rollback(t *testing.T) {
 	defer racing.Close()
 	executeLine(t, "appconfig rollback a --server "+racing.URL, 1, "it has version 12")
 	require.Equal(t, "theirs", piped(t, "appconfig", "get", "a").out)
+	requireSet(t, "v1", "same")
+	executeLine(t, "appconfig set same --keep-content --description d", 0, "")
+	require.Contains(t, piped(t, "appconfig", "rollback", "same").errs, "the content stays the same")
 }
 
 func TestConfigImport_Follow_CatchesUpOnlyWithItsOwnCopies(t *testing.T) {
@@ -169,5 +172,35 @@ func TestConfigImport_Follow_CatchesUpOnlyWithItsOwnCopies(t *testing.T) {
 	for id, want := range map[string]string{"edited": "ours", "edited-and-gone": "ours", "described": "1", "deleted": "", "foreign": "1"} {
 		got, _ := to.Config(ctx, shopConfig(id))
 		require.Equal(t, want, got, "%s: %s", id, r)
+	}
+}
+
+func TestConfigImport_Follow_SourceThatLostEverything_RemovesNothing(t *testing.T) {
+	t.Parallel()
+	for _, restart := range []bool{false, true} {
+		to := startImportTarget(t)
+		m := &mockNacos{configs: map[string]string{"a": "1", "b": "1"}}
+		args := to.configArgs(m.start(t), "--follow")
+		r := startImport(t, "secret", args...)
+		to.await(t, r, "a", "1")
+		to.await(t, r, "b", "1")
+		if restart {
+			r.stop()
+			<-r.ended
+		}
+		m.with(func() { m.configs = map[string]string{"other": "1"} })
+		if restart {
+			r = startImport(t, "secret", args...)
+		}
+		to.await(t, r, "other", "1")
+		m.with(func() { m.configs = map[string]string{} })
+		to.await(t, r, "other", "")
+		to.await(t, r, "a", "1")
+		m.with(func() { m.configs = map[string]string{"a": "2", "b": "2"} })
+		to.await(t, r, "a", "2")
+		r.stop()
+		<-r.ended
+		require.Contains(t, r.String(), "may have lost its data")
+		require.Contains(t, r.String(), "removed other in group DEFAULT_GROUP of namespace shop")
 	}
 }
