@@ -1,0 +1,70 @@
+package access
+
+import (
+	"errors"
+
+	"rollcall/naming"
+)
+
+// Attempt is a request for which the caller has no permission.
+type Attempt struct {
+	Permission  Permission
+	Service     naming.ServiceKey // zero: it is about none
+	From, Agent string            // address and program of the caller
+	Request     string            // such as the method and the path
+	Parameters  any               // without passwords and contents
+}
+
+// about names the service; empty: there is none.
+func (a Attempt) about() string {
+	if a.Service.Name == "" {
+		return ""
+	}
+	return naming.Clip(a.Service.String())
+}
+
+// Refuse notes a refused request and returns the error for the caller. It is nil if this node only
+// observes: then the request must be served.
+func (g *Guard) Refuse(c *Caller, a Attempt) error {
+	why := c.rights().why
+	reason := "no permission"
+	if !why.Known {
+		reason = "no login"
+		if why != errLogin && why != errNoUsers && why != errLocal && why != errProxied {
+			reason = "invalid login"
+		}
+	}
+	g.denied.WithLabelValues(reason).Inc()
+	g.report.add(c.Name, reason, a)
+	if g.cfg.Observe {
+		return nil
+	}
+	g.refusals.Add(reason, a.From)
+	g.audit(string(a.Permission), c.Name, a.From, a.about(), why, "route", clipAudited(a.Request), "parameters", a.Parameters)
+	return why
+}
+
+// Knows reports whether a caller has any permission. Such callers may see more than strangers.
+func (g *Guard) Knows(c *Caller) bool {
+	return g.cfg.Observe || c.May(LoggedIn, naming.ServiceKey{})
+}
+
+// Observes reports whether the guard only records refusals, and serves every request.
+func (g *Guard) Observes() bool { return g.cfg.Observe }
+
+// Secured reports whether clients are expected to log in.
+func (g *Guard) Secured() bool {
+	closed := g.cfg.Anonymous == AnonymousNone || g.cfg.Anonymous == AnonymousRead
+	return !g.cfg.Observe && (closed || len(g.records(collectionUsers)) > 0)
+}
+
+// Visible returns which services a list may show to a caller; nil: all.
+func (g *Guard) Visible(c *Caller) func(naming.ServiceKey) bool {
+	if g.cfg.Observe || c.May(ReadService, naming.ServiceKey{Namespace: "*", Group: "*", Name: "*"}) {
+		return nil
+	}
+	return func(k naming.ServiceKey) bool { return c.May(ReadService, k) }
+}
+
+// Refused returns the reason for a refusal, if err is one.
+func Refused(err error) (*RefusedError, bool) { return errors.AsType[*RefusedError](err) }
