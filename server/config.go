@@ -59,7 +59,7 @@ type Config struct {
 	SecretFile      string `koanf:"secret-file" kind:"path" doc:"file with the secret of the cluster, equal on all nodes; made by rollcall secret new. Of several lines the first is used and all are accepted; the file is read again when it changes"`
 	InsecurePeers   bool   `koanf:"insecure-peers" doc:"run a cluster without a secret: any host that can connect to the ports between nodes can read, change and delete all data"`
 
-	Auth          string        `koanf:"auth" words:"enforce observe" doc:"enforce, or observe: serve every request, and report those without a login or permission"`
+	Auth          string        `koanf:"auth" words:"enforce observe-clients observe" doc:"enforce; observe-clients: serve the calls of clients, and report those without credentials or permission; observe: the same for every request, also for administration"`
 	Anonymous     string        `koanf:"anonymous" words:"auto none read write" doc:"what callers without a login may do with services and configurations of applications: none, read or write; auto: write until the first user exists, then none"`
 	AnonymousFrom string        `koanf:"anonymous-from" kind:"list" doc:"addresses of callers that anonymous applies to, separated by commas"`
 	TokenTTL      time.Duration `koanf:"token-ttl" doc:"lifetime of the token that a client gets for its login; clients renew it"`
@@ -125,6 +125,8 @@ type Config struct {
 const (
 	authEnforce = "enforce"
 	authObserve = "observe"
+
+	authObserveClients = "observe-clients"
 )
 
 // minTokenTTL is the shortest lifetime of a token that all clients can renew (protocol/security.md 1).
@@ -314,8 +316,8 @@ func (c Config) Validate() error {
 			bad("%s is %v: it must be at least 1ms, because clients get it in milliseconds", d.name, d.d)
 		}
 	}
-	if c.Auth != authEnforce && c.Auth != authObserve {
-		bad("auth is %q: it must be enforce or observe", c.Auth)
+	if c.Auth != authEnforce && c.Auth != authObserve && c.Auth != authObserveClients {
+		bad("auth is %q: it must be enforce, observe-clients or observe", c.Auth)
 	}
 	if !slices.Contains([]string{access.AnonymousAuto, access.AnonymousNone, access.AnonymousRead, access.AnonymousWrite}, c.Anonymous) {
 		bad("anonymous is %q: it must be auto, none, read or write", c.Anonymous)

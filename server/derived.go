@@ -109,7 +109,8 @@ func (c Config) bootFile() string { return filepath.Join(c.DataDir, "boot") }
 func (c Config) access(operatorToken string, audit io.Writer, notes func(consistency.Author, consistency.Note)) access.Config {
 	from, _ := access.ParsePrefixes(c.AnonymousFrom) // Validate has read it
 	out := access.Config{
-		Observe: c.Auth == authObserve, Anonymous: c.Anonymous, AnonymousFrom: from, TokenTTL: c.TokenTTL, OperatorToken: operatorToken,
+		Observe: c.Auth == authObserve, ObserveClients: c.Auth == authObserveClients,
+		Anonymous: c.Anonymous, AnonymousFrom: from, TokenTTL: c.TokenTTL, OperatorToken: operatorToken,
 	}
 	out.Notes = notes
 	if audit != nil {

@@ -20,6 +20,8 @@ type Caller struct {
 	changes *atomic.Uint64
 	find    func() rights // reads the present rights
 	known   atomic.Pointer[rights]
+
+	observed bool // it makes the call of a client, whose refusal is only reported; see [Guard.asClient]
 }
 
 func (c *Caller) expired() bool { return !c.expires.IsZero() && time.Now().After(c.expires) }

@@ -37,6 +37,8 @@ type Config struct {
 	Audit         *slog.Logger   // gets logins, refusals, and what operators do; nil: none
 	// Notes adds a line to the replicated audit; nil: there is none.
 	Notes func(consistency.Author, consistency.Note)
+	// ObserveClients is Observe for the calls of clients only; see [Request.Client].
+	ObserveClients bool
 }
 
 // ParsePrefixes reads address ranges that are separated by commas.
