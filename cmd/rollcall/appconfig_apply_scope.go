@@ -23,6 +23,8 @@ func (a *configApply) emptyScope() string {
 		return set && strings.TrimSpace(value) == ""
 	}
 	switch {
+	case !a.given("server") && !a.given("context") && !a.given("data-dir") && isEmpty("ROLLCALL_SERVER"):
+		return "ROLLCALL_SERVER"
 	case a.given("namespace"):
 	case isEmpty("ROLLCALL_NAMESPACE"):
 		return "ROLLCALL_NAMESPACE"
@@ -50,6 +52,9 @@ func (a *configApply) checkDumpNamespaces() error {
 // checkGroupDirectory refuses to prune a whole namespace by a directory that seems to be one of its groups.
 func (a *configApply) checkGroupDirectory() error {
 	path, err := filepath.Abs(a.source)
+	if err == nil {
+		path, err = filepath.EvalSymlinks(path)
+	}
 	if err != nil {
 		return err
 	}

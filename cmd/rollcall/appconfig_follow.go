@@ -104,8 +104,8 @@ func (i *configImport) addGone(listed map[naming.ServiceKey]string) {
 		return found
 	})
 	if 2*len(gone) > len(i.known) && (len(gone) > 1 || i.known[gone[0]].adopted) {
-		i.note("the source lacks %d of %d imported configurations, and may have lost its data: the copies stay. "+
-			"If they are obsolete, use rollcall appconfig remove", len(gone), len(i.known))
+		i.note("the source lacks %d of %d imported configurations, and may have lost its data: the copies stay during this run. "+
+			"Restore the source, or remove them here with rollcall appconfig remove", len(gone), len(i.known))
 		for _, k := range gone {
 			delete(i.known, k)
 		}

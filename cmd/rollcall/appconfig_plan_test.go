@@ -97,6 +97,8 @@ func TestAppConfigApply_Plan(t *testing.T) {
 		t.Setenv("ROLLCALL_NAMESPACE", "")
 		require.ErrorContains(t, appconfigExits(t, 1, "apply", dir, "--prune", "--yes").err, "ROLLCALL_NAMESPACE is empty")
 		appconfigExits(t, 0, "apply", dir, "--prune", "--yes", "-n", "named")
+		t.Setenv("ROLLCALL_SERVER", "")
+		require.ErrorContains(t, appconfigExits(t, 1, "apply", dir, "--prune", "--dry-run", "-n", "named").err, "ROLLCALL_SERVER is empty")
 	})
 	t.Run("the directory of a group is not the namespace", func(t *testing.T) {
 		dir := configFolder(t, "SHOP/a", "1", "DEFAULT_GROUP/b", "1")
@@ -106,13 +108,16 @@ func TestAppConfigApply_Plan(t *testing.T) {
 			require.ErrorContains(t, appconfigExits(t, 1, args...).err, "--group "+group)
 			appconfigExits(t, 0, append(args, "--group", group)...)
 		}
+		link := filepath.Join(t.TempDir(), "current")
+		require.NoError(t, os.Symlink(filepath.Join(dir, "SHOP"), link))
+		appconfigExits(t, 1, "apply", link, "-n", "part", "--prune", "--yes")
 		appconfigExits(t, 0, "diff", dir, "-n", "part", "--prune")
 	})
 	t.Run("skipped files alone remove nothing", func(t *testing.T) {
 		appconfigExits(t, 0, "apply", "-n", "bad", configFolder(t, "G/a", "1", "G/b", "1"))
 		args := []string{"apply", "-n", "bad", "--prune", "--yes", "--skip-invalid"}
 		require.ErrorContains(t, appconfigExits(t, 1, append(args, configFolder(t, "G/a", " "))...).err, "every file is skipped")
-		appconfigExits(t, 0, append(args, configFolder(t, "G/a", "1", "G/b ", "1"))...)
+		appconfigExits(t, 0, append(args, configFolder(t, "G/a", "1", "G/b \u200b", "1"))...)
 		require.Equal(t, "a\nb\n", stored("bad"))
 	})
 	t.Run("an empty parameter switches off no safeguard", func(t *testing.T) {

@@ -63,7 +63,7 @@ func readDump(raw []byte, o Options) (*Bundle, error) {
 	}
 	b := &Bundle{Dump: true}
 	c := collector{Bundle: b, skip: o.SkipInvalid}
-	if strings.Contains("\n"+text, "\n-- WHERE: ") {
+	if mysqldumpHeader.Match(raw[:min(len(raw), 1<<10)]) && strings.Contains(text, "\n-- WHERE: ") {
 		b.Guesses = append(b.Guesses, "the dump was made with --where, so it may lack configurations")
 	}
 	var stale []string

@@ -104,7 +104,7 @@ func (s *script) skipStatement() {
 // hide the next one. writes says that the statement itself can change any table that it names.
 func (s *script) skipOther(writes bool) {
 	for ; s.kind != endOfDump && !s.is(";"); s.next() {
-		writes = writes || s.is("insert") || s.is("replace") || s.is("update") || s.is("delete")
+		writes = writes || s.is("insert") || s.is("replace") || s.is("update") || s.is("delete") || s.is("truncate") || s.is("drop")
 		if writes && s.kind != literal && strings.EqualFold(s.text, configTable) {
 			s.hiddenChange(s.line)
 		}
@@ -149,8 +149,13 @@ func (s *script) statement() {
 	case "set":
 		rest := s.rest
 		s.skipOther(false)
-		s.checkSettings(s.start, rest[:len(rest)-len(s.rest)])
-	case "alter", "analyze", "change", "flush", "grant", "optimize", "revoke", "select", "show":
+		s.checkSettings(s.start, "SET "+rest[:len(rest)-len(s.rest)])
+	case "grant", "revoke":
+		for s.kind != endOfDump && !s.is(";") && !s.is("on") { // the privileges are named like statements
+			s.next()
+		}
+		s.skipOther(false)
+	case "alter", "analyze", "change", "flush", "optimize", "select", "show":
 		s.skipOther(false)
 	}
 }
@@ -167,13 +172,18 @@ func (s *script) name() string {
 
 // table reads the name of a table, and reports whether it is config_info.
 func (s *script) table() bool {
+	quoted := s.kind == literal
 	database, table := s.database, s.name()
 	if s.is(".") {
 		s.next()
+		quoted = s.kind == literal
 		database, table = table, s.name()
 	}
 	if table != configTable {
 		return false
+	}
+	if quoted { // other databases have other escapes
+		s.fail(ErrUnreadable, s.start, "config_info is in double quotes, so the dump is not for MySQL. Use rollcall appconfig import instead")
 	}
 	if len(s.byKey) > 0 && database != s.owner && database != "" && s.owner != "" {
 		s.fail(ErrDuplicate, s.start, "the databases %.64q and %.64q both have config_info. Dump only one of them", s.owner, database)

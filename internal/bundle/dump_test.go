@@ -96,6 +96,7 @@ func TestRead_Dump_Statements(t *testing.T) {
 		"TRUNCATE TABLE config_info; INSERT" + columns:           "a=3",
 		"DROP TABLE IF EXISTS x, config_info; INSERT" + columns:  "a=3",
 		"DELETE FROM config_info WHERE id = 1; INSERT" + columns: "b=2 a=3",
+		"GRANT INSERT, DELETE ON db.config_info TO u;":           "a=1 b=2",
 		"UPDATE users SET a = a + 1 WHERE b LIKE 'c';":           "a=1 b=2",
 		"UPDATE config_info SET content = '9';":                  "a=9 b=9",
 
@@ -132,7 +133,7 @@ func TestRead_Dump_BothSpellingsOfPublic(t *testing.T) {
 
 func TestRead_Dump_OfSomeRows_IsNoReasonToPrune(t *testing.T) {
 	t.Parallel()
-	b, err := readDump("-- WHERE:  group_id='G'\n" + insert + "('a','G','1');")
+	b, err := readDump("-- MySQL dump 10\n-- WHERE:  group_id='G'\n" + insert + "('a','G','1');\n-- Dump completed\n")
 	require.NoError(t, err)
 	require.ErrorContains(t, b.CheckPrune([]bundle.Name{{Group: "H", DataID: "b"}}), "--where")
 }
@@ -171,6 +172,10 @@ func TestRead_Dump_Faults(t *testing.T) {
 		good + "/*!40000 REPLACE INTO config_info VALUES (1) */;":   "line 2: config_info is changed within another statement",
 		good + "DELETE c FROM config_info c;":                       "line 2: config_info is changed within another statement",
 		good + "DROP DATABASE nacos;":                               "line 2: this is not valid SQL, or not a form",
+		"SET CHARACTER SET gbk;" + good:                             "line 1: the dump has the character set gbk",
+		good + "/*!50000 TRUNCATE config_info */;":                  "line 2: config_info is changed within another statement",
+		good + "SELECT 1 TRUNCATE config_info;":                     "line 2: config_info is changed within another statement",
+		`INSERT INTO "public"."config_info" VALUES (1);`:            "not for MySQL",
 		good + "INSERT INTO config_info SELECT * FROM other;":       "line 2: this is not valid SQL, or not a form",
 		good + "DELETE FROM config_info WHERE data_id='a' OR id=2;": "line 2: this is not valid SQL, or not a form",
 		good + "DELETE FROM config_info WHERE id = 1;":              "line 2: only a database can tell",

@@ -49,9 +49,9 @@ func (s *scanner) hiddenChange(line int) {
 }
 
 var (
-	changesConfigTable = regexp.MustCompile(`(?is)\b(insert|replace|update|delete)\b.*\bconfig_info\b`)
+	changesConfigTable = regexp.MustCompile(`(?is)\b(insert|replace|update|delete|truncate|drop)\b.*\bconfig_info\b`)
 	otherEscapes       = regexp.MustCompile(`(?i)NO_BACKSLASH_ESCAPES|standard_conforming_strings`)
-	setsNames          = regexp.MustCompile(`(?i)\bnames\s+['"]?(\w{1,32})`)
+	setsNames          = regexp.MustCompile(`(?i)\b(?:names|set\s+character\s+set|set\s+charset)\s+['"]?(\w{1,32})`)
 	readableNames      = regexp.MustCompile(`(?i)^(utf8|binary|ascii|default)`)
 )
 

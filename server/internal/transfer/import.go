@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"rollcall/api"
 	"rollcall/internal/bundle"
@@ -47,7 +48,7 @@ func (c *Change) Import(ctx context.Context, b *bundle.Bundle, q api.ImportQuery
 		item := reported(&result, k, appconfig.Outcome{Effect: appconfig.EffectSkipped})
 		item.Problem = reason
 		skipped, hasFile[k] = append(skipped, item), true
-		k.Group, k.Name = strings.TrimSpace(k.Group), strings.TrimSpace(k.Name) // the name that was probably meant
+		k.Group, k.Name = strings.Map(visible, k.Group), strings.Map(visible, k.Name) // the name that was probably meant
 		hasFile[k] = true
 	}
 	for _, n := range b.Skipped {
@@ -83,6 +84,14 @@ func (c *Change) Import(ctx context.Context, b *bundle.Bundle, q api.ImportQuery
 		result.Items = append(result.Items, skipped...)
 	}
 	return result, err
+}
+
+// visible is a mapping that drops spaces and invisible characters.
+func visible(r rune) rune {
+	if unicode.IsSpace(r) || !unicode.IsPrint(r) {
+		return -1
+	}
+	return r
 }
 
 // surplus returns the configurations of the namespace, or of the group, that have no file.
