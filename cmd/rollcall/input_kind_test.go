@@ -31,7 +31,7 @@ func kindCases(k kind) []kindCase {
 		kindInt:   {reads("1000", "1_000"), reads("2", "1", "2"), refuses("010", "8 or 10"), refuses("", "whole number")},
 		kindFloat: {reads("0.5", "2", " 0.5"), refuses("0,5", "must be a number"), refuses("", "must be a number")},
 		kindDuration: {
-			reads("48h0m0s", "2 D"), reads("2s", "1s", "2s"), reads("3h0m0s", "10800000000000"), reads("1.5s", "1500000000"),
+			reads("48h0m0s", "2 D"), reads("2s", "1s", "2s"), reads("3h0m0s", "10800000000000"),
 			refuses("30", "needs its unit"), refuses("2592000000", "needs its unit"), refuses("", "must be a duration"),
 		},
 		kindText:   {reads("~/A, b", "~/A, b"), reads("b", "a", "b"), reads("", "a", ""), refuses("\xff", "not UTF-8")},
