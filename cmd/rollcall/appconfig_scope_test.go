@@ -186,7 +186,7 @@ func TestConfigImport_Follow_SourceThatLostEverything_RemovesNothing(t *testing.
 		to.await(t, r, "b", "1")
 		if restart {
 			r.stop()
-			<-r.ended
+			require.NoError(t, <-r.ended)
 		}
 		m.with(func() { m.configs = map[string]string{"other": "1"} })
 		if restart {
@@ -199,7 +199,7 @@ func TestConfigImport_Follow_SourceThatLostEverything_RemovesNothing(t *testing.
 		m.with(func() { m.configs = map[string]string{"a": "2", "b": "2"} })
 		to.await(t, r, "a", "2")
 		r.stop()
-		<-r.ended
+		require.NoError(t, <-r.ended)
 		require.Contains(t, r.String(), "may have lost its data")
 		require.Contains(t, r.String(), "removed other in group DEFAULT_GROUP of namespace shop")
 	}

@@ -119,8 +119,10 @@ func listKnown(what string, names []string) string {
 	return "the " + what + " are " + strings.Join(names, ", ")
 }
 
-// safeguards are the parameters that limit a change. An empty one probably comes from an unset variable.
-var safeguards = []string{"configs", "dryRun", "ifNumber", "maxRemoved", "plan"}
+// isSafeguard reports whether a parameter limits a change. An empty one probably comes from an unset variable.
+func isSafeguard(name string) bool {
+	return slices.Contains([]string{"configs", "dryRun", "ifNumber", "maxRemoved", "plan"}, name)
+}
 
 // readQuery sets the fields of a struct, which are the parameters in their order. An empty value counts
 // as none, unless that would widen a change.
@@ -142,7 +144,7 @@ func (q *request) readQuery(parameters []web.Parameter, into reflect.Value) erro
 			return invalid("send it once; "+known, "parameter %s is repeated", name)
 		case !utf8.ValidString(values.Get(name)):
 			return invalid("convert it to UTF-8", "parameter %s is not valid UTF-8", name)
-		case values.Get(name) == "" && q.Method != http.MethodGet && slices.Contains(safeguards, name):
+		case values.Get(name) == "" && q.Method != http.MethodGet && isSafeguard(name):
 			return invalid("give it a value, or leave it out", "nothing was changed: parameter %s is empty", name)
 		}
 		q.Params[name] = values.Get(name)
