@@ -18,5 +18,5 @@ func (n *Node) newOverview(nodes overview.Nodes, checker *checks.Checker, questi
 ) *overview.Reporter {
 	outages := outage.New(filepath.Join(n.cfg.DataDir, "called-services"), n.router, engine, questions, n.log, metrics)
 	n.add("outages", outages.Start, outages.Close)
-	return overview.New(n.registry, n.configs, nodes, checker, n.dnsTroubles, outages, n.guard.Observes(), questions)
+	return overview.New(n.registry, n.configs, nodes, checker, n.dnsTroubles, outages, n.cfg.Auth, questions)
 }

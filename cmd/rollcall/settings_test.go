@@ -133,7 +133,7 @@ func TestSettings_RefusalQuotesWhatWasWritten(t *testing.T) {
 		{"grace", "never", "it must be a duration"},
 		{"keep-overrides", "ture", "true or false"},
 		{"tls", "false", "optional, require or off"},
-		{"auth", "Enforc", "enforce or observe"},
+		{"auth", "Enforc", "enforce, observe-clients or observe"},
 		{"log-level", "Loud", "debug, info"},
 		{"join", "127.0.0.1:port", "gossip port"},
 		{"pprof", "127.0.0.1:70000", "host:port"},

@@ -254,7 +254,8 @@ when their token would have ended.`,
 	report := &cobra.Command{
 		Use: "report", Short: "List callers without a login or permission, on all nodes", Args: cobra.NoArgs,
 		Long: `List the callers that the nodes have refused since their start, because they had no login or no
-permission. Nodes with --auth observe have served them: when the list stays empty, enforce can be set.`,
+permission. Nodes with --auth observe-clients have served the clients among them, and nodes with
+--auth observe all. When the list stays empty, set enforce.`,
 		RunE: func(c *cobra.Command, _ []string) error { return t.report(c) },
 	}
 	t.yesFlag(rotate)

@@ -36,7 +36,7 @@ func (g *Guard) Refuse(c *Caller, a Attempt) error {
 	}
 	g.denied.WithLabelValues(reason).Inc()
 	g.report.add(c.Name, reason, a)
-	if g.cfg.Observe {
+	if g.observes(c, a.Permission) {
 		return nil
 	}
 	g.refusals.Add(reason, a.From)
@@ -44,13 +44,34 @@ func (g *Guard) Refuse(c *Caller, a Attempt) error {
 	return why
 }
 
+// asClient returns the caller for the call of a client.
+func (g *Guard) asClient(c *Caller) *Caller {
+	if !g.cfg.ObserveClients {
+		return c
+	}
+	return &Caller{Name: c.Name, expires: c.expires, changes: c.changes, find: func() rights { return *c.rights() }, observed: true}
+}
+
+// observes reports whether the lack of a permission is only reported.
+func (g *Guard) observes(c *Caller, p Permission) bool {
+	switch p {
+	case LoggedIn, ReadService, WriteService, Publish, ReadConfig, WriteConfig:
+		return g.cfg.Observe || c.observed
+	default:
+		return g.cfg.Observe
+	}
+}
+
 // Knows reports whether a caller has any permission. Such callers may see more than strangers.
 func (g *Guard) Knows(c *Caller) bool {
-	return g.cfg.Observe || c.May(LoggedIn, naming.ServiceKey{})
+	return g.observes(c, LoggedIn) || c.May(LoggedIn, naming.ServiceKey{})
 }
 
 // Observes reports whether the guard only records refusals, and serves every request.
 func (g *Guard) Observes() bool { return g.cfg.Observe }
+
+// ObservesClients reports whether the guard serves every call of a client.
+func (g *Guard) ObservesClients() bool { return g.cfg.Observe || g.cfg.ObserveClients }
 
 // Secured reports whether clients are expected to log in.
 func (g *Guard) Secured() bool {
@@ -60,7 +81,7 @@ func (g *Guard) Secured() bool {
 
 // Visible returns which services a list may show to a caller; nil: all.
 func (g *Guard) Visible(c *Caller) func(naming.ServiceKey) bool {
-	if g.cfg.Observe || c.May(ReadService, naming.ServiceKey{Namespace: "*", Group: "*", Name: "*"}) {
+	if g.observes(c, ReadService) || c.May(ReadService, naming.ServiceKey{Namespace: "*", Group: "*", Name: "*"}) {
 		return nil
 	}
 	return func(k naming.ServiceKey) bool { return c.May(ReadService, k) }

@@ -36,6 +36,9 @@ type Request struct {
 	WithoutLists bool
 	// Describe is called only for refusals and for the audit log.
 	Describe func() Description
+	// Client marks a call that applications make. [Config.ObserveClients] serves it to everybody, as far as
+	// it concerns services and configurations.
+	Client bool
 }
 
 // Description is a request as logs and reports show it.
@@ -72,7 +75,7 @@ func starting(reason error) error {
 // Knows reports whether credentials have any permission. A front end asks before it reads a large
 // request.
 func (g *Gate[B]) Knows(ctx context.Context, c Credentials) bool {
-	return g.guard.Knows(g.guard.identify(ctx, c))
+	return g.guard.Knows(g.guard.asClient(g.guard.identify(ctx, c)))
 }
 
 // Serve calls the handler if the node is ready and the caller has the permission for at least one
@@ -140,6 +143,9 @@ type Pass[B any] struct {
 func (p *Pass[B]) Caller() *Caller {
 	if p.caller == nil {
 		p.caller = p.guard.identify(p.ctx, p.request.Credentials)
+		if p.request.Client {
+			p.caller = p.guard.asClient(p.caller)
+		}
 	}
 	return p.caller
 }
@@ -163,7 +169,7 @@ func (p *Pass[B]) Allow(k naming.ServiceKey) error { return p.Require(p.request.
 
 // Require is Allow for a further permission.
 func (p *Pass[B]) Require(permission Permission, k naming.ServiceKey) error {
-	if p.observed || p.Caller().May(permission, k) {
+	if p.observed && p.guard.observes(p.Caller(), permission) || p.Caller().May(permission, k) {
 		return nil
 	}
 	d := p.request.Describe()

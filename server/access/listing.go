@@ -8,7 +8,7 @@ import (
 
 // ListsConfig reports whether a list may show a configuration to a caller.
 func (g *Guard) ListsConfig(c *Caller, k naming.ServiceKey) bool {
-	return g.cfg.Observe || c.May(ReadConfig, k)
+	return g.observes(c, ReadConfig) || c.May(ReadConfig, k)
 }
 
 // ListedConfigs returns [Guard.ListsConfig] as a filter for a namespace, or for all if that is empty. It is

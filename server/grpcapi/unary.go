@@ -129,7 +129,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 func (s *Server) answer(ctx context.Context, c *call) (answer *wire.Payload) {
 	asked := access.Request{
 		Permission: c.permission, Credentials: loginOf(c.payload, c.from, c.via),
-		WithoutLists: c.payload.Type == wire.TypeSubscribeService, Describe: c.describe,
+		WithoutLists: c.payload.Type == wire.TypeSubscribeService, Describe: c.describe, Client: true,
 	}
 	if c.permission == access.WriteConfig || c.payload.Type == wire.TypePersistentInstance { // only these are audited
 		asked.Credentials.Agent = c.agent()

@@ -27,9 +27,9 @@ func addUser(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c := q.Backend.Registry.Counts(); !force && !q.Backend.Accounts.Observes() && q.Backend.Accounts.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
+	if c := q.Backend.Registry.Counts(); !force && !q.Backend.Accounts.ObservesClients() && q.Backend.Accounts.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
 		return answer{http.StatusConflict, web.PlainText, []byte("clients without a login use this server, and will be refused from the first user on: " +
-			"repeat the command with --force (the call with force=true), or start the server with --anonymous write until they have a login\n")}, nil
+			"repeat the command with --force (the call with force=true), or start the server with --auth observe-clients until they have a login\n")}, nil
 	}
 	roles := slices.DeleteFunc(strings.Split(q.Text("roles", ""), ","), func(role string) bool { return role == "" })
 	if hash := q.Text("hash", ""); hash != "" {

@@ -52,21 +52,31 @@ func markUnreachable(nodes []api.NodeState, shares []fanout.Answer[share]) {
 
 // addNotices adds the notices to an overview, and to its summary.
 func addNotices(o *api.Overview, shares []fanout.Answer[share]) {
-	var observing []string
-	for _, s := range shares {
-		if s.Value.Observes {
-			observing = append(observing, s.Node)
+	var texts []string
+	for _, mode := range [][2]string{
+		{"observe", "every request is served without a permission check, also those of administrators"},
+		{"observe-clients", "everybody can read and change services and configurations through the calls of clients"},
+	} {
+		var observing []string
+		for _, s := range shares {
+			if s.Value.Auth == mode[0] || s.Value.Observes && mode[0] == "observe" {
+				observing = append(observing, s.Node)
+			}
 		}
+		if len(observing) == 0 {
+			continue
+		}
+		text := "--auth " + mode[0] + " is set on " + strings.Join(observing, ", ")
+		texts = append(texts, text)
+		o.Notices = append(o.Notices, api.Problem{
+			Code: api.ProblemAuthObserve, Severity: api.SeverityNotice, Count: len(observing), Text: text + ": " + mode[1],
+			Remedy: "when `rollcall auth report` shows no new requests, restart these nodes without `--auth " + mode[0] + "`",
+		})
 	}
-	if len(observing) == 0 {
+	if len(texts) == 0 {
 		return
 	}
-	text := "--auth observe is set on " + strings.Join(observing, ", ")
-	o.Notices = append(o.Notices, api.Problem{
-		Code: api.ProblemAuthObserve, Severity: api.SeverityNotice, Count: len(observing),
-		Text:   text + ": every request is served without a permission check, also those of administrators",
-		Remedy: "when `rollcall auth report` shows no new requests, restart these nodes without `--auth observe`",
-	})
+	text := strings.Join(texts, ", and ")
 	if len(o.Problems) == 0 {
 		o.Summary = "There are no problems, but " + text + "."
 	} else {

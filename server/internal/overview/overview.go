@@ -57,16 +57,17 @@ type share struct {
 	Observes      bool     // it runs with --auth observe
 	TracksOutages bool     // false in release 8d5923b
 	Unreached     []string // the nodes that do not answer it
+	Auth          string   // its --auth; empty in release 8d5923b
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
 func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, dns func() dnsapi.Troubles,
-	outages *outage.Tracker, observes bool, questions *fanout.Nodes,
+	outages *outage.Tracker, auth string, questions *fanout.Nodes,
 ) *Reporter {
 	return &Reporter{r, configs, nodes, outages, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
 		return share{
-			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), observes, true,
-			unreached(nodes.Nodes()),
+			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), auth == "observe", true,
+			unreached(nodes.Nodes()), auth,
 		}, nil
 	}), fanout.Register(questions, "switches", func(context.Context, struct{}) (map[string]string, error) {
 		return localSwitches(r), nil
