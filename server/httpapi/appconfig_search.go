@@ -19,14 +19,28 @@ func (q *request) readableConfigs() appconfig.Filter {
 	return appconfig.Filter{Namespace: namespace, Key: q.guard.ListedConfigs(q.pass.Caller(), namespace)}
 }
 
-// searchFilter reads the conditions of a search. Names are patterns if patterns is set, and content is a
-// pattern for the whole content. A condition that is not given costs nothing.
+// checkListedNamespace refuses an invalid namespace, whose list would be empty, unless it is a pattern.
+func (q *request) checkListedNamespace(pattern bool) error {
+	if pattern {
+		return nil
+	}
+	return naming.CheckNamespace(q.configNamespace())
+}
+
+// searchFilter reads the conditions of a search. Names and the namespace are patterns if patterns is set, and
+// content is a pattern for the whole content. A condition that is not given costs nothing.
 func (q *request) searchFilter(patterns bool, content string) appconfig.Filter {
 	fits := func(value, wanted string) bool {
 		return wanted == "" || value == wanted || patterns && naming.Matches(wanted, value)
 	}
 	restricts := func(wanted string) bool { return wanted != "" && (!patterns || strings.Trim(wanted, "*") != "") }
 	f := q.readableConfigs()
+	if readable, namespace := f.Key, f.Namespace; patterns && strings.Contains(namespace, "*") {
+		f.Namespace = ""
+		f.Key = func(k naming.ServiceKey) bool {
+			return fits(k.Namespace, namespace) && (readable == nil || readable(k))
+		}
+	}
 	if readable, id, group := f.Key, q.Word("dataId"), cmp.Or(q.Word("groupName"), q.Word("group")); restricts(id) || restricts(group) {
 		f.Key = func(k naming.ServiceKey) bool {
 			return fits(k.Name, id) && fits(k.Group, group) && (readable == nil || readable(k))
@@ -76,7 +90,7 @@ func (q *request) searchWithContents(contentType string, patterns bool, content 
 	}
 	no, err := q.Integer("pageNo", 0)
 	size, sizeErr := q.Integer("pageSize", 0)
-	if err = cmp.Or(err, sizeErr); err != nil {
+	if err = cmp.Or(err, sizeErr, q.checkListedNamespace(patterns)); err != nil {
 		return nil, q.configFault(err)
 	}
 	if no < 1 || size < 1 {
@@ -109,7 +123,7 @@ func (q *request) searchWithContents(contentType string, patterns bool, content 
 func (s *Server) searchConfigsV3(q *request) (any, error) {
 	search, searchErr := q.Choice("search", "accurate", "blur")
 	no, size, err := q.pageV3()
-	if err = cmp.Or(searchErr, err); err != nil {
+	if err = cmp.Or(searchErr, err, q.checkListedNamespace(search != "accurate")); err != nil {
 		return nil, err
 	}
 	page, count, err := q.configPage(q.searchFilter(search != "accurate", q.Text("configDetail", "")), no, size)
@@ -120,6 +134,9 @@ func (s *Server) searchConfigsV3(q *request) (any, error) {
 
 // configNames writes all configurations of a namespace that the caller may read, without their contents.
 func (s *Server) configNames(q *request) (any, error) {
+	if err := q.checkListedNamespace(false); err != nil {
+		return nil, err
+	}
 	out := q.stream(q.configAnswer(raw(streamed)))
 	for c, err := range q.configs.All(q.Context(), q.readableConfigs(), naming.ServiceKey{}) {
 		if err == nil {

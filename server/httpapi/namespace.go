@@ -2,11 +2,13 @@ package httpapi
 
 import (
 	"errors"
+	"net/http"
 	"slices"
 	"strings"
 
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/appconfig"
 )
 
 // faulty reports whether an error has one of these faults.
@@ -16,7 +18,7 @@ func faulty(err error, faults ...naming.Fault) bool {
 }
 
 // namespaceJSON encodes a namespace. v3 has another id for the default one, and other types.
-func namespaceJSON(n naming.Namespace, configs map[string]int, v3 bool) raw {
+func namespaceJSON(n naming.Namespace, configs int, v3 bool) raw {
 	id, kind := n.ID, 2
 	if v3 {
 		kind = 1
@@ -28,31 +30,66 @@ func namespaceJSON(n naming.Namespace, configs map[string]int, v3 bool) raw {
 		}
 	}
 	const quota = 200 // of configurations, which tools read (http.md 2.9)
-	return object("namespace", id, "namespaceShowName", n.Name, "namespaceDesc", nullable(n.Description), "quota", quota, "configCount", configs[n.ID], "type", kind)
+	return object("namespace", id, "namespaceShowName", n.Name, "namespaceDesc", nullable(n.Description), "quota", quota, "configCount", configs, "type", kind)
 }
 
-// namespaces lists those in which the caller may read something.
-func (s *Server) namespaces(q *request) (any, error) {
-	list, visible := q.registry.Namespaces(), q.pass.Visible()
-	if visible != nil {
-		list = slices.DeleteFunc(list, func(n naming.Namespace) bool { return !visible(naming.ServiceKey{Namespace: n.ID}) })
+// describeNamespace encodes a namespace that has a total of configurations. It counts only those that the
+// caller may read.
+func (q *request) describeNamespace(n naming.Namespace, total int, v3 bool) (raw, error) {
+	readable := q.guard.ListedConfigs(q.pass.Caller(), n.ID)
+	if readable == nil {
+		return namespaceJSON(n, total, v3), nil
 	}
-	configs := q.configs.Counts()
-	return array(list, func(n naming.Namespace) raw { return namespaceJSON(n, configs, q.isV3()) }), nil
+	keys, err := q.configs.Keys(q.Context(), appconfig.Filter{Namespace: n.ID, Key: readable})
+	return namespaceJSON(n, len(keys), v3), err
 }
 
-func (s *Server) namespace(q *request) (any, error) {
-	n, err := s.visibleNamespace(q)
-	return namespaceJSON(n, q.configs.Counts(), q.isV3()), err
+// namespaces lists those in which the caller may read a service or a configuration.
+func (s *Server) namespaces(q *request) (any, error) {
+	var list []raw
+	visible, totals := q.pass.Visible(), q.configs.Counts()
+	for _, n := range q.registry.Namespaces() {
+		if k := (naming.ServiceKey{Namespace: n.ID}); visible != nil && !visible(k) && !q.guard.ListsConfig(q.pass.Caller(), k) {
+			continue
+		}
+		described, err := q.describeNamespace(n, totals[n.ID], q.isV3())
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, described)
+	}
+	return array(list, func(n raw) raw { return n }), nil
 }
 
-// visibleNamespace returns the namespace that a request names.
-func (s *Server) visibleNamespace(q *request) (naming.Namespace, error) {
-	id := q.Text("namespaceId", naming.DefaultNamespace)
-	if err := q.pass.Require(access.ReadService, naming.ServiceKey{Namespace: id}); err != nil {
-		return naming.Namespace{}, err
+func (s *Server) namespace(q *request) (any, error) { return q.namedNamespace(q.isV3()) }
+
+// namedNamespace encodes the namespace in the parameter namespaceId.
+func (q *request) namedNamespace(v3 bool) (raw, error) {
+	n, err := q.readNamespace(q.Text("namespaceId", naming.DefaultNamespace))
+	if err != nil {
+		return nil, err
+	}
+	return q.describeNamespace(n, q.configs.Counts()[n.ID], v3)
+}
+
+// readNamespace returns a namespace in which the caller may read a service or a configuration. It refuses
+// other ids whether or not they exist.
+func (q *request) readNamespace(id string) (naming.Namespace, error) {
+	if k := (naming.ServiceKey{Namespace: id}); !q.pass.Caller().May(access.ReadConfig, k) {
+		if err := q.pass.Require(access.ReadService, k); err != nil {
+			return naming.Namespace{}, err
+		}
 	}
 	return q.registry.Namespace(id)
+}
+
+// hasNamespace reports whether a namespace exists, with the refusals of readNamespace.
+func (q *request) hasNamespace(id string) (bool, error) {
+	_, err := q.readNamespace(id)
+	if faulty(err, naming.FaultNamespaceUnknown) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // namespacesV1 has three results, which parameters select.
@@ -69,21 +106,28 @@ func (s *Server) namespacesV1(q *request) (any, error) {
 		if !ok {
 			return nil, q.lacks("customNamespaceId")
 		}
-		_, err := q.registry.Namespace(id)
-		return err == nil && id != naming.DefaultNamespace, nil
+		exists, err := q.hasNamespace(id)
+		return exists && id != naming.DefaultNamespace, err
 	case q.Word("show") == "all":
 		id, ok := q.params["namespaceId"]
 		if !ok {
 			return nil, q.lacks("namespaceId")
 		}
-		n, err := s.visibleNamespace(q)
-		return namespaceJSON(n, q.configs.Counts(), q.isV3() && id != ""), err // an empty id is answered with one
+		return q.namedNamespace(q.isV3() && id != "") // an empty id is answered with one
+	}
+	var message any // Nacos needs no credentials for the list, so tools expect the status 200
+	if why, refused := access.Refused(q.pass.Require(access.LoggedIn, naming.ServiceKey{})); refused {
+		if why.Busy {
+			return nil, why
+		}
+		message = "The list is empty because credentials are missing or invalid: " + why.Text
 	}
 	all, err := s.namespaces(q)
+	fields := []any{"code", http.StatusOK, "message", message, "data", all}
 	if q.isV3() {
-		return object("code", 200, "message", nil, "data", all, "noRight", false), err
+		fields = append(fields, "noRight", false)
 	}
-	return restResult(all), err
+	return object(fields...), err
 }
 
 // namespaceForm reads a namespace from parameters with these names. An id with blanks is
@@ -146,13 +190,12 @@ func (s *Server) deleteNamespace(q *request) (any, error) {
 }
 
 func (s *Server) countNamespace(q *request) (any, error) {
-	if _, err := q.registry.Namespace(q.Text("namespaceId", "")); err != nil {
-		return 0, nil //nolint:nilerr // that it is unknown is the answer
+	if exists, err := q.hasNamespace(q.Text("namespaceId", "")); !exists {
+		return 0, err
 	}
 	return 1, nil
 }
 
 func (s *Server) namespaceExists(q *request) (any, error) {
-	_, err := q.registry.Namespace(q.Text("customNamespaceId", ""))
-	return err == nil, nil
+	return q.hasNamespace(q.Text("customNamespaceId", ""))
 }
