@@ -1,5 +1,7 @@
 package server_test
 
+import "strings"
+
 func badEndpointsAuth() []badEndpoint {
 	const (
 		v1, v3 = "/nacos/v1/auth/", "/nacos/v3/auth/"
@@ -7,7 +9,7 @@ func badEndpointsAuth() []badEndpoint {
 		rules  = "role! resource! action!"
 		page   = " pageNo!:positiveNo pageSize!:positiveSize"
 	)
-	return []badEndpoint{
+	out := []badEndpoint{
 		{"POST", v1 + "login", badV1, lacksParam, "username=ops&password=x", "username! password!"},
 		{"POST", v1 + "users/login", badV1, lacksParam, "username=ops&password=x", "username! password!"},
 		{"POST", v3 + "user/login", badV2, lacksParam, "username=ops&password=x", "username! password!"},
@@ -40,4 +42,11 @@ func badEndpointsAuth() []badEndpoint {
 		{"GET", v3 + "permission/list", badV2, lacksForm, "pageNo=1&pageSize=10", page + " search role"},
 		{"GET", v3 + "permission", badV2, lacksForm, rule, rules},
 	}
+	for _, e := range out {
+		if strings.HasPrefix(e.path, v3) { // the same handlers without the prefix
+			e.path, e.params = strings.TrimPrefix(e.path, "/nacos"), ""
+			out = append(out, e)
+		}
+	}
+	return out
 }

@@ -25,6 +25,7 @@ func badEndpointsConfig() (out []badEndpoint) {
 		{"POST", "configs", publish},
 		{"DELETE", "configs", badConfig},
 		{"GET", "configs/catalog", badConfig},
+		{"GET", "health", ""},
 		{"GET", "listener", "ip=127.0.0.1"},
 		{"GET", "configs/listener", badConfig},
 		{"POST", "configs/listener", "Listening-Configs=a%02g%02%01"},

@@ -129,7 +129,7 @@ func TestBadInput_HTTP_Lines(t *testing.T) {
 		{"a bad escape in the path", "GET /nacos/v1/ns/instance/list%zz HTTP/1.1\r\nHost: x\r\n", "", 400, ""},
 		{"an unknown path", "GET /nacos/v1/ns/nope HTTP/1.1\r\nHost: x\r\n", "", 404, "No message available"},
 		{"a path in another case", "GET /nacos/v1/NS/instance/list HTTP/1.1\r\nHost: x\r\n", "", 404, "No message available"},
-		{"a slash at the end", "GET /nacos/v1/ns/instance/list/ HTTP/1.1\r\nHost: x\r\n", "", 404, "No message available"},
+		{"two slashes at the end", "GET /nacos/v1/ns/instance/list// HTTP/1.1\r\nHost: x\r\n", "", 404, "No message available"},
 		{"a double slash", "GET /nacos//v1/ns/instance/list HTTP/1.1\r\nHost: x\r\n", "", 404, "No message available"},
 		{"dots in the path", "GET /nacos/v1/ns/service/../instance/list HTTP/1.1\r\nHost: x\r\n", "", 404, "No message available"},
 		{"escaped dots in the path", "GET /nacos/v1/ns/%2e%2e/ns/instance/list HTTP/1.1\r\nHost: x\r\n", "", 404, "No message available"},

@@ -147,7 +147,7 @@ func TestContextPath_UnknownPathsNameIt(t *testing.T) {
 	for context, answers := range map[string]map[string]string{
 		"/nacos": {
 			"/v1/cs/configs":            "with --context-path /\n",
-			"/v3/auth/user/login":       "with --context-path /\n",
+			"/v3/client/ns/instance":    "with --context-path /\n",
 			"/nacos-2/v1/ns/instance":   "with --context-path /nacos-2\n",
 			"/api/v1/v2/ns/instance":    "with --context-path /api/v1\n",
 			"/registry/actuator/health": "has the context path /nacos, not /registry",

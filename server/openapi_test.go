@@ -197,7 +197,7 @@ func TestOpenAPI_IsInCompatibilityTable(t *testing.T) {
 			continue
 		}
 		path := strings.Replace(o.path, "/ns/ops/", "/ns/operator/", 1)
-		if strings.Contains(path, "/console/") {
+		if strings.Contains(path, "/console/") || strings.Contains(path, "/v3/auth/") {
 			path = strings.TrimPrefix(path, "/nacos")
 		}
 		if !slices.Contains(served[path], o.method) {

@@ -33,7 +33,7 @@ const transferTimeout = 5 * time.Minute
 
 const exportParameters = "ids dataId appName"
 
-// transferV1 is the path on which parameters of the query select the transfers of v1.
+// transferV1 is the path on which parameters select the transfers of v1.
 const transferV1 = "/nacos/v1/cs/configs"
 
 // transfersV1 returns the calls on that path by the parameter that selects them, in the order of precedence.
@@ -58,7 +58,7 @@ func (s *Server) transfersV3(export, cloneTarget string) []route {
 func (e *entry) clones() bool { return strings.HasSuffix(e.path, "clone") }
 
 // parse reads the parameters of a request. It leaves the body of an import or a clone to the handler, and
-// replaces the entry if the query selects a transfer of v1.
+// replaces the entry if a parameter selects a transfer of v1.
 func (s *Server) parse(q *request) (p params, err error) {
 	call := q.entry.path
 	if q.URL.Path == transferV1 {
@@ -87,9 +87,17 @@ func (s *Server) parse(q *request) (p params, err error) {
 	return p, nil
 }
 
-// selectTransfer returns the parameter that selects a transfer, and makes that the entry of the request.
+// selectTransfer returns the parameter that selects a transfer, and makes that the entry of the request. The
+// parameter is in the query; that of an import may also be a field beside the zip.
 func (s *Server) selectTransfer(q *request) (string, error) {
 	query := q.URL.Query()
+	if q.entry.method == http.MethodPost && !query.Has("import") {
+		field, err := web.PeekField(q.Request, "import")
+		if err != nil {
+			return "", err
+		}
+		query.Set("import", field)
+	}
 	for _, r := range s.transfersV1() {
 		selected, err := params{r.path: query.Get(r.path)}.Boolean(r.path, false)
 		if err != nil {
@@ -97,6 +105,7 @@ func (s *Server) selectTransfer(q *request) (string, error) {
 		}
 		if selected && r.method == q.entry.method {
 			q.entry = &entry{q.dialect, r, web.ParametersOf(transferV1, r.parameters)}
+			q.entry.path = transferV1 + "?" + r.path
 			return r.path, nil
 		}
 	}

@@ -4,10 +4,13 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+
+	"rollcall/naming"
 )
 
 // serverSettings returns the settings of the node, all of which are texts or null (http.md
 // 2.9). Those of configuration management have the defaults of Nacos: tools look for the names.
+// Tools choose their login path by the version, so it needs no credentials.
 func (s *Server) serverSettings(q *request) (any, error) {
 	port := strconv.Itoa(s.cfg.Port)
 	mode := "standalone"
@@ -16,7 +19,7 @@ func (s *Server) serverSettings(q *request) (any, error) {
 	}
 	secured := s.guard.Secured()
 	return object(
-		"version", q.toUsers(q.protocolVersion()), "startup_mode", mode, "function_mode", nil, "server_port", port,
+		"version", q.protocolVersion(), "startup_mode", mode, "function_mode", nil, "server_port", port,
 		"auth_enabled", strconv.FormatBool(secured), "login_page_enabled", strconv.FormatBool(secured), "auth_system_type", "nacos",
 		"auth_admin_request", strconv.FormatBool(secured && len(s.guard.Admins()) == 0),
 		"console_ui_enabled", "true", "datasource_platform", "", "plugin_datasource_log_enabled", "false",
@@ -64,10 +67,11 @@ func (s *Server) readiness(q *request) (any, error) {
 	return a, nil
 }
 
-// greeting answers health checks of v1.
+// greeting answers health checks of v1. It counts the services that the caller may read.
 func (s *Server) greeting(q *request) (any, error) {
 	port := strconv.Itoa(s.cfg.Port)
-	return object("msg", "Hello! I am Nacos-Naming and healthy! total services: "+strconv.Itoa(q.registry.Counts().Services)+", local port:"+port), nil
+	_, services := q.registry.SearchPage(naming.Search{Visible: q.pass.Visible()}, 1, 0)
+	return object("msg", "Hello! I am Nacos-Naming and healthy! total services: "+strconv.Itoa(services)+", local port:"+port), nil
 }
 
 // actuator encodes an answer of Spring's actuator.

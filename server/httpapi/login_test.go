@@ -144,7 +144,7 @@ func TestRoutes_NoWayAround(t *testing.T) {
 	shop := token("shop")
 	for _, path := range []string{
 		"//nacos/v1/ns/instance/list", "/nacos/v1/ns//instance/list", "/nacos/./v1/ns/instance/list", "/nacos/v1/ns/instance/../instance/list",
-		"/nacos/v1/ns/instance/list/", "/nacos/v1/ns/instance/list;x=1", "/nacos/v1/ns/Instance/list", "/nacos/v1/ns/instance/%6cist", "/nacos/v1/ns%2finstance/list", "/nacos/v1/ns/%2e/instance/list",
+		"/nacos/v1/ns/instance/list//", "/nacos/v1/ns/instance/list;x=1", "/nacos/v1/ns/Instance/list", "/nacos/v1/ns/instance/%6cist", "/nacos/v1/ns%2finstance/list", "/nacos/v1/ns/%2e/instance/list",
 	} {
 		a := n.do(t, "GET "+path+"?serviceName=s", nil, nil)
 		want := 404

@@ -56,7 +56,7 @@ func TestServer_Paths(t *testing.T) {
 		"GET /":                                            {404, "Not found", "Content-Type: text/html;charset=utf-8"},
 		"GET /nope":                                        {404, "Not found", ""},
 		"GET /nacos/nope":                                  {404, `"message":"No message available","path":"/nacos/nope"}`, "Content-Type: application/json"},
-		"GET /nacos/v1/ns/instance/list/":                  {404, "No message", ""},
+		"GET /nacos/v1/ns/instance/list//":                 {404, "No message", ""},
 		"GET /nacos//v1/ns/instance/list":                  {404, "No message", ""},
 		"GET /nacos/v1/ns/../ns/instance/list":             {404, "No message", ""},
 		"GET /nacos/v1/ns/instance/list;x=1":               {404, "No message", ""},

@@ -80,7 +80,7 @@ func (s *Server) table() []group {
 			{"GET", "service/subscribers", read, s.subscribersV1, "Subscribers of a service", service + " pageNo pageSize aggregation"},
 			{"PUT", "cluster", write, s.updateCluster, "Write the settings of a cluster", cluster},
 			{"PUT", "health health/instance", write, s.setHealth, "Set the health of a persistent instance that is not probed", address + " healthy! valid"},
-			{"GET", "health/server", access.LoggedIn, s.greeting, "A greeting with the number of services", ""},
+			{"GET", "health/server", access.LoggedIn, s.greeting, "A greeting with the number of services that the caller may read", ""},
 			{"GET", "health/checkers", access.LoggedIn, succeed(raw(checkers)), "Types of health checkers", ""},
 			// The status alone is open: old clients ask for it before they log in.
 			{"GET", "operator/metrics ops/metrics", access.Open, s.counts, "Status, and counts", "onlyStatus"},
@@ -199,6 +199,7 @@ func (s *Server) table() []group {
 			{"POST", "configs/listener", access.ReadConfig, s.listenConfigs, "Wait until a configuration differs from what the client has", "Listening-Configs tenant"},
 			{"GET", "configs/listener", access.ReadConfig, s.configListeners, "Checksums that the listeners of a configuration have, by address", "dataId= group= tenant"},
 			{"GET", "listener", access.ReadConfig, s.listenedConfigs, "Configurations that an address listens to", "ip= all tenant"},
+			{"GET", "health", access.Open, succeed("UP"), "Whether the node serves", ""},
 		}},
 		{singleV2, "/nacos/v2/cs/", []route{
 			{"GET", "config", access.ReadConfig, s.configV2, "Content of a configuration", "dataId= group= namespaceId tag"},
@@ -254,7 +255,7 @@ func (s *Server) table() []group {
 			{"GET", "permissions", access.Admin, s.permissions, "Permissions of roles, or without search whether a role has one", "role search pageNo pageSize resource action"},
 			{"POST", "users/admin", access.Open, s.createAdmin, "Create the first administrator, on the machine of the node", "password"},
 		}},
-		{dialect{1, bare, envelope, missingV1}, "/nacos/v3/auth/user/", []route{
+		{dialect{1, bare, envelope, missingV1}, "/nacos/v3/auth/user/ /v3/auth/user/", []route{
 			{"POST", "login", access.Open, s.login, "Log in", "username! password!"},
 		}},
 		{restV1, "/nacos/v1/auth/", []route{
@@ -266,7 +267,7 @@ func (s *Server) table() []group {
 			{"POST", "permissions", access.Admin, s.addPermission, "Add a permission to a role", "role! resource! action!"},
 			{"DELETE", "permissions", access.Admin, s.removePermission, "Remove a permission of a role", "role! resource! action!"},
 		}},
-		{formV2, "/nacos/v3/auth/", []route{
+		{formV2, "/nacos/v3/auth/ /v3/auth/", []route{
 			{"POST", "user/admin", access.Open, s.createAdmin, "Create the first administrator, on the machine of the node", "password"},
 			{"POST", "user", access.Admin, s.createUser, "Create a user", "username! password!"},
 			{"PUT", "user", access.LoggedIn, s.changePassword, "Change the password of a user, or the own one", "username! newPassword!"},

@@ -109,12 +109,31 @@ func (c ContextPath) rewrite(r *http.Request) *http.Request {
 	if served == sent {
 		return r
 	}
+	return withPath(r, served)
+}
+
+// trimSlash returns the request without the trailing slash of its path, in the APIs that Nacos 2 has. Nacos 3
+// and Rollcall's own API do not accept one.
+func trimSlash(r *http.Request) *http.Request {
+	if !strings.HasSuffix(r.URL.Path, "/") {
+		return r
+	}
+	served, trailing := strings.CutSuffix(r.URL.EscapedPath(), "/") // %2F is part of a value
+	below, inNacos := strings.CutPrefix(served, address.DefaultPath)
+	if !trailing || !inNacos || !beginsWith(below, []string{"v1", "v2", "actuator", "prometheus"}) {
+		return r
+	}
+	return withPath(r, served)
+}
+
+// withPath returns a copy of a request with another escaped path. [SentPath] keeps its result.
+func withPath(r *http.Request, served string) *http.Request {
 	u := *r.URL
 	u.Path, _ = url.PathUnescape(served) // EscapedPath is valid
 	if u.RawPath != "" {
 		u.RawPath = served
 	}
-	r = r.WithContext(context.WithValue(r.Context(), sentKey{}, r.URL.Path))
+	r = r.WithContext(context.WithValue(r.Context(), sentKey{}, SentPath(r)))
 	r.URL = &u
 	return r
 }

@@ -65,7 +65,7 @@ func newRouter(frontEnds []FrontEnd, refusals *access.Refusals) *router {
 // ServeHTTP treats an unclean path as unknown, where the mux would redirect.
 func (t *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header()["X-Content-Type-Options"] = []string{"nosniff"} // answers repeat texts of clients, which a browser must not take for a page
-	r = t.context.rewrite(r)
+	r = trimSlash(t.context.rewrite(r))
 	for _, f := range t.frontEnds {
 		if f.Intercept != nil && f.Intercept(w, r) {
 			return

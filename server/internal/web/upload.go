@@ -23,6 +23,32 @@ func boundaryOf(r *http.Request) string {
 	return ""
 }
 
+// peekForm returns what readForm reads, and leaves the whole body to the next reader.
+func peekForm(r *http.Request) ([]byte, error) {
+	first, err := readForm(r)
+	if err != nil {
+		return nil, badBody("it is incomplete: " + err.Error())
+	}
+	r.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(first), r.Body), r.Body}
+	return first, nil
+}
+
+// PeekField returns a field in the first MaxForm bytes of a multipart form, and "" for another body. It
+// leaves the whole body to the next reader.
+func PeekField(r *http.Request, name string) (string, error) {
+	boundary := boundaryOf(r)
+	if boundary == "" {
+		return "", nil
+	}
+	first, err := peekForm(r)
+	fields := make(Params)
+	_ = fields.addParts(first, boundary) // the next reader reports a malformed form
+	return fields[name], err
+}
+
 // ParseUpload is Parse for a request with an archive. It reads the fields in the first MaxForm bytes of
 // the body, which may have the login, and leaves the whole body to [Params.ReadUpload].
 func ParseUpload(r *http.Request, knows func(context.Context, access.Credentials) bool) (Params, error) {
@@ -34,9 +60,9 @@ func ParseUpload(r *http.Request, knows func(context.Context, access.Credentials
 	if err != nil {
 		return nil, err
 	}
-	first, err := readForm(r)
+	first, err := peekForm(r)
 	if err != nil {
-		return nil, badBody("it is incomplete: " + err.Error())
+		return nil, err
 	}
 	err = p.addParts(first, boundary)
 	switch {
@@ -45,10 +71,6 @@ func ParseUpload(r *http.Request, knows func(context.Context, access.Credentials
 	case len(first) > MaxForm && !knows(r.Context(), Credentials(r, p, false)):
 		return nil, tooLarge(MaxForm, " A larger one needs a login in a header, in the query or before the part file.")
 	}
-	r.Body = struct {
-		io.Reader
-		io.Closer
-	}{io.MultiReader(bytes.NewReader(first), r.Body), r.Body}
 	return p, p.decode("", "")
 }
 
