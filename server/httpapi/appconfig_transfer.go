@@ -105,7 +105,6 @@ func (s *Server) selectTransfer(q *request) (string, error) {
 		}
 		if selected && r.method == q.entry.method {
 			q.entry = &entry{q.dialect, r, web.ParametersOf(transferV1, r.parameters)}
-			q.entry.path = transferV1 + "?" + r.path
 			return r.path, nil
 		}
 	}

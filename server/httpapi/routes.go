@@ -55,7 +55,7 @@ func through(h http.Handler) handler {
 	}
 }
 
-// entry is one method of one path. Its path is complete: it has the prefix of its group.
+// entry is one method of one path.
 type entry struct {
 	dialect
 	route
@@ -70,7 +70,6 @@ func (s *Server) FrontEnd() web.FrontEnd {
 			for _, r := range g.routes {
 				for path := range strings.FieldsSeq(r.path) {
 					e := &entry{g.dialect, r, web.ParametersOf(prefix+path, r.parameters)}
-					e.path = prefix + path
 					described := e.parameters
 					if e.hasConsistent() {
 						described = web.ParametersOf(prefix+path, r.parameters+" consistent")
