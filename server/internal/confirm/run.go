@@ -19,8 +19,12 @@ func Run(ctx context.Context, timeout time.Duration, round func(left time.Durati
 		if round(max(0, time.Until(deadline))) || !time.Now().Before(deadline) || ctx.Err() != nil {
 			return
 		}
+		pause := min(time.Until(next), time.Until(deadline))
+		if pause <= 0 { // a timer that has expired already can crash the race detector in synctest (golang/go#78156)
+			continue
+		}
 		select {
-		case <-time.After(min(time.Until(next), time.Until(deadline))):
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return
 		}
