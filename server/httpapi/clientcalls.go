@@ -8,7 +8,7 @@ import (
 // isClientCall reports whether applications make a request through their SDKs. The admin and console APIs, the
 // history, transfers and bulk removals are administration.
 func (q *request) isClientCall() bool {
-	switch path := strings.TrimSuffix(q.URL.Path, "/"); path {
+	switch path := q.URL.Path; path {
 	case transferV1: // a transfer replaces the entry
 		return q.entry.path == "configs" && q.Word("delType") == ""
 	case transferV1 + "/listener":
