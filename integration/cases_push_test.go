@@ -215,7 +215,7 @@ func TestC121_UDPSubscriberLivesByPolling(t *testing.T) {
 
 func TestC123_SubscriberAddressThatCannotBeUsed(t *testing.T) {
 	t.Parallel()
-	n := sharedNode(t)
+	n := StartNode(t, WithArgs("--anonymous", "write", "--anonymous-from", "0.0.0.0/0")) // the headers below show a proxy
 	s := newService(t)
 	register(t, n, s.at("10.0.0.1", 8080))
 	socket := ListenUDP(t, true)
@@ -234,7 +234,7 @@ func TestC123_SubscriberAddressThatCannotBeUsed(t *testing.T) {
 		"real garbage":      {Params{"clientIP": ""}, []HTTPOption{WithHeader("X-Real-IP", "not an address")}},
 	} {
 		p := s.Params().With(Params{"udpPort": socket.Port()}).With(c.params)
-		resp := n.Do(t, http.MethodGet, v1List, p, append(c.options, agent)...)
+		resp := n.Do(t, http.MethodGet, v1List, p, append(c.options, agent, WithoutLogin())...)
 		require.Equal(t, http.StatusOK, resp.Status, "%s: %s", name, resp.Body)
 		var info ServiceInfo
 		resp.JSON(t, &info)

@@ -199,3 +199,85 @@ func TestNginx_GRPCPass_Warns(t *testing.T) {
 		})
 	}
 }
+
+// nginxWith returns a configuration with one HTTP server that forwards to a node.
+func nginxWith(directives string) string {
+	return "events {}\nhttp { access_log off; server { listen 18848; location / { proxy_pass http://127.0.0.1:8848; " + directives + " } } }"
+}
+
+// listAs reads a list without credentials, with headers given as names and values.
+func (n *Node) listAs(t *testing.T, headers ...string) Response {
+	t.Helper()
+	options := []HTTPOption{WithoutLogin()}
+	for pair := range slices.Chunk(headers, 2) {
+		options = append(options, WithHeader(pair[0], pair[1]))
+	}
+	return n.Query(t, "GET", "/nacos/v1/ns/instance/list", Params{"serviceName": "s"}, options...)
+}
+
+// The test is a client outside of --anonymous-from that claims an address inside.
+func TestNginx_ClientCannotChooseItsAddress(t *testing.T) {
+	long(t)
+	t.Parallel()
+	const realIP = "proxy_set_header X-Real-IP $remote_addr;"
+	const tcp = "include /etc/nginx/modules-enabled/*.conf; events {}\nstream { server { listen 18848; proxy_pass 127.0.0.1:8848; %s } }"
+	for name, c := range map[string]struct {
+		config, refusal string
+		args            []string
+	}{
+		"headers disagree":       {nginxWith(realIP), "--client-address-header", nil},
+		"named header":           {nginxWith(realIP), "user not found!", []string{"--client-address-header", "X-Real-IP"}},
+		"PROXY protocol":         {fmt.Sprintf(tcp, "proxy_protocol on;"), "user not found!", []string{"--proxy-protocol", "require"}},
+		"PROXY protocol missing": {fmt.Sprintf(tcp, ""), "--proxy-protocol", []string{"--proxy-protocol", "require"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := StartNode(t, trustNginx(), WithArgs("--anonymous", "read", "--anonymous-from", "10.1.0.0/16"), WithArgs(c.args...))
+			proxy := startNginx(t, c.config, n)
+			refused := proxy.listAs(t, "X-Forwarded-For", "10.1.2.3")
+			require.Equal(t, 403, refused.Status, refused.Body)
+			require.Contains(t, refused.Body, c.refusal)
+			require.Equal(t, 200, proxy.Query(t, "GET", "/readyz", nil).Status)
+			if name != "PROXY protocol missing" {
+				require.Equal(t, 200, proxy.listAs(t, "username", "anna", "password", n.AddUser(t, "anna", "reader")).Status)
+			}
+			if strings.HasPrefix(name, "named") || name == "PROXY protocol" {
+				require.NotContains(t, n.Logs(), "10.1.2.3")
+			}
+		})
+	}
+}
+
+func TestNginx_Untrusted_IsNotLocal(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := StartNode(t, WithArgs("--anonymous", "write"))
+	proxy := startNginx(t, nginxWith("proxy_set_header X-Forwarded-For $remote_addr;"), n)
+	require.Contains(t, proxy.listAs(t).Body, "--trusted-proxies")
+	require.Contains(t, proxy.listAs(t, "Authorization", "Bearer "+n.OperatorToken()).Body, "operator-token")
+
+	tcp := startNginx(t, "include /etc/nginx/modules-enabled/*.conf; events {}\n"+
+		"stream { server { listen 18848; proxy_pass 127.0.0.1:8848; proxy_protocol on; } }", n)
+	require.Equal(t, 400, tcp.listAs(t).Status)
+	n.awaitLogLine(t, "PROXY protocol from an address that is not in --trusted-proxies")
+}
+
+func TestNginx_HostWithoutPort_LoginNamesTheHeader(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := StartNode(t, trustNginx())
+	proxy := startNginx(t, nginxWith("proxy_set_header Host $host;"), n)
+	refused := proxy.Raw(t, "POST", "/rollcall/v1/session", "", `{"user":"anna","password":"x"}`,
+		WithHeader("Content-Type", "application/json"), WithHeader("Origin", "http://"+proxy.Addr()))
+	require.Contains(t, refused.Body, `the header Origin is \"http://`+proxy.Addr()+`\", but the header Host is \"127.0.0.1\"`)
+	n.awaitLogLine(t, "a proxy must pass Host with its port")
+}
+
+func (n *Node) awaitLogLine(t *testing.T, text string) {
+	t.Helper()
+	eventually(t, 30*time.Second, func() error {
+		if !strings.Contains(n.Logs(), text) {
+			return fmt.Errorf("the log lacks %q", text)
+		}
+		return nil
+	})
+}

@@ -65,7 +65,9 @@ type Config struct {
 	TokenTTL      time.Duration `koanf:"token-ttl" doc:"lifetime of the token that a client gets for its login; clients renew it"`
 	AuditLog      string        `koanf:"audit-log" kind:"path" doc:"file for a log of logins, refused requests and what operators do, as lines of JSON; -: standard output; empty: none"`
 
-	TrustedProxies string `koanf:"trusted-proxies" kind:"list" doc:"addresses and networks of proxies that may name the address of a client, by X-Forwarded-For or X-Real-IP for HTTP and by the PROXY protocol for gRPC, separated by commas; empty: none"`
+	TrustedProxies      string `koanf:"trusted-proxies" kind:"list" doc:"addresses and networks of proxies that may name the address of a client, in an HTTP header or by the PROXY protocol, separated by commas; empty: none"`
+	ClientAddressHeader string `koanf:"client-address-header" kind:"text" doc:"the one HTTP header in which trusted proxies give the address of a client, such as X-Forwarded-For; empty: X-Forwarded-For, then X-Real-IP, and no anonymous permissions if they disagree"`
+	ProxyProtocol       string `koanf:"proxy-protocol" words:"optional require-grpc require" doc:"whether trusted proxies must use the PROXY protocol: optional, require-grpc (on the gRPC port) or require (on the HTTP ports too, where no header then gives the address of a client)"`
 
 	TLS     string `koanf:"tls" words:"optional require off" doc:"encryption between clients and this node: optional, require (plain text only from this machine) or off"`
 	TLSCert string `koanf:"tls-cert" kind:"path" doc:"PEM file with the certificate for clients, read again when it changes; empty: the authority of the cluster issues one, see rollcall ca"`
@@ -148,7 +150,7 @@ const maxClusterName = 64
 func DefaultConfig() Config {
 	return Config{
 		DataDir: "./rollcall-data",
-		Bind:    "0.0.0.0", Port: 8848, ContextPath: "/nacos", Console: consoleOn,
+		Bind:    "0.0.0.0", Port: 8848, ContextPath: "/nacos", Console: consoleOn, ProxyProtocol: proxyOptional,
 		DNSTTL:  dnsapi.DefaultTTL,
 		Cluster: "rollcall",
 		Auth:    authEnforce, Anonymous: access.AnonymousAuto, AnonymousFrom: "127.0.0.0/8,::1", TokenTTL: 5 * time.Hour, TLS: access.TLSOptional,
@@ -327,6 +329,7 @@ func (c Config) Validate() error {
 			bad("%s: %w", list.name, err)
 		}
 	}
+	errs = append(errs, c.validateProxies())
 	for _, l := range c.Limit.flags() {
 		if l.value < 0 || l.value > maxLimit {
 			bad("%s is %d: it must be 0 for no limit, or up to %d", l.name, l.value, maxLimit)

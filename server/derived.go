@@ -119,11 +119,6 @@ func (c Config) access(operatorToken string, audit io.Writer, notes func(consist
 	return out
 }
 
-func (c Config) proxies() access.Proxies {
-	proxies, _ := access.ParsePrefixes(c.TrustedProxies) // Validate has read it
-	return proxies
-}
-
 func (c Config) tls() access.TLSConfig {
 	return access.TLSConfig{Mode: c.TLS, Cert: c.TLSCert, Key: c.TLSKey, Hosts: []string{c.Node, c.ip()}}
 }
@@ -165,9 +160,9 @@ func (c Config) registry() registry.Config {
 func (c Config) grpc(tls *access.TLS) grpcapi.Config {
 	return grpcapi.Config{
 		IP: c.ip(), Idle: c.Idle, Detect: c.Detect, SetupWait: c.SetupWait, MoveTime: c.MoveLinger,
-		Workers:        uint32(max(256, 4*runtime.GOMAXPROCS(0))), // a call without a worker grows the stack of a new goroutine
-		TLS:            tls,
-		Proxies:        c.proxies(),
+		Workers: uint32(max(256, 4*runtime.GOMAXPROCS(0))), // a call without a worker grows the stack of a new goroutine
+		TLS:     tls,
+		Proxies: c.proxies(), RequireProxyProtocol: c.requiresProxyProtocol(),
 		MaxConnections: c.MaxConnections, MaxConnectionsPerIP: c.MaxConnectionsPerIP,
 		FuzzyPatterns: c.FuzzyPatterns, FuzzyMatches: c.FuzzyMatches,
 	}

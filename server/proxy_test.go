@@ -1,16 +1,19 @@
 package server
 
 import (
+	"bufio"
 	"context"
+	"crypto/tls"
+	"errors"
 	"io"
 	"net"
 	"net/http"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
@@ -34,16 +37,47 @@ func behindProxy(t *testing.T, adjust ...func(*Config)) *Node {
 // forward returns the status and the body for a request with headers, given as names and values.
 func forward(t *testing.T, n *Node, method, target string, headers ...string) string {
 	t.Helper()
-	r, err := http.NewRequestWithContext(t.Context(), method, "http://"+n.HTTPAddr()+target, nil)
+	return dialing{}.send(t, n.HTTPAddr(), method, target, headers...)
+}
+
+// dialing says how a test connects.
+type dialing struct {
+	from   string // a loopback address; empty: 127.0.0.1
+	header string // precedes everything else
+	tls    bool
+}
+
+// send is forward with the status 0 for a connection that fails.
+func (d dialing) send(t *testing.T, address, method, target string, headers ...string) string {
+	t.Helper()
+	c, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(d.from)}}).DialContext(t.Context(), "tcp", address)
+	if errors.Is(err, syscall.EADDRNOTAVAIL) {
+		t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
+	}
+	require.NoError(t, err)
+	defer func() { _ = c.Close() }()
+	require.NoError(t, c.SetDeadline(time.Now().Add(nodeWait)))
+	_, err = io.WriteString(c, d.header)
+	require.NoError(t, err)
+	if d.tls {
+		c = tls.Client(c, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // the test's own node
+	}
+	r, err := http.NewRequestWithContext(t.Context(), method, "http://"+address+target, nil)
 	require.NoError(t, err)
 	for k := 0; k < len(headers); k += 2 {
 		r.Header.Add(headers[k], headers[k+1])
 	}
-	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: nodeWait}).Do(r)
-	require.NoError(t, err)
+	r.Host = r.Header.Get("Host")
+	_ = r.Write(c) // the read has the error
+	resp, err := http.ReadResponse(bufio.NewReader(c), r)
+	if err != nil {
+		return "0 " + err.Error()
+	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
-	require.NoError(t, err)
+	if err != nil {
+		return "0 " + err.Error()
+	}
 	return strconv.Itoa(resp.StatusCode) + " " + string(body)
 }
 
@@ -100,10 +134,9 @@ func TestTrustedProxies_RightsFollowTheClient(t *testing.T) {
 	}
 	require.Regexp(t, "^403", forward(t, n, "GET", someList, forwardedFor, "10.1.0.7", "Sec-Fetch-Site", "cross-site"))
 
-	token, err := os.ReadFile(filepath.Join(n.cfg.DataDir, operatorTokenFile))
-	require.NoError(t, err)
-	require.Regexp(t, "^200", forward(t, n, "GET", someList, "Authorization", "Bearer "+string(token)))
-	require.Regexp(t, "^403", forward(t, n, "GET", someList, "Authorization", "Bearer "+string(token), forwardedFor, "127.0.0.1"))
+	operator := operatorBearer(t, n)
+	require.Regexp(t, "^200", forward(t, n, "GET", someList, "Authorization", operator))
+	require.Regexp(t, "^403", forward(t, n, "GET", someList, "Authorization", operator, forwardedFor, "127.0.0.1"))
 }
 
 func TestTrustedProxies_OthersNameNobody(t *testing.T) {
@@ -157,9 +190,89 @@ func TestTrustedProxies_TLSIsRequiredOfTheClient(t *testing.T) {
 	}
 }
 
+func TestTrustedProxies_HeadersDisagree_NoAnonymousPermissions(t *testing.T) {
+	t.Parallel()
+	n := behindProxy(t)
+	for realIP, want := range map[string]string{"10.1.0.7": "^200", "127.0.0.1": "^200", "10.9.9.7": "^403.*client-address-header", "x": "^403"} {
+		require.Regexp(t, want, forward(t, n, "GET", someList, forwardedFor, "10.1.0.7:55", "X-Real-IP", realIP), realIP)
+	}
+}
+
+func TestClientAddressHeader_OnlyThatOneApplies(t *testing.T) {
+	t.Parallel()
+	for name, values := range map[string]map[string]string{
+		"x-real-ip": {"10.1.0.7": "^200", "10.9.9.7": "^403", "10.1.0.7, 10.9.9.7": "^403", "": "^403"},
+		"Forwarded": {
+			`for=10.9.9.7, proto=http; For="10.1.0.7:55", for=127.0.0.1`: "^200", `for=10.1.0.7, for=10.9.9.7`: "^403",
+			`for=10.1.0.7, proto=http`: "^403", `for=10.9.9.7;host="a,for=10.1.0.7;x="`: "^403", `for=10.9.9.7;host="a,for=10.1.0.7;x=\"b"`: "^403",
+		},
+	} {
+		n := behindProxy(t, func(c *Config) { c.ClientAddressHeader = name })
+		require.Regexp(t, "^403", forward(t, n, "GET", someList, forwardedFor, "10.1.0.7"))
+		for value, want := range values {
+			require.Regexp(t, want, forward(t, n, "GET", someList, name, value, forwardedFor, "10.1.0.8"), value)
+		}
+	}
+}
+
+func TestProxyProtocol_OnTheHTTPPort(t *testing.T) {
+	t.Parallel()
+	const v2 = "\r\n\r\n\x00\r\nQUIT\n\x21\x11\x00\x0c" + "\x0a\x01\x00\x07\x7f\x00\x00\x01\x00\x05\x22\x90" // from 10.1.0.7:5
+	for _, mode := range []string{access.TLSOff, access.TLSOptional, access.TLSRequire} {
+		n := behindProxy(t, func(c *Config) { c.TLS = mode })
+		silent, err := new(net.Dialer).DialContext(t.Context(), "tcp", n.HTTPAddr())
+		require.NoError(t, err)
+		for header, want := range map[string]string{proxyHeader("10.1.0.7"): "^200", v2: "^200", proxyHeader("10.9.9.7"): "^403.*needs a login"} {
+			send := func(encrypted bool) string {
+				return dialing{header: header, tls: encrypted}.send(t, n.HTTPAddr(), "GET", someList, forwardedFor, "10.1.0.8", "X-Forwarded-Proto", "https")
+			}
+			if mode != access.TLSOff {
+				require.Regexp(t, want, send(true), "%s %q", mode, header)
+			}
+			if mode == access.TLSRequire {
+				want = "^403.*requires TLS"
+			}
+			require.Regexp(t, want, send(false), "%s %q", mode, header)
+		}
+		require.Regexp(t, "^(0|400) ", dialing{header: "PROXY TCP4 nonsense\r\n"}.send(t, n.HTTPAddr(), "GET", "/livez"))
+		require.NoError(t, silent.Close())
+	}
+}
+
+func TestProxyProtocol_Required(t *testing.T) {
+	t.Parallel()
+	for mode, byHeader := range map[string]string{proxyRequire: "^403.*proxy-protocol", proxyRequireGRPC: "^200"} {
+		n := behindProxy(t, func(c *Config) { c.ProxyProtocol, c.Console = mode, "127.0.0.1:0" })
+		for _, header := range []string{"", "PROXY UNKNOWN\r\n"} {
+			d := dialing{header: header}
+			require.Regexp(t, byHeader, d.send(t, n.HTTPAddr(), "GET", someList, forwardedFor, "10.1.0.7"))
+			require.Regexp(t, "^200", d.send(t, n.HTTPAddr(), "GET", "/readyz"), "a probe")
+			require.Regexp(t, "^200", d.send(t, n.HTTPAddr(), "GET", "/metrics", "Authorization", operatorBearer(t, n)), "the command line")
+			answer, err := forwardCall(t, n, header)
+			require.NoError(t, err)
+			require.Contains(t, answer, "--proxy-protocol")
+		}
+		atConsole := dialing{}.send(t, n.console.Addr().String(), "GET", "/rollcall/v1/services", forwardedFor, "10.1.0.7")
+		require.Equal(t, mode == proxyRequire, strings.Contains(atConsole, "--proxy-protocol"), atConsole)
+		require.Regexp(t, "^200", dialing{header: proxyHeader("10.1.0.7")}.send(t, n.HTTPAddr(), "GET", someList))
+		answer, err := forwardCall(t, n, proxyHeader("10.1.0.7"))
+		require.NoError(t, err)
+		require.Contains(t, answer, `"resultCode":200`)
+	}
+}
+
 func TestTrustedProxies_InvalidValue(t *testing.T) {
 	t.Parallel()
-	cfg := nodeConfig(t)
-	cfg.TrustedProxies = "nginx"
-	require.ErrorContains(t, cfg.Validate(), `trusted-proxies: "nginx" is no address range`)
+	for want, c := range map[string]struct{ proxies, header, protocol string }{
+		`trusted-proxies: "nginx" is no address range`:               {"nginx", "", ""},
+		`client-address-header is "A,B": it must be the name`:        {"::1", "A,B", ""},
+		`client-address-header is "A", but trusted-proxies is empty`: {"", "A", ""},
+		`client-address-header is "A", but no header applies`:        {"::1", "A", proxyRequire},
+		`proxy-protocol is "on": it must be`:                         {"::1", "", "on"},
+		`proxy-protocol is "require", but trusted-proxies is empty`:  {"", "", proxyRequire},
+	} {
+		cfg := nodeConfig(t)
+		cfg.TrustedProxies, cfg.ClientAddressHeader, cfg.ProxyProtocol = c.proxies, c.header, c.protocol
+		require.ErrorContains(t, cfg.Validate(), want)
+	}
 }

@@ -94,7 +94,7 @@ type settingsTopic struct{ heading, keys string }
 func settingsTopics() []settingsTopic {
 	return []settingsTopic{
 		{"Node", "node data-dir shutdown-timeout"},
-		{"Addresses and ports", "bind advertise port *-port console context-path trusted-proxies"},
+		{"Addresses and ports", "bind advertise port *-port console context-path trusted-proxies client-address-header proxy-protocol"},
 		{"Cluster", "join bootstrap-expect cluster secret-file insecure-peers leave-on-stop move-rate"},
 		{"Logins and TLS", "auth anonymous* token-ttl tls*"},
 		{"Logs and profiles", "log-* audit-log pprof"},

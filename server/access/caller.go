@@ -67,22 +67,23 @@ func (g *Guard) user(name, login string) *Caller {
 
 // origin classifies the sender of a request without a login.
 type origin struct {
-	trusted bool // Config.Anonymous applies to it
-	own     bool // it is a program on the machine of this node
-	proxied bool // it is a trusted proxy or behind one, and Config.Anonymous does not apply to it
+	trusted bool          // Config.Anonymous applies to it
+	local   bool          // both ends of its connection are loopback, and nothing shows a proxy or a page of another site
+	why     *RefusedError // why Config.Anonymous does not apply; nil: because of its address
 }
 
 // anonymous returns the caller of a request without a login. Its rights depend on the address.
 func (g *Guard) anonymous(o origin) *Caller {
 	return &Caller{changes: &g.changes, find: func() rights {
 		mode, r := g.cfg.Anonymous, rights{why: errLogin}
-		r.unguarded = o.own && mode != AnonymousNone && len(g.records(collectionUsers)) == 0
+		r.unguarded = o.local && mode != AnonymousNone && len(g.records(collectionUsers)) == 0
 		if g.ServesAnonymous() {
 			if mode, r.why = AnonymousWrite, errNoUsers; o.trusted {
 				r.why = errLocal
-			} else if o.proxied {
-				r.why = errProxied
 			}
+		}
+		if o.why != nil && (mode == AnonymousRead || mode == AnonymousWrite) {
+			r.why = o.why
 		}
 		switch {
 		case !o.trusted:

@@ -3,7 +3,8 @@
 // Each entry of a request table names the [Permission] that it needs. A front end gets a [Gate]
 // instead of the registry. The gate checks readiness, identifies the caller, checks the permission and
 // writes the audit log; only a request that passes it gets the backend. A caller without a valid login has
-// no rights, or those that the settings give to its address.
+// no rights, or those that the settings give to its address. It is local only if both ends of its connection
+// are loopback and nothing shows a proxy.
 //
 // Users, roles, secrets of applications and the keys that sign tokens are persistent records
 // that all nodes have. A caller reads its rights again after each change of them, so a change

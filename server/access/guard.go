@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -69,6 +70,8 @@ type Credentials struct {
 	Agent              string // program of the sender
 	Relayed            bool   // the sender may be a proxy, or a browser with a page of another site
 	Via                Via    // how From is known
+	Proxied            bool   // the connection or the headers show a proxy, trusted or not
+	Fallback           bool   // Username and Password apply if Token is not valid
 }
 
 // Bearer returns the token in the value of an Authorization header. The scheme may have any case (RFC 9110).
@@ -131,7 +134,10 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 	g.linkSessions, _ = lru.NewWithEvict(maxLinks, func(digest, *Caller) { g.changes.Add(1) })
 	g.passwords = newPasswords()
 	g.owner, g.nameless = g.operator(), make(map[origin]*Caller)
-	for _, o := range []origin{{}, {trusted: true}, {own: true}, {trusted: true, own: true}, {proxied: true}} {
+	for _, o := range []origin{
+		{}, {trusted: true}, {local: true}, {trusted: true, local: true},
+		{why: errProxied}, {why: errNotLocal}, {why: errHost}, {why: errDisputed},
+	} {
 		g.nameless[o] = g.anonymous(o)
 	}
 	router.Listen(func(c consistency.ServiceChanged) {
@@ -159,39 +165,54 @@ func (g *Guard) Close() error {
 // identify returns the caller of a request. It blocks only to check a new password. A caller
 // with a wrong login has no rights, even where one without a login has some.
 func (g *Guard) identify(ctx context.Context, c Credentials) *Caller {
+	var caller *Caller
+	if c.Token != "" {
+		caller = g.byToken(c.Token, c.From)
+	}
 	switch {
-	case c.Token != "":
-		caller := g.byToken(c.Token, c.From)
-		if caller == g.owner && c.Via == Forwarded { // no header may stand for this machine
-			return g.refused(errLogin)
-		}
+	case caller == g.owner && c.proxied(): // no proxy may stand for this machine
+		return g.refused(errOperator)
+	case caller != g.owner && c.Via == Unidentified:
+		g.refusals.Add("trusted proxy without the required PROXY protocol", c.From)
+		return g.refused(errUnidentified)
+	case caller != nil && (!c.Fallback || c.Username == "" || caller.rights().why.Known):
 		return caller
 	case c.Username != "":
 		return g.byPassword(ctx, c.Username, c.Password, c.From)
 	}
-	trusted := (!c.Relayed || g.cfg.Anonymous != AnonymousAuto) && g.trusts(c.From, c.Via)
-	if c.Via != Direct {
-		return g.nameless[origin{trusted: trusted, proxied: !trusted}]
-	}
-	// A node that is bound to one address gets the requests of its machine from that address. An
-	// operator who trusts neither it nor the loopback may have a proxy there.
-	own := !c.Relayed && g.isOwn(c.From) && (trusted || g.trusts("127.0.0.1:0", Direct))
-	return g.nameless[origin{trusted: trusted, own: own}]
+	return g.nameless[g.originOf(c)]
 }
 
-// trusts reports whether Config.AnonymousFrom has a sender. Its loopback networks mean this machine, and so
-// never a proxy or its clients.
-func (g *Guard) trusts(from string, via Via) bool {
-	address, err := netip.ParseAddrPort(from)
-	if err != nil {
-		return false
+// proxied reports whether a request has certainly passed a proxy.
+func (c Credentials) proxied() bool { return c.Proxied || c.Via == Forwarded || c.Via == Disputed }
+
+// originOf classifies a caller without credentials.
+func (g *Guard) originOf(c Credentials) origin {
+	sender, _ := netip.ParseAddrPort(c.From) // an invalid address is in no network
+	address, direct := sender.Addr().Unmap(), c.Via == Direct && !c.Proxied
+	listed, auto := g.trusts(address, direct), g.cfg.Anonymous == AnonymousAuto
+	switch {
+	case c.Via == Disputed:
+		return origin{why: errDisputed}
+	case listed && (!c.Relayed || !auto):
+		return origin{trusted: true, local: direct && !c.Relayed && address.IsLoopback()}
+	case listed && (direct || c.Via == Forwarded):
+		return origin{why: errHost}
+	case !direct && auto:
+		return origin{why: errProxied}
+	case !direct && g.trusts(address, true):
+		return origin{why: errNotLocal}
 	}
-	for _, p := range g.cfg.AnonymousFrom {
-		if p.Contains(address.Addr().Unmap()) && (via == Direct || !p.Addr().IsLoopback()) {
-			return true
-		}
-	}
-	return false
+	// An operator who trusts no loopback address may have a proxy there.
+	return origin{local: direct && !c.Relayed && address.IsLoopback() && g.trusts(netip.AddrFrom4([4]byte{127, 0, 0, 1}), true)}
+}
+
+// trusts reports whether Config.AnonymousFrom has an address. Its loopback networks mean this machine, so they
+// apply only to direct callers, and never to a proxy or its clients.
+func (g *Guard) trusts(address netip.Addr, direct bool) bool {
+	return slices.ContainsFunc(g.cfg.AnonymousFrom, func(p netip.Prefix) bool {
+		return p.Contains(address) && (direct || !p.Addr().IsLoopback())
+	})
 }
 
 func (g *Guard) byToken(token, from string) *Caller {
@@ -199,7 +220,8 @@ func (g *Guard) byToken(token, from string) *Caller {
 	if !known {
 		switch {
 		case g.cfg.OperatorToken != "" && subtle.ConstantTimeCompare([]byte(token), []byte(g.cfg.OperatorToken)) == 1:
-			if !g.isOwn(from) && !g.trusts(from, Direct) { // a copy of the data folder must not be a login
+			sender, _ := netip.ParseAddrPort(from)
+			if !g.isOwn(from) && !g.trusts(sender.Addr().Unmap(), true) { // a copy of the data folder must not be a login
 				return g.refused(errLogin)
 			}
 			return g.owner
@@ -250,8 +272,7 @@ func (g *Guard) ServesAnonymous() bool {
 	return g.cfg.Anonymous == AnonymousAuto && len(g.records(collectionUsers)) == 0
 }
 
-// MayCreateAdmin reports whether a caller may create the first administrator.
+// MayCreateAdmin reports whether a caller may create the first administrator. Without credentials it must be local.
 func (g *Guard) MayCreateAdmin(c *Caller) bool {
-	trusted := c == g.nameless[origin{trusted: true}] || c == g.nameless[origin{trusted: true, own: true}]
-	return c.May(Admin, naming.ServiceKey{}) || trusted && g.ServesAnonymous()
+	return c.May(Admin, naming.ServiceKey{}) || c == g.nameless[origin{trusted: true, local: true}] && g.ServesAnonymous()
 }

@@ -97,7 +97,8 @@ func TestParseRule(t *testing.T) {
 func TestGuard_FirstStart(t *testing.T) {
 	g := guarded(t)
 	require.Empty(t, g.with(t, Credentials{From: loopback}))
-	require.Contains(t, g.with(t, Credentials{From: loopback, Relayed: true}), "rollcall user add")
+	require.Contains(t, g.with(t, Credentials{From: loopback, Proxied: true}), "rollcall user add")
+	require.Equal(t, errHost.Text, g.with(t, Credentials{From: loopback, Relayed: true}))
 	require.Contains(t, g.with(t, Credentials{}), errNoUsers.Text)
 	require.Contains(t, g.with(t, Credentials{}), "rollcall user add")
 	require.Empty(t, g.with(t, Credentials{Token: "operator", From: "[::1]:5000"}))
@@ -124,9 +125,10 @@ func TestGuard_FirstStart_OwnMachineReadsTheState(t *testing.T) {
 		reads         bool
 	}{
 		"loopback":                {AnonymousAuto, "127.0.0.0/8", Credentials{From: loopback}, true},
-		"own address":             {AnonymousAuto, "127.0.0.0/8", Credentials{From: ownAddress}, true},
+		"own address":             {AnonymousAuto, "127.0.0.0/8", Credentials{From: ownAddress}, false},
+		"sidecar":                 {AnonymousAuto, "0.0.0.0/0", Credentials{From: loopback, Proxied: true}, false},
 		"anonymous read":          {AnonymousRead, "127.0.0.0/8", Credentials{From: loopback}, true},
-		"anonymous write":         {AnonymousWrite, "10.0.0.0/8", Credentials{From: ownAddress}, true},
+		"anonymous write":         {AnonymousWrite, "127.0.0.0/8", Credentials{From: loopback}, true},
 		"anonymous none":          {AnonymousNone, "127.0.0.0/8", Credentials{From: loopback}, false},
 		"loopback is not trusted": {AnonymousWrite, "10.0.0.0/8", Credentials{From: loopback}, false},
 		"other machine":           {AnonymousAuto, "127.0.0.0/8", Credentials{From: elsewhere}, false},
@@ -146,6 +148,7 @@ func TestGuard_FirstStart_OwnMachineReadsTheState(t *testing.T) {
 			if name == "own address" {
 				require.False(t, may(ReadService), "it is not in AnonymousFrom")
 				require.False(t, g.MayCreateAdmin(caller))
+				require.Empty(t, g.with(t, Credentials{Token: "operator", From: ownAddress}))
 			}
 			require.NoError(t, g.AddUser(t.Context(), "anna", ""))
 			require.Equal(t, []bool{false, false}, []bool{may(ReadOperator), may(ReadIDs)})
@@ -157,6 +160,7 @@ func TestGuard_Anonymous(t *testing.T) {
 	for mode, says := range map[string]string{AnonymousNone: errLogin.Text, AnonymousRead: errLogin.Text, AnonymousWrite: ""} {
 		g := guarded(t, func(c *Config) { c.Anonymous = mode })
 		require.Equal(t, says, g.with(t, Credentials{From: loopback, Relayed: true}))
+		require.Equal(t, mode != AnonymousNone, g.with(t, Credentials{From: loopback, Proxied: true}) == errNotLocal.Text)
 		require.NoError(t, g.AddUser(t.Context(), "anna", password))
 		require.Equal(t, says, g.with(t, Credentials{From: loopback}), mode)
 		require.Equal(t, errLogin.Text, g.with(t, Credentials{}), mode)

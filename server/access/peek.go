@@ -28,3 +28,11 @@ func (c *begunConn) Read(p []byte) (int, error) {
 	c.begun = c.begun[n:]
 	return n, nil
 }
+
+// CloseWrite closes the sending half of the connection, if that has one.
+func (c *begunConn) CloseWrite() error {
+	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+	return nil
+}

@@ -25,6 +25,10 @@ const (
 	Direct    Via = iota // from the socket, which belongs to no trusted proxy
 	FromProxy            // from the socket of a trusted proxy that names no client; it may also be a program beside the proxy
 	Forwarded            // a trusted proxy has named it
+	// Disputed is Forwarded with two headers that name different clients. The client may have set either.
+	Disputed
+	// Unidentified is FromProxy where the PROXY protocol is required. Only the operator's token is valid.
+	Unidentified
 )
 
 // unknownClient stands for a client whose proxy has named no valid address. The proxy's own address
@@ -132,11 +136,17 @@ type headerReader struct {
 func (h *headerReader) Read(p []byte) (n int, err error) {
 	first := !h.begun
 	h.begun = true
-	for n < len(p) && (n == 0 || first && p[0] == proxyproto.SIGV1[0] && p[n-1] != '\n') {
+	for n < len(p) && (n == 0 || first && mayBeLine(p[:n]) && p[n-1] != '\n') {
 		if _, err := io.ReadFull(h.conn, p[n:n+1]); err != nil {
 			return n, err
 		}
 		n++
 	}
 	return n, nil
+}
+
+// mayBeLine reports whether the first bytes of a connection can begin the line of version 1.
+func mayBeLine(first []byte) bool {
+	n := min(len(first), len(proxyproto.SIGV1))
+	return slices.Equal(first[:n], proxyproto.SIGV1[:n])
 }

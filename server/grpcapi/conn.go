@@ -21,6 +21,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/notices"
+	"rollcall/server/internal/relay"
 	"rollcall/server/wire"
 )
 
@@ -39,6 +40,9 @@ type conn struct {
 	ready     chan struct{} // closed after the setup
 	stranger  stranger
 	reader    atomic.Pointer[access.Caller] // who subscribes
+
+	inspect    sync.Once // sets showsProxy; see [conn.proxied]
+	showsProxy bool
 
 	mu         sync.Mutex
 	registered bool
@@ -507,6 +511,9 @@ func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo
 	}
 	tracked := &trackedConn{Conn: rest, conn: c}
 	if t.server.cfg.TLS != nil {
+		if relay.BySidecar(raw) {
+			via = access.FromProxy // plain text is for local callers only
+		}
 		stream, err := t.server.cfg.TLS.WrapVia(rest, "h2", via)
 		if err != nil {
 			if stream != nil { // otherwise the client has sent nothing

@@ -1,18 +1,22 @@
 package grpcapi
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 	"golang.org/x/time/rate"
+	"google.golang.org/grpc/metadata"
 
 	"rollcall/server/access"
+	"rollcall/server/internal/relay"
 )
 
 // clientOf returns the address of the client of a new transport, and the connection to read from. It runs on
@@ -30,7 +34,23 @@ func (s *Server) clientOf(raw net.Conn) (from string, via access.Via, rest net.C
 	if err != nil && !errors.Is(err, io.EOF) {
 		s.refusals.Add("invalid or late header of the PROXY protocol", from)
 	}
+	if via == access.FromProxy && s.cfg.RequireProxyProtocol {
+		via = access.Unidentified
+	}
 	return from, via, rest, err
+}
+
+// proxied reports whether the connection or the HTTP/2 headers of its first call show a proxy, trusted or not.
+func (c *conn) proxied(ctx context.Context) bool {
+	c.inspect.Do(func() {
+		sent, _ := metadata.FromIncomingContext(ctx)
+		headers := make(http.Header, len(sent))
+		for name, values := range sent {
+			headers[http.CanonicalHeaderKey(name)] = values
+		}
+		c.showsProxy = relay.BySidecar(c.raw) || relay.Shown(headers)
+	})
+	return c.showsProxy
 }
 
 // countAddress adds a connection to those of an address, unless it has too many.

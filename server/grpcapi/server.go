@@ -59,6 +59,8 @@ type Config struct {
 	TLS       *access.TLS    // nil: plain text only
 	Proxies   access.Proxies // may name the client of a connection
 
+	RequireProxyProtocol bool // Proxies must name it
+
 	MaxConnections      int // 0: no limit
 	MaxConnectionsPerIP int // 0: no limit
 	FuzzyPatterns       int // different patterns of fuzzy watches on this node

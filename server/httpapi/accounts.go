@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"crypto/rand"
 	"net/http"
 	"slices"
@@ -53,14 +54,22 @@ func (s *Server) createAdmin(q *request) (any, error) {
 		}
 	}
 	q.pass.Audit()
-	password := q.Text("password", "")
-	if password == "" {
-		password = rand.Text()
-	}
+	chosen := q.Text("password", "")
+	password := cmp.Or(chosen, rand.Text())
 	if err := s.guard.AddUser(q.pass.Attribute(q.Context()), firstAdmin, password, access.RoleAdmin); err != nil {
 		return nil, err
 	}
+	s.warnOfWeakPassword(q, firstAdmin, chosen)
 	return bareInV1(q, object("username", firstAdmin, "password", password)), nil
+}
+
+// warnOfWeakPassword warns of a stored password that Rollcall's own API would refuse. Nacos accepts any, and
+// the scripts written for it must keep working.
+func (s *Server) warnOfWeakPassword(q *request, name, password string) {
+	if err := access.CheckPassword(name, password); err != nil && password != "" {
+		s.log.Warn("a user has a weak password: replace it with rollcall user password", "user", name, "err", err)
+		q.w.Header().Set(warningHeader, err.Error()+"; replace it with rollcall user password")
+	}
 }
 
 func (s *Server) createUser(q *request) (any, error) {
@@ -68,7 +77,11 @@ func (s *Server) createUser(q *request) (any, error) {
 	if name == firstAdmin && q.version == 1 {
 		return jsonBody(object("code", http.StatusConflict, "message", nil, "data", "the user nacos is created by POST /nacos/v1/auth/users/admin")), nil
 	}
-	return "create user ok!", s.guard.AddUser(q.Context(), name, q.params["password"])
+	if err := s.guard.AddUser(q.Context(), name, q.params["password"]); err != nil {
+		return nil, err
+	}
+	s.warnOfWeakPassword(q, name, q.params["password"])
+	return "create user ok!", nil
 }
 
 // changePassword is for administrators, and for users themselves.
@@ -80,7 +93,11 @@ func (s *Server) changePassword(q *request) (any, error) {
 		}
 	}
 	q.pass.Audit()
-	return "update user ok!", s.guard.ChangePassword(q.pass.Attribute(q.Context()), name, q.params["newPassword"])
+	if err := s.guard.ChangePassword(q.pass.Attribute(q.Context()), name, q.params["newPassword"]); err != nil {
+		return nil, err
+	}
+	s.warnOfWeakPassword(q, name, q.params["newPassword"])
+	return "update user ok!", nil
 }
 
 func (s *Server) deleteUser(q *request) (any, error) {

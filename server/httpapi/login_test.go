@@ -180,7 +180,7 @@ func TestRoutes_RelayedRequestsNeedALogin(t *testing.T) {
 	for name, value := range map[string]string{"X-Forwarded-For": "10.0.0.1", "Via": "1.1 x", "Origin": "http://evil.example", "Sec-Fetch-Site": "cross-site"} {
 		a := n.do(t, list, http.Header{name: {value}}, nil)
 		require.Equal(t, 403, a.status, name)
-		require.Contains(t, a.body, "rollcall user add")
+		require.Regexp(t, "rollcall user add|a page of another site", a.body)
 	}
 	for host, refused := range map[string]bool{"localhost:8848": false, "n1": false, "10.0.0.1:8848": false, "[::1]:8848": false, "evil.example:8848": true, "evil.example": true} {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://x/", nil)

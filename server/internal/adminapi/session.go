@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"net/http"
 
 	"rollcall/api"
@@ -20,11 +21,16 @@ func sessionRoutes() []route {
 const sessionCookie = "rollcall_session"
 
 // credentials is [web.Credentials] that also accepts the cookie of a session, unless a page of another
-// origin has made the request. SameSite alone admits other ports and subdomains.
+// origin has made the request. SameSite alone admits other ports and subdomains. A valid cookie wins over
+// basic authentication, which may be that of a proxy.
 func credentials(r *http.Request, p web.Params, basic bool) access.Credentials {
 	login := web.Credentials(r, p, basic)
-	if cookie, err := r.Cookie(sessionCookie); err == nil && login.Token == "" && r.Header.Get("Authorization") == "" && !web.CrossOrigin(r) {
-		login.Token = cookie.Value
+	cookie, err := r.Cookie(sessionCookie)
+	if err != nil || login.Token != "" || web.CrossOrigin(r) {
+		return login
+	}
+	if _, _, hasBasic := r.BasicAuth(); hasBasic || r.Header.Get("Authorization") == "" {
+		login.Token, login.Fallback = cookie.Value, hasBasic
 	}
 	return login
 }
@@ -44,10 +50,11 @@ func (q *request) replaceCookie(token access.Token) {
 }
 
 func (q *request) requireSameOrigin() error {
-	if web.CrossOrigin(q.Request) {
-		return &api.Error{Code: api.CodeForbidden, Text: "a page of another site may not log in or out", Hint: "open the page at the address of this server"}
+	if !web.CrossOrigin(q.Request) {
+		return nil
 	}
-	return nil
+	hint := cmp.Or(web.WrongHost(q.Request), "open the page at the address of this server")
+	return &api.Error{Code: api.CodeForbidden, Text: "a page of another site may not log in or out", Hint: hint}
 }
 
 func beginSession(q *request, _ none, login api.Login) (api.Session, error) {

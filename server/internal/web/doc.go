@@ -9,6 +9,11 @@
 // Query and form are one set of parameters, in which the query wins. Malformed escapes and invalid
 // text are refused, except in the forms that official SDKs send unescaped: see [Parse].
 //
+// # Proxies
+//
+// A trusted proxy gives the address of a client by the PROXY protocol (proxyconn.go), or else in a header
+// (proxy.go). Handlers find it in RemoteAddr.
+//
 // # Goroutines
 //
 // One accepts connections, started by [Server.Start]; net/http adds its own.

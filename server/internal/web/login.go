@@ -1,18 +1,21 @@
 package web
 
 import (
+	"cmp"
+	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
 	"strings"
 
 	"rollcall/server/access"
+	"rollcall/server/internal/relay"
 )
 
 // Credentials reads the login of a request from its header and its parameters (protocol/security.md 1). basic
 // also accepts basic authentication.
 func Credentials(r *http.Request, p Params, basic bool) access.Credentials {
-	out := access.Credentials{From: r.RemoteAddr, Agent: Agent(r), Via: viaOf(r)}
+	out := access.Credentials{From: r.RemoteAddr, Agent: Agent(r), Via: viaOf(r), Proxied: proxied(r)}
 	var bearer bool
 	if out.Token, bearer = access.Bearer(r.Header.Get("Authorization")); bearer {
 		return out
@@ -21,6 +24,10 @@ func Credentials(r *http.Request, p Params, basic bool) access.Credentials {
 		out.Token = r.Header.Get("accessToken")
 	}
 	out.Username, out.Password = p["username"], p["password"]
+	// Alone, the header username may be that of a proxy with single sign-on.
+	if password := cmp.Or(out.Password, r.Header.Get("Password")); password != "" {
+		out.Username, out.Password = cmp.Or(out.Username, r.Header.Get("Username")), password
+	}
 	if name, password, ok := r.BasicAuth(); ok && basic {
 		out.Username, out.Password = name, password
 	}
@@ -46,10 +53,8 @@ func Agent(r *http.Request) string {
 // for an unknown client, or a browser makes it for a page of another site. Such a page can give its own host
 // name the address of this machine, but not an address or a name without dots.
 func relayed(r *http.Request) bool {
-	for _, name := range [...]string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip"} {
-		if len(r.Header[name]) > 0 && viaOf(r) != access.Forwarded {
-			return true
-		}
+	if relay.ByHeaders(r.Header) && !namesClient(r) {
+		return true
 	}
 	host, _, err := net.SplitHostPort(r.Host)
 	if err != nil {
@@ -72,4 +77,15 @@ func CrossOrigin(r *http.Request) bool {
 	post := *r
 	post.Method = http.MethodPost
 	return new(http.CrossOriginProtection).Check(&post) != nil
+}
+
+// WrongHost explains a request for which [CrossOrigin] is true because its headers Origin and Host differ, as
+// they do behind a proxy that changes Host. It logs that. It returns "" for other requests.
+func WrongHost(r *http.Request) string {
+	if r.Header.Get("Sec-Fetch-Site") != "" || !CrossOrigin(r) {
+		return ""
+	}
+	serverOf(r).router.refusals.Add("the headers Origin and Host differ: a proxy must pass Host with its port", r.RemoteAddr)
+	return fmt.Sprintf("the header Origin is %q, but the header Host is %q; a proxy must pass Host with its port "+
+		"(nginx: proxy_set_header Host $http_host)", Printable(r.Header.Get("Origin")), Printable(r.Host))
 }

@@ -18,6 +18,9 @@ type Config struct {
 	TLS             *access.TLS   // nil: plain text only
 	ContextPath     ContextPath
 	Proxies         access.Proxies // may name the client of a request
+	// ClientAddressHeader is the one header in which they do; empty: X-Forwarded-For, then X-Real-IP.
+	ClientAddressHeader  string
+	RequireProxyProtocol bool // they must use the PROXY protocol, and no header applies
 }
 
 // Server serves the port. Use [New].
@@ -44,15 +47,17 @@ type (
 
 // New returns a server on a listener, which it owns. It does not serve yet.
 func New(cfg Config, l net.Listener, log *slog.Logger, frontEnds ...FrontEnd) *Server {
-	s := &Server{cfg: cfg, router: newRouter(frontEnds, access.NewRefusals(log)), log: log, listener: l, callers: access.NewAddresses(), closingCh: make(chan struct{})}
+	s := &Server{cfg: cfg, router: newRouter(frontEnds, access.NewRefusals(log)), log: log, callers: access.NewAddresses(), closingCh: make(chan struct{})}
 	s.router.context = cfg.ContextPath
+	s.cfg.ClientAddressHeader = http.CanonicalHeaderKey(cfg.ClientAddressHeader)
+	s.listener = proxyListener{l, s}
 	if cfg.TLS != nil {
-		s.listener = cfg.TLS.Listen(l, "http/1.1")
+		s.listener = cfg.TLS.Listen(s.listener, "http/1.1")
 	}
 	var requests context.Context
 	requests, s.abort = context.WithCancel(context.WithValue(context.Background(), serverKey{}, s))
 	s.http = &http.Server{
-		Handler:           s.router,
+		Handler:           withoutProxyPassword(s.router),
 		BaseContext:       func(net.Listener) context.Context { return requests },
 		ConnContext:       func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
 		ReadHeaderTimeout: 10 * time.Second,
@@ -74,14 +79,20 @@ func serverOf(r *http.Request) *Server { return r.Context().Value(serverKey{}).(
 // streams must end then.
 func Closing(r *http.Request) <-chan struct{} { return serverOf(r).closingCh }
 
-// track closes the connections of an address that has too many. Trusted proxies are exempt.
+// track closes the connections of an address that has too many. Those of trusted proxies count for their clients.
 func (s *Server) track(c net.Conn, state http.ConnState) {
-	if state != http.StateNew && state != http.StateClosed || s.cfg.Proxies.Trust(c.RemoteAddr().String()) {
+	if state != http.StateNew && state != http.StateClosed {
 		return
 	}
-	ip, _, _ := net.SplitHostPort(c.RemoteAddr().String())
+	if proxy := proxyConnOf(c); proxy != nil {
+		if state == http.StateClosed {
+			proxy.forget()
+		}
+		return
+	}
+	ip := ipOf(c.RemoteAddr().String())
 	if state == http.StateNew && !s.callers.Add(ip) {
-		s.router.refusals.Add("too many connections of one address", ip)
+		s.router.refusals.Add(errConnections.Error(), ip)
 		s.refused.Store(c, nil)
 		_ = c.Close()
 	}

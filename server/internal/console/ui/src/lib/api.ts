@@ -63,7 +63,9 @@ export const writes = atom(0)
 
 /** Makes one request. It throws a Failure for anything but success. */
 export async function send(path: string, query: Params, init: RequestInit = {}): Promise<Response> {
-  const response = await fetch(url(path, query), init).catch(() => init.signal?.throwIfAborted())
+  const headers = new Headers(init.headers)
+  headers.set('X-Requested-With', 'rollcall-console') // the node then ignores the basic authentication of a proxy
+  const response = await fetch(url(path, query), { ...init, headers }).catch(() => init.signal?.throwIfAborted())
   const writing = (init.method ?? 'GET') !== 'GET'
   // After 301, 302 or 303 a browser can repeat a write as GET, and it does not tell which redirect it has followed.
   if (writing && response?.redirected) {
