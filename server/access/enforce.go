@@ -30,7 +30,7 @@ func (g *Guard) Refuse(c *Caller, a Attempt) error {
 	reason := "no permission"
 	if !why.Known {
 		reason = "no login"
-		if why != errLogin && why != errNoUsers && why != errLocal && why != errProxied {
+		if why != errLogin && (why.Reason != ReasonAddress || why == errGuesses || why == errOperator) {
 			reason = "invalid login"
 		}
 	}

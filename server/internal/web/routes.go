@@ -123,7 +123,7 @@ func (t *router) check(r *http.Request, p access.Permission) *Error {
 	}
 	if p.Writes() && CrossOrigin(r) {
 		t.refusals.Add("write of a page of another site", r.RemoteAddr)
-		return NewError(http.StatusForbidden, "A page of another site may not make this request.")
+		return NewError(http.StatusForbidden, strings.TrimSpace("A page of another site may not make this request. "+WrongHost(r)))
 	}
 	return nil
 }
