@@ -126,3 +126,17 @@ func TestDNS_HAProxy_FollowsARollingRestart(t *testing.T) {
 		pause(t, 3*time.Second)
 	})
 }
+
+func TestDNS_HAProxy_StopsCallingTheLastInstance(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := StartNode(t, withDNS())
+	backend := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(backend.Close)
+	at := backend.Listener.Addr().(*net.TCPAddr)
+	Connect(t, n.GRPCAddr()).Register(t, Service{Group: "DEFAULT_GROUP", Name: "orders"}, Instance("127.0.0.1", at.Port)).OK(t)
+	url := startHAProxy(t, n, n)
+	require.Eventually(t, func() bool { return n.statusOf(t.Context(), url) == http.StatusOK }, dnsWait, 10*time.Millisecond)
+	n.RequireTool(t, "instance", "drain", "orders", at.String(), "--settle", "3s")
+	require.Equal(t, http.StatusServiceUnavailable, n.statusOf(t.Context(), url))
+}

@@ -34,10 +34,20 @@ func dnsAddr(tb testing.TB, n *Node) (address string) {
 	return address
 }
 
+// awaitDNS returns an address as soon as it answers over UDP.
+func awaitDNS(tb testing.TB, address string) string {
+	tb.Helper()
+	eventually(tb, dnsWait, func() error {
+		_, err := dns.Exchange(new(dns.Msg).SetQuestion("rollcall.", dns.TypeSOA), address)
+		return err
+	})
+	return address
+}
+
 // dig returns the output of dig with single blanks.
 func dig(t *testing.T, n *Node, args string) string {
 	t.Helper()
-	host, port, err := net.SplitHostPort(dnsAddr(t, n))
+	host, port, err := net.SplitHostPort(awaitDNS(t, dnsAddr(t, n)))
 	require.NoError(t, err)
 	out, err := exec.CommandContext(t.Context(), "dig", append([]string{"-r", "@" + host, "-p", port}, strings.Fields(args)...)...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
@@ -140,7 +150,7 @@ func TestDNS_RandomPackets(t *testing.T) {
 	t.Parallel()
 	n := StartNode(t, withDNS())
 	Connect(t, n.GRPCAddr()).Register(t, Service{Group: "DEFAULT_GROUP", Name: "orders"}, Instance("127.0.1.1", 80)).OK(t)
-	address, seed := dnsAddr(t, n), rand.Uint64()
+	address, seed := awaitDNS(t, dnsAddr(t, n)), rand.Uint64()
 	t.Log("seed", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	valid, err := new(dns.Msg).SetQuestion("orders.svc.rollcall.", dns.TypeSRV).SetEdns0(1232, true).Pack()
@@ -174,10 +184,7 @@ func TestDNS_RandomPackets(t *testing.T) {
 			}
 			require.NoError(t, conn.Close())
 		}
-		eventually(t, dnsWait, func() error { // also keeps the test from outrunning the node
-			_, err := dns.Exchange(new(dns.Msg).SetQuestion("rollcall.", dns.TypeSOA), address)
-			return err
-		})
+		awaitDNS(t, address) // also keeps the test from outrunning the node
 	}
 	t.Log(sent, "packets")
 	digShows(t, n, "orders.svc.rollcall", "127.0.1.1")
@@ -189,7 +196,7 @@ func TestDNS_RandomPackets(t *testing.T) {
 // DNS at another shows it.
 func BenchmarkDNS_ChangeAtAnotherNode(b *testing.B) {
 	c := StartCluster(b, 3, withDNS())
-	conn, address := Connect(b, c.Nodes[0].GRPCAddr()), dnsAddr(b, c.Nodes[2])
+	conn, address := Connect(b, c.Nodes[0].GRPCAddr()), awaitDNS(b, dnsAddr(b, c.Nodes[2]))
 	var delays []time.Duration
 	for b.Loop() {
 		port, start := 1+len(delays)%65535, time.Now()

@@ -105,7 +105,7 @@ func (s *Server) answer(m *dns.Msg, size int) {
 }
 
 func (s *Server) answerForService(m *dns.Msg, path string, size int) {
-	if s.registry.Ready() != nil || s.registry.ListsReady() != nil {
+	if !s.ready() {
 		fail(m, dns.ExtendedErrorCodeNotReady, "this node is starting")
 		return
 	}
@@ -126,7 +126,7 @@ func (s *Server) answerForService(m *dns.Msg, path string, size int) {
 	}
 }
 
-// fail makes a resolver ask another node. Clients with EDNS get the reason (RFC 8914).
+// fail answers SERVFAIL, after which only some resolvers ask another node. Clients with EDNS get the reason (RFC 8914).
 func fail(m *dns.Msg, code uint16, reason string) {
 	m.Rcode = dns.RcodeServerFailure
 	if opt := m.IsEdns0(); opt != nil {

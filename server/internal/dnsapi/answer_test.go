@@ -25,7 +25,8 @@ func TestNames_FindTheirService(t *testing.T) {
 		names   string
 	}{
 		{plain("orders"), "orders.svc OrDeRs.SVC _orders._tcp.svc orders.DEFAULT_GROUP.grp.public.ns _orders._TCP.default_group.grp.public.ns"},
-		{plain("Pay_API"), "pay_api.svc"},
+		{plain("Pay_API"), "pay_api.svc pay-api.svc _pay-api._tcp.svc pay-api.default-group.grp.public.ns pay_api.default-group.grp.public.ns"},
+		{key("Prod", naming.DefaultGroup, "cart"), "cart.default-group.grp.prod.ns _cart._tcp.default-group.grp.prod.ns"},
 		{plain("a.b.c"), "a.b.c.svc _a.b.c._tcp.svc"},
 		{plain("providers:com.x.Foo:1.0:"), "providers:com.x.foo:1.0:.svc"},
 		{plain(`a\065@é`), `a\\065\@\195\169.svc`},
@@ -57,7 +58,7 @@ func TestNames_ThatDNSCannotCarry_AreLeftOut(t *testing.T) {
 	for _, name := range []string{strings.Repeat("a", 64), strings.Repeat("a.", 250) + "a", "a..b", "a.", ".a"} {
 		f.set(plain(name), at("127.0.1.1", 80, 1))
 	}
-	require.Equal(t, 2, f.index.names.Len(), "only _.a._tcp has valid labels")
+	require.Equal(t, 3, f.index.names.Len(), "only _.a._tcp has valid labels")
 	f.expect(t, "a.svc.rollcall", dns.TypeA, unknown)
 }
 
@@ -65,6 +66,7 @@ func TestNames_Shared_FailWhileSeveralHaveInstances(t *testing.T) {
 	for name, pair := range map[string][2]naming.ServiceKey{
 		"orders.svc":        {plain("orders"), plain("Orders")},
 		"_a._tcp.svc":       {plain("a"), plain("_a._tcp")},
+		"a-b-c.svc":         {plain("a_b-c"), plain("a-b_c")},
 		"a.g.grp.prod.ns":   {key("Prod", "g", "a"), key("Prod", "G", "a")},
 		"a.b.c.grp.prod.ns": {key("Prod", "c", "a.b"), key("Prod", "b.c", "a")},
 	} {
@@ -77,6 +79,32 @@ func TestNames_Shared_FailWhileSeveralHaveInstances(t *testing.T) {
 		f.set(pair[1])
 		f.expect(t, name+".rollcall", dns.TypeA, found)
 	}
+}
+
+func TestNames_WithHyphens_BelongToTheClosestSpelling(t *testing.T) {
+	for name, pair := range map[string][2]naming.ServiceKey{
+		"a-b.svc":                       {plain("a-b"), plain("a_b")},
+		"a.default-group.grp.prod.ns":   {key("Prod", "default-group", "a"), key("Prod", naming.DefaultGroup, "a")},
+		"a-b.default-group.grp.prod.ns": {key("Prod", naming.DefaultGroup, "a-b"), key("Prod", naming.DefaultGroup, "a_b")},
+	} {
+		f := newFixture(t)
+		f.set(pair[1], at("127.0.1.2", 80, 1))
+		f.expect(t, name+".rollcall", dns.TypeA, found, "127.0.1.2")
+		f.set(pair[0], at("127.0.1.1", 80, 1))
+		f.expect(t, name+".rollcall", dns.TypeA, found, "127.0.1.1")
+		require.Empty(t, f.index.clashes())
+		f.set(pair[0])
+		f.expect(t, name+".rollcall", dns.TypeA, found)
+	}
+}
+
+func TestNames_WithHyphens_KeepNamespacesApart(t *testing.T) {
+	f := newFixture(t, func(c *Config) { c.Namespaces = []string{"eu_prod", "eu_test", "EU-test"} })
+	f.set(key("eu_prod", "g", "db"), at("127.0.1.1", 80, 1))
+	f.set(key("eu_test", "g", "db"), at("127.0.1.2", 80, 1))
+	f.expect(t, "db.g.grp.eu-prod.ns.rollcall", dns.TypeA, found, "127.0.1.1")
+	f.expect(t, "db.g.grp.eu_test.ns.rollcall", dns.TypeA, found, "127.0.1.2")
+	f.expect(t, "db.g.grp.eu-test.ns.rollcall", dns.TypeA, unknown)
 }
 
 func TestNamespace_NotNamed_ChangesNoAnswer(t *testing.T) {

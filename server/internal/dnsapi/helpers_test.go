@@ -44,8 +44,24 @@ func newFixture(tb testing.TB, changes ...func(*Config)) *fixture {
 	return f
 }
 
-func (f *fixture) Ready() error                             { return f.starting }
-func (f *fixture) ListsReady() error                        { return f.returning }
+func (f *fixture) Ready() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.starting
+}
+
+func (f *fixture) ListsReady() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.returning
+}
+
+func (f *fixture) setReadiness(starting, returning error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.starting, f.returning = starting, returning
+}
+
 func (f *fixture) Search(naming.Search) []naming.ServiceKey { return nil }
 
 func (f *fixture) Namespaces() []naming.Namespace   { return []naming.Namespace{{ID: "dev"}} }

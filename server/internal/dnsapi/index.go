@@ -15,6 +15,7 @@ import (
 // entry is one name of a service. Without a service it precedes all entries of its path.
 type entry struct {
 	path    string
+	hyphens int // that stand for underscores
 	service *naming.ServiceKey
 }
 
@@ -24,6 +25,8 @@ func (e entry) before(o entry) bool {
 		return e.path < o.path
 	case e.service == nil || o.service == nil:
 		return o.service != nil
+	case e.hyphens != o.hyphens:
+		return e.hyphens < o.hyphens
 	}
 	return e.service.Compare(*o.service) < 0
 }
@@ -77,22 +80,32 @@ func (x *index) store(k naming.ServiceKey) (other *naming.ServiceKey) {
 	case listed && !indexed:
 		own := naming.ServiceKey{Namespace: strings.Clone(k.Namespace), Group: strings.Clone(k.Group), Name: strings.Clone(k.Name)}
 		x.services[own], x.used[own.Namespace] = struct{}{}, true
-		for _, path := range pathsOf(k) {
-			if others, _ := x.findLocked(path); others != nil {
-				other, x.shared[path] = &others[0], struct{}{}
+		for _, path := range pathsOf(k, x.namespaces) {
+			x.names.ReplaceOrInsert(entry{path.text, path.hyphens, &own})
+			sharing := x.updateSharedLocked(path.text)
+			if at := slices.Index(sharing, own); at >= 0 {
+				other = &sharing[(at+1)%len(sharing)]
 			}
-			x.names.ReplaceOrInsert(entry{path, &own})
 		}
 	case indexed && !listed:
 		delete(x.services, k)
-		for _, path := range pathsOf(k) {
-			x.names.Delete(entry{path, new(k)})
-			if rest, _ := x.findLocked(path); len(rest) < 2 {
-				delete(x.shared, path)
-			}
+		for _, path := range pathsOf(k, x.namespaces) {
+			x.names.Delete(entry{path.text, path.hyphens, new(k)})
+			x.updateSharedLocked(path.text)
 		}
 	}
 	return other
+}
+
+// updateSharedLocked returns the services of a path if there are several.
+func (x *index) updateSharedLocked(path string) []naming.ServiceKey {
+	services, _ := x.findLocked(path)
+	if len(services) < 2 {
+		delete(x.shared, path)
+		return nil
+	}
+	x.shared[path] = struct{}{}
+	return services
 }
 
 // expire removes the empty services that the registry has dropped.
@@ -105,7 +118,7 @@ func (x *index) expire() {
 	}
 }
 
-// find returns the services with a path, and whether any has this path or one below it.
+// find returns the services whose spelling is closest to a path, and whether any has this path or one below it.
 func (x *index) find(path string) (services []naming.ServiceKey, exists bool) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -113,12 +126,14 @@ func (x *index) find(path string) (services []naming.ServiceKey, exists bool) {
 }
 
 func (x *index) findLocked(path string) (services []naming.ServiceKey, exists bool) {
+	hyphens := 0
 	x.names.AscendGreaterOrEqual(entry{path: path}, func(e entry) bool {
 		exists = exists || strings.HasPrefix(e.path, path)
-		if e.path == path {
-			services = append(services, *e.service)
+		if e.path != path || services != nil && e.hyphens > hyphens {
+			return false
 		}
-		return e.path == path
+		services, hyphens = append(services, *e.service), e.hyphens
+		return true
 	})
 	return services, exists
 }

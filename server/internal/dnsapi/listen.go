@@ -15,33 +15,43 @@ import (
 // portAttempts limits the search for a port that is free for both TCP and UDP.
 const portAttempts = 10
 
-// listen opens the same port for TCP and UDP. With port 0 the system chooses it.
-func listen(address string) (tcp net.Listener, udp *net.UDPConn, err error) {
+// listen opens a TCP port that is also free for UDP. With port 0 the system chooses it.
+func listen(address string) (tcp net.Listener, err error) {
 	for range portAttempts {
-		if tcp, udp, err = listenOnce(address); err == nil || !strings.HasSuffix(address, ":0") {
+		if tcp, err = listenOnce(address); err == nil || !strings.HasSuffix(address, ":0") {
 			break
 		}
 	}
 	if err != nil {
-		return nil, nil, withRemedy(err)
+		return nil, withRemedy(err)
+	}
+	return tcp, nil
+}
+
+func listenOnce(address string) (net.Listener, error) {
+	tcp, err := new(net.ListenConfig).Listen(context.Background(), "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	udp, err := listenUDP(tcp)
+	if err != nil {
+		return nil, errors.Join(err, tcp.Close())
+	}
+	_ = udp.Close() // it has sent nothing
+	return tcp, nil
+}
+
+// listenUDP opens the address of a TCP listener for UDP.
+func listenUDP(tcp net.Listener) (*net.UDPConn, error) {
+	udp, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(tcp.Addr().(*net.TCPAddr).AddrPort()))
+	if err != nil {
+		return nil, err
 	}
 	// With these, an answer comes from the address that was asked, also if the host has several. A socket
 	// may lack one family, and Windows supports neither.
 	_ = ipv4.NewPacketConn(udp).SetControlMessage(ipv4.FlagDst|ipv4.FlagInterface, true)
 	_ = ipv6.NewPacketConn(udp).SetControlMessage(ipv6.FlagDst|ipv6.FlagInterface, true)
-	return tcp, udp, nil
-}
-
-func listenOnce(address string) (net.Listener, *net.UDPConn, error) {
-	tcp, err := new(net.ListenConfig).Listen(context.Background(), "tcp", address)
-	if err != nil {
-		return nil, nil, err
-	}
-	udp, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(tcp.Addr().(*net.TCPAddr).AddrPort()))
-	if err != nil {
-		return nil, nil, errors.Join(err, tcp.Close())
-	}
-	return tcp, udp, nil
+	return udp, nil
 }
 
 func withRemedy(err error) error {

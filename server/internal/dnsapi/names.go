@@ -56,18 +56,50 @@ func pathOf(name string) string {
 	return string(path[:end])
 }
 
-// pathsOf returns the paths of those names of a service that DNS can carry.
-func pathsOf(k naming.ServiceKey) []string {
-	parents := []string{k.Group + ".grp." + k.Namespace + ".ns." + Zone}
+// spelling is a name, a part of one or a path, in which so many hyphens stand for underscores.
+type spelling struct {
+	text    string
+	hyphens int
+}
+
+func hyphenated(text string) string { return strings.ReplaceAll(text, "_", "-") }
+
+// spellings returns a part of a name as it is, and then without underscores, which a host name must not have
+// (RFC 1123 2.1).
+func spellings(text string) []spelling {
+	if n := strings.Count(text, "_"); n > 0 {
+		return []spelling{{text, 0}, {hyphenated(text), n}}
+	}
+	return []spelling{{text, 0}}
+}
+
+// pathsOf returns the paths of those names of a service that DNS can carry. A namespace gets no spelling
+// that another served one has: its services would answer for those that the other lacks.
+func pathsOf(k naming.ServiceKey, served []string) (paths []spelling) {
+	namespaces := spellings(k.Namespace)
+	alike := func(id string) bool {
+		return id != k.Namespace && strings.EqualFold(hyphenated(id), hyphenated(k.Namespace))
+	}
+	if slices.ContainsFunc(served, alike) {
+		namespaces = namespaces[:1]
+	}
+	var parents []spelling
+	for _, namespace := range namespaces {
+		for _, group := range spellings(k.Group) {
+			parents = append(parents, spelling{group.text + ".grp." + namespace.text + ".ns." + Zone, group.hyphens + namespace.hyphens})
+		}
+	}
 	if k.Namespace == naming.DefaultNamespace && k.Group == naming.DefaultGroup {
-		parents = append(parents, "svc."+Zone)
+		parents = append(parents, spelling{"svc." + Zone, 0})
 	}
-	name := strings.ReplaceAll(k.Name, `\`, `\\`)
-	var paths []string
-	for _, parent := range parents {
-		paths = append(paths, pathOf(name+"."+parent), pathOf("_"+name+"._tcp."+parent))
+	for _, name := range spellings(strings.ReplaceAll(k.Name, `\`, `\\`)) {
+		for _, parent := range parents {
+			for _, labels := range []string{name.text + ".", "_" + name.text + "._tcp."} {
+				paths = append(paths, spelling{pathOf(labels + parent.text), name.hyphens + parent.hyphens})
+			}
+		}
 	}
-	return slices.DeleteFunc(paths, func(p string) bool { return p == "" })
+	return slices.DeleteFunc(paths, func(p spelling) bool { return p.text == "" })
 }
 
 // structural reports whether a path exists without any service. That includes NAMESPACE.ns and

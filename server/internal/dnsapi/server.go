@@ -2,7 +2,6 @@ package dnsapi
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/miekg/dns"
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/time/rate"
 
 	"rollcall/consistency"
 	"rollcall/naming"
@@ -21,7 +21,7 @@ const (
 	maxConnections = 512
 	idleTimeout    = 30 * time.Second // until the next question of a connection is complete
 	writeTimeout   = 2 * time.Second  // of one answer, and so of Close
-	errorPause     = 10 * time.Millisecond
+	retryPause     = 10 * time.Millisecond
 	expireInterval = time.Second
 )
 
@@ -49,7 +49,6 @@ type Server struct {
 	created   time.Time
 
 	tcp   net.Listener
-	udp   *net.UDPConn
 	slots chan struct{} // one element for each connection
 
 	ctx    context.Context // ends with Close
@@ -57,10 +56,10 @@ type Server struct {
 	wg     sync.WaitGroup
 }
 
-// New opens the ports of a valid configuration. While hasLeader returns false the node may be
+// New reserves the port of a valid configuration. While hasLeader returns false the node may be
 // partitioned, so it denies no service. The caller passes all changes to [Server.Changed].
 func New(cfg Config, registry Registry, hasLeader func() bool, log *slog.Logger, reg prometheus.Registerer) (*Server, error) {
-	tcp, udp, err := listen(cfg.Address)
+	tcp, err := listen(cfg.Address)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +67,7 @@ func New(cfg Config, registry Registry, hasLeader func() bool, log *slog.Logger,
 	s := &Server{
 		registry: registry, hasLeader: hasLeader, index: newIndex(registry, cfg.Namespaces, log), ttl: uint32(cfg.TTL / time.Second),
 		self: tcp.Addr().(*net.TCPAddr).AddrPort().Addr().Unmap(), log: log, metrics: newMetrics(reg),
-		tcp: tcp, udp: udp, slots: make(chan struct{}, maxConnections), created: time.Now(),
+		tcp: tcp, slots: make(chan struct{}, maxConnections), created: time.Now(),
 	}
 	if s.self.IsUnspecified() {
 		s.self = cfg.Advertise
@@ -83,16 +82,14 @@ func (s *Server) Addr() string { return s.tcp.Addr().String() }
 // Changed follows the changes of the stores. It must be called after the listener of the registry.
 func (s *Server) Changed(c consistency.ServiceChanged) { s.index.update(c.Service) }
 
-// Start begins to answer.
+// Start begins to answer as soon as the registry is ready.
 func (s *Server) Start() error {
 	for _, namespace := range s.index.namespaces {
 		for _, k := range s.registry.Search(naming.Search{Namespace: namespace}) {
 			s.index.update(k)
 		}
 	}
-	for range runtime.GOMAXPROCS(0) {
-		s.wg.Go(s.serveDatagrams)
-	}
+	s.wg.Go(s.serveUDP)
 	s.wg.Go(s.accept)
 	s.wg.Go(func() {
 		warned := make(map[Unused]bool)
@@ -110,10 +107,12 @@ func (s *Server) Close() error {
 		return nil //nolint:nilerr // closed already
 	}
 	s.cancel()
-	err := errors.Join(s.tcp.Close(), s.udp.SetReadDeadline(time.Now()), s.udp.SetWriteDeadline(time.Now().Add(writeTimeout)))
+	err := s.tcp.Close()
 	s.wg.Wait()
-	return errors.Join(err, s.udp.Close())
+	return err
 }
+
+func (s *Server) ready() bool { return s.registry.Ready() == nil && s.registry.ListsReady() == nil }
 
 // pause waits, and reports whether the server still runs.
 func (s *Server) pause(d time.Duration) bool {
@@ -125,14 +124,46 @@ func (s *Server) pause(d time.Duration) bool {
 	}
 }
 
-func (s *Server) serveDatagrams() {
+// openUDP opens the UDP port when the registry is ready. It returns nil after Close.
+func (s *Server) openUDP() *net.UDPConn {
+	notices := rate.Sometimes{Interval: time.Minute}
+	for running := true; running; running = s.pause(retryPause) {
+		if !s.ready() {
+			continue
+		}
+		udp, err := listenUDP(s.tcp)
+		if err == nil {
+			return udp
+		}
+		notices.Do(func() { s.log.Error("cannot open the UDP port of DNS; retrying", "err", withRemedy(err)) })
+	}
+	return nil
+}
+
+func (s *Server) serveUDP() {
+	udp := s.openUDP()
+	if udp == nil {
+		return
+	}
+	var readers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		readers.Go(func() { s.serveDatagrams(udp) })
+	}
+	<-s.ctx.Done()
+	_ = udp.SetReadDeadline(time.Now()) // these fail only on a closed socket
+	_ = udp.SetWriteDeadline(time.Now().Add(writeTimeout))
+	readers.Wait()
+	_ = udp.Close()
+}
+
+func (s *Server) serveDatagrams(udp *net.UDPConn) {
 	packet := make([]byte, maxDatagram)
 	for s.ctx.Err() == nil {
-		n, session, err := dns.ReadFromSessionUDP(s.udp, packet)
+		n, session, err := dns.ReadFromSessionUDP(udp, packet)
 		if err != nil {
-			s.pause(errorPause)
+			s.pause(retryPause)
 		} else if answer := s.respond(packet[:n], false); answer != nil {
-			_, _ = dns.WriteToSessionUDP(s.udp, answer, session) // the client asks again
+			_, _ = dns.WriteToSessionUDP(udp, answer, session) // the client asks again
 		}
 	}
 }
@@ -141,7 +172,11 @@ func (s *Server) accept() {
 	for s.ctx.Err() == nil {
 		conn, err := s.tcp.Accept()
 		if err != nil { // such as too many open files
-			s.pause(errorPause)
+			s.pause(retryPause)
+			continue
+		}
+		if !s.ready() {
+			_ = conn.Close()
 			continue
 		}
 		select {

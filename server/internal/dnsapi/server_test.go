@@ -2,6 +2,7 @@ package dnsapi
 
 import (
 	"io"
+	"log/slog"
 	"net"
 	"os"
 	"syscall"
@@ -10,11 +11,18 @@ import (
 
 	"github.com/miekg/dns"
 	"github.com/stretchr/testify/require"
+
+	"rollcall/consistency"
 )
 
 func exchange(network, address string) error {
 	_, _, err := (&dns.Client{Net: network, Timeout: wait}).Exchange(question("rollcall", dns.TypeSOA), address)
 	return err
+}
+
+func awaitAnswer(t *testing.T, network string, f *fixture) {
+	t.Helper()
+	require.Eventually(t, func() bool { return exchange(network, f.Addr()) == nil }, wait, time.Millisecond)
 }
 
 // connect returns a connection that the server serves.
@@ -36,9 +44,42 @@ func TestServer_LimitsConnections(t *testing.T) {
 	connect(t, f)
 	second := connect(t, f)
 	require.Error(t, exchange("tcp", f.Addr()))
-	require.NoError(t, exchange("udp", f.Addr()))
+	awaitAnswer(t, "udp", f)
 	require.NoError(t, second.Close())
-	require.Eventually(t, func() bool { return exchange("tcp", f.Addr()) == nil }, wait, time.Millisecond)
+	awaitAnswer(t, "tcp", f)
+}
+
+func TestServer_UntilReady_GivesNoAnswer(t *testing.T) {
+	f := newFixture(t)
+	f.setReadiness(consistency.ErrNotReady, nil)
+	require.NoError(t, f.Start())
+	for range 2 {
+		require.ErrorIs(t, exchange("udp", f.Addr()), syscall.ECONNREFUSED)
+		require.Error(t, exchange("tcp", f.Addr()))
+		f.setReadiness(nil, consistency.ErrNotReady)
+	}
+	f.setReadiness(nil, nil)
+	require.NoError(t, exchange("tcp", f.Addr()))
+	awaitAnswer(t, "udp", f)
+}
+
+// signalWriter reports writes to its channel.
+type signalWriter chan string
+
+func (w signalWriter) Write(p []byte) (int, error) {
+	w <- string(p)
+	return len(p), nil
+}
+
+func TestServer_PortTakenWhileStarting_IsOpenedLater(t *testing.T) {
+	f, log := newFixture(t), make(signalWriter, 10)
+	f.log = slog.New(slog.NewTextHandler(log, nil))
+	taken, err := listenUDP(f.tcp)
+	require.NoError(t, err)
+	require.NoError(t, f.Start())
+	require.Contains(t, <-log, "cannot open the UDP port")
+	require.NoError(t, taken.Close())
+	awaitAnswer(t, "udp", f)
 }
 
 func TestServer_Close_EndsIdleConnections(t *testing.T) {
@@ -55,7 +96,7 @@ func TestListen_ErrorsNameTheRemedy(t *testing.T) {
 	require.NoError(t, err)
 	defer func() { _ = taken.Close() }()
 	for _, address := range []string{taken.LocalAddr().String(), newFixture(t).Addr()} {
-		_, _, err = listen(address)
+		_, err = listen(address)
 		require.ErrorContains(t, err, address)
 		require.ErrorContains(t, err, "choose another --dns")
 	}
