@@ -23,14 +23,18 @@ in ./rollcall-data and listens on port 8848 for HTTP and UDP, and on 9848 for gR
 
 On SIGTERM and SIGINT the node shuts down gracefully and moves its clients to other nodes.
 It remains a member of the cluster and can return, unless --leave-on-stop is set. "rollcall
-node leave" removes it permanently.`,
+node leave" removes it permanently.
+
+On SIGHUP the node reopens --audit-log and reads --tls-cert and --tls-key again. Other
+settings are read only at the start.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
+			hangups := catchHangups()
 			cfg, warnings, err := loadConfig(c.Flags())
 			if err != nil {
 				return err
 			}
-			return serve(c, cfg, warnings)
+			return serve(c, cfg, warnings, hangups)
 		},
 	}
 	addSettings(c.Flags())
@@ -38,7 +42,7 @@ node leave" removes it permanently.`,
 }
 
 // serve runs a node until the context of the command ends.
-func serve(c *cobra.Command, cfg server.Config, warnings []string) error {
+func serve(c *cobra.Command, cfg server.Config, warnings []string, hangups <-chan os.Signal) error {
 	log, err := newLogger(cfg.LogLevel, cfg.LogFormat)
 	if err != nil {
 		return err
@@ -60,6 +64,8 @@ func serve(c *cobra.Command, cfg server.Config, warnings []string) error {
 	if err != nil {
 		return err
 	}
+	stopReloading := reloadOn(hangups, node)
+	defer stopReloading()
 	if err := node.Start(); err != nil {
 		return errors.Join(err, node.Close())
 	}

@@ -104,6 +104,13 @@ func (t *TLS) readFiles() error {
 	return err
 }
 
+// Reload reads the files of TLSConfig.Cert and Key at once. After an error the old certificate stays.
+func (t *TLS) Reload() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.readFiles()
+}
+
 // Wrap returns the connection to read from and write to: conn itself for plain text, or one that
 // decrypts. It blocks until the client has sent a byte. protocol is the one inside of TLS.
 func (t *TLS) Wrap(conn net.Conn, protocol string) (net.Conn, error) {
