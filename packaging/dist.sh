@@ -25,9 +25,7 @@ trap 'rm -rf "$work"' EXIT
 out=$work/dist
 mkdir -p "$out" "$work/common/completions"
 
-# install gives the files the same mode under any umask of the checkout.
-install -m 644 LICENSE NOTICE CHANGELOG.md README*.md "$work/common"
-find docs -type f ! -name '*.go' -exec install -D -m 644 {} "$work/common/{}" \;
+packaging/manual.sh "$work/common"
 sed -e 's|/var/lib/rollcall|./rollcall-data|; s|/etc/rollcall/|./|; s|/var/log/rollcall/|./|' packaging/rollcall.yaml >"$work/common/rollcall.yaml"
 for shell in bash zsh fish; do
   bin/rollcall completion $shell >"$work/common/completions/rollcall.$shell"

@@ -15,6 +15,7 @@ contents:
   - {src: packaging/rollcall.service, dst: /usr/lib/systemd/system/rollcall.service}
   - {dst: /etc/rollcall, type: dir}
   - {src: packaging/rollcall.yaml, dst: /etc/rollcall/rollcall.yaml, type: config|noreplace}
+  - {src: packaging/rollcall.logrotate, dst: /etc/logrotate.d/rollcall, type: config|noreplace}
   - {src: completions/rollcall.bash, dst: /usr/share/bash-completion/completions/rollcall}
   - {src: completions/rollcall.fish, dst: /usr/share/fish/vendor_completions.d/rollcall.fish}
   - {src: completions/rollcall.zsh, dst: /usr/share/zsh/vendor-completions/_rollcall, packager: deb}
@@ -22,8 +23,11 @@ contents:
   - {dst: /usr/share/doc/rollcall, type: dir}
   - {src: "*.md", dst: /usr/share/doc/rollcall/}
   - {src: docs, dst: /usr/share/doc/rollcall/docs, type: tree}
+  - {src: deploy, dst: /usr/share/doc/rollcall/deploy, type: tree}
+  - {src: examples, dst: /usr/share/doc/rollcall/examples, type: tree}
   - {src: NOTICE, dst: /usr/share/doc/rollcall/NOTICE}
   - {src: LICENSE, dst: /usr/share/doc/rollcall/copyright, packager: deb}
+  - {src: LICENSE, dst: /usr/share/doc/rollcall/LICENSE, packager: deb}
   - {src: LICENSE, dst: /usr/share/doc/rollcall/LICENSE, packager: rpm, type: license}
 scripts:
   postinstall: packaging/postinstall.sh
@@ -32,7 +36,9 @@ scripts:
 overrides:
   deb:
     depends: [passwd]
+    recommends: [logrotate]
   rpm:
     depends: [/usr/sbin/useradd]
+    recommends: [logrotate]
 rpm:
   buildhost: localhost

@@ -33,6 +33,16 @@ eventually() {
 
 as() { runuser -u "$1" -- "${@:2}"; }
 
+# links_work FOLDER requires the targets of all relative links of the manual in a folder.
+links_work() {
+  local page link
+  prints '' ls "$1"/deploy/{alerts.yaml,grafana.json,nginx.conf,helm/rollcall/files/alerts.yaml}
+  while IFS=: read -r page link; do
+    link=${link#']('}
+    [[ -e ${page%/*}/${link%?} ]] || fail "$page links to ${link%?}, which is missing"
+  done < <(grep -rEo --include='*.md' '\]\([^)#:]+[)#]' "$1")
+}
+
 registers_and_finds() {
   eventually "$1" status
   prints '^ok$' curl -sS 'http://127.0.0.1:8848/nacos/v1/ns/instance' -d 'serviceName=orders&ip=127.0.0.1&port=8080'
@@ -97,6 +107,7 @@ administer() {
   registers_and_finds rollcall
   prints '__start_rollcall' bash -c 'source /usr/share/bash-completion/completions/rollcall && complete -p rollcall'
   prints 'Move from Nacos' cat /usr/share/doc/rollcall/docs/migration.md
+  links_work /usr/share/doc/rollcall
 
   step 'deb: the first commands, with and without the right to read the data folder'
   prints '' as nobody rollcall status
@@ -122,8 +133,19 @@ administer() {
   prints ':8858/console/' rollcall console
   refuses 'With sudo' as nobody rollcall status
 
-  step 'deb: upgrade'
+  step 'deb: rotate the audit log; reload'
   pid=$(unit MainPID)
+  for value in 20001 20002; do
+    prints '' rollcall switch set pushCacheMillis $value
+    eventually grep -i switch /var/log/rollcall/audit.log
+    prints '^$' logrotate --force /etc/logrotate.d/rollcall
+  done
+  prints operator zcat /var/log/rollcall/audit.log.2.gz
+  prints '' systemctl reload rollcall
+  eventually bash -c 'journalctl -u rollcall | grep "read only at the start"'
+  prints '^600 rollcall$' stat -c '%a %U' /var/log/rollcall/audit.log
+
+  step 'deb: upgrade'
   prints 'systemctl restart rollcall' dpkg -i /dist/second.deb
   prints "^$pid\$" unit MainPID
   prints '^port: 8858$' tail -n 1 $config
@@ -177,7 +199,7 @@ clean_up() {
 
 main() {
   [[ $(id -u) == 0 ]] || fail 'it needs root for its namespaces'
-  for program in curl dpkg ip rpm systemd-analyze unshare; do
+  for program in curl dpkg ip logrotate rpm systemd-analyze unshare; do
     command -v $program >/dev/null || fail "$program is missing"
   done
   scratch=$(mktemp -d) machine='' cgroup=''
@@ -218,6 +240,7 @@ main() {
   (
     cd "$scratch/rollcall_${first}_linux_$arch"
     prints '' ls LICENSE NOTICE README.md completions/rollcall.{bash,zsh,fish}
+    links_work .
     refuses 'not a dynamic executable' ldd rollcall
     [[ $(./rollcall version) == "$first" ]] || fail "the binary does not have the version $first"
     "${alone[@]}" serves ./rollcall ./rollcall server --config rollcall.yaml
@@ -227,6 +250,8 @@ main() {
   local query=(rpm --dbpath "$scratch/rpmdb" -qp bin/dist/*.rpm)
   prints '/usr/bin/rollcall -rwxr-xr-x' "${query[@]}" --qf '[%{FILENAMES} %{FILEMODES:perms}\n]'
   prints '/etc/rollcall/rollcall.yaml cn' "${query[@]}" --qf '[%{FILENAMES} %{FILEFLAGS:fflags}\n]'
+  prints '/etc/logrotate.d/rollcall cn' "${query[@]}" --qf '[%{FILENAMES} %{FILEFLAGS:fflags}\n]'
+  prints 'LICENSE.*deploy/alerts.yaml.*docs/README.md.*examples/provider' "${query[@]}" --list
   prints 'rollcall.service.*completions/rollcall.*rollcall.fish.*site-functions/_rollcall' "${query[@]}" --list
   prints 'postinstall.*useradd.*preuninstall.*systemctl stop.*postuninstall.*are kept' "${query[@]}" --scripts
 
