@@ -40,9 +40,12 @@ type InstanceName struct {
 type DrainChange struct {
 	Instances int            `json:"instances"` // the number of items
 	Items     []InstanceName `json:"items"`
-	// LeftOut is set if the address also has instances in services that the caller may not write.
+	// LeftOut is set if the address also has instances in services that the caller may read, but not write.
 	LeftOut bool `json:"leftOut"`
 	DryRun  bool `json:"dryRun,omitempty"`
+	// Redacted is set if the caller may write, but not read, the service of a selected instance. Items then has such an
+	// instance only if the request names its service, IP address and port, and the counts of [Holders] are 0.
+	Redacted bool `json:"redacted,omitempty"`
 }
 
 // DrainResult is the answer to a drain. The instances are drained also if it is not complete.

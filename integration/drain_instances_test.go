@@ -103,10 +103,18 @@ func TestInstanceDrain_Selects(t *testing.T) {
 	n.RequireTool(t, "role", "allow", "shop", "rw", "public:DEFAULT_GROUP:naming/orders")
 	shop := WithHeader("Authorization", "Bearer "+n.AddApplication(t, "shop", "shop"))
 	answer := n.Query(t, "POST", instancesDrain, Params{"address": "127.0.0.7"}, shop)
-	require.Contains(t, answer.Body, `"leftOut":true`)
+	require.Contains(t, answer.Body, `"leftOut":false`)
 	require.NotContains(t, answer.Body, "billing")
+	n.RequireTool(t, "role", "allow", "shop", "r", "public:DEFAULT_GROUP:naming/billing")
+	require.Contains(t, n.Query(t, "POST", instancesDrain, Params{"address": "127.0.0.7"}, shop).Body, `"leftOut":true`)
 	require.Len(t, listed("billing"), 1)
 	require.Equal(t, http.StatusForbidden, n.Query(t, "POST", instancesDrain, Params{"service": "billing", "address": "127.0.0.7"}, shop).Status)
+
+	n.RequireTool(t, "role", "allow", "hook", "w", "public:*:*")
+	hook := WithHeader("Authorization", "Bearer "+n.AddApplication(t, "hook", "hook"))
+	answer = n.Query(t, "POST", instancesDrain, Params{"address": "127.0.0.7"}, hook)
+	require.Contains(t, answer.Body, `"items":[],"leftOut":false,"redacted":true,"complete":true`)
+	require.Contains(t, n.RequireTool(t, "instance", "list", "billing"), "drained by hook")
 
 	for query, want := range map[string]string{
 		"service=orders":                               "no instance is named",

@@ -139,7 +139,7 @@ func (t *tool) changeRelease(c *cobra.Command, k naming.ServiceKey, done string,
 		done = "unchanged:"
 	}
 	err = t.print(c.OutOrStdout(), result, func(w io.Writer) {
-		printf(w, "%s gray release %s of %s, version %d\n", done, result.Release, configText(k), result.Number)
+		printf(w, "%s %s of %s, version %d\n", done, strings.TrimSpace("gray release "+result.Release), configText(k), result.Number)
 	})
 	if err != nil {
 		return err

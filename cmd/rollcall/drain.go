@@ -75,7 +75,7 @@ The exit status is 1 if a subscriber may still have an instance; the instances a
 		if result.Complete || result.DryRun || *wait == 0 {
 			return nil
 		}
-		return incompleteDrain(result.Holders)
+		return incompleteDrain(result)
 	}
 	t.readFlags(c)
 	t.scopeFlags(c)
@@ -100,7 +100,7 @@ func (t *tool) newInstanceUndrain() *cobra.Command {
 			}
 			defer warnOfDrain(c.ErrOrStderr(), api.DrainResult{DrainChange: change})
 			return t.printList(c, change, drainedAddresses(change), func(w io.Writer) {
-				if printDrainChange(w, "undrain", change); change.Instances == 0 {
+				if printDrainChange(w, "undrain", change); change.Instances == 0 && !change.Redacted {
 					printf(w, "none of these instances is drained\n")
 				}
 			})
@@ -201,6 +201,9 @@ func printDrainChange(w io.Writer, verb string, change api.DrainChange) {
 			printf(w, "%s %s\n", verb, name)
 		}
 	}
+	if change.Redacted {
+		printf(w, "instances and subscribers of services that you may not read are not shown\n")
+	}
 }
 
 func drainTable(w io.Writer, r api.DrainResult) {
@@ -208,17 +211,21 @@ func drainTable(w io.Writer, r api.DrainResult) {
 	switch {
 	case r.DryRun:
 		return
+	case r.Complete && r.Redacted:
+		printf(w, "complete after %s\n", (time.Duration(r.TookMs) * time.Millisecond).String())
 	case r.Complete:
 		printf(w, "complete after %s: ", (time.Duration(r.TookMs) * time.Millisecond).String())
 	default:
-		causes, _ := drainObstacles(r.Holders)
+		causes, _ := drainObstacles(r)
 		printf(w, "not complete: %s\n", causes)
 	}
 	known := ""
 	if len(r.SilentNodes) > 0 {
 		known = " at the nodes that answered"
 	}
-	printf(w, "%d of %d subscribers%s have acknowledged\n", r.Acknowledged, r.Acknowledged+r.Holding, known)
+	if !r.Redacted {
+		printf(w, "%d of %d subscribers%s have acknowledged\n", r.Acknowledged, r.Acknowledged+r.Holding, known)
+	}
 	if len(r.Pending) > 0 {
 		printf(w, "\nPENDING\tSERVICE\tCLIENT\tNODE\tAGENT\tLAST ACK\n")
 	}
@@ -250,13 +257,13 @@ func warnOfDrain(w io.Writer, r api.DrainResult) {
 	}
 }
 
-func incompleteDrain(h api.Holders) error {
+func incompleteDrain(h api.DrainResult) error {
 	causes, advice := drainObstacles(h)
 	return fmt.Errorf("drained, but callers may still send requests: %s; %s", causes, advice)
 }
 
 // drainObstacles returns the reasons why a drain is not complete, and the next step for the first of them.
-func drainObstacles(h api.Holders) (causes, advice string) {
+func drainObstacles(h api.DrainResult) (causes, advice string) {
 	const repeat = "repeat the command to wait again"
 	var all []string
 	note := func(applies bool, cause, step string) {
@@ -287,6 +294,7 @@ func drainObstacles(h api.Holders) (causes, advice string) {
 		"give them the permission, or stop them: see rollcall auth report")
 	slow := h.Holding - disconnected - denied
 	note(slow > 0 && len(h.PushOffNodes) == 0, fmt.Sprintf("subscribers have not acknowledged (%d)", slow), repeat)
+	note(len(all) == 0 && h.Redacted, "subscribers have not acknowledged", repeat)
 	note(len(all) == 0, "the node shut down during the wait", repeat)
 	return strings.Join(all, "; "), cmp.Or(advice, repeat)
 }

@@ -116,19 +116,19 @@ func (q *request) allowedRelease(asked api.ConfigReleaseName) (k naming.ServiceK
 		names = append(names, v.Rule.Name())
 	}
 	next := listKnown("gray releases", names)
-	if !q.Backend.Accounts.ListsConfig(q.Caller(), k) {
+	if !q.showsConfig(k) {
 		next = hint.Config("gray list", k) + " shows them to a user who may read it"
 	}
 	switch {
 	case err != nil:
 		return k, "", err
-	case len(names) == 0:
+	case len(names) == 0 && (asked.Release == "" || q.showsConfig(k)):
 		text := fmt.Sprintf("%s has no gray release in group %s of namespace %s", k.Name, k.Group, k.Namespace)
 		return k, "", cmp.Or(q.existingConfig(k), error(&api.Error{Code: api.CodeNotFound, Text: text, Hint: hint.Config("gray set", k) + " starts one"}))
 	case asked.Release != "":
 		return k, "", &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("%s has no gray release %q", k.Name, web.Printable(asked.Release)), Hint: next}
 	case len(names) > 1:
-		return k, "", invalid(next, "%s has %d gray releases, so one must be named", k.Name, len(names))
+		return k, "", invalid(next, "%s has several gray releases, so one must be named", k.Name)
 	}
 	return k, names[0], nil
 }
@@ -239,7 +239,9 @@ func (q *request) endRelease(asked api.ConfigReleaseEnd, end func(context.Contex
 	if errors.Is(err, appconfig.ErrChanged) {
 		return out, err
 	}
-	out.Release = name
+	if asked.Release != "" || q.showsConfig(k) {
+		out.Release = name
+	}
 	out.ConfigChanged, err = q.configAfter(k, w, result, err)
 	return out, err
 }

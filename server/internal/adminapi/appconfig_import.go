@@ -134,7 +134,7 @@ func (q *request) newChange(o api.ImportOptions) (*transfer.Change, error) {
 	}
 	return &transfer.Change{
 		Store: q.Backend.Configs, Listeners: q.Backend.Listeners, Options: o, Author: q.author(), AllowWrite: q.Allow,
-		MayRead: func(k naming.ServiceKey) bool { return q.Backend.Accounts.ListsConfig(q.Caller(), k) },
+		MayRead: q.showsConfig,
 	}, nil
 }
 
@@ -159,7 +159,7 @@ func stopped(result api.Imported, err error, prune bool) error {
 	}
 	e := translate(err)
 	out := &api.ImportError{Code: e.Code, Text: e.Text, Hint: e.Hint, Result: result}
-	if errors.Is(err, transfer.ErrDiffers) {
+	if errors.Is(err, transfer.ErrDiffers) || errors.Is(err, transfer.ErrExists) {
 		out.Code = api.CodeConflict
 	}
 	if len(refused) > 0 {

@@ -68,6 +68,11 @@ func TestPlan_ShowsNoContentToCallersWhoMayOnlyWrite(t *testing.T) {
 		require.Contains(t, r.body, `"action":"changed"`)
 		require.NotRegexp(t, "secret|listeners", r.body)
 	}
+	for _, content := range []string{"secret", "2"} {
+		plan := n.importFiles(t, "policy=overwrite&dryRun=true", n.login(t, "ci"), "G/a", content).requireActions(t, 200, "changed G/a").Plan
+		n.importFiles(t, "policy=overwrite&plan="+plan, n.login(t, "ci"), "G/a", "3").requireError(t, 409, api.CodeConflict, "since the plan")
+		require.Equal(t, 200, n.importFiles(t, "policy=overwrite&plan="+plan, n.login(t, "ci"), "G/a", content).status)
+	}
 	n.do(t, "DELETE /rollcall/v1/configs?configs=G/a", n.login(t, "reader"), nil).requireError(t, 403, api.CodeForbidden, "")
 }
 

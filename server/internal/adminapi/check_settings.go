@@ -93,6 +93,9 @@ func probeNow(q *request, filter api.InstanceFilter, _ none) (out api.List[api.P
 	if err != nil {
 		return out, err
 	}
+	if err := q.Require(access.ReadService, svc); err != nil {
+		return out, withHint(err, "a probe shows the health of instances, so it also needs the permission to read the service")
+	}
 	found, err := q.selectInstances(svc, f, false)
 	if err != nil {
 		if found, err = q.selectInstances(svc, f, true); err != nil {

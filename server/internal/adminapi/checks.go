@@ -27,7 +27,7 @@ func listChecks(q *request) (any, error) {
 		out.Checks = slices.DeleteFunc(out.Checks, func(c api.CheckState) bool { return c.State != state })
 	}
 	if visible := q.Visible(); visible != nil {
-		out.Checks = slices.DeleteFunc(out.Checks, func(c api.CheckState) bool {
+		out.Checks = slices.DeleteFunc(append([]api.CheckState{}, out.Checks...), func(c api.CheckState) bool {
 			return !visible(naming.ServiceKey{Namespace: c.Namespace, Group: c.Group, Name: c.Service})
 		})
 	}

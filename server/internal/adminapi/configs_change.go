@@ -139,9 +139,13 @@ func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result app
 		if result.Changed {
 			out.Origin = v.Origin
 		}
-		if out.Number = v.Number; q.Backend.Accounts.ListsConfig(q.Caller(), k) {
+		out.Number = v.Number
+		if q.showsConfig(k) {
 			out.MD5 = v.MD5()
 		}
+	}
+	if w.DryRun && !q.showsConfig(k) { // it would test a guess of the content
+		out.Changed, out.Number, out.Origin = true, 0, 0
 	}
 	if fault := result.Warning; fault != nil {
 		out.Warning = &api.ConfigWarning{Text: "content is not valid " + fault.Error(), Line: fault.Line, Column: fault.Column}
@@ -149,7 +153,12 @@ func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result app
 	return out, nil
 }
 
-// configConflict returns the error for an unmet condition, with the author and the time of the last change.
+// showsConfig reports whether the answer to a write may show the data of a configuration.
+func (q *request) showsConfig(k naming.ServiceKey) bool {
+	return q.Backend.Accounts.ListsConfig(q.Caller(), k)
+}
+
+// configConflict returns the error for an unmet condition. A reader also gets the author and the time of the last change.
 func (q *request) configConflict(k naming.ServiceKey, w appconfig.Write) error {
 	history, err := q.Backend.Configs.History(k)
 	if err != nil {
@@ -161,8 +170,11 @@ func (q *request) configConflict(k naming.ServiceKey, w appconfig.Write) error {
 	}
 	for _, v := range history {
 		if v.Rule.Name() == w.Rule.Name() {
-			by, at := strings.TrimSpace(v.User+" "+v.From), time.UnixMilli(v.ModifiedMs).UTC().Format(time.RFC3339)
-			found = fmt.Sprintf("it has version %d, %s by %s at %s", v.Number, v.Action, by, at)
+			found = fmt.Sprintf("it has version %d, %s", v.Number, v.Action)
+			if q.showsConfig(k) {
+				by, at := strings.TrimSpace(v.User+" "+v.From), time.UnixMilli(v.ModifiedMs).UTC().Format(time.RFC3339)
+				found = fmt.Sprintf("%s by %s at %s", found, by, at)
+			}
 			break
 		}
 	}

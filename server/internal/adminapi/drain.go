@@ -37,7 +37,7 @@ func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainR
 	if err := naming.CheckReason(query.Reason); err != nil {
 		return result, err
 	}
-	targets, leftOut, err := q.drainTargets(query.InstanceFilter)
+	targets, leftOut, err := q.drainTargets(query.DrainTarget)
 	if err != nil {
 		return result, err
 	}
@@ -50,25 +50,24 @@ func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainR
 	}); err != nil {
 		return result, err
 	}
-	result = api.DrainResult{DrainChange: drainChange(targets, leftOut, query.DryRun), Emptied: q.emptiedBy(targets)}
-	for n, t := range targets {
-		result.Items[n].Gone = t.absent && until.IsZero()
-	}
+	result.DrainChange = drainChange(targets, func(t drainTarget, i *api.InstanceName) { i.Gone = t.absent && until.IsZero() })
+	result.LeftOut, result.DryRun, result.Redacted, result.Emptied = leftOut, query.DryRun, anyHidden(targets), q.emptiedBy(targets)
 	result.Holders = q.awaitHolders(targets, wait, settle)
 	result.TookMs = time.Since(began).Milliseconds()
 	return result, nil
 }
 
 func undrainInstances(q *request, query api.DrainTarget, _ none) (change api.DrainChange, err error) {
-	targets, leftOut, err := q.drainTargets(query.InstanceFilter)
+	targets, leftOut, err := q.drainTargets(query)
 	if err != nil {
 		return change, err
 	}
+	redacted := anyHidden(targets)
 	targets = slices.DeleteFunc(targets, func(t drainTarget) bool { return t.State != api.InstanceDrained })
-	change = drainChange(targets, leftOut, query.DryRun)
-	for n, t := range targets {
-		change.Items[n].Disabled = q.Backend.Registry.DisabledWithoutDrain(t.service, t.key())
-	}
+	change = drainChange(targets, func(t drainTarget, i *api.InstanceName) {
+		i.Disabled = !t.hidden && q.Backend.Registry.DisabledWithoutDrain(t.service, t.key())
+	})
+	change.LeftOut, change.DryRun, change.Redacted = leftOut, query.DryRun, redacted
 	if !query.DryRun {
 		err = q.writeDrains(targets, func(ctx context.Context, t drainTarget) error {
 			_, err := q.Backend.Registry.Undrain(ctx, t.service, t.key())
@@ -147,9 +146,10 @@ func (q *request) awaitHolders(targets []drainTarget, wait, settle time.Duration
 			h.Complete = false
 		}
 	}
-	if visible := q.Visible(); visible != nil {
+	if anyHidden(targets) {
+		h.Acknowledged, h.Holding, h.Polling, h.PollingMore, h.NextPoll = 0, 0, 0, false, time.Time{}
 		hidden := func(s api.ServiceName) bool {
-			return !visible(naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.Service})
+			return !q.showsService(naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.Service})
 		}
 		h.Pending = slices.DeleteFunc(h.Pending, func(s api.Subscriber) bool { return hidden(s.ServiceName) })
 		h.Pollers = slices.DeleteFunc(h.Pollers, func(p api.Poller) bool { return hidden(p.ServiceName) })

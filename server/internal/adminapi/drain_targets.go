@@ -16,6 +16,8 @@ type drainTarget struct {
 	service naming.ServiceKey
 	*api.Instance
 	absent bool // not registered now
+	hidden bool // the caller may not read its service
+	named  bool // the request has its service, IP address and port
 }
 
 func (t drainTarget) key() naming.InstanceKey {
@@ -24,8 +26,9 @@ func (t drainTarget) key() naming.InstanceKey {
 
 // drainTargets returns the instances that a filter selects and the caller may write, ordered by service.
 // They include absent instances, which subscribers or a stored drain may still have. It fails unless there is
-// one for each address, and at least one.
-func (q *request) drainTargets(filter api.InstanceFilter) (targets []drainTarget, leftOut bool, err error) {
+// one for each address, and at least one. leftOut is set if a further one is in a service that the caller may only read.
+func (q *request) drainTargets(query api.DrainTarget) (targets []drainTarget, leftOut bool, err error) {
+	filter, inspecting := query.InstanceFilter, inspects(query.InstanceFilter, query.DryRun)
 	f, err := selection.Parse(filter)
 	if err != nil {
 		return nil, false, err
@@ -39,6 +42,12 @@ func (q *request) drainTargets(filter api.InstanceFilter) (targets []drainTarget
 			return nil, false, err
 		}
 	}
+	within := cmp.Or(named, naming.ServiceKey{Namespace: filter.Namespace, Group: filter.Group})
+	if inspecting {
+		if err := q.requireRead(within); err != nil {
+			return nil, false, err
+		}
+	}
 	if err := q.RequireLists(); err != nil {
 		return nil, false, err
 	}
@@ -46,9 +55,8 @@ func (q *request) drainTargets(filter api.InstanceFilter) (targets []drainTarget
 		return nil, false, err
 	}
 	services := []naming.ServiceKey{named}
-	within := named
 	if filter.Service == "" {
-		services, within = q.servicesAt(f.Addresses, filter.ServiceName), naming.ServiceKey{Namespace: filter.Namespace, Group: filter.Group}
+		services = q.servicesAt(f.Addresses, filter.ServiceName)
 	}
 	absent := q.absentInstances(within, f)
 	services = slices.AppendSeq(services, maps.Keys(absent))
@@ -56,7 +64,6 @@ func (q *request) drainTargets(filter api.InstanceFilter) (targets []drainTarget
 	services = slices.Compact(services)
 	var allowed []api.Instance
 	var refusal error // for a service that the caller may read
-	visible := q.Visible()
 	for _, svc := range services {
 		found, exists := q.Backend.Instances.Select(svc, f)
 		registered := len(found)
@@ -64,18 +71,19 @@ func (q *request) drainTargets(filter api.InstanceFilter) (targets []drainTarget
 		if !exists && svc == named && len(found) == 0 {
 			return nil, false, q.noSuchService(svc)
 		}
-		if len(found) == 0 {
+		hidden := !q.showsService(svc)
+		if len(found) == 0 || hidden && inspecting {
 			continue
 		}
 		if err := q.Allow(svc); err != nil {
-			if leftOut = true; visible == nil || visible(svc) {
-				refusal = err
+			if !hidden {
+				leftOut, refusal = true, err
 			}
 			continue
 		}
 		allowed = append(allowed, found...)
 		for n := range found {
-			targets = append(targets, drainTarget{svc, &found[n], n >= registered})
+			targets = append(targets, drainTarget{svc, &found[n], n >= registered, hidden, svc == named && hasPorts(f)})
 		}
 	}
 	switch a, unmatched := f.Unmatched(allowed); {
@@ -130,7 +138,7 @@ func (q *request) servicesAt(addresses []selection.Address, within api.ServiceNa
 
 // nothingToDrain returns the error for an address without an instance. svc is zero if the request names none.
 func (q *request) nothingToDrain(svc naming.ServiceKey, a selection.Address) error {
-	if visible := q.Visible(); svc.Name != "" && (visible == nil || visible(svc)) {
+	if svc.Name != "" && q.showsService(svc) {
 		all, _ := q.Backend.Instances.Select(svc, selection.Filter{})
 		return selection.NotFound(svc, a, all)
 	}
@@ -140,7 +148,7 @@ func (q *request) nothingToDrain(svc naming.ServiceKey, a selection.Address) err
 	}
 }
 
-// emptiedBy returns the services that have no instance in traffic besides the targets.
+// emptiedBy returns the readable services that have no instance in traffic besides the targets.
 func (q *request) emptiedBy(targets []drainTarget) (emptied []api.ServiceName) {
 	drained := make(map[naming.InstanceKey]bool)
 	for n, t := range targets {
@@ -148,7 +156,7 @@ func (q *request) emptiedBy(targets []drainTarget) (emptied []api.ServiceName) {
 		if n+1 < len(targets) && targets[n+1].service == t.service {
 			continue
 		}
-		if q.noneInTraffic(t.service, drained) {
+		if !t.hidden && q.noneInTraffic(t.service, drained) {
 			emptied = append(emptied, t.ServiceName)
 		}
 		clear(drained)
@@ -162,10 +170,21 @@ func (q *request) noneInTraffic(svc naming.ServiceKey, except map[naming.Instanc
 	return !slices.ContainsFunc(q.Backend.Registry.ServiceInfo(svc, naming.Filter{}).Hosts, serves)
 }
 
-func drainChange(targets []drainTarget, leftOut, dryRun bool) api.DrainChange {
-	change := api.DrainChange{Instances: len(targets), Items: make([]api.InstanceName, len(targets)), LeftOut: leftOut, DryRun: dryRun}
-	for n, t := range targets {
-		change.Items[n] = api.InstanceName{ServiceName: t.ServiceName, Address: t.Address, Cluster: t.Cluster}
+// drainChange lists the targets that the caller may read or has named. complete sets the further fields of an item.
+func drainChange(targets []drainTarget, complete func(drainTarget, *api.InstanceName)) api.DrainChange {
+	change := api.DrainChange{Items: []api.InstanceName{}}
+	for _, t := range targets {
+		if t.hidden && !t.named {
+			continue
+		}
+		item := api.InstanceName{ServiceName: t.ServiceName, Address: t.Address, Cluster: t.Cluster}
+		complete(t, &item)
+		change.Items = append(change.Items, item)
 	}
+	change.Instances = len(change.Items)
 	return change
+}
+
+func anyHidden(targets []drainTarget) bool {
+	return slices.ContainsFunc(targets, func(t drainTarget) bool { return t.hidden })
 }

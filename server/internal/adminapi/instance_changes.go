@@ -11,6 +11,7 @@ import (
 	"rollcall/internal/panics"
 	"rollcall/internal/selection"
 	"rollcall/naming"
+	"rollcall/server/access"
 	"rollcall/server/internal/instances"
 	"rollcall/server/registry"
 )
@@ -62,7 +63,7 @@ func changeInstances(q *request, target api.InstanceTarget, c api.InstanceChange
 	if err != nil {
 		return out, err
 	}
-	svc, found, err := q.targetInstances(target.InstanceFilter, true)
+	svc, found, err := q.targetInstances(target, true)
 	if err != nil {
 		return out, err
 	}
@@ -86,7 +87,7 @@ func changeInstances(q *request, target api.InstanceTarget, c api.InstanceChange
 	directory.Complete(q.Context(), svc, found)
 	out = q.instanceResults(svc, found, failures, target.DryRun)
 	for n := range out.Items {
-		out.Items[n].Unchanged = unchanged[n] && !target.DryRun && failures[n] == nil
+		out.Items[n].Unchanged = unchanged[n] && !target.DryRun && failures[n] == nil && q.showsService(svc)
 	}
 	return out, nil
 }
@@ -108,7 +109,7 @@ func readInstanceChange(c api.InstanceChange) (registry.InstanceEdit, error) {
 }
 
 func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api.InstanceResults, err error) {
-	svc, found, err := q.targetInstances(target.InstanceFilter, false)
+	svc, found, err := q.targetInstances(target, false)
 	if err != nil {
 		return out, err
 	}
@@ -122,7 +123,8 @@ func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api
 
 // targetInstances returns the instances that a filter names: at least one, and one for each address. Without
 // consistent it needs a leader only to be sure that an instance is missing.
-func (q *request) targetInstances(filter api.InstanceFilter, consistent bool) (naming.ServiceKey, []api.Instance, error) {
+func (q *request) targetInstances(target api.InstanceTarget, consistent bool) (naming.ServiceKey, []api.Instance, error) {
+	filter := target.InstanceFilter
 	svc, f, err := q.instanceFilter(filter)
 	switch {
 	case err != nil:
@@ -130,6 +132,9 @@ func (q *request) targetInstances(filter api.InstanceFilter, consistent bool) (n
 		err = invalid("name the instances with address or selector", "parameters address and selector are both missing")
 	case filter.Address == "":
 		err = q.RequireLists()
+	}
+	if err == nil && (inspects(filter, target.DryRun) || !hasPorts(f)) {
+		err = q.requireRead(svc)
 	}
 	if err != nil {
 		return svc, nil, err
@@ -139,6 +144,24 @@ func (q *request) targetInstances(filter api.InstanceFilter, consistent bool) (n
 		found, err = q.selectInstances(svc, f, true)
 	}
 	return svc, found, err
+}
+
+// inspects reports whether a change tests the data of instances, or only shows them.
+func inspects(filter api.InstanceFilter, dryRun bool) bool {
+	return dryRun || filter.Selector != "" || filter.State != ""
+}
+
+// hasPorts reports whether each address of a filter has a port.
+func hasPorts(f selection.Filter) bool {
+	return !slices.ContainsFunc(f.Addresses, func(a selection.Address) bool { return a.Port == selection.AnyPort })
+}
+
+// requireRead refuses a change that would show instances to a caller who may not read them.
+func (q *request) requireRead(svc naming.ServiceKey) error {
+	if err := q.Require(access.ReadService, svc); err != nil {
+		return withHint(err, "without the permission to read the service, name each instance as IP:PORT, and use no selector, state or dry run")
+	}
+	return nil
 }
 
 func (q *request) selectInstances(svc naming.ServiceKey, f selection.Filter, consistent bool) ([]api.Instance, error) {

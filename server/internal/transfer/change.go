@@ -17,6 +17,11 @@ var ErrDiffers error = &naming.InvalidError{
 	Fault: naming.FaultValue, Field: "policy", Text: "it exists and is different. Choose the policy overwrite or skip",
 }
 
+// ErrExists is [ErrDiffers] for a caller who may not read the configuration, and so may not compare it.
+var ErrExists error = &naming.InvalidError{
+	Fault: naming.FaultValue, Field: "policy", Text: "it exists, and you may not read it. Choose the policy overwrite or skip",
+}
+
 // Change is one import, clone or bulk removal of a caller. A dry run returns the plan. With the id of a plan in
 // its options, it applies exactly that plan.
 //
@@ -63,7 +68,7 @@ func (c *Change) run(ctx context.Context, result api.Imported, items []appconfig
 			return api.Imported{}, err
 		}
 		if c.Options.Policy == api.PolicyAbort && !item.Remove {
-			items[n].Edit = refuseChange(item.Edit)
+			items[n].Edit = refuseChange(item.Edit, c.MayRead(item.Key))
 		}
 	}
 	w, policy := c.Author, appconfig.Overwrite
@@ -80,7 +85,7 @@ func (c *Change) run(ctx context.Context, result api.Imported, items []appconfig
 	var approve func([]appconfig.Outcome) error
 	if c.Options.Plan != "" {
 		approve = func(plan []appconfig.Outcome) error {
-			if planID(items, plan) != c.Options.Plan {
+			if c.planID(items, plan) != c.Options.Plan {
 				return outdated
 			}
 			return nil
@@ -90,10 +95,17 @@ func (c *Change) run(ctx context.Context, result api.Imported, items []appconfig
 	result.DryRun = w.DryRun || errors.Is(err, outdated)
 	result.Items = make([]api.ImportedConfig, len(items))
 	for n, o := range outcomes {
+		if o.Effect == appconfig.EffectUnchanged && (result.DryRun || err != nil) && !c.MayRead(items[n].Key) {
+			// Without a write, the effect would test a guess of the content.
+			o.Effect, o.Version = appconfig.EffectChanged, nil
+			if err != nil && !errors.Is(err, outdated) {
+				o.Effect = appconfig.EffectUnwritten
+			}
+		}
 		result.Items[n] = reported(&result, items[n].Key, o)
 	}
 	if result.DryRun && (err == nil || errors.Is(err, outdated)) {
-		result.Plan = planID(items, outcomes)
+		result.Plan = c.planID(items, outcomes)
 		if err := c.describe(ctx, &result, items, outcomes); err != nil {
 			return api.Imported{}, err
 		}
@@ -101,11 +113,17 @@ func (c *Change) run(ctx context.Context, result api.Imported, items []appconfig
 	return result, err
 }
 
-// planID returns a hash of what each item replaces and writes.
-func planID(items []appconfig.Item, plan []appconfig.Outcome) string {
+// planID returns a hash of what each item replaces and writes. Of a stored configuration that the caller may not read,
+// it has only the version number: the caller could compare the hash with those of guessed contents.
+func (c *Change) planID(items []appconfig.Item, plan []appconfig.Outcome) string {
 	h := sha256.New()
 	for n, o := range plan {
 		k := items[n].Key
+		if o.Version != nil && !c.MayRead(k) {
+			sent := &appconfig.Version{Checksum: o.Version.MD5()}
+			_ = items[n].Edit(&sent.Config) // the check has run it
+			o = appconfig.Outcome{Result: appconfig.Result{Version: sent, Changed: true}, Seen: appconfig.Seen{Number: o.Seen.Number}}
+		}
 		line := fmt.Appendf(nil, "\n%q %q %q %s", k.Namespace, k.Group, k.Name, o.Effect)
 		if o.Changed {
 			line = fmt.Appendf(line, " %d %q %d %d", o.Seen.Number, o.Seen.MD5, o.Seen.Releases, o.Seen.Newest)
@@ -121,10 +139,14 @@ func planID(items []appconfig.Item, plan []appconfig.Outcome) string {
 	return fmt.Sprintf("%x", h.Sum(nil)[:16])
 }
 
-// refuseChange returns an edit that fails with [ErrDiffers] if it would change an existing configuration.
-func refuseChange(edit func(*appconfig.Config) error) func(*appconfig.Config) error {
+// refuseChange returns an edit that fails with [ErrDiffers] if it would change an existing configuration, and with
+// [ErrExists] for any that is not readable.
+func refuseChange(edit func(*appconfig.Config) error, readable bool) func(*appconfig.Config) error {
 	return func(c *appconfig.Config) error {
 		before := *c
+		if before.Content != "" && !readable {
+			return ErrExists
+		}
 		if err := edit(c); err != nil || before.Content == "" || before.Content == c.Content && changedAttributes(&before, c) == nil {
 			return err
 		}

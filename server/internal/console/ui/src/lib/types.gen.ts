@@ -527,6 +527,7 @@ export interface DrainChange {
   items: Array<InstanceName> | null
   leftOut: boolean
   dryRun?: boolean
+  redacted?: boolean
 }
 
 export interface DrainResult {
@@ -534,6 +535,7 @@ export interface DrainResult {
   items: Array<InstanceName> | null
   leftOut: boolean
   dryRun?: boolean
+  redacted?: boolean
   complete: boolean
   acknowledged: number
   holding: number
