@@ -47,7 +47,7 @@ func (q *request) cloneChoices() (choices []*cloneChoice, ids []uint64, err erro
 	return choices, ids, nil
 }
 
-// cloneConfigs copies configurations into a namespace. It passes over unknown ids, as Nacos does.
+// cloneConfigs copies configurations into a namespace. For unknown ids see [request.configsByID].
 func (s *Server) cloneConfigs(q *request) (any, error) {
 	choices, ids, err := q.cloneChoices()
 	if err != nil {
@@ -62,7 +62,7 @@ func (s *Server) cloneConfigs(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	sources, err := q.configs.ByID(q.Context(), ids)
+	sources, err := q.configsByID(ids, access.ReadConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -71,9 +71,6 @@ func (s *Server) cloneConfigs(q *request) (any, error) {
 		from, ok := sources[ids[n]]
 		if !ok {
 			continue
-		}
-		if err := q.pass.Require(access.ReadConfig, from); err != nil {
-			return nil, err
 		}
 		copies = append(copies, transfer.Copy{From: from, KeepTags: true, To: naming.ServiceKey{
 			Namespace: namespace,

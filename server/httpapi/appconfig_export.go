@@ -10,6 +10,7 @@ import (
 
 	"rollcall/internal/bundle"
 	"rollcall/naming"
+	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/transfer"
 )
@@ -41,13 +42,29 @@ func (s *Server) export(q *request, format bundle.Format) (any, error) {
 	return written{}, err
 }
 
-// exportedByID returns the configurations with some ids, in any namespace. It passes over unknown ids.
+// configsByID returns the configurations with some ids, if the caller has a permission for all of them. It passes over
+// unknown ids only for a caller who has that permission everywhere. An id follows from the name, so the difference
+// between 403 and 200 would reveal names.
+func (q *request) configsByID(ids []uint64, permission access.Permission) (map[uint64]naming.ServiceKey, error) {
+	found, err := q.configs.ByID(q.Context(), ids)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		if err := q.pass.Require(permission, cmp.Or(found[id], naming.ServiceKey{Namespace: "*", Group: "*", Name: "*"})); err != nil {
+			return nil, err
+		}
+	}
+	return found, nil
+}
+
+// exportedByID returns the configurations with some ids, in any namespace.
 func (q *request) exportedByID() ([]naming.ServiceKey, error) {
 	ids, err := q.configIDs()
 	if err != nil {
 		return nil, err
 	}
-	found, err := q.configs.ByID(q.Context(), ids)
+	found, err := q.configsByID(ids, access.ReadConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -56,9 +73,6 @@ func (q *request) exportedByID() ([]naming.ServiceKey, error) {
 	}
 	keys := slices.SortedFunc(maps.Values(found), byName)
 	for n, k := range keys {
-		if err := q.pass.Allow(k); err != nil {
-			return nil, err
-		}
 		if n > 0 && byName(keys[n-1], k) == 0 {
 			return nil, &naming.InvalidError{Fault: naming.FaultValue, Field: "ids", Text: fmt.Sprintf(
 				"ids selects %s/%s in two namespaces, and a zip has each name once. Export each namespace by itself.", k.Group, k.Name)}
@@ -74,7 +88,8 @@ func (q *request) exportedByFilter() (keys []naming.ServiceKey, err error) {
 	if err := naming.CheckNamespace(namespace); err != nil {
 		return nil, err
 	}
-	if err := q.pass.Allow(naming.ServiceKey{Namespace: namespace, Group: group}); err != nil {
+	// The rules decide and not what exists, so that a refusal reveals no name.
+	if err := q.pass.Allow(naming.ServiceKey{Namespace: namespace, Group: cmp.Or(group, "*"), Name: pattern}); err != nil {
 		return nil, err
 	}
 	filter := appconfig.Filter{
@@ -92,11 +107,6 @@ func (q *request) exportedByFilter() (keys []naming.ServiceKey, err error) {
 				return nil, err
 			}
 			keys = append(keys, c.ServiceKey)
-		}
-	}
-	for _, k := range keys {
-		if err := q.pass.Allow(k); err != nil {
-			return nil, err
 		}
 	}
 	return keys, err
