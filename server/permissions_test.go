@@ -1,0 +1,190 @@
+package server
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/naming"
+)
+
+// Two nodes differ only in what a user may not read, so the user must get the same response from both: from each
+// endpoint of /openapi.yaml, and to each type of gRPC request.
+//
+// A write cannot hide these facts, which the manual lists. The test leaves them out:
+//   - whether its target exists; see [revealsExistence]
+//   - the version number of a configuration and the cluster of an instance: they are equal on both nodes
+//   - whether a successful write has changed something, and whether casMd5 is right: no such write has stored values
+//   - that a limit or a quota is reached, and whether the subscribers have acknowledged a drain.
+func TestOpenAPI_RestrictedUser_LearnsNothingOfUnreadableData(t *testing.T) {
+	t.Parallel()
+	endpoints := endpointsOf(t, runNode(t, nodeConfig(t)))
+	var mu sync.Mutex
+	statuses := make(map[string]map[string]bool) // by endpoint
+	t.Cleanup(func() { requireServed(t, statuses) })
+	for name, user := range map[string]restricted{
+		"no rule":             {},
+		"reads one group":     {"r shop:OPEN:*"},
+		"only writes":         {"w shop:*:*"},
+		"only services":       {"rw shop:OPEN:naming/*"},
+		"only configurations": {"rw shop:OPEN:config/*"},
+		"writes more":         {"r shop:OPEN:*", "w shop:*:*", "w copy:*:*"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			port := listenForProbes(t)
+			p := &worldPair{
+				a: startWorld(t, user, false, port), b: startWorld(t, user, true, port), volatile: volatile(), mayDiffer: mayDiffer(),
+				statuses: make(map[string]map[string]bool), reported: make(map[string]bool),
+			}
+			p.compareEndpoints(t, endpoints)
+			p.compareRPCs(t, port)
+			if name == "only writes" {
+				requireExactWrites(t, p.statuses)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			for e, seen := range p.statuses {
+				for status := range seen {
+					addStatus(statuses, e, status)
+				}
+			}
+		})
+	}
+}
+
+// requireExactWrites fails unless a user who may not read has made the writes that name their target.
+func requireExactWrites(t *testing.T, statuses map[string]map[string]bool) {
+	t.Helper()
+	for _, e := range []string{
+		"POST /nacos/v1/ns/instance", "DELETE /nacos/v1/ns/instance", "POST /nacos/v1/cs/configs", "DELETE /nacos/v1/cs/configs",
+		"PATCH /rollcall/v1/instances", "DELETE /rollcall/v1/instances", "POST /rollcall/v1/instances/drain",
+		"DELETE /rollcall/v1/instances/drain", "PATCH /rollcall/v1/config", "POST /rollcall/v1/configs/import",
+	} {
+		require.True(t, statuses[e]["200"], "%s: %v", e, statuses[e])
+	}
+}
+
+// mayDiffer matches the endpoints whose responses are not compared.
+func mayDiffer() *regexp.Regexp {
+	return regexp.MustCompile(strings.Join([]string{
+		`/rollcall/v1/(ca|proof)$`,      // keys of the node, like its address
+		`/rollcall/v1/service/dismiss$`, // a write, which fails unless the service has an outage
+		// These leak, and are to be fixed.
+		`/push/state$|/instance/metadata/batch$|^DELETE .*/(cs/configs|config/batch|config/batchDelete)$`,
+	}, "|"))
+}
+
+// requireServed fails for an endpoint whose handler has refused all requests, because they have tested little.
+func requireServed(t *testing.T, statuses map[string]map[string]bool) {
+	t.Helper()
+	neverServed := regexp.MustCompile(strings.Join([]string{
+		`^(POST|DELETE) .*/service$|/dismiss$`,               // all services have instances
+		`^PUT .*/health(/instance)?$|^P.*/checks/\w+$`,       // they are ephemeral
+		`/v3/.*/(history|beta)$|/session$|/login$|/\{file}$`, // the test has no such row, release, password or file
+	}, "|"))
+	for e, seen := range statuses {
+		delete(seen, "403")
+		if len(seen) > 0 && !seen["200"] && !seen["204"] && !seen["302"] && !neverServed.MatchString(e) {
+			t.Errorf("%s has served no request (%v): add its parameters to plainValues or guesses", e, seen)
+		}
+	}
+}
+
+// revealsExistence reports whether a write names something that only one node has, and that the user may write.
+func revealsExistence(user restricted, k naming.ServiceKey) bool {
+	return k.Name == "extra" && slices.ContainsFunc([]string{"naming", "config"}, func(kind string) bool {
+		return user.may("w", kind, k) && !user.may("r", kind, k)
+	})
+}
+
+// volatile matches times, ids and the ports of nodes.
+func volatile() *regexp.Regexp {
+	return regexp.MustCompile(strings.Join([]string{
+		`(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d[\d.]*`, `\b1\d{12}\b`, `\b\d[\dm.]*s\b`, `"tookMs":\d+`,
+		`\b\d{13}_[\d.]+_\d+`, `"id":"[\da-f]+","time"`, `"next":"\d+-[\da-f]+"`, `"continue":"[^"]+"`,
+		`(127\.0\.0\.1:|port:|"server_port":")\d{4,5}`,
+	}, "|"))
+}
+
+// worldPair compares the responses to one user.
+type worldPair struct {
+	a, b                *world
+	volatile, mayDiffer *regexp.Regexp
+	statuses            map[string]map[string]bool // of the responses, by endpoint
+	reported            map[string]bool
+}
+
+// compare reports the first difference of an endpoint.
+func (p *worldPair) compare(t *testing.T, endpoint string, request any, a, b string) {
+	t.Helper()
+	if a == b || p.reported[endpoint] {
+		return
+	}
+	a, b = p.volatile.ReplaceAllString(a, "_"), p.volatile.ReplaceAllString(b, "_")
+	if a != b && !p.mayDiffer.MatchString(endpoint) {
+		p.reported[endpoint] = true
+		t.Errorf("%s\n%s\n%s", request, a, b)
+	}
+}
+
+// compareEndpoints sends the writes last.
+func (p *worldPair) compareEndpoints(t *testing.T, endpoints []*endpoint) {
+	t.Helper()
+	for _, writes := range []bool{false, true} {
+		for _, e := range endpoints {
+			for _, a := range e.attempts {
+				if a.writes() == writes && (a.method == "GET" || !revealsExistence(p.a.user, a.key)) && (a.plain || p.worthGuessing(e)) {
+					p.exchange(t, e.String(), a)
+				}
+			}
+		}
+	}
+}
+
+// worthGuessing is false if all plain requests to an endpoint of Nacos have got 403: the user lacks its permission, so no
+// handler reads the parameters.
+func (p *worldPair) worthGuessing(e *endpoint) bool {
+	seen := p.statuses[e.String()]
+	return len(seen) != 1 || !seen["403"] || strings.HasPrefix(e.path, "/rollcall/") && len(p.a.user) > 0
+}
+
+func (p *worldPair) exchange(t *testing.T, endpoint string, request attempt) {
+	t.Helper()
+	a, b := p.a.send(t, p.a.token, request), p.b.send(t, p.b.token, request)
+	p.compare(t, endpoint, request, a, b)
+	addStatus(p.statuses, endpoint, a[:3])
+	if request.writes() && (a[0] == '2' || b[0] == '2') {
+		p.a.restore(t, request.key)
+		p.b.restore(t, request.key)
+	}
+}
+
+func addStatus(statuses map[string]map[string]bool, endpoint, status string) {
+	if statuses[endpoint] == nil {
+		statuses[endpoint] = make(map[string]bool)
+	}
+	statuses[endpoint][status] = true
+}
+
+func (p *worldPair) compareRPCs(t *testing.T, port int) {
+	t.Helper()
+	types := rpcTypes(t)
+	require.Contains(t, types, "ServiceListRequest")
+	for _, typ := range types {
+		for _, k := range guessedKeys() {
+			if revealsExistence(p.a.user, k) && (strings.Contains(typ, "Instance") || typ == "ConfigPublishRequest") {
+				continue
+			}
+			for _, body := range rpcBodies(k, port) {
+				p.compare(t, typ, typ+" "+body, p.a.conn.invoke(t, p.a.token, typ, body), p.b.conn.invoke(t, p.b.token, typ, body))
+			}
+			p.a.restore(t, k)
+			p.b.restore(t, k)
+		}
+	}
+}
