@@ -1,6 +1,7 @@
 # Alert rules for Prometheus; docs/monitoring.md has the remedies.
 # Each cluster needs a job of its own whose name begins with "rollcall". The Helm chart
-# replaces the job matcher, so every selector must spell it in the same way.
+# replaces the job matcher, so every selector must spell it in the same way. It also replaces the
+# number of voters in RollcallTargetsMissing with its replicas.
 groups:
   - name: rollcall
     rules:
@@ -18,6 +19,23 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape any node of {{ $labels.job }}."
           description: "Run `rollcall status`. If the nodes are up, check the token of Prometheus. See docs/monitoring.md#rollcallallnodesdown."
+      - alert: RollcallTargetsMissing
+        expr: count by (job) (up{job=~"rollcall.*"}) < max by (job) (rollcall_raft_voters{job=~"rollcall.*"})
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus has fewer targets than {{ $labels.job }} has nodes."
+          description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/monitoring.md#rollcalltargetsmissing."
+      - alert: RollcallNoTargets
+        # absent alone would miss a cluster while another one has targets.
+        expr: >-
+          (max by (job) (max_over_time(up{job=~"rollcall.*"}[1d])) unless on (job) up{job=~"rollcall.*"})
+          or on () absent(up{job=~"rollcall.*"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Prometheus has no target for {{ or $labels.job "Rollcall" }}.'
+          description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/monitoring.md#rollcallnotargets."
       - alert: RollcallNoLeader
         expr: max by (job) (rollcall_raft_has_leader{job=~"rollcall.*"}) == 0
         for: 30s

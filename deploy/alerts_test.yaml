@@ -33,6 +33,51 @@ tests:
             exp_annotations:
               summary: "Prometheus cannot scrape any node of rollcall."
               description: "Run `rollcall status`. If the nodes are up, check the token of Prometheus. See docs/monitoring.md#rollcallallnodesdown."
+  - name: "TargetsMissing: a restart does not fire"
+    interval: 1m
+    input_series:
+      - {series: 'up{job="rollcall", instance="n1"}', values: 1x20}
+      - {series: 'up{job="rollcall", instance="n2"}', values: 1x5 stale}
+      - {series: 'rollcall_raft_voters{job="rollcall", instance="n1"}', values: 2x20}
+      - {series: 'up{job="rollcall-quiet", instance="n1"}', values: 1x20}
+      - {series: 'up{job="rollcall-quiet", instance="n2"}', values: 1x9 stale 1x9}
+      - {series: 'rollcall_raft_voters{job="rollcall-quiet", instance="n1"}', values: 2x20}
+    alert_rule_test:
+      - {alertname: RollcallTargetsMissing, eval_time: 0m, exp_alerts: []}
+      - alertname: RollcallTargetsMissing
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: rollcall}
+            exp_annotations:
+              summary: "Prometheus has fewer targets than rollcall has nodes."
+              description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/monitoring.md#rollcalltargetsmissing."
+  - name: "NoTargets: the targets of another cluster do not count"
+    interval: 1m
+    input_series:
+      - {series: 'up{job="rollcall", instance="n1"}', values: 1x5 stale}
+      - {series: 'up{job="rollcall-quiet", instance="n1"}', values: 1x5 stale}
+      - {series: 'up{job="rollcall-quiet", instance="n2"}', values: 0x20}
+    alert_rule_test:
+      - {alertname: RollcallNoTargets, eval_time: 0m, exp_alerts: []}
+      - alertname: RollcallNoTargets
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: rollcall}
+            exp_annotations:
+              summary: "Prometheus has no target for rollcall."
+              description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/monitoring.md#rollcallnotargets."
+  - name: "NoTargets: there has never been one"
+    interval: 1m
+    input_series:
+      - {series: 'up{job="other", instance="n1"}', values: 1x20}
+    alert_rule_test:
+      - alertname: RollcallNoTargets
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: "Prometheus has no target for Rollcall."
+              description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/monitoring.md#rollcallnotargets."
   - name: "NoLeader: the leader of another cluster does not count"
     interval: 1m
     input_series:

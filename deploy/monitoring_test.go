@@ -4,10 +4,12 @@ package deploy_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -107,4 +109,27 @@ func TestDashboard_QueriesParse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "rules.yaml")
 	require.NoError(t, os.WriteFile(path, content, 0o600))
 	promtool(t, "check", "rules", path)
+}
+
+func TestDashboard_NodesDownCountsVanishedTargets(t *testing.T) {
+	queries := dashboardQueries(t)
+	panel := queries[slices.IndexFunc(queries, func(q query) bool { return q.name == "Nodes down" })]
+	// Minute by minute: all are up, n3 is down, n3 has vanished, n2 is down too, all have vanished.
+	test := `tests:
+  - interval: 1m
+    input_series:
+      - {series: 'rollcall_raft_voters{job="rollcall", instance="n1"}', values: 3 3 3 3 stale}
+      - {series: 'up{job="rollcall", instance="n1"}', values: 1 1 1 1 stale}
+      - {series: 'up{job="rollcall", instance="n2"}', values: 1 1 1 0 stale}
+      - {series: 'up{job="rollcall", instance="n3"}', values: 1 0 stale}
+    promql_expr_test:
+`
+	var checks []string
+	for minute, want := range []int{0, 1, 1, 2, 3} {
+		checks = append(checks, fmt.Sprintf("      - {expr: %q, eval_time: %dm, exp_samples: [{labels: '{}', value: %d}]}\n",
+			strings.ReplaceAll(panel.expr, "$job", "rollcall"), minute, want))
+	}
+	path := filepath.Join(t.TempDir(), "test.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(test+strings.Join(checks, "")), 0o600))
+	promtool(t, "test", "rules", path)
 }

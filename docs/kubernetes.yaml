@@ -11,7 +11,7 @@ spec:
   selector: {app: rollcall}
   ports:
     - {name: http, port: 8848}
-    - {name: grpc, port: 9848}
+    - {name: grpc, port: 9848, appProtocol: tcp}
     - {name: peer, port: 9849}
     - {name: raft, port: 7848}
     - {name: gossip, port: 7847}
@@ -26,7 +26,7 @@ spec:
   selector: {app: rollcall}
   ports:
     - {name: http, port: 8848}
-    - {name: grpc, port: 9848}
+    - {name: grpc, port: 9848, appProtocol: tcp}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -71,9 +72,10 @@ func (m manifest) all(kind string) (objects []gjson.Result) {
 // helm runs a command for the chart in the namespace shop. It never reads the user's kubeconfig.
 func helm(t *testing.T, args ...string) (string, error) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "helm", append([]string{
-		args[0], "--namespace", "shop", "--set", "image.repository=rollcall,image.tag=dev",
-	}, args[1:]...)...)
+	if args[0] != "rollback" {
+		args = slices.Concat(args[:1], []string{"--set", "image.repository=rollcall,image.tag=dev"}, args[1:])
+	}
+	cmd := exec.CommandContext(t.Context(), "helm", append([]string{"--namespace", "shop"}, args...)...)
 	cmd.Env = []string{"HOME=" + t.TempDir()}
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
@@ -104,6 +106,12 @@ func (m manifest) container(t *testing.T, root, pod, ip string) (args, env []str
 		volume := set.Get(podPath + "volumes.#(name==" + mount.Get("name").Raw + ")")
 		for name, content := range m["ConfigMap/"+volume.Get("configMap.name").String()].Get("data").Map() {
 			require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content.String()), 0o600))
+		}
+		for _, item := range volume.Get("downwardAPI.items").Array() {
+			key := strings.Split(item.Get("fieldRef.fieldPath").String(), "'")[1]
+			content := set.Get("spec.template.metadata.annotations").Map()[key].String()
+			require.NotEmpty(t, content, key)
+			require.NoError(t, os.WriteFile(filepath.Join(dir, item.Get("path").String()), []byte(content), 0o600))
 		}
 		for _, item := range volume.Get("secret.items").Array() {
 			content := []byte(commonSecret()) // the user's
@@ -166,8 +174,8 @@ func TestHelm_Examples(t *testing.T) {
 			set + podPath + "topologySpreadConstraints.0.labelSelector.matchLabels.*instance":                       "rollcall",
 			set + podPath + "volumes.0.secret.secretName":                                                           "rollcall-secret",
 			"Secret/rollcall kind": "", "PodDisruptionBudget/rollcall spec.maxUnavailable": "1",
-			"ConfigMap/rollcall data.settings*":                      "audit-log: '-'\nlimit:\n  instances: 2000000\nlog-format: json",
-			"ServiceMonitor/rollcall spec.endpoints.0.authorization": `{"credentials":{"key":"token","name":"rollcall-prometheus"},"type":"Bearer"}`,
+			set + "spec.template.metadata.annotations.rollcall/settings": "audit-log: '-'\nlimit:\n  instances: 2000000\nlog-format: json",
+			"ServiceMonitor/rollcall spec.endpoints.0.authorization":     `{"credentials":{"key":"token","name":"rollcall-prometheus"},"type":"Bearer"}`,
 		},
 		"nacos": {
 			"StatefulSet/nacos spec.serviceName": "nacos-headless", "Service/nacos-headless spec.publishNotReadyAddresses": "true",
@@ -195,6 +203,9 @@ func TestHelm_Examples(t *testing.T) {
 			}
 			for _, service := range m.all("Service") {
 				require.Equal(t, m.all("StatefulSet")[0].Get("spec.template.metadata.labels").Raw, service.Get("spec.selector").Raw)
+				if port := service.Get("spec.ports.#(port==9848)"); port.Exists() {
+					require.JSONEq(t, `{"name":"grpc","port":9848,"appProtocol":"tcp"}`, port.Raw)
+				}
 			}
 			out, err := m.validate(t)
 			require.NoError(t, err, out)
@@ -238,9 +249,36 @@ func TestHelm_MonitoringComesFromTheFilesOfDeploy(t *testing.T) {
 	monitor := m["ServiceMonitor/rollcall"]
 	job := monitor.Get(`spec.endpoints.0.relabelings.#(targetLabel=="job").replacement`).String()
 	require.Equal(t, "rollcall/shop/rollcall", job)
-	require.YAMLEq(t, strings.ReplaceAll(fileText(t, "../deploy/alerts.yaml"), `job=~"rollcall.*"`, `job="`+job+`"`), m["PrometheusRule/rollcall"].Get("spec").Raw)
+	forChart := strings.NewReplacer(`max by (job) (rollcall_raft_voters{job=~"rollcall.*"})`, "5", `job=~"rollcall.*"`, `job="`+job+`"`)
+	require.YAMLEq(t, forChart.Replace(fileText(t, "../deploy/alerts.yaml")), m["PrometheusRule/rollcall"].Get("spec").Raw)
 	require.Subset(t, m["Service/rollcall-peers"].Get("metadata.labels").Value(), monitor.Get("spec.selector.matchLabels").Value())
 	require.NotSubset(t, m["Service/rollcall"].Get("metadata.labels").Value(), monitor.Get("spec.selector.matchLabels").Value())
+}
+
+// The chart knows its job and its replicas, so its alerts need neither a history nor an answer of a node.
+func TestHelm_AlertsFireWithoutTargets(t *testing.T) {
+	long(t)
+	t.Parallel()
+	const test = `rule_files: [rules.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="rollcall/shop/rollcall", instance="rollcall-0"}', values: _x5 1x15}
+      - {series: 'up{job="rollcall/shop/rollcall", instance="rollcall-1"}', values: _x5 1x15}
+      - {series: 'up{job="rollcall/shop/rollcall", instance="rollcall-2"}', values: _x10 1x10}
+    promql_expr_test:
+      - expr: &firing count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="RollcallNoTargets", job="rollcall/shop/rollcall"}', value: 1}]
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="RollcallTargetsMissing", job="rollcall/shop/rollcall"}', value: 1}]
+      - {expr: *firing, eval_time: 15m, exp_samples: []}
+`
+	dir, rules := t.TempDir(), renderChart(t, exampleValues("production"), "--set", "replicas=3")["PrometheusRule/rollcall"].Get("spec")
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "rules.yaml"), []byte(rules.Raw), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "test.yaml"), []byte(test), 0o600))
+	require.NoError(t, run("promtool", "test", "rules", filepath.Join(dir, "test.yaml")))
 }
 
 func TestHelm_BadValuesAreErrors(t *testing.T) {
@@ -255,6 +293,7 @@ func TestHelm_BadValuesAreErrors(t *testing.T) {
 		"nacosServices={nacos-server}":   "nacosServices",
 		"image.repository=":              "there is no public image",
 		"peerService=rollcall":           "choose another name",
+		"service.nodePort=30848":         "set service.type=NodePort",
 		"dns.enabled=true":               "dns.namespaces is empty",
 		"serviceMonitor.enabled=true":    "/metrics needs a login",
 		"prometheusRule.enabled=true":    "needs serviceMonitor.enabled",
@@ -303,7 +342,7 @@ func liveObjects(t *testing.T, objects map[string]string) []string {
 		"/api":     `{"kind":"APIVersions","versions":["v1"]}`,
 		"/apis": `{"kind":"APIGroupList","groups":[{"name":"apps","versions":[{"groupVersion":"apps/v1","version":"v1"}]},
 			{"name":"policy","versions":[{"groupVersion":"policy/v1","version":"v1"}]}]}`,
-		"/api/v1":         resources("v1", "Secret", "ConfigMap", "Service", "PersistentVolumeClaim"),
+		"/api/v1":         resources("v1", "Secret", "ConfigMap", "Service", "PersistentVolumeClaim", "Pod"),
 		"/apis/apps/v1":   resources("apps/v1", "StatefulSet"),
 		"/apis/policy/v1": resources("policy/v1", "PodDisruptionBudget"),
 	}
@@ -340,5 +379,48 @@ func TestHelm_UpgradeKeepsSecretAndQuorum(t *testing.T) {
 	} {
 		_, err := helm(t, append([]string{"template", "rollcall", chartDir}, args...)...)
 		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestHelm_UpgradeStopsNoPodBesideAnUnreadyOne(t *testing.T) {
+	long(t)
+	t.Parallel()
+	const ready = `"status":{"conditions":[{"type":"Ready","status":"True"}]}`
+	states := map[rune]string{
+		'+': `"metadata":{},` + ready,
+		'-': `"metadata":{},"status":{"conditions":[{"type":"Initialized","status":"True"},{"type":"Ready","status":"False"}]}`,
+		'p': `"metadata":{},"status":{"phase":"Pending"}`,
+		't': `"metadata":{"deletionTimestamp":"2026-01-01T00:00:00Z"},` + ready,
+	}
+	for _, c := range []struct{ pods, values, refusal string }{
+		{"+++", "image.tag=v2", ""},
+		{"++-", "image.tag=v2", ""},
+		{"---", "image.tag=v2", ""},
+		{"-++", "image.tag=v2", "rollcall-0 is not ready"},
+		{"+p+", "image.tag=v2", "rollcall-1 is not ready"},
+		{"t++", "image.tag=v2", "rollcall-0 is not ready"},
+		{" ++", "image.tag=v2", "rollcall-0 is not ready"},
+		{"-+-", "settings.grace=1m", "rollcall-0 is not ready"},
+		{"-++", "image.tag=v2,forceRevision=1", ""},
+		{"-++", "image.tag=v2,forceRevision=7", "--set forceRevision=1"},
+		{"-++", "replicas=5,dashboard.enabled=true", ""},
+		{"+++-+", "replicas=3", ""},
+		{"++-++", "replicas=3", "rollcall-2 is not ready"},
+		{"+++++", "replicas=3,image.tag=v2", "in an upgrade of its own"},
+	} {
+		objects := map[string]string{
+			"statefulsets/rollcall": renderChart(t, "--set", fmt.Sprint("replicas=", len(c.pods)))["StatefulSet/rollcall"].Raw,
+		}
+		for k, pod := range c.pods {
+			if state, exists := states[pod]; exists {
+				objects[fmt.Sprint("pods/rollcall-", k)] = `{"apiVersion":"v1","kind":"Pod",` + state + "}"
+			}
+		}
+		_, err := helm(t, append([]string{"template", "rollcall", chartDir, "--set", c.values}, liveObjects(t, objects)...)...)
+		if c.refusal == "" {
+			require.NoError(t, err, c)
+		} else {
+			require.ErrorContains(t, err, c.refusal, c)
+		}
 	}
 }

@@ -10,6 +10,10 @@ image:
 # 1, or 3 to 9. Change it with `helm upgrade`, not with `kubectl scale`.
 replicas: 3
 
+# `helm upgrade` refuses to stop a pod while another is not ready. This turns the check off for one
+# revision of the release, so that --reuse-values does not keep it off. The error shows the number.
+forceRevision: 0
+
 # The name of the StatefulSet and of the service for clients; empty: that of the release.
 # Neither name can change after the installation.
 fullnameOverride: ""
@@ -39,6 +43,9 @@ resources:
 
 service:
   type: ClusterIP
+  # The node port of HTTP, usually 30000 to 31767. gRPC gets the port 1000 above, where SDKs expect it.
+  # 0: Kubernetes chooses both at random, which works only for HTTP clients.
+  nodePort: 0
   annotations: {}
 
 # More services for clients that know Nacos by one of these names: nacos, nacos-cs, and the

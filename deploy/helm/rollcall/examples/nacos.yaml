@@ -4,5 +4,5 @@ fullnameOverride: nacos
 peerService: nacos-headless # nacos-hs after Nacos's Helm chart
 nacosServices: [nacos, nacos-cs, nacos-headless, nacos-hs]
 settings:
-  # Serves every request, also without a login. Remove it when `rollcall auth report` is empty.
-  auth: observe
+  # Serves clients also without credentials; administration needs them. Remove it when `rollcall auth report` is empty.
+  auth: observe-clients

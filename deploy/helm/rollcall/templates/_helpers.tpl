@@ -14,6 +14,15 @@
 {{ if eq (lower (toString .Values.settings.tls)) "require" }}true{{ end }}
 {{- end }}
 
+{{/* The settings file. Helm reads on and off as booleans. The node takes both words wherever it takes a boolean. */}}
+{{- define "rollcall.settings" -}}
+{{- $settings := deepCopy .Values.settings }}
+{{- range $key, $value := $settings }}
+{{- if kindIs "bool" $value }}{{ $_ := set $settings $key (ternary "on" "off" $value) }}{{ end }}
+{{- end }}
+{{- toYaml $settings }}
+{{- end }}
+
 {{/* The job in Prometheus. The alert rules tell clusters apart by it. */}}
 {{- define "rollcall.job" -}}
 rollcall/{{ .Release.Namespace }}/{{ include "rollcall.name" . }}
@@ -42,9 +51,13 @@ labels: {{- toYaml $labels | nindent 2 }}
 {{ mulf (trimSuffix $unit (toString .)) (get $units $unit | default 1) }}
 {{- end }}
 
+{{/*
+The ports for clients, from the node port of HTTP, or 0. SDKs add 1000 to find the gRPC port.
+Istio would proxy a port named grpc as HTTP/2, and could send a call and its stream to different nodes.
+*/}}
 {{- define "rollcall.clientPorts" -}}
-- {name: http, port: 8848}
-- {name: grpc, port: 9848}
+- {name: http, port: 8848{{ with . }}, nodePort: {{ . }}{{ end }}}
+- {name: grpc, port: 9848, appProtocol: tcp{{ with . }}, nodePort: {{ add . 1000 }}{{ end }}}
 {{- end }}
 
 {{/* A file of deploy/, from (list $ NAME). The folder files has symbolic links to them. */}}

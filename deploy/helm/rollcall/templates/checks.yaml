@@ -19,6 +19,9 @@
 {{- fail (printf "resources.requests.%s is %v, above its limit %v: set both" $kind $request $limit) }}
 {{- end }}
 {{- end }}
+{{- if and .Values.service.nodePort (eq .Values.service.type "ClusterIP") }}
+{{- fail (printf "service.nodePort is %d, but a ClusterIP service has no node ports: set service.type=NodePort" (int .Values.service.nodePort)) }}
+{{- end }}
 {{- if has (int .Values.dns.port) (list 7847 7848 8848 9848 9849) }}
 {{- fail (printf "dns.port is %d, which the node uses already: choose another, such as 8600" (int .Values.dns.port)) }}
 {{- end }}
@@ -57,6 +60,39 @@
 {{- range .spec.template.spec.volumes }}
 {{- if and (eq .name "secret") (not $.Values.secret.existing) (ne .secret.secretName $name) }}
 {{- fail (printf "secret.existing is empty, but the nodes use the Secret %[1]s, and their data needs it: set secret.existing=%[1]s" .secret.secretName) }}
+{{- end }}
+{{- end }}
+
+{{- $restarts := ne (dig "metadata" "annotations" "checksum/pod" "" .) (include "rollcall.pod" $ | sha256sum) }}
+{{- $shrinks := lt (int $.Values.replicas) $running }}
+{{- if and (or $restarts $shrinks) (ne (int $.Values.forceRevision) $.Release.Revision) }}
+{{- $force := printf "To accept that, add --set forceRevision=%d. See docs/kubernetes.md#upgrade" $.Release.Revision }}
+{{- if and $restarts $shrinks }}
+{{- fail (printf "replicas is %d: removing some of %d nodes while another restarts can lose the quorum. Change replicas in an upgrade of its own. %s" (int $.Values.replicas) $running $force) }}
+{{- end }}
+{{- /* A rollout begins at the highest number, and does not look at lower ones. Unready pods at the top are replaced first, which is safe. */}}
+{{- $unready := "" }}
+{{- range $k := until $running }}
+{{- $podName := printf "%s-%d" $name $k }}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace $podName }}
+{{- $ready := false }}
+{{- range dig "status" "conditions" list $pod }}
+{{- if and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp) }}{{ $ready = true }}{{ end }}
+{{- end }}
+{{- if and $ready $unready }}
+{{- fail (printf "the pod %s is not ready: this upgrade would stop %s too, which can lose the quorum. Repair the pod first. %s" $unready $podName $force) }}
+{{- else if and (not $ready) (lt $k (int $.Values.replicas)) }}
+{{- $unready = $podName }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- else }}
+{{- if .Release.IsUpgrade }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- if eq (dig "spec" "selector" "matchLabels" dict . | toYaml) (include "rollcall.selector" $ | fromYaml | toYaml) }}
+{{- fail (printf "the nodes are named %[1]s, and the name %[2]s would replace them with an empty cluster: set fullnameOverride=%[1]s" .metadata.name $name) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -36,7 +36,9 @@ kind: PrometheusRule
 metadata:
   {{- include "rollcall.metadata" (list . $name .Values.prometheusRule.labels) | nindent 2 }}
 spec:
-  {{- include "rollcall.file" (list . "alerts.yaml") | replace `job=~"rollcall.*"` (printf "job=%q" $job) | nindent 2 }}
+  {{- $rules := include "rollcall.file" (list . "alerts.yaml") }}
+  {{- $rules = replace `max by (job) (rollcall_raft_voters{job=~"rollcall.*"})` (toString .Values.replicas) $rules }}
+  {{- $rules | replace `job=~"rollcall.*"` (printf "job=%q" $job) | nindent 2 }}
 {{- end }}
 {{- if .Values.dashboard.enabled }}
 ---

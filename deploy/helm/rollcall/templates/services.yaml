@@ -10,7 +10,7 @@ spec:
   publishNotReadyAddresses: true
   selector: {{- include "rollcall.selector" . | nindent 4 }}
   ports:
-    {{- include "rollcall.clientPorts" . | nindent 4 }}
+    {{- include "rollcall.clientPorts" 0 | nindent 4 }}
     - {name: peer, port: 9849}
     - {name: raft, port: 7848}
     - {name: gossip, port: 7847}
@@ -26,7 +26,7 @@ metadata:
 spec:
   type: {{ .Values.service.type }}
   selector: {{- include "rollcall.selector" . | nindent 4 }}
-  ports: {{- include "rollcall.clientPorts" . | nindent 4 }}
+  ports: {{- include "rollcall.clientPorts" (int .Values.service.nodePort) | nindent 4 }}
 {{- range without .Values.nacosServices $name $peers }}
 ---
 apiVersion: v1
@@ -38,7 +38,7 @@ spec:
   clusterIP: None
   {{- end }}
   selector: {{- include "rollcall.selector" $ | nindent 4 }}
-  ports: {{- include "rollcall.clientPorts" $ | nindent 4 }}
+  ports: {{- include "rollcall.clientPorts" 0 | nindent 4 }}
 {{- end }}
 {{- if .Values.dns.enabled }}
 ---

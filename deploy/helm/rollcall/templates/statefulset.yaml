@@ -1,3 +1,21 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "rollcall.metadata" (list . (include "rollcall.name" .)) | nindent 2 }}
+  annotations:
+    # Tells the next upgrade whether it restarts the pods.
+    checksum/pod: {{ include "rollcall.pod" . | sha256sum | quote }}
+spec:
+  serviceName: {{ include "rollcall.peers" . }}
+  replicas: {{ .Values.replicas }}
+  # A node is ready only when it has reached a majority.
+  podManagementPolicy: Parallel
+  # A node that joins gets its vote 5 seconds after it has caught up.
+  minReadySeconds: 10
+  selector:
+    matchLabels: {{- include "rollcall.selector" . | nindent 6 }}
+  template:
+{{- block "rollcall.pod" . }}
 {{- $name := include "rollcall.name" . }}
 {{- $selector := include "rollcall.selector" . | fromYaml }}
 {{- $pods := dict "labelSelector" (dict "matchLabels" $selector) }}
@@ -10,23 +28,9 @@
 {{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term))) }}
 {{- end }}
 {{- end }}
-apiVersion: apps/v1
-kind: StatefulSet
-metadata:
-  {{- include "rollcall.metadata" (list . $name) | nindent 2 }}
-spec:
-  serviceName: {{ include "rollcall.peers" . }}
-  replicas: {{ .Values.replicas }}
-  # A node is ready only when it has reached a majority.
-  podManagementPolicy: Parallel
-  # A node that joins gets its vote 5 seconds after it has caught up.
-  minReadySeconds: 10
-  selector:
-    matchLabels: {{- toYaml $selector | nindent 6 }}
-  template:
     metadata:
       labels: {{- merge (dict) $selector .Values.podLabels | toYaml | nindent 8 }}
-      annotations: {{- merge (dict "checksum/settings" (toYaml .Values.settings | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
+      annotations: {{- merge (dict "rollcall/settings" (include "rollcall.settings" .)) .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
       # Service links would be variables such as ROLLCALL_PORT, which the node reads as settings.
       enableServiceLinks: false
@@ -115,7 +119,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: secret, mountPath: /secret, readOnly: true}
-            - {name: config, mountPath: /config, readOnly: true}
+            - {name: rollcall-settings, mountPath: /config, readOnly: true}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -126,11 +130,15 @@ spec:
             defaultMode: 0440
             items:
               - {key: {{ ternary "secret" .Values.secret.key (empty .Values.secret.existing) | quote }}, path: secret}
-        - name: config
-          configMap: {name: {{ $name }}}
+        {{- /* Each pod has its own copy, so that a bad setting cannot reach the pods that a rollout has not replaced. */}}
+        - name: rollcall-settings
+          downwardAPI:
+            items:
+              - {path: settings.yaml, fieldRef: {fieldPath: "metadata.annotations['rollcall/settings']"}}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+{{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
