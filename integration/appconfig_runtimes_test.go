@@ -46,7 +46,7 @@ func (p configProgram) start(t *testing.T, c *Cluster, home string, env ...strin
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	t.Cleanup(cancel)
-	cmd := group(ctx, p.path, slices.Concat(p.env, env, []string{"HOME=" + home, "SERVERS=" + strings.Join(servers, ",")}))
+	cmd := group(ctx, p.path, slices.Concat(p.env, []string{"HOME=" + home, "SERVERS=" + strings.Join(servers, ",")}, env))
 	var log logBuffer
 	cmd.Dir, cmd.Stderr = home, &log
 	in, err := cmd.StdinPipe()

@@ -93,8 +93,8 @@ func (c *tlsCounter) String() string {
 	return fmt.Sprintf("%d with TLS, %d without", c.encrypted.Load(), c.plain.Load())
 }
 
-// forward runs a TCP proxy until the test ends.
-func (c *tlsCounter) forward(t *testing.T, from, to string) {
+// forward runs a TCP proxy until the test ends. It uses the first of the targets that accepts a connection.
+func (c *tlsCounter) forward(t *testing.T, from string, targets ...string) {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", from)
 	require.NoError(t, err)
@@ -109,7 +109,13 @@ func (c *tlsCounter) forward(t *testing.T, from, to string) {
 			if err != nil {
 				return
 			}
-			node, err := new(net.Dialer).DialContext(t.Context(), "tcp", to)
+			var node net.Conn
+			for _, to := range targets {
+				node, err = new(net.Dialer).DialContext(t.Context(), "tcp", to)
+				if err == nil {
+					break
+				}
+			}
 			if err != nil {
 				_ = client.Close()
 				continue
