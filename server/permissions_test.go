@@ -74,8 +74,6 @@ func mayDiffer() *regexp.Regexp {
 	return regexp.MustCompile(strings.Join([]string{
 		`/rollcall/v1/(ca|proof)$`,      // keys of the node, like its address
 		`/rollcall/v1/service/dismiss$`, // a write, which fails unless the service has an outage
-		// These leak, and are to be fixed.
-		`/push/state$|/instance/metadata/batch$|^DELETE .*/(cs/configs|config/batch|config/batchDelete)$`,
 	}, "|"))
 }
 

@@ -90,7 +90,7 @@ func TestConfigs_EachOneNeedsItsRight(t *testing.T) {
 			require.Equal(t, status, n.do(t, "DELETE "+remove+ids, owner, nil).status, remove+ids)
 			n.ok(t, "GET"+mine, login...)
 		}
-		require.Contains(t, n.ok(t, "DELETE "+remove+"ids=7,"+id("mine"), login...).body, `"data":true`)
+		require.Contains(t, n.ok(t, "DELETE "+remove+"ids="+id("mine"), login...).body, `"data":true`)
 		require.Equal(t, http.StatusNotFound, n.do(t, "GET"+mine, owner, nil).status)
 	}
 	require.Equal(t, http.StatusForbidden, n.do(t, "DELETE /nacos/v1/cs/configs"+keyA, owner, nil).status)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rollcall/naming"
+	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/nacos"
 	"rollcall/server/internal/release"
@@ -84,7 +85,7 @@ func (s *Server) removeConfig(q *request) (any, error) {
 }
 
 // removeConfigs removes the configurations with some ids, and none unless the caller may remove all of
-// them. It passes over unknown ids.
+// them. For unknown ids see [request.configsByID].
 func (s *Server) removeConfigs(q *request) (any, error) {
 	if _, err := q.Choice("delType", "ids"); err != nil {
 		return nil, q.configFault(err)
@@ -99,14 +100,9 @@ func (s *Server) removeConfigs(q *request) (any, error) {
 	if err := q.registry.AwaitConsistent(q.Context()); err != nil { // an id may be unknown to this node only
 		return nil, err
 	}
-	keys, err := q.configs.ByID(q.Context(), ids)
+	keys, err := q.configsByID(ids, access.WriteConfig)
 	if err != nil {
 		return nil, err
-	}
-	for _, k := range keys {
-		if err := q.pass.Allow(k); err != nil {
-			return nil, err
-		}
 	}
 	for _, k := range keys {
 		if err := q.configs.Remove(q.Context(), k, q.configWrite()); err != nil {

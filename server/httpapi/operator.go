@@ -41,6 +41,9 @@ func (s *Server) counts(q *request) (any, error) {
 
 // pushState counts the pushes since the last reset of the counts.
 func (s *Server) pushState(q *request) (any, error) {
+	if err := q.pass.Require(access.ReadService, naming.ServiceKey{Namespace: "*", Group: "*", Name: "*"}); err != nil {
+		return nil, err
+	}
 	detail, err := q.Boolean("detail", false)
 	if err != nil {
 		return nil, err
