@@ -1,0 +1,49 @@
+package server
+
+import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"math/big"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestReload_TakesOnlyAGoodCertificate(t *testing.T) {
+	t.Parallel()
+	cfg := nodeConfig(t)
+	cfg.TLSCert = filepath.Join(t.TempDir(), "node.pem")
+	cfg.TLSKey = cfg.TLSCert
+	write := func(serial int64) {
+		public, private, err := ed25519.GenerateKey(rand.Reader)
+		require.NoError(t, err)
+		template := &x509.Certificate{SerialNumber: big.NewInt(serial)}
+		cert, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
+		require.NoError(t, err)
+		key, err := x509.MarshalPKCS8PrivateKey(private)
+		require.NoError(t, err)
+		text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert})
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
+		require.NoError(t, os.WriteFile(cfg.TLSCert, text, 0o600))
+	}
+	write(1)
+	n := runNode(t, cfg)
+	served := func() int64 {
+		conn, err := (&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}).DialContext(t.Context(), "tcp", n.HTTPAddr())
+		require.NoError(t, err)
+		defer func() { _ = conn.Close() }()
+		return conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.Int64()
+	}
+	require.EqualValues(t, 1, served())
+	write(2)
+	n.Reload()
+	require.EqualValues(t, 2, served())
+	require.NoError(t, os.WriteFile(cfg.TLSCert, []byte("half"), 0o600))
+	n.Reload()
+	require.EqualValues(t, 2, served())
+}
