@@ -51,8 +51,11 @@ func (s *Server) removeConfigV1(q *request) (any, error) {
 }
 
 // selectCall replaces the entry of a request if a parameter selects a call of v1 that requires other
-// parameters than its route.
+// parameters than its route. It also gives the parameters the names under which the call reads them.
 func (s *Server) selectCall(q *request) {
+	if (q.missing == missingForm || q.missing == missingField) && strings.Contains(q.URL.Path, "/v2/") {
+		q.Uncapitalize() // Nacos binds these to the properties of a bean
+	}
 	r := q.entry.route
 	switch {
 	case q.URL.Path == transferV1 && r.method == http.MethodDelete && q.Word("delType") != "":
@@ -75,14 +78,24 @@ func (q *request) require(names ...string) error {
 	return nil
 }
 
+// renamed reads a parameter whose name differs between versions. Both names are accepted, and that of the
+// endpoint wins: the later one if isLater is set.
+func (q *request) renamed(earlier, later string, isLater bool) string {
+	if isLater {
+		return cmp.Or(q.params[later], q.params[earlier])
+	}
+	return cmp.Or(q.params[earlier], q.params[later])
+}
+
 // configNamespace reads the namespace of a call about configurations.
 func (q *request) configNamespace() string {
-	return cmp.Or(q.params["tenant"], q.params["namespaceId"], naming.DefaultNamespace)
+	isLater := q.version != 1 && q.URL.Path != "/nacos/v2/cs/config/searchDetail"
+	return cmp.Or(q.renamed("tenant", "namespaceId", isLater), naming.DefaultNamespace)
 }
 
 // configKey reads the name of a configuration, and checks that the caller has the permission of the route.
 func (q *request) configKey() (naming.ServiceKey, error) {
-	k := naming.ServiceKey{Namespace: q.configNamespace(), Group: cmp.Or(q.params["groupName"], q.params["group"]), Name: q.params["dataId"]}
+	k := naming.ServiceKey{Namespace: q.configNamespace(), Group: q.renamed("group", "groupName", q.isV3()), Name: q.params["dataId"]}
 	if err := appconfig.CheckKey(k); err != nil {
 		return k, q.configFault(err)
 	}

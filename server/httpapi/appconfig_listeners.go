@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
@@ -43,7 +42,7 @@ func (s *Server) listenedConfigs(q *request) (any, error) {
 	if err != nil {
 		return nil, q.configFault(err)
 	}
-	namespace := cmp.Or(q.params["tenant"], q.params["namespaceId"])
+	namespace := q.renamed("tenant", "namespaceId", q.isV3())
 	if !all {
 		namespace = q.configNamespace()
 	}

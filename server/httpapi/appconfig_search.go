@@ -41,7 +41,7 @@ func (q *request) searchFilter(patterns bool, content string) appconfig.Filter {
 			return fits(k.Namespace, namespace) && (readable == nil || readable(k))
 		}
 	}
-	if readable, id, group := f.Key, q.Word("dataId"), cmp.Or(q.Word("groupName"), q.Word("group")); restricts(id) || restricts(group) {
+	if readable, id, group := f.Key, q.Word("dataId"), strings.TrimSpace(q.renamed("group", "groupName", q.isV3())); restricts(id) || restricts(group) {
 		f.Key = func(k naming.ServiceKey) bool {
 			return fits(k.Name, id) && fits(k.Group, group) && (readable == nil || readable(k))
 		}

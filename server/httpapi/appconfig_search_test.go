@@ -103,7 +103,8 @@ func TestSearch_WithoutConditionsVisitsOnlyThePage(t *testing.T) {
 	secret := strings.TrimPrefix(token("shop").Get("Authorization"), "Bearer ")
 	asked := access.Request{Permission: access.ReadConfig, Credentials: access.Credentials{Token: secret}}
 	require.NoError(t, n.gate.Serve(t.Context(), asked, func(_ context.Context, pass *access.Pass[Backend]) error {
-		q := &request{guard: n.guard, pass: pass, params: params{"tenant": "shop", "dataId": "*", "group": ""}}
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/nacos/v1/cs/configs", nil)
+		q := &request{Request: r, guard: n.guard, pass: pass, params: params{"tenant": "shop", "dataId": "*", "group": ""}}
 		require.Equal(t, appconfig.Filter{Namespace: "shop"}, q.searchFilter(true, "**"))
 		return nil
 	}))

@@ -40,7 +40,7 @@ func (s *Server) publishConfig(q *request) (any, error) {
 	}
 	result, err := q.configs.Set(q.Context(), k, appconfig.Config{
 		Content: q.params["content"], Type: q.params["type"], Description: q.params["desc"], App: q.params["appName"],
-		Tags: cmp.Or(q.params["config_tags"], q.params["configTags"]), DataKey: q.params["encryptedDataKey"],
+		Tags: q.renamed("config_tags", "configTags", q.version != 1), DataKey: q.params["encryptedDataKey"],
 		Use: q.params["use"], Effect: q.params["effect"], Schema: q.params["schema"],
 	}, w)
 	if err != nil {

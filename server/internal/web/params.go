@@ -12,6 +12,17 @@ import (
 // Params are the parameters of a request by name. Values are UTF-8 and not trimmed.
 type Params map[string]string
 
+// Uncapitalize renames each parameter that begins with a capital letter, such as NamespaceId, unless the
+// name with a small letter is there too.
+func (p Params) Uncapitalize() {
+	for name, value := range p {
+		if name != "" && 'A' <= name[0] && name[0] <= 'Z' {
+			delete(p, name)
+			p.set(strings.ToLower(name[:1])+name[1:], value)
+		}
+	}
+}
+
 // Text returns a value as it was sent, or def where it is missing or blank.
 func (p Params) Text(name, def string) string {
 	if v := p[name]; strings.TrimSpace(v) != "" {
