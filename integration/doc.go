@@ -24,7 +24,8 @@
 // Names of tests begin with their subject: TestC001 and so on are faults of other
 // registries, TestD1, TestL4 or TestP2 are rules of the naming protocol, the others name a
 // client or what happens to a cluster. Where Rollcall deviates from the protocol on
-// purpose, the test says so. Package compat replays recorded answers of other servers.
+// purpose, the test says so. Package compat replays recorded answers of other servers,
+// and package differential compares a node with a running Nacos.
 //
 // # Environment
 //
