@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/server/access"
 )
 
 func TestObserveClients_ServesClientsAndEnforcesAdministration(t *testing.T) {
@@ -44,6 +43,12 @@ func TestObserveClients_ServesClientsAndEnforcesAdministration(t *testing.T) {
 		"POST /nacos/v1/console/namespaces?customNamespaceId=x&namespaceName=x",
 		"PUT /nacos/v1/ns/operator/switches?entry=pushEnabled&value=false",
 		"GET /nacos/v1/ns/operator/metrics?onlyStatus=false",
+		"GET /nacos/v1/ns/ops/push/state?reset=true",
+		"GET /nacos/v2/ns/operator/switches",
+		"PUT /nacos/v1/ns/service?serviceName=s&protectThreshold=1",
+		"PUT /nacos/v1/ns/cluster?serviceName=s&clusterName=c&checkPort=1&useInstancePort4Check=true&healthChecker=x",
+		"PUT /nacos/v1/ns/health/instance?healthy=false&" + instance,
+		"POST /nacos/v1/auth/login?username=old&password=x",
 		"GET /nacos/v1/cs/configs?exportV2=true",
 		"DELETE /nacos/v1/cs/configs?delType=ids&ids=1",
 		"GET /nacos/v1/cs/history?search=accurate&" + config,
@@ -56,11 +61,11 @@ func TestObserveClients_ServesClientsAndEnforcesAdministration(t *testing.T) {
 		require.Regexp(t, "^40[13] ", stranger(request), request)
 	}
 
-	served := false
+	var reported []string
 	for _, r := range n.guard.Report() {
-		served = served || r.Address == "10.9.9.9" && r.Permission == string(access.Publish)
+		reported = append(reported, r.Address+" "+r.Reason+" "+r.Permission)
 	}
-	require.True(t, served, "the report has the client")
+	require.Subset(t, reported, []string{"10.9.9.9 no login publish", "10.9.9.9 invalid login logged in"})
 	var o api.Overview
 	body := forward(t, n, http.MethodGet, "/rollcall/v1/overview", "Authorization", "Bearer "+OperatorToken(n.cfg.DataDir, n.HTTPAddr()))
 	require.NoError(t, json.Unmarshal([]byte(strings.TrimPrefix(body, "200 ")), &o))

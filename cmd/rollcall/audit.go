@@ -95,6 +95,9 @@ func (t *tool) auditScope(c *cobra.Command, args []string, q *api.AuditQuery) er
 		q.Namespace, q.Group, q.Service = svc.Namespace, svc.Group, svc.Name
 		return err
 	}
+	if err := t.check(); err != nil {
+		return err
+	}
 	if c.Flags().Changed("namespace") || q.DataID != "" {
 		q.Namespace = t.namespace
 	}

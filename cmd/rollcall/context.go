@@ -158,7 +158,7 @@ func (t *tool) newProfile(name, tokenFile string) (p profile, err error) {
 	}
 	p.Server = strings.Join(servers, ",")
 	if t.given("namespace") {
-		if _, err := t.service("any"); err != nil {
+		if naming.CheckKey(naming.ServiceKey{Namespace: t.namespace, Group: t.group, Name: "any"}) != nil {
 			return p, usagef("namespace is %q: it must be an id that `rollcall namespace list` could show", t.namespace)
 		}
 		p.Namespace = t.namespace

@@ -65,3 +65,16 @@ func TestContext_FaultyFile_IsNamedAndKept(t *testing.T) {
 		require.Equal(t, text, string(kept))
 	}
 }
+
+func TestNamespace_OfTheVariable_AppliesToServicesAndInstances(t *testing.T) {
+	startNodeForLines(t)
+	executeLine(t, "instance register db 127.0.0.1:1 --metadata in=public", 0, "")
+	t.Setenv("ROLLCALL_NAMESPACE", "shop")
+	executeLine(t, "instance register db 127.0.0.1:1 --metadata in=shop", 0, "")
+	executeLine(t, "instance list db -n shop -o wide", 0, "in=shop")
+	executeLine(t, "instance list db -o wide", 0, "in=shop")
+	executeLine(t, "service get db -o json", 0, `"shop"`)
+	executeLine(t, "instance drain 127.0.0.1 --dry-run --jq [.items[].namespace]|add", 0, "shop")
+	executeLine(t, "instance deregister db 127.0.0.1:1", 0, "")
+	executeLine(t, "instance list db -n public -o wide", 0, "in=public")
+}

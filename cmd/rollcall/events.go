@@ -113,6 +113,9 @@ func (t *tool) eventQuery(c *cobra.Command, args []string, o eventOptions) (q ap
 		q.ServiceName = serviceNameOf(svc)
 		return q, err
 	}
+	if err := t.check(); err != nil {
+		return q, err
+	}
 	oneConfig := o.dataID != "" && o.dataID != api.AllConfigs
 	if c.Flags().Changed("namespace") || t.namespace != naming.DefaultNamespace || oneConfig {
 		q.Namespace = t.namespace

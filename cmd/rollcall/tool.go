@@ -137,6 +137,9 @@ func (t *tool) trusted() (*tls.Config, error) {
 
 // service parses a service name, with or without a group: group@@name.
 func (t *tool) service(name string) (naming.ServiceKey, error) {
+	if err := t.check(); err != nil { // the namespace may come from a variable or the context
+		return naming.ServiceKey{}, err
+	}
 	k := naming.ServiceKey{Namespace: t.namespace, Group: t.group, Name: name}
 	if group, plain, ok := naming.SplitGrouped(name); ok {
 		k.Group, k.Name = group, plain

@@ -135,8 +135,14 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 	g.passwords = newPasswords()
 	g.owner, g.nameless = g.operator(), make(map[origin]*Caller)
 	for _, o := range []origin{
-		{}, {trusted: true}, {local: true}, {trusted: true, local: true},
-		{why: errProxied}, {why: errNotLocal}, {why: errHost}, {why: errDisputed},
+		{},
+		{trusted: true},
+		{local: true},
+		{trusted: true, local: true},
+		{why: errProxied},
+		{why: errNotLocal},
+		{why: errHost},
+		{why: errDisputed},
 	} {
 		g.nameless[o] = g.anonymous(o)
 	}
