@@ -37,6 +37,7 @@ type auditFile struct {
 	mu      sync.Mutex // held across writes: no entry may go to a file that is being closed
 	file    *os.File
 	failing bool // the last write could not reopen the file
+	losing  bool // the last write has failed
 }
 
 func (f *auditFile) Write(p []byte) (int, error) {
@@ -47,7 +48,12 @@ func (f *auditFile) Write(p []byte) (int, error) {
 		f.log.Error("the audit log stays in its previous file", "err", err)
 	}
 	f.failing = err != nil
-	return f.file.Write(p)
+	n, err := f.file.Write(p)
+	if err != nil && !f.losing {
+		f.log.Error("entries of the audit log are lost until it can be written again", "err", err)
+	}
+	f.losing = err != nil
+	return n, err
 }
 
 func (f *auditFile) reopen() error {

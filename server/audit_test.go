@@ -17,6 +17,21 @@ func textOfFile(t *testing.T, path string) string {
 	return string(text)
 }
 
+func TestAuditFile_ReportsLostEntriesOnce(t *testing.T) {
+	t.Parallel()
+	var log strings.Builder
+	reader, writer, err := os.Pipe()
+	require.NoError(t, err)
+	require.NoError(t, reader.Close())
+	f := &auditFile{log: slog.New(slog.NewTextHandler(&log, nil)), file: writer}
+	for range 2 {
+		_, err = f.Write([]byte("a"))
+		require.Error(t, err)
+	}
+	require.NoError(t, f.close())
+	require.Equal(t, 1, strings.Count(log.String(), "entries of the audit log are lost"))
+}
+
 func TestAuditFile_FollowsItsPath(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder

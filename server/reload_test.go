@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -19,10 +20,10 @@ func TestReload_TakesOnlyAGoodCertificate(t *testing.T) {
 	cfg := nodeConfig(t)
 	cfg.TLSCert = filepath.Join(t.TempDir(), "node.pem")
 	cfg.TLSKey = cfg.TLSCert
-	write := func(serial int64) {
+	write := func(serial int64, valid time.Duration) {
 		public, private, err := ed25519.GenerateKey(rand.Reader)
 		require.NoError(t, err)
-		template := &x509.Certificate{SerialNumber: big.NewInt(serial)}
+		template := &x509.Certificate{SerialNumber: big.NewInt(serial), NotAfter: time.Now().Add(valid)}
 		cert, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 		require.NoError(t, err)
 		key, err := x509.MarshalPKCS8PrivateKey(private)
@@ -31,7 +32,7 @@ func TestReload_TakesOnlyAGoodCertificate(t *testing.T) {
 		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
 		require.NoError(t, os.WriteFile(cfg.TLSCert, text, 0o600))
 	}
-	write(1)
+	write(1, time.Hour)
 	n := runNode(t, cfg)
 	served := func() int64 {
 		conn, err := (&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}).DialContext(t.Context(), "tcp", n.HTTPAddr())
@@ -40,7 +41,10 @@ func TestReload_TakesOnlyAGoodCertificate(t *testing.T) {
 		return conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.Int64()
 	}
 	require.EqualValues(t, 1, served())
-	write(2)
+	write(2, time.Hour)
+	n.Reload()
+	require.EqualValues(t, 2, served())
+	write(3, -time.Hour)
 	n.Reload()
 	require.EqualValues(t, 2, served())
 	require.NoError(t, os.WriteFile(cfg.TLSCert, []byte("half"), 0o600))

@@ -98,10 +98,20 @@ func NewTLS(cfg TLSConfig, g *Guard, reg prometheus.Registerer) (*TLS, error) {
 // readFiles reads the certificate again. After an error the old one stays.
 func (t *TLS) readFiles() error {
 	pair, err := ReadKeyPair(t.cfg.Cert, t.cfg.Key)
-	if err == nil {
-		t.pair = pair
+	if err != nil {
+		return err
 	}
-	return err
+	if t.pair != nil && inPeriod(t.pair.Leaf) && !inPeriod(pair.Leaf) {
+		return fmt.Errorf("tls-cert: %s is valid only from %s to %s: renew it", t.cfg.Cert,
+			pair.Leaf.NotBefore.Format(time.RFC3339), pair.Leaf.NotAfter.Format(time.RFC3339))
+	}
+	t.pair = pair
+	return nil
+}
+
+func inPeriod(c *x509.Certificate) bool {
+	now := time.Now()
+	return !now.Before(c.NotBefore) && !now.After(c.NotAfter)
 }
 
 // Reload reads the files of TLSConfig.Cert and Key at once. After an error the old certificate stays.

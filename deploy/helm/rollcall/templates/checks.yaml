@@ -59,7 +59,10 @@
 {{- end }}
 {{- range .spec.template.spec.volumes }}
 {{- if and (eq .name "secret") (not $.Values.secret.existing) (ne .secret.secretName $name) }}
+{{- /* A Secret that does not exist was mistyped, and no node has started with it. */}}
+{{- if or (lookup "v1" "Secret" $.Release.Namespace .secret.secretName) (not (lookup "v1" "Secret" $.Release.Namespace $name)) }}
 {{- fail (printf "secret.existing is empty, but the nodes use the Secret %[1]s, and their data needs it: set secret.existing=%[1]s" .secret.secretName) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
@@ -67,8 +70,14 @@
 {{- $shrinks := lt (int $.Values.replicas) $running }}
 {{- if and (or $restarts $shrinks) (ne (int $.Values.forceRevision) $.Release.Revision) }}
 {{- $force := printf "To accept that, add --set forceRevision=%d. See docs/kubernetes.md#upgrade" $.Release.Revision }}
-{{- if and $restarts $shrinks }}
-{{- fail (printf "replicas is %d: removing some of %d nodes while another restarts can lose the quorum. Change replicas in an upgrade of its own. %s" (int $.Values.replicas) $running $force) }}
+{{- $rolling := ne (dig "status" "currentRevision" "" .) (dig "status" "updateRevision" "" .) }}
+{{- if and (or $restarts $rolling) $shrinks }}
+{{- fail (printf "replicas is %d: removing some of %d nodes while another restarts can lose the quorum. Finish any rollout, and change replicas in an upgrade of its own. %s" (int $.Values.replicas) $running $force) }}
+{{- end }}
+{{- /* The volume of a removed pod is deleted last, after its node has lost its vote. */}}
+{{- $removed := printf "%s-%d" $name $running }}
+{{- if and $restarts (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (print "data-" $removed)) }}
+{{- fail (printf "the node %[1]s has no pod but may still vote, so a restart can lose the quorum. Run `rollcall node remove %[1]s`, and delete the claim data-%[1]s. %[2]s" $removed $force) }}
 {{- end }}
 {{- /* A rollout begins at the highest number, and does not look at lower ones. Unready pods at the top are replaced first, which is safe. */}}
 {{- $unready := "" }}
