@@ -140,6 +140,5 @@ func (s *Server) page(q *request) (any, error) {
 		console = ` Open the <a href="` + root + `console/">console</a>.`
 	}
 	return answer{http.StatusOK, "text/html;charset=UTF-8", []byte("<!doctype html><title>Rollcall</title><h1>Rollcall " + q.toUsers(s.cfg.Version) + "</h1><p>A service registry for Nacos clients." + console +
-		" State: <a href=\"" + root + "readyz\">/readyz</a>, <a href=\"" + root + "metrics\">/metrics</a>, <a href=\"v1/ns/operator/metrics?onlyStatus=false\">counts</a>." +
-		" A proxy must also forward /console/ and /rollcall/.</p>\n")}, nil
+		" State: <a href=\"" + root + "readyz\">/readyz</a>, <a href=\"" + root + "metrics\">/metrics</a>, <a href=\"v1/ns/operator/metrics?onlyStatus=false\">counts</a>.</p>\n")}, nil
 }
