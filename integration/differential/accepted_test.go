@@ -36,7 +36,6 @@ func accepted() []kind {
 		{"switch without effect, or with an invalid value", []string{`/switches .* entry (empty|value-case)` + onlyNacos}},
 
 		// Configurations.
-		{"publication without `appName`", []string{`^(POST v./cs/config|ConfigPublish).* (appName|additionMap)` + missing + `: config.appName$`}},
 		{"publication with empty tags", []string{` (config_tags|configTags) empty: config.configTags$`}},
 		{"parameter `betaIps`", []string{`^POST v./cs/config.* betaIps (added|name-case): (\+beta|-config|config\.\w+)$`}},
 		{"`encryptedDataKey` of a gray release", []string{`: beta.encryptedDataKey$`}},
@@ -68,7 +67,6 @@ func accepted() []kind {
 			`\] (serviceName|ip|port|dataId|group|namespace|namespaceId|logName|logLevel) empty` + onlyNacos,
 			`\] (username|password|newPassword|role|resource|action) empty` + onlyNacos,
 			`InstanceRequest register .* (ip absent|instance empty)` + onlyNacos,
-			`^PATCH v2/ns/instance .* metadata empty` + onlyNacos,
 		}},
 		{"missing or empty parameter that has a default", []string{
 			`^GET .*\] (pageNo|pageSize|search|ids|all|hasIpCount|withInstances|detail|reset)` + missing + onlyOurs,

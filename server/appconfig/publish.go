@@ -23,6 +23,7 @@ type Write struct {
 	IfNumber *int64
 	Syntax   SyntaxMode // empty: that of the namespace
 	DryRun   bool       // check everything, and write nothing
+	KeepApp  bool       // for [Store.Set]: the publication has no application, so a main content keeps its own
 
 	unknownType *string // the type that [Store.Set] has replaced with text, such as yml
 }
@@ -57,6 +58,9 @@ func (s *Store) Set(ctx context.Context, k naming.ServiceKey, c Config, w Write)
 	return s.Edit(ctx, k, w, func(present *Config) error {
 		next := c
 		next.Tags = cmp.Or(c.Tags, present.Tags)
+		if w.KeepApp && w.Rule == (Rule{}) {
+			next.App = present.App
+		}
 		if w.IfMD5 == "" && quirks.SameDubboDefinition(k, present.Content, c.Content) {
 			next.Content = present.Content
 		}

@@ -81,11 +81,13 @@ func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest, text)
 	}
 	k := q.Key()
+	_, hasApp := q.More["appName"]
 	_, err := c.store.Set(ctx, k, appconfig.Config{
 		Content: string(*q.Content), Type: q.More["type"], Description: q.More["desc"], App: q.More["appName"], Tags: q.More["config_tags"],
 		DataKey: q.More["encryptedDataKey"], Use: q.More["use"], Effect: q.More["effect"], Schema: q.More["schema"],
 	}, appconfig.Write{
 		User: cmp.Or(c.pass.Caller().Name, q.More["src_user"]), From: c.ip(), IfMD5: string(q.CasMD5), Rule: nacos.Rule(q.More["betaIps"], q.More["tag"]),
+		KeepApp: !hasApp,
 	})
 	c.audit("publish configuration", k.String(), err)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/wire"
 )
 
 // The calls of Nacos for users, roles and permissions (protocol/security.md 5).
@@ -217,5 +218,5 @@ func (s *Server) permissions(q *request) (any, error) {
 
 func (s *Server) hasPermission(q *request) (any, error) {
 	want := permission{q.Text("role", ""), api.Rule{Resource: q.Text("resource", ""), Action: q.Text("action", "")}}
-	return slices.Contains(s.rules(), want), nil
+	return jsonBody(codeResult(wire.CodeSuccess, slices.Contains(s.rules(), want))), nil // in v1 too
 }

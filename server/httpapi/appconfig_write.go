@@ -38,6 +38,8 @@ func (s *Server) publishConfig(q *request) (any, error) {
 	if w.IfMD5 = q.Header.Get("casMd5"); q.version != 1 { // v1 of Nacos is known to ignore the parameter
 		w.IfMD5 = cmp.Or(w.IfMD5, q.Word("casMd5"))
 	}
+	_, hasApp := q.params["appName"]
+	w.KeepApp = !hasApp
 	result, err := q.configs.Set(q.Context(), k, appconfig.Config{
 		Content: q.params["content"], Type: q.params["type"], Description: q.params["desc"], App: q.params["appName"],
 		Tags: q.renamed("config_tags", "configTags", q.version != 1), DataKey: q.params["encryptedDataKey"],

@@ -43,3 +43,27 @@ func TestRepeatedParameter_FirstValueWins(t *testing.T) {
 	n.ok(t, "POST /nacos/v1/cs/configs?dataId=a&dataId=b&group=g&content=first&content=second")
 	require.Equal(t, "first", n.ok(t, "GET /nacos/v1/cs/configs?dataId=a&group=g").body)
 }
+
+func TestPublish_WithoutAppName_KeepsIt(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	for _, step := range [][2]string{{"&appName=shop", "shop"}, {"", "shop"}, {"&appName=", ""}} {
+		n.ok(t, "POST /nacos/v1/cs/configs"+keyA+"&content=x"+step[0])
+		require.Contains(t, n.ok(t, "GET /nacos/v1/cs/configs"+keyA+"&show=all").body, `"appName":"`+step[1]+`"`)
+	}
+}
+
+func TestPatchV2_EmptyMetadata_ChangesTheRest(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	const instance = "/ns/instance?serviceName=g@@s&ip=127.0.0.1&port=80"
+	n.ok(t, "POST /nacos/v1"+instance+"&metadata=a=b")
+	n.ok(t, "PATCH /nacos/v2"+instance+"&weight=3&enabled=true&metadata=")
+	require.Contains(t, n.ok(t, "GET /nacos/v1"+instance).body, `"weight":3.0,"healthy":true,"metadata":{"a":"b"}`)
+}
+
+func TestHasPermissionV1_HasAnEnvelope(t *testing.T) {
+	t.Parallel()
+	got := start(t).ok(t, "GET /nacos/v1/auth/permissions?role=r&resource=a:*:*&action=r")
+	require.JSONEq(t, `{"code":0,"message":"success","data":false}`, got.body)
+}

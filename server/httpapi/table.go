@@ -123,7 +123,7 @@ func (s *Server) table() []group {
 			{"PUT", "operator/switches", operate, s.changeSwitch, "Change a switch", "entry! value= debug"},
 		}},
 		{bareV2, "/nacos/v2/ns/", []route{
-			{"PATCH", "instance", write, s.patchGrouped, "Change an instance's override", "serviceName! ip! port! weight! enabled! metadata! namespaceId cluster"},
+			{"PATCH", "instance", write, s.patchGrouped, "Change an instance's override", "serviceName! ip! port! weight! enabled! metadata= namespaceId cluster"},
 			{"PUT", "instance/beat", publish, s.beatGrouped, "Heartbeat", "serviceName! namespaceId beat ip port clusterName"},
 			{"GET", "instance/statuses/{key}", read, s.statuses, "Health of each instance of a service", ""},
 			{"POST", "instance/statuses/{key}", read, s.statuses, "Health of each instance of a service", ""},
