@@ -96,6 +96,8 @@ const (
 	ProblemOldDrain           ProblemCode = "old-drain"
 	ProblemDNSName            ProblemCode = "dns-name"
 	ProblemDNSNamespace       ProblemCode = "dns-namespace"
+	ProblemCertificate        ProblemCode = "certificate"
+	ProblemAuditLog           ProblemCode = "audit-log"
 	ProblemLocalSwitch        ProblemCode = "local-switch"
 	ProblemMixedVersions      ProblemCode = "mixed-versions"
 

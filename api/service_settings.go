@@ -22,6 +22,9 @@ type Service struct {
 	Overridden int `json:"overridden"`
 
 	Clusters []ServiceCluster `json:"clusters"` // that have instances or settings, sorted
+
+	// Redacted is set if the caller may write, but not read, the service. The answer then has only its name.
+	Redacted bool `json:"redacted,omitempty"`
 }
 
 // ServiceCluster is one cluster of a service.

@@ -36,8 +36,8 @@ type auditFile struct {
 
 	mu      sync.Mutex // held across writes: no entry may go to a file that is being closed
 	file    *os.File
-	failing bool // the last write could not reopen the file
-	losing  bool // the last write has failed
+	failing bool  // the last write could not reopen the file
+	lost    error // of the last write
 }
 
 func (f *auditFile) Write(p []byte) (int, error) {
@@ -49,11 +49,18 @@ func (f *auditFile) Write(p []byte) (int, error) {
 	}
 	f.failing = err != nil
 	n, err := f.file.Write(p)
-	if err != nil && !f.losing {
+	if err != nil && f.lost == nil {
 		f.log.Error("entries of the audit log are lost until it can be written again", "err", err)
 	}
-	f.losing = err != nil
+	f.lost = err
 	return n, err
+}
+
+// check returns the error of the last write.
+func (f *auditFile) check() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.lost
 }
 
 func (f *auditFile) reopen() error {

@@ -287,7 +287,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),
 		Clients:       callers.NewDirectory(questions, callersOfNodes, router, n.presence, clients, nacosAPI),
-		Overview:      n.newOverview(nodes, checker, questions, engine, metrics),
+		Overview:      n.newOverview(nodes, checker, questions, engine, n.fileProblems(tls, auditLog), metrics),
 		Refusals:      overview.NewRefusals(questions, guard.Report),
 		Explainer: explain.New(explain.Sources{
 			Registry: n.registry, Router: router, Instances: directory, Events: eventLog, Callers: callersOfNodes, Checker: checker,

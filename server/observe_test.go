@@ -2,6 +2,7 @@ package server
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -63,9 +64,11 @@ func TestObserveClients_ServesClientsAndEnforcesAdministration(t *testing.T) {
 
 	var reported []string
 	for _, r := range n.guard.Report() {
-		reported = append(reported, r.Address+" "+r.Reason+" "+r.Permission)
+		reported = append(reported, fmt.Sprint(r.Address, " ", r.Reason, " ", r.Permission, ", served: ", r.Served))
 	}
-	require.Subset(t, reported, []string{"10.9.9.9 no login publish", "10.9.9.9 invalid login logged in"})
+	require.Subset(t, reported, []string{
+		"10.9.9.9 no login publish, served: true", "10.9.9.9 invalid login logged in, served: false", "10.9.9.9 no login configuration read, served: false",
+	})
 	var o api.Overview
 	body := forward(t, n, http.MethodGet, "/rollcall/v1/overview", "Authorization", "Bearer "+OperatorToken(n.cfg.DataDir, n.HTTPAddr()))
 	require.NoError(t, json.Unmarshal([]byte(strings.TrimPrefix(body, "200 ")), &o))

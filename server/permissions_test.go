@@ -57,6 +57,17 @@ func TestOpenAPI_RestrictedUser_LearnsNothingOfUnreadableData(t *testing.T) {
 	}
 }
 
+func TestChangeService_UserWhoOnlyWrites_IsToldThatTheAnswerIsRedacted(t *testing.T) {
+	t.Parallel()
+	w := startWorld(t, restricted{"w shop:*:*"}, false, listenForProbes(t))
+	change := attempt{
+		method: "PATCH", target: "/rollcall/v1/service?namespace=shop&group=OPEN&service=orders",
+		contentType: "application/json", body: `{"protectThreshold":0.5}`,
+	}
+	require.Contains(t, w.send(t, w.token, change), `"redacted":true`)
+	require.NotContains(t, w.send(t, w.admin, change), `"redacted"`)
+}
+
 // requireExactWrites fails unless a user who may not read has made the writes that name their target.
 func requireExactWrites(t *testing.T, statuses map[string]map[string]bool) {
 	t.Helper()

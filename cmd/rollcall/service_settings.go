@@ -150,6 +150,10 @@ func (t *tool) printServiceSettings(c *cobra.Command, s api.Service) error {
 		protection = fmt.Sprintf("threshold %g: %s", *s.ProtectThreshold, now)
 	}
 	return t.printList(c, s, []string{t.relativeName(s.Group, s.Service)}, func(w io.Writer) {
+		if s.Redacted {
+			printFacts(w, "service", s.Group+"@@"+s.Service+" in namespace "+s.Namespace, "settings", "changed; this user may not read them")
+			return
+		}
 		printFacts(w, "service", s.Group+"@@"+s.Service+" in namespace "+s.Namespace, "kind", s.Kind,
 			"instances", fmt.Sprintf("%d: %d healthy, %d in traffic, %d overridden", s.Instances, s.Healthy, s.InTraffic, s.Overridden),
 			"protection", protection, "metadata", metadataText(s.Metadata))

@@ -316,10 +316,10 @@ func (t *tool) report(c *cobra.Command) error {
 		return err
 	}
 	err = t.print(c.OutOrStdout(), all, func(w io.Writer) {
-		_, _ = fmt.Fprintln(w, "LAST\tCOUNT\tSINCE\tADDRESS\tCLIENT\tUSER\tREASON\tPERMISSION\tSERVICE\tNODE")
+		_, _ = fmt.Fprintln(w, "LAST\tCOUNT\tSINCE\tADDRESS\tCLIENT\tUSER\tREASON\tPERMISSION\tSERVICE\tNODE\tSERVED")
 		for _, r := range all {
-			printf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", r.Last.Format(time.DateTime), r.Count, r.Since.Format(time.DateTime),
-				r.Address, r.Agent, r.User, r.Reason, r.Permission, r.Service, r.Node)
+			printf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", r.Last.Format(time.DateTime), r.Count, r.Since.Format(time.DateTime),
+				r.Address, r.Agent, r.User, r.Reason, r.Permission, r.Service, r.Node, map[bool]string{true: "yes"}[r.Served])
 		}
 	})
 	return errors.Join(append(missing, err)...)

@@ -35,8 +35,9 @@ func (g *Guard) Refuse(c *Caller, a Attempt) error {
 		}
 	}
 	g.denied.WithLabelValues(reason).Inc()
-	g.report.add(c.Name, reason, a)
-	if g.observes(c, a.Permission) {
+	served := g.observes(c, a.Permission)
+	g.report.add(c.Name, reason, a, served)
+	if served {
 		return nil
 	}
 	g.refusals.Add(reason, a.From)

@@ -28,9 +28,11 @@ type span struct {
 	count       int
 }
 
-func (r *report) add(user, reason string, a Attempt) {
+func (r *report) add(user, reason string, a Attempt, served bool) {
 	ip, _, _ := net.SplitHostPort(a.From)
-	k := api.Refused{User: user, Address: ip, Agent: naming.Clip(a.Agent), Reason: reason, Permission: string(a.Permission), Service: a.about()}
+	k := api.Refused{
+		User: user, Address: ip, Agent: naming.Clip(a.Agent), Reason: reason, Permission: string(a.Permission), Service: a.about(), Served: served,
+	}
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()

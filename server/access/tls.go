@@ -101,17 +101,18 @@ func (t *TLS) readFiles() error {
 	if err != nil {
 		return err
 	}
-	if t.pair != nil && inPeriod(t.pair.Leaf) && !inPeriod(pair.Leaf) {
-		return fmt.Errorf("tls-cert: %s is valid only from %s to %s: renew it", t.cfg.Cert,
-			pair.Leaf.NotBefore.Format(time.RFC3339), pair.Leaf.NotAfter.Format(time.RFC3339))
+	if err := t.checkPeriod(pair.Leaf); err != nil && t.pair != nil && t.checkPeriod(t.pair.Leaf) == nil {
+		return fmt.Errorf("%w: renew it", err)
 	}
 	t.pair = pair
 	return nil
 }
 
-func inPeriod(c *x509.Certificate) bool {
-	now := time.Now()
-	return !now.Before(c.NotBefore) && !now.After(c.NotAfter)
+func (t *TLS) checkPeriod(c *x509.Certificate) error {
+	if now := time.Now(); now.Before(c.NotBefore) || now.After(c.NotAfter) {
+		return fmt.Errorf("tls-cert: %s is valid only from %s to %s", t.cfg.Cert, c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
+	}
+	return nil
 }
 
 // Reload reads the files of TLSConfig.Cert and Key at once. After an error the old certificate stays.
@@ -157,15 +158,7 @@ func (t *TLS) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) 
 		return nil, errors.New("another node uses this port of clients: its join must name the gossip port")
 	}
 	if t.cfg.Cert != "" {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		if time.Since(t.checked) > filesInterval {
-			t.checked = time.Now()
-			if err := t.readFiles(); err != nil {
-				t.log.Error("the certificate stays as it was", "err", err)
-			}
-		}
-		return t.pair, nil
+		return t.fromFiles(), nil
 	}
 	authority, err := t.clusterAuthority(hello.Context())
 	if err != nil {
@@ -180,6 +173,27 @@ func (t *TLS) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) 
 		t.issued.Add(hello.ServerName, c)
 	}
 	return c, err
+}
+
+// fromFiles returns the certificate of TLSConfig.Cert, which it reads again every few seconds.
+func (t *TLS) fromFiles() *tls.Certificate {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if time.Since(t.checked) > filesInterval {
+		t.checked = time.Now()
+		if err := t.readFiles(); err != nil {
+			t.log.Error("the certificate stays as it was", "err", err)
+		}
+	}
+	return t.pair
+}
+
+// Check returns an error if clients get a certificate that has expired or is not valid yet.
+func (t *TLS) Check() error {
+	if t.cfg.Cert == "" || t.cfg.Mode == TLSOff {
+		return nil
+	}
+	return t.checkPeriod(t.fromFiles().Leaf)
 }
 
 // issue makes a certificate for the name that a client asks for. A client that trusts the authority

@@ -44,7 +44,7 @@ func (g *Guard) logIn(ctx context.Context, name, password, from, id string) (Tok
 	r := c.rights()
 	if !r.why.Known {
 		g.refusals.Add("wrong user or password", from)
-		g.report.add("", "invalid login", Attempt{Permission: LoggedIn, From: from}) // some SDKs make no further request
+		g.report.add("", "invalid login", Attempt{Permission: LoggedIn, From: from}, false) // some SDKs make no further request
 		g.audit("login", name, from, nil, r.why)
 		select {
 		case <-time.After(time.Until(time.Now().Truncate(refusalInterval).Add(refusalInterval))):

@@ -40,7 +40,8 @@ func (q *request) describeService(svc naming.ServiceKey) (api.Service, error) {
 	out := api.Service{
 		ServiceName: api.ServiceName{Namespace: svc.Namespace, Group: svc.Group, Service: svc.Name}, Metadata: map[string]string{}, Clusters: []api.ServiceCluster{},
 	}
-	if !q.showsService(svc) {
+	out.Redacted = !q.showsService(svc)
+	if out.Redacted {
 		return out, nil
 	}
 	view := naming.Filter{}.View(&s)

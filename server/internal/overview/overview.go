@@ -54,20 +54,21 @@ type share struct {
 	Switches      map[string]string // its local values
 	DNS           dnsapi.Troubles
 	Outages       []outage.Report
-	Observes      bool     // it runs with --auth observe
-	TracksOutages bool     // false in release 8d5923b
-	Unreached     []string // the nodes that do not answer it
-	Auth          string   // its --auth; empty in release 8d5923b
+	Observes      bool          // it runs with --auth observe
+	TracksOutages bool          // false in release 8d5923b
+	Unreached     []string      // the nodes that do not answer it
+	Auth          string        // its --auth; empty in release 8d5923b
+	Files         []api.Problem // of its certificate and its audit log
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
 func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, dns func() dnsapi.Troubles,
-	outages *outage.Tracker, auth string, questions *fanout.Nodes,
+	files func() []api.Problem, outages *outage.Tracker, auth string, questions *fanout.Nodes,
 ) *Reporter {
 	return &Reporter{r, configs, nodes, outages, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
 		return share{
 			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), auth == "observe", true,
-			unreached(nodes.Nodes()), auth,
+			unreached(nodes.Nodes()), auth, files(),
 		}, nil
 	}), fanout.Register(questions, "switches", func(context.Context, struct{}) (map[string]string, error) {
 		return localSwitches(r), nil
@@ -84,8 +85,10 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	markUnreachable(nodes, shares)
 
 	var troubles []checks.Trouble
+	var files []api.Problem
 	subscriptions := 0
 	for _, s := range shares {
+		files = append(files, s.Value.Files...)
 		troubles, subscriptions = append(troubles, s.Value.Checks...), subscriptions+s.Value.Subscriptions
 		if k := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == s.Node && n.Ready }); k >= 0 && s.Value.Recovering {
 			nodes[k].Ready, nodes[k].NotReady = false, "it shows no lists until clients had time to register again after a crash"
@@ -94,7 +97,7 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	o := verdict.Overview(nodes, slices.Concat(
 		outageProblems(shares, visible), incompleteProblems(slices.Concat(missing, untracked(shares)), nodes), stoppingSwitches(r.registry.SharedSwitches()),
 		limitProblems(r.nearLimits()), historyProblems(r.configs), r.healthProblems(visible), checkProblems(troubles, visible),
-		r.drainProblems(visible, time.Now()), dnsProblems(shares, visible), switchProblems(shares),
+		r.drainProblems(visible, time.Now()), dnsProblems(shares, visible), files, switchProblems(shares),
 	))
 	addNotices(&o, shares)
 	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)

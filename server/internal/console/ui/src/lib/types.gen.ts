@@ -1028,6 +1028,7 @@ export interface Refusal {
   since: string
   last: string
   count: number
+  served?: boolean
 }
 
 export interface Refused {
@@ -1040,6 +1041,7 @@ export interface Refused {
   since: string
   last: string
   count: number
+  served?: boolean
 }
 
 export interface Registration {
@@ -1102,6 +1104,7 @@ export interface Service {
   inTraffic: number
   overridden: number
   clusters: Array<ServiceCluster> | null
+  redacted?: boolean
 }
 
 export interface ServiceChange {

@@ -41,6 +41,8 @@ const titles = messages({
   'old-drain': ['Drained for a long time', '实例长时间摘流'],
   'dns-name': ['Services share a DNS name', '多个服务的 DNS 名称相同'],
   'dns-namespace': ['DNS serves a namespace without services', 'DNS 命名空间中没有服务'],
+  certificate: ['A certificate is not valid', '证书不在有效期内'],
+  'audit-log': ['Audit entries are lost', '审计日志写入失败'],
   'local-switch': ['A node has its own switch value', '节点使用本地开关值'],
   'mixed-versions': ['An upgrade is not finished', '升级尚未完成'],
   'auth-observe': ['Permissions are not enforced', '未强制执行权限检查'],
