@@ -98,7 +98,7 @@ func (t *tool) auditScope(c *cobra.Command, args []string, q *api.AuditQuery) er
 	if err := t.check(); err != nil {
 		return err
 	}
-	if c.Flags().Changed("namespace") || q.DataID != "" {
+	if t.namesNamespace() || q.DataID != "" {
 		q.Namespace = t.namespace
 	}
 	if c.Flags().Changed("group") || q.DataID != "" {

@@ -75,6 +75,12 @@ func TestNamespace_OfTheVariable_AppliesToServicesAndInstances(t *testing.T) {
 	executeLine(t, "instance list db -o wide", 0, "in=shop")
 	executeLine(t, "service get db -o json", 0, `"shop"`)
 	executeLine(t, "instance drain 127.0.0.1 --dry-run --jq [.items[].namespace]|add", 0, "shop")
+	for _, line := range []string{"service list", "explain 127.0.0.1", "audit", "events", "checks"} {
+		require.NotContains(t, executeLine(t, line+" -o json", 0, ""), `"public"`, line)
+	}
 	executeLine(t, "instance deregister db 127.0.0.1:1", 0, "")
 	executeLine(t, "instance list db -n public -o wide", 0, "in=public")
+
+	t.Setenv("ROLLCALL_NAMESPACE", "")
+	require.Contains(t, piped(t, "instance", "list", "db").errs, "ROLLCALL_NAMESPACE is empty")
 }

@@ -131,7 +131,7 @@ func (t *tool) drainTarget(c *cobra.Command, args []string) (*client.Admin, api.
 	s, err := t.selection(c, args)
 	if allServices {
 		s.filter.Service = ""
-		if !c.Flags().Changed("namespace") && t.namespace == naming.DefaultNamespace {
+		if !t.namesNamespace() {
 			s.filter.Namespace = ""
 		}
 		if !c.Flags().Changed("group") && t.group == naming.DefaultGroup {

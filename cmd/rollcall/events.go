@@ -117,7 +117,7 @@ func (t *tool) eventQuery(c *cobra.Command, args []string, o eventOptions) (q ap
 		return q, err
 	}
 	oneConfig := o.dataID != "" && o.dataID != api.AllConfigs
-	if c.Flags().Changed("namespace") || t.namespace != naming.DefaultNamespace || oneConfig {
+	if t.namesNamespace() || oneConfig {
 		q.Namespace = t.namespace
 	}
 	if c.Flags().Changed("group") || oneConfig {

@@ -106,7 +106,7 @@ func (t *tool) explainMeanings(c *cobra.Command, args []string, q api.ExplainQue
 		return meanings, err
 	}
 	q.Address = args[0]
-	if c.Flags().Changed("namespace") {
+	if t.namesNamespace() {
 		q.Namespace = t.namespace
 	}
 	if c.Flags().Changed("group") {

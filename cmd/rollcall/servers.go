@@ -18,6 +18,7 @@ import (
 
 	"rollcall/internal/address"
 	"rollcall/internal/neterr"
+	"rollcall/naming"
 	"rollcall/server"
 )
 
@@ -56,6 +57,11 @@ func toolOf(c *cobra.Command) *tool {
 // given reports whether a common option is on the command line.
 func (t *tool) given(flag string) bool { return t.command.PersistentFlags().Changed(flag) }
 
+// namesNamespace reports whether a command that covers all namespaces is limited to one.
+func (t *tool) namesNamespace() bool {
+	return t.given("namespace") || t.namespace != naming.DefaultNamespace
+}
+
 // resolve takes each option from its flag, or else its variable, or else the context.
 func (t *tool) resolve() error {
 	fill := func(flag string, option *string, values ...string) {
@@ -80,6 +86,9 @@ func (t *tool) resolve() error {
 		}
 	}
 	fill("namespace", &t.namespace, variable("NAMESPACE"), p.Namespace)
+	if _, set := os.LookupEnv(envPrefix + "NAMESPACE"); set && variable("NAMESPACE") == "" && !t.given("namespace") && !t.warned {
+		t.command.PrintErrln("warning: ROLLCALL_NAMESPACE is empty, and is ignored")
+	}
 
 	switch local := server.OperatorAddress(t.dataDir); {
 	case t.given("server"):

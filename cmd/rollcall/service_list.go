@@ -95,6 +95,9 @@ func (l *serviceList) query(c *cobra.Command) (api.ServicesQuery, error) {
 }
 
 func (l *serviceList) run(c *cobra.Command) error {
+	if err := l.check(); err != nil {
+		return err
+	}
 	q, err := l.query(c)
 	if err != nil {
 		return err

@@ -109,7 +109,7 @@ func newServiceDelete(t *tool) *cobra.Command {
 			if s.Instances > 0 {
 				return fmt.Errorf("service %s still has instances (%d): remove them first with rollcall instance deregister", svc.Grouped(), s.Instances)
 			}
-			if err := t.confirmFirst(c, "This deletes the service "+svc.Grouped()+" with its settings, check settings and overrides"); err != nil {
+			if err := t.confirmFirst(c, "This deletes the service "+svc.Grouped()+" in namespace "+svc.Namespace+" with its settings, check settings and overrides"); err != nil {
 				return err
 			}
 			if err := cl.DeleteService(c.Context(), serviceNameOf(svc)); err != nil {
