@@ -124,7 +124,7 @@ linters:
           deny: &front-ends
             - {pkg: rollcall/server$, desc: imports only point down}
             - {pkg: rollcall/server/httpapi, desc: imports only point down}
-            - {pkg: rollcall/server/internal/adminapi, desc: imports only point down}
+            - {pkg: rollcall/server/internal/frontend/adminapi, desc: imports only point down}
             - {pkg: rollcall/server/grpcapi, desc: imports only point down}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
@@ -150,19 +150,19 @@ linters:
           deny:
             - {pkg: net/http, desc: statuses belong to the front ends}
             - {pkg: rollcall/server/wire, desc: formats and codes belong to the front ends}
-            - {pkg: rollcall/server/internal/nacos, desc: only the front ends translate errors}
+            - {pkg: rollcall/server/internal/frontend/nacos, desc: only the front ends translate errors}
         # The front ends reach the server through small interfaces of their own.
         httpapi:
           files: ["${config-path}/server/httpapi/**.go"]
           deny:
             - {pkg: rollcall/server$, desc: call the Registry through this package's own interface}
             - {pkg: rollcall/server/grpcapi, desc: the front ends do not know each other}
-            - {pkg: rollcall/server/internal/adminapi, desc: the front ends do not know each other}
+            - {pkg: rollcall/server/internal/frontend/adminapi, desc: the front ends do not know each other}
             - {pkg: rollcall/server/peers, desc: call other nodes through this package's own interface}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
         adminapi:
-          files: ["${config-path}/server/internal/adminapi/**.go"]
+          files: ["${config-path}/server/internal/frontend/adminapi/**.go"]
           deny:
             - {pkg: rollcall/server$, desc: imports only point down}
             - {pkg: rollcall/server/httpapi, desc: the front ends do not know each other}
@@ -171,14 +171,14 @@ linters:
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
         web:
-          files: ["${config-path}/server/internal/web/**.go"]
+          files: ["${config-path}/server/internal/frontend/web/**.go"]
           deny: *front-ends
         grpcapi:
           files: ["${config-path}/server/grpcapi/**.go"]
           deny:
             - {pkg: rollcall/server$, desc: call the Registry through this package's own interface}
             - {pkg: rollcall/server/httpapi, desc: the front ends do not know each other}
-            - {pkg: rollcall/server/internal/adminapi, desc: the front ends do not know each other}
+            - {pkg: rollcall/server/internal/frontend/adminapi, desc: the front ends do not know each other}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
         server:

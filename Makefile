@@ -33,11 +33,11 @@ PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 win
 
 # The race detector links C.
 RACE := CGO_ENABLED=1 $(GO)
-RACE_PACKAGES := ./client ./consistency ./consistency/peernet ./distro ./internal/work ./push ./raftstore ./server/...
+RACE_PACKAGES := ./client ./consistency ./consistency/peernet ./distro ./client/internal/work ./push ./raftstore ./server/...
 # Tests without concurrency, which the race detector leaves out.
 RACE_SKIP := BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate|^Test(Limit|Page|Publication)_|InSteps
 
-UI := server/internal/console/ui
+UI := server/internal/frontend/console/ui
 
 # The root module, the one with the tests that drive whole clusters, and the bundler of the console.
 MODULES := . integration $(UI)
@@ -103,7 +103,7 @@ $(UI)/node_modules: $(UI)/package-lock.json
 
 .PHONY: console
 console: $(UI)/node_modules ## build the web console from its sources (needs Node); commit the result
-	$(GO) test ./server/internal/adminapi -run '^TestConsole_' -update
+	$(GO) test ./server/internal/frontend/adminapi -run '^TestConsole_' -update
 	cd $(UI) && $(GO) run ./build
 
 .PHONY: console-check

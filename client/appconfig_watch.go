@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"rollcall/internal/work"
+	"rollcall/client/internal/work"
 	"rollcall/naming"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/work"
+	"rollcall/client/internal/work"
 	"rollcall/naming"
 )
 

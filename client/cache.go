@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"rollcall/internal/work"
+	"rollcall/client/internal/work"
 	"rollcall/naming"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/internal/work"
+	"rollcall/client/internal/work"
 	"rollcall/naming"
 )
 

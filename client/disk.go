@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/client/internal/work"
 	"rollcall/internal/textfile"
-	"rollcall/internal/work"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"rollcall/client/internal/work"
 	"rollcall/internal/textfile"
-	"rollcall/internal/work"
 )
 
 // failoverSwitch is the name of the file that switches failover on with a line 1 and off

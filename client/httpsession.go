@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/internal/work"
+	"rollcall/client/internal/work"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )

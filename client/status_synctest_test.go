@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"rollcall/internal/work"
+	"rollcall/client/internal/work"
 
 	"github.com/stretchr/testify/require"
 )

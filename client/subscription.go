@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync"
 
-	"rollcall/internal/work"
+	"rollcall/client/internal/work"
 	"rollcall/naming"
 )
 

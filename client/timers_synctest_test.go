@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/internal/work"
+	"rollcall/client/internal/work"
 	"rollcall/naming"
 )
 

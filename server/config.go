@@ -14,9 +14,9 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/dnsapi"
-	"rollcall/server/internal/transfer"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/config/transfer"
+	"rollcall/server/internal/frontend/dnsapi"
+	"rollcall/server/internal/frontend/web"
 )
 
 // Config is the configuration of a node. The doc tags are the help texts of the flags and of

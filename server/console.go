@@ -8,9 +8,9 @@ import (
 
 	"rollcall/api"
 	"rollcall/server/access"
-	"rollcall/server/internal/adminapi"
-	"rollcall/server/internal/console"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/adminapi"
+	"rollcall/server/internal/frontend/console"
+	"rollcall/server/internal/frontend/web"
 )
 
 // Values of Config.Console, besides an address.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"rollcall/server/internal/dnsapi"
+	"rollcall/server/internal/frontend/dnsapi"
 )
 
 func (c Config) dns() dnsapi.Config {

@@ -7,8 +7,8 @@ import (
 	"rollcall/distro"
 	"rollcall/push"
 	"rollcall/server/checks"
-	"rollcall/server/internal/events"
-	"rollcall/server/internal/fanout"
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/inspect/events"
 )
 
 // newEvents returns the event log, connected to its sources. members is nil on a standalone node.

@@ -26,20 +26,20 @@ import (
 	"rollcall/server/checks"
 	"rollcall/server/grpcapi"
 	"rollcall/server/httpapi"
-	"rollcall/server/internal/activity"
-	"rollcall/server/internal/adminapi"
-	"rollcall/server/internal/audit"
-	"rollcall/server/internal/callers"
-	"rollcall/server/internal/dnsapi"
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/config/delivery"
+	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/drain"
-	"rollcall/server/internal/explain"
-	"rollcall/server/internal/fanout"
-	"rollcall/server/internal/instances"
-	"rollcall/server/internal/listeners"
-	"rollcall/server/internal/live"
-	"rollcall/server/internal/overview"
+	"rollcall/server/internal/frontend/adminapi"
+	"rollcall/server/internal/frontend/dnsapi"
+	"rollcall/server/internal/inspect/activity"
+	"rollcall/server/internal/inspect/audit"
+	"rollcall/server/internal/inspect/callers"
+	"rollcall/server/internal/inspect/explain"
+	"rollcall/server/internal/inspect/instances"
+	"rollcall/server/internal/inspect/live"
+	"rollcall/server/internal/inspect/overview"
 	"rollcall/server/internal/timers"
-	"rollcall/server/internal/transfer"
 	"rollcall/server/peers"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
@@ -243,7 +243,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	clients := grpcapi.New(cfg.grpc(tls), n.grpc, grpcGate, n.registry, engine, guard, n.log, metrics)
 	transit := n.newTransit(noBootFile == nil, members, clients, wheel)
 	callersOfNodes := callers.New(questions, engine, n.registry, router, n.persistent, transit)
-	configListeners := listeners.New(questions, configs, router, transit)
+	configListeners := delivery.New(questions, configs, router, transit)
 	nodes := &peers.Operator{
 		Version: version, Address: cfg.address(), GRPCAddress: cfg.grpcAddress(), Persistent: n.persistent, Ephemeral: ephemeral, DrainState: &n.drain,
 		Registry: n.registry, Clients: clients, Cluster: cluster, Checker: checker, Secrets: sealing{secrets, guard, configs},

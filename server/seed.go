@@ -3,7 +3,7 @@ package server
 import (
 	"errors"
 
-	"rollcall/server/internal/transfer"
+	"rollcall/server/internal/config/transfer"
 	"rollcall/server/registry"
 )
 

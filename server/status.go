@@ -10,9 +10,9 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/checks"
-	"rollcall/server/internal/fanout"
-	"rollcall/server/internal/outage"
-	"rollcall/server/internal/overview"
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/inspect/outage"
+	"rollcall/server/internal/inspect/overview"
 )
 
 // newOverview wires the report of `rollcall status`.

@@ -6,7 +6,7 @@ import (
 
 	"rollcall/distro"
 	"rollcall/server/grpcapi"
-	"rollcall/server/internal/confirm"
+	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/timers"
 )
 

@@ -24,7 +24,7 @@ import (
 
 const (
 	patience = time.Minute // for anything that a page is expected to show
-	uiFolder = "../../server/internal/console/ui"
+	uiFolder = "../../server/internal/frontend/console/ui"
 )
 
 // hostile is a text that must stay text and break no layout.

@@ -7,7 +7,7 @@
 // make gate also runs the manual of the last release: see package manual.
 //
 // testdata/go has the Go API: one file of declarations for each package that another module can import, and for
-// the internal types that those name. They are compared by the rules of apidiff.
+// the internal types that those name. They are compared by the rules of apidiff. An internal package may move: see moved.go.
 // The files are text, because export data depends on the version of Go.
 //
 // testdata/interfaces.txt has everything else, one entry on a line. The gate observes the binary and a

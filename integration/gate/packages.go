@@ -42,12 +42,12 @@ func loadPackages(tb testing.TB, source, module string) *packages {
 			p.importable = append(p.importable, fields[0])
 		}
 	}
-	p.Importer = importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
+	p.Importer = followMoves{importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
 		if files[path] == "" {
 			return nil, fmt.Errorf("package %s is gone or does not compile", path)
 		}
 		return os.Open(files[path])
-	})
+	})}
 	return p
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
-	"rollcall/server/internal/notices"
+	"rollcall/server/internal/config/watch"
 )
 
 // inBothFormats runs a test with a function that replaces the key of the records, as a restore does.
@@ -65,7 +65,7 @@ func TestStore_KeyComesLate_ListenersAreTold(t *testing.T) {
 		_, err := late.Keys(t.Context(), Filter{})
 		require.Error(t, err, "an empty list would say that there is none")
 		w := late.Notices().Watch(func() {}, nil)
-		require.Empty(t, w.Listen(t.Context(), []notices.Known{{Key: id("a")}}))
+		require.Empty(t, w.Listen(t.Context(), []watch.Known{{Key: id("a")}}))
 		time.Sleep(time.Hour / 2)
 		key.secret.Store("a")
 		late.Reload()

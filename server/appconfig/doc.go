@@ -22,7 +22,7 @@
 //     client is told to try again.
 //   - Content that is there already is success without a write and without a notice: thousands of
 //     processes publish the same at their start.
-//   - Each node tells its own clients what has changed, from the log that all nodes apply; see package notices.
+//   - Each node tells its own clients what has changed, from the log that all nodes apply; see package watch.
 //   - Contents are secrets. Records are encrypted with the data key, which only the secret of the cluster
 //     reveals. A node that cannot decrypt a record refuses to read it, and never says that it does not exist.
 //   - Only live versions can fill the limit. Previous ones and the marks of removals give way to them, but for

@@ -6,15 +6,15 @@ import (
 	"slices"
 
 	"rollcall/consistency"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 // head lists the versions of a configuration. A stored one is never modified.
 type head struct {
-	Last       int64       `json:"last"` // the highest number
-	ModifiedMs int64       `json:"modifiedMs"`
-	Live       release.Set `json:"live,omitempty"`
-	Former     []former    `json:"former,omitempty"` // in the order of their end
+	Last       int64    `json:"last"` // the highest number
+	ModifiedMs int64    `json:"modifiedMs"`
+	Live       gray.Set `json:"live,omitempty"`
+	Former     []former `json:"former,omitempty"` // in the order of their end
 
 	source []byte // the value that it was decoded from
 	legacy bool
@@ -53,7 +53,7 @@ func (h *head) pack() []byte {
 func (h *head) exists() bool { return h != nil && h.Live.Find("").Number != 0 }
 
 // releases returns the live versions without the main content.
-func (h *head) releases() release.Set {
+func (h *head) releases() gray.Set {
 	switch {
 	case h == nil:
 		return nil
@@ -95,7 +95,7 @@ func (h *head) numbers() []int64 {
 }
 
 func (h *head) isLive(number int64) bool {
-	return slices.ContainsFunc(h.Live, func(l release.Live) bool { return l.Number == number })
+	return slices.ContainsFunc(h.Live, func(l gray.Live) bool { return l.Number == number })
 }
 
 // with returns the head after a change, whose record has a size.
@@ -112,7 +112,7 @@ func (h *head) with(v *Version, size int64) *head {
 		next.Former = append(next.Former, former{v.Number, size, v.ModifiedMs, kindOther})
 		return next
 	}
-	next.Live = append(next.Live, release.Live{Number: v.Number, Size: size, Sum: release.ParseSum(v.Checksum), Rule: v.Rule})
-	slices.SortFunc(next.Live, func(a, b release.Live) int { return a.Rule.Compare(b.Rule) })
+	next.Live = append(next.Live, gray.Live{Number: v.Number, Size: size, Sum: gray.ParseSum(v.Checksum), Rule: v.Rule})
+	slices.SortFunc(next.Live, func(a, b gray.Live) int { return a.Rule.Compare(b.Rule) })
 	return next
 }

@@ -18,8 +18,8 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
-	"rollcall/server/internal/notices"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/config/watch"
 )
 
 // records are persistent records whose leader can be away, and that count writes.
@@ -206,7 +206,7 @@ func noise(size int) string {
 
 // listener is a client that listens.
 type listener struct {
-	*notices.Watcher
+	*watch.Watcher
 	seq uint64
 }
 
@@ -214,11 +214,11 @@ func (s *Store) listener() *listener { return &listener{Watcher: s.Notices().Wat
 
 func (l *listener) has(t *testing.T, k naming.ServiceKey, content string) bool {
 	t.Helper()
-	known := notices.Known{Key: k}
+	known := watch.Known{Key: k}
 	if content != "" {
-		known.MD5 = release.SumOf(content).String()
+		known.MD5 = gray.SumOf(content).String()
 	}
-	return len(l.Listen(t.Context(), []notices.Known{known})) > 0
+	return len(l.Listen(t.Context(), []watch.Known{known})) > 0
 }
 
 // told returns how many notices wait for the connection.

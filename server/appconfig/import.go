@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"rollcall/naming"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 // Item is one configuration of an import.
@@ -171,7 +171,7 @@ func (s *Store) importItem(ctx context.Context, item Item, w Write, expected *Se
 	result, err := s.Edit(ctx, item.Key, w, func(c *Config) error {
 		seen.MD5 = ""
 		if c.Content != "" {
-			seen.MD5 = release.SumOf(c.Content).String()
+			seen.MD5 = gray.SumOf(c.Content).String()
 		}
 		return item.Edit(c)
 	})

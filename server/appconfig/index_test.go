@@ -11,8 +11,8 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/panics"
-	"rollcall/server/internal/notices"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/config/watch"
 )
 
 func TestChanged_DoesNotWaitForTheIndexOrForListeners(t *testing.T) {
@@ -31,7 +31,7 @@ func TestChanged_DoesNotWaitForTheIndexOrForListeners(t *testing.T) {
 	s.noteMu.Unlock()
 
 	var current []bool
-	_, err := s.Listeners(k, func(l *notices.Listener) { current = append(current, l.Current()) })
+	_, err := s.Listeners(k, func(l *watch.Listener) { current = append(current, l.Current()) })
 	require.NoError(t, err)
 	require.Equal(t, []bool{false, false}, current)
 	require.Equal(t, 1, early.told())
@@ -43,7 +43,7 @@ func TestChanged_NotifiesWithoutAnyRequest(t *testing.T) {
 	r := newRecords()
 	writer, s := start(t, r, 1<<20), start(t, r, 1<<20)
 	wakeCh := make(chan struct{}, 1)
-	s.Notices().Watch(func() { wakeCh <- struct{}{} }, nil).Listen(t.Context(), []notices.Known{{Key: id("a")}})
+	s.Notices().Watch(func() { wakeCh <- struct{}{} }, nil).Listen(t.Context(), []watch.Known{{Key: id("a")}})
 	writer.publish(t, id("a"), Write{}, "new")
 	<-wakeCh
 }
@@ -99,13 +99,13 @@ func BenchmarkPublication(b *testing.B) {
 			for n := range listeners {
 				clients[n], listeners[n] = Client{Address: fmt.Sprintf("10.2.%d.%d", n/250, n%250)}, s.listener()
 				listeners[n].Identify(clients[n])
-				listeners[n].Listen(ctx, []notices.Known{{Key: k}})
+				listeners[n].Listen(ctx, []watch.Known{{Key: k}})
 			}
 			for round := 0; b.Loop(); round++ {
 				content := fmt.Sprint("main", round)
 				_, err := s.Set(ctx, k, Config{Content: content}, Write{})
 				require.NoError(b, err)
-				known := []notices.Known{{Key: k, MD5: release.SumOf(content).String()}}
+				known := []watch.Known{{Key: k, MD5: gray.SumOf(content).String()}}
 				for n, l := range listeners {
 					v, err := s.GetFor(ctx, k, clients[n])
 					if err != nil || v.Content != content || l.told() != 1 || l.Listen(ctx, known) != nil {

@@ -10,7 +10,7 @@ import (
 	"rollcall/internal/panics"
 	"rollcall/internal/quirks"
 	"rollcall/naming"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 // joining are the names that wait for the next write of one mapping.
@@ -86,7 +86,7 @@ func (s *Store) writeJoins(k naming.ServiceKey, j *joining) {
 func (b *batch) merge(c *Config) error {
 	all, ok := quirks.DubboApplications(c.Content)
 	if !ok || c.Content == "" {
-		if all = nil; c.Content != "" && b.write.IfMD5 != release.SumOf(c.Content).String() {
+		if all = nil; c.Content != "" && b.write.IfMD5 != gray.SumOf(c.Content).String() {
 			return ErrChanged
 		}
 	}

@@ -9,13 +9,13 @@ import (
 	"slices"
 
 	"rollcall/consistency"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 // A legacy value has two encrypted parts: the checksum with the time of the change, and the compressed
 // JSON of legacyValue. Its key derives from that of the cluster's certificate authority.
 const (
-	legacyHeadSize   = len(release.Sum{}) + 8
+	legacyHeadSize   = len(gray.Sum{}) + 8
 	legacyHeadSealed = legacyHeadSize + 12 + 16 // with the nonce and the tag of GCM
 	legacyHistory    = 5                        // former versions, if they fit
 )
@@ -49,9 +49,9 @@ func openLegacyHead(c cipher.AEAD, r consistency.Record) (*head, error) {
 	if err != nil || len(b) != legacyHeadSize {
 		return nil, errOtherKey
 	}
-	h := &head{ModifiedMs: int64(binary.BigEndian.Uint64(b[len(release.Sum{}):])), source: r.Value, legacy: true}
-	if checksum := release.Sum(b); checksum != (release.Sum{}) {
-		h.Live = release.Set{{Number: 1, Size: int64(len(r.Value)), Sum: checksum}}
+	h := &head{ModifiedMs: int64(binary.BigEndian.Uint64(b[len(gray.Sum{}):])), source: r.Value, legacy: true}
+	if checksum := gray.Sum(b); checksum != (gray.Sum{}) {
+		h.Live = gray.Set{{Number: 1, Size: int64(len(r.Value)), Sum: checksum}}
 	}
 	return h, nil
 }
@@ -111,7 +111,7 @@ func (s *Store) writeLegacy(ctx context.Context, old *snapshot, v *Version, note
 		}
 	}
 	v.Number = int64(len(value.History) + 1)
-	checksum, name := release.ParseSum(v.Checksum), []byte(old.record.Name)
+	checksum, name := gray.ParseSum(v.Checksum), []byte(old.record.Name)
 	sealed := c.Seal(nil, nil, binary.BigEndian.AppendUint64(checksum[:], uint64(v.ModifiedMs)), name)
 	err = s.update(ctx, old, consistency.Update{Value: c.Seal(sealed, nil, packed, name), Note: note})
 	if now, _ := s.keys.Derive(Collection); err == nil && !bytes.Equal(now, key) {

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 func TestPage_FiltersAndCounts(t *testing.T) {
@@ -52,7 +52,7 @@ func TestLists_ReadNoContents(t *testing.T) {
 		require.Error(t, err)
 		page, _, err := s.Page(t.Context(), Filter{}, 0, 10)
 		require.NoError(t, err)
-		require.Equal(t, release.SumOf("content").String(), page[0].MD5())
+		require.Equal(t, gray.SumOf("content").String(), page[0].MD5())
 		history, err := s.History(id("a"))
 		require.NoError(t, err)
 		require.Equal(t, len("content"), history[0].Bytes)

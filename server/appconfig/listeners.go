@@ -4,19 +4,19 @@ import (
 	"context"
 
 	"rollcall/naming"
-	"rollcall/server/internal/notices"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/config/watch"
 )
 
 // Notices returns the listeners of this node.
-func (s *Store) Notices() *notices.Table { return s.notices }
+func (s *Store) Notices() *watch.Table { return s.notices }
 
-// source implements [notices.Source].
+// source implements [watch.Source].
 type source struct{ *Store }
 
 func (s source) Certain(ctx context.Context) error { return s.certain(ctx) }
 
-func (s source) Live(k naming.ServiceKey) (live release.Set, stored bool) {
+func (s source) Live(k naming.ServiceKey) (live gray.Set, stored bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e := s.entries[k]; e != nil {
@@ -31,8 +31,8 @@ type Basis struct {
 	Forgotten int64 // listeners that have left up to this time may be absent; in Unix nanoseconds
 }
 
-// Listeners is [notices.Table.Listeners] for the present versions of a configuration.
-func (s *Store) Listeners(k naming.ServiceKey, visit func(*notices.Listener)) (Basis, error) {
+// Listeners is [watch.Table.Listeners] for the present versions of a configuration.
+func (s *Store) Listeners(k naming.ServiceKey, visit func(*watch.Listener)) (Basis, error) {
 	s.catchUp() // a listener that leaves from now on counts as outdated
 	c, err := s.load(k)
 	if err != nil {

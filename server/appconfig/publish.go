@@ -15,7 +15,7 @@ import (
 type Write struct {
 	User, From string // the author, and its address
 	Note       string
-	// Rule makes a publication a gray release. It replaces the release with the same [release.Rule.Name].
+	// Rule makes a publication a gray release. It replaces the release with the same [gray.Rule.Name].
 	Rule Rule
 	// IfMD5 makes the change fail with [ErrChanged] if there is a content with another checksum.
 	IfMD5 string

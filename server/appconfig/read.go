@@ -10,7 +10,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 // certainty is the time for the leader's answer. Clients that fail at once ask again at once.
@@ -77,7 +77,7 @@ func headOf(versions []*Version, short *head) *head {
 	h := &head{Last: int64(len(versions)), ModifiedMs: short.ModifiedMs, source: short.source, legacy: true}
 	for _, v := range versions {
 		if v.Number == h.Last && v.HasContent() {
-			h.Live = release.Set{{Number: v.Number, Size: int64(len(h.source)), Sum: release.ParseSum(v.Checksum)}}
+			h.Live = gray.Set{{Number: v.Number, Size: int64(len(h.source)), Sum: gray.ParseSum(v.Checksum)}}
 		} else {
 			h.Former = append(h.Former, former{Number: v.Number})
 		}
@@ -198,7 +198,7 @@ func (s *Store) GetFor(ctx context.Context, k naming.ServiceKey, client Client) 
 }
 
 // served returns a live version as clients get it.
-func (c *snapshot) served(l release.Live, content bool) (*Version, error) {
+func (c *snapshot) served(l gray.Live, content bool) (*Version, error) {
 	v, err := c.version(l.Number, content)
 	if err != nil || l.Rule == (Rule{}) {
 		return v, err

@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"rollcall/naming"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 const (
@@ -21,10 +21,10 @@ const (
 )
 
 // Rule selects the clients of a gray release.
-type Rule = release.Rule
+type Rule = gray.Rule
 
 // Client is the reader of a configuration, as rules see it.
-type Client = release.Client
+type Client = gray.Client
 
 // LabelRule returns the rule for clients that have all of some labels.
 func LabelRule(labels map[string]string) (Rule, error) {
@@ -101,17 +101,17 @@ type noRelease struct{}
 func (noRelease) Error() string { return "there is no such gray release" }
 func (noRelease) Unwrap() error { return ErrMissing }
 
-func (c *snapshot) release(name string) (release.Live, error) {
+func (c *snapshot) release(name string) (gray.Live, error) {
 	if l := c.Live.Find(name); name != "" && l.Number != 0 {
 		return l, nil
 	}
-	return release.Live{}, fmt.Errorf("%w: %q of %s", ErrNoRelease, naming.Clip(name), c.key.Name)
+	return gray.Live{}, fmt.Errorf("%w: %q of %s", ErrNoRelease, naming.Clip(name), c.key.Name)
 }
 
 // Stop ends a gray release, so that its clients get the main content. It fails with [ErrNoRelease].
 // The conditions of the write refer to the release.
 func (s *Store) Stop(ctx context.Context, k naming.ServiceKey, name string, w Write) (Result, error) {
-	w.Rule = release.Named(name)
+	w.Rule = gray.Named(name)
 	if CheckRule(w.Rule) != nil {
 		w.Rule = Rule{} // no release has such a name
 	}

@@ -12,7 +12,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 func newKey() []byte {
@@ -124,7 +124,7 @@ func (s *Store) convert(ctx context.Context, c *snapshot, ring *keyring) error {
 	for _, v := range c.inline {
 		u := ring.seal(versionKey(c.key, v.Number), v.pack()...)
 		if versions = append(versions, u); c.isLive(v.Number) {
-			h.Live = release.Set{{Number: v.Number, Size: int64(min(len(u.Value), len(c.source))), Sum: release.ParseSum(v.Checksum)}}
+			h.Live = gray.Set{{Number: v.Number, Size: int64(min(len(u.Value), len(c.source))), Sum: gray.ParseSum(v.Checksum)}}
 		} else {
 			h.Former = append(h.Former, former{v.Number, int64(len(u.Value)), time.Now().UnixMilli(), kindOf(v.Rule, v.HasContent())})
 		}

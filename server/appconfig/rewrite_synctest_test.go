@@ -14,7 +14,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 func (r *records) legacyCount() (n int) {
@@ -67,7 +67,7 @@ func TestLegacy_RecordAboveTheSizeOfAWriteIsConvertedInSteps(t *testing.T) {
 		require.NoError(t, err)
 		c, _, err := s.legacyCipher()
 		require.NoError(t, err)
-		key, checksum := recordKey(id("a")), release.SumOf("3")
+		key, checksum := recordKey(id("a")), gray.SumOf("3")
 		sealed := c.Seal(nil, nil, append(checksum[:], make([]byte, 8)...), []byte(key.Name))
 		require.NoError(t, r.Router.Update(t.Context(), consistency.Update{RecordKey: key, Value: c.Seal(sealed, nil, compress(text), []byte(key.Name))}))
 

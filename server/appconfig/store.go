@@ -17,8 +17,8 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/panics"
 	"rollcall/naming"
-	"rollcall/server/internal/notices"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/config/watch"
 )
 
 // The collections of the records.
@@ -66,7 +66,7 @@ type Store struct {
 	limits   Limits
 	log      *slog.Logger
 	broken   prometheus.Counter
-	notices  *notices.Table
+	notices  *watch.Table
 	warnings *rate.Limiter
 	ring     atomic.Pointer[keyring]
 
@@ -111,7 +111,7 @@ func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg promet
 		}),
 	}
 	s.records = indexedRecords{records, s}
-	s.notices = notices.New(source{s}, s.log, reg)
+	s.notices = watch.New(source{s}, s.log, reg)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	for k := range s.turns {
 		s.turns[k] = make(turn, 1)
@@ -204,6 +204,6 @@ func keyOf(head string) (k naming.ServiceKey) {
 // ID returns the number by which Nacos's answers identify a configuration. It follows from the name, and
 // is small enough for JavaScript.
 func ID(k naming.ServiceKey) uint64 {
-	h := release.SumOf(recordKey(k).Name)
+	h := gray.SumOf(recordKey(k).Name)
 	return binary.BigEndian.Uint64(h[:]) >> 11
 }

@@ -15,7 +15,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 func TestStore_WritesOnlyWhatChanges(t *testing.T) {
@@ -63,7 +63,7 @@ func TestStore_DefinitionOfAnotherProcessIsUnchanged(t *testing.T) {
 	for what, c := range map[string]struct{ name, content, ifMD5, want string }{
 		"another process": {name, second, "", first},
 		"another method":  {name, newer, "", newer},
-		"compare-and-set": {name, second, release.SumOf(first).String(), second},
+		"compare-and-set": {name, second, gray.SumOf(first).String(), second},
 		"no definition":   {"app.json", second, "", second},
 	} {
 		bubble(t, func(t *testing.T, s *Store, _ *records) {
@@ -82,7 +82,7 @@ func TestStore_CountersOfManyClients(t *testing.T) {
 				for done := 0; done < 10; {
 					before, sum := s.content(t, id("n")), "0"
 					if before != "" {
-						sum = release.SumOf(before).String()
+						sum = gray.SumOf(before).String()
 					}
 					if err := s.set(t, id("n"), Config{Content: before + "x"}, sum); err == nil {
 						done++
@@ -118,7 +118,7 @@ func TestStore_SecretsStaySecret(t *testing.T) {
 		value := string(r.Record(recordKey(id("a"))).Value) + string(r.Record(versionKey(id("a"), 1)).Value)
 		require.NotContains(t, value, "password")
 		require.NotContains(t, value, "anna")
-		sum := release.SumOf("password=" + strings.Repeat("x", 100))
+		sum := gray.SumOf("password=" + strings.Repeat("x", 100))
 		require.NotContains(t, value, string(sum[:]))
 		r.replaceDataKey(t)
 		other := New(r, newKeys(r, "a"), DefaultLimits(), slog.New(slog.DiscardHandler), nil)

@@ -1,6 +1,6 @@
 package appconfig
 
-import "rollcall/server/internal/release"
+import "rollcall/server/internal/config/gray"
 
 // exemption has the values of a stored version that an older release has accepted, and that can exceed a
 // limit of today. Its content can, because each byte that was not UTF-8 is stored as three.
@@ -25,7 +25,7 @@ func (c *snapshot) checkChange(next *Config) error {
 	for _, v := range history {
 		exemptions = append(exemptions, v.exemption())
 	}
-	rest, checksum := *next, release.SumOf(next.Content).String()
+	rest, checksum := *next, gray.SumOf(next.Content).String()
 	for _, e := range exemptions {
 		if e.checksum == checksum {
 			rest.Content = "stored"

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"rollcall/consistency"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
 )
 
 // Action is the change that made a version.
@@ -48,7 +48,7 @@ func (v *Version) MD5() string { return v.Checksum }
 // measure sets the fields that follow from the content.
 func (v *Version) measure() {
 	if v.Bytes, v.Checksum = len(v.Content), ""; v.HasContent() {
-		v.Checksum = release.SumOf(v.Content).String()
+		v.Checksum = gray.SumOf(v.Content).String()
 	}
 }
 

@@ -13,9 +13,9 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/nacos"
-	"rollcall/server/internal/notices"
-	"rollcall/server/internal/release"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/config/watch"
+	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/wire"
 )
 
@@ -54,7 +54,7 @@ func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Pa
 	c.servedConfig(k, client, config.MD5())
 	return wire.ConfigContent{
 		Content: config.Content, Type: config.Type, MD5: config.MD5(), DataKey: config.DataKey, ModifiedMs: config.ModifiedMs,
-		Beta: config.Rule.Name() == release.BetaName,
+		Beta: config.Rule.Name() == gray.BetaName,
 	}.Answer()
 }
 
@@ -163,7 +163,7 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 }
 
 // listened returns the valid members of a listen request, or a refusal if it has only invalid ones.
-func (s *Server) listened(c *call, members []wire.ConfigKnown) (known []notices.Known, refusal *wire.Payload) {
+func (s *Server) listened(c *call, members []wire.ConfigKnown) (known []watch.Known, refusal *wire.Payload) {
 	for _, x := range members {
 		k := x.Key()
 		if err := appconfig.CheckKey(k); err != nil {
@@ -173,7 +173,7 @@ func (s *Server) listened(c *call, members []wire.ConfigKnown) (known []notices.
 			}
 			continue
 		}
-		one := notices.Known{Key: k, Public: x.Tenant != nil && *x.Tenant == naming.DefaultNamespace, Unsure: x.MD5 == nil, Denied: c.deny(k) != nil}
+		one := watch.Known{Key: k, Public: x.Tenant != nil && *x.Tenant == naming.DefaultNamespace, Unsure: x.MD5 == nil, Denied: c.deny(k) != nil}
 		if x.MD5 != nil {
 			one.MD5 = string(*x.MD5)
 		}
@@ -186,7 +186,7 @@ func (s *Server) listened(c *call, members []wire.ConfigKnown) (known []notices.
 }
 
 // spelled returns a name with the namespace as the client writes it.
-func spelled(k notices.Known) naming.ServiceKey {
+func spelled(k watch.Known) naming.ServiceKey {
 	if k.Key.Namespace == naming.DefaultNamespace && !k.Public {
 		k.Key.Namespace = ""
 	}
@@ -195,7 +195,7 @@ func spelled(k notices.Known) naming.ServiceKey {
 
 // configWatcher returns the watcher of the connection's configurations. A tag replaces that of the
 // connection, also for queries: a client that reads another content than it listens to would ask for ever.
-func (c *conn) configWatcher(store *appconfig.Store, tag string) (*notices.Watcher, error) {
+func (c *conn) configWatcher(store *appconfig.Store, tag string) (*watch.Watcher, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {

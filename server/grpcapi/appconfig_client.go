@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/frontend/nacos"
 )
 
 // appLabelPrefix marks the labels of a connection that the application has chosen. The SDK adds it.

@@ -13,7 +13,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/notices"
+	"rollcall/server/internal/config/watch"
 	"rollcall/server/wire"
 )
 
@@ -79,7 +79,7 @@ func TestConfigListen_LimitSparesRenewalsAndRemovals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := start(t).join(t)
 		require.Contains(t, c.call(t, wire.TypeConfigListen, listenTo("a")), `"success":true`)
-		known := make([]notices.Known, maxListeners-1)
+		known := make([]watch.Known, maxListeners-1)
 		for i := range known {
 			known[i].Key.Name = strconv.Itoa(i)
 		}

@@ -10,7 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/internal/callers"
+	"rollcall/server/internal/inspect/callers"
 )
 
 // Clients returns the clients that may register and subscribe, in no particular order.

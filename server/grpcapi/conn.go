@@ -20,8 +20,8 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/notices"
-	"rollcall/server/internal/relay"
+	"rollcall/server/internal/config/watch"
+	"rollcall/server/internal/frontend/relay"
 	"rollcall/server/wire"
 )
 
@@ -53,7 +53,7 @@ type conn struct {
 	subscriber *push.Subscriber             // nil unless naming
 	services   map[naming.ServiceKey]int    // where it publishes, with the number of calls in progress
 	fuzzy      *fuzzyWatches                // nil: none
-	configs    *notices.Watcher             // nil: none
+	configs    *watch.Watcher               // nil: none
 	identity   *appconfig.Client            // nil until the first request about a configuration
 	admitted   string                       // address that the connection counts for; empty: none
 	isServer   bool                         // the connection belongs to a server of another product

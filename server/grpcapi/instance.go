@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"rollcall/naming"
-	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/wire"
 )
 

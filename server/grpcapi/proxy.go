@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"rollcall/server/access"
-	"rollcall/server/internal/relay"
+	"rollcall/server/internal/frontend/relay"
 )
 
 // clientOf returns the address of the client of a new transport, and the connection to read from. It runs on

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"rollcall/naming"
-	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/wire"
 )
 

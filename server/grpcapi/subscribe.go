@@ -5,7 +5,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/wire"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/nacos"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/frontend/web"
 )
 
 // jsonText is the content type of configurations in v1, also where the answer is no JSON.

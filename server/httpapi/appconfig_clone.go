@@ -12,8 +12,8 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/access"
-	"rollcall/server/internal/transfer"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/config/transfer"
+	"rollcall/server/internal/frontend/web"
 )
 
 // cloneChoice is an element of the body of a clone. The admin API has other names than v1 and the console.

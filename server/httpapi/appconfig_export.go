@@ -12,7 +12,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/transfer"
+	"rollcall/server/internal/config/transfer"
 )
 
 func (s *Server) exportConfigs(q *request) (any, error) { return s.export(q, bundle.FormatNew) }

@@ -8,8 +8,8 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/release"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
 
@@ -42,7 +42,7 @@ func describeRule(r appconfig.Rule) (typ, expr string, priority int) {
 const ruleVersion = "1.0.0"
 
 func (q *request) betaV1(k naming.ServiceKey) (any, error) {
-	c, err := q.configs.Release(q.Context(), k, release.BetaName)
+	c, err := q.configs.Release(q.Context(), k, gray.BetaName)
 	var data any
 	if c != nil {
 		data = object("id", configID(k), "dataId", k.Name, "group", k.Group, "content", c.Content, "md5", c.MD5(),
@@ -56,7 +56,7 @@ func (s *Server) betaV3(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := q.configs.Release(q.Context(), k, release.BetaName)
+	c, err := q.configs.Release(q.Context(), k, gray.BetaName)
 	switch {
 	case err != nil:
 		return nil, err
@@ -65,7 +65,7 @@ func (s *Server) betaV3(q *request) (any, error) {
 	}
 	typ, expr, priority := describeRule(c.Rule)
 	rule := object("type", typ, "version", ruleVersion, "expr", expr, "priority", priority)
-	return object(append(detailV3(k, c), "grayName", release.BetaName, "grayRule", string(rule))...), nil
+	return object(append(detailV3(k, c), "grayName", gray.BetaName, "grayRule", string(rule))...), nil
 }
 
 // stopBeta ends the release for addresses. Only v3 tells whether there was one.
@@ -74,7 +74,7 @@ func (s *Server) stopBeta(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, err = q.configs.Stop(q.Context(), k, release.BetaName, q.configWrite())
+	_, err = q.configs.Stop(q.Context(), k, gray.BetaName, q.configWrite())
 	switch missing := errors.Is(err, appconfig.ErrNoRelease); {
 	case err != nil && !missing:
 		return nil, q.configFault(err)

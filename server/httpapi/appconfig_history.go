@@ -10,8 +10,8 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/nacos"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
 

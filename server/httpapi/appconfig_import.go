@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"rollcall/internal/bundle"
-	"rollcall/server/internal/transfer"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/config/transfer"
+	"rollcall/server/internal/frontend/web"
 )
 
 const nothingFound = "Imported file data is empty"

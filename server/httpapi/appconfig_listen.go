@@ -12,9 +12,9 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/nacos"
-	"rollcall/server/internal/notices"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/config/watch"
+	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/frontend/web"
 )
 
 // Separators in the list of a long poll, and how the answer encodes them.
@@ -35,7 +35,7 @@ func pollError(field, text string) error {
 }
 
 // listened reads the configurations that a client knows. It skips invalid ones, and fails if there are no others.
-func (s *Server) listened(q *request) ([]notices.Known, error) {
+func (s *Server) listened(q *request) ([]watch.Known, error) {
 	text := q.params["Listening-Configs"]
 	if again, err := url.QueryUnescape(text); err == nil { // some clients encode it twice
 		text = again
@@ -48,7 +48,7 @@ func (s *Server) listened(q *request) ([]notices.Known, error) {
 	if !complete {
 		return nil, errPoll
 	}
-	var out []notices.Known
+	var out []watch.Known
 	var first error
 	for line := range strings.SplitSeq(text, listenLine) {
 		k, err := knownOf(line)
@@ -67,14 +67,14 @@ func (s *Server) listened(q *request) ([]notices.Known, error) {
 }
 
 // knownOf reads one line of a long poll. With an error it returns as much of the name as there is.
-func knownOf(line string) (notices.Known, error) {
+func knownOf(line string) (watch.Known, error) {
 	f := strings.SplitN(line, listenField, 5)
 	if len(f) != 3 && len(f) != 4 {
-		return notices.Known{Key: naming.ServiceKey{Name: f[0]}}, errPoll
+		return watch.Known{Key: naming.ServiceKey{Name: f[0]}}, errPoll
 	}
 	f = append(f, "")
 	k := naming.ServiceKey{Namespace: cmp.Or(f[3], naming.DefaultNamespace), Group: f[1], Name: f[0]}
-	return notices.Known{Key: k, Public: f[3] == naming.DefaultNamespace, MD5: f[2]}, appconfig.CheckKey(k)
+	return watch.Known{Key: k, Public: f[3] == naming.DefaultNamespace, MD5: f[2]}, appconfig.CheckKey(k)
 }
 
 // listenConfigs answers a long poll once one of the configurations differs from what the client has.
@@ -136,20 +136,20 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 }
 
 // nextChanged returns the first changed configuration that the caller may read, if there is one.
-func (q *request) nextChanged(w *notices.Watcher) []notices.Known {
+func (q *request) nextChanged(w *watch.Watcher) []watch.Known {
 	for {
 		k, _, ok := w.Next(func() uint64 { return 1 })
 		if !ok {
 			return nil
 		}
 		if q.pass.Require(access.ReadConfig, k.Key) == nil {
-			return []notices.Known{k}
+			return []watch.Known{k}
 		}
 		w.Withhold(k.Key)
 	}
 }
 
-func encodeChanged(changed []notices.Known) string {
+func encodeChanged(changed []watch.Known) string {
 	var b strings.Builder
 	for _, k := range changed {
 		_, _ = b.WriteString(url.QueryEscape(k.Key.Name) + encodedField + url.QueryEscape(k.Key.Group))

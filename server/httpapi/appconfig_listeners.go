@@ -8,7 +8,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/internal/listeners"
+	"rollcall/server/internal/config/delivery"
 )
 
 // listenersAtOnce is the size of the pages from which an answer without pages is put together.
@@ -22,7 +22,7 @@ func (s *Server) configListeners(q *request) (any, error) {
 		return nil, err
 	}
 	sums := make(map[string]string)
-	for sel := (listeners.Selection{Present: true, Size: listenersAtOnce}); ; {
+	for sel := (delivery.Selection{Present: true, Size: listenersAtOnce}); ; {
 		found := q.pass.Backend.Listeners.Find(q.Context(), []naming.ServiceKey{k}, sel)
 		for _, l := range found.Items {
 			if _, seen := sums[l.Address]; !seen || l.State != api.ListenerCurrent {

@@ -10,7 +10,7 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/web"
 )
 
 // readableConfigs selects the configurations of the request's namespace that the caller may read.

@@ -19,8 +19,8 @@ import (
 	"rollcall/internal/bundle"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/transfer"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/config/transfer"
+	"rollcall/server/internal/frontend/web"
 )
 
 const (

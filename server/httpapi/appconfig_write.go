@@ -11,9 +11,9 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/nacos"
-	"rollcall/server/internal/release"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
 
@@ -51,7 +51,7 @@ func (s *Server) publishConfig(q *request) (any, error) {
 	if fault := result.Warning; fault != nil {
 		q.w.Header().Set(warningHeader, "content is not valid "+fault.Place())
 	}
-	if member := release.Unmatchable(w.Rule); member != "" {
+	if member := gray.Unmatchable(w.Rule); member != "" {
 		q.w.Header().Add(warningHeader, fmt.Sprintf("betaIps has %+q, which is no address or network such as 10.0.0.0/24", naming.Clip(member)))
 	}
 	return configDone(q), nil

@@ -14,7 +14,7 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/internal/checkrules"
-	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/wire"
 )
 

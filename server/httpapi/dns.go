@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"rollcall/naming"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
 

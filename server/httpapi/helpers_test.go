@@ -26,12 +26,12 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/confirm"
+	"rollcall/server/internal/cluster/confirm"
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/drain"
-	"rollcall/server/internal/fanout"
-	"rollcall/server/internal/listeners"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/timers"
-	"rollcall/server/internal/web"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
 )
@@ -141,7 +141,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	n.persistent.Listen(configs.Changed)
 	t.Cleanup(func() { require.NoError(t, configs.Close()) })
 	transit := confirm.NewTransit(confirm.Undisturbed("n1"))
-	n.backend = Backend{n.registry, o, configs, listeners.New(fanout.New("n1", nil), configs, router, transit)}
+	n.backend = Backend{n.registry, o, configs, delivery.New(fanout.New("n1", nil), configs, router, transit)}
 	n.listener, cfg.Port = l, l.Addr().(*net.TCPAddr).Port
 	n.Server = New(cfg, socket, access.NewGate(n.guard, n.registry, n.backend), n.registry, n.engine, n.guard, n.metrics, log)
 	n.port = web.New(web.Config{ShutdownTimeout: wait}, l, log, n.FrontEnd())

@@ -9,8 +9,8 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/push"
-	"rollcall/server/internal/nacos"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
 

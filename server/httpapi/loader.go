@@ -8,7 +8,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/web"
 )
 
 // connections lists the gRPC connections of this node by id (grpc.md 2.8).

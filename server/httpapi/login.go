@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"rollcall/server/access"
-	"rollcall/server/internal/nacos"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/frontend/web"
 )
 
 // toUsers returns a text for callers with some permission, and for strangers an empty one.

@@ -16,7 +16,7 @@ import (
 	"rollcall/consistency/peernet"
 	"rollcall/naming"
 	"rollcall/server/access"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/web"
 )
 
 // guarded returns a front end with the default permissions, and tokens of users with these names: one

@@ -12,7 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/web"
 )
 
 // protocolVersion is the version of Nacos whose answers a path gives: tools decide by it which

@@ -6,7 +6,7 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/access"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
 

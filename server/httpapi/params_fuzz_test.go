@@ -18,7 +18,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
 	"rollcall/server/access"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
 

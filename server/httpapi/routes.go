@@ -8,7 +8,7 @@ import (
 
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/web"
 )
 
 type params = web.Params

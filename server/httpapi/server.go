@@ -16,9 +16,9 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/listeners"
-	"rollcall/server/internal/transfer"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/config/delivery"
+	"rollcall/server/internal/config/transfer"
+	"rollcall/server/internal/frontend/web"
 )
 
 // Registry is the part of registry.Registry that the front end calls.
@@ -72,7 +72,7 @@ type Backend struct {
 	Registry  Registry
 	Operator  Operator
 	Configs   *appconfig.Store
-	Listeners *listeners.Directory
+	Listeners *delivery.Directory
 }
 
 // Operator has the calls of operators that concern nodes instead of services. Packages peers

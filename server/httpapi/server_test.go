@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"rollcall/server/access"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/web"
 
 	"github.com/stretchr/testify/require"
 )

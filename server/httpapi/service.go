@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"rollcall/naming"
-	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/wire"
 )
 

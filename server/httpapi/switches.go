@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"rollcall/naming"
-	"rollcall/server/internal/web"
+	"rollcall/server/internal/frontend/web"
 )
 
 // switchDomain is the JSON of the switches. Switches that Rollcall does not have are constants,

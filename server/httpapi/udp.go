@@ -18,7 +18,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/access"
-	"rollcall/server/internal/callers"
+	"rollcall/server/internal/inspect/callers"
 	"rollcall/server/wire"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/peers/internal/peerpb"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
-	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/frontend/nacos"
 )
 
 func TestInvalidError_KeepsBothSentencesBetweenVersions(t *testing.T) {

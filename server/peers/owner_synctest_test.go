@@ -24,7 +24,7 @@ import (
 	"rollcall/push"
 	"rollcall/raftstore"
 	"rollcall/server/internal/drain"
-	"rollcall/server/internal/nacos"
+	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/internal/timers"
 	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"

@@ -17,7 +17,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
-	"rollcall/server/internal/fanout"
+	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/peers/internal/peerpb"
 )
 

@@ -22,7 +22,7 @@ import (
 	"rollcall/push"
 	"rollcall/raftstore"
 	"rollcall/server/checks"
-	"rollcall/server/internal/fanout"
+	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"
 	"rollcall/server/registry"

@@ -1,0 +1,43 @@
+package gate
+
+import (
+	"go/token"
+	"go/types"
+	"path"
+)
+
+// movedPackages returns the present path of each internal package that had another one in the last release. No other
+// module can name such a package, but it can use the fields and methods of its types.
+func movedPackages() map[string]string {
+	const internal = "rollcall/server/internal/"
+	return map[string]string{
+		internal + "callers":   internal + "inspect/callers",
+		internal + "fanout":    internal + "cluster/fanout",
+		internal + "listeners": internal + "config/delivery",
+		internal + "notices":   internal + "config/watch",
+		internal + "release":   internal + "config/gray",
+		internal + "web":       internal + "frontend/web",
+	}
+}
+
+// followMoves imports a moved package as if it had left an alias for each of its types.
+type followMoves struct{ types.Importer }
+
+func (f followMoves) Import(released string) (*types.Package, error) {
+	present, moved := movedPackages()[released]
+	if !moved {
+		return f.Importer.Import(released)
+	}
+	target, err := f.Importer.Import(present)
+	if err != nil {
+		return nil, err
+	}
+	aliases := types.NewPackage(released, path.Base(released))
+	for _, name := range target.Scope().Names() {
+		if object, ok := target.Scope().Lookup(name).(*types.TypeName); ok {
+			aliases.Scope().Insert(types.NewTypeName(token.NoPos, aliases, name, object.Type()))
+		}
+	}
+	aliases.MarkComplete()
+	return aliases, nil
+}

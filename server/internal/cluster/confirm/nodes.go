@@ -1,0 +1,80 @@
+package confirm
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"rollcall/api"
+	"rollcall/server/internal/cluster/fanout"
+)
+
+// Nodes is what a wait remembers of the nodes. The zero value belongs to a new wait.
+type Nodes struct {
+	Runs    map[string]uint64
+	Returns map[string]Return
+	// Answered is set if all nodes have answered the last round. The wait then knows the clients that move
+	// later, so a long rebalancing does not prolong it.
+	Answered bool
+}
+
+// unknownRun differs from every run. A legacy node cannot tell whether it has restarted while it was silent.
+const unknownRun = 2
+
+// Return is the time by which the clients that a node has lost can be back.
+type Return struct {
+	Event string
+	By    time.Time
+}
+
+// Round is the outcome of asking all nodes once.
+type Round struct {
+	// Unknown are the nodes that keep the wait from being complete, sorted by name.
+	Unknown []api.UnknownNode
+
+	silent    map[string]bool
+	remembers map[string]bool // the node has answered, and has not restarted since its previous answer
+}
+
+// Observe records a round: the status in each answer by node, and the nodes without an answer.
+func (n *Nodes) Observe(answers map[string]Status, failures []fanout.Failure) Round {
+	if n.Runs == nil || n.Returns == nil {
+		n.Runs, n.Returns = make(map[string]uint64), make(map[string]Return)
+	}
+	r := Round{silent: make(map[string]bool), remembers: make(map[string]bool)}
+	for _, f := range failures {
+		r.silent[f.Node] = true
+		if run, seen := n.Runs[f.Node]; seen && (Status{Run: run}).Legacy() {
+			n.Runs[f.Node] = unknownRun
+		}
+		r.Unknown = append(r.Unknown, api.UnknownNode{Node: f.Node, Reason: api.UnknownSilent, Text: f.Err.Error()})
+	}
+	for node, s := range answers {
+		run, seen := n.Runs[node]
+		r.remembers[node], n.Runs[node] = !seen || run == s.Run, s.Run
+		n.Answered = n.Answered && r.remembers[node]
+	}
+	now := time.Now()
+	for _, s := range answers {
+		for _, c := range s.Reconnecting {
+			if by := now.Add(c.Left); (!c.Brief || !n.Answered) && by.After(n.Returns[c.Node].By) {
+				n.Returns[c.Node] = Return{c.Event, by}
+			}
+		}
+	}
+	n.Answered = len(failures) == 0
+	for node, back := range n.Returns {
+		if left := back.By.Sub(now); left > 0 && !r.silent[node] {
+			text := fmt.Sprintf("node %s has %s, and its clients may need another %s to reconnect", node, back.Event, (left + time.Second - 1).Truncate(time.Second))
+			r.Unknown = append(r.Unknown, api.UnknownNode{Node: node, Reason: api.UnknownReconnecting, Text: text})
+		}
+	}
+	slices.SortFunc(r.Unknown, func(a, b api.UnknownNode) int { return strings.Compare(a.Node, b.Node) })
+	return r
+}
+
+// Interrupted describes the node whose shutdown ends a wait.
+func Interrupted(node string) api.UnknownNode {
+	return api.UnknownNode{Node: node, Reason: api.UnknownReconnecting, Text: "node " + node + " has shut down during the wait"}
+}

@@ -1,0 +1,159 @@
+package delivery
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/appconfig"
+	"rollcall/server/internal/cluster/confirm"
+	"rollcall/server/internal/config/watch"
+)
+
+// question asks a node for the listeners of some configurations.
+type question struct {
+	Keys []naming.ServiceKey
+	Selection
+	Identities bool // fill share.Connected
+}
+
+// share is the answer of one node for one configuration.
+type share struct {
+	appconfig.Basis
+	Uncertain bool
+	Counts    map[string]Count // of the present listeners, by release
+	Spans     []span
+	Connected map[confirm.Identity]int `json:",omitempty"` // the present listeners
+}
+
+// answer has a share for each key of the question, and the first selected ones of the present listeners.
+type answer struct {
+	confirm.Status
+	Shares []share
+	Rows   []row
+}
+
+// row is a listener with the number that makes its position unique.
+type row struct {
+	api.ConfigListener
+	Serial uint64
+}
+
+// Position is the place of a listener in a list.
+type Position struct {
+	Key           naming.ServiceKey
+	Address, Node string
+	Serial        uint64
+}
+
+func (p Position) compare(o Position) int {
+	return cmp.Or(p.Key.Compare(o.Key), strings.Compare(p.Address, o.Address), strings.Compare(p.Node, o.Node), cmp.Compare(p.Serial, o.Serial))
+}
+
+func (r *row) key() naming.ServiceKey {
+	return naming.ServiceKey{Namespace: r.Namespace, Group: r.Group, Name: r.DataID}
+}
+
+func (r *row) position() Position { return Position{r.key(), r.Address, r.Node, r.Serial} }
+
+// first sorts rows, and returns at most n of them.
+func first(rows []row, n int) []row {
+	slices.SortFunc(rows, func(a, b row) int { return a.position().compare(b.position()) })
+	return rows[:min(len(rows), n)]
+}
+
+// local answers for this node.
+func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
+	asking, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	behind := d.log.WaitConsistent(asking) != nil
+	a.Status = d.transit.ListenerStatus()
+	var limit *Position // of the last row that can be on the page
+	for _, k := range q.Keys {
+		s, now := share{Counts: make(map[string]Count), Connected: make(map[confirm.Identity]int)}, time.Now().UnixNano()
+		horizon := now - int64(q.Since+pollAbsence)
+		basis, err := d.store.Listeners(k, func(l *watch.Listener) {
+			if q.Address != "" && !naming.SameHost(q.Address, l.Address) {
+				return
+			}
+			if !q.Present && cmp.Or(l.Left, l.Since) >= horizon {
+				s.Spans = append(s.Spans, d.spanOf(k, l, time.Duration(now-l.Left), q.Since))
+			}
+			if l.Left != 0 {
+				return
+			}
+			if q.Identities {
+				s.Connected[identityOf(&api.ConfigListener{Address: l.Address, Agent: l.Agent, Tag: l.Tag, Labels: l.Labels})]++
+			}
+			release := l.Rule().Name()
+			s.Counts[release] = s.Counts[release].with(l.Current())
+			if at := (Position{k, l.Address, d.node, l.Serial}); !q.selects(at, l.Current()) || limit != nil && at.compare(*limit) > 0 {
+				return
+			}
+			if a.Rows = append(a.Rows, d.rowOf(k, l)); len(a.Rows) > 2*q.Size+1 {
+				a.Rows = first(a.Rows, q.Size+1)
+				limit = new(a.Rows[q.Size].position())
+			}
+		})
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return a, err
+		}
+		s.Basis, s.Uncertain = basis, behind || basis.Forgotten >= horizon
+		a.Shares = append(a.Shares, s)
+	}
+	a.Rows = first(a.Rows, q.Size+1)
+	return a, nil
+}
+
+func (d *Directory) rowOf(k naming.ServiceKey, l *watch.Listener) row {
+	r := row{api.ConfigListener{
+		ConfigName: nameOf(k),
+		Address:    l.Address, Node: d.node, Transport: api.TransportGRPC, Client: l.ID, Agent: l.Agent, Tag: l.Tag, Labels: l.Labels,
+		State: stateOf(l), MD5: l.MD5(), Release: l.Rule().Name(),
+	}, l.Serial}
+	if r.WantedNumber, r.WantedMD5 = l.Wanted(); l.Polls {
+		r.Transport = api.TransportHTTP
+	}
+	return r
+}
+
+func stateOf(l *watch.Listener) api.ListenerState {
+	switch {
+	case l.Current():
+		return api.ListenerCurrent
+	case l.Denied:
+		return api.ListenerDenied
+	case l.Paused:
+		return api.ListenerAway
+	case l.Left != 0:
+		return api.ListenerDisconnected
+	case l.Told:
+		return api.ListenerNotified
+	}
+	return api.ListenerOutdated
+}
+
+// spanOf describes an arrival or a departure. absent is the time since the departure, and since that of the question.
+func (d *Directory) spanOf(k naming.ServiceKey, l *watch.Listener, absent, since time.Duration) span {
+	s := span{Who: fmt.Sprintf("%q %q %q %q", l.Address, l.Agent, l.Tag, l.Labels), Since: l.Since, Left: l.Left, Polls: l.Polls, Current: l.Current()}
+	s.TimedOut = l.Paused && !l.Told && time.Duration(l.Left-l.Since) > 2*clockSkew
+	var expected bool
+	switch {
+	case l.Left == 0:
+	case absent < watch.Absence:
+		expected = l.Paused || !s.Current
+	case l.Paused:
+		expected = !s.Current
+	default:
+		expected = l.Told && absent < since+watch.Absence
+	}
+	if expected {
+		s.Absent = new(d.rowOf(k, l))
+	}
+	return s
+}

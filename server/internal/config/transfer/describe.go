@@ -1,0 +1,119 @@
+package transfer
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/aymanbagabas/go-udiff"
+
+	"rollcall/api"
+	"rollcall/internal/bundle"
+	"rollcall/naming"
+	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/delivery"
+)
+
+// Limits of the diffs of a plan, in bytes.
+const (
+	maxDiff  = 32 << 10 // of one content
+	maxDiffs = 2 << 20  // no further diff is made beyond it
+)
+
+// describe adds listeners and diffs to the changes of a plan, as far as the caller may read their configurations.
+func (c *Change) describe(ctx context.Context, plan *api.Imported, items []appconfig.Item, outcomes []appconfig.Outcome) error {
+	var changes []int
+	var keys []naming.ServiceKey
+	// The diffs that matter most come first, in case the limit is reached.
+	for _, effect := range []appconfig.Effect{appconfig.EffectChanged, appconfig.EffectRemoved, appconfig.EffectCreated} {
+		for n, o := range outcomes {
+			if o.Effect == effect && c.MayRead(items[n].Key) {
+				changes, keys = append(changes, n), append(keys, items[n].Key)
+			}
+		}
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	found := c.Listeners.Find(ctx, keys, delivery.Selection{})
+	if len(found.Missing) > 0 {
+		plan.Warnings = append(plan.Warnings, "no answer from "+strings.Join(found.Missing, ", ")+", so the listeners there are not counted")
+	}
+	size := 0
+	for _, n := range changes {
+		item, sum := &plan.Items[n], found.Summaries[items[n].Key]
+		item.Listeners = new(sum.Current + sum.Pending)
+		switch {
+		case !c.Options.Diff:
+		case size >= maxDiffs:
+			item.Diff = &api.ConfigDiff{Truncated: true}
+		default:
+			diff, err := c.diff(ctx, items[n], outcomes[n].Seen.Number)
+			if err != nil {
+				return err
+			}
+			item.Diff, size = diff, size+len(diff.Content)
+			for _, a := range diff.Attributes {
+				size += len(a.From) + len(a.To)
+			}
+		}
+	}
+	return nil
+}
+
+// diff compares the version that a plan has seen with the result of its item.
+func (c *Change) diff(ctx context.Context, item appconfig.Item, seen int64) (*api.ConfigDiff, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	k, out := item.Key, new(api.ConfigDiff)
+	name := k.Namespace + "/" + k.Group + "/" + k.Name
+	from, to := "/dev/null", "/dev/null"
+	var before, after appconfig.Config
+	if seen != 0 {
+		v, err := c.Store.Version(ctx, k, seen)
+		if err != nil {
+			return nil, err
+		}
+		if v == nil {
+			return nil, fmt.Errorf("%s: %w", name, appconfig.ErrChanged)
+		}
+		from, before = fmt.Sprintf("%s (version %d)", name, seen), v.Config
+	}
+	if !item.Remove {
+		to, after = name, before
+		if err := item.Edit(&after); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		out.Attributes = changedAttributes(&before, &after)
+	}
+	if before.Content == "" || after.Content == "" { // the diff is the content itself, and the rest would be truncated
+		before.Content, after.Content = before.Content[:min(maxDiff, len(before.Content))], after.Content[:min(maxDiff, len(after.Content))]
+	}
+	out.Content = udiff.Unified(from, to, before.Content, after.Content)
+	if len(out.Content) > maxDiff {
+		whole := out.Content[:strings.LastIndexByte(out.Content[:maxDiff], '\n')+1]
+		out.Content, out.Truncated = strings.Clone(whole), true
+	}
+	return out, nil
+}
+
+// attributesOf names all attributes of a configuration, also the empty ones.
+func attributesOf(c *appconfig.Config) *bundle.Attributes {
+	named := new(bundle.Attributes)
+	for _, a := range attributes(named, c) {
+		*a.named = a.stored
+	}
+	return named
+}
+
+func changedAttributes(before, after *appconfig.Config) (changes []api.AttributeChange) {
+	to := maps.Collect(attributesOf(after).All())
+	for name, from := range attributesOf(before).All() {
+		if from != to[name] {
+			changes = append(changes, api.AttributeChange{Name: name, From: from, To: to[name]})
+		}
+	}
+	return changes
+}

@@ -1,0 +1,350 @@
+package watch
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"rollcall/naming"
+	"rollcall/server/internal/config/gray"
+)
+
+// Watcher tells one client which configurations have changed. Use [Table.Watch].
+type Watcher struct {
+	table *Table
+	wake  func()
+	may   func(naming.ServiceKey) bool
+	// The mutex of the table guards the rest.
+	client   *gray.Client // is replaced, never modified
+	watches  map[*entry]*watch
+	queue    []*watch
+	inFlight map[uint64]*watch
+	closed   bool
+	paused   bool     // it was closed with the answer to a long poll
+	serial   uint64   // 0: it has not listened yet
+	since    int64    // of the first Listen, in Unix nanoseconds
+	left     int64    // of Close
+	kept     []*watch // after Close
+}
+
+// watch is a configuration that a client listens to. There can be a million on a node.
+type watch struct {
+	watcher *Watcher
+	entry   *entry
+	seq     uint64   // of the notice that is not acknowledged
+	place   int32    // in the entry's watches; -1: it has left them
+	sum     gray.Sum // that the client has reported
+	toldAt  int64    // in milliseconds
+	public  bool     // the client calls the default namespace by its name
+	choice  int8     // position of its version in the entry's live versions; -1: there is none
+	state   state
+	dirty   bool // it has changed again since the client was told
+	again   bool // the client was told twice
+	reading bool // the client was told after its last report, so it may have any content
+	asked   bool // Served has caused a notice since the last change
+}
+
+// current reports whether the client has the content that it would get.
+func (x *watch) current() bool { return !x.reading && x.sum == x.wanted() }
+
+// wanted returns the checksum of the content that the client would get.
+func (x *watch) wanted() gray.Sum { return x.entry.live.At(int(x.choice)).Sum }
+
+// choose matches the client against the rules. Call it when either has changed.
+func (x *watch) choose() {
+	x.choice = int8(x.entry.live.Index(x.watcher.client)) //nolint:gosec // a configuration has at most ten gray releases
+}
+
+type state uint8
+
+const (
+	silent   state = iota
+	queued         // for the connection
+	told           // and the client has not listened again
+	acked          // the same, but it has the notice
+	withheld       // until the client may read the configuration
+)
+
+const (
+	tellInterval   = time.Second      // between two notices, unless the client listens again
+	ackTime        = 3 * time.Second  // after which a notice is repeated once
+	remindInterval = tellInterval / 4 // between two looks at what was told
+)
+
+// Known is a configuration as a client has it.
+type Known struct {
+	Key    naming.ServiceKey
+	Public bool // the client calls the default namespace public, and not by a blank name
+	MD5    string
+	Unsure bool // the client does not know what it has
+	Denied bool // the client may not read it at present
+}
+
+// Watch returns a watcher for one client. wake is called, with a lock held, when Next has something.
+// may reports whether the client may read a configuration by now; it is asked for withheld notices.
+func (t *Table) Watch(wake func(), may func(naming.ServiceKey) bool) *Watcher {
+	return &Watcher{table: t, wake: wake, may: may, client: new(gray.Client), watches: make(map[*entry]*watch), inFlight: make(map[uint64]*watch)}
+}
+
+// Identify says which gray releases match the client. Call it before Listen.
+func (w *Watcher) Identify(c gray.Client) {
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
+	w.client = &c
+	for _, x := range w.watches {
+		x.choose()
+	}
+}
+
+// Listen starts to watch configurations, or updates the client's checksums of watched ones. It returns
+// those that differ. Of a denied one the client is notified once it may read it.
+func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
+	t := w.table
+	t.mu.Lock()
+	if w.serial == 0 && !w.closed {
+		t.serial++
+		w.serial, w.since, t.watchers[w] = t.serial, time.Now().UnixNano(), struct{}{}
+	}
+	var differ []*watch
+	var changed []Known
+	at := make(map[*watch]Known)
+	for _, k := range known {
+		if w.closed {
+			break
+		}
+		x := w.add(t.enter(k.Key), k)
+		_, twice := at[x]
+		switch {
+		case twice || x.current() && !k.Unsure:
+		case k.Denied:
+			t.withhold(x)
+		default:
+			differ, at[x] = append(differ, x), k
+		}
+	}
+	t.mu.Unlock()
+	if len(differ) == 0 {
+		return nil
+	}
+	err := t.source.Certain(ctx)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, x := range differ {
+		k := at[x]
+		switch {
+		case k.Unsure && err == nil:
+		case x.current() || w.watches[x.entry] != x: // equal by now, or ended
+			continue
+		case err != nil: // compare again when there is a leader
+			t.unverified[x] = struct{}{}
+			t.remindLater()
+			continue
+		case t.missing(x):
+			continue
+		}
+		changed = append(changed, k)
+	}
+	return changed
+}
+
+// missing reports whether a client has a configuration that was never here.
+func (t *Table) missing(x *watch) bool {
+	if x.entry.stored {
+		return false
+	}
+	t.unknown.Inc()
+	if t.warnings.Allow() {
+		t.log.Warn("a client has a configuration that was never here: it keeps it. Was everything imported?", "dataId", x.entry.key.Name, "group", x.entry.key.Group, "namespace", x.entry.key.Namespace)
+	}
+	return true
+}
+
+// add makes the client listen to an entry.
+func (w *Watcher) add(e *entry, k Known) *watch {
+	x := w.watches[e]
+	if x == nil {
+		x = &watch{watcher: w, entry: e, place: int32(len(e.watches))} //nolint:gosec // there are fewer
+		x.choose()
+		w.watches[e] = x
+		e.watches = append(e.watches, x)
+		w.table.watches++
+	}
+	delete(w.table.withheld, x)
+	x.sum, x.public, x.state, x.dirty, x.again, x.reading = gray.ParseSum(k.MD5), k.Public, silent, false, false, false
+	return x
+}
+
+// LenWith returns the number of configurations that would be watched after Listen.
+func (w *Watcher) LenWith(known []Known) int {
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
+	n := len(w.watches)
+	for _, k := range known {
+		if w.watches[w.table.entries[k.Key]] == nil {
+			n++
+		}
+	}
+	return n
+}
+
+// Forget ends watches.
+func (w *Watcher) Forget(known []Known) {
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
+	for _, k := range known {
+		if x := w.watches[w.table.entries[k.Key]]; x != nil {
+			w.end(x)
+			w.table.unlink(x)
+		}
+	}
+}
+
+// end stops the notices of a watch.
+func (w *Watcher) end(x *watch) {
+	delete(w.watches, x.entry)
+	delete(w.inFlight, x.seq)
+	delete(w.table.withheld, x)
+	delete(w.table.unverified, x)
+	w.table.watches--
+	x.state = silent
+}
+
+// unlink removes an ended watch from its entry.
+func (t *Table) unlink(x *watch) {
+	all, last := x.entry.watches, len(x.entry.watches)-1
+	all[x.place], all[last].place = all[last], x.place
+	all[last], x.entry.watches, x.place = nil, all[:last], -1
+	t.leave(x.entry)
+}
+
+// Next returns the next configuration that has changed. seq is the number of the notice for Ack.
+func (w *Watcher) Next(seq func() uint64) (k Known, n uint64, ok bool) {
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
+	for len(w.queue) > 0 {
+		x := w.queue[0]
+		w.queue = w.queue[1:]
+		if x.state != queued || w.watches[x.entry] != x {
+			continue
+		}
+		if x.current() { // it was changed back
+			x.state = silent
+			continue
+		}
+		delete(w.inFlight, x.seq)
+		n = seq()
+		x.state, x.toldAt, x.seq = told, time.Now().UnixMilli(), n
+		x.reading = true
+		w.inFlight[n] = x
+		w.table.told = append(w.table.told, x)
+		w.table.remindLater()
+		return Known{Key: x.entry.key, Public: x.public}, n, true
+	}
+	return k, 0, false
+}
+
+// Ack records that the client has received a notice. It reports whether there is one with this number.
+func (w *Watcher) Ack(seq uint64) bool {
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
+	x := w.inFlight[seq]
+	if x == nil {
+		return false
+	}
+	delete(w.inFlight, seq)
+	if x.state == told {
+		x.state = acked
+	}
+	return true
+}
+
+// Served records that the client has read a content; md5 is empty if there is none. If it does not report
+// that checksum soon, it gets one more notice: the SDK 3.2 for Python would report it only after five minutes.
+func (w *Watcher) Served(k naming.ServiceKey, md5 string) {
+	t := w.table
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	x := w.watches[t.entries[k]]
+	if x == nil || x.asked || x.state == withheld || !x.entry.stored || x.sum == gray.ParseSum(md5) {
+		return
+	}
+	if x.state == silent {
+		x.state = acked
+	}
+	x.asked, x.reading, x.dirty, x.toldAt = true, true, true, time.Now().UnixMilli()
+	t.told = append(t.told, x)
+	t.remindLater()
+}
+
+// tell queues a notice, unless the client has one already and has not looked yet.
+func (t *Table) tell(x *watch, now time.Time) {
+	switch {
+	case x.watcher.closed || x.current() || x.state == queued || x.state == withheld:
+		return
+	case x.state != silent && now.Sub(time.UnixMilli(x.toldAt)) < tellInterval:
+		x.dirty = true
+		return
+	}
+	x.state, x.dirty = queued, false
+	x.watcher.queue = append(x.watcher.queue, x)
+	x.watcher.wake()
+}
+
+// remindLater starts remind after a while, unless it will run already.
+func (t *Table) remindLater() {
+	if !t.timing {
+		t.timing = true
+		t.background(func() {
+			select {
+			case <-time.After(remindInterval):
+				t.remind()
+			case <-t.ctx.Done():
+			}
+		})
+	}
+}
+
+// remind repeats notices, and compares the unverified watches again once there is a leader.
+func (t *Table) remind() {
+	t.release()
+	for t.sweep() {
+	}
+	t.mu.Lock()
+	unverified := slices.Collect(maps.Keys(t.unverified))
+	t.mu.Unlock()
+	if len(unverified) > 0 && t.source.Certain(t.ctx) != nil {
+		unverified = nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := time.Now()
+	for _, x := range unverified {
+		if _, open := t.unverified[x]; open && !x.current() && !t.missing(x) {
+			t.tell(x, now)
+		}
+		delete(t.unverified, x)
+	}
+	t.told = slices.DeleteFunc(t.told, func(x *watch) bool {
+		since := now.Sub(time.UnixMilli(x.toldAt))
+		switch {
+		case x.state != told && x.state != acked:
+			return true
+		case x.dirty && since >= tellInterval:
+			t.tell(x, now)
+			return true
+		case since < ackTime:
+			return false
+		case x.state == told && !x.again:
+			x.again = true
+			t.tell(x, now)
+		}
+		return true
+	})
+	t.timing = false
+	if len(t.told)+len(t.unverified)+len(t.withheld)+len(t.departed.fresh) > 0 {
+		t.remindLater()
+	} else if kept := t.departed.kept; len(kept) > 0 {
+		t.expiry.Reset(time.Unix(0, kept[0].left).Add(Remembered).Sub(now))
+	}
+}

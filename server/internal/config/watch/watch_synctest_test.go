@@ -1,0 +1,191 @@
+package watch
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/naming"
+	"rollcall/server/internal/config/gray"
+)
+
+func TestWatcher_WithoutLeaderKeepsOneEntryPerOpenWatch(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		s.set(id("a"), "new")
+		s.away.Store(true)
+		stale := []Known{{Key: id("a"), MD5: gray.SumOf("old").String()}}
+		watch := func() *Watcher { return s.Watch(func() {}, func(naming.ServiceKey) bool { return true }) }
+		open, forgetful := watch(), watch()
+		for range 20 {
+			closed := watch()
+			for _, w := range []*Watcher{open, forgetful, closed} {
+				require.Empty(t, w.Listen(t.Context(), stale))
+			}
+			forgetful.Forget(stale)
+			closed.Close()
+		}
+		most := 0
+		for range 20 { // a whole period of remind
+			time.Sleep(100 * time.Millisecond)
+			s.mu.Lock()
+			most = max(most, len(s.unverified))
+			s.mu.Unlock()
+		}
+		require.Equal(t, 1, most)
+
+		s.away.Store(false)
+		time.Sleep(2 * time.Second)
+		synctest.Wait()
+		k, _, ok := open.Next(func() uint64 { return 1 })
+		require.True(t, ok, "the client is notified when there is a leader")
+		require.Equal(t, id("a"), k.Key)
+		require.Empty(t, s.unverified)
+	})
+}
+
+func TestWatcher_HearsOfEachChange(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		l := s.listener()
+		require.False(t, l.has(t, id("a"), ""))
+		s.set(id("a"), "1")
+		require.Equal(t, 1, l.told())
+		s.set(id("a"), "2")
+		require.Zero(t, l.told(), "the client looks now")
+		require.True(t, l.has(t, id("a"), "1"), "it was slow")
+		require.False(t, l.has(t, id("a"), "2"))
+		s.set(id("a"), "3")
+		s.set(id("a"), "2")
+		require.Zero(t, l.told(), "it was changed back before the notice")
+		s.set(id("a"), "")
+		require.Equal(t, 1, l.told())
+		require.True(t, l.Ack(l.seq))
+		require.False(t, l.Ack(l.seq))
+		s.set(id("a"), "4")
+		time.Sleep(tellInterval + remindInterval)
+		synctest.Wait()
+		require.Equal(t, 1, l.told(), "the change after the notice")
+		l.Forget([]Known{{Key: id("a")}})
+		s.set(id("a"), "5")
+		require.Zero(t, l.told())
+		l.Close()
+		require.Zero(t, s.watches)
+	})
+}
+
+func TestWatcher_RepeatsANoticeOnce(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		l := s.listener()
+		defer l.Close()
+		require.False(t, l.has(t, id("a"), ""))
+		s.set(id("a"), "1")
+		require.Equal(t, 1, l.told())
+		time.Sleep(ackTime + tellInterval)
+		synctest.Wait()
+		require.Equal(t, 1, l.told())
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		require.Zero(t, l.told())
+		require.Len(t, l.inFlight, 1)
+	})
+}
+
+func TestWatcher_WithoutALeaderNothingChanges(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		s.set(id("a"), "1")
+		l := s.listener()
+		defer l.Close()
+		s.away.Store(true)
+		require.False(t, l.has(t, id("a"), "0"))
+		time.Sleep(10 * time.Second)
+		synctest.Wait()
+		require.Zero(t, l.told())
+		s.away.Store(false)
+		time.Sleep(3 * time.Second)
+		synctest.Wait()
+		require.Equal(t, 1, l.told())
+	})
+}
+
+func TestSkip_LogNamesEachSkippedListenerOnceAMinute(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		var log bytes.Buffer
+		s.log = slog.New(slog.NewTextHandler(&log, nil))
+		for range 2 {
+			for _, name := range []string{"规则.yaml", "a/b", "规则.yaml"} {
+				s.Skip(id(name), "127.0.0.1:1", errors.New("invalid"))
+			}
+			time.Sleep(skipInterval)
+		}
+		require.Equal(t, 2, strings.Count(log.String(), "dataId=规则.yaml"))
+		require.Equal(t, 2, strings.Count(log.String(), "dataId=a/b"))
+	})
+}
+
+// The SDK 3.2 for Python listens with its old checksum, reads the content, and then is silent for minutes.
+func TestWatcher_AsksAClientThatHasReadToListenAgain(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		l := s.listener()
+		noticesAfterReading := func(k naming.ServiceKey, content string) int {
+			l.Served(k, gray.SumOf(content).String())
+			require.Zero(t, l.told(), "the client is still storing the content")
+			time.Sleep(2 * tellInterval)
+			return l.told()
+		}
+		s.set(id("a"), "1")
+		require.False(t, l.has(t, id("a"), "1"))
+		require.Zero(t, noticesAfterReading(id("a"), "1"), "it has reported this content")
+
+		s.set(id("a"), "2")
+		require.Equal(t, 1, l.told())
+		require.True(t, l.has(t, id("a"), "1"))
+		require.Equal(t, 1, noticesAfterReading(id("a"), "2"))
+		require.True(t, l.has(t, id("a"), "1"))
+		require.Zero(t, noticesAfterReading(id("a"), "2"), "once for each change")
+
+		s.set(id("a"), "3")
+		require.True(t, l.has(t, id("a"), "2"))
+		s.set(id("a"), "2")
+		require.Equal(t, 1, noticesAfterReading(id("a"), "3"), "it has read a content that was taken back")
+
+		s.set(id("a"), "4")
+		require.True(t, l.has(t, id("a"), "2"))
+		l.Served(id("a"), gray.SumOf("4").String())
+		require.False(t, l.has(t, id("a"), "4"))
+		time.Sleep(2 * ackTime)
+		require.Zero(t, l.told(), "it has listened again by itself")
+
+		require.False(t, l.has(t, id("never here"), "own"))
+		require.Zero(t, noticesAfterReading(id("never here"), ""))
+	})
+}
+
+func TestChanged_MatchesClientsOnlyWhenTheRulesChange(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		publish := func(labels, main string) {
+			s.live.Store(id("a"), gray.Set{{Sum: gray.SumOf("gray"), Rule: gray.Rule{Labels: labels}}, {Sum: gray.SumOf(main)}})
+			s.Changed(id("a"))
+		}
+		publish("zone=a", "1")
+		l, labels := s.listener(), map[string]string{"zone": "a"}
+		l.Identify(gray.Client{Labels: labels})
+		require.False(t, l.has(t, id("a"), "gray"))
+
+		labels["zone"] = "b" // another match would choose the main content
+		publish("zone=a", "2")
+		require.Zero(t, l.told())
+		require.False(t, l.has(t, id("a"), "gray"))
+
+		publish("zone=c", "2")
+		require.Equal(t, 1, l.told())
+		require.False(t, l.has(t, id("a"), "2"))
+
+		l.Identify(gray.Client{Labels: map[string]string{"zone": "c"}})
+		require.True(t, l.has(t, id("a"), "2"))
+	})
+}

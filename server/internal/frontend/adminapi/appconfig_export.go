@@ -1,0 +1,151 @@
+package adminapi
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/internal/bundle"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/transfer"
+	"rollcall/server/internal/frontend/web"
+)
+
+func configFileRoutes() []route {
+	uploads := transfer.NewUploads()
+	importZip := func(q *request, query api.ImportQuery, _ web.Zip) (api.Imported, error) {
+		return importConfigs(q, query, uploads)
+	}
+	return []route{
+		call("GET", "configs/export", access.ReadConfig, "Configurations of a namespace as a zip", exportConfigs),
+		call("POST", "configs/import", access.WriteConfig, "Check all configurations of a zip, and then publish them", importZip),
+		call("POST", "configs/clone", access.WriteConfig, "Copy configurations into another namespace", cloneConfigs),
+	}
+}
+
+func exportConfigs(q *request, s api.ConfigSelection, _ none) (web.Zip, error) {
+	keys, err := q.selectConfigs(s)
+	if err != nil {
+		return web.Zip{}, err
+	}
+	out := bundle.NewZipWriter(zipDownload{q, keys[0].Namespace}, bundle.FormatNew)
+	return web.Zip{}, transfer.Export(q.Context(), q.Backend.Configs, keys, out, true)
+}
+
+// zipDownload is a [download] with a file name.
+type zipDownload struct {
+	*request
+	name string
+}
+
+// Write implements io.Writer.
+func (d zipDownload) Write(p []byte) (int, error) {
+	if h := d.w.Header(); !d.begun {
+		d.begun = true
+		h.Set("Content-Type", "application/zip")
+		h.Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", d.name+".zip"))
+		h.Set("Cache-Control", "no-store")
+	}
+	return download{d.request}.Write(p)
+}
+
+// selectConfigs returns the sorted keys of a selection, at least one, which the caller may read.
+func (q *request) selectConfigs(s api.ConfigSelection) ([]naming.ServiceKey, error) {
+	scope := naming.ServiceKey{Namespace: cmp.Or(s.Namespace, naming.DefaultNamespace), Group: cmp.Or(s.Group, "*"), Name: cmp.Or(s.DataID, "*")}
+	if err := checkScope(scope.Namespace, s.Group); err != nil {
+		return nil, err
+	}
+	named, err := q.namedConfigs(scope.Namespace, s)
+	if err != nil {
+		return nil, err
+	}
+	// The rules decide and not what exists, so that a refusal reveals no name.
+	if named == nil && !s.Partial {
+		if err := q.Require(access.ReadConfig, scope); err != nil {
+			return nil, withHint(err, "select only what you may read, or leave out the rest with partial=true (--partial)")
+		}
+	}
+	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
+		return nil, err
+	}
+	keys, err := q.Backend.Configs.Keys(q.Context(), appconfig.Filter{Namespace: scope.Namespace, Key: func(k naming.ServiceKey) bool {
+		if named != nil {
+			return named[k]
+		}
+		return naming.Matches(scope.Group, k.Group) && naming.Matches(scope.Name, k.Name) && q.Backend.Accounts.ListsConfig(q.Caller(), k)
+	}})
+	if err != nil {
+		return nil, err
+	}
+	if err := q.Backend.Configs.Undecryptable(); err != nil && named == nil && !s.Partial {
+		return nil, &api.Error{Code: api.CodeConflict, Text: err.Error(), Hint: "partial=true (--partial) leaves them out"}
+	}
+	for _, k := range keys {
+		delete(named, k)
+	}
+	const hint = "check the names; the namespace is an id, not a name"
+	switch {
+	case len(named) > 0:
+		var missing []string
+		for k := range named {
+			missing = append(missing, k.Group+"/"+k.Name)
+		}
+		slices.Sort(missing)
+		return nil, &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("the namespace %s has no configuration %s", scope.Namespace, someOf(missing)), Hint: hint}
+	case len(keys) == 0:
+		return nil, &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("the namespace %s has no configuration %s/%s", scope.Namespace, scope.Group, web.Printable(scope.Name)), Hint: hint}
+	}
+	return keys, nil
+}
+
+// namedConfigs returns the configurations that a selection names one by one; nil if it names none.
+func (q *request) namedConfigs(namespace string, s api.ConfigSelection) (map[naming.ServiceKey]bool, error) {
+	if s.Configs == "" {
+		return nil, nil
+	}
+	if s.Group != "" || s.DataID != "" || s.Partial {
+		return nil, invalid("leave out configs, or the others", "parameter configs cannot be combined with group, dataId or partial")
+	}
+	named := make(map[naming.ServiceKey]bool)
+	for text := range strings.SplitSeq(s.Configs, ",") {
+		group, dataID, _ := strings.Cut(text, "/")
+		k := naming.ServiceKey{Namespace: namespace, Group: group, Name: dataID}
+		if err := appconfig.CheckKey(k); err != nil {
+			return nil, invalid("write GROUP/DATAID, separated by commas", "parameter configs has %q: %v", web.Printable(text), err)
+		}
+		if err := q.Require(access.ReadConfig, k); err != nil {
+			return nil, err
+		}
+		named[k] = true
+	}
+	return named, nil
+}
+
+// checkScope refuses a namespace, and a group that is not empty, if no configuration can have it.
+func checkScope(namespace, group string) error {
+	return appconfig.CheckKey(naming.ServiceKey{Namespace: namespace, Group: cmp.Or(group, naming.DefaultGroup), Name: "any"})
+}
+
+// hinted is a refusal of the gate with a hint of its own. The gate still recognizes it.
+type hinted struct{ answer, cause error }
+
+func (h hinted) Error() string   { return h.answer.Error() }
+func (h hinted) Unwrap() []error { return []error{h.answer, h.cause} }
+
+func withHint(err error, hint string) error {
+	e := translate(err)
+	return hinted{&api.Error{Code: e.Code, Text: e.Text, Hint: hint}, err}
+}
+
+// someOf lists the first few of some names.
+func someOf(names []string) string {
+	const most = 10
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}

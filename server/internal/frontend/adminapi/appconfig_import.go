@@ -1,0 +1,183 @@
+package adminapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/internal/bundle"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/transfer"
+	"rollcall/server/internal/frontend/web"
+)
+
+const importTimeout = time.Hour // for the answer
+
+func configRemovalRoutes() []route {
+	return []route{call("DELETE", "configs", access.WriteConfig, "Remove several configurations with their gray releases", removeConfigs)}
+}
+
+func importConfigs(q *request, query api.ImportQuery, uploads *transfer.Uploads) (api.Imported, error) {
+	query.Namespace = cmp.Or(query.Namespace, naming.DefaultNamespace)
+	change, err := q.newChange(query.ImportOptions)
+	if err = cmp.Or(err, q.checkImportScope(query)); err != nil {
+		return api.Imported{}, err
+	}
+	if q.ContentLength > transfer.MaxUpload {
+		return api.Imported{}, &api.Error{Code: api.CodeLimit, Text: transfer.ErrTooLarge.Error(), Hint: "rollcall appconfig apply --group sends one group"}
+	}
+	upload := uploads.Begin()
+	defer upload.Close()
+	if err := upload.Receive(q.Context(), web.LongBody(q.w, q.Request, time.Now().Add(uploadTimeout))); err != nil {
+		return api.Imported{}, refusedBody(err)
+	}
+	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
+		return api.Imported{}, err
+	}
+	b, err := change.Open(q.Context(), upload, query)
+	if err != nil {
+		return api.Imported{}, refusedBody(err)
+	}
+	result, err := change.Import(q.Context(), b, query)
+	return result, stopped(result, err, query.Prune)
+}
+
+// checkImportScope checks the namespace and the group, and the permissions that prune needs for them.
+func (q *request) checkImportScope(query api.ImportQuery) error {
+	namespace := query.Namespace
+	if namespace == api.AllNamespaces {
+		if query.Prune {
+			return invalid("name one namespace", "nothing was written: prune does not apply to all namespaces at once")
+		}
+		namespace = naming.DefaultNamespace
+	}
+	if err := checkScope(namespace, query.Group); err != nil || !query.Prune {
+		return err
+	}
+	if err := q.refuseEmpty("namespace", "group"); err != nil {
+		return err
+	}
+	scope := naming.ServiceKey{Namespace: namespace, Group: cmp.Or(query.Group, "*"), Name: "*"}
+	if err := q.Allow(scope); err != nil {
+		return withHint(err, "prune needs the right to write all configurations of the namespace, or of the group that you name")
+	}
+	return q.Require(access.ReadConfig, scope) // the result names them
+}
+
+// refuseEmpty refuses a removal whose scope is sent without a value, as from an unset variable.
+func (q *request) refuseEmpty(parameters ...string) error {
+	for _, name := range parameters {
+		if value, sent := q.Params[name]; sent && value == "" {
+			return invalid("give it a value, or leave it out", "nothing was written: parameter %s is empty, so it is unclear what to remove", name)
+		}
+	}
+	return nil
+}
+
+func refusedBody(err error) error {
+	if errors.Is(err, transfer.ErrBusy) {
+		return err
+	}
+	code := api.CodeInvalid
+	if errors.Is(err, bundle.ErrLimit) {
+		code = api.CodeLimit
+	}
+	const hint = "send a zip with the files GROUP/DATAID or a MySQL dump, for example with curl --data-binary @FILE.zip"
+	return &api.Error{Code: code, Text: "the body is refused: " + err.Error(), Hint: hint}
+}
+
+func cloneConfigs(q *request, query api.CloneQuery, _ none) (api.Imported, error) {
+	change, err := q.newChange(query.ImportOptions)
+	if err = cmp.Or(err, checkScope(query.To, "")); err != nil {
+		return api.Imported{}, err
+	}
+	if query.To == cmp.Or(query.Namespace, naming.DefaultNamespace) {
+		return api.Imported{}, invalid("name another namespace", "parameter to is %q, which is the namespace of the originals", query.To)
+	}
+	keys, err := q.selectConfigs(query.ConfigSelection)
+	if err != nil {
+		return api.Imported{}, err
+	}
+	result, err := change.Clone(q.Context(), keys, query.To)
+	return result, stopped(result, err, false)
+}
+
+func removeConfigs(q *request, query api.RemoveConfigsQuery, _ none) (api.Imported, error) {
+	namespace := cmp.Or(query.Namespace, naming.DefaultNamespace)
+	change, err := q.newChange(api.ImportOptions{DryRun: query.DryRun, Note: query.Note, Plan: query.Plan, Diff: query.Diff})
+	if err = cmp.Or(err, checkScope(namespace, ""), q.refuseEmpty("namespace")); err != nil {
+		return api.Imported{}, err
+	}
+	named, err := q.namedConfigs(namespace, api.ConfigSelection{Configs: query.Configs})
+	if err != nil {
+		return api.Imported{}, err
+	}
+	result, err := change.Remove(q.Context(), namespace, slices.SortedFunc(maps.Keys(named), naming.ServiceKey.Compare))
+	return result, stopped(result, err, false)
+}
+
+// newChange returns the use case for the caller, and gives the request the time for it.
+func (q *request) newChange(o api.ImportOptions) (*transfer.Change, error) {
+	if err := http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(importTimeout)); err != nil {
+		q.Backend.Log.Debug("extend the deadline", "err", err)
+	}
+	o.Policy = cmp.Or(o.Policy, api.PolicyAbort)
+	if !slices.Contains([]string{api.PolicyAbort, api.PolicySkip, api.PolicyOverwrite}, o.Policy) {
+		return nil, invalid("send abort, skip or overwrite", "parameter policy is %q", web.Printable(o.Policy))
+	}
+	return &transfer.Change{
+		Store: q.Backend.Configs, Listeners: q.Backend.Listeners, Options: o, Author: q.author(), AllowWrite: q.Allow,
+		MayRead: q.showsConfig,
+	}, nil
+}
+
+// stopped adds the result to an error of a change, if it has one. The text may reach the audit, so it leaves
+// the messages of parsers, which may quote contents, to the result.
+func stopped(result api.Imported, err error, prune bool) error {
+	if err == nil || len(result.Items) == 0 {
+		return err
+	}
+	var refused []string
+	counts, broken := make(map[string]int), false
+	for _, i := range result.Items {
+		counts[i.Action]++
+		name := web.Printable(i.Group + "/" + i.DataID)
+		switch {
+		case i.Action != api.ImportRefused:
+		case i.Line > 0:
+			refused, broken = append(refused, fmt.Sprintf("%s (line %d, column %d)", name, i.Line, i.Column)), true
+		default:
+			refused = append(refused, name)
+		}
+	}
+	e := translate(err)
+	out := &api.ImportError{Code: e.Code, Text: e.Text, Hint: e.Hint, Result: result}
+	if errors.Is(err, transfer.ErrDiffers) || errors.Is(err, transfer.ErrExists) {
+		out.Code = api.CodeConflict
+	}
+	if len(refused) > 0 {
+		out.Text, out.Hint = "the check refuses "+someOf(refused), "correct what the result names"
+	}
+	if _, full := errors.AsType[*appconfig.FullError](err); full && prune {
+		out.Hint = "pruning comes last, so the room that it frees does not count yet: first remove some of the configurations " +
+			"that have no file with rollcall appconfig remove (diff --prune lists them), or raise --appconfig-limit"
+	}
+	if broken {
+		out.Hint += "; force=true (--force) accepts syntax errors"
+	}
+	switch written := counts[api.ImportCreated] + counts[api.ImportChanged] + counts[api.ImportRemoved]; {
+	case result.DryRun, written == 0 && counts[api.ImportFailed] == 0:
+		out.Text = "nothing was written: " + out.Text
+	default:
+		out.Text = fmt.Sprintf("stopped with %d written, %d failed and %d pending: %s", written, counts[api.ImportFailed], counts[api.ImportPending], out.Text)
+		out.Hint = "it is safe to repeat the request; " + out.Hint
+	}
+	return out
+}

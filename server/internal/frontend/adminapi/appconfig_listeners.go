@@ -1,0 +1,105 @@
+package adminapi
+
+import (
+	"encoding/json"
+	"net/netip"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/internal/config/delivery"
+	"rollcall/server/internal/frontend/web"
+)
+
+func listenerRoutes() []route {
+	return []route{
+		call("GET", "config/listeners", access.ReadConfig, "Listeners of a configuration on all nodes, and whether each has its content", listListeners),
+		call("GET", "configs/listeners", access.ReadConfig, "Configurations that the clients at an address listen to; namespace=* lists all namespaces", listListened),
+		call("POST", "configs/wait", access.ReadConfig, "Wait until every listener has confirmed some configurations", waitForListeners),
+	}
+}
+
+// listenerPage returns the selection of a page.
+func listenerPage(p api.Page) (sel delivery.Selection, err error) {
+	var after string
+	if sel.Size, after, err = readPage(p); after != "" && json.Unmarshal([]byte(after), &sel.After) != nil {
+		err = invalid("send the field next of the page before", "parameter after is %q", web.Printable(p.After))
+	}
+	return sel, err
+}
+
+func listenerList(f *delivery.Found, total int) api.List[api.ConfigListener] {
+	list := api.List[api.ConfigListener]{Items: f.Items, Total: total, Missing: f.Missing}
+	if f.Next != nil {
+		encoded, _ := json.Marshal(f.Next) // strings and numbers have no error
+		list.Next = nextPage(string(encoded))
+	}
+	return list
+}
+
+func listListeners(q *request, asked api.ConfigListenersQuery, _ none) (out api.ConfigListeners, err error) {
+	k, err := q.allowedConfig(asked.ConfigName)
+	if err != nil {
+		return out, err
+	}
+	sel, err := listenerPage(asked.Page)
+	if err != nil {
+		return out, err
+	}
+	sel.Pending = asked.Pending
+	sel.Since, err = lookback("parameter sinceMs", asked.SinceMs)
+	if err != nil {
+		return out, err
+	}
+	f := q.Backend.Listeners.Find(q.Context(), []naming.ServiceKey{k}, sel)
+	sum := f.Summaries[k]
+	answered := len(f.Missing)+len(f.Uncertain) == 0
+	out = api.ConfigListeners{
+		List: listenerList(&f, sum.Pending), Complete: answered && sum.Pending == 0 && len(f.Unknown) == 0,
+		Current: sum.Current, Pending: sum.Pending, Uncertain: f.Uncertain, Number: sum.Last, UnknownNodes: f.Unknown,
+	}
+	if !asked.Pending {
+		out.Total += sum.Current
+	}
+	if answered && sum.Last == 0 && sum.Current+sum.Pending == 0 {
+		return out, noSuchConfig(k)
+	}
+	return out, nil
+}
+
+func lookback(name string, ms int64) (time.Duration, error) {
+	if limit := api.MaxListenerLookback.Milliseconds(); ms < 0 || ms > limit {
+		return 0, invalid("nodes remember no longer", "%s is %d: it must be from 0 to %d", name, ms, limit)
+	}
+	return time.Duration(ms) * time.Millisecond, nil
+}
+
+func listListened(q *request, asked api.AddressListenersQuery, _ none) (list api.List[api.ConfigListener], err error) {
+	sel, err := listenerPage(asked.Page)
+	if err != nil {
+		return list, err
+	}
+	ip, err := netip.ParseAddr(naming.WithoutBrackets(asked.Address))
+	if err != nil {
+		return list, invalid("send an IP address without a port", "parameter address is %q", web.Printable(asked.Address))
+	}
+	filter, err := q.configsIn(asked.Namespace, "", "")
+	if err != nil {
+		return list, err
+	}
+	sel.Address, sel.Present = ip.Unmap().String(), true
+	all, missing := q.Backend.Listeners.ListenedBy(q.Context(), sel.Address, filter.Namespace, filter.Key)
+	var keys []naming.ServiceKey
+	total := 0
+	for _, l := range all {
+		// The first key may have no further listener, and one more than a page shows that there is a next one.
+		if total += l.Clients; l.Key.Compare(sel.After.Key) >= 0 && len(keys) < sel.Size+2 {
+			keys = append(keys, l.Key)
+		}
+	}
+	f := q.Backend.Listeners.Find(q.Context(), keys, sel)
+	f.Missing = slices.Compact(slices.Sorted(slices.Values(slices.Concat(missing, f.Missing, f.Uncertain))))
+	return listenerList(&f, total), nil
+}

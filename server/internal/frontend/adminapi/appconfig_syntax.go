@@ -1,0 +1,61 @@
+package adminapi
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/internal/syntax"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
+	"rollcall/server/internal/frontend/web"
+)
+
+func syntaxRoutes() []route {
+	return []route{
+		call("GET", "appconfig/syntax", access.ReadConfig, "What happens to a configuration with a syntax error in a namespace", getSyntaxMode),
+		call("PUT", "appconfig/syntax", access.Admin, "Set it to off, warn or refuse", setSyntaxMode),
+		call("POST", "appconfig/check", access.ReadConfig, "Find the first syntax error of a text, without storing it", checkSyntax),
+	}
+}
+
+// getSyntaxMode accepts a namespace that has nothing yet, as a publication does.
+func getSyntaxMode(q *request, at api.SyntaxQuery, _ none) (api.SyntaxSetting, error) {
+	id := cmp.Or(at.Namespace, naming.DefaultNamespace)
+	if err := cmp.Or(naming.CheckNamespace(id), q.Require(access.ReadConfig, naming.ServiceKey{Namespace: id})); err != nil {
+		return api.SyntaxSetting{}, err
+	}
+	return api.SyntaxSetting{Namespace: id, Mode: string(q.Backend.Configs.SyntaxMode(id))}, nil
+}
+
+func setSyntaxMode(q *request, at api.SyntaxQuery, c api.SyntaxChange) (api.SyntaxSetting, error) {
+	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
+		return api.SyntaxSetting{}, err
+	}
+	setting, err := getSyntaxMode(q, at, none{})
+	if err != nil || setting.Mode == c.Mode {
+		return setting, err
+	}
+	setting.Mode = c.Mode
+	return setting, q.Backend.Configs.SetSyntaxMode(q.Context(), setting.Namespace, appconfig.SyntaxMode(c.Mode))
+}
+
+func checkSyntax(_ *request, _ none, text api.SyntaxText) (api.SyntaxVerdict, error) {
+	verdict := api.SyntaxVerdict{Format: syntax.FormatOf(text.Type, text.DataID)}
+	switch {
+	case text.Type == "" && text.DataID == "":
+		return verdict, invalid("send type, or a dataId with an extension", "the body names no format")
+	case verdict.Format == "" && text.Type != "" && !slices.Contains(appconfig.Types(), strings.ToLower(text.Type)):
+		return verdict, invalid(listKnown("types", appconfig.Types()), "body.type is %q", web.Printable(text.Type))
+	}
+	if err := appconfig.CheckSize(text.Content); err != nil {
+		return verdict, err
+	}
+	if fault := syntax.Check(verdict.Format, text.Content); fault != nil {
+		verdict.Broken, verdict.Warning = !fault.Warning, fault.Warning
+		verdict.Line, verdict.Column, verdict.Message = fault.Line, fault.Column, fault.Message
+	}
+	return verdict, nil
+}

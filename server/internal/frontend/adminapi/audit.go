@@ -1,0 +1,59 @@
+package adminapi
+
+import (
+	"slices"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/internal/frontend/web"
+)
+
+func auditRoutes() []route {
+	return []route{
+		call("GET", "audit", access.ReadOperator, "Changes by operators, the newest first", listAudit),
+	}
+}
+
+func listAudit(q *request, query api.AuditQuery, _ none) (list api.List[api.AuditLine], err error) {
+	size, after, err := readPage(query.Page)
+	if err != nil {
+		return list, err
+	}
+	if !query.Until.IsZero() && query.Until.Before(query.Since) {
+		return list, invalid("exchange them", "parameter until is before since")
+	}
+	lines := slices.DeleteFunc(q.Backend.Audit.Lines(query), func(l api.AuditLine) bool { return !q.mayRead(&l) })
+	if kinds := api.AuditKinds(); len(lines) == 0 && query.Kind != "" && !slices.Contains(kinds, query.Kind) {
+		return list, invalid(listKnown("kinds", kinds), "parameter kind is %q", web.Printable(query.Kind))
+	}
+	end := len(lines)
+	if after != "" {
+		end, _ = slices.BinarySearchFunc(lines, after, func(l api.AuditLine, id string) int { return strings.Compare(l.ID, id) })
+	}
+	begin := max(0, end-size)
+	list = api.List[api.AuditLine]{Items: append([]api.AuditLine{}, lines[begin:end]...), Total: len(lines)}
+	slices.Reverse(list.Items)
+	for n := range list.Items {
+		q.Backend.Audit.Reword(&list.Items[n])
+	}
+	if begin > 0 {
+		list.Next = nextPage(lines[begin].ID)
+	}
+	return list, nil
+}
+
+// mayRead reports whether the caller may read the thing that a line is about.
+func (q *request) mayRead(l *api.AuditLine) bool {
+	switch {
+	case q.Backend.Accounts.Observes():
+		return true
+	case l.Service != "":
+		return q.Caller().May(access.ReadService, naming.ServiceKey{Namespace: l.Namespace, Group: l.Group, Name: l.Service})
+	case l.Kind == api.AuditConfiguration:
+		return q.Caller().May(access.ReadConfig, naming.ServiceKey{Namespace: l.Namespace, Group: l.Group, Name: l.Name})
+	}
+	return slices.Contains([]string{api.AuditSwitch, api.AuditNamespace, api.AuditNode, api.AuditRequest}, l.Kind) ||
+		q.Caller().May(access.Admin, naming.ServiceKey{})
+}

@@ -1,0 +1,150 @@
+package adminapi
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"rollcall/api"
+	"rollcall/internal/selection"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/inspect/callers"
+)
+
+func callerRoutes() []route {
+	return []route{
+		call("GET", "subscribers", access.ReadService, "Subscribers of a service on all nodes, the outdated ones first", listSubscribers),
+		call("GET", "holders", access.ReadService, "Clients that still have an instance in their lists", listHolders),
+		call("POST", "holders/wait", access.ReadService, "Wait until no subscriber has an instance in its list", waitForHolders),
+		call("GET", "graph", access.ReadService, "Callers and callees of a service", showGraph),
+		call("GET", "clients", access.ReadOperator, "Clients of all nodes", listClients),
+		call("GET", "clients/agents", access.ReadOperator, "SDKs and versions of all clients, with their numbers", listAgents),
+		call("GET", "client", access.ReadOperator, "One client with its publications and subscriptions", showClient),
+	}
+}
+
+// knownOrUsed returns an error for a service that does not exist, unless clients use it all the same.
+func (q *request) knownOrUsed(svc naming.ServiceKey, clients int) error {
+	if clients > 0 {
+		return nil
+	}
+	if _, exists := q.Backend.Registry.Service(svc); exists {
+		return nil
+	}
+	return q.noSuchService(svc)
+}
+
+func listSubscribers(q *request, query api.SubscribersQuery, _ none) (list api.List[api.Subscriber], err error) {
+	svc, err := q.allowedService(query.ServiceName)
+	if err != nil {
+		return list, err
+	}
+	key := callers.SubscriberKey
+	if query.Sort == api.SubscribersByAddress {
+		key = callers.SubscriberAddress
+	} else if query.Sort != "" && query.Sort != api.SubscribersOutdatedFirst {
+		return list, invalid("send outdated or address", "parameter sort is %q", web.Printable(query.Sort))
+	}
+	all, missing := q.Backend.Callers.Subscribers(q.Context(), svc)
+	if list, err = pageOf(all, query.Page, key); err != nil {
+		return list, err
+	}
+	list.Missing = missing
+	return list, q.knownOrUsed(svc, len(all))
+}
+
+func listHolders(q *request, query api.HoldersQuery, _ none) (api.Holders, error) {
+	return q.holders(query, new(callers.Wait), 0)
+}
+
+// holders continues a wait for the subscribers of some instances.
+func (q *request) holders(query api.HoldersQuery, w *callers.Wait, timeout time.Duration) (h api.Holders, err error) {
+	svc, err := q.allowedService(query.ServiceName)
+	if err != nil {
+		return h, err
+	}
+	f, err := selection.Parse(api.InstanceFilter{Address: query.Address, Cluster: query.Cluster})
+	if err != nil {
+		return h, err
+	}
+	var targets []callers.Target
+	for _, at := range f.Addresses {
+		for cluster := range strings.SplitSeq(query.Cluster, ",") {
+			targets = append(targets, callers.Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: strings.TrimSpace(cluster)})
+		}
+	}
+	ctx, cancel := q.waitContext(timeout)
+	defer cancel()
+	h = q.Backend.Callers.Await(ctx, w, targets, timeout)
+	registered, _ := q.Backend.Instances.Select(svc, f)
+	h.UnknownAddress = h.Complete && len(registered) == 0 && len(q.absentInstances(svc, f)) == 0
+	h.NoneInTraffic = q.noneInTraffic(svc, nil)
+	return h, q.knownOrUsed(svc, h.Acknowledged+h.Holding+h.Polling)
+}
+
+func showGraph(q *request, query api.GraphQuery, _ none) (g api.Graph, err error) {
+	svc, err := q.allowedService(query.ServiceName)
+	if err != nil {
+		return g, err
+	}
+	if query.Depth < 0 || query.Depth > api.MaxGraphDepth {
+		return g, invalid("ask for the graph of a neighbor to see more", "parameter depth is %d: it must be from 1 to %d", query.Depth, api.MaxGraphDepth)
+	}
+	g = q.Backend.Clients.Graph(q.Context(), svc, cmp.Or(query.Depth, 1), q.Visible())
+	return g, q.knownOrUsed(svc, len(g.Callers))
+}
+
+func listClients(q *request, query api.ClientsQuery, _ none) (api.List[api.Client], error) {
+	size, after, err := readPage(query.Page)
+	if err != nil {
+		return api.List[api.Client]{}, err
+	}
+	if err := q.knownNode(query.Node); err != nil {
+		return api.List[api.Client]{}, err
+	}
+	list, more := q.Backend.Clients.Clients(q.Context(), query, after, size)
+	if more {
+		list.Next = nextPage(callers.ClientKey(list.Items[size-1].Caller))
+	}
+	return list, nil
+}
+
+func listAgents(q *request, query api.AgentsQuery, _ none) (api.List[api.Agent], error) {
+	all, missing := q.Backend.Clients.Agents(q.Context())
+	list, err := pageOf(all, query.Page, func(a api.Agent) string { return a.Agent })
+	list.Missing = missing
+	return list, err
+}
+
+// knownNode returns an error unless the name is empty or that of a node.
+func (q *request) knownNode(name string) error {
+	if name == "" {
+		return nil
+	}
+	var names []string
+	for _, n := range q.Backend.Operator.Nodes() {
+		if n.Name == name {
+			return nil
+		}
+		names = append(names, n.Name)
+	}
+	return &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("there is no node %q", web.Printable(name)), Hint: listKnown("nodes", names)}
+}
+
+func showClient(q *request, query api.ClientQuery, _ none) (api.ClientDetails, error) {
+	found, missing := q.Backend.Clients.Client(q.Context(), query.ID, q.Visible())
+	if found != nil {
+		return *found, nil
+	}
+	e := &api.Error{
+		Code: api.CodeNotFound, Text: fmt.Sprintf("there is no client %q", web.Printable(query.ID)),
+		Hint: "a client gets a new id when it reconnects: rollcall clients --search IP finds it",
+	}
+	if missing != nil {
+		e.Text += ", unless it is at a node that did not answer: " + strings.Join(missing, ", ")
+	}
+	return api.ClientDetails{}, e
+}

@@ -1,0 +1,268 @@
+package adminapi
+
+import (
+	"cmp"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"net/url"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"github.com/tidwall/gjson"
+
+	"rollcall/api"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
+	"rollcall/server/internal/frontend/web"
+)
+
+// maxBody is the size limit of a JSON body in bytes.
+const maxBody = 4 << 20
+
+// maxContentBody has room for the largest configuration with each byte escaped as \u00XX, and its attributes.
+const maxContentBody = 6*appconfig.MaxContent + 1<<20
+
+// embeddedStruct matches the name of a Go type in the path of a field. Fields of the API begin in lower case.
+var embeddedStruct = regexp.MustCompile(`\.[A-Z]\w*`)
+
+// none stands for the query, the body or the result of a route that has none.
+type none struct{}
+
+// call returns a route in the JSON dialect. The path follows /rollcall/v1/.
+//
+// Each field of the struct Q is a query parameter, with a tag such as `query:"service"` or
+// `query:"service,required"`. It is a string, a number, a boolean, a time, or a pointer to one. B and R
+// are the body and the result, from package api. The result none is answered with 204, unless the
+// handler has written a stream and set request.begun. The handler itself reads or writes a [web.Zip].
+func call[Q, B, R any](method, path string, permission access.Permission, summary string, handler func(*request, Q, B) (R, error), options ...option) route {
+	return func(g *gate) web.Route {
+		r := web.Route{
+			Method: method, Path: prefix + path, Permission: permission, Summary: summary, Refuse: func(w http.ResponseWriter, e *web.Error) { writeError(w, e) },
+			Body: typeUnlessNone[B](), Result: typeUnlessNone[R](), Error: reflect.TypeFor[api.Error](),
+		}
+		for _, f := range queryFields(reflect.TypeFor[Q]()) {
+			name, required := strings.CutSuffix(f.Tag.Get("query"), ",required")
+			r.Parameters = append(r.Parameters, web.Parameter{Name: name, In: "query", Required: required, Type: web.SchemaOf(f.Type).Type})
+		}
+		limit := int64(maxBody)
+		if slices.Contains(options, withContent) {
+			limit = maxContentBody
+		}
+		r.Serve = func(w http.ResponseWriter, sent *http.Request) {
+			q := &request{Request: sent, Params: web.Params{}, w: w}
+			var encoded []byte
+			err := q.pass(g, &r, credentials(sent, nil, true), options, func() error {
+				var query Q
+				var body B
+				if err := q.readQuery(r.Parameters, reflect.ValueOf(&query).Elem()); err != nil {
+					return err
+				}
+				if err := q.readBody(r.Body, limit, &body); err != nil {
+					return err
+				}
+				result, err := handler(q, query, body)
+				if err == nil {
+					encoded, err = json.Marshal(result)
+				}
+				return err
+			})
+			switch {
+			case err != nil:
+				writeError(w, err)
+			case q.begun:
+			case r.Result == nil:
+				w.WriteHeader(http.StatusNoContent)
+			default:
+				writeJSON(w, http.StatusOK, encoded)
+			}
+		}
+		return r
+	}
+}
+
+// queryFields returns the fields of a query, with those of embedded structs.
+func queryFields(t reflect.Type) []reflect.StructField {
+	return slices.DeleteFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Anonymous })
+}
+
+func typeUnlessNone[T any]() reflect.Type {
+	if t := reflect.TypeFor[T](); t != reflect.TypeFor[none]() {
+		return t
+	}
+	return nil
+}
+
+func writeJSON(w http.ResponseWriter, status int, encoded []byte) {
+	w.Header().Set("Cache-Control", "no-store")
+	web.Write(w, status, web.JSON, append(encoded, '\n'))
+}
+
+func invalid(hint, format string, args ...any) error {
+	return &api.Error{Code: api.CodeInvalid, Text: fmt.Sprintf(format, args...), Hint: hint}
+}
+
+// listKnown returns the hint that lists the parameters or fields of a request.
+func listKnown(what string, names []string) string {
+	if len(names) == 0 {
+		return "this route has no " + what
+	}
+	return "the " + what + " are " + strings.Join(names, ", ")
+}
+
+// isSafeguard reports whether a parameter limits a change. An empty one probably comes from an unset variable.
+func isSafeguard(name string) bool {
+	return slices.Contains([]string{"configs", "dryRun", "ifNumber", "maxRemoved", "plan"}, name)
+}
+
+// readQuery sets the fields of a struct, which are the parameters in their order. An empty value counts
+// as none, unless that would widen a change.
+func (q *request) readQuery(parameters []web.Parameter, into reflect.Value) error {
+	values, err := url.ParseQuery(q.URL.RawQuery)
+	if err != nil {
+		return invalid("escape the values, for example with curl -G --data-urlencode", "the query cannot be read: %v", err)
+	}
+	var names []string
+	for _, p := range parameters {
+		names = append(names, p.Name)
+	}
+	known := listKnown("parameters", names)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		switch {
+		case !slices.Contains(names, name):
+			return invalid(known, "unknown parameter %q", web.Printable(name))
+		case len(values[name]) > 1:
+			return invalid("send it once; "+known, "parameter %s is repeated", name)
+		case !utf8.ValidString(values.Get(name)):
+			return invalid("convert it to UTF-8", "parameter %s is not valid UTF-8", name)
+		case values.Get(name) == "" && q.Method != http.MethodGet && isSafeguard(name):
+			return invalid("give it a value, or leave it out", "nothing was changed: parameter %s is empty", name)
+		}
+		q.Params[name] = values.Get(name)
+	}
+	for n, f := range queryFields(into.Type()) {
+		p, field := parameters[n], into.FieldByIndex(f.Index)
+		value := q.Params[p.Name]
+		encoded := []byte(value)
+		if p.Type == "string" {
+			encoded, _ = json.Marshal(value) // a string has no error
+		}
+		switch {
+		case value == "" && p.Required:
+			return invalid(known, "parameter %s is missing", p.Name)
+		case value == "":
+		case strings.TrimSpace(string(encoded)) == "null" || json.Unmarshal(encoded, field.Addr().Interface()) != nil:
+			return invalid("send "+expected(field.Type()), "parameter %s is %q", p.Name, web.Printable(value))
+		}
+	}
+	return nil
+}
+
+// expected describes the values of a type.
+func expected(t reflect.Type) string {
+	switch s := web.SchemaOf(t); {
+	case s.Format == "date-time":
+		return "a time such as 2030-01-02T15:04:05Z"
+	case s.Type == "boolean":
+		return "true or false"
+	case s.Type == "integer":
+		return "an integer within the range of " + strings.TrimPrefix(t.String(), "*")
+	default:
+		return "a value of type " + s.Type
+	}
+}
+
+// readBody reads a JSON body of type t; with nil, the body must be empty.
+func (q *request) readBody(t reflect.Type, limit int64, into any) error {
+	if t == reflect.TypeFor[web.Zip]() {
+		return nil
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(q.w, q.Body, limit))
+	media, _, _ := mime.ParseMediaType(q.Header.Get("Content-Type")) // an unreadable type is empty
+	switch _, large := errors.AsType[*http.MaxBytesError](err); {
+	case large:
+		return &api.Error{Code: api.CodeLimit, Text: fmt.Sprintf("the body is larger than %d bytes", limit), Hint: "divide it into several requests"}
+	case err != nil:
+		return invalid("send it again", "the body is incomplete: %v", err)
+	case t == nil && len(body) > 0:
+		return invalid("send parameters in the query", "this route reads no body")
+	case t == nil:
+		return nil
+	case media != web.JSON:
+		return invalid("send JSON with Content-Type: application/json, for example with curl --json", "the content type is %q", web.Printable(media))
+	case !utf8.Valid(body):
+		return invalid("convert it to UTF-8", "the body is not valid UTF-8")
+	case hasLoneSurrogate(body):
+		return invalid("send whole characters", `the body has half of a surrogate pair, from \ud800 to \udfff`)
+	}
+	err = json.Unmarshal(body, into)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return invalid("send "+expected(wrong.Type), "%s has a JSON %s", embeddedStruct.ReplaceAllString(strings.TrimSuffix("body."+wrong.Field, "."), ""), web.Printable(wrong.Value))
+	}
+	if err != nil {
+		return invalid("/openapi.yaml has its schema", "the body cannot be read: %s", web.Printable(err.Error()))
+	}
+	return checkFields("body", gjson.ParseBytes(body), web.SchemaOf(t))
+}
+
+// hasLoneSurrogate reports whether JSON has an escape that encoding/json would replace with U+FFFD.
+func hasLoneSurrogate(body []byte) bool {
+	unit := func(at int) rune { // of the escape \uXXXX there; 0: there is none
+		var code [2]byte
+		if at+6 > len(body) || body[at] != '\\' || body[at+1] != 'u' {
+			return 0
+		}
+		_, _ = hex.Decode(code[:], body[at+2:at+6]) // the decoder refuses other digits
+		return rune(code[0])<<8 | rune(code[1])
+	}
+	for at := 0; at < len(body); at++ {
+		switch first := unit(at); {
+		case utf16.IsSurrogate(first):
+			if utf16.DecodeRune(first, unit(at+6)) == utf8.RuneError {
+				return true
+			}
+			at += 11
+		case body[at] == '\\':
+			at++
+		}
+	}
+	return false
+}
+
+// checkFields refuses input that encoding/json ignores: unknown and repeated fields, names in another
+// letter case, and null for a value that is no pointer.
+func checkFields(path string, value gjson.Result, s *web.Schema) error {
+	if value.Type == gjson.Null && s.Type != "" && !s.Nullable {
+		return invalid("send a value of type "+s.Type, "%s is null", path)
+	}
+	if s.Type != "object" && s.Type != "array" {
+		return nil
+	}
+	seen := make(map[string]bool)
+	var err error
+	value.ForEach(func(key, element gjson.Result) bool {
+		name := key.String() // the index in an array
+		at, inner := path+"."+web.Printable(name), cmp.Or(s.Items, s.Values, s.Properties[name])
+		switch {
+		case value.Type == gjson.Null:
+		case inner == nil:
+			err = invalid(listKnown("fields", slices.Sorted(maps.Keys(s.Properties))), "unknown field %s", at)
+		case seen[name]:
+			err = invalid("send it once", "%s is repeated", at)
+		default:
+			err = checkFields(at, element, inner)
+		}
+		seen[name] = true
+		return err == nil
+	})
+	return err
+}

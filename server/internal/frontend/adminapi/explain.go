@@ -1,0 +1,59 @@
+package adminapi
+
+import (
+	"cmp"
+	"errors"
+
+	"rollcall/api"
+	"rollcall/internal/selection"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/internal/inspect/explain"
+)
+
+func explainRoutes() []route {
+	return []route{
+		call("GET", "explain", access.ReadService, "Why instances are in traffic, unhealthy, out of traffic or removed", getExplanations),
+	}
+}
+
+func getExplanations(q *request, query api.ExplainQuery, _ none) (api.Explanations, error) {
+	question, err := q.explainQuestion(query)
+	if err != nil {
+		return api.Explanations{}, err
+	}
+	out, err := q.Backend.Explainer.Explain(q.Context(), question)
+	if errors.Is(err, explain.ErrNoService) {
+		return out, q.noSuchService(question.Service)
+	}
+	if out.Next != "" {
+		out.Next = nextPage(out.Next)
+	}
+	return out, err
+}
+
+// explainQuestion validates a query, and checks the caller's permission for its service.
+func (q *request) explainQuestion(query api.ExplainQuery) (question explain.Question, err error) {
+	question = explain.Question{Cluster: query.Cluster, Client: query.Client, Visible: q.Visible()}
+	switch {
+	case query.Service != "":
+		question.Service, err = q.allowedService(query.ServiceName)
+	case query.Address == "":
+		err = invalid("name a service, an address, or both", "the parameters service and address are missing")
+	default:
+		question.Service = naming.ServiceKey{Namespace: query.Namespace, Group: query.Group}
+		err = naming.CheckKey(naming.ServiceKey{Namespace: cmp.Or(query.Namespace, naming.DefaultNamespace), Group: cmp.Or(query.Group, naming.DefaultGroup), Name: "any"})
+	}
+	if err != nil {
+		return question, err
+	}
+	if err := selection.CheckExplain(query); err != nil {
+		return question, err
+	}
+	if query.Address != "" {
+		a, _ := selection.ParseAddress(query.Address) // CheckExplain has read it
+		question.Address = &a
+	}
+	question.Size, question.After, err = readPage(query.Page)
+	return question, err
+}

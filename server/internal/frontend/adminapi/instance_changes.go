@@ -1,0 +1,228 @@
+package adminapi
+
+import (
+	"cmp"
+	"context"
+	"reflect"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/internal/panics"
+	"rollcall/internal/selection"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/internal/inspect/instances"
+	"rollcall/server/registry"
+)
+
+const (
+	// parallelWrites is the number of instances that one request changes at once. Raft batches them.
+	parallelWrites = 32
+	maxExpiry      = 10 * 365 * 24 * time.Hour
+)
+
+func registerInstance(q *request, name api.ServiceName, r api.Registration) (api.InstanceResult, error) {
+	svc, err := q.allowedService(name)
+	if err != nil {
+		return api.InstanceResult{}, err
+	}
+	a, err := selection.ParseInstance(r.Address)
+	if err != nil {
+		return api.InstanceResult{}, err
+	}
+	i := naming.NewInstance(a.IP, a.Port)
+	i.Cluster, i.Metadata = cmp.Or(r.Cluster, i.Cluster), r.Metadata
+	i.Weight, i.Enabled = *cmp.Or(r.Weight, &i.Weight), *cmp.Or(r.Enabled, &i.Enabled)
+	if i.Ephemeral = *cmp.Or(r.Ephemeral, new(q.Backend.Registry.Switches().DefaultInstanceEphemeral)); !i.Ephemeral {
+		q.Audit()
+	}
+	if i.IP, err = naming.RegisteredIP(q.Backend.Registry, svc, i.IP, i.Port); err != nil { // another spelling would be a second instance
+		return api.InstanceResult{}, err
+	}
+	address, err := selection.Parse(api.InstanceFilter{Address: r.Address})
+	if err != nil {
+		return api.InstanceResult{}, err
+	}
+	before, _ := q.Backend.Instances.Select(svc, address)
+	if err := q.Backend.Registry.RegisterAddress(q.Context(), svc, &i); err != nil {
+		return api.InstanceResult{}, err
+	}
+	result := q.instanceResult(svc, new(q.Backend.Instances.Registered(svc, &i)))
+	for _, old := range before { // an instance of a gRPC connection has another publisher, and stays
+		if old.Cluster != i.Cluster && old.Connection == "" && old.Ephemeral == i.Ephemeral && q.showsService(svc) {
+			result.MovedFrom = old.Cluster
+		}
+	}
+	return result, nil
+}
+
+// changeInstances checks the change for every instance before it writes the first one.
+func changeInstances(q *request, target api.InstanceTarget, c api.InstanceChange) (out api.InstanceResults, err error) {
+	edit, err := readInstanceChange(c)
+	if err != nil {
+		return out, err
+	}
+	svc, found, err := q.targetInstances(target, true)
+	if err != nil {
+		return out, err
+	}
+	reg, directory := q.Backend.Registry, q.Backend.Instances
+	for n := range found {
+		if err := reg.CheckEdit(svc, instances.Key(&found[n]), edit); err != nil {
+			return out, err
+		}
+	}
+	failures, err := eachInstance(found, target.DryRun, func(i *api.Instance) error { return reg.Edit(q.Context(), svc, instances.Key(i), edit) })
+	if err != nil {
+		return out, err
+	}
+	unchanged := make([]bool, len(found))
+	after, _ := directory.Select(svc, selection.Filter{})
+	for n := range found {
+		if at, ok := slices.BinarySearchFunc(after, instances.Key(&found[n]), func(i api.Instance, k naming.InstanceKey) int { return instances.Key(&i).Compare(k) }); ok {
+			found[n], unchanged[n] = after[at], reflect.DeepEqual(found[n], after[at])
+		}
+	}
+	directory.Complete(q.Context(), svc, found)
+	out = q.instanceResults(svc, found, failures, target.DryRun)
+	for n := range out.Items {
+		out.Items[n].Unchanged = unchanged[n] && !target.DryRun && failures[n] == nil && q.showsService(svc)
+	}
+	return out, nil
+}
+
+func readInstanceChange(c api.InstanceChange) (registry.InstanceEdit, error) {
+	e := registry.InstanceEdit{Clear: c.Clear, Weight: c.Weight, Enabled: c.Enabled, Metadata: c.Metadata, Healthy: c.Healthy}
+	switch ms := c.ExpiresInMs; {
+	case ms == nil && !c.Clear && c.Weight == nil && c.Enabled == nil && c.Healthy == nil && len(c.Metadata) == 0:
+		return e, invalid("send weight, enabled, metadata, expiresInMs, healthy or clear", "the body changes nothing")
+	case ms == nil:
+	case *ms < 0 || *ms > maxExpiry.Milliseconds():
+		return e, invalid("send 0 for no expiry", "expiresInMs is %d: it must be from 0 to %d (ten years)", *ms, maxExpiry.Milliseconds())
+	case *ms == 0:
+		e.Until = new(time.Time)
+	default:
+		e.Until = new(time.Now().Add(time.Duration(*ms) * time.Millisecond).UTC().Truncate(time.Millisecond))
+	}
+	return e, nil
+}
+
+func deregisterInstances(q *request, target api.InstanceTarget, _ none) (out api.InstanceResults, err error) {
+	svc, found, err := q.targetInstances(target, false)
+	if err != nil {
+		return out, err
+	}
+	q.Backend.Instances.Complete(q.Context(), svc, found)
+	failures, err := eachInstance(found, target.DryRun, func(i *api.Instance) error { return q.Backend.Instances.Remove(q.Context(), svc, i) })
+	if err != nil {
+		return out, err
+	}
+	return q.instanceResults(svc, found, failures, target.DryRun), nil
+}
+
+// targetInstances returns the instances that a filter names: at least one, and one for each address. Without
+// consistent it needs a leader only to be sure that an instance is missing.
+func (q *request) targetInstances(target api.InstanceTarget, consistent bool) (naming.ServiceKey, []api.Instance, error) {
+	filter := target.InstanceFilter
+	svc, f, err := q.instanceFilter(filter)
+	switch {
+	case err != nil:
+	case filter.Address == "" && filter.Selector == "":
+		err = invalid("name the instances with address or selector", "parameters address and selector are both missing")
+	case filter.Address == "":
+		err = q.RequireLists()
+	}
+	if err == nil && (inspects(filter, target.DryRun) || !hasPorts(f)) {
+		err = q.requireRead(svc)
+	}
+	if err != nil {
+		return svc, nil, err
+	}
+	found, err := q.selectInstances(svc, f, consistent)
+	if err != nil && !consistent {
+		found, err = q.selectInstances(svc, f, true)
+	}
+	return svc, found, err
+}
+
+// inspects reports whether a change tests the data of instances, or only shows them.
+func inspects(filter api.InstanceFilter, dryRun bool) bool {
+	return dryRun || filter.Selector != "" || filter.State != ""
+}
+
+// hasPorts reports whether each address of a filter has a port.
+func hasPorts(f selection.Filter) bool {
+	return !slices.ContainsFunc(f.Addresses, func(a selection.Address) bool { return a.Port == selection.AnyPort })
+}
+
+// requireRead refuses a change that would show instances to a caller who may not read them.
+func (q *request) requireRead(svc naming.ServiceKey) error {
+	if err := q.Require(access.ReadService, svc); err != nil {
+		return withHint(err, "without the permission to read the service, name each instance as IP:PORT, and use no selector, state or dry run")
+	}
+	return nil
+}
+
+func (q *request) selectInstances(svc naming.ServiceKey, f selection.Filter, consistent bool) ([]api.Instance, error) {
+	if consistent {
+		if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
+			return nil, err
+		}
+	}
+	found, exists := q.Backend.Instances.Select(svc, f)
+	a, unmatched := f.Unmatched(found)
+	switch {
+	case !exists:
+		return nil, q.noSuchService(svc)
+	case unmatched && q.showsService(svc):
+		all, _ := q.Backend.Instances.Select(svc, selection.Filter{})
+		return nil, selection.NotFound(svc, a, all)
+	case unmatched || len(found) == 0:
+		return nil, &api.Error{Code: api.CodeNotFound, Text: "service " + svc.Grouped() + " has no instance that passes the filter", Hint: "rollcall instance list shows addresses and metadata"}
+	}
+	return found, nil
+}
+
+// eachInstance returns the error of do for each instance, or the first one if all have failed.
+func eachInstance(list []api.Instance, dryRun bool, do func(*api.Instance) error) ([]error, error) {
+	failures := make([]error, len(list))
+	if dryRun {
+		return failures, nil
+	}
+	writes, _ := panics.NewGroup(context.Background(), parallelWrites)
+	for n := range list {
+		writes.Go(func() error {
+			failures[n] = do(&list[n])
+			return failures[n]
+		})
+	}
+	if err := writes.Wait(); !slices.Contains(failures, nil) {
+		return nil, err
+	}
+	return failures, nil
+}
+
+func (q *request) instanceResults(svc naming.ServiceKey, list []api.Instance, failures []error, dryRun bool) api.InstanceResults {
+	out := api.InstanceResults{Items: make([]api.InstanceResult, len(list)), DryRun: dryRun}
+	for n := range list {
+		if out.Items[n] = q.instanceResult(svc, &list[n]); failures[n] != nil {
+			out.Items[n].Error = translate(failures[n])
+		}
+	}
+	return out
+}
+
+func (q *request) instanceResult(svc naming.ServiceKey, i *api.Instance) api.InstanceResult {
+	result := api.InstanceResult{Address: i.Address, Cluster: i.Cluster}
+	if q.showsService(svc) {
+		result.Instance = i
+	}
+	return result
+}
+
+// showsService reports whether the answer to a write may show the data of a service.
+func (q *request) showsService(svc naming.ServiceKey) bool {
+	visible := q.Visible()
+	return visible == nil || visible(svc)
+}

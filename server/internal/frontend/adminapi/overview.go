@@ -1,0 +1,44 @@
+package adminapi
+
+import (
+	"errors"
+
+	"rollcall/api"
+	"rollcall/server/access"
+	"rollcall/server/internal/inspect/outage"
+)
+
+func overviewRoutes() []route {
+	return []route{
+		call("GET", "overview", access.ReadOperator, "Problems with their remedies, counts, nodes, and the largest users; needs no quorum", getOverview, anytime),
+		call("POST", "service/dismiss", access.WriteService, "End the problem no-instances of a retired service", dismissOutage),
+		call("GET", "activity", access.ReadOperator, "Rate of changes and delay of pushes of this node in the last 15 minutes", getActivity, anytime),
+		call("GET", "refusals", access.ReadOperator, "Callers that any node refused, or would refuse if it did not only observe", listRefusals, anytime),
+	}
+}
+
+func getOverview(q *request, _, _ none) (api.Overview, error) {
+	return q.Backend.Overview.Report(q.Context(), q.Visible()), nil
+}
+
+func dismissOutage(q *request, name api.ServiceName, _ none) (none, error) {
+	svc, err := q.allowedService(name)
+	if err == nil {
+		err = q.Backend.Overview.Dismiss(q.Context(), svc)
+	}
+	if errors.Is(err, outage.ErrNone) {
+		err = &api.Error{
+			Code: api.CodeNotFound, Text: "service " + svc.Grouped() + " of namespace " + svc.Namespace + " has no outage to dismiss",
+			Hint: "check the name, the group and the namespace: rollcall status lists the outages as no-instances",
+		}
+	}
+	return none{}, err
+}
+
+func getActivity(q *request, _, _ none) (api.Activity, error) {
+	return q.Backend.Activity.Report(), nil
+}
+
+func listRefusals(q *request, _, _ none) (api.List[api.Refusal], error) {
+	return q.Backend.Refusals.List(q.Context()), nil
+}

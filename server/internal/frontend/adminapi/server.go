@@ -1,0 +1,135 @@
+package adminapi
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/delivery"
+	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/inspect/activity"
+	"rollcall/server/internal/inspect/audit"
+	"rollcall/server/internal/inspect/callers"
+	"rollcall/server/internal/inspect/events"
+	"rollcall/server/internal/inspect/explain"
+	"rollcall/server/internal/inspect/instances"
+	"rollcall/server/internal/inspect/live"
+	"rollcall/server/internal/inspect/overview"
+	"rollcall/server/registry"
+)
+
+const prefix = "/rollcall/v1/"
+
+// Backend is the node behind the gate.
+type Backend struct {
+	Audit         audit.Reader
+	Registry      *registry.Registry
+	Instances     *instances.Directory
+	Configs       *appconfig.Store
+	Listeners     *delivery.Directory
+	Events        *events.Log
+	Callers       *callers.Callers
+	Subscriptions *callers.Counts
+	Viewers       *live.Hub
+	Clients       *callers.Directory
+	Accounts      *access.Guard
+	Overview      *overview.Reporter
+	Refusals      *overview.Refusals
+	Activity      *activity.Recorder
+	Explainer     *explain.Explainer
+	Operator      Operator
+	Console       Console
+	TLS           *access.TLS  // nil: plain text only
+	Metrics       http.Handler // for Prometheus
+	Version       string       // of Rollcall
+	Log           *slog.Logger
+}
+
+// Operator has the calls that concern nodes instead of services. Package peers documents them.
+type Operator interface {
+	Nodes() []api.NodeState
+	CompareNodes(nodes []api.NodeState)
+	Survey(ctx context.Context) []api.NodeState
+	RemoveNode(ctx context.Context, node string) error
+	Drain(on bool) error
+	Leave() error
+	Save(ctx context.Context, w io.Writer, stale bool) error
+	Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (api.Restored, error)
+	Checks(ctx context.Context, svc naming.ServiceKey) api.Checks
+}
+
+type gate = access.Gate[*Backend]
+
+// route is an entry of the table, which [call] and [earlierRoute] make.
+type route func(*gate) web.Route
+
+// New returns the front end.
+func New(g *access.Gate[*Backend]) web.FrontEnd {
+	f := web.FrontEnd{Unrouted: unrouted}
+	for _, r := range table() {
+		f.Routes = append(f.Routes, r(g))
+	}
+	return f
+}
+
+// request is a request that has passed the gate.
+type request struct {
+	*http.Request
+	*access.Pass[*Backend]
+	web.Params
+	w http.ResponseWriter
+	// begun is set by a handler that writes the response itself, at its first byte. An error then breaks
+	// the connection, so that no client mistakes a part for the whole.
+	begun bool
+}
+
+// option relaxes a demand on the requests of a route.
+type option int
+
+const (
+	anytime      option = iota // served also before the node is ready
+	withoutLists               // served also while lists are incomplete
+	withContent                // its body may have maxContentBody bytes
+)
+
+// pass calls a handler through the gate. It returns nil if the response has begun.
+func (q *request) pass(g *gate, r *web.Route, login access.Credentials, options []option, handler func() error) error {
+	describe := func() access.Description {
+		return access.Description{Name: r.Method + " " + q.URL.Path, Agent: web.Agent(q.Request), Service: q.serviceKey(), About: q.Audited(r.Parameters)}
+	}
+	asked := access.Request{
+		Permission: r.Permission, Credentials: login, Describe: describe,
+		Anytime: slices.Contains(options, anytime), WithoutLists: slices.Contains(options, withoutLists),
+	}
+	err := g.Serve(q.Context(), asked,
+		func(ctx context.Context, p *access.Pass[*Backend]) error {
+			q.Request, q.Pass = q.WithContext(ctx), p
+			return handler()
+		})
+	if err != nil && q.begun {
+		panic(http.ErrAbortHandler)
+	}
+	return err
+}
+
+// unrouted answers unknown paths and methods of this API.
+func unrouted(w http.ResponseWriter, r *http.Request, methods []string) bool {
+	switch {
+	case !strings.HasPrefix(r.URL.Path+"/", prefix):
+		return false
+	case len(methods) == 0:
+		writeError(w, &api.Error{Code: api.CodeNotFound, Text: "there is no route " + web.Printable(r.URL.Path), Hint: "/openapi.yaml lists the routes of this node"})
+	default:
+		allow := strings.Join(methods, ", ")
+		w.Header().Set("Allow", allow)
+		writeError(w, &api.Error{Code: api.CodeMethod, Text: web.Printable(r.URL.Path) + " has no method " + web.Printable(r.Method), Hint: "its methods are " + allow})
+	}
+	return true
+}

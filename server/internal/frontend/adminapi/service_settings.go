@@ -1,0 +1,153 @@
+package adminapi
+
+import (
+	"maps"
+	"slices"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/checks"
+	"rollcall/server/internal/frontend/web"
+	"rollcall/server/registry"
+)
+
+func serviceSettingsRoutes() []route {
+	return []route{
+		call("GET", "service", access.ReadService, "Settings, protection and clusters of a service", getService),
+		call("PATCH", "service", access.WriteService, "Change the protection or single metadata keys of a service, or create it", changeService),
+		call("DELETE", "service", access.WriteService, "Delete a service without instances, with its settings and overrides", deleteService),
+	}
+}
+
+func serviceKinds() map[naming.Kind]string {
+	return map[naming.Kind]string{naming.KindNone: "", naming.KindEphemeral: api.ServiceEphemeral, naming.KindPersistent: api.ServicePersistent}
+}
+
+func getService(q *request, name api.ServiceName, _ none) (api.Service, error) {
+	svc, err := q.allowedService(name)
+	if err != nil {
+		return api.Service{}, err
+	}
+	return q.describeService(svc)
+}
+
+func (q *request) describeService(svc naming.ServiceKey) (api.Service, error) {
+	s, exists := q.Backend.Registry.Service(svc)
+	if !exists {
+		return api.Service{}, q.noSuchService(svc)
+	}
+	out := api.Service{
+		ServiceName: api.ServiceName{Namespace: svc.Namespace, Group: svc.Group, Service: svc.Name}, Metadata: map[string]string{}, Clusters: []api.ServiceCluster{},
+	}
+	out.Redacted = !q.showsService(svc)
+	if out.Redacted {
+		return out, nil
+	}
+	view := naming.Filter{}.View(&s)
+	out.Kind, out.Protected = serviceKinds()[q.Backend.Registry.Kind(svc)], view.ReachedProtection
+	if s.Settings != nil {
+		maps.Copy(out.Metadata, s.Settings.Metadata)
+		if !s.Settings.NoThreshold && s.Settings.Metadata[naming.MetaProtection] != "off" {
+			out.ProtectThreshold = &s.Settings.ProtectThreshold
+		}
+	}
+	for _, i := range view.Hosts {
+		if i.Healthy && i.Weight > 0 {
+			out.InTraffic++
+		}
+	}
+	for _, i := range s.Instances {
+		if s.Overrides[i.Key()] != nil {
+			out.Overridden++
+		}
+	}
+	for _, c := range q.describeClusters(&s) {
+		out.Instances, out.Healthy, out.Clusters = out.Instances+c.Instances, out.Healthy+c.Healthy, append(out.Clusters, c)
+	}
+	return out, nil
+}
+
+// describeClusters returns the clusters that have instances or settings, and some more, sorted.
+func (q *request) describeClusters(s *naming.Service, more ...string) (out []api.ServiceCluster) {
+	clusters := make(map[string]*api.ServiceCluster)
+	cluster := func(name string) *api.ServiceCluster {
+		if clusters[name] == nil {
+			c := &api.ServiceCluster{Name: name, Metadata: s.ClusterOf(name).Metadata, Check: checks.Describe(s.ClusterOf(name), q.Backend.Registry.Switches())}
+			c.Check.Cluster, c.Check.Configured = name, s.Clusters[name] != nil
+			clusters[name] = c
+		}
+		return clusters[name]
+	}
+	for _, name := range slices.AppendSeq(more, maps.Keys(s.Clusters)) {
+		cluster(name)
+	}
+	for _, i := range s.Effective() {
+		c := cluster(i.Cluster)
+		if c.Instances++; i.Healthy {
+			c.Healthy++
+		}
+		if !i.Ephemeral {
+			c.Check.Instances++
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(clusters)) {
+		out = append(out, *clusters[name])
+	}
+	return out
+}
+
+func changeService(q *request, name api.ServiceName, c api.ServiceChange) (api.Service, error) {
+	svc, err := q.allowedService(name)
+	if err != nil {
+		return api.Service{}, err
+	}
+	e := registry.ServiceEdit{Create: c.Create, Threshold: c.ProtectThreshold, NoProtection: c.NoProtection, Metadata: c.Metadata}
+	for kind, word := range serviceKinds() {
+		if word == c.Kind {
+			e.Kind = kind
+		}
+	}
+	switch {
+	case c.Kind != "" && e.Kind == naming.KindNone:
+		err = invalid("omit it to let the first instance decide", "kind is %q: it must be ephemeral or persistent", web.Printable(c.Kind))
+	case c.NoProtection && c.ProtectThreshold != nil:
+		err = invalid("send one of them", "protectThreshold and noProtection contradict each other")
+	case !c.Create && !c.NoProtection && c.Kind == "" && c.ProtectThreshold == nil && len(c.Metadata) == 0:
+		err = invalid("send protectThreshold, noProtection, metadata or create", "the body changes nothing")
+	case !c.Create:
+		err = q.requireService(svc)
+	}
+	if err != nil {
+		return api.Service{}, err
+	}
+	if err := q.Backend.Registry.EditService(q.Context(), svc, e); err != nil {
+		return api.Service{}, err
+	}
+	return q.describeService(svc)
+}
+
+func deleteService(q *request, name api.ServiceName, _ none) (none, error) {
+	svc, err := q.allowedService(name)
+	if err == nil {
+		err = q.RequireLists() // after a crash, a service with living clients looks empty
+	}
+	if err == nil {
+		err = q.requireService(svc)
+	}
+	if err == nil {
+		err = q.Backend.Registry.DeleteService(q.Context(), svc)
+	}
+	return none{}, err
+}
+
+// requireService returns an error unless a service exists after all acknowledged writes.
+func (q *request) requireService(svc naming.ServiceKey) error {
+	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
+		return err
+	}
+	if _, exists := q.Backend.Registry.Service(svc); !exists {
+		return q.noSuchService(svc)
+	}
+	return nil
+}

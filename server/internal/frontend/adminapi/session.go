@@ -1,0 +1,103 @@
+package adminapi
+
+import (
+	"cmp"
+	"net/http"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/internal/frontend/web"
+)
+
+func sessionRoutes() []route {
+	return []route{
+		call("GET", "session", access.Open, "The user, roles and permissions of the caller", session),
+		call("POST", "session", access.Open, "Log in with a name and a password, or with a link; the answer sets a cookie", beginSession),
+		call("DELETE", "session", access.Open, "End the login of the cookie", endSession),
+	}
+}
+
+const sessionCookie = "rollcall_session"
+
+// credentials is [web.Credentials] that also accepts the cookie of a session, unless a page of another
+// origin has made the request. SameSite alone admits other ports and subdomains. A valid cookie wins over
+// basic authentication, which may be that of a proxy.
+func credentials(r *http.Request, p web.Params, basic bool) access.Credentials {
+	login := web.Credentials(r, p, basic)
+	cookie, err := r.Cookie(sessionCookie)
+	if err != nil || login.Token != "" || web.CrossOrigin(r) {
+		return login
+	}
+	if _, _, hasBasic := r.BasicAuth(); hasBasic || r.Header.Get("Authorization") == "" {
+		login.Token, login.Fallback = cookie.Value, hasBasic
+	}
+	return login
+}
+
+// setCookie sets the cookie, or removes it if seconds is negative. It has no path, so a browser takes the
+// folder of the URL that it has called: /rollcall/v1 behind any prefix.
+func (q *request) setCookie(token string, seconds int) {
+	http.SetCookie(q.w, &http.Cookie{ //nolint:gosec // a browser drops a secure cookie that arrives without TLS
+		Name: sessionCookie, Value: token, MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: web.Encrypted(q.Request),
+	})
+}
+
+// replaceCookie also ends the operator's session in the former cookie, which nobody could log out of any more.
+func (q *request) replaceCookie(token access.Token) {
+	q.Backend.Accounts.EndLinkSession(q.Caller())
+	q.setCookie(token.Text, int(token.TTL.Seconds()))
+}
+
+func (q *request) requireSameOrigin() error {
+	if !web.CrossOrigin(q.Request) {
+		return nil
+	}
+	hint := cmp.Or(web.WrongHost(q.Request), "open the page at the address of this server")
+	return &api.Error{Code: api.CodeForbidden, Text: "a page of another site may not log in or out", Hint: hint}
+}
+
+func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
+	if err := q.requireSameOrigin(); err != nil {
+		return api.Session{}, err
+	}
+	if login.Link != "" {
+		if login.User+login.Password != "" {
+			return api.Session{}, invalid("send either a link, or a user and a password", "body.link excludes body.user and body.password")
+		}
+		return beginLinkSession(q, login.Link)
+	}
+	if login.User == "" || login.Password == "" {
+		return api.Session{}, invalid("send both", "body.user or body.password is missing")
+	}
+	token, s, err := q.Backend.Accounts.BeginSession(q.Context(), login.User, login.Password, q.RemoteAddr)
+	if why, refused := access.Refused(err); refused && !why.Busy {
+		return s, &api.Error{Code: api.CodeUnauthenticated, Text: "the name or the password is wrong, or the user is disabled", Hint: "check both; an administrator can set a password with rollcall user password"}
+	}
+	if err == nil {
+		q.replaceCookie(token)
+	}
+	return s, err
+}
+
+// endSession removes the cookie also if the cluster cannot store the end of its token.
+func endSession(q *request, _, _ none) (none, error) {
+	if err := q.requireSameOrigin(); err != nil {
+		return none{}, err
+	}
+	q.setCookie("", -1)
+	return none{}, q.Backend.Accounts.EndSession(q.Context(), q.Caller())
+}
+
+// session describes the caller. It refuses an invalid login, which must not look like none.
+func session(q *request, _, _ none) (api.Session, error) {
+	switch login := credentials(q.Request, nil, true); {
+	case login.Token+login.Username != "":
+		if err := q.Require(access.LoggedIn, naming.ServiceKey{}); err != nil {
+			return api.Session{}, err
+		}
+	case q.Header.Get("Authorization") != "":
+		return api.Session{}, &api.Error{Code: api.CodeUnauthenticated, Text: "the header Authorization has no token and no name", Hint: "send Authorization: Bearer TOKEN, or use curl -u"}
+	}
+	return q.Backend.Accounts.Session(q.Caller()), nil
+}

@@ -1,0 +1,73 @@
+package adminapi
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/internal/frontend/web"
+)
+
+func switchRoutes() []route {
+	return []route{
+		call("GET", "switches", access.ReadOperator, "All switches with value, default, description and whether they have an effect", listSwitches),
+		call("PUT", "switches", access.WriteOperator, "Set a switch on all nodes, or on this one", setSwitch),
+		call("DELETE", "switches", access.WriteOperator, "Return a switch to its default, or end its local value on this node", resetSwitch),
+	}
+}
+
+func listSwitches(q *request, _, _ none) (api.List[api.Switch], error) {
+	all, missing := q.Backend.Overview.Switches(q.Context())
+	return api.List[api.Switch]{Items: all, Total: len(all), Missing: missing}, nil
+}
+
+func setSwitch(q *request, s api.SwitchName, c api.SwitchChange) (api.Switch, error) {
+	if err := q.requireSwitch(s.Name); err != nil {
+		return api.Switch{}, err
+	}
+	if c.Value == "" {
+		return api.Switch{}, invalid("reset the switch to get its default", "the value of %s is empty", s.Name)
+	}
+	if err := q.Backend.Registry.ChangeSwitch(q.Context(), s.Name, c.Value, c.Local); err != nil {
+		return api.Switch{}, err
+	}
+	return q.describeSwitch(s.Name), nil
+}
+
+func resetSwitch(q *request, s api.SwitchReset, _ none) (api.Switch, error) {
+	if err := q.requireSwitch(s.Name); err != nil {
+		return api.Switch{}, err
+	}
+	if s.Local {
+		q.Backend.Registry.ResetLocalSwitch(q.Context(), s.Name)
+	} else if err := q.Backend.Registry.ResetSwitch(q.Context(), s.Name); err != nil {
+		return api.Switch{}, err
+	}
+	return q.describeSwitch(s.Name), nil
+}
+
+// describeSwitch returns an existing switch with the local values of all nodes.
+func (q *request) describeSwitch(name string) api.Switch {
+	all, missing := q.Backend.Overview.Switches(q.Context())
+	s := all[slices.IndexFunc(all, func(s api.Switch) bool { return s.Name == name })]
+	s.Missing = missing
+	return s
+}
+
+func (q *request) requireSwitch(name string) error {
+	all := q.Backend.Registry.SwitchList()
+	if slices.ContainsFunc(all, func(s api.Switch) bool { return s.Name == name }) {
+		return nil
+	}
+	distance := func(s api.Switch) int {
+		return levenshtein.ComputeDistance(strings.ToLower(naming.Clip(name)), strings.ToLower(s.Name))
+	}
+	nearest := slices.MinFunc(all, func(a, b api.Switch) int { return distance(a) - distance(b) })
+	return &api.Error{
+		Code: api.CodeNotFound, Text: "there is no switch " + web.Printable(name), Hint: "the nearest is " + nearest.Name + "; rollcall switch list shows all",
+	}
+}

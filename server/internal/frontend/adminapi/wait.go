@@ -1,0 +1,100 @@
+package adminapi
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"time"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/internal/cluster/confirm"
+	"rollcall/server/internal/config/delivery"
+	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/inspect/callers"
+)
+
+func waitForHolders(q *request, query api.HoldersQuery, body api.Wait) (p api.HoldersProgress, err error) {
+	var w callers.Wait
+	timeout, err := readWait(body, &w)
+	if err != nil {
+		return p, err
+	}
+	p.Holders, err = q.holders(query, &w, timeout)
+	if err != nil {
+		return p, err
+	}
+	p.Continue, err = confirm.Encode(w)
+	return p, err
+}
+
+func waitForListeners(q *request, _ none, body api.ConfigWait) (p api.ConfigProgress, err error) {
+	since, err := lookback("body.sinceMs", body.SinceMs)
+	if err != nil {
+		return p, err
+	}
+	w := delivery.Wait{Began: time.Now().Add(-since)}
+	timeout, err := readWait(body.Wait, &w)
+	if err != nil {
+		return p, err
+	}
+	versions, err := q.allowedVersions(body.Configs)
+	if err != nil {
+		return p, err
+	}
+	ctx, cancel := q.waitContext(timeout)
+	defer cancel()
+	p = q.Backend.Listeners.Await(ctx, &w, versions, timeout)
+	p.Continue, err = confirm.Encode(w)
+	return p, err
+}
+
+func (q *request) allowedVersions(asked []api.ConfigVersion) ([]delivery.Version, error) {
+	if len(asked) == 0 {
+		return nil, invalid(`name the configurations, such as {"configs":[{"dataId":"shop.yaml"}]}`, "body.configs is empty")
+	}
+	versions, seen := make([]delivery.Version, len(asked)), make(map[naming.ServiceKey]bool)
+	for n, v := range asked {
+		k, err := q.allowedConfig(v.ConfigName)
+		switch {
+		case err != nil:
+			return nil, err
+		case v.Number < 0:
+			return nil, invalid("leave it out for the present version", "body.configs.%d.number is %d: it must be above 0", n, v.Number)
+		case seen[k]:
+			return nil, invalid("name each configuration once", "body.configs.%d repeats %s", n, k.Name)
+		}
+		versions[n], seen[k] = delivery.Version{Key: k, Number: v.Number}, true
+	}
+	return versions, nil
+}
+
+// readWait returns the timeout of a request, and reads the state of the wait that it continues, if any.
+func readWait(body api.Wait, state any) (time.Duration, error) {
+	timeout, err := time.ParseDuration(cmp.Or(body.Timeout, "0"))
+	if err != nil || timeout < 0 || timeout > api.MaxWaitTimeout {
+		return 0, invalid("send a duration with a unit, such as 30s or 2m",
+			"body.timeout is %q: it must be from 0s to %s", web.Printable(body.Timeout), api.MaxWaitTimeout)
+	}
+	if body.Continue != "" && confirm.Decode(body.Continue, state) != nil {
+		return 0, invalid("send the field continue of the previous answer unchanged, or none to begin a new wait", "body.continue cannot be read")
+	}
+	return timeout, nil
+}
+
+// waitContext gives the request the time for a wait. The context ends when this node shuts down, so that the
+// caller gets an incomplete result.
+func (q *request) waitContext(timeout time.Duration) (context.Context, context.CancelFunc) {
+	// A writer without deadlines needs no extension.
+	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(timeout + time.Minute))
+	ctx, cancel := context.WithCancel(q.Context())
+	closing := web.Closing(q.Request)
+	go func() {
+		select {
+		case <-closing:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
+}

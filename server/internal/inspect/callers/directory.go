@@ -1,0 +1,211 @@
+package callers
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/naming"
+	"rollcall/push"
+	"rollcall/server/internal/cluster/fanout"
+)
+
+// Session is a client of a front end.
+type Session struct {
+	push.Client
+	Transport     string
+	Since, Active time.Time
+	Subscriber    *push.Subscriber           // nil: it cannot subscribe
+	Publishes     func() []naming.ServiceKey // nil: it cannot publish
+}
+
+func (s Session) published() []naming.ServiceKey {
+	if s.Publishes == nil {
+		return nil
+	}
+	return s.Publishes()
+}
+
+// FrontEnd has clients.
+type FrontEnd interface {
+	// Sessions yields them in any order, and holds no lock meanwhile.
+	Sessions() iter.Seq[Session]
+}
+
+// Heartbeats are the HTTP clients that this node owns; see presence.Tracker.
+type Heartbeats interface {
+	Publishers() map[string]int
+	ServicesOf(publisher string) []naming.ServiceKey
+	LastHeartbeat(svc naming.ServiceKey, publisher string) time.Time
+}
+
+// Directory lists the clients of all nodes. It is built after the front ends, unlike [Callers]. Safe for
+// concurrent use.
+type Directory struct {
+	callers    *Callers
+	router     *consistency.Router
+	heartbeats Heartbeats
+	frontEnds  []FrontEnd
+
+	askClients fanout.Question[clientsQuestion, api.List[api.Client]]
+	askClient  fanout.Question[string, *api.ClientDetails]
+	askAgents  fanout.Question[struct{}, map[string]int]
+	askCalls   fanout.Question[callsQuestion, []calls]
+}
+
+// NewDirectory registers the questions about clients.
+func NewDirectory(nodes *fanout.Nodes, c *Callers, router *consistency.Router, heartbeats Heartbeats, frontEnds ...FrontEnd) *Directory {
+	d := &Directory{callers: c, router: router, heartbeats: heartbeats, frontEnds: frontEnds}
+	d.askClients = fanout.Register(nodes, "clients", d.localClients)
+	d.askClient = fanout.Register(nodes, "client", d.localClient)
+	d.askAgents = fanout.Register(nodes, "agents", d.localAgents)
+	d.askCalls = fanout.Register(nodes, "calls", d.localCalls)
+	return d
+}
+
+func (d *Directory) sessions(yield func(Session) bool) {
+	for _, f := range d.frontEnds {
+		for s := range f.Sessions() {
+			if !yield(s) {
+				return
+			}
+		}
+	}
+}
+
+// heartbeatSession returns the client that sends heartbeats for ip:port.
+func (d *Directory) heartbeatSession(publisher string) Session {
+	return Session{
+		Client:    push.Client{ID: publisher, IP: publisher[:max(0, strings.LastIndexByte(publisher, ':'))]},
+		Transport: api.TransportHTTP, Publishes: func() []naming.ServiceKey { return d.heartbeats.ServicesOf(publisher) },
+	}
+}
+
+type clientsQuestion struct {
+	Text, Node, Agent string
+	After             []byte // a ClientKey
+	Size              int
+}
+
+// ClientKey is unique in the cluster, and gives the order of clients.
+func ClientKey(c api.Caller) string { return c.IP + "\x00" + c.Client + "\x00" + c.Node }
+
+// Clients returns up to size clients whose [ClientKey] follows after, and whether there are more. Each
+// node sends only as many.
+func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after string, size int) (list api.List[api.Client], more bool) {
+	answers, missing := d.askClients.AskAll(ctx, fanout.Timeout, clientsQuestion{strings.ToLower(q.Text), q.Node, q.Agent, []byte(after), size + 1})
+	list.Items, list.Missing = []api.Client{}, slices.DeleteFunc(missing, func(name string) bool { return q.Node != "" && name != q.Node })
+	for _, a := range answers {
+		list.Items, list.Total = append(list.Items, a.Value.Items...), list.Total+a.Value.Total
+	}
+	slices.SortFunc(list.Items, func(a, b api.Client) int { return strings.Compare(ClientKey(a.Caller), ClientKey(b.Caller)) })
+	if more = len(list.Items) > size; more {
+		list.Items = list.Items[:size]
+	}
+	return list, more
+}
+
+func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api.List[api.Client], _ error) {
+	if q.Node != "" && q.Node != d.callers.node {
+		return list, nil
+	}
+	type keyed struct {
+		key string
+		Session
+	}
+	var page []keyed // sorted
+	matches := func(text string) bool { return q.Text == "" || strings.Contains(strings.ToLower(text), q.Text) }
+	consider := func(s Session) {
+		if q.Agent != "" && q.Agent != s.Agent || !matches(s.ID) && !matches(s.IP) && !matches(s.App) && !matches(s.Agent) {
+			return
+		}
+		list.Total++
+		key := ClientKey(d.callers.caller(s.Client, s.Transport))
+		if n, _ := slices.BinarySearchFunc(page, key, func(k keyed, key string) int { return strings.Compare(k.key, key) }); n < q.Size && key > string(q.After) {
+			page = slices.Insert(page[:min(len(page), q.Size-1)], n, keyed{key, s})
+		}
+	}
+	for s := range d.sessions {
+		consider(s)
+	}
+	publishers := d.heartbeats.Publishers()
+	for publisher := range publishers {
+		consider(d.heartbeatSession(publisher))
+	}
+	for _, s := range page {
+		c, _ := d.describe(s.Session)
+		if c.Publications = publishers[s.ID]; s.Transport != api.TransportHTTP {
+			c.Publications = len(s.published())
+		}
+		list.Items = append(list.Items, c)
+	}
+	return list, nil
+}
+
+// describe returns a client without its publications, and its subscriptions.
+func (d *Directory) describe(s Session) (c api.Client, subscriptions []push.Progress) {
+	c = api.Client{Caller: d.callers.caller(s.Client, s.Transport), Since: s.Since, LastActive: s.Active}
+	if s.Subscriber != nil {
+		subscriptions = s.Subscriber.Progress()
+	}
+	c.Subscriptions = len(subscriptions)
+	for _, p := range subscriptions {
+		c.BehindMs, c.LastAck = max(c.BehindMs, p.Behind.Milliseconds()), p.LastAck
+		if !p.Current {
+			c.Outdated++
+		}
+	}
+	return c, subscriptions
+}
+
+// Client returns the client with an id, nil if no node that has answered knows it. visible selects its
+// services; nil: all.
+func (d *Directory) Client(ctx context.Context, id string, visible func(naming.ServiceKey) bool) (found *api.ClientDetails, missing []string) {
+	answers, missing := d.askClient.AskAll(ctx, fanout.Timeout, id)
+	for _, a := range answers { // two nodes have an HTTP client for a while after it has moved
+		if a.Value != nil && (found == nil || a.Value.LastActive.After(found.LastActive)) {
+			found = a.Value
+		}
+	}
+	if found != nil && visible != nil {
+		found.Publishes = slices.DeleteFunc(found.Publishes, func(p api.Publication) bool { return !visible(keyOf(p.ServiceName)) })
+		found.Subscribes = slices.DeleteFunc(found.Subscribes, func(s api.Subscriber) bool { return !visible(keyOf(s.ServiceName)) })
+	}
+	return found, missing
+}
+
+func (d *Directory) localClient(_ context.Context, id string) (found *api.ClientDetails, _ error) {
+	for s := range d.sessions {
+		if s.ID == id {
+			return d.details(s), nil
+		}
+	}
+	if c := d.details(d.heartbeatSession(id)); c.Publications > 0 {
+		found = c
+	}
+	return found, nil
+}
+
+func (d *Directory) details(s Session) *api.ClientDetails {
+	c, subscriptions := d.describe(s)
+	out := &api.ClientDetails{Client: c, Publishes: []api.Publication{}, Subscribes: []api.Subscriber{}}
+	for _, p := range subscriptions {
+		out.Subscribes = append(out.Subscribes, d.callers.subscriber(p))
+	}
+	for _, svc := range slices.SortedFunc(slices.Values(s.published()), naming.ServiceKey.Compare) {
+		p := api.Publication{ServiceName: nameOf(svc), Addresses: []string{}}
+		for _, i := range d.router.Store(true).Published(svc, s.ID) {
+			p.Addresses = append(p.Addresses, i.Key().Address())
+		}
+		if at := d.heartbeats.LastHeartbeat(svc, s.ID); at.After(out.LastActive) {
+			out.LastActive = at
+		}
+		out.Publishes = append(out.Publishes, p)
+	}
+	out.Publications = len(out.Publishes)
+	return out
+}

@@ -1,0 +1,182 @@
+package callers
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/naming"
+	"rollcall/push"
+	"rollcall/server/internal/cluster/confirm"
+	"rollcall/server/internal/cluster/fanout"
+)
+
+// Target selects instances of a service.
+type Target struct {
+	Service naming.ServiceKey
+	IP      string
+	Port    int    // 0: any
+	Cluster string // empty: any
+}
+
+// targets are the targets within one service, with canonical hosts and without the service.
+type targets map[Target]bool
+
+func (ts targets) match(i *naming.Instance) bool {
+	host := naming.CanonicalHost(i.IP)
+	return ts[Target{IP: host, Port: i.Port, Cluster: i.Cluster}] || ts[Target{IP: host, Port: i.Port}] ||
+		ts[Target{IP: host, Cluster: i.Cluster}] || ts[Target{IP: host}]
+}
+
+func byService(all []Target) map[naming.ServiceKey]targets {
+	out := make(map[naming.ServiceKey]targets)
+	for _, t := range all {
+		if out[t.Service] == nil {
+			out[t.Service] = make(targets)
+		}
+		out[t.Service][Target{IP: naming.CanonicalHost(t.IP), Port: t.Port, Cluster: t.Cluster}] = true
+	}
+	return out
+}
+
+type holdersQuestion struct {
+	Targets []Target
+	Index   uint64 // of the Raft log, which the node applies before it answers
+	Wait    time.Duration
+	Pending []confirm.Identity // the subscriptions that were pending in the previous round; see subscriptionID
+}
+
+// holdersAnswer has all pending subscribers of a node. The answer of release 8d5923b has only Holders.
+type holdersAnswer struct {
+	api.Holders
+	confirm.Status
+	Connected map[confirm.Identity]int // by clientIdentity
+	Known     []confirm.Identity       // those of holdersQuestion.Pending that the node had when it was asked
+}
+
+// subscriptionID identifies a subscription at a node.
+func subscriptionID(s api.Subscriber) confirm.Identity {
+	return confirm.Identify(s.Node, s.Client, s.Namespace, s.Group, s.Service, s.Clusters)
+}
+
+// clientIdentity identifies a subscription at any node. Only the id of a UDP subscriber outlasts a reconnect.
+func clientIdentity(s api.Subscriber) confirm.Identity {
+	address := s.IP
+	if s.Transport == api.TransportUDP {
+		address = s.Client
+	}
+	return confirm.Identify(address, s.App, s.Agent, s.Namespace, s.Group, s.Service, s.Clusters)
+}
+
+// localHolders waits until this node does not list the instances and none of its subscribers has them.
+func (c *Callers) localHolders(ctx context.Context, q holdersQuestion) (holdersAnswer, error) {
+	a := holdersAnswer{Status: c.transit.SubscriberStatus(), Connected: make(map[confirm.Identity]int)}
+	services := byService(q.Targets)
+	progress := make(map[naming.ServiceKey]func() []push.Progress)
+	for svc, ts := range services {
+		progress[svc] = c.engine.Follow(svc, ts.match)
+	}
+	a.Known = c.known(services, q.Pending) // after Follow, which reports those that leave from now on
+	waiting, cancel := context.WithTimeout(ctx, q.Wait)
+	defer cancel()
+	applying, cancel := context.WithTimeout(ctx, max(q.Wait, fanout.Timeout/2))
+	defer cancel()
+	listing := c.log.WaitApplied(applying, q.Index) != nil
+	for svc, ts := range services {
+		c.awaitUnlisted(waiting, svc, ts)
+		_ = c.engine.Await(waiting, svc, ts.match) // the answer names the remaining holders
+	}
+	for svc, ts := range services {
+		listing = listing || c.lists(svc, ts)
+		c.count(&a, svc, progress[svc]())
+	}
+	if a.Holding > 0 && c.engine.Paused() {
+		a.PushOffNodes = []string{c.node}
+	}
+	if listing {
+		a.ListingNodes = []string{c.node}
+	}
+	return a, nil
+}
+
+// known returns those of the subscriptions that this node has.
+func (c *Callers) known(services map[naming.ServiceKey]targets, ids []confirm.Identity) (known []confirm.Identity) {
+	if len(ids) == 0 {
+		return nil
+	}
+	asked := setOf(ids)
+	for svc := range services {
+		for _, p := range c.engine.Progress(svc, nil) {
+			if id := subscriptionID(c.subscriber(p)); asked[id] {
+				known = append(known, id)
+			}
+		}
+	}
+	return known
+}
+
+// count adds the clients of a service on this node.
+func (c *Callers) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions []push.Progress) {
+	for _, p := range subscriptions {
+		s := c.subscriber(p)
+		s.Disconnected = p.Dropped
+		if !p.Dropped {
+			a.Connected[clientIdentity(s)]++
+		}
+		if p.Holds {
+			a.Holding++
+			a.Pending = append(a.Pending, s)
+		} else {
+			a.Acknowledged++
+		}
+	}
+	polls, more := c.engine.Polls(svc)
+	a.Polling += len(polls)
+	a.PollingMore = a.PollingMore || more
+	for _, p := range polls {
+		a.Pollers = appendHolders(a.Pollers, api.Poller{Caller: c.caller(p.Client, p.Transport), ServiceName: nameOf(svc), LastPoll: p.At, NextPoll: p.Next})
+		if p.Next.After(a.NextPoll) {
+			a.NextPoll = p.Next
+		}
+	}
+}
+
+func appendHolders[T any](list []T, more ...T) []T {
+	return append(list, more[:min(len(more), api.MaxHolders-len(list))]...)
+}
+
+// lists reports whether this node gives one of the instances to clients.
+func (c *Callers) lists(svc naming.ServiceKey, ts targets) bool {
+	return slices.ContainsFunc(c.registry.ServiceInfo(svc, naming.Filter{}).Hosts, ts.match)
+}
+
+func (c *Callers) awaitUnlisted(ctx context.Context, svc naming.ServiceKey, ts targets) {
+	changed := make(chan struct{}, 1)
+	c.mu.Lock()
+	c.waiting[changed] = svc
+	c.mu.Unlock()
+	for ctx.Err() == nil && c.lists(svc, ts) {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+	c.mu.Lock()
+	delete(c.waiting, changed)
+	c.mu.Unlock()
+}
+
+func (c *Callers) changed(change consistency.ServiceChanged) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for changed, svc := range c.waiting {
+		if svc == change.Service {
+			select {
+			case changed <- struct{}{}:
+			default:
+			}
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package callers
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/push"
+	"rollcall/server/internal/cluster/confirm"
+	"rollcall/server/internal/cluster/fanout"
+)
+
+// duo is a wait at n1 for an instance that the subscribers of both nodes have had.
+type duo struct {
+	t       *testing.T
+	n1, n2  *replica
+	removed bool // an operator has removed n2
+	state   string
+	clients int
+}
+
+func (d *duo) Names() []string {
+	if d.removed {
+		return nil
+	}
+	return []string{"n2"}
+}
+
+func (d *duo) Ask(ctx context.Context, node, name string, question []byte) ([]byte, error) {
+	return d.n2.Ask(ctx, node, name, question)
+}
+
+func withDuo(t *testing.T, run func(*testing.T, *duo)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		d := &duo{t: t, n2: newReplica(t, "n2", nil)}
+		d.n1 = newReplica(t, "n1", d)
+		run(t, d)
+	})
+}
+
+func db() naming.ServiceKey { return naming.ServiceKey{Namespace: "public", Group: "g", Name: "db"} }
+
+// subscribe connects a client. All have the same address, and none has acknowledged a list.
+func (d *duo) subscribe(at *replica) *push.Subscriber {
+	d.clients++
+	s := at.engine.NewSubscriber(push.Client{ID: fmt.Sprint(d.clients), IP: "127.0.0.1"}, at.engine.GRPC(), func() {})
+	s.Subscribe(db(), naming.Filter{})
+	return s
+}
+
+func (d *duo) confirm(s *push.Subscriber) {
+	s.Answered(db(), naming.Filter{}, d.n1.ServiceInfo(db(), naming.Filter{}))
+}
+
+func (d *duo) restart() {
+	d.n2 = newReplica(d.t, "n2", nil)
+	d.n2.transit.Restarted("n2")
+}
+
+// await continues the wait as another request would.
+func (d *duo) await(timeout time.Duration) api.Holders {
+	d.t.Helper()
+	var w Wait
+	if d.state != "" {
+		require.NoError(d.t, confirm.Decode(d.state, &w))
+	}
+	h := d.n1.Await(d.t.Context(), &w, []Target{{Service: db(), IP: "::1"}}, timeout)
+	state, err := confirm.Encode(w)
+	require.NoError(d.t, err)
+	d.state = state
+	return h
+}
+
+func TestAwait_ASubscriberThatItsNodeForgetsStaysPendingUntilItIsBack(t *testing.T) {
+	for name, lose := range map[string]func(*duo, *push.Subscriber){
+		"restart":             func(d *duo, _ *push.Subscriber) { d.restart() },
+		"removal":             func(d *duo, _ *push.Subscriber) { d.removed = true },
+		"drop between rounds": func(_ *duo, s *push.Subscriber) { s.Close() },
+		"drop during a round": func(_ *duo, s *push.Subscriber) { time.AfterFunc(1500*time.Millisecond, s.Close) },
+		"silence, then restart": func(d *duo, _ *push.Subscriber) {
+			d.n2.down.Store(true)
+			require.Equal(d.t, []api.UnknownNode{{Node: "n2", Reason: api.UnknownSilent, Text: "refused"}}, d.await(time.Second).UnknownNodes)
+			d.restart()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDuo(t, func(t *testing.T, d *duo) {
+				frozen, twin := d.subscribe(d.n2), d.subscribe(d.n2)
+				d.confirm(twin)
+				require.Equal(t, 1, d.await(0).Holding)
+				lose(d, frozen)
+				twin.Close()
+				d.confirm(d.subscribe(d.n1))
+				h := d.await(time.Minute)
+				require.False(t, h.Complete, "the twin that is back does not stand in")
+				require.Equal(t, 1, h.Holding)
+				require.Len(t, h.Pending, 1)
+				require.True(t, h.Pending[0].Disconnected)
+
+				back := d.subscribe(d.n1)
+				require.False(t, d.await(time.Second).Complete)
+				d.confirm(back)
+				h = d.await(0)
+				require.True(t, h.Complete)
+				require.Equal(t, 2, h.Acknowledged)
+			})
+		})
+	}
+}
+
+func TestAwait_ASubscriberThatLeavesInTheFirstRoundIsPending(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		d.n2.appliesAt = time.Now().Add(200 * time.Millisecond)
+		time.AfterFunc(100*time.Millisecond, d.subscribe(d.n2).Close)
+		require.Equal(t, 1, d.await(time.Minute).Holding)
+	})
+}
+
+func TestAwait_ASubscriberMayLeaveAfterItHasConfirmed(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		s := d.subscribe(d.n2)
+		time.AfterFunc(1500*time.Millisecond, func() {
+			d.confirm(s)
+			s.Close()
+		})
+		require.True(t, d.await(time.Minute).Complete)
+	})
+}
+
+func TestAwait_GivesTheClientsOfANodeTheTimeToReconnect(t *testing.T) {
+	for name, c := range map[string]struct {
+		lose func(*duo)
+		want time.Duration
+	}{
+		"restarted":             {(*duo).restart, 15 * time.Second},
+		"stopped":               {func(d *duo) { d.n1.transit.Stopped("n2"); d.removed = true }, 15 * time.Second},
+		"been paused":           {func(d *duo) { d.n2.resumedAt = time.Now() }, 5 * time.Second},
+		"asked clients to move": {func(d *duo) { d.n2.movedAt = time.Now() }, 5 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDuo(t, func(t *testing.T, d *duo) {
+				began := time.Now()
+				c.lose(d)
+				h := d.await(time.Second)
+				require.False(t, h.Complete)
+				require.Len(t, h.UnknownNodes, 1)
+				require.Contains(t, h.UnknownNodes[0].Text, "node n2 has "+name)
+				d.n2.movedAt = time.Now() // the wait knows the clients that move from now on
+				require.True(t, d.await(time.Minute).Complete)
+				require.InDelta(t, c.want, time.Since(began), float64(time.Second/4))
+			})
+		})
+	}
+}
+
+func TestAwait_WaitsForASlowSDKThatHasReconnected(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		d.n1.slowAt = time.Now()
+		require.True(t, d.await(0).Complete, "no node has lost clients")
+		d.n1.transit.Stopped("n2")
+		require.False(t, d.await(10*time.Second).Complete)
+		d.n1.slowAt = time.Now()
+		require.True(t, d.await(time.Minute).Complete)
+		require.InDelta(t, 32*time.Second, time.Since(d.n1.slowAt), float64(time.Second/4))
+	})
+}
+
+func TestAwait_ALegacyNodeThatWasSilentMayHaveRestarted(t *testing.T) {
+	var w Wait
+	pending := holdersAnswer{Holders: api.Holders{Holding: 1, Pending: []api.Subscriber{{Caller: api.Caller{Node: "old"}}}}}
+	w.observe([]fanout.Answer[holdersAnswer]{{Node: "old", Value: pending}}, nil)
+	w.observe(nil, []fanout.Failure{{Node: "old", Err: context.DeadlineExceeded}})
+	require.Equal(t, 1, w.observe([]fanout.Answer[holdersAnswer]{{Node: "old"}}, nil).Holding)
+}
+
+func TestAwait_AShutdownBlamesNoOtherNode(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		d.subscribe(d.n2)
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(1500*time.Millisecond, cancel)
+		h := d.n1.Await(ctx, new(Wait), []Target{{Service: db(), IP: "::1"}}, time.Minute)
+		require.Equal(t, 1, h.Holding)
+		require.Equal(t, []api.UnknownNode{confirm.Interrupted("n1")}, h.UnknownNodes)
+	})
+}
+
+func TestTargets_Match(t *testing.T) {
+	i := &naming.Instance{IP: "[0::1]", Port: 80, Cluster: "a"}
+	for target, want := range map[Target]bool{
+		{IP: "::1"}: true, {IP: "0:0::1", Port: 80}: true, {IP: "::1", Cluster: "a"}: true, {IP: "::1", Port: 80, Cluster: "a"}: true,
+		{IP: "::2"}: false, {IP: "::1", Port: 81}: false, {IP: "::1", Port: 80, Cluster: "b"}: false,
+	} {
+		require.Equal(t, want, byService([]Target{target})[naming.ServiceKey{}].match(i), target)
+	}
+}

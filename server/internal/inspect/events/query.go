@@ -1,0 +1,192 @@
+package events
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/internal/cluster/fanout"
+)
+
+// maxRound is the number of events that a node sends at a time.
+const maxRound = 2 * api.MaxPageSize
+
+// Query returns a page of the events of all nodes, newest first, without those of configurations. visible
+// selects the services that the caller may see; nil: all, and the events of nodes. It waits [fanout.Timeout]
+// for a node that does not answer. The only errors are those of an invalid query and of the context.
+func (l *Log) Query(ctx context.Context, q api.EventQuery, visible func(naming.ServiceKey) bool) (api.Events, error) {
+	return l.query(ctx, q, visible, nil, []naming.ServiceKey{})
+}
+
+// QueryWithConfigs is [Log.Query] that includes the configurations that configs selects; nil: all.
+func (l *Log) QueryWithConfigs(ctx context.Context, q api.EventQuery, services, configs func(naming.ServiceKey) bool) (api.Events, error) {
+	return l.query(ctx, q, services, configs, nil)
+}
+
+func (l *Log) query(ctx context.Context, q api.EventQuery, services, configs func(naming.ServiceKey) bool, onlyConfigs []naming.ServiceKey) (api.Events, error) {
+	f, err := filterOf(q)
+	if err != nil {
+		return api.Events{}, err
+	}
+	f.OnlyConfigs = onlyConfigs
+	size, before, err := readPage(q.Page)
+	if err != nil {
+		return api.Events{}, err
+	}
+	select {
+	case <-l.loadedCh: // full files may take longer than a node has for its answer
+	case <-ctx.Done():
+		return api.Events{}, ctx.Err()
+	}
+	s := search{log: l, filter: f, result: api.Events{List: api.List[api.Event]{Items: []api.Event{}}}}
+	s.restrict(ctx, services, configs)
+	more := true
+	for round := size + 1; more && len(s.result.Items) <= size && ctx.Err() == nil; round = min(4*round, maxRound) {
+		before, more = s.readRound(ctx, before, round)
+	}
+	out := s.result
+	if len(out.Items) > size {
+		out.Items = out.Items[:size]
+		before, more = positionOf(&out.Items[size-1]), true
+	}
+	if out.Total = max(out.Total, len(s.result.Items)); more {
+		out.Next = fmt.Sprintf("%d-%s", before.Time, formatID(before.ID))
+	} else if q.After == "" {
+		out.Total = len(out.Items)
+	}
+	slices.Sort(out.Missing)
+	return out, nil
+}
+
+func readPage(p api.Page) (size int, before position, err error) {
+	if p.Size < 0 || p.Size > api.MaxPageSize {
+		return 0, before, invalid("ask for the rest with the parameter after", "parameter size is %d: it must be from 1 to %d", p.Size, api.MaxPageSize)
+	}
+	size = cmp.Or(p.Size, api.DefaultPageSize)
+	if p.After == "" {
+		return size, position{Time: math.MaxInt64}, nil
+	}
+	at, id, _ := strings.Cut(p.After, "-")
+	before.ID = parseID(id)
+	if before.Time, err = strconv.ParseInt(at, 10, 64); err != nil || before.ID == 0 {
+		return 0, before, invalid("send the field next of the page before", "parameter after is %q", naming.Clip(p.After))
+	}
+	return size, before, nil
+}
+
+// search is a query in progress.
+type search struct {
+	log    *Log
+	filter filter
+	result api.Events
+}
+
+// ask asks the nodes that have answered so far.
+func ask[Q, A any](ctx context.Context, s *search, q fanout.Question[Q, A], question Q) []fanout.Answer[A] {
+	answers, missing := q.AskExcept(ctx, fanout.Timeout, question, s.result.Missing)
+	s.result.Missing = append(s.result.Missing, missing...)
+	return answers
+}
+
+// restrict limits the filter to visible services and configurations, so that other nodes count only those.
+func (s *search) restrict(ctx context.Context, services, configs func(naming.ServiceKey) bool) {
+	f := &s.filter
+	config := naming.ServiceKey{Namespace: f.Service.Namespace, Group: f.Service.Group, Name: f.DataID}
+	if f.DataID == api.AllConfigs {
+		config.Name = ""
+	}
+	if services != nil && f.DataID == "" {
+		f.Only = s.visibleKeys(ctx, s.log.services, f.Service, services)
+	}
+	if configs != nil && f.Service.Name == "" {
+		f.OnlyConfigs = s.visibleKeys(ctx, s.log.configs, config, configs)
+	}
+}
+
+// visibleKeys returns the visible ones of the keys that the nodes list, or of the key that the query names.
+// The result is not nil.
+func (s *search) visibleKeys(ctx context.Context, list fanout.Question[filter, []naming.ServiceKey], named naming.ServiceKey, visible func(naming.ServiceKey) bool) []naming.ServiceKey {
+	keys := []naming.ServiceKey{named}
+	if named.Name == "" {
+		keys = []naming.ServiceKey{}
+		for _, a := range ask(ctx, s, list, s.filter) {
+			keys = append(keys, a.Value...)
+		}
+		slices.SortFunc(keys, naming.ServiceKey.Compare)
+	}
+	return slices.DeleteFunc(slices.Compact(keys), func(k naming.ServiceKey) bool { return !visible(k) })
+}
+
+// readRound adds the events before a position, up to the one from which on some node has more to send. It
+// returns that position, and whether there is one.
+func (s *search) readRound(ctx context.Context, before position, size int) (end position, more bool) {
+	answers := ask(ctx, s, s.log.pages, pageQuestion{s.filter, before, size})
+	var events []api.Event
+	for _, a := range answers {
+		p := a.Value
+		events, s.result.Total = append(events, p.Events...), max(s.result.Total, p.Total)
+		if s.result.Since.IsZero() || p.Since.Before(s.result.Since) {
+			s.result.Since = p.Since
+		}
+		if p.More && len(p.Events) > 0 {
+			if last := positionOf(&p.Events[len(p.Events)-1]); last.compare(end) > 0 {
+				end, more = last, true
+			}
+		}
+	}
+	events = slices.DeleteFunc(events, func(e api.Event) bool { return positionOf(&e).compare(end) < 0 })
+	slices.SortStableFunc(events, func(a, b api.Event) int { return positionOf(&b).compare(positionOf(&a)) })
+	if len(answers) > 1 && len(events) > 0 {
+		events = s.withoutCopies(ctx, events)
+	}
+	s.result.Items = append(s.result.Items, events...)
+	return end, more
+}
+
+// withoutCopies keeps each event only if no other node has a better record of it. That record may be on
+// another page, because nodes have different times for an event; so the nodes are asked.
+func (s *search) withoutCopies(ctx context.Context, events []api.Event) (kept []api.Event) {
+	answers := ask(ctx, s, s.log.copies, events)
+	for n, own := range events {
+		e, best := own, true
+		for _, a := range answers {
+			if n >= len(a.Value) || a.Value[n].ID == "" {
+				continue
+			}
+			other := &a.Value[n]
+			best = best && !s.prefers(other, &own)
+			if other.Count > e.Count && other.ID == e.ID { // this node has missed earlier occurrences
+				e.Count, e.First = other.Count, other.First
+			}
+			if other.LastHeartbeat.After(e.LastHeartbeat) && other.ID == e.ID {
+				e.LastHeartbeat = other.LastHeartbeat
+			}
+		}
+		if best {
+			kept = append(kept, e)
+		}
+	}
+	return kept
+}
+
+// prefers reports whether another node's record is shown in place of e: it is the earlier one of the
+// same event, or a merged one with later occurrences. The actor of a conclusion differs between nodes, so
+// the other record may not match the filter.
+func (s *search) prefers(other, e *api.Event) bool {
+	same := other.ID == e.ID || observed(e.Kind) && other.Count == e.Count
+	switch {
+	case !s.filter.matches(other):
+		return false
+	case same:
+		return cmp.Or(other.Time.Compare(e.Time), strings.Compare(other.Node, e.Node)) < 0
+	case observed(e.Kind):
+		return other.Count > e.Count && other.Time.UnixNano() <= s.filter.Until
+	}
+	return other.Time.UnixNano() <= s.filter.Until
+}

@@ -1,0 +1,192 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/internal/panics"
+	"rollcall/internal/selection"
+	"rollcall/naming"
+	"rollcall/server/checks"
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/inspect/callers"
+	"rollcall/server/internal/inspect/events"
+	"rollcall/server/internal/inspect/instances"
+	"rollcall/server/registry"
+)
+
+// maxGathering is the number of services whose facts one request collects at once.
+const maxGathering = 32
+
+// ErrNoService reports that neither the registry nor an event knows the service of a question.
+var ErrNoService = errors.New("no such service")
+
+// Sources are the parts of a node that have the facts.
+type Sources struct {
+	Registry  *registry.Registry
+	Router    *consistency.Router
+	Instances *instances.Directory
+	Events    *events.Log
+	Callers   *callers.Callers
+	Checker   *checks.Checker
+}
+
+// Explainer answers questions about instances. Safe for concurrent use.
+type Explainer struct {
+	from  Sources
+	views fanout.Question[viewQuestion, nodeView]
+}
+
+// New returns an explainer, and registers its question. Call it before the node starts.
+func New(from Sources, nodes *fanout.Nodes) *Explainer {
+	x := &Explainer{from: from}
+	x.views = fanout.Register(nodes, "explain", x.localView)
+	return x
+}
+
+// Question is a valid [api.ExplainQuery].
+type Question struct {
+	Service         naming.ServiceKey  // without a name: all services of the parts that are set
+	Address         *selection.Address // nil: the instances of the service that need attention
+	Cluster, Client string
+	Visible         func(naming.ServiceKey) bool // nil: all
+	Size            int
+	After           string // Next of the page before
+}
+
+// Explain returns one page of explanations. An address that a named service never had gets an explanation
+// too. Without a service, such an address is an [*api.Error].
+func (x *Explainer) Explain(ctx context.Context, q Question) (out api.Explanations, err error) {
+	subjects, total := x.present(q)
+	// With a service and an address, the facts do not depend on the events: a silent node delays both at once.
+	gathered := make(map[naming.ServiceKey]*gathering)
+	var early panics.WaitGroup
+	if q.Service.Name != "" && q.Address != nil {
+		g, present := new(gathering), slices.Collect(maps.Values(subjects))
+		gathered[q.Service] = g
+		early.Go(func() { *g = x.gather(ctx, q, q.Service, present, []selection.Address{*q.Address}) })
+	}
+	history, err := x.history(ctx, q)
+	early.Wait()
+	if err != nil {
+		return out, err
+	}
+	x.addHistory(q, subjects, history.Items)
+	if len(subjects) == 0 {
+		if err := x.addUnknown(q, subjects, history); err != nil {
+			return out, err
+		}
+	}
+
+	keys := slices.Sorted(maps.Keys(subjects))
+	from, found := slices.BinarySearch(keys, q.After)
+	if found {
+		from++
+	}
+	page := keys[from:min(from+q.Size, len(keys))]
+	if from+len(page) < len(keys) {
+		out.Next = page[len(page)-1]
+	}
+	x.gatherPage(ctx, q, subjects, page, gathered)
+
+	out.Items, out.Total, out.Missing = make([]api.Explanation, len(page)), len(keys), history.Missing
+	for n, key := range page {
+		s := subjects[key]
+		f := x.factsOf(s, gathered[s.service], history)
+		out.Items[n], out.Missing = explain(f), union(out.Missing, f.missing)
+	}
+	out.Summary = summary(q, subjects, total, history.Next != "")
+	if q.Address != nil && len(keys) == 1 && len(page) == 1 {
+		out.Summary = out.Items[0].Summary
+	}
+	return out, nil
+}
+
+// gatherPage collects the facts of those services of a page that have none yet.
+func (x *Explainer) gatherPage(ctx context.Context, q Question, all subjects, page []string, gathered map[naming.ServiceKey]*gathering) {
+	byService := make(map[naming.ServiceKey][]*subject)
+	for _, key := range page {
+		if s := all[key]; gathered[s.service] == nil {
+			byService[s.service] = append(byService[s.service], s)
+		}
+	}
+	group, _ := panics.NewGroup(ctx, maxGathering)
+	for svc, of := range byService {
+		g, addresses := new(gathering), make([]selection.Address, len(of))
+		for n, s := range of {
+			addresses[n] = s.address
+		}
+		gathered[svc] = g
+		group.Go(func() error {
+			*g = x.gather(ctx, q, svc, of, addresses)
+			return nil
+		})
+	}
+	_ = group.Wait() // no function fails
+}
+
+func (x *Explainer) factsOf(s *subject, g *gathering, history api.Events) *facts {
+	key := instanceKey(s.cluster, s.address)
+	f := &facts{
+		serviceFacts: &g.serviceFacts, now: time.Now(), address: s.address.String(), cluster: s.cluster, hint: s.hint,
+		events: s.events, eventsSince: history.Since, instance: g.instances[key], views: make(map[string]string),
+	}
+	for _, a := range g.views {
+		f.views[a.Node] = cmp.Or(a.Value.Instances[key], "not registered")
+		if c, ok := a.Value.Checks[key]; ok {
+			f.check = &c
+		}
+	}
+	if f.instance == nil {
+		f.stored = g.storedAt(s)
+		return f
+	}
+	for _, d := range x.from.Router.Store(true).AtAddress(s.service, s.address.IP, s.address.Port) {
+		if i := d.Instance; i.Cluster == s.cluster {
+			f.publications = append(f.publications, publication{d.Publisher, i.Enabled && i.Healthy && i.Weight > 0})
+		}
+	}
+	return f
+}
+
+// summary returns the sentence about all subjects. total is the number of registered instances that the question covers.
+func summary(q Question, all subjects, total int, truncated bool) string {
+	var unhealthy, idle, removed int
+	for _, s := range all {
+		switch i := s.instance; {
+		case i == nil:
+			removed++
+		case !i.Enabled || i.Weight == 0:
+			idle++
+		case !i.Health.Healthy:
+			unhealthy++
+		}
+	}
+	var name []string
+	if q.Service.Name != "" {
+		name = append(name, shortName(q.Service))
+	}
+	text := fmt.Sprintf("%d healthy and in traffic, %d unhealthy, %d out of traffic, %d removed", total-unhealthy-idle, unhealthy, idle, removed)
+	if q.Address != nil {
+		name = append(name, q.Address.String())
+	} else {
+		text += " in the last hour"
+	}
+	if truncated {
+		text += fmt.Sprintf("; only the latest %d events were read", maxEvents)
+	}
+	return strings.Join(name, " ") + ": " + text
+}
+
+// union returns the sorted names of both lists.
+func union(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}

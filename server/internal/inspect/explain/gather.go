@@ -1,0 +1,139 @@
+package explain
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/internal/panics"
+	"rollcall/internal/selection"
+	"rollcall/naming"
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/inspect/callers"
+)
+
+// gathering has the answers of all nodes about some addresses of a service.
+type gathering struct {
+	serviceFacts
+	instances map[string]*api.Instance // by instanceKey
+	overrides map[naming.InstanceKey]*naming.Override
+	views     []fanout.Answer[nodeView]
+}
+
+// viewQuestion asks a node for its own data about some addresses of a service.
+type viewQuestion struct {
+	Service   naming.ServiceKey
+	Addresses []selection.Address
+}
+
+// nodeView is the answer of a node, by instanceKey.
+type nodeView struct {
+	Instances map[string]string // see viewOf
+	Checks    map[string]api.CheckState
+}
+
+// viewOf describes the values of an instance that decide whether it gets traffic.
+func viewOf(i *naming.Instance) string {
+	return fmt.Sprintf("%s enabled=%t weight=%g", naming.HealthWord(i.Healthy), i.Enabled, i.Weight)
+}
+
+func (x *Explainer) localView(_ context.Context, q viewQuestion) (nodeView, error) {
+	asked := make(map[selection.Address]bool, len(q.Addresses))
+	for _, a := range q.Addresses {
+		asked[selection.Address{IP: naming.CanonicalHost(a.IP), Port: a.Port}] = true
+	}
+	keyOf := func(cluster, ip string, port int) (string, bool) {
+		a := selection.Address{IP: naming.CanonicalHost(ip), Port: port}
+		if !asked[a] && !asked[selection.Address{IP: a.IP, Port: selection.AnyPort}] {
+			return "", false
+		}
+		return instanceKey(cluster, a), true
+	}
+	view := nodeView{make(map[string]string), make(map[string]api.CheckState)}
+	s, _ := x.from.Registry.Service(q.Service)
+	probed := false
+	for _, i := range s.Effective() {
+		if key, ok := keyOf(i.Cluster, i.IP, i.Port); ok {
+			view.Instances[key], probed = viewOf(i), probed || !i.Ephemeral
+		}
+	}
+	if !probed {
+		return view, nil
+	}
+	for _, c := range x.from.Checker.States(q.Service) {
+		if key, ok := keyOf(c.Cluster, c.IP, c.Port); ok {
+			view.Checks[key] = c
+		}
+	}
+	return view, nil
+}
+
+// isClient reports whether a caller has the id or the IP address of a question.
+func isClient(c api.Caller, client string) bool {
+	return c.Client == client || naming.SameHost(c.IP, client)
+}
+
+// gather asks all nodes about a service. Its questions run at once, so it takes about [fanout.Timeout] at most.
+func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKey, of []*subject, addresses []selection.Address) gathering {
+	g := gathering{serviceFacts: serviceFacts{service: svc, switches: x.from.Registry.Switches(), client: q.Client}, instances: make(map[string]*api.Instance)}
+	_, g.kind = x.from.Router.Stat(svc)
+	service, _ := x.from.Registry.Service(svc)
+	g.overrides = service.Overrides
+	var present []api.Instance
+	for _, s := range of {
+		if s.instance != nil {
+			present = append(present, *s.instance)
+		}
+	}
+	var calls panics.WaitGroup
+	var settings api.Events
+	calls.Go(func() { g.views, g.missing = x.views.AskAll(ctx, fanout.Timeout, viewQuestion{svc, addresses}) })
+	calls.Go(func() { x.from.Instances.Complete(ctx, svc, present) })
+	calls.Go(func() { g.subscribers, _ = x.from.Callers.Subscribers(ctx, svc) })
+	if q.Client != "" {
+		calls.Go(func() {
+			pollers := x.from.Callers.Holders(ctx, callers.Target{Service: svc, IP: addresses[0].IP}).Pollers
+			g.pollers = slices.DeleteFunc(pollers, func(p api.Poller) bool { return !isClient(p.Caller, q.Client) })
+		})
+	}
+	if service.Settings != nil && !service.Settings.NoThreshold {
+		calls.Go(func() { // the query is valid
+			kinds := kindList(api.EventProtected, api.EventServiceChanged, api.EventServiceCreated)
+			settings, _ = x.from.Events.Query(ctx, api.EventQuery{ServiceName: nameOf(svc), Kind: kinds}, nil)
+		})
+	}
+	calls.Wait()
+
+	for n := range present {
+		g.instances[instanceKey(present[n].Cluster, addressOf(&present[n]))] = &present[n]
+	}
+	var filter naming.Filter
+	if q.Client != "" {
+		if g.subscribers = slices.DeleteFunc(g.subscribers, func(s api.Subscriber) bool { return !isClient(s.Caller, q.Client) }); len(g.subscribers) == 1 {
+			filter.Clusters = g.subscribers[0].Clusters
+		}
+	}
+	g.protection = protectionOf(&service, filter)
+	g.protection.events = slices.DeleteFunc(settings.Items, func(e api.Event) bool {
+		return e.Kind != api.EventProtected && !strings.Contains(e.New, "protectThreshold")
+	})
+	return g
+}
+
+// protectionOf describes the list of a service for a filter.
+func protectionOf(s *naming.Service, filter naming.Filter) protection {
+	p := protection{active: filter.View(s).ReachedProtection}
+	if s.Settings != nil && !s.Settings.NoThreshold {
+		p.threshold = &s.Settings.ProtectThreshold
+	}
+	unprotected := *s
+	unprotected.Settings = nil
+	for _, i := range filter.View(&unprotected).Hosts {
+		if p.total++; i.Healthy {
+			p.healthy++
+		}
+	}
+	return p
+}

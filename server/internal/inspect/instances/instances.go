@@ -1,0 +1,148 @@
+package instances
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/internal/selection"
+	"rollcall/naming"
+	"rollcall/server/checks"
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/presence"
+	"rollcall/server/registry"
+)
+
+// Directory answers for the instances of the whole cluster. Safe for concurrent use.
+type Directory struct {
+	registry *registry.Registry
+	router   *consistency.Router
+	clients  *presence.Tracker
+	checker  *checks.Checker
+
+	heartbeats fanout.Question[heartbeatQuestion, map[string]time.Duration]
+	removals   fanout.Question[removal, struct{}]
+	probes     fanout.Question[[]checks.Instance, []api.Probe]
+	self       string // name of this node
+}
+
+// New returns a directory, and registers its questions. Call it before the node starts.
+func New(r *registry.Registry, router *consistency.Router, clients *presence.Tracker, checker *checks.Checker, nodes *fanout.Nodes) *Directory {
+	d := &Directory{registry: r, router: router, clients: clients, checker: checker, self: nodes.Self()}
+	d.heartbeats = fanout.Register(nodes, "instances.heartbeats", d.localHeartbeats)
+	d.removals = fanout.Register(nodes, "instances.remove", d.removeHere)
+	d.probes = fanout.Register(nodes, "instances.probe", d.probeHere)
+	return d
+}
+
+// Collect returns all facts about the instances that pass a filter, and the nodes that did not answer.
+func (d *Directory) Collect(ctx context.Context, svc naming.ServiceKey, f selection.Filter) (found []api.Instance, missing []string) {
+	found, _ = d.Select(svc, f)
+	return found, d.Complete(ctx, svc, found)
+}
+
+// Select returns the instances that pass a filter, sorted by key, without the facts that
+// [Directory.Complete] adds. It asks no other node. exists is false for an unknown service.
+func (d *Directory) Select(svc naming.ServiceKey, f selection.Filter) (found []api.Instance, exists bool) {
+	s, exists := d.registry.Service(svc)
+	s.Key = svc
+	protected := naming.Filter{}.View(&s).ReachedProtection
+	for n, effective := range s.Effective() {
+		if i := describe(&s, s.Instances[n], effective, protected); f.Matches(&i) {
+			found = append(found, i)
+		}
+	}
+	return found, exists
+}
+
+// Key returns the key of an instance.
+func Key(i *api.Instance) naming.InstanceKey {
+	return naming.InstanceKey{Cluster: i.Cluster, IP: i.IP, Port: i.Port}
+}
+
+// Complete adds publishers, times, the cause of the health and the reason to results of [Directory.Select].
+// It asks the other nodes if an instance sends heartbeats, and returns those that did not answer.
+func (d *Directory) Complete(ctx context.Context, svc naming.ServiceKey, list []api.Instance) (missing []string) {
+	question := heartbeatQuestion{Service: svc}
+	for n := range list {
+		if i := &list[n]; i.Ephemeral {
+			if d.addPublisher(svc, i); i.Connection == "" {
+				question.Publishers = append(question.Publishers, Key(i).Address())
+			}
+		}
+	}
+	var answers []fanout.Answer[map[string]time.Duration]
+	now := time.Now()
+	if question.Publishers != nil {
+		answers, missing = d.heartbeats.AskAll(ctx, fanout.Timeout, question)
+	}
+	for n := range list {
+		i := &list[n]
+		for _, a := range answers {
+			ago, ok := a.Value[Key(i).Address()]
+			if at := now.Add(-ago).Truncate(time.Millisecond).UTC(); ok && i.Ephemeral && i.Connection == "" && at.After(i.LastHeartbeat) {
+				i.LastHeartbeat = at
+			}
+		}
+		d.explain(svc, i, now)
+	}
+	return missing
+}
+
+// Registered describes an instance that was just registered, which this node may not list yet. It has no
+// publisher and no times.
+func (d *Directory) Registered(svc naming.ServiceKey, published *naming.Instance) api.Instance {
+	s, _ := d.router.ServiceAt(svc, published.Key())
+	s.Key, s.Instances = svc, []*naming.Instance{published}
+	i := describe(&s, published, s.Effective()[0], false)
+	d.explain(svc, &i, time.Now())
+	return i
+}
+
+func (d *Directory) explain(svc naming.ServiceKey, i *api.Instance, now time.Time) {
+	if i.Ephemeral {
+		explainEphemeral(i, now)
+	} else {
+		explainPersistent(i, d.router.Record(consistency.VerdictKey(svc, Key(i))))
+	}
+	i.Reason = reason(i)
+}
+
+// publications returns the ephemeral publications of an instance, the one that is shown first.
+func (d *Directory) publications(svc naming.ServiceKey, k naming.InstanceKey) []consistency.Datum {
+	all := slices.DeleteFunc(d.router.Store(true).AtAddress(svc, k.IP, k.Port), func(p consistency.Datum) bool { return p.Key.Instance != k })
+	slices.SortFunc(all, func(a, b consistency.Datum) int { return b.Version.Compare(a.Version) })
+	return all
+}
+
+func (d *Directory) addPublisher(svc naming.ServiceKey, i *api.Instance) {
+	for n, p := range d.publications(svc, Key(i)) {
+		if n > 0 {
+			i.OtherPublishers = append(i.OtherPublishers, p.Publisher)
+			continue
+		}
+		i.Node, i.Registered = p.Version.Node, timeOf(int64(p.Version.Time>>16)) // see consistency.Version
+		if p.Publisher != Key(i).Address() {
+			i.Connection = p.Publisher
+		}
+	}
+}
+
+// heartbeatQuestion asks how long ago HTTP clients sent their last heartbeats. Durations do not depend on
+// the clock of the node that answers.
+type heartbeatQuestion struct {
+	Service    naming.ServiceKey
+	Publishers []string
+}
+
+func (d *Directory) localHeartbeats(_ context.Context, q heartbeatQuestion) (map[string]time.Duration, error) {
+	ago := make(map[string]time.Duration)
+	for _, publisher := range q.Publishers {
+		if last := d.clients.LastHeartbeat(q.Service, publisher); !last.IsZero() {
+			ago[publisher] = time.Since(last)
+		}
+	}
+	return ago, nil
+}

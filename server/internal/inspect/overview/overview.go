@@ -1,0 +1,111 @@
+// Package overview reports the problems of a cluster and its services, its counts, and its largest users.
+//
+// A report needs no quorum: it reads this node's replicas, and asks the other nodes directly. Package
+// verdict judges the nodes. This package adds the problems of applications, which are only warnings.
+//
+// The package stores nothing; package outage remembers the services that have lost their instances.
+// A report runs a few goroutines until it returns.
+package overview
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/internal/panics"
+	"rollcall/internal/verdict"
+	"rollcall/naming"
+	"rollcall/server/appconfig"
+	"rollcall/server/checks"
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/frontend/dnsapi"
+	"rollcall/server/internal/inspect/outage"
+	"rollcall/server/registry"
+)
+
+// largest is the number of namespaces and of services that a report names for their size.
+const largest = 5
+
+// Nodes returns the present state of all nodes; see peers.Operator.
+type Nodes interface {
+	Survey(ctx context.Context) []api.NodeState
+	// Nodes asks no other node: it returns the states of the last few seconds.
+	Nodes() []api.NodeState
+}
+
+// Reporter makes reports. Safe for concurrent use.
+type Reporter struct {
+	registry *registry.Registry
+	configs  *appconfig.Store
+	nodes    Nodes
+	outages  *outage.Tracker
+	shares   fanout.Question[struct{}, share]
+	switches fanout.Question[struct{}, map[string]string]
+	self     string
+}
+
+// share has the facts that only one node knows.
+type share struct {
+	Subscriptions int
+	Checks        []checks.Trouble
+	Recovering    bool              // it shows no lists until clients had time to register again
+	Switches      map[string]string // its local values
+	DNS           dnsapi.Troubles
+	Outages       []outage.Report
+	Observes      bool          // it runs with --auth observe
+	TracksOutages bool          // false in release 8d5923b
+	Unreached     []string      // the nodes that do not answer it
+	Auth          string        // its --auth; empty in release 8d5923b
+	Files         []api.Problem // of its certificate and its audit log
+}
+
+// New returns a reporter, and registers its questions. Call it before the node starts.
+func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, dns func() dnsapi.Troubles,
+	files func() []api.Problem, outages *outage.Tracker, auth string, questions *fanout.Nodes,
+) *Reporter {
+	return &Reporter{r, configs, nodes, outages, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
+		return share{
+			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), auth == "observe", true,
+			unreached(nodes.Nodes()), auth, files(),
+		}, nil
+	}), fanout.Register(questions, "switches", func(context.Context, struct{}) (map[string]string, error) {
+		return localSwitches(r), nil
+	}), questions.Self()}
+}
+
+// Report returns the overview. It names and counts only visible services; nil: all.
+func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) bool) api.Overview {
+	var nodes []api.NodeState
+	var survey panics.WaitGroup
+	survey.Go(func() { nodes = r.nodes.Survey(ctx) })
+	shares, missing := r.shares.AskAll(ctx, fanout.Timeout, struct{}{})
+	survey.Wait()
+	markUnreachable(nodes, shares)
+
+	var troubles []checks.Trouble
+	var files []api.Problem
+	subscriptions := 0
+	for _, s := range shares {
+		files = append(files, s.Value.Files...)
+		troubles, subscriptions = append(troubles, s.Value.Checks...), subscriptions+s.Value.Subscriptions
+		if k := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == s.Node && n.Ready }); k >= 0 && s.Value.Recovering {
+			nodes[k].Ready, nodes[k].NotReady = false, "it shows no lists until clients had time to register again after a crash"
+		}
+	}
+	o := verdict.Overview(nodes, slices.Concat(
+		outageProblems(shares, visible), incompleteProblems(slices.Concat(missing, untracked(shares)), nodes), stoppingSwitches(r.registry.SharedSwitches()),
+		limitProblems(r.nearLimits()), historyProblems(r.configs), r.healthProblems(visible), checkProblems(troubles, visible),
+		r.drainProblems(visible, time.Now()), dnsProblems(shares, visible), files, switchProblems(shares),
+	))
+	addNotices(&o, shares)
+	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)
+	for _, n := range namespaces {
+		o.Counts.Services += n.Services
+		o.Counts.Instances += n.Instances
+	}
+	o.Counts.Namespaces, o.Counts.Subscriptions, o.Missing = len(namespaces), subscriptions, missing
+	o.Namespaces, o.Services = namespaces[:min(len(namespaces), largest)], r.registry.LargestServices(largest, visible)
+	return o
+}

@@ -1,0 +1,28 @@
+package overview
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/internal/panics"
+	"rollcall/server/internal/cluster/fanout"
+)
+
+type faultyNodes struct{}
+
+func (faultyNodes) Nodes() []api.NodeState { return nil }
+
+func (faultyNodes) Survey(context.Context) []api.NodeState { panic("fault") }
+
+func TestReport_PanicOfTheSurvey_EndsOnlyTheRequest(t *testing.T) {
+	t.Parallel()
+	r := &Reporter{
+		nodes:  faultyNodes{},
+		shares: fanout.Register(fanout.New("n1", nil), "overview", func(context.Context, struct{}) (share, error) { return share{}, nil }),
+	}
+	err := panics.Catch(func() error { r.Report(t.Context(), nil); return nil })
+	require.ErrorAs(t, err, new(*panics.Error))
+}
