@@ -84,7 +84,7 @@ linters:
         api:
           list-mode: strict
           files: ["${config-path}/api/*.go", "!$test"]
-          allow: [$gostd]
+          allow: [$gostd, rollcall/naming$]
         client:
           list-mode: lax
           files: ["${config-path}/client/**.go", "!${config-path}/client/clienttest/**.go", "!$test"]

@@ -13,10 +13,6 @@ import (
 
 // The calls of this file need a node of this release; for the errors of other servers see [LacksRoute].
 
-func configName(k naming.ServiceKey) api.ConfigName {
-	return api.ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name}
-}
-
 // FindConfigs returns all configurations of a query without their contents, from as many pages as that takes.
 func (c *Admin) FindConfigs(ctx context.Context, q api.ConfigsQuery) ([]api.ConfigState, error) {
 	all, err := everyPage[api.ConfigState](ctx, c, "configs", func(p api.Page) any {
@@ -29,19 +25,19 @@ func (c *Admin) FindConfigs(ctx context.Context, q api.ConfigsQuery) ([]api.Conf
 // ReadConfig returns a configuration with its content and attributes, and describes its gray releases. A
 // missing one is an [*api.Error] with [api.CodeNotFound].
 func (c *Admin) ReadConfig(ctx context.Context, k naming.ServiceKey) (api.Config, error) {
-	return callAPI[api.Config](ctx, c, http.MethodGet, "config", configName(k), nil)
+	return callAPI[api.Config](ctx, c, http.MethodGet, "config", api.ConfigNameOf(k), nil)
 }
 
 // ReadConfigVersion is [Admin.ReadConfig] for the version with a number. The mark of a removal has no content.
 func (c *Admin) ReadConfigVersion(ctx context.Context, k naming.ServiceKey, number int64) (api.Config, error) {
-	return callAPI[api.Config](ctx, c, http.MethodGet, "config", api.ConfigQuery{ConfigName: configName(k), Number: &number}, nil)
+	return callAPI[api.Config](ctx, c, http.MethodGet, "config", api.ConfigQuery{ConfigName: api.ConfigNameOf(k), Number: &number}, nil)
 }
 
 // ConfigHistory returns all versions of a configuration without their contents, the newest first: live and
 // former ones, those of gray releases, and the marks of removals.
 func (c *Admin) ConfigHistory(ctx context.Context, k naming.ServiceKey) ([]api.ConfigState, error) {
 	all, err := everyPage[api.ConfigState](ctx, c, "config/history", func(p api.Page) any {
-		return api.ConfigHistoryQuery{ConfigName: configName(k), Page: p}
+		return api.ConfigHistoryQuery{ConfigName: api.ConfigNameOf(k), Page: p}
 	})
 	return all.Items, err
 }
@@ -57,7 +53,7 @@ func (c *Admin) ChangeConfig(ctx context.Context, k naming.ServiceKey, change ap
 			return api.ConfigChanged{}, err
 		}
 	}
-	return callBulk[api.ConfigChanged](ctx, c, http.MethodPatch, "config", configName(k), change)
+	return callBulk[api.ConfigChanged](ctx, c, http.MethodPatch, "config", api.ConfigNameOf(k), change)
 }
 
 // checkUTF8 refuses a text that the encoding as JSON would change silently. The text may be nil.
@@ -73,12 +69,12 @@ func (c *Admin) RestoreConfigVersion(ctx context.Context, k naming.ServiceKey, r
 	if err := checkUTF8("note", &r.Note); err != nil {
 		return api.ConfigChanged{}, err
 	}
-	return callAPI[api.ConfigChanged](ctx, c, http.MethodPost, "config/restore", configName(k), r)
+	return callAPI[api.ConfigChanged](ctx, c, http.MethodPost, "config/restore", api.ConfigNameOf(k), r)
 }
 
 // DeleteConfig removes a configuration with its gray releases, and fails if there is none.
 func (c *Admin) DeleteConfig(ctx context.Context, k naming.ServiceKey, w api.ConfigWrite) (api.ConfigChanged, error) {
-	return callAPI[api.ConfigChanged](ctx, c, http.MethodDelete, "config", api.ConfigRemoval{ConfigName: configName(k), ConfigWrite: w}, nil)
+	return callAPI[api.ConfigChanged](ctx, c, http.MethodDelete, "config", api.ConfigRemoval{ConfigName: api.ConfigNameOf(k), ConfigWrite: w}, nil)
 }
 
 // SearchConfigs yields the contents that have a text, and asks for one page at a time. An error is the last item.

@@ -22,7 +22,7 @@ func (c *Admin) ConfigReleases(ctx context.Context, q api.ConfigReleasesQuery) (
 // ReadRelease returns a gray release with its content. The name may be empty if there is only one, as in
 // [Admin.PromoteRelease] and [Admin.StopRelease].
 func (c *Admin) ReadRelease(ctx context.Context, k naming.ServiceKey, name string) (api.ConfigState, error) {
-	return callAPI[api.ConfigState](ctx, c, http.MethodGet, "config/release", api.ConfigReleaseName{ConfigName: configName(k), Release: name}, nil)
+	return callAPI[api.ConfigState](ctx, c, http.MethodGet, "config/release", api.ConfigReleaseName{ConfigName: api.ConfigNameOf(k), Release: name}, nil)
 }
 
 // SetRelease publishes a content for the clients that a rule selects.
@@ -31,7 +31,7 @@ func (c *Admin) SetRelease(ctx context.Context, k naming.ServiceKey, change api.
 	if err != nil {
 		return api.ConfigReleaseChanged{}, err
 	}
-	return callBulk[api.ConfigReleaseChanged](ctx, c, http.MethodPut, "config/release", configName(k), change)
+	return callBulk[api.ConfigReleaseChanged](ctx, c, http.MethodPut, "config/release", api.ConfigNameOf(k), change)
 }
 
 // PromoteRelease makes a gray release the main content and ends it, in one step.
@@ -45,6 +45,6 @@ func (c *Admin) StopRelease(ctx context.Context, k naming.ServiceKey, name strin
 }
 
 func (c *Admin) endRelease(ctx context.Context, method, path string, k naming.ServiceKey, name string, w api.ConfigWrite) (api.ConfigReleaseChanged, error) {
-	q := api.ConfigReleaseEnd{ConfigReleaseName: api.ConfigReleaseName{ConfigName: configName(k), Release: name}, ConfigWrite: w}
+	q := api.ConfigReleaseEnd{ConfigReleaseName: api.ConfigReleaseName{ConfigName: api.ConfigNameOf(k), Release: name}, ConfigWrite: w}
 	return callAPI[api.ConfigReleaseChanged](ctx, c, method, path, q, nil)
 }

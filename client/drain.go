@@ -125,7 +125,7 @@ func (w *drainWait) done(ctx context.Context) bool {
 
 // ask continues the wait on the server by one round.
 func (w *drainWait) ask(ctx context.Context) (api.Holders, error) {
-	name := api.ServiceName{Namespace: w.svc.Namespace, Group: w.svc.Group, Service: w.svc.Name}
+	name := api.ServiceNameOf(w.svc)
 	query := queryOf(api.HoldersQuery{ServiceName: name, Address: strings.Join(w.addresses, ",")})
 	var raw rawCall
 	raw.json, _ = json.Marshal(api.Wait{Continue: w.state}) // strings have no error

@@ -171,7 +171,7 @@ func (a *configApply) planAndApply() error {
 	}
 	var keys []naming.ServiceKey
 	for _, change := range changesOf(plan) {
-		keys = append(keys, naming.ServiceKey{Namespace: change.Namespace, Group: change.Group, Name: change.DataID})
+		keys = append(keys, change.ConfigKey())
 	}
 	var removed []bundle.Name
 	for _, i := range plan.Items {

@@ -38,7 +38,7 @@ func (w *configWriter) options(c *cobra.Command) api.ConfigWrite {
 
 // report prints the result of a change. done is the verb: published, rolled back, restored or removed.
 func (w *configWriter) report(c *cobra.Command, done string, k naming.ServiceKey, r api.ConfigChanged) error {
-	r.ConfigName = api.ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name}
+	r.ConfigName = api.ConfigNameOf(k)
 	text := done + " " + configText(k)
 	if r.Origin != 0 {
 		text += fmt.Sprint(" to version ", r.Origin)

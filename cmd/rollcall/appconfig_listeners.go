@@ -61,11 +61,11 @@ func (l *listenerList) run(c *cobra.Command, args []string) error {
 		if err := l.wait.begin(c, cl, k); err != nil {
 			return err
 		}
-		if err := l.wait.await(c, cl, api.ConfigVersion{ConfigName: configNameOf(k)}); err != nil {
+		if err := l.wait.await(c, cl, api.ConfigVersion{ConfigName: api.ConfigNameOf(k)}); err != nil {
 			return err
 		}
 	}
-	list, err := cl.ConfigListeners(c.Context(), api.ConfigListenersQuery{ConfigName: configNameOf(k), Pending: l.pending})
+	list, err := cl.ConfigListeners(c.Context(), api.ConfigListenersQuery{ConfigName: api.ConfigNameOf(k), Pending: l.pending})
 	if err != nil {
 		return listenersError(err)
 	}

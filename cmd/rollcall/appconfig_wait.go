@@ -38,10 +38,6 @@ func (t *tool) configWaitFlag(c *cobra.Command) *configWait {
 	return &configWait{tool: t, limit: limit, known: make(map[api.ConfigName]int64)}
 }
 
-func configNameOf(k naming.ServiceKey) api.ConfigName {
-	return api.ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name}
-}
-
 // begin fails if the wait cannot work, so that the change is not made in vain.
 func (w *configWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.ServiceKey) error {
 	if *w.limit == 0 {
@@ -52,7 +48,7 @@ func (w *configWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.Se
 	}
 	var probe api.ConfigWait
 	for _, k := range keys {
-		probe.Configs = append(probe.Configs, api.ConfigVersion{ConfigName: configNameOf(k)})
+		probe.Configs = append(probe.Configs, api.ConfigVersion{ConfigName: api.ConfigNameOf(k)})
 	}
 	if len(keys) > 0 {
 		p, err := cl.WaitForListeners(c.Context(), probe)
@@ -157,7 +153,7 @@ func (w *configWait) record(c *cobra.Command, next *api.ConfigWait, p *api.Confi
 			listeners += item.Current
 		case api.DeliveryReplaced:
 			const text = "a later change has replaced version %d of %s before all listeners had confirmed it: see %s"
-			k := naming.ServiceKey{Namespace: v.Namespace, Group: v.Group, Name: v.DataID}
+			k := v.ConfigKey()
 			failures = append(failures, fmt.Errorf(text, v.Number, v.DataID, hint.Config("history --all", k)))
 		case api.DeliveryNotFound:
 			text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", item.DataID, item.Group, item.Namespace)
@@ -255,7 +251,7 @@ func pendingLines(items ...api.ConfigDelivery) string {
 			printf(&text, "\n  %s%s at node %s (%s), %s: %s", prefix, l.Address, l.Node, strings.TrimSpace(l.Transport+" "+l.Agent), l.State, reasons[l.State])
 		}
 		if item.Pending > len(shown) {
-			cut = naming.ServiceKey{Namespace: item.Namespace, Group: item.Group, Name: item.DataID}
+			cut = item.ConfigKey()
 		}
 		named, pending = named+len(shown), pending+item.Pending
 	}

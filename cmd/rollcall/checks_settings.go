@@ -28,7 +28,7 @@ func newChecksGet(t *tool) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			list, err := cl.CheckSettings(c.Context(), api.ClusterName{ServiceName: serviceNameOf(svc), Cluster: cluster})
+			list, err := cl.CheckSettings(c.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster})
 			if err != nil {
 				return invalidAsUsage(err)
 			}
@@ -60,7 +60,7 @@ An empty value or 0 selects the default.`,
 			if err != nil {
 				return err
 			}
-			s, err := cl.ChangeCheck(c.Context(), api.ClusterName{ServiceName: serviceNameOf(svc), Cluster: cluster}, change)
+			s, err := cl.ChangeCheck(c.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster}, change)
 			if err != nil {
 				return invalidAsUsage(err)
 			}

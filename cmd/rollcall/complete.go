@@ -60,7 +60,7 @@ func (t *tool) completeAddresses(c *cobra.Command, args []string, prefix string)
 		if err != nil {
 			return nil, err
 		}
-		found, err := cl.FindInstances(ctx, api.InstanceFilter{ServiceName: serviceNameOf(svc)})
+		found, err := cl.FindInstances(ctx, api.InstanceFilter{ServiceName: api.ServiceNameOf(svc)})
 		addresses := namesOf(found.Items, func(i api.Instance) string { return hostPort(i.IP, i.Port) })
 		if err != nil { // Nacos or an earlier release
 			var list client.Listing

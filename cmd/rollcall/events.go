@@ -110,7 +110,7 @@ func (t *tool) eventQuery(c *cobra.Command, args []string, o eventOptions) (q ap
 	}
 	if len(args) == 1 {
 		svc, err := t.service(args[0])
-		q.ServiceName = serviceNameOf(svc)
+		q.ServiceName = api.ServiceNameOf(svc)
 		return q, err
 	}
 	if err := t.check(); err != nil {

@@ -98,7 +98,7 @@ func (t *tool) explainMeanings(c *cobra.Command, args []string, q api.ExplainQue
 	svc, err := t.service(args[0])
 	if err == nil {
 		named := q
-		named.ServiceName = serviceNameOf(svc)
+		named.ServiceName = api.ServiceNameOf(svc)
 		meanings = append(meanings, named)
 	}
 	a, invalid := selection.ParseAddress(args[0])

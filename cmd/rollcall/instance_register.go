@@ -44,7 +44,7 @@ A registration replaces all values; rollcall instance set changes single ones.`,
 			if err != nil {
 				return err
 			}
-			result, err := cl.AddInstance(c.Context(), serviceNameOf(svc), api.Registration{
+			result, err := cl.AddInstance(c.Context(), api.ServiceNameOf(svc), api.Registration{
 				Address: hostPort(i.IP, i.Port), Cluster: i.Cluster, Weight: &i.Weight, Ephemeral: &i.Ephemeral, Metadata: i.Metadata,
 			})
 			if client.LacksRoute(err) {

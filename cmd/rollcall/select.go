@@ -39,10 +39,6 @@ type selected struct {
 	api.List[api.Instance]
 }
 
-func serviceNameOf(svc naming.ServiceKey) api.ServiceName {
-	return api.ServiceName{Namespace: svc.Namespace, Group: svc.Group, Service: svc.Name}
-}
-
 // instanceFilter reads SERVICE IP:PORT... and those options of [selectFlags] that the command has. It calls
 // no server.
 func (t *tool) instanceFilter(c *cobra.Command, args []string) (s selected, err error) {
@@ -53,7 +49,7 @@ func (t *tool) instanceFilter(c *cobra.Command, args []string) (s selected, err 
 		return s, withUsage(c, errors.New(hint))
 	}
 	selectors, _ := c.Flags().GetStringArray("selector") // an option that the command lacks is empty
-	s.filter = api.InstanceFilter{ServiceName: serviceNameOf(s.service), Address: strings.Join(args[1:], ","), Selector: strings.Join(selectors, ",")}
+	s.filter = api.InstanceFilter{ServiceName: api.ServiceNameOf(s.service), Address: strings.Join(args[1:], ","), Selector: strings.Join(selectors, ",")}
 	s.filter.Cluster, _ = c.Flags().GetString("cluster")
 	s.dryRun, _ = c.Flags().GetBool("dry-run")
 	if c.Flags().Changed("selector") && s.filter.Selector == "" { // an unset shell variable must not select more than was meant

@@ -34,7 +34,7 @@ func newServiceGet(t *tool) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s, err := cl.Service(c.Context(), serviceNameOf(svc))
+			s, err := cl.Service(c.Context(), api.ServiceNameOf(svc))
 			if err != nil {
 				return err
 			}
@@ -71,7 +71,7 @@ func newServiceSet(t *tool) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s, err := cl.ChangeService(c.Context(), serviceNameOf(svc), change)
+			s, err := cl.ChangeService(c.Context(), api.ServiceNameOf(svc), change)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound {
 				return fmt.Errorf("%w\n--create creates it", err)
 			}
@@ -102,7 +102,7 @@ func newServiceDelete(t *tool) *cobra.Command {
 				return err
 			}
 			// Ask only if it can work. A caller may have the right to write without the right to read.
-			s, err := cl.Service(c.Context(), serviceNameOf(svc))
+			s, err := cl.Service(c.Context(), api.ServiceNameOf(svc))
 			if e, ok := errors.AsType[*api.Error](err); err != nil && (!ok || e.Code != api.CodeForbidden) {
 				return err
 			}
@@ -112,7 +112,7 @@ func newServiceDelete(t *tool) *cobra.Command {
 			if err := t.confirmFirst(c, "This deletes the service "+svc.Grouped()+" in namespace "+svc.Namespace+" with its settings, check settings and overrides"); err != nil {
 				return err
 			}
-			if err := cl.DeleteService(c.Context(), serviceNameOf(svc)); err != nil {
+			if err := cl.DeleteService(c.Context(), api.ServiceNameOf(svc)); err != nil {
 				return err
 			}
 			return t.confirm(c, "deleted "+svc.Grouped(), nil)
@@ -135,7 +135,7 @@ If the service has an instance in traffic again and loses it, that is reported.`
 			if err != nil {
 				return err
 			}
-			if err := cl.DismissOutage(c.Context(), serviceNameOf(svc)); err != nil {
+			if err := cl.DismissOutage(c.Context(), api.ServiceNameOf(svc)); err != nil {
 				return err
 			}
 			return t.confirm(c, "dismissed the outage of "+svc.Grouped(), nil)

@@ -53,7 +53,7 @@ func (t *tool) clientForService(arg string) (*client.Admin, api.ServiceName, err
 		return nil, api.ServiceName{}, err
 	}
 	svc, err := t.service(arg)
-	return cl, api.ServiceName{Namespace: svc.Namespace, Group: svc.Group, Service: svc.Name}, err
+	return cl, api.ServiceNameOf(svc), err
 }
 
 // clientsMissing returns an error if nodes have not answered.

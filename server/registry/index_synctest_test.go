@@ -141,8 +141,8 @@ func TestRegistry_FindsHostsAndLargestUsers(t *testing.T) {
 	require.Empty(t, f.InstancesOfHost("", "2001:db8::1", 81, nil))
 	require.Len(t, f.InstancesOfHost("", "2001:db8::1", 0, inShop), 1)
 
-	require.Equal(t, []api.ServiceUsage{{ServiceName: serviceName(service("b")), Instances: 2}}, f.LargestServices(1, nil))
-	require.Equal(t, []api.ServiceUsage{{ServiceName: serviceName(elsewhere), Instances: 1}}, f.LargestServices(3, inShop))
+	require.Equal(t, []api.ServiceUsage{{ServiceName: api.ServiceNameOf(service("b")), Instances: 2}}, f.LargestServices(1, nil))
+	require.Equal(t, []api.ServiceUsage{{ServiceName: api.ServiceNameOf(elsewhere), Instances: 1}}, f.LargestServices(3, inShop))
 	require.Equal(t, "public", f.LargestNamespaces(1, nil)[0].ID)
 	require.Equal(t, []api.Namespace{{ID: "shop", Services: 1, Instances: 1}}, f.LargestNamespaces(3, inShop))
 }

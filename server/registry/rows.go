@@ -123,7 +123,7 @@ func (r *Registry) ServiceRow(k naming.ServiceKey) api.ServiceRow {
 	s, _ := r.router.Service(k)
 	found := summarize(&s)
 	row := api.ServiceRow{
-		ServiceName: serviceName(k), Instances: found.instances, Healthy: found.healthy, Disabled: found.disabled, States: []string{},
+		ServiceName: api.ServiceNameOf(k), Instances: found.instances, Healthy: found.healthy, Disabled: found.disabled, States: []string{},
 		InTraffic: new(found.inTraffic),
 	}
 	if e := r.index.get(k); e.changed != 0 {
@@ -135,10 +135,6 @@ func (r *Registry) ServiceRow(k naming.ServiceKey) api.ServiceRow {
 		}
 	}
 	return row
-}
-
-func serviceName(k naming.ServiceKey) api.ServiceName {
-	return api.ServiceName{Namespace: k.Namespace, Group: k.Group, Service: k.Name}
 }
 
 // Groups returns the first groups of a namespace that have a visible service, sorted.

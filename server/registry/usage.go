@@ -86,7 +86,7 @@ func (r *Registry) LargestServices(limit int, visible func(naming.ServiceKey) bo
 	out := []api.ServiceUsage{}
 	for _, p := range largest {
 		st, _ := r.router.Stat(p.Service)
-		out = append(out, api.ServiceUsage{ServiceName: serviceName(p.Service), Instances: st.Instances, MetadataBytes: st.Bytes})
+		out = append(out, api.ServiceUsage{ServiceName: api.ServiceNameOf(p.Service), Instances: st.Instances, MetadataBytes: st.Bytes})
 	}
 	return out
 }

@@ -56,7 +56,7 @@ func (p Position) compare(o Position) int {
 }
 
 func (r *row) key() naming.ServiceKey {
-	return naming.ServiceKey{Namespace: r.Namespace, Group: r.Group, Name: r.DataID}
+	return r.ConfigKey()
 }
 
 func (r *row) position() Position { return Position{r.key(), r.Address, r.Node, r.Serial} }
@@ -112,7 +112,7 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 
 func (d *Directory) rowOf(k naming.ServiceKey, l *watch.Listener) row {
 	r := row{api.ConfigListener{
-		ConfigName: nameOf(k),
+		ConfigName: api.ConfigNameOf(k),
 		Address:    l.Address, Node: d.node, Transport: api.TransportGRPC, Client: l.ID, Agent: l.Agent, Tag: l.Tag, Labels: l.Labels,
 		State: stateOf(l), MD5: l.MD5(), Release: l.Rule().Name(),
 	}, l.Serial}

@@ -57,7 +57,7 @@ func (d *Directory) Await(ctx context.Context, w *Wait, versions []Version, time
 		}
 		for _, n := range open {
 			v := versions[n]
-			p.Items[n] = w.observe(&f, v.Key, pending[nameOf(v.Key)])
+			p.Items[n] = w.observe(&f, v.Key, pending[api.ConfigNameOf(v.Key)])
 			p.Items[n].State = d.stateOf(v, &p.Items[n], len(f.Unknown) == 0 && !f.Summaries[v.Key].uncertain)
 		}
 		p.UnknownNodes, p.Uncertain = f.Unknown, f.Uncertain
@@ -74,7 +74,7 @@ func (w *Wait) observe(f *Found, k naming.ServiceKey, pending []confirm.Client[a
 	roster.Update(f.Round, pending, sum.connected, func(api.ConfigListener) bool { return false }) // nodes report departures
 	w.Listeners[k.String()] = roster
 	out := api.ConfigDelivery{
-		ConfigVersion: api.ConfigVersion{ConfigName: nameOf(k), Number: sum.Last}, Current: sum.Current, Pending: sum.Pending + len(roster.Lost),
+		ConfigVersion: api.ConfigVersion{ConfigName: api.ConfigNameOf(k), Number: sum.Last}, Current: sum.Current, Pending: sum.Pending + len(roster.Lost),
 	}
 	for _, lost := range roster.Lost[:min(len(roster.Lost), namedListeners)] {
 		lost.Row.State = api.ListenerDisconnected
@@ -120,8 +120,4 @@ func served(history []*appconfig.Version, number int64) bool {
 		return !own.HasContent()
 	}
 	return history[n].MD5() == own.MD5()
-}
-
-func nameOf(k naming.ServiceKey) api.ConfigName {
-	return api.ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name}
 }

@@ -33,10 +33,6 @@ func (q *request) allowedConfig(name api.ConfigName) (naming.ServiceKey, error) 
 	return k, q.Allow(k)
 }
 
-func configName(k naming.ServiceKey) api.ConfigName {
-	return api.ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name}
-}
-
 func noSuchConfig(k naming.ServiceKey) *api.Error {
 	text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", k.Name, k.Group, k.Namespace)
 	return &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see " + hint.Configs(k.Namespace)}

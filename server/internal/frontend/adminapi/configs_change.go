@@ -118,7 +118,7 @@ func removeConfig(q *request, asked api.ConfigRemoval, _ none) (api.ConfigChange
 
 // configAfter returns the answer to a write, or its error in the terms of this API.
 func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result appconfig.Result, err error) (api.ConfigChanged, error) {
-	out := api.ConfigChanged{ConfigName: configName(k), Changed: result.Changed, DryRun: w.DryRun}
+	out := api.ConfigChanged{ConfigName: api.ConfigNameOf(k), Changed: result.Changed, DryRun: w.DryRun}
 	_, broken := errors.AsType[*appconfig.SyntaxError](err) // writeError needs it as it is
 	switch _, refused := errors.AsType[*naming.InvalidError](err); {
 	case errors.Is(err, appconfig.ErrChanged) && w.IfNumber != nil:

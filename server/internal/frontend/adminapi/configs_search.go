@@ -95,7 +95,7 @@ func (s *contentSearch) read(k naming.ServiceKey, v *appconfig.Version) {
 	if !strings.Contains(folded, s.text) {
 		return
 	}
-	match := api.ConfigMatch{ConfigName: configName(k), Number: v.Number, Release: v.Rule.Name()}
+	match := api.ConfigMatch{ConfigName: api.ConfigNameOf(k), Number: v.Number, Release: v.Rule.Name()}
 	for number, rest := 1, v.Content; rest != ""; number++ {
 		var line, foldedLine string
 		line, rest, _ = strings.Cut(rest, "\n")

@@ -149,7 +149,7 @@ func (q *request) awaitHolders(targets []drainTarget, wait, settle time.Duration
 	if anyHidden(targets) {
 		h.Acknowledged, h.Holding, h.Polling, h.PollingMore, h.NextPoll = 0, 0, 0, false, time.Time{}
 		hidden := func(s api.ServiceName) bool {
-			return !q.showsService(naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.Service})
+			return !q.showsService(s.ServiceKey())
 		}
 		h.Pending = slices.DeleteFunc(h.Pending, func(s api.Subscriber) bool { return hidden(s.ServiceName) })
 		h.Pollers = slices.DeleteFunc(h.Pollers, func(p api.Poller) bool { return hidden(p.ServiceName) })

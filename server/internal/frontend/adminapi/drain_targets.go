@@ -103,7 +103,7 @@ func (q *request) absentInstances(within naming.ServiceKey, f selection.Filter) 
 	found := make(map[naming.ServiceKey][]api.Instance)
 	for _, a := range q.Backend.Registry.AbsentInstances(within) {
 		i := api.Instance{
-			ServiceName: api.ServiceName{Namespace: a.Service.Namespace, Group: a.Service.Group, Service: a.Service.Name},
+			ServiceName: api.ServiceNameOf(a.Service),
 			Address:     selection.Address{IP: a.Key.IP, Port: a.Key.Port}.String(), IP: a.Key.IP, Port: a.Key.Port, Cluster: a.Key.Cluster,
 			InstanceValues: api.InstanceValues{Metadata: a.Metadata},
 		}

@@ -38,7 +38,7 @@ func (q *request) describeService(svc naming.ServiceKey) (api.Service, error) {
 		return api.Service{}, q.noSuchService(svc)
 	}
 	out := api.Service{
-		ServiceName: api.ServiceName{Namespace: svc.Namespace, Group: svc.Group, Service: svc.Name}, Metadata: map[string]string{}, Clusters: []api.ServiceCluster{},
+		ServiceName: api.ServiceNameOf(svc), Metadata: map[string]string{}, Clusters: []api.ServiceCluster{},
 	}
 	out.Redacted = !q.showsService(svc)
 	if out.Redacted {

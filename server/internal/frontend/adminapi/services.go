@@ -54,7 +54,7 @@ func listServices(q *request, asked api.ServicesQuery, _ none) (out api.ServiceL
 	}
 	keys := make([]naming.ServiceKey, len(page.Rows))
 	for n, row := range page.Rows {
-		keys[n] = naming.ServiceKey{Namespace: row.Namespace, Group: row.Group, Name: row.Service}
+		keys[n] = row.ServiceKey()
 	}
 	if query.Sort != api.SortSubscribers {
 		query.Subscribers, out.Missing = q.Backend.Subscriptions.Of(q.Context(), keys)

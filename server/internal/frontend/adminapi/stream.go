@@ -191,7 +191,7 @@ func (s *stream) updates(c live.Changes) (out []api.Update) {
 	services := api.Update{Topic: api.TopicServices, Reset: c.MoreServices}
 	for _, svc := range c.Services {
 		if visible == nil || visible(svc) {
-			services.Services = append(services.Services, api.ServiceName{Namespace: svc.Namespace, Group: svc.Group, Service: svc.Name})
+			services.Services = append(services.Services, api.ServiceNameOf(svc))
 		}
 	}
 	if services.Reset || services.Services != nil {

@@ -84,19 +84,11 @@ func (c *Callers) localSubscribers(_ context.Context, svc naming.ServiceKey) (ou
 
 func (c *Callers) subscriber(p push.Progress) api.Subscriber {
 	return api.Subscriber{
-		Caller: c.caller(p.Client, p.Transport), ServiceName: nameOf(p.Service), Clusters: p.Clusters, Since: p.Since,
+		Caller: c.caller(p.Client, p.Transport), ServiceName: api.ServiceNameOf(p.Service), Clusters: p.Clusters, Since: p.Since,
 		Current: p.Current, BehindMs: p.Behind.Milliseconds(), LastAck: p.LastAck, Refusals: p.Refusals, Denied: p.Denied,
 	}
 }
 
 func (c *Callers) caller(client push.Client, transport string) api.Caller {
 	return api.Caller{Client: client.ID, IP: client.IP, App: client.App, Agent: client.Agent, Node: c.node, Transport: transport}
-}
-
-func keyOf(n api.ServiceName) naming.ServiceKey {
-	return naming.ServiceKey{Namespace: n.Namespace, Group: n.Group, Name: n.Service}
-}
-
-func nameOf(k naming.ServiceKey) api.ServiceName {
-	return api.ServiceName{Namespace: k.Namespace, Group: k.Group, Service: k.Name}
 }

@@ -172,8 +172,8 @@ func (d *Directory) Client(ctx context.Context, id string, visible func(naming.S
 		}
 	}
 	if found != nil && visible != nil {
-		found.Publishes = slices.DeleteFunc(found.Publishes, func(p api.Publication) bool { return !visible(keyOf(p.ServiceName)) })
-		found.Subscribes = slices.DeleteFunc(found.Subscribes, func(s api.Subscriber) bool { return !visible(keyOf(s.ServiceName)) })
+		found.Publishes = slices.DeleteFunc(found.Publishes, func(p api.Publication) bool { return !visible(p.ServiceName.ServiceKey()) })
+		found.Subscribes = slices.DeleteFunc(found.Subscribes, func(s api.Subscriber) bool { return !visible(s.ServiceName.ServiceKey()) })
 	}
 	return found, missing
 }
@@ -197,7 +197,7 @@ func (d *Directory) details(s Session) *api.ClientDetails {
 		out.Subscribes = append(out.Subscribes, d.callers.subscriber(p))
 	}
 	for _, svc := range slices.SortedFunc(slices.Values(s.published()), naming.ServiceKey.Compare) {
-		p := api.Publication{ServiceName: nameOf(svc), Addresses: []string{}}
+		p := api.Publication{ServiceName: api.ServiceNameOf(svc), Addresses: []string{}}
 		for _, i := range d.router.Store(true).Published(svc, s.ID) {
 			p.Addresses = append(p.Addresses, i.Key().Address())
 		}

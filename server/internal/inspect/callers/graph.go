@@ -57,7 +57,7 @@ func (d *Directory) localCalls(_ context.Context, q callsQuestion) (out []calls,
 // Graph returns the callers of a service, their callers and so on up to a depth, and likewise its callees.
 // A service that visible refuses is omitted as a callee, and gives no caller its name; nil refuses none.
 func (d *Directory) Graph(ctx context.Context, svc naming.ServiceKey, depth int, visible func(naming.ServiceKey) bool) api.Graph {
-	g := api.Graph{ServiceName: nameOf(svc)}
+	g := api.Graph{ServiceName: api.ServiceNameOf(svc)}
 	g.Instances, g.Healthy = d.health(svc)
 	s, _ := d.router.Service(svc)
 	for _, i := range s.Effective() {
@@ -90,11 +90,11 @@ func countCalls(answers []fanout.Answer[[]calls], used, providers map[naming.Ser
 				for _, caller := range names {
 					if providers[serviceOf(caller)] {
 						n := neighborOf(callee)
-						n.Of = nameOf(serviceOf(caller))
+						n.Of = api.ServiceNameOf(serviceOf(caller))
 						callees[n]++
 					}
 					if used[callee] {
-						caller.Of = nameOf(callee)
+						caller.Of = api.ServiceNameOf(callee)
 						callers[caller]++
 					}
 				}
@@ -147,7 +147,7 @@ func (w *walk) advance(clients map[api.Neighbor]int, depth int, health func(nami
 		level = append(level, n)
 	}
 	slices.SortFunc(level, func(a, b api.Neighbor) int {
-		return cmp.Or(b.Clients-a.Clients, serviceOf(a).Compare(serviceOf(b)), cmp.Compare(a.Kind, b.Kind), keyOf(a.Of).Compare(keyOf(b.Of)))
+		return cmp.Or(b.Clients-a.Clients, serviceOf(a).Compare(serviceOf(b)), cmp.Compare(a.Kind, b.Kind), a.Of.ServiceKey().Compare(b.Of.ServiceKey()))
 	})
 	if room := api.MaxNeighbors - len(w.found); len(level) > room {
 		level, w.truncated = level[:room], true

@@ -136,7 +136,7 @@ func (c *Callers) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions [
 	a.Polling += len(polls)
 	a.PollingMore = a.PollingMore || more
 	for _, p := range polls {
-		a.Pollers = appendHolders(a.Pollers, api.Poller{Caller: c.caller(p.Client, p.Transport), ServiceName: nameOf(svc), LastPoll: p.At, NextPoll: p.Next})
+		a.Pollers = appendHolders(a.Pollers, api.Poller{Caller: c.caller(p.Client, p.Transport), ServiceName: api.ServiceNameOf(svc), LastPoll: p.At, NextPoll: p.Next})
 		if p.Next.After(a.NextPoll) {
 			a.NextPoll = p.Next
 		}

@@ -43,7 +43,7 @@ func invalid(hint, format string, args ...any) error {
 // filterOf validates a query.
 func filterOf(q api.EventQuery) (f filter, err error) {
 	f = filter{
-		Service: naming.ServiceKey{Namespace: q.Namespace, Group: q.Group, Name: q.Service}, Actor: q.Actor, DataID: q.DataID,
+		Service: q.ServiceKey(), Actor: q.Actor, DataID: q.DataID,
 		Since: nanoseconds(q.Since, 0), Until: nanoseconds(q.Until, math.MaxInt64-1),
 	}
 	complete := naming.ServiceKey{Namespace: cmp.Or(q.Namespace, naming.DefaultNamespace), Group: cmp.Or(q.Group, naming.DefaultGroup), Name: cmp.Or(q.Service, "any")}

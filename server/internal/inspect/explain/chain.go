@@ -35,7 +35,7 @@ func stop(why api.Finding, headline, text string) outcome {
 // explain runs all steps. It depends on nothing but the facts.
 func explain(f *facts) api.Explanation {
 	e := api.Explanation{
-		ServiceName: api.ServiceName{Namespace: f.service.Namespace, Group: f.service.Group, Service: f.service.Name},
+		ServiceName: api.ServiceNameOf(f.service),
 		Address:     f.address, Cluster: f.cluster,
 	}
 	var answer, remark outcome

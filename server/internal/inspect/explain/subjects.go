@@ -85,7 +85,7 @@ func (x *Explainer) present(q Question) (out subjects, total int) {
 // history returns the events that can explain the subjects of a question, newest first. Next is set if
 // there are more.
 func (x *Explainer) history(ctx context.Context, q Question) (all api.Events, err error) {
-	query := api.EventQuery{ServiceName: nameOf(q.Service), Page: api.Page{Size: api.MaxPageSize}}
+	query := api.EventQuery{ServiceName: api.ServiceNameOf(q.Service), Page: api.Page{Size: api.MaxPageSize}}
 	kinds := append(removals(), api.EventUnhealthy, api.EventDrained, api.EventChanged)
 	if q.Address != nil {
 		query.Address, kinds = q.Address.String(), append(kinds, api.EventRegistered, api.EventHealthy, api.EventUndrained, api.EventOverrideEnded)
@@ -115,10 +115,6 @@ func (x *Explainer) history(ctx context.Context, q Question) (all api.Events, er
 
 func kindList(kinds ...api.EventKind) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(kinds), "[]"), " ", ",")
-}
-
-func nameOf(k naming.ServiceKey) api.ServiceName {
-	return api.ServiceName{Namespace: k.Namespace, Group: k.Group, Service: k.Name}
 }
 
 // addHistory gives the subjects their events, and adds those instances that only events know.

@@ -14,7 +14,7 @@ import (
 // describe returns the facts that follow from the stored service.
 func describe(s *naming.Service, published, effective *naming.Instance, protected bool) api.Instance {
 	i := api.Instance{
-		ServiceName: api.ServiceName{Namespace: s.Key.Namespace, Group: s.Key.Group, Service: s.Key.Name},
+		ServiceName: api.ServiceNameOf(s.Key),
 		Address:     selection.Address{IP: published.IP, Port: published.Port}.String(),
 		IP:          published.IP, Port: published.Port, Cluster: published.Cluster, ID: published.InstanceID(s.Key), Ephemeral: published.Ephemeral,
 		InstanceValues: valuesOf(effective), Published: valuesOf(published), Override: overrideOf(s.Overrides[published.Key()]),

@@ -99,16 +99,12 @@ func limitProblems(limits []registry.NearLimit) (out []api.Problem) {
 	return shorten(out, len(out), "limits that are nearly reached", "`rollcall namespace list` shows the usage of each namespace")
 }
 
-func keyOf(s api.ServiceName) naming.ServiceKey {
-	return naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.Service}
-}
-
 // healthProblems returns the protected services, and then the others with unhealthy instances.
 func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) []api.Problem {
 	var protected, unhealthy []api.Problem
 	page := r.registry.Services(registry.ServiceQuery{State: api.ServiceProtected, Visible: visible, Size: maxNamed})
 	for _, s := range page.Rows {
-		k := keyOf(s.ServiceName)
+		k := s.ServiceName.ServiceKey()
 		protected = append(protected, about(api.ProblemProtected, k, s.Instances-s.Healthy,
 			fmt.Sprintf("protection is active, so clients also get unhealthy instances; %d of %d are healthy", s.Healthy, s.Instances),
 			"repair the instances; "+command("explain", k)+" shows the causes"))
@@ -116,7 +112,7 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) []api.Pr
 	protected = shorten(protected, page.Total, "protected services", "`rollcall service list --state protected` shows them")
 	page = r.registry.Services(registry.ServiceQuery{State: api.ServiceUnhealthy, Sort: api.SortUnhealthy, Visible: visible, Size: 2 * maxNamed})
 	for _, s := range page.Rows {
-		k := keyOf(s.ServiceName)
+		k := s.ServiceName.ServiceKey()
 		if slices.ContainsFunc(protected, func(p api.Problem) bool {
 			return naming.ServiceKey{Namespace: p.Namespace, Group: p.Group, Name: p.Service} == k
 		}) {
@@ -167,7 +163,7 @@ func (r *Reporter) drainProblems(visible func(naming.ServiceKey) bool, now time.
 		page := r.registry.Services(q)
 		for _, row := range page.Rows {
 			if row.Disabled > 0 {
-				s, _ := r.registry.Service(keyOf(row.ServiceName))
+				s, _ := r.registry.Service(row.ServiceName.ServiceKey())
 				out = append(out, oldDrains(&s, now)...)
 			}
 		}
