@@ -2,8 +2,14 @@ package client
 
 import (
 	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"encoding/json"
 	"errors"
+	"net"
 	"net/http"
+	"net/http/httptrace"
+	"net/netip"
 	"net/url"
 	"strconv"
 	"strings"
@@ -131,4 +137,75 @@ func (c *Admin) Refused(ctx context.Context) (list []api.Refused, err error) {
 // the list, and lack the route; see [LacksRoute] and [Admin.Refused].
 func (c *Admin) Refusals(ctx context.Context) (api.List[api.Refusal], error) {
 	return callAPI[api.List[api.Refusal]](ctx, c, http.MethodGet, "refusals", nil, nil)
+}
+
+// Session returns the user, the roles and the permissions that the server sees for this client.
+func (c *Admin) Session(ctx context.Context) (api.Session, error) {
+	return callAPI[api.Session](ctx, c, http.MethodGet, "session", nil, nil)
+}
+
+// Identity is what a server has proved about itself. It is empty for Nacos and for older nodes.
+type Identity struct {
+	// Cluster is the public key that all nodes of the server's cluster share. A cluster has none until
+	// a caller with a login has asked.
+	Cluster []byte
+	// Node is the address at which the node accepted the connection.
+	Node netip.AddrPort
+	// Direct is set if that is the address that was called. Otherwise a proxy or a mapped port is in
+	// between, or a stranger that passes on the proof of a node.
+	Direct bool
+
+	proof api.Proof
+	nonce string
+}
+
+// Operates reports whether a text is the operator's token of the node.
+func (i Identity) Operates(token string) bool {
+	return hmac.Equal(i.proof.Operator, i.proof.OperatorMAC(i.nonce, token))
+}
+
+// Identify lets the server prove which cluster it belongs to. It needs no token, so it can decide
+// whether the server may see one. It fails only if the server does not answer.
+func (c *Admin) Identify(ctx context.Context) (Identity, error) {
+	var called netip.AddrPort
+	var connections int // a redirect must not count as direct
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+		if connections++; connections == 1 {
+			called, _ = netip.ParseAddrPort(got.Conn.RemoteAddr().String())
+		}
+	}})
+	i := Identity{nonce: rand.Text()}
+	answer, err := exchange(ctx, c.http, c.agent, c.token, http.MethodGet, *c.url("/rollcall/v1/proof"), url.Values{"nonce": {i.nonce}})
+	if err != nil || answer.status != http.StatusOK || json.Unmarshal(answer.body, &i.proof) != nil {
+		return Identity{}, err
+	}
+	if i.proof.Signed(i.nonce) {
+		i.Cluster = i.proof.Key
+	}
+	i.Node, _ = netip.ParseAddrPort(i.proof.Address)
+	i.Direct = called.IsValid() && called.Port() == i.Node.Port() && called.Addr().WithZone("") == i.Node.Addr().WithZone("")
+	return i, nil
+}
+
+// ConsoleLink returns a URL that logs one browser in to the web console as the operator. It needs the
+// operator's token of the server.
+func (c *Admin) ConsoleLink(ctx context.Context) (string, error) {
+	link, err := callAPI[api.ConsoleLink](ctx, c, http.MethodPost, "console/link", nil, nil)
+	if err != nil {
+		return "", err
+	}
+	console := *c.base
+	console.Path = c.at.Root() + "/console/"
+	if host, port, err := net.SplitHostPort(link.Address); err == nil {
+		if net.ParseIP(host).IsUnspecified() {
+			host = c.at.Host
+		}
+		console.Host, console.Path = net.JoinHostPort(host, port), "/console/"
+	}
+	return link.URL(console.String()), nil
+}
+
+// Audit returns one page of the audit, the newest line first.
+func (c *Admin) Audit(ctx context.Context, q api.AuditQuery) (api.List[api.AuditLine], error) {
+	return callAPI[api.List[api.AuditLine]](ctx, c, http.MethodGet, "audit", q, nil)
 }
