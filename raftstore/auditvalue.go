@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"rollcall/internal/printable"
 	"rollcall/naming"
 )
 
@@ -129,9 +130,4 @@ func isSecret(parent, name string) bool {
 }
 
 // clip returns valid UTF-8 of at most limit bytes.
-func clip(s string, limit int) string {
-	if len(s) > limit {
-		s = s[:limit-len("...")] + "..."
-	}
-	return strings.ToValidUTF8(s, "")
-}
+func clip(s string, limit int) string { return strings.ToValidUTF8(printable.Clip(s, limit), "") }

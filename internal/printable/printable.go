@@ -1,5 +1,5 @@
 // Package printable escapes the characters with which a text of a client could forge a line of a table or
-// a log, or control a terminal.
+// a log, or control a terminal. It also shortens such texts.
 package printable
 
 import (
@@ -12,6 +12,14 @@ import (
 
 // Text escapes control characters, line separators, marks of direction, and bytes that are not UTF-8.
 func Text(s string) string { return escape(s, "") }
+
+// Clip returns a text of at most limit bytes. A longer one is cut between two characters and ends in "...".
+func Clip(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	return strings.ToValidUTF8(s[:limit-len("...")], "") + "..."
+}
 
 // Writer returns a writer that escapes what [Text] does, except tabs and line feeds. JSON keeps its
 // meaning. Each write must hold whole characters.

@@ -25,3 +25,10 @@ func TestWriter_JSONKeepsItsMeaning(t *testing.T) {
 	require.NoError(t, json.Unmarshal(out.Bytes(), &line))
 	require.Equal(t, text, line.Msg)
 }
+
+func TestClip_KeepsTheLimitAndWholeCharacters(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, "12345678", printable.Clip("12345678", 8))
+	require.Equal(t, "12345...", printable.Clip("123456789", 8))
+	require.Equal(t, "订...", printable.Clip("订单服务", 8))
+}

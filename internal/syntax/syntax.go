@@ -16,6 +16,8 @@ import (
 	"strings"
 	"sync"
 	"unicode/utf8"
+
+	"rollcall/internal/printable"
 )
 
 const blanks = " \t\n"
@@ -124,13 +126,7 @@ func endOf(text string) int {
 }
 
 // shorten bounds a message, since parsers quote names of any length.
-func shorten(message string) string {
-	const limit = 240
-	if len(message) > limit {
-		message = message[:limit] + "..."
-	}
-	return strings.ToValidUTF8(message, "")
-}
+func shorten(message string) string { return strings.ToValidUTF8(printable.Clip(message, 240), "") }
 
 func duplicateKey(firstLine int) string {
 	return fmt.Sprintf("the key is already defined in line %d", firstLine)

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"rollcall/api"
+	"rollcall/internal/printable"
 	"rollcall/naming"
 )
 
@@ -88,10 +89,4 @@ func (g *Guard) audit(request, user, from string, about any, err error, more ...
 }
 
 // clipAudited shortens a text that is longer than any valid name or path.
-func clipAudited(s string) string {
-	const limit = 512
-	if len(s) <= limit {
-		return s
-	}
-	return strings.ToValidUTF8(s[:limit], "") + "..."
-}
+func clipAudited(s string) string { return printable.Clip(s, 512) }

@@ -9,17 +9,13 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"rollcall/internal/printable"
 	"rollcall/naming"
 )
 
 const maxText = 200 // bytes
 
-func clip(text string) string {
-	if len(text) <= maxText {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxText-len("...")], "") + "..."
-}
+func clip(text string) string { return printable.Clip(text, maxText) }
 
 // fields are values by names such as "weight" and "metadata.zone".
 type fields map[string]string
