@@ -3,9 +3,8 @@ package selection
 import (
 	"fmt"
 
-	"github.com/agnivade/levenshtein"
-
 	"rollcall/api"
+	"rollcall/internal/nearest"
 	"rollcall/naming"
 )
 
@@ -16,16 +15,17 @@ func NotFound(svc naming.ServiceKey, a Address, all []api.Instance) *api.Error {
 		Code: api.CodeNotFound, Text: fmt.Sprintf("service %s has no instance %s", svc.Grouped(), a),
 		Hint: "it has no instances at all; rollcall events shows removed ones",
 	}
-	least := -1
+	var addresses []string
 	for _, i := range all {
 		if a.Matches(i.IP, i.Port) {
 			e.Text += " that passes the filter"
 			e.Hint = fmt.Sprintf("%s is %s and in cluster %s: check cluster, state and selector", i.Address, i.State, i.Cluster)
-			break
+			return e
 		}
-		if distance := levenshtein.ComputeDistance(a.String(), i.Address); least < 0 || distance < least {
-			least, e.Hint = distance, "the nearest is "+i.Address+"; rollcall instance list shows all"
-		}
+		addresses = append(addresses, i.Address)
+	}
+	if len(all) > 0 {
+		e.Hint = "the nearest is " + nearest.Name(a.String(), addresses) + "; rollcall instance list shows all"
 	}
 	return e
 }

@@ -10,8 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/agnivade/levenshtein"
-
+	"rollcall/internal/nearest"
 	"rollcall/naming"
 	"rollcall/server/internal/checkrules"
 	"rollcall/server/internal/frontend/nacos"
@@ -95,11 +94,7 @@ func unknownCheckerKey(object string) string {
 			continue
 		}
 		why := "there is no key '" + naming.Clip(key) + "'"
-		distance := func(k string) int {
-			return levenshtein.ComputeDistance(strings.ToLower(naming.Clip(key)), strings.ToLower(k))
-		}
-		near := slices.MinFunc(known, func(a, b string) int { return distance(a) - distance(b) })
-		if distance(near) <= max(2, len(near)/3) {
+		if near := nearest.Typo(key, known, 2); near != "" {
 			return why + "; the nearest one is '" + near + "'"
 		}
 		return why + "; the keys are " + strings.Join(known[:len(known)-2], ", ") // the last two are not supported

@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/agnivade/levenshtein"
-
 	"rollcall/api"
+	"rollcall/internal/nearest"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
@@ -80,15 +79,13 @@ const maxNamedNamespaces = 10
 func (q *request) noSuchNamespace(id string) *api.Error {
 	e := &api.Error{Code: api.CodeNotFound, Text: "there is no namespace " + id, Hint: "register a service in it, or create it with rollcall namespace create"}
 	ids := q.namespaceIDs(q.Backend.Configs.Counts())
-	distances := make(map[string]int, len(ids))
 	for _, other := range ids {
 		if n, _ := q.Backend.Registry.Namespace(other); strings.EqualFold(n.Name, id) { // an error leaves the name empty
 			e.Hint = "use the id " + other + " of the namespace with this name"
 			return e
 		}
-		distances[other] = levenshtein.ComputeDistance(id, other)
 	}
-	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(distances[a], distances[b]) })
+	nearest.Sort(id, ids)
 	if more := len(ids) - maxNamedNamespaces; more > 0 {
 		ids = append(ids[:maxNamedNamespaces], fmt.Sprintf("and %d more: see rollcall namespace list", more))
 	}

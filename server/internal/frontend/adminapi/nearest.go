@@ -4,9 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/agnivade/levenshtein"
-
 	"rollcall/api"
+	"rollcall/internal/nearest"
 	"rollcall/naming"
 )
 
@@ -21,18 +20,18 @@ func (q *request) noSuchService(svc naming.ServiceKey) *api.Error {
 		Hint: "check the name, the group and the namespace (an id, not a name): rollcall service list shows the services",
 	}
 	place := func(k naming.ServiceKey) string { return "group " + k.Group + " of namespace " + k.Namespace }
-	var elsewhere []string
-	typed := strings.ToLower(svc.Name)
-	least := max(1, len(typed)/3) + 1
+	var elsewhere, names []string
+	groups := make(map[string]string) // the first group of each name in the namespace
 	for _, k := range q.Backend.Registry.Search(naming.Search{Visible: q.Visible()}) {
 		switch {
 		case k.Name == svc.Name:
 			elsewhere = append(elsewhere, place(k))
-		case k.Namespace == svc.Namespace && max(len(k.Name)-len(typed), len(typed)-len(k.Name)) < least:
-			if distance := levenshtein.ComputeDistance(typed, strings.ToLower(k.Name)); distance < least {
-				least, e.Hint = distance, "did you mean "+k.Name+" in "+place(k)+"?"
-			}
+		case k.Namespace == svc.Namespace && groups[k.Name] == "":
+			names, groups[k.Name] = append(names, k.Name), k.Group
 		}
+	}
+	if name := nearest.Typo(svc.Name, names, 1); name != "" {
+		e.Hint = "did you mean " + name + " in " + place(naming.ServiceKey{Namespace: svc.Namespace, Group: groups[name]}) + "?"
 	}
 	if more := len(elsewhere) - maxElsewhere; more > 0 {
 		elsewhere = append(elsewhere[:maxElsewhere], fmt.Sprintf("%d more", more))

@@ -2,12 +2,9 @@ package adminapi
 
 import (
 	"slices"
-	"strings"
-
-	"github.com/agnivade/levenshtein"
 
 	"rollcall/api"
-	"rollcall/naming"
+	"rollcall/internal/nearest"
 	"rollcall/server/access"
 	"rollcall/server/internal/frontend/web"
 )
@@ -59,15 +56,15 @@ func (q *request) describeSwitch(name string) api.Switch {
 }
 
 func (q *request) requireSwitch(name string) error {
-	all := q.Backend.Registry.SwitchList()
-	if slices.ContainsFunc(all, func(s api.Switch) bool { return s.Name == name }) {
+	var names []string
+	for _, s := range q.Backend.Registry.SwitchList() {
+		names = append(names, s.Name)
+	}
+	if slices.Contains(names, name) {
 		return nil
 	}
-	distance := func(s api.Switch) int {
-		return levenshtein.ComputeDistance(strings.ToLower(naming.Clip(name)), strings.ToLower(s.Name))
-	}
-	nearest := slices.MinFunc(all, func(a, b api.Switch) int { return distance(a) - distance(b) })
 	return &api.Error{
-		Code: api.CodeNotFound, Text: "there is no switch " + web.Printable(name), Hint: "the nearest is " + nearest.Name + "; rollcall switch list shows all",
+		Code: api.CodeNotFound, Text: "there is no switch " + web.Printable(name),
+		Hint: "the nearest is " + nearest.Name(name, names) + "; rollcall switch list shows all",
 	}
 }
