@@ -29,7 +29,6 @@ import (
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/transfer"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/adminapi"
 	"rollcall/server/internal/frontend/dnsapi"
 	"rollcall/server/internal/inspect/activity"
@@ -57,7 +56,7 @@ type Node struct {
 	router     *consistency.Router
 	guard      *access.Guard
 	presence   *presence.Tracker
-	drain      drain.State
+	drain      presence.DrainState
 	registry   *registry.Registry
 	configs    *appconfig.Store
 	seed       *transfer.Seed

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"go/token"
 	"go/types"
 	"path"
@@ -12,12 +13,18 @@ func movedPackages() map[string]string {
 	const internal = "rollcall/server/internal/"
 	return map[string]string{
 		internal + "callers":   internal + "inspect/callers",
+		internal + "drain":     "rollcall/server/presence",
 		internal + "fanout":    internal + "cluster/fanout",
 		internal + "listeners": internal + "config/delivery",
 		internal + "notices":   internal + "config/watch",
 		internal + "release":   internal + "config/gray",
 		internal + "web":       internal + "frontend/web",
 	}
+}
+
+// releasedNames returns the name that a renamed type had in the last release, by its present path and name.
+func releasedNames() map[string]string {
+	return map[string]string{"rollcall/server/presence.DrainState": "State"}
 }
 
 // followMoves imports a moved package as if it had left an alias for each of its types.
@@ -35,7 +42,8 @@ func (f followMoves) Import(released string) (*types.Package, error) {
 	aliases := types.NewPackage(released, path.Base(released))
 	for _, name := range target.Scope().Names() {
 		if object, ok := target.Scope().Lookup(name).(*types.TypeName); ok {
-			aliases.Scope().Insert(types.NewTypeName(token.NoPos, aliases, name, object.Type()))
+			alias := cmp.Or(releasedNames()[present+"."+name], name)
+			aliases.Scope().Insert(types.NewTypeName(token.NoPos, aliases, alias, object.Type()))
 		}
 	}
 	aliases.MarkComplete()

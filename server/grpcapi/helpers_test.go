@@ -25,7 +25,6 @@ import (
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/timers"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
@@ -134,7 +133,7 @@ func serve(t *testing.T, cfg Config, l net.Listener) *node {
 	n.engine, err = push.New(push.DefaultConfig(), log, n.metrics)
 	require.NoError(t, err)
 	router := consistency.NewRouter(ephemeral, n.persistent)
-	wheel, state := timers.New(log), new(drain.State)
+	wheel, state := timers.New(log), new(presence.DrainState)
 	tracker := presence.New(presence.Config{Grace: grace, MoveGrace: moveGrace}, router, ephemeral, wheel, state, log)
 	n.registry = &interrupted{Registry: registry.New(registry.Config{
 		BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second, EmptyServiceExpiry: time.Minute,

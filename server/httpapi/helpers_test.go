@@ -29,7 +29,6 @@ import (
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/delivery"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/timers"
 	"rollcall/server/presence"
@@ -113,7 +112,7 @@ func open(t *testing.T, cfg Config, o Operator, adjust ...func(*push.Config)) *n
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
 	log, router := slog.New(slog.DiscardHandler), consistency.NewRouter(ephemeral, n.persistent)
-	wheel, state := timers.New(log), new(drain.State)
+	wheel, state := timers.New(log), new(presence.DrainState)
 	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log)
 	n.registry = registry.New(registry.Config{
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"rollcall/server/internal/drain"
 	"rollcall/server/peers/internal/peerpb"
+	"rollcall/server/presence"
 )
 
 // Balancer moves gRPC clients to other nodes: all of them while this node is drained, and
@@ -16,7 +16,7 @@ import (
 type Balancer struct {
 	clients Clients
 	cluster targets
-	state   *drain.State
+	state   *presence.DrainState
 	rate    int // clients moved in a second; 0: only those of a drained node
 
 	stopCh chan struct{}
@@ -80,7 +80,7 @@ const (
 
 // NewBalancer returns a Balancer that is not started. rate is the number of clients that it
 // moves in a second.
-func NewBalancer(clients Clients, cluster targets, state *drain.State, rate int) *Balancer {
+func NewBalancer(clients Clients, cluster targets, state *presence.DrainState, rate int) *Balancer {
 	return &Balancer{clients: clients, cluster: cluster, state: state, rate: rate, stopCh: make(chan struct{})}
 }
 

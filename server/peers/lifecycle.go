@@ -11,7 +11,7 @@ import (
 	"rollcall/distro"
 	"rollcall/naming"
 	"rollcall/raftstore"
-	"rollcall/server/internal/drain"
+	"rollcall/server/presence"
 )
 
 // errStandalone refuses the calls that need other nodes.
@@ -24,7 +24,7 @@ type Lifecycle struct {
 	members    *distro.Members
 	persistent *raftstore.Store
 	ephemeral  *distro.Store
-	drain      *drain.State
+	drain      *presence.DrainState
 	balancer   *Balancer
 	timeout    time.Duration // of a graceful shutdown
 	log        *slog.Logger
@@ -47,7 +47,7 @@ const LeaveTimeout = time.Minute
 
 // NewLifecycle returns the lifecycle of a node. timeout bounds its graceful shutdown.
 func NewLifecycle(cluster *Cluster, members *distro.Members, persistent *raftstore.Store, ephemeral *distro.Store,
-	state *drain.State, balancer *Balancer, timeout time.Duration, log *slog.Logger,
+	state *presence.DrainState, balancer *Balancer, timeout time.Duration, log *slog.Logger,
 ) *Lifecycle {
 	return &Lifecycle{
 		cluster: cluster, members: members, persistent: persistent, ephemeral: ephemeral, drain: state, balancer: balancer,

@@ -11,8 +11,8 @@ import (
 	"rollcall/distro"
 	"rollcall/raftstore"
 	"rollcall/server/checks"
-	"rollcall/server/internal/drain"
 	"rollcall/server/peers/internal/peerpb"
+	"rollcall/server/presence"
 	"rollcall/server/registry"
 )
 
@@ -23,7 +23,7 @@ type Operator struct {
 	GRPCAddress string // the same for gRPC clients
 	Persistent  *raftstore.Store
 	Ephemeral   *distro.Store
-	DrainState  *drain.State
+	DrainState  *presence.DrainState
 	Registry    *registry.Registry
 	Clients     Clients
 	Checker     *checks.Checker

@@ -23,7 +23,6 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/raftstore"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/internal/timers"
 	"rollcall/server/peers/internal/peerpb"
@@ -172,7 +171,7 @@ func (p *pair) start(t *testing.T, self string, ephemeral *distro.Store, persist
 	n := &node{cluster: newCluster(nodes{"n2": {Name: "n2"}}, s, leader{}, s, log)}
 	n.cluster.client = newClient(nodes{}, peernet.New("", nil))
 	router := consistency.NewRouter(s, persistent)
-	wheel, state := timers.New(log), new(drain.State)
+	wheel, state := timers.New(log), new(presence.DrainState)
 	n.tracker = presence.New(presence.Config{Remember: time.Minute}, router, s, wheel, state, log)
 	engine, err := push.New(push.DefaultConfig(), log, metrics)
 	require.NoError(t, err)

@@ -9,7 +9,6 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/timers"
 )
 
@@ -28,7 +27,7 @@ type Tracker struct {
 	store  consistency.Ephemeral
 	log    *slog.Logger
 	timers *timers.Wheel
-	drain  *drain.State
+	drain  *DrainState
 	begin  time.Time // times of heartbeats are durations since then
 
 	unchecked atomic.Bool // an operator switched the expiry of heartbeats off
@@ -44,7 +43,7 @@ type Tracker struct {
 }
 
 // New returns a tracker that runs its timeouts on wheel. Call it before the stores start.
-func New(cfg Config, router *consistency.Router, store consistency.Ephemeral, wheel *timers.Wheel, state *drain.State, log *slog.Logger) *Tracker {
+func New(cfg Config, router *consistency.Router, store consistency.Ephemeral, wheel *timers.Wheel, state *DrainState, log *slog.Logger) *Tracker {
 	t := &Tracker{
 		cfg: cfg, router: router, store: store, timers: wheel, drain: state, log: log.With("component", "presence"),
 		begin: time.Now().Add(-time.Second), // so that no heartbeat is at 0

@@ -12,7 +12,6 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
 	"rollcall/naming"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/timers"
 )
 
@@ -28,7 +27,7 @@ func newFixture(t *testing.T, log *slog.Logger) *fixture {
 	t.Helper()
 	store, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
-	f := &fixture{New(Config{Node: "n1"}, consistency.NewRouter(store, storetest.NewFake()), store, timers.New(log), new(drain.State), log)}
+	f := &fixture{New(Config{Node: "n1"}, consistency.NewRouter(store, storetest.NewFake()), store, timers.New(log), new(DrainState), log)}
 	require.NoError(t, store.Start(f))
 	t.Cleanup(func() { require.NoError(t, store.Close()) })
 	return f

@@ -15,7 +15,6 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/distro"
 	"rollcall/naming"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/timers"
 	"rollcall/server/presence"
 )
@@ -181,7 +180,7 @@ func open(tb testing.TB, persistent *storetest.Fake, adjust ...func(*config)) *f
 	}
 	f.others.term.Store(1)
 	router, log := consistency.NewRouter(ephemeral, persistent), slog.New(slog.DiscardHandler)
-	wheel, state := timers.New(log), new(drain.State)
+	wheel, state := timers.New(log), new(presence.DrainState)
 	tracker := presence.New(cfg.presence, router, ephemeral, wheel, state, log)
 	f.Registry = New(cfg.Config, router, tracker, wheel, state, f.pushes, f.others, log, f.metrics)
 	require.NoError(tb, ephemeral.Start(tracker))

@@ -12,7 +12,6 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/quirks"
 	"rollcall/naming"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/timers"
 	"rollcall/server/presence"
 )
@@ -52,7 +51,7 @@ type Registry struct {
 	router      *consistency.Router
 	clients     *presence.Tracker
 	timers      *timers.Wheel
-	drain       *drain.State
+	drain       *presence.DrainState
 	engine      PushEngine
 	cluster     Cluster
 	connections Connections // set by Start
@@ -81,7 +80,7 @@ type Registry struct {
 }
 
 // New returns a registry that is not started. It registers its metrics with reg.
-func New(cfg Config, router *consistency.Router, clients *presence.Tracker, wheel *timers.Wheel, state *drain.State,
+func New(cfg Config, router *consistency.Router, clients *presence.Tracker, wheel *timers.Wheel, state *presence.DrainState,
 	engine PushEngine, cluster Cluster, log *slog.Logger, reg prometheus.Registerer,
 ) *Registry {
 	r := &Registry{

@@ -32,7 +32,6 @@ import (
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/delivery"
-	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/inspect/callers"
 	"rollcall/server/internal/inspect/instances"
@@ -118,7 +117,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	ephemeral, err := distro.New(distro.Config{Node: "n1", Boot: 1})
 	require.NoError(t, err)
 	log, router := slog.New(slog.DiscardHandler), consistency.NewRouter(ephemeral, n.persistent)
-	wheel, state := timers.New(log), new(drain.State)
+	wheel, state := timers.New(log), new(presence.DrainState)
 	tracker := presence.New(presence.Config{Grace: wait, MoveGrace: wait, Remember: wait}, router, ephemeral, wheel, state, log)
 	reg := registry.New(registry.Config{
 		Address: "10.0.1.1:8848", BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
