@@ -12,6 +12,8 @@ import (
 func movedPackages() map[string]string {
 	const internal = "rollcall/server/internal/"
 	return map[string]string{
+		"rollcall/server/checks/internal/probe": internal + "probe",
+
 		internal + "callers":   internal + "inspect/callers",
 		internal + "drain":     "rollcall/server/presence",
 		internal + "fanout":    internal + "cluster/fanout",

@@ -9,8 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/checks/internal/probe"
-	"rollcall/server/internal/checkrules"
+	"rollcall/server/internal/probe"
 )
 
 // WithDefaults returns a checker with the interval, timeout, rise and fall that apply to it.
@@ -88,10 +87,10 @@ func refuse(field, format string, args ...any) error {
 }
 
 func checkRanges(c api.CheckChange) error {
-	return cmp.Or(within("port", c.Port, 1, 65535, ""), within("rise", c.Rise, 1, checkrules.MaxTries, ""), within("fall", c.Fall, 1, checkrules.MaxTries, ""),
-		within("expectedCode", c.ExpectedCode, checkrules.MinStatus, checkrules.MaxStatus, ""),
-		within("interval", c.IntervalMs, int32(checkrules.MinInterval/time.Millisecond), int32(checkrules.MaxInterval/time.Millisecond), " ms"),
-		within("timeout", c.TimeoutMs, int32(checkrules.MinTimeout/time.Millisecond), int32(checkrules.MaxTimeout/time.Millisecond), " ms"))
+	return cmp.Or(within("port", c.Port, 1, 65535, ""), within("rise", c.Rise, 1, probe.MaxTries, ""), within("fall", c.Fall, 1, probe.MaxTries, ""),
+		within("expectedCode", c.ExpectedCode, probe.MinStatus, probe.MaxStatus, ""),
+		within("interval", c.IntervalMs, int32(probe.MinInterval/time.Millisecond), int32(probe.MaxInterval/time.Millisecond), " ms"),
+		within("timeout", c.TimeoutMs, int32(probe.MinTimeout/time.Millisecond), int32(probe.MaxTimeout/time.Millisecond), " ms"))
 }
 
 func within[T int | int32](field string, value *T, least, most T, unit string) error {
@@ -136,10 +135,10 @@ func checkRequest(c naming.Checker) error {
 	if c.Verify && !c.TLS {
 		return refuse("verify", "is true without tls, so there is no certificate: turn tls on, or verify off")
 	}
-	if !checkrules.ValidPath(c.Path) {
+	if !probe.ValidPath(c.Path) {
 		return refuse("path", "is not valid in a URL: write %% as %%25, and escape control characters")
 	}
-	if n := checkrules.InvalidHeader(c.Headers); n > 0 {
+	if n := probe.InvalidHeader(c.Headers); n > 0 {
 		return refuse("headers", "has an invalid entry at position %d: each must be name:value, such as Accept:text/plain", n)
 	}
 	return nil

@@ -13,7 +13,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/checks/internal/probe"
+	"rollcall/server/internal/probe"
 )
 
 // maxIdle limits the connections that stay open between probes.

@@ -17,7 +17,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
-	"rollcall/server/checks/internal/probe"
+	"rollcall/server/internal/probe"
 )
 
 const tick = 100 * time.Millisecond

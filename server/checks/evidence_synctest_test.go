@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"rollcall/server/checks/internal/probe"
+	"rollcall/server/internal/probe"
 
 	"github.com/stretchr/testify/require"
 )

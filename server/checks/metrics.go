@@ -9,7 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/checks/internal/probe"
+	"rollcall/server/internal/probe"
 )
 
 type metrics struct {

@@ -9,7 +9,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/panics"
 	"rollcall/naming"
-	"rollcall/server/checks/internal/probe"
+	"rollcall/server/internal/probe"
 )
 
 const (

@@ -1,6 +1,6 @@
 package checks
 
-import "rollcall/server/checks/internal/probe"
+import "rollcall/server/internal/probe"
 
 type (
 	// Result is the outcome of one probe. Nodes send results to each other.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"unique"
 
-	"rollcall/server/checks/internal/probe"
+	"rollcall/server/internal/probe"
 )
 
 const noticeBurst = 20

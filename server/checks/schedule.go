@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"rollcall/server/checks/internal/probe"
+	"rollcall/server/internal/probe"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/checks/internal/probe"
+	"rollcall/server/internal/probe"
 )
 
 // firstProbe is the time from a registration to its first probe: many register while they start.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
-	"rollcall/server/checks/internal/probe"
+	"rollcall/server/internal/probe"
 )
 
 func TestIndex_AgreesWithAMap(t *testing.T) {

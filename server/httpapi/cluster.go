@@ -12,8 +12,8 @@ import (
 
 	"rollcall/internal/nearest"
 	"rollcall/naming"
-	"rollcall/server/internal/checkrules"
 	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/probe"
 	"rollcall/server/wire"
 )
 
@@ -136,7 +136,7 @@ func (q *request) checker() (naming.Checker, error) {
 		if c.ExpectedCode == 0 {
 			c.ExpectedCode = 200
 		}
-		if c.ExpectedCode < checkrules.MinStatus || c.ExpectedCode > checkrules.MaxStatus {
+		if c.ExpectedCode < probe.MinStatus || c.ExpectedCode > probe.MaxStatus {
 			return bad("expectedResponseCode is " + strconv.Itoa(c.ExpectedCode) + ", which is no HTTP status")
 		}
 		if why := unsendable(c); why != "" {
@@ -158,8 +158,8 @@ func (q *request) checker() (naming.Checker, error) {
 		to       *time.Duration
 		min, max time.Duration
 	}{
-		{"interval", given.Interval, &c.Interval, checkrules.MinInterval, checkrules.MaxInterval},
-		{"timeout", given.Timeout, &c.Timeout, checkrules.MinTimeout, checkrules.MaxTimeout},
+		{"interval", given.Interval, &c.Interval, probe.MinInterval, probe.MaxInterval},
+		{"timeout", given.Timeout, &c.Timeout, probe.MinTimeout, probe.MaxTimeout},
 	} {
 		if d.text == "" {
 			continue
@@ -170,10 +170,10 @@ func (q *request) checker() (naming.Checker, error) {
 		}
 	}
 	switch {
-	case c.Rise < 0 || c.Rise > checkrules.MaxTries:
-		return bad(fmt.Sprintf("rise is %d, it must be from 1 to %d", c.Rise, checkrules.MaxTries))
-	case c.Fall < 0 || c.Fall > checkrules.MaxTries:
-		return bad(fmt.Sprintf("fall is %d, it must be from 1 to %d", c.Fall, checkrules.MaxTries))
+	case c.Rise < 0 || c.Rise > probe.MaxTries:
+		return bad(fmt.Sprintf("rise is %d, it must be from 1 to %d", c.Rise, probe.MaxTries))
+	case c.Fall < 0 || c.Fall > probe.MaxTries:
+		return bad(fmt.Sprintf("fall is %d, it must be from 1 to %d", c.Fall, probe.MaxTries))
 	case c.Verify && !c.TLS:
 		return bad("verify is true without tls, so there is no certificate to verify; set tls to true, or omit verify")
 	case given.Ephemeral.Value:
@@ -190,10 +190,10 @@ func unsendable(c naming.Checker) string {
 	if strings.ContainsAny(c.Headers+c.Path, "\r\n") {
 		return "headers and path may not have line breaks"
 	}
-	if !checkrules.ValidPath(c.Path) {
+	if !probe.ValidPath(c.Path) {
 		return "path is not valid in a URL; write % as %25, and escape control characters"
 	}
-	if n := checkrules.InvalidHeader(c.Headers); n > 0 {
+	if n := probe.InvalidHeader(c.Headers); n > 0 {
 		return "entry " + strconv.Itoa(n) + " of headers is not name:value; write them like Accept:text/plain|X-Env:dev"
 	}
 	return ""

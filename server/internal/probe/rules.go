@@ -1,6 +1,4 @@
-// Package checkrules has the rules for the settings of a health check. The API of Nacos and Rollcall's own
-// API share them, and word their errors differently.
-package checkrules
+package probe
 
 import (
 	"net/url"
@@ -10,7 +8,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// The ranges of the settings.
+// The ranges of the settings of a health check. The Nacos API and our own API share them, and word their errors differently.
 const (
 	MinInterval = 500 * time.Millisecond
 	MaxInterval = 10 * time.Minute
