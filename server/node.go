@@ -31,7 +31,6 @@ import (
 	"rollcall/server/internal/config/transfer"
 	"rollcall/server/internal/frontend/adminapi"
 	"rollcall/server/internal/frontend/dnsapi"
-	"rollcall/server/internal/inspect/activity"
 	"rollcall/server/internal/inspect/audit"
 	"rollcall/server/internal/inspect/callers"
 	"rollcall/server/internal/inspect/explain"
@@ -275,7 +274,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	nacosAPI := httpapi.New(httpapi.Config{Version: version, Port: n.http.Addr().(*net.TCPAddr).Port, Console: cfg.consoleOnMainPort()}, udp, httpGate, n.registry, engine, guard, metrics, n.log)
 	n.add("udp", nacosAPI.Start, nacosAPI.Close)
 	httpLog := n.log.With("component", "http")
-	recent := activity.New(cfg.Node, engine.Delays)
+	recent := live.NewActivity(cfg.Node, engine.Delays)
 	router.Watch(recent.Changed)
 	n.add("activity", recent.Start, recent.Close)
 	directory := instances.New(n.registry, router, n.presence, checker, questions)

@@ -14,7 +14,6 @@ import (
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/internal/inspect/activity"
 	"rollcall/server/internal/inspect/audit"
 	"rollcall/server/internal/inspect/callers"
 	"rollcall/server/internal/inspect/events"
@@ -42,7 +41,7 @@ type Backend struct {
 	Accounts      *access.Guard
 	Overview      *overview.Reporter
 	Refusals      *overview.Refusals
-	Activity      *activity.Recorder
+	Activity      *live.Activity
 	Explainer     *explain.Explainer
 	Operator      Operator
 	Console       Console

@@ -1,10 +1,11 @@
-// Package live tells viewers, such as open pages of the console, what has changed.
+// Package live follows the changes of a node as they happen. [Hub] tells viewers, such as open pages of the console,
+// what has changed. [Activity] samples how much changes.
 //
 // A viewer collects the keys of changed services in a set, and takes them at its own pace. Events are
 // in one buffer for all viewers. Both are bounded: beyond [MaxPending] a viewer learns only that it must
 // read everything again. Without viewers, a change costs one atomic read.
 //
-// The package starts no goroutine.
+// One goroutine takes the samples, from [Activity.Start] until [Activity.Close].
 package live
 
 import (

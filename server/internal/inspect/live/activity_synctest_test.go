@@ -1,4 +1,4 @@
-package activity
+package live
 
 import (
 	"math"
@@ -12,12 +12,12 @@ import (
 	"rollcall/consistency"
 )
 
-func TestRecorder_SamplesCoverOnlyTheirInterval(t *testing.T) {
+func TestActivity_SamplesCoverOnlyTheirInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var delays atomic.Value
-		r := New("n1", func() map[float64]uint64 { return delays.Load().(map[float64]uint64) })
-		require.NoError(t, r.Start())
-		defer func() { require.NoError(t, r.Close()) }()
+		a := NewActivity("n1", func() map[float64]uint64 { return delays.Load().(map[float64]uint64) })
+		require.NoError(t, a.Start())
+		defer func() { require.NoError(t, a.Close()) }()
 		var change consistency.Change
 		change.Service.Name = "orders"
 		for _, step := range []struct {
@@ -33,15 +33,15 @@ func TestRecorder_SamplesCoverOnlyTheirInterval(t *testing.T) {
 			delays.Store(map[float64]uint64{0.001: step.fast, 0.5: step.slow, math.Inf(1): step.all})
 			change.Source = step.source
 			for range 30 {
-				r.Changed(change)
+				a.Changed(change)
 			}
-			time.Sleep(interval)
+			time.Sleep(sampleInterval)
 			synctest.Wait()
-			samples := r.Report().Samples
+			samples := a.Report().Samples
 			last := samples[len(samples)-1]
 			require.Equal(t, step.want, []float64{last.ChangesPerSecond, last.PushP99Ms})
 		}
 		time.Sleep(time.Hour)
-		require.Len(t, r.Report().Samples, kept)
+		require.Len(t, a.Report().Samples, keptSamples)
 	})
 }
