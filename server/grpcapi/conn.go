@@ -21,7 +21,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/config/watch"
-	"rollcall/server/internal/frontend/relay"
+	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
 
@@ -511,7 +511,7 @@ func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo
 	}
 	tracked := &trackedConn{Conn: rest, conn: c}
 	if t.server.cfg.TLS != nil {
-		if relay.BySidecar(raw) {
+		if web.FromSidecar(raw) {
 			via = access.FromProxy // plain text is for local callers only
 		}
 		stream, err := t.server.cfg.TLS.WrapVia(rest, "h2", via)

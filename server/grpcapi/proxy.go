@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"rollcall/server/access"
-	"rollcall/server/internal/frontend/relay"
+	"rollcall/server/internal/frontend/web"
 )
 
 // clientOf returns the address of the client of a new transport, and the connection to read from. It runs on
@@ -48,7 +48,7 @@ func (c *conn) proxied(ctx context.Context) bool {
 		for name, values := range sent {
 			headers[http.CanonicalHeaderKey(name)] = values
 		}
-		c.showsProxy = relay.BySidecar(c.raw) || relay.Shown(headers)
+		c.showsProxy = web.FromSidecar(c.raw) || web.ShowsProxy(headers)
 	})
 	return c.showsProxy
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"rollcall/server/access"
-	"rollcall/server/internal/frontend/relay"
 )
 
 // Credentials reads the login of a request from its header and its parameters (protocol/security.md 1). basic
@@ -53,7 +52,7 @@ func Agent(r *http.Request) string {
 // for an unknown client, or a browser makes it for a page of another site. Such a page can give its own host
 // name the address of this machine, but not an address or a name without dots.
 func relayed(r *http.Request) bool {
-	if relay.ByHeaders(r.Header) && !namesClient(r) {
+	if hasForwardingHeader(r.Header) && !namesClient(r) {
 		return true
 	}
 	host, _, err := net.SplitHostPort(r.Host)

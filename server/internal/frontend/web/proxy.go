@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"rollcall/server/access"
-	"rollcall/server/internal/frontend/relay"
 )
 
 // viaKey is the key of an [access.Via] in the context of a request from a trusted proxy.
@@ -33,11 +32,11 @@ func connOf(r *http.Request) net.Conn {
 
 // proxied reports whether the connection or the headers of a request show a proxy, trusted or not.
 func proxied(r *http.Request) bool {
-	if relay.Shown(r.Header) {
+	if ShowsProxy(r.Header) {
 		return true
 	}
 	c := connOf(r)
-	return c != nil && (relay.BySidecar(c) || len(r.Header[serverOf(r).cfg.ClientAddressHeader]) > 0)
+	return c != nil && (FromSidecar(c) || len(r.Header[serverOf(r).cfg.ClientAddressHeader]) > 0)
 }
 
 // behindProxies puts the address of the client into RemoteAddr, which all handlers use.
@@ -126,7 +125,7 @@ func lacksTLS(r *http.Request) bool {
 		return true
 	case proxy != nil && proxy.client != "": // it forwards TCP, so X-Forwarded-Proto is the client's own
 		return !c.Encrypted()
-	case !c.Encrypted() && (relay.BySidecar(c) || viaOf(r) == access.Unidentified && proxied(r)):
+	case !c.Encrypted() && (FromSidecar(c) || viaOf(r) == access.Unidentified && proxied(r)):
 		return true
 	case !namesClient(r) && (c.Encrypted() || !proxied(r)):
 		return false
