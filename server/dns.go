@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/server/internal/frontend/dnsapi"
+	"rollcall/server/internal/inspect/overview"
 )
 
 func (c Config) dns() dnsapi.Config {
@@ -29,9 +30,9 @@ func (n *Node) serveDNS(metrics prometheus.Registerer) (err error) {
 	return nil
 }
 
-func (n *Node) dnsTroubles() dnsapi.Troubles {
+func (n *Node) dnsTroubles() overview.DNSTroubles {
 	if n.dns == nil {
-		return dnsapi.Troubles{}
+		return overview.DNSTroubles{}
 	}
 	return n.dns.Troubles()
 }

@@ -15,6 +15,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/inspect/overview"
 )
 
 const (
@@ -92,7 +93,7 @@ func (s *Server) Start() error {
 	s.wg.Go(s.serveUDP)
 	s.wg.Go(s.accept)
 	s.wg.Go(func() {
-		warned := make(map[Unused]bool)
+		warned := make(map[overview.UnusedNamespace]bool)
 		for s.pause(expireInterval) {
 			s.index.expire()
 			s.warnOfUnused(time.Now(), warned)

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/server/internal/inspect/overview"
 )
 
 func TestUnusedNamespace_IsLoggedOnce(t *testing.T) {
@@ -13,7 +15,7 @@ func TestUnusedNamespace_IsLoggedOnce(t *testing.T) {
 	var log strings.Builder
 	f.log = slog.New(slog.NewTextHandler(&log, nil))
 	f.set(plain("orders"), at("127.0.0.2", 80, 1))
-	warned := make(map[Unused]bool)
+	warned := make(map[overview.UnusedNamespace]bool)
 
 	f.warnOfUnused(f.created, warned)
 	require.Contains(t, log.String(), "has Dev, which has had no service; dev differs only in letter case")

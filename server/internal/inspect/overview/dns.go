@@ -7,13 +7,12 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/frontend/dnsapi"
 )
 
 // dnsProblems returns the DNS troubles of all nodes, each once.
 func dnsProblems(shares []fanout.Answer[share], visible func(naming.ServiceKey) bool) []api.Problem {
 	var names, namespaces []api.Problem
-	clashes, unused := make(map[dnsapi.Clash]bool), make(map[string]bool)
+	clashes, unused := make(map[DNSClash]bool), make(map[string]bool)
 	for _, s := range shares {
 		for _, c := range s.Value.DNS.Clashes {
 			if !clashes[c] && (visible == nil || visible(c.Service) && visible(c.Other)) {
@@ -27,13 +26,13 @@ func dnsProblems(shares []fanout.Answer[share], visible func(naming.ServiceKey) 
 			if !unused[u.Namespace] {
 				unused[u.Namespace] = true
 				namespaces = append(namespaces, api.Problem{
-					Code: api.ProblemDNSNamespace, Severity: api.SeverityWarning, Namespace: u.Namespace, Text: u.String(), Remedy: dnsapi.UnusedRemedy,
+					Code: api.ProblemDNSNamespace, Severity: api.SeverityWarning, Namespace: u.Namespace, Text: u.String(), Remedy: UnusedNamespaceFix,
 				})
 			}
 		}
 	}
 	return slices.Concat(
 		shorten(names, len(names), "services that share a DNS name", "the log of a node with DNS names them"),
-		shorten(namespaces, len(namespaces), "namespaces of --dns-namespaces without a service", dnsapi.UnusedRemedy),
+		shorten(namespaces, len(namespaces), "namespaces of --dns-namespaces without a service", UnusedNamespaceFix),
 	)
 }

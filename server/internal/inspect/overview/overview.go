@@ -20,7 +20,6 @@ import (
 	"rollcall/server/appconfig"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/frontend/dnsapi"
 	"rollcall/server/internal/inspect/outage"
 	"rollcall/server/registry"
 )
@@ -52,7 +51,7 @@ type share struct {
 	Checks        []checks.Trouble
 	Recovering    bool              // it shows no lists until clients had time to register again
 	Switches      map[string]string // its local values
-	DNS           dnsapi.Troubles
+	DNS           DNSTroubles
 	Outages       []outage.Report
 	Observes      bool          // it runs with --auth observe
 	TracksOutages bool          // false in release 8d5923b
@@ -62,7 +61,7 @@ type share struct {
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
-func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, dns func() dnsapi.Troubles,
+func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, dns func() DNSTroubles,
 	files func() []api.Problem, outages *outage.Tracker, auth string, questions *fanout.Nodes,
 ) *Reporter {
 	return &Reporter{r, configs, nodes, outages, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
