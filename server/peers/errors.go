@@ -11,7 +11,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
-	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/nacostext"
 	"rollcall/server/peers/internal/peerpb"
 )
 
@@ -41,7 +41,7 @@ func statusOf(err error) error {
 	if invalid, ok := errors.AsType[*naming.InvalidError](err); ok {
 		whole, _ := json.Marshal(invalid) // it has only texts and numbers
 		st, detailErr := status.New(codes.InvalidArgument, invalid.Text).WithDetails(&peerpb.Invalid{
-			Fault: int32(invalid.Fault), Field: validText(invalid.Field), Text: validText(nacos.Text(invalid)), Json: whole,
+			Fault: int32(invalid.Fault), Field: validText(invalid.Field), Text: validText(nacostext.Of(invalid)), Json: whole,
 		})
 		if detailErr != nil {
 			return detailErr

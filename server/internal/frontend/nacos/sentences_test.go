@@ -19,6 +19,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/nacostext"
 )
 
 func TestText(t *testing.T) {
@@ -67,7 +68,7 @@ func TestServicePage_LargestNumberAndSizeSelectAll(t *testing.T) {
 // The strings of the core contain no part of a translated sentence, and no typical words of other ones.
 func TestCore_HasNoSentenceOfNacos(t *testing.T) {
 	banned := []string{"Param '", "is illegal", "not found!", "not exist!", "already exist!", "too small(<", "Service{", "curl ", "#true", "caused: ", "errCode"}
-	for _, sentence := range slices.Concat(slices.Collect(maps.Values(sentences)), slices.Collect(maps.Values(refusals)), []string{changed}) {
+	for _, sentence := range slices.Concat(slices.Collect(nacostext.Templates()), slices.Collect(maps.Values(refusals)), []string{changed}) {
 		for _, part := range regexp.MustCompile(`\{ ?[a-z]+\}`).Split(sentence, -1) {
 			if part = strings.TrimSpace(part); len(part) >= len("token invalid!") {
 				banned = append(banned, part)
@@ -86,7 +87,7 @@ func TestCore_HasNoSentenceOfNacos(t *testing.T) {
 					text, err := strconv.Unquote(literal.Value)
 					require.NoError(t, err)
 					for _, part := range banned {
-						require.NotContains(t, text, part, "%s: give the error a rule, and add the sentence to this package", name)
+						require.NotContains(t, text, part, "%s: give the error a rule, and add the sentence to package nacostext", name)
 					}
 				}
 			}
