@@ -7,17 +7,39 @@ type Error struct {
 	Code Code   `json:"code"` // for programs
 	Text string `json:"text"` // the cause; its words may change
 	Hint string `json:"hint"` // the next step
+	// Reason refines Code: a constant such as [ReasonTokenExpired], or the naming.Rule that Field breaks.
+	// Each of these four fields is zero if the node does not report it.
+	Reason string `json:"reason,omitempty"`
+	Field  string `json:"field,omitempty"` // the parameter or the field of the body
+	Value  string `json:"value,omitempty"` // of Field, shortened; never a password or content
+	Limit  int64  `json:"limit,omitempty"` // the maximum that Field exceeds
 	// The position of a syntax error in a configuration, from 1.
 	Line   int `json:"line,omitempty"`
 	Column int `json:"column,omitempty"`
 }
+
+// The reasons of an [Error] besides the rules of package naming. Reasons are added, never removed or renamed.
+const (
+	ReasonCredentials      = "credentials"       // they are missing, or the name or the password is wrong
+	ReasonTokenInvalid     = "token-invalid"     // the token is malformed or revoked
+	ReasonTokenExpired     = "token-expired"     // its lifetime has ended
+	ReasonTokenForeign     = "token-foreign"     // this cluster has not signed it
+	ReasonUnexpected       = "unexpected"        // the endpoint does not accept Field, or not twice
+	ReasonSyntax           = "syntax"            // a configuration has a syntax error
+	ReasonAnonymousClients = "anonymous-clients" // the first user would lock out clients without credentials
+	ReasonUnknownOutcome   = "unknown-outcome"   // a change may still take effect
+)
+
+// ErrorHeader is set in the errors of legacy endpoints, whose body is no [Error]. Its value has the fields code,
+// reason, field, value and limit, encoded as a URL query.
+const ErrorHeader = "Rollcall-Error"
 
 // HintInvalid is the hint of [CodeInvalid] for a text that needs no other. It is for authors of HTTP requests.
 const HintInvalid = "correct the request; /openapi.yaml describes it"
 
 // Error returns the text and the hint. It leaves out [HintInvalid], because users of a program write no requests.
 func (e *Error) Error() string {
-	if e.Hint == HintInvalid {
+	if e.Hint == HintInvalid || e.Hint == "" {
 		return e.Text
 	}
 	return e.Text + "; " + e.Hint

@@ -168,6 +168,6 @@ func callBulk[R any](ctx context.Context, c *Admin, method, path string, query, 
 // LacksRoute reports whether a call of /rollcall/v1 has failed because the server does not have it: the
 // server is Nacos, or an earlier release.
 func LacksRoute(err error) bool {
-	_, own := errors.AsType[*api.Error](err)
-	return !own && (notServed(err) || hasStatus(err, http.StatusForbidden))
+	refused, ok := errors.AsType[*refusedError](err)
+	return ok && refused.body == nil && (notServed(err) || hasStatus(err, http.StatusForbidden))
 }

@@ -39,16 +39,10 @@ func (c *Admin) Login(ctx context.Context, name, password string) (token string,
 		}
 	}
 	if refused, ok := errors.AsType[*refusedError](err); ok && wrongLogin(refused) {
-		refused.text = strings.Replace(strings.TrimSuffix(refused.text, loginAdvice), unknownUser, "wrong user or password.", 1)
+		refused.text, refused.advice = strings.Replace(refused.text, unknownUser, "wrong user or password.", 1), ""
 	}
 	return answer.Token, answer.TTL, err
 }
-
-// unknownUser is what servers answer to a wrong password, an unknown user, and a request without a login.
-const (
-	unknownUser = "user not found!"
-	loginAdvice = " Log in with `rollcall login USER`"
-)
 
 func wrongLogin(e *refusedError) bool { return strings.Contains(e.text, unknownUser) }
 

@@ -44,7 +44,7 @@ func (c *Admin) call(ctx context.Context, method, path string, q url.Values, int
 	}
 	text := answer.body
 	if answer.status != http.StatusOK {
-		return c.refusal(answer.status, text)
+		return c.refusal(answer.status, answer.header, text)
 	}
 	if raw, ok := into.(*[]byte); ok {
 		*raw = text
@@ -84,12 +84,12 @@ func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, h
 	unlimited.Timeout = 0
 	answer, err := redirect.Do(&unlimited, r)
 	if err != nil {
-		return nil, fmt.Errorf("ask %s: %w", c.base.Host, err)
+		return nil, &NoAnswerError{Host: c.base.Host, Err: err}
 	}
 	if answer.StatusCode != http.StatusOK && answer.StatusCode != http.StatusNoContent {
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, maxRefusal))
 		_ = answer.Body.Close()
-		return nil, c.refusal(answer.StatusCode, text)
+		return nil, c.refusal(answer.StatusCode, answer.Header, text)
 	}
 	return answer, nil
 }

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"rollcall/api"
@@ -15,27 +17,64 @@ import (
 	"rollcall/internal/printable"
 )
 
+// NoAnswerError is returned for an HTTP request without a response. A change may have been made, unless Err
+// is an error of dialing.
+type NoAnswerError struct {
+	Host string // as in the URL of the request
+	Err  error  // the cause, usually a [*url.Error]
+}
+
+// Error returns the host and the cause.
+func (e *NoAnswerError) Error() string { return "ask " + e.Host + ": " + e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *NoAnswerError) Unwrap() error { return e.Err }
+
 // refusedError is an answer other than 200.
 type refusedError struct {
 	status, code int // code: Nacos's own number, 0 if the answer has none
 	text         string
+	advice       string // follows the text: how to log in to Rollcall
 	cause        error  // an *api.Error, or nil
-	body         []byte // of an *api.Error, which may have further fields
+	body         []byte // set only if it is an api.Error, which may have further fields
 }
 
-func (e *refusedError) Error() string { return e.text }
+func (e *refusedError) Error() string { return e.text + e.advice }
 
 func (e *refusedError) Unwrap() error { return e.cause }
 
+// unknownUser is what Nacos answers to a wrong password, an unknown user, and a request without credentials.
+const unknownUser = "user not found!"
+
+const loginAdvice = " Log in with `rollcall login USER`"
+
 // refusal returns an error with the message of the server.
-func (c *Admin) refusal(status int, text []byte) error {
+func (c *Admin) refusal(status int, header http.Header, text []byte) error {
 	if own := new(api.Error); json.Unmarshal(text, own) == nil && own.Code != "" && own.Text != "" {
+		e := &refusedError{status: status, text: printable.Text(own.Error()), cause: own, body: text}
 		if own.Code == api.CodeUnauthenticated { // the hint of the server is for curl
-			return &refusedError{status: status, text: printable.Text(own.Text) + "." + loginAdvice, cause: own}
+			e.text, e.advice = printable.Text(own.Text)+".", loginAdvice
+			own.Reason = cmp.Or(own.Reason, authenticationReason(own.Text), api.ReasonCredentials)
 		}
-		return &refusedError{status: status, text: printable.Text(own.Error()), cause: own, body: text}
+		return e
 	}
-	text = text[:min(len(text), 64<<10)]
+	e := &refusedError{status: status}
+	var message string
+	e.code, message = c.messageOf(status, text[:min(len(text), 64<<10)])
+	if cause := causeOf(status, header, message); cause != nil {
+		e.cause = cause
+	}
+	if strings.HasSuffix(message, unknownUser) {
+		e.advice = loginAdvice
+	} else if rule, ok := strings.CutPrefix(message, unknownUser+" "); ok && strings.HasSuffix(rule, "log in") {
+		message = rule + " with `rollcall login USER`" // the caller has named no user
+	}
+	e.text = fmt.Sprintf("%s answered %d %s: %s", c.base.Host, status, http.StatusText(status), printable.Text(message))
+	return e
+}
+
+// messageOf reads an error of Nacos, of a legacy endpoint or of a proxy. code is that of Nacos, or 0.
+func (c *Admin) messageOf(status int, text []byte) (code int, message string) {
 	body := struct {
 		Code    int
 		Message string
@@ -54,12 +93,40 @@ func (c *Admin) refusal(status int, text []byte) error {
 	if reason, _ := body.Data.(string); !strings.Contains(body.Message, reason) {
 		body.Message += ": " + reason
 	}
-	if strings.HasSuffix(body.Message, unknownUser) {
-		body.Message += loginAdvice
-	} else if rule, ok := strings.CutPrefix(body.Message, unknownUser+" "); ok && strings.HasSuffix(rule, "log in") {
-		body.Message = rule + " with `rollcall login USER`" // the caller has named no user
+	return body.Code, body.Message
+}
+
+// causeOf returns the error that a legacy endpoint reports in [api.ErrorHeader]. Without that header it
+// recognizes only a failed authentication, and returns nil for other errors.
+func causeOf(status int, header http.Header, message string) *api.Error {
+	if v, _ := url.ParseQuery(header.Get(api.ErrorHeader)); v.Get("code") != "" {
+		limit, _ := strconv.ParseInt(v.Get("limit"), 10, 64) // 0 if there is none
+		return &api.Error{
+			Code: api.Code(v.Get("code")), Text: message, Reason: v.Get("reason"), Field: v.Get("field"), Value: v.Get("value"), Limit: limit,
+		}
 	}
-	return &refusedError{status: status, code: body.Code, text: fmt.Sprintf("%s answered %d %s: %s", c.base.Host, status, http.StatusText(status), printable.Text(body.Message))}
+	if reason := authenticationReason(message); reason != "" && (status == http.StatusUnauthorized || status == http.StatusForbidden) {
+		return &api.Error{Code: api.CodeUnauthenticated, Text: message, Reason: reason}
+	}
+	return nil
+}
+
+// authenticationReason recognizes the texts of Nacos, and of nodes that report no reason. It returns "" for others.
+func authenticationReason(message string) string {
+	has := func(texts ...string) bool {
+		return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(message, text) })
+	}
+	switch {
+	case has("token invalid!", "the token is not valid"):
+		return api.ReasonTokenInvalid
+	case has("token expired!", "the token has expired"):
+		return api.ReasonTokenExpired
+	case has("Invalid signature", "the token has no signature of this cluster"):
+		return api.ReasonTokenForeign
+	case has(unknownUser, "User not found!"):
+		return api.ReasonCredentials
+	}
+	return ""
 }
 
 // isPage reports whether an answer is HTML or XML, which no call of the API returns.

@@ -110,7 +110,7 @@ func (c *Admin) readStream(ctx context.Context, query api.StreamQuery, receive f
 			failed = string(value) == "error"
 		case "data":
 			if refusal := new(api.Error); failed && json.Unmarshal(value, refusal) == nil {
-				return c.refusal(refusal.Code.Status(), value)
+				return c.refusal(refusal.Code.Status(), nil, value)
 			}
 			var u api.Update
 			if err := json.Unmarshal(value, &u); err != nil {

@@ -138,7 +138,7 @@ func roundTrip(ctx context.Context, h *http.Client, agent, token, method string,
 	}
 	answer, err := redirect.Do(h, r)
 	if err != nil {
-		return out, fmt.Errorf("ask %s: %w", u.Host, err)
+		return out, &NoAnswerError{Host: u.Host, Err: err}
 	}
 	defer func() { _ = answer.Body.Close() }()
 	if out.body, err = io.ReadAll(io.LimitReader(answer.Body, maxAnswer)); err != nil {

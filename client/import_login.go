@@ -119,3 +119,11 @@ func denied(err error) error {
 	}
 	return err
 }
+
+// deniedByNacos is [denied] without the advice to log in to Rollcall.
+func deniedByNacos(err error) error {
+	if refused, ok := errors.AsType[*refusedError](err); ok {
+		refused.advice = ""
+	}
+	return denied(err)
+}

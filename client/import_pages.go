@@ -90,5 +90,5 @@ func listFault(what string, err error) error {
 	case notServed(err):
 		return fmt.Errorf("read the %s of Nacos: %w; name its main port and context path, as in http://host:8848/nacos", what, err)
 	}
-	return fmt.Errorf("read the %s of Nacos: %w", what, denied(err))
+	return fmt.Errorf("read the %s of Nacos: %w", what, deniedByNacos(err))
 }

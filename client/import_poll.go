@@ -40,7 +40,7 @@ func (r *NacosReader) Changed(ctx context.Context, known map[naming.ServiceKey]s
 		if first := <-results; notServed(first.err) {
 			return nil, fmt.Errorf("%w: %w", errors.ErrUnsupported, first.err)
 		} else if first.err != nil || len(first.keys) > 0 {
-			return first.keys, denied(first.err)
+			return first.keys, deniedByNacos(first.err)
 		}
 	}
 	return nil, nil

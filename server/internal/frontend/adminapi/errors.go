@@ -1,11 +1,13 @@
 package adminapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
+	"strconv"
 
 	"rollcall/api"
 	"rollcall/consistency"
@@ -29,7 +31,7 @@ func writeError(w http.ResponseWriter, err error) {
 	writeJSON(w, e.Code.Status(), encoded)
 }
 
-// translate gives an error of the core its code and a general hint. A handler with a better hint
+// translate gives an error of the core its code, its reason and a general hint. A handler with a better hint
 // returns an [*api.Error] itself.
 func translate(err error) *api.Error {
 	if e, ok := errors.AsType[*api.Error](err); ok {
@@ -37,8 +39,47 @@ func translate(err error) *api.Error {
 	}
 	if e, ok := errors.AsType[*appconfig.SyntaxError](err); ok {
 		hint := "rollcall appconfig check tests a file without publishing it"
-		return &api.Error{Code: api.CodeInvalid, Text: err.Error(), Hint: hint, Line: e.Fault.Line, Column: e.Fault.Column}
+		return &api.Error{
+			Code: api.CodeInvalid, Text: err.Error(), Hint: hint,
+			Reason: api.ReasonSyntax, Field: "content", Line: e.Fault.Line, Column: e.Fault.Column,
+		}
 	}
+	out := &api.Error{Text: err.Error()}
+	out.Code, out.Hint = classify(err)
+	if broken, ok := errors.AsType[*naming.InvalidError](err); ok {
+		out.Reason, out.Field, out.Value = string(ruleOf(broken)), broken.Field, naming.Clip(broken.Value)
+		if broken.Rule == naming.RuleLength || broken.Rule == naming.RuleCount {
+			out.Limit, _ = strconv.ParseInt(broken.Detail, 10, 64) // 0 if the core reports none
+		}
+	} else if why, refused := access.Refused(err); refused {
+		out.Reason = reasonOf(why)
+	} else if isUnknownOutcome(err) {
+		out.Reason = api.ReasonUnknownOutcome
+	}
+	return out
+}
+
+// ruleOf returns the rule of an error, or else the one that follows from its fault.
+func ruleOf(e *naming.InvalidError) naming.Rule {
+	return cmp.Or(e.Rule, map[naming.Fault]naming.Rule{
+		naming.FaultMissing: naming.RuleRequired, naming.FaultInstanceUnknown: naming.RuleUnknown, naming.FaultResourceUnknown: naming.RuleUnknown,
+	}[e.Fault])
+}
+
+// reasonOf returns why a caller is not authenticated; empty if the caller is.
+func reasonOf(why *access.RefusedError) string {
+	return map[access.Reason]string{
+		access.ReasonLogin: api.ReasonCredentials, access.ReasonAddress: api.ReasonCredentials,
+		access.ReasonToken: api.ReasonTokenInvalid, access.ReasonExpired: api.ReasonTokenExpired, access.ReasonSignature: api.ReasonTokenForeign,
+	}[why.Reason]
+}
+
+func isUnknownOutcome(err error) bool {
+	return errors.Is(err, consistency.ErrUnknownOutcome) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)
+}
+
+// classify returns the code and the general hint for an error of the core.
+func classify(err error) (code api.Code, hint string) {
 	is := func(targets ...error) bool {
 		return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 	}
@@ -49,9 +90,9 @@ func translate(err error) *api.Error {
 	broken, _ := errors.AsType[*naming.InvalidError](err)
 	why, refused := access.Refused(err)
 	_, byPort := errors.AsType[*web.Error](err)
-	code, hint := api.CodeInternal, "see the log of this node"
+	code, hint = api.CodeInternal, "see the log of this node"
 	switch {
-	case is(consistency.ErrUnknownOutcome, context.DeadlineExceeded, context.Canceled):
+	case isUnknownOutcome(err):
 		code, hint = api.CodeUnavailable, "read the present state before you repeat a change"
 	case refused && why.Busy,
 		is(access.ErrStarting, consistency.ErrNoLeader, consistency.ErrReadOnly, consistency.ErrNotReady, consistency.ErrClosed, consistency.ErrUnreachable):
@@ -72,5 +113,5 @@ func translate(err error) *api.Error {
 	case fault():
 		code, hint = api.CodeInvalid, api.HintInvalid
 	}
-	return &api.Error{Code: code, Text: err.Error(), Hint: hint}
+	return code, hint
 }

@@ -72,7 +72,10 @@ func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
 	}
 	token, s, err := q.Backend.Accounts.BeginSession(q.Context(), login.User, login.Password, q.RemoteAddr)
 	if why, refused := access.Refused(err); refused && !why.Busy {
-		return s, &api.Error{Code: api.CodeUnauthenticated, Text: "the name or the password is wrong, or the user is disabled", Hint: "check both; an administrator can set a password with rollcall user password"}
+		return s, &api.Error{
+			Code: api.CodeUnauthenticated, Reason: api.ReasonCredentials, Text: "the name or the password is wrong, or the user is disabled",
+			Hint: "check both; an administrator can set a password with rollcall user password",
+		}
 	}
 	if err == nil {
 		q.replaceCookie(token)
@@ -97,7 +100,10 @@ func session(q *request, _, _ none) (api.Session, error) {
 			return api.Session{}, err
 		}
 	case q.Header.Get("Authorization") != "":
-		return api.Session{}, &api.Error{Code: api.CodeUnauthenticated, Text: "the header Authorization has no token and no name", Hint: "send Authorization: Bearer TOKEN, or use curl -u"}
+		return api.Session{}, &api.Error{
+			Code: api.CodeUnauthenticated, Reason: api.ReasonCredentials, Text: "the header Authorization has no token and no name",
+			Hint: "send Authorization: Bearer TOKEN, or use curl -u",
+		}
 	}
 	return q.Backend.Accounts.Session(q.Caller()), nil
 }

@@ -558,6 +558,10 @@ export interface Error {
   code: string
   text: string
   hint: string
+  reason?: string
+  field?: string
+  value?: string
+  limit?: number
   line?: number
   column?: number
 }
