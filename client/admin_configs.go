@@ -18,6 +18,7 @@ import (
 	"unicode/utf8"
 
 	"rollcall/api"
+	"rollcall/internal/attribute"
 	"rollcall/internal/hint"
 	"rollcall/naming"
 	"rollcall/server/wire"
@@ -57,13 +58,12 @@ func (c *Admin) ConfigHistory(ctx context.Context, k naming.ServiceKey) ([]api.C
 // ChangeConfig publishes the fields that a change names, and keeps the others. A syntax error is an
 // [*api.Error] with a line, and an unmet condition one with [api.CodeConflict].
 func (c *Admin) ChangeConfig(ctx context.Context, k naming.ServiceKey, change api.ConfigChange) (api.ConfigChanged, error) {
-	for name, value := range map[string]*string{
-		"content": change.Content, "description": change.Description, "app": change.App, "tags": change.Tags, "dataKey": change.DataKey,
-		"use": change.Use, "effect": change.Effect, "schema": change.Schema, "note": &change.Note,
-	} {
-		if err := checkUTF8(name, value); err != nil {
-			return api.ConfigChanged{}, err
-		}
+	err := cmp.Or(checkUTF8("content", change.Content), checkUTF8("note", &change.Note))
+	for _, a := range attribute.All() {
+		err = cmp.Or(err, checkUTF8(a.Name, *a.Optional(&change)))
+	}
+	if err != nil {
+		return api.ConfigChanged{}, err
 	}
 	return callBulk[api.ConfigChanged](ctx, c, http.MethodPatch, "config", api.ConfigNameOf(k), change)
 }
@@ -171,17 +171,25 @@ func (c *Admin) SetConfig(ctx context.Context, k naming.ServiceKey, content, con
 
 // PublishConfig replaces a configuration with all its fields.
 func (c *Admin) PublishConfig(ctx context.Context, k naming.ServiceKey, d ConfigDetails) error {
-	q := configQuery(k)
-	for name, value := range map[string]string{
-		"content": d.Content, "type": d.Type, "desc": d.Description, "appName": d.App, "config_tags": d.Tags,
-		"encryptedDataKey": d.DataKey, "use": d.Use, "effect": d.Effect, "schema": d.Schema,
-	} {
-		if err := checkUTF8(name, &value); err != nil {
+	q := publicationQuery(k, d.Content, &d)
+	for name := range q {
+		if err := checkUTF8(name, new(q.Get(name))); err != nil {
 			return err
 		}
-		q.Set(name, value)
 	}
 	return c.call(ctx, http.MethodPost, configPath, q, nil)
+}
+
+// publicationQuery returns the parameters of a Nacos publication, with the attributes of the struct that holder points to.
+func publicationQuery(k naming.ServiceKey, content string, holder any) url.Values {
+	q := configQuery(k)
+	q.Set("content", content)
+	for _, a := range attribute.All() {
+		if value := a.Text(holder); value != nil {
+			q.Set(a.Param, *value)
+		}
+	}
+	return q
 }
 
 // RestoreConfig publishes a former version again, with all its fields. Version 1 is the first of

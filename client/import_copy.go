@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"rollcall/api"
+	"rollcall/internal/attribute"
 	"rollcall/internal/quirks"
 	"rollcall/naming"
 )
@@ -52,23 +53,18 @@ func (c *Admin) copyWithNote(ctx context.Context, k naming.ServiceKey, from Naco
 		_, err = c.DeleteConfig(ctx, k, w)
 		return err
 	}
-	_, err = c.ChangeConfig(ctx, k, api.ConfigChange{
-		Content: &from.Content, Type: &from.Type, Description: &from.Description, App: &from.App, Tags: &from.Tags, DataKey: &from.DataKey,
-		ConfigWrite: w, NamespaceMode: true,
-	})
+	change := api.ConfigChange{Content: &from.Content, ConfigWrite: w, NamespaceMode: true}
+	for _, a := range attribute.All() {
+		*a.Optional(&change) = a.Text(&from)
+	}
+	_, err = c.ChangeConfig(ctx, k, change)
 	return err
 }
 
 func (c *Admin) copyAsNacos(ctx context.Context, k naming.ServiceKey, from NacosConfig, before string) error {
-	q := configQuery(k)
-	method := http.MethodDelete
+	method, q := http.MethodDelete, configQuery(k)
 	if from.Content != "" {
-		method = http.MethodPost
-		for name, value := range map[string]string{
-			"content": from.Content, "type": from.Type, "desc": from.Description, "config_tags": from.Tags, "appName": from.App, "encryptedDataKey": from.DataKey,
-		} {
-			q.Set(name, value)
-		}
+		method, q = http.MethodPost, publicationQuery(k, from.Content, &from)
 	}
 	return c.call(ctx, method, configPath, q, nil, "casMd5", cmp.Or(before, "none"))
 }

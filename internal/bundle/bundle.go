@@ -7,6 +7,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"rollcall/internal/attribute"
 )
 
 // Limits of a source. Sizes are in bytes, unpacked.
@@ -41,17 +43,8 @@ func faultf(kind error, format string, args ...any) error {
 	return &fault{kind, fmt.Sprintf(format, args...)}
 }
 
-// Attributes describe a configuration. Nil means that the source does not name the attribute.
-type Attributes struct {
-	Type        *string // see [TypeOf] for a file that names none
-	App         *string
-	Description *string
-	Tags        *string // separated by commas
-	DataKey     *string // of a content that a client has encrypted
-	Use         *string
-	Effect      *string
-	Schema      *string
-}
+// Attributes describe a configuration. Nil means that the source does not name the attribute; for the type, see [TypeOf].
+type Attributes = attribute.Values
 
 // Named returns the attribute for a value, and nil for an empty one.
 func Named(value string) *string {

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 
+	"rollcall/internal/attribute"
 	"rollcall/internal/printable"
 	"rollcall/internal/textfile"
 )
@@ -124,19 +125,13 @@ func (r *row) file(content []byte) (File, error) {
 		Path:    fmt.Sprintf("%s/%s/%s (line %d)", k.tenant, k.group, k.dataID, r.line),
 		Content: func() (string, error) { return text, nil },
 	}
-	for _, c := range []field{
-		{"data_id", nil},
-		{"group_id", nil},
-		{"tenant_id", nil},
-		{"content", nil},
-		{"type", &f.Type},
-		{"app_name", &f.App},
-		{"c_desc", &f.Description},
-		{"encrypted_data_key", &f.DataKey},
-		{"c_use", &f.Use},
-		{"effect", &f.Effect},
-		{"c_schema", &f.Schema},
-	} {
+	columns := []field{{"data_id", nil}, {"group_id", nil}, {"tenant_id", nil}, {"content", nil}}
+	for _, a := range attribute.All() {
+		if a.Column != "" {
+			columns = append(columns, field{a.Column, a.Optional(&f.Attributes)})
+		}
+	}
+	for _, c := range columns {
 		switch v, set := r.columns[c.name]; {
 		case v.unknown:
 			return f, faultf(ErrUnreadable, "line %d: only a database can compute the value of %s. %s", r.line, c.name, dumpAgain)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"net/url"
 	"regexp"
 	"slices"
@@ -15,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"rollcall/internal/attribute"
 	"rollcall/internal/printable"
 	"rollcall/internal/textfile"
 )
@@ -42,34 +42,19 @@ func isMetadata(name string) bool {
 	return name == newMetadata || name == longMetadata || name == oldMetadata
 }
 
-// field is an attribute with its key in .metadata.yml.
+// field is a value with its key in .metadata.yml, or with its column in a dump.
 type field struct {
 	name  string
 	value **string
 }
 
-func (a *Attributes) fields() []field {
-	return []field{
-		{"type", &a.Type},
-		{"appName", &a.App},
-		{"desc", &a.Description},
-		{"configTags", &a.Tags},
-		{"encryptedDataKey", &a.DataKey},
-		{"use", &a.Use},
-		{"effect", &a.Effect},
-		{"schema", &a.Schema},
+// itemFields returns the fields of an item of .metadata.yml, in the order of an export.
+func itemFields(group, dataID **string, of *Attributes) []field {
+	fields := []field{{"group", group}, {"dataId", dataID}}
+	for _, a := range attribute.All() {
+		fields = append(fields, field{a.Key, a.Optional(of)})
 	}
-}
-
-// All yields the named attributes by their keys in .metadata.yml.
-func (a *Attributes) All() iter.Seq2[string, string] {
-	return func(yield func(string, string) bool) {
-		for _, f := range a.fields() {
-			if *f.value != nil && !yield(f.name, **f.value) {
-				return
-			}
-		}
-	}
+	return fields
 }
 
 // metadata is the content of either file.
@@ -255,7 +240,7 @@ func (m *metadata) parseItem(item *yaml.Node) error {
 	}
 	var a Attributes
 	var group, dataID *string
-	fields := append(a.fields(), field{"group", &group}, field{"dataId", &dataID})
+	fields := itemFields(&group, &dataID, &a)
 	for pair := range slices.Chunk(item.Content, 2) {
 		name, node := pair[0].Value, pair[1]
 		if node.Kind == yaml.AliasNode {
@@ -317,7 +302,7 @@ func (m *metadata) warn(text string) {
 // newItem returns the item of a configuration in .metadata.yml.
 func newItem(k key, a Attributes) ([]byte, error) {
 	item := &yaml.Node{Kind: yaml.MappingNode}
-	for _, f := range append([]field{{"group", new(&k.group)}, {"dataId", new(&k.dataID)}}, a.fields()...) {
+	for _, f := range itemFields(new(&k.group), new(&k.dataID), &a) {
 		if *f.value == nil {
 			continue
 		}

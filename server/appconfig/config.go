@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"rollcall/internal/attribute"
 	"rollcall/naming"
 )
 
@@ -35,8 +36,8 @@ type Config struct {
 
 // same reports whether an update changes nothing.
 func (c *Config) same(o *Config) bool {
-	return c.Content == o.Content && c.Type == o.Type && c.Description == o.Description && c.App == o.App && c.Tags == o.Tags && c.DataKey == o.DataKey &&
-		c.Use == o.Use && c.Effect == o.Effect && c.Schema == o.Schema
+	differs := func(a attribute.Attribute) bool { return *a.Text(c) != *a.Text(o) }
+	return c.Content == o.Content && !slices.ContainsFunc(attribute.All(), differs)
 }
 
 // ErrChanged means that the stored content is not the one that a client expected.
@@ -54,17 +55,13 @@ func Types() []string {
 const MaxContent = 2 << 20
 
 const (
-	maxID          = 256
-	maxGroup       = 128
-	maxDescription = 128
-	maxTags        = 5
-	maxTag         = 64
-	maxApp         = 128
-	maxNote        = 128
-	maxSchema      = 32 << 10
-	maxDataKey     = 4 << 10 // it has to fit into the headers that proxies and clients accept
-	maxChangeNote  = 256
-	maxAuthor      = 256 // a client without a login names it itself
+	maxID         = 256
+	maxGroup      = 128
+	maxTags       = 5
+	maxTag        = 64
+	maxDataKey    = 4 << 10 // it has to fit into the headers that proxies and clients accept
+	maxChangeNote = 256
+	maxAuthor     = 256 // a client without a login names it itself
 )
 
 func invalid(field, format string, args ...any) error {
@@ -137,12 +134,12 @@ func (c *Config) check() error {
 	if err := CheckSize(c.Content); err != nil {
 		return err
 	}
-	tags := strings.Split(c.Tags, ",")
+	tags, described := strings.Split(c.Tags, ","), utf8.RuneCountInString(c.Description)
 	switch {
 	case strings.TrimSpace(c.Content) == "":
 		return blank("content", c.Content)
-	case utf8.RuneCountInString(c.Description) > maxDescription:
-		return tooMuch(naming.FaultValue, naming.RuleLength, "desc", fmt.Sprint(utf8.RuneCountInString(c.Description), " characters"), maxDescription)
+	case described > attribute.MaxDescription:
+		return tooMuch(naming.FaultValue, naming.RuleLength, "desc", fmt.Sprint(described, " characters"), attribute.MaxDescription)
 	case len(tags) > maxTags:
 		return tooMuch(naming.FaultValue, naming.RuleCount, "config_tags", fmt.Sprint(len(tags), " tags"), maxTags)
 	case slices.ContainsFunc(tags, func(t string) bool { return utf8.RuneCountInString(t) > maxTag }):
@@ -150,20 +147,11 @@ func (c *Config) check() error {
 	case !c.KeyFitsHeader():
 		return invalid("encryptedDataKey", "encryptedDataKey must have at most %d bytes and no control characters, and has %d bytes. Encode it as Base64 on one line", maxDataKey, len(c.DataKey))
 	}
-	for _, f := range [...]struct {
-		name, value string
-		most        int // characters; 0: checked above
-	}{
-		{"content", c.Content, 0},
-		{"desc", c.Description, 0},
-		{"config_tags", c.Tags, 0},
-		{"encryptedDataKey", c.DataKey, 0},
-		{"appName", c.App, maxApp},
-		{"use", c.Use, maxNote},
-		{"effect", c.Effect, maxNote},
-		{"schema", c.Schema, maxSchema},
-	} {
-		if err := checkText(f.name, f.value, f.most); err != nil {
+	if err := checkText("content", c.Content, 0); err != nil {
+		return err
+	}
+	for _, a := range attribute.All() {
+		if err := checkText(a.Param, *a.Text(c), a.Limit); err != nil {
 			return err
 		}
 	}

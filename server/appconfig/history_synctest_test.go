@@ -135,7 +135,7 @@ func TestLargestContent_IsAcceptedOrRefusedWithItsReason(t *testing.T) {
 		s := start(t, newRecords(), 256<<20)
 		text, accepted := noise(MaxContent), 0
 		for size := MaxContent * 7 / 8; size <= MaxContent; size += 16 << 10 {
-			err := s.set(t, id("a"), Config{Content: text[:size], Schema: noise(maxSchema)}, "")
+			err := s.set(t, id("a"), Config{Content: text[:size], Schema: noise(32 << 10)}, "")
 			if err == nil {
 				accepted++
 				continue

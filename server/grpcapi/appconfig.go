@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"rollcall/internal/attribute"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
@@ -82,10 +83,9 @@ func (s *Server) configPublish(ctx context.Context, c *call, body []byte) *wire.
 	}
 	k := q.Key()
 	_, hasApp := q.More["appName"]
-	_, err := c.store.Set(ctx, k, appconfig.Config{
-		Content: string(*q.Content), Type: q.More["type"], Description: q.More["desc"], App: q.More["appName"], Tags: q.More["config_tags"],
-		DataKey: q.More["encryptedDataKey"], Use: q.More["use"], Effect: q.More["effect"], Schema: q.More["schema"],
-	}, appconfig.Write{
+	config := appconfig.Config{Content: string(*q.Content)}
+	attribute.FromParams(q.More).Apply(&config)
+	_, err := c.store.Set(ctx, k, config, appconfig.Write{
 		User: cmp.Or(c.pass.Caller().Name, q.More["src_user"]), From: c.ip(), IfMD5: string(q.CasMD5), Rule: nacos.Rule(q.More["betaIps"], q.More["tag"]),
 		KeepApp: !hasApp,
 	})

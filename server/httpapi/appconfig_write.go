@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"rollcall/internal/attribute"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
@@ -40,11 +41,10 @@ func (s *Server) publishConfig(q *request) (any, error) {
 	}
 	_, hasApp := q.params["appName"]
 	w.KeepApp = !hasApp
-	result, err := q.configs.Set(q.Context(), k, appconfig.Config{
-		Content: q.params["content"], Type: q.params["type"], Description: q.params["desc"], App: q.params["appName"],
-		Tags: q.renamed("config_tags", "configTags", q.version != 1), DataKey: q.params["encryptedDataKey"],
-		Use: q.params["use"], Effect: q.params["effect"], Schema: q.params["schema"],
-	}, w)
+	config := appconfig.Config{Content: q.params["content"]}
+	attribute.FromParams(q.params).Apply(&config)
+	config.Tags = q.renamed("config_tags", "configTags", q.version != 1)
+	result, err := q.configs.Set(q.Context(), k, config, w)
 	if err != nil {
 		return nil, q.publicationFault(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"rollcall/api"
+	"rollcall/internal/attribute"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/config/delivery"
@@ -130,7 +131,7 @@ func (c *Change) planID(items []appconfig.Item, plan []appconfig.Outcome) string
 		}
 		if o.Changed && !items[n].Remove {
 			line = fmt.Appendf(line, " %s", o.Version.MD5())
-			for name, value := range attributesOf(&o.Version.Config).All() {
+			for name, value := range attribute.Of(&o.Version.Config).All() {
 				line = fmt.Appendf(line, " %s=%q", name, value)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/aymanbagabas/go-udiff"
 
 	"rollcall/api"
-	"rollcall/internal/bundle"
+	"rollcall/internal/attribute"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/config/delivery"
@@ -99,18 +99,9 @@ func (c *Change) diff(ctx context.Context, item appconfig.Item, seen int64) (*ap
 	return out, nil
 }
 
-// attributesOf names all attributes of a configuration, also the empty ones.
-func attributesOf(c *appconfig.Config) *bundle.Attributes {
-	named := new(bundle.Attributes)
-	for _, a := range attributes(named, c) {
-		*a.named = a.stored
-	}
-	return named
-}
-
 func changedAttributes(before, after *appconfig.Config) (changes []api.AttributeChange) {
-	to := maps.Collect(attributesOf(after).All())
-	for name, from := range attributesOf(before).All() {
+	to := maps.Collect(attribute.Of(after).All())
+	for name, from := range attribute.Of(before).All() {
 		if from != to[name] {
 			changes = append(changes, api.AttributeChange{Name: name, From: from, To: to[name]})
 		}

@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 
+	"rollcall/internal/attribute"
 	"rollcall/internal/bundle"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
@@ -26,9 +27,9 @@ func Export(ctx context.Context, store *appconfig.Store, keys []naming.ServiceKe
 			continue
 		}
 		var named bundle.Attributes
-		for _, a := range attributes(&named, &v.Config) {
-			if nameEmpty || *a.stored != "" {
-				*a.named = new(*a.stored)
+		for _, a := range attribute.All() {
+			if stored := a.Text(&v.Config); nameEmpty || *stored != "" {
+				*a.Optional(&named) = stored
 			}
 		}
 		named.DataKey = bundle.Named(v.DataKey) // older commands report every named key as an encrypted content

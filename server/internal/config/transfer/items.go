@@ -27,35 +27,12 @@ func Items(namespace string, files []bundle.File) []appconfig.Item {
 			if content != c.Content {
 				c.Content, c.DataKey = content, ""
 			}
-			for _, a := range attributes(&f.Attributes, c) {
-				if *a.named != nil {
-					*a.stored = **a.named
-				}
-			}
+			f.Apply(c)
 			c.Type = cmp.Or(c.Type, bundle.TypeOf(f.DataID))
 			return nil
 		}
 	}
 	return items
-}
-
-// attribute is one attribute in a file and in the store.
-type attribute struct {
-	named  **string
-	stored *string
-}
-
-func attributes(a *bundle.Attributes, c *appconfig.Config) [8]attribute {
-	return [...]attribute{
-		{&a.Type, &c.Type},
-		{&a.App, &c.App},
-		{&a.Description, &c.Description},
-		{&a.Tags, &c.Tags},
-		{&a.DataKey, &c.DataKey},
-		{&a.Use, &c.Use},
-		{&a.Effect, &c.Effect},
-		{&a.Schema, &c.Schema},
-	}
 }
 
 // Copy is one configuration of a clone.

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"rollcall/api"
+	"rollcall/internal/attribute"
 	"rollcall/internal/hint"
 	"rollcall/naming"
 	"rollcall/server/access"
@@ -41,12 +42,14 @@ func noSuchConfig(k naming.ServiceKey) *api.Error {
 // configState describes a version, with its content if that was read.
 func configState(k naming.ServiceKey, v *appconfig.Version) api.ConfigState {
 	s := api.ConfigState{
-		Namespace: k.Namespace, Group: k.Group, DataID: k.Name, Type: v.Type, MD5: v.MD5(), Bytes: v.Bytes, ModifiedMs: v.ModifiedMs, User: v.User, From: v.From,
-		Description: v.Description, App: v.App, Tags: v.Tags, Number: v.Number, Action: string(v.Action), Origin: v.Origin, Note: v.Note,
+		Namespace: k.Namespace, Group: k.Group, DataID: k.Name, Content: v.Content, MD5: v.MD5(), Bytes: v.Bytes,
+		ModifiedMs: v.ModifiedMs, User: v.User, From: v.From, Number: v.Number, Action: string(v.Action), Origin: v.Origin, Note: v.Note,
 		CreatedMs: v.CreatedMs, Live: v.Live, Broken: v.Broken, Release: v.Rule.Name(), Rule: api.ConfigRule(v.Rule),
 	}
-	if v.Content != "" {
-		s.Content, s.DataKey, s.Use, s.Effect, s.Schema = v.Content, v.DataKey, v.Use, v.Effect, v.Schema
+	for _, a := range attribute.All() {
+		if a.Listed || v.Content != "" {
+			*a.Text(&s) = *a.Text(&v.Config)
+		}
 	}
 	return s
 }

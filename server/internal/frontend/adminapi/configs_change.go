@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/attribute"
 	"rollcall/internal/bundle"
 	"rollcall/naming"
 	"rollcall/server/access"
@@ -25,7 +26,7 @@ func publishConfig(q *request, name api.ConfigName, c api.ConfigChange) (out api
 	k, err := q.allowedConfig(name)
 	switch {
 	case err != nil:
-	case cmp.Or(c.Content, c.Type, c.Description, c.App, c.Tags, c.DataKey, c.Use, c.Effect, c.Schema) == nil:
+	case c.Content == nil && attribute.Given(&c) == attribute.Values{}:
 		err = invalid("send content, or an attribute such as description", "the body changes nothing")
 	case c.Type != nil && c.Content == nil: // a syntax error may quote the stored content
 		err = q.Require(access.ReadConfig, k)
@@ -65,12 +66,10 @@ func editConfig(k naming.ServiceKey, present *appconfig.Config, c api.ConfigChan
 	case present.Type == "", c.Type != nil && present.Type == "text": // also the default of Nacos's calls
 		present.Type = bundle.TypeOf(k.Name)
 	}
-	for field, value := range map[*string]*string{
-		&present.Content: c.Content, &present.Description: c.Description, &present.App: c.App, &present.Tags: c.Tags,
-		&present.DataKey: c.DataKey, &present.Use: c.Use, &present.Effect: c.Effect, &present.Schema: c.Schema,
-	} {
-		*field = *cmp.Or(value, field)
-	}
+	given := attribute.Given(&c)
+	given.Type = nil // decided above
+	given.Apply(present)
+	present.Content = *cmp.Or(c.Content, &present.Content)
 	return nil
 }
 
