@@ -107,8 +107,11 @@ console: $(UI)/node_modules ## build the web console from its sources (needs Nod
 	cd $(UI) && $(GO) run ./build
 
 .PHONY: console-check
-console-check: $(UI)/node_modules ## types, format and lint of the console, and whether the built files are those of the sources
-	cd $(UI) && npx tsc && npx biome ci --error-on-warnings --colors=off
+console-check: $(UI)/node_modules ## types, format, lint and unit tests of the console, and whether the built files are those of the sources
+	cd $(UI) && npx tsc && npx tsc -p test && npx biome ci --error-on-warnings --colors=off
+	cd $(UI) && built=$$(mktemp -d) && trap 'rm -r "$$built"' EXIT && \
+	  $(GO) run github.com/evanw/esbuild/cmd/esbuild test/*.test.ts --bundle --platform=node --log-level=warning --outdir="$$built" && \
+	  node --no-warnings --test --test-reporter=spec "$$built"/*.js
 	cd $(UI) && built=$$(mktemp -d) && trap 'rm -r "$$built"' EXIT && $(GO) run ./build -o "$$built" && diff -rq ../dist "$$built" || \
 	  { echo 'the built console differs from its sources: run make console' >&2; exit 1; }
 
