@@ -25,7 +25,7 @@ func (n *Node) serveDNS(metrics prometheus.Registerer) (err error) {
 	if n.dns, err = dnsapi.New(cfg, n.registry, n.persistent.HasLeader, n.log, metrics); err != nil {
 		return err
 	}
-	n.router.Listen(n.dns.Changed)
+	n.registry.Listen(n.dns.Changed)
 	n.add("dns", n.dns.Start, n.dns.Close)
 	return nil
 }

@@ -216,7 +216,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	n.seed = transfer.NewSeed(sources, n.log)
 	n.registry = registry.New(cfg.registry(), router, n.presence, wheel, &n.drain, engine, seeded{others, n.seed}, n.log, metrics)
 	viewers := new(live.Hub)
-	router.Listen(viewers.Changed) // after the listener of the registry
+	n.registry.Listen(viewers.Changed)
 	nodesThatProbe := checks.Cluster(checks.Alone{})
 	if cluster != nil {
 		nodesThatProbe = cluster
@@ -232,15 +232,11 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	n.configs = configs
 	persistent.Listen(configs.Changed)
 	eventLog.WatchConfigs(configs)
-	persistent.Listen(func(c consistency.ServiceChanged) { // after the guard's listener
-		if c.Collection == access.CollectionKeys {
-			configs.Reload()
-		}
-	})
+	guard.ListenKeys(configs.Reload)
 	grpcGate := access.NewGate(guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: configs})
 	clients := grpcapi.New(cfg.grpc(tls), n.grpc, grpcGate, n.registry, engine, guard, n.log, metrics)
 	transit := n.newTransit(noBootFile == nil, members, clients, wheel)
-	callersOfNodes := callers.New(questions, engine, n.registry, router, n.persistent, transit)
+	callersOfNodes := callers.New(questions, engine, n.registry, n.persistent, transit)
 	configListeners := delivery.New(questions, configs, router, transit)
 	nodes := &peers.Operator{
 		Version: version, Address: cfg.address(), GRPCAddress: cfg.grpcAddress(), Persistent: n.persistent, Ephemeral: ephemeral, DrainState: &n.drain,

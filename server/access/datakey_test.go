@@ -89,3 +89,15 @@ func TestOpenKeys_DataKey(t *testing.T) {
 	require.Equal(t, former.Fingerprints(), keys.Missing)
 	require.Zero(t, keys.Sealed.TokenKeys)
 }
+
+func TestGuard_ListenKeys_RunsAfterTheGuardHasSeenTheChange(t *testing.T) {
+	t.Parallel()
+	g := guardOf(t, emptyRouter(), network(t, peernet.NewSecret()))
+	var seen []uint64
+	g.ListenKeys(func() { seen = append(seen, g.changes.Load()) })
+	require.NoError(t, g.SetDataKey(t.Context(), []byte("key"), 0))
+	require.Empty(t, seen)
+	require.NoError(t, g.ReplaceKeys(t.Context()))
+	require.NotEmpty(t, seen)
+	require.Equal(t, g.changes.Load(), seen[len(seen)-1])
+}

@@ -109,6 +109,8 @@ type Guard struct {
 	auditLimit *rate.Limiter
 	denied     *prometheus.CounterVec
 
+	keyListeners []func()
+
 	ring    atomic.Pointer[ring]
 	dataKey atomic.Pointer[dataKey]
 	ctx     context.Context // ends with Close
@@ -151,9 +153,18 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 		case collectionUsers, collectionRoles, collectionSecrets, collectionKeys, collectionLogouts:
 			g.changes.Add(1)
 		}
+		if c.Collection == collectionKeys {
+			for _, fn := range g.keyListeners {
+				fn()
+			}
+		}
 	})
 	return g
 }
+
+// ListenKeys adds a function that runs after a change of [CollectionKeys], when the guard uses the new keys. Call
+// it before the stores start. fn runs on the goroutine of the state machine, and must not block.
+func (g *Guard) ListenKeys(fn func()) { g.keyListeners = append(g.keyListeners, fn) }
 
 // Start starts the maintenance of the keys and the cached logins.
 func (g *Guard) Start() error {

@@ -24,8 +24,8 @@ type entry struct {
 
 func (e *entry) compare(k naming.ServiceKey) int { return e.key.Compare(k) }
 
-// Changed is a listener of the records. Add it after that of the keys. It runs on the goroutine of the
-// state machine, so it only queues the name of the record.
+// Changed is a listener of the records. It runs on the goroutine of the state machine, so it only queues the
+// name of the record.
 func (s *Store) Changed(e consistency.ServiceChanged) {
 	switch {
 	case e.Collection == Collection && e.Record != "":

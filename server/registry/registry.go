@@ -55,6 +55,7 @@ type Registry struct {
 	engine      PushEngine
 	cluster     Cluster
 	connections Connections // set by Start
+	listeners   []func(naming.ServiceKey)
 	log         *slog.Logger
 
 	views       *views
@@ -96,7 +97,7 @@ func New(cfg Config, router *consistency.Router, clients *presence.Tracker, whee
 	r.views = newViews(cluster.TimeMs, router.Service, engine.HasSubscribers, cfg.CacheTime.Milliseconds())
 	r.index, r.addresses, r.refusals = newIndex(router, r.empty), newAddressCount(router.Store(false)), newRefusals()
 	r.loadSwitches()
-	router.Watch(r.noteAbsence) // after that of presence, whose RecentlyLost it reads
+	router.Watch(r.noteAbsence)
 	router.Watch(r.watchEnds)
 	router.Listen(r.changed)
 	reg.MustRegister(r.refusals.counts, newLimitMetrics(r))
@@ -131,6 +132,10 @@ func (r *Registry) Close() error {
 // through another node than the last might find nothing to change.
 func (r *Registry) AwaitConsistent(ctx context.Context) error { return r.router.WaitConsistent(ctx) }
 
+// Listen adds a receiver of the services that have changed; call it before the stores start. When fn runs, the
+// reads of the registry show the change. It runs on the goroutine of the writer, and must not block or write.
+func (r *Registry) Listen(fn func(naming.ServiceKey)) { r.listeners = append(r.listeners, fn) }
+
 // changed is called by the stores after each change.
 func (r *Registry) changed(c consistency.ServiceChanged) {
 	if c.Service == (naming.ServiceKey{}) {
@@ -150,6 +155,9 @@ func (r *Registry) changed(c consistency.ServiceChanged) {
 		r.timers.At(time.Now().Add(quirks.ShenYuPushDelay), func(time.Time) { r.engine.Notify(svc) })
 	default:
 		r.engine.Notify(svc)
+	}
+	for _, fn := range r.listeners {
+		fn(c.Service)
 	}
 }
 

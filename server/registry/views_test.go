@@ -56,3 +56,15 @@ func TestViews_TimesRiseWhenDroppedWhileRead(t *testing.T) {
 	require.InDelta(t, 3, after.Hosts[0].Weight, 0)
 	require.Greater(t, after.LastRefTimeMs, before.LastRefTimeMs)
 }
+
+func TestListen_ReadsShowTheChange(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	var seen [][]string
+	f.Listen(func(svc naming.ServiceKey) { seen = append(seen, f.hosts(svc)) })
+	f.register(t, service("a"), host("10.0.0.1", persistent))
+	first := f.hosts(service("a"))
+	f.register(t, service("a"), host("10.0.0.2", persistent))
+	require.Len(t, seen[len(seen)-1], 2)
+	require.Contains(t, seen, first)
+}

@@ -143,7 +143,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	t.Cleanup(func() { require.NoError(t, checker.Close()) })
 	n.backend.Instances = instances.New(reg, router, tracker, checker, fanout.New("n1", nil))
 	n.backend.Viewers = new(live.Hub)
-	router.Listen(n.backend.Viewers.Changed)
+	reg.Listen(n.backend.Viewers.Changed)
 	n.backend.Subscriptions = callers.NewCounts(fanout.New("n1", nil), engine, reg.Search)
 	g := access.NewGate(guard, reg, n.backend)
 	f := New(g)

@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -88,7 +87,7 @@ func (f *fixture) put(s naming.Service) {
 	f.mu.Lock()
 	f.services[s.Key] = s
 	f.mu.Unlock()
-	f.Changed(consistency.ServiceChanged{Service: s.Key})
+	f.Changed(s.Key)
 }
 
 func (f *fixture) set(k naming.ServiceKey, instances ...*naming.Instance) {

@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/time/rate"
 
-	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/server/internal/inspect/overview"
 )
@@ -80,8 +79,8 @@ func New(cfg Config, registry Registry, hasLeader func() bool, log *slog.Logger,
 // Addr returns the address of both ports.
 func (s *Server) Addr() string { return s.tcp.Addr().String() }
 
-// Changed follows the changes of the stores. It must be called after the listener of the registry.
-func (s *Server) Changed(c consistency.ServiceChanged) { s.index.update(c.Service) }
+// Changed is a listener of the registry.
+func (s *Server) Changed(svc naming.ServiceKey) { s.index.update(svc) }
 
 // Start begins to answer as soon as the registry is ready.
 func (s *Server) Start() error {

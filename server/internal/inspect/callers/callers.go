@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"rollcall/api"
-	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"
@@ -17,6 +16,7 @@ import (
 // Registry is the part of registry.Registry that the package reads.
 type Registry interface {
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
+	Listen(fn func(naming.ServiceKey))
 }
 
 // Log is the Raft log of this node.
@@ -40,15 +40,14 @@ type Callers struct {
 	waiting map[chan struct{}]naming.ServiceKey // for a change of the service; capacity 1
 }
 
-// New registers the questions of the package. Call it after the registry has added its listener to the
-// router, so that a change is visible in the registry's lists when it is reported here.
-func New(nodes *fanout.Nodes, engine *push.Engine, registry Registry, router *consistency.Router, log Log, transit *confirm.Transit) *Callers {
+// New registers the questions of the package.
+func New(nodes *fanout.Nodes, engine *push.Engine, registry Registry, log Log, transit *confirm.Transit) *Callers {
 	c := &Callers{
 		node: nodes.Self(), engine: engine, registry: registry, log: log, transit: transit, waiting: make(map[chan struct{}]naming.ServiceKey),
 	}
 	c.askSubscribers = fanout.Register(nodes, "subscribers", c.localSubscribers)
 	c.askHolders = fanout.Register(nodes, "holders", c.localHolders)
-	router.Listen(c.changed)
+	registry.Listen(c.changed)
 	return c
 }
 

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/consistency"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"
@@ -168,11 +167,11 @@ func (c *Callers) awaitUnlisted(ctx context.Context, svc naming.ServiceKey, ts t
 	c.mu.Unlock()
 }
 
-func (c *Callers) changed(change consistency.ServiceChanged) {
+func (c *Callers) changed(service naming.ServiceKey) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	for changed, svc := range c.waiting {
-		if svc == change.Service {
+		if svc == service {
 			select {
 			case changed <- struct{}{}:
 			default:

@@ -11,8 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/consistency"
-	"rollcall/consistency/storetest"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"
@@ -24,6 +22,7 @@ type replica struct {
 	push.Source
 	*Callers
 	nodes     *fanout.Nodes
+	notify    func(naming.ServiceKey)
 	appliesAt time.Time
 	movedAt   time.Time
 	resumedAt time.Time
@@ -40,7 +39,7 @@ func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
 	node := confirm.Undisturbed(name)
 	node.Moved, node.Resumed = func() time.Time { return r.movedAt }, func() time.Time { return r.resumedAt }
 	node.SlowConnected = func() time.Time { return r.slowAt }
-	r.Callers = New(r.nodes, engine, r, consistency.NewRouter(storetest.NewFake(), storetest.NewFake()), r, confirm.NewTransit(node))
+	r.Callers = New(r.nodes, engine, r, r, confirm.NewTransit(node))
 	require.NoError(t, engine.Start(r))
 	t.Cleanup(func() { require.NoError(t, engine.Close()) })
 	return r
@@ -52,6 +51,8 @@ func (r *replica) ServiceInfo(naming.ServiceKey, naming.Filter) *naming.ServiceI
 	}
 	return &naming.ServiceInfo{ChangedMs: 2}
 }
+
+func (r *replica) Listen(fn func(naming.ServiceKey)) { r.notify = fn }
 
 func (*replica) Idle(naming.ServiceKey) {}
 
@@ -84,7 +85,7 @@ func TestAwait_WaitsForANodeThatLagsAndNamesIt(t *testing.T) {
 			r.listed.Store(true)
 			time.AfterFunc(lag, func() {
 				r.listed.Store(false)
-				r.changed(consistency.ServiceChanged{Service: leaving.Service})
+				r.notify(leaving.Service)
 			})
 		},
 		"down": func(r *replica) {

@@ -16,7 +16,6 @@ import (
 	"sync/atomic"
 
 	"rollcall/api"
-	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -98,10 +97,9 @@ func (v *Viewer) Close() {
 	}
 }
 
-// Changed marks a service. It is a listener of the stores, and does not block.
-func (h *Hub) Changed(c consistency.ServiceChanged) {
-	svc := c.Service
-	if !h.active.Load() || svc == (naming.ServiceKey{}) {
+// Changed marks a service. It is a listener of the registry, and does not block.
+func (h *Hub) Changed(svc naming.ServiceKey) {
+	if !h.active.Load() {
 		return
 	}
 	h.mu.Lock()

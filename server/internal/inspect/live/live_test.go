@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/consistency"
 	"rollcall/naming"
 )
 
@@ -17,8 +16,8 @@ func TestViewer_PendingChangesAreBounded(t *testing.T) {
 	v, err := h.Open(Interest{Named: map[naming.ServiceKey]bool{named: true}, Services: true, Events: true, Namespace: "shop"})
 	require.NoError(t, err)
 	for n := range 3 * MaxPending {
-		h.Changed(consistency.ServiceChanged{Service: naming.ServiceKey{Namespace: "shop", Name: strconv.Itoa(n)}})
-		h.Changed(consistency.ServiceChanged{Service: named})
+		h.Changed(naming.ServiceKey{Namespace: "shop", Name: strconv.Itoa(n)})
+		h.Changed(named)
 		h.Recorded(api.Event{Count: n})
 	}
 	c := v.Take()
