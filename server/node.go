@@ -29,6 +29,7 @@ import (
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/transfer"
+	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/adminapi"
 	"rollcall/server/internal/frontend/dnsapi"
 	"rollcall/server/internal/inspect/audit"
@@ -236,7 +237,8 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	grpcGate := access.NewGate(guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: configs})
 	clients := grpcapi.New(cfg.grpc(tls), n.grpc, grpcGate, n.registry, engine, guard, n.log, metrics)
 	transit := n.newTransit(noBootFile == nil, members, clients, wheel)
-	callersOfNodes := callers.New(questions, engine, n.registry, n.persistent, transit)
+	callersOfNodes := callers.New(questions, engine)
+	waiter := drain.NewWaiter(questions, engine, n.registry, n.persistent, transit)
 	configListeners := delivery.New(questions, configs, router, transit)
 	nodes := &peers.Operator{
 		Version: version, Address: cfg.address(), GRPCAddress: cfg.grpcAddress(), Persistent: n.persistent, Ephemeral: ephemeral, DrainState: &n.drain,
@@ -276,7 +278,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	directory := instances.New(n.registry, router, n.presence, checker, questions)
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls, Version: version, Log: httpLog,
-		Instances: directory, Events: eventLog, Callers: callersOfNodes, Viewers: viewers, Activity: recent, Listeners: configListeners, Console: consolePlace,
+		Instances: directory, Events: eventLog, Callers: callersOfNodes, Waiter: waiter, Viewers: viewers, Activity: recent, Listeners: configListeners, Console: consolePlace,
 		Metrics:       promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}),
 		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),
@@ -284,7 +286,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 		Overview:      n.newOverview(nodes, checker, questions, engine, n.fileProblems(tls, auditLog), metrics),
 		Refusals:      overview.NewRefusals(questions, guard.Report),
 		Explainer: explain.New(explain.Sources{
-			Registry: n.registry, Router: router, Instances: directory, Events: eventLog, Callers: callersOfNodes, Checker: checker,
+			Registry: n.registry, Router: router, Instances: directory, Events: eventLog, Callers: callersOfNodes, Waiter: waiter, Checker: checker,
 		}, questions),
 	}))
 	n.serveHTTP(tls, httpLog, nacosAPI.FrontEnd(), ownAPI)

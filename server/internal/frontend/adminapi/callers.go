@@ -10,6 +10,7 @@ import (
 	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/inspect/callers"
 )
@@ -57,11 +58,11 @@ func listSubscribers(q *request, query api.SubscribersQuery, _ none) (list api.L
 }
 
 func listHolders(q *request, query api.HoldersQuery, _ none) (api.Holders, error) {
-	return q.holders(query, new(callers.Wait), 0)
+	return q.holders(query, new(drain.Wait), 0)
 }
 
 // holders continues a wait for the subscribers of some instances.
-func (q *request) holders(query api.HoldersQuery, w *callers.Wait, timeout time.Duration) (h api.Holders, err error) {
+func (q *request) holders(query api.HoldersQuery, w *drain.Wait, timeout time.Duration) (h api.Holders, err error) {
 	svc, err := q.allowedService(query.ServiceName)
 	if err != nil {
 		return h, err
@@ -70,15 +71,15 @@ func (q *request) holders(query api.HoldersQuery, w *callers.Wait, timeout time.
 	if err != nil {
 		return h, err
 	}
-	var targets []callers.Target
+	var targets []drain.Target
 	for _, at := range f.Addresses {
 		for cluster := range strings.SplitSeq(query.Cluster, ",") {
-			targets = append(targets, callers.Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: strings.TrimSpace(cluster)})
+			targets = append(targets, drain.Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: strings.TrimSpace(cluster)})
 		}
 	}
 	ctx, cancel := q.waitContext(timeout)
 	defer cancel()
-	h = q.Backend.Callers.Await(ctx, w, targets, timeout)
+	h = q.Backend.Waiter.Await(ctx, w, targets, timeout)
 	registered, _ := q.Backend.Instances.Select(svc, f)
 	h.UnknownAddress = h.Complete && len(registered) == 0 && len(q.absentInstances(svc, f)) == 0
 	h.NoneInTraffic = q.noneInTraffic(svc, nil)

@@ -11,8 +11,8 @@ import (
 	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/internal/inspect/callers"
 )
 
 const (
@@ -128,20 +128,20 @@ func (q *request) writeDrains(targets []drainTarget, write func(context.Context,
 func (q *request) awaitHolders(targets []drainTarget, wait, settle time.Duration) api.Holders {
 	ctx, cancel := q.waitContext(wait + settle)
 	defer cancel()
-	instances := make([]callers.Target, len(targets))
+	instances := make([]drain.Target, len(targets))
 	for n, t := range targets {
-		instances[n] = callers.Target{Service: t.service, IP: t.IP, Port: t.Port, Cluster: t.Cluster}
+		instances[n] = drain.Target{Service: t.service, IP: t.IP, Port: t.Port, Cluster: t.Cluster}
 	}
-	var w callers.Wait
-	h := q.Backend.Callers.Await(ctx, &w, instances, wait)
+	var w drain.Wait
+	h := q.Backend.Waiter.Await(ctx, &w, instances, wait)
 	if settle > 0 {
 		settled := time.After(settle)
 		if !h.Complete {
-			h = q.Backend.Callers.Await(ctx, &w, instances, settle)
+			h = q.Backend.Waiter.Await(ctx, &w, instances, settle)
 		}
 		select {
 		case <-settled:
-			h = q.Backend.Callers.Await(ctx, &w, instances, 0)
+			h = q.Backend.Waiter.Await(ctx, &w, instances, 0)
 		case <-ctx.Done():
 			h.Complete = false
 		}

@@ -13,6 +13,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/config/delivery"
+	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/inspect/audit"
 	"rollcall/server/internal/inspect/callers"
@@ -35,6 +36,7 @@ type Backend struct {
 	Listeners     *delivery.Directory
 	Events        *events.Log
 	Callers       *callers.Callers
+	Waiter        *drain.Waiter
 	Subscriptions *callers.Counts
 	Viewers       *live.Hub
 	Clients       *callers.Directory

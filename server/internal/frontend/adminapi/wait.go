@@ -10,12 +10,12 @@ import (
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/config/delivery"
+	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/web"
-	"rollcall/server/internal/inspect/callers"
 )
 
 func waitForHolders(q *request, query api.HoldersQuery, body api.Wait) (p api.HoldersProgress, err error) {
-	var w callers.Wait
+	var w drain.Wait
 	timeout, err := readWait(body, &w)
 	if err != nil {
 		return p, err

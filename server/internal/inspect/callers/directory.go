@@ -124,7 +124,7 @@ func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api
 			return
 		}
 		list.Total++
-		key := ClientKey(d.callers.caller(s.Client, s.Transport))
+		key := ClientKey(CallerOf(d.callers.node, s.Client, s.Transport))
 		if n, _ := slices.BinarySearchFunc(page, key, func(k keyed, key string) int { return strings.Compare(k.key, key) }); n < q.Size && key > string(q.After) {
 			page = slices.Insert(page[:min(len(page), q.Size-1)], n, keyed{key, s})
 		}
@@ -148,7 +148,7 @@ func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api
 
 // describe returns a client without its publications, and its subscriptions.
 func (d *Directory) describe(s Session) (c api.Client, subscriptions []push.Progress) {
-	c = api.Client{Caller: d.callers.caller(s.Client, s.Transport), Since: s.Since, LastActive: s.Active}
+	c = api.Client{Caller: CallerOf(d.callers.node, s.Client, s.Transport), Since: s.Since, LastActive: s.Active}
 	if s.Subscriber != nil {
 		subscriptions = s.Subscriber.Progress()
 	}
@@ -194,7 +194,7 @@ func (d *Directory) details(s Session) *api.ClientDetails {
 	c, subscriptions := d.describe(s)
 	out := &api.ClientDetails{Client: c, Publishes: []api.Publication{}, Subscribes: []api.Subscriber{}}
 	for _, p := range subscriptions {
-		out.Subscribes = append(out.Subscribes, d.callers.subscriber(p))
+		out.Subscribes = append(out.Subscribes, SubscriberOf(d.callers.node, p))
 	}
 	for _, svc := range slices.SortedFunc(slices.Values(s.published()), naming.ServiceKey.Compare) {
 		p := api.Publication{ServiceName: api.ServiceNameOf(svc), Addresses: []string{}}

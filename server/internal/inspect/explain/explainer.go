@@ -17,6 +17,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/drain"
 	"rollcall/server/internal/inspect/callers"
 	"rollcall/server/internal/inspect/events"
 	"rollcall/server/internal/inspect/instances"
@@ -36,6 +37,7 @@ type Sources struct {
 	Instances *instances.Directory
 	Events    *events.Log
 	Callers   *callers.Callers
+	Waiter    *drain.Waiter
 	Checker   *checks.Checker
 }
 

@@ -11,7 +11,7 @@ import (
 	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
-	"rollcall/server/internal/inspect/callers"
+	"rollcall/server/internal/drain"
 )
 
 // gathering has the answers of all nodes about some addresses of a service.
@@ -94,7 +94,7 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 	calls.Go(func() { g.subscribers, _ = x.from.Callers.Subscribers(ctx, svc) })
 	if q.Client != "" {
 		calls.Go(func() {
-			pollers := x.from.Callers.Holders(ctx, callers.Target{Service: svc, IP: addresses[0].IP}).Pollers
+			pollers := x.from.Waiter.Holders(ctx, drain.Target{Service: svc, IP: addresses[0].IP}).Pollers
 			g.pollers = slices.DeleteFunc(pollers, func(p api.Poller) bool { return !isClient(p.Caller, q.Client) })
 		})
 	}

@@ -1,15 +1,56 @@
-package callers
+package drain
 
 import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/inspect/callers"
 )
+
+// Lists are the lists of instances that this node gives to clients; see registry.Registry.
+type Lists interface {
+	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
+	Listen(fn func(naming.ServiceKey))
+}
+
+// Log is the Raft log of this node.
+type Log interface {
+	AppliedIndex() uint64
+	WaitApplied(ctx context.Context, index uint64) error
+}
+
+// Waiter finds the clients of all nodes that have an instance in their lists, and waits until none has. Safe for
+// concurrent use.
+type Waiter struct {
+	node       string
+	engine     *push.Engine
+	registry   Lists
+	log        Log
+	transit    *confirm.Transit
+	askHolders fanout.Question[holdersRequest, holdersAnswer]
+
+	mu      sync.RWMutex
+	waiting map[chan struct{}]naming.ServiceKey // for a change of the service; capacity 1
+}
+
+// NewWaiter registers the RPC with which other nodes wait for the subscribers of this one.
+func NewWaiter(nodes *fanout.Nodes, engine *push.Engine, registry Lists, log Log, transit *confirm.Transit) *Waiter {
+	wr := &Waiter{
+		node: nodes.Self(), engine: engine, registry: registry, log: log, transit: transit,
+		waiting: make(map[chan struct{}]naming.ServiceKey),
+	}
+	wr.askHolders = fanout.Register(nodes, "holders", wr.localHolders)
+	registry.Listen(wr.changed)
+	return wr
+}
 
 // Wait is the state of a wait for subscribers. The zero value begins one.
 type Wait struct {
@@ -18,30 +59,30 @@ type Wait struct {
 }
 
 // Holders returns the clients of all nodes that have one of the instances now.
-func (c *Callers) Holders(ctx context.Context, instances ...Target) api.Holders {
-	return c.Await(ctx, new(Wait), instances, 0)
+func (wr *Waiter) Holders(ctx context.Context, instances ...Target) api.Holders {
+	return wr.Await(ctx, new(Wait), instances, 0)
 }
 
 // Await waits until no node lists the instances and every subscriber has acknowledged a list without them; see
 // package confirm. After the timeout it returns those that have not, and another call continues w. Each node first
 // applies the persistent changes that this node has applied. Await does not wait for polling clients.
-func (c *Callers) Await(ctx context.Context, w *Wait, instances []Target, timeout time.Duration) api.Holders {
-	h, index, first := merge(nil), c.log.AppliedIndex(), true
+func (wr *Waiter) Await(ctx context.Context, w *Wait, instances []Target, timeout time.Duration) api.Holders {
+	h, index, first := merge(nil), wr.log.AppliedIndex(), true
 	confirm.Run(ctx, timeout, func(left time.Duration) bool {
 		// Short rounds keep the roster up to date, in case a node restarts.
-		q := holdersQuestion{Targets: instances, Index: index, Wait: min(left, fanout.Timeout)}
+		q := holdersRequest{Targets: instances, Index: index, Wait: min(left, fanout.Timeout)}
 		if first {
 			q.Wait, first = 0, false
 		}
 		q.Pending = w.pendingIDs()
-		answers, failures := c.askHolders.Gather(ctx, q.Wait+fanout.Timeout, q)
+		answers, failures := wr.askHolders.Gather(ctx, q.Wait+fanout.Timeout, q)
 		if ctx.Err() == nil { // otherwise the failures are no fault of the nodes
 			h = w.observe(answers, failures)
 		}
 		return h.Complete
 	})
 	if ctx.Err() != nil && !h.Complete {
-		h.UnknownNodes = append(h.UnknownNodes, confirm.Interrupted(c.node))
+		h.UnknownNodes = append(h.UnknownNodes, confirm.Interrupted(wr.node))
 	}
 	return h
 }
@@ -94,7 +135,9 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 	for _, p := range pending {
 		h.Pending = appendHolders(h.Pending, p.Row)
 	}
-	slices.SortStableFunc(h.Pending, func(a, b api.Subscriber) int { return strings.Compare(SubscriberKey(a), SubscriberKey(b)) })
+	slices.SortStableFunc(h.Pending, func(a, b api.Subscriber) int {
+		return strings.Compare(callers.SubscriberKey(a), callers.SubscriberKey(b))
+	})
 	h.Complete = h.Holding+len(h.ListingNodes)+len(h.UnknownNodes) == 0
 	return h
 }
@@ -117,4 +160,12 @@ func merge(answers []fanout.Answer[holdersAnswer]) api.Holders {
 	}
 	slices.SortFunc(h.Pollers, func(a, b api.Poller) int { return b.NextPoll.Compare(a.NextPoll) })
 	return h
+}
+
+func setOf(ids []confirm.Identity) map[confirm.Identity]bool {
+	set := make(map[confirm.Identity]bool, len(ids))
+	for _, id := range ids {
+		set[id] = true
+	}
+	return set
 }

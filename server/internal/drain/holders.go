@@ -1,4 +1,4 @@
-package callers
+package drain
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/inspect/callers"
 )
 
 // Target selects instances of a service.
@@ -40,7 +41,7 @@ func byService(all []Target) map[naming.ServiceKey]targets {
 	return out
 }
 
-type holdersQuestion struct {
+type holdersRequest struct {
 	Targets []Target
 	Index   uint64 // of the Raft log, which the node applies before it answers
 	Wait    time.Duration
@@ -52,7 +53,7 @@ type holdersAnswer struct {
 	api.Holders
 	confirm.Status
 	Connected map[confirm.Identity]int // by clientIdentity
-	Known     []confirm.Identity       // those of holdersQuestion.Pending that the node had when it was asked
+	Known     []confirm.Identity       // those of holdersRequest.Pending that the node had when it was asked
 }
 
 // subscriptionID identifies a subscription at a node.
@@ -70,45 +71,45 @@ func clientIdentity(s api.Subscriber) confirm.Identity {
 }
 
 // localHolders waits until this node does not list the instances and none of its subscribers has them.
-func (c *Callers) localHolders(ctx context.Context, q holdersQuestion) (holdersAnswer, error) {
-	a := holdersAnswer{Status: c.transit.SubscriberStatus(), Connected: make(map[confirm.Identity]int)}
+func (wr *Waiter) localHolders(ctx context.Context, q holdersRequest) (holdersAnswer, error) {
+	a := holdersAnswer{Status: wr.transit.SubscriberStatus(), Connected: make(map[confirm.Identity]int)}
 	services := byService(q.Targets)
 	progress := make(map[naming.ServiceKey]func() []push.Progress)
 	for svc, ts := range services {
-		progress[svc] = c.engine.Follow(svc, ts.match)
+		progress[svc] = wr.engine.Follow(svc, ts.match)
 	}
-	a.Known = c.known(services, q.Pending) // after Follow, which reports those that leave from now on
+	a.Known = wr.known(services, q.Pending) // after Follow, which reports those that leave from now on
 	waiting, cancel := context.WithTimeout(ctx, q.Wait)
 	defer cancel()
 	applying, cancel := context.WithTimeout(ctx, max(q.Wait, fanout.Timeout/2))
 	defer cancel()
-	listing := c.log.WaitApplied(applying, q.Index) != nil
+	listing := wr.log.WaitApplied(applying, q.Index) != nil
 	for svc, ts := range services {
-		c.awaitUnlisted(waiting, svc, ts)
-		_ = c.engine.Await(waiting, svc, ts.match) // the answer names the remaining holders
+		wr.awaitUnlisted(waiting, svc, ts)
+		_ = wr.engine.Await(waiting, svc, ts.match) // the answer names the remaining holders
 	}
 	for svc, ts := range services {
-		listing = listing || c.lists(svc, ts)
-		c.count(&a, svc, progress[svc]())
+		listing = listing || wr.lists(svc, ts)
+		wr.count(&a, svc, progress[svc]())
 	}
-	if a.Holding > 0 && c.engine.Paused() {
-		a.PushOffNodes = []string{c.node}
+	if a.Holding > 0 && wr.engine.Paused() {
+		a.PushOffNodes = []string{wr.node}
 	}
 	if listing {
-		a.ListingNodes = []string{c.node}
+		a.ListingNodes = []string{wr.node}
 	}
 	return a, nil
 }
 
 // known returns those of the subscriptions that this node has.
-func (c *Callers) known(services map[naming.ServiceKey]targets, ids []confirm.Identity) (known []confirm.Identity) {
+func (wr *Waiter) known(services map[naming.ServiceKey]targets, ids []confirm.Identity) (known []confirm.Identity) {
 	if len(ids) == 0 {
 		return nil
 	}
 	asked := setOf(ids)
 	for svc := range services {
-		for _, p := range c.engine.Progress(svc, nil) {
-			if id := subscriptionID(c.subscriber(p)); asked[id] {
+		for _, p := range wr.engine.Progress(svc, nil) {
+			if id := subscriptionID(callers.SubscriberOf(wr.node, p)); asked[id] {
 				known = append(known, id)
 			}
 		}
@@ -117,9 +118,9 @@ func (c *Callers) known(services map[naming.ServiceKey]targets, ids []confirm.Id
 }
 
 // count adds the clients of a service on this node.
-func (c *Callers) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions []push.Progress) {
+func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions []push.Progress) {
 	for _, p := range subscriptions {
-		s := c.subscriber(p)
+		s := callers.SubscriberOf(wr.node, p)
 		s.Disconnected = p.Dropped
 		if !p.Dropped {
 			a.Connected[clientIdentity(s)]++
@@ -131,11 +132,13 @@ func (c *Callers) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions [
 			a.Acknowledged++
 		}
 	}
-	polls, more := c.engine.Polls(svc)
+	polls, more := wr.engine.Polls(svc)
 	a.Polling += len(polls)
 	a.PollingMore = a.PollingMore || more
 	for _, p := range polls {
-		a.Pollers = appendHolders(a.Pollers, api.Poller{Caller: c.caller(p.Client, p.Transport), ServiceName: api.ServiceNameOf(svc), LastPoll: p.At, NextPoll: p.Next})
+		a.Pollers = appendHolders(a.Pollers, api.Poller{
+			Caller: callers.CallerOf(wr.node, p.Client, p.Transport), ServiceName: api.ServiceNameOf(svc), LastPoll: p.At, NextPoll: p.Next,
+		})
 		if p.Next.After(a.NextPoll) {
 			a.NextPoll = p.Next
 		}
@@ -147,30 +150,30 @@ func appendHolders[T any](list []T, more ...T) []T {
 }
 
 // lists reports whether this node gives one of the instances to clients.
-func (c *Callers) lists(svc naming.ServiceKey, ts targets) bool {
-	return slices.ContainsFunc(c.registry.ServiceInfo(svc, naming.Filter{}).Hosts, ts.match)
+func (wr *Waiter) lists(svc naming.ServiceKey, ts targets) bool {
+	return slices.ContainsFunc(wr.registry.ServiceInfo(svc, naming.Filter{}).Hosts, ts.match)
 }
 
-func (c *Callers) awaitUnlisted(ctx context.Context, svc naming.ServiceKey, ts targets) {
+func (wr *Waiter) awaitUnlisted(ctx context.Context, svc naming.ServiceKey, ts targets) {
 	changed := make(chan struct{}, 1)
-	c.mu.Lock()
-	c.waiting[changed] = svc
-	c.mu.Unlock()
-	for ctx.Err() == nil && c.lists(svc, ts) {
+	wr.mu.Lock()
+	wr.waiting[changed] = svc
+	wr.mu.Unlock()
+	for ctx.Err() == nil && wr.lists(svc, ts) {
 		select {
 		case <-changed:
 		case <-ctx.Done():
 		}
 	}
-	c.mu.Lock()
-	delete(c.waiting, changed)
-	c.mu.Unlock()
+	wr.mu.Lock()
+	delete(wr.waiting, changed)
+	wr.mu.Unlock()
 }
 
-func (c *Callers) changed(service naming.ServiceKey) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for changed, svc := range c.waiting {
+func (wr *Waiter) changed(service naming.ServiceKey) {
+	wr.mu.RLock()
+	defer wr.mu.RUnlock()
+	for changed, svc := range wr.waiting {
 		if svc == service {
 			select {
 			case changed <- struct{}{}:

@@ -1,4 +1,4 @@
-package callers
+package drain
 
 import (
 	"context"
@@ -32,8 +32,8 @@ func (d *duo) Names() []string {
 	return []string{"n2"}
 }
 
-func (d *duo) Ask(ctx context.Context, node, name string, question []byte) ([]byte, error) {
-	return d.n2.Ask(ctx, node, name, question)
+func (d *duo) Ask(ctx context.Context, node, name string, request []byte) ([]byte, error) {
+	return d.n2.Ask(ctx, node, name, request)
 }
 
 func withDuo(t *testing.T, run func(*testing.T, *duo)) {

@@ -1,4 +1,4 @@
-package callers
+package drain
 
 import (
 	"context"
@@ -20,7 +20,7 @@ import (
 // replica is a node. It applies the log at one time, and lists the instance until it is told not to.
 type replica struct {
 	push.Source
-	*Callers
+	*Waiter
 	nodes     *fanout.Nodes
 	notify    func(naming.ServiceKey)
 	appliesAt time.Time
@@ -39,7 +39,7 @@ func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
 	node := confirm.Undisturbed(name)
 	node.Moved, node.Resumed = func() time.Time { return r.movedAt }, func() time.Time { return r.resumedAt }
 	node.SlowConnected = func() time.Time { return r.slowAt }
-	r.Callers = New(r.nodes, engine, r, r, confirm.NewTransit(node))
+	r.Waiter = NewWaiter(r.nodes, engine, r, r, confirm.NewTransit(node))
 	require.NoError(t, engine.Start(r))
 	t.Cleanup(func() { require.NoError(t, engine.Close()) })
 	return r
@@ -69,11 +69,11 @@ func (r *replica) WaitApplied(ctx context.Context, _ uint64) error {
 
 func (r *replica) Names() []string { return []string{r.node} }
 
-func (r *replica) Ask(ctx context.Context, _, name string, question []byte) ([]byte, error) {
+func (r *replica) Ask(ctx context.Context, _, name string, request []byte) ([]byte, error) {
 	if r.down.Load() {
 		return nil, errors.New("refused")
 	}
-	return r.nodes.Answer(ctx, name, question)
+	return r.nodes.Answer(ctx, name, request)
 }
 
 func TestAwait_WaitsForANodeThatLagsAndNamesIt(t *testing.T) {

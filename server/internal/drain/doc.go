@@ -1,0 +1,2 @@
+// Package drain takes instances out of traffic, and waits until no subscriber has them ([Waiter]).
+package drain
