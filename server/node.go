@@ -278,7 +278,7 @@ func New(cfg Config, version string, log *slog.Logger) (n *Node, err error) {
 	directory := instances.New(n.registry, router, n.presence, checker, questions)
 	ownAPI := adminapi.New(access.NewGate(guard, n.registry, &adminapi.Backend{
 		Registry: n.registry, Configs: configs, Accounts: guard, Operator: operator, TLS: tls, Version: version, Log: httpLog,
-		Instances: directory, Events: eventLog, Callers: callersOfNodes, Waiter: waiter, Viewers: viewers, Activity: recent, Listeners: configListeners, Console: consolePlace,
+		Instances: directory, Events: eventLog, Callers: callersOfNodes, Drainer: drain.New(n.registry, directory, waiter), Viewers: viewers, Activity: recent, Listeners: configListeners, Console: consolePlace,
 		Metrics:       promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}),
 		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Subscriptions: callers.NewCounts(questions, engine, n.registry.Search),

@@ -1,2 +1,10 @@
-// Package drain takes instances out of traffic, and waits until no subscriber has them ([Waiter]).
+// Package drain takes instances out of traffic, and waits until no subscriber has them. DESIGN.md gives the
+// reasons, the invariants and the failure cases. For the drain of a node, see package peers.
+//
+// [Drainer.Select] finds the instances that a request names and its caller may change. [Plan.Drain] and
+// [Plan.Undrain] write through the registry. [Waiter] asks all nodes which subscribers still have the instances.
+//
+// # Goroutines
+//
+// A plan runs up to 32 writers until it returns. For the RPCs, see package fanout.
 package drain

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/drain"
@@ -67,22 +66,12 @@ func (q *request) holders(query api.HoldersQuery, w *drain.Wait, timeout time.Du
 	if err != nil {
 		return h, err
 	}
-	f, err := selection.Parse(api.InstanceFilter{Address: query.Address, Cluster: query.Cluster})
+	ctx, cancel := q.waitContext(timeout)
+	defer cancel()
+	h, err = q.Backend.Drainer.Await(ctx, w, svc, query, timeout)
 	if err != nil {
 		return h, err
 	}
-	var targets []drain.Target
-	for _, at := range f.Addresses {
-		for cluster := range strings.SplitSeq(query.Cluster, ",") {
-			targets = append(targets, drain.Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: strings.TrimSpace(cluster)})
-		}
-	}
-	ctx, cancel := q.waitContext(timeout)
-	defer cancel()
-	h = q.Backend.Waiter.Await(ctx, w, targets, timeout)
-	registered, _ := q.Backend.Instances.Select(svc, f)
-	h.UnknownAddress = h.Complete && len(registered) == 0 && len(q.absentInstances(svc, f)) == 0
-	h.NoneInTraffic = q.noneInTraffic(svc, nil)
 	return h, q.knownOrUsed(svc, h.Acknowledged+h.Holding+h.Polling)
 }
 

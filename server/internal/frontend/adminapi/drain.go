@@ -1,25 +1,19 @@
 package adminapi
 
 import (
-	"context"
-	"fmt"
-	"slices"
-	"sync/atomic"
+	"cmp"
+	"errors"
 	"time"
 
 	"rollcall/api"
-	"rollcall/internal/panics"
+	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/web"
 )
 
-const (
-	drainWriters      = 32               // concurrent writes of one request, which Raft batches
-	drainWriteTimeout = 20 * time.Second // for all of them
-	longestDrain      = 365 * 24 * time.Hour
-)
+const longestDrain = 365 * 24 * time.Hour
 
 func drainRoutes() []route {
 	return []route{
@@ -30,129 +24,86 @@ func drainRoutes() []route {
 
 func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainResult, err error) {
 	began := time.Now()
-	wait, settle, until, err := drainTimes(query)
+	options, err := drainOptions(query)
 	if err != nil {
 		return result, err
 	}
-	if err := naming.CheckReason(query.Reason); err != nil {
-		return result, err
-	}
-	targets, leftOut, err := q.drainTargets(query.DrainTarget)
+	plan, err := q.planDrain(query.DrainTarget)
 	if err != nil {
 		return result, err
 	}
-	if query.DryRun {
-		wait, settle = 0, 0
-	} else if err := q.writeDrains(targets, func(ctx context.Context, t drainTarget) error {
-		// An instance that has just gone is not drained, but subscribers may still have it.
-		_, err := q.Backend.Registry.Drain(ctx, t.service, t.key(), until, query.Reason)
-		return err
-	}); err != nil {
-		return result, err
-	}
-	result.DrainChange = drainChange(targets, func(t drainTarget, i *api.InstanceName) { i.Gone = t.absent && until.IsZero() })
-	result.LeftOut, result.DryRun, result.Redacted, result.Emptied = leftOut, query.DryRun, anyHidden(targets), q.emptiedBy(targets)
-	result.Holders = q.awaitHolders(targets, wait, settle)
+	ctx, cancel := q.waitContext(options.Wait + options.Settle)
+	defer cancel()
+	result, err = plan.Drain(ctx, options)
 	result.TookMs = time.Since(began).Milliseconds()
-	return result, nil
+	return result, err
 }
 
-func undrainInstances(q *request, query api.DrainTarget, _ none) (change api.DrainChange, err error) {
-	targets, leftOut, err := q.drainTargets(query)
+func undrainInstances(q *request, query api.DrainTarget, _ none) (api.DrainChange, error) {
+	plan, err := q.planDrain(query)
 	if err != nil {
-		return change, err
+		return api.DrainChange{}, err
 	}
-	redacted := anyHidden(targets)
-	targets = slices.DeleteFunc(targets, func(t drainTarget) bool { return t.State != api.InstanceDrained })
-	change = drainChange(targets, func(t drainTarget, i *api.InstanceName) {
-		i.Disabled = !t.hidden && q.Backend.Registry.DisabledWithoutDrain(t.service, t.key())
-	})
-	change.LeftOut, change.DryRun, change.Redacted = leftOut, query.DryRun, redacted
-	if !query.DryRun {
-		err = q.writeDrains(targets, func(ctx context.Context, t drainTarget) error {
-			_, err := q.Backend.Registry.Undrain(ctx, t.service, t.key())
-			return err
-		})
-	}
-	return change, err
+	return plan.Undrain(q.Context(), query.DryRun)
 }
 
-// drainTimes reads the durations of a drain. until is zero without the parameter for.
-func drainTimes(query api.DrainQuery) (wait, settle time.Duration, until time.Time, err error) {
+// planDrain selects the instances of a request. Unless it is a dry run, the request then enters the audit log.
+func (q *request) planDrain(query api.DrainTarget) (*drain.Plan, error) {
+	s, err := q.drainSelection(query)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := q.Backend.Drainer.Select(q.Context(), q.Pass, s)
+	if errors.Is(err, drain.ErrNoService) {
+		return nil, q.noSuchService(s.Within)
+	}
+	if err == nil && !query.DryRun {
+		q.Audit()
+	}
+	return plan, err
+}
+
+// drainSelection reads the filter of a request, and checks the permissions that do not depend on its result.
+func (q *request) drainSelection(query api.DrainTarget) (s drain.Selection, err error) {
+	filter := query.InstanceFilter
+	s.Filter, err = selection.Parse(filter)
+	if err != nil {
+		return s, err
+	}
+	if filter.Address == "" && (filter.Service == "" || filter.Selector == "" && filter.State == "") {
+		return s, invalid("send address=IP:PORT or address=IP, or service and selector", "no instance is named")
+	}
+	s.Within = naming.ServiceKey{Namespace: filter.Namespace, Group: filter.Group}
+	s.HasPorts, s.Inspects = hasPorts(s.Filter), inspects(filter, query.DryRun)
+	if filter.Service != "" {
+		s.Within, err = q.allowedService(filter.ServiceName)
+	}
+	if err == nil && s.Inspects {
+		err = q.requireRead(s.Within)
+	}
+	if err != nil {
+		return s, err
+	}
+	return s, q.RequireLists()
+}
+
+func drainOptions(query api.DrainQuery) (o drain.Options, err error) {
 	read := func(name, text string, least, most, def time.Duration) time.Duration {
 		d, unreadable := time.ParseDuration(text)
 		switch {
 		case text == "":
 			return def
 		case unreadable != nil || d < least || d > most:
-			err = invalid("send a duration with a unit, such as 30s or 2m", "%s is %q: it must be from %s to %s", name, web.Printable(text), least, most)
+			err = invalid("send a duration with a unit, such as 30s or 2m",
+				"%s is %q: it must be from %s to %s", name, web.Printable(text), least, most)
 		}
 		return d
 	}
-	wait = read("wait", query.Wait, 0, api.MaxDrainWait, api.DefaultDrainWait)
-	settle = read("settle", query.Settle, 0, api.MaxDrainWait, 0)
+	o.Wait = read("wait", query.Wait, 0, api.MaxDrainWait, api.DefaultDrainWait)
+	o.Settle = read("settle", query.Settle, 0, api.MaxDrainWait, 0)
 	if lasts := read("for", query.For, time.Second, longestDrain, 0); lasts > 0 {
-		until = time.Now().Add(lasts)
+		o.Until = time.Now().Add(lasts)
 	}
-	return wait, settle, until, err
-}
-
-// writeDrains calls write for each target, also if the caller disconnects. Afterwards this node has
-// applied all writes.
-func (q *request) writeDrains(targets []drainTarget, write func(context.Context, drainTarget) error) error {
-	q.Audit()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.Context()), drainWriteTimeout)
-	defer cancel()
-	var written atomic.Int64
-	writers, writing := panics.NewGroup(ctx, drainWriters)
-	for _, t := range targets {
-		writers.Go(func() error {
-			err := write(writing, t)
-			if err == nil {
-				written.Add(1)
-			}
-			return err
-		})
-	}
-	err := writers.Wait()
-	if err == nil {
-		err = q.Backend.Registry.AwaitConsistent(ctx)
-	}
-	if err != nil && written.Load() > 0 {
-		return fmt.Errorf("at least %d of %d instances were changed, and the request can be repeated: %w", written.Load(), len(targets), err)
-	}
-	return err
-}
-
-// awaitHolders waits until no subscriber has a target, and then for settle.
-func (q *request) awaitHolders(targets []drainTarget, wait, settle time.Duration) api.Holders {
-	ctx, cancel := q.waitContext(wait + settle)
-	defer cancel()
-	instances := make([]drain.Target, len(targets))
-	for n, t := range targets {
-		instances[n] = drain.Target{Service: t.service, IP: t.IP, Port: t.Port, Cluster: t.Cluster}
-	}
-	var w drain.Wait
-	h := q.Backend.Waiter.Await(ctx, &w, instances, wait)
-	if settle > 0 {
-		settled := time.After(settle)
-		if !h.Complete {
-			h = q.Backend.Waiter.Await(ctx, &w, instances, settle)
-		}
-		select {
-		case <-settled:
-			h = q.Backend.Waiter.Await(ctx, &w, instances, 0)
-		case <-ctx.Done():
-			h.Complete = false
-		}
-	}
-	if anyHidden(targets) {
-		h.Acknowledged, h.Holding, h.Polling, h.PollingMore, h.NextPoll = 0, 0, 0, false, time.Time{}
-		hidden := func(s api.ServiceName) bool {
-			return !q.showsService(s.ServiceKey())
-		}
-		h.Pending = slices.DeleteFunc(h.Pending, func(s api.Subscriber) bool { return hidden(s.ServiceName) })
-		h.Pollers = slices.DeleteFunc(h.Pollers, func(p api.Poller) bool { return hidden(p.ServiceName) })
-	}
-	return h
+	o.Reason, o.DryRun = query.Reason, query.DryRun
+	return o, cmp.Or(err, naming.CheckReason(query.Reason))
 }

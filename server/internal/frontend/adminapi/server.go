@@ -36,7 +36,7 @@ type Backend struct {
 	Listeners     *delivery.Directory
 	Events        *events.Log
 	Callers       *callers.Callers
-	Waiter        *drain.Waiter
+	Drainer       *drain.Drainer
 	Subscriptions *callers.Counts
 	Viewers       *live.Hub
 	Clients       *callers.Directory

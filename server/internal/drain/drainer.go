@@ -1,0 +1,68 @@
+package drain
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/internal/selection"
+	"rollcall/naming"
+	"rollcall/server/registry"
+)
+
+// Registry is the part of [registry.Registry] that a drain uses.
+type Registry interface {
+	AwaitConsistent(ctx context.Context) error
+	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
+	InstancesOfHost(namespace, ip string, port int, visible func(naming.ServiceKey) bool) []consistency.Datum
+	AbsentInstances(within naming.ServiceKey) []registry.AbsentInstance
+	DisabledWithoutDrain(svc naming.ServiceKey, k naming.InstanceKey) bool
+	Drain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, until time.Time, reason string) (bool, error)
+	Undrain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) (bool, error)
+}
+
+// Instances selects registered instances; see instances.Directory.
+type Instances interface {
+	Select(svc naming.ServiceKey, f selection.Filter) (found []api.Instance, exists bool)
+}
+
+// Drainer drains instances anywhere in the cluster. Safe for concurrent use.
+type Drainer struct {
+	registry  Registry
+	instances Instances
+	waiter    *Waiter
+}
+
+// New returns a drainer.
+func New(r Registry, instances Instances, waiter *Waiter) *Drainer {
+	return &Drainer{registry: r, instances: instances, waiter: waiter}
+}
+
+// Await is [Waiter.Await] for the instances of a service that a query names. It writes nothing, so it can continue
+// the wait of a drain, or follow a deregistration.
+func (d *Drainer) Await(ctx context.Context, w *Wait, svc naming.ServiceKey, q api.HoldersQuery, timeout time.Duration) (api.Holders, error) {
+	f, err := selection.Parse(api.InstanceFilter{Address: q.Address, Cluster: q.Cluster})
+	if err != nil {
+		return api.Holders{}, err
+	}
+	var named []Target
+	for _, at := range f.Addresses {
+		for cluster := range strings.SplitSeq(q.Cluster, ",") {
+			named = append(named, Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: strings.TrimSpace(cluster)})
+		}
+	}
+	h := d.waiter.Await(ctx, w, named, timeout)
+	registered, _ := d.instances.Select(svc, f)
+	h.UnknownAddress = h.Complete && len(registered) == 0 && len(d.absentInstances(svc, f)) == 0
+	h.NoneInTraffic = d.noneInTraffic(svc, nil)
+	return h, nil
+}
+
+// noneInTraffic reports whether a service has no instance in traffic besides the excepted ones.
+func (d *Drainer) noneInTraffic(svc naming.ServiceKey, except map[naming.InstanceKey]bool) bool {
+	serves := func(i *naming.Instance) bool { return i.Healthy && i.Weight > 0 && !except[i.Key()] }
+	return !slices.ContainsFunc(d.registry.ServiceInfo(svc, naming.Filter{}).Hosts, serves)
+}

@@ -1,0 +1,140 @@
+package drain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"rollcall/api"
+	"rollcall/internal/selection"
+	"rollcall/naming"
+)
+
+// ErrNoService reports that the service of a [Selection] does not exist.
+var ErrNoService = errors.New("no such service")
+
+// Permissions are those of the caller of a request; see access.Pass.
+type Permissions interface {
+	Allow(svc naming.ServiceKey) error     // to change its instances
+	Visible() func(naming.ServiceKey) bool // the services that the caller may read; nil: all
+}
+
+func mayRead(p Permissions, svc naming.ServiceKey) bool {
+	visible := p.Visible()
+	return visible == nil || visible(svc)
+}
+
+// Selection names the instances of a drain.
+type Selection struct {
+	Within   naming.ServiceKey // one service, or without a name all that have its other parts; an empty part stands for any
+	Filter   selection.Filter
+	HasPorts bool // each address of the filter has a port
+	Inspects bool // the result would reveal data of instances, so only readable services count
+}
+
+// Select returns the plan for the selected instances that the caller may change. They include absent instances, which
+// subscribers or a stored drain may still have. It needs a leader, and fails unless there is an instance for each
+// address, and at least one.
+func (d *Drainer) Select(ctx context.Context, caller Permissions, s Selection) (*Plan, error) {
+	if err := d.registry.AwaitConsistent(ctx); err != nil {
+		return nil, err
+	}
+	absent := d.absentInstances(s.Within, s.Filter)
+	services := slices.AppendSeq(d.servicesOf(s), maps.Keys(absent))
+	slices.SortFunc(services, naming.ServiceKey.Compare)
+
+	p := &Plan{drainer: d, caller: caller}
+	var allowed []api.Instance
+	var refusal error // for a service that the caller may read
+	for _, svc := range slices.Compact(services) {
+		found, exists := d.instances.Select(svc, s.Filter)
+		registered := len(found)
+		found = append(found, absent[svc]...)
+		if !exists && svc == s.Within && len(found) == 0 {
+			return nil, ErrNoService
+		}
+		hidden := !mayRead(caller, svc)
+		if len(found) == 0 || hidden && s.Inspects {
+			continue
+		}
+		if err := caller.Allow(svc); err != nil {
+			if !hidden {
+				p.leftOut, refusal = true, err
+			}
+			continue
+		}
+		allowed = append(allowed, found...)
+		for n := range found {
+			p.items = append(p.items, item{
+				service: svc, Instance: &found[n], absent: n >= registered, hidden: hidden, named: svc == s.Within && s.HasPorts,
+			})
+		}
+	}
+	switch a, unmatched := s.Filter.Unmatched(allowed); {
+	case len(p.items) == 0 && refusal != nil:
+		return nil, refusal
+	case unmatched:
+		return nil, d.noInstanceAt(caller, s.Within, a)
+	case len(p.items) == 0:
+		return nil, &api.Error{
+			Code: api.CodeNotFound, Text: "no instance of " + s.Within.Grouped() + " passes the filter",
+			Hint: "rollcall instance list shows their metadata",
+		}
+	}
+	return p, nil
+}
+
+// servicesOf returns the service that a selection names, or else those that have an instance at one of its addresses.
+func (d *Drainer) servicesOf(s Selection) (services []naming.ServiceKey) {
+	if s.Within.Name != "" {
+		return []naming.ServiceKey{s.Within}
+	}
+	for _, a := range s.Filter.Addresses {
+		for _, datum := range d.registry.InstancesOfHost(s.Within.Namespace, a.IP, max(a.Port, 0), nil) {
+			if s.Within.Group == "" || s.Within.Group == datum.Service.Group {
+				services = append(services, datum.Service)
+			}
+		}
+	}
+	return services
+}
+
+// absentInstances returns the instances that pass a filter and are not registered, but were lost recently or
+// have an override. They have only their names, their metadata, and the state if it is drained.
+func (d *Drainer) absentInstances(within naming.ServiceKey, f selection.Filter) map[naming.ServiceKey][]api.Instance {
+	found := make(map[naming.ServiceKey][]api.Instance)
+	for _, a := range d.registry.AbsentInstances(within) {
+		i := api.Instance{
+			ServiceName: api.ServiceNameOf(a.Service),
+			Address:     selection.Address{IP: a.Key.IP, Port: a.Key.Port}.String(), IP: a.Key.IP, Port: a.Key.Port, Cluster: a.Key.Cluster,
+			InstanceValues: api.InstanceValues{Metadata: a.Metadata},
+		}
+		if a.Drained {
+			i.State = api.InstanceDrained
+		}
+		if f.Matches(&i) {
+			found[a.Service] = append(found[a.Service], i)
+		}
+	}
+	for _, list := range found {
+		slices.SortFunc(list, func(a, b api.Instance) int {
+			return cmp.Or(cmp.Compare(a.Address, b.Address), cmp.Compare(a.Cluster, b.Cluster))
+		})
+	}
+	return found
+}
+
+// noInstanceAt returns the error for an address without an instance.
+func (d *Drainer) noInstanceAt(caller Permissions, within naming.ServiceKey, a selection.Address) error {
+	if within.Name != "" && mayRead(caller, within) {
+		all, _ := d.instances.Select(within, selection.Filter{})
+		return selection.NotFound(within, a, all)
+	}
+	return &api.Error{
+		Code: api.CodeNotFound, Text: fmt.Sprintf("there is no instance at the address %s that passes the filter and that you may change", a),
+		Hint: "name the address as it was registered, IP:PORT or IP; rollcall instance list SERVICE shows the addresses",
+	}
+}
