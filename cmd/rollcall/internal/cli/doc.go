@@ -1,0 +1,2 @@
+// Package cli has what all commands share.
+package cli

@@ -1,0 +1,332 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/cmd/rollcall/internal/profile"
+	"rollcall/cmd/rollcall/internal/settings"
+	"rollcall/internal/address"
+	"rollcall/internal/neterr"
+	"rollcall/naming"
+	"rollcall/server"
+)
+
+// activeProfile returns the context that is named, or else the current one, and sets t.context to its name.
+// --context= selects none.
+func (t *Tool) activeProfile() (profile.Context, error) {
+	if t.Given("context") && t.ContextName == "" {
+		return profile.Context{}, nil
+	}
+	all, err := profile.LoadContexts()
+	if t.ContextName == "" {
+		t.ContextName = all.Current
+	}
+	if err != nil || t.ContextName == "" {
+		return profile.Context{}, err
+	}
+	p, err := all.Find(t.ContextName)
+	if err != nil {
+		return p, err
+	}
+	if _, err := SplitServers(p.Server); err != nil {
+		return p, fmt.Errorf("context %s: %w\nReplace it with `rollcall context add %[1]s --server ADDRESS --force`", t.ContextName, err)
+	}
+	for _, path := range []*string{&p.CA, &p.TokenFile} {
+		if *path, err = input.ExpandHome(*path); err != nil {
+			return p, fmt.Errorf("context %s: %w", t.ContextName, err)
+		}
+	}
+	return p, nil
+}
+
+// AddressOf returns the address of a node with the scheme of the present server.
+func (t *Tool) AddressOf(n api.NodeState) string {
+	if at, _ := address.Parse(t.Server); at.Scheme == "https" {
+		return "https://" + n.Address
+	}
+	return n.Address
+}
+
+// ClientOf returns a client of one node of the cluster, without failover.
+func (t *Tool) ClientOf(ctx context.Context, server string) (*client.Admin, error) {
+	other := *t
+	other.Server, other.Servers = server, []string{server}
+	return other.clientWithin(ctx)
+}
+
+const (
+	// DefaultServer is called if nothing names a server.
+	DefaultServer = "127.0.0.1:8848"
+	// headStart is how long a server may stay silent before the next one is asked too.
+	headStart = 500 * time.Millisecond
+	// SelectTimeout limits the search for a server that answers.
+	SelectTimeout = 5 * time.Second
+)
+
+// serverValue is the value of --server. It leads from a command to its tool.
+type serverValue struct{ t *Tool }
+
+func (v *serverValue) Set(text string) error {
+	v.t.Server = text
+	_, err := input.Text.Parse(text)
+	return err
+}
+
+func (v *serverValue) String() string { return v.t.Server }
+
+func (*serverValue) Type() string { return "string" }
+
+// ToolOf returns the options of a command; nil: it has none of them.
+func ToolOf(c *cobra.Command) *Tool {
+	if f := c.Flag("server"); f != nil {
+		if v, ok := f.Value.(*serverValue); ok {
+			return v.t
+		}
+	}
+	return nil
+}
+
+// Given reports whether a common option is on the command line.
+func (t *Tool) Given(flag string) bool { return t.command.PersistentFlags().Changed(flag) }
+
+// NamesNamespace reports whether a command that covers all namespaces is limited to one.
+func (t *Tool) NamesNamespace() bool {
+	return t.Given("namespace") || t.Namespace != naming.DefaultNamespace
+}
+
+// resolve takes each option from its flag, or else its variable, or else the context.
+func (t *Tool) resolve() error {
+	fill := func(flag string, option *string, values ...string) {
+		if !t.Given(flag) {
+			*option = cmp.Or(cmp.Or(values...), *option)
+		}
+	}
+	variable := func(name string) string { return strings.TrimSpace(os.Getenv(settings.EnvPrefix + name)) }
+	fill("context", &t.ContextName, variable("CONTEXT"))
+	p, err := t.activeProfile()
+	if err != nil {
+		return err
+	}
+	fill("data-dir", &t.DataDir, os.Getenv("ROLLCALL_DATA_DIR"), configuredDataDir(os.Getenv(settings.EnvPrefix+"CONFIG")), t.packagedDataDir())
+	fill("ca", &t.CA, os.Getenv("ROLLCALL_CA"), p.CA)
+	for name, path := range map[string]*string{"data-dir": &t.DataDir, "ca": &t.CA} {
+		if input.PathExists(*path) {
+			continue
+		}
+		if *path, err = input.ExpandHome(*path); err != nil { // a variable may have ~
+			return Usagef("%s: %s", name, err.Error())
+		}
+	}
+	fill("namespace", &t.Namespace, variable("NAMESPACE"), p.Namespace)
+	if _, set := os.LookupEnv(settings.EnvPrefix + "NAMESPACE"); set && variable("NAMESPACE") == "" && !t.Given("namespace") && !t.Warned {
+		t.command.PrintErrln("warning: ROLLCALL_NAMESPACE is empty, and is ignored")
+	}
+
+	switch local := server.OperatorAddress(t.DataDir); {
+	case t.Given("server"):
+	case variable("SERVER") != "":
+		t.Server, t.origin = variable("SERVER"), "ROLLCALL_SERVER"
+		if t.Given("context") && t.Server != p.Server {
+			t.warn("ROLLCALL_SERVER overrides the servers of the context %s: unset it to call them", t.ContextName)
+		}
+	case p.Server != "" && (local == "" || !t.Given("data-dir") || t.Given("context")):
+		t.Server, t.origin, t.Profile = p.Server, "the context "+t.ContextName, &p
+	case local != "":
+		t.Server, t.origin = local, "the data folder "+t.DataDir
+	default:
+		t.Server = DefaultServer
+	}
+	if t.Servers, err = SplitServers(t.Server); err != nil {
+		return Usage(err)
+	}
+	t.Server = t.Servers[0]
+	return nil
+}
+
+// configuredDataDir returns the data folder in a settings file; empty: there is none.
+func configuredDataDir(file string) string {
+	values, _ := settings.FileValues(file) // the server reports the faults of its file
+	dir, _ := values["data-dir"].(string)
+	return dir
+}
+
+// SplitServers reads addresses that are separated by commas. The result has one at least.
+func SplitServers(text string) (servers []string, err error) {
+	for one := range strings.SplitSeq(text, ",") {
+		one = strings.TrimSpace(one)
+		if _, err := address.Parse(one); err != nil {
+			if strings.Contains(text, "@") { // the comma may be inside a password
+				_, err = address.Parse(text)
+			}
+			return nil, fmt.Errorf("server is %w", err)
+		}
+		if !slices.Contains(servers, one) {
+			servers = append(servers, one)
+		}
+	}
+	return servers, nil
+}
+
+// NamesServer reports whether one of the servers is the same as text.
+func NamesServer(servers []string, text string) bool {
+	at, err := address.Parse(text)
+	return err == nil && slices.ContainsFunc(servers, func(s string) bool { return profile.SameServer(s, at) })
+}
+
+// PinFirst turns the failover off, for a command that concerns the node that it is sent to.
+func (t *Tool) PinFirst() error {
+	if err := t.Check(); err != nil {
+		return err
+	}
+	t.Servers = []string{t.Server}
+	return nil
+}
+
+// warn prints the first warning of a command about its servers.
+func (t *Tool) warn(format string, values ...any) {
+	if !t.Warned {
+		t.Warned = true
+		Printf(t.command.ErrOrStderr(), "warning: "+format+"\n", values...)
+	}
+}
+
+// selectServer sets t.server to a ready server, or else to one that answers. It prefers the present one, and then
+// goes by order. The failover happens before the calls of a command, so no write is ever sent twice.
+func (t *Tool) selectServer(ctx context.Context) error {
+	pause := headStart
+	if deadline, ok := ctx.Deadline(); ok {
+		pause = min(pause, time.Until(deadline)/time.Duration(2*len(t.Servers)))
+	}
+	ctx, cancel := context.WithTimeout(ctx, SelectTimeout)
+	defer cancel()
+	at := slices.Index(t.Servers, t.Server)
+	order := slices.Concat(t.Servers[at:], t.Servers[:at])
+	results := make([]error, len(order))
+	type result struct {
+		n   int
+		err error
+	}
+	done := make(chan result, len(order))
+	use := func(n int) {
+		if t.Server = order[n]; n > 0 {
+			t.warn("%s; using %s", skipReason(order[0], results[0]), t.Server)
+		}
+	}
+	for started, ended := 0, 0; ended < len(order); {
+		var next <-chan time.Time
+		if started < len(order) {
+			cl, err := t.Admin(order[started])
+			if err != nil {
+				return err
+			}
+			go func(n int) { done <- result{n, cl.Ready(ctx)} }(started)
+			results[started] = context.DeadlineExceeded
+			started, next = started+1, time.After(pause)
+		}
+		select {
+		case <-next:
+		case r := <-done:
+			if results[r.n] = r.err; r.err == nil {
+				use(r.n)
+				return nil
+			}
+			ended++
+		}
+	}
+	// Nacos has no /readyz, and a node that is not ready can tell why.
+	if n := slices.IndexFunc(results, func(err error) bool { return !IsTransportError(err) }); n >= 0 {
+		use(n)
+		return nil
+	}
+	var silent []string
+	for n, err := range results {
+		if silence(err) == "" {
+			return err // such as a certificate that is not trusted
+		}
+		silent = append(silent, fmt.Sprintf("%s (%s)", order[n], silence(err)))
+	}
+	return fmt.Errorf("no answer from %s. Are the nodes up?%s", strings.Join(silent, ", "), t.originNote())
+}
+
+func IsTransportError(err error) bool {
+	_, ok := errors.AsType[*url.Error](err)
+	return ok
+}
+
+func skipReason(server string, err error) string {
+	if why := silence(err); why != "" {
+		return fmt.Sprintf("no answer from %s (%s)", server, why)
+	}
+	return err.Error()
+}
+
+// silence returns in a word or two why a server gave no answer; empty: that is not the error.
+func silence(err error) string {
+	_, unresolved := errors.AsType[*net.DNSError](err)
+	timeout, ok := errors.AsType[net.Error](err)
+	switch {
+	case unresolved:
+		return "unknown host"
+	case neterr.Is(err, syscall.ECONNREFUSED):
+		return "refused"
+	case neterr.Is(err, syscall.ENETUNREACH, syscall.EHOSTUNREACH):
+		return "no route"
+	case ok && timeout.Timeout():
+		return "timeout"
+	}
+	return ""
+}
+
+func (t *Tool) originNote() string {
+	if t.origin == "" {
+		return ""
+	}
+	return " The address is from " + t.origin + "."
+}
+
+// explainSilence replaces the text of an unanswered request by its cause and the next step.
+func explainSilence(c *cobra.Command, err error) error {
+	request, ok := errors.AsType[*url.Error](err)
+	t := ToolOf(c)
+	if !ok || t == nil || silence(request) == "" {
+		return err
+	}
+	u, invalid := url.Parse(request.URL)
+	if invalid != nil {
+		return err
+	}
+	text := fmt.Sprintf("no answer from %s (%s).", u.Host, silence(request))
+	if op, ok := errors.AsType[*net.OpError](request); (!ok || op.Op != "dial") && !strings.EqualFold(request.Op, http.MethodGet) {
+		text += " The change may have been made: look before you repeat it."
+	}
+	switch at, _ := address.Parse(t.Server); {
+	case u.Host != at.HostPort() && (!at.Web || u.Hostname() != at.Host):
+		text += " Is that server up?"
+	case concernsOneNode(c):
+		text += " Is the node up? This command asks no other node." + t.originNote()
+	default:
+		text += " Is the node up?" + t.originNote() + " Name other nodes with --server HOST:PORT,HOST:PORT"
+	}
+	whole := strings.Replace(err.Error(), "ask "+u.Host+": "+request.Error(), request.Error(), 1)
+	return errors.New(strings.Replace(whole, request.Error(), text, 1))
+}
+
+func concernsOneNode(c *cobra.Command) bool {
+	return c.Name() == "healthcheck" || strings.HasSuffix(c.Use, "[NODE]") && c.Parent().Name() == "node"
+}

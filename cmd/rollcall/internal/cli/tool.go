@@ -1,0 +1,183 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"slices"
+
+	"github.com/itchyny/gojq"
+	"github.com/spf13/cobra"
+
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/profile"
+	"rollcall/internal/textfile"
+	"rollcall/naming"
+	"rollcall/server"
+)
+
+// Tool has the common options of the commands that call a server.
+type Tool struct {
+	AsOperator    bool // saved logins do not count
+	WritesConfigs bool // the next client checks the namespace
+
+	command     *cobra.Command // that has the flags
+	Server      string         // after check: the one of servers that is called
+	DataDir     string
+	CA          string
+	ContextName string
+	Output      string
+	Namespace   string
+	Group       string
+	consistent  bool
+	JQ          string
+	Yes         bool
+
+	filter  *gojq.Code       // compiled from jq
+	Servers []string         // nil before check
+	origin  string           // where the servers were found, unless the user named them
+	Profile *profile.Context // the context, if its servers are called
+	Warned  bool             // about a server that was skipped
+}
+
+// Flags adds the common options to a command and those below it. All are accepted everywhere; help lists those
+// that [tool.readFlags], [tool.scopeFlags] and their like select.
+func (t *Tool) Flags(c *cobra.Command) {
+	t.command = c
+	f := c.PersistentFlags()
+	f.Var(&serverValue{t}, "server", "addresses of nodes, separated by commas: host, host:port or URL (ROLLCALL_SERVER; default: the node of --data-dir, or "+DefaultServer+")")
+	f.StringVar(&t.ContextName, "context", "", "saved context to use instead of the current one (ROLLCALL_CONTEXT)")
+	f.StringVar(&t.DataDir, "data-dir", server.DefaultConfig().DataDir, "data folder of a node on this machine; a command that can read it finds the node and needs no login (ROLLCALL_DATA_DIR)")
+	f.StringVar(&t.CA, "ca", "", "PEM file with the authority that a server with https:// is trusted by, see rollcall ca (ROLLCALL_CA)")
+	f.StringVarP(&t.Output, "output", "o", "table", "table, wide, json, yaml or name")
+	f.StringVar(&t.JQ, "jq", "", "jq expression that filters the JSON output; strings are printed without quotes")
+	f.BoolVarP(&t.Yes, "yes", "y", false, "do not ask for confirmation")
+	f.StringVarP(&t.Namespace, "namespace", "n", naming.DefaultNamespace, "namespace id (ROLLCALL_NAMESPACE)")
+	f.StringVar(&t.Group, "group", naming.DefaultGroup, "group of configurations, and of services without a group in their name")
+}
+
+// Check validates the options, and fills in those that come from variables and the context.
+func (t *Tool) Check() error {
+	if err := t.CheckOutput(); err != nil {
+		return err
+	}
+	if t.command == nil || t.Servers != nil {
+		return nil
+	}
+	return t.resolve()
+}
+
+// Anonymous returns a client without a token. Of several servers it selects one that answers.
+func (t *Tool) Anonymous() (*client.Admin, error) {
+	return t.anonymousWithin(t.command.Root().Context())
+}
+
+func (t *Tool) anonymousWithin(ctx context.Context) (*client.Admin, error) {
+	if err := t.Check(); err != nil {
+		return nil, err
+	}
+	if len(t.Servers) > 1 && slices.Contains(t.Servers, t.Server) {
+		if err := t.selectServer(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return t.Admin(t.Server)
+}
+
+// Admin returns a client of one server, without a token.
+func (t *Tool) Admin(address string) (*client.Admin, error) {
+	cl, err := client.NewAdmin(address, "", VersionText())
+	if err != nil {
+		return nil, Usage(err)
+	}
+	trusted, err := t.Trusted()
+	if err != nil {
+		return nil, err
+	}
+	cl = cl.WithTLS(trusted)
+	if t.consistent {
+		cl = cl.Consistent()
+	}
+	return cl, nil
+}
+
+// Client returns a client with the token that the server may see. It may call the server.
+func (t *Tool) Client() (*client.Admin, error) { return t.clientWithin(t.command.Root().Context()) }
+
+func (t *Tool) clientWithin(ctx context.Context) (*client.Admin, error) {
+	cl, err := t.anonymousWithin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	token, err := t.Token(ctx, cl)
+	cl = cl.WithToken(token)
+	if err == nil && t.WritesConfigs {
+		t.WritesConfigs = false
+		err = t.CheckNamespaceID(ctx, cl, t.Namespace)
+	}
+	return cl, err
+}
+
+// Trusted returns which certificates of servers are trusted: those of --ca, or else of the system.
+func (t *Tool) Trusted() (*tls.Config, error) {
+	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
+	if t.CA == "" {
+		return cfg, nil
+	}
+	pem, err := textfile.PEM(t.CA)
+	if err != nil {
+		return nil, fmt.Errorf("ca: %w", err)
+	}
+	cfg.RootCAs = x509.NewCertPool()
+	if !cfg.RootCAs.AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("ca: %s has no certificate in PEM", t.CA)
+	}
+	return cfg, nil
+}
+
+// Service parses a service name, with or without a group: group@@name.
+func (t *Tool) Service(name string) (naming.ServiceKey, error) {
+	if err := t.Check(); err != nil { // the namespace may come from a variable or the context
+		return naming.ServiceKey{}, err
+	}
+	k := naming.ServiceKey{Namespace: t.Namespace, Group: t.Group, Name: name}
+	if group, plain, ok := naming.SplitGrouped(name); ok {
+		k.Group, k.Name = group, plain
+	}
+	if err := naming.CheckKey(k); err != nil {
+		return k, Usagef("service %q in namespace %q: %w", k.Grouped(), k.Namespace, err)
+	}
+	return k, nil
+}
+
+func (t *Tool) ConsistentFlag(c *cobra.Command) {
+	c.Flags().BoolVar(&t.consistent, "consistent", false, "include every persistent write that any node has acknowledged before; needs a leader")
+}
+
+// Reselect returns a client of any server that answers, or else cl. A command that runs for long calls it
+// after a failure.
+func (t *Tool) Reselect(ctx context.Context, cl *client.Admin) *client.Admin {
+	if other, err := t.clientWithin(ctx); err == nil {
+		return other
+	}
+	return cl
+}
+
+// Act returns a command that makes calls to the server and prints what was done, unless that is empty.
+func (t *Tool) Act(use, short, long string, args cobra.PositionalArgs, call func(*cobra.Command, *client.Admin, []string) (done string, err error)) *cobra.Command {
+	return &cobra.Command{
+		Use: use, Short: short, Long: long, Args: args,
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, err := t.Client()
+			if err != nil {
+				return err
+			}
+			done, err := call(c, cl, args)
+			if err != nil || done == "" {
+				return err
+			}
+			return t.Confirm(c, done, nil)
+		},
+	}
+}

@@ -1,0 +1,107 @@
+package access
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/profile"
+	"rollcall/internal/address"
+)
+
+func Login() *cobra.Command {
+	t := new(cli.Tool)
+	var file string
+	c := &cobra.Command{
+		Use:   "login USER",
+		Short: "Log in to the cluster for the next commands",
+		Long: `Log in at the server given by --server. The following commands use the login at every node of
+its cluster until it ends, by default after five hours. An address of a proxy or a mapped port
+needs a login of its own. On the machine of the server, commands that can read its data folder
+need no login. The variable ROLLCALL_TOKEN, if set, is used instead of both.
+A login at the servers of a context belongs to that context.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, err := t.Anonymous()
+			if err != nil {
+				return err
+			}
+			password, err := cli.ReadPassword(c, file, "password: ")
+			if err != nil {
+				return err
+			}
+			token, ttl, err := cl.Login(c.Context(), args[0], password)
+			if err != nil {
+				return err
+			}
+			id, err := cl.WithToken(token).Identify(c.Context())
+			if err != nil {
+				return err
+			}
+			at, _ := address.Parse(t.Server) // anonymous has checked it
+			l, all := profile.Login{token, time.Now(), time.Now().Add(time.Duration(ttl) * time.Second), id.Cluster}, profile.SavedLogins()
+			maps.DeleteFunc(all, func(key string, _ profile.Login) bool {
+				context, madeAt := profile.SplitLoginKey(key)
+				return context == t.LoginContext() && profile.SameServer(madeAt, at)
+			})
+			all[profile.LoginKey(t.LoginContext(), t.Server)] = l
+			if err := profile.SaveLogins(all); err != nil {
+				return err
+			}
+			cli.Printf(c.OutOrStdout(), "logged in at %s until %s\n", t.Server, l.Ends.Format(time.DateTime))
+			if os.Getenv("ROLLCALL_TOKEN") != "" {
+				c.PrintErrln("warning: commands use ROLLCALL_TOKEN instead of this login until you unset it")
+			}
+			return nil
+		},
+	}
+	t.Flags(c)
+	cli.PasswordFlag(c, &file)
+	return c
+}
+
+func Logout() *cobra.Command {
+	t := new(cli.Tool)
+	c := &cobra.Command{
+		Use:   "logout",
+		Short: "Forget the saved login for the cluster",
+		Long:  `Forget the saved login for the cluster of --server. "rollcall user logout" ends all logins of a user.`,
+		Args:  cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if err := t.Check(); err != nil {
+				return err
+			}
+			var id client.Identity
+			cl, unreachable := t.Anonymous()
+			if unreachable == nil {
+				id, unreachable = cl.Identify(c.Context())
+			}
+			all := profile.SavedLogins()
+			before := len(all)
+			maps.DeleteFunc(all, func(key string, l profile.Login) bool {
+				context, madeAt := profile.SplitLoginKey(key)
+				if t.Profile != nil && context != "" {
+					return context == t.ContextName
+				}
+				return cli.NamesServer(t.Servers, madeAt) || len(l.Cluster) > 0 && bytes.Equal(l.Cluster, id.Cluster)
+			})
+			if len(all) == before {
+				return errors.Join(fmt.Errorf("no login is saved for %s", t.Server), unreachable)
+			}
+			if err := profile.SaveLogins(all); err != nil {
+				return err
+			}
+			c.Println("logged out")
+			return nil
+		},
+	}
+	t.Flags(c)
+	return c
+}

@@ -1,0 +1,171 @@
+package access
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/crypto/bcrypt"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/nacosimport"
+)
+
+// newImport returns the command that copies the accounts of a Nacos server.
+func newImport(t *cli.Tool) *cobra.Command {
+	var source nacosimport.Source
+	c := &cobra.Command{
+		Use: "import NACOS", Short: "Copy users, roles and permissions from a Nacos server", Args: cobra.ExactArgs(1),
+		Long: `Copy users, roles and permissions from a running Nacos server, given as host:port or URL. Files are
+not read. What exists here already stays as it is, and nobody gains a right: a role whose name has
+another meaning here gets the prefix nacos-.
+
+Users keep their passwords, except users of LDAP and those with the default password of Nacos. The
+command names what it leaves out, and then exits with 1.`,
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, err := t.Client()
+			if err != nil {
+				return err
+			}
+			nacos, err := source.Open(c, args[0])
+			if err != nil {
+				return err
+			}
+			i := &userImport{to: cl, note: func(format string, args ...any) { nacosimport.Note(c, format, args...) }}
+			if i.from, err = nacos.Nacos(c.Context()); err != nil {
+				return source.Explain(err, "is an administrator")
+			}
+			if len(i.from.Users) == 0 {
+				return fmt.Errorf("%s has no users", args[0])
+			}
+			if err := i.run(c.Context()); err != nil {
+				return err
+			}
+			if err := t.Print(c.OutOrStdout(), i.result, i.result.write); err != nil || i.result.LeftOut == 0 {
+				return err
+			}
+			return fmt.Errorf("the import is incomplete (users, passwords and rules left out: %d): see the lines above", i.result.LeftOut)
+		},
+	}
+	c.Flags().StringVar(&source.User, "username", "nacos", "administrator of the Nacos server")
+	cli.PasswordFlag(c, &source.PasswordFile)
+	return c
+}
+
+// userImport copies the accounts of a Nacos server.
+type userImport struct {
+	from   client.NacosAccounts
+	to     *client.Admin
+	note   func(format string, args ...any)
+	users  []api.User // here, before the import
+	result userResult
+}
+
+// userResult counts the users of an import.
+type userResult struct {
+	All     int `json:"all"`
+	Copied  int `json:"copied"`
+	Same    int `json:"same"`
+	LeftOut int `json:"leftOut"` // users, passwords and rules
+}
+
+func (r userResult) write(w io.Writer) {
+	same := ""
+	if r.Same > 0 {
+		same = fmt.Sprintf("; here already with their roles: %d", r.Same)
+	}
+	cli.Printf(w, "copied %d of %d users%s\n", r.Copied, r.All, same)
+}
+
+func (i *userImport) leaveOut(format string, args ...any) {
+	i.result.LeftOut++
+	i.note(format, args...)
+}
+
+func (i *userImport) run(ctx context.Context) (err error) {
+	if i.users, err = i.to.Users(ctx); err != nil {
+		return err
+	}
+	roles, err := i.copyRoles(ctx)
+	if err != nil {
+		return err
+	}
+	i.result.All = len(i.from.Users)
+	for _, u := range i.from.Users {
+		var own []importedRole
+		for _, r := range i.from.Roles {
+			if r.User == u.Name {
+				own = append(own, roles[r.Name])
+			}
+		}
+		i.copyUser(ctx, u.Name, u.Hash, own)
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (i *userImport) copyUser(ctx context.Context, name, hash string, own []importedRole) {
+	why := unusablePassword(name, hash)
+	if why != "" {
+		hash = ""
+	}
+	var roles, withRights []string
+	for _, r := range own {
+		roles = append(roles, r.name)
+		if !r.empty {
+			withRights = append(withRights, r.name)
+		}
+	}
+	if at := slices.IndexFunc(i.users, func(u api.User) bool { return u.Name == name }); at >= 0 {
+		if missing := slices.DeleteFunc(withRights, func(r string) bool { return slices.Contains(i.users[at].Roles, r) }); len(missing) > 0 {
+			i.leaveOut("user %s exists here and stays as it is, without the roles %s: see `rollcall user grant`", name, strings.Join(missing, ", "))
+		} else {
+			i.result.Same++
+		}
+		if !i.users[at].Password {
+			i.noPassword(name, why)
+		}
+		return
+	}
+	if hash == "" { // the server then accepts only roles that exist
+		roles = withRights
+	}
+	if strings.TrimSpace(name) != name { // the server would trim it to the name of somebody else
+		i.leaveOut("user %q is left out: its name has blanks", name)
+		return
+	}
+	if err := i.to.AddUser(ctx, name, "", hash, roles, true); err != nil {
+		i.leaveOut("user %s is left out: %v", name, err)
+		return
+	}
+	i.result.Copied++
+	i.noPassword(name, why)
+}
+
+// noPassword names a user whose password was not copied, if there is a reason.
+func (i *userImport) noPassword(name, why string) {
+	if why != "" {
+		i.leaveOut("user %s has no password here, because %s: set one with `rollcall user password %[1]s`", name, why)
+	}
+}
+
+// unusablePassword returns why the password of a user must not be copied, or nothing.
+func unusablePassword(name, hash string) string {
+	const slowest = 14 // Nacos uses the cost 10; each step doubles the time of a login
+	switch cost, err := bcrypt.Cost([]byte(hash)); {
+	case strings.HasPrefix(name, "LDAP_"): // Nacos stores the same placeholder for all of them
+		return "it logs in through LDAP, which Rollcall does not have"
+	case err != nil || cost > slowest:
+		return "Nacos gives no usable hash of it"
+	case bcrypt.CompareHashAndPassword([]byte(hash), []byte("nacos")) == nil:
+		return "it has the default password of Nacos, which everybody knows"
+	}
+	return ""
+}

@@ -1,0 +1,120 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+)
+
+var (
+	nacosResource = regexp.MustCompile(`^[^:]*:.+:(\*|(naming|config)/.+)$`)
+	// A comma would divide the name in a list of roles.
+	notOfRoleName = regexp.MustCompile(`[,:/\pZ\pC]`)
+)
+
+// importedRole is a role of Nacos as it exists here.
+type importedRole struct {
+	name  string
+	empty bool // it gives no right
+}
+
+// copyRoles copies the rules of all roles, and returns the roles by their names at Nacos.
+func (i *userImport) copyRoles(ctx context.Context) (map[string]importedRole, error) {
+	here, err := i.to.Roles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	rules := i.nacosRules()
+	out := map[string]importedRole{access.RoleAdmin: {name: access.RoleAdmin}}
+	given := make(map[string]bool)
+	for _, role := range slices.Sorted(maps.Keys(rules)) {
+		name := role
+		for n := 1; given[name] || !i.fits(name, rules[role], here) || name != role && rules[name] != nil; n++ {
+			if name = "nacos-" + notOfRoleName.ReplaceAllString(role, "-"); n > 1 {
+				name += "-" + strconv.Itoa(n)
+			}
+		}
+		if given[name] = true; name != role {
+			i.note("role %s is called %s here: its name is invalid or stands for other rights", role, name)
+		}
+		empty := true
+		for _, r := range rules[role] {
+			if err := i.to.AddRule(ctx, name, r); err != nil {
+				i.leaveOut("rule %s %s of role %s is left out: %v", r.Action, r.Resource, role, err)
+			} else {
+				empty = false
+			}
+		}
+		out[role] = importedRole{name, empty}
+	}
+	return out, ctx.Err()
+}
+
+// nacosRules returns the rules that can be copied, for each role but that of administrators. No list is nil.
+func (i *userImport) nacosRules() map[string][]api.Rule {
+	rules := make(map[string][]api.Rule)
+	for _, r := range i.from.Roles {
+		rules[r.Name] = []api.Rule{}
+	}
+	for _, p := range i.from.Permissions {
+		if why := unusableRule(p.Rule, i.from.V3); why == "" {
+			rules[p.Role] = append(rules[p.Role], p.Rule)
+		} else if p.Role != access.RoleAdmin {
+			i.leaveOut("rule %s %s of role %s is left out: %s; see `rollcall role allow`", p.Action, p.Resource, p.Role, why)
+		}
+	}
+	delete(rules, access.RoleAdmin)
+	return rules
+}
+
+// unusableRule returns why a rule of Nacos would mean something else here, or nothing.
+func unusableRule(r api.Rule, v3 bool) string {
+	namespace, _, _ := strings.Cut(r.Resource, ":")
+	switch {
+	case strings.ContainsAny(r.Resource, `\|?+^$()[]{}`):
+		return "it is a regular expression, and here only * stands for other text"
+	case !nacosResource.MatchString(r.Resource) || strings.TrimSpace(r.Resource) != r.Resource || !slices.Contains([]string{"r", "w", "rw"}, r.Action):
+		return "it must be r, w or rw on NAMESPACE:GROUP:*, NAMESPACE:GROUP:naming/NAME or NAMESPACE:GROUP:config/NAME"
+	case !v3 && naming.Matches(namespace, naming.DefaultNamespace) && !naming.Matches(namespace, ""):
+		return "it would cover the namespace public, which it does not in Nacos 2.x"
+	}
+	return ""
+}
+
+// fits reports whether a role can get these rules under a name, without a new right for anybody.
+func (i *userImport) fits(name string, rules []api.Rule, here []api.Role) bool {
+	builtIn := []string{access.RoleAdmin, access.RoleOperator, access.RoleMonitor, access.RoleReader, access.RoleWriter}
+	if name == "" || notOfRoleName.MatchString(name) || slices.Contains(builtIn, roleName(name)) {
+		return false
+	}
+	at := slices.IndexFunc(here, func(r api.Role) bool { return r.Name == name })
+	if at < 0 {
+		return true
+	}
+	held := slices.ContainsFunc(i.users, func(u api.User) bool { return slices.Contains(u.Roles, name) })
+	return hasRules(rules, here[at].Rules) && (!held || hasRules(here[at].Rules, rules))
+}
+
+// hasRules reports whether all has each action of some on the same resource.
+func hasRules(all, some []api.Rule) bool {
+	spelled := func(r api.Rule) string {
+		namespace, rest, _ := strings.Cut(r.Resource, ":")
+		return cmp.Or(namespace, naming.DefaultNamespace) + ":" + rest
+	}
+	for _, r := range some {
+		for _, action := range r.Action {
+			if !slices.ContainsFunc(all, func(x api.Rule) bool { return spelled(x) == spelled(r) && strings.ContainsRune(x.Action, action) }) {
+				return false
+			}
+		}
+	}
+	return true
+}

@@ -1,0 +1,300 @@
+package appconfig
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/settings"
+	"rollcall/internal/bundle"
+	"rollcall/internal/printable"
+	"rollcall/naming"
+)
+
+// configApply has the options of appconfig apply.
+type configApply struct {
+	*cli.Tool
+	query api.ImportQuery
+	wait  *configWait
+
+	command *cobra.Command
+	server  *client.Admin
+	source  string
+	files   *bundle.Bundle
+	body    []byte
+}
+
+func newConfigApply(t *cli.Tool) *cobra.Command {
+	a := &configApply{Tool: t}
+	a.query.Policy = api.PolicyOverwrite
+	c := &cobra.Command{
+		Use: "apply DIR|FILE.zip|FILE.sql", Short: "Publish the configurations of a directory, a zip or a MySQL dump", Args: cobra.ExactArgs(1),
+		Long: `Publish the files GROUP/DATAID of a directory or a zip, such as an export of Rollcall or Nacos. Files that are
+in no directory belong to --group. With --group, the other groups are left out. If a zip has only one
+directory, which is no group yet, and no metadata, --group names the group of its files.
+
+A MySQL dump of config_info names its own namespaces. -n selects one of them, and --prune needs that.
+
+The command makes a plan, and applies exactly that plan: it never overwrites or removes what has changed
+in between. --dry-run prints the plan with diffs and the numbers of listeners.
+
+All files are checked before the first one is written. Attributes that .metadata.yml does not name stay as
+they are, and an unchanged configuration gets no new version. If the command names an entry that is no
+configuration, it publishes the rest and exits with 1.
+
+--prune also removes the configurations of the namespace, or of --group, that have no file. It shows the plan
+and asks first, and needs --yes in a script. It refuses to remove anything on a guess.
+
+--wait waits for the listeners of all files, the unchanged ones too, and of what --prune has removed.`,
+		Example: `  rollcall appconfig apply ./configs --dry-run
+  rollcall appconfig apply ./configs -n prod --prune --note 'release 12' --wait`,
+		RunE: a.run,
+	}
+	f := c.Flags()
+	f.BoolVar(&a.query.DryRun, "dry-run", false, "only print the plan")
+	f.BoolVar(&a.query.Prune, "prune", false, "remove the configurations that have no file")
+	f.BoolVar(&a.query.Force, "force", false, "publish files with syntax errors too")
+	f.BoolVar(&a.query.SkipInvalid, "skip-invalid", false, "skip files that are blank, too large or not UTF-8, or have an invalid name")
+	f.StringVar(&a.query.Note, "note", "", "reason of the change, for the history")
+	a.wait = configWaitFlag(t, c)
+	t.YesFlag(c)
+	return c
+}
+
+// hasGroup reports whether the namespace has a group. Without an answer it has none, and the calls that follow
+// report the cause.
+func hasGroup(t *cli.Tool, c *cobra.Command, cl *client.Admin, group string) bool {
+	return slices.ContainsFunc([]bool{false, true}, func(gray bool) bool {
+		found, _ := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: t.Namespace, Group: group, Gray: gray})
+		return len(found) > 0
+	})
+}
+
+// openConfigFiles reads a directory, a zip or a dump, narrowed to --group and to a namespace of the dump, and warns of
+// skipped entries and guesses. Only entries that exist stay in Unrecognized. The caller closes the bundle.
+func openConfigFiles(t *cli.Tool, c *cobra.Command, cl *client.Admin, source, ofDump string, skipInvalid bool) (*bundle.Bundle, error) {
+	isGroup := func(group string) bool { return hasGroup(t, c, cl, group) }
+	b, err := bundle.Open(source, bundle.Options{DefaultGroup: cmp.Or(t.Group, naming.DefaultGroup), IsGroup: isGroup, SkipInvalid: skipInvalid})
+	if errors.Is(err, bundle.ErrUnreadable) && !IsZipName(source) && bundle.TypeOf(source) != "text" {
+		return nil, fmt.Errorf("%s: %w\nFor a single file, use rollcall appconfig set DATAID FILE, or diff DATAID FILE", source, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", source, err)
+	}
+	namespace := t.Namespace
+	if b.Dump {
+		namespace = ofDump
+	}
+	if err := b.Narrow(namespace, namedGroup(t, c)); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", source, err), b.Close())
+	}
+	for _, text := range slices.Concat(b.Warnings, b.Guesses) {
+		cli.Printf(c.ErrOrStderr(), "warning: %s\n", text)
+	}
+	if b.LoneFolder != "" {
+		cli.Printf(c.ErrOrStderr(), "warning: %s. Name the group of its files: --group %s, or --group %q\n", b.Doubt(), naming.DefaultGroup, b.LoneFolder)
+	}
+	for _, u := range b.Unrecognized {
+		cli.Printf(c.ErrOrStderr(), "warning: %s is left out: %s\n", u.Path, u.Reason)
+	}
+	b.Unrecognized = slices.DeleteFunc(b.Unrecognized, func(u bundle.Unrecognized) bool { return u.Missing })
+	return b, nil
+}
+
+func (a *configApply) run(c *cobra.Command, args []string) error {
+	a.command, a.source = c, args[0]
+	if empty := a.emptyScope(); a.query.Prune && empty != "" {
+		return fmt.Errorf("nothing was changed: %s is empty, so it is unclear what --prune should remove. Give it a value, or leave it out", empty)
+	}
+	var err error
+	if a.server, err = a.Client(); err != nil {
+		return err
+	}
+	ofDump := api.AllNamespaces
+	if c.Flags().Changed("namespace") || a.Namespace != naming.DefaultNamespace || os.Getenv(settings.EnvPrefix+"NAMESPACE") != "" {
+		ofDump = cmp.Or(a.Namespace, naming.DefaultNamespace)
+	}
+	if a.files, err = openConfigFiles(a.Tool, c, a.server, args[0], ofDump, a.query.SkipInvalid); err != nil {
+		return err
+	}
+	defer func() { _ = a.files.Close() }() // it was only read
+	a.query.Namespace, a.query.Group = a.Namespace, namedGroup(a.Tool, c)
+	if a.files.Dump {
+		if a.query.Prune && ofDump == api.AllNamespaces {
+			return errors.New("nothing was changed: a dump can have several namespaces, and --prune applies to one. Name it with -n")
+		}
+		if ofDump == api.AllNamespaces {
+			if err := a.checkDumpNamespaces(); err != nil {
+				return err
+			}
+		}
+		a.query.Namespace = ofDump
+		a.body, err = os.ReadFile(args[0])
+	} else {
+		a.body, err = packConfigFiles(a.files)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", args[0], err)
+	}
+	err = a.planAndApply()
+	if len(a.files.Unrecognized) > 0 && !a.query.Prune {
+		return errors.Join(err, errUnrecognized(args[0]))
+	}
+	return err
+}
+
+// packConfigFiles returns a zip. It has a blank file for each skipped one, which the server skips too, and does not prune.
+func packConfigFiles(b *bundle.Bundle) ([]byte, error) {
+	files := slices.Clone(b.Files)
+	for _, n := range b.Skipped {
+		files = append(files, bundle.File{Group: n.Group, DataID: n.DataID, Content: func() (string, error) { return "", nil }})
+	}
+	var zip bytes.Buffer
+	err := bundle.NewZipWriter(&zip, bundle.FormatNew).Copy(files)
+	return zip.Bytes(), err
+}
+
+func (a *configApply) planAndApply() error {
+	c, q := a.command, a.query
+	plan, err := a.plan()
+	if err != nil {
+		plan.DryRun = q.DryRun
+		return a.report(plan, err)
+	}
+	var keys []naming.ServiceKey
+	for _, change := range changesOf(plan) {
+		keys = append(keys, change.ConfigKey())
+	}
+	var removed []bundle.Name
+	for _, i := range plan.Items {
+		if i.Action == api.ImportRemoved {
+			removed = append(removed, bundle.Name{Group: i.Group, DataID: i.DataID})
+		}
+	}
+	if q.Prune {
+		// The server cannot see how the files were read: it gets them in a zip with a certain layout.
+		err := a.files.CheckPrune(removed)
+		if err == nil && len(removed) > 0 {
+			err = a.checkGroupDirectory()
+		}
+		if err != nil {
+			return fmt.Errorf("nothing was changed: %w; or leave out --prune", err)
+		}
+	}
+	if err := a.wait.begin(c, a.server, keys...); err != nil {
+		return err
+	}
+	if q.DryRun {
+		return a.report(plan, nil)
+	}
+	if len(removed) > 0 {
+		if plan.Plan == "" {
+			cli.Printf(c.ErrOrStderr(), "warning: this node is older, and does not refuse configurations that change from now on\n")
+		}
+		if err := a.confirmPrune(plan, len(removed)); err != nil {
+			return err
+		}
+	}
+	q.Plan = plan.Plan
+	if q.Plan == "" { // an older node has no plans, and can check only the number of removals
+		q.MaxRemoved = new(len(removed))
+	}
+	result, err := a.send(q)
+	if err != nil && result.Plan != "" {
+		lines := append([]string{"nothing was changed, because configurations have changed since the plan was made. Run the command again"},
+			planDifferences(plan, result)...)
+		return errors.New(strings.Join(lines, "\n  "))
+	}
+	if err := a.report(result, err); err != nil {
+		return err
+	}
+	return a.wait.end(c, a.server, changesOf(result)...)
+}
+
+// plan makes a dry run, with diffs if it is going to be shown.
+func (a *configApply) plan() (api.Imported, error) {
+	q := a.query
+	q.DryRun, q.Diff = true, q.DryRun || q.Prune && !a.Yes
+	plan, err := a.send(q)
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid && q.Diff && len(plan.Items) == 0 {
+		q.Diff = false // an older node refuses the parameter
+		return a.send(q)
+	}
+	return plan, err
+}
+
+// send calls the server, and completes its result with what only the reader of the files knows.
+func (a *configApply) send(q api.ImportQuery) (api.Imported, error) {
+	result, err := a.server.ImportConfigs(a.command.Context(), q, bytes.NewReader(a.body))
+	if a.files.Dump {
+		printed := slices.Concat(a.files.Warnings, a.files.Guesses)
+		result.Warnings = slices.DeleteFunc(result.Warnings, func(text string) bool { return slices.Contains(printed, text) })
+		return result, err
+	}
+	for _, u := range a.files.Unrecognized {
+		result.Unrecognized = append(result.Unrecognized, api.UnrecognizedFile{Path: u.Path, Reason: u.Reason})
+	}
+	reasons := make(map[[2]string]string, len(a.files.Skipped))
+	for _, n := range a.files.Skipped {
+		reasons[[2]string{n.Group, n.DataID}] = n.Reason
+	}
+	for n, i := range result.Items {
+		result.Items[n].Problem = cmp.Or(reasons[[2]string{i.Group, i.DataID}], i.Problem)
+	}
+	return result, err
+}
+
+// report prints a result, if there is one, and returns its error.
+func (a *configApply) report(result api.Imported, err error) error {
+	if err != nil && len(result.Items) == 0 {
+		return err
+	}
+	a.warnOf(result)
+	return errors.Join(printImported(a.Tool, a.command, result), err)
+}
+
+func (a *configApply) warnOf(result api.Imported) {
+	for _, text := range result.Warnings {
+		cli.Printf(a.command.ErrOrStderr(), "warning: %s\n", text)
+	}
+}
+
+// confirmPrune shows a plan with removals, and asks whether to apply it.
+func (a *configApply) confirmPrune(plan api.Imported, removals int) error {
+	if !a.Yes {
+		w := a.command.ErrOrStderr()
+		a.warnOf(plan)
+		writePlannedDiffs(a.Tool, w, true, plan)
+		table := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
+		importedTable(a.Tool, printable.Writer(table), plan)
+		if err := table.Flush(); err != nil {
+			return err
+		}
+	}
+	return a.ConfirmFirst(a.command, fmt.Sprintf("This removes %s from the namespace %s", countConfigs(removals), plan.Namespace))
+}
+
+// changesOf returns the configurations of a result that were not skipped.
+func changesOf(result api.Imported) (changes []api.ConfigChanged) {
+	for _, i := range result.Items {
+		if i.Action != api.ImportSkipped {
+			name := api.ConfigName{Namespace: cmp.Or(i.Namespace, result.Namespace), Group: i.Group, DataID: i.DataID}
+			changes = append(changes, api.ConfigChanged{ConfigName: name, Number: i.Number, DryRun: result.DryRun})
+		}
+	}
+	return changes
+}
+
+func errUnrecognized(source string) error {
+	return fmt.Errorf("%s has entries that are no configurations; see the warnings. Move each to GROUP/DATAID, or out of it", source)
+}

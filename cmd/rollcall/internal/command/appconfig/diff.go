@@ -1,0 +1,206 @@
+package appconfig
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"strconv"
+	"strings"
+
+	"github.com/aymanbagabas/go-udiff"
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/bundle"
+	"rollcall/internal/printable"
+	"rollcall/naming"
+)
+
+// configDiff has the options of appconfig diff.
+type configDiff struct {
+	*cli.Tool
+	fromNumber, toNumber int64
+	toNamespace          string
+	prune                bool
+
+	command *cobra.Command
+	server  *client.Admin
+}
+
+func newConfigDiff(t *cli.Tool) *cobra.Command {
+	d := &configDiff{Tool: t}
+	c := &cobra.Command{
+		Use: "diff [DIR|FILE.zip|DATAID] [FILE]", Short: "Compare configurations with files, with previous versions or with another namespace", Args: cobra.MaximumNArgs(2),
+		Long: `Print the differences between configurations as a unified diff. The arguments say what is compared:
+
+  DIR, FILE.zip or FILE.sql     the server with the files: what apply would change
+  DATAID FILE                   a configuration with a file, or with - standard input
+  DATAID --from-number N        a previous version with the live one, or with --to-number
+  [DATAID] --to-namespace ID    the namespace, or one configuration, with another namespace
+
+The exit code is 0 without differences, 3 with differences, and 1 if the comparison has failed.`,
+		Example: `  rollcall appconfig diff ./configs
+  rollcall appconfig diff shop.yaml ./shop.yaml
+  rollcall appconfig diff shop.yaml --from-number 3 --to-number 5
+  rollcall appconfig diff -n test --to-namespace prod`,
+		RunE: d.run,
+		ValidArgsFunction: func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			if len(args) > 0 || !c.Flags().Changed("from-number") && !c.Flags().Changed("to-namespace") {
+				return nil, cobra.ShellCompDirectiveDefault
+			}
+			return t.CompleteConfigs(c, args, prefix)
+		},
+	}
+	f := c.Flags()
+	f.Int64Var(&d.fromNumber, "from-number", 0, "version to compare")
+	f.Int64Var(&d.toNumber, "to-number", 0, "compare it with this version; default: the live one")
+	f.StringVar(&d.toNamespace, "to-namespace", "", "compare with this namespace")
+	f.BoolVar(&d.prune, "prune", false, "also show the configurations that have no file in the folder or zip")
+	c.MarkFlagsMutuallyExclusive("from-number", "to-namespace", "prune")
+	_ = c.RegisterFlagCompletionFunc("to-namespace", t.CompleteNamespaces) // the flag exists
+	return c
+}
+
+func (d *configDiff) run(c *cobra.Command, args []string) (err error) {
+	given := c.Flags().Changed
+	versions, namespaces := given("from-number"), given("to-namespace")
+	switch {
+	case given("to-number") && !versions:
+		return cli.Usagef("--to-number needs --from-number")
+	case namespaces && d.toNamespace == "":
+		return cli.Usagef("--to-namespace is empty: name the id of a namespace")
+	case len(args) == 0 && !namespaces:
+		return cli.WithUsage(c, errors.New("name a folder, a zip or a DATAID, or another namespace with --to-namespace"))
+	case len(args) == 2 && (versions || namespaces || d.prune):
+		return cli.WithUsage(c, fmt.Errorf("unexpected argument %q: a file cannot be combined with --from-number, --to-namespace or --prune", args[1]))
+	}
+	d.command = c
+	if d.server, err = d.Client(); err != nil {
+		return err
+	}
+	k := naming.ServiceKey{Namespace: d.Namespace, Group: d.Group}
+	if len(args) > 0 {
+		k.Name = args[0]
+	}
+	switch {
+	case namespaces:
+		err = d.namespaces(k)
+	case versions:
+		err = d.versions(k)
+	case len(args) == 2:
+		err = d.file(k, args[1])
+	default:
+		err = d.files(args[0])
+	}
+	if client.LacksRoute(err) {
+		return errors.New("this server is too old to compare configurations, or is no node of Rollcall: upgrade it, or call one that is upgraded")
+	}
+	return err
+}
+
+// configSide is one side of a comparison. The zero value is a configuration that does not exist.
+type configSide struct {
+	label      string
+	md5        string
+	attributes bundle.Attributes
+	content    func() (string, error)
+}
+
+// configPair is a configuration on both sides.
+type configPair struct {
+	group, dataID string
+	from, to      configSide
+}
+
+// configDifference is one item of the output.
+type configDifference struct {
+	Group      string                `json:"group"`
+	DataID     string                `json:"dataId"`
+	Change     string                `json:"change"` // added, removed or changed
+	Attributes []api.AttributeChange `json:"attributes,omitempty"`
+	Diff       string                `json:"diff,omitempty"`
+}
+
+// compare returns the difference of a pair; nil if there is none. It reads no contents with equal checksums.
+func (p configPair) compare() (*configDifference, error) {
+	out := &configDifference{Group: p.group, DataID: p.dataID, Change: "changed"}
+	to := maps.Collect(p.to.attributes.All())
+	for name, from := range p.from.attributes.All() {
+		if value, named := to[name]; named && value != from {
+			out.Attributes = append(out.Attributes, api.AttributeChange{Name: name, From: from, To: value})
+		}
+	}
+	if p.from.md5 != p.to.md5 {
+		labels, contents := [2]string{"/dev/null", "/dev/null"}, [2]string{}
+		for n, side := range []configSide{p.from, p.to} {
+			if side.content == nil {
+				out.Change = [...]string{"added", "removed"}[n]
+				continue
+			}
+			content, err := side.content()
+			if err != nil {
+				return nil, err
+			}
+			labels[n], contents[n] = printable.Text(side.label), content
+		}
+		out.Diff = udiff.Unified(labels[0], labels[1], contents[0], contents[1])
+	}
+	if out.Diff == "" && out.Attributes == nil && out.Change == "changed" {
+		return nil, nil
+	}
+	return out, nil
+}
+
+// show compares pairs and prints their differences. As text it keeps one pair in memory at a time.
+func (d *configDiff) show(pairs []configPair) error {
+	text := !d.Structured() && d.Output != "name"
+	found := []configDifference{}
+	for _, p := range pairs {
+		difference, err := p.compare()
+		if err != nil {
+			return err
+		}
+		if difference == nil {
+			continue
+		}
+		if text {
+			d.write(difference)
+		}
+		if !d.Structured() {
+			difference.Diff = ""
+		}
+		found = append(found, *difference)
+	}
+	if !text {
+		if err := d.Print(d.command.OutOrStdout(), found, nil); err != nil {
+			return err
+		}
+	}
+	if len(found) > 0 {
+		return fmt.Errorf("%w in %s", cli.ErrDifferent, countConfigs(len(found)))
+	}
+	cli.Progress(d.command, "no differences in %s", countConfigs(len(pairs)))
+	return nil
+}
+
+func (d *configDiff) write(difference *configDifference) {
+	w, name := d.command.OutOrStdout(), difference.Group+"/"+difference.DataID
+	if difference.Diff == "" && difference.Attributes == nil {
+		cli.Printf(w, "%s: %s, but empty\n", name, difference.Change)
+	}
+	writeDiff(w, cli.TerminalsOf(d.command).Out, name, difference.Attributes, difference.Diff)
+}
+
+// writeDiff prints the changes of a configuration. A pipe gets the bytes of the contents, so that patch can read them.
+func writeDiff(w io.Writer, terminal bool, name string, attributes []api.AttributeChange, diff string) {
+	for _, a := range attributes {
+		cli.Printf(w, "%s: %s changes from %s to %s\n", name, a.Name, strconv.Quote(a.From), strconv.Quote(a.To))
+	}
+	if terminal {
+		w, diff = printable.Writer(w), strings.ReplaceAll(diff, "\ufeff", `\ufeff`)
+	}
+	_, _ = io.WriteString(w, diff) // a failed write ends the command; see execute
+}

@@ -1,0 +1,266 @@
+package appconfig
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/bundle"
+	"rollcall/naming"
+)
+
+// configExport is the result of appconfig export.
+type configExport struct {
+	File           string `json:"file"`
+	Namespace      string `json:"namespace"`
+	Configurations int    `json:"configurations"`
+	Encrypted      int    `json:"encrypted"` // by their clients
+}
+
+func newConfigExport(t *cli.Tool) *cobra.Command {
+	var selection api.ConfigSelection
+	var force bool
+	c := &cobra.Command{
+		Use: "export DIR|FILE.zip", Short: "Save the configurations of a namespace in a folder or a zip", Args: cobra.ExactArgs(1),
+		Long: `Save the configurations of a namespace as files GROUP/DATAID, with their attributes in .metadata.yml; with
+--group only those of one group. A name that ends in .zip gives a zip that Nacos can import too.
+
+The files appear only when the export is complete, and only you can read them. Former versions and gray
+releases are not exported. "rollcall appconfig apply" publishes the files again.
+
+With --force, an export into an existing folder keeps the other files and their attributes.`,
+		Example: `  rollcall appconfig export ./configs
+  rollcall appconfig export prod.zip -n prod --group SHOP`,
+		RunE: func(c *cobra.Command, args []string) error {
+			target := filepath.Clean(args[0])
+			if err := checkExportTarget(target, force); err != nil {
+				return err
+			}
+			cl, err := t.Client()
+			if err != nil {
+				return err
+			}
+			selection.Namespace, selection.Group = t.Namespace, namedGroup(t, c)
+			files, err := saveExport(target, func(w io.Writer) error { return cl.ExportConfigs(c.Context(), selection, w) })
+			if err != nil {
+				return err
+			}
+			result := configExport{File: target, Namespace: t.Namespace, Configurations: len(files)}
+			for _, f := range files {
+				if *f.DataKey != "" {
+					result.Encrypted++
+				}
+			}
+			if result.Encrypted > 0 {
+				cli.Printf(c.ErrOrStderr(), "note: clients have encrypted %d of the contents. Rollcall imports them with their keys; do not import them into Nacos, which ignores the keys\n", result.Encrypted)
+			}
+			if force && !IsZipName(target) {
+				warnOfOtherFiles(c, target, files)
+			}
+			return t.Print(c.OutOrStdout(), result, func(w io.Writer) {
+				cli.Printf(w, "exported %s of namespace %s to %s\n", countConfigs(len(files)), t.Namespace, target)
+			})
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&selection.DataID, "name", "", "only the data ids that match a pattern, in which * stands for any text")
+	f.BoolVar(&selection.Partial, "partial", false, "leave out what you may not read, instead of failing")
+	f.BoolVar(&force, "force", false, "replace the zip, or the same configurations in the folder")
+	return c
+}
+
+// namedGroup returns the value of --group, and "" for all groups if the flag is not given.
+func namedGroup(t *cli.Tool, c *cobra.Command) string {
+	if c.Flags().Changed("group") {
+		return t.Group
+	}
+	return ""
+}
+
+func countConfigs(n int) string {
+	if n == 1 {
+		return "1 configuration"
+	}
+	return fmt.Sprint(n, " configurations")
+}
+
+func IsZipName(name string) bool { return strings.EqualFold(filepath.Ext(name), ".zip") }
+
+func checkExportTarget(target string, force bool) error {
+	info, err := os.Stat(target)
+	switch {
+	case target == "-":
+		return cli.Usagef("an export is checked before it is kept, so it cannot go to standard output: name a folder or FILE.zip")
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case IsZipName(target) && !info.Mode().IsRegular(), !IsZipName(target) && !info.IsDir():
+		return fmt.Errorf("%s exists and is of another kind: name a folder, or a file that ends in .zip", target)
+	case force:
+		return nil
+	case !info.IsDir():
+		return fmt.Errorf("%s exists: choose another name, or replace it with --force", target)
+	}
+	entries, err := os.ReadDir(target)
+	if len(entries) > 0 {
+		return fmt.Errorf("%s is not empty: choose another folder, or replace the files of the same names with --force", target)
+	}
+	return err
+}
+
+// saveExport fetches a zip into a private folder, verifies it, and moves it or its files to target. It
+// returns the files without their contents, and with all attributes named.
+func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File, err error) {
+	parent := filepath.Dir(target)
+	info, err := os.Stat(target)
+	merge := err == nil && info.IsDir()
+	if merge { // it may be a mount, or in a folder that cannot be written
+		parent = target
+	}
+	work := filepath.Join(parent, "..export-"+rand.Text()) // apply ignores such a name
+	if err := os.Mkdir(work, 0o700); err != nil {
+		return nil, cli.NotCreated(filepath.Join(parent, filepath.Base(target)), err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
+
+	complete, obsolete := filepath.Join(work, "complete"), ""
+	b, err := fetchExport(filepath.Join(work, "fetched.zip"), fetch)
+	if err == nil {
+		defer func() { _ = b.Close() }() // it was only read
+		files = b.Files
+		if IsZipName(target) {
+			err = writePrivate(complete, func(w io.Writer) error { return bundle.NewZipWriter(w, bundle.FormatNew).Copy(files) })
+		} else {
+			obsolete, err = unpackExport(files, complete, target, merge)
+		}
+	}
+	if err == nil && merge {
+		err = checkGroupTargets(complete, target)
+	}
+	if err == nil && merge {
+		return files, moveInto(target, path.Join(filepath.Base(work), filepath.Base(complete)), obsolete)
+	}
+	if err == nil {
+		err = os.Rename(complete, target)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s was not written: %w", target, err)
+	}
+	return files, cli.SyncFolder(parent)
+}
+
+func writePrivate(name string, write func(io.Writer) error) error {
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(write(file), file.Sync(), file.Close())
+}
+
+// fetchExport saves a zip and verifies it. It names the attributes that the server has left out because they
+// are empty, so that apply clears them. The caller closes the bundle.
+func fetchExport(zip string, fetch func(io.Writer) error) (*bundle.Bundle, error) {
+	if err := writePrivate(zip, fetch); err != nil {
+		return nil, err
+	}
+	b, err := bundle.Open(zip, bundle.Options{})
+	if err != nil {
+		return nil, fmt.Errorf("the export could not be applied again: %w", err)
+	}
+	for n := range b.Files {
+		a := &b.Files[n].Attributes
+		for _, value := range []**string{&a.App, &a.Description, &a.Tags, &a.DataKey, &a.Use, &a.Effect, &a.Schema} {
+			*value = cmp.Or(*value, new(""))
+		}
+	}
+	return b, nil
+}
+
+// unpackExport writes files into the new folder name. With merge, they fit into the folder target, and
+// obsolete is that of [bundle.Writer.MergeInto].
+func unpackExport(files []bundle.File, name, target string, merge bool) (obsolete string, err error) {
+	if err := os.Mkdir(name, 0o700); err != nil {
+		return "", err
+	}
+	root, err := os.OpenRoot(name)
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, root.Close()) }()
+	w := bundle.NewFolderWriter(root)
+	if merge {
+		if obsolete, err = w.MergeInto(os.DirFS(target)); err != nil {
+			return "", fmt.Errorf("the attributes of its files would be lost, so correct this or choose another folder: %w", err)
+		}
+	}
+	return obsolete, w.Copy(files)
+}
+
+// checkGroupTargets fails unless each group of an export is a real directory in target, or missing. A link
+// could lead to the files of another group.
+func checkGroupTargets(export, target string) error {
+	groups, err := os.ReadDir(export)
+	for _, group := range groups {
+		name := filepath.Join(target, group.Name())
+		if info, err := os.Lstat(name); err == nil && group.IsDir() && !info.IsDir() {
+			return fmt.Errorf("%s is a link or a file, where a group needs its directory: remove it, or choose another directory", name)
+		}
+	}
+	return err
+}
+
+// moveInto moves the files of the folder from, which is within target, to the same places in target. It then
+// removes the file obsolete, if that is not empty.
+func moveInto(target, from, obsolete string) error {
+	root, err := os.OpenRoot(target) // follows no link that leaves target
+	if err != nil {
+		return err
+	}
+	err = fs.WalkDir(root.FS(), from, func(name string, e fs.DirEntry, err error) error {
+		to := "." + strings.TrimPrefix(name, from)
+		switch {
+		case err != nil:
+			return err
+		case e.IsDir():
+			return root.MkdirAll(to, 0o700)
+		}
+		return root.Rename(name, to)
+	})
+	if err == nil && obsolete != "" {
+		err = root.Remove(obsolete)
+	}
+	if err = errors.Join(err, root.Close()); err != nil {
+		return fmt.Errorf("%s has only a part of the export: %w", target, err)
+	}
+	return nil
+}
+
+// warnOfOtherFiles names the files in a folder that are not from the export, and that apply would publish.
+func warnOfOtherFiles(c *cobra.Command, folder string, exported []bundle.File) {
+	b, err := bundle.Open(folder, bundle.Options{DefaultGroup: naming.DefaultGroup})
+	if err != nil {
+		cli.Printf(c.ErrOrStderr(), "warning: other files in %s keep it from being applied: %v\n", folder, err)
+		return
+	}
+	fresh := make(map[[2]string]bool, len(exported))
+	for _, f := range exported {
+		fresh[[2]string{f.Group, f.DataID}] = true
+	}
+	for _, f := range b.Files {
+		if !fresh[[2]string{f.Group, f.DataID}] {
+			cli.Printf(c.ErrOrStderr(), "warning: %s is not from this export, and stays; apply would publish it\n", filepath.Join(folder, f.Path))
+		}
+	}
+}

@@ -1,0 +1,174 @@
+package appconfig
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/naming"
+)
+
+const (
+	FollowPause  = time.Second // after a poll without a new content; doubles after each failure
+	longestPause = 30 * time.Second
+	listPause    = 2 * time.Second // least time between two lists
+	listRest     = 10              // to list thousands keeps Nacos busy, so rest this many times as long, up to longestPause
+	maxDenials   = 3               // in a row; Nacos refuses valid users for moments while it starts
+)
+
+// configFollower copies the changes of a Nacos server. Long polls find changes at once. Lists find new
+// configurations, and all changes if the server has no long polls.
+type configFollower struct {
+	*configImport
+	nextList time.Time
+	noPolls  bool
+}
+
+// follow copies changes until the context ends. It fails if a server keeps refusing the login.
+func (i *configImport) follow(ctx context.Context) error {
+	f := &configFollower{configImport: i, nextList: time.Now().Add(listPause)}
+	i.verbose = true
+	failures, denials := 0, 0
+	for {
+		err := f.round(ctx)
+		switch {
+		case ctx.Err() != nil:
+			return nil //nolint:nilerr // the user has stopped the command
+		case err == nil:
+			if failures > 0 {
+				i.note("changes are copied again")
+			}
+			failures, denials = 0, 0
+			continue
+		case errors.Is(err, client.ErrNotAllowed):
+			if denials++; denials == maxDenials {
+				return err
+			}
+		}
+		wait := min(FollowPause<<min(failures, 5), longestPause)
+		failures++
+		i.note("try again in %v: %v", wait, err)
+		cli.PauseFor(ctx, wait)
+		f.nextList = time.Time{} // a list finds all that was missed
+	}
+}
+
+// replaceable returns the checksum of the content here that the import may replace; empty: none. base is the
+// last content that both servers had during this run. The history adds what an earlier run has written.
+func (i *configImport) replaceable(ctx context.Context, k naming.ServiceKey, base string, removal bool) (string, error) {
+	history, err := i.to.ConfigHistory(ctx, k)
+	if e, ok := errors.AsType[*api.Error](err); client.LacksRoute(err) || ok && e.Code != api.CodeUnavailable && e.Code != api.CodeInternal {
+		return base, nil // it is new, or the copy reports the refusal
+	}
+	if removal && slices.ContainsFunc(history, func(s api.ConfigState) bool { return s.Live && s.Release != "" }) {
+		return "", nil // the gray release was started here, and would be removed too
+	}
+	history = slices.DeleteFunc(history, func(s api.ConfigState) bool { return s.Release != "" })
+	switch n := slices.IndexFunc(history, func(s api.ConfigState) bool { return s.Note == i.mark }); {
+	case n < 0:
+		return base, err
+	case n == 0:
+		return history[0].MD5, nil
+	case history[0].MD5 == "": // removed here: a checksum keeps the import from creating it again
+		return cmp.Or(base, history[n].MD5), nil
+	case history[0].MD5 == history[n].MD5: // changed here, if only in an attribute
+		return "", nil
+	}
+	return base, nil
+}
+
+// adopt adds the copies of an earlier run, so that a removal in between is copied too.
+func (i *configImport) adopt(ctx context.Context) error {
+	here, err := i.to.FindConfigs(ctx, api.ConfigsQuery{Namespace: i.namespace, Group: i.group})
+	if e, ok := errors.AsType[*api.Error](err); ok && (e.Code == api.CodeForbidden || e.Code == api.CodeUnauthenticated) || client.LacksRoute(err) {
+		return nil // the next copy reports a refusal
+	}
+	for _, s := range here {
+		if s.Note == i.mark {
+			i.known[naming.ServiceKey{Namespace: i.namespace, Group: s.Group, Name: s.DataID}] = imported{sum: s.MD5, base: s.MD5, adopted: true}
+		}
+	}
+	return err
+}
+
+// addGone adds the known configurations that a list of Nacos lacks, so that their removal is copied. If most are
+// gone at once, Nacos has more likely lost its database, and the import forgets them instead.
+func (i *configImport) addGone(listed map[naming.ServiceKey]string) {
+	gone := slices.DeleteFunc(slices.Collect(maps.Keys(i.known)), func(k naming.ServiceKey) bool {
+		_, found := listed[k]
+		return found
+	})
+	if 2*len(gone) > len(i.known) && (len(gone) > 1 || i.known[gone[0]].adopted) {
+		i.note("the source lacks %d of %d imported configurations, and may have lost its data: the copies stay during this run. "+
+			"Restore the source, or remove them here with rollcall appconfig remove", len(gone), len(i.known))
+		for _, k := range gone {
+			delete(i.known, k)
+		}
+		gone = nil
+	}
+	for _, k := range gone {
+		listed[k] = ""
+	}
+	i.gone = len(gone)
+}
+
+func (f *configFollower) round(ctx context.Context) error {
+	began := time.Now()
+	if !began.Before(f.nextList) {
+		keys, err := f.outdated(ctx)
+		if err != nil {
+			return err
+		}
+		took := time.Since(began)
+		f.nextList = time.Now().Add(max(listPause, took, min(listRest*took, longestPause)))
+		return f.copyAll(ctx, keys)
+	}
+	before, keys := f.changes, f.poll(ctx)
+	if len(keys) > 1 && 2*len(keys) > len(f.known) { // a list tells whether Nacos has lost them
+		changed, err := f.outdated(ctx)
+		if err != nil {
+			return err
+		}
+		keys = changed
+	}
+	if err := f.copyAll(ctx, keys); err != nil {
+		return err
+	}
+	if f.changes == before { // Nacos answers at once while its cache differs from its database
+		cli.PauseFor(ctx, min(FollowPause, time.Until(f.nextList)))
+	}
+	return nil
+}
+
+// poll waits for changes until the next list is due. After a failure it leaves them to that list.
+func (f *configFollower) poll(ctx context.Context) []naming.ServiceKey {
+	ctx, cancel := context.WithDeadline(ctx, f.nextList)
+	defer cancel()
+	sums := make(map[naming.ServiceKey]string, len(f.known))
+	for k, c := range f.known {
+		if c.fault == "" { // one name that Nacos refuses would fail the whole poll
+			sums[k] = c.sum
+		}
+	}
+	keys, err := f.from.Changed(ctx, sums)
+	if ctx.Err() != nil {
+		return nil
+	}
+	if err != nil && !f.noPolls {
+		if errors.Is(err, errors.ErrUnsupported) {
+			f.note("Nacos has no long polls: changes are found by comparing lists")
+		} else {
+			f.note("changes are found by comparing lists while long polls fail: %v", err)
+		}
+	}
+	if f.noPolls = err != nil; f.noPolls {
+		<-ctx.Done()
+	}
+	return keys
+}

@@ -1,0 +1,263 @@
+package appconfig
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/hint"
+	"rollcall/naming"
+)
+
+const (
+	defaultConfigWait = 30 * time.Second
+	longestConfigWait = 10 * time.Minute // below api.MaxListenerLookback
+	namedListeners    = 20               // in the error of a wait
+	// waitStep is how long one request of a wait blocks. The progress is shown, and a node that fails is
+	// replaced, between two of them.
+	waitStep = time.Second
+)
+
+// configWait is the --wait of a command that changes configurations. Call begin before the change, and
+// end after it; both do nothing without the flag.
+type configWait struct {
+	tool  *cli.Tool
+	limit *time.Duration
+	began time.Time
+	known map[api.ConfigName]int64 // the newest change before the command's own
+}
+
+func configWaitFlag(t *cli.Tool, c *cobra.Command) *configWait {
+	limit := cli.AddWaitFlag(&cli.WaitValue{Top: c, Default: defaultConfigWait}, "wait until every listener on every node has the content that it should have, at most this long")
+	return &configWait{tool: t, limit: limit, known: make(map[api.ConfigName]int64)}
+}
+
+// begin fails if the wait cannot work, so that the change is not made in vain.
+func (w *configWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.ServiceKey) error {
+	if *w.limit == 0 {
+		return nil
+	}
+	if *w.limit > longestConfigWait {
+		return cli.Usagef("--wait is %s: the limit is %s, because nodes forget the listeners that have left", cli.ShortDuration(*w.limit), cli.ShortDuration(longestConfigWait))
+	}
+	var probe api.ConfigWait
+	for _, k := range keys {
+		probe.Configs = append(probe.Configs, api.ConfigVersion{ConfigName: api.ConfigNameOf(k)})
+	}
+	if len(keys) > 0 {
+		p, err := cl.WaitForListeners(c.Context(), probe)
+		if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound || client.LacksRoute(err) {
+			return fmt.Errorf("nothing was changed, because the node is too old for --wait: upgrade it, or call one that is upgraded (%w)", err)
+		}
+		if err != nil {
+			return fmt.Errorf("nothing was changed, because --wait cannot read the listeners: %w", err)
+		}
+		for _, item := range p.Items {
+			w.known[item.ConfigName] = item.Number
+		}
+	}
+	w.began = time.Now()
+	return nil
+}
+
+// end waits for the listeners of the changes, which are stored.
+func (w *configWait) end(c *cobra.Command, cl *client.Admin, changes ...api.ConfigChanged) error {
+	var versions []api.ConfigVersion
+	for _, change := range changes {
+		if !change.DryRun {
+			versions = append(versions, api.ConfigVersion{ConfigName: change.ConfigName, Number: change.Number})
+		}
+	}
+	if *w.limit == 0 || len(versions) == 0 {
+		return nil
+	}
+	if err := w.await(c, cl, versions...); err != nil {
+		return fmt.Errorf("the change is stored and stays in effect, but %w", err)
+	}
+	return nil
+}
+
+// await returns nil when the server has found that all listeners have confirmed the versions. It asks at least once.
+func (w *configWait) await(c *cobra.Command, cl *client.Admin, versions ...api.ConfigVersion) error {
+	deadline, request := time.Now().Add(*w.limit), api.ConfigWait{Configs: slices.Clone(versions)}
+	var failures []error
+	var last api.ConfigProgress // with the items that are pending
+	var shown string
+	listeners := 0
+	for len(request.Configs) > 0 {
+		request.SinceMs = time.Since(w.began).Milliseconds()
+		p, err := cl.WaitForListeners(c.Context(), request)
+		refusal, refused := errors.AsType[*api.Error](err)
+		var text string
+		switch {
+		case c.Context().Err() != nil:
+			return fmt.Errorf("the wait was interrupted: %w", c.Context().Err())
+		case refused && !slices.Contains(passingRefusals(), refusal.Code):
+			return fmt.Errorf("the listeners cannot be read: %w", err)
+		case err != nil:
+			text, cl = err.Error(), w.tool.Reselect(c.Context(), cl)
+			cli.PauseFor(c.Context(), cli.PollInterval)
+		default:
+			confirmed, ended := w.record(c, &request, &p)
+			listeners, failures, last, text = listeners+confirmed, append(failures, ended...), p, pendingSummary(&p)
+		}
+		switch {
+		case len(request.Configs) == 0:
+		case time.Now().After(deadline):
+			unconfirmed := fmt.Errorf("%s not confirmed after %s: %s%s", subjectOf(request.Configs), cli.ShortDuration(*w.limit), text, pendingLines(last.Items...))
+			return errors.Join(append(failures, unconfirmed)...)
+		case text != shown && request.Timeout != "":
+			shown = text
+			cli.Progress(c, "waiting: %s", text)
+		}
+		request.Timeout = min(max(0, time.Until(deadline)), waitStep).String()
+	}
+	if len(failures) > 0 {
+		return errors.Join(failures...)
+	}
+	cli.Printf(c.ErrOrStderr(), "%s\n", confirmedSummary(versions, listeners))
+	for _, v := range versions {
+		warnOfDeparted(c, cl, v.ConfigName)
+	}
+	return nil
+}
+
+// passingRefusals can end at another node, or with the token that a restarted node has written.
+func passingRefusals() []api.Code {
+	return []api.Code{api.CodeUnavailable, api.CodeNotFound, api.CodeUnauthenticated}
+}
+
+// record removes the configurations whose wait has ended from an answer and from the next request. It returns the
+// number of listeners that have confirmed them, and an error for each that cannot be confirmed.
+func (w *configWait) record(c *cobra.Command, next *api.ConfigWait, p *api.ConfigProgress) (listeners int, failures []error) {
+	asked, answered := next.Configs, p.Items
+	next.Continue, next.Configs, p.Items = p.Continue, nil, nil
+	for n, v := range asked {
+		if n >= len(answered) {
+			failures = append(failures, fmt.Errorf("the answer of the node lacks %s", v.DataID))
+			continue
+		}
+		item := answered[n]
+		if v.Number > 0 && item.Number > max(v.Number, w.known[v.ConfigName]) {
+			w.known[v.ConfigName] = item.Number
+			cli.Printf(c.ErrOrStderr(), "note: %s was changed again during the wait, and is at version %d\n", v.DataID, item.Number)
+		}
+		switch item.State {
+		case api.DeliveryConfirmed:
+			listeners += item.Current
+		case api.DeliveryReplaced:
+			const text = "a later change has replaced version %d of %s before all listeners had confirmed it: see %s"
+			k := v.ConfigKey()
+			failures = append(failures, fmt.Errorf(text, v.Number, v.DataID, hint.Config("history --all", k)))
+		case api.DeliveryNotFound:
+			text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", item.DataID, item.Group, item.Namespace)
+			failures = append(failures, &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see " + hint.Configs(item.Namespace)})
+		default:
+			next.Configs, p.Items = append(next.Configs, v), append(p.Items, item)
+		}
+	}
+	return listeners, failures
+}
+
+// warnOfDeparted names the listeners that had left before the wait began, and that it has therefore not
+// waited for. They may be frozen, or have ended for good.
+func warnOfDeparted(c *cobra.Command, cl *client.Admin, name api.ConfigName) {
+	q := api.ConfigListenersQuery{ConfigName: name, Pending: true, SinceMs: api.MaxListenerLookback.Milliseconds(), Page: api.Page{Size: namedListeners}}
+	list, err := cl.ConfigListenersPage(c.Context(), q)
+	if err != nil {
+		cli.Printf(c.ErrOrStderr(), "warning: the listeners that have left %s cannot be read: %v\n", name.DataID, err)
+		return
+	}
+	list.Items = slices.DeleteFunc(list.Items, func(l api.ConfigListener) bool {
+		return l.State != api.ListenerAway && l.State != api.ListenerDisconnected
+	})
+	if len(list.Items) > 0 {
+		cli.Printf(c.ErrOrStderr(), "warning: %s has listeners that left without confirming in the last %s, and are not back (at most %d are named):",
+			name.DataID, cli.ShortDuration(api.MaxListenerLookback), namedListeners)
+		for line := range strings.SplitSeq(pendingLines(api.ConfigDelivery{Listeners: list.Items}), "\n") {
+			cli.Printf(c.ErrOrStderr(), "%s\n", line)
+		}
+	}
+}
+
+// subjectOf begins a sentence about some configurations.
+func subjectOf(versions []api.ConfigVersion) string {
+	if len(versions) == 1 {
+		return versions[0].DataID + " is"
+	}
+	return countConfigs(len(versions)) + " are"
+}
+
+func confirmedSummary(versions []api.ConfigVersion, listeners int) string {
+	switch {
+	case listeners > 0:
+		return fmt.Sprintf("%s confirmed by %d of %[2]d listeners", subjectOf(versions), listeners)
+	case len(versions) == 1:
+		return fmt.Sprintf("note: %s has no listeners on any node, so no client has confirmed it", versions[0].DataID)
+	}
+	return "note: these configurations have no listeners on any node, so no client has confirmed them"
+}
+
+// pendingSummary says why a wait is not complete.
+func pendingSummary(p *api.ConfigProgress) string {
+	var parts []string
+	pending, current := 0, 0
+	for _, item := range p.Items {
+		pending, current = pending+item.Pending, current+item.Current
+	}
+	if pending > 0 {
+		parts = append(parts, fmt.Sprintf("%d of %d listeners have not confirmed", pending, pending+current))
+	}
+	var silent []string
+	for _, n := range p.UnknownNodes {
+		if n.Reason == api.UnknownSilent {
+			silent = append(silent, n.Node)
+		} else {
+			parts = append(parts, n.Text)
+		}
+	}
+	if err := listenersUnknown(silent, p.Uncertain, p.UnknownNodes); err != nil {
+		parts = append(parts, err.Error())
+	}
+	if len(parts) == 0 {
+		return "the node has not read the newest change yet"
+	}
+	return strings.Join(parts, "; ")
+}
+
+// pendingLines names the first pending listeners, each on a new line.
+func pendingLines(items ...api.ConfigDelivery) string {
+	reasons := map[api.ListenerState]string{
+		api.ListenerOutdated: "it reports another content", api.ListenerNotified: "it has not listened again since its notice",
+		api.ListenerDenied: "it may not read the configuration", api.ListenerAway: "it has not polled again",
+		api.ListenerDisconnected: "its connection has ended",
+	}
+	var text strings.Builder
+	var cut naming.ServiceKey // a configuration with listeners that are not named
+	named, pending := 0, 0
+	for _, item := range items {
+		prefix := ""
+		if len(items) > 1 {
+			prefix = item.Group + "/" + item.DataID + ": "
+		}
+		shown := item.Listeners[:min(len(item.Listeners), namedListeners-named)]
+		for _, l := range shown {
+			cli.Printf(&text, "\n  %s%s at node %s (%s), %s: %s", prefix, l.Address, l.Node, strings.TrimSpace(l.Transport+" "+l.Agent), l.State, reasons[l.State])
+		}
+		if item.Pending > len(shown) {
+			cut = item.ConfigKey()
+		}
+		named, pending = named+len(shown), pending+item.Pending
+	}
+	if pending > named {
+		cli.Printf(&text, "\n  and %d more: see %s", pending-named, hint.Config("listeners --pending", cut))
+	}
+	return text.String()
+}

@@ -1,0 +1,181 @@
+package command
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/naming"
+	"rollcall/server/appconfig"
+)
+
+// configTool runs appconfig commands against a node of its own.
+type configTool struct {
+	addr  string
+	admin *client.Admin
+}
+
+func startConfigTool(t *testing.T) configTool {
+	t.Helper()
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	addr := startServer(t)
+	admin, err := client.NewAdmin(addr, "", "test")
+	require.NoError(t, err)
+	return configTool{addr, admin}
+}
+
+func (c configTool) run(t *testing.T, args ...string) (string, error) {
+	t.Helper()
+	return run(t, append(append([]string{"appconfig"}, args...), "--server", c.addr)...)
+}
+
+func (c configTool) set(t *testing.T, name, content string, flags ...string) error {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "content.txt")
+	require.NoError(t, os.WriteFile(file, []byte(content), 0o600))
+	_, err := c.run(t, append([]string{"set", name, file}, flags...)...)
+	return err
+}
+
+func (c configTool) details(t *testing.T, name string) client.ConfigDetails {
+	t.Helper()
+	d, err := c.admin.ConfigDetails(t.Context(), configNamed(name))
+	require.NoError(t, err)
+	return d
+}
+
+func configNamed(name string) naming.ServiceKey {
+	return naming.ServiceKey{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: name}
+}
+
+func TestAppConfig_SetStoresBytesOrRefuses(t *testing.T) {
+	c := startConfigTool(t)
+	for name, bad := range map[string]struct{ content, cause string }{
+		"gbk":       {"a: \xd5\xc5\xc8\xfd\n", "UTF-8"},
+		"latin1":    {"city=M\xfcnchen", "UTF-8"},
+		"utf16":     {"\xff\xfea\x00:\x00", "UTF-16"},
+		"utf16bare": {"a\x00:\x00 \x001\x00", "UTF-8"},
+		"empty":     {"", "is empty"},
+		"mark":      {"\uFEFF\r\n", "is empty"},
+		"large":     {strings.Repeat("x", appconfig.MaxContent+1), "the limit is 2097152"},
+	} {
+		err := c.set(t, name, bad.content)
+		require.ErrorContains(t, err, bad.cause, name)
+		require.ErrorContains(t, err, "content.txt", name)
+		require.Empty(t, c.details(t, name))
+	}
+	for name, content := range map[string]string{
+		"windows": "\uFEFFa: 张三\r\n", "escapes": "a=100%+%41&b=\\ud800\uFFFD",
+		"largest": strings.Repeat("中", appconfig.MaxContent/3) + `"{`,
+	} {
+		require.NoError(t, c.set(t, name, content), name)
+		got, err := c.run(t, "get", name)
+		require.NoError(t, err)
+		require.Equal(t, client.NacosConfig{Content: content}.Checksum(), client.NacosConfig{Content: got}.Checksum(), name)
+	}
+}
+
+func TestAppConfig_SetReadsTypes(t *testing.T) {
+	c := startConfigTool(t)
+	for _, x := range [][3]string{{"a", "yml", "yaml"}, {"b", "YAML", "yaml"}, {"c.JSON", "", "json"}, {"d.Orders", "", "text"}, {"e.xml", "text", "text"}} {
+		require.NoError(t, c.set(t, x[0], "1", "--type", x[1]))
+		require.Equal(t, x[2], c.details(t, x[0]).Type, x)
+	}
+	for name, want := range map[string]string{"f.conf": "text", "a": "yaml"} { // an unknown type replaces none
+		require.NoError(t, c.set(t, name, "2", "--type", "conf"))
+		require.Equal(t, want, c.details(t, name).Type)
+	}
+	err := c.set(t, "c.JSON", "1", "--type", "jsno", "--keep-content")
+	require.ErrorAs(t, err, new(cli.UsageError))
+	require.ErrorContains(t, err, "json")
+}
+
+func TestAppConfig_SetAndRestoreLoseNoField(t *testing.T) {
+	c := startConfigTool(t)
+	const name = "cipher-aes-db"
+	first := client.ConfigDetails{Content: "one", Type: "yaml", Description: "d", App: "shop", DataKey: "key1", Use: "u", Effect: "e", Schema: "s"}
+	second := client.ConfigDetails{Content: "two", Type: "json", Tags: "t", DataKey: "key2"}
+	require.NoError(t, c.admin.PublishConfig(t.Context(), configNamed(name), first))
+	require.NoError(t, c.admin.PublishConfig(t.Context(), configNamed(name), second))
+	out, err := c.run(t, "history", name, "-o", "json")
+	require.NoError(t, err)
+	var history []api.ConfigState
+	require.NoError(t, json.Unmarshal([]byte(out), &history))
+	require.Equal(t, []string{"one", "d", "shop", "key1"}, []string{history[0].Content, history[0].Description, history[0].App, history[0].DataKey})
+	_, err = c.run(t, "restore", name, "1")
+	require.NoError(t, err)
+	require.Equal(t, first, c.details(t, name))
+
+	require.ErrorContains(t, c.set(t, name, "three"), "--data-key")
+	require.NoError(t, c.set(t, name, "one"))
+	require.Equal(t, first, c.details(t, name))
+	require.NoError(t, c.set(t, name, "three", "--data-key", "key3"))
+	first.Content, first.DataKey = "three", "key3"
+	require.Equal(t, first, c.details(t, name))
+	require.NoError(t, c.set(t, name, "four", "--data-key", "", "--description", ""))
+	first.Content, first.DataKey, first.Description = "four", "", ""
+	require.Equal(t, first, c.details(t, name))
+}
+
+func TestAppConfig_NothingMatchedFails(t *testing.T) {
+	c := startConfigTool(t)
+	require.NoError(t, c.set(t, "a", "1"))
+	require.NoError(t, c.set(t, "b", "1", "--group", "G2"))
+	for _, args := range [][]string{{"get", "b"}, {"remove", "b"}, {"history", "b"}, {"restore", "b", "1"}} {
+		_, err := c.run(t, args...)
+		require.ErrorContains(t, err, "no configuration b in group DEFAULT_GROUP of namespace public", args)
+		require.NotErrorAs(t, err, new(cli.UsageError), args)
+	}
+	_, err := c.run(t, "restore", "a", "1")
+	require.ErrorContains(t, err, "no previous version")
+	_, err = c.run(t, "restore", "a", "last")
+	require.ErrorAs(t, err, new(cli.UsageError))
+	out, err := c.run(t, "list", "--group", "G2")
+	require.NoError(t, err)
+	require.Contains(t, out, "G2")
+	require.NotContains(t, out, naming.DefaultGroup)
+
+	for _, args := range [][]string{{"history", "a"}, {"remove", "a"}, {"history", "a"}} {
+		_, err = c.run(t, args...)
+		require.NoError(t, err, args)
+	}
+	_, err = c.run(t, "remove", "a")
+	require.ErrorContains(t, err, "no configuration a")
+	_, err = c.run(t, "restore", "a", "2")
+	require.ErrorContains(t, err, "from 1 to 1")
+	_, err = c.run(t, "restore", "a", "1")
+	require.NoError(t, err)
+	require.Equal(t, "1", c.details(t, "a").Content)
+}
+
+func TestAppConfig_RemoveAtServerWithOnlyNacosCalls(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	var removed atomic.Bool
+	mux := http.NewServeMux()
+	mux.HandleFunc("DELETE /nacos/v2/cs/config", func(http.ResponseWriter, *http.Request) { removed.Store(true) })
+	mux.HandleFunc("GET /nacos/v2/cs/config", func(w http.ResponseWriter, _ *http.Request) {
+		if removed.Load() {
+			http.Error(w, `{"code":20004}`, http.StatusNotFound)
+			return
+		}
+		_, _ = w.Write([]byte(`{"code":0,"data":"1"}`))
+	})
+	nacos := httptest.NewServer(mux)
+	defer nacos.Close()
+	c := configTool{addr: nacos.URL}
+	_, err := c.run(t, "remove", "a")
+	require.NoError(t, err)
+	require.True(t, removed.Load())
+	_, err = c.run(t, "remove", "a")
+	require.ErrorContains(t, err, "no configuration a")
+}

@@ -1,0 +1,2 @@
+// Package benchmark has the command bench. Package bench generates its load.
+package benchmark

@@ -1,0 +1,248 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+)
+
+const whichNode = `
+
+NODE is a name from "rollcall node list". Without it the command concerns the node of --server,
+which must be one address.`
+
+// unchangedNode precedes a state that a node already had. The field result of the JSON has only the state.
+const unchangedNode = "unchanged: "
+
+func newNodeDrain(t *cli.Tool) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "drain [NODE]",
+		Short: "Move the clients of a node to other nodes",
+		Long: `Move the clients of a node to other nodes. The node accepts no new clients until it is undrained
+or restarted, but keeps serving the remaining ones. --wait returns when it has no gRPC connection.` + whichNode,
+		Example: "  rollcall node drain n2\n  rollcall node drain --server n2:8848 --wait 2m",
+	}
+	wait := cli.TerminalWaitFlag(c, time.Minute)
+	return nodeAction(t, c, func(c *cobra.Command, cl *client.Admin) (string, error) {
+		if err := cl.Drain(c.Context(), true); err != nil || *wait == 0 {
+			return "draining", err
+		}
+		return "drained", cli.Await(c, *wait, func(ctx context.Context) (string, error) {
+			nodes, err := cl.Nodes(ctx)
+			if err != nil {
+				return "", err
+			}
+			n, err := findNode(t, nodes, nil)
+			if err != nil || n.Connections+n.Moving == 0 {
+				return "", err
+			}
+			return fmt.Sprintf("%s still has %d gRPC connections", n.Name, n.Connections+n.Moving), nil
+		})
+	})
+}
+
+func newNodeUndrain(t *cli.Tool) *cobra.Command {
+	return nodeAction(t, &cobra.Command{
+		Use:     "undrain [NODE]",
+		Short:   "Let a node accept clients again",
+		Long:    "Let a drained node accept clients again." + whichNode,
+		Example: "  rollcall node undrain n2\n  rollcall node undrain --server n2:8848",
+	}, func(c *cobra.Command, cl *client.Admin) (string, error) {
+		state := "takes clients"
+		nodes, _ := cl.Nodes(c.Context()) // only for the answer: the caller may lack the right to read
+		if slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Self && !n.Draining }) {
+			state = unchangedNode + state
+		}
+		return state, cl.Drain(c.Context(), false)
+	})
+}
+
+func newNodeLeave(t *cli.Tool) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "leave [NODE]",
+		Short: "Remove a live node from the cluster permanently",
+		Long: `Remove a node from the cluster permanently: it moves its clients to other nodes, leaves Raft,
+and exits. First disable its automatic restart. Its data folder remains; a node that is started
+with it joins the cluster again. --wait returns when the other nodes no longer count it.` + whichNode,
+		Example: "  rollcall node leave n2\n  rollcall node leave --server n2:8848 --wait --yes",
+	}
+	wait := cli.TerminalWaitFlag(c, 2*time.Minute)
+	t.YesFlag(c)
+	return nodeAction(t, c, func(c *cobra.Command, cl *client.Admin) (string, error) {
+		if err := t.ConfirmOnTerminal(c, "This stops the node at "+t.Server+" and removes it from the cluster"); err != nil {
+			return "", err
+		}
+		if *wait == 0 {
+			return "leaving", cl.Leave(c.Context())
+		}
+		nodes, err := cl.Nodes(c.Context())
+		if err != nil {
+			return "", err
+		}
+		leaver, err := findNode(t, nodes, nil)
+		if err != nil {
+			return "", err
+		}
+		witnesses := witnesses(t, c.Context(), nodes)
+		if err := cl.Leave(c.Context()); err != nil {
+			return "", err
+		}
+		if len(witnesses) == 0 {
+			return "leaving", cli.Await(c, *wait, pendingStop(cl, leaver.Name))
+		}
+		return "left the cluster", cli.Await(c, *wait, pendingLeave(witnesses, leaver.Name))
+	})
+}
+
+func newNodeRemove(t *cli.Tool) *cobra.Command {
+	c := t.Act("remove NODE", "Remove a dead node from the cluster permanently",
+		`Remove a dead node from the Raft cluster, by its name, so that it no longer counts for
+the quorum. The server can be any node; the cluster needs a leader. Live nodes cannot be
+removed, because they would join again. Dead nodes are removed automatically after 72
+hours, or when a healthy node takes their place. Unless that has the same name, waits for
+drains and configurations fail until you run this command: a partitioned node still serves
+its clients. Make sure that the node is stopped.`,
+		cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
+			return "removed " + args[0], cl.RemoveNode(c.Context(), args[0])
+		})
+	c.Example = "  rollcall node remove n3\n  rollcall node remove n3 --server n1:8848 --yes"
+	return t.AskFirst(c, "This removes the node %s from the cluster")
+}
+
+// nodeAction completes a command that changes one node. call returns the new state of the node.
+func nodeAction(t *cli.Tool, c *cobra.Command, call func(*cobra.Command, *client.Admin) (string, error)) *cobra.Command {
+	c.Args = cobra.MaximumNArgs(1)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		cl, err := nodeClient(t, c, args)
+		if err != nil {
+			return err
+		}
+		done, err := call(c, cl)
+		if err != nil {
+			return err
+		}
+		return t.Confirm(c, append(args, t.Server)[0]+" "+done, map[string]string{"server": t.Server, "result": strings.TrimPrefix(done, unchangedNode)})
+	}
+	return c
+}
+
+// nodeClient returns a client of the node that the argument names, or of the only server, and sets t.server to it.
+func nodeClient(t *cli.Tool, c *cobra.Command, args []string) (*client.Admin, error) {
+	if err := t.Check(); err != nil {
+		return nil, err
+	}
+	if len(args) == 0 {
+		if len(t.Servers) > 1 {
+			return nil, cli.Usagef("there are %d servers, and this command concerns one node: name it, as in `%s NODE`, or give --server one address", len(t.Servers), c.CommandPath())
+		}
+		return t.Client()
+	}
+	nodes, err := nodes(t, c)
+	if err != nil {
+		return nil, err
+	}
+	target, err := findNode(t, nodes, args)
+	switch {
+	case err != nil:
+		return nil, err
+	case !target.Alive:
+		return nil, fmt.Errorf("the node %s is down: start it; if it is gone for good, run `rollcall node remove %[1]s`", target.Name)
+	case !target.Self:
+		t.Server = t.AddressOf(target)
+	}
+	cl, err := t.ClientOf(c.Context(), t.Server)
+	if err != nil {
+		return nil, err
+	}
+	// A proxy or a mapped port can put another node behind the address.
+	if nodes, err = cl.Nodes(c.Context()); err != nil {
+		if !target.Self && client.Lasting(err) {
+			err = fmt.Errorf("%w\nthis command calls that node itself: without a login, run it on the machine of %s with that node's data folder", err, target.Name)
+		}
+		return nil, fmt.Errorf("node %s: %w", target.Name, err)
+	}
+	if found, _ := findNode(t, nodes, nil); found.Name != target.Name || found.Cluster != target.Cluster {
+		return nil, fmt.Errorf("another node than %s answers at %s: give --server the address of %[1]s", target.Name, t.Server)
+	}
+	return cl, nil
+}
+
+// witnesses returns clients of the other nodes that show the caller their state. The operator's token
+// counts at its own node only.
+func witnesses(t *cli.Tool, ctx context.Context, nodes []api.NodeState) (found []*client.Admin) {
+	for _, n := range nodes {
+		if n.Self || !responds(n) {
+			continue
+		}
+		asking, cancel := context.WithTimeout(ctx, cli.SelectTimeout)
+		if cl, err := t.ClientOf(asking, t.AddressOf(n)); err == nil {
+			if _, err := cl.Nodes(asking); err == nil {
+				found = append(found, cl)
+			}
+		}
+		cancel()
+	}
+	return found
+}
+
+// pendingLeave is for [await]: it ends when another node neither counts nor reaches the node.
+func pendingLeave(witnesses []*client.Admin, name string) func(context.Context) (string, error) {
+	return func(ctx context.Context) (string, error) {
+		for _, cl := range witnesses {
+			nodes, err := cl.Nodes(ctx)
+			if err != nil {
+				continue
+			}
+			if slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Name == name && (n.Voter || n.Alive) }) {
+				return name + " is still a member", nil
+			}
+			return "", nil
+		}
+		return "no other node answers", nil
+	}
+}
+
+// pendingStop is [pendingLeave] for a caller who may not ask other nodes.
+func pendingStop(cl *client.Admin, name string) func(context.Context) (string, error) {
+	return func(ctx context.Context) (string, error) {
+		if !cli.IsTransportError(cl.Ready(ctx)) {
+			return name + " moves its clients", nil
+		}
+		return "", fmt.Errorf("%s has stopped serving and leaves, but %w without a login for the other nodes: run `rollcall status` on one of them", name, cli.ErrUnverifiable)
+	}
+}
+
+// pendingRestore is for [await]: it ends when every live node has applied the log as it was after the restore.
+func pendingRestore(cl *client.Admin) func(context.Context) (string, error) {
+	var index uint64
+	renewed := time.Now().Add(3 * compareInterval) // until then, the states of other nodes may be from before
+	return func(ctx context.Context) (string, error) {
+		nodes, err := cl.Nodes(ctx)
+		if err != nil { // the snapshot has replaced the users too
+			return "", fmt.Errorf("the snapshot is restored and on its way to all nodes, but %w: %w", cli.ErrUnverifiable, err)
+		}
+		early := len(nodes) > 1 && time.Now().Before(renewed)
+		if index == 0 || early {
+			for _, n := range nodes {
+				index = max(index, n.AppliedIndex)
+			}
+		}
+		if early {
+			return "the nodes report their state", nil
+		}
+		for _, n := range nodes {
+			if n.Alive && n.AppliedIndex < index {
+				return n.Name + " does not have the restored data yet", nil
+			}
+		}
+		return "", nil
+	}
+}

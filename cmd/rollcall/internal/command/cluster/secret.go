@@ -1,0 +1,79 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/consistency/peernet"
+	"rollcall/internal/textfile"
+)
+
+func Secret() *cobra.Command {
+	c := &cobra.Command{Use: "secret", Short: "Make and identify the secret that the nodes of a cluster share"}
+	var file string
+	create := &cobra.Command{
+		Use:   "new",
+		Short: "Print a new secret",
+		Long: `Print a new secret, or write it to a file. Copy the file to each node of the cluster, and
+start the nodes with --secret-file. Anybody with the secret can read and change all data.`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if file == "" {
+				c.Println(peernet.NewSecret())
+				return nil
+			}
+			f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+			if errors.Is(err, fs.ErrExist) {
+				if _, _, err := readSecretFile(file); err != nil {
+					return fmt.Errorf("%w. The file exists and stays as it is: move it away to make a new secret", err)
+				}
+				c.Printf("%s exists and stays as it is\n", file)
+				return nil
+			}
+			if err != nil {
+				return cli.NotCreated(file, err)
+			}
+			_, err = fmt.Fprintln(f, peernet.NewSecret())
+			return errors.Join(err, f.Sync(), f.Close())
+		},
+	}
+	create.Flags().StringVar(&file, "file", "", "write the secret to this file, unless it exists")
+	c.AddCommand(create, &cobra.Command{
+		Use:   "fingerprint FILE",
+		Short: "Print the fingerprint of each secret in a file",
+		Long: `Print the fingerprint of each secret in a file. Snapshots and nodes name secrets by their
+fingerprints, which reveal nothing about them.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			_, secrets, err := readSecretFile(args[0])
+			for _, s := range secrets {
+				c.Println(s.Fingerprint())
+			}
+			return err
+		},
+	})
+	return c
+}
+
+// readSecretFile returns the content of a secret file, and its secrets.
+func readSecretFile(path string) ([]byte, []peernet.Secret, error) {
+	if _, err := peernet.ParseSecrets([]byte(path)); err == nil && strings.HasSuffix(path, "=") {
+		return nil, nil, errors.New("secret file: give the name of a file, not the secret itself")
+	}
+	text, err := textfile.ASCII(path)
+	if err != nil {
+		return nil, nil, fmt.Errorf("secret file: %w", err)
+	}
+	content := []byte(text)
+	secrets, err := peernet.ParseSecrets(content)
+	if err != nil {
+		return nil, nil, fmt.Errorf("secret file %s: %w", path, err)
+	}
+	return content, secrets, nil
+}

@@ -1,0 +1,58 @@
+package cluster
+
+import (
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/server"
+)
+
+func newSnapshotExport(t *cli.Tool) *cobra.Command {
+	var force, committedOnly bool
+	c := &cobra.Command{
+		Use:   "export FILE",
+		Short: "Save the data folder of a stopped node to a file, without a server",
+		Long: `Save the persistent data in the folder --data-dir to a file that "rollcall snapshot restore"
+accepts. The node must be stopped. The folder can be of any release, and is not changed.
+
+Use it to upgrade a cluster of the first release, or after a cluster has lost its majority.
+Export each folder that you have, and restore the file with the highest term, and among
+those the highest index. If you have the folders of a majority, it contains every
+acknowledged write.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := t.Check(); err != nil {
+				return err
+			}
+			var log server.ExportedLog
+			b, err := saveSnapshot(c, args[0], force, func(w io.Writer) (err error) {
+				log, err = server.ExportBackup(t.DataDir, committedOnly, w)
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			type exported struct {
+				fileBackup
+				Log server.ExportedLog `json:"log"`
+			}
+			return t.Print(c.OutOrStdout(), exported{backupOf(args[0], b), log}, func(w io.Writer) {
+				backupTable(w, args[0], b)
+				cli.Printf(w, "log\tterm %d, index %d\n", log.Term, log.Index)
+				if log.Unconfirmed == 0 {
+					return
+				}
+				fate := "included"
+				if committedOnly {
+					fate = "left out"
+				}
+				cli.Printf(w, "unconfirmed\t%d log entries that the node did not know to be committed are %s\n", log.Unconfirmed, fate)
+			})
+		},
+	}
+	c.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
+	c.Flags().BoolVar(&committedOnly, "committed-only", false, "leave out writes that the node did not know to be committed; after a crash, acknowledged ones may be among them")
+	return c
+}

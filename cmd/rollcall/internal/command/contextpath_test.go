@@ -1,0 +1,48 @@
+package command
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/client"
+	"rollcall/server"
+)
+
+func TestServerFlag_WithContextPath(t *testing.T) {
+	for context, written := range map[string]string{"/": "/.", "/registry": "/registry", "/a/b": "/a/b/"} {
+		at := startServer(t, func(cfg *server.Config) { cfg.ContextPath = context })
+		for _, path := range []string{"", "/", written} {
+			executeLine(t, "healthcheck --server "+at+path, 0, "")
+			executeLine(t, "instance register orders 127.0.0.9:80 --server "+at+path, 0, "")
+			executeLine(t, "instance list orders --server "+at+path, 0, "127.0.0.9")
+		}
+	}
+}
+
+// The proxy stands for a server that has nothing below /nacos.
+func TestAdmin_RootContextPath(t *testing.T) {
+	node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: startServer(t, func(cfg *server.Config) { cfg.ContextPath = "/" })})
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/nacos") {
+			http.NotFound(w, r)
+			return
+		}
+		node.ServeHTTP(w, r)
+	}))
+	defer proxy.Close()
+	services := func(ctx context.Context, at string) error {
+		admin, err := client.NewAdmin(at, "", "test")
+		require.NoError(t, err)
+		_, _, err = admin.Services(ctx, "public", "DEFAULT_GROUP", 1, 10)
+		return err
+	}
+	require.NoError(t, services(t.Context(), proxy.URL+"/."))
+	require.ErrorContains(t, services(t.Context(), proxy.URL+"/"), "context path")
+}

@@ -1,0 +1,201 @@
+package diagnose
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/naming"
+)
+
+func Audit() *cobra.Command {
+	t := new(cli.Tool)
+	var q api.AuditQuery
+	var since, until string
+	var limit int
+	var operators bool
+	c := &cobra.Command{
+		Use: "audit [SERVICE]", Short: "Show who changed what, and when", Args: cobra.MaximumNArgs(1),
+		Long: `Show the changes that operators have made, with their authors and the values before and after. The
+newest is last. All nodes have the same last 10,000. Users, roles, tokens, keys and restores are
+shown to administrators only. Without --namespace, --data-id and SERVICE, all namespaces are shown.`,
+		Example:           "  rollcall audit orders --since 2h\n  rollcall audit --actor anna --kind switch -o json\n  rollcall audit --data-id shop.yaml",
+		ValidArgsFunction: t.CompleteServices,
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if q.Since, err = auditTime("since", since); err != nil {
+				return err
+			}
+			if q.Until, err = auditTime("until", until); err != nil {
+				return err
+			}
+			if limit < 0 {
+				return cli.Usagef("limit is %d: it must be positive, or 0 for all lines", limit)
+			}
+			if q.DataID != "" && len(args) > 0 {
+				return cli.Usagef("a configuration has no service: leave out %s or --data-id", args[0])
+			}
+			if operators {
+				q.Routine = new(bool)
+			}
+			cl, err := t.Client()
+			if err != nil {
+				return err
+			}
+			if err := auditScope(t, c, args, &q); err != nil {
+				return err
+			}
+			list, err := fetchAudit(c.Context(), cl, q, limit)
+			if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid {
+				return cli.Usage(err) // with the hint, which lists the kinds
+			}
+			if err != nil {
+				return err
+			}
+			if list.Total == 0 {
+				noteUnrecorded(c, cl)
+			}
+			if q.Service != "" && list.Total == 0 {
+				return fmt.Errorf("no recorded change of service %s in namespace %s matches: check the filters, and the name with `rollcall service list`", args[0], q.Namespace)
+			}
+			if list.Total == 0 && q.Namespace+q.Group != "" && !t.Structured() {
+				cli.Printf(c.ErrOrStderr(), "note: searched only in %s\n", cli.ScopeText(cmp.Or(q.Namespace, api.AllNamespaces), q.Group))
+			}
+			return t.PrintList(c, list, cli.NamesOf(list.Items, func(l api.AuditLine) string { return l.ID }), func(w io.Writer) { writeAudit(t, w, list.Items) })
+		},
+	}
+	t.Flags(c)
+	t.ReadFlags(c)
+	t.ScopeFlags(c)
+	f := c.Flags()
+	f.StringVar(&since, "since", "", "only changes from this time on: an age such as 15m, or a time such as 2030-01-02T15:04:05Z")
+	f.StringVar(&until, "until", "", "only changes before this age or time")
+	f.StringVar(&q.Actor, "actor", "", "only changes by this user, or from this IP address")
+	f.StringVar(&q.Kind, "kind", "", "only this kind: "+strings.Join(api.AuditKinds(), ", "))
+	f.StringVar(&q.DataID, "data-id", "", "only changes of this configuration in --namespace and --group")
+	f.IntVar(&limit, "limit", 0, "only this number of the newest lines; 0: all")
+	f.BoolVar(&operators, "operators", false, "leave out the routine changes of applications")
+	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(api.AuditKinds(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
+	t.Watchable(c)
+	return c
+}
+
+// auditScope restricts a query to the service, or else to the namespace and the group that the flags name.
+func auditScope(t *cli.Tool, c *cobra.Command, args []string, q *api.AuditQuery) error {
+	if len(args) == 1 {
+		svc, err := t.Service(args[0])
+		q.Namespace, q.Group, q.Service = svc.Namespace, svc.Group, svc.Name
+		return err
+	}
+	if err := t.Check(); err != nil {
+		return err
+	}
+	if t.NamesNamespace() || q.DataID != "" {
+		q.Namespace = t.Namespace
+	}
+	if c.Flags().Changed("group") || q.DataID != "" {
+		q.Group = t.Group
+	}
+	return nil
+}
+
+// auditTime reads an age or a time; an empty text is the zero time.
+func auditTime(flag, text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
+		return time.Now().Add(-ago), nil
+	}
+	if days, ok := strings.CutSuffix(text, "d"); ok {
+		if ago, err := time.ParseDuration(days + "h"); err == nil && ago >= 0 && ago < 100_000*time.Hour {
+			return time.Now().Add(-24 * ago), nil
+		}
+	}
+	for _, layout := range []string{time.RFC3339, time.DateTime, time.DateOnly} {
+		if at, err := time.ParseInLocation(layout, text, time.Local); err == nil {
+			return at, nil
+		}
+	}
+	return time.Time{}, cli.Usagef("%s is %q: it must be an age such as 15m or 2d, or a time such as 2030-01-02T15:04:05Z", flag, text)
+}
+
+// fetchAudit joins all pages, or the newest lines up to a limit that is not 0.
+func fetchAudit(ctx context.Context, cl *client.Admin, q api.AuditQuery, limit int) (api.List[api.AuditLine], error) {
+	all := api.List[api.AuditLine]{Items: []api.AuditLine{}}
+	for {
+		if q.Size = api.MaxPageSize; limit > 0 {
+			q.Size = min(q.Size, limit-len(all.Items))
+		}
+		page, err := cl.Audit(ctx, q)
+		if err != nil {
+			return all, err
+		}
+		all.Items, all.Total, q.After = append(all.Items, page.Items...), page.Total, page.Next
+		if page.Next == "" || len(all.Items) == limit {
+			return all, nil
+		}
+	}
+}
+
+// auditFormat is the data format that all nodes must read before changes are recorded.
+const auditFormat = 5
+
+// noteUnrecorded explains an empty audit during an upgrade.
+func noteUnrecorded(c *cobra.Command, cl *client.Admin) {
+	nodes, _ := cl.Nodes(c.Context()) // without them there is no note
+	for _, n := range nodes {
+		if n.Format != 0 && n.Format < auditFormat {
+			cli.Printf(c.ErrOrStderr(), "note: the upgrade is not finished: no change is recorded until node %s is upgraded\n", n.Name)
+		}
+	}
+}
+
+func writeAudit(t *cli.Tool, w io.Writer, lines []api.AuditLine) {
+	if len(lines) == 0 {
+		cli.Printf(w, "no recorded change matches\n")
+		return
+	}
+	cli.Printf(w, "TIME\tACTOR\tFROM\tNODE\tCHANGE\tOF\tVALUES\n")
+	for _, l := range slices.Backward(lines) {
+		actor, from := l.Actor, l.From
+		if !l.Verified {
+			actor = "(no login)"
+		}
+		if t.Wide() {
+			from += " " + l.Agent
+		}
+		cli.Printf(w, "%s\t%s\t%s\t%s\t%s %s\t%s\t%s\n", l.Time.Local().Format(time.DateTime), actor, from, l.Node, l.Kind, l.Action, auditTarget(&l), auditValues(&l))
+	}
+}
+
+// auditTarget names the changed thing, without the default namespace and group.
+func auditTarget(l *api.AuditLine) string {
+	name := strings.TrimSpace(l.Service + " " + l.Name)
+	if l.Group != "" && l.Group != naming.DefaultGroup {
+		name = l.Group + "@@" + name
+	}
+	if l.Group != "" && l.Namespace != naming.DefaultNamespace {
+		name += " in " + l.Namespace
+	}
+	return cmp.Or(name, "-")
+}
+
+func auditValues(l *api.AuditLine) string {
+	switch {
+	case l.Before == nil:
+		return string(l.After)
+	case l.After == nil:
+		return "was " + string(l.Before)
+	}
+	return string(l.Before) + " -> " + string(l.After)
+}

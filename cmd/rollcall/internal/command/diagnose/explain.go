@@ -1,0 +1,146 @@
+package diagnose
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/selection"
+)
+
+// maxChains is the number of instances up to which the table shows the steps of each.
+const maxChains = 5
+
+func Explain() *cobra.Command {
+	t := new(cli.Tool)
+	var q api.ExplainQuery
+	c := &cobra.Command{
+		Use:   "explain SERVICE|ADDRESS [IP:PORT]",
+		Short: "Why is an instance unhealthy, out of traffic or gone? Which service has this address?",
+		Long: `Say in one sentence why an instance is in traffic, unhealthy, out of traffic or removed, with time,
+node and actor. The chain of facts follows; its first STOP is the answer.
+
+A service alone explains its instances that are unhealthy, out of traffic, or were removed in the last
+hour. An address alone is looked up in all services, also among removed instances; --namespace and
+--group narrow that. With more than 5 instances only the sentences are shown; -o wide adds the chains.
+
+The exit code is 1 if the service or the address is unknown.`,
+		Example: `  rollcall explain orders
+  rollcall explain orders 10.0.0.7:8080 --client 10.0.0.9
+  rollcall explain 10.0.0.7`,
+		Args:              cobra.RangeArgs(1, 2),
+		ValidArgsFunction: t.CompleteAddresses,
+		RunE: func(c *cobra.Command, args []string) error {
+			all, err := explain(t, c, args, q)
+			if err != nil {
+				return err
+			}
+			addresses := cli.NamesOf(all.Items, func(e api.Explanation) string { return e.Address })
+			if err := t.PrintList(c, all, addresses, func(w io.Writer) { explanationLines(t, w, all) }); err != nil {
+				return err
+			}
+			if len(all.Items) == 1 && all.Items[0].Reason == api.ReasonNeverRegistered {
+				return fmt.Errorf("service %s has no instance %s", all.Items[0].Service, all.Items[0].Address)
+			}
+			return nil
+		},
+	}
+	t.Flags(c)
+	t.ReadFlags(c)
+	t.ScopeFlags(c)
+	c.Flags().StringVar(&q.Client, "client", "", "IP address or id of a caller: also explain what its list shows")
+	c.Flags().StringVar(&q.Cluster, "cluster", "", "only instances of this cluster")
+	return c
+}
+
+// explain asks the server. A single argument can be the name of a service or an address: it tries the
+// likelier meaning first, and the other one if that is unknown.
+func explain(t *cli.Tool, c *cobra.Command, args []string, q api.ExplainQuery) (all api.Explanations, err error) {
+	if slices.Contains(args, "") {
+		return all, cli.Usagef("an argument is empty; usage: %s", c.UseLine())
+	}
+	if len(args) == 2 {
+		q.Address = args[1]
+	}
+	if err := selection.CheckExplain(q); err != nil {
+		return all, cli.Usage(err)
+	}
+	cl, err := t.Client()
+	if err != nil {
+		return all, err
+	}
+	meanings, err := explainMeanings(t, c, args, q)
+	for n, meaning := range meanings {
+		found, failure := cl.Explain(c.Context(), meaning)
+		if refused, ok := errors.AsType[*api.Error](failure); failure == nil {
+			return found, nil
+		} else if client.LacksRoute(failure) {
+			return all, fmt.Errorf("explain needs a node of this release: %w", failure)
+		} else if n == 0 && (!ok || refused.Code != api.CodeNotFound) {
+			return all, failure
+		}
+		err = cmp.Or(err, failure)
+	}
+	return all, err
+}
+
+// explainMeanings returns the queries that the arguments can stand for, the likelier one first.
+func explainMeanings(t *cli.Tool, c *cobra.Command, args []string, q api.ExplainQuery) ([]api.ExplainQuery, error) {
+	var meanings []api.ExplainQuery
+	svc, err := t.Service(args[0])
+	if err == nil {
+		named := q
+		named.ServiceName = api.ServiceNameOf(svc)
+		meanings = append(meanings, named)
+	}
+	a, invalid := selection.ParseAddress(args[0])
+	if len(args) == 2 || invalid != nil {
+		return meanings, err
+	}
+	q.Address = args[0]
+	if t.NamesNamespace() {
+		q.Namespace = t.Namespace
+	}
+	if c.Flags().Changed("group") {
+		q.Group = t.Group
+	}
+	if _, err := netip.ParseAddr(a.IP); err == nil || a.Port != selection.AnyPort {
+		return slices.Insert(meanings, 0, q), nil
+	}
+	return append(meanings, q), nil
+}
+
+func explanationLines(t *cli.Tool, w io.Writer, all api.Explanations) {
+	chains := len(all.Items) <= maxChains || t.Wide()
+	if len(all.Items) != 1 || all.Items[0].Summary != all.Summary {
+		cli.Printf(w, "%s\n", all.Summary)
+	}
+	for n, e := range all.Items {
+		if e.Summary != all.Summary && (chains || n == 0) {
+			cli.Printf(w, "\n")
+		}
+		cli.Printf(w, "%s\n", e.Summary)
+		shown := 0
+		for _, s := range e.Steps {
+			if !chains || s.Text == "" {
+				continue
+			}
+			if shown++; s.Result == api.ResultStop {
+				s.Result = strings.ToUpper(s.Result)
+			}
+			cli.Printf(w, "%2d %s\t%s\t%s\n", shown, s.Step, s.Result, s.Text)
+		}
+	}
+	if len(all.Missing) > 0 && (!chains || len(all.Items) == 0) {
+		cli.Printf(w, "\nno answer from %s\n", strings.Join(all.Missing, ", "))
+	}
+}

@@ -1,0 +1,2 @@
+// Package instance has the commands that list, change and drain instances: instance and watch.
+package instance

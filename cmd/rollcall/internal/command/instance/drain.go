@@ -1,0 +1,287 @@
+package instance
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/selection"
+	"rollcall/naming"
+)
+
+func newInstanceDrain(t *cli.Tool) *cobra.Command {
+	var q api.DrainQuery
+	var lasts, settle time.Duration
+	c := &cobra.Command{
+		Use:   "drain [SERVICE] IP[:PORT]...",
+		Short: "Take instances out of traffic, and wait until no caller has them",
+		Long: `Take instances out of all lists, and wait until every subscriber has acknowledged that.
+
+Without SERVICE it drains all services of the address, in all namespaces unless --namespace is given.
+Without PORT it drains all ports.
+
+A drain ends with undrain, a deregistration, or a registration with a new value of the metadata rollcall.start.
+With --for it otherwise holds until that time. Without --for it also ends when the instance returns after an
+absence of 10s or more; a process without rollcall.start that restarts faster stays drained.
+
+The exit status is 1 if a subscriber may still have an instance; the instances are drained then too.`,
+		Example: `  rollcall instance drain orders 10.0.0.7:8080 --for 1h --reason "heap dump"
+  rollcall instance drain "$POD_IP" --wait 20s --settle 2s
+  rollcall instance drain orders --selector zone=b --dry-run`,
+		Args: cobra.MinimumNArgs(1), ValidArgsFunction: t.CompleteAddresses,
+	}
+	selector.SelectFlags(c)
+	wait := cli.WaitFlag(c, api.DefaultDrainWait)
+	c.Flags().Lookup("wait").Usage = "wait for subscribers at most this long, up to 5m (default 10s); --wait=0 returns at once"
+	c.Flags().DurationVar(&lasts, "for", 0, "keep the drain for this time, also while the instance is absent")
+	c.Flags().DurationVar(&settle, "settle", 0, "wait this much longer, for polling clients and load balancers with a cache")
+	c.Flags().StringVar(&q.Reason, "reason", "", "why the instances are drained; lists and events show it")
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if !c.Flags().Changed("wait") {
+			*wait = api.DefaultDrainWait
+		}
+		if err := errors.Join(naming.CheckReason(q.Reason), checkDrainTime("wait", *wait), checkDrainTime("settle", settle), cli.CheckWaitUnit(c, args)); err != nil {
+			return cli.Usage(err)
+		}
+		q.Wait, q.Settle = wait.String(), settle.String()
+		if c.Flags().Changed("for") {
+			if q.For = lasts.String(); lasts < time.Second {
+				return cli.Usagef("for is %s: it must be at least 1s; leave it out for a drain without an end time", lasts)
+			}
+		}
+		var cl *client.Admin
+		if cl, q.DrainTarget, err = drainTarget(t, c, args); err != nil {
+			return err
+		}
+		result, err := cl.DrainInstances(c.Context(), q)
+		if err != nil {
+			return drainError(c, args, err)
+		}
+		if err := t.PrintList(c, result, drainedAddresses(result.DrainChange), func(w io.Writer) { drainTable(w, result) }); err != nil {
+			return err
+		}
+		warnOfDrain(c.ErrOrStderr(), result)
+		if result.Complete || result.DryRun || *wait == 0 {
+			return nil
+		}
+		return incompleteDrain(result)
+	}
+	t.ReadFlags(c)
+	t.ScopeFlags(c)
+	return c
+}
+
+func newInstanceUndrain(t *cli.Tool) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "undrain [SERVICE] IP[:PORT]...",
+		Short: "Put drained instances back into traffic",
+		Example: `  rollcall instance undrain orders 10.0.0.7:8080
+  rollcall instance undrain 10.0.0.7`,
+		Args: cobra.MinimumNArgs(1), ValidArgsFunction: t.CompleteAddresses,
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, target, err := drainTarget(t, c, args)
+			if err != nil {
+				return err
+			}
+			change, err := cl.UndrainInstances(c.Context(), target)
+			if err != nil {
+				return drainError(c, args, err)
+			}
+			defer warnOfDrain(c.ErrOrStderr(), api.DrainResult{DrainChange: change})
+			return t.PrintList(c, change, drainedAddresses(change), func(w io.Writer) {
+				if printDrainChange(w, "undrain", change); change.Instances == 0 && !change.Redacted {
+					cli.Printf(w, "none of these instances is drained\n")
+				}
+			})
+		},
+	}
+	selector.SelectFlags(c)
+	t.ReadFlags(c)
+	t.ScopeFlags(c)
+	return c
+}
+
+func checkDrainTime(flag string, d time.Duration) error {
+	if d < 0 || d > api.MaxDrainWait {
+		return fmt.Errorf("%s is %s: it must be from 0 to %s", flag, d, cli.ShortDuration(api.MaxDrainWait))
+	}
+	return nil
+}
+
+// drainTarget reads [SERVICE] IP[:PORT]... and the options of [selectFlags]. The first argument is a service
+// unless it is an IP address, or nothing else names an instance.
+func drainTarget(t *cli.Tool, c *cobra.Command, args []string) (*client.Admin, api.DrainTarget, error) {
+	first, _ := selection.ParseAddress(args[0]) // a service need not be an address
+	_, noIP := netip.ParseAddr(first.IP)
+	allServices := noIP == nil || len(args) == 1 && !c.Flags().Changed("selector")
+	if allServices {
+		args = append([]string{"any"}, args...)
+	}
+	s, err := selector.Selection(t, c, args)
+	if allServices {
+		s.Filter.Service = ""
+		if !t.NamesNamespace() {
+			s.Filter.Namespace = ""
+		}
+		if !c.Flags().Changed("group") && t.Group == naming.DefaultGroup {
+			s.Filter.Group = ""
+		}
+	}
+	return s.Client, api.DrainTarget{InstanceFilter: s.Filter, DryRun: s.DryRun}, err
+}
+
+// drainError explains the error of a server that has no drains, and that for a service without an address.
+func drainError(c *cobra.Command, args []string, err error) error {
+	if client.LacksRoute(err) {
+		return fmt.Errorf("this server cannot drain instances: upgrade it, or disable the instance with PUT /nacos/v1/ns/instance?enabled=false: %w", err)
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return errors.New("the node closed the connection before it answered, so the outcome is unknown: repeat the command")
+	}
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound && len(args) == 1 && !c.Flags().Changed("selector") {
+		if _, noIP := netip.ParseAddr(args[0]); noIP != nil && !strings.Contains(args[0], ":") {
+			return cli.Usagef("no instance has the host name %s: if it is a service, add IP:PORT or --selector\nusage: %s", args[0], c.UseLine())
+		}
+	}
+	return err
+}
+
+func drainedAddresses(change api.DrainChange) []string {
+	return cli.NamesOf(change.Items, func(i api.InstanceName) string { return i.Address })
+}
+
+// drainedServiceText names a service with its group and namespace, unless they are the default ones.
+func drainedServiceText(s api.ServiceName) string {
+	text := s.Service
+	if s.Group != naming.DefaultGroup {
+		text = s.Group + "@@" + text
+	}
+	if s.Namespace != naming.DefaultNamespace {
+		text += " (namespace " + s.Namespace + ")"
+	}
+	return text
+}
+
+func printDrainChange(w io.Writer, verb string, change api.DrainChange) {
+	if change.DryRun {
+		verb = "would " + verb
+	} else {
+		verb += "ed"
+	}
+	for _, i := range change.Items {
+		switch name := drainedServiceText(i.ServiceName) + " " + i.Address; {
+		case i.Gone:
+			cli.Printf(w, "already gone: %s\n", name)
+		case i.Disabled:
+			cli.Printf(w, "%s %s, but it stays disabled by an override or by its client: see rollcall instance get\n", verb, name)
+		default:
+			cli.Printf(w, "%s %s\n", verb, name)
+		}
+	}
+	if change.Redacted {
+		cli.Printf(w, "instances and subscribers of services that you may not read are not shown\n")
+	}
+}
+
+func drainTable(w io.Writer, r api.DrainResult) {
+	printDrainChange(w, "drain", r.DrainChange)
+	switch {
+	case r.DryRun:
+		return
+	case r.Complete && r.Redacted:
+		cli.Printf(w, "complete after %s\n", (time.Duration(r.TookMs) * time.Millisecond).String())
+	case r.Complete:
+		cli.Printf(w, "complete after %s: ", (time.Duration(r.TookMs) * time.Millisecond).String())
+	default:
+		causes, _ := drainObstacles(r)
+		cli.Printf(w, "not complete: %s\n", causes)
+	}
+	known := ""
+	if len(r.SilentNodes) > 0 {
+		known = " at the nodes that answered"
+	}
+	if !r.Redacted {
+		cli.Printf(w, "%d of %d subscribers%s have acknowledged\n", r.Acknowledged, r.Acknowledged+r.Holding, known)
+	}
+	if len(r.Pending) > 0 {
+		cli.Printf(w, "\nPENDING\tSERVICE\tCLIENT\tNODE\tAGENT\tLAST ACK\n")
+	}
+	for _, s := range r.Pending {
+		last := "never"
+		if !s.LastAck.IsZero() {
+			last = cli.Age(time.Since(s.LastAck)) + " ago"
+		}
+		switch {
+		case s.Disconnected:
+			last += ", disconnected"
+		case s.Denied:
+			last += ", denied"
+		}
+		cli.Printf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", s.IP, drainedServiceText(s.ServiceName), s.Client, s.Node, s.Agent, last)
+	}
+}
+
+// warnOfDrain names the traffic that a complete drain does not stop.
+func warnOfDrain(w io.Writer, r api.DrainResult) {
+	if r.LeftOut {
+		cli.Printf(w, "warning: the address also has instances in services that you may not change; they were left out\n")
+	}
+	for _, s := range r.Emptied {
+		cli.Printf(w, "warning: this leaves %s without an instance in traffic; %s\n", drainedServiceText(s), cli.EmptyListRisk)
+	}
+	if left := time.Until(r.NextPoll); r.Polling > 0 && left > 0 {
+		cli.Printf(w, "warning: polling clients (%d) may keep their list for another %s; --settle waits for them\n", r.Polling, (left.Truncate(time.Second) + time.Second).String())
+	}
+}
+
+func incompleteDrain(h api.DrainResult) error {
+	causes, advice := drainObstacles(h)
+	return fmt.Errorf("drained, but callers may still send requests: %s; %s", causes, advice)
+}
+
+// drainObstacles returns the reasons why a drain is not complete, and the next step for the first of them.
+func drainObstacles(h api.DrainResult) (causes, advice string) {
+	const repeat = "repeat the command to wait again"
+	var all []string
+	note := func(applies bool, cause, step string) {
+		if applies {
+			all, advice = append(all, cause), cmp.Or(advice, step)
+		}
+	}
+	disconnected, denied := 0, 0
+	for _, s := range h.Pending {
+		switch {
+		case s.Disconnected:
+			disconnected++
+		case s.Denied:
+			denied++
+		}
+	}
+	note(len(h.SilentNodes) > 0, "no answer from node "+strings.Join(h.SilentNodes, ", ")+", so its subscribers are unknown",
+		"start or remove a node that is down, or upgrade one of an earlier release: see rollcall node list")
+	for _, n := range h.UnknownNodes {
+		note(true, n.Text, "")
+	}
+	note(len(h.PushOffNodes) > 0, "the switch pushEnabled is off at node "+strings.Join(h.PushOffNodes, ", "),
+		"turn it on with rollcall switch set pushEnabled true, and repeat the command")
+	note(len(h.ListingNodes) > 0, "still listed by node "+strings.Join(h.ListingNodes, ", "), repeat)
+	note(disconnected > 0, fmt.Sprintf("subscribers lost their connection before they acknowledged (%d)", disconnected),
+		"check that those clients have stopped or reconnected, because a repeated drain does not count them")
+	note(denied > 0, fmt.Sprintf("subscribers may not read the service, so they get no new list (%d)", denied),
+		"give them the permission, or stop them: see rollcall auth report")
+	slow := h.Holding - disconnected - denied
+	note(slow > 0 && len(h.PushOffNodes) == 0, fmt.Sprintf("subscribers have not acknowledged (%d)", slow), repeat)
+	note(len(all) == 0 && h.Redacted, "subscribers have not acknowledged", repeat)
+	note(len(all) == 0, "the node shut down during the wait", repeat)
+	return strings.Join(all, "; "), cmp.Or(advice, repeat)
+}

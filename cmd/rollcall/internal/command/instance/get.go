@@ -1,0 +1,87 @@
+package instance
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/selector"
+)
+
+func newInstanceGet(t *cli.Tool) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "get SERVICE [IP:PORT...]",
+		Short: "Show everything about instances: published values, override, health, node and times",
+		Example: `  rollcall instance get orders 10.0.0.7:8080
+  rollcall instance get orders --selector zone=east -o yaml`,
+		Args:              cobra.MinimumNArgs(1),
+		ValidArgsFunction: t.CompleteAddresses,
+		RunE: func(c *cobra.Command, args []string) error {
+			s, err := selector.Instances(t, c, args)
+			if err != nil {
+				return err
+			}
+			warnOfMissingHeartbeats(c, s.Missing)
+			return t.PrintList(c, s.List, addressesOf(s.Items), func(w io.Writer) {
+				for n, i := range s.Items {
+					if n > 0 {
+						cli.Printf(w, "\n")
+					}
+					describeInstance(w, i)
+				}
+			})
+		},
+	}
+	selector.FilterFlags(c)
+	t.ConsistentFlag(c)
+	return c
+}
+
+func describeInstance(w io.Writer, i api.Instance) {
+	health := i.Health.Text
+	if len(i.Health.Nodes) > 0 {
+		health += ", seen by " + strings.Join(i.Health.Nodes, ", ")
+	}
+	cli.PrintFacts(w, "address", i.Address, "service", i.Group+"@@"+i.Service+" in namespace "+i.Namespace, "cluster", i.Cluster, "kind", instanceKind(i),
+		"state", strings.TrimSuffix(i.State+": "+i.Reason, ": "), "in traffic", yesOrNo(i.InTraffic),
+		"health", health, "health since", timeAndAge(i.Health.Since),
+		"weight", fmt.Sprint(i.Weight), "metadata", selector.MetadataText(i.Metadata))
+	if o := i.Override; o != nil {
+		cli.PrintFacts(w, "published", valuesText(&i.Published.Weight, &i.Published.Enabled, i.Published.Metadata),
+			"override", valuesText(o.Weight, o.Enabled, o.Metadata), "changed by", o.By, "changed", timeAndAge(o.Time), "expires", cmp.Or(timeAndAge(o.Expires), "never"))
+	}
+	cli.PrintFacts(w, "node", i.Node, "connection", i.Connection, "also published by", strings.Join(i.OtherPublishers, ", "),
+		"registered", timeAndAge(i.Registered), "last heartbeat", timeAndAge(i.LastHeartbeat))
+}
+
+func valuesText(weight *float64, enabled *bool, metadata map[string]string) string {
+	var parts []string
+	if weight != nil {
+		parts = append(parts, fmt.Sprint("weight ", *weight))
+	}
+	if enabled != nil {
+		parts = append(parts, map[bool]string{true: "enabled", false: "disabled"}[*enabled])
+	}
+	if len(metadata) > 0 {
+		parts = append(parts, "metadata "+selector.MetadataText(metadata))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// timeAndAge returns a local time with its distance from now; "" for the zero time.
+func timeAndAge(at time.Time) string {
+	switch text := at.Local().Format(time.DateTime); {
+	case at.IsZero():
+		return ""
+	case time.Until(at) > time.Second:
+		return text + " (in " + cli.Age(time.Until(at).Round(time.Second)) + ")"
+	default:
+		return text + " (" + cli.AgeOrDash(at) + " ago)"
+	}
+}

@@ -1,0 +1,121 @@
+package instance
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"reflect"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/address"
+	"rollcall/naming"
+)
+
+func Watch() *cobra.Command {
+	t := new(cli.Tool)
+	var clusters string
+	c := &cobra.Command{
+		Use:               "watch SERVICE",
+		Short:             "Print the instances of a service now and after each change",
+		Example:           "  rollcall watch orders\n  rollcall watch orders --clusters east --jq '.hosts | length'",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: t.CompleteServices,
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := t.Check(); err != nil {
+				return err
+			}
+			svc, err := t.Service(args[0])
+			if err != nil {
+				return err
+			}
+			clusters = clusterList(clusters)
+			if err := watchStream(t, c, svc, clusters); !errors.Is(err, client.ErrNoStream) {
+				return err
+			}
+			return watchSubscription(t, c, svc, clusters)
+		},
+	}
+	t.Flags(c)
+	t.ReadFlags(c)
+	t.ScopeFlags(c)
+	c.Flags().StringVar(&clusters, "clusters", "", "clusters, separated by commas; empty: all")
+	return c
+}
+
+// watchStream follows a service through the HTTP port.
+func watchStream(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, clusters string) error {
+	var last client.Listing
+	for update, err := range t.Follow(c.Context(), api.StreamQuery{Topics: api.ServiceTopic(svc.Namespace, svc.Group, svc.Name), Clusters: clusters}) {
+		if errors.Is(err, client.ErrInterrupted) {
+			cli.Printf(c.ErrOrStderr(), "warning: %v; reconnecting\n", err)
+			continue
+		} else if err != nil {
+			return err
+		}
+		var list client.Listing
+		if err := json.Unmarshal(update.List, &list); err != nil {
+			return fmt.Errorf("decode the list of %s: %w", svc.Grouped(), err)
+		}
+		if last.LastRefTimeMs = list.LastRefTimeMs; reflect.DeepEqual(list, last) {
+			continue
+		}
+		last = list
+		if err := printService(t, c, list); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// watchSubscription follows a service as an SDK does, for Nacos and for releases without a stream.
+func watchSubscription(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, clusters string) error {
+	admin, err := t.Anonymous()
+	if err != nil {
+		return err
+	}
+	cfg := client.DefaultConfig()
+	cfg.Servers, cfg.Namespace = []string{t.Server}, svc.Namespace
+	if cfg.Token, err = t.Token(c.Context(), admin); err != nil {
+		return err
+	}
+	if at, _ := address.Parse(t.Server); at.Scheme == "https" {
+		if cfg.TLS, err = t.Trusted(); err != nil {
+			return err
+		}
+	}
+	cfg.Logger = slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+	cl, err := client.New(c.Context(), cfg)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = cl.Close() }()
+	sub, err := cl.SubscribeChan(c.Context(), svc, naming.Filter{Clusters: clusters})
+	for err == nil {
+		select {
+		case <-c.Context().Done():
+			err = c.Context().Err()
+		case change := <-sub.Changes():
+			err = printService(t, c, client.ListingOf(change.Service, clusters))
+		}
+	}
+	return err
+}
+
+// printService prints one list of a watched service.
+func printService(t *cli.Tool, c *cobra.Command, s client.Listing) error {
+	if t.Structured() {
+		return t.PrintRecord(c.OutOrStdout(), s)
+	}
+	if t.Output != "name" {
+		cli.Printf(c.OutOrStdout(), "%s  %s%s%s  %s\n", time.UnixMilli(s.LastRefTimeMs).Format(time.RFC3339Nano), s.Group, naming.Separator, s.Name, cli.Counted(len(s.Hosts), "instance"))
+	}
+	names := cli.NamesOf(s.Hosts, func(i client.ListedInstance) string { return cli.HostPort(i.IP, i.Port) })
+	return t.PrintList(c, s, names, func(w io.Writer) { instanceTable(w, s) })
+}

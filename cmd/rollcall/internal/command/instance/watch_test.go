@@ -1,0 +1,21 @@
+package instance
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/stretchr/testify/require"
+
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+)
+
+func TestWatch_OneInstanceIsSingular(t *testing.T) {
+	t.Parallel()
+	var out strings.Builder
+	c := new(cobra.Command)
+	c.SetOut(&out)
+	require.NoError(t, printService((&cli.Tool{Output: "table"}), c, client.Listing{Hosts: make([]client.ListedInstance, 1)}))
+	require.Contains(t, out.String(), "  1 instance\n")
+}

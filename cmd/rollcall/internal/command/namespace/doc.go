@@ -1,0 +1,2 @@
+// Package namespace has the command namespace.
+package namespace

@@ -1,0 +1,152 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/settings"
+	"rollcall/server"
+)
+
+// announceFirstStart prints a link to the console on a terminal, once the node knows that it has no users. The
+// returned function ends the wait.
+func announceFirstStart(c *cobra.Command, node *server.Node) (stop func()) {
+	if !cli.OnTerminal(c) {
+		return func() {}
+	}
+	stopCh, doneCh := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(doneCh)
+		for tick := time.Tick(100 * time.Millisecond); node.Ready() != nil; {
+			select {
+			case <-tick:
+			case <-stopCh:
+				return
+			}
+		}
+		if link := node.FirstStartLink(); link != "" {
+			cli.Progress(c, "\nOpen the console as the operator:\n\n    %s\n\n%s\n\"rollcall console\" prints a new one.\n", link, cli.LinkAdvice)
+		}
+	}()
+	return func() { close(stopCh); <-doneCh }
+}
+
+func Command() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "server",
+		Short: "Run a node",
+		Long: `Run a node of the registry. Without flags it is a standalone node that stores its data
+in ./rollcall-data and listens on port 8848 for HTTP and UDP, and on 9848 for gRPC.
+
+On SIGTERM and SIGINT the node shuts down gracefully and moves its clients to other nodes.
+It remains a member of the cluster and can return, unless --leave-on-stop is set. "rollcall
+node leave" removes it permanently.
+
+On SIGHUP the node reopens --audit-log and reads --tls-cert and --tls-key again. Other
+settings are read only at the start.`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			hangups := catchHangups()
+			cfg, warnings, err := settings.Load(c.Flags())
+			if err != nil {
+				return err
+			}
+			return serve(c, cfg, warnings, hangups)
+		},
+	}
+	settings.AddFlags(c.Flags())
+	return c
+}
+
+// serve runs a node until the context of the command ends.
+func serve(c *cobra.Command, cfg server.Config, warnings []string, hangups <-chan os.Signal) error {
+	log, err := settings.NewLogger(cfg.LogLevel, cfg.LogFormat)
+	if err != nil {
+		return err
+	}
+	for _, text := range warnings {
+		if strings.Contains(text, "deprecated") {
+			log.Warn("deprecated setting", "advice", text)
+		} else {
+			log.Warn("doubtful setting", "advice", text)
+		}
+	}
+	nacos := settings.NacosEnvironment(os.Getenv)
+	for _, text := range nacos.Advice(cfg) {
+		log.Warn("variable of Nacos's image", "advice", text)
+	}
+	limitMemory(log)
+	paceCollector(c.Context())
+	node, err := server.New(cfg, cli.VersionText(), log)
+	if err != nil {
+		return err
+	}
+	stopReloading := reloadOn(hangups, node)
+	defer stopReloading()
+	if err := node.Start(); err != nil {
+		return errors.Join(err, node.Close())
+	}
+	if err := notifySystemd(c.Context()); err != nil {
+		log.Warn("systemd was not told of the start", "err", err)
+	}
+	stopAnnouncing := announceFirstStart(c, node)
+	stopWarning := warnOfLostCluster(log, nacos.LostCluster(cfg))
+	var failure error
+	limit := cfg.ShutdownTimeout
+	select {
+	case <-c.Context().Done():
+	case <-node.Left():
+		limit += server.LeaveTimeout
+	case failure = <-node.Failed():
+	}
+	stopAnnouncing()
+	stopWarning()
+	log.Info("stopping", "within", limit)
+	closeCh := make(chan error, 1)
+	go func() { closeCh <- node.Close() }()
+	select {
+	case err := <-closeCh:
+		if err == nil {
+			log.Info("stopped")
+		}
+		return errors.Join(failure, err)
+	case <-time.After(limit):
+		if failure != nil {
+			return failure
+		}
+		return fmt.Errorf("not stopped within %v; all acknowledged data is on disk", limit)
+	}
+}
+
+// lostClusterInterval is the time after which warnOfLostCluster repeats itself.
+const lostClusterInterval = 5 * time.Minute
+
+// warnOfLostCluster logs a non-empty text at once and periodically, until stop is called. It uses the level
+// error, which cannot be hidden, because such a node looks healthy in every other way.
+func warnOfLostCluster(log *slog.Logger, text string) (stop func()) {
+	if text == "" {
+		return func() {}
+	}
+	report := func() { log.Error("no cluster", "advice", text) }
+	report()
+	ticker, stopCh := time.NewTicker(lostClusterInterval), make(chan struct{})
+	go func() {
+		defer ticker.Stop()
+		for {
+			select {
+			case <-ticker.C:
+				report()
+			case <-stopCh:
+				return
+			}
+		}
+	}()
+	return func() { close(stopCh) }
+}

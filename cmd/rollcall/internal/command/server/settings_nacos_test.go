@@ -1,0 +1,44 @@
+package server
+
+import (
+	"bytes"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/cmd/rollcall/internal/settings"
+	"rollcall/server"
+)
+
+// environmentOf reads entries of the form NAME=VALUE, separated by semicolons.
+func environmentOf(entries string) settings.NacosEnvironment {
+	values := make(map[string]string)
+	for entry := range strings.SplitSeq(entries, ";") {
+		name, value, _ := strings.Cut(entry, "=")
+		values[name] = value
+	}
+	return func(name string) string { return values[name] }
+}
+
+func TestNacosVariables_LostCluster(t *testing.T) {
+	alone, joined := server.DefaultConfig(), server.DefaultConfig()
+	joined.Join = "n1:7847"
+	for entries, want := range map[string]string{
+		"NACOS_SERVERS=n1 n2 n3":           "with --join n1:7847,n2:7847,n3:7847 --bootstrap-expect 3 and --secret-file",
+		"NACOS_SERVERS=n1:x n2":            "although NACOS_SERVERS asks",
+		"NACOS_REPLICAS=3":                 "although NACOS_REPLICAS asks",
+		"MODE=cluster;PREFER_HOST_MODE=ip": "although MODE asks",
+	} {
+		require.Contains(t, environmentOf(entries).LostCluster(alone), want)
+		require.Empty(t, environmentOf(entries).LostCluster(joined))
+	}
+	for _, entries := range []string{"NACOS_SERVERS=n1", "NACOS_REPLICAS=1", "NACOS_SERVERS=n1 n2;MODE=standalone"} {
+		require.Empty(t, environmentOf(entries).LostCluster(alone), entries)
+	}
+
+	var log bytes.Buffer
+	warnOfLostCluster(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelError})), "text")()
+	require.Contains(t, log.String(), `level=ERROR msg="no cluster" advice=text`)
+}

@@ -1,0 +1,172 @@
+package service
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/selector"
+)
+
+func newChecksGet(t *cli.Tool) *cobra.Command {
+	var cluster string
+	c := &cobra.Command{
+		Use:   "get SERVICE",
+		Short: "Show the check settings of the clusters of a service",
+		Example: `  rollcall checks get db
+  rollcall checks get db --cluster east -o yaml`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: t.CompleteServices,
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, svc, err := t.Ask(args[0])
+			if err != nil {
+				return err
+			}
+			list, err := cl.CheckSettings(c.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster})
+			if err != nil {
+				return cli.InvalidAsUsage(err)
+			}
+			names := cli.NamesOf(list.Items, func(s api.CheckSettings) string { return s.Cluster })
+			return t.PrintList(c, list, names, func(w io.Writer) { checkSettingsTable(w, list.Items...) })
+		},
+	}
+	c.Flags().StringVar(&cluster, "cluster", "", "only this cluster")
+	return c
+}
+
+func newChecksSet(t *cli.Tool) *cobra.Command {
+	var cluster string
+	c := &cobra.Command{
+		Use:   "set SERVICE",
+		Short: "Change the check settings of a cluster",
+		Long: `Change the check settings of a cluster. Other settings stay, except those of a former type.
+An empty value or 0 selects the default.`,
+		Example: `  rollcall checks set web --type http --path /health --interval 5s
+  rollcall checks set db --type mysql --user monitor --password-file ./password`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: t.CompleteServices,
+		RunE: func(c *cobra.Command, args []string) error {
+			change, err := readCheckChange(c)
+			if err != nil {
+				return err
+			}
+			cl, svc, err := t.Ask(args[0])
+			if err != nil {
+				return err
+			}
+			s, err := cl.ChangeCheck(c.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster}, change)
+			if err != nil {
+				return cli.InvalidAsUsage(err)
+			}
+			if s.Instances == 0 && s.Type != "" {
+				cli.Printf(c.ErrOrStderr(), "warning: cluster %s has no persistent instance yet; rollcall checks get shows all clusters\n", s.Cluster)
+			}
+			return t.PrintList(c, s, []string{s.Cluster}, func(w io.Writer) { checkSettingsTable(w, s) })
+		},
+	}
+	f := c.Flags()
+	f.String("type", "", "tcp, http, grpc, mysql, or none to turn the checks off")
+	f.Int("port", 0, "port to probe; 0: that of each instance")
+	f.Duration("interval", 0, "time between two probes, 500ms to 10m")
+	f.Duration("timeout", 0, "time limit of a probe, 100ms to 30s")
+	f.Int("rise", 0, "passed probes in a row that make an instance healthy")
+	f.Int("fall", 0, "failed probes in a row that make it unhealthy")
+	f.Bool("strict", false, "an instance that was never reached becomes unhealthy too")
+	f.Bool("tls", false, "connect with TLS")
+	f.String("server-name", "", "name in the TLS handshake")
+	f.Bool("verify", false, "the certificate must be valid")
+	f.String("path", "", "http: path and query")
+	f.StringArray("header", nil, "http: name:value; can be repeated, and replaces all earlier headers")
+	f.Int("expected-code", 0, "http: the status that passes")
+	f.String("grpc-service", "", "grpc: the service that the server is asked for")
+	f.String("user", "", "mysql: the user")
+	f.String("password-file", "", "mysql: file with the password; -: standard input")
+	f.String("command", "", "mysql: the statement")
+	f.Bool("reset", false, "begin with the defaults: TCP on the port of each instance")
+	f.StringVar(&cluster, "cluster", "DEFAULT", "cluster of the service")
+	_ = c.RegisterFlagCompletionFunc("type", cobra.FixedCompletions([]string{"tcp", "http", "grpc", "mysql", "none"}, cobra.ShellCompDirectiveNoFileComp))
+	return c
+}
+
+// flagPointer returns the value of an option if the command line has it, and nil otherwise.
+func flagPointer[T any](c *cobra.Command, name string, get func(string) (T, error)) *T {
+	value, _ := get(name) // the option exists with that type
+	return cli.ChangedFlag(c, name, value)
+}
+
+func readCheckChange(c *cobra.Command) (api.CheckChange, error) {
+	f := c.Flags()
+	text := func(name string) *string { return flagPointer(c, name, f.GetString) }
+	number := func(name string) *int { return flagPointer(c, name, f.GetInt) }
+	truth := func(name string) *bool { return flagPointer(c, name, f.GetBool) }
+	change := api.CheckChange{
+		Type: text("type"), Port: number("port"), Rise: number("rise"), Fall: number("fall"), Strict: truth("strict"),
+		TLS: truth("tls"), ServerName: text("server-name"), Verify: truth("verify"), Path: text("path"), ExpectedCode: number("expected-code"),
+		GRPCService: text("grpc-service"), User: text("user"), Command: text("command"),
+	}
+	change.Reset, _ = f.GetBool("reset")
+	if change.Type != nil {
+		*change.Type = strings.ToUpper(*change.Type)
+	}
+	for name, into := range map[string]**int32{"interval": &change.IntervalMs, "timeout": &change.TimeoutMs} {
+		if d := flagPointer(c, name, f.GetDuration); d != nil {
+			if *d != 0 && *d < time.Millisecond || d.Milliseconds() > math.MaxInt32 {
+				return change, cli.Usagef("%s is %v: it must be a %s", name, *d, f.Lookup(name).Usage)
+			}
+			*into = new(int32(d.Milliseconds()))
+		}
+	}
+	if headers := flagPointer(c, "header", f.GetStringArray); headers != nil {
+		for n, h := range *headers {
+			if h != "" && (strings.Contains(h, "|") || !strings.Contains(h, ":")) { // not quoted: it may be a credential
+				return change, cli.Usagef("header %d is invalid: it must be name:value, without a vertical bar", n+1)
+			}
+		}
+		change.Headers = new(strings.Join(*headers, "|"))
+	}
+	if file := text("password-file"); file != nil {
+		password, err := cli.ReadPassword(c, *file, "password: ")
+		if err != nil {
+			return change, err
+		}
+		change.Password = &password
+	}
+	if change == (api.CheckChange{}) {
+		return change, cli.Usagef("no setting is given: add one such as --type http, or --reset\nusage: %s", c.UseLine())
+	}
+	return change, nil
+}
+
+func checkSettingsTable(w io.Writer, list ...api.CheckSettings) {
+	cli.Printf(w, "CLUSTER\tINSTANCES\tTYPE\tPORT\tINTERVAL\tTIMEOUT\tRISE\tFALL\tDETAILS\n")
+	for _, s := range list {
+		port := "instance"
+		if s.Port != 0 {
+			port = strconv.Itoa(s.Port)
+		}
+		cli.Printf(w, "%s\t%d\t%s\t%s\t%v\t%v\t%d\t%d\t%s\n", s.Cluster, s.Instances, s.Type, port,
+			time.Duration(s.IntervalMs)*time.Millisecond, time.Duration(s.TimeoutMs)*time.Millisecond, s.Rise, s.Fall, checkDetails(s))
+	}
+}
+
+// checkDetails returns the settings that have no column, if they are set.
+func checkDetails(s api.CheckSettings) string {
+	details := make(map[string]string)
+	for name, value := range map[string]any{
+		"path": s.Path, "headers": s.Headers, "expected-code": s.ExpectedCode, "grpc-service": s.GRPCService, "user": s.User, "password": s.Password,
+		"command": s.Command, "tls": s.TLS, "server-name": s.ServerName, "verify": s.Verify, "strict": s.Strict,
+	} {
+		if value != "" && value != 0 && value != false {
+			details[name] = fmt.Sprint(value)
+		}
+	}
+	return cmp.Or(selector.MetadataText(details), "-")
+}

@@ -1,0 +1,170 @@
+package service
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/selector"
+)
+
+// serviceCommands returns the commands for one service.
+func serviceCommands(t *cli.Tool) []*cobra.Command {
+	commands := []*cobra.Command{newServiceGet(t), newServiceSet(t), newServiceDelete(t), newServiceDismiss(t)}
+	for _, c := range commands {
+		c.Args, c.ValidArgsFunction = cobra.ExactArgs(1), t.CompleteServices
+	}
+	t.ReadFlags(commands...)
+	t.ScopeFlags(commands...)
+	return commands
+}
+
+func newServiceGet(t *cli.Tool) *cobra.Command {
+	return &cobra.Command{
+		Use:   "get SERVICE",
+		Short: "Show the settings, the protection and the clusters of a service",
+		Example: `  rollcall service get orders
+  rollcall service get orders --jq .protected`,
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, svc, err := t.Ask(args[0])
+			if err != nil {
+				return err
+			}
+			s, err := cl.Service(c.Context(), api.ServiceNameOf(svc))
+			if err != nil {
+				return err
+			}
+			return printServiceSettings(t, c, s)
+		},
+	}
+}
+
+func newServiceSet(t *cli.Tool) *cobra.Command {
+	var change api.ServiceChange
+	var threshold string
+	var metadata []string
+	c := &cobra.Command{
+		Use:   "set SERVICE",
+		Short: "Change the protection or the metadata of a service, or create it",
+		Example: `  rollcall service set orders --protect-threshold 0.5 --metadata team=shop --metadata old-
+  rollcall service set db --create --kind persistent`,
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if change.Metadata, err = selector.MetadataChanges(metadata); err != nil {
+				return err
+			}
+			if change.NoProtection = strings.EqualFold(threshold, "off"); !change.NoProtection && c.Flags().Changed("protect-threshold") {
+				share, err := strconv.ParseFloat(threshold, 64)
+				if err != nil || !(share >= 0 && share <= 1) {
+					return cli.Usagef("protect-threshold is %q: it must be a number from 0 to 1, such as 0.5, or off", threshold)
+				}
+				change.ProtectThreshold = &share
+			}
+			if err := cli.CheckPrintable(args[0]); err != nil && t.Output == "name" { // before the change
+				return err
+			}
+			change.Kind = strings.ToLower(change.Kind)
+			cl, svc, err := t.Ask(args[0])
+			if err != nil {
+				return err
+			}
+			s, err := cl.ChangeService(c.Context(), api.ServiceNameOf(svc), change)
+			if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound {
+				return fmt.Errorf("%w\n--create creates it", err)
+			}
+			if err != nil {
+				return cli.InvalidAsUsage(err)
+			}
+			return printServiceSettings(t, c, s)
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&threshold, "protect-threshold", "", "list all instances as healthy while at most this share is healthy: 0 to 1, or off")
+	f.StringArrayVar(&metadata, "metadata", nil, selector.MetadataChangesUsage)
+	f.BoolVar(&change.Create, "create", false, "create the service if it does not exist")
+	f.StringVar(&change.Kind, "kind", "", "of a new service: ephemeral or persistent; default: its instances decide")
+	c.MarkFlagsOneRequired("protect-threshold", "metadata", "create")
+	return c
+}
+
+func newServiceDelete(t *cli.Tool) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "delete SERVICE",
+		Short: "Delete a service without instances",
+		Example: `  rollcall service delete orders
+  rollcall service delete orders --namespace test --yes`,
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, svc, err := t.Ask(args[0])
+			if err != nil {
+				return err
+			}
+			// Ask only if it can work. A caller may have the right to write without the right to read.
+			s, err := cl.Service(c.Context(), api.ServiceNameOf(svc))
+			if e, ok := errors.AsType[*api.Error](err); err != nil && (!ok || e.Code != api.CodeForbidden) {
+				return err
+			}
+			if s.Instances > 0 {
+				return fmt.Errorf("service %s still has instances (%d): remove them first with rollcall instance deregister", svc.Grouped(), s.Instances)
+			}
+			if err := t.ConfirmFirst(c, "This deletes the service "+svc.Grouped()+" in namespace "+svc.Namespace+" with its settings, check settings and overrides"); err != nil {
+				return err
+			}
+			if err := cl.DeleteService(c.Context(), api.ServiceNameOf(svc)); err != nil {
+				return err
+			}
+			return t.Confirm(c, "deleted "+svc.Grouped(), nil)
+		},
+	}
+	t.YesFlag(c)
+	return c
+}
+
+func newServiceDismiss(t *cli.Tool) *cobra.Command {
+	return &cobra.Command{
+		Use:   "dismiss SERVICE",
+		Short: "Stop reporting that a retired service has callers and no instance",
+		Long: `End the problem no-instances of a service that was retired on purpose, in the status and in the metric.
+If the service has an instance in traffic again and loses it, that is reported.`,
+		Example: `  rollcall service dismiss orders
+  rollcall service dismiss orders --namespace test`,
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, svc, err := t.Ask(args[0])
+			if err != nil {
+				return err
+			}
+			if err := cl.DismissOutage(c.Context(), api.ServiceNameOf(svc)); err != nil {
+				return err
+			}
+			return t.Confirm(c, "dismissed the outage of "+svc.Grouped(), nil)
+		},
+	}
+}
+
+func printServiceSettings(t *cli.Tool, c *cobra.Command, s api.Service) error {
+	protection := "off"
+	if s.ProtectThreshold != nil {
+		now := map[bool]string{true: "active, all are listed as healthy", false: "not active"}[s.Protected]
+		protection = fmt.Sprintf("threshold %g: %s", *s.ProtectThreshold, now)
+	}
+	return t.PrintList(c, s, []string{t.RelativeName(s.Group, s.Service)}, func(w io.Writer) {
+		if s.Redacted {
+			cli.PrintFacts(w, "service", s.Group+"@@"+s.Service+" in namespace "+s.Namespace, "settings", "changed; this user may not read them")
+			return
+		}
+		cli.PrintFacts(w, "service", s.Group+"@@"+s.Service+" in namespace "+s.Namespace, "kind", s.Kind,
+			"instances", fmt.Sprintf("%d: %d healthy, %d in traffic, %d overridden", s.Instances, s.Healthy, s.InTraffic, s.Overridden),
+			"protection", protection, "metadata", selector.MetadataText(s.Metadata))
+		for _, cluster := range s.Clusters {
+			text := fmt.Sprintf("%s: %d of %d healthy", cluster.Name, cluster.Healthy, cluster.Instances)
+			if s.Kind != api.ServiceEphemeral {
+				text += ", check " + cluster.Check.Type
+			}
+			cli.PrintFacts(w, "cluster", text)
+		}
+	})
+}

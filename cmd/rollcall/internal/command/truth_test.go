@@ -1,0 +1,76 @@
+package command
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestAccounts_SuccessMeansThatItHappened(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Setenv("ROLLCALL_SERVER", startServer(t))
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{"good": "correct horse battery\n", "empty": "", "two": "correct horse battery\nstaple\n"} {
+		require.NoError(t, os.WriteFile(filepath.Clean(name), []byte(text), 0o600))
+	}
+	for _, step := range []struct {
+		line string
+		code int
+		want string
+	}{
+		{"instance register orders --ip 127.0.0.1 --port 1", 0, ""},
+		{"user add ben --password-file empty", 1, "empty"},
+		{"user add ben --password-file two", 1, "line"},
+		{"user add ben --password-file good", 0, ""}, // the node only observes, so its client is no obstacle
+		{"user password ben --password-file empty", 1, "empty"},
+		{"user add .. --password-file good", 1, "part of a URL"},
+		{"user remove ..", 1, "no such user"},
+		{"role allow shop rw shop:*:*", 0, ""},
+		{"role deny shop w shop:*:*", 1, "by 'rw shop:*:*'"},
+		{"role deny shop w shop:secret:*", 1, "by 'rw shop:*:*'"},
+		{"role allow shop w shop:a:*", 0, ""},
+		{"role deny shop w shop:a:*", 1, "keeps the right by 'rw shop:*:*'"},
+		{"role deny reader r shop:*:*", 1, "built in"},
+		{"role remove admin", 1, "built in"},
+		{"role allow admin r shop:*:*", 1, "everything already"},
+		{"role allow shop r shop:\x1b:*", 1, "control characters"},
+		{"role allow shop r shop:" + strings.Repeat("g", 3000) + ":*", 1, "at most 2048 bytes"},
+		{"user revoke ben shop", 1, "does not have the role"},
+		{"token add checkout --role shop", 0, ""},
+		{"token add checkout --role shop", 0, ""},
+		{"user revoke checkout shop", 0, ""},
+		{"role allow shop r other:*:*", 0, ""},
+		{"role deny shop rw shop:*:*", 0, ""},
+		{"role deny shop rw shop:*:*", 1, "nothing changed"},
+		{"role remove shop", 0, ""},
+		{"role remove shop", 1, "no such role"},
+		{"user remove ben", 0, ""},
+		{"user remove ben", 1, "no such user"},
+		{"instance list", 2, "SERVICE is missing"},
+		{"instance register orders", 2, "IP:PORT is missing"},
+		{"instance register orders --ip 127.0.0.1 --port 1 --ephemeral false", 2, "--flag=false"},
+		{"instance register orders --ip 127.0.0.1 --port 1 --weight 20000", 2, "0 to 10000"},
+		{"node drain n2", 1, "knows no node [n2]"},
+		{"node list --server a;b", 2, "one host"},
+	} {
+		code, message := exitOf(t, strings.Fields(step.line)...)
+		require.Equal(t, step.code, code, "%.80s: %s", step.line, message)
+		require.Contains(t, message, step.want, "%.80s", step.line)
+	}
+}
+
+func TestInstanceList_ValuesCannotForgeRows(t *testing.T) {
+	t.Setenv("ROLLCALL_SERVER", startServer(t))
+	_, err := run(t, "instance", "register", "orders", "--ip", "127.0.0.1", "--port", "1", "--cluster", "b", "--metadata", "k=v\n127.9.9.9:80\tDEFAULT\x1b[2J\u009b")
+	require.NoError(t, err)
+	out, err := run(t, "instance", "list", "orders", "--clusters", "a, b")
+	require.NoError(t, err)
+	require.Regexp(t, `^([ -~]+\n){2}$`, out)
+	require.Contains(t, out, `k=v\n127.9.9.9:80\tDEFAULT\u001b[2J\u009b`)
+	out, err = run(t, "instance", "list", "orders", "-o", "json")
+	require.NoError(t, err)
+	require.Regexp(t, `^[ -~\n]+$`, out)
+}

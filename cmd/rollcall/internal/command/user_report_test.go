@@ -1,0 +1,74 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/server"
+)
+
+func TestAuthReport_OperatorOfOneNode_SeesAllNodes(t *testing.T) {
+	t.Parallel()
+	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
+	folders := []string{t.TempDir(), t.TempDir()}
+	var nodes []*server.Node
+	for k, folder := range folders {
+		cfg := server.DefaultConfig()
+		cfg.Node, cfg.DataDir, cfg.Bind = fmt.Sprint("n", k+1), folder, network+fmt.Sprint(k+1)
+		cfg.BootstrapExpect, cfg.Join, cfg.ShutdownTimeout = 2, network+"1:7847,"+network+"2:7847", time.Second
+		cfg.InsecurePeers = true
+		n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
+		if err != nil && strings.Contains(err.Error(), "assign requested address") {
+			t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
+		}
+		require.NoError(t, err)
+		t.Cleanup(func() { require.NoError(t, n.Close()) })
+		require.NoError(t, n.Start())
+		nodes = append(nodes, n)
+	}
+	require.Eventually(t, func() bool { return nodes[0].Ready() == nil && nodes[1].Ready() == nil }, time.Minute, 10*time.Millisecond)
+	require.Eventually(t, func() bool {
+		return piped(t, "token", "add", "app", "--role", "admin", "--data-dir", folders[0]).err == nil
+	}, 20*time.Second, 50*time.Millisecond)
+	require.Eventually(t, func() bool { return piped(t, "node", "list", "--server", nodes[1].HTTPAddr()).err != nil }, time.Minute, 10*time.Millisecond)
+
+	s := piped(t, "auth", "report", "--data-dir", folders[0], "--jq", ".[].node")
+	require.NoError(t, s.err)
+	require.Contains(t, s.out, "n2\n")
+
+	require.ErrorContains(t, piped(t, "node", "drain", "n2", "--data-dir", folders[0]).err, "on the machine of n2")
+}
+
+func TestAuthReport_EarlierRelease_AsksEachNode(t *testing.T) {
+	t.Parallel()
+	serve := func(answers map[string]any) string {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if answer, ok := answers[strings.TrimPrefix(r.URL.Path, "/rollcall/v1/")]; ok {
+				_ = json.NewEncoder(w).Encode(answer)
+			} else {
+				http.NotFound(w, r)
+			}
+		}))
+		t.Cleanup(s.Close)
+		return s.Listener.Addr().String()
+	}
+	nodes := api.Nodes{Nodes: []api.NodeState{
+		{Name: "n1", Self: true}, {Name: "n2", Address: serve(map[string]any{"refused": []api.Refused{{Agent: "two"}}})},
+	}}
+	old := map[string]any{"nodes": nodes, "refused": []api.Refused{{Agent: "one"}}}
+	mixed := map[string]any{"nodes": nodes, "refusals": json.RawMessage(`{"items":[{"node":"n1","agent":"one"}],"missing":["n2"]}`)}
+	for _, answers := range []map[string]any{old, mixed} {
+		s := piped(t, "auth", "report", "--server", serve(answers), "--jq", ".[] | .node + .agent")
+		require.Equal(t, cliOutcome{out: "n1one\nn2two\n"}, s)
+	}
+}

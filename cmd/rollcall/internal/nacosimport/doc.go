@@ -1,0 +1,2 @@
+// Package nacosimport connects to the Nacos server from which configurations or users are imported.
+package nacosimport

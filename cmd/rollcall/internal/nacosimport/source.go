@@ -1,0 +1,76 @@
+package nacosimport
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+)
+
+// Source has the options with which both imports reach a Nacos server.
+type Source struct{ User, PasswordFile string }
+
+// Open returns a client of the Nacos server, logged in unless there is no user.
+func (s *Source) Open(c *cobra.Command, server string) (*client.Admin, error) {
+	if NamesFile(server) {
+		return nil, cli.Usagef("%q looks like a file, and files are not read: name a running Nacos server, such as http://host:8848/nacos", server)
+	}
+	nacos, err := client.NewAdmin(server, "", cli.VersionText())
+	switch {
+	case err != nil:
+		return nil, cli.Usage(err)
+	case s.User == "" && s.PasswordFile != "":
+		return nil, cli.Usagef("--password-file needs --username")
+	case s.User == "":
+		return nacos, nil
+	}
+	password, err := cli.ReadPassword(c, s.PasswordFile, "password of "+s.User+" at "+server+": ")
+	if err != nil {
+		return nil, err
+	}
+	return nacos.WithNacosLogin(c.Context(), s.User, password)
+}
+
+// Explain adds the next step to a refusal of the Nacos server. right is what the user needs there.
+func (s *Source) Explain(err error, right string) error {
+	if !errors.Is(err, client.ErrNotAllowed) {
+		return err
+	}
+	reason, _, _ := strings.Cut(err.Error(), " Log in with") // that advice is for Rollcall
+	return fmt.Errorf("%s; name a user of Nacos with --username that %s", strings.TrimRight(reason, ".!"), right)
+}
+
+// NamesFile reports whether the source of an import is meant as a file. A folder may have the name of a host.
+func NamesFile(source string) bool {
+	lower := strings.ToLower(source)
+	if strings.HasPrefix(lower, "http://") || strings.HasPrefix(lower, "https://") {
+		return false
+	}
+	if info, err := os.Stat(source); err == nil && !info.IsDir() {
+		return true
+	}
+	endings := []string{".zip", ".gz", ".tgz", ".tar", ".json", ".yaml", ".yml", ".properties", ".sql", ".csv", ".txt", ".xml"}
+	return source == "-" || strings.IndexAny(source, "./~") == 0 || strings.Contains(source, `\`) ||
+		strings.HasPrefix(lower, "file:") || slices.Contains(endings, filepath.Ext(lower))
+}
+
+// Note prints one line about an import. Names come from another server, so it escapes control characters.
+func Note(c *cobra.Command, format string, args ...any) {
+	var line strings.Builder
+	for _, r := range fmt.Sprintf(format, args...) {
+		if strconv.IsGraphic(r) {
+			_, _ = line.WriteRune(r)
+		} else {
+			_, _ = line.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	c.PrintErrln(line.String())
+}

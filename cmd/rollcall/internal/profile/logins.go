@@ -1,0 +1,110 @@
+package profile
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"rollcall/client"
+	"rollcall/internal/address"
+)
+
+// Login is a saved token.
+type Login struct {
+	Token   string    `json:"token"`
+	Made    time.Time `json:"made,omitzero"`
+	Ends    time.Time `json:"ends"`
+	Cluster []byte    `json:"cluster,omitempty"` // see client.Identity; empty: the server gave no proof
+}
+
+// LoginKey returns the key of a saved login: the address at which it was made, after the name of its context.
+func LoginKey(context, madeAt string) string {
+	if context == "" {
+		return madeAt
+	}
+	return context + "@" + madeAt
+}
+
+func SplitLoginKey(key string) (context, madeAt string) {
+	if context, madeAt, ok := strings.Cut(key, "@"); ok {
+		return context, madeAt
+	}
+	return "", key
+}
+
+// Holds reports whether a login that was made at one address may be sent to the server at another. A proxy
+// looks like a stranger that passes on the proof of a node, so the user must have logged in through it.
+func (l Login) Holds(madeAt string, at address.Server, id client.Identity) bool {
+	if len(l.Cluster) == 0 {
+		return SameServer(madeAt, at)
+	}
+	return bytes.Equal(l.Cluster, id.Cluster) && (id.Direct || SameServer(madeAt, at))
+}
+
+func SameServer(text string, b address.Server) bool {
+	a, err := address.Parse(text)
+	place := func(s address.Server) address.Server {
+		if s.Host == "localhost" {
+			s.Host = "127.0.0.1"
+		}
+		return address.Server{Host: s.Host, Port: s.Port, Path: s.Root()}
+	}
+	return err == nil && place(a) == place(b)
+}
+
+// LoginsFile is where the command line keeps its logins.
+func LoginsFile() (string, error) { return UserFile("logins.json") }
+
+func UserFile(name string) (string, error) {
+	dir, err := os.UserConfigDir()
+	return filepath.Join(dir, "rollcall", name), err
+}
+
+// SavedLogins returns the logins that have not ended, by [loginKey].
+func SavedLogins() map[string]Login {
+	var all map[string]Login
+	if path, err := LoginsFile(); err == nil {
+		if b, err := os.ReadFile(path); err == nil {
+			_ = json.Unmarshal(b, &all) // a broken file holds no login
+		}
+	}
+	out := make(map[string]Login)
+	for at, l := range all {
+		if time.Now().Before(l.Ends) {
+			out[at] = l
+		}
+	}
+	return out
+}
+
+func SaveLogins(all map[string]Login) error {
+	content, err := json.Marshal(all)
+	if err != nil {
+		return err
+	}
+	return saveUserFile("logins.json", content)
+}
+
+// saveUserFile replaces a file at once, because other commands may be reading it.
+func saveUserFile(name string, content []byte) error {
+	path, err := UserFile(name)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	file, err := os.CreateTemp(filepath.Dir(path), "."+name)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(content)
+	if err := errors.Join(err, file.Close()); err != nil {
+		return errors.Join(err, os.Remove(file.Name()))
+	}
+	return os.Rename(file.Name(), path)
+}

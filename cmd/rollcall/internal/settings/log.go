@@ -1,0 +1,24 @@
+package settings
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+
+	"rollcall/internal/printable"
+)
+
+func NewLogger(level, format string) (*slog.Logger, error) {
+	var l slog.Level
+	if err := l.UnmarshalText([]byte(level)); err != nil {
+		return nil, fmt.Errorf("log-level is %q: it must be debug, info, warn or error", level)
+	}
+	opts := &slog.HandlerOptions{Level: l}
+	switch format {
+	case "text":
+		return slog.New(slog.NewTextHandler(printable.Writer(os.Stderr), opts)), nil
+	case "json":
+		return slog.New(slog.NewJSONHandler(printable.Writer(os.Stderr), opts)), nil
+	}
+	return nil, fmt.Errorf("log-format is %q: it must be text or json", format)
+}
