@@ -11,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,8 +22,6 @@ import (
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
-
-// The calls of this file need a node of this release; for the errors of other servers see [LacksRoute].
 
 // FindConfigs returns all configurations of a query without their contents, from as many pages as that takes.
 func (c *Admin) FindConfigs(ctx context.Context, q api.ConfigsQuery) ([]api.ConfigState, error) {
@@ -92,22 +89,27 @@ func (c *Admin) DeleteConfig(ctx context.Context, k naming.ServiceKey, w api.Con
 // SearchConfigs yields the contents that have a text, and asks for one page at a time. An error is the last item.
 func (c *Admin) SearchConfigs(ctx context.Context, in api.ConfigSearchQuery, search api.ConfigSearch) iter.Seq2[api.ConfigMatch, error] {
 	return func(yield func(api.ConfigMatch, error) bool) {
-		q, err := in, checkUTF8("text", &search.Text)
-		for err == nil {
-			var page api.ConfigMatches
-			if page, err = callBulk[api.ConfigMatches](ctx, c, http.MethodPost, "configs/search", q, search); err != nil {
-				break
+		if err := checkUTF8("text", &search.Text); err != nil {
+			yield(api.ConfigMatch{}, err)
+			return
+		}
+		read := func(after string) ([]api.ConfigMatch, string, error) {
+			q := in
+			q.After = after
+			page, err := callBulk[api.ConfigMatches](ctx, c, http.MethodPost, "configs/search", q, search)
+			return page.Items, page.Next, err
+		}
+		for matches, err := range pages(in.After, read) {
+			if err != nil {
+				yield(api.ConfigMatch{}, err)
+				return
 			}
-			for _, match := range page.Items {
+			for _, match := range matches {
 				if !yield(match, nil) {
 					return
 				}
 			}
-			if q.After = page.Next; q.After == "" {
-				return
-			}
 		}
-		yield(api.ConfigMatch{}, err)
 	}
 }
 
@@ -274,8 +276,6 @@ func (c *Admin) ConfigVersions(ctx context.Context, k naming.ServiceKey) ([]api.
 	return out.Configs, err
 }
 
-// The calls of this file need a node of this release; for the errors of other servers see [LacksRoute].
-
 // ConfigReleases returns the gray releases of a query without their contents, from all pages.
 func (c *Admin) ConfigReleases(ctx context.Context, q api.ConfigReleasesQuery) (api.List[api.ConfigRelease], error) {
 	return everyPage[api.ConfigRelease](ctx, c, "configs/releases", func(p api.Page) any {
@@ -314,8 +314,6 @@ func (c *Admin) endRelease(ctx context.Context, method, path string, k naming.Se
 	return callAPI[api.ConfigReleaseChanged](ctx, c, method, path, q, nil)
 }
 
-// The calls of this file need a node of this release; for the errors of other servers see [LacksRoute].
-
 // ConfigListenersPage returns one page of the listeners of a configuration, with the counts of all.
 func (c *Admin) ConfigListenersPage(ctx context.Context, q api.ConfigListenersQuery) (api.ConfigListeners, error) {
 	return callAPI[api.ConfigListeners](ctx, c, http.MethodGet, "config/listeners", q, nil)
@@ -324,17 +322,20 @@ func (c *Admin) ConfigListenersPage(ctx context.Context, q api.ConfigListenersQu
 // ConfigListeners returns the listeners of a configuration from all pages. The counts are those of the last one.
 func (c *Admin) ConfigListeners(ctx context.Context, q api.ConfigListenersQuery) (api.ConfigListeners, error) {
 	all := api.ConfigListeners{List: api.List[api.ConfigListener]{Items: []api.ConfigListener{}}, Complete: true}
-	for q.Page = (api.Page{Size: api.MaxPageSize}); ; {
+	read := func(after string) (api.ConfigListeners, string, error) {
+		q.Page = pageAfter(after, 0, 0)
 		page, err := c.ConfigListenersPage(ctx, q)
+		return page, page.Next, err
+	}
+	for page, err := range pages("", read) {
 		if err != nil {
 			return all, err
 		}
-		page.Items, page.Complete = append(all.Items, page.Items...), all.Complete && page.Complete
-		page.Missing = slices.Compact(slices.Sorted(slices.Values(append(page.Missing, all.Missing...))))
-		if all, q.After = page, page.Next; q.After == "" {
-			return all, nil
-		}
+		appendPage(&all.List, page.List)
+		page.Items, page.Missing, page.Complete = all.Items, all.Missing, all.Complete && page.Complete
+		all = page
 	}
+	return all, nil
 }
 
 // WaitForListeners waits until every listener has confirmed some configurations, or the timeout of the request
@@ -404,7 +405,7 @@ func (c *Admin) transfer(ctx context.Context, route string, q url.Values, dryRun
 	return result, err
 }
 
-// lacksTransfers explains the answer of a server without the routes of this file.
+// lacksTransfers explains the answer of a server that cannot export, import or clone.
 func (c *Admin) lacksTransfers(err error) error {
 	if !LacksRoute(err) {
 		return err

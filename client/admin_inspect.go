@@ -73,17 +73,19 @@ func Lasting(err error) bool {
 // unknown service, or an address that no service had, is an [*api.Error] with [api.CodeNotFound].
 func (c *Admin) Explain(ctx context.Context, q api.ExplainQuery) (api.Explanations, error) {
 	all := api.Explanations{List: api.List[api.Explanation]{Items: []api.Explanation{}}}
-	for q.Page = (api.Page{Size: api.MaxPageSize}); ; {
+	read := func(after string) (api.Explanations, string, error) {
+		q.Page = pageAfter(after, 0, 0)
 		page, err := callAPI[api.Explanations](ctx, c, http.MethodGet, "explain", q, nil)
+		return page, page.Next, err
+	}
+	for page, err := range pages("", read) {
 		if err != nil {
 			return all, err
 		}
-		all.Summary, all.Items = page.Summary, append(all.Items, page.Items...)
-		all.Total, all.Missing = len(all.Items), slices.Compact(slices.Sorted(slices.Values(append(all.Missing, page.Missing...))))
-		if q.After = page.Next; q.After == "" {
-			return all, nil
-		}
+		appendPage(&all.List, page.List)
+		all.Summary = page.Summary
 	}
+	return all, nil
 }
 
 // Events returns one page of the events of all nodes, newest first.
@@ -95,24 +97,23 @@ func (c *Admin) Events(ctx context.Context, q api.EventQuery) (api.Events, error
 // there are more.
 func (c *Admin) AllEvents(ctx context.Context, q api.EventQuery, limit int) (api.Events, error) {
 	all := api.Events{List: api.List[api.Event]{Items: []api.Event{}}}
-	for {
-		if q.Size = api.MaxPageSize; limit > 0 {
-			q.Size = min(q.Size, limit-len(all.Items))
-		}
+	read := func(after string) (api.Events, string, error) {
+		q.Page = pageAfter(after, len(all.Items), limit)
 		page, err := c.Events(ctx, q)
+		return page, page.Next, err
+	}
+	for page, err := range pages(q.After, read) {
 		if err != nil {
 			return all, err
 		}
-		all.Items, all.Next, all.Since = append(all.Items, page.Items...), page.Next, page.Since
-		all.Missing = slices.Compact(slices.Sorted(slices.Values(append(all.Missing, page.Missing...))))
-		if all.Total = len(all.Items); page.Next == "" {
-			return all, nil
-		}
-		if q.After = page.Next; limit > 0 && len(all.Items) >= limit {
+		appendPage(&all.List, page.List)
+		all.Since = page.Since
+		if page.Next != "" && limit > 0 && len(all.Items) >= limit {
 			all.Total = max(page.Total, limit+1)
-			return all, nil
+			break
 		}
 	}
+	return all, nil
 }
 
 // Subscribers returns the subscriptions to a service on all nodes, sorted by address. Only Rollcall

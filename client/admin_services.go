@@ -17,43 +17,50 @@ import (
 func (c *Admin) FindServices(ctx context.Context, q api.ServicesQuery, limit int) (api.ServiceList, error) {
 	q.Consistent = q.Consistent || c.consistent
 	var all api.ServiceList
-	rows, seen := []api.ServiceRow{}, make(map[api.ServiceName]bool)
-	for {
-		if q.Size = api.MaxPageSize; limit > 0 {
-			q.Size = min(q.Size, limit-len(rows))
-		}
+	list, seen := api.List[api.ServiceRow]{Items: []api.ServiceRow{}}, make(map[api.ServiceName]bool)
+	read := func(after string) (api.ServiceList, string, error) {
+		q.Page = pageAfter(after, len(list.Items), limit)
 		page, err := callAPI[api.ServiceList](ctx, c, http.MethodGet, "services", q, nil)
+		return page, page.Next, err
+	}
+	for page, err := range pages(q.After, read) {
 		if err != nil {
 			return all, err
 		}
+		page.Items = slices.DeleteFunc(page.Items, func(row api.ServiceRow) bool { return seen[row.ServiceName] })
 		for _, row := range page.Items {
-			if !seen[row.ServiceName] { // a service that changes can move to a later page
-				rows, seen[row.ServiceName] = append(rows, row), true
-			}
+			seen[row.ServiceName] = true // a service that changes can move to a later page
 		}
-		page.Items, page.Missing = rows, slices.Compact(slices.Sorted(slices.Values(append(all.Missing, page.Missing...))))
-		if all, q.After = page, page.Next; q.After == "" || limit > 0 && len(rows) >= limit {
-			return all, nil
+		appendPage(&list, page.List)
+		all = page
+		all.Items, all.Missing = list.Items, list.Missing
+		if limit > 0 && len(list.Items) >= limit {
+			break
 		}
 	}
+	return all, nil
 }
 
 // NacosServices returns the services of all groups of a namespace from the catalog of Nacos 1 and 2, which
 // every release of Rollcall serves too. Of the counts, the rows have only Instances and Healthy.
 func (c *Admin) NacosServices(ctx context.Context, namespace string) ([]api.ServiceRow, error) {
-	rows := []api.ServiceRow{}
-	for no := 1; ; no++ {
-		var page struct {
-			Count       int
-			ServiceList []struct {
-				Name, GroupName               string
-				IPCount, HealthyInstanceCount int
-			}
+	type catalog struct {
+		Count       int
+		ServiceList []struct {
+			Name, GroupName               string
+			IPCount, HealthyInstanceCount int
 		}
+	}
+	read := func(no int) (page catalog, next int, err error) {
 		q := pageQuery(namespace, naming.DefaultGroup, no, api.MaxPageSize)
 		q.Del("groupName")
 		q.Set("withInstances", "false")
-		if err := c.call(ctx, http.MethodGet, "/nacos/v1/ns/catalog/services", q, &page); err != nil {
+		err = c.call(ctx, http.MethodGet, "/nacos/v1/ns/catalog/services", q, &page)
+		return page, no + 1, err
+	}
+	rows := []api.ServiceRow{}
+	for page, err := range pages(1, read) {
+		if err != nil {
 			return nil, err
 		}
 		for _, s := range page.ServiceList {
@@ -61,9 +68,10 @@ func (c *Admin) NacosServices(ctx context.Context, namespace string) ([]api.Serv
 			rows = append(rows, api.ServiceRow{ServiceName: name, Instances: s.IPCount, Healthy: s.HealthyInstanceCount, States: []string{}})
 		}
 		if len(page.ServiceList) == 0 || len(rows) >= page.Count {
-			return rows, nil
+			break
 		}
 	}
+	return rows, nil
 }
 
 // Service returns the settings, the protection and the clusters of a service.
@@ -192,7 +200,7 @@ func (c *Admin) FindInstances(ctx context.Context, f api.InstanceFilter) (api.Li
 }
 
 // AddInstance registers an instance like [Admin.Register], and returns it with the override that it has.
-// Like all following calls, only Rollcall supports it.
+// Only Rollcall supports it.
 func (c *Admin) AddInstance(ctx context.Context, svc api.ServiceName, r api.Registration) (api.InstanceResult, error) {
 	if err := checkEncoding(r.Metadata); err != nil {
 		return api.InstanceResult{}, err

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,28 +59,31 @@ func (l nacosList[T, K]) pass(ctx context.Context, size int) (items []T, total i
 	}
 	q := url.Values{"search": {"accurate"}, "pageSize": {strconv.Itoa(size)}}
 	maps.Copy(q, l.query)
-	steady = true
-	for no := 1; ; no++ {
+	read := func(no int) (page, int, error) {
 		q.Set("pageNo", strconv.Itoa(no))
 		var answer struct {
 			page
 			Data *page `json:"data"`
 		}
-		if err := l.admin.call(ctx, http.MethodGet, l.path, q, &answer); err != nil {
+		err := l.admin.call(ctx, http.MethodGet, l.path, q, &answer)
+		p := *cmp.Or(answer.Data, &answer.page)
+		switch {
+		case err == nil && p.Total == nil:
+			return p, 0, errors.New("the answer is no list: check the address of the Nacos server")
+		case no >= p.Pages || len(p.Items) == 0:
+			return p, 0, err
+		}
+		return p, no + 1, err
+	}
+	steady = true
+	for p, err := range pages(1, read) {
+		if err != nil {
 			return nil, 0, false, err
 		}
-		if answer.Data != nil {
-			answer.page = *answer.Data
-		}
-		if answer.Total == nil {
-			return nil, 0, false, errors.New("the answer is no list: check the address of the Nacos server")
-		}
-		steady = steady && (no == 1 || total == *answer.Total)
-		items, total = append(items, answer.Items...), *answer.Total
-		if no >= answer.Pages || len(answer.Items) == 0 {
-			return items, total, steady, nil
-		}
+		steady = steady && (len(items) == 0 || total == *p.Total)
+		items, total = append(items, p.Items...), *p.Total
 	}
+	return items, total, steady, nil
 }
 
 // listFault explains why a list could not be read.
