@@ -248,6 +248,10 @@ linters:
     rules:
       - path: '(^cmd/|_synctest_test\.go$)'
         linters: [forbidigo]
+      # Tests keep the deprecated methods of client.Admin working.
+      - path: '_test\.go$'
+        linters: [staticcheck]
+        text: '^SA1019: .*Admin'
       # Golden files are rewritten by `go test -update`; a flag can only be registered once for a package.
       - path: '_test\.go$'
         linters: [gochecknoglobals]

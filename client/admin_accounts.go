@@ -123,6 +123,9 @@ func (c *Admin) ReplaceKey(ctx context.Context, now bool) error {
 }
 
 // Refused returns the callers that the server has refused.
+//
+// Deprecated: Use [Admin.Refusals], which covers all nodes.
+// Only nodes without that route need this call; see [LacksRoute].
 func (c *Admin) Refused(ctx context.Context) (list []api.Refused, err error) {
 	return list, c.call(ctx, http.MethodGet, "/rollcall/v1/refused", nil, &list)
 }

@@ -167,11 +167,17 @@ func (c *Admin) ConfigDetails(ctx context.Context, k naming.ServiceKey) (ConfigD
 }
 
 // SetConfig publishes a configuration without further fields; see [Admin.PublishConfig].
+//
+// Deprecated: Use [Admin.ChangeConfig], which keeps the attributes that a change does not name.
+// Only Nacos and nodes without that route need this call; see [LacksRoute].
 func (c *Admin) SetConfig(ctx context.Context, k naming.ServiceKey, content, contentType, description string) error {
 	return c.PublishConfig(ctx, k, ConfigDetails{Content: content, Type: contentType, Description: description})
 }
 
 // PublishConfig replaces a configuration with all its fields.
+//
+// Deprecated: Use [Admin.ChangeConfig], which keeps the attributes that a change does not name.
+// Only Nacos and nodes without that route need this call; see [LacksRoute].
 func (c *Admin) PublishConfig(ctx context.Context, k naming.ServiceKey, d ConfigDetails) error {
 	q := publicationQuery(k, d.Content, &d)
 	for name := range q {
@@ -197,6 +203,9 @@ func publicationQuery(k naming.ServiceKey, content string, holder any) url.Value
 // RestoreConfig publishes a former version again, with all its fields. Version 1 is the first of
 // [Admin.ConfigVersions]. Only Rollcall supports it. A node of an earlier release restores the content and the
 // type, keeps the other fields, and cannot restore an encrypted content.
+//
+// Deprecated: Use [Admin.RestoreConfigVersion] with a position.
+// Only nodes without that route need this call; see [LacksRoute].
 func (c *Admin) RestoreConfig(ctx context.Context, k naming.ServiceKey, version int) error {
 	q := configQuery(k)
 	q.Set("version", strconv.Itoa(version))
@@ -242,6 +251,9 @@ func isMissing(err error) bool {
 }
 
 // RemoveExistingConfig removes a configuration, and fails if there is none.
+//
+// Deprecated: Use [Admin.DeleteConfig].
+// Only Nacos and nodes without that route need this call; see [LacksRoute].
 func (c *Admin) RemoveExistingConfig(ctx context.Context, k naming.ServiceKey) error {
 	err := c.call(ctx, http.MethodDelete, "/rollcall/v1/appconfig", configQuery(k), nil)
 	if isMissing(err) {
@@ -258,11 +270,17 @@ func (c *Admin) RemoveExistingConfig(ctx context.Context, k naming.ServiceKey) e
 }
 
 // RemoveConfig removes a configuration, if there is one.
+//
+// Deprecated: Use [Admin.DeleteConfig], which reports a missing configuration as [api.CodeNotFound].
+// Only Nacos and nodes without that route need this call; see [LacksRoute].
 func (c *Admin) RemoveConfig(ctx context.Context, k naming.ServiceKey) error {
 	return c.call(ctx, http.MethodDelete, configPath, configQuery(k), nil)
 }
 
 // Configs lists the configurations of a namespace without their contents. Only Rollcall supports it.
+//
+// Deprecated: Use [Admin.FindConfigs].
+// Only nodes without that route need this call; see [LacksRoute].
 func (c *Admin) Configs(ctx context.Context, namespace string) ([]api.ConfigState, error) {
 	var out api.Configs
 	err := c.call(ctx, http.MethodGet, "/rollcall/v1/appconfig", url.Values{"namespaceId": {namespace}}, &out)
@@ -270,6 +288,9 @@ func (c *Admin) Configs(ctx context.Context, namespace string) ([]api.ConfigStat
 }
 
 // ConfigVersions returns the former versions of a configuration, the newest first. Only Rollcall supports it.
+//
+// Deprecated: Use [Admin.ConfigHistory], which also lists the live versions, and has no contents.
+// Only nodes without that route need this call; see [LacksRoute].
 func (c *Admin) ConfigVersions(ctx context.Context, k naming.ServiceKey) ([]api.ConfigState, error) {
 	var out api.Configs
 	err := c.call(ctx, http.MethodGet, "/rollcall/v1/appconfig/versions", configQuery(k), &out)

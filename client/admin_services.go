@@ -166,6 +166,9 @@ func (c *Admin) Register(ctx context.Context, svc naming.ServiceKey, i naming.In
 
 // Deregister removes an instance that was registered over HTTP. It fails if there is none. Only
 // Rollcall supports it.
+//
+// Deprecated: Use [Admin.RemoveInstances], which removes instances of any kind.
+// Only nodes without that route need this call; see [LacksRoute].
 func (c *Admin) Deregister(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey) error {
 	return c.call(ctx, http.MethodDelete, "/rollcall/v1/instance", addressQuery(svc, k), nil)
 }
