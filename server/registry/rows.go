@@ -7,6 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/internal/paging"
 )
 
 // stateNames has the names that package api gives to states.
@@ -68,15 +69,17 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 			}
 		}
 	} else {
+		first := paging.NewFirst(q.Size+1, Position.compare)
 		for e := range r.index.entries(in) {
 			if fits != nil && !fits(e.key()) {
 				continue
 			}
 			t.add(e.states, 1)
 			if p := (Position{q.rank(e), e.key()}); e.states.has(wanted) && (q.After == Position{} || q.After.compare(p) < 0) {
-				page = keepFirst(page, p, q.Size+1)
+				first.Add(p)
 			}
 		}
+		page = first.Sorted()
 	}
 	out := ServiceRows{Rows: []api.ServiceRow{}, Total: t[wanted], Counts: api.ServiceCounts{
 		All: t[stateListed], Unhealthy: t[stateUnhealthy], Empty: t[stateEmpty], Protected: t[stateProtected], Overridden: t[stateOverridden],
@@ -106,16 +109,6 @@ func (q *ServiceQuery) rank(e entry) int64 {
 		return e.changed
 	}
 	return 0
-}
-
-// keepFirst inserts a position into a sorted list of at most limit positions.
-func keepFirst(list []Position, p Position, limit int) []Position {
-	if len(list) == limit && (limit == 0 || list[limit-1].compare(p) < 0) {
-		return list
-	}
-	at, _ := slices.BinarySearchFunc(list, p, Position.compare)
-	list = slices.Insert(list, at, p)
-	return list[:min(len(list), limit)]
 }
 
 // ServiceRow returns the row of a service, without its subscribers.

@@ -7,6 +7,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/paging"
 )
 
 // usage returns the usage of a namespace in both stores, and the number of all namespaces in use.
@@ -77,11 +78,13 @@ func (r *Registry) LargestServices(limit int, visible func(naming.ServiceKey) bo
 	if visible == nil && limit <= keptSizes {
 		largest = r.index.largest(limit)
 	} else {
+		first := paging.NewFirst(limit, Position.compare)
 		for e := range r.index.entries(scope{}) {
 			if e.sizeKB() > 0 && (visible == nil || visible(e.key())) {
-				largest = keepFirst(largest, Position{e.sizeKB(), e.key()}, limit)
+				first.Add(Position{e.sizeKB(), e.key()})
 			}
 		}
+		largest = first.Sorted()
 	}
 	out := []api.ServiceUsage{}
 	for _, p := range largest {

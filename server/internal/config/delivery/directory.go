@@ -101,10 +101,13 @@ func (d *Directory) find(ctx context.Context, nodes *confirm.Nodes, q question) 
 	keys, sel := q.Keys, q.Selection
 	answers, failures := d.listeners.Gather(ctx, askTimeout, q)
 	f := Found{Items: []api.ConfigListener{}, Summaries: make(map[naming.ServiceKey]Summary), Missing: fanout.Names(failures)}
-	var rows []row
+	first := firstRows(sel.Size)
 	statuses := make(map[string]confirm.Status)
 	for _, a := range answers {
-		rows, statuses[a.Node] = append(rows, a.Value.Rows...), a.Value.Status
+		statuses[a.Node] = a.Value.Status
+		for _, r := range a.Value.Rows {
+			first.Add(r)
+		}
 	}
 	f.Round = nodes.Observe(statuses, failures)
 	for n, k := range keys {
@@ -134,13 +137,14 @@ func (d *Directory) find(ctx context.Context, nodes *confirm.Nodes, q question) 
 			sum.add(r.Release, Count{}.with(current))
 			sum.connected[identityOf(&r.ConfigListener)]++
 			if sel.selects(r.position(), current) {
-				rows = append(rows, r)
+				first.Add(r)
 			}
 		}
 		f.Summaries[k] = sum
 	}
 	f.Uncertain = slices.Compact(slices.Sorted(slices.Values(f.Uncertain)))
-	if rows = first(rows, sel.Size+1); len(rows) > sel.Size {
+	rows := first.Sorted()
+	if len(rows) > sel.Size {
 		rows, f.Next = rows[:sel.Size], new(rows[sel.Size-1].position())
 	}
 	histories := make(map[naming.ServiceKey][]*appconfig.Version)

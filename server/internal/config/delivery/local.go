@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/config/watch"
+	"rollcall/server/internal/paging"
 )
 
 // question asks a node for the listeners of some configurations.
@@ -61,10 +61,9 @@ func (r *row) key() naming.ServiceKey {
 
 func (r *row) position() Position { return Position{r.key(), r.Address, r.Node, r.Serial} }
 
-// first sorts rows, and returns at most n of them.
-func first(rows []row, n int) []row {
-	slices.SortFunc(rows, func(a, b row) int { return a.position().compare(b.position()) })
-	return rows[:min(len(rows), n)]
+// firstRows collects the rows of a page, and one more that shows whether another page follows.
+func firstRows(size int) *paging.First[row] {
+	return paging.NewFirst(size+1, func(a, b row) int { return a.position().compare(b.position()) })
 }
 
 // local answers for this node.
@@ -73,7 +72,7 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 	defer cancel()
 	behind := d.log.WaitConsistent(asking) != nil
 	a.Status = d.transit.ListenerStatus()
-	var limit *Position // of the last row that can be on the page
+	rows := firstRows(q.Size)
 	for _, k := range q.Keys {
 		s, now := share{Counts: make(map[string]Count), Connected: make(map[confirm.Identity]int)}, time.Now().UnixNano()
 		horizon := now - int64(q.Since+pollAbsence)
@@ -92,12 +91,9 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 			}
 			release := l.Rule().Name()
 			s.Counts[release] = s.Counts[release].with(l.Current())
-			if at := (Position{k, l.Address, d.node, l.Serial}); !q.selects(at, l.Current()) || limit != nil && at.compare(*limit) > 0 {
-				return
-			}
-			if a.Rows = append(a.Rows, d.rowOf(k, l)); len(a.Rows) > 2*q.Size+1 {
-				a.Rows = first(a.Rows, q.Size+1)
-				limit = new(a.Rows[q.Size].position())
+			at, bound := Position{k, l.Address, d.node, l.Serial}, rows.Bound()
+			if q.selects(at, l.Current()) && (bound == nil || at.compare(bound.position()) < 0) {
+				rows.Add(d.rowOf(k, l))
 			}
 		})
 		if err := cmp.Or(err, ctx.Err()); err != nil {
@@ -106,7 +102,7 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 		s.Basis, s.Uncertain = basis, behind || basis.Forgotten >= horizon
 		a.Shares = append(a.Shares, s)
 	}
-	a.Rows = first(a.Rows, q.Size+1)
+	a.Rows = rows.Sorted()
 	return a, nil
 }
 

@@ -18,6 +18,7 @@ import (
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/paging"
 )
 
 func releaseRoutes() []route {
@@ -50,7 +51,7 @@ func listReleases(q *request, asked api.ConfigReleasesQuery, _ none) (list api.L
 			all = append(all, ranked{k, rank, v})
 		}
 	}
-	page, err := pageOf(all, asked.Page, func(r ranked) string {
+	page, err := paging.List(all, asked.Page, func(r ranked) string {
 		return fmt.Sprintf("%s %s %s %03d", r.key.Namespace, r.key.Group, r.key.Name, r.rank)
 	})
 	list = api.List[api.ConfigRelease]{Items: []api.ConfigRelease{}, Total: page.Total, Next: page.Next}

@@ -1,7 +1,6 @@
 package adminapi
 
 import (
-	"encoding/json"
 	"net/netip"
 	"slices"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/paging"
 )
 
 func listenerRoutes() []route {
@@ -23,18 +23,14 @@ func listenerRoutes() []route {
 
 // listenerPage returns the selection of a page.
 func listenerPage(p api.Page) (sel delivery.Selection, err error) {
-	var after string
-	if sel.Size, after, err = readPage(p); after != "" && json.Unmarshal([]byte(after), &sel.After) != nil {
-		err = invalid("send the field next of the page before", "parameter after is %q", web.Printable(p.After))
-	}
+	sel.Size, sel.After, err = paging.Read[delivery.Position](p)
 	return sel, err
 }
 
 func listenerList(f *delivery.Found, total int) api.List[api.ConfigListener] {
 	list := api.List[api.ConfigListener]{Items: f.Items, Total: total, Missing: f.Missing}
 	if f.Next != nil {
-		encoded, _ := json.Marshal(f.Next) // strings and numbers have no error
-		list.Next = nextPage(string(encoded))
+		list.Next = paging.Cursor(*f.Next)
 	}
 	return list
 }

@@ -8,6 +8,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/paging"
 )
 
 func auditRoutes() []route {
@@ -17,7 +18,7 @@ func auditRoutes() []route {
 }
 
 func listAudit(q *request, query api.AuditQuery, _ none) (list api.List[api.AuditLine], err error) {
-	size, after, err := readPage(query.Page)
+	size, after, err := paging.Read[string](query.Page)
 	if err != nil {
 		return list, err
 	}
@@ -39,7 +40,7 @@ func listAudit(q *request, query api.AuditQuery, _ none) (list api.List[api.Audi
 		q.Backend.Audit.Reword(&list.Items[n])
 	}
 	if begin > 0 {
-		list.Next = nextPage(lines[begin].ID)
+		list.Next = paging.Cursor(lines[begin].ID)
 	}
 	return list, nil
 }

@@ -12,6 +12,7 @@ import (
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/inspect/callers"
+	"rollcall/server/internal/paging"
 )
 
 func callerRoutes() []route {
@@ -49,7 +50,7 @@ func listSubscribers(q *request, query api.SubscribersQuery, _ none) (list api.L
 		return list, invalid("send outdated or address", "parameter sort is %q", web.Printable(query.Sort))
 	}
 	all, missing := q.Backend.Callers.Subscribers(q.Context(), svc)
-	if list, err = pageOf(all, query.Page, key); err != nil {
+	if list, err = paging.List(all, query.Page, key); err != nil {
 		return list, err
 	}
 	list.Missing = missing
@@ -88,7 +89,7 @@ func showGraph(q *request, query api.GraphQuery, _ none) (g api.Graph, err error
 }
 
 func listClients(q *request, query api.ClientsQuery, _ none) (api.List[api.Client], error) {
-	size, after, err := readPage(query.Page)
+	size, after, err := paging.Read[string](query.Page)
 	if err != nil {
 		return api.List[api.Client]{}, err
 	}
@@ -97,14 +98,14 @@ func listClients(q *request, query api.ClientsQuery, _ none) (api.List[api.Clien
 	}
 	list, more := q.Backend.Clients.Clients(q.Context(), query, after, size)
 	if more {
-		list.Next = nextPage(callers.ClientKey(list.Items[size-1].Caller))
+		list.Next = paging.Cursor(callers.ClientKey(list.Items[size-1].Caller))
 	}
 	return list, nil
 }
 
 func listAgents(q *request, query api.AgentsQuery, _ none) (api.List[api.Agent], error) {
 	all, missing := q.Backend.Clients.Agents(q.Context())
-	list, err := pageOf(all, query.Page, func(a api.Agent) string { return a.Agent })
+	list, err := paging.List(all, query.Page, func(a api.Agent) string { return a.Agent })
 	list.Missing = missing
 	return list, err
 }

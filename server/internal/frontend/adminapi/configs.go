@@ -11,6 +11,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/paging"
 )
 
 func configRoutes() []route {
@@ -118,5 +119,5 @@ func configHistory(q *request, asked api.ConfigHistoryQuery, _ none) (out api.Li
 		states[n] = configState(k, v)
 		states[n].Position = positions[v.Number]
 	}
-	return pageOf(states, asked.Page, func(s api.ConfigState) string { return fmt.Sprint(math.MaxInt64 - s.Number) })
+	return paging.List(states, asked.Page, func(s api.ConfigState) string { return fmt.Sprint(math.MaxInt64 - s.Number) })
 }

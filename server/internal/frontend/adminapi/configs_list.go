@@ -2,7 +2,6 @@ package adminapi
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/paging"
 )
 
 // configsCursor is the content of the parameter after, in lists and searches.
@@ -18,19 +18,6 @@ type configsCursor struct {
 	// Total is counted for the first page only: with a filter, that visits every configuration.
 	Total    int  `json:",omitempty"`
 	Releases bool `json:",omitempty"` // a search has read all main contents
-}
-
-func readConfigsPage(p api.Page) (size int, cursor configsCursor, err error) {
-	size, after, err := readPage(p)
-	if after != "" && json.Unmarshal([]byte(after), &cursor) != nil {
-		err = invalid("send the field next of the page before", "parameter after is %q", web.Printable(p.After))
-	}
-	return size, cursor, err
-}
-
-func (c configsCursor) next() string {
-	encoded, _ := json.Marshal(c) // strings and numbers have no error
-	return nextPage(string(encoded))
 }
 
 // configsIn selects the configurations that the caller may read, by parameters that may be empty.
@@ -74,7 +61,7 @@ func listedConfig(c appconfig.Listed) api.ConfigState {
 }
 
 func findConfigs(q *request, asked api.ConfigsQuery, _ none) (out api.List[api.ConfigState], err error) {
-	size, cursor, err := readConfigsPage(asked.Page)
+	size, cursor, err := paging.Read[configsCursor](asked.Page)
 	if err = cmp.Or(err, checkConfigType("parameter type", asked.Type)); err != nil {
 		return out, err
 	}
@@ -99,7 +86,7 @@ func findConfigs(q *request, asked api.ConfigsQuery, _ none) (out api.List[api.C
 			return out, err
 		}
 		if len(out.Items) == size {
-			out.Next = cursor.next()
+			out.Next = paging.Cursor(cursor)
 			break
 		}
 		out.Items, cursor.Key = append(out.Items, listedConfig(c)), c.ServiceKey

@@ -7,6 +7,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/paging"
 )
 
 // Bounds of a search in contents.
@@ -29,7 +30,7 @@ type contentSearch struct {
 }
 
 func searchConfigs(q *request, in api.ConfigSearchQuery, asked api.ConfigSearch) (out api.ConfigMatches, err error) {
-	size, cursor, err := readConfigsPage(in.Page)
+	size, cursor, err := paging.Read[configsCursor](in.Page)
 	switch {
 	case err != nil:
 		return out, err
@@ -58,7 +59,7 @@ func searchConfigs(q *request, in api.ConfigSearchQuery, asked api.ConfigSearch)
 			case err != nil:
 				return out, err
 			case len(s.found) >= size || s.spent >= searchBudget:
-				return api.ConfigMatches{Items: s.found, Next: cursor.next()}, nil
+				return api.ConfigMatches{Items: s.found, Next: paging.Cursor(cursor)}, nil
 			case !f.Released:
 				s.read(c.ServiceKey, c.Version)
 			default:

@@ -9,6 +9,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/inspect/explain"
+	"rollcall/server/internal/paging"
 )
 
 func explainRoutes() []route {
@@ -26,9 +27,7 @@ func getExplanations(q *request, query api.ExplainQuery, _ none) (api.Explanatio
 	if errors.Is(err, explain.ErrNoService) {
 		return out, q.noSuchService(question.Service)
 	}
-	if out.Next != "" {
-		out.Next = nextPage(out.Next)
-	}
+	out.Next = paging.Cursor(out.Next) // empty stays empty
 	return out, err
 }
 
@@ -54,6 +53,6 @@ func (q *request) explainQuestion(query api.ExplainQuery) (question explain.Ques
 		a, _ := selection.ParseAddress(query.Address) // CheckExplain has read it
 		question.Address = &a
 	}
-	question.Size, question.After, err = readPage(query.Page)
+	question.Size, question.After, err = paging.Read[string](query.Page)
 	return question, err
 }

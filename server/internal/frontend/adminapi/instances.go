@@ -7,6 +7,7 @@ import (
 	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/internal/paging"
 )
 
 func instanceRoutes() []route {
@@ -41,7 +42,7 @@ func listInstances(q *request, query api.InstanceQuery, _ none) (list api.List[a
 	for n := range found {
 		all[n] = keyed{fmt.Sprintf("%s %s %05d", found[n].Cluster, found[n].IP, found[n].Port), &found[n]}
 	}
-	page, err := pageOf(all, query.Page, func(k keyed) string { return k.key })
+	page, err := paging.List(all, query.Page, func(k keyed) string { return k.key })
 	if err != nil {
 		return list, err
 	}

@@ -13,6 +13,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/paging"
 )
 
 func namespaceRoutes() []route {
@@ -29,7 +30,7 @@ func listNamespaces(q *request, p api.Page, _ none) (api.List[api.Namespace], er
 		return api.List[api.Namespace]{}, err
 	}
 	configs := q.Backend.Configs.Counts()
-	ids, err := pageOf(q.namespaceIDs(configs), p, func(id string) string { return id })
+	ids, err := paging.List(q.namespaceIDs(configs), p, func(id string) string { return id })
 	out := api.List[api.Namespace]{Items: make([]api.Namespace, len(ids.Items)), Total: ids.Total, Next: ids.Next}
 	for n := 0; n < len(ids.Items) && err == nil; n++ {
 		out.Items[n], err = q.describeNamespace(ids.Items[n], configs)

@@ -2,7 +2,6 @@ package adminapi
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/paging"
 	"rollcall/server/registry"
 )
 
@@ -64,8 +64,7 @@ func listServices(q *request, asked api.ServicesQuery, _ none) (out api.ServiceL
 	}
 	out.Items, out.Total, out.Counts = page.Rows, page.Total, page.Counts
 	if page.Next != (registry.Position{}) {
-		cursor, _ := json.Marshal(servicesCursor{query.Sort, page.Next}) // strings and a number have no error
-		out.Next = nextPage(string(cursor))
+		out.Next = paging.Cursor(servicesCursor{query.Sort, page.Next})
 	}
 	return out, nil
 }
@@ -92,14 +91,15 @@ func (q *request) serviceQuery(asked api.ServicesQuery) (out registry.ServiceQue
 	case len(out.Search) > maxSearchBytes:
 		return out, invalid("search for a shorter text", "parameter q has %d bytes: the limit is %d", len(out.Search), maxSearchBytes)
 	}
-	var after string
-	if out.Size, after, err = readPage(asked.Page); err != nil {
+	size, cursor, err := paging.Read[servicesCursor](asked.Page)
+	if err != nil {
 		return out, err
 	}
-	var cursor servicesCursor
-	if after != "" && (json.Unmarshal([]byte(after), &cursor) != nil || cursor.Sort != out.Sort) {
-		return out, invalid("send the field next of the page before, with the same sort", "parameter after is %q", web.Printable(asked.After))
+	if asked.After != "" && cursor.Sort != out.Sort {
+		e := paging.InvalidCursor(asked.Page)
+		e.Hint += ", with the same sort"
+		return out, e
 	}
-	out.After, out.Visible = cursor.Position, q.VisibleIn(out.Namespace, out.Group)
+	out.Size, out.After, out.Visible = size, cursor.Position, q.VisibleIn(out.Namespace, out.Group)
 	return out, q.Allow(naming.ServiceKey{Namespace: out.Namespace, Group: out.Group})
 }

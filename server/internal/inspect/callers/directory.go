@@ -12,6 +12,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/paging"
 )
 
 // Session is a client of a front end.
@@ -117,7 +118,7 @@ func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api
 		key string
 		Session
 	}
-	var page []keyed // sorted
+	page := paging.NewFirst(q.Size, func(a, b keyed) int { return strings.Compare(a.key, b.key) })
 	matches := func(text string) bool { return q.Text == "" || strings.Contains(strings.ToLower(text), q.Text) }
 	consider := func(s Session) {
 		if q.Agent != "" && q.Agent != s.Agent || !matches(s.ID) && !matches(s.IP) && !matches(s.App) && !matches(s.Agent) {
@@ -125,8 +126,8 @@ func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api
 		}
 		list.Total++
 		key := ClientKey(CallerOf(d.callers.node, s.Client, s.Transport))
-		if n, _ := slices.BinarySearchFunc(page, key, func(k keyed, key string) int { return strings.Compare(k.key, key) }); n < q.Size && key > string(q.After) {
-			page = slices.Insert(page[:min(len(page), q.Size-1)], n, keyed{key, s})
+		if key > string(q.After) {
+			page.Add(keyed{key, s})
 		}
 	}
 	for s := range d.sessions {
@@ -136,7 +137,7 @@ func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api
 	for publisher := range publishers {
 		consider(d.heartbeatSession(publisher))
 	}
-	for _, s := range page {
+	for _, s := range page.Sorted() {
 		c, _ := d.describe(s.Session)
 		if c.Publications = publishers[s.ID]; s.Transport != api.TransportHTTP {
 			c.Publications = len(s.published())

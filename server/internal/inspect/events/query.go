@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/paging"
 )
 
 // maxRound is the number of events that a node sends at a time.
@@ -64,18 +65,17 @@ func (l *Log) query(ctx context.Context, q api.EventQuery, services, configs fun
 	return out, nil
 }
 
+// readPage reads a cursor of the form time-id, which nodes of all releases use for events.
 func readPage(p api.Page) (size int, before position, err error) {
-	if p.Size < 0 || p.Size > api.MaxPageSize {
-		return 0, before, invalid("ask for the rest with the parameter after", "parameter size is %d: it must be from 1 to %d", p.Size, api.MaxPageSize)
-	}
-	size = cmp.Or(p.Size, api.DefaultPageSize)
-	if p.After == "" {
-		return size, position{Time: math.MaxInt64}, nil
+	size, err = paging.Size(p)
+	if err != nil || p.After == "" {
+		return size, position{Time: math.MaxInt64}, err
 	}
 	at, id, _ := strings.Cut(p.After, "-")
 	before.ID = parseID(id)
-	if before.Time, err = strconv.ParseInt(at, 10, 64); err != nil || before.ID == 0 {
-		return 0, before, invalid("send the field next of the page before", "parameter after is %q", naming.Clip(p.After))
+	before.Time, err = strconv.ParseInt(at, 10, 64)
+	if err != nil || before.ID == 0 {
+		return 0, before, paging.InvalidCursor(p)
 	}
 	return size, before, nil
 }

@@ -21,6 +21,7 @@ import (
 	"rollcall/server/internal/inspect/callers"
 	"rollcall/server/internal/inspect/events"
 	"rollcall/server/internal/inspect/instances"
+	"rollcall/server/internal/paging"
 	"rollcall/server/registry"
 )
 
@@ -88,15 +89,9 @@ func (x *Explainer) Explain(ctx context.Context, q Question) (out api.Explanatio
 		}
 	}
 
-	keys := slices.Sorted(maps.Keys(subjects))
-	from, found := slices.BinarySearch(keys, q.After)
-	if found {
-		from++
-	}
-	page := keys[from:min(from+q.Size, len(keys))]
-	if from+len(page) < len(keys) {
-		out.Next = page[len(page)-1]
-	}
+	keys := slices.Collect(maps.Keys(subjects))
+	page, last := paging.After(keys, q.After, q.Size, func(key string) string { return key })
+	out.Next = last
 	x.gatherPage(ctx, q, subjects, page, gathered)
 
 	out.Items, out.Total, out.Missing = make([]api.Explanation, len(page)), len(keys), history.Missing
