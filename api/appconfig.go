@@ -1,5 +1,11 @@
 package api
 
+import (
+	"time"
+
+	"rollcall/naming"
+)
+
 // Configs is the answer to GET /rollcall/v1/appconfig and /rollcall/v1/appconfig/versions.
 type Configs struct {
 	Configs []ConfigState `json:"configs"`
@@ -191,3 +197,17 @@ type ConfigLine struct {
 	Line    int    `json:"line"`    // from 1
 	Excerpt string `json:"excerpt"` // around the first match; … marks a cut
 }
+
+// ConfigNameOf returns the name of the configuration with a key, whose Name is the data id.
+func ConfigNameOf(k naming.ServiceKey) ConfigName {
+	return ConfigName{Namespace: k.Namespace, Group: k.Group, DataID: k.Name}
+}
+
+// ConfigKey returns the key of the configuration. It fills in no defaults.
+func (n ConfigName) ConfigKey() naming.ServiceKey {
+	return naming.ServiceKey{Namespace: n.Namespace, Group: n.Group, Name: n.DataID}
+}
+
+// MaxKeyReplacement is how long POST /rollcall/v1/configs/key may take. After it the nodes complete
+// the replacement without an answer.
+const MaxKeyReplacement = 15 * time.Minute

@@ -21,11 +21,3 @@ type Page struct {
 	Size  int    `query:"size"`  // 0: DefaultPageSize
 	After string `query:"after"` // see List.Next
 }
-
-// ServiceName names a service, in a query or in JSON. In a request, an empty namespace or group
-// stands for the default one.
-type ServiceName struct {
-	Namespace string `json:"namespace" query:"namespace"`
-	Group     string `json:"group"     query:"group"`
-	Service   string `json:"service"   query:"service"`
-}

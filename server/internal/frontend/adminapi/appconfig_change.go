@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -181,4 +182,15 @@ func (q *request) configConflict(k naming.ServiceKey, w appconfig.Write) error {
 		Code: api.CodeConflict, Text: fmt.Sprintf("%s was expected %s, but %s", k.Name, expected, found),
 		Hint: "read it again, and repeat the change on that version",
 	}
+}
+
+func configKeyRoutes() []route {
+	return []route{
+		call("POST", "configs/key", access.Admin, "Replace the data key, and encrypt all configurations and their versions with the new one", replaceConfigKey),
+	}
+}
+
+func replaceConfigKey(q *request, _, _ none) (none, error) {
+	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(api.MaxKeyReplacement))
+	return none{}, q.Backend.Configs.ReplaceKey(q.Context())
 }
