@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"log/slog"
 	"net"
 	"strconv"
 
@@ -10,7 +9,6 @@ import (
 	"rollcall/server/access"
 	"rollcall/server/internal/frontend/adminapi"
 	"rollcall/server/internal/frontend/console"
-	"rollcall/server/internal/frontend/web"
 )
 
 // Values of Config.Console, besides an address.
@@ -23,43 +21,29 @@ func (c Config) consoleOnMainPort() bool { return c.Console == "" || c.Console =
 
 func (c Config) consoleOnOwnPort() bool { return !c.consoleOnMainPort() && c.Console != consoleOff }
 
-// listenForConsole sets the listener of the console, and returns its place.
-func (n *Node) listenForConsole() (adminapi.Console, error) {
-	switch {
-	case n.cfg.consoleOnMainPort():
+// listenForConsole sets the listener of the console, unless that is off.
+func (n *Node) listenForConsole() error {
+	if n.cfg.consoleOnMainPort() {
 		n.console = n.http
-		return adminapi.Console{}, nil
-	case n.cfg.Console == consoleOff:
-		return adminapi.Console{Off: true}, nil
+	}
+	if !n.cfg.consoleOnOwnPort() {
+		return nil
 	}
 	l, err := listenTCP(n.cfg.Console)
 	if err != nil {
-		return adminapi.Console{}, fmt.Errorf("listen for the console: %w; choose another --console", err)
+		return fmt.Errorf("listen for the console: %w; choose another --console", err)
 	}
 	n.console = l
 	n.add("console port", nil, func() error { return ignoreClosed(l.Close()) })
-	return adminapi.Console{Address: l.Addr().String()}, nil
+	return nil
 }
 
-// serveHTTP adds the main port, and that of the console if it has its own.
-func (n *Node) serveHTTP(tls *access.TLS, log *slog.Logger, nacosAPI, ownAPI web.FrontEnd) {
-	if n.cfg.TLSCert != "" {
-		n.add(certificatePart, tls.Reload, func() error { return nil })
-	}
-	cfg := web.Config{ShutdownTimeout: n.cfg.ShutdownTimeout / 2, TLS: tls, ContextPath: n.cfg.contextPath(), Proxies: n.cfg.proxies()}
-	cfg.ClientAddressHeader, cfg.RequireProxyProtocol = n.cfg.ClientAddressHeader, n.cfg.ProxyProtocol == proxyRequire
-	frontEnds := []web.FrontEnd{nacosAPI, ownAPI}
-	if n.cfg.consoleOnMainPort() {
-		frontEnds = []web.FrontEnd{console.FrontEnd(), nacosAPI, ownAPI}
-	}
-	port := web.New(cfg, n.http, log, frontEnds...)
-	n.add("http", port.Start, port.Close)
+// consolePlace tells our own API where the console is.
+func (n *Node) consolePlace() adminapi.Console {
 	if n.cfg.consoleOnOwnPort() {
-		cfg.ShutdownTimeout /= 4 // the main port needs its half of the time afterwards
-		cfg.ContextPath = ""
-		own := web.New(cfg, n.console, log, console.Alone(ownAPI)...)
-		n.add("console", own.Start, own.Close)
+		return adminapi.Console{Address: n.console.Addr().String()}
 	}
+	return adminapi.Console{Off: n.console == nil}
 }
 
 // ConsoleURL returns the URL at which this machine reaches the web console; empty: it is off.

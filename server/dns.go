@@ -5,8 +5,6 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"rollcall/server/internal/frontend/dnsapi"
 	"rollcall/server/internal/inspect/overview"
 )
@@ -16,13 +14,14 @@ func (c Config) dns() dnsapi.Config {
 }
 
 // serveDNS adds the DNS front end if it is on.
-func (n *Node) serveDNS(metrics prometheus.Registerer) (err error) {
+func (n *Node) serveDNS() (err error) {
 	cfg := n.cfg.dns()
 	if cfg.Address == "" {
 		return nil
 	}
 	cfg.Advertise, _ = netip.ParseAddr(n.cfg.ip()) // Validate has checked it
-	if n.dns, err = dnsapi.New(cfg, n.registry, n.persistent.HasLeader, n.log, metrics); err != nil {
+	n.dns, err = dnsapi.New(cfg, n.registry, n.persistent.HasLeader, n.log, n.metrics)
+	if err != nil {
 		return err
 	}
 	n.registry.Listen(n.dns.Changed)

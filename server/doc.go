@@ -12,11 +12,13 @@
 //
 // # Order
 //
-// [New] creates the parts in the order in which they need each other, and opens all ports and
-// the data folder: a port in use or a locked folder fails before anything runs. Where two
-// parts need each other, the earlier one gets the later one at its start, so a forgotten
-// connection does not compile. [Node.Start] starts the parts in the same order, [Node.Close]
-// stops them in reverse. Until both stores are ready, the API answers "starting".
+// [New] makes the ports, the stores, the use cases and the front ends, each in the file of that name. It opens
+// all ports and the data directory, so a port in use or a locked directory fails before anything runs.
+// [Node.Start] starts the parts in the order in which they were added, and [Node.Close] stops them in reverse.
+// Until both stores are ready, the API answers "starting".
+//
+// A part that reads another one when data changes subscribes to that part, not to the stores: see
+// [registry.Registry.Listen] and [access.Guard.ListenKeys]. So the order of subscriptions does not matter.
 //
 // # Goroutines
 //

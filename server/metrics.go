@@ -1,13 +1,26 @@
 package server
 
 import (
+	"regexp"
+
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/checks"
 	"rollcall/server/registry"
 )
+
+// newMetrics returns a registry with the metrics of the process.
+func newMetrics() *prometheus.Registry {
+	liveHeap := collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile(`^/gc/heap/live:bytes$`)}
+	metrics := prometheus.NewRegistry()
+	metrics.MustRegister(
+		collectors.NewGoCollector(collectors.WithGoCollectorRuntimeMetrics(liveHeap)),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	return metrics
+}
 
 // monitor exports metrics under the names of Nacos, for its dashboards.
 type monitor struct {

@@ -16,3 +16,25 @@ type operator struct {
 
 // Machine returns the load average and the used share of memory.
 func (operator) Machine() (load, memory float64) { return peers.Machine() }
+
+// newOperator returns the operator calls. On a clustered node it adds the service for peers, which serves them too.
+func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *logLevels) operator {
+	nodes := &peers.Operator{
+		Version: n.version, Address: n.cfg.address(), GRPCAddress: n.cfg.grpcAddress(),
+		Persistent: n.persistent, Ephemeral: u.ephemeral, Cluster: u.cluster, DrainState: &n.drain,
+		Registry: n.registry, Clients: clients, Checker: u.checker, Secrets: sealing{u.secrets, n.guard, n.configs},
+	}
+	if u.service != nil {
+		balancer := peers.NewBalancer(clients, u.cluster, &n.drain, n.cfg.MoveRate)
+		nodes.Balancer = balancer
+		n.add("peer service", func() error {
+			return u.service.Start(peers.Handlers{
+				Persistent: n.persistent, Registry: n.registry, Presence: n.presence, Ephemeral: u.ephemeral, Nodes: nodes,
+				Subscribers: u.push, Balancer: balancer, Checker: u.checker, Questions: u.fanout,
+			})
+		}, u.service.Close)
+		n.lifecycle = peers.NewLifecycle(u.cluster, u.members, n.persistent, u.ephemeral, &n.drain, balancer, n.cfg.ShutdownTimeout, n.log)
+		n.add("permanent removal", nil, n.lifecycle.End) // closes after the front ends; see peers.Lifecycle.End
+	}
+	return operator{nodes, &backups{peers.NewBackups(n.persistent, u.cluster), u.network, n.guard, n.cfg.Node}, n.lifecycle, levels, clients}
+}

@@ -2,10 +2,102 @@ package server
 
 import (
 	"errors"
+	"io"
 
+	"rollcall/distro"
+	"rollcall/push"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
+	"rollcall/server/checks"
 	"rollcall/server/internal/config/transfer"
+	"rollcall/server/internal/inspect/audit"
+	"rollcall/server/internal/inspect/events"
+	"rollcall/server/internal/inspect/live"
+	"rollcall/server/internal/timers"
+	"rollcall/server/presence"
 	"rollcall/server/registry"
 )
+
+// useCases are the parts between the stores and the front ends, besides those that [Node] keeps.
+type useCases struct {
+	*stores
+	push     *push.Engine
+	timers   *timers.Wheel
+	auditLog io.Writer // nil: there is none
+	tls      *access.TLS
+	checker  *checks.Checker
+	viewers  *live.Hub
+	events   *events.Log
+}
+
+// newUseCases makes the use cases, and subscribes each to the changes that it follows.
+func (n *Node) newUseCases(s *stores) (_ *useCases, err error) {
+	u := &useCases{stores: s, timers: timers.New(n.log), viewers: new(live.Hub)}
+	u.push, err = push.New(n.cfg.Push, n.log, n.metrics)
+	if err != nil {
+		return nil, err
+	}
+	n.presence = presence.New(n.cfg.presence(), n.router, s.ephemeral, u.timers, &n.drain, n.log)
+	if err := n.newGuard(u); err != nil {
+		return nil, err
+	}
+	sources, err := transfer.ParseSources(n.cfg.AppConfigSeed)
+	if err != nil {
+		return nil, err
+	}
+	n.seed = transfer.NewSeed(sources, n.log)
+
+	cluster, probing := seeded{registry.Standalone{Clock: s.ephemeral}, n.seed}, checks.Cluster(checks.Alone{})
+	if s.cluster != nil {
+		cluster.Cluster, probing = s.cluster, s.cluster
+	}
+	n.registry = registry.New(n.cfg.registry(), n.router, n.presence, u.timers, &n.drain, u.push, cluster, n.log, n.metrics)
+	n.registry.Listen(u.viewers.Changed)
+
+	u.checker = checks.New(n.cfg.checks(s.members), s.persistent, probing, u.timers, n.registry.Switches, n.guard.Last, n.log, n.metrics)
+	s.persistent.Listen(u.checker.Changed)
+	if s.members != nil {
+		s.members.Listen(func(distro.Event) { u.checker.Moved() })
+	}
+
+	u.events = n.newEvents(s.boot, s.fanout, s.members, u.push, u.checker)
+	u.events.Follow(u.viewers.Recorded)
+
+	n.configs = appconfig.New(n.router, n.guard, n.cfg.appConfig(), n.log, n.metrics)
+	s.persistent.Listen(n.configs.Changed)
+	n.guard.ListenKeys(n.configs.Reload)
+	u.events.WatchConfigs(n.configs)
+	return u, nil
+}
+
+// newGuard makes authentication, the audit and TLS.
+func (n *Node) newGuard(u *useCases) (err error) {
+	notes := audit.NewNotes(n.router, n.log)
+	n.add("audit", notes.Start, notes.Close)
+	u.auditLog, err = n.openAudit()
+	if err != nil {
+		return err
+	}
+	token, err := newOperatorToken(n.cfg.DataDir, n.http.Addr().String())
+	if err != nil {
+		return err
+	}
+	n.guard = access.New(n.cfg.access(token, u.auditLog, notes.Add), n.router, u.network, n.log, n.metrics)
+	n.add("access", n.guard.Start, n.guard.Close)
+	u.tls, err = access.NewTLS(n.cfg.tls(), n.guard, n.metrics)
+	return err
+}
+
+// addUseCases adds the use cases that work in the background.
+func (n *Node) addUseCases(u *useCases, connections registry.Connections) {
+	n.add("push", func() error { return u.push.Start(n.registry) }, u.push.Close)
+	n.add("timers", u.timers.Start, u.timers.Close)
+	n.add("registry", func() error { return n.registry.Start(connections) }, n.registry.Close)
+	n.add("checks", u.checker.Start, u.checker.Close)
+	n.add("configurations", n.configs.Start, n.configs.Close)
+	n.add("secrets", func() error { return u.secrets.start(n.guard, n.configs) }, u.secrets.close)
+	n.add("seed", func() error { return n.seed.Start(n.configs, n.router, n.persistent.Failed()) }, n.seed.Close)
+}
 
 // seeded is a cluster in which this node is not ready before the seed is in. Clients would otherwise be told
 // that its configurations do not exist.

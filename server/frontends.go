@@ -1,0 +1,105 @@
+package server
+
+import (
+	"log/slog"
+	"net"
+
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"rollcall/server/access"
+	"rollcall/server/grpcapi"
+	"rollcall/server/httpapi"
+	"rollcall/server/internal/cluster/confirm"
+	"rollcall/server/internal/config/delivery"
+	"rollcall/server/internal/drain"
+	"rollcall/server/internal/frontend/adminapi"
+	"rollcall/server/internal/frontend/console"
+	"rollcall/server/internal/frontend/web"
+	"rollcall/server/internal/inspect/audit"
+	"rollcall/server/internal/inspect/callers"
+	"rollcall/server/internal/inspect/explain"
+	"rollcall/server/internal/inspect/instances"
+	"rollcall/server/internal/inspect/live"
+	"rollcall/server/internal/inspect/overview"
+)
+
+// newGRPC makes the gRPC front end. It precedes the others, because the registry and the operator need its connections.
+func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
+	gate := access.NewGate(n.guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: n.configs})
+	return grpcapi.New(n.cfg.grpc(u.tls), n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
+}
+
+// addFrontEnds adds gRPC, the Nacos HTTP API with UDP, our own API with the console, and DNS.
+func (n *Node) addFrontEnds(u *useCases, clients *grpcapi.Server, op operator, transit *confirm.Transit) error {
+	n.add("grpc", clients.Start, clients.Close)
+
+	listeners := delivery.New(u.fanout, n.configs, n.router, transit)
+	gate := access.NewGate(n.guard, n.registry, httpapi.Backend{Registry: n.registry, Operator: op, Configs: n.configs, Listeners: listeners})
+	cfg := httpapi.Config{Version: n.version, Port: n.http.Addr().(*net.TCPAddr).Port, Console: n.cfg.consoleOnMainPort()}
+	nacosAPI := httpapi.New(cfg, n.udp, gate, n.registry, u.push, n.guard, n.metrics, n.log)
+	n.add("udp", nacosAPI.Start, nacosAPI.Close)
+
+	backend := n.newBackend(u, op, transit, listeners, clients, nacosAPI)
+	n.serveHTTP(u.tls, backend.Log, nacosAPI.FrontEnd(), adminapi.New(access.NewGate(n.guard, n.registry, backend)))
+	return n.serveDNS()
+}
+
+// newBackend returns the backend of our own API, with the use cases that only that API calls.
+func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, listeners *delivery.Directory,
+	frontEnds ...callers.FrontEnd,
+) *adminapi.Backend {
+	activity := live.NewActivity(n.cfg.Node, u.push.Delays)
+	n.router.Watch(activity.Changed)
+	n.add("activity", activity.Start, activity.Close)
+	directory := instances.New(n.registry, n.router, n.presence, u.checker, u.fanout)
+	subscribers := callers.New(u.fanout, u.push)
+	waiter := drain.NewWaiter(u.fanout, u.push, n.registry, n.persistent, transit)
+	facts := explain.Sources{
+		Registry: n.registry, Router: n.router, Instances: directory, Events: u.events, Callers: subscribers, Waiter: waiter, Checker: u.checker,
+	}
+	return &adminapi.Backend{
+		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
+		Registry:      n.registry,
+		Instances:     directory,
+		Configs:       n.configs,
+		Listeners:     listeners,
+		Events:        u.events,
+		Callers:       subscribers,
+		Drainer:       drain.New(n.registry, directory, waiter),
+		Subscriptions: callers.NewCounts(u.fanout, u.push, n.registry.Search),
+		Viewers:       u.viewers,
+		Clients:       callers.NewDirectory(u.fanout, subscribers, n.router, n.presence, frontEnds...),
+		Accounts:      n.guard,
+		Overview:      n.newOverview(op.Operator, u.checker, u.fanout, u.push, n.fileProblems(u.tls, u.auditLog), n.metrics),
+		Refusals:      overview.NewRefusals(u.fanout, n.guard.Report),
+		Activity:      activity,
+		Explainer:     explain.New(facts, u.fanout),
+		Operator:      op,
+		Console:       n.consolePlace(),
+		TLS:           u.tls,
+		Metrics:       promhttp.HandlerFor(n.metrics, promhttp.HandlerOpts{}),
+		Version:       n.version,
+		Log:           n.log.With("component", "http"),
+	}
+}
+
+// serveHTTP adds the main port, and that of the console if it has its own.
+func (n *Node) serveHTTP(tls *access.TLS, log *slog.Logger, nacosAPI, ownAPI web.FrontEnd) {
+	if n.cfg.TLSCert != "" {
+		n.add(certificatePart, tls.Reload, func() error { return nil })
+	}
+	cfg := web.Config{ShutdownTimeout: n.cfg.ShutdownTimeout / 2, TLS: tls, ContextPath: n.cfg.contextPath(), Proxies: n.cfg.proxies()}
+	cfg.ClientAddressHeader, cfg.RequireProxyProtocol = n.cfg.ClientAddressHeader, n.cfg.ProxyProtocol == proxyRequire
+	frontEnds := []web.FrontEnd{nacosAPI, ownAPI}
+	if n.cfg.consoleOnMainPort() {
+		frontEnds = []web.FrontEnd{console.FrontEnd(), nacosAPI, ownAPI}
+	}
+	port := web.New(cfg, n.http, log, frontEnds...)
+	n.add("http", port.Start, port.Close)
+	if n.cfg.consoleOnOwnPort() {
+		cfg.ShutdownTimeout /= 4 // the main port needs its half of the time afterwards
+		cfg.ContextPath = ""
+		own := web.New(cfg, n.console, log, console.Alone(ownAPI)...)
+		n.add("console", own.Start, own.Close)
+	}
+}

@@ -1,0 +1,60 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+)
+
+// openPorts opens the ports of clients, of the console and of the profiles.
+func (n *Node) openPorts() (err error) {
+	n.http, err = n.listen(listenTCP, n.cfg.Port, "port")
+	if err != nil {
+		return err
+	}
+	n.udp, err = new(net.ListenConfig).ListenPacket(context.Background(), "udp", n.http.Addr().String())
+	if err != nil {
+		return fmt.Errorf("listen for UDP acknowledgements: %w; choose another --port", err)
+	}
+	n.add("UDP socket", nil, func() error { return ignoreClosed(n.udp.Close()) })
+	n.grpc, err = n.listen(listenTCP, n.cfg.GRPCPort, "grpc-port")
+	if err != nil {
+		return err
+	}
+	if err := n.listenForConsole(); err != nil {
+		return err
+	}
+	if n.cfg.Pprof != "" {
+		p, err := newProfiles(n.cfg.Pprof)
+		if err != nil {
+			return err
+		}
+		n.add("profiles", p.start, p.close)
+	}
+	return nil
+}
+
+// listenTCP listens for clients.
+func listenTCP(address string) (net.Listener, error) {
+	return new(net.ListenConfig).Listen(context.Background(), "tcp", address)
+}
+
+// listen opens a port that is closed with the node.
+func (n *Node) listen(listen func(address string) (net.Listener, error), port int, flag string) (net.Listener, error) {
+	l, err := listen(net.JoinHostPort(n.cfg.Bind, strconv.Itoa(port)))
+	if err != nil {
+		return nil, fmt.Errorf("listen on %s %d: %w; choose another --%s", flag, port, err, flag)
+	}
+	n.add(flag, nil, func() error { return ignoreClosed(l.Close()) })
+	return l, nil
+}
+
+// ignoreClosed drops the error of closing what a part has closed already.
+func ignoreClosed(err error) error {
+	if errors.Is(err, net.ErrClosed) {
+		return nil
+	}
+	return err
+}
