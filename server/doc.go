@@ -23,6 +23,6 @@
 // # Goroutines
 //
 //   - With --pprof, one serves profiles; net/http adds its own for the connections.
-//   - One reads the secret file again, and one logs the faults of the node.
+//   - One reads the secret file again, one logs the faults of the node, and one waits for a fatal error.
 //   - All others belong to the parts; see their documentation.
 package server

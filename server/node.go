@@ -24,11 +24,12 @@ import (
 
 // Node is one node of the registry. Use [New].
 type Node struct {
-	cfg     Config
-	version string
-	log     *slog.Logger
-	metrics *prometheus.Registry
-	parts   []part // in the order of their start
+	cfg      Config
+	version  string
+	log      *slog.Logger
+	metrics  *prometheus.Registry
+	parts    []part     // in the order of their start
+	failedCh chan error // of capacity 1
 
 	http, grpc net.Listener
 	udp        net.PacketConn
@@ -101,6 +102,7 @@ func (n *Node) build(levels *logLevels) error {
 	op := n.newOperator(u, clients, levels)
 	n.addUseCases(u, clients)
 
+	n.watchFailures(n.persistent.Failed(), n.seed.Failed())
 	faults := newFaultLog(op.Self, n.log, n.metrics)
 	n.add("fault log", faults.start, faults.close)
 	n.metrics.MustRegister(newMonitor(n.registry, u.push, u.checker))
@@ -130,7 +132,30 @@ func (n *Node) Left() <-chan struct{} {
 // Failed returns a channel that receives an error when the node cannot continue, such as
 // when the leader writes data that this version cannot read, or the seed has a fault: the
 // process should close the node and exit.
-func (n *Node) Failed() <-chan error { return n.seed.Failed() }
+func (n *Node) Failed() <-chan error { return n.failedCh }
+
+// watchFailures passes the first fatal error of a part on to [Node.Failed].
+func (n *Node) watchFailures(raft, seed <-chan error) {
+	n.failedCh = make(chan error, 1)
+	stopCh := make(chan struct{})
+	var wg sync.WaitGroup
+	n.add("failures", func() error {
+		wg.Go(func() {
+			select {
+			case err := <-raft:
+				n.failedCh <- err
+			case err := <-seed:
+				n.failedCh <- err
+			case <-stopCh:
+			}
+		})
+		return nil
+	}, func() error {
+		close(stopCh)
+		wg.Wait()
+		return nil
+	})
+}
 
 func (n *Node) add(name string, start, stop func() error) {
 	n.parts = append(n.parts, part{name, start, stop})

@@ -96,7 +96,7 @@ func (n *Node) addUseCases(u *useCases, connections registry.Connections) {
 	n.add("checks", u.checker.Start, u.checker.Close)
 	n.add("configurations", n.configs.Start, n.configs.Close)
 	n.add("secrets", func() error { return u.secrets.start(n.guard, n.configs) }, u.secrets.close)
-	n.add("seed", func() error { return n.seed.Start(n.configs, n.router, n.persistent.Failed()) }, n.seed.Close)
+	n.add("seed", func() error { return n.seed.Start(n.configs, n.router) }, n.seed.Close)
 }
 
 // seeded is a cluster in which this node is not ready before the seed is in. Clients would otherwise be told

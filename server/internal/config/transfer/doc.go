@@ -13,5 +13,5 @@
 //
 // # Goroutines
 //
-// [Seed] has one. It loads the seed, and passes on a failure of the persistent store until Close.
+// [Seed] has one until it has loaded its sources.
 package transfer

@@ -95,43 +95,40 @@ func (s *Seed) Ready() error {
 	return nil
 }
 
-// Failed returns a channel that receives the fault of a source, or the error from the channel of Start.
+// Failed returns a channel that receives the fault of a source.
 func (s *Seed) Failed() <-chan error { return s.failedCh }
 
-// Start begins to load in the background. failed is the channel of the persistent store.
-func (s *Seed) Start(store *appconfig.Store, records appconfig.Records, failed <-chan error) error {
-	s.wg.Go(func() {
-		notices := rate.Sometimes{Interval: time.Minute}
-		var retry <-chan time.Time
-		if len(s.sources) > 0 {
-			retry = time.After(0)
-		}
-		for {
-			select {
-			case <-s.ctx.Done():
-				return
-			case err := <-failed:
-				s.failedCh <- err
-				return
-			case <-retry:
-			}
-			err := s.attempt(store, records)
-			if _, faulty := errors.AsType[sourceError](err); faulty {
-				s.failedCh <- fmt.Errorf("appconfig-seed cannot be loaded; correct it, and start the node again:\n%w", err)
-				return
-			}
-			if err == nil {
-				s.waiting.Store(nil)
-				continue
-			}
-			if s.Ready() != nil && s.ctx.Err() == nil {
-				notices.Do(func() { s.log.Info("appconfig-seed is not loaded yet, so the node is not ready", "err", err) })
-				s.waiting.Store(new(fmt.Errorf("%w: the configurations of appconfig-seed are not loaded yet: %w", consistency.ErrNotReady, err)))
-			}
-			retry = time.After(retryPause)
-		}
-	})
+// Start begins to load in the background.
+func (s *Seed) Start(store *appconfig.Store, records appconfig.Records) error {
+	if len(s.sources) > 0 {
+		s.wg.Go(func() { s.load(store, records) })
+	}
 	return nil
+}
+
+// load repeats the attempt until it succeeds, a source has a fault, or the seed is closed.
+func (s *Seed) load(store *appconfig.Store, records appconfig.Records) {
+	notices := rate.Sometimes{Interval: time.Minute}
+	for {
+		err := s.attempt(store, records)
+		if err == nil {
+			s.waiting.Store(nil)
+			return
+		}
+		if _, faulty := errors.AsType[sourceError](err); faulty {
+			s.failedCh <- fmt.Errorf("appconfig-seed cannot be loaded; correct it, and start the node again:\n%w", err)
+			return
+		}
+		if s.Ready() != nil && s.ctx.Err() == nil {
+			notices.Do(func() { s.log.Info("appconfig-seed is not loaded yet, so the node is not ready", "err", err) })
+			s.waiting.Store(new(fmt.Errorf("%w: the configurations of appconfig-seed are not loaded yet: %w", consistency.ErrNotReady, err)))
+		}
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-time.After(retryPause):
+		}
+	}
 }
 
 // Close stops the loading and waits for it. The next start completes it.
