@@ -16,16 +16,18 @@ type ExplainQuery struct {
 
 // Explanations is a page of explanations, ordered by service and address.
 type Explanations struct {
-	Summary string `json:"summary"` // one sentence about all pages
+	Summary        string   `json:"summary"`                  // one sentence about all pages
+	SummaryMessage *Message `json:"summaryMessage,omitempty"` // the summary for programs
 	List[Explanation]
 }
 
 // Explanation says why an instance is in traffic, unhealthy, out of traffic or removed.
 type Explanation struct {
 	ServiceName
-	Address string `json:"address"`
-	Cluster string `json:"cluster,omitempty"`
-	Summary string `json:"summary"` // one sentence
+	Address        string   `json:"address"`
+	Cluster        string   `json:"cluster,omitempty"`
+	Summary        string   `json:"summary"`                  // one sentence
+	SummaryMessage *Message `json:"summaryMessage,omitempty"` // the summary for programs
 
 	// Finding is that of the first step with the result stop. Without one, its reason is ReasonInTraffic.
 	Finding
@@ -44,9 +46,10 @@ type Finding struct {
 
 // Step is one link of the chain from a registration to the list of a client.
 type Step struct {
-	Step   string `json:"step"`           // such as StepRegistered
-	Result string `json:"result"`         // such as ResultStop
-	Text   string `json:"text,omitempty"` // for people; empty: the step has no information
+	Step        string   `json:"step"`                  // such as StepRegistered
+	Result      string   `json:"result"`                // such as ResultStop
+	Text        string   `json:"text,omitempty"`        // for people; empty: the step has no information
+	TextMessage *Message `json:"textMessage,omitempty"` // the text for programs
 	Finding
 }
 

@@ -5,6 +5,8 @@ import "time"
 // Overview is the answer to GET /rollcall/v1/overview.
 type Overview struct {
 	Summary string `json:"summary"` // for people
+	// SummaryMessage is the summary for programs; nil from a node of an older release.
+	SummaryMessage *Message `json:"summaryMessage,omitempty"`
 	// Safe reports that no problem has the severity failing or degraded: maintenance may go on with the next node.
 	Safe     bool      `json:"safe"`
 	MayFail  int       `json:"mayFail"`  // further voting nodes that may fail before the quorum is lost
@@ -38,6 +40,10 @@ type Problem struct {
 	Severity Severity    `json:"severity"`
 	Text     string      `json:"text"`   // its words may change
 	Remedy   string      `json:"remedy"` // the next step
+
+	// Text and Remedy for programs; nil from a node of an older release.
+	TextMessage   *Message `json:"textMessage,omitempty"`
+	RemedyMessage *Message `json:"remedyMessage,omitempty"`
 
 	// The subject, as far as there is one.
 	Node      string    `json:"node,omitempty"`

@@ -83,7 +83,7 @@ func (c *Admin) Explain(ctx context.Context, q api.ExplainQuery) (api.Explanatio
 			return all, err
 		}
 		appendPage(&all.List, page.List)
-		all.Summary = page.Summary
+		all.Summary, all.SummaryMessage = page.Summary, page.SummaryMessage
 	}
 	return all, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/push"
 	"rollcall/server/access"
 	"rollcall/server/checks"
@@ -27,15 +28,18 @@ func (n *Node) newOverview(nodes overview.Nodes, checker *checks.Checker, questi
 // fileProblems returns a function that lists the faults of this node's certificate and audit log.
 func (n *Node) fileProblems(tls *access.TLS, auditLog io.Writer) func() []api.Problem {
 	return func() (out []api.Problem) {
-		add := func(code api.ProblemCode, err error, effect, fix string) {
-			if err != nil {
-				text := n.cfg.Node + " " + effect + ": " + err.Error()
-				out = append(out, api.Problem{Code: code, Severity: api.SeverityWarning, Node: n.cfg.Node, Text: text, Remedy: fix})
-			}
+		add := func(code api.ProblemCode, text, fix *api.Message) {
+			p := message.Problem(code, api.SeverityWarning, text, fix)
+			p.Node = n.cfg.Node
+			out = append(out, p)
 		}
-		add(api.ProblemCertificate, tls.Check(), "has a certificate that clients refuse", "renew the files of --tls-cert and --tls-key; no restart is needed")
+		if err := tls.Check(); err != nil {
+			add(api.ProblemCertificate, message.New("node.certificate", "node", n.cfg.Node, "detail", err), message.New("fix.renew-certificate"))
+		}
 		if file, ok := auditLog.(*auditFile); ok {
-			add(api.ProblemAuditLog, file.check(), "loses entries of its audit log", "free space for the file of --audit-log; the next written entry ends this warning")
+			if err := file.check(); err != nil {
+				add(api.ProblemAuditLog, message.New("node.audit-log", "node", n.cfg.Node, "detail", err), message.New("fix.free-audit-log"))
+			}
 		}
 		return out
 	}

@@ -1,11 +1,10 @@
 package verdict
 
 import (
-	"cmp"
-	"fmt"
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 )
 
 const (
@@ -23,116 +22,121 @@ func nodeChecks() []nodeCheck {
 	return []nodeCheck{deadVoters, down, ahead, readOnly, leaderless, lagging, disagreeing, unreachable, notReady, voteless, secrets}
 }
 
-// when returns one problem if the condition holds.
-func when(condition bool, code api.ProblemCode, text, remedy string) []api.Problem {
+// when returns one problem if the condition is true.
+func when(condition bool, code api.ProblemCode, text, fix *api.Message) []api.Problem {
 	if !condition {
 		return nil
 	}
-	return []api.Problem{{Code: code, Text: text, Remedy: remedy}}
+	return []api.Problem{message.Problem(code, api.SeverityDegraded, text, fix)}
 }
 
-func silence(n api.NodeState) string {
-	if n.Alive {
-		return n.Name + " " + cmp.Or(n.Unreachable, "does not answer")
+func silence(n api.NodeState) *api.Message {
+	switch {
+	case !n.Alive:
+		return message.New("node.down", "node", n.Name)
+	case n.Unreachable == "":
+		return message.New("node.silent", "node", n.Name)
 	}
-	return n.Name + " is down"
+	return message.New("node.unreachable", "node", n.Name, "reason", message.Plain(n.Unreachable))
 }
 
-// silenceRemedy recommends a removal only if it can succeed: it needs a quorum, and a node that gossip has lost.
-func silenceRemedy(n api.NodeState, t tally) string {
+// silenceFix recommends a removal only if it can succeed: it needs a quorum, and a node that gossip has lost.
+func silenceFix(n api.NodeState, t tally) *api.Message {
 	switch {
 	case t.stuck():
-		return "start or reconnect " + n.Name + "; no node can be removed without a quorum, see " + recovery
+		return message.New("fix.reconnect-no-quorum", "node", n.Name)
 	case n.Alive:
-		return "check that " + n.Name + " runs, and that its peer port is open"
+		return message.New("fix.check-peer-port", "node", n.Name)
 	}
-	return "start or reconnect " + n.Name + "; if it is gone for good, run `rollcall node remove " + n.Name + "`"
+	return message.New("fix.reconnect-or-remove", "node", n.Name)
 }
 
 // awaitLeader returns a fix that relies on the leader, unless there may never be one.
-func awaitLeader(t tally, remedy string) string {
+func awaitLeader(t tally, fix *api.Message) *api.Message {
 	if t.stuck() {
-		return "this needs a quorum: start the voting nodes with their data, or see " + recovery
+		return message.New("fix.regain-quorum")
 	}
-	return remedy
+	return fix
 }
 
 func deadVoters(n api.NodeState, t tally) []api.Problem {
-	out := when(n.Voter && !n.Answers(), api.ProblemDeadVoter, silence(n)+" and still counts for the quorum", silenceRemedy(n, t))
+	out := when(n.Voter && !n.Answers(), api.ProblemDeadVoter, message.New("node.dead-voter", "state", silence(n)), silenceFix(n, t))
 	for _, name := range n.FormerVoters {
-		out = append(out, api.Problem{
-			Code: api.ProblemDeadVoter, Node: name, Text: "a former member " + name + " still counts for the quorum",
-			Remedy: awaitLeader(t, "wait: the leader removes it once its replacement is healthy"),
-		})
+		p := message.Problem(api.ProblemDeadVoter, api.SeverityDegraded,
+			message.New("node.former-voter", "node", name), awaitLeader(t, message.New("fix.await-removal")))
+		p.Node = name
+		out = append(out, p)
 	}
 	return out
 }
 
 func down(n api.NodeState, t tally) []api.Problem {
-	return when(!n.Voter && !n.Answers() && !n.Removed, api.ProblemNodeDown, silence(n), silenceRemedy(n, t))
+	return when(!n.Voter && !n.Answers() && !n.Removed, api.ProblemNodeDown, silence(n), silenceFix(n, t))
 }
 
 // ahead relies on the follower's state being older than the leader's. Only applied entries show that the data
 // differs: a leader replaces the others.
 func ahead(n api.NodeState, t tally) []api.Problem {
-	remedy := "wait: the next persistent write replaces these entries"
+	fix := message.New("fix.await-write")
 	switch {
 	case n.AppliedIndex <= t.leader.LastIndex:
 	case t.following > t.quorum():
-		remedy = "save its data with `rollcall snapshot save FILE --stale --server " + n.Address + "`, " +
-			"then stop it, move its raft directory away, and start it"
+		fix = message.New("fix.save-and-reset", "address", n.Address)
 	default:
-		remedy = "save its data with `rollcall snapshot save FILE --stale --server " + n.Address + "`, and keep it running: the quorum needs it"
+		fix = message.New("fix.save-and-keep", "address", n.Address)
 	}
-	return when(n.Role == "follower" && t.leader.Name != "" && n.Term <= t.leader.Term && n.LastIndex > t.leader.LastIndex, api.ProblemNodeAhead,
-		fmt.Sprintf("%s has log index %d, above the %d of the leader %s: its persistent data may differ", n.Name, n.LastIndex, t.leader.LastIndex, t.leader.Name),
-		awaitLeader(t, remedy))
+	isAhead := n.Role == "follower" && t.leader.Name != "" && n.Term <= t.leader.Term && n.LastIndex > t.leader.LastIndex
+	return when(isAhead, api.ProblemNodeAhead,
+		message.New("node.ahead", "node", n.Name, "index", n.LastIndex, "leaderIndex", t.leader.LastIndex, "leader", t.leader.Name),
+		awaitLeader(t, fix))
 }
 
 func readOnly(n api.NodeState, _ tally) []api.Problem {
-	return when(n.ReadOnly != "", api.ProblemNodeReadOnly, n.Name+" cannot write to its log: "+n.ReadOnly,
-		"free disk space on "+n.Name+"; for a damaged log, see docs/failures.md")
+	return when(n.ReadOnly != "", api.ProblemNodeReadOnly,
+		message.New("node.read-only", "node", n.Name, "detail", n.ReadOnly), message.New("fix.free-disk", "node", n.Name))
 }
 
 // leaderless leaves out nodes whose cause another problem names.
 func leaderless(n api.NodeState, t tally) []api.Problem {
 	return when(!t.leaderless && n.ReadOnly == "" && (n.NoLeader != "" || n.Stale), api.ProblemNodeNoLeader,
-		n.Name+" has no contact with the leader and serves its last persistent data",
-		"wait if it has just started; otherwise check its Raft port "+n.RaftAddress)
+		message.New("node.no-leader", "node", n.Name), message.New("fix.check-raft-port", "address", n.RaftAddress))
 }
 
 func lagging(n api.NodeState, t tally) []api.Problem {
-	return when(n.Lag > maxLag, api.ProblemNodeLagging, fmt.Sprintf("%s lags %d log entries behind the leader", n.Name, n.Lag),
-		awaitLeader(t, "wait until it has caught up; if the lag grows, check its disk and network"))
+	return when(n.Lag > maxLag, api.ProblemNodeLagging,
+		message.New("node.lagging", "node", n.Name, "count", n.Lag), awaitLeader(t, message.New("fix.await-catch-up")))
 }
 
 func disagreeing(n api.NodeState, _ tally) []api.Problem {
 	return append(
-		when(n.Differs > 0, api.ProblemNodesDisagree, fmt.Sprintf("%s disagrees with %d of its peers about their ephemeral instances", n.Name, n.Differs),
-			"wait: it fetches them again; if this lasts, restart "+n.Name+" and report the fault"),
-		when(len(n.Behind) > 0, api.ProblemNodesDisagree, n.Name+" lacks the latest ephemeral instances of "+strings.Join(n.Behind, ", "),
-			"wait if a node has just started; otherwise check that the gossip ports are open for TCP")...)
+		when(n.Differs > 0, api.ProblemNodesDisagree,
+			message.New("node.disagrees", "node", n.Name, "count", n.Differs), message.New("fix.await-repair", "node", n.Name)),
+		when(len(n.Behind) > 0, api.ProblemNodesDisagree,
+			message.New("node.behind", "node", n.Name, "peers", n.Behind), message.New("fix.check-gossip-ports"))...)
 }
 
-func unreachable(n api.NodeState, _ tally) []api.Problem {
-	return when(n.Answers() && n.Unreachable != "", api.ProblemNodeUnreachable, n.Name+" "+n.Unreachable, "open that port between all nodes")
+func unreachable(n api.NodeState, t tally) []api.Problem {
+	reason := t.reason(n, api.ProblemNodeUnreachable, n.Unreachable)
+	return when(n.Answers() && n.Unreachable != "", api.ProblemNodeUnreachable,
+		message.New("node.unreachable", "node", n.Name, "reason", reason), message.New("fix.open-port"))
 }
 
 func notReady(n api.NodeState, t tally) []api.Problem {
 	if n.Answers() && n.Draining {
-		return when(true, api.ProblemNodeNotReady, n.Name+" is draining or shutting down",
-			"finish its maintenance, or run `rollcall node undrain --server "+n.Address+"`")
+		return when(true, api.ProblemNodeNotReady,
+			message.New("node.draining", "node", n.Name), message.New("fix.undrain-node", "address", n.Address))
 	}
-	return when(n.Answers() && !n.Ready, api.ProblemNodeNotReady, strings.TrimSuffix(n.Name+" is not ready: "+n.NotReady, ": "),
-		awaitLeader(t, "wait if it has just started; docs/failures.md lists the other reasons"))
+	reason := t.reason(n, api.ProblemNodeNotReady, n.NotReady)
+	return when(n.Answers() && !n.Ready, api.ProblemNodeNotReady,
+		message.New("node.not-ready", "node", n.Name, "reason", reason), awaitLeader(t, message.New("fix.await-start")))
 }
 
 func voteless(n api.NodeState, t tally) []api.Problem {
-	return when(n.Answers() && n.Ready && !n.Voter && !t.leaderless && t.answering < maxVoters, api.ProblemNodeNoVote, n.Name+" has no vote yet",
-		"wait: it gets one when it has caught up and has been healthy for 5 s")
+	return when(n.Answers() && n.Ready && !n.Voter && !t.leaderless && t.answering < maxVoters, api.ProblemNodeNoVote,
+		message.New("node.no-vote", "node", n.Name), message.New("fix.await-vote"))
 }
 
 func secrets(n api.NodeState, _ tally) []api.Problem {
-	return when(len(n.Warnings) > 0, api.ProblemNodeSecret, n.Name+": "+strings.Join(n.Warnings, "; "),
-		"correct the secret file of "+n.Name+" before the node restarts")
+	return when(len(n.Warnings) > 0, api.ProblemNodeSecret,
+		message.New("node.secret", "node", n.Name, "detail", strings.Join(n.Warnings, "; ")), message.New("fix.correct-secret", "node", n.Name))
 }

@@ -6,18 +6,15 @@ package verdict
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 )
 
 // OK is the word for a cluster without a problem of the severity failing or degraded.
 const OK = "ok"
-
-// recovery is the section of the manual for a cluster that cannot regain its quorum.
-const recovery = "docs/backup.md#recover-from-a-lost-majority"
 
 // Verdict is the judgement of a cluster.
 type Verdict struct {
@@ -25,6 +22,13 @@ type Verdict struct {
 	Why      string
 	MayFail  int           // further voters that may fail before the quorum is lost
 	Problems []api.Problem // worst first
+}
+
+// Reason is the message of a text that the caller has put into the state of a node.
+type Reason struct {
+	Node    string
+	Code    api.ProblemCode // node-unreachable for the field Unreachable, or node-not-ready for NotReady
+	Message *api.Message
 }
 
 // tally counts the voters of a cluster.
@@ -36,6 +40,17 @@ type tally struct {
 	leader            api.NodeState // zero: none has answered
 	silent            []string      // voters that do not answer
 	empty             []string      // nodes that answer, and have no Raft log
+	reasons           []Reason
+}
+
+// reason returns the message of a text in the state of a node. The nodes themselves report only text.
+func (t tally) reason(n api.NodeState, code api.ProblemCode, text string) *api.Message {
+	for _, r := range t.reasons {
+		if r.Node == n.Name && r.Code == code {
+			return r.Message
+		}
+	}
+	return message.Plain(text)
 }
 
 func (t tally) quorum() int { return t.voters/2 + 1 }
@@ -82,8 +97,9 @@ func count(nodes []api.NodeState) (t tally) {
 }
 
 // Of judges a cluster as the node that answered sees it.
-func Of(nodes []api.NodeState) Verdict {
+func Of(nodes []api.NodeState, reasons ...Reason) Verdict {
 	t := count(nodes)
+	t.reasons = reasons
 	v := Verdict{Word: OK, Why: "the cluster has a quorum, and all nodes are ready", Problems: clusterProblems(nodes, t)}
 	if !t.leaderless {
 		v.MayFail = max(t.following-t.quorum(), 0)
@@ -94,7 +110,7 @@ func Of(nodes []api.NodeState) Verdict {
 	for _, check := range nodeChecks() {
 		for _, n := range nodes {
 			for _, p := range check(n, t) {
-				p.Severity, p.Node = api.SeverityDegraded, cmp.Or(p.Node, n.Name)
+				p.Node = cmp.Or(p.Node, n.Name)
 				v.Problems, impaired = append(v.Problems, p), append(impaired, p.Node)
 			}
 		}
@@ -125,69 +141,64 @@ func LogsDiffer(nodes []api.NodeState) bool {
 
 // clusterProblems returns the problems of the severity failing.
 func clusterProblems(nodes []api.NodeState, t tally) (out []api.Problem) {
-	add := func(code api.ProblemCode, remedy, format string, args ...any) {
-		out = append(out, api.Problem{Code: code, Severity: api.SeverityFailing, Text: fmt.Sprintf(format, args...), Remedy: remedy})
+	add := func(code api.ProblemCode, text, fix *api.Message) {
+		out = append(out, message.Problem(code, api.SeverityFailing, text, fix))
 	}
 	switch {
 	case t.quorumLost():
-		add(api.ProblemNoQuorum, quorumRemedy(t), "no quorum, %d of %d voting nodes answer; persistent writes fail", t.answering, t.voters)
+		add(api.ProblemNoQuorum, message.New("cluster.no-quorum", "answering", t.answering, "voters", t.voters), quorumFix(t))
 	case t.stuck():
-		add(api.ProblemNoLeader, quorumRemedy(t), "no leader, and no data on %s; persistent writes fail", strings.Join(t.empty, ", "))
+		add(api.ProblemNoLeader, message.New("cluster.no-leader-no-data", "nodes", t.empty), quorumFix(t))
 	case t.leaderless && t.voters == 0:
-		add(api.ProblemNoLeader, "start all nodes of --bootstrap-expect, and check --join", "no leader; persistent writes fail")
+		add(api.ProblemNoLeader, message.New("cluster.no-leader"), message.New("fix.bootstrap"))
 	case t.leaderless:
-		add(api.ProblemNoLeader, "wait for the election; if this lasts, check the Raft ports and the disks of the nodes", "no leader; persistent writes fail")
+		add(api.ProblemNoLeader, message.New("cluster.no-leader"), message.New("fix.await-election"))
 	case t.writable < t.answering && t.writable < t.quorum():
-		add(api.ProblemNoWritableQuorum, "free disk space on the read-only nodes, or repair their disks",
-			"%d of %d voting nodes can use their log; persistent writes fail", t.writable, t.voters)
+		add(api.ProblemNoWritableQuorum,
+			message.New("cluster.no-writable-quorum", "writable", t.writable, "voters", t.voters), message.New("fix.free-disks"))
 	}
-	var sealed []string
+	var undecryptable []string
 	var advice string
 	for _, n := range nodes {
 		if n.Undecryptable != "" {
-			sealed, advice = append(sealed, n.Name), n.Undecryptable
+			undecryptable, advice = append(undecryptable, n.Name), n.Undecryptable
 		}
 	}
-	if len(sealed) > 0 {
-		add(api.ProblemUndecryptable, advice, "%s cannot decrypt stored data", strings.Join(sealed, ", "))
+	if len(undecryptable) > 0 {
+		add(api.ProblemUndecryptable, message.New("cluster.undecryptable", "nodes", undecryptable), message.Plain(advice))
 	}
 	return out
 }
 
-func quorumRemedy(t tally) string {
+func quorumFix(t tally) *api.Message {
 	if len(t.silent) == 0 {
-		return "start the voting nodes with their data directories; if a majority of those is lost, see " + recovery
+		return message.New("fix.start-voters")
 	}
-	return "start or reconnect " + strings.Join(t.silent, ", ") + "; if they are gone for good, see " + recovery
+	return message.New("fix.reconnect-voters", "nodes", t.silent)
 }
 
 // lostData reports a cluster that has started empty. A node that gets its data from the leader has lost nothing.
 func lostData(nodes []api.NodeState, t tally) []api.Problem {
 	lost := t.leader.DataLost
-	remedy := "restore a backup with `rollcall snapshot restore FILE`; to put the directory back or to continue without the data, " +
-		"see docs/failures.md#lost-data"
+	fix := message.New("fix.restore")
 	if t.leader.Name == "" {
 		lost = slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.DataLost }) &&
 			!slices.ContainsFunc(nodes, func(n api.NodeState) bool { return !n.DataLost })
-		remedy = "start the other nodes; if none has the data, see docs/failures.md#lost-data"
+		fix = message.New("fix.start-others")
 	}
 	if !lost {
 		return nil
 	}
-	return []api.Problem{{
-		Code: api.ProblemDataLost, Severity: api.SeverityDegraded, Remedy: remedy,
-		Text: "the raft directory was lost: the previous users, configurations and persistent instances are missing",
-	}}
+	return []api.Problem{message.Problem(api.ProblemDataLost, api.SeverityDegraded, message.New("cluster.data-lost"), fix)}
 }
 
 // removed reports the nodes that were removed automatically. They do not count for the quorum, so the cluster is safe.
 func removed(nodes []api.NodeState, t tally) (out []api.Problem) {
 	for _, n := range nodes {
 		if n.Removed {
-			out = append(out, api.Problem{
-				Code: api.ProblemNodeRemoved, Severity: api.SeverityWarning, Node: n.Name, Remedy: silenceRemedy(n, t),
-				Text: n.Name + " was removed automatically and may still serve clients, so waits for drains and configurations fail",
-			})
+			p := message.Problem(api.ProblemNodeRemoved, api.SeverityWarning, message.New("node.removed", "node", n.Name), silenceFix(n, t))
+			p.Node = n.Name
+			out = append(out, p)
 		}
 	}
 	return out
@@ -195,7 +206,8 @@ func removed(nodes []api.NodeState, t tally) (out []api.Problem) {
 
 // mixedVersions also compares formats, because builds without a version stamp have the same version.
 func mixedVersions(nodes []api.NodeState) []api.Problem {
-	var versions, each []string
+	var versions []string
+	var each []*api.Message
 	var formats []uint32
 	for _, n := range nodes {
 		if n.Format != 0 {
@@ -207,25 +219,24 @@ func mixedVersions(nodes []api.NodeState) []api.Problem {
 		if n.Version == "" {
 			continue
 		}
-		text := n.Name + " " + n.Version
-		if mixedFormats && n.Format != 0 {
-			text += fmt.Sprintf(" (format %d)", n.Format)
+		format := ""
+		if mixedFormats {
+			format = message.NonZero(int(n.Format))
 		}
-		versions, each = append(versions, n.Version), append(each, text)
+		versions = append(versions, n.Version)
+		each = append(each, message.New("node.version", "node", n.Name, "version", n.Version, "format", format))
 	}
 	if len(slices.Compact(versions)) < 2 && !mixedFormats {
 		return nil
 	}
-	return []api.Problem{{
-		Code: api.ProblemMixedVersions, Severity: api.SeverityWarning, Text: "the nodes run different versions: " + strings.Join(each, ", "),
-		Remedy: "finish the upgrade, with `rollcall status --wait` after each node",
-	}}
+	return []api.Problem{message.Problem(api.ProblemMixedVersions, api.SeverityWarning,
+		message.New("cluster.mixed-versions", "versions", each), message.New("fix.finish-upgrade"))}
 }
 
 // Overview returns the part of an overview that follows from the nodes, with further problems of the
 // severity warning.
-func Overview(nodes []api.NodeState, warnings []api.Problem) api.Overview {
-	v := Of(nodes)
+func Overview(nodes []api.NodeState, warnings []api.Problem, reasons ...Reason) api.Overview {
+	v := Of(nodes, reasons...)
 	o := api.Overview{Safe: v.Word == OK, MayFail: v.MayFail, Nodes: nodes, Namespaces: []api.Namespace{}, Services: []api.ServiceUsage{}}
 	at := len(v.Problems)
 	if at > 0 && v.Problems[at-1].Code == api.ProblemMixedVersions {
@@ -236,14 +247,17 @@ func Overview(nodes []api.NodeState, warnings []api.Problem) api.Overview {
 		o.Counts.Connections += n.Connections
 	}
 	switch n := len(o.Problems); {
+	case v.Word == string(api.SeverityFailing):
+		o.SummaryMessage = message.New("summary.failing", "problem", o.Problems[0].TextMessage)
 	case !o.Safe:
-		o.Summary = fmt.Sprintf("The cluster is %s: %s.", v.Word, o.Problems[0].Text)
+		o.SummaryMessage = message.New("summary.degraded", "problem", o.Problems[0].TextMessage)
 	case n == 1:
-		o.Summary = "The cluster is safe, but 1 problem needs attention."
+		o.SummaryMessage = message.New("summary.one-problem")
 	case n > 1:
-		o.Summary = fmt.Sprintf("The cluster is safe, but %d problems need attention.", n)
+		o.SummaryMessage = message.New("summary.problems", "count", n)
 	default:
-		o.Summary = "Everything is all right."
+		o.SummaryMessage = message.New("summary.ok")
 	}
+	o.Summary = message.Text(o.SummaryMessage)
 	return o
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 )
 
 type nodes = []api.NodeState
@@ -77,6 +78,8 @@ func TestOf(t *testing.T) {
 			for _, p := range v.Problems {
 				got = append(got, string(p.Code)+" "+p.Node)
 				require.NotEmpty(t, p.Remedy)
+				require.Equal(t, p.Text, message.Text(p.TextMessage))
+				require.Equal(t, p.Remedy, message.Text(p.RemedyMessage))
 			}
 			require.Equal(t, c.want, got)
 			require.Equal(t, c.word, v.Word)
@@ -137,7 +140,7 @@ func TestOf_RefersToTheRecoveryWithoutAQuorum(t *testing.T) {
 		problems := Of(all).Problems
 		require.Len(t, problems, 3+len(formerVoters))
 		for _, p := range problems {
-			require.Contains(t, p.Remedy, recovery)
+			require.Contains(t, p.Remedy, "docs/backup.md#recover-from-a-lost-majority")
 			require.NotContains(t, p.Remedy, "wait")
 		}
 	}

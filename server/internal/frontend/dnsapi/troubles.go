@@ -49,7 +49,8 @@ func (s *Server) warnOfUnused(now time.Time, warned map[overview.UnusedNamespace
 	for _, u := range s.unused(now) {
 		if !warned[u] {
 			warned[u] = true
-			s.log.Warn("DNS serves a namespace without services", "cause", u.String(), "remedy", overview.UnusedNamespaceFix)
+			p := u.Problem()
+			s.log.Warn("DNS serves a namespace without services", "cause", p.Text, "remedy", p.Remedy)
 		}
 	}
 }

@@ -2,34 +2,32 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/naming"
 )
 
 // outcome is the result of one step.
 type outcome struct {
 	api.Finding
-	result   string
-	headline string // of a stop: the predicate of the summary, such as "was removed"
-	text     string
+	result string
+	state  *api.Message // of a stop: the predicate of the summary, such as "was removed"
+	text   *api.Message // nil: the step has no information
 }
 
 func skipped() outcome { return outcome{result: api.ResultSkipped} }
 
-func ok(format string, args ...any) outcome {
-	return outcome{result: api.ResultOK, text: fmt.Sprintf(format, args...)}
-}
+func ok(text *api.Message) outcome { return outcome{result: api.ResultOK, text: text} }
 
-func note(reason, text string) outcome {
+func note(reason string, text *api.Message) outcome {
 	return outcome{result: api.ResultNote, Finding: api.Finding{Reason: reason}, text: text}
 }
 
-func stop(why api.Finding, headline, text string) outcome {
-	return outcome{result: api.ResultStop, Finding: why, headline: headline, text: text}
+func stop(why api.Finding, state, text *api.Message) outcome {
+	return outcome{result: api.ResultStop, Finding: why, state: state, text: text}
 }
 
 // explain runs all steps. It depends on nothing but the facts.
@@ -59,8 +57,10 @@ func explain(f *facts) api.Explanation {
 		if f.instance != nil || !step.needsInstance {
 			o = step.run(f)
 		}
-		o.text += f.circumstances(o.Finding)
-		e.Steps = append(e.Steps, api.Step{Step: step.name, Result: o.result, Text: o.text, Finding: o.Finding})
+		o.text = withCircumstances(o.text, o.Finding)
+		e.Steps = append(e.Steps, api.Step{
+			Step: step.name, Result: o.result, Text: message.TextAt(o.text, f.now), TextMessage: o.text, Finding: o.Finding,
+		})
 		switch {
 		case o.result == api.ResultStop && answer.result == "":
 			answer = o
@@ -69,47 +69,36 @@ func explain(f *facts) api.Explanation {
 		}
 	}
 	e.Finding = answer.Finding
-	sentence := answer.headline + ": " + answer.text
+	service := shortName(f.service)
 	if answer.result == "" {
-		e.Reason, sentence = api.ReasonInTraffic, strings.TrimSuffix("is healthy and in traffic"+f.forClient()+"; "+remark.text, "; ")
+		e.Reason = api.ReasonInTraffic
+		e.SummaryMessage = message.New("explain.in-traffic", "service", service, "address", f.address, "client", f.client, "note", remark.text)
+	} else {
+		e.SummaryMessage = message.New("explain.stopped", "service", service, "address", f.address,
+			"state", answer.state, "finding", answer.text, "stored", storedOverride(f).text)
 	}
-	if f.instance == nil && f.stored != nil {
-		sentence += "; " + storedOverride(f).text
-	}
-	e.Summary = shortName(f.service) + " " + f.address + " " + sentence
+	e.Summary = message.TextAt(e.SummaryMessage, f.now)
 	return e
 }
 
-// circumstances returns time, node and actor in parentheses, or "".
-func (f *facts) circumstances(why api.Finding) string {
-	var parts []string
-	if !why.Time.IsZero() {
-		parts = append(parts, f.clock(why.Time))
+// withCircumstances adds time, node and actor to a text, as far as they are known.
+func withCircumstances(text *api.Message, why api.Finding) *api.Message {
+	if why.Time.IsZero() && why.Node == "" && why.Actor == "" {
+		return text
 	}
+	var byNode, byLastNode string
+	var byNodes []string
 	nodes := slices.Sorted(slices.Values(strings.Split(why.Node, ", "))) // several nodes confirm a failed check
 	switch last := len(nodes) - 1; {
-	case why.Node == "":
 	case last > 0 && (why.Actor == why.Node || slices.Contains(nodes, why.Actor)):
-		why.Actor = "nodes " + strings.Join(nodes[:last], ", ") + " and " + nodes[last]
+		byNodes, byLastNode = nodes[:last], nodes[last]
+		why.Node, why.Actor = "", ""
 	case why.Actor == why.Node:
-		why.Actor = "node " + why.Node
-	default:
-		parts = append(parts, "on "+why.Node)
+		byNode = why.Node
+		why.Node, why.Actor = "", ""
 	}
-	if why.Actor != "" {
-		parts = append(parts, "by "+why.Actor)
-	}
-	if parts == nil {
-		return ""
-	}
-	return " (" + strings.Join(parts, ", ") + ")"
-}
-
-func (f *facts) forClient() string {
-	if f.client == "" {
-		return ""
-	}
-	return " for " + f.client
+	return message.New("explain.circumstances", "finding", text, "time", why.Time, "node", why.Node, "actor", why.Actor,
+		"byNode", byNode, "byNodes", byNodes, "byLastNode", byLastNode)
 }
 
 // shortName names a service without the default group and namespace.

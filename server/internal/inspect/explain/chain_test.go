@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/naming"
 )
 
@@ -79,7 +80,7 @@ func TestExplain_FirstStopIsTheAnswer(t *testing.T) {
 		},
 		"never registered": {
 			func(f *facts) {
-				f.instance, f.hint, f.eventsSince = nil, "the nearest is a:81", at(0).AddDate(0, 0, -1)
+				f.instance, f.hint, f.eventsSince = nil, message.Plain("the nearest is a:81"), at(0).AddDate(0, 0, -1)
 			},
 			"registered", "never-registered", "is not registered: no node has an event of it since 2030-01-01 10:00:00 UTC; the nearest is a:81",
 		},
@@ -184,7 +185,8 @@ func TestExplain_FirstStopIsTheAnswer(t *testing.T) {
 			},
 			"subscriber", "push-failed", "may be outdated in the list of web: the client has not acknowledged a push for 1m0s, and has refused 2 (10:29:00 UTC, on n3, by web)",
 		},
-		"pushes off": {func(f *facts) { f.switches.PushEnabled = false }, "subscriber", "push-off", "may be outdated in the list of web: " + pushesOff},
+		"pushes off": {func(f *facts) { f.switches.PushEnabled = false }, "subscriber", "push-off", "may be outdated in the list of web: " +
+			"the switch pushEnabled is off, so subscribers learn of changes only when they poll"},
 		"agent without pushes": {
 			func(f *facts) {
 				f.subscribers, f.pollers = nil, []api.Poller{{Caller: api.Caller{Agent: "curl", Node: "n1"}, LastPoll: at(0), NextPoll: at(31)}}
@@ -193,7 +195,7 @@ func TestExplain_FirstStopIsTheAnswer(t *testing.T) {
 				"it polled at 10:00:00 UTC, and its list expires at 10:31:00 UTC (on n1)",
 		},
 		"nodes disagree": {
-			func(f *facts) { f.views["n3"] = "not registered" }, "nodes", "nodes-disagree", "differs between the nodes: healthy on n1, n2; not registered on n3",
+			func(f *facts) { f.views["n3"] = "" }, "nodes", "nodes-disagree", "differs between the nodes: healthy on n1, n2; not registered on n3",
 		},
 		"its node is silent": {
 			func(f *facts) { f.missing = []string{"n2"} },
@@ -203,12 +205,20 @@ func TestExplain_FirstStopIsTheAnswer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := sound()
 			c.change(f)
+			if f.instance != nil {
+				f.health = message.Plain(f.instance.Health.Text)
+			}
 			e := explain(f)
+			require.Equal(t, e.Summary, message.TextAt(e.SummaryMessage, f.now))
 			require.Equal(t, "orders a:80 "+c.ending, e.Summary)
 			require.Equal(t, c.reason, e.Reason)
 			require.Len(t, e.Steps, 10)
 			first := api.Step{Finding: e.Finding}
 			for _, s := range e.Steps {
+				require.Equal(t, s.Text, message.TextAt(s.TextMessage, f.now))
+				if s.Result == api.ResultStop || s.Result == api.ResultNote {
+					require.NotNil(t, s.TextMessage, s.Step)
+				}
 				if s.Result == api.ResultStop && first.Step == "" {
 					first = s
 				}

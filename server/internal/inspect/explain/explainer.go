@@ -1,17 +1,17 @@
 package explain
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/message"
 	"rollcall/internal/panics"
 	"rollcall/internal/selection"
 	"rollcall/naming"
@@ -100,9 +100,10 @@ func (x *Explainer) Explain(ctx context.Context, q Question) (out api.Explanatio
 		f := x.factsOf(s, gathered[s.service], history)
 		out.Items[n], out.Missing = explain(f), union(out.Missing, f.missing)
 	}
-	out.Summary = summary(q, subjects, total, history.Next != "")
+	out.SummaryMessage = summary(q, subjects, total, history.Next != "")
+	out.Summary = message.Text(out.SummaryMessage)
 	if q.Address != nil && len(keys) == 1 && len(page) == 1 {
-		out.Summary = out.Items[0].Summary
+		out.Summary, out.SummaryMessage = out.Items[0].Summary, out.Items[0].SummaryMessage
 	}
 	return out, nil
 }
@@ -134,10 +135,10 @@ func (x *Explainer) factsOf(s *subject, g *gathering, history api.Events) *facts
 	key := instanceKey(s.cluster, s.address)
 	f := &facts{
 		serviceFacts: &g.serviceFacts, now: time.Now(), address: s.address.String(), cluster: s.cluster, hint: s.hint,
-		events: s.events, eventsSince: history.Since, instance: g.instances[key], views: make(map[string]string),
+		events: s.events, eventsSince: history.Since, instance: g.instances[key], health: g.health[key], views: make(map[string]string),
 	}
 	for _, a := range g.views {
-		f.views[a.Node] = cmp.Or(a.Value.Instances[key], "not registered")
+		f.views[a.Node] = a.Value.Instances[key]
 		if c, ok := a.Value.Checks[key]; ok {
 			f.check = &c
 		}
@@ -155,7 +156,7 @@ func (x *Explainer) factsOf(s *subject, g *gathering, history api.Events) *facts
 }
 
 // summary returns the sentence about all subjects. total is the number of registered instances that the question covers.
-func summary(q Question, all subjects, total int, truncated bool) string {
+func summary(q Question, all subjects, total int, truncated bool) *api.Message {
 	var unhealthy, idle, removed int
 	for _, s := range all {
 		switch i := s.instance; {
@@ -171,16 +172,19 @@ func summary(q Question, all subjects, total int, truncated bool) string {
 	if q.Service.Name != "" {
 		name = append(name, shortName(q.Service))
 	}
-	text := fmt.Sprintf("%d healthy and in traffic, %d unhealthy, %d out of traffic, %d removed", total-unhealthy-idle, unhealthy, idle, removed)
 	if q.Address != nil {
 		name = append(name, q.Address.String())
-	} else {
-		text += " in the last hour"
 	}
+	subject, inTraffic, limit := strings.Join(name, " "), total-unhealthy-idle, ""
 	if truncated {
-		text += fmt.Sprintf("; only the latest %d events were read", maxEvents)
+		limit = strconv.Itoa(maxEvents)
 	}
-	return strings.Join(name, " ") + ": " + text
+	if q.Address == nil {
+		return message.New("explain.recent-counts", "subject", subject,
+			"inTraffic", inTraffic, "unhealthy", unhealthy, "outOfTraffic", idle, "removed", removed, "maxEvents", limit)
+	}
+	return message.New("explain.counts", "subject", subject,
+		"inTraffic", inTraffic, "unhealthy", unhealthy, "outOfTraffic", idle, "removed", removed, "maxEvents", limit)
 }
 
 // union returns the sorted names of both lists.

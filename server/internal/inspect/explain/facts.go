@@ -15,13 +15,14 @@ type facts struct {
 	address, cluster string
 
 	instance     *api.Instance     // nil: it is not in the service
+	health       *api.Message      // of the instance
 	stored       *naming.Override  // of an instance that is not in the service; nil: none
 	publications []publication     // ephemeral ones
 	events       []api.Event       // of the instance, newest first
 	eventsSince  time.Time         // start of the stored period
 	check        *api.CheckState   // nil: no node probes it
-	views        map[string]string // by node: see viewOf
-	hint         string            // where to look if it was never registered
+	views        map[string]string // by node: see viewOf; empty: not registered
+	hint         *api.Message      // where to look if it was never registered
 }
 
 // serviceFacts are the facts that the instances of a service share.
@@ -61,12 +62,4 @@ func latest(events []api.Event, kinds ...api.EventKind) api.Event {
 
 func removals() []api.EventKind {
 	return slices.DeleteFunc(api.EventKinds(), func(k api.EventKind) bool { return !k.Removal() })
-}
-
-// clock formats a time in UTC, with its date unless that is today.
-func (f *facts) clock(at time.Time) string {
-	if at = at.UTC(); at.Format(time.DateOnly) == f.now.UTC().Format(time.DateOnly) {
-		return at.Format("15:04:05 MST")
-	}
-	return at.Format("2006-01-02 15:04:05 MST")
 }

@@ -18,6 +18,7 @@ import (
 type gathering struct {
 	serviceFacts
 	instances map[string]*api.Instance // by instanceKey
+	health    map[string]*api.Message  // by instanceKey
 	overrides map[naming.InstanceKey]*naming.Override
 	views     []fanout.Answer[nodeView]
 }
@@ -89,8 +90,9 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 	}
 	var calls panics.WaitGroup
 	var settings api.Events
+	var health []*api.Message
 	calls.Go(func() { g.views, g.missing = x.views.AskAll(ctx, fanout.Timeout, viewQuestion{svc, addresses}) })
-	calls.Go(func() { x.from.Instances.Complete(ctx, svc, present) })
+	calls.Go(func() { health, _ = x.from.Instances.CompleteWithHealth(ctx, svc, present) })
 	calls.Go(func() { g.subscribers, _ = x.from.Callers.Subscribers(ctx, svc) })
 	if q.Client != "" {
 		calls.Go(func() {
@@ -106,8 +108,10 @@ func (x *Explainer) gather(ctx context.Context, q Question, svc naming.ServiceKe
 	}
 	calls.Wait()
 
+	g.health = make(map[string]*api.Message)
 	for n := range present {
-		g.instances[instanceKey(present[n].Cluster, addressOf(&present[n]))] = &present[n]
+		key := instanceKey(present[n].Cluster, addressOf(&present[n]))
+		g.instances[key], g.health[key] = &present[n], health[n]
 	}
 	var filter naming.Filter
 	if q.Client != "" {

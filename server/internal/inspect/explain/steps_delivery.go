@@ -1,13 +1,13 @@
 package explain
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/naming"
 )
 
@@ -21,21 +21,16 @@ func clusterFilter(f *facts) outcome {
 	if f.client == "" || len(f.subscribers) == 0 {
 		return skipped()
 	}
-	var filters []string
+	var filters []*api.Message
 	for _, s := range f.subscribers {
 		if admits(s, f.cluster) {
-			return ok("%s subscribes to cluster %s", f.client, f.cluster)
+			return ok(message.New("filter.passes", "client", f.client, "cluster", f.cluster))
 		}
-		filters = append(filters, s.Clusters)
+		filters = append(filters, message.New("filter.clusters", "clusters", s.Clusters))
 	}
-	return stop(api.Finding{Reason: api.ReasonClusterFilter, Node: f.subscribers[0].Node, Actor: f.subscribers[0].Client}, "is not listed"+f.forClient(),
-		"it is in cluster "+f.cluster+", and the client subscribes only to "+strings.Join(filters, " and "))
+	return stop(api.Finding{Reason: api.ReasonClusterFilter, Node: f.subscribers[0].Node, Actor: f.subscribers[0].Client},
+		message.New("state.not-listed", "client", f.client), message.New("filter.excludes", "cluster", f.cluster, "filters", filters))
 }
-
-const (
-	pushesOff  = "the switch pushEnabled is off, so subscribers learn of changes only when they poll"
-	deniedText = "the client may not read the service, so its node withholds the list: see rollcall auth report"
-)
 
 func subscriber(f *facts) outcome {
 	if f.client == "" {
@@ -43,41 +38,40 @@ func subscriber(f *facts) outcome {
 	}
 	relevant := slices.DeleteFunc(slices.Clone(f.subscribers), func(s api.Subscriber) bool { return f.cluster != "" && !admits(s, f.cluster) })
 	late := slices.IndexFunc(relevant, func(s api.Subscriber) bool { return !s.Current })
-	headline := "may be outdated in the list of " + f.client
+	state := message.New("state.outdated", "client", f.client)
 	switch {
 	case len(relevant) == 0 && len(f.pollers) > 0:
-		return polling(f, f.pollers[0], headline)
+		return polling(f, f.pollers[0], state)
 	case len(f.subscribers) == 0 && len(f.missing) > 0:
-		return note(api.ReasonNodesMissing, f.client+" has no subscription on the nodes that answered")
+		return note(api.ReasonNodesMissing, message.New("subscriber.unknown", "client", f.client))
 	case len(f.subscribers) == 0:
-		return stop(api.Finding{Reason: api.ReasonNotSubscribed}, "is not sent to "+f.client,
-			"that client has no subscription to the service, and has not queried it lately")
+		return stop(api.Finding{Reason: api.ReasonNotSubscribed},
+			message.New("state.not-sent", "client", f.client), message.New("subscriber.none"))
 	case len(relevant) == 0:
 		return skipped()
 	case !f.switches.PushEnabled:
-		return stop(api.Finding{Reason: api.ReasonPushOff}, headline, pushesOff)
+		return stop(api.Finding{Reason: api.ReasonPushOff}, state, message.New("subscriber.push-off"))
 	case late < 0:
-		return ok("%s on %s has acknowledged the newest list", f.client, relevant[0].Node)
+		return ok(message.New("subscriber.current", "client", f.client, "node", relevant[0].Node))
 	}
 	s := relevant[late]
 	behind := time.Duration(s.BehindMs) * time.Millisecond
 	why := api.Finding{Reason: api.ReasonPushPending, Time: f.now.Add(-behind).UTC(), Node: s.Node, Actor: s.Client}
-	text := "the client has not acknowledged a push for " + behind.String()
+	text := message.New("subscriber.pending", "duration", behind, "refused", message.NonZero(s.Refusals))
 	switch {
 	case s.Denied:
-		why.Reason, text = string(api.EventPushDenied), deniedText
+		why.Reason, text = string(api.EventPushDenied), message.New("subscriber.denied")
 	case s.Refusals > 0:
-		why.Reason, text = string(api.EventPushFailed), fmt.Sprintf("%s, and has refused %d", text, s.Refusals)
+		why.Reason = string(api.EventPushFailed)
 	}
-	return stop(why, headline, text)
+	return stop(why, state, text)
 }
 
 // polling stops if the instance has changed since the last query of a client without pushes.
-func polling(f *facts, p api.Poller, headline string) outcome {
-	text := fmt.Sprintf("the client gets no pushes, because its agent %q is too old for UDP or sent no udpPort; it polled at %s, and its list expires at %s",
-		p.Agent, f.clock(p.LastPoll), f.clock(p.NextPoll))
+func polling(f *facts, p api.Poller, state *api.Message) outcome {
+	text := message.New("subscriber.polling", "agent", p.Agent, "polled", p.LastPoll, "expires", p.NextPoll)
 	if len(f.events) > 0 && f.events[0].Time.After(p.LastPoll) || f.instance != nil && f.instance.Registered.After(p.LastPoll) {
-		return stop(api.Finding{Reason: api.ReasonPolling, Node: p.Node}, headline, text)
+		return stop(api.Finding{Reason: api.ReasonPolling, Node: p.Node}, state, text)
 	}
 	return note(api.ReasonPolling, text)
 }
@@ -92,18 +86,18 @@ func allSubscribers(f *facts) outcome {
 			denied++
 		}
 	}
-	text := fmt.Sprintf("%d of %d subscribers have the newest list", current, len(f.subscribers))
+	text := message.New("subscriber.counts", "current", current, "total", len(f.subscribers), "denied", message.NonZero(denied))
 	switch {
 	case len(f.subscribers) == 0:
 		return skipped()
 	case !f.switches.PushEnabled:
-		return note(api.ReasonPushOff, pushesOff)
+		return note(api.ReasonPushOff, message.New("subscriber.push-off"))
 	case denied > 0:
-		return note(string(api.EventPushDenied), fmt.Sprintf("%s; %d may not read the service: see rollcall auth report", text, denied))
+		return note(string(api.EventPushDenied), text)
 	case current < len(f.subscribers):
 		return note(api.ReasonPushPending, text)
 	}
-	return ok("%s", text)
+	return ok(text)
 }
 
 func nodes(f *facts) outcome {
@@ -112,24 +106,25 @@ func nodes(f *facts) outcome {
 	for _, node := range names {
 		byView[f.views[node]] = append(byView[f.views[node]], node)
 	}
-	silent := "no answer from " + strings.Join(f.missing, ", ")
 	switch {
 	case len(byView) > 1:
-		var sides []string
-		for view, holders := range byView {
-			sides = append(sides, view+" on "+strings.Join(holders, ", "))
+		var views []*api.Message
+		for values, holders := range byView {
+			view := message.New("nodes.view", "values", values, "nodes", holders)
+			if values == "" {
+				view = message.New("nodes.not-registered", "nodes", holders)
+			}
+			views = append(views, view)
 		}
-		slices.Sort(sides)
-		if len(f.missing) > 0 {
-			sides = append(sides, silent)
-		}
-		return stop(api.Finding{Reason: api.ReasonNodesDisagree}, "differs between the nodes", strings.Join(sides, "; "))
+		slices.SortFunc(views, func(a, b *api.Message) int { return strings.Compare(message.Text(a), message.Text(b)) })
+		return stop(api.Finding{Reason: api.ReasonNodesDisagree},
+			message.New("state.differs"), message.New("nodes.disagree", "views", views, "missing", f.missing))
 	case f.instance != nil && slices.Contains(f.missing, f.instance.Node):
-		return note(api.ReasonNodesMissing, silent+"; if its node "+f.instance.Node+" is dead, it stays listed for the grace period")
+		return note(api.ReasonNodesMissing, message.New("nodes.missing", "missing", f.missing, "node", f.instance.Node))
 	case len(f.missing) > 0:
-		return note(api.ReasonNodesMissing, silent)
+		return note(api.ReasonNodesMissing, message.New("nodes.missing", "missing", f.missing, "node", ""))
 	case len(names) > 1:
-		return ok("%s agree", strings.Join(names, ", "))
+		return ok(message.New("nodes.agree", "nodes", names))
 	}
 	return outcome{result: api.ResultOK}
 }

@@ -2,35 +2,30 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 	"time"
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/message"
 	"rollcall/naming"
 )
 
 func health(f *facts) outcome {
 	i := f.instance
-	text := i.Health.Text
-	if !i.LastHeartbeat.IsZero() {
-		text += ", last heartbeat at " + f.clock(i.LastHeartbeat)
-	}
+	var probes *api.Message
 	if c := f.check; c != nil && c.Failed > 0 {
-		text += fmt.Sprintf("; %d failed in a row, next probe in %s", c.Failed, (time.Duration(c.NextMs) * time.Millisecond).Round(time.Second))
+		probes = message.New("health.probes", "failed", c.Failed, "next", (time.Duration(c.NextMs) * time.Millisecond).Round(time.Second))
 	}
 	reason, doubt := healthDoubt(f)
-	if doubt != "" {
-		text += "; " + doubt
-	}
+	text := message.New("health.details", "health", f.health, "lastHeartbeat", i.LastHeartbeat, "probes", probes, "doubt", doubt)
 	switch {
-	case i.Health.Healthy && doubt != "":
+	case i.Health.Healthy && doubt != nil:
 		return note(reason, text)
 	case i.Health.Healthy:
-		return ok("%s", text)
+		return ok(text)
 	}
-	o := stop(f.unhealthy(), "is listed as unhealthy"+f.forClient(), text)
+	o := stop(f.unhealthy(), message.New("state.unhealthy", "client", f.client), text)
 	if f.protection.active && i.Enabled { // the next step has the answer
 		o.result = api.ResultNote
 	}
@@ -56,44 +51,43 @@ func (f *facts) unhealthy() api.Finding {
 	return findingOf(event, why)
 }
 
-// healthDoubt returns why the health of an instance does not follow its heartbeats or probes, or "".
-func healthDoubt(f *facts) (reason, text string) {
-	i := f.instance
+// healthDoubt returns why the health of an instance does not follow its heartbeats or probes, or nil.
+func healthDoubt(f *facts) (reason string, text *api.Message) {
+	i, c := f.instance, f.check
 	switch {
 	case !f.switches.HealthCheckEnabled && i.Connection == "":
-		return api.ReasonChecksOff, "the switch healthCheckEnabled is off, so its health does not change"
+		return api.ReasonChecksOff, message.New("health.switch-off")
 	case i.Health.Check == naming.CheckNone:
-		return api.ReasonChecksOff, "only an operator changes its health"
-	case f.check == nil:
-		return "", ""
+		return api.ReasonChecksOff, message.New("health.manual")
+	case c == nil:
+		return "", nil
 	}
-	result := strings.TrimSuffix(f.check.Node+": "+f.check.Reason, ": ")
-	switch f.check.State {
+	switch c.State {
 	case api.CheckDisputed:
-		return string(api.EventCheckDisputed), "the nodes get different results: " + f.check.Reason
+		return string(api.EventCheckDisputed), message.New("health.disputed", "detail", c.Reason)
 	case api.CheckUnreachable:
-		return string(api.EventCheckUnreachable), "no probe has ever reached it, " + result
+		return string(api.EventCheckUnreachable), message.New("health.unreachable", "node", c.Node, "detail", c.Reason)
 	case api.CheckMisconfigured:
-		return string(api.EventCheckMisconfigured), "its check cannot run with these settings, " + result
+		return string(api.EventCheckMisconfigured), message.New("health.misconfigured", "node", c.Node, "detail", c.Reason)
 	case api.CheckFlapping:
-		return string(api.EventCheckFlapping), "its health changes often, so it has to pass more probes"
+		return string(api.EventCheckFlapping), message.New("health.flapping")
 	case api.CheckFrozen:
-		return api.ReasonCheckFrozen, f.check.Node + " cannot confirm a failure and may be partitioned, so the health stays the same"
+		return api.ReasonCheckFrozen, message.New("health.frozen", "node", c.Node)
 	}
-	return "", ""
+	return "", nil
 }
 
 func protected(f *facts) outcome {
 	p, i := f.protection, f.instance
-	text := fmt.Sprintf("%d of %d healthy, no threshold", p.healthy, p.total)
+	share := message.New("protection.no-threshold", "healthy", p.healthy, "total", p.total)
 	if p.threshold != nil {
-		text = fmt.Sprintf("%d of %d healthy, threshold %g", p.healthy, p.total, *p.threshold)
+		share = message.New("protection.threshold", "healthy", p.healthy, "total", p.total, "threshold", *p.threshold)
 	}
 	switch {
 	case !p.active:
-		return ok("%s", text)
+		return ok(share)
 	case i.Health.Healthy || !i.Enabled:
-		return note(string(api.EventProtected), "protection lists the unhealthy instances as healthy, "+text)
+		return note(string(api.EventProtected), message.New("protection.of-others", "share", share))
 	}
 	// The actor of protection is the author of the threshold.
 	began, own := latest(p.events, api.EventProtected), f.unhealthy()
@@ -104,5 +98,5 @@ func protected(f *facts) outcome {
 	if began.Time.After(why.Time) {
 		why.Time = began.Time
 	}
-	return stop(why, "is listed as healthy"+f.forClient()+" although it is not", i.Health.Text+", but protection is active with "+text)
+	return stop(why, message.New("state.protected", "client", f.client), message.New("protection.active", "health", f.health, "share", share))
 }

@@ -2,32 +2,25 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/message"
 	"rollcall/naming"
 )
-
-func kindWord(ephemeral bool) string {
-	if ephemeral {
-		return "ephemeral"
-	}
-	return "persistent"
-}
 
 func registered(f *facts) outcome {
 	switch i := f.instance; {
 	case i == nil:
 		return absent(f)
 	case !i.Ephemeral:
-		return ok("persistent, in cluster %s", i.Cluster)
+		return ok(message.New("registered.persistent", "cluster", i.Cluster))
 	case i.Connection != "":
-		return ok("ephemeral, in cluster %s, over gRPC connection %s on %s, at %s", i.Cluster, i.Connection, i.Node, f.clock(i.Registered))
+		return ok(message.New("registered.grpc", "cluster", i.Cluster, "connection", i.Connection, "node", i.Node, "time", i.Registered))
 	default:
-		return ok("ephemeral, in cluster %s, over HTTP on %s, at %s", i.Cluster, i.Node, f.clock(i.Registered))
+		return ok(message.New("registered.http", "cluster", i.Cluster, "node", i.Node, "time", i.Registered))
 	}
 }
 
@@ -36,45 +29,41 @@ func absent(f *facts) outcome {
 	last := latest(f.events, append(removals(), api.EventRegistered)...)
 	switch {
 	case len(f.events) == 0:
-		text := "no node has an event of it"
-		if !f.eventsSince.IsZero() {
-			text += " since " + f.clock(f.eventsSince)
-		}
-		return stop(api.Finding{Reason: api.ReasonNeverRegistered}, "is not registered", strings.TrimSuffix(text+"; "+f.hint, "; "))
+		return stop(api.Finding{Reason: api.ReasonNeverRegistered}, message.New("state.not-registered"),
+			message.New("registered.never", "since", f.eventsSince, "hint", f.hint))
 	case !last.Kind.Removal():
-		return stop(api.Finding{Reason: api.ReasonRemoved}, "is not registered",
-			fmt.Sprintf("no node has the event of its removal; the last event was %s at %s", f.events[0].Kind, f.clock(f.events[0].Time)))
+		return stop(api.Finding{Reason: api.ReasonRemoved}, message.New("state.not-registered"),
+			message.New("registered.no-removal", "kind", f.events[0].Kind, "time", f.events[0].Time))
 	}
-	text := cmp.Or(last.Cause, string(last.Kind))
-	if last.Text != "" && last.Text != text {
-		text += ", " + last.Text
+	cause, detail := cmp.Or(last.Cause, string(last.Kind)), last.Text
+	if detail == cause {
+		detail = ""
 	}
-	if !last.LastHeartbeat.IsZero() {
-		text += ", last heartbeat at " + f.clock(last.LastHeartbeat)
-	}
+	text := message.New("registered.removed", "cause", cause, "detail", detail, "lastHeartbeat", last.LastHeartbeat)
 	if last.Late {
-		text += ", some time before the node learned of it"
+		text = message.New("registered.late", "removal", text)
 	}
 	var known api.Finding
 	if last.Kind == api.EventExpired || last.Kind == api.EventConnectionLost { // another node may have recorded it
 		known.Node = last.Actor
 	}
-	return stop(findingOf(last, known), "was removed", text)
+	return stop(findingOf(last, known), message.New("state.removed"), text)
 }
 
 // kind stops if a persistent instance hides an ephemeral one that would get traffic.
 func kind(f *facts) outcome {
-	const hides = "a persistent instance hides the ephemeral registration of the same address"
+	hides := message.New("kind.hidden")
 	switch i := f.instance; {
+	case i == nil && f.kind == naming.KindEphemeral && len(f.events) == 0:
+		return note(api.ReasonWrongKind, message.New("kind.ephemeral"))
 	case i == nil && f.kind != naming.KindNone && len(f.events) == 0:
-		ephemeral := f.kind == naming.KindEphemeral
-		return note(api.ReasonWrongKind, "the service is "+kindWord(ephemeral)+", and refuses "+kindWord(!ephemeral)+" instances")
+		return note(api.ReasonWrongKind, message.New("kind.persistent"))
 	case i == nil:
 		return skipped()
 	case i.Ephemeral || len(f.publications) == 0:
 		return outcome{result: api.ResultOK}
 	case !i.InTraffic && i.Override == nil && slices.ContainsFunc(f.publications, func(p publication) bool { return p.usable }):
-		return stop(api.Finding{Reason: api.ReasonWrongKind}, "is out of traffic", hides)
+		return stop(api.Finding{Reason: api.ReasonWrongKind}, message.New("state.out-of-traffic"), hides)
 	}
 	return note(api.ReasonWrongKind, hides)
 }
@@ -86,7 +75,7 @@ func publisher(f *facts) outcome {
 		return outcome{result: api.ResultOK}
 	}
 	winner := cmp.Or(i.Connection, i.Address)
-	text := "the newer registration of " + winner + " hides that of " + strings.Join(i.OtherPublishers, ", ")
+	text := message.New("publisher.hidden", "publisher", winner, "others", i.OtherPublishers)
 	usable := func(other bool) bool {
 		return slices.ContainsFunc(f.publications, func(p publication) bool {
 			return p.usable && slices.Contains(i.OtherPublishers, p.publisher) == other
@@ -96,7 +85,7 @@ func publisher(f *facts) outcome {
 		return note(api.ReasonOtherPublisher, text)
 	}
 	return stop(api.Finding{Reason: api.ReasonOtherPublisher, Cause: consistency.CauseRegistered.String(), Time: i.Registered, Node: i.Node, Actor: winner},
-		"is out of traffic", text)
+		message.New("state.out-of-traffic"), text)
 }
 
 func enabled(f *facts) outcome {
@@ -106,25 +95,22 @@ func enabled(f *facts) outcome {
 	i, o := f.instance, cmp.Or(f.instance.Override, new(api.Override))
 	switch {
 	case o.Drain != nil:
-		text := strings.TrimSuffix("drained: "+o.Drain.Reason, ": ")
-		if !o.Drain.Until.IsZero() {
-			text += ", until " + f.clock(o.Drain.Until)
-		}
+		text := message.New("enabled.drained", "detail", o.Drain.Reason, "until", o.Drain.Until)
 		why := api.Finding{Reason: string(api.EventDrained), Cause: consistency.CauseOperator.String(), Time: o.Drain.Since, Actor: o.Drain.By}
-		return stop(findingOf(latest(f.events, api.EventDrained), why), "is out of traffic", text)
+		return stop(findingOf(latest(f.events, api.EventDrained), why), message.New("state.out-of-traffic"), text)
 	case !i.Enabled:
 		return f.outOfTraffic(api.ReasonDisabled, "enabled=false", o.Enabled != nil)
 	case i.Override != nil:
-		return ok("it has an override by %s", cmp.Or(o.By, "an operator"))
+		return ok(message.New("enabled.override", "actor", message.Actor(o.By)))
 	}
-	return ok("no override")
+	return ok(message.New("enabled.no-override"))
 }
 
 func weight(f *facts) outcome {
 	if i := f.instance; i.Weight == 0 {
 		return f.outOfTraffic(api.ReasonNoWeight, "weight=0", i.Override != nil && i.Override.Weight != nil)
 	}
-	return ok("%g", f.instance.Weight)
+	return ok(message.New("weight.value", "weight", f.instance.Weight))
 }
 
 // outOfTraffic names the author of a value that keeps traffic away.
@@ -132,12 +118,10 @@ func (f *facts) outOfTraffic(reason, value string, overridden bool) outcome {
 	i := f.instance
 	if !overridden {
 		why := api.Finding{Reason: reason, Cause: consistency.CauseRegistered.String(), Time: i.Registered, Node: i.Node, Actor: i.Connection}
-		return stop(findingOf(latest(f.events, api.EventRegistered, api.EventChanged), why), "is out of traffic", "its client registered it with "+value)
+		return stop(findingOf(latest(f.events, api.EventRegistered, api.EventChanged), why), message.New("state.out-of-traffic"),
+			message.New("value.by-client", "value", value))
 	}
-	text := "an operator set " + value
-	if !i.Override.Expires.IsZero() {
-		text += " until " + f.clock(i.Override.Expires)
-	}
+	text := message.New("value.by-operator", "value", value, "until", i.Override.Expires)
 	// The override has only the author of its last change, which may concern another value.
 	last := api.Event{Time: i.Override.Time, Actor: i.Override.By}
 	if n := slices.IndexFunc(f.events, func(e api.Event) bool {
@@ -145,5 +129,6 @@ func (f *facts) outOfTraffic(reason, value string, overridden bool) outcome {
 	}); n >= 0 {
 		last = f.events[n]
 	}
-	return stop(findingOf(last, api.Finding{Reason: reason, Cause: consistency.CauseOperator.String()}), "is out of traffic", text)
+	why := api.Finding{Reason: reason, Cause: consistency.CauseOperator.String()}
+	return stop(findingOf(last, why), message.New("state.out-of-traffic"), text)
 }

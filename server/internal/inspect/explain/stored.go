@@ -3,9 +3,10 @@ package explain
 import (
 	"cmp"
 	"fmt"
-	"strings"
+	"time"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 )
@@ -35,11 +36,8 @@ func storedOverride(f *facts) outcome {
 		return skipped()
 	}
 	if d := o.Drain(); d != nil {
-		text := strings.TrimSuffix("a drain is stored and applies if it registers: "+d.Reason, ": ")
-		if !d.Until.IsZero() {
-			text += ", until " + f.clock(d.Until)
-		}
-		return note(string(api.EventDrained), text+", by "+cmp.Or(d.By, "an operator"))
+		text := message.New("enabled.stored-drain", "detail", d.Reason, "until", d.Until, "actor", message.Actor(d.By))
+		return note(string(api.EventDrained), text)
 	}
 	var reason string
 	var values []string
@@ -56,9 +54,6 @@ func storedOverride(f *facts) outcome {
 	if len(o.Metadata) > 0 {
 		values = append(values, "metadata")
 	}
-	text := strings.TrimSuffix("an override is stored and applies if it registers: "+strings.Join(values, ", "), ": ")
-	if o.Until != nil && !o.Until.IsZero() {
-		text += ", until " + f.clock(*o.Until)
-	}
-	return note(reason, text+", by "+cmp.Or(o.By, "an operator"))
+	until := *cmp.Or(o.Until, new(time.Time))
+	return note(reason, message.New("enabled.stored-override", "values", values, "until", until, "actor", message.Actor(o.By)))
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/message"
+	"rollcall/internal/nearest"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 )
@@ -26,7 +28,7 @@ type subject struct {
 	address  selection.Address
 	instance *api.Instance // nil: it is not registered
 	events   []api.Event   // newest first
-	hint     string        // see facts
+	hint     *api.Message  // see facts
 }
 
 // subjects are keyed by the order of the answer.
@@ -168,11 +170,26 @@ func (x *Explainer) addUnknown(q Question, all subjects, history api.Events) err
 	case q.Address == nil:
 		return nil
 	}
-	s := &subject{service: q.Service, cluster: q.Cluster, address: *q.Address, hint: selection.NotFound(q.Service, *q.Address, others).Hint}
+	s := &subject{service: q.Service, cluster: q.Cluster, address: *q.Address, hint: nearestHint(*q.Address, others)}
 	if elsewhere := slices.DeleteFunc(x.servicesAt(q, naming.ServiceKey{}), func(k naming.ServiceKey) bool { return k == q.Service }); len(elsewhere) > 0 {
 		k := elsewhere[max(slices.IndexFunc(elsewhere, func(k naming.ServiceKey) bool { return k.Name == q.Service.Name }), 0)]
-		s.hint = fmt.Sprintf("the address is registered in service %s of group %s in namespace %s", k.Name, k.Group, k.Namespace)
+		s.hint = message.New("hint.other-service", "service", k.Name, "group", k.Group, "namespace", k.Namespace)
 	}
 	all[s.key()] = s
 	return nil
+}
+
+// nearestHint refers to the instance of a service that an unknown address probably means.
+func nearestHint(a selection.Address, all []api.Instance) *api.Message {
+	if len(all) == 0 {
+		return message.New("hint.no-instances")
+	}
+	var addresses []string
+	for _, i := range all {
+		if a.Matches(i.IP, i.Port) {
+			return message.New("hint.filtered", "address", i.Address, "state", i.State, "cluster", i.Cluster)
+		}
+		addresses = append(addresses, i.Address)
+	}
+	return message.New("hint.nearest", "address", nearest.Name(a.String(), addresses))
 }

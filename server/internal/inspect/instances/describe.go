@@ -7,6 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/message"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 )
@@ -67,44 +68,50 @@ func timeOf(ms int64) time.Time {
 	return time.UnixMilli(ms).UTC()
 }
 
-// explainEphemeral sets the cause of the health of an instance whose publisher and heartbeat are known.
-func explainEphemeral(i *api.Instance, now time.Time) {
+// explainEphemeral sets the cause of the health of an instance whose publisher and heartbeat are known, and
+// returns its message.
+func explainEphemeral(i *api.Instance, now time.Time) (text *api.Message) {
 	h := &i.Health
 	timeout := max((&naming.Instance{Metadata: i.Metadata}).BeatTimeout(), naming.MinBeatTime)
 	last := cmp.Or(i.LastHeartbeat, i.Registered)
 	switch {
 	case h.Healthy && i.Connection != "":
-		h.Cause, h.Text = api.HealthConnection, "registered over a gRPC connection"
+		h.Cause, text = api.HealthConnection, message.New("health.connection")
 	case h.Healthy:
-		h.Cause, h.Text = api.HealthHeartbeat, "its heartbeats have not timed out"
+		h.Cause, text = api.HealthHeartbeat, message.New("health.heartbeat")
 	case i.Connection != "" || now.Sub(last) < timeout:
-		h.Cause, h.Text, h.Since = api.HealthRegistered, "registered as unhealthy", i.Registered
+		h.Cause, text, h.Since = api.HealthRegistered, message.New("health.registered-unhealthy"), i.Registered
 	case i.LastHeartbeat.IsZero():
-		h.Cause, h.Text = api.HealthNoHeartbeat, "no heartbeat for at least "+timeout.String()
+		h.Cause, text = api.HealthNoHeartbeat, message.New("health.no-heartbeat-known", "duration", timeout)
 	default:
-		h.Cause, h.Text, h.Since = api.HealthNoHeartbeat, "no heartbeat for "+now.Sub(last).Round(time.Second).String(), last.Add(timeout)
+		h.Cause, h.Since = api.HealthNoHeartbeat, last.Add(timeout)
+		text = message.New("health.no-heartbeat", "duration", now.Sub(last).Round(time.Second))
 	}
+	return text
 }
 
-// explainPersistent sets the cause of the health of an instance from the record of its verdict.
-func explainPersistent(i *api.Instance, record consistency.Record) {
+// explainPersistent sets the cause of the health of an instance from the record of its verdict, and returns
+// its message.
+func explainPersistent(i *api.Instance, record consistency.Record) (text *api.Message) {
 	h, v := &i.Health, consistency.ReadVerdict(record.Value)
 	manual := h.Check == naming.CheckNone
 	switch {
 	case record.Version == 0 || v.Operator != manual || v.Healthy != h.Healthy:
-		h.Cause, h.Text = api.HealthRegistered, "registered as "+naming.HealthWord(h.Healthy)+", no check has a result yet"
+		h.Cause, text = api.HealthRegistered, message.New("health.no-result", "health", naming.HealthWord(h.Healthy))
 		if manual {
-			h.Text = "registered as " + naming.HealthWord(h.Healthy) + ", checks are off"
+			text = message.New("health.no-check", "health", naming.HealthWord(h.Healthy))
 		}
-		return
+		return text
 	case manual:
-		h.Cause, h.Text = api.HealthOperator, "set "+naming.HealthWord(h.Healthy)+" by an operator"
+		h.Cause, text = api.HealthOperator, message.New("health.operator", "health", naming.HealthWord(h.Healthy))
 	case h.Healthy:
-		h.Cause, h.Text = api.HealthCheckPassed, h.Check+" check passed"
+		h.Cause, text = api.HealthCheckPassed, message.New("health.check-passed", "check", h.Check)
 	default:
-		h.Cause, h.Text, h.Nodes = api.HealthCheckFailed, h.Check+" check failed: "+v.Reason, strings.Fields(v.Nodes)
+		h.Cause, h.Nodes = api.HealthCheckFailed, strings.Fields(v.Nodes)
+		text = message.New("health.check-failed", "check", h.Check, "detail", v.Reason)
 	}
 	h.Since = timeOf(v.SinceMs)
+	return text
 }
 
 // reason lists everything that keeps an instance from being healthy and in traffic.

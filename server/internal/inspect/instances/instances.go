@@ -7,6 +7,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/message"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/checks"
@@ -65,6 +66,14 @@ func Key(i *api.Instance) naming.InstanceKey {
 // Complete adds publishers, times, the cause of the health and the reason to results of [Directory.Select].
 // It asks the other nodes if an instance sends heartbeats, and returns those that did not answer.
 func (d *Directory) Complete(ctx context.Context, svc naming.ServiceKey, list []api.Instance) (missing []string) {
+	_, missing = d.CompleteWithHealth(ctx, svc, list)
+	return missing
+}
+
+// CompleteWithHealth is like [Directory.Complete], and also returns the message of each instance's health.
+func (d *Directory) CompleteWithHealth(
+	ctx context.Context, svc naming.ServiceKey, list []api.Instance,
+) (health []*api.Message, missing []string) {
 	question := heartbeatQuestion{Service: svc}
 	for n := range list {
 		if i := &list[n]; i.Ephemeral {
@@ -86,9 +95,9 @@ func (d *Directory) Complete(ctx context.Context, svc naming.ServiceKey, list []
 				i.LastHeartbeat = at
 			}
 		}
-		d.explain(svc, i, now)
+		health = append(health, d.explain(svc, i, now))
 	}
-	return missing
+	return health, missing
 }
 
 // Registered describes an instance that was just registered, which this node may not list yet. It has no
@@ -101,13 +110,15 @@ func (d *Directory) Registered(svc naming.ServiceKey, published *naming.Instance
 	return i
 }
 
-func (d *Directory) explain(svc naming.ServiceKey, i *api.Instance, now time.Time) {
+func (d *Directory) explain(svc naming.ServiceKey, i *api.Instance, now time.Time) (health *api.Message) {
 	if i.Ephemeral {
-		explainEphemeral(i, now)
+		health = explainEphemeral(i, now)
 	} else {
-		explainPersistent(i, d.router.Record(consistency.VerdictKey(svc, Key(i))))
+		health = explainPersistent(i, d.router.Record(consistency.VerdictKey(svc, Key(i))))
 	}
+	i.Health.Text = message.Text(health)
 	i.Reason = reason(i)
+	return health
 }
 
 // publications returns the ephemeral publications of an instance, the one that is shown first.

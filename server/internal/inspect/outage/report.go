@@ -2,13 +2,12 @@ package outage
 
 import (
 	"cmp"
-	"fmt"
 	"hash/fnv"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
+	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
@@ -18,8 +17,8 @@ import (
 type Outage struct {
 	Service naming.ServiceKey
 	Since   time.Time
-	Cause   string // for people
-	Callers int    // 0: a node has just started, and the callers may not have returned yet
+	Cause   *api.Message
+	Callers int // 0: a node has just started, and the callers may not have returned yet
 }
 
 // Report is what one node knows of a service that has no instance in traffic there.
@@ -27,8 +26,9 @@ type Report struct {
 	Loss    loss
 	Stored  bool
 	Cause   string
-	Callers []uint64 // hashes, because a client over HTTP calls several nodes
-	Awaited bool     // the service had callers before this node started, and they may still return
+	Message *api.Message // of the cause; nil from an older node
+	Callers []uint64     // hashes, because a client over HTTP calls several nodes
+	Awaited bool         // the service had callers before this node started, and they may still return
 }
 
 // question asks a node for the reports that have callers or are stored.
@@ -53,7 +53,8 @@ func (t *Tracker) report(q question) (out []Report) {
 	}
 	for k, r := range known {
 		if s, _ := t.router.Service(k); !inTraffic(&s) {
-			r.Callers, r.Cause = t.callers(k), cause(&s, r.Loss.Removal)
+			r.Callers, r.Message = t.callers(k), cause(&s, r.Loss.Removal)
+			r.Cause = message.Text(r.Message)
 			out = append(out, r)
 		}
 	}
@@ -78,28 +79,25 @@ func (t *Tracker) callers(k naming.ServiceKey) (hashes []uint64) {
 }
 
 // cause says why a service has no instance in traffic.
-func cause(s *naming.Service, removal string) string {
+func cause(s *naming.Service, removal string) *api.Message {
 	if len(s.Instances) == 0 {
-		return strings.TrimSuffix("the last instance was removed: "+removal, ": ")
+		return message.New("service.emptied", "cause", removal)
 	}
-	counts := make(map[string]int)
+	var drained, disabled, noWeight, unhealthy int
 	for _, i := range s.Effective() {
 		switch {
 		case s.Overrides[i.Key()].Drain() != nil:
-			counts["drained"]++
+			drained++
 		case !i.Enabled:
-			counts["disabled"]++
+			disabled++
 		case i.Weight <= 0:
-			counts["with weight 0"]++
+			noWeight++
 		default:
-			counts["unhealthy"]++
+			unhealthy++
 		}
 	}
-	var parts []string
-	for _, state := range slices.Sorted(maps.Keys(counts)) {
-		parts = append(parts, fmt.Sprintf("%d %s", counts[state], state))
-	}
-	return strings.Join(parts, ", ")
+	return message.New("service.out-of-traffic", "disabled", message.NonZero(disabled), "drained", message.NonZero(drained),
+		"unhealthy", message.NonZero(unhealthy), "noWeight", message.NonZero(noWeight))
 }
 
 func flatten(answers []fanout.Answer[[]Report]) (all []Report) {
@@ -134,7 +132,8 @@ func Merge(reports []Report) (out []Outage) {
 		}
 		slices.Sort(callers)
 		if first := slices.MinFunc(all, Report.compare); !dismissed && (len(callers) > 0 || awaited) {
-			out = append(out, Outage{k, first.Loss.Since.UTC(), first.Cause, len(slices.Compact(callers))})
+			why := cmp.Or(first.Message, message.Plain(first.Cause))
+			out = append(out, Outage{k, first.Loss.Since.UTC(), why, len(slices.Compact(callers))})
 		}
 	}
 	slices.SortFunc(out, func(a, b Outage) int { return cmp.Or(cmp.Compare(b.Callers, a.Callers), a.Service.Compare(b.Service)) })

@@ -16,6 +16,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/consistency/storetest"
+	"rollcall/internal/message"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
@@ -173,8 +174,11 @@ func TestTracker_ReportsEachCause(t *testing.T) {
 			require.Empty(t, outages(n1, n2))
 
 			stop(f)
-			expected := []Outage{{orders(), time.Now().UTC(), want, 3}}
-			require.Equal(t, expected, outages(n1, n2))
+			found := outages(n1, n2)
+			require.Len(t, found, 1)
+			require.Equal(t, want, message.Text(found[0].Cause))
+			expected := []Outage{{orders(), time.Now().UTC(), found[0].Cause, 3}}
+			require.Equal(t, expected, found)
 			pass(3 * retention)
 			require.Equal(t, expected, outages(n1, n2), "no timer ends it")
 			require.Equal(t, 1, f.stored())
@@ -201,7 +205,7 @@ func TestTracker_RestartKeepsTheBeginningAndTheCause(t *testing.T) {
 		n1 := f.start("n1")
 		f.call("n1", "a")
 		f.publish(orders(), 0, new(naming.NewInstance("127.0.0.1", 80)).With(func(i *naming.Instance) { i.Healthy = false }))
-		want := Outage{orders(), time.Now().UTC(), "the last instance was removed: heartbeat expired", 0}
+		want := Outage{orders(), time.Now().UTC(), message.New("service.emptied", "cause", "heartbeat expired"), 0}
 		pass(15 * time.Second)
 		f.publish(orders(), consistency.CauseHeartbeatExpired)
 		require.NoError(t, n1.Close())

@@ -1,10 +1,10 @@
 package overview
 
 import (
-	"fmt"
 	"slices"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 )
@@ -18,21 +18,19 @@ func dnsProblems(shares []fanout.Answer[share], visible func(naming.ServiceKey) 
 			if !clashes[c] && (visible == nil || visible(c.Service) && visible(c.Other)) {
 				clashes[c] = true
 				names = append(names, about(api.ProblemDNSName, c.Service, 0,
-					fmt.Sprintf("its DNS name fails, because %s has the same one", c.Other.Grouped()),
-					"rename one of the services, or deregister its instances; "+command("instance list", c.Service)+" shows them"))
+					message.New("service.dns-name", "other", c.Other.Grouped()),
+					message.New("fix.rename-service", "command", command("instance list", c.Service))))
 			}
 		}
 		for _, u := range s.Value.DNS.Unused {
 			if !unused[u.Namespace] {
 				unused[u.Namespace] = true
-				namespaces = append(namespaces, api.Problem{
-					Code: api.ProblemDNSNamespace, Severity: api.SeverityWarning, Namespace: u.Namespace, Text: u.String(), Remedy: UnusedNamespaceFix,
-				})
+				namespaces = append(namespaces, u.Problem())
 			}
 		}
 	}
 	return slices.Concat(
-		shorten(names, len(names), "services that share a DNS name", "the log of a node with DNS names them"),
-		shorten(namespaces, len(namespaces), "namespaces of --dns-namespaces without a service", UnusedNamespaceFix),
+		shorten(names, len(names), message.New("more.dns-names"), message.New("fix.read-dns-log")),
+		shorten(namespaces, len(namespaces), message.New("more.dns-namespaces"), message.New("fix.correct-dns")),
 	)
 }

@@ -1,13 +1,10 @@
 package overview
 
 import (
-	"fmt"
-
+	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/naming"
 )
-
-// UnusedNamespaceFix is the fix for an [UnusedNamespace].
-const UnusedNamespaceFix = "correct or remove the id in --dns-namespaces, or register a service there; `rollcall namespace list` shows the ids"
 
 // DNSTroubles are the reasons why DNS names fail that are probably meant to work.
 type DNSTroubles struct {
@@ -24,10 +21,13 @@ type UnusedNamespace struct {
 	Similar   string // a namespace that differs only in letter case; empty: none
 }
 
-func (u UnusedNamespace) String() string {
-	text := fmt.Sprintf("--dns-namespaces has %s, which has had no service", u.Namespace)
-	if u.Similar == "" {
-		return text + " since the start"
+// Problem returns the warning about the namespace.
+func (u UnusedNamespace) Problem() api.Problem {
+	text := message.New("dns.unused", "namespace", u.Namespace)
+	if u.Similar != "" {
+		text = message.New("dns.misspelled", "namespace", u.Namespace, "similar", u.Similar)
 	}
-	return fmt.Sprintf("%s; %s differs only in letter case", text, u.Similar)
+	p := warning(api.ProblemDNSNamespace, text, message.New("fix.correct-dns"))
+	p.Namespace = u.Namespace
+	return p
 }

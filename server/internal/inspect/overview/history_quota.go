@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 )
 
 // configUsage has the sizes of the configurations in bytes; see appconfig.Store.
@@ -19,11 +20,8 @@ func historyProblems(configs configUsage) []api.Problem {
 	if protected == 0 || live+protected <= limit {
 		return nil
 	}
-	const mb = 1 << 20
-	return []api.Problem{{
-		Code: api.ProblemHistoryQuota, Severity: api.SeverityWarning,
-		Text: fmt.Sprintf("configurations use %.1f MB, above the %d MB of --appconfig-limit; %.1f MB are previous versions that are not dropped for space",
-			float64(live+protected)/mb, limit/mb, float64(protected)/mb),
-		Remedy: "start the nodes with a larger --appconfig-limit, remove configurations, or keep fewer versions with --appconfig-versions",
-	}}
+	text := message.New("limit.history", "usedMB", megabytes(live+protected), "limitMB", limit>>20, "previousMB", megabytes(protected))
+	return []api.Problem{warning(api.ProblemHistoryQuota, text, message.New("fix.shrink-history"))}
 }
+
+func megabytes(bytes int64) string { return fmt.Sprintf("%.1f", float64(bytes)/(1<<20)) }

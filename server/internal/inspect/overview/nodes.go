@@ -2,9 +2,10 @@ package overview
 
 import (
 	"slices"
-	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/message"
+	"rollcall/internal/verdict"
 	"rollcall/server/internal/cluster/fanout"
 )
 
@@ -16,11 +17,9 @@ func incompleteProblems(missing []string, nodes []api.NodeState) []api.Problem {
 	if len(missing) == 0 {
 		return nil
 	}
-	return []api.Problem{{
-		Code: api.ProblemIncomplete, Severity: api.SeverityWarning, Count: len(missing),
-		Text:   "no report from " + strings.Join(missing, ", ") + ": problems of the subscribers and health checks there are unknown",
-		Remedy: "run `rollcall status` again; if this remains, check the load, the peer port and the version of these nodes",
-	}}
+	p := warning(api.ProblemIncomplete, message.New("cluster.incomplete", "nodes", missing), message.New("fix.repeat-status"))
+	p.Count = len(missing)
+	return []api.Problem{p}
 }
 
 func unreached(nodes []api.NodeState) (names []string) {
@@ -33,7 +32,7 @@ func unreached(nodes []api.NodeState) (names []string) {
 }
 
 // markUnreachable notes the nodes that answer this node, but not all others. Connections can fail in one direction.
-func markUnreachable(nodes []api.NodeState, shares []fanout.Answer[share]) {
+func markUnreachable(nodes []api.NodeState, shares []fanout.Answer[share]) (reasons []verdict.Reason) {
 	callers := make(map[string][]string)
 	for _, s := range shares {
 		// A node that is starting has not called the others yet.
@@ -45,41 +44,55 @@ func markUnreachable(nodes []api.NodeState, shares []fanout.Answer[share]) {
 	}
 	for k, n := range nodes {
 		if from := callers[n.Name]; len(from) > 0 && n.Answers() && n.Unreachable == "" {
-			nodes[k].Unreachable = "does not answer " + strings.Join(from, ", ") + " at its gossip port or its peer port"
+			why := message.New("node.some-peers", "peers", from)
+			nodes[k].Unreachable = message.Text(why)
+			reasons = append(reasons, verdict.Reason{Node: n.Name, Code: api.ProblemNodeUnreachable, Message: why})
 		}
 	}
+	return reasons
+}
+
+// markRecovering marks the nodes as not ready that show no lists yet.
+func markRecovering(nodes []api.NodeState, shares []fanout.Answer[share]) (reasons []verdict.Reason) {
+	for _, s := range shares {
+		if k := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == s.Node && n.Ready }); k >= 0 && s.Value.Recovering {
+			why := message.New("node.recovering")
+			nodes[k].Ready, nodes[k].NotReady = false, message.Text(why)
+			reasons = append(reasons, verdict.Reason{Node: s.Node, Code: api.ProblemNodeNotReady, Message: why})
+		}
+	}
+	return reasons
 }
 
 // addNotices adds the notices to an overview, and to its summary.
 func addNotices(o *api.Overview, shares []fanout.Answer[share]) {
-	var texts []string
-	for _, mode := range [][2]string{
-		{"observe", "every request is served without a permission check, also those of administrators"},
-		{"observe-clients", "everybody can read and change services and configurations through the calls of clients"},
-	} {
+	var settings []*api.Message
+	for _, mode := range []string{"observe", "observe-clients"} {
 		var observing []string
 		for _, s := range shares {
-			if s.Value.Auth == mode[0] || s.Value.Observes && mode[0] == "observe" {
+			if s.Value.Auth == mode || s.Value.Observes && mode == "observe" {
 				observing = append(observing, s.Node)
 			}
 		}
 		if len(observing) == 0 {
 			continue
 		}
-		text := "--auth " + mode[0] + " is set on " + strings.Join(observing, ", ")
-		texts = append(texts, text)
-		o.Notices = append(o.Notices, api.Problem{
-			Code: api.ProblemAuthObserve, Severity: api.SeverityNotice, Count: len(observing), Text: text + ": " + mode[1],
-			Remedy: "when `rollcall auth report` shows no new requests, restart these nodes without `--auth " + mode[0] + "`",
-		})
+		setting := message.New("auth.mode", "mode", mode, "nodes", observing)
+		text := message.New("auth.observe-clients", "setting", setting)
+		if mode == "observe" {
+			text = message.New("auth.observe", "setting", setting)
+		}
+		p := message.Problem(api.ProblemAuthObserve, api.SeverityNotice, text, message.New("fix.enforce-auth", "mode", mode))
+		p.Count = len(observing)
+		settings, o.Notices = append(settings, setting), append(o.Notices, p)
 	}
-	if len(texts) == 0 {
+	switch {
+	case len(settings) == 0:
 		return
+	case len(o.Problems) == 0:
+		o.SummaryMessage = message.New("summary.only-notices", "notices", settings)
+	default:
+		o.SummaryMessage = message.New("summary.with-notices", "summary", o.SummaryMessage, "notices", settings)
 	}
-	text := strings.Join(texts, ", and ")
-	if len(o.Problems) == 0 {
-		o.Summary = "There are no problems, but " + text + "."
-	} else {
-		o.Summary += " Note that " + text + "."
-	}
+	o.Summary = message.Text(o.SummaryMessage)
 }

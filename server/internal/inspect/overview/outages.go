@@ -2,11 +2,10 @@ package overview
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"time"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/inspect/outage"
@@ -25,22 +24,19 @@ func outageProblems(shares []fanout.Answer[share], visible func(naming.ServiceKe
 	}
 	outages := slices.DeleteFunc(outage.Merge(reports), func(o outage.Outage) bool { return visible != nil && !visible(o.Service) })
 	for _, o := range outages[:min(len(outages), maxNamed)] {
-		callers := fmt.Sprintf("%d callers have", o.Callers)
+		text := message.New("service.outage", "count", o.Callers, "since", o.Since, "cause", o.Cause)
 		switch o.Callers {
 		case 0:
-			callers = "callers that may still reconnect have"
+			text = message.New("service.outage-no-caller", "since", o.Since, "cause", o.Cause)
 		case 1:
-			callers = "1 caller has"
+			text = message.New("service.outage-one-caller", "since", o.Since, "cause", o.Cause)
 		}
-		p := about(api.ProblemNoInstances, o.Service, o.Callers,
-			fmt.Sprintf("%s had no instance in traffic since %s; %s", callers, o.Since.Format(time.RFC3339), o.Cause),
-			"bring an instance back; "+command("events", o.Service)+" shows what happened. If the service is retired, run "+
-				command("service dismiss", o.Service))
+		p := about(api.ProblemNoInstances, o.Service, o.Callers, text,
+			message.New("fix.end-outage", "events", command("events", o.Service), "dismiss", command("service dismiss", o.Service)))
 		p.Since = o.Since
 		out = append(out, p)
 	}
-	return shorten(out, len(outages), "services without an instance in traffic",
-		"`rollcall service list -A -o wide --sort subscribers` shows the instances in traffic")
+	return shorten(out, len(outages), message.New("more.outages"), message.New("fix.list-traffic"))
 }
 
 // untracked returns the nodes that have subscribers, and are too old to report their outages.

@@ -81,7 +81,8 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	survey.Go(func() { nodes = r.nodes.Survey(ctx) })
 	shares, missing := r.shares.AskAll(ctx, fanout.Timeout, struct{}{})
 	survey.Wait()
-	markUnreachable(nodes, shares)
+	reasons := markUnreachable(nodes, shares)
+	reasons = append(reasons, markRecovering(nodes, shares)...)
 
 	var troubles []checks.Trouble
 	var files []api.Problem
@@ -89,15 +90,12 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	for _, s := range shares {
 		files = append(files, s.Value.Files...)
 		troubles, subscriptions = append(troubles, s.Value.Checks...), subscriptions+s.Value.Subscriptions
-		if k := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == s.Node && n.Ready }); k >= 0 && s.Value.Recovering {
-			nodes[k].Ready, nodes[k].NotReady = false, "it shows no lists until clients had time to register again after a crash"
-		}
 	}
 	o := verdict.Overview(nodes, slices.Concat(
 		outageProblems(shares, visible), incompleteProblems(slices.Concat(missing, untracked(shares)), nodes), stoppingSwitches(r.registry.SharedSwitches()),
 		limitProblems(r.nearLimits()), historyProblems(r.configs), r.healthProblems(visible), checkProblems(troubles, visible),
 		r.drainProblems(visible, time.Now()), dnsProblems(shares, visible), files, switchProblems(shares),
-	))
+	), reasons...)
 	addNotices(&o, shares)
 	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)
 	for _, n := range namespaces {

@@ -2,13 +2,14 @@ package overview
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/checks"
@@ -22,22 +23,28 @@ const (
 	oldDrain = time.Hour
 )
 
+func warning(code api.ProblemCode, text, fix *api.Message) api.Problem {
+	return message.Problem(code, api.SeverityWarning, text, fix)
+}
+
 // about returns a warning about a service. The text follows its name.
-func about(code api.ProblemCode, k naming.ServiceKey, count int, text, remedy string) api.Problem {
-	name := k.Grouped()
+func about(code api.ProblemCode, k naming.ServiceKey, count int, text, fix *api.Message) api.Problem {
+	name, namespace := k.Grouped(), k.Namespace
 	if k.Group == naming.DefaultGroup {
 		name = k.Name
 	}
-	if k.Namespace != naming.DefaultNamespace {
-		name += " in namespace " + k.Namespace
+	if namespace == naming.DefaultNamespace {
+		namespace = ""
 	}
-	return api.Problem{
-		Code: code, Severity: api.SeverityWarning, Namespace: k.Namespace, Group: k.Group, Service: k.Name, Count: count,
-		Text: name + ": " + text, Remedy: remedy,
-	}
+	p := warning(code, message.New("service.problem", "service", name, "namespace", namespace, "problem", text), fix)
+	p.Namespace, p.Group, p.Service, p.Count = k.Namespace, k.Group, k.Name, count
+	return p
 }
 
-// command returns a command line about a service, in backticks. A shell reads the names as they are.
+// listFix refers to the command that lists the subjects of a problem.
+func listFix(command string) *api.Message { return message.New("fix.list", "command", command) }
+
+// command returns a command line about a service. A shell reads the names as they are.
 func command(verb string, k naming.ServiceKey, more ...string) string {
 	words := []string{"rollcall", verb, quote(k.Name)}
 	if k.Group != naming.DefaultGroup {
@@ -46,7 +53,7 @@ func command(verb string, k naming.ServiceKey, more ...string) string {
 	if k.Namespace != naming.DefaultNamespace {
 		words = append(words, "-n", quote(k.Namespace))
 	}
-	return "`" + strings.Join(append(words, more...), " ") + "`"
+	return strings.Join(append(words, more...), " ")
 }
 
 func quote(word string) string {
@@ -57,14 +64,15 @@ func quote(word string) string {
 }
 
 // shorten keeps the first problems of one code, and adds one that counts the rest of total.
-func shorten(problems []api.Problem, total int, rest, remedy string) []api.Problem {
-	if problems = problems[:min(len(problems), maxNamed)]; len(problems) == 0 || total <= maxNamed {
+func shorten(problems []api.Problem, total int, subject, fix *api.Message) []api.Problem {
+	problems = problems[:min(len(problems), maxNamed)]
+	if len(problems) == 0 || total <= maxNamed {
 		return problems
 	}
 	more := total - len(problems)
-	return append(problems, api.Problem{
-		Code: problems[0].Code, Severity: api.SeverityWarning, Count: more, Text: fmt.Sprintf("%s: %d more", rest, more), Remedy: remedy,
-	})
+	p := warning(problems[0].Code, message.New("more", "subject", subject, "count", more), fix)
+	p.Count = more
+	return append(problems, p)
 }
 
 // configsFlag is the limit of the configurations, in MB.
@@ -83,20 +91,19 @@ func limitProblems(limits []registry.NearLimit) (out []api.Problem) {
 	percent := func(l registry.NearLimit) int { return 100 * l.Used / l.Most }
 	slices.SortStableFunc(limits, func(a, b registry.NearLimit) int { return cmp.Compare(percent(b), percent(a)) })
 	for _, l := range limits {
-		user, amounts := "the cluster", fmt.Sprintf("%d of %d", l.Used, l.Most)
-		if l.Namespace != "" {
-			user = "namespace " + l.Namespace
-		}
+		used, limit := strconv.Itoa(l.Used), l.Most
 		if strings.HasSuffix(l.Flag, "-mb") || l.Flag == configsFlag {
-			amounts = fmt.Sprintf("%.1f of %d", float64(l.Used)/(1<<20), l.Most>>20)
+			used, limit = megabytes(int64(l.Used)), l.Most>>20
 		}
-		out = append(out, api.Problem{
-			Code: api.ProblemLimit, Severity: api.SeverityWarning, Namespace: l.Namespace,
-			Text:   fmt.Sprintf("%s uses %d %% of --%s (%s)", user, percent(l), l.Flag, amounts),
-			Remedy: "remove what is not needed, or start the nodes with a larger --" + l.Flag,
-		})
+		text := message.New("limit.cluster", "percent", percent(l), "flag", l.Flag, "used", used, "limit", limit)
+		if l.Namespace != "" {
+			text = message.New("limit.namespace", "namespace", l.Namespace, "percent", percent(l), "flag", l.Flag, "used", used, "limit", limit)
+		}
+		p := warning(api.ProblemLimit, text, message.New("fix.raise-limit", "flag", l.Flag))
+		p.Namespace = l.Namespace
+		out = append(out, p)
 	}
-	return shorten(out, len(out), "limits that are nearly reached", "`rollcall namespace list` shows the usage of each namespace")
+	return shorten(out, len(out), message.New("more.limits"), message.New("fix.list-usage"))
 }
 
 // healthProblems returns the protected services, and then the others with unhealthy instances.
@@ -106,10 +113,10 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) []api.Pr
 	for _, s := range page.Rows {
 		k := s.ServiceName.ServiceKey()
 		protected = append(protected, about(api.ProblemProtected, k, s.Instances-s.Healthy,
-			fmt.Sprintf("protection is active, so clients also get unhealthy instances; %d of %d are healthy", s.Healthy, s.Instances),
-			"repair the instances; "+command("explain", k)+" shows the causes"))
+			message.New("service.protected", "healthy", s.Healthy, "total", s.Instances),
+			message.New("fix.repair-instances", "command", command("explain", k))))
 	}
-	protected = shorten(protected, page.Total, "protected services", "`rollcall service list --state protected` shows them")
+	protected = shorten(protected, page.Total, message.New("more.protected"), listFix("rollcall service list --state protected"))
 	page = r.registry.Services(registry.ServiceQuery{State: api.ServiceUnhealthy, Sort: api.SortUnhealthy, Visible: visible, Size: 2 * maxNamed})
 	for _, s := range page.Rows {
 		k := s.ServiceName.ServiceKey()
@@ -120,41 +127,43 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) []api.Pr
 			continue
 		}
 		unhealthy = append(unhealthy, about(api.ProblemUnhealthy, k, s.Instances-s.Healthy,
-			fmt.Sprintf("%d of %d instances are unhealthy", s.Instances-s.Healthy, s.Instances), command("explain", k)+" shows the causes"))
+			message.New("service.unhealthy", "count", s.Instances-s.Healthy, "total", s.Instances),
+			message.New("fix.list-causes", "command", command("explain", k))))
 	}
-	return append(protected, shorten(unhealthy, page.Total, "services with unhealthy instances", "`rollcall service list --state unhealthy` shows them")...)
+	unhealthy = shorten(unhealthy, page.Total, message.New("more.unhealthy"), listFix("rollcall service list --state unhealthy"))
+	return append(protected, unhealthy...)
 }
 
 // checkProblems sums up the troubles of all nodes by service.
 func checkProblems(troubles []checks.Trouble, visible func(naming.ServiceKey) bool) (out []api.Problem) {
-	for _, kind := range []struct {
-		code                api.ProblemCode
-		state, text, remedy string
-	}{
-		{api.ProblemCheckMisconfigured, api.CheckMisconfigured, "cannot be checked with these settings", "correct the check"},
-		{api.ProblemCheckUnreachable, api.CheckUnreachable, "never reached by a probe, and listed as registered", "let the nodes reach them, or turn the check off"},
-		{api.ProblemCheckDisputed, api.CheckDisputed, "reached by some nodes only, and listed as healthy", "check the network between nodes and instances"},
-	} {
+	for _, state := range []string{api.CheckMisconfigured, api.CheckUnreachable, api.CheckDisputed} {
 		counts := make(map[naming.ServiceKey]int)
 		for _, t := range troubles {
-			if t.State == kind.state && (visible == nil || visible(t.Service)) {
+			if t.State == state && (visible == nil || visible(t.Service)) {
 				counts[t.Service] += t.Instances
 			}
 		}
 		var problems []api.Problem
 		for _, k := range slices.SortedFunc(maps.Keys(counts), naming.ServiceKey.Compare)[:min(len(counts), maxNamed)] {
-			problems = append(problems, about(kind.code, k, counts[k], instancesText(counts[k])+" "+kind.text, kind.remedy+"; "+command("checks", k)+" shows the results"))
+			problems = append(problems, checkProblem(state, k, counts[k]))
 		}
-		out = append(out, shorten(problems, len(counts), "services with checks that are "+kind.state, "`rollcall checks` shows them")...)
+		out = append(out, shorten(problems, len(counts), message.New("more.checks", "state", state), listFix("rollcall checks"))...)
 	}
 	return out
 }
 
-func instancesText(n int) string {
-	if n == 1 {
-		return "1 instance"
+func checkProblem(state string, k naming.ServiceKey, count int) api.Problem {
+	results := command("checks", k)
+	switch state {
+	case api.CheckMisconfigured:
+		return about(api.ProblemCheckMisconfigured, k, count,
+			message.New("service.check-misconfigured", "count", count), message.New("fix.correct-check", "command", results))
+	case api.CheckUnreachable:
+		return about(api.ProblemCheckUnreachable, k, count,
+			message.New("service.check-unreachable", "count", count), message.New("fix.reach-instances", "command", results))
 	}
-	return fmt.Sprintf("%d instances", n)
+	return about(api.ProblemCheckDisputed, k, count,
+		message.New("service.check-disputed", "count", count), message.New("fix.check-network", "command", results))
 }
 
 // drainProblems reads the services that have overrides. The oldest drain is first.
@@ -170,7 +179,7 @@ func (r *Reporter) drainProblems(visible func(naming.ServiceKey) bool, now time.
 		q.After, more = page.Next, page.Next != registry.Position{}
 	}
 	slices.SortStableFunc(out, func(a, b api.Problem) int { return a.Since.Compare(b.Since) })
-	return shorten(out, len(out), "services with old drains", "`rollcall service list --state overridden` shows them")
+	return shorten(out, len(out), message.New("more.old-drains"), listFix("rollcall service list --state overridden"))
 }
 
 // oldDrains returns one problem if registered instances of a service have been drained for long, without an end time.
@@ -191,8 +200,8 @@ func oldDrains(s *naming.Service, now time.Time) []api.Problem {
 		return nil
 	}
 	p := about(api.ProblemOldDrain, s.Key, count,
-		fmt.Sprintf("%s drained for over an hour, %s since %s by %s", instancesText(count), address, oldest.Since.UTC().Format(time.RFC3339), cmp.Or(oldest.By, "an operator")),
-		"stop the instance, or run "+command("instance undrain", s.Key, quote(address)))
+		message.New("service.old-drain", "count", count, "address", address, "since", oldest.Since, "actor", message.Actor(oldest.By)),
+		message.New("fix.end-drain", "command", command("instance undrain", s.Key, quote(address))))
 	p.Since = oldest.Since
 	return []api.Problem{p}
 }

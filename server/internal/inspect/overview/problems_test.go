@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/message"
+	"rollcall/internal/verdict"
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
@@ -79,4 +81,19 @@ func TestMarkUnreachable_BelievesTheReadyPeers(t *testing.T) {
 	})
 	require.Contains(t, nodes[0].Unreachable, "does not answer n2 at")
 	require.Empty(t, nodes[1].Unreachable+nodes[3].Unreachable)
+}
+
+func TestMarkedNodes_HaveCodedReasons(t *testing.T) {
+	t.Parallel()
+	nodes := []api.NodeState{{Name: "n1", Alive: true, Ready: true, Voter: true}, {Name: "n2", Alive: true, Ready: true, Voter: true}}
+	shares := []fanout.Answer[share]{{Node: "n2", Value: share{Unreached: []string{"n1"}, Recovering: true, Auth: "observe"}}}
+	reasons := markUnreachable(nodes, shares)
+	o := verdict.Overview(nodes, nil, append(reasons, markRecovering(nodes, shares)...)...)
+	addNotices(&o, shares)
+	require.Len(t, o.Problems, 2)
+	require.Equal(t, "node.some-peers", o.Problems[0].TextMessage.Parts["reason"][0].Code)
+	require.Equal(t, "node.recovering", o.Problems[1].TextMessage.Parts["reason"][0].Code)
+	require.Equal(t, "The cluster is degraded: n1 does not answer n2 at its gossip port or its peer port. "+
+		"Note that --auth observe is set on n2.", o.Summary)
+	require.Equal(t, o.Summary, message.Text(o.SummaryMessage))
 }

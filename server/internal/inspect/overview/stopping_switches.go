@@ -6,23 +6,22 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/naming"
 )
 
 // stoppingSwitches returns a warning for each switch of the cluster that stops a part of its work.
 func stoppingSwitches(s naming.Switches) (out []api.Problem) {
-	add := func(stops bool, name, text string) {
+	add := func(stops bool, name string, text *api.Message) {
 		if stops {
-			out = append(out, api.Problem{
-				Code: api.ProblemSwitch, Severity: api.SeverityWarning, Text: "the switch " + name + " " + text,
-				Remedy: "if this is no longer intended, run `rollcall switch reset " + name + "`",
-			})
+			out = append(out, warning(api.ProblemSwitch, text, message.New("fix.reset-switch", "switch", name)))
 		}
 	}
 	add(s.OverriddenStatus != "" && s.OverriddenStatus != "UP", "overriddenServerStatus",
-		"is "+s.OverriddenStatus+": the nodes report this state and refuse naming calls of version 1")
-	add(len(s.LimitedURLs) > 0, "limitedUrlMap", "blocks "+naming.Clip(strings.Join(slices.Sorted(maps.Keys(s.LimitedURLs)), ", ")))
-	add(!s.PushEnabled, "pushEnabled", "is off: subscribers learn of changes only when they poll")
-	add(!s.HealthCheckEnabled, "check", "is off: failed probes and missing heartbeats change no health, and no instance expires")
+		message.New("switch.server-status", "value", s.OverriddenStatus))
+	paths := naming.Clip(strings.Join(slices.Sorted(maps.Keys(s.LimitedURLs)), ", "))
+	add(len(s.LimitedURLs) > 0, "limitedUrlMap", message.New("switch.limited-urls", "paths", paths))
+	add(!s.PushEnabled, "pushEnabled", message.New("switch.push-off"))
+	add(!s.HealthCheckEnabled, "check", message.New("switch.check-off"))
 	return out
 }

@@ -2,11 +2,11 @@ package overview
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
 	"rollcall/api"
+	"rollcall/internal/message"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/registry"
 )
@@ -42,12 +42,12 @@ func (r *Reporter) Switches(ctx context.Context) (list []api.Switch, missing []s
 func switchProblems(shares []fanout.Answer[share]) (out []api.Problem) {
 	for _, s := range shares {
 		for _, name := range slices.Sorted(maps.Keys(s.Value.Switches)) {
-			out = append(out, api.Problem{
-				Code: api.ProblemLocalSwitch, Severity: api.SeverityWarning, Node: s.Node,
-				Text:   fmt.Sprintf("%s has its own value %s for the switch %s", s.Node, s.Value.Switches[name], name),
-				Remedy: "when it is no longer needed, run `rollcall switch reset " + name + " --local` with the address of " + s.Node + " as --server",
-			})
+			p := warning(api.ProblemLocalSwitch,
+				message.New("switch.local", "node", s.Node, "value", s.Value.Switches[name], "switch", name),
+				message.New("fix.reset-local-switch", "switch", name, "node", s.Node))
+			p.Node = s.Node
+			out = append(out, p)
 		}
 	}
-	return shorten(out, len(out), "local values of switches", "`rollcall switch list` shows them")
+	return shorten(out, len(out), message.New("more.local-switches"), listFix("rollcall switch list"))
 }
