@@ -608,6 +608,7 @@ export interface Explanation {
   address: string
   cluster?: string
   summary: string
+  summaryMessage?: Message
   reason?: string
   cause?: string
   time?: string
@@ -618,6 +619,7 @@ export interface Explanation {
 
 export interface Explanations {
   summary: string
+  summaryMessage?: Message
   items: Array<Explanation> | null
   total: number
   next?: string
@@ -880,6 +882,12 @@ export interface Login {
   link?: string
 }
 
+export interface Message {
+  code: string
+  params?: Record<string, string>
+  parts?: Record<string, Array<Message | null> | null>
+}
+
 export interface Namespace {
   id: string
   name: string
@@ -966,6 +974,7 @@ export interface Override {
 
 export interface Overview {
   summary: string
+  summaryMessage?: Message
   safe: boolean
   mayFail: number
   problems: Array<Problem> | null
@@ -1006,6 +1015,8 @@ export interface Problem {
   severity: string
   text: string
   remedy: string
+  textMessage?: Message
+  remedyMessage?: Message
   node?: string
   namespace?: string
   group?: string
@@ -1184,6 +1195,7 @@ export interface Step {
   step: string
   result: string
   text?: string
+  textMessage?: Message
   reason?: string
   cause?: string
   time?: string
