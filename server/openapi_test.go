@@ -98,7 +98,7 @@ func TestOpenAPI_IsWhatIsServed(t *testing.T) {
 		require.Len(t, o.Tags, 1, name)
 		require.True(t, o.Responses["200"] != nil || o.Responses["204"] != nil, name)
 		for _, response := range o.Responses {
-			require.Subset(t, []string{"description", "content"}, slices.Collect(maps.Keys(response)), name)
+			require.Subset(t, []string{"description", "content", "headers"}, slices.Collect(maps.Keys(response)), name)
 		}
 		send := func(without string) answered {
 			path, query := o.path, url.Values{}

@@ -1,144 +1,213 @@
 package adminapi
 
 import (
-	"net/http"
 	"slices"
 	"strings"
 
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/access"
-	"rollcall/server/internal/frontend/web"
 )
 
-func listUsers(q *request) (any, error) { return q.Backend.Accounts.Users(), nil }
+func accountRoutes() []route {
+	const grant = prefix + "users/{user}/roles/{role}"
+	return []route{
+		legacy(inForm, "GET", prefix+"users", access.Admin, "All users", accountList((*access.Guard).Users)),
+		legacy(inForm, "POST", prefix+"users", access.Admin, "Create a user; without a password for an application", addUser),
+		legacy(inForm, "PUT", prefix+"users/{user}", access.Admin, "Change the password of a user, disable it, or end its logins", changeUser),
+		legacy(inForm, "DELETE", prefix+"users/{user}", access.Admin, "Delete a user with its secrets", dropUser),
+		legacy(inForm, "PUT", grant, access.Admin, "Give a role to a user", grantRole),
+		legacy(inForm, "DELETE", grant, access.Admin, "Take a role from a user", revokeRole),
+		legacy(inForm, "GET", prefix+"secrets", access.Admin, "Secrets of applications, without their texts", accountList((*access.Guard).Secrets)),
+		legacy(inForm, "POST", prefix+"secrets", access.Admin, "Make a secret with which an application logs in", addSecret),
+		legacy(inForm, "DELETE", prefix+"secrets/{id}", access.Admin, "Remove the secret of an application", removeSecret),
+		legacy(inForm, "GET", prefix+"roles", access.Admin, "All roles with their rules", accountList((*access.Guard).Roles)),
+		legacy(inForm, "PUT", prefix+"roles/{role}", access.Admin, "Add a rule to a role", addRule),
+		legacy(inForm, "DELETE", prefix+"roles/{role}", access.Admin, "Remove a rule of a role, or the role", removeRules),
+		legacy(inForm, "POST", prefix+"keys", access.Admin, "Replace the key for tokens; with now=true all logins end", newKey),
+		legacy(inForm, "GET", prefix+"refused", access.ReadOperator,
+			"Callers that this node refused, or would refuse if it did not only observe", accountList((*access.Guard).Report)),
+	}
+}
 
-func listRoles(q *request) (any, error) { return q.Backend.Accounts.Roles(), nil }
+type accountListQuery struct {
+	Consistent bool `query:"consistent"`
+}
 
-func listSecrets(q *request) (any, error) { return q.Backend.Accounts.Secrets(), nil }
+// accountList returns the handler of a list, which waits for a consistent read if the request asks for one.
+func accountList[T any](list func(*access.Guard) []T) func(*request, accountListQuery) ([]T, error) {
+	return func(q *request, query accountListQuery) ([]T, error) {
+		if query.Consistent {
+			if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
+				return nil, err
+			}
+		}
+		return list(q.Backend.Accounts), nil
+	}
+}
 
-func listRefused(q *request) (any, error) { return q.Backend.Accounts.Report(), nil }
+type newUser struct {
+	Name     string `query:"username,required"`
+	Password string `query:"password"`
+	Hash     string `query:"hash"`
+	Roles    string `query:"roles"` // separated by commas
+	Force    bool   `query:"force"`
+}
 
-// addUser creates a user. The first one ends the service for clients on this machine without a login,
+// addUser creates a user. The first one locks out the clients on this machine that have no credentials,
 // so it must be forced while there are some.
-func addUser(q *request) (any, error) {
-	name, password := q.Text("username", ""), q.Params["password"]
-	force, err := q.Flag("force")
-	if err != nil {
-		return nil, err
+func addUser(q *request, u newUser) (plainText, error) {
+	accounts, c := q.Backend.Accounts, q.Backend.Registry.Counts()
+	if !u.Force && !accounts.ObservesClients() && accounts.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
+		text := "clients without a login use this server, and will be refused from the first user on: repeat the command with " +
+			"--force (the call with force=true), or start the server with --auth observe-clients until they have a login"
+		return "", released(&api.Error{Code: api.CodeConflict, Reason: api.ReasonAnonymousClients, Text: text})
 	}
-	if c := q.Backend.Registry.Counts(); !force && !q.Backend.Accounts.ObservesClients() && q.Backend.Accounts.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
-		return answer{http.StatusConflict, web.PlainText, []byte("clients without a login use this server, and will be refused from the first user on: " +
-			"repeat the command with --force (the call with force=true), or start the server with --auth observe-clients until they have a login\n")}, nil
+	roles := slices.DeleteFunc(strings.Split(orDefault(u.Roles, ""), ","), func(role string) bool { return role == "" })
+	if orDefault(u.Hash, "") != "" {
+		return done, accounts.ImportUser(q.Context(), u.Name, u.Hash, roles...)
 	}
-	roles := slices.DeleteFunc(strings.Split(q.Text("roles", ""), ","), func(role string) bool { return role == "" })
-	if hash := q.Text("hash", ""); hash != "" {
-		return "ok\n", q.Backend.Accounts.ImportUser(q.Context(), name, hash, roles...)
-	}
-	if password != "" {
-		if err := access.CheckPassword(name, password); err != nil {
-			return nil, err
+	if u.Password != "" {
+		if err := access.CheckPassword(u.Name, u.Password); err != nil {
+			return "", err
 		}
 	}
-	return "ok\n", q.Backend.Accounts.AddUser(q.Context(), name, password, roles...)
+	return done, accounts.AddUser(q.Context(), u.Name, u.Password, roles...)
 }
 
-// changeUser changes what the request names.
-func changeUser(q *request) (any, error) {
-	name := q.Params["user"]
-	logout, err := q.Flag("logout")
-	if err != nil {
-		return nil, err
-	}
-	password, newPassword := q.Params["password"]
-	disabled, err := q.Flag("disabled")
+type userPath struct {
+	User string `path:"user"`
+}
+
+type userChange struct {
+	userPath
+	Password *string `query:"password"`
+	Logout   bool    `query:"logout"`
+	Disabled *bool   `query:"disabled"`
+}
+
+// changeUser changes only what the request has.
+func changeUser(q *request, c userChange) (plainText, error) {
+	accounts := q.Backend.Accounts
 	switch {
-	case err != nil:
-		return nil, err
-	case newPassword && password == "":
-		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "password", Text: "password is empty: the former one stays"}
-	case !newPassword && !logout && q.Word("disabled") == "":
-		return nil, &naming.InvalidError{Fault: naming.FaultAccount, Field: "password", Text: "nothing to change: set password, disabled or logout=true"}
+	case c.Password != nil && *c.Password == "":
+		return "", noChange("password is empty: the former one stays")
+	case c.Password == nil && !c.Logout && c.Disabled == nil:
+		return "", noChange("nothing to change: set password, disabled or logout=true")
 	}
-	if err := q.Backend.Accounts.HasUser(q.Context(), name); err != nil {
-		return nil, err
+	if err := accounts.HasUser(q.Context(), c.User); err != nil {
+		return "", err
 	}
-	if newPassword {
-		if err := access.CheckPassword(name, password); err != nil {
-			return nil, err
+	if c.Password != nil {
+		if err := access.CheckPassword(c.User, *c.Password); err != nil {
+			return "", err
 		}
-		if err := q.Backend.Accounts.ChangePassword(q.Context(), name, password); err != nil {
-			return nil, err
+		if err := accounts.ChangePassword(q.Context(), c.User, *c.Password); err != nil {
+			return "", err
 		}
 	}
-	if q.Word("disabled") != "" {
-		if err := q.Backend.Accounts.Disable(q.Context(), name, disabled); err != nil {
-			return nil, err
+	if c.Disabled != nil {
+		if err := accounts.Disable(q.Context(), c.User, *c.Disabled); err != nil {
+			return "", err
 		}
 	}
-	if logout {
-		err = q.Backend.Accounts.Logout(q.Context(), name)
+	if c.Logout {
+		return done, accounts.Logout(q.Context(), c.User)
 	}
-	return "ok\n", err
+	return done, nil
 }
 
-func dropUser(q *request) (any, error) {
-	if err := q.Backend.Accounts.HasUser(q.Context(), q.Params["user"]); err != nil {
-		return nil, err
-	}
-	return "ok\n", q.Backend.Accounts.DeleteUser(q.Context(), q.Params["user"])
+func noChange(text string) error {
+	return &naming.InvalidError{Fault: naming.FaultAccount, Rule: naming.RuleRequired, Field: "password", Text: text}
 }
 
-func setRole(q *request) (any, error) {
-	if q.Method == http.MethodDelete {
-		if err := q.Backend.Accounts.HasGrant(q.Context(), q.Params["user"], q.Params["role"]); err != nil {
-			return nil, err
-		}
-		return "ok\n", q.Backend.Accounts.Revoke(q.Context(), q.Params["user"], q.Params["role"])
+func dropUser(q *request, at userPath) (plainText, error) {
+	if err := q.Backend.Accounts.HasUser(q.Context(), at.User); err != nil {
+		return "", err
 	}
-	if err := q.Backend.Accounts.HasUser(q.Context(), q.Params["user"]); err != nil {
-		return nil, err
-	}
-	if err := q.Backend.Accounts.CheckRole(q.Params["role"]); err != nil {
-		return nil, err
-	}
-	return "ok\n", q.Backend.Accounts.Grant(q.Context(), q.Params["user"], q.Params["role"])
+	return done, q.Backend.Accounts.DeleteUser(q.Context(), at.User)
 }
 
-func addSecret(q *request) (any, error) {
-	secret, err := q.Backend.Accounts.AddSecret(q.Context(), q.Text("username", ""))
-	return map[string]string{"secret": secret}, err
+type grantPath struct {
+	User string `path:"user"`
+	Role string `path:"role"`
 }
 
-func removeSecret(q *request) (any, error) {
-	return "ok\n", q.Backend.Accounts.RemoveSecret(q.Context(), q.Params["id"])
+func grantRole(q *request, at grantPath) (plainText, error) {
+	if err := q.Backend.Accounts.HasUser(q.Context(), at.User); err != nil {
+		return "", err
+	}
+	if err := q.Backend.Accounts.CheckRole(at.Role); err != nil {
+		return "", err
+	}
+	return done, q.Backend.Accounts.Grant(q.Context(), at.User, at.Role)
 }
 
-func addRule(q *request) (any, error) {
-	return "ok\n", q.Backend.Accounts.AddRule(q.Context(), q.Params["role"], q.Text("resource", ""), q.Text("action", ""))
+func revokeRole(q *request, at grantPath) (plainText, error) {
+	if err := q.Backend.Accounts.HasGrant(q.Context(), at.User, at.Role); err != nil {
+		return "", err
+	}
+	return done, q.Backend.Accounts.Revoke(q.Context(), at.User, at.Role)
+}
+
+type secretOwner struct {
+	User string `query:"username,required"`
+}
+
+type newSecret struct {
+	Secret string `json:"secret"`
+}
+
+func addSecret(q *request, owner secretOwner) (newSecret, error) {
+	secret, err := q.Backend.Accounts.AddSecret(q.Context(), owner.User)
+	return newSecret{secret}, err
+}
+
+type secretPath struct {
+	ID string `path:"id"`
+}
+
+func removeSecret(q *request, at secretPath) (plainText, error) {
+	return done, q.Backend.Accounts.RemoveSecret(q.Context(), at.ID)
+}
+
+type newRule struct {
+	Role     string `path:"role"`
+	Resource string `query:"resource,required"`
+	Action   string `query:"action,required"`
+}
+
+func addRule(q *request, r newRule) (plainText, error) {
+	return done, q.Backend.Accounts.AddRule(q.Context(), r.Role, r.Resource, r.Action)
+}
+
+type ruleRemoval struct {
+	Role     string `path:"role"`
+	Resource string `query:"resource"`
+	Action   string `query:"action"`
 }
 
 // removeRules removes one rule of a role, or the whole role.
-func removeRules(q *request) (any, error) {
-	if r := (api.Rule{Resource: q.Text("resource", ""), Action: q.Text("action", "")}); r != (api.Rule{}) {
-		if err := q.Backend.Accounts.HasRule(q.Context(), q.Params["role"], r); err != nil {
-			return nil, err
+func removeRules(q *request, at ruleRemoval) (plainText, error) {
+	if r := (api.Rule{Resource: orDefault(at.Resource, ""), Action: orDefault(at.Action, "")}); r != (api.Rule{}) {
+		if err := q.Backend.Accounts.HasRule(q.Context(), at.Role, r); err != nil {
+			return "", err
 		}
-		return "ok\n", q.Backend.Accounts.RemoveRule(q.Context(), q.Params["role"], r.Resource, r.Action)
+		return done, q.Backend.Accounts.RemoveRule(q.Context(), at.Role, r.Resource, r.Action)
 	}
-	if err := q.Backend.Accounts.HasOwnRole(q.Context(), q.Params["role"]); err != nil {
-		return nil, err
+	if err := q.Backend.Accounts.HasOwnRole(q.Context(), at.Role); err != nil {
+		return "", err
 	}
-	return "ok\n", q.Backend.Accounts.DeleteRole(q.Context(), q.Params["role"])
+	return done, q.Backend.Accounts.DeleteRole(q.Context(), at.Role)
 }
 
-func newKey(q *request) (any, error) {
-	now, err := q.Flag("now")
-	if err != nil {
-		return nil, err
+type keyRotation struct {
+	Now bool `query:"now"`
+}
+
+func newKey(q *request, rotation keyRotation) (plainText, error) {
+	if rotation.Now {
+		return done, q.Backend.Accounts.ReplaceKeys(q.Context())
 	}
-	if now {
-		return "ok\n", q.Backend.Accounts.ReplaceKeys(q.Context())
-	}
-	return "ok\n", q.Backend.Accounts.NewKey(q.Context())
+	return done, q.Backend.Accounts.NewKey(q.Context())
 }

@@ -10,17 +10,34 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
 
-// configKey reads the name of a configuration, and checks the caller's permission for it.
-func (q *request) configKey() (naming.ServiceKey, error) {
-	k := naming.ServiceKey{
-		Namespace: cmp.Or(q.Params["tenant"], q.Params["namespaceId"], naming.DefaultNamespace),
-		Group:     cmp.Or(q.Params["groupName"], q.Params["group"]), Name: q.Params["dataId"],
+func legacyConfigRoutes() []route {
+	return []route{
+		legacy(inQuery, "GET", prefix+"appconfig", access.ReadConfig, "Configurations of applications, without their contents", listConfigs),
+		legacy(inQuery, "DELETE", prefix+"appconfig", access.WriteConfig, "Remove a configuration, or fail if there is none", dropConfig),
+		legacy(inQuery, "GET", prefix+"appconfig/versions", access.ReadConfig, "Previous versions of a configuration", configVersions),
+		legacy(inForm, "POST", prefix+"appconfig/restore", access.WriteConfig,
+			"Publish a previous version of a configuration again; 1 is the newest", restoreConfig),
 	}
+}
+
+// legacyConfigName identifies a configuration in a legacy route.
+type legacyConfigName struct {
+	DataID    string `query:"dataId,required"`
+	Group     string `query:"group,required"`
+	Namespace string `query:"namespaceId"`
+	GroupName string `query:"groupName"` // overrides Group
+	Tenant    string `query:"tenant"`    // overrides Namespace
+}
+
+// legacyConfigKey returns the key of a configuration, and checks the caller's permission for it.
+func (q *request) legacyConfigKey(n legacyConfigName) (naming.ServiceKey, error) {
+	k := naming.ServiceKey{Namespace: cmp.Or(n.Tenant, n.Namespace, naming.DefaultNamespace), Group: cmp.Or(n.GroupName, n.Group), Name: n.DataID}
 	if err := appconfig.CheckKey(k); err != nil {
 		return k, err
 	}
@@ -33,19 +50,19 @@ func (q *request) author() appconfig.Write {
 	return appconfig.Write{User: q.Caller().Name, From: ip}
 }
 
-// earlierVersions is the number of versions that appconfig/versions returns, each with its content.
-const earlierVersions = 5
+// legacyVersions is the number of versions that appconfig/versions returns, each with its content.
+const legacyVersions = 5
 
 // configVersions returns the former versions of a configuration, the newest first.
-func configVersions(q *request) (any, error) {
-	k, err := q.configKey()
+func configVersions(q *request, name legacyConfigName) (api.Configs, error) {
+	k, err := q.legacyConfigKey(name)
 	if err != nil {
-		return nil, err
+		return api.Configs{}, err
 	}
 	out := api.Configs{Configs: []api.ConfigState{}}
 	history, err := q.Backend.Configs.History(k)
 	former := appconfig.Restorable(history)
-	for n, v := range former[:min(len(former), earlierVersions)] {
+	for n, v := range former[:min(len(former), legacyVersions)] {
 		c, err := q.Backend.Configs.Version(q.Context(), k, v.Number)
 		if c == nil {
 			return out, err
@@ -57,9 +74,13 @@ func configVersions(q *request) (any, error) {
 	return out, err
 }
 
+type legacyNamespace struct {
+	Namespace string `query:"namespaceId"`
+}
+
 // listConfigs returns the configurations of a namespace, without their contents.
-func listConfigs(q *request) (any, error) {
-	namespace := q.Text("namespaceId", naming.DefaultNamespace)
+func listConfigs(q *request, query legacyNamespace) (api.Configs, error) {
+	namespace := orDefault(query.Namespace, naming.DefaultNamespace)
 	out := api.Configs{Configs: []api.ConfigState{}}
 	lists := q.Backend.Accounts.ListedConfigs(q.Caller(), namespace)
 	found, _, err := q.Backend.Configs.Page(q.Context(), appconfig.Filter{Namespace: namespace, Key: lists}, 0, math.MaxInt)
@@ -70,24 +91,29 @@ func listConfigs(q *request) (any, error) {
 }
 
 // dropConfig removes a configuration. Unlike Nacos's calls, it fails if there is none.
-func dropConfig(q *request) (any, error) {
-	k, err := q.configKey()
+func dropConfig(q *request, name legacyConfigName) (plainText, error) {
+	k, err := q.legacyConfigKey(name)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	_, err = q.Backend.Configs.RemoveExisting(q.Context(), k, q.author())
 	return configChanged(k, err)
 }
 
+type legacyConfigVersion struct {
+	legacyConfigName
+	Version decimal `query:"version,required"`
+}
+
 // restoreConfig publishes a former version again.
-func restoreConfig(q *request) (any, error) {
-	k, err := q.configKey()
+func restoreConfig(q *request, query legacyConfigVersion) (plainText, error) {
+	k, err := q.legacyConfigKey(query.legacyConfigName)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	version, err := q.Integer("version", 0)
+	version, err := query.Version.parse("version")
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	_, err = q.Backend.Configs.Restore(q.Context(), k, version, q.author())
 	return configChanged(k, err)
@@ -95,10 +121,11 @@ func restoreConfig(q *request) (any, error) {
 
 // configChanged returns the answer to a change. A missing configuration has a code, which tells it from a
 // path that a server lacks.
-func configChanged(k naming.ServiceKey, err error) (any, error) {
+func configChanged(k naming.ServiceKey, err error) (plainText, error) {
 	if errors.Is(err, appconfig.ErrMissing) {
 		text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", k.Name, k.Group, k.Namespace)
-		return answer{http.StatusNotFound, web.JSON, fmt.Appendf(nil, `{"code":%d,"message":%s}`, wire.CodeNotFound, wire.AppendString(nil, text))}, nil
+		body := fmt.Appendf(nil, `{"code":%d,"message":%s}`, wire.CodeNotFound, wire.AppendString(nil, text))
+		return "", &legacyError{&api.Error{Code: api.CodeNotFound, Text: text}, http.StatusNotFound, web.JSON, body}
 	}
-	return "ok\n", err
+	return done, err
 }

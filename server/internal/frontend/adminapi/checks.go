@@ -6,21 +6,35 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/access"
 	"rollcall/server/internal/frontend/web"
 )
 
+func checkStateRoutes() []route {
+	return []route{
+		legacy(inQuery, "GET", prefix+"checks", access.ReadService, "Health checks of persistent instances", listChecks),
+	}
+}
+
+type checksQuery struct {
+	Service   string `query:"serviceName"`
+	Group     string `query:"groupName"`
+	Namespace string `query:"namespaceId"`
+	State     string `query:"state"`
+}
+
 // listChecks returns the state of the instances that the nodes probe.
-func listChecks(q *request) (any, error) {
-	svc := naming.ServiceKey{Namespace: q.Text("namespaceId", "")}
-	if q.Text("serviceName", "") != "" {
+func listChecks(q *request, query checksQuery) (api.Checks, error) {
+	svc := naming.ServiceKey{Namespace: orDefault(query.Namespace, "")}
+	if orDefault(query.Service, "") != "" {
 		var err error
-		if svc, err = q.service(); err != nil {
-			return nil, err
+		if svc, err = q.legacyService(query.Namespace, query.Group, query.Service); err != nil {
+			return api.Checks{}, err
 		}
 	}
-	state := q.Word("state")
+	state := strings.TrimSpace(query.State)
 	if state != "" && !slices.Contains(api.CheckStates(), state) {
-		return nil, web.BadValue("state", state, "one of "+strings.Join(api.CheckStates(), ", "))
+		return api.Checks{}, web.BadValue("state", state, "one of "+strings.Join(api.CheckStates(), ", "))
 	}
 	out := q.Backend.Operator.Checks(q.Context(), svc)
 	if state != "" {

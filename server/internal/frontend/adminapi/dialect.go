@@ -47,12 +47,9 @@ type none struct{}
 func call[Q, B, R any](method, path string, permission access.Permission, summary string, handler func(*request, Q, B) (R, error), options ...option) route {
 	return func(g *gate) web.Route {
 		r := web.Route{
-			Method: method, Path: prefix + path, Permission: permission, Summary: summary, Refuse: func(w http.ResponseWriter, e *web.Error) { writeError(w, e) },
+			Method: method, Path: prefix + path, Permission: permission, Summary: summary, Parameters: parametersOf(reflect.TypeFor[Q]()),
 			Body: typeUnlessNone[B](), Result: typeUnlessNone[R](), Error: reflect.TypeFor[api.Error](),
-		}
-		for _, f := range queryFields(reflect.TypeFor[Q]()) {
-			name, required := strings.CutSuffix(f.Tag.Get("query"), ",required")
-			r.Parameters = append(r.Parameters, web.Parameter{Name: name, In: "query", Required: required, Type: web.SchemaOf(f.Type).Type})
+			Refuse: func(w http.ResponseWriter, _ *http.Request, e *web.Error) { writeError(w, e) },
 		}
 		limit := int64(maxBody)
 		if slices.Contains(options, withContent) {
@@ -93,6 +90,22 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 // queryFields returns the fields of a query, with those of embedded structs.
 func queryFields(t reflect.Type) []reflect.StructField {
 	return slices.DeleteFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Anonymous })
+}
+
+// parametersOf describes the fields of a query.
+func parametersOf(t reflect.Type) (out []web.Parameter) {
+	for _, f := range queryFields(t) {
+		p := web.Parameter{In: "query", Type: web.SchemaOf(f.Type).Type}
+		p.Name, p.Required = strings.CutSuffix(f.Tag.Get("query"), ",required")
+		if name := f.Tag.Get("path"); name != "" {
+			p.Name, p.In, p.Required = name, "path", true
+		}
+		if f.Type == reflect.TypeFor[decimal]() {
+			p.Type = "integer"
+		}
+		out = append(out, p)
+	}
+	return out
 }
 
 func typeUnlessNone[T any]() reflect.Type {

@@ -89,7 +89,7 @@ func classify(err error) (code api.Code, hint string) {
 	}
 	broken, _ := errors.AsType[*naming.InvalidError](err)
 	why, refused := access.Refused(err)
-	_, byPort := errors.AsType[*web.Error](err)
+	whole, byPort := errors.AsType[*web.Error](err)
 	code, hint = api.CodeInternal, "see the log of this node"
 	switch {
 	case isUnknownOutcome(err):
@@ -101,6 +101,12 @@ func classify(err error) (code api.Code, hint string) {
 		code, hint = api.CodeForbidden, "rollcall whoami and GET "+prefix+"session show your permissions"
 	case refused:
 		code, hint = api.CodeUnauthenticated, "send a valid token as Authorization: Bearer TOKEN, or a name and a password with curl -u"
+	case byPort && whole.Status == http.StatusNotFound:
+		code, hint = api.CodeNotFound, "check the settings of the node"
+	case byPort && whole.Status == http.StatusRequestEntityTooLarge:
+		code, hint = api.CodeLimit, "send less in one request"
+	case byPort && whole.Status == http.StatusUnsupportedMediaType:
+		code, hint = api.CodeInvalid, api.HintInvalid
 	case byPort:
 		code, hint = api.CodeForbidden, "call the node directly, at the address and with the scheme that it serves"
 	case is(appconfig.ErrMissing), fault(naming.FaultServiceUnknown, naming.FaultInstanceUnknown, naming.FaultResourceUnknown, naming.FaultCatalogUnknown, naming.FaultNamespaceUnknown):

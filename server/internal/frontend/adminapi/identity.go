@@ -6,20 +6,37 @@ import (
 	"net/http"
 	"time"
 
+	"rollcall/api"
+	"rollcall/server/access"
 	"rollcall/server/internal/frontend/web"
 )
 
-func certificateAuthority(q *request) (any, error) {
+func identityRoutes() []route {
+	return []route{
+		legacy(inQuery, "GET", prefix+"ca", access.Open, "The CA of the cluster, which clients with TLS have to trust", certificateAuthority),
+		legacy(inQuery, "GET", prefix+"proof", access.Open, "Proof that this is a node of the cluster, before a token is sent", prove),
+	}
+}
+
+type pemFile string
+
+func (pemFile) MediaType() string { return "application/x-pem-file" }
+
+func certificateAuthority(q *request, _ none) (pemFile, error) {
 	if q.Backend.TLS == nil {
-		return nil, web.NewError(http.StatusNotFound, "This node does not use TLS.")
+		return "", web.NewError(http.StatusNotFound, "This node does not use TLS.")
 	}
 	cert, err := q.Backend.TLS.Authority(q.Context())
-	return answer{http.StatusOK, "application/x-pem-file", cert}, err
+	return pemFile(cert), err
+}
+
+type proofQuery struct {
+	Nonce string `query:"nonce,required"`
 }
 
 // prove shows the command line that this node may see a token; see api.Proof. The first caller with a
 // login makes the key.
-func prove(q *request) (any, error) {
+func prove(q *request, query proofQuery) (api.Proof, error) {
 	if q.Header.Get("Authorization") != "" && q.Caller().Name != "" {
 		ctx, cancel := context.WithTimeout(q.Context(), 3*time.Second)
 		defer cancel()
@@ -31,5 +48,5 @@ func prove(q *request) (any, error) {
 	if local, ok := q.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
 		at = local.String()
 	}
-	return q.Backend.Accounts.Prove(q.Params["nonce"], at), nil
+	return q.Backend.Accounts.Prove(query.Nonce, at), nil
 }

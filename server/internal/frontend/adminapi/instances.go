@@ -16,6 +16,7 @@ func instanceRoutes() []route {
 		call("POST", "instances", access.Publish, "Register an instance; the answer shows an override that hides its values", registerInstance),
 		call("PATCH", "instances", access.WriteService, "Change weight, enabled, single metadata keys, expiry or health of instances", changeInstances),
 		call("DELETE", "instances", access.WriteService, "Deregister instances of any kind; a living client may register them again", deregisterInstances),
+		legacy(inQuery, "DELETE", prefix+"instance", access.WriteService, "Deregister an instance, or fail if that has no effect", removeInstance),
 	}
 }
 
@@ -64,21 +65,30 @@ func (q *request) instanceFilter(filter api.InstanceFilter) (naming.ServiceKey, 
 	return svc, f, err
 }
 
+type instanceQuery struct {
+	Service   string  `query:"serviceName,required"`
+	IP        string  `query:"ip,required"`
+	Port      decimal `query:"port,required"`
+	Group     string  `query:"groupName"`
+	Namespace string  `query:"namespaceId"`
+	Cluster   string  `query:"clusterName"`
+}
+
 // removeInstance deregisters an instance, in any spelling of its address.
-func removeInstance(q *request) (any, error) {
-	svc, err := q.service()
+func removeInstance(q *request, query instanceQuery) (plainText, error) {
+	svc, err := q.legacyService(query.Namespace, query.Group, query.Service)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	k := naming.InstanceKey{Cluster: q.Text("clusterName", naming.DefaultCluster)}
-	if k.Port, err = naming.ParsePort(q.Text("port", "")); err != nil {
-		return nil, err
+	k := naming.InstanceKey{Cluster: orDefault(query.Cluster, naming.DefaultCluster)}
+	if k.Port, err = naming.ParsePort(string(query.Port)); err != nil {
+		return "", err
 	}
-	if k.IP, err = naming.RegisteredIP(q.Backend.Registry, svc, q.Text("ip", ""), k.Port); err != nil {
-		return nil, err
+	if k.IP, err = naming.RegisteredIP(q.Backend.Registry, svc, query.IP, k.Port); err != nil {
+		return "", err
 	}
 	if err := naming.CheckClusters(k.Cluster); err != nil {
-		return nil, err
+		return "", err
 	}
-	return "ok\n", q.Backend.Registry.Remove(q.Context(), svc, k)
+	return done, q.Backend.Registry.Remove(q.Context(), svc, k)
 }

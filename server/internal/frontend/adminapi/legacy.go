@@ -2,85 +2,100 @@ package adminapi
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
+	"strings"
 
+	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/access"
-	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/internal/frontend/web"
 )
 
-// input is the way in which a route of the earlier style reads a request.
+// input is the way in which a legacy route reads a request.
 type input int
 
 const (
-	// inQuery leaves the body to the handler, and accepts basic authentication.
-	inQuery input = iota
-	// inForm also reads a form in the body. A GET has the parameter consistent.
-	inForm
+	inQuery    input = iota // it reads the query, and accepts basic authentication
+	inForm                  // it also reads a form in the body
+	withBackup              // inQuery, and the handler reads a [backupFile] from the body
 )
 
-// answer is a complete response in the earlier style.
-type answer struct {
-	status      int
-	contentType string // empty: none
-	body        []byte
+// plainText is a result that is no JSON.
+type plainText string
+
+func (plainText) MediaType() string { return web.PlainText }
+
+// done is the result of a change.
+const done plainText = "ok\n"
+
+// decimal is an integer parameter that the handler parses, after it has checked the permission.
+type decimal string
+
+func (d decimal) parse(name string) (int64, error) {
+	return web.Params{name: string(d)}.Integer(name, 0)
 }
 
-func line(status int, text string) answer { return answer{status, web.PlainText, []byte(text + "\n")} }
-
-// earlierRoute returns a route in the earlier style, which also serves while the node starts. The
-// handler returns an [answer], a string, or a value to encode as JSON. For the names of the parameters
-// see [web.ParametersOf].
-func earlierRoute(in input, method, path string, permission access.Permission, handler func(*request) (any, error), summary, parameters string) route {
+// legacy returns a route that was released before the JSON dialect, and also serves while the node starts. Add none:
+// a new route is a [call].
+//
+// Each field of the struct P is a parameter, with a tag `query:"name"`, `query:"name,required"` or `path:"name"`. It
+// is a string as it was sent, a [decimal], a boolean, or a pointer to one. R is encoded as JSON, unless it is a
+// string type that implements [web.Media].
+func legacy[P, R any](in input, method, path string, permission access.Permission, summary string, handler func(*request, P) (R, error)) route {
 	return func(g *gate) web.Route {
-		consistent := in == inForm && method == http.MethodGet
-		r := web.Route{Method: method, Path: path, Permission: permission, Summary: summary, Parameters: web.ParametersOf(path, parameters)}
+		r := web.Route{
+			Method: method, Path: path, Permission: permission, Summary: summary, Parameters: parametersOf(reflect.TypeFor[P]()),
+			Result: reflect.TypeFor[R](), Error: reflect.TypeFor[legacyBody](), ErrorHeader: api.ErrorHeader,
+			Refuse: func(w http.ResponseWriter, sent *http.Request, e *web.Error) {
+				writeLegacyError(w, web.SentPath(sent), e)
+			},
+		}
+		if in == withBackup {
+			r.Body = reflect.TypeFor[backupFile]()
+		}
 		r.Serve = func(w http.ResponseWriter, sent *http.Request) {
 			q := &request{Request: sent, w: w}
-			var result any
+			var result R
 			err := q.readForm(g, in, permission)
 			if err == nil {
-				err = q.pass(g, &r, credentials(sent, q.Params, in == inQuery), []option{anytime}, func() (err error) {
-					if err = q.prepare(r.Parameters, consistent); err == nil {
-						result, err = handler(q)
+				err = q.pass(g, &r, credentials(sent, q.Params, in != inForm), []option{anytime}, func() (err error) {
+					var parameters P
+					if err = q.readParameters(r.Parameters, reflect.ValueOf(&parameters).Elem()); err == nil {
+						result, err = handler(q, parameters)
 					}
 					return asAnswered(err)
 				})
 			}
-			if !q.begun {
-				a := encodeEarlier(result, err, sent.URL.Path)
-				web.Write(w, a.status, a.contentType, a.body)
+			if err == nil && !q.begun {
+				err = writeLegacyResult(w, result)
+			}
+			if err != nil {
+				writeLegacyError(w, sent.URL.Path, err)
 			}
 		}
-		described := r
-		if consistent {
-			described.Parameters = web.ParametersOf(path, parameters+" consistent")
-		}
-		return described
+		return r
 	}
 }
 
-// asAnswered gives a mistake of the caller the sentence of the answer, for the audit log. Errors about
-// accounts keep their own words, which name the next step.
-func asAnswered(err error) error {
-	invalid, ok := errors.AsType[*naming.InvalidError](err)
-	if !ok {
-		return err
+// writeLegacyResult writes nothing if it returns an error.
+func writeLegacyResult(w http.ResponseWriter, result any) error {
+	if media, ok := result.(web.Media); ok {
+		web.Write(w, http.StatusOK, media.MediaType(), []byte(reflect.ValueOf(result).String()))
+		return nil
 	}
-	r := nacos.Refusal(err)
-	if invalid.Fault == naming.FaultAccount {
-		r.Text = err.Error()
+	encoded, err := json.Marshal(result)
+	if err == nil {
+		web.Write(w, http.StatusOK, web.JSON, encoded)
 	}
-	return r
+	return err
 }
 
 func (q *request) readForm(g *gate, in input, permission access.Permission) (err error) {
 	switch {
-	case in == inQuery:
+	case in != inForm:
 		q.Params, err = web.ParseQuery(q.Request)
 	case permission == access.WriteConfig:
 		q.Params, err = web.ParseConfig(q.Request, g.Knows)
@@ -104,78 +119,70 @@ func (q *request) refuseIgnored(parameters []web.Parameter) error {
 			next = "send namespaceId"
 		}
 		text := fmt.Sprintf("nothing was changed, because this endpoint has no parameter '%s': %s", name, next)
-		return &naming.InvalidError{Fault: naming.FaultValue, Field: name, Text: text}
+		return released(&api.Error{Code: api.CodeInvalid, Reason: api.ReasonUnexpected, Field: name, Text: text})
 	}
 	return nil
 }
 
-// prepare waits for a consistent read if the request asks for one, and checks the parameters.
-func (q *request) prepare(parameters []web.Parameter, consistent bool) error {
+// readParameters sets the fields of a struct, which are the parameters in their order. It ignores unknown parameters.
+func (q *request) readParameters(parameters []web.Parameter, into reflect.Value) error {
 	if err := q.refuseIgnored(parameters); err != nil {
 		return err
 	}
-	if consistent {
-		wait, err := q.Flag("consistent")
-		if wait {
-			err = q.Backend.Registry.AwaitConsistent(q.Context())
-		}
-		if err != nil {
-			return err
-		}
-	}
-	for _, p := range parameters {
+	for n, f := range queryFields(into.Type()) {
+		p, field := parameters[n], into.FieldByIndex(f.Index)
 		if p.In == "path" {
 			q.Params[p.Name] = q.PathValue(p.Name)
 		} else if p.Required && q.Word(p.Name) == "" {
-			return web.WithBodyHint(q.Request, &naming.InvalidError{Fault: naming.FaultMissing, Field: p.Name, Text: "required parameter '" + p.Name + "' is missing"})
+			missing := &naming.InvalidError{Fault: naming.FaultMissing, Field: p.Name, Text: "required parameter '" + p.Name + "' is missing"}
+			return web.WithBodyHint(q.Request, missing)
 		}
+		value, sent := q.Params[p.Name]
+		if !sent || p.Type == "boolean" && q.Word(p.Name) == "" {
+			continue
+		}
+		if field.Kind() == reflect.Pointer {
+			field.Set(reflect.New(field.Type().Elem()))
+			field = field.Elem()
+		}
+		if p.Type != "boolean" {
+			field.SetString(value)
+			continue
+		}
+		on, err := q.Flag(p.Name)
+		if err != nil {
+			return err
+		}
+		field.SetBool(on)
 	}
 	return nil
 }
 
-// encodeEarlier encodes the result or the error of a handler.
-func encodeEarlier(result any, err error, path string) answer {
-	if err != nil {
-		why, refused := access.Refused(err)
-		if refused && why.Busy {
-			err = web.NewError(http.StatusServiceUnavailable, nacos.Text(why))
-		}
-		switch whole, ok := errors.AsType[*web.Error](err); {
-		case ok:
-			return answer{whole.Status, web.JSON, whole.Body(path)}
-		case refused:
-			return line(http.StatusForbidden, nacos.Text(why))
-		case errors.Is(err, access.ErrStarting):
-			return answer{http.StatusServiceUnavailable, "", []byte("server is STARTINGnow, please try again later!")}
-		}
-		r := nacos.Refusal(err)
-		return line(r.Status, r.Text)
+// orDefault returns a parameter, or def if it is blank.
+func orDefault(value, def string) string {
+	if strings.TrimSpace(value) == "" {
+		return def
 	}
-	switch v := result.(type) {
-	case answer:
-		return v
-	case string:
-		return answer{http.StatusOK, web.PlainText, []byte(v)}
-	}
-	encoded, err := json.Marshal(result)
-	if err != nil {
-		return line(http.StatusInternalServerError, err.Error())
-	}
-	return answer{http.StatusOK, web.JSON, encoded}
+	return value
 }
 
-// serviceKey reads the key of a service: by its grouped name, or with its group in another parameter.
-func (q *request) serviceKey() naming.ServiceKey {
-	k := naming.ServiceKey{Namespace: q.Text("namespaceId", naming.DefaultNamespace), Group: q.Text("groupName", naming.DefaultGroup), Name: q.Params["serviceName"]}
+// serviceKeyOf returns the key of a service: by its grouped name, or with its group in another parameter.
+func serviceKeyOf(namespace, group, service string) naming.ServiceKey {
+	k := naming.ServiceKey{Namespace: orDefault(namespace, naming.DefaultNamespace), Group: orDefault(group, naming.DefaultGroup), Name: service}
 	if group, name, grouped := naming.SplitGrouped(k.Name); grouped && group != "" && name != "" {
 		k.Group, k.Name = group, name
 	}
 	return k
 }
 
-// service reads the service that a request names, and checks the caller's permission for it.
-func (q *request) service() (naming.ServiceKey, error) {
-	k := q.serviceKey()
+// serviceKey returns the service that the gate reports for a refused request.
+func (q *request) serviceKey() naming.ServiceKey {
+	return serviceKeyOf(q.Params["namespaceId"], q.Params["groupName"], q.Params["serviceName"])
+}
+
+// legacyService is [serviceKeyOf] that checks the key, and the caller's permission for it.
+func (q *request) legacyService(namespace, group, service string) (naming.ServiceKey, error) {
+	k := serviceKeyOf(namespace, group, service)
 	if err := naming.CheckKey(k); err != nil {
 		return k, err
 	}

@@ -4,13 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/access"
 	"rollcall/server/internal/frontend/web"
 )
 
@@ -86,11 +91,11 @@ func TestChecks_ShowOnlyWhatIsAllowed(t *testing.T) {
 	require.JSONEq(t, `{"checks":[]}`, n.do(t, "GET /rollcall/v1/checks", n.login(t, "shop"), nil).body)
 }
 
-func TestEarlierRoutes_RefuseAChangeThatWouldIgnoreItsLimits(t *testing.T) {
+func TestLegacyRoutes_RefuseAChangeThatWouldIgnoreItsLimits(t *testing.T) {
 	c := startConfigs(t)
 	c.patch("a", `{"content":"1"}`)
 	for _, r := range New(nil).Routes {
-		if r.Error != nil || r.Method == http.MethodGet {
+		if r.ErrorHeader == "" || r.Method == http.MethodGet {
 			continue
 		}
 		for _, name := range []string{"namespace", "dryRun"} {
@@ -105,4 +110,51 @@ func TestEarlierRoutes_RefuseAChangeThatWouldIgnoreItsLimits(t *testing.T) {
 	}
 	require.Equal(t, "1", c.read("a").Content)
 	require.Equal(t, http.StatusOK, c.do(t, "GET /rollcall/v1/appconfig?dryRun=true", c.login, nil).status)
+}
+
+func TestLegacyRoutes_ReportCodeAndParametersInAHeader(t *testing.T) {
+	t.Parallel()
+	n := guarded(t)
+	admin, long := n.login(t, "admin"), strings.Repeat("g", 129)
+	foreign := http.Header{"Authorization": admin["Authorization"], "Sec-Fetch-Site": {"cross-site"}}
+	for _, c := range []struct {
+		request      string
+		login        http.Header
+		status       int
+		body, header string
+	}{
+		{"GET users", nil, 403, "user not found!\n", "code=unauthenticated&reason=credentials"},
+		{"GET users", http.Header{"Authorization": {"Bearer x"}}, 403, "token invalid!\n", "code=unauthenticated&reason=token-invalid"},
+		{"GET users", n.login(t, "reader"), 403, "authorization failed!\n", "code=forbidden"},
+		{"POST keys", foreign, 403, `"error":"Forbidden"`, "code=forbidden"},
+		{"GET ca", nil, 404, `"message":"This node does not use TLS."`, "code=not-found"},
+		{"POST users", admin, 400, "required parameter 'username' is missing\n", "code=invalid&field=username&reason=required"},
+		{"POST users?username=shop", admin, 400, "shop", "code=invalid&field=username&reason=exists&value=shop"},
+		{"DELETE appconfig?dataId=a&group=" + long, admin, 400, "exceed 128", "code=invalid&field=group&limit=128&reason=length"},
+		{"DELETE appconfig?dataId=a&group=g", admin, 404, `{"code":20004,`, "code=not-found"},
+		{"GET users", admin, 200, `"name":"shop"`, ""},
+	} {
+		r := n.do(t, strings.Replace(c.request, " ", " "+prefix, 1), c.login, nil)
+		require.Equal(t, c.status, r.status, c.request)
+		require.Contains(t, r.body, c.body, c.request)
+		require.Equal(t, c.header, r.header.Get(api.ErrorHeader), c.request)
+	}
+}
+
+// lastNode refuses to leave.
+type lastNode struct{ operator }
+
+func (lastNode) Leave() error { return errors.New("this is the last node") }
+
+func TestLeave_IsAuditedWithItsConflict(t *testing.T) {
+	t.Parallel()
+	file, err := os.Create(filepath.Join(t.TempDir(), "audit"))
+	require.NoError(t, err)
+	defer file.Close()
+	n := open(t, lastNode{}, access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(file, nil))})
+	r := n.do(t, "POST /rollcall/v1/leave", nil, nil)
+	require.Equal(t, "409 this is the last node\n", fmt.Sprint(r.status, " ", r.body))
+	entries, err := os.ReadFile(file.Name())
+	require.NoError(t, err)
+	require.Contains(t, string(entries), `result="this is the last node"`)
 }

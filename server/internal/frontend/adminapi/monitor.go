@@ -2,20 +2,30 @@ package adminapi
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
 
+	"rollcall/api"
+	"rollcall/server/access"
 	"rollcall/server/internal/frontend/web"
 )
 
-func livez(*request) (any, error) { return "ok\n", nil }
+func monitorRoutes() []route {
+	return []route{
+		legacy(inQuery, "GET", "/livez", access.Open, "Whether the process runs", livez),
+		legacy(inQuery, "GET", "/readyz", access.Open, "Whether the node serves", readyz),
+		legacy(inQuery, "GET", "/metrics", access.ReadOperator, "Metrics for Prometheus", metrics),
+		legacy(inQuery, "GET", "/openapi.yaml", access.Open, "This description", openAPI),
+	}
+}
+
+func livez(*request, none) (plainText, error) { return done, nil }
 
 // readyz answers 200 also if there are warnings: registrations must reach a node that shows no lists
 // yet or cannot use its persistent data, and one node with a closed port must not take all others out
 // of traffic.
-func readyz(q *request) (any, error) {
+func readyz(q *request, _ none) (plainText, error) {
 	if err := q.Backend.Registry.AcceptsClients(); err != nil {
-		return line(http.StatusServiceUnavailable, err.Error()), nil
+		return "", released(&api.Error{Code: api.CodeUnavailable, Text: err.Error()})
 	}
 	var text strings.Builder
 	_, _ = text.WriteString("ok\n")
@@ -32,20 +42,24 @@ func readyz(q *request) (any, error) {
 			_, _ = fmt.Fprintf(&text, "warning: node %s %s\n", n.Name, n.Unreachable)
 		}
 	}
-	return text.String(), nil
+	return plainText(text.String()), nil
 }
 
-func metrics(q *request) (any, error) {
+func metrics(q *request, _ none) (plainText, error) {
 	q.begun = true
 	q.Backend.Metrics.ServeHTTP(q.w, q.Request)
-	return nil, nil
+	return "", nil
 }
 
+type yamlFile string
+
+func (yamlFile) MediaType() string { return "application/yaml;charset=UTF-8" }
+
 // openAPI describes the routes of all front ends. Strangers do not see the version.
-func openAPI(q *request) (any, error) {
+func openAPI(q *request, _ none) (yamlFile, error) {
 	var version string
 	if q.Backend.Accounts.Knows(q.Caller()) {
 		version = q.Backend.Version
 	}
-	return answer{http.StatusOK, "application/yaml;charset=UTF-8", web.Describe(q.Request, version)}, nil
+	return yamlFile(web.Describe(q.Request, version)), nil
 }

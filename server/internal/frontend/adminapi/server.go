@@ -68,7 +68,7 @@ type Operator interface {
 
 type gate = access.Gate[*Backend]
 
-// route is an entry of the table, which [call] and [earlierRoute] make.
+// route is an entry of the table, which [call] and [legacy] make.
 type route func(*gate) web.Route
 
 // New returns the front end.

@@ -9,6 +9,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/access"
 	"rollcall/server/internal/frontend/web"
 )
 
@@ -19,13 +20,26 @@ const (
 	downloadTimeout = 30 * time.Second // without a byte that the client has read
 )
 
-// saveSnapshot streams all persistent data.
-func saveSnapshot(q *request) (any, error) {
-	stale, err := q.Flag("stale")
-	if err != nil {
-		return nil, err
+func snapshotRoutes() []route {
+	return []route{
+		legacy(inQuery, "GET", prefix+"snapshot", access.Admin, "Save all persistent data", saveSnapshot),
+		legacy(withBackup, "POST", prefix+"snapshot", access.Admin,
+			"Replace all persistent data; the header "+api.BackupSecretHeader+" has the secret of the backup", restoreSnapshot),
 	}
-	err = q.Backend.Operator.Save(q.Context(), download{q}, stale)
+}
+
+// backupFile is a body that the handler reads or writes itself.
+type backupFile string
+
+func (backupFile) MediaType() string { return "application/octet-stream" }
+
+type saveQuery struct {
+	Stale bool `query:"stale"`
+}
+
+// saveSnapshot streams all persistent data.
+func saveSnapshot(q *request, query saveQuery) (backupFile, error) {
+	err := q.Backend.Operator.Save(q.Context(), download{q}, query.Stale)
 	if err != nil && q.begun {
 		q.Backend.Log.Warn("a snapshot was not sent completely", "err", err)
 	}
@@ -39,7 +53,7 @@ type download struct{ *request }
 func (d download) Write(p []byte) (int, error) {
 	if !d.begun {
 		d.begun = true
-		d.w.Header().Set("Content-Type", "application/octet-stream")
+		d.w.Header().Set("Content-Type", backupFile("").MediaType())
 	}
 	if err := http.NewResponseController(d.w).SetWriteDeadline(time.Now().Add(downloadTimeout)); err != nil {
 		return 0, err
@@ -47,17 +61,15 @@ func (d download) Write(p []byte) (int, error) {
 	return d.w.Write(p)
 }
 
+type restoreQuery struct {
+	DryRun        bool `query:"dryRun"`
+	WithoutSealed bool `query:"withoutSealed"`
+}
+
 // restoreSnapshot replaces all persistent data by the body; with dryRun it reports what would
 // change.
-func restoreSnapshot(q *request) (any, error) {
-	dryRun, err := q.Flag("dryRun")
-	if err != nil {
-		return nil, err
-	}
-	options := api.RestoreOptions{DryRun: dryRun}
-	if options.WithoutSealed, err = q.Flag("withoutSealed"); err != nil {
-		return nil, err
-	}
+func restoreSnapshot(q *request, query restoreQuery) (api.Restored, error) {
+	options := api.RestoreOptions{DryRun: query.DryRun, WithoutSealed: query.WithoutSealed}
 	for _, secrets := range q.Header.Values(api.BackupSecretHeader) {
 		options.SecretFile = append(options.SecretFile, strings.ReplaceAll(secrets, ",", "\n")+"\n"...)
 	}

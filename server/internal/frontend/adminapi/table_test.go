@@ -1,13 +1,18 @@
 package adminapi
 
 import (
+	"cmp"
 	"net/http"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/server/access"
+	"rollcall/server/internal/frontend/web"
 )
 
 // Every route but the open ones refuses callers without a login and users without roles, and each that
@@ -47,4 +52,27 @@ func TestTable_ParametersHaveNamesAndSimpleTypes(t *testing.T) {
 			require.Contains(t, []string{"string", "integer", "number", "boolean"}, p.Type, r.Path)
 		}
 	}
+}
+
+// Otherwise /openapi.yaml and the types of the console would not cover a route.
+func TestTable_EveryRouteIsTyped(t *testing.T) {
+	t.Parallel()
+	legacyRoutes := 0
+	for _, r := range New(nil).Routes {
+		name := r.Method + " " + r.Path
+		require.NotNil(t, r.Error, name)
+		for _, body := range []reflect.Type{r.Body, r.Result} {
+			if body == nil || body.Implements(reflect.TypeFor[web.Media]()) {
+				continue
+			}
+			s := web.SchemaOf(body)
+			require.NotEmpty(t, cmp.Or(s.Items, s).Properties, "%s: %v must be a struct, or a list of structs", name, body)
+		}
+		inPath := slices.DeleteFunc(slices.Clone(r.Parameters), func(p web.Parameter) bool { return p.In != "path" })
+		require.ElementsMatch(t, web.ParametersOf(r.Path, ""), inPath, name)
+		if r.Error != reflect.TypeFor[api.Error]() {
+			legacyRoutes++
+		}
+	}
+	require.Equal(t, 33, legacyRoutes, "a new route is a call")
 }

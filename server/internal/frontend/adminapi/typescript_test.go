@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/server/internal/frontend/web"
 )
 
 var update = flag.Bool("update", false, "rewrite the types of the console")
@@ -24,14 +25,11 @@ var update = flag.Bool("update", false, "rewrite the types of the console")
 func TestConsole_HasTheTypesOfAllRoutes(t *testing.T) {
 	const path = "../console/ui/src/lib/types.gen.ts"
 	declared := make(declarations)
-	for _, v := range []any{ // of streams, and of routes in the earlier style
-		api.Update{}, api.Error{}, api.Nodes{}, api.Checks{}, api.User{}, api.Role{}, api.Secret{}, api.Refused{}, api.Restored{},
-	} {
-		declared.name(reflect.TypeOf(v))
-	}
+	declared.name(reflect.TypeFor[api.Update]()) // of streams
+	declared.name(reflect.TypeFor[api.Error]())
 	var routes []string
 	for _, r := range New(nil).Routes {
-		if r.Error == nil {
+		if !strings.HasPrefix(r.Path, prefix) { // for monitors
 			continue
 		}
 		var query []string
@@ -59,7 +57,7 @@ type declarations map[string]string
 
 // body returns the type of a request's body, whose fields may all be absent.
 func (d declarations) body(t reflect.Type) string {
-	if t == nil || t.Kind() != reflect.Struct {
+	if t == nil || t.Kind() != reflect.Struct || t.Implements(reflect.TypeFor[web.Media]()) {
 		return d.name(t)
 	}
 	return "Partial<" + d.name(t) + ">"
@@ -71,6 +69,8 @@ func (d declarations) name(t reflect.Type) string {
 		return "undefined"
 	}
 	switch zero := reflect.Zero(t); {
+	case t.Implements(reflect.TypeFor[web.Media]()):
+		return "Blob"
 	case t.Kind() == reflect.Pointer:
 		return d.name(t.Elem()) + " | null"
 	case t.Kind() == reflect.Interface, t == reflect.TypeFor[json.RawMessage]():
@@ -87,6 +87,7 @@ func (d declarations) name(t reflect.Type) string {
 		return "Record<string, " + d.name(t.Elem()) + "> | null"
 	}
 	name := regexp.MustCompile(`\[.*\.(\w+)\]`).ReplaceAllString(t.Name(), "Of$1") // List[api.Event]
+	name = strings.ToUpper(name[:1]) + name[1:]
 	if _, ok := d[name]; !ok {
 		d[name] = "" // for recursive types
 		d[name] = d.fields(t)

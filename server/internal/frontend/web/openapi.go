@@ -55,7 +55,11 @@ func Describe(r *http.Request, version string) []byte {
 				} else {
 					line(4, `"204": {description: success}`)
 				}
-				line(4, "default: {description: failure, ", content(e.Error), "}")
+				failure := content(e.Error)
+				if e.ErrorHeader != "" {
+					failure += ", headers: {" + e.ErrorHeader + ": {schema: {type: string}}}"
+				}
+				line(4, "default: {description: failure, ", failure, "}")
 				continue
 			}
 			line(4, `"200": {description: success}`)
@@ -72,13 +76,20 @@ func Describe(r *http.Request, version string) []byte {
 // quoted returns a text in JSON, which is YAML, too.
 func quoted(s string) string { return string(wire.AppendString(nil, s)) }
 
+// Media is implemented by the type of a body that is no JSON.
+type Media interface{ MediaType() string }
+
 // Zip is the type of a body or a result that is a zip file.
 type Zip struct{}
 
-// content describes a body in JSON, or a [Zip].
+// MediaType implements [Media].
+func (Zip) MediaType() string { return "application/zip" }
+
+// content describes a body in JSON, or a [Media].
 func content(t reflect.Type) string {
-	if t == reflect.TypeFor[Zip]() {
-		return "content: {application/zip: {schema: {type: string, format: binary}}}"
+	if media, ok := reflect.TypeAssert[Media](reflect.Zero(t)); ok {
+		name, _, _ := strings.Cut(media.MediaType(), ";")
+		return "content: {" + quoted(name) + ": {schema: {type: string, format: binary}}}"
 	}
 	schema, _ := json.Marshal(SchemaOf(t)) // a Schema has no error
 	return "content: {application/json: {schema: " + string(schema) + "}}"
@@ -131,7 +142,7 @@ func schemaType(name string) string {
 	case "weight", "protectThreshold", "loaderFactor":
 		return "number"
 	case "healthy", "enabled", "enable", "ephemeral", "healthyOnly", "enabledOnly", "hasIpCount", "withInstances", "ignoreEmptyService",
-		"useInstancePort4Check", "onlyStatus", "debug", "detail", "reset", "aggregation", "consistent", "responsibleOnly", "heartBeat", "valid", "stale", "dryRun", "withoutSealed":
+		"useInstancePort4Check", "onlyStatus", "debug", "detail", "reset", "aggregation", "consistent", "responsibleOnly", "heartBeat", "valid":
 		return "boolean"
 	}
 	return "string"

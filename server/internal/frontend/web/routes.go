@@ -27,12 +27,13 @@ type Route struct {
 	Permission   access.Permission
 	Serve        http.HandlerFunc
 	// Refuse encodes the refusal of a request that does not reach Serve; nil: [Error.Write].
-	Refuse func(http.ResponseWriter, *Error)
+	Refuse func(http.ResponseWriter, *http.Request, *Error)
 
 	Summary    string
 	Parameters []Parameter
-	// The types of the request's body, the result and errors; nil: none, or not JSON.
+	// The types of the request's body, the result and errors; nil: none, or not described. See [Media].
 	Body, Result, Error reflect.Type
+	ErrorHeader         string // a header that each error has; empty: none
 }
 
 // router finds the route of a request.
@@ -107,7 +108,7 @@ func (t *router) byMethod(routes map[string]*Route) http.HandlerFunc {
 		case refusal == nil:
 			route.Serve(w, r)
 		case route.Refuse != nil:
-			route.Refuse(w, refusal)
+			route.Refuse(w, r, refusal)
 		default:
 			refusal.Write(w, r)
 		}

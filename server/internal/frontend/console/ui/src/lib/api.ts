@@ -50,26 +50,52 @@ const codes: Record<number, string> = {
   503: 'unavailable',
 }
 
-/** Reads the error of either style: routes in the earlier one answer with a line, or in the JSON of Nacos. */
+/** Reads an error. A legacy route has its code in a header, and its text in a line or in the JSON of Nacos. A proxy has no code. */
 async function refusal(response: Response): Promise<Failure> {
   const text = (await response.text()).trim()
-  const json = response.headers.get('Content-Type')?.includes('json') ? JSON.parse(text) : {}
+  const json = isJSON(response) ? JSON.parse(text) : {}
   if (typeof json.code === 'string') return new Failure(json)
-  return new Failure({ code: codes[response.status] ?? 'internal', text: json.message ?? text, hint: '' })
+  const { code, reason, field, value, limit } = Object.fromEntries(
+    new URLSearchParams(response.headers.get('Rollcall-Error') ?? ''),
+  )
+  return new Failure({
+    code: code ?? codes[response.status] ?? 'internal',
+    text: json.message ?? text,
+    hint: '',
+    ...{ reason, field, value, limit: Number(limit) || undefined },
+  })
 }
+
+const isJSON = (response: Response) => !!response.headers.get('Content-Type')?.includes('json')
 
 /** Counts the changes that have succeeded. */
 export const writes = atom(0)
 
+interface Init extends Omit<RequestInit, 'method'> {
+  /** Sends the parameters of a legacy route in the body, because URLs end up in logs. */
+  form?: boolean
+}
+
+interface Reply<R extends Route> extends Response {
+  json(): Promise<Result<R>>
+}
+
 /** Makes one request. It throws a Failure for anything but success. */
-export async function send(path: string, query: Params, init: RequestInit = {}): Promise<Response> {
+export async function send<R extends Route>(route: R, parameters: Query<R>, { form, ...init }: Init = {}): Promise<Reply<R>> {
+  const [method, pattern = ''] = route.split(' ')
+  const values: Params = parameters
+  const path = pattern.replace(/{(\w+)}/g, (_, name) => encodeURIComponent(String(values[name])))
+  const rest = Object.entries(values).filter(([name, value]) => value !== undefined && !pattern.includes(`{${name}}`))
+  const [query, body] = form
+    ? [{}, new URLSearchParams(rest.map(([name, value]) => [name, String(value)]))]
+    : [Object.fromEntries(rest), init.body]
   const headers = new Headers(init.headers)
   headers.set('X-Requested-With', 'rollcall-console') // the node then ignores the basic authentication of a proxy
-  const response = await fetch(url(path, query), { ...init, headers }).catch(() => init.signal?.throwIfAborted())
-  const writing = (init.method ?? 'GET') !== 'GET'
+  const response = await fetch(url(path, query), { ...init, method, body, headers }).catch(() => init.signal?.throwIfAborted())
+  const writing = method !== 'GET'
   // After 301, 302 or 303 a browser can repeat a write as GET, and it does not tell which redirect it has followed.
   if (writing && response?.redirected) {
-    const text = `the ${init.method} request was redirected to ${response.url.split('?')[0]}`
+    const text = `the ${method} request was redirected to ${response.url.split('?')[0]}`
     throw new Failure({ code: 'redirected', text, hint: 'let the proxy forward it, or open the console at that address' })
   }
   // Only a proxy answers with these statuses, or with a page.
@@ -81,32 +107,22 @@ export async function send(path: string, query: Params, init: RequestInit = {}):
   return response
 }
 
-/** Is send that asks for a login if it needs one, and then tries again. Use it for files and the earlier routes. */
-export async function request(path: string, query: Params, init: RequestInit = {}): Promise<Response> {
+/** Is send that asks for a login if it needs one, and then tries again. Use it for files and forms. */
+export async function request<R extends Route>(route: R, query: Query<R>, init?: Init): Promise<Reply<R>> {
   for (;;) {
     try {
-      return await send(path, query, init)
+      return await send(route, query, init)
     } catch (error) {
-      if (path === 'session' || !(await lacksLogin(error)) || !(await askForLogin())) throw error
+      if (route.endsWith(' session') || failureOf(error).body.code !== 'unauthenticated' || !(await askForLogin())) throw error
     }
   }
 }
 
-/** Routes in the earlier style answer a missing login as they do a missing right, so the session has to tell. */
-async function lacksLogin(error: unknown): Promise<boolean> {
-  return failureOf(error).body.code === 'forbidden'
-    ? call('GET session', {}).then((s) => !s.user, unauthenticated)
-    : unauthenticated(error)
-}
-
-const unauthenticated = (error: unknown) => failureOf(error).body.code === 'unauthenticated'
-
-/** Calls a route in the JSON dialect. */
+/** Is request that sends JSON, and reads the result. */
 export async function call<R extends Route>(route: R, query: Query<R>, body?: Routes[R]['body'], signal?: AbortSignal) {
-  const [method, path = ''] = route.split(' ')
   const content = body && { body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } }
   // An absent parameter differs from false, which encode leaves out.
   const params = Object.fromEntries(Object.entries(query).map(([name, value]) => [name, value === false ? 'false' : value]))
-  const response = await request(path, params as Params, { method, signal, ...content })
-  return (response.status === 204 ? undefined : await response.json()) as Result<R>
+  const response = await request(route, params as Query<R>, { signal, ...content })
+  return (response.status === 204 ? undefined : await (isJSON(response) ? response.json() : response.blob())) as Result<R>
 }

@@ -75,7 +75,7 @@ async function follow(topics: string[], namespace: string, closed: AbortSignal) 
 async function read(topics: string[], namespace: string, closed: AbortSignal) {
   const silent = new AbortController()
   const { body } = await send(
-    'stream',
+    'GET stream',
     { topics: topics.join(','), namespace },
     { signal: AbortSignal.any([closed, silent.signal]) },
   )

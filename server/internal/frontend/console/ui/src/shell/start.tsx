@@ -94,10 +94,9 @@ function FirstAdministrator() {
   const created = useRef(false)
   const submit = async () => {
     if (password !== repeated) throw new Failure({ code: 'invalid', text: t.differs, hint: '' })
-    const body = new URLSearchParams({ username: user, password, roles: 'ROLE_ADMIN', force: String(force) })
     if (!created.current)
-      await request('users', {}, { method: 'POST', body }).catch((error) => {
-        if (!failureOf(error).message.includes('force=true')) throw error
+      await request('POST users', { username: user, password, roles: 'ROLE_ADMIN', force }, { form: true }).catch((error) => {
+        if (failureOf(error).body.reason !== 'anonymous-clients') throw error
         setForce(true)
         throw new Failure({ code: 'conflict', text: t.clients, hint: '' })
       })

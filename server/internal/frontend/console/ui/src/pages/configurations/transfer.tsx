@@ -48,7 +48,7 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
   const dump = /\.sql$/i.test(chosen.file?.name ?? '')
   const query = { namespace: dump && all ? '*' : namespace, skipInvalid }
   const send: Send = async (options, signal) =>
-    (await request('configs/import', { ...query, ...options }, { method: 'POST', body: chosen.file, signal })).json()
+    (await request('POST configs/import', { ...query, ...options }, { body: chosen.file, signal })).json()
   const options = (
     <>
       {dump && (

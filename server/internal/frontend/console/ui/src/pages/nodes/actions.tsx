@@ -6,7 +6,7 @@ import { Icon } from '../../kit/icon'
 import { Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { toast, toastFailure } from '../../kit/toast'
-import { request } from '../../lib/api'
+import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import type { NodeState } from '../../lib/types.gen'
 import { answers } from './agreement'
@@ -40,7 +40,7 @@ const t = messages({
 })
 
 const setDrain = (node: string, on: boolean): Promise<void> =>
-  request('drain', {}, { method: on ? 'POST' : 'DELETE' }).then(() =>
+  call(on ? 'POST drain' : 'DELETE drain', {}).then(() =>
     toast(on ? t.draining(node) : t.accepting(node), () => setDrain(node, !on)),
   )
 
@@ -83,7 +83,7 @@ function Departure({ node, all, onClose }: { node: NodeState; all: NodeState[]; 
   const safe = hasMajority(voters) && hasMajority(others)
   const action = node.self ? t.leave : t.remove
   const submit = async () => {
-    await request(node.self ? 'leave' : `nodes/${encodeURIComponent(node.name)}`, {}, { method: node.self ? 'POST' : 'DELETE' })
+    await (node.self ? call('POST leave', {}) : call('DELETE nodes/{node}', { node: node.name }))
     toast((node.self ? t.leaving : t.removed)(node.name))
   }
   return (

@@ -2,7 +2,7 @@ import { useEffect } from 'preact/hooks'
 import { send } from '../../lib/api'
 import { atom, useAtom } from '../../lib/atom'
 import { useStream } from '../../lib/stream'
-import type { NodeState, Nodes } from '../../lib/types.gen'
+import type { NodeState } from '../../lib/types.gen'
 
 /** A node's copy of the ephemeral instances of another node. since is when it stopped following them. */
 export type Copy = { state: 'own' | 'equal' | 'changing' | 'unknown' } | { state: 'differs'; since: number; instances: number }
@@ -42,10 +42,10 @@ export function useNodes(): NodeState[] | undefined {
 }
 
 const read = () =>
-  send('nodes', {})
+  send('GET nodes', {})
     .then((response) => response.json())
     .then(
-      (answer: Nodes) => note(answer.nodes ?? []),
+      (answer) => note(answer.nodes ?? []),
       () => undefined,
     ) // the banner reports it
 

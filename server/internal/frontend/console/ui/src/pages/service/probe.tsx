@@ -3,10 +3,10 @@ import { Button } from '../../kit/button'
 import { Facts, Status, Text } from '../../kit/display'
 import { FailureNotice } from '../../kit/notice'
 import { common } from '../../kit/text'
-import { call, request } from '../../lib/api'
+import { call } from '../../lib/api'
 import { messages, translate } from '../../lib/i18n'
 import { useAction, useLoad } from '../../lib/query'
-import type { Checks, Instance, Probe } from '../../lib/types.gen'
+import type { Instance, Probe } from '../../lib/types.gen'
 import { keyOf, mayWrite, nameOf } from './data'
 import { words } from './text'
 
@@ -28,8 +28,12 @@ const results = messages({
 /** The health check of a persistent instance. */
 export function Check({ of: i }: { of: Instance }) {
   const read = async (signal: AbortSignal) => {
-    const response = await request('checks', { namespaceId: i.namespace, groupName: i.group, serviceName: i.service }, { signal })
-    const { checks }: Checks = await response.json()
+    const { checks } = await call(
+      'GET checks',
+      { namespaceId: i.namespace, groupName: i.group, serviceName: i.service },
+      undefined,
+      signal,
+    )
     return checks?.find((c) => c.ip === i.ip && c.port === i.port && c.cluster === i.cluster)
   }
   const { data: check, failure } = useLoad(keyOf(i), read, { every: 3000 })

@@ -71,7 +71,7 @@ interface Source {
 async function restore({ file, secret = '', withoutSealed }: Source, dryRun: boolean): Promise<Restored> {
   const octets = String.fromCharCode(...new TextEncoder().encode(secret.trim())) // a header takes no other characters
   const headers = octets ? { 'Rollcall-Backup-Secret': octets } : undefined
-  return (await request('snapshot', { dryRun, withoutSealed }, { method: 'POST', body: file, headers })).json()
+  return (await request('POST snapshot', { dryRun, withoutSealed }, { body: file, headers })).json()
 }
 
 export function Backup() {
@@ -88,7 +88,7 @@ function Save() {
   const { run, busy, failure } = useAction(async (stale: boolean) => {
     setSaved(undefined)
     const name = `rollcall-${new Date().toISOString().slice(0, 19).replaceAll(':', '')}Z.backup`
-    const file = new File([await (await request('snapshot', { stale })).blob()], name)
+    const file = new File([await (await request('GET snapshot', { stale })).blob()], name)
     saveFile(file, name)
     // A download that the node has broken off looks like a whole one. Only its checksum tells.
     setSaved(await restore({ file, withoutSealed: true }, true).catch((error) => failureOf(error).message))

@@ -43,14 +43,14 @@ const t = messages({
 })
 
 const kindName = (kind: string) => (kind ? (kind === 'naming' ? words.services : words.configurations) : t.both)
-const allow = (role: string, rule: Rule, on: boolean) => change(on ? 'PUT' : 'DELETE', ['roles', role], { ...rule })
+const allow = (role: string, rule: Rule, on: boolean) => change(`${on ? 'PUT' : 'DELETE'} roles/{role}`, { role, ...rule })
 
 export function Roles() {
   const list = useAccounts('roles')
   const users = useAccounts('users').data
   const [dialog, show] = useDialog()
   const actions = ({ name, builtIn }: Role) => {
-    const remove = () => change('DELETE', ['roles', name]).then(() => toast(words.deleted(name)))
+    const remove = () => change('DELETE roles/{role}', { role: name }).then(() => toast(words.deleted(name)))
     return (
       name !== adminRole && (
         <RowMenu of={name}>

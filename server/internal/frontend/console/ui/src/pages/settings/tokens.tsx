@@ -44,7 +44,7 @@ export function Tokens() {
   const forget = () => setMade(undefined)
   const actions = (s: Secret) => {
     const name = `${s.user} ${shortID(s)}`
-    const remove = () => change('DELETE', ['secrets', s.id]).then(() => toast(words.deleted(name)))
+    const remove = () => change('DELETE secrets/{id}', { id: s.id }).then(() => toast(words.deleted(name)))
     return (
       <Button
         small
@@ -110,7 +110,7 @@ function Add({ onMade, onClose }: Closable & { onMade: (made: Made) => void }) {
   const known = users?.find((u) => u.name === name)
   const submit = async () => {
     if (!known) await addUser(name, '', roles, force)
-    const { secret } = await (await change('POST', ['secrets'], { username: name })).json()
+    const { secret } = await (await change('POST secrets', { username: name })).json()
     onMade({ name, secret })
   }
   return (

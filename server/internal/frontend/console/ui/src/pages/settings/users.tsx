@@ -8,6 +8,7 @@ import { Await, Empty, Notice } from '../../kit/notice'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { toast, toastFailure } from '../../kit/toast'
+import type { Query } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { loadSession, session } from '../../lib/session'
 import type { User } from '../../lib/types.gen'
@@ -39,11 +40,12 @@ const t = messages({
 })
 
 const isSelf = (user: User) => user.name === session.get()?.user
-const update = (user: User, fields: Record<string, string>) => change('PUT', ['users', user.name], fields)
+const update = (user: User, fields: Omit<Query<'PUT users/{user}'>, 'user'>) =>
+  change('PUT users/{user}', { user: user.name, ...fields })
 
 async function toggle(user: User) {
-  await update(user, { disabled: String(!user.disabled) })
-  toast(words.changed(user.name), () => update(user, { disabled: String(user.disabled) }))
+  await update(user, { disabled: !user.disabled })
+  toast(words.changed(user.name), () => update(user, { disabled: user.disabled }))
 }
 
 export function Users() {
@@ -51,8 +53,8 @@ export function Users() {
   const [dialog, show] = useDialog()
   const actions = (user: User) => {
     const { name } = user
-    const logOut = () => update(user, { logout: 'true' }).then(() => toast(t.loggedOut(name)))
-    const remove = () => change('DELETE', ['users', name]).then(() => toast(words.deleted(name)))
+    const logOut = () => update(user, { logout: true }).then(() => toast(t.loggedOut(name)))
+    const remove = () => change('DELETE users/{user}', { user: name }).then(() => toast(words.deleted(name)))
     return (
       <RowMenu of={name}>
         <Button writes onClick={show((p) => <ChangeRoles {...p} of={user} />)}>

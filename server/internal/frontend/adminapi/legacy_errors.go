@@ -1,0 +1,87 @@
+package adminapi
+
+import (
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/frontend/web"
+)
+
+// legacyBody describes the body of an error of a legacy route: a line of text, or the JSON of Nacos.
+type legacyBody string
+
+func (legacyBody) MediaType() string { return "*/*" }
+
+// legacyError is an error with its response.
+type legacyError struct {
+	cause       *api.Error // for the header api.ErrorHeader and the audit log
+	status      int
+	contentType string // empty: none
+	body        []byte
+}
+
+func (e *legacyError) Error() string { return e.cause.Text }
+
+// released returns an error that is answered with the status of its code and a line of text.
+func released(cause *api.Error) *legacyError {
+	return errorLine(cause, cause.Code.Status(), cause.Text)
+}
+
+func errorLine(cause *api.Error, status int, text string) *legacyError {
+	return &legacyError{cause, status, web.PlainText, []byte(text + "\n")}
+}
+
+// asAnswered gives an invalid request the sentence of the response, for the audit log. Errors about
+// accounts keep their own words, which name the next step.
+func asAnswered(err error) error {
+	invalid, ok := errors.AsType[*naming.InvalidError](err)
+	if !ok {
+		return err
+	}
+	cause, r := *translate(err), nacos.Refusal(err)
+	if invalid.Fault != naming.FaultAccount {
+		cause.Text = r.Text
+	}
+	return errorLine(&cause, r.Status, cause.Text)
+}
+
+// legacyErrorOf returns the response to an error of a request for a path.
+func legacyErrorOf(err error, path string) *legacyError {
+	if e, ok := errors.AsType[*legacyError](err); ok {
+		return e
+	}
+	cause := translate(err)
+	why, refused := access.Refused(err)
+	if refused && why.Busy {
+		err = web.NewError(http.StatusServiceUnavailable, nacos.Text(why))
+	}
+	switch whole, ok := errors.AsType[*web.Error](err); {
+	case ok:
+		return &legacyError{cause, whole.Status, web.JSON, whole.Body(path)}
+	case refused:
+		return errorLine(cause, http.StatusForbidden, nacos.Text(why))
+	case errors.Is(err, access.ErrStarting):
+		return &legacyError{cause, http.StatusServiceUnavailable, "", []byte("server is STARTINGnow, please try again later!")}
+	}
+	r := nacos.Refusal(err)
+	return errorLine(cause, r.Status, r.Text)
+}
+
+// writeLegacyError answers with the released status and body, and with the code and the parameters in a header.
+func writeLegacyError(w http.ResponseWriter, path string, err error) {
+	e := legacyErrorOf(err, path)
+	fields := url.Values{"code": {string(e.cause.Code)}, "reason": {e.cause.Reason}, "field": {e.cause.Field}, "value": {e.cause.Value}}
+	maps.DeleteFunc(fields, func(_ string, values []string) bool { return values[0] == "" })
+	if e.cause.Limit != 0 {
+		fields.Set("limit", strconv.FormatInt(e.cause.Limit, 10))
+	}
+	w.Header().Set(api.ErrorHeader, fields.Encode())
+	web.Write(w, e.status, e.contentType, e.body)
+}
