@@ -1,9 +1,7 @@
 package server
 
 import (
-	"archive/tar"
 	"bytes"
-	"compress/gzip"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -15,6 +13,7 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -66,36 +65,11 @@ func readFixture(t *testing.T, format string) *fixture {
 // the fixture has none of this name.
 func (f *fixture) unpack(t *testing.T, name string) string {
 	t.Helper()
-	archive, err := os.ReadFile(f.archive)
-	require.NoError(t, err)
-	unzipped, err := gzip.NewReader(bytes.NewReader(archive))
-	require.NoError(t, err)
-	dir, files := t.TempDir(), tar.NewReader(unzipped)
-	for {
-		h, err := files.Next()
-		if errors.Is(err, io.EOF) {
-			return filepath.Join(dir, name)
-		}
-		require.NoError(t, err)
-		h.Name = strings.TrimPrefix(h.Name, "./")
-		if h.Typeflag == tar.TypeDir || !strings.HasPrefix(h.Name+"/", name+"/") {
-			continue
-		}
-		path := filepath.Join(dir, filepath.FromSlash(h.Name))
-		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
-		file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
-		require.NoError(t, err)
-		// raft.db is mostly zeros, which stay holes.
-		block, zeros := make([]byte, 64<<10), make([]byte, 64<<10)
-		for at := int64(0); at < h.Size; at += int64(len(block)) {
-			n, err := io.ReadFull(files, block[:min(int64(len(block)), h.Size-at)])
-			if err == nil && !bytes.Equal(block[:n], zeros[:n]) {
-				_, err = file.WriteAt(block[:n], at)
-			}
-			require.NoError(t, err)
-		}
-		require.NoError(t, errors.Join(file.Truncate(h.Size), file.Close()))
-	}
+	dir := t.TempDir()
+	// Package archive/tar would fill the holes of each raft.db with 16 MB of zeros.
+	out, err := exec.CommandContext(t.Context(), "tar", "-xzmof", f.archive, "-C", dir).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return filepath.Join(dir, name)
 }
 
 // secretFile returns the path of a secret of the fixture; empty if the program had none.
@@ -252,12 +226,13 @@ func listing(t *testing.T, dir string) (lines []string) {
 }
 
 func TestFormats(t *testing.T) {
+	t.Parallel()
 	formats, err := os.ReadDir(filepath.Join("testdata", "formats"))
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, len(formats), 4)
 	var running sync.WaitGroup // the tests wait most of the time, so more run at once than t.Parallel allows
 	defer running.Wait()
-	slots := make(chan struct{}, 5) // but not all: each hashes passwords, which is slow under the race detector
+	slots := make(chan struct{}, 5) // but not all: each hashes passwords
 	for _, format := range formats {
 		f := readFixture(t, format.Name())
 		run := func(name string, test func(*testing.T)) {
