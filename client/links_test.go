@@ -10,6 +10,7 @@ import (
 
 // An application that uses the SDK must not get the server, the protocol between nodes or their libraries.
 func TestPackage_LinksOnlyNacosFormatsOfTheServer(t *testing.T) {
+	t.Parallel()
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{.ImportPath}} {{.GoFiles}}", "rollcall/client").Output()
 	require.NoError(t, err)
 	require.Contains(t, string(out), "rollcall/server/wire ")
@@ -17,7 +18,7 @@ func TestPackage_LinksOnlyNacosFormatsOfTheServer(t *testing.T) {
 		path, files, _ := strings.Cut(line, " ")
 		require.NotRegexp(t, `hashicorp|bbolt`, path)
 		if strings.HasPrefix(path, "rollcall/") {
-			require.Regexp(t, `^rollcall/(api|client|naming|server/wire|internal/.+)$`, path)
+			require.Regexp(t, `^rollcall/(api|client|naming|server/wire|(client/)?internal/.+)$`, path)
 			require.NotContains(t, files, ".pb.go", "%s has generated messages, which only the protocols between nodes need", path)
 		}
 	}
