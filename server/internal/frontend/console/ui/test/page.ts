@@ -1,7 +1,7 @@
 // A page with fake timers and a fake node. Each test begins with a visible tab and a logged-in user.
 
 import './browser'
-import { afterEach, beforeEach, mock } from 'node:test'
+import { afterEach, beforeEach } from 'node:test'
 import { h, options, render } from 'preact'
 import { loginRequest, offlineSince } from '../src/lib/api'
 import { place } from '../src/lib/router'
@@ -9,22 +9,7 @@ import { loginEnded, session } from '../src/lib/session'
 import { mayStream } from '../src/lib/turns'
 import type { Session, Update } from '../src/lib/types.gen'
 import { tab } from './browser'
-
-const realImmediate = setImmediate
-const step = 50 // divides all pauses of src/lib
-
-/** Runs all promises, renders and effects that are due. */
-const flush = () => new Promise((resume) => realImmediate(resume))
-
-/** Moves the fake clock forward, and runs everything that becomes due. */
-export async function advance(ms = 0) {
-  for (let left = ms + step; left > 0; left -= step) {
-    mock.timers.tick(left > ms ? 0 : step)
-    await flush()
-    mock.timers.tick(0)
-    await flush()
-  }
-}
+import { advance } from './clock'
 
 export async function setHidden(hidden: boolean) {
   tab.hidden = hidden
@@ -116,10 +101,6 @@ export async function mount<T>(hook: () => T) {
 }
 
 options.requestAnimationFrame = queueMicrotask
-mock.timers.enable()
-// Node's fake setTimeout has no default delay.
-const fakeTimeout = setTimeout
-Object.assign(globalThis, { setTimeout: (run: () => void, ms = 0) => fakeTimeout(run, ms) })
 
 beforeEach(async () => {
   Object.assign(node, { streams: [], answer: () => undefined })

@@ -4,7 +4,8 @@ import { test } from 'node:test'
 import { Failure, reached } from '../src/lib/api'
 import { type Liveness, useAction, useLoad, useWait } from '../src/lib/query'
 import { loginEnded, session } from '../src/lib/session'
-import { advance, mount, node, sessionOf, setHidden } from './page'
+import { advance } from './clock'
+import { mount, node, sessionOf, setHidden } from './page'
 
 const refusal = new Failure({ code: 'unavailable', text: 'no leader', hint: '' })
 

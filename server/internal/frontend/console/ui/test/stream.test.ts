@@ -7,7 +7,8 @@ import { loginEnded, session } from '../src/lib/session'
 import { serviceTopic, useStream } from '../src/lib/stream'
 import { mayStream } from '../src/lib/turns'
 import type { Update } from '../src/lib/types.gen'
-import { advance, mount, node, sessionOf, setHidden } from './page'
+import { advance } from './clock'
+import { mount, node, sessionOf, setHidden } from './page'
 
 async function subscribe(...topics: string[]) {
   const updates: Update[] = []
