@@ -33,7 +33,9 @@ PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 win
 
 # The race detector links C.
 RACE := CGO_ENABLED=1 $(GO)
-RACE_PACKAGES := ./client ./consistency ./consistency/peernet ./distro ./client/internal/work ./push ./raftstore ./server/...
+# With instrumented Blowfish, each check of a stored bcrypt hash takes seconds.
+RACE_FLAGS := -race -gcflags=golang.org/x/crypto/blowfish=-race=false
+RACE_PACKAGES := ./client ./cmd/rollcall/... ./consistency ./consistency/peernet ./distro ./client/internal/work ./push ./raftstore ./server/...
 # Tests without concurrency, which the race detector leaves out.
 RACE_SKIP := BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate|^Test(Limit|Page|Publication)_|InSteps
 
@@ -111,19 +113,22 @@ console-check: $(UI)/node_modules ## types, format, lint and unit tests of the c
 	cd $(UI) && npx tsc && npx tsc -p test && npx biome ci --error-on-warnings --colors=off
 	cd $(UI) && built=$$(mktemp -d) && trap 'rm -r "$$built"' EXIT && \
 	  $(GO) run github.com/evanw/esbuild/cmd/esbuild test/*.test.ts --bundle --platform=node --log-level=warning --outdir="$$built" && \
-	  node --no-warnings --test --test-reporter=spec "$$built"/*.js
+	  node --test --test-reporter=spec "$$built"/*.js
 	cd $(UI) && built=$$(mktemp -d) && trap 'rm -r "$$built"' EXIT && $(GO) run ./build -o "$$built" && diff -rq ../dist "$$built" || \
 	  { echo 'the built console differs from its sources: run make console' >&2; exit 1; }
 
 .PHONY: tools
 tools: $(GOLANGCI) ## install the pinned linter into bin/
 
+.PHONY: test-tools
+test-tools: $(GOTESTSUM) ## install the pinned test runner into bin/
+
 $(GOLANGCI):
-	GOBIN=$(CURDIR)/bin $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION)
+	GOBIN=$(CURDIR)/bin $(GO) install -ldflags '-s -w' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION)
 	mv bin/golangci-lint $@
 
 $(GOTESTSUM):
-	GOBIN=$(CURDIR)/bin $(GO) install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
+	GOBIN=$(CURDIR)/bin $(GO) install -ldflags '-s -w' gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
 	mv bin/gotestsum $@
 
 $(BENCHSTAT):
@@ -167,12 +172,19 @@ gate-lists: ## after a release: write the lists of the gate from LastRelease in 
 
 .PHONY: race
 race: ## the packages with goroutines under the race detector
-	$(RACE) test -race -vet=off -skip '$(RACE_SKIP)' $(GOTESTFLAGS) $(RACE_PACKAGES)
+	$(RACE) test $(RACE_FLAGS) -vet=off -skip '$(RACE_SKIP)' $(GOTESTFLAGS) $(RACE_PACKAGES)
+
+# `make lint` includes vet, and `make test-cluster` the fast tests of integration.
+.PHONY: test-split
+test-split: $(GOTESTSUM) ## test and race for CI: each test runs once, with the race detector or without
+	cd $(UI) && $(GO) test -vet=off $(GOTESTFLAGS) ./...
+	GOTESTSUM='$(GOTESTSUM)' RACE_FLAGS='$(RACE_FLAGS)' RACE_PACKAGES='$(RACE_PACKAGES)' RACE_SKIP='$(RACE_SKIP)' \
+	  scripts/test-split.sh -vet=off $(GOTESTFLAGS)
 
 .PHONY: compile-tests
 compile-tests: ## fill the build cache for `make test` and `make race`
 	$(GO) list -test -export ./... >/dev/null
-	$(RACE) list -race -test -export $(RACE_PACKAGES) >/dev/null
+	$(RACE) list $(RACE_FLAGS) -test -export $(RACE_PACKAGES) >/dev/null
 
 # $(call twice,packages) runs tests of integration. One that passes only in its second run is listed as
 # FLAKY. More than three failures are not repeated.
@@ -208,7 +220,6 @@ console-screenshots: ## write the screenshots of the console into docs/images
 test-long: build simulate console-check test-deploy ## before a release: all of integration at full size, clients and chaos included, and simulations
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
 	ROLLCALL_LONG=1 $(MAKE) test-console test-manual
-	$(MAKE) race RACE_PACKAGES=./cmd/rollcall
 	cd integration && ROLLCALL_RACE=1 $(GO) test -count=1 -timeout 30m -run '^Test([A-Z][0-9]|SDK)' $(GOTESTFLAGS) .
 
 .PHONY: test-chaos
