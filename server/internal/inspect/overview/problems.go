@@ -111,7 +111,7 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) []api.Pr
 	var protected, unhealthy []api.Problem
 	page := r.registry.Services(registry.ServiceQuery{State: api.ServiceProtected, Visible: visible, Size: maxNamed})
 	for _, s := range page.Rows {
-		k := s.ServiceName.ServiceKey()
+		k := s.ServiceKey()
 		protected = append(protected, about(api.ProblemProtected, k, s.Instances-s.Healthy,
 			message.New("service.protected", "healthy", s.Healthy, "total", s.Instances),
 			message.New("fix.repair-instances", "command", command("explain", k))))
@@ -119,7 +119,7 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) []api.Pr
 	protected = shorten(protected, page.Total, message.New("more.protected"), listFix("rollcall service list --state protected"))
 	page = r.registry.Services(registry.ServiceQuery{State: api.ServiceUnhealthy, Sort: api.SortUnhealthy, Visible: visible, Size: 2 * maxNamed})
 	for _, s := range page.Rows {
-		k := s.ServiceName.ServiceKey()
+		k := s.ServiceKey()
 		if slices.ContainsFunc(protected, func(p api.Problem) bool {
 			return naming.ServiceKey{Namespace: p.Namespace, Group: p.Group, Name: p.Service} == k
 		}) {
@@ -172,7 +172,7 @@ func (r *Reporter) drainProblems(visible func(naming.ServiceKey) bool, now time.
 		page := r.registry.Services(q)
 		for _, row := range page.Rows {
 			if row.Disabled > 0 {
-				s, _ := r.registry.Service(row.ServiceName.ServiceKey())
+				s, _ := r.registry.Service(row.ServiceKey())
 				out = append(out, oldDrains(&s, now)...)
 			}
 		}
