@@ -29,7 +29,7 @@
 //     the protected ones: the newest five of a main content. These can fill a multiple of the limit; see retention.go.
 //   - [Limits.Versions] and [Limits.Age] apply to all previous versions. Their defaults, which zero selects, spare
 //     the newest five. A node drops by its own limits, from the newest head and on the condition that it is unchanged.
-//   - A value that is stored already passes every limit; see stored.go.
+//   - A value that is stored already passes every limit; see [exemption].
 //
 // # Goroutines
 //
