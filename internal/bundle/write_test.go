@@ -126,3 +126,22 @@ func TestFolderWriter_MergeInto_KeepsPathsAndOtherItems(t *testing.T) {
 		require.Contains(t, string(written), "- group: H\n  dataId: b\n  appName: shop\n")
 	}
 }
+
+// Exports are kept in version control, so a new YAML library must not change their quotes.
+func TestWriter_KeepsTheQuotesOfMetadata(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("word ", 40) + "end"
+	for value, want := range map[string]string{
+		"<<": "<<", "yes": "yes", "1.10": `"1.10"`, "": `""`, "a: b": "'a: b'", "a\nb": `"a\nb"`, "订单": "订单", long: long,
+	} {
+		root, err := os.OpenRoot(t.TempDir())
+		require.NoError(t, err)
+		t.Cleanup(func() { require.NoError(t, root.Close()) })
+		w := bundle.NewFolderWriter(root)
+		require.NoError(t, w.Add("G", "a", "1", bundle.Attributes{Description: &value}))
+		require.NoError(t, w.Close())
+		written, err := root.ReadFile(".metadata.yml")
+		require.NoError(t, err)
+		require.Equal(t, "metadata:\n- group: G\n  dataId: a\n  type: text\n  desc: "+want+"\n", string(written))
+	}
+}
