@@ -119,68 +119,49 @@ linters:
           deny:
             - {pkg: rollcall/distro, desc: only server and server/peers use the stores directly}
             - {pkg: rollcall/raftstore, desc: only server and server/peers use the stores directly}
-        peers:
-          files: ["${config-path}/server/peers/*.go"]
-          deny: &front-ends
+        # Below package server there are two layers: the front ends, and everything that they call.
+        front-ends:
+          files:
+            - "${config-path}/server/httpapi/**.go"
+            - "${config-path}/server/grpcapi/**.go"
+            - "${config-path}/server/internal/frontend/**.go"
+          deny:
             - {pkg: rollcall/server$, desc: imports only point down}
-            - {pkg: rollcall/server/httpapi, desc: imports only point down}
-            - {pkg: rollcall/server/internal/frontend/adminapi, desc: imports only point down}
-            - {pkg: rollcall/server/grpcapi, desc: imports only point down}
+            - {pkg: rollcall/server/httpapi, desc: the front ends share only web and nacos}
+            - {pkg: rollcall/server/grpcapi, desc: the front ends share only web and nacos}
+            - {pkg: rollcall/server/internal/frontend/adminapi, desc: the front ends share only web and nacos}
+            - {pkg: rollcall/server/internal/frontend/console, desc: the front ends share only web and nacos}
+            - {pkg: rollcall/server/internal/frontend/dnsapi, desc: the front ends share only web and nacos}
+            - {pkg: rollcall/server/peers, desc: call other nodes through this package's own interface}
             - {pkg: rollcall/client, desc: imports only point down}
             - {pkg: rollcall/cmd, desc: imports only point down}
-        registry:
-          files: ["${config-path}/server/registry/*.go"]
-          deny: *front-ends
-        registry-peers:
-          files: ["${config-path}/server/registry/*.go", "${config-path}/server/presence/*.go"]
+        use-cases:
+          files:
+            - "${config-path}/server/**.go"
+            - "!${config-path}/server/*.go"
+            - "!${config-path}/server/httpapi/**.go"
+            - "!${config-path}/server/grpcapi/**.go"
+            - "!${config-path}/server/internal/frontend/**.go"
           deny:
-            - {pkg: rollcall/server/peers, desc: imports only point down}
-        presence:
-          files: ["${config-path}/server/presence/*.go"]
-          deny: *front-ends
-        presence-registry:
-          files: ["${config-path}/server/presence/*.go"]
-          deny:
-            - {pkg: rollcall/server/registry, desc: imports only point down}
-        access:
-          files: ["${config-path}/server/access/*.go"]
-          deny: *front-ends
-        core-protocols:
-          files: ["${config-path}/server/registry/*.go", "${config-path}/server/presence/*.go", "${config-path}/server/appconfig/*.go"]
+            - {pkg: rollcall/server$, desc: imports only point down}
+            - {pkg: rollcall/server/httpapi, desc: a use case knows no front end}
+            - {pkg: rollcall/server/grpcapi, desc: a use case knows no front end}
+            - {pkg: rollcall/server/internal/frontend, desc: a use case knows no front end}
+            - {pkg: rollcall/server/peers$, desc: call other nodes through fanout or this package's own interface}
+            - {pkg: rollcall/client, desc: imports only point down}
+            - {pkg: rollcall/cmd, desc: imports only point down}
+        protocols:
+          files:
+            - "${config-path}/server/{registry,presence,appconfig}/*.go"
+            - "${config-path}/server/internal/{cluster,config,drain,inspect}/**.go"
           deny:
             - {pkg: net/http, desc: statuses belong to the front ends}
             - {pkg: rollcall/server/wire, desc: formats and codes belong to the front ends}
-            - {pkg: rollcall/server/internal/frontend/nacos, desc: only the front ends translate errors}
-        # The front ends reach the server through small interfaces of their own.
-        httpapi:
-          files: ["${config-path}/server/httpapi/**.go"]
+            - {pkg: rollcall/server/internal/nacostext, desc: only the front ends translate errors}
+        presence:
+          files: ["${config-path}/server/presence/*.go"]
           deny:
-            - {pkg: rollcall/server$, desc: call the Registry through this package's own interface}
-            - {pkg: rollcall/server/grpcapi, desc: the front ends do not know each other}
-            - {pkg: rollcall/server/internal/frontend/adminapi, desc: the front ends do not know each other}
-            - {pkg: rollcall/server/peers, desc: call other nodes through this package's own interface}
-            - {pkg: rollcall/client, desc: imports only point down}
-            - {pkg: rollcall/cmd, desc: imports only point down}
-        adminapi:
-          files: ["${config-path}/server/internal/frontend/adminapi/**.go"]
-          deny:
-            - {pkg: rollcall/server$, desc: imports only point down}
-            - {pkg: rollcall/server/httpapi, desc: the front ends do not know each other}
-            - {pkg: rollcall/server/grpcapi, desc: the front ends do not know each other}
-            - {pkg: rollcall/server/peers, desc: call other nodes through this package's own interface}
-            - {pkg: rollcall/client, desc: imports only point down}
-            - {pkg: rollcall/cmd, desc: imports only point down}
-        web:
-          files: ["${config-path}/server/internal/frontend/web/**.go"]
-          deny: *front-ends
-        grpcapi:
-          files: ["${config-path}/server/grpcapi/**.go"]
-          deny:
-            - {pkg: rollcall/server$, desc: call the Registry through this package's own interface}
-            - {pkg: rollcall/server/httpapi, desc: the front ends do not know each other}
-            - {pkg: rollcall/server/internal/frontend/adminapi, desc: the front ends do not know each other}
-            - {pkg: rollcall/client, desc: imports only point down}
-            - {pkg: rollcall/cmd, desc: imports only point down}
+            - {pkg: rollcall/server/registry, desc: imports only point down}
         server:
           files: ["${config-path}/server/*.go", "!$test"]
           deny:

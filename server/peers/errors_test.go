@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/naming"
-	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/frontend/nacos" //nolint:depguard // the test checks what a client sees
 )
 
 func TestInvalidError_KeepsBothSentencesBetweenVersions(t *testing.T) {

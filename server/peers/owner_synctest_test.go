@@ -23,7 +23,7 @@ import (
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/raftstore"
-	"rollcall/server/internal/frontend/nacos"
+	"rollcall/server/internal/frontend/nacos" //nolint:depguard // the test checks what a client sees
 	"rollcall/server/internal/timers"
 	"rollcall/server/peers/internal/peerpb"
 	"rollcall/server/presence"
