@@ -173,8 +173,8 @@ func (d *Directory) Client(ctx context.Context, id string, visible func(naming.S
 		}
 	}
 	if found != nil && visible != nil {
-		found.Publishes = slices.DeleteFunc(found.Publishes, func(p api.Publication) bool { return !visible(p.ServiceName.ServiceKey()) })
-		found.Subscribes = slices.DeleteFunc(found.Subscribes, func(s api.Subscriber) bool { return !visible(s.ServiceName.ServiceKey()) })
+		found.Publishes = slices.DeleteFunc(found.Publishes, func(p api.Publication) bool { return !visible(p.ServiceKey()) })
+		found.Subscribes = slices.DeleteFunc(found.Subscribes, func(s api.Subscriber) bool { return !visible(s.ServiceKey()) })
 	}
 	return found, missing
 }
