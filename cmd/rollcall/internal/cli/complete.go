@@ -10,7 +10,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/internal/printable"
 	"rollcall/naming"
 )
@@ -79,62 +78,6 @@ func (t *Tool) CompleteAddresses(c *cobra.Command, args []string, prefix string)
 	})
 }
 
-// CompleteArguments gives each command of the tree the completion that the names of its arguments and its
-// options call for, unless it has its own.
-func CompleteArguments(c *cobra.Command) {
-	for _, sub := range c.Commands() {
-		CompleteArguments(sub)
-	}
-	t := ToolOf(c)
-	if t == nil {
-		return
-	}
-	if t.command == c { // the only error is a function that is registered already
-		_ = c.RegisterFlagCompletionFunc("output", func(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-			return offer(outputFormats(), prefix)
-		})
-		_ = c.RegisterFlagCompletionFunc("context", completeContexts)
-		_ = c.RegisterFlagCompletionFunc("namespace", t.CompleteNamespaces)
-	}
-	words := strings.Fields(strings.NewReplacer("[", "", "]", "", "...", "").Replace(c.Use))[1:]
-	if c.ValidArgsFunction != nil || len(words) == 0 {
-		return
-	}
-	switch {
-	case words[0] == "SERVICE" && len(words) > 1 && words[1] == "IP:PORT":
-		c.ValidArgsFunction = t.CompleteAddresses
-	case strings.HasPrefix(words[0], "SERVICE"):
-		c.ValidArgsFunction = t.CompleteServices
-	case words[0] == "DATAID":
-		c.ValidArgsFunction = func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-			if len(args) > 0 { // such as the file of appconfig set
-				return nil, cobra.ShellCompDirectiveDefault
-			}
-			return t.CompleteConfigs(c, args, prefix)
-		}
-	case words[0] == "NODE":
-		c.ValidArgsFunction = FirstArgument(t.completeNodes)
-	case words[0] == "CONTEXT":
-		c.ValidArgsFunction = FirstArgument(completeContexts)
-	}
-}
-
-func FirstArgument(complete cobra.CompletionFunc) cobra.CompletionFunc {
-	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		if len(args) > 0 {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		return complete(c, args, prefix)
-	}
-}
-
-func (t *Tool) completeNodes(c *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	return t.Complete(c, prefix, func(ctx context.Context, cl *client.Admin) ([]string, error) {
-		nodes, err := cl.Nodes(ctx)
-		return NamesOf(nodes, NodeName), err
-	})
-}
-
 func (t *Tool) CompleteNamespaces(c *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	return t.Complete(c, prefix, func(ctx context.Context, cl *client.Admin) ([]string, error) {
 		all, err := cl.Namespaces(ctx)
@@ -145,11 +88,6 @@ func (t *Tool) CompleteNamespaces(c *cobra.Command, _ []string, prefix string) (
 	})
 }
 
-func completeContexts(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	all, _ := profile.LoadContexts() // a completion is silent
-	return offer(all.Names(), prefix)
-}
-
 // offer returns the names that begin with prefix. Clients choose names, so it leaves out those that could
 // control the terminal or forge a line for the shell.
 func offer(names []string, prefix string) ([]string, cobra.ShellCompDirective) {
@@ -158,4 +96,15 @@ func offer(names []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	}), cobra.ShellCompDirectiveNoFileComp
 }
 
-func NodeName(n api.NodeState) string { return n.Name }
+// CompleteContexts offers the names of the saved contexts.
+func (t *Tool) CompleteContexts(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	all, _ := t.Profiles.Contexts() // a completion is silent
+	return offer(all.Names(), prefix)
+}
+
+// Completion returns a completion from the names that list finds on the server. args are the arguments before this one.
+func (t *Tool) Completion(list func(ctx context.Context, cl *client.Admin, args []string, prefix string) ([]string, error)) cobra.CompletionFunc {
+	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		return t.Complete(c, prefix, func(ctx context.Context, cl *client.Admin) ([]string, error) { return list(ctx, cl, args, prefix) })
+	}
+}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"os"
 	"slices"
 	"strings"
 
@@ -20,7 +19,7 @@ import (
 // Token returns the caller's token: the variable ROLLCALL_TOKEN, the token file of the context, the login for
 // the server's cluster, or on the server's machine the operator's token. It may be empty. cl must have no token.
 func (t *Tool) Token(ctx context.Context, cl *client.Admin) (string, error) {
-	if token := strings.TrimSpace(os.Getenv("ROLLCALL_TOKEN")); token != "" {
+	if token := strings.TrimSpace(t.Variables["ROLLCALL_TOKEN"]); token != "" {
 		return token, nil
 	}
 	if !t.AsOperator && t.Profile != nil && t.Profile.TokenFile != "" && slices.Contains(t.Servers, t.Server) {
@@ -34,7 +33,7 @@ func (t *Tool) Token(ctx context.Context, cl *client.Admin) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	logins, operator := profile.SavedLogins(), ""
+	logins, operator := t.Profiles.Logins(), ""
 	if t.AsOperator {
 		logins = nil
 	}

@@ -1,74 +1,44 @@
 package cli
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-// ReadFlags lists -o and --jq in the help of commands that print a result, and of those below them.
-func (*Tool) ReadFlags(commands ...*cobra.Command) { showFlags(commands, "output", "jq") }
+// Options is a set of common options. Every command of a [Tool] accepts all of them; its help lists only those
+// that have an effect.
+type Options uint8
 
-// ScopeFlags lists --namespace and --group in the help of commands, and of those below them.
-func (*Tool) ScopeFlags(commands ...*cobra.Command) { showFlags(commands, "namespace", "group") }
+// The options. Those that find a server are listed for each command that is not [Spec.Offline].
+const (
+	Output      Options = 1 << iota // -o and --jq
+	Namespace                       // --namespace
+	GroupName                       // --group
+	Yes                             // --yes
+	ServerAndCA                     // --server and --ca
+	DataDir                         // --data-dir
+	contextName                     // --context
 
-// NamespaceFlag lists --namespace without --group.
-func (*Tool) NamespaceFlag(commands ...*cobra.Command) { showFlags(commands, "namespace") }
+	Scope = Namespace | GroupName
+)
 
-// YesFlag lists --yes in the help of commands that ask for confirmation.
-func (*Tool) YesFlag(commands ...*cobra.Command) { showFlags(commands, "yes") }
-
-func showFlags(commands []*cobra.Command, names ...string) {
-	for _, c := range commands {
-		for _, name := range names {
-			annotate(c, "flag:"+name, "shown")
-		}
+// printUsage prints the usage of a command with the common options that it lists.
+func (t *Tool) printUsage(c *cobra.Command) error {
+	var listed Options
+	for above := c; t.specs[above] != nil; above = above.Parent() {
+		listed |= t.specs[above].Options
 	}
-}
-
-func annotate(c *cobra.Command, key, value string) {
-	if c.Annotations == nil {
-		c.Annotations = make(map[string]string)
+	online := !t.specs[c].Offline
+	if online {
+		listed |= ServerAndCA | DataDir | contextName
 	}
-	c.Annotations[key] = value
-}
-
-// Offline marks a command that calls no server. Its help lists only these of the options that find one.
-func Offline(c *cobra.Command, flags ...string) *cobra.Command {
-	annotate(c, "offline", "true")
-	showFlags([]*cobra.Command{c}, flags...)
-	return c
-}
-
-// Annotated reports whether a command, or one above it, has an annotation.
-func Annotated(c *cobra.Command, key string) bool {
-	return c != nil && (c.Annotations[key] != "" || Annotated(c.Parent(), key))
-}
-
-// listsFlag reports whether the help of a command lists a common option.
-func listsFlag(c *cobra.Command, name string) bool {
-	finds := slices.Contains([]string{"server", "context", "data-dir", "ca"}, name)
-	return Annotated(c, "flag:"+name) || finds && !Annotated(c, "offline")
-}
-
-// ArrangeHelp groups the commands by task, and makes each help list only the options that do something.
-func ArrangeHelp(root *cobra.Command) {
-	groupCommands(root)
-	addExamples(root)
-	usage := root.UsageFunc()
-	root.SetUsageFunc(func(c *cobra.Command) error {
-		t := ToolOf(c)
-		if t == nil {
-			return usage(c)
-		}
-		common := t.command.PersistentFlags()
-		common.VisitAll(func(f *pflag.Flag) { f.Hidden = !listsFlag(c, f.Name) })
-		defer common.VisitAll(func(f *pflag.Flag) { f.Hidden = false })
-		err := usage(c)
-		if !Annotated(c, "offline") {
-			Printf(c.OutOrStderr(), "\nA flag overrides a variable, and a variable overrides the context.\nROLLCALL_TOKEN, if set, is sent instead of a login.\n")
-		}
-		return err
-	})
+	common := t.command.PersistentFlags()
+	common.VisitAll(func(f *pflag.Flag) { f.Hidden = listed&t.options[f] == 0 })
+	defer common.VisitAll(func(f *pflag.Flag) { f.Hidden = false })
+	err := new(cobra.Command).UsageFunc()(c)
+	if online {
+		Printf(c.OutOrStderr(), "\nA flag overrides a variable, and a variable overrides the context.\n")
+		Printf(c.OutOrStderr(), "ROLLCALL_TOKEN, if set, is sent instead of a login.\n")
+	}
+	return err
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -63,26 +62,5 @@ func addExamples(c *cobra.Command) {
 	if two, ok := examples[strings.TrimPrefix(c.CommandPath(), "rollcall ")]; ok && c.Example == "" {
 		line := func(args string) string { return "  " + strings.TrimSpace(c.CommandPath()+" "+args) }
 		c.Example = line(two[0]) + "\n" + line(two[1])
-	}
-}
-
-// groupCommands puts each command of the root under the heading of its task.
-func groupCommands(root *cobra.Command) {
-	for _, group := range []struct {
-		title    string
-		commands []string
-	}{
-		{"Find out what is wrong:", []string{"status", "console", "explain", "events", "audit", "checks", "watch"}},
-		{"Services and their callers:", []string{"service", "instance", "subscribers", "clients", "graph", "namespace", "appconfig"}},
-		{"Run a cluster:", []string{"server", "config", "secret", "node", "snapshot", "switch", "healthcheck", "bench"}},
-		{"Access:", []string{"login", "logout", "whoami", "user", "role", "token", "auth", "ca"}},
-		{"This tool:", []string{"context", "completion", "version", "help"}},
-	} {
-		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title})
-		for _, c := range root.Commands() {
-			if slices.Contains(group.commands, c.Name()) {
-				c.GroupID = group.title
-			}
-		}
 	}
 }

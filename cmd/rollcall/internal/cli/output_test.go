@@ -34,9 +34,8 @@ func TestWaitFlag_TakesAnOptionalDuration(t *testing.T) {
 		"a --wait 5s": 5 * time.Second, "--wait 5s a": 5 * time.Second, "--wait 5s": time.Minute, "a --wait=false": 0,
 		"a --wait=yes": time.Minute, "a --wait=0": 0,
 	} {
-		c := &cobra.Command{Use: "x NAME", Args: cobra.ExactArgs(1), RunE: cobra.ExactArgs(1)}
+		c := Plain(Spec{Name: "x", Args: []Arg{{Name: "NAME"}}, Run: cobra.ExactArgs(1)})
 		wait := WaitFlag(c, time.Minute)
-		ReadWaitArguments(c)
 		c.SetArgs(strings.Fields(line))
 		require.NoError(t, c.Execute(), line)
 		require.Equal(t, want, *wait, line)

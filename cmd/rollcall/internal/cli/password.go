@@ -8,13 +8,14 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/textfile"
 )
 
 // ReadPassword reads a password from a file, from standard input if the file is -, or without a file from
 // the terminal. It is never empty.
-func ReadPassword(c *cobra.Command, file, prompt string) (string, error) {
-	terminal := c.InOrStdin() == os.Stdin && term.IsTerminal(int(os.Stdin.Fd()))
+func (e *Env) ReadPassword(c *cobra.Command, file, prompt string) (string, error) {
+	terminal := e.In == os.Stdin && e.Terminals.In
 	switch {
 	case file != "" && file != "-":
 		return textfile.Line(file)
@@ -33,14 +34,15 @@ func ReadPassword(c *cobra.Command, file, prompt string) (string, error) {
 }
 
 // ReadNewPassword is readPassword with a warning about blanks at the ends, which an editor does not show.
-func ReadNewPassword(c *cobra.Command, file string) (string, error) {
-	password, err := ReadPassword(c, file, "new password: ")
+func (e *Env) ReadNewPassword(c *cobra.Command, file string) (string, error) {
+	password, err := e.ReadPassword(c, file, "new password: ")
 	if err == nil && password != strings.TrimSpace(password) {
 		c.PrintErrln("warning: the password begins or ends with a blank, which every login must have too; if that is not meant, set it again with `rollcall user password`")
 	}
 	return password, err
 }
 
+// PasswordFlag adds --password-file.
 func PasswordFlag(c *cobra.Command, into *string) {
-	c.Flags().StringVar(into, "password-file", "", "file with the password as its only line; -: standard input; empty: ask")
+	StringFlag(c.Flags(), input.Path, into, "password-file", "", "file with the password as its only line; -: standard input; empty: ask")
 }

@@ -6,15 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"rollcall/api"
 	"rollcall/client"
@@ -33,7 +29,7 @@ func (t *Tool) activeProfile() (profile.Context, error) {
 	if t.Given("context") && t.ContextName == "" {
 		return profile.Context{}, nil
 	}
-	all, err := profile.LoadContexts()
+	all, err := t.Profiles.Contexts()
 	if t.ContextName == "" {
 		t.ContextName = all.Current
 	}
@@ -92,16 +88,6 @@ func (v *serverValue) String() string { return v.t.Server }
 
 func (*serverValue) Type() string { return "string" }
 
-// ToolOf returns the options of a command; nil: it has none of them.
-func ToolOf(c *cobra.Command) *Tool {
-	if f := c.Flag("server"); f != nil {
-		if v, ok := f.Value.(*serverValue); ok {
-			return v.t
-		}
-	}
-	return nil
-}
-
 // Given reports whether a common option is on the command line.
 func (t *Tool) Given(flag string) bool { return t.command.PersistentFlags().Changed(flag) }
 
@@ -117,14 +103,14 @@ func (t *Tool) resolve() error {
 			*option = cmp.Or(cmp.Or(values...), *option)
 		}
 	}
-	variable := func(name string) string { return strings.TrimSpace(os.Getenv(settings.EnvPrefix + name)) }
+	variable := func(name string) string { return strings.TrimSpace(t.Variables[settings.EnvPrefix+name]) }
 	fill("context", &t.ContextName, variable("CONTEXT"))
 	p, err := t.activeProfile()
 	if err != nil {
 		return err
 	}
-	fill("data-dir", &t.DataDir, os.Getenv("ROLLCALL_DATA_DIR"), configuredDataDir(os.Getenv(settings.EnvPrefix+"CONFIG")), t.packagedDataDir())
-	fill("ca", &t.CA, os.Getenv("ROLLCALL_CA"), p.CA)
+	fill("data-dir", &t.DataDir, t.Variables["ROLLCALL_DATA_DIR"], configuredDataDir(t.Variables[settings.EnvPrefix+"CONFIG"]), t.packagedDataDir())
+	fill("ca", &t.CA, t.Variables["ROLLCALL_CA"], p.CA)
 	for name, path := range map[string]*string{"data-dir": &t.DataDir, "ca": &t.CA} {
 		if input.PathExists(*path) {
 			continue
@@ -134,7 +120,7 @@ func (t *Tool) resolve() error {
 		}
 	}
 	fill("namespace", &t.Namespace, variable("NAMESPACE"), p.Namespace)
-	if _, set := os.LookupEnv(settings.EnvPrefix + "NAMESPACE"); set && variable("NAMESPACE") == "" && !t.Given("namespace") && !t.Warned {
+	if _, set := t.Variables[settings.EnvPrefix+"NAMESPACE"]; set && variable("NAMESPACE") == "" && !t.Given("namespace") && !t.Warned {
 		t.command.PrintErrln("warning: ROLLCALL_NAMESPACE is empty, and is ignored")
 	}
 
@@ -187,15 +173,6 @@ func SplitServers(text string) (servers []string, err error) {
 func NamesServer(servers []string, text string) bool {
 	at, err := address.Parse(text)
 	return err == nil && slices.ContainsFunc(servers, func(s string) bool { return profile.SameServer(s, at) })
-}
-
-// PinFirst turns the failover off, for a command that concerns the node that it is sent to.
-func (t *Tool) PinFirst() error {
-	if err := t.Check(); err != nil {
-		return err
-	}
-	t.Servers = []string{t.Server}
-	return nil
 }
 
 // warn prints the first warning of a command about its servers.
@@ -300,33 +277,10 @@ func (t *Tool) originNote() string {
 	return " The address is from " + t.origin + "."
 }
 
-// explainSilence replaces the text of an unanswered request by its cause and the next step.
-func explainSilence(c *cobra.Command, err error) error {
-	request, ok := errors.AsType[*url.Error](err)
-	t := ToolOf(c)
-	if !ok || t == nil || silence(request) == "" {
-		return err
+// packagedDataDir returns the data directory of the package's node; empty: there is none, or the default one exists.
+func (t *Tool) packagedDataDir() string {
+	if input.PathExists(t.DataDir) {
+		return ""
 	}
-	u, invalid := url.Parse(request.URL)
-	if invalid != nil {
-		return err
-	}
-	text := fmt.Sprintf("no answer from %s (%s).", u.Host, silence(request))
-	if op, ok := errors.AsType[*net.OpError](request); (!ok || op.Op != "dial") && !strings.EqualFold(request.Op, http.MethodGet) {
-		text += " The change may have been made: look before you repeat it."
-	}
-	switch at, _ := address.Parse(t.Server); {
-	case u.Host != at.HostPort() && (!at.Web || u.Hostname() != at.Host):
-		text += " Is that server up?"
-	case concernsOneNode(c):
-		text += " Is the node up? This command asks no other node." + t.originNote()
-	default:
-		text += " Is the node up?" + t.originNote() + " Name other nodes with --server HOST:PORT,HOST:PORT"
-	}
-	whole := strings.Replace(err.Error(), "ask "+u.Host+": "+request.Error(), request.Error(), 1)
-	return errors.New(strings.Replace(whole, request.Error(), text, 1))
-}
-
-func concernsOneNode(c *cobra.Command) bool {
-	return c.Name() == "healthcheck" || strings.HasSuffix(c.Use, "[NODE]") && c.Parent().Name() == "node"
+	return configuredDataDir(t.PackageConfig)
 }

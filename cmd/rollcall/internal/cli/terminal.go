@@ -5,35 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 )
 
-// TerminalKey is the context key of the [terminals] of a command line.
-type TerminalKey struct{}
-
-// Terminals says which standard streams are terminals. Commands see only wrappers of the streams.
-type Terminals struct{ In, Out, Err bool }
-
-func ProcessTerminals() Terminals {
-	is := func(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
-	return Terminals{is(os.Stdin), is(os.Stdout), is(os.Stderr)}
-}
-
-func TerminalsOf(c *cobra.Command) Terminals {
-	if c.Context() == nil {
-		return Terminals{}
-	}
-	streams, _ := c.Context().Value(TerminalKey{}).(Terminals)
-	return streams
-}
-
 // OnTerminal reports whether a person reads the output: neither it nor standard error is a pipe or a file.
-func OnTerminal(c *cobra.Command) bool { return TerminalsOf(c).Out && TerminalsOf(c).Err }
+func (e *Env) OnTerminal() bool { return e.Terminals.Out && e.Terminals.Err }
 
 // stateCell matches a state in a later column of a table, or a verdict at the start of a line. The groups
 // are good, doubtful and bad states.
@@ -42,7 +21,7 @@ var stateCell = regexp.MustCompile(`(?m)(?:^|  )(?:(ok|healthy|ready|up)|(degrad
 
 // colored colors the states in a finished table, on a terminal and without NO_COLOR.
 func (t *Tool) colored(table string) string {
-	if t.command == nil || !TerminalsOf(t.command.Root()).Out || os.Getenv("NO_COLOR") != "" || os.Getenv("TERM") == "dumb" {
+	if !t.Terminals.Out || t.Variables["NO_COLOR"] != "" || t.Variables["TERM"] == "dumb" {
 		return table
 	}
 	var out strings.Builder
@@ -59,8 +38,8 @@ func (t *Tool) colored(table string) string {
 }
 
 // Progress writes a line to standard error, on a terminal only.
-func Progress(c *cobra.Command, format string, values ...any) {
-	if OnTerminal(c) {
+func (e *Env) Progress(c *cobra.Command, format string, values ...any) {
+	if e.OnTerminal() {
 		Printf(c.ErrOrStderr(), format+"\n", values...)
 	}
 }
@@ -68,7 +47,7 @@ func Progress(c *cobra.Command, format string, values ...any) {
 // ConfirmFirst asks on a terminal whether to go on, and needs --yes elsewhere. consequence is a sentence
 // without its full stop, such as "This deletes the namespace test".
 func (t *Tool) ConfirmFirst(c *cobra.Command, consequence string) error {
-	if !t.Yes && (!OnTerminal(c) || !TerminalsOf(c).In) {
+	if !t.Yes && (!t.OnTerminal() || !t.Terminals.In) {
 		return Usagef("%s. There is no terminal to ask for confirmation: add --yes", strings.TrimSuffix(consequence, "."))
 	}
 	return t.ConfirmOnTerminal(c, consequence)
@@ -76,7 +55,7 @@ func (t *Tool) ConfirmFirst(c *cobra.Command, consequence string) error {
 
 // ConfirmOnTerminal is [tool.confirmFirst] for commands that scripts run without --yes.
 func (t *Tool) ConfirmOnTerminal(c *cobra.Command, consequence string) error {
-	if t.Yes || !OnTerminal(c) || !TerminalsOf(c).In {
+	if t.Yes || !t.OnTerminal() || !t.Terminals.In {
 		return nil
 	}
 	Printf(c.ErrOrStderr(), "%s. Continue? [y/N] ", strings.TrimSuffix(consequence, "."))
@@ -95,21 +74,4 @@ func (t *Tool) ConfirmOnTerminal(c *cobra.Command, consequence string) error {
 		}
 		return nil
 	}
-}
-
-// AskFirst makes a command whose RunE is set ask on a terminal. Each %s of consequence is one of its arguments.
-func (t *Tool) AskFirst(c *cobra.Command, consequence string) *cobra.Command {
-	t.YesFlag(c)
-	run := c.RunE
-	c.RunE = func(c *cobra.Command, args []string) error {
-		text := consequence
-		for _, arg := range args {
-			text = strings.Replace(text, "%s", arg, 1)
-		}
-		if err := t.ConfirmOnTerminal(c, text); err != nil {
-			return err
-		}
-		return run(c, args)
-	}
-	return c
 }

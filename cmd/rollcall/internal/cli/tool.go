@@ -9,8 +9,10 @@ import (
 
 	"github.com/itchyny/gojq"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/internal/textfile"
 	"rollcall/naming"
@@ -19,6 +21,10 @@ import (
 
 // Tool has the common options of the commands that call a server.
 type Tool struct {
+	*Env
+	specs   map[*cobra.Command]*Spec
+	options map[*pflag.Flag]Options
+
 	AsOperator    bool // saved logins do not count
 	WritesConfigs bool // the next client checks the namespace
 
@@ -41,20 +47,38 @@ type Tool struct {
 	Warned  bool             // about a server that was skipped
 }
 
-// Flags adds the common options to a command and those below it. All are accepted everywhere; help lists those
-// that [tool.readFlags], [tool.scopeFlags] and their like select.
+// NewTool returns the tool for one top-level command.
+func NewTool(env *Env) *Tool {
+	return &Tool{Env: env, specs: make(map[*cobra.Command]*Spec), options: make(map[*pflag.Flag]Options)}
+}
+
+// Flags adds the common options to a command and those below it.
 func (t *Tool) Flags(c *cobra.Command) {
 	t.command = c
-	f := c.PersistentFlags()
-	f.Var(&serverValue{t}, "server", "addresses of nodes, separated by commas: host, host:port or URL (ROLLCALL_SERVER; default: the node of --data-dir, or "+DefaultServer+")")
-	f.StringVar(&t.ContextName, "context", "", "saved context to use instead of the current one (ROLLCALL_CONTEXT)")
-	f.StringVar(&t.DataDir, "data-dir", server.DefaultConfig().DataDir, "data folder of a node on this machine; a command that can read it finds the node and needs no login (ROLLCALL_DATA_DIR)")
-	f.StringVar(&t.CA, "ca", "", "PEM file with the authority that a server with https:// is trusted by, see rollcall ca (ROLLCALL_CA)")
-	f.StringVarP(&t.Output, "output", "o", "table", "table, wide, json, yaml or name")
-	f.StringVar(&t.JQ, "jq", "", "jq expression that filters the JSON output; strings are printed without quotes")
-	f.BoolVarP(&t.Yes, "yes", "y", false, "do not ask for confirmation")
-	f.StringVarP(&t.Namespace, "namespace", "n", naming.DefaultNamespace, "namespace id (ROLLCALL_NAMESPACE)")
-	f.StringVar(&t.Group, "group", naming.DefaultGroup, "group of configurations, and of services without a group in their name")
+	flags := c.PersistentFlags()
+	add := func(option Options, kind input.Kind, into *string, name, shorthand, value, usage string) {
+		flags.StringVarP(into, name, shorthand, value, usage)
+		t.options[withKind(flags.Lookup(name), kind)] = option
+	}
+	// It is text and no list: a second --server must replace the first, which may be that of an alias for another cluster.
+	servers := flags.VarPF(&serverValue{t}, "server", "", "addresses of nodes, separated by commas: host, host:port or URL "+
+		"(ROLLCALL_SERVER; default: the node of --data-dir, or "+DefaultServer+")")
+	t.options[servers] = ServerAndCA
+	add(contextName, input.Text, &t.ContextName, "context", "", "", "saved context to use instead of the current one (ROLLCALL_CONTEXT)")
+	add(DataDir, input.Path, &t.DataDir, "data-dir", "", server.DefaultConfig().DataDir,
+		"data directory of a node on this machine; a command that can read it finds the node and needs no login (ROLLCALL_DATA_DIR)")
+	add(ServerAndCA, input.Path, &t.CA, "ca", "", "", "PEM file with the CA of a server with https://, see rollcall ca (ROLLCALL_CA)")
+	add(Output, input.Word, &t.Output, "output", "o", "table", "table, wide, json, yaml or name")
+	add(Output, input.Text, &t.JQ, "jq", "", "", "jq expression that filters the JSON output; strings are printed without quotes")
+	add(Namespace, input.Text, &t.Namespace, "namespace", "n", naming.DefaultNamespace, "namespace id (ROLLCALL_NAMESPACE)")
+	add(GroupName, input.Text, &t.Group, "group", "", naming.DefaultGroup, "group of configurations, and of services without a group in their name")
+	flags.BoolVarP(&t.Yes, "yes", "y", false, "do not ask for confirmation")
+	t.options[flags.Lookup("yes")] = Yes
+
+	// The only error is a function that is registered already.
+	_ = c.RegisterFlagCompletionFunc("output", WordArg("", outputFormats()...).Complete)
+	_ = c.RegisterFlagCompletionFunc("context", t.CompleteContexts)
+	_ = c.RegisterFlagCompletionFunc("namespace", t.CompleteNamespaces)
 }
 
 // Check validates the options, and fills in those that come from variables and the context.
@@ -87,7 +111,7 @@ func (t *Tool) anonymousWithin(ctx context.Context) (*client.Admin, error) {
 
 // Admin returns a client of one server, without a token.
 func (t *Tool) Admin(address string) (*client.Admin, error) {
-	cl, err := client.NewAdmin(address, "", VersionText())
+	cl, err := client.NewAdmin(address, "", t.Version)
 	if err != nil {
 		return nil, Usage(err)
 	}
@@ -162,22 +186,4 @@ func (t *Tool) Reselect(ctx context.Context, cl *client.Admin) *client.Admin {
 		return other
 	}
 	return cl
-}
-
-// Act returns a command that makes calls to the server and prints what was done, unless that is empty.
-func (t *Tool) Act(use, short, long string, args cobra.PositionalArgs, call func(*cobra.Command, *client.Admin, []string) (done string, err error)) *cobra.Command {
-	return &cobra.Command{
-		Use: use, Short: short, Long: long, Args: args,
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
-			done, err := call(c, cl, args)
-			if err != nil || done == "" {
-				return err
-			}
-			return t.Confirm(c, done, nil)
-		},
-	}
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -24,14 +23,6 @@ func InvalidAsUsage(err error) error {
 		return Usagef("%s", cell{e.Text})
 	}
 	return err
-}
-
-// ChangedFlag returns the value of an option if the command line has it, and nil otherwise.
-func ChangedFlag[T any](c *cobra.Command, name string, value T) *T {
-	if !c.Flags().Changed(name) {
-		return nil
-	}
-	return &value
 }
 
 // UsageError is a mistake in the command line. The program exits with 2.
@@ -62,51 +53,6 @@ func ExitCode(err error) int {
 	return 0
 }
 
-// CheckUsage makes every mistake in the name, the arguments and the flags of a command and of those below
-// it a [usageError]. Cobra would answer some with the help text and success.
-func CheckUsage(c *cobra.Command) {
-	for _, sub := range c.Commands() {
-		CheckUsage(sub)
-	}
-	group, check, flagError := !c.Runnable(), c.Args, c.FlagErrorFunc()
-	if group {
-		c.RunE = func(c *cobra.Command, _ []string) error {
-			c.PrintErrf("%s\n\n%s\n", cmp.Or(c.Long, c.Short), c.UsageString())
-			return Usagef("%s needs a command: %s", c.CommandPath(), strings.Join(commandNames(c), ", "))
-		}
-	}
-	if check == nil {
-		check = cobra.NoArgs
-	}
-	c.Args = func(c *cobra.Command, args []string) error {
-		if group && len(args) > 0 {
-			return UnknownCommand(c, args[0])
-		}
-		if n := slices.Index(args, ""); n >= 0 { // a variable of the shell that is not set
-			return WithUsage(c, fmt.Errorf("argument %d is empty", n+1))
-		}
-		if err := check(c, args); err != nil {
-			return wrongArguments(c, args, err)
-		}
-		return WithUsage(c, errors.Join(c.ValidateRequiredFlags(), c.ValidateFlagGroups()))
-	}
-	c.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		if group && c.Flags().NArg() > 0 { // the flag may be one of the command that was meant
-			return UnknownCommand(c, c.Flags().Arg(0))
-		}
-		if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && len(unknown.GetSpecifiedName()) > 1 {
-			var names []string
-			c.Flags().VisitAll(func(f *pflag.Flag) {
-				if !f.Hidden {
-					names = append(names, "--"+f.Name)
-				}
-			})
-			return WithUsage(c, fmt.Errorf("%w%s", err, input.DidYouMean("--"+unknown.GetSpecifiedName(), names)))
-		}
-		return WithUsage(c, flagError(c, err))
-	})
-}
-
 // CheckHelpTopic refuses the help for a command that does not exist.
 func CheckHelpTopic(c *cobra.Command, args []string) error {
 	found, rest, err := c.Root().Find(args)
@@ -121,33 +67,6 @@ func WithUsage(c *cobra.Command, err error) error {
 		return nil
 	}
 	return Usagef("%w\nusage: %s", err, c.UseLine())
-}
-
-// wrongArguments replaces the errors of cobra, which count arguments or take them for commands.
-func wrongArguments(c *cobra.Command, args []string, err error) error {
-	if ExitCode(err) == 2 {
-		return err
-	}
-	if text := err.Error(); !strings.Contains(text, "arg(s)") && !strings.HasPrefix(text, "unknown command") {
-		return WithUsage(c, err)
-	}
-	names := strings.Fields(c.Use)[1:]
-	if n := slices.IndexFunc(names, func(name string) bool { return name[0] == '-' }); n >= 0 {
-		names = names[:n]
-	}
-	required := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name[0] == '[' })
-	if len(args) < len(required) {
-		err = fmt.Errorf("%s is missing", required[len(args)])
-	} else if len(args) < len(names) {
-		err = fmt.Errorf("%s is missing", names[len(args)])
-	} else if len(args) > len(names) {
-		extra := args[len(names)]
-		err = fmt.Errorf("unexpected argument %q", extra)
-		if slices.Contains(args, "true") || slices.Contains(args, "false") {
-			err = fmt.Errorf("%w: write a truth value as --flag=false", err)
-		}
-	}
-	return WithUsage(c, err)
 }
 
 func UnknownCommand(c *cobra.Command, name string) error {
@@ -172,7 +91,7 @@ func IsTruthValue(arg string) bool {
 func TruthValueHint(c *cobra.Command) string {
 	args := c.Flags().Args()
 	n := slices.IndexFunc(args, IsTruthValue)
-	if n < 0 || strings.Contains(c.Use, "VALUE") { // there it is a valid argument
+	if n < 0 {
 		return ""
 	}
 	var forms []string
@@ -185,4 +104,18 @@ func TruthValueHint(c *cobra.Command) string {
 		return ""
 	}
 	return args[n] + " was read as an argument: as the value of a flag, write " + strings.Join(forms, " or ")
+}
+
+// flagError returns a mistake in the flags of a command, with the nearest name for an unknown one.
+func flagError(c *cobra.Command, err error) error {
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && len(unknown.GetSpecifiedName()) > 1 {
+		var names []string
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden {
+				names = append(names, "--"+f.Name)
+			}
+		})
+		return WithUsage(c, fmt.Errorf("%w%s", err, input.DidYouMean("--"+unknown.GetSpecifiedName(), names)))
+	}
+	return WithUsage(c, err)
 }

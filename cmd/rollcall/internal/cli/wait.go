@@ -15,8 +15,8 @@ import (
 
 // CheckWaitUnit refuses a number after --wait, which would otherwise count as a service or an address.
 func CheckWaitUnit(c *cobra.Command, args []string) error {
-	v, ok := c.Flags().Lookup("wait").Value.(*WaitValue)
-	if !ok || v.next < 0 || v.next >= len(args) {
+	v := waitOf(c)
+	if v == nil || v.next < 0 || v.next >= len(args) {
 		return nil
 	}
 	if number := args[v.next]; number != "" && strings.Trim(number, "0123456789") == "" {
@@ -25,27 +25,32 @@ func CheckWaitUnit(c *cobra.Command, args []string) error {
 	return nil
 }
 
-// WaitValue is the value of --wait: how long a command waits; 0: it does not.
-type WaitValue struct {
-	Top            *cobra.Command
-	limit, Default time.Duration
-	byDefault      bool // on a terminal
-	next           int  // index of the argument that follows a --wait without a value; -1: there is none
+// waitValue is the value of --wait: how long a command waits; 0: it does not.
+type waitValue struct {
+	command    *cobra.Command
+	limit, def time.Duration
+	byDefault  bool // on a terminal
+	next       int  // index of the argument that follows a --wait without a value; -1: there is none
 }
 
 // WaitFlag adds --wait, --wait=10s and --wait 10s. The result is 0 without the flag, and def without a duration.
 func WaitFlag(c *cobra.Command, def time.Duration) *time.Duration {
-	return AddWaitFlag(&WaitValue{Top: c, Default: def}, "wait until it is done, at most this long")
+	return WaitFlagUntil(c, def, "it is done")
 }
 
 // TerminalWaitFlag is [waitFlag] for a command that waits by default on a terminal.
 func TerminalWaitFlag(c *cobra.Command, def time.Duration) *time.Duration {
-	return AddWaitFlag(&WaitValue{Top: c, Default: def, byDefault: true}, "wait until it is done, at most this long; default on a terminal, where --wait=0 returns at once")
+	return addWaitFlag(&waitValue{command: c, def: def, byDefault: true}, "wait until it is done, at most this long; default on a terminal, where --wait=0 returns at once")
 }
 
-func AddWaitFlag(v *WaitValue, usage string) *time.Duration {
+// WaitFlagUntil is [WaitFlag] with its own text in the help, which follows "wait until".
+func WaitFlagUntil(c *cobra.Command, def time.Duration, until string) *time.Duration {
+	return addWaitFlag(&waitValue{command: c, def: def}, "wait until "+until+", at most this long")
+}
+
+func addWaitFlag(v *waitValue, usage string) *time.Duration {
 	v.next = -1
-	v.Top.Flags().VarPF(v, "wait", "", usage).NoOptDefVal = ShortDuration(v.Default)
+	v.command.Flags().VarPF(v, "wait", "", usage).NoOptDefVal = ShortDuration(v.def)
 	return &v.limit
 }
 
@@ -57,9 +62,9 @@ func ShortDuration(d time.Duration) string {
 	return d.String()
 }
 
-func (v *WaitValue) Set(text string) error {
-	if v.next = -1; text == ShortDuration(v.Default) {
-		v.next = v.Top.Flags().NArg()
+func (v *waitValue) Set(text string) error {
+	if v.next = -1; text == ShortDuration(v.def) {
+		v.next = v.command.Flags().NArg()
 	}
 	word := strings.ToLower(strings.TrimSpace(text))
 	limit, err := input.ParseDuration(word)
@@ -67,7 +72,7 @@ func (v *WaitValue) Set(text string) error {
 	case notBool == nil && !on:
 		v.limit = 0
 	case notBool == nil && word != "1": // 1 is rather a duration without its unit
-		v.limit = v.Default
+		v.limit = v.def
 	case err != nil:
 		return err
 	case limit < 0:
@@ -78,42 +83,37 @@ func (v *WaitValue) Set(text string) error {
 	return nil
 }
 
-func (v *WaitValue) String() string { return strings.TrimPrefix(v.limit.String(), "0s") }
+func (v *waitValue) String() string { return strings.TrimPrefix(v.limit.String(), "0s") }
 
-func (*WaitValue) Type() string { return "duration" }
+func (*waitValue) Type() string { return "duration" }
 
-// ReadWaitArguments lets every --wait of the tree take the next argument, if that is a duration and the
-// command has its arguments without it. pflag accepts an optional value only after an equals sign.
-func ReadWaitArguments(c *cobra.Command) {
-	for _, sub := range c.Commands() {
-		ReadWaitArguments(sub)
+// waitOf returns the value of a command's --wait; nil: it has none.
+func waitOf(c *cobra.Command) *waitValue {
+	if f := c.Flags().Lookup("wait"); f != nil {
+		v, _ := f.Value.(*waitValue)
+		return v
 	}
-	f := c.Flags().Lookup("wait")
-	if f == nil {
-		return
+	return nil
+}
+
+// takeDuration reads the argument after --wait as its value, if that is a duration and the other arguments are
+// enough. It returns the remaining arguments. pflag accepts an optional value only after an equals sign.
+func (v *waitValue) takeDuration(args []string, enough func([]string) bool) []string {
+	if v.next < 0 || v.next >= len(args) {
+		return args
 	}
-	v, ok := f.Value.(*WaitValue)
-	if !ok {
-		return
+	rest := slices.Delete(slices.Clone(args), v.next, v.next+1)
+	limit, err := time.ParseDuration(args[v.next])
+	if err != nil || limit < 0 || !enough(rest) {
+		return args
 	}
-	check, run := c.Args, c.RunE
-	var rest []string
-	c.Args = func(c *cobra.Command, args []string) error {
-		if v.next >= 0 && v.next < len(args) {
-			rest = slices.Delete(slices.Clone(args), v.next, v.next+1)
-			if limit, err := time.ParseDuration(args[v.next]); err == nil && limit >= 0 && check(c, rest) == nil {
-				v.limit = limit
-				return nil
-			}
-		}
-		rest = args
-		return check(c, rest)
-	}
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		if v.byDefault && !f.Changed && OnTerminal(c) {
-			v.limit = v.Default
-		}
-		return run(c, rest)
+	v.limit, v.next = limit, -1
+	return rest
+}
+
+func (v *waitValue) useTerminalDefault() {
+	if v.byDefault && !v.command.Flags().Changed("wait") {
+		v.limit = v.def
 	}
 }
 
@@ -125,7 +125,7 @@ var ErrUnverifiable = errors.New("its end cannot be verified")
 
 // Await calls pending until that returns an empty text, and shows each new text as progress. An error of
 // pending ends the wait; [errUnverifiable] is only a warning unless the user gave --wait.
-func Await(c *cobra.Command, limit time.Duration, pending func(context.Context) (string, error)) error {
+func (e *Env) Await(c *cobra.Command, limit time.Duration, pending func(context.Context) (string, error)) error {
 	ctx, cancel := context.WithTimeout(c.Context(), limit)
 	defer cancel()
 	shown := "no answer yet"
@@ -145,7 +145,7 @@ func Await(c *cobra.Command, limit time.Duration, pending func(context.Context) 
 			return err
 		case text != shown:
 			shown = text
-			Progress(c, "waiting: %s", text)
+			e.Progress(c, "waiting: %s", text)
 		}
 		select {
 		case <-ctx.Done():

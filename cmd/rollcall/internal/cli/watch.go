@@ -95,12 +95,12 @@ func captureList(c *cobra.Command, run func() error) listRun {
 func (t *Tool) showList(c *cobra.Command, last, now listRun) listRun {
 	if now.err != nil && now.out == "" {
 		if last.err == nil || last.notes != "" {
-			Printf(c.ErrOrStderr(), "warning: the list is out of date until this ends: %s\n", explainSilence(c, now.err))
+			Printf(c.ErrOrStderr(), "warning: the list is out of date until this ends: %s\n", now.err)
 		}
 		return listRun{err: now.err}
 	}
 	table := t.Output == "table" || t.Wide()
-	redraw := table && OnTerminal(c)
+	redraw := table && t.OnTerminal()
 	same := last.out == now.out || table && !redraw && ageCell.ReplaceAllString(last.out, "\t") == ageCell.ReplaceAllString(now.out, "\t")
 	if !same {
 		var separator string

@@ -6,7 +6,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -26,18 +25,6 @@ func serveConfigFiles(t *testing.T, edits ...func(*server.Config)) *client.Admin
 	cl, err := client.NewAdmin(address, "", "test")
 	require.NoError(t, err)
 	return cl
-}
-
-// configFolder returns a folder with pairs of name and content.
-func configFolder(t *testing.T, pairs ...string) string {
-	t.Helper()
-	dir := t.TempDir()
-	for pair := range slices.Chunk(pairs, 2) {
-		name := filepath.Join(dir, pair[0])
-		require.NoError(t, os.MkdirAll(filepath.Dir(name), 0o700))
-		require.NoError(t, os.WriteFile(name, []byte(pair[1]), 0o600))
-	}
-	return dir
 }
 
 // appconfigExits runs a subcommand of appconfig and checks its exit code.

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/settings"
 	"rollcall/server"
 )
@@ -23,6 +24,6 @@ func load(t *testing.T, file string, args ...string) (server.Config, error) {
 		args = append(args, "--config", path)
 	}
 	require.NoError(t, flags.Parse(args))
-	cfg, _, err := settings.Load(flags)
+	cfg, _, err := settings.Load(flags, input.ProcessVariables())
 	return cfg, err
 }

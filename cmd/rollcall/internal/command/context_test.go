@@ -52,12 +52,12 @@ func TestContext_KeepsItsOwnLogin(t *testing.T) {
 	require.Error(t, piped(t, "user", "list", "--context", "guest").err)
 	require.Contains(t, piped(t, "context", "list").out, "ends in 4h")
 	require.NoError(t, piped(t, "context", "delete", "admin").err)
-	require.Empty(t, profile.SavedLogins())
+	require.Empty(t, profile.UserStore().Logins())
 }
 
 func TestContext_FaultyFile_IsNamedAndKept(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	path, err := profile.UserFile(profile.ContextsFile)
+	path, err := profile.UserStore().Path(profile.ContextsFile)
 	require.NoError(t, err)
 	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
 	for _, text := range []string{"contexts:\n  a:\n    sever: x\n", "contexts: [", "current: a\n---\ncurrent: b\n"} {

@@ -2,7 +2,6 @@ package command
 
 import (
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -20,23 +19,6 @@ import (
 	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/server"
 )
-
-// startGuarded starts a node that enforces logins, with the administrator anna. It returns the file with her password.
-func startGuarded(t *testing.T) (n *server.Node, dataDir, password string) {
-	t.Helper()
-	cfg := server.DefaultConfig()
-	cfg.DataDir, cfg.Bind, cfg.Port = t.TempDir(), "127.0.0.1", 0
-	n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, n.Close()) })
-	require.NoError(t, n.Start())
-	require.Eventually(t, func() bool { return n.Ready() == nil }, 20*time.Second, 5*time.Millisecond)
-	password = filepath.Join(t.TempDir(), "password")
-	require.NoError(t, os.WriteFile(password, []byte("\uFEFFcorrect horse battery\r\n"), 0o600))
-	_, err = run(t, "user", "add", "anna", "--role", "admin", "--password-file", password, "--data-dir", cfg.DataDir, "--server", "http://"+n.HTTPAddr()+"/")
-	require.NoError(t, err)
-	return n, cfg.DataDir, password
-}
 
 func TestLogin_HoldsUnderEverySpelling_AndForNoStranger(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
@@ -62,8 +44,8 @@ func TestLogin_HoldsUnderEverySpelling_AndForNoStranger(t *testing.T) {
 	}
 
 	// The same token, as if it came from another node.
-	l := profile.SavedLogins()[at]
-	require.NoError(t, profile.SaveLogins(map[string]profile.Login{"127.0.0.2:1": l}))
+	l := profile.UserStore().Logins()[at]
+	require.NoError(t, profile.UserStore().SaveLogins(map[string]profile.Login{"127.0.0.2:1": l}))
 	_, err = run(t, "user", "list", "--server", at)
 	require.NoError(t, err)
 
@@ -87,7 +69,7 @@ func TestLogin_HoldsUnderEverySpelling_AndForNoStranger(t *testing.T) {
 	redirecting := spy(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "http://"+at+"/rollcall/v1/proof?nonce="+url.QueryEscape(r.FormValue("nonce")), http.StatusFound)
 	}))
-	require.NoError(t, profile.SaveLogins(map[string]profile.Login{successor: l}))
+	require.NoError(t, profile.UserStore().SaveLogins(map[string]profile.Login{successor: l}))
 	for _, stranger := range []string{proxy, successor, redirecting} {
 		// The folder of a node that had the same port.
 		_, strangersPort, _ := net.SplitHostPort(stranger)
@@ -105,7 +87,7 @@ func TestLogin_HoldsUnderEverySpelling_AndForNoStranger(t *testing.T) {
 	require.NoError(t, err)
 	_, err = run(t, "logout", "--server", at)
 	require.NoError(t, err)
-	require.Empty(t, profile.SavedLogins())
+	require.Empty(t, profile.UserStore().Logins())
 	_, err = run(t, "logout", "--server", at)
 	require.ErrorContains(t, err, "no login is saved")
 

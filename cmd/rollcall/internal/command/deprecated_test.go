@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -17,18 +16,6 @@ import (
 )
 
 const gossipKey = "AAECAwQFBgcICQoLDA0ODw=="
-
-// runWarned runs a command and returns its standard output and standard error.
-func runWarned(t *testing.T, args ...string) (out, warnings string) {
-	t.Helper()
-	var stdout, stderr bytes.Buffer
-	root := newRoot()
-	root.SetOut(&stdout)
-	root.SetErr(&stderr)
-	root.SetArgs(args)
-	require.NoError(t, root.ExecuteContext(t.Context()))
-	return stdout.String(), stderr.String()
-}
 
 func TestDeprecatedSettings_WarnAndAreNotListed(t *testing.T) {
 	help, _ := runWarned(t, "server", "--help")

@@ -165,7 +165,12 @@ func TestExecute_WrongAddressOrLoginNamesTheNextStep(t *testing.T) {
 	defer frames.Close()
 	require.NotContains(t, executeLine(t, "service list --server "+frames.URL, 1, "gRPC port"), `\x00`)
 	executeLine(t, "appconfig import "+frames.URL, 1, "gRPC port")
-	require.Contains(t, cli.Advice(newRoot(), &client.ServerError{Message: "token invalid!"}), "rollcall logout")
 	t.Setenv("ROLLCALL_TOKEN", "ended")
-	require.Contains(t, cli.Advice(newRoot(), &client.ServerError{Message: "token expired!"}), "ROLLCALL_TOKEN")
+	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "token expired!", http.StatusForbidden)
+	}))
+	defer refusing.Close()
+	executeLine(t, "user list --server "+refusing.URL, 1, "The token in ROLLCALL_TOKEN")
+	t.Setenv("ROLLCALL_TOKEN", "")
+	executeLine(t, "user list --server "+refusing.URL, 1, "rollcall logout")
 }

@@ -57,10 +57,10 @@ func kindCases(k input.Kind) []kindCase {
 
 // casesOf adds the cases that depend on the words and the unit of a flag.
 func casesOf(f *pflag.Flag) []kindCase {
-	cases := kindCases(input.FlagKind(f))
+	cases := kindCases(flagKind(f))
 	s, isSetting := f.Value.(*settings.Flag)
 	if !isSetting {
-		if input.FlagKind(f) == input.Word {
+		if flagKind(f) == input.Word {
 			cases = append(cases, kindCase{texts: []string{"JSON"}, want: "json"})
 		}
 		return cases
@@ -91,7 +91,7 @@ func (c kindCase) check(t *testing.T, where, got string, err, invalid error) {
 func (c kindCase) checkSetting(t *testing.T, s settings.Setting) {
 	t.Helper()
 	check := func(where string, values settings.GivenValues, err error) {
-		cfg, _, invalid := settings.MergeSettings(values, nil, nil)
+		cfg, _, invalid := settings.MergeSettings(nil, values, nil, nil)
 		c.check(t, where, fmt.Sprint(s.Field(&cfg)), err, invalid)
 	}
 	flag := &settings.Flag{Setting: s, Value: s.Default}
@@ -100,7 +100,7 @@ func (c kindCase) checkSetting(t *testing.T, s settings.Setting) {
 	if text := c.texts[0]; len(c.texts) == 1 && text != "" && text != "\xff" {
 		values, err := settings.YamlValues("node.yaml", s.Key+": "+strconv.Quote(text))
 		check(s.Key, values, err)
-		values, err = settings.VariableValues([]string{s.Env() + "=" + text})
+		values, err = settings.VariableValues(input.Variables{s.Env(): text})
 		check(s.Env(), values, err)
 	}
 }
@@ -137,8 +137,8 @@ func TestKinds_EveryFlagAndSettingHasOneAndBehavesSo(t *testing.T) {
 	eachCommand(root, func(c *cobra.Command, _ []string) {
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			where, cases := c.CommandPath()+" --"+f.Name, casesOf(f)
-			require.NotEmpty(t, kindCases(input.FlagKind(f)), "%s has no kind: see stringFlagKind, or the tags of server.Config", where)
-			if input.FlagKind(f) == input.Text && f.Name != "server" {
+			require.NotEmpty(t, kindCases(flagKind(f)), "%s has no kind: see stringFlagKind, or the tags of server.Config", where)
+			if flagKind(f) == input.Text && f.Name != "server" {
 				require.NotRegexp(t, `(?i)^(\w+ )?(file|folder|directory)\b|commas|host:port`, f.Usage, "%s is no plain text", where)
 			}
 			switch s, isSetting := f.Value.(*settings.Flag); {
@@ -158,4 +158,11 @@ func TestKinds_EveryFlagAndSettingHasOneAndBehavesSo(t *testing.T) {
 	require.Len(t, settingsSeen, len(settings.Accepted()))
 	require.NotZero(t, flagsSeen)
 	t.Logf("%d flags, %d settings", flagsSeen, len(settingsSeen))
+}
+
+func flagKind(f *pflag.Flag) input.Kind {
+	if v, ok := f.Value.(interface{ Kind() input.Kind }); ok {
+		return v.Kind()
+	}
+	return input.TypeKind(f.Value.Type())
 }

@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"rollcall/cmd/rollcall/internal/cli"
 )
 
 func TestInput_FlagsReadValuesAsSettingsDo(t *testing.T) {
@@ -100,7 +98,7 @@ func TestNewPassword_BlankAtAnEndGetsAWarning(t *testing.T) {
 		c := newRoot()
 		c.SetErr(&errs)
 		c.SetIn(strings.NewReader(text + "\n"))
-		password, err := cli.ReadNewPassword(c, "-")
+		password, err := processEnv().ReadNewPassword(c, "-")
 		require.NoError(t, err)
 		require.Equal(t, text, password)
 		require.Equal(t, warned, strings.Contains(errs.String(), "blank"))

@@ -1,10 +1,6 @@
 package command
 
 import (
-	"encoding/json"
-	"net/http"
-	"net/http/httptest"
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -13,21 +9,6 @@ import (
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
 )
-
-// mockNode answers with the states that nodes returns, and counts all other calls but GET.
-func mockNode(t *testing.T, nodes func() []api.NodeState) (address string, writes *atomic.Int32) {
-	t.Helper()
-	writes = new(atomic.Int32)
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodGet {
-			writes.Add(1)
-		} else if strings.HasSuffix(r.URL.Path, "/nodes") {
-			_ = json.NewEncoder(w).Encode(api.Nodes{Nodes: nodes()})
-		}
-	}))
-	t.Cleanup(s.Close)
-	return s.Listener.Addr().String(), writes
-}
 
 func TestNodeDrain_ReachesTheNamedNode_AndWaitsOnATerminal(t *testing.T) {
 	var asked atomic.Int32

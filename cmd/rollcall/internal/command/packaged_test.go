@@ -2,7 +2,6 @@ package command
 
 import (
 	"bytes"
-	"context"
 	"os"
 	"testing"
 
@@ -19,10 +18,12 @@ func TestDataDir_WithoutAnother_IsThatOfThePackage(t *testing.T) {
 	require.NoError(t, os.WriteFile("package.yaml", []byte("data-dir: "+dataDir+"\n"), 0o600))
 	users := func(args ...string) (string, error) {
 		var out bytes.Buffer
-		root := newRoot()
+		env := processEnv()
+		env.PackageConfig = "package.yaml"
+		root := New(env)
 		root.SetOut(&out)
 		root.SetArgs(append([]string{"user", "list"}, args...))
-		err := cli.Execute(context.WithValue(t.Context(), cli.PackageConfigKey{}, "package.yaml"), root)
+		err := cli.Execute(t.Context(), root)
 		return out.String(), err
 	}
 

@@ -200,22 +200,3 @@ func TestChecksCommands_SetAndProbe(t *testing.T) {
 	executeLine(t, "checks probe app", 1, "only persistent instances are checked")
 	executeLine(t, "checks set app --type tcp", 1, "only persistent instances are checked")
 }
-
-func TestSwitchCommands_AcceptTheValuesThatTheyShow(t *testing.T) {
-	startNodeForLines(t)
-	for _, s := range jsonOfLine[api.List[api.Switch]](t, "switch list").Items {
-		require.NotEmpty(t, s.Description, s.Name)
-		if s.Default != "" {
-			set := jsonOfLine[api.Switch](t, "switch set "+s.Name+" "+s.Default+" --local")
-			require.Equal(t, []any{s.Default, true, true}, []any{set.Value, set.Changed, set.Local}, s.Name)
-		}
-	}
-	require.Equal(t, "/a:503", jsonOfLine[api.Switch](t, "switch set limitedUrlMap /a:503").Value)
-	reset := jsonOfLine[api.Switch](t, "switch reset limitedUrlMap")
-	require.Equal(t, []any{"", false}, []any{reset.Value, reset.Changed})
-	require.False(t, jsonOfLine[api.Switch](t, "switch set check false").Local)
-	executeLine(t, "switch set check maybe", 2, "true or false")
-	executeLine(t, "switch set pushenabled false", 1, "the nearest is pushEnabled")
-	executeLine(t, "switch set distro false", 2, "has no effect here")
-	executeLine(t, "switch list --all", 0, "no effect: nodes always share")
-}

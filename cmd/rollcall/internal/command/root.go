@@ -2,11 +2,6 @@ package command
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -25,7 +20,8 @@ import (
 )
 
 // rootHelp leads from the questions of an operator to their commands.
-const rootHelp = `Rollcall is a service registry for unmodified Nacos clients. This program is the server and its command line tool.
+const rootHelp = `Rollcall is a service registry and a configuration store for unmodified Nacos clients.
+This program is the server and its command line tool.
 
 Is everything all right? If not, what do I do?   rollcall status
 Which instances are unhealthy, and why?          rollcall explain SERVICE
@@ -50,52 +46,54 @@ They prove who you are with ROLLCALL_TOKEN, a login, or the data folder of that 
 A command exits with 0 if it did all that was asked, with 1 if it failed, matched nothing or did
 only a part, and with 2 after a mistake in the command line.`
 
-// Main runs the command line of this process, and exits.
-func Main(build string) {
-	cli.Version = build
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	ctx = context.WithValue(ctx, cli.PackageConfigKey{}, cli.PackageConfig)
-	err := cli.Execute(context.WithValue(ctx, cli.TerminalKey{}, cli.ProcessTerminals()), newRoot())
-	stop()
-	if err != nil && !errors.Is(err, context.Canceled) {
-		_, _ = fmt.Fprintln(printable.Writer(os.Stderr), "rollcall:", err)
-	}
-	os.Exit(cli.ExitCode(err))
+// Execute runs a command line. [cli.Env.Report] turns its error into a message and an exit code.
+func Execute(ctx context.Context, env *cli.Env, args []string) error {
+	root := New(env)
+	root.SetArgs(append([]string{}, args...)) // with nil, cobra reads the arguments of the process
+	return cli.Execute(ctx, root)
 }
 
-func newRoot() *cobra.Command {
-	root := &cobra.Command{
-		Use:           "rollcall",
-		Short:         "A service registry for Nacos clients",
-		Long:          rootHelp,
-		Version:       cli.VersionText(),
-		SilenceUsage:  true,
-		SilenceErrors: true,
-	}
+// New returns the tree of commands. A new top-level command gets its line here.
+func New(env *cli.Env) *cobra.Command {
+	root := &cobra.Command{Use: "rollcall", Long: rootHelp, Version: env.Version, SilenceUsage: true, SilenceErrors: true}
 	root.SetVersionTemplate("{{.Version}}\n")
-	root.SetOut(os.Stdout)
-	root.SetErr(printable.Writer(os.Stderr))
-	root.AddCommand(server.Command(), cluster.Status(), diagnose.Explain(), server.Config(), cluster.Secret(), service.Command(), namespace.Command(), instance.Command(), instance.Watch(), diagnose.Events(), service.Checks(), appconfig.Command(), cluster.Node(), cluster.Snapshot(), contexts.Command(), access.Login(), access.Logout(), access.Whoami(), diagnose.Console(), diagnose.Audit(), access.User(), access.Role(), access.Token(), access.Auth(), access.CA(), cluster.Healthcheck(), benchmark.Command(), benchmark.Limit(), newVersion())
-	root.AddCommand(diagnose.Subscribers(), diagnose.Clients(), diagnose.Graph())
-	root.AddCommand(cluster.Switch())
-	root.InitDefaultCompletionCmd()
-	root.InitDefaultHelpCmd()
-	if help, _, err := root.Find([]string{"help"}); err == nil {
-		help.Args = cli.CheckHelpTopic
+	root.SetIn(env.In)
+	root.SetOut(env.Out)
+	root.SetErr(printable.Writer(env.Err))
+	section := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title})
+		for _, c := range commands {
+			c.GroupID = title
+			root.AddCommand(c)
+		}
 	}
-	cli.ArrangeHelp(root)
-	cli.CompleteArguments(root)
-	cli.CheckUsage(root)
-	cli.ReadAsSettings(root)
-	cli.ReadWaitArguments(root)
+	section("Find out what is wrong:",
+		cluster.Status(env), diagnose.Console(env), diagnose.Explain(env), diagnose.Events(env), diagnose.Audit(env),
+		service.Checks(env), instance.Watch(env))
+	section("Services and their callers:",
+		service.Command(env), instance.Command(env), diagnose.Subscribers(env), diagnose.Clients(env), diagnose.Graph(env))
+	section("Configurations and namespaces:",
+		appconfig.Command(env), namespace.Command(env))
+	section("Run a cluster:",
+		server.Command(env), server.Config(env), cluster.Secret(env), cluster.Node(env), cluster.Snapshot(env),
+		cluster.Switch(env), cluster.Healthcheck(env), benchmark.Command(env), benchmark.Limit(env))
+	section("Access:",
+		access.Login(env), access.Logout(env), access.Whoami(env), access.User(env), access.Role(env), access.Token(env),
+		access.Auth(env), access.CA(env))
+	const thisTool = "This tool:"
+	section(thisTool, contexts.Command(env), newVersion(env))
+	cli.Legacy(root)
+	cli.Root(root, thisTool)
 	return root
 }
 
-func newVersion() *cobra.Command {
-	return &cobra.Command{
-		Use:   "version",
+func newVersion(env *cli.Env) *cobra.Command {
+	return cli.Plain(cli.Spec{
+		Name:  "version",
 		Short: "Print the version",
-		Args:  cobra.NoArgs,
-		Run:   func(c *cobra.Command, _ []string) { c.Println(cli.VersionText()) },
-	}
+		Run: func(c *cobra.Command, _ []string) error {
+			c.Println(env.Version)
+			return nil
+		},
+	})
 }

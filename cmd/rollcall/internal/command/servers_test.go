@@ -28,12 +28,14 @@ type cliOutcome struct {
 func typed(t *testing.T, streams cli.Terminals, input string, args ...string) cliOutcome {
 	t.Helper()
 	var out, errs bytes.Buffer
-	root := newRoot()
+	env := processEnv()
+	env.Terminals = streams
+	root := New(env)
 	root.SetOut(&out)
 	root.SetErr(&errs)
 	root.SetIn(strings.NewReader(input))
 	root.SetArgs(args)
-	ctx, cancel := context.WithTimeout(context.WithValue(t.Context(), cli.TerminalKey{}, streams), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	err := cli.Execute(ctx, root)
 	return cliOutcome{out.String(), errs.String(), err}

@@ -15,15 +15,6 @@ import (
 	"rollcall/cmd/rollcall/internal/command/service"
 )
 
-func registerForServiceList(t *testing.T) string {
-	t.Helper()
-	_, at := startNodeForLines(t)
-	for _, line := range []string{"orders --ip 127.0.0.1", "orders --ip 127.0.0.2", "billing --ip 127.0.0.1", "jobs@@mail --ip 127.0.0.2", "cart -n shop --ip 127.0.0.2"} {
-		executeLine(t, "instance register --ephemeral=true --port 80 "+line, 0, "")
-	}
-	return at
-}
-
 // requireServiceListAsReleased checks the fields count and services, which are about one group and one page.
 func requireServiceListAsReleased(t *testing.T) {
 	t.Helper()

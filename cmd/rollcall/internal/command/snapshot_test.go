@@ -3,46 +3,15 @@ package command
 import (
 	"bytes"
 	"encoding/json"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
-	"rollcall/server"
 )
-
-// run runs a command line and returns its output.
-func run(t *testing.T, args ...string) (string, error) {
-	t.Helper()
-	var out bytes.Buffer
-	root := newRoot()
-	root.SetOut(&out)
-	root.SetArgs(args)
-	err := root.ExecuteContext(t.Context())
-	return out.String(), err
-}
-
-// startServer starts a standalone node on free ports and returns its address.
-func startServer(t *testing.T, edits ...func(*server.Config)) string {
-	t.Helper()
-	cfg := server.DefaultConfig()
-	cfg.DataDir, cfg.Bind, cfg.Port = t.TempDir(), "127.0.0.1", 0
-	cfg.Auth = "observe"
-	for _, edit := range edits {
-		edit(&cfg)
-	}
-	n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, n.Close()) })
-	require.NoError(t, n.Start())
-	require.Eventually(t, func() bool { return n.Ready() == nil }, 20*time.Second, 5*time.Millisecond)
-	return n.HTTPAddr()
-}
 
 func TestSnapshot_SaveInspectRestore(t *testing.T) {
 	from, to := startServer(t), startServer(t)

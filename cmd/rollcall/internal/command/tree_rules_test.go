@@ -59,12 +59,12 @@ func TestCommandTree_HelpHasExamplesAndOnlyOptionsWithAnEffect(t *testing.T) {
 		for _, line := range examples {
 			requireAccepted(t, line)
 		}
-		if cli.ToolOf(c) == nil {
+		if c.Flag("jq") == nil {
 			return
 		}
 		_, help, _ := strings.Cut(piped(t, append(path, "--help")...).out, "Flags:")
 		lists := func(flag string) bool { return regexp.MustCompile(`(?m)^ +(-\w, )?--` + flag + `\b`).MatchString(help) }
-		require.Equal(t, !cli.Annotated(c, "offline"), strings.Contains(help, "ROLLCALL_TOKEN"), "ROLLCALL_TOKEN in %s", path)
+		require.Equal(t, lists("context"), strings.Contains(help, "ROLLCALL_TOKEN"), "ROLLCALL_TOKEN in %s", path)
 		require.True(t, !isReading(c) || lists("output") && lists("jq"), "-o and --jq in %s", path)
 		require.True(t, !isList(c) || lists("watch"), "--watch in %s", path)
 		if strings.Contains(c.Use, "SERVICE") || strings.Contains(c.Use, "DATAID") {

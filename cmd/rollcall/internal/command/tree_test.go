@@ -114,7 +114,7 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 			path = append(path, "--"+flag, value)
 		}
 	}
-	if cli.Annotated(c, "flag:yes") {
+	if strings.Contains(c.UsageString(), "--yes ") {
 		path = append(path, "--yes")
 	}
 	return path
@@ -159,7 +159,7 @@ func TestCommandTree_RefusalsExitWith1AndShowTheReason(t *testing.T) {
 	t.Setenv("ROLLCALL_SERVER", server.URL)
 	eachCommand(newRoot(), func(c *cobra.Command, path []string) {
 		names, _ := placeholders(c)
-		if c.HasSubCommands() || c.Flag("server") == nil || cli.Annotated(c, "offline") || slices.Contains(names, "FILE") || slices.Contains([]string{"watch", "bench", "logout"}, path[0]) {
+		if c.HasSubCommands() || c.Flag("server") == nil || !strings.Contains(c.UsageString(), "ROLLCALL_TOKEN") || slices.Contains(names, "FILE") || slices.Contains([]string{"watch", "bench", "logout"}, path[0]) {
 			return
 		}
 		args := nothingThere(t, c, path, server.URL)

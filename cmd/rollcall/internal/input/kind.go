@@ -7,12 +7,10 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/spf13/pflag"
 )
 
 // Kind decides how the text of a flag or a setting is read. It follows from the type, except for a string:
-// a setting declares it in a tag of server.Config, and a flag in [stringFlagKind].
+// a setting declares it in a tag of server.Config, and a flag with cli.StringFlag.
 type Kind string
 
 const (
@@ -30,41 +28,12 @@ const (
 	Repeated Kind = "repeated" // texts, one in each use of the flag
 )
 
-// stringFlagKind returns the kind of a flag of the type string; empty: it has none. A name has one kind in all commands.
-func stringFlagKind(name string) Kind {
-	for k, names := range map[Kind]string{
-		Path: "ca config data-dir file password-file secret-file token-file",
-		Word: "kind output protect-threshold sort state type",
-		List: "clusters",
-		Tags: "tags",
-		// A second --server must replace the first, which may be that of an alias for another cluster.
-		Text: "actor address app client cluster command context data-id data-key description group grpc-service holding ip jq " +
-			"name namespace node note path reason search server server-name since tag to-namespace until user username",
-	} {
-		if slices.Contains(strings.Fields(names), name) {
-			return k
-		}
-	}
-	return ""
-}
-
 // TypeKind returns the kind that a type of pflag implies; empty: none.
 func TypeKind(name string) Kind {
 	return map[string]Kind{
-		"bool": Bool, "int": Int, "int32": Int, "int64": Int, "float64": Float, "duration": Duration,
+		"string": Text, "bool": Bool, "int": Int, "int32": Int, "int64": Int, "float64": Float, "duration": Duration,
 		"stringSlice": List, "intSlice": List, "stringArray": Repeated,
 	}[name]
-}
-
-// FlagKind returns the kind of any flag; empty: it has none.
-func FlagKind(f *pflag.Flag) Kind {
-	if s, ok := f.Value.(interface{ Kind() Kind }); ok {
-		return s.Kind()
-	}
-	if f.Value.Type() == "string" {
-		return stringFlagKind(f.Name)
-	}
-	return TypeKind(f.Value.Type())
 }
 
 func (k Kind) IsList() bool { return k == List || k == Tags || k == Paths }

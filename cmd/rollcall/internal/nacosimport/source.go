@@ -19,11 +19,11 @@ import (
 type Source struct{ User, PasswordFile string }
 
 // Open returns a client of the Nacos server, logged in unless there is no user.
-func (s *Source) Open(c *cobra.Command, server string) (*client.Admin, error) {
+func (s *Source) Open(t *cli.Tool, c *cobra.Command, server string) (*client.Admin, error) {
 	if NamesFile(server) {
 		return nil, cli.Usagef("%q looks like a file, and files are not read: name a running Nacos server, such as http://host:8848/nacos", server)
 	}
-	nacos, err := client.NewAdmin(server, "", cli.VersionText())
+	nacos, err := client.NewAdmin(server, "", t.Version)
 	switch {
 	case err != nil:
 		return nil, cli.Usage(err)
@@ -32,7 +32,7 @@ func (s *Source) Open(c *cobra.Command, server string) (*client.Admin, error) {
 	case s.User == "":
 		return nacos, nil
 	}
-	password, err := cli.ReadPassword(c, s.PasswordFile, "password of "+s.User+" at "+server+": ")
+	password, err := t.ReadPassword(c, s.PasswordFile, "password of "+s.User+" at "+server+": ")
 	if err != nil {
 		return nil, err
 	}

@@ -31,9 +31,9 @@ type Contexts struct {
 	Contexts map[string]Context `yaml:"contexts"`
 }
 
-// LoadContexts reads the file of contexts. A missing file has none.
-func LoadContexts() (all Contexts, err error) {
-	path, homeless := UserFile(ContextsFile)
+// Contexts reads the file of contexts. A missing file has none.
+func (s Store) Contexts() (all Contexts, err error) {
+	path, homeless := s.Path(ContextsFile)
 	if homeless == nil && input.PathExists(path) {
 		all, err = readProfiles(path)
 	}
@@ -62,12 +62,12 @@ func readProfiles(path string) (all Contexts, err error) {
 	return all, nil
 }
 
-func (all Contexts) Save() error {
+func (s Store) SaveContexts(all Contexts) error {
 	content, err := yaml.Marshal(all)
 	if err != nil {
 		return err
 	}
-	return saveUserFile(ContextsFile, content)
+	return s.save(ContextsFile, content)
 }
 
 func (all Contexts) Names() []string { return slices.Sorted(maps.Keys(all.Contexts)) }

@@ -3,9 +3,7 @@ package profile
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -57,17 +55,12 @@ func SameServer(text string, b address.Server) bool {
 }
 
 // LoginsFile is where the command line keeps its logins.
-func LoginsFile() (string, error) { return UserFile("logins.json") }
+func (s Store) LoginsFile() (string, error) { return s.Path("logins.json") }
 
-func UserFile(name string) (string, error) {
-	dir, err := os.UserConfigDir()
-	return filepath.Join(dir, "rollcall", name), err
-}
-
-// SavedLogins returns the logins that have not ended, by [loginKey].
-func SavedLogins() map[string]Login {
+// Logins returns the logins that have not ended, by [loginKey].
+func (s Store) Logins() map[string]Login {
 	var all map[string]Login
-	if path, err := LoginsFile(); err == nil {
+	if path, err := s.LoginsFile(); err == nil {
 		if b, err := os.ReadFile(path); err == nil {
 			_ = json.Unmarshal(b, &all) // a broken file holds no login
 		}
@@ -81,30 +74,10 @@ func SavedLogins() map[string]Login {
 	return out
 }
 
-func SaveLogins(all map[string]Login) error {
+func (s Store) SaveLogins(all map[string]Login) error {
 	content, err := json.Marshal(all)
 	if err != nil {
 		return err
 	}
-	return saveUserFile("logins.json", content)
-}
-
-// saveUserFile replaces a file at once, because other commands may be reading it.
-func saveUserFile(name string, content []byte) error {
-	path, err := UserFile(name)
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-	file, err := os.CreateTemp(filepath.Dir(path), "."+name)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(content)
-	if err := errors.Join(err, file.Close()); err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	return os.Rename(file.Name(), path)
+	return s.save("logins.json", content)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/server"
 )
 
@@ -25,7 +26,7 @@ func load(t *testing.T, file string, args ...string) (server.Config, error) {
 		args = append(args, "--config", path)
 	}
 	require.NoError(t, flags.Parse(args))
-	cfg, _, err := Load(flags)
+	cfg, _, err := Load(flags, input.ProcessVariables())
 	return cfg, err
 }
 

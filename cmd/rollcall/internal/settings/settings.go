@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -95,16 +95,16 @@ type GivenValues map[string]any
 // Load reads the configuration. Flags override environment variables, which override the
 // file, which overrides defaults. An unknown key is an error, a deprecated one a warning. A fault
 // that the flags cause is a [FlagError].
-func Load(flags *pflag.FlagSet) (server.Config, []string, error) {
+func Load(flags *pflag.FlagSet, environment input.Variables) (server.Config, []string, error) {
 	path, _ := flags.GetString("config")
-	file, errFile := FileValues(cmp.Or(path, os.Getenv(EnvPrefix+"CONFIG")))
-	variables, errVariables := VariableValues(os.Environ())
+	file, errFile := FileValues(cmp.Or(path, environment[EnvPrefix+"CONFIG"]))
+	variables, errVariables := VariableValues(environment)
 	if err := errors.Join(errFile, errVariables); err != nil {
 		return server.DefaultConfig(), nil, err
 	}
-	cfg, warnings, err := MergeSettings(file, variables, flagValues(flags))
+	cfg, warnings, err := MergeSettings(environment, file, variables, flagValues(flags))
 	if err != nil {
-		_, _, without := MergeSettings(file, variables, nil)
+		_, _, without := MergeSettings(environment, file, variables, nil)
 		for fault := range strings.SplitSeq(err.Error(), "\n") {
 			if without == nil || !strings.Contains(without.Error(), fault) {
 				return cfg, warnings, FlagError{err}
@@ -115,7 +115,7 @@ func Load(flags *pflag.FlagSet) (server.Config, []string, error) {
 }
 
 // MergeSettings returns the validated configuration of three sources.
-func MergeSettings(file, variables, flags GivenValues) (cfg server.Config, warnings []string, err error) {
+func MergeSettings(environment input.Variables, file, variables, flags GivenValues) (cfg server.Config, warnings []string, err error) {
 	cfg = server.DefaultConfig()
 	given := make(map[string]bool)
 	sources := []GivenValues{file, variables, flags}
@@ -129,7 +129,7 @@ func MergeSettings(file, variables, flags GivenValues) (cfg server.Config, warni
 				field.Set(reflect.ValueOf(value).Convert(field.Type()))
 			}
 		}
-		if text, set := os.LookupEnv(s.Env()); set && text == "" && s.IsText() && !field.IsZero() && flags[s.Key] == nil {
+		if text, set := environment[s.Env()]; set && text == "" && s.IsText() && !field.IsZero() && flags[s.Key] == nil {
 			warnings = append(warnings, fmt.Sprintf("%s is empty, which means unset, so %s keeps its value: remove the variable, or clear the setting with --%s=", s.Env(), s.Key, s.Flag()))
 		}
 		if s.IsText() {
@@ -156,12 +156,12 @@ func foreign(name, value string) bool {
 		name == "ROLLCALL_PORT" && strings.Contains(value, "://")
 }
 
-// VariableValues reads entries of the form NAME=VALUE. An empty variable is unset.
-func VariableValues(environ []string) (GivenValues, error) {
+// VariableValues reads the settings in the environment. An empty variable is unset.
+func VariableValues(environment input.Variables) (GivenValues, error) {
 	all, out := Accepted(), make(GivenValues)
 	var errs []error
-	for _, entry := range slices.Sorted(slices.Values(environ)) {
-		name, text, _ := strings.Cut(entry, "=")
+	for _, name := range slices.Sorted(maps.Keys(environment)) {
+		text := environment[name]
 		if !strings.HasPrefix(name, EnvPrefix) || strings.TrimSpace(text) == "" || foreign(name, text) {
 			continue
 		}

@@ -6,8 +6,8 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
-func CA() *cobra.Command {
-	t := new(cli.Tool)
+func CA(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use:   "ca",
 		Short: "Print the authority of the cluster, which clients with TLS have to trust",

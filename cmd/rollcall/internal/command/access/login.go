@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,8 +15,8 @@ import (
 	"rollcall/internal/address"
 )
 
-func Login() *cobra.Command {
-	t := new(cli.Tool)
+func Login(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	var file string
 	c := &cobra.Command{
 		Use:   "login USER",
@@ -33,7 +32,7 @@ A login at the servers of a context belongs to that context.`,
 			if err != nil {
 				return err
 			}
-			password, err := cli.ReadPassword(c, file, "password: ")
+			password, err := t.ReadPassword(c, file, "password: ")
 			if err != nil {
 				return err
 			}
@@ -46,17 +45,17 @@ A login at the servers of a context belongs to that context.`,
 				return err
 			}
 			at, _ := address.Parse(t.Server) // anonymous has checked it
-			l, all := profile.Login{token, time.Now(), time.Now().Add(time.Duration(ttl) * time.Second), id.Cluster}, profile.SavedLogins()
+			l, all := profile.Login{token, time.Now(), time.Now().Add(time.Duration(ttl) * time.Second), id.Cluster}, t.Profiles.Logins()
 			maps.DeleteFunc(all, func(key string, _ profile.Login) bool {
 				context, madeAt := profile.SplitLoginKey(key)
 				return context == t.LoginContext() && profile.SameServer(madeAt, at)
 			})
 			all[profile.LoginKey(t.LoginContext(), t.Server)] = l
-			if err := profile.SaveLogins(all); err != nil {
+			if err := t.Profiles.SaveLogins(all); err != nil {
 				return err
 			}
 			cli.Printf(c.OutOrStdout(), "logged in at %s until %s\n", t.Server, l.Ends.Format(time.DateTime))
-			if os.Getenv("ROLLCALL_TOKEN") != "" {
+			if t.Variables["ROLLCALL_TOKEN"] != "" {
 				c.PrintErrln("warning: commands use ROLLCALL_TOKEN instead of this login until you unset it")
 			}
 			return nil
@@ -67,8 +66,8 @@ A login at the servers of a context belongs to that context.`,
 	return c
 }
 
-func Logout() *cobra.Command {
-	t := new(cli.Tool)
+func Logout(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use:   "logout",
 		Short: "Forget the saved login for the cluster",
@@ -83,7 +82,7 @@ func Logout() *cobra.Command {
 			if unreachable == nil {
 				id, unreachable = cl.Identify(c.Context())
 			}
-			all := profile.SavedLogins()
+			all := t.Profiles.Logins()
 			before := len(all)
 			maps.DeleteFunc(all, func(key string, l profile.Login) bool {
 				context, madeAt := profile.SplitLoginKey(key)
@@ -95,7 +94,7 @@ func Logout() *cobra.Command {
 			if len(all) == before {
 				return errors.Join(fmt.Errorf("no login is saved for %s", t.Server), unreachable)
 			}
-			if err := profile.SaveLogins(all); err != nil {
+			if err := t.Profiles.SaveLogins(all); err != nil {
 				return err
 			}
 			c.Println("logged out")

@@ -53,8 +53,8 @@ func list[T any](t *cli.Tool, short, header string, fetch func(*cobra.Command, *
 	return c
 }
 
-func User() *cobra.Command {
-	t := new(cli.Tool)
+func User(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use: "user", Short: "Manage users",
 		Long: `Manage users, who log in with a password. For applications see "rollcall token".
@@ -68,7 +68,7 @@ others. From the first user on, all need a login, unless --anonymous says otherw
 	var roles []string
 	var force bool
 	add := t.Act("add NAME", "Create a user", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-		password, err := cli.ReadNewPassword(c, file)
+		password, err := t.ReadNewPassword(c, file)
 		if err != nil {
 			return "", err
 		}
@@ -81,7 +81,7 @@ others. From the first user on, all need a login, unless --anonymous says otherw
 	add.Flags().BoolVar(&force, "force", false, "create the first user although clients without a login use the server")
 	cli.PasswordFlag(add, &file)
 	password := t.Act("password NAME", "Replace the password of a user, which ends its logins", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-		password, err := cli.ReadNewPassword(c, file)
+		password, err := t.ReadNewPassword(c, file)
 		if err != nil {
 			return "", err
 		}
@@ -120,8 +120,8 @@ others. From the first user on, all need a login, unless --anonymous says otherw
 	return c
 }
 
-func Role() *cobra.Command {
-	t := new(cli.Tool)
+func Role(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use: "role", Short: "Manage roles",
 		Long: `Manage roles. A rule allows an action (r, w or rw) on the services that match a resource,
@@ -161,8 +161,8 @@ make an exception from a wider rule. It fails if the role has no such rule, or k
 	return c
 }
 
-func Token() *cobra.Command {
-	t := new(cli.Tool)
+func Token(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use: "token", Short: "Manage the tokens of applications",
 		Long: `Manage the tokens with which applications log in. Unmodified clients use the name of the
@@ -216,8 +216,8 @@ it everywhere, and then remove the old one.`,
 	return c
 }
 
-func Auth() *cobra.Command {
-	t := new(cli.Tool)
+func Auth(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{Use: "auth", Short: "List refused callers, and replace the key that signs logins"}
 	t.Flags(c)
 	t.ReadFlags(c)

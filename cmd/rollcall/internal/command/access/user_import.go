@@ -32,7 +32,7 @@ command names what it leaves out, and then exits with 1.`,
 			if err != nil {
 				return err
 			}
-			nacos, err := source.Open(c, args[0])
+			nacos, err := source.Open(t, c, args[0])
 			if err != nil {
 				return err
 			}

@@ -4,19 +4,17 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/server/access"
 )
 
-func Whoami() *cobra.Command {
-	t := new(cli.Tool)
+func Whoami(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use: "whoami", Short: "Show your user, roles and permissions, and where the login comes from", Args: cobra.NoArgs,
 		Example: "  rollcall whoami\n  rollcall whoami --server n2:8848 -o json",
@@ -27,7 +25,7 @@ func Whoami() *cobra.Command {
 			}
 			s, err := cl.Session(c.Context())
 			if err != nil {
-				if hasTokenVariable() {
+				if hasTokenVariable(t) {
 					err = fmt.Errorf("with the token in ROLLCALL_TOKEN: %w", err)
 				}
 				return err
@@ -59,19 +57,21 @@ func (i identity) write(w io.Writer) {
 	}
 }
 
-func hasTokenVariable() bool { return strings.TrimSpace(os.Getenv("ROLLCALL_TOKEN")) != "" }
+func hasTokenVariable(t *cli.Tool) bool {
+	return strings.TrimSpace(t.Variables["ROLLCALL_TOKEN"]) != ""
+}
 
 // loginSource names the origin of the token that [tool.token] has chosen.
 func loginSource(t *cli.Tool, s api.Session) string {
 	switch {
-	case hasTokenVariable():
+	case hasTokenVariable(t):
 		return "the variable ROLLCALL_TOKEN"
 	case t.Profile != nil && t.Profile.TokenFile != "":
 		return "the token file of the context " + t.ContextName
 	case s.User == access.OperatorName:
 		return "the operator's token in the data folder of the node"
 	case s.User != "":
-		path, _ := profile.LoginsFile() // the login was read from it
+		path, _ := t.Profiles.LoginsFile() // the login was read from it
 		return "rollcall login, saved in " + path
 	}
 	return "none: use rollcall login, or set ROLLCALL_TOKEN"

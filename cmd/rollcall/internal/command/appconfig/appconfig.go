@@ -16,8 +16,8 @@ import (
 	"rollcall/naming"
 )
 
-func Command() *cobra.Command {
-	t := new(cli.Tool)
+func Command(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use:   "appconfig",
 		Short: "Read and write the configurations of applications",

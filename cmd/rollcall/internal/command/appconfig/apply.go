@@ -121,7 +121,7 @@ func (a *configApply) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	ofDump := api.AllNamespaces
-	if c.Flags().Changed("namespace") || a.Namespace != naming.DefaultNamespace || os.Getenv(settings.EnvPrefix+"NAMESPACE") != "" {
+	if c.Flags().Changed("namespace") || a.Namespace != naming.DefaultNamespace || a.Variables[settings.EnvPrefix+"NAMESPACE"] != "" {
 		ofDump = cmp.Or(a.Namespace, naming.DefaultNamespace)
 	}
 	if a.files, err = openConfigFiles(a.Tool, c, a.server, args[0], ofDump, a.query.SkipInvalid); err != nil {

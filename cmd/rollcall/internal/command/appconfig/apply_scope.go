@@ -2,7 +2,6 @@ package appconfig
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,7 +19,7 @@ func (a *configApply) emptyScope() string {
 		}
 	}
 	isEmpty := func(variable string) bool {
-		value, set := os.LookupEnv(variable)
+		value, set := a.Variables[variable]
 		return set && strings.TrimSpace(value) == ""
 	}
 	switch {
@@ -29,7 +28,7 @@ func (a *configApply) emptyScope() string {
 	case a.Given("namespace"):
 	case isEmpty("ROLLCALL_NAMESPACE"):
 		return "ROLLCALL_NAMESPACE"
-	case a.Given("server") || os.Getenv("ROLLCALL_SERVER") != "" || os.Getenv("ROLLCALL_NAMESPACE") != "":
+	case a.Given("server") || a.Variables["ROLLCALL_SERVER"] != "" || a.Variables["ROLLCALL_NAMESPACE"] != "":
 	case a.Given("context") && a.ContextName == "":
 		return "--context"
 	case !a.Given("context") && isEmpty("ROLLCALL_CONTEXT"):

@@ -182,7 +182,7 @@ func (d *configDiff) show(pairs []configPair) error {
 	if len(found) > 0 {
 		return fmt.Errorf("%w in %s", cli.ErrDifferent, countConfigs(len(found)))
 	}
-	cli.Progress(d.command, "no differences in %s", countConfigs(len(pairs)))
+	d.Progress(d.command, "no differences in %s", countConfigs(len(pairs)))
 	return nil
 }
 
@@ -191,7 +191,7 @@ func (d *configDiff) write(difference *configDifference) {
 	if difference.Diff == "" && difference.Attributes == nil {
 		cli.Printf(w, "%s: %s, but empty\n", name, difference.Change)
 	}
-	writeDiff(w, cli.TerminalsOf(d.command).Out, name, difference.Attributes, difference.Diff)
+	writeDiff(w, d.Terminals.Out, name, difference.Attributes, difference.Diff)
 }
 
 // writeDiff prints the changes of a configuration. A pipe gets the bytes of the contents, so that patch can read them.

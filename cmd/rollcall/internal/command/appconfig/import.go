@@ -51,7 +51,7 @@ can move one by one. What was changed here too stays as it is, and the command n
 			if err != nil {
 				return err
 			}
-			nacos, err := source.Open(c, args[0])
+			nacos, err := source.Open(t, c, args[0])
 			if err != nil {
 				return err
 			}

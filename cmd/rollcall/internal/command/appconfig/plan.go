@@ -22,7 +22,7 @@ func importedName(i api.ImportedConfig) string {
 // printImported prints a plan or a result.
 func printImported(t *cli.Tool, c *cobra.Command, result api.Imported) error {
 	if !t.Structured() && t.Output != "name" {
-		writePlannedDiffs(t, c.OutOrStdout(), cli.TerminalsOf(c).Out, result)
+		writePlannedDiffs(t, c.OutOrStdout(), t.Terminals.Out, result)
 	}
 	names := cli.NamesOf(shownItems(t, result), func(i api.ImportedConfig) string { return i.DataID })
 	return t.PrintList(c, result, names, func(w io.Writer) { importedTable(t, w, result) })

@@ -35,7 +35,7 @@ type configWait struct {
 }
 
 func configWaitFlag(t *cli.Tool, c *cobra.Command) *configWait {
-	limit := cli.AddWaitFlag(&cli.WaitValue{Top: c, Default: defaultConfigWait}, "wait until every listener on every node has the content that it should have, at most this long")
+	limit := cli.WaitFlagUntil(c, defaultConfigWait, "every listener on every node has the content that it should have")
 	return &configWait{tool: t, limit: limit, known: make(map[api.ConfigName]int64)}
 }
 
@@ -115,7 +115,7 @@ func (w *configWait) await(c *cobra.Command, cl *client.Admin, versions ...api.C
 			return errors.Join(append(failures, unconfirmed)...)
 		case text != shown && request.Timeout != "":
 			shown = text
-			cli.Progress(c, "waiting: %s", text)
+			w.tool.Progress(c, "waiting: %s", text)
 		}
 		request.Timeout = min(max(0, time.Until(deadline)), waitStep).String()
 	}

@@ -12,8 +12,9 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
-func Command() *cobra.Command {
-	t := &cli.Tool{Output: "table"}
+func Command(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
+	t.Output = "table"
 	cfg := bench.DefaultConfig()
 	quiet := false
 	c := &cobra.Command{
@@ -66,7 +67,7 @@ func splitAtCommas(lists []string) []string {
 	return strings.FieldsFunc(strings.Join(lists, ","), func(r rune) bool { return r == ',' })
 }
 
-func Limit() *cobra.Command {
+func Limit(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use:    bench.LimitCommand + " KIND",
 		Short:  "Run the bare server for --limits of bench",

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/cmd/rollcall/internal/bench"
+	"rollcall/cmd/rollcall/internal/cli"
 )
 
 func TestBench_ShowsAllServersBesideEachOther(t *testing.T) {
@@ -75,7 +76,7 @@ func TestBench_InvalidServer_ShowsNoCredential(t *testing.T) {
 	t.Parallel()
 	for _, flag := range []string{"--server", "--beside"} {
 		for _, server := range []string{`ann:"hidden@127.0.0.1:0`, "ann:hidden,x@127.0.0.1:0", "ann:x@hidden@127.0.0.1:0"} {
-			c := Command()
+			c := Command(new(cli.Env))
 			c.SilenceErrors, c.SilenceUsage = true, true
 			c.SetArgs([]string{"register", flag, server})
 			err := c.ExecuteContext(t.Context())

@@ -6,8 +6,8 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
-func Healthcheck() *cobra.Command {
-	t := new(cli.Tool)
+func Healthcheck(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use:   "healthcheck",
 		Short: "Exit with status 0 if the server is ready, for containers",

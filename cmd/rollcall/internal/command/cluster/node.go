@@ -13,8 +13,8 @@ import (
 	judgement "rollcall/internal/verdict"
 )
 
-func Node() *cobra.Command {
-	t := new(cli.Tool)
+func Node(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{Use: "node", Short: "List, compare, drain and remove nodes"}
 	t.Flags(c)
 	t.ReadFlags(c)

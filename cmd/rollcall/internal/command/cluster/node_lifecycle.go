@@ -35,7 +35,7 @@ or restarted, but keeps serving the remaining ones. --wait returns when it has n
 		if err := cl.Drain(c.Context(), true); err != nil || *wait == 0 {
 			return "draining", err
 		}
-		return "drained", cli.Await(c, *wait, func(ctx context.Context) (string, error) {
+		return "drained", t.Await(c, *wait, func(ctx context.Context) (string, error) {
 			nodes, err := cl.Nodes(ctx)
 			if err != nil {
 				return "", err
@@ -96,9 +96,9 @@ with it joins the cluster again. --wait returns when the other nodes no longer c
 			return "", err
 		}
 		if len(witnesses) == 0 {
-			return "leaving", cli.Await(c, *wait, pendingStop(cl, leaver.Name))
+			return "leaving", t.Await(c, *wait, pendingStop(cl, leaver.Name))
 		}
-		return "left the cluster", cli.Await(c, *wait, pendingLeave(witnesses, leaver.Name))
+		return "left the cluster", t.Await(c, *wait, pendingLeave(witnesses, leaver.Name))
 	})
 }
 

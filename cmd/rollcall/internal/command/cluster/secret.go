@@ -14,7 +14,7 @@ import (
 	"rollcall/internal/textfile"
 )
 
-func Secret() *cobra.Command {
+func Secret(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{Use: "secret", Short: "Make and identify the secret that the nodes of a cluster share"}
 	var file string
 	create := &cobra.Command{

@@ -19,8 +19,8 @@ import (
 	"rollcall/server"
 )
 
-func Snapshot() *cobra.Command {
-	t := new(cli.Tool)
+func Snapshot(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use:   "snapshot",
 		Short: "Save, inspect and restore all persistent data",
@@ -251,7 +251,7 @@ change. --secret-file opens it, and the cluster seals the data with its own secr
 			if err := t.Print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, args[0], done) }); err != nil || done.DryRun || *wait == 0 {
 				return err
 			}
-			return cli.Await(c, *wait, pendingRestore(cl))
+			return t.Await(c, *wait, pendingRestore(cl))
 		},
 	}
 	wait = cli.TerminalWaitFlag(c, time.Minute)

@@ -23,8 +23,8 @@ const (
 	earlierStateAge = 3 * time.Second
 )
 
-func Status() *cobra.Command {
-	t := new(cli.Tool)
+func Status(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Is everything all right? Show problems with their remedies, and what uses the most memory",
@@ -111,7 +111,7 @@ func awaitSafety(t *cli.Tool, c *cobra.Command, limit time.Duration) error {
 			return errors.Join(printStatus(t, c, s), fmt.Errorf("the cluster is not safe after %s: do not stop another node", cli.ShortDuration(limit)))
 		case reason != reported:
 			reported = reason
-			cli.Progress(c, "waiting: %s", reason)
+			t.Progress(c, "waiting: %s", reason)
 		}
 		select {
 		case <-c.Context().Done():

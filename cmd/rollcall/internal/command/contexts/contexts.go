@@ -18,8 +18,8 @@ import (
 	"rollcall/naming"
 )
 
-func Command() *cobra.Command {
-	t := new(cli.Tool)
+func Command(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use:   "context",
 		Short: "Save servers, namespace, login and CA under a name",
@@ -47,11 +47,11 @@ func newContextList(t *cli.Tool) *cobra.Command {
 			if err := t.CheckOutput(); err != nil {
 				return err
 			}
-			all, err := profile.LoadContexts()
+			all, err := t.Profiles.Contexts()
 			if err != nil {
 				return err
 			}
-			rows, logins := []contextRow{}, profile.SavedLogins()
+			rows, logins := []contextRow{}, t.Profiles.Logins()
 			for _, name := range all.Names() {
 				row := contextRow{Name: name, Current: name == all.Current, Context: all.Contexts[name]}
 				for key, l := range logins {
@@ -96,13 +96,13 @@ func contextChange(t *cli.Tool, c *cobra.Command, change func(all *profile.Conte
 		if err := t.CheckOutput(); err != nil {
 			return err
 		}
-		all, err := profile.LoadContexts()
+		all, err := t.Profiles.Contexts()
 		if err != nil {
 			return err
 		}
 		done, err := change(&all, args[0])
 		if err == nil {
-			err = all.Save()
+			err = t.Profiles.SaveContexts(all)
 		}
 		if err != nil {
 			return err
@@ -204,11 +204,11 @@ func newContextDelete(t *cli.Tool) *cobra.Command {
 		if delete(all.Contexts, name); all.Current == name {
 			all.Current = ""
 		}
-		logins := profile.SavedLogins()
+		logins := t.Profiles.Logins()
 		maps.DeleteFunc(logins, func(key string, _ profile.Login) bool {
 			context, _ := profile.SplitLoginKey(key)
 			return context == name
 		})
-		return "deleted the context " + name, profile.SaveLogins(logins)
+		return "deleted the context " + name, t.Profiles.SaveLogins(logins)
 	}))
 }

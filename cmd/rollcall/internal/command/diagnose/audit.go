@@ -18,8 +18,8 @@ import (
 	"rollcall/naming"
 )
 
-func Audit() *cobra.Command {
-	t := new(cli.Tool)
+func Audit(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	var q api.AuditQuery
 	var since, until string
 	var limit int

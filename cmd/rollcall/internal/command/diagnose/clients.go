@@ -12,8 +12,8 @@ import (
 	"rollcall/naming"
 )
 
-func Clients() *cobra.Command {
-	t := new(cli.Tool)
+func Clients(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	var q api.ClientsQuery
 	c := &cobra.Command{
 		Use:     "clients [ID]",

@@ -8,8 +8,9 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
-func Console() *cobra.Command {
-	t := &cli.Tool{AsOperator: true}
+func Console(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
+	t.AsOperator = true
 	c := &cobra.Command{
 		Use: "console", Short: "Print a link that opens the web console as the operator", Args: cobra.NoArgs,
 		Long: `Print a link that opens the web console with all permissions. It works once, within ten
@@ -25,7 +26,7 @@ minutes. Run the command on the machine of a node, where it can read the data fo
 				return fmt.Errorf("get a link with the token in the data folder %s: %w", t.DataDir, err)
 			}
 			cli.Printf(c.OutOrStdout(), "%s\n", link)
-			cli.Progress(c, "%s", cli.LinkAdvice)
+			t.Progress(c, "%s", cli.LinkAdvice)
 			return nil
 		},
 	}

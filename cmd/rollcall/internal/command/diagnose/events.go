@@ -29,8 +29,8 @@ type eventOptions struct {
 	follow              bool
 }
 
-func Events() *cobra.Command {
-	t := new(cli.Tool)
+func Events(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	var o eventOptions
 	c := &cobra.Command{
 		Use:   "events [SERVICE] [IP[:PORT]]",

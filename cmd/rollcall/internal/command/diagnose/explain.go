@@ -20,8 +20,8 @@ import (
 // maxChains is the number of instances up to which the table shows the steps of each.
 const maxChains = 5
 
-func Explain() *cobra.Command {
-	t := new(cli.Tool)
+func Explain(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	var q api.ExplainQuery
 	c := &cobra.Command{
 		Use:   "explain SERVICE|ADDRESS [IP:PORT]",

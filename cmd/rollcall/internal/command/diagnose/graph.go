@@ -13,8 +13,8 @@ import (
 	"rollcall/internal/printable"
 )
 
-func Graph() *cobra.Command {
-	t := new(cli.Tool)
+func Graph(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	var depth int
 	c := &cobra.Command{
 		Use:   "graph SERVICE",

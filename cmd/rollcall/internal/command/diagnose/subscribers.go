@@ -16,8 +16,8 @@ import (
 	"rollcall/internal/selection"
 )
 
-func Subscribers() *cobra.Command {
-	t := new(cli.Tool)
+func Subscribers(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	var holding string
 	c := &cobra.Command{
 		Use:               "subscribers SERVICE",

@@ -11,8 +11,8 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
-func Command() *cobra.Command {
-	t := new(cli.Tool)
+func Command(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use:   "instance",
 		Short: "List, change, drain, register and deregister instances",

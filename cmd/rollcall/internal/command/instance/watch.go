@@ -18,8 +18,8 @@ import (
 	"rollcall/naming"
 )
 
-func Watch() *cobra.Command {
-	t := new(cli.Tool)
+func Watch(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	var clusters string
 	c := &cobra.Command{
 		Use:               "watch SERVICE",

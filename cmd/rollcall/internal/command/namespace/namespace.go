@@ -14,8 +14,8 @@ import (
 	"rollcall/naming"
 )
 
-func Command() *cobra.Command {
-	t := new(cli.Tool)
+func Command(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use:   "namespace",
 		Short: "List namespaces with their usage, create and delete them",

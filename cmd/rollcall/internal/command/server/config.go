@@ -3,16 +3,16 @@ package server
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
+	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/settings"
 )
 
-func Config() *cobra.Command {
+func Config(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{Use: "config", Short: "Show and validate the settings of a server"}
 	validate := &cobra.Command{
 		Use:   "validate",
@@ -22,8 +22,8 @@ values, the address to listen on, the secret, the certificate, and the folders t
 stored data are left alone, so the node may be running.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			cfg, warnings, err := settings.Load(c.Flags())
-			nacos := settings.NacosEnvironment(os.Getenv)
+			cfg, warnings, err := settings.Load(c.Flags(), env.Variables)
+			nacos := settings.NacosEnvironment(env.Variables.Get)
 			warnings = slices.Concat(warnings, nacos.Advice(cfg), memoryWarnings(memoryLimit()))
 			if text := nacos.LostCluster(cfg); text != "" && err == nil {
 				warnings = append(warnings, text)

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"log/slog"
 	"strings"
 	"testing"
@@ -25,9 +24,8 @@ func TestFirstStart_PrintsTheLinkOnlyOnATerminal(t *testing.T) {
 	for streams, want := range map[cli.Terminals]bool{{}: false, {Out: true}: false, {Out: true, Err: true}: true} {
 		var printed strings.Builder
 		c := new(cobra.Command)
-		c.SetContext(context.WithValue(t.Context(), cli.TerminalKey{}, streams))
 		c.SetErr(&printed)
-		announceFirstStart(c, n)()
+		announceFirstStart(&cli.Env{Terminals: streams}, c, n)()
 		require.Equal(t, want, strings.Contains(printed.String(), n.ConsoleURL()+"#/?login="), streams)
 	}
 }

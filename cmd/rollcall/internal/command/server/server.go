@@ -17,8 +17,8 @@ import (
 
 // announceFirstStart prints a link to the console on a terminal, once the node knows that it has no users. The
 // returned function ends the wait.
-func announceFirstStart(c *cobra.Command, node *server.Node) (stop func()) {
-	if !cli.OnTerminal(c) {
+func announceFirstStart(env *cli.Env, c *cobra.Command, node *server.Node) (stop func()) {
+	if !env.OnTerminal() {
 		return func() {}
 	}
 	stopCh, doneCh := make(chan struct{}), make(chan struct{})
@@ -32,13 +32,13 @@ func announceFirstStart(c *cobra.Command, node *server.Node) (stop func()) {
 			}
 		}
 		if link := node.FirstStartLink(); link != "" {
-			cli.Progress(c, "\nOpen the console as the operator:\n\n    %s\n\n%s\n\"rollcall console\" prints a new one.\n", link, cli.LinkAdvice)
+			env.Progress(c, "\nOpen the console as the operator:\n\n    %s\n\n%s\n\"rollcall console\" prints a new one.\n", link, cli.LinkAdvice)
 		}
 	}()
 	return func() { close(stopCh); <-doneCh }
 }
 
-func Command() *cobra.Command {
+func Command(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "server",
 		Short: "Run a node",
@@ -54,11 +54,11 @@ settings are read only at the start.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			hangups := catchHangups()
-			cfg, warnings, err := settings.Load(c.Flags())
+			cfg, warnings, err := settings.Load(c.Flags(), env.Variables)
 			if err != nil {
 				return err
 			}
-			return serve(c, cfg, warnings, hangups)
+			return serve(env, c, cfg, warnings, hangups)
 		},
 	}
 	settings.AddFlags(c.Flags())
@@ -66,7 +66,7 @@ settings are read only at the start.`,
 }
 
 // serve runs a node until the context of the command ends.
-func serve(c *cobra.Command, cfg server.Config, warnings []string, hangups <-chan os.Signal) error {
+func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings []string, hangups <-chan os.Signal) error {
 	log, err := settings.NewLogger(cfg.LogLevel, cfg.LogFormat)
 	if err != nil {
 		return err
@@ -78,13 +78,13 @@ func serve(c *cobra.Command, cfg server.Config, warnings []string, hangups <-cha
 			log.Warn("doubtful setting", "advice", text)
 		}
 	}
-	nacos := settings.NacosEnvironment(os.Getenv)
+	nacos := settings.NacosEnvironment(env.Variables.Get)
 	for _, text := range nacos.Advice(cfg) {
 		log.Warn("variable of Nacos's image", "advice", text)
 	}
 	limitMemory(log)
 	paceCollector(c.Context())
-	node, err := server.New(cfg, cli.VersionText(), log)
+	node, err := server.New(cfg, env.Version, log)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func serve(c *cobra.Command, cfg server.Config, warnings []string, hangups <-cha
 	if err := notifySystemd(c.Context()); err != nil {
 		log.Warn("systemd was not told of the start", "err", err)
 	}
-	stopAnnouncing := announceFirstStart(c, node)
+	stopAnnouncing := announceFirstStart(env, c, node)
 	stopWarning := warnOfLostCluster(log, nacos.LostCluster(cfg))
 	var failure error
 	limit := cfg.ShutdownTimeout

@@ -13,8 +13,8 @@ import (
 	"rollcall/naming"
 )
 
-func Checks() *cobra.Command {
-	t := new(cli.Tool)
+func Checks(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{
 		Use:   "checks [SERVICE]",
 		Short: "Show, configure and try the health checks of persistent instances",

@@ -54,7 +54,7 @@ An empty value or 0 selects the default.`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: t.CompleteServices,
 		RunE: func(c *cobra.Command, args []string) error {
-			change, err := readCheckChange(c)
+			change, err := readCheckChange(t, c)
 			if err != nil {
 				return err
 			}
@@ -102,7 +102,7 @@ func flagPointer[T any](c *cobra.Command, name string, get func(string) (T, erro
 	return cli.ChangedFlag(c, name, value)
 }
 
-func readCheckChange(c *cobra.Command) (api.CheckChange, error) {
+func readCheckChange(t *cli.Tool, c *cobra.Command) (api.CheckChange, error) {
 	f := c.Flags()
 	text := func(name string) *string { return flagPointer(c, name, f.GetString) }
 	number := func(name string) *int { return flagPointer(c, name, f.GetInt) }
@@ -133,7 +133,7 @@ func readCheckChange(c *cobra.Command) (api.CheckChange, error) {
 		change.Headers = new(strings.Join(*headers, "|"))
 	}
 	if file := text("password-file"); file != nil {
-		password, err := cli.ReadPassword(c, *file, "password: ")
+		password, err := t.ReadPassword(c, *file, "password: ")
 		if err != nil {
 			return change, err
 		}

@@ -6,8 +6,8 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
-func Command() *cobra.Command {
-	t := new(cli.Tool)
+func Command(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
 	c := &cobra.Command{Use: "service", Short: "List services"}
 	t.Flags(c)
 	c.AddCommand(newServiceList(t))

@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"cmp"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"syscall"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/internal/address"
+	"rollcall/internal/neterr"
+)
+
+// explain adds the cause and the next step to the errors that any call of a server can have.
+func (t *Tool) explain(s *Spec, err error) error {
+	if err == nil {
+		return nil
+	}
+	if next := cmp.Or(transportAdvice(s, err), t.tokenAdvice(err)); next != "" {
+		if text, _, binary := strings.Cut(err.Error(), ` "\x00`); binary { // net/http quotes the frames of gRPC
+			err = errors.New(text)
+		}
+		return fmt.Errorf("%w\n%s", err, next)
+	}
+	if next := t.dataDirAdvice(err); next != "" {
+		return fmt.Errorf("%w\n%s", t.explainSilence(s, err), next)
+	}
+	return t.explainSilence(s, err)
+}
+
+// transportAdvice recognizes a wrong port, scheme or CA. net/http has only texts for some of these errors.
+func transportAdvice(s *Spec, err error) string {
+	_, untrusted := errors.AsType[x509.UnknownAuthorityError](err)
+	request, unanswered := errors.AsType[*url.Error](err)
+	const trust = "The CA of the certificate is not trusted: name its PEM file with --ca. `rollcall ca` prints that of a cluster"
+	switch {
+	case untrusted && s.ReadsNacos:
+		return trust + ". For the Nacos server, name the file in SSL_CERT_FILE"
+	case untrusted:
+		return trust
+	case errors.Is(err, http.ErrSchemeMismatch):
+		return "That port has no TLS: write http:// instead of https://"
+	case ChangeCutOff(err):
+		return "The connection ended without an answer. The change may have been made: look before you repeat it. " +
+			"If this is the gRPC port (9848 by default), name the main port, which is 1000 lower (8848)"
+	case unanswered && (connectionEnded(request) || strings.Contains(request.Error(), "malformed HTTP")):
+		return "The port gave no HTTP answer. If it is the gRPC port (9848 by default), name the main port, which is 1000 lower (8848)"
+	}
+	return ""
+}
+
+// ChangeCutOff reports whether the connection of a request that may write has ended before the answer.
+func ChangeCutOff(err error) bool {
+	request, ok := errors.AsType[*url.Error](err)
+	return ok && !strings.EqualFold(request.Op, http.MethodGet) && connectionEnded(request)
+}
+
+func connectionEnded(request *url.Error) bool {
+	return strings.HasSuffix(request.Error(), "EOF") || strings.Contains(request.Error(), "connection reset by peer")
+}
+
+// refusalReason returns why Rollcall has refused the credentials; empty for other errors, and for those of a Nacos server.
+func refusalReason(err error) string {
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeUnauthenticated && !errors.Is(err, client.ErrNotAllowed) {
+		return e.Reason
+	}
+	return ""
+}
+
+func (t *Tool) tokenAdvice(err error) string {
+	switch reason := refusalReason(err); {
+	case reason != api.ReasonTokenInvalid && reason != api.ReasonTokenExpired && reason != api.ReasonTokenForeign:
+		return ""
+	case t.Variables["ROLLCALL_TOKEN"] != "":
+		return "The token in ROLLCALL_TOKEN has ended, or is of another cluster: replace it, or unset it and use `rollcall login USER`"
+	}
+	return "The login has ended: log in again with `rollcall login USER`, or forget it with `rollcall logout`"
+}
+
+// dataDirAdvice returns the next step if the permission to read the data directory may have avoided an error.
+func (t *Tool) dataDirAdvice(err error) string {
+	at, invalid := address.Parse(t.Server)
+	refused := refusalReason(err) != "" && invalid == nil && ofThisMachine(at.Host)
+	notFound := neterr.Is(err, syscall.ECONNREFUSED) && t.origin == "" && !t.Given("server") // the directory has the port
+	if !refused && !notFound {
+		return ""
+	}
+	if _, err := os.ReadDir(t.DataDir); !errors.Is(err, fs.ErrPermission) {
+		return ""
+	}
+	return fmt.Sprintf("You may not read the data folder %s. With sudo, the command finds its node and needs no login", t.DataDir)
+}
+
+// explainSilence replaces the words of net/http for an unanswered request by its cause and the next step.
+func (t *Tool) explainSilence(s *Spec, err error) error {
+	request, ok := errors.AsType[*url.Error](err)
+	if !ok || silence(request) == "" {
+		return err
+	}
+	u, invalid := url.Parse(request.URL)
+	if invalid != nil {
+		return err
+	}
+	text := fmt.Sprintf("no answer from %s (%s).", u.Host, silence(request))
+	if op, ok := errors.AsType[*net.OpError](request); (!ok || op.Op != "dial") && !strings.EqualFold(request.Op, http.MethodGet) {
+		text += " The change may have been made: look before you repeat it."
+	}
+	switch at, _ := address.Parse(t.Server); {
+	case u.Host != at.HostPort() && (!at.Web || u.Hostname() != at.Host):
+		text += " Is that server up?"
+	case s.OneNode:
+		text += " Is the node up? This command asks no other node." + t.originNote()
+	default:
+		text += " Is the node up?" + t.originNote() + " Name other nodes with --server HOST:PORT,HOST:PORT"
+	}
+	var cause error = request
+	if unanswered, ok := errors.AsType[*client.NoAnswerError](err); ok {
+		cause = unanswered
+	}
+	return errors.New(strings.Replace(err.Error(), cause.Error(), text, 1))
+}

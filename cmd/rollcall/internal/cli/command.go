@@ -1,0 +1,174 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/client"
+)
+
+// Spec declares a command. Its own flags are added to the cobra.Command that is made from it.
+type Spec struct {
+	// Name is add, list or remove wherever one of them fits: each of these gets its usual synonyms as aliases.
+	Name    string
+	Aliases []string // former names
+	Args    []Arg
+	// RequiredFlags follows the arguments in the usage line, such as "--server ADDRESSES".
+	RequiredFlags string
+
+	Short, Long, Example string
+	Hidden               bool
+	// Options are the common options that the help lists, here and in the commands below.
+	Options Options
+	// Elsewhere follows the error for an unknown subcommand, if users may confuse this command with another.
+	Elsewhere string
+
+	// Offline marks a command that calls no server: no context is read for it.
+	Offline bool
+	// OneNode marks a command that concerns the node that it calls, unless an argument names another.
+	OneNode bool
+	// ReadsNacos marks a command that also calls a Nacos server.
+	ReadsNacos bool
+
+	// A command has Commands, or one of Run and Call, or both. The runner resolves the common options, and then
+	// takes these steps in order.
+	Commands []*cobra.Command
+	// Check refuses mistakes in the command line. It calls no server.
+	Check func(c *cobra.Command, args []string) error
+	// Confirm is the consequence that a user on a terminal must accept. Each %s is one of the arguments.
+	Confirm string
+	// Run is for a command that needs no client, or makes its own.
+	Run func(c *cobra.Command, args []string) error
+	// Call gets a client with the user's credentials.
+	Call func(c *cobra.Command, cl *client.Admin, args []string) error
+}
+
+// Plain returns a command without the common options, such as server.
+func Plain(s Spec) *cobra.Command {
+	return build(&s, func(c *cobra.Command, args []string) error { return s.Run(c, args) })
+}
+
+// Top returns the top-level command of a tool, with the common options.
+func (t *Tool) Top(s Spec) *cobra.Command {
+	c := t.Command(s)
+	t.Flags(c)
+	return c
+}
+
+// Command returns a command that stands below [Tool.Top].
+func (t *Tool) Command(s Spec) *cobra.Command {
+	c := build(&s, func(c *cobra.Command, args []string) error { return t.explain(&s, t.run(c, &s, args)) })
+	if s.Confirm != "" {
+		s.Options |= Yes
+	}
+	t.specs[c] = &s
+	c.SetUsageFunc(t.printUsage)
+	return c
+}
+
+// run is the runner of all commands that have the common options.
+func (t *Tool) run(c *cobra.Command, s *Spec, args []string) error {
+	resolve := t.Check
+	if s.Offline {
+		resolve = t.CheckOutput
+	}
+	if err := resolve(); err != nil {
+		return err
+	}
+	if s.OneNode && len(args) == 0 {
+		t.Servers = []string{t.Server}
+	}
+	if wait := waitOf(c); wait != nil && t.OnTerminal() {
+		wait.useTerminalDefault()
+	}
+	if s.Check != nil {
+		if err := s.Check(c, args); err != nil {
+			return err
+		}
+	}
+	if consequence := s.Confirm; consequence != "" {
+		for _, arg := range args {
+			consequence = strings.Replace(consequence, "%s", arg, 1)
+		}
+		if err := t.ConfirmOnTerminal(c, consequence); err != nil {
+			return err
+		}
+	}
+	if s.Run != nil {
+		return s.Run(c, args)
+	}
+	cl, err := t.Client()
+	if err != nil {
+		return err
+	}
+	return s.Call(c, cl, args)
+}
+
+// build returns the cobra command of a Spec. Each mistake in its name, arguments and flags is a [UsageError];
+// cobra alone would answer some with the help text and success.
+func build(s *Spec, run func(*cobra.Command, []string) error) *cobra.Command {
+	c := &cobra.Command{
+		Use: s.usageLine(), Aliases: slices.Concat(synonyms(s.Name), s.Aliases),
+		Short: s.Short, Long: s.Long, Example: s.Example, Hidden: s.Hidden,
+		Annotations: map[string]string{declared: "true"},
+	}
+	c.AddCommand(s.Commands...)
+	if s.Run == nil && s.Call == nil {
+		Group(c, s.Elsewhere)
+		return c
+	}
+	var args []string // as read, and without the value of --wait
+	c.Args = func(c *cobra.Command, typed []string) (err error) {
+		if c.HasSubCommands() && len(typed) > len(s.Args) {
+			return UnknownCommand(c, typed[0])
+		}
+		args, err = s.readArgs(c, typed)
+		return WithUsage(c, cmp.Or(err, errors.Join(c.ValidateRequiredFlags(), c.ValidateFlagGroups())))
+	}
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		err := run(c, args)
+		if hint := TruthValueHint(c); hint != "" && ExitCode(err) == 1 && !s.takesBoolean() {
+			return fmt.Errorf("%w\n%s", err, hint)
+		}
+		return err
+	}
+	c.ValidArgsFunction = s.complete
+	c.SetFlagErrorFunc(flagError)
+	return c
+}
+
+// Group makes a command with subcommands refuse a command line that names none of them. See [Spec.Elsewhere].
+func Group(c *cobra.Command, elsewhere string) {
+	unknown := func(name string) error {
+		if elsewhere == "" {
+			return UnknownCommand(c, name)
+		}
+		return fmt.Errorf("%w\n%s", UnknownCommand(c, name), elsewhere)
+	}
+	c.Args = func(_ *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return unknown(args[0])
+		}
+		return nil
+	}
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		c.PrintErrf("%s\n\n%s\n", cmp.Or(c.Long, c.Short), c.UsageString())
+		return Usagef("%s needs a command: %s", c.CommandPath(), strings.Join(commandNames(c), ", "))
+	}
+	c.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
+		if c.HasSubCommands() && c.Flags().NArg() > 0 { // the flag may be one of the command that was meant
+			return unknown(c.Flags().Arg(0))
+		}
+		return flagError(c, err)
+	})
+}
+
+// synonyms returns the other words that users type for a verb.
+func synonyms(verb string) []string {
+	return map[string][]string{"add": {"create"}, "list": {"ls"}, "remove": {"delete", "rm"}}[verb]
+}

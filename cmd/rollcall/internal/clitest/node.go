@@ -1,0 +1,54 @@
+package clitest
+
+import (
+	"log/slog"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/client"
+	"rollcall/server"
+	"rollcall/server/access"
+)
+
+// User is the administrator that [Start] creates.
+const User = "root"
+
+// Node is a standalone node in the process of a test.
+type Node struct {
+	*server.Node
+	DataDir string
+	Token   string        // of [User]; empty: the node has no users
+	Admin   *client.Admin // with Token, or else with the token of the operator
+}
+
+// Start starts a node that serves nobody without credentials, and returns it with a shell whose commands call it as [User].
+// A command that forgets its token therefore fails.
+func Start(t *testing.T, edits ...func(*server.Config)) (Shell, *Node) {
+	t.Helper()
+	closed := func(cfg *server.Config) { cfg.Anonymous = access.AnonymousNone }
+	n := StartWithoutUsers(t, append([]func(*server.Config){closed}, edits...)...)
+	require.NoError(t, n.Admin.AddUser(t.Context(), User, "", "", []string{access.RoleAdmin}, true))
+	token, err := n.Admin.AddSecret(t.Context(), User)
+	require.NoError(t, err)
+	n.Token, n.Admin = token, n.Admin.WithToken(token)
+	return New(t).With("ROLLCALL_SERVER", n.HTTPAddr()).With("ROLLCALL_TOKEN", token), n
+}
+
+// StartWithoutUsers starts a node with the default settings, as after an installation.
+func StartWithoutUsers(t *testing.T, edits ...func(*server.Config)) *Node {
+	t.Helper()
+	cfg := server.DefaultConfig()
+	cfg.DataDir, cfg.Bind, cfg.Port = t.TempDir(), "127.0.0.1", 0
+	for _, edit := range edits {
+		edit(&cfg)
+	}
+	n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	require.NoError(t, n.Start())
+	Eventually(t, func() bool { return n.Ready() == nil })
+	admin, err := client.NewAdmin(n.HTTPAddr(), "", "test")
+	require.NoError(t, err)
+	return &Node{Node: n, DataDir: cfg.DataDir, Admin: admin.WithToken(server.OperatorToken(cfg.DataDir, n.HTTPAddr()))}
+}
