@@ -29,7 +29,7 @@ func releasedNames() map[string]string {
 	return map[string]string{"rollcall/server/presence.DrainState": "State"}
 }
 
-// followMoves imports a moved package as if it had left an alias for each of its types.
+// followMoves imports a moved package as if it had left an alias for each of its types and constants.
 type followMoves struct{ types.Importer }
 
 func (f followMoves) Import(released string) (*types.Package, error) {
@@ -43,9 +43,12 @@ func (f followMoves) Import(released string) (*types.Package, error) {
 	}
 	aliases := types.NewPackage(released, path.Base(released))
 	for _, name := range target.Scope().Names() {
-		if object, ok := target.Scope().Lookup(name).(*types.TypeName); ok {
+		switch object := target.Scope().Lookup(name).(type) {
+		case *types.TypeName:
 			alias := cmp.Or(releasedNames()[present+"."+name], name)
 			aliases.Scope().Insert(types.NewTypeName(token.NoPos, aliases, alias, object.Type()))
+		case *types.Const:
+			aliases.Scope().Insert(types.NewConst(token.NoPos, aliases, name, object.Type(), object.Val()))
 		}
 	}
 	aliases.MarkComplete()
