@@ -70,6 +70,10 @@ type InvalidError struct {
 	Service  ServiceKey  // that the request names
 	Instance InstanceKey // that the request names
 	Element  string      // place in a batch, such as instances[2]
+
+	// Predicate is the text after the field's name, for a front end that has another name for it. It is
+	// empty in errors that no front end renames.
+	Predicate string `json:",omitempty"`
 }
 
 // Error returns the text for people.

@@ -26,7 +26,8 @@ const (
 
 // badValue returns the error for a value that breaks a rule. must completes the sentence "it must".
 func badValue(fault Fault, rule Rule, field, value, must string) *InvalidError {
-	return &InvalidError{Fault: fault, Field: field, Rule: rule, Value: value, Text: fmt.Sprintf("%s is %q: it must %s", label(field), Clip(value), must)}
+	predicate := fmt.Sprintf("is %q: it must %s", Clip(value), must)
+	return &InvalidError{Fault: fault, Field: field, Rule: rule, Value: value, Text: label(field) + " " + predicate, Predicate: predicate}
 }
 
 // label returns the name of a field for people.
@@ -45,8 +46,10 @@ func padded(field, value string) error {
 }
 
 func tooLong(field string, length, limit int) error {
-	text := fmt.Sprintf("%s has %d characters: the limit is %d. Shorten it", label(field), length, limit)
-	return &InvalidError{Fault: FaultParam, Field: field, Rule: RuleLength, Detail: strconv.Itoa(limit), Text: text}
+	predicate := fmt.Sprintf("has %d characters: the limit is %d. Shorten it", length, limit)
+	return &InvalidError{
+		Fault: FaultParam, Field: field, Rule: RuleLength, Detail: strconv.Itoa(limit), Text: label(field) + " " + predicate, Predicate: predicate,
+	}
 }
 
 // CheckNamespace validates a namespace id: letters, digits, _ and -, at most 64.

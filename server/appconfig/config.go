@@ -69,6 +69,12 @@ func invalid(field, format string, args ...any) error {
 	return &naming.InvalidError{Fault: naming.FaultValue, Field: field, Text: fmt.Sprintf(format, args...)}
 }
 
+// invalidValue is invalid for a text that begins with the field. format continues after it.
+func invalidValue(field, format string, args ...any) *naming.InvalidError {
+	predicate := fmt.Sprintf(format, args...)
+	return &naming.InvalidError{Fault: naming.FaultValue, Field: field, Text: field + " " + predicate, Predicate: predicate}
+}
+
 // blank returns the error for a value that has only white space.
 func blank(field, value string) error {
 	return &naming.InvalidError{Fault: naming.FaultValue, Field: field, Rule: naming.RuleRequired, Value: value, Text: field + " is blank: give it a value"}
@@ -76,8 +82,9 @@ func blank(field, value string) error {
 
 // tooMuch returns the error for an amount above its limit. what describes the amount.
 func tooMuch(fault naming.Fault, rule naming.Rule, field, what string, limit int) error {
-	text := fmt.Sprintf("%s has %s: the limit is %d. Shorten it", field, what, limit)
-	return &naming.InvalidError{Fault: fault, Field: field, Rule: rule, Detail: strconv.Itoa(limit), Text: text}
+	err := invalidValue(field, "has %s: the limit is %d. Shorten it", what, limit)
+	err.Fault, err.Rule, err.Detail = fault, rule, strconv.Itoa(limit)
+	return err
 }
 
 // CheckKey refuses names that clients cannot use.
@@ -146,7 +153,8 @@ func (c *Config) check() error {
 	case slices.ContainsFunc(tags, func(t string) bool { return utf8.RuneCountInString(t) > maxTag }):
 		return tooMuch(naming.FaultValue, naming.RuleLength, "config_tags", "a tag with too many characters", maxTag)
 	case !c.KeyFitsHeader():
-		return invalid("encryptedDataKey", "encryptedDataKey must have at most %d bytes and no control characters, and has %d bytes. Encode it as Base64 on one line", maxDataKey, len(c.DataKey))
+		return invalidValue("encryptedDataKey",
+			"must have at most %d bytes and no control characters, and has %d bytes. Encode it as Base64 on one line", maxDataKey, len(c.DataKey))
 	}
 	if err := checkText("content", c.Content, 0); err != nil {
 		return err
@@ -162,10 +170,10 @@ func (c *Config) check() error {
 // checkText refuses a value that is not UTF-8, or has more characters than a limit that is not 0.
 func checkText(field, value string, most int) error {
 	if !utf8.ValidString(value) {
-		return invalid(field, "%s is not UTF-8. Convert it, for example with iconv", field)
+		return invalidValue(field, "is not UTF-8. Convert it, for example with iconv")
 	}
 	if most > 0 && utf8.RuneCountInString(value) > most {
-		return invalid(field, "%s has %d characters: the limit is %d. Shorten it", field, utf8.RuneCountInString(value), most)
+		return invalidValue(field, "has %d characters: the limit is %d. Shorten it", utf8.RuneCountInString(value), most)
 	}
 	return nil
 }

@@ -65,9 +65,9 @@ func (s *Store) Restore(ctx context.Context, k naming.ServiceKey, position int64
 		case len(former) == 0 && !c.exists():
 			return nil, ErrMissing
 		case len(former) == 0:
-			return nil, invalid("version", "version is %d, but %s has no previous version", position, k.Name)
+			return nil, invalidValue("version", "is %d, but %s has no previous version", position, k.Name)
 		case position < 1 || position > int64(len(former)):
-			return nil, invalid("version", "version is %d: it must be a number from 1 to %d, see %s", position, len(former), hint.Config("history", k))
+			return nil, invalidValue("version", "is %d: it must be a number from 1 to %d, see %s", position, len(former), hint.Config("history", k))
 		default:
 			return c.version(former[position-1].Number, true)
 		}

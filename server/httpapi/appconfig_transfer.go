@@ -222,7 +222,7 @@ func (s *Server) transferError(q *request, err error, outcomes []appconfig.Outco
 	if r.Status >= http.StatusInternalServerError {
 		state += "; further writes may still take effect. Repeat the call with the policy SKIP or OVERWRITE"
 	}
-	r.Param, r.Text = false, strings.TrimSuffix(err.Error(), ".")+". "+state+"."
+	r.Param, r.Text = false, fmt.Sprintf("%v. %s.", err, state)
 	if _, quotes := errors.AsType[*appconfig.SyntaxError](err); quotes {
 		audited := r.Text
 		r.Text = appconfig.ForAuthor(r.Text, err)

@@ -36,7 +36,7 @@ func sharedErrors() []struct {
 // statusOf gives an error the code by which callError recognises it.
 func statusOf(err error) error {
 	if _, ok := errors.AsType[*consistency.RedirectError](err); ok { // the caller finds the leader itself
-		return status.Error(codes.FailedPrecondition, err.Error())
+		return status.Errorf(codes.FailedPrecondition, "%v: %v", consistency.ErrNoLeader, err)
 	}
 	if invalid, ok := errors.AsType[*naming.InvalidError](err); ok {
 		whole, _ := json.Marshal(invalid) // it has only texts and numbers
@@ -56,6 +56,16 @@ func statusOf(err error) error {
 	return err
 }
 
+// peerError is one of the shared errors in the words of a peer.
+type peerError struct {
+	kind error
+	text string
+}
+
+func (e *peerError) Error() string { return e.text }
+
+func (e *peerError) Unwrap() error { return e.kind }
+
 // callError is the reverse of statusOf, for an answer of the node.
 func callError(node string, err error) error {
 	code := status.Code(err)
@@ -69,7 +79,7 @@ func callError(node string, err error) error {
 	}
 	for _, e := range sharedErrors() {
 		if code == e.code {
-			return fmt.Errorf("%w: node %s: %s", e.err, node, strings.TrimPrefix(status.Convert(err).Message(), e.err.Error()+": "))
+			return &peerError{kind: e.err, text: "node " + node + ": " + status.Convert(err).Message()}
 		}
 	}
 	return fmt.Errorf("node %s: %w", node, err)

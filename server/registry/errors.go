@@ -22,5 +22,6 @@ func instanceError(fault naming.Fault, rule naming.Rule, field string, svc namin
 
 // valueError returns the error for a value that breaks a rule. The text continues the value.
 func valueError(fault naming.Fault, rule naming.Rule, field, value, text string) *naming.InvalidError {
-	return &naming.InvalidError{Fault: fault, Field: field, Rule: rule, Value: value, Text: fmt.Sprintf("%s is %q: %s", field, naming.Clip(value), text)}
+	predicate := fmt.Sprintf("is %q: %s", naming.Clip(value), text)
+	return &naming.InvalidError{Fault: fault, Field: field, Rule: rule, Value: value, Text: field + " " + predicate, Predicate: predicate}
 }

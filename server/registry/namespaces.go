@@ -94,7 +94,8 @@ func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.Namespa
 		return err
 	}
 	if n.ID == naming.DefaultNamespace {
-		return &naming.InvalidError{Fault: naming.FaultNamespace, Field: "namespaceId", Text: "namespaceId [public] is the default namespace, whose name is fixed"}
+		const predicate = "[public] is the default namespace, whose name is fixed"
+		return &naming.InvalidError{Fault: naming.FaultNamespace, Field: "namespaceId", Text: "namespaceId " + predicate, Predicate: predicate}
 	}
 	return r.router.UntilUnchanged(ctx, func() error {
 		version := r.router.Record(namespaceKey(n.ID)).Version

@@ -20,7 +20,10 @@ import (
 func Size(p api.Page) (int, error) {
 	if p.Size < 0 || p.Size > api.MaxPageSize {
 		text := fmt.Sprintf("parameter size is %d: it must be from 1 to %d", p.Size, api.MaxPageSize)
-		return 0, &api.Error{Code: api.CodeInvalid, Text: text, Hint: "ask for the rest with the parameter after"}
+		return 0, &api.Error{
+			Code: api.CodeInvalid, Text: text, Hint: "ask for the rest with the parameter after",
+			Reason: string(naming.RuleRange), Field: "size", Limit: api.MaxPageSize,
+		}
 	}
 	return cmp.Or(p.Size, api.DefaultPageSize), nil
 }
@@ -55,7 +58,9 @@ func Cursor[P any](last P) string {
 // InvalidCursor returns the error for a page whose cursor does not belong to the list.
 func InvalidCursor(p api.Page) *api.Error {
 	text := fmt.Sprintf("parameter after is %q", naming.Clip(p.After))
-	return &api.Error{Code: api.CodeInvalid, Text: text, Hint: "send the field next of the page before"}
+	return &api.Error{
+		Code: api.CodeInvalid, Text: text, Hint: "send the field next of the page before", Reason: string(naming.RuleFormat), Field: "after",
+	}
 }
 
 // List returns one page of a list that is in memory. See [After] for the order.

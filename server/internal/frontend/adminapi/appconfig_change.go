@@ -28,7 +28,7 @@ func publishConfig(q *request, name api.ConfigName, c api.ConfigChange) (out api
 	switch {
 	case err != nil:
 	case c.Content == nil && attribute.Given(&c) == attribute.Values{}:
-		err = invalid("send content, or an attribute such as description", "the body changes nothing")
+		err = missingValue("body", "send content, or an attribute such as description", "the body changes nothing")
 	case c.Type != nil && c.Content == nil: // a syntax error may quote the stored content
 		err = q.Require(access.ReadConfig, k)
 	}
@@ -82,7 +82,7 @@ func restoreVersion(q *request, name api.ConfigName, asked api.ConfigRestore) (o
 	case err != nil:
 		return out, err
 	case (asked.Number == nil) == (asked.Position == nil):
-		return out, invalid("GET "+prefix+"config/history shows both", "the body must have either number or position")
+		return out, conflictingValue("number", "GET "+prefix+"config/history shows both", "the body must have either number or position")
 	case asked.Number != nil:
 		result, err = q.Backend.Configs.RestoreNumber(q.Context(), k, *asked.Number, w)
 	default:
@@ -120,18 +120,13 @@ func removeConfig(q *request, asked api.ConfigRemoval, _ none) (api.ConfigChange
 func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result appconfig.Result, err error) (api.ConfigChanged, error) {
 	out := api.ConfigChanged{ConfigName: api.ConfigNameOf(k), Changed: result.Changed, DryRun: w.DryRun}
 	_, broken := errors.AsType[*appconfig.SyntaxError](err) // writeError needs it as it is
-	switch _, refused := errors.AsType[*naming.InvalidError](err); {
+	switch refusal, refused := errors.AsType[*naming.InvalidError](err); {
 	case errors.Is(err, appconfig.ErrChanged) && w.IfNumber != nil:
 		return out, q.configConflict(k, w)
 	case errors.Is(err, appconfig.ErrMissing) && !errors.Is(err, appconfig.ErrNoRelease):
 		return out, noSuchConfig(k)
 	case refused && !broken:
-		e := translate(err)
-		first, rest, _ := strings.Cut(e.Text, " ")
-		if field := map[string]string{"desc": "description", "config_tags": "tags", "appName": "app", "encryptedDataKey": "dataKey", "version": "position"}[first]; field != "" {
-			e.Text = field + " " + rest
-		}
-		return out, e
+		return out, withFieldName(refusal)
 	case err != nil:
 		return out, err
 	}

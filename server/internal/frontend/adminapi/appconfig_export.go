@@ -108,14 +108,16 @@ func (q *request) namedConfigs(namespace string, s api.ConfigSelection) (map[nam
 		return nil, nil
 	}
 	if s.Group != "" || s.DataID != "" || s.Partial {
-		return nil, invalid("leave out configs, or the others", "parameter configs cannot be combined with group, dataId or partial")
+		return nil, conflictingValue("configs", "leave out configs, or the others",
+			"parameter configs cannot be combined with group, dataId or partial")
 	}
 	named := make(map[naming.ServiceKey]bool)
 	for text := range strings.SplitSeq(s.Configs, ",") {
 		group, dataID, _ := strings.Cut(text, "/")
 		k := naming.ServiceKey{Namespace: namespace, Group: group, Name: dataID}
 		if err := appconfig.CheckKey(k); err != nil {
-			return nil, invalid("write GROUP/DATAID, separated by commas", "parameter configs has %q: %v", web.Printable(text), err)
+			return nil, badValue("configs", "write GROUP/DATAID, separated by commas",
+				"parameter configs has %q: %v", web.Printable(text), err)
 		}
 		if err := q.Require(access.ReadConfig, k); err != nil {
 			return nil, err

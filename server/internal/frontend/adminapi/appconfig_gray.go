@@ -129,7 +129,7 @@ func (q *request) allowedRelease(asked api.ConfigReleaseName) (k naming.ServiceK
 	case asked.Release != "":
 		return k, "", &api.Error{Code: api.CodeNotFound, Text: fmt.Sprintf("%s has no gray release %q", k.Name, web.Printable(asked.Release)), Hint: next}
 	case len(names) > 1:
-		return k, "", invalid(next, "%s has several gray releases, so one must be named", k.Name)
+		return k, "", missingValue("release", next, "%s has several gray releases, so one must be named", k.Name)
 	}
 	return k, names[0], nil
 }
@@ -177,17 +177,19 @@ func publishRelease(q *request, name api.ConfigName, c api.ConfigReleaseChange) 
 // strictRule returns a rule in its usual spelling. Unlike Nacos's calls it refuses what can match no client.
 func strictRule(asked api.ConfigRule) (rule appconfig.Rule, err error) {
 	if asked == (api.ConfigRule{}) {
-		return rule, invalid("send one of addresses, tag and labels", "body.rule is empty")
+		return rule, missingValue("rule", "send one of addresses, tag and labels", "body.rule is empty")
 	}
 	if asked.Labels != "" {
 		labels := make(map[string]string)
 		for pair := range strings.SplitSeq(asked.Labels, ",") {
 			if _, rest, _ := strings.Cut(pair, "\uff0c"); strings.Contains(rest, "=") {
-				return rule, invalid("separate labels with an ASCII comma", "labels has %q, with a full-width comma", web.Printable(pair))
+				return rule, badValue("rule.labels", "separate labels with an ASCII comma",
+					"labels has %q, with a full-width comma", web.Printable(pair))
 			}
 			key, value, _ := strings.Cut(pair, "=")
 			if _, twice := labels[key]; twice {
-				return rule, invalid("a client must have all labels: make a gray release for each value", "labels has the key %q twice", web.Printable(key))
+				return rule, conflictingValue("rule.labels", "a client must have all labels: make a gray release for each value",
+					"labels has the key %q twice", web.Printable(key))
 			}
 			labels[key] = value
 		}
@@ -214,9 +216,11 @@ func strictAddress(text string) (string, error) {
 	}
 	switch network, err := netip.ParsePrefix(text); {
 	case err != nil || network.Addr().Is4In6():
-		return "", invalid("name an address such as 10.0.0.7 or a network such as 10.0.0.0/24, without a port", "addresses has %q", web.Printable(text))
+		return "", badValue("rule.addresses", "name an address such as 10.0.0.7 or a network such as 10.0.0.0/24, without a port",
+			"addresses has %q", web.Printable(text))
 	case network != network.Masked():
-		return "", invalid(fmt.Sprintf("write %s for the network, or %s for the address", network.Masked(), network.Addr()), "addresses has %q, which is not the start of a network", text)
+		return "", badValue("rule.addresses", fmt.Sprintf("write %s for the network, or %s for the address", network.Masked(), network.Addr()),
+			"addresses has %q, which is not the start of a network", text)
 	default:
 		return network.String(), nil
 	}

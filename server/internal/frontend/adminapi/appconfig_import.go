@@ -54,7 +54,7 @@ func (q *request) checkImportScope(query api.ImportQuery) error {
 	namespace := query.Namespace
 	if namespace == api.AllNamespaces {
 		if query.Prune {
-			return invalid("name one namespace", "nothing was written: prune does not apply to all namespaces at once")
+			return conflictingValue("prune", "name one namespace", "nothing was written: prune does not apply to all namespaces at once")
 		}
 		namespace = naming.DefaultNamespace
 	}
@@ -75,7 +75,8 @@ func (q *request) checkImportScope(query api.ImportQuery) error {
 func (q *request) refuseEmpty(parameters ...string) error {
 	for _, name := range parameters {
 		if value, sent := q.Params[name]; sent && value == "" {
-			return invalid("give it a value, or leave it out", "nothing was written: parameter %s is empty, so it is unclear what to remove", name)
+			return missingValue(name, "give it a value, or leave it out",
+				"nothing was written: parameter %s is empty, so it is unclear what to remove", name)
 		}
 	}
 	return nil
@@ -99,7 +100,8 @@ func cloneConfigs(q *request, query api.CloneQuery, _ none) (api.Imported, error
 		return api.Imported{}, err
 	}
 	if query.To == cmp.Or(query.Namespace, naming.DefaultNamespace) {
-		return api.Imported{}, invalid("name another namespace", "parameter to is %q, which is the namespace of the originals", query.To)
+		return api.Imported{}, conflictingValue("to", "name another namespace",
+			"parameter to is %q, which is the namespace of the originals", query.To)
 	}
 	keys, err := q.selectConfigs(query.ConfigSelection)
 	if err != nil {
@@ -130,7 +132,7 @@ func (q *request) newChange(o api.ImportOptions) (*transfer.Change, error) {
 	}
 	o.Policy = cmp.Or(o.Policy, api.PolicyAbort)
 	if !slices.Contains([]string{api.PolicyAbort, api.PolicySkip, api.PolicyOverwrite}, o.Policy) {
-		return nil, invalid("send abort, skip or overwrite", "parameter policy is %q", web.Printable(o.Policy))
+		return nil, badValue("policy", "send abort, skip or overwrite", "parameter policy is %q", web.Printable(o.Policy))
 	}
 	return &transfer.Change{
 		Store: q.Backend.Configs, Listeners: q.Backend.Listeners, Options: o, Author: q.author(), AllowWrite: q.Allow,

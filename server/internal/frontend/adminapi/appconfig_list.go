@@ -30,7 +30,8 @@ func (q *request) configsIn(namespace, group, pattern string) (f appconfig.Filte
 		Namespace: cmp.Or(f.Namespace, naming.DefaultNamespace), Group: cmp.Or(group, naming.DefaultGroup), Name: cmp.Or(strings.ReplaceAll(pattern, "*", ""), "any"),
 	}
 	if len(pattern) > maxSearchBytes {
-		return f, invalid("send a shorter pattern", "parameter dataId has %d bytes: the limit is %d", len(pattern), maxSearchBytes)
+		return f, tooLong("dataId", maxSearchBytes, "send a shorter pattern",
+			"parameter dataId has %d bytes: the limit is %d", len(pattern), maxSearchBytes)
 	}
 	if err := appconfig.CheckKey(sample); err != nil {
 		return f, err
@@ -49,7 +50,7 @@ func (q *request) configsIn(namespace, group, pattern string) (f appconfig.Filte
 
 func checkConfigType(field, kind string) error {
 	if kind != "" && !slices.Contains(appconfig.Types(), kind) {
-		return invalid("send one of "+strings.Join(appconfig.Types(), ", "), "%s is %q", field, web.Printable(kind))
+		return badValue(field, "send one of "+strings.Join(appconfig.Types(), ", "), "%s is %q", field, web.Printable(kind))
 	}
 	return nil
 }

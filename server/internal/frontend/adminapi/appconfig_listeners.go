@@ -67,7 +67,7 @@ func listListeners(q *request, asked api.ConfigListenersQuery, _ none) (out api.
 
 func lookback(name string, ms int64) (time.Duration, error) {
 	if limit := api.MaxListenerLookback.Milliseconds(); ms < 0 || ms > limit {
-		return 0, invalid("nodes remember no longer", "%s is %d: it must be from 0 to %d", name, ms, limit)
+		return 0, outOfRange(name, limit, "nodes remember no longer", "%s is %d: it must be from 0 to %d", name, ms, limit)
 	}
 	return time.Duration(ms) * time.Millisecond, nil
 }
@@ -79,7 +79,7 @@ func listListened(q *request, asked api.AddressListenersQuery, _ none) (list api
 	}
 	ip, err := netip.ParseAddr(naming.WithoutBrackets(asked.Address))
 	if err != nil {
-		return list, invalid("send an IP address without a port", "parameter address is %q", web.Printable(asked.Address))
+		return list, badValue("address", "send an IP address without a port", "parameter address is %q", web.Printable(asked.Address))
 	}
 	filter, err := q.configsIn(asked.Namespace, "", "")
 	if err != nil {

@@ -35,11 +35,12 @@ func searchConfigs(q *request, in api.ConfigSearchQuery, asked api.ConfigSearch)
 	case err != nil:
 		return out, err
 	case asked.Text == "":
-		return out, invalid("send the text to find", "body.text is empty")
+		return out, missingValue("text", "send the text to find", "body.text is empty")
 	case len(asked.Text) > maxSearchBytes:
-		return out, invalid("search for a shorter text", "body.text has %d bytes: the limit is %d", len(asked.Text), maxSearchBytes)
+		return out, tooLong("text", maxSearchBytes, "search for a shorter text",
+			"body.text has %d bytes: the limit is %d", len(asked.Text), maxSearchBytes)
 	case strings.ContainsAny(asked.Text, "\r\n"):
-		return out, invalid("search for a part of one line", "body.text has a line break")
+		return out, badValue("text", "search for a part of one line", "body.text has a line break")
 	}
 	f, err := q.configsIn(in.Namespace, in.Group, in.DataID)
 	if err != nil {

@@ -46,9 +46,9 @@ func checkSyntax(_ *request, _ none, text api.SyntaxText) (api.SyntaxVerdict, er
 	verdict := api.SyntaxVerdict{Format: syntax.FormatOf(text.Type, text.DataID)}
 	switch {
 	case text.Type == "" && text.DataID == "":
-		return verdict, invalid("send type, or a dataId with an extension", "the body names no format")
+		return verdict, missingValue("type", "send type, or a dataId with an extension", "the body names no format")
 	case verdict.Format == "" && text.Type != "" && !slices.Contains(appconfig.Types(), strings.ToLower(text.Type)):
-		return verdict, invalid(listKnown("types", appconfig.Types()), "body.type is %q", web.Printable(text.Type))
+		return verdict, badValue("type", listKnown("types", appconfig.Types()), "body.type is %q", web.Printable(text.Type))
 	}
 	if err := appconfig.CheckSize(text.Content); err != nil {
 		return verdict, err

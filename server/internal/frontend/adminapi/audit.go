@@ -23,11 +23,11 @@ func listAudit(q *request, query api.AuditQuery, _ none) (list api.List[api.Audi
 		return list, err
 	}
 	if !query.Until.IsZero() && query.Until.Before(query.Since) {
-		return list, invalid("exchange them", "parameter until is before since")
+		return list, conflictingValue("until", "exchange them", "parameter until is before since")
 	}
 	lines := slices.DeleteFunc(q.Backend.Audit.Lines(query), func(l api.AuditLine) bool { return !q.mayRead(&l) })
 	if kinds := api.AuditKinds(); len(lines) == 0 && query.Kind != "" && !slices.Contains(kinds, query.Kind) {
-		return list, invalid(listKnown("kinds", kinds), "parameter kind is %q", web.Printable(query.Kind))
+		return list, badValue("kind", listKnown("kinds", kinds), "parameter kind is %q", web.Printable(query.Kind))
 	}
 	end := len(lines)
 	if after != "" {

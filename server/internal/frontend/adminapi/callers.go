@@ -47,7 +47,7 @@ func listSubscribers(q *request, query api.SubscribersQuery, _ none) (list api.L
 	if query.Sort == api.SubscribersByAddress {
 		key = callers.SubscriberAddress
 	} else if query.Sort != "" && query.Sort != api.SubscribersOutdatedFirst {
-		return list, invalid("send outdated or address", "parameter sort is %q", web.Printable(query.Sort))
+		return list, badValue("sort", "send outdated or address", "parameter sort is %q", web.Printable(query.Sort))
 	}
 	all, missing := q.Backend.Callers.Subscribers(q.Context(), svc)
 	if list, err = paging.List(all, query.Page, key); err != nil {
@@ -82,7 +82,8 @@ func showGraph(q *request, query api.GraphQuery, _ none) (g api.Graph, err error
 		return g, err
 	}
 	if query.Depth < 0 || query.Depth > api.MaxGraphDepth {
-		return g, invalid("ask for the graph of a neighbor to see more", "parameter depth is %d: it must be from 1 to %d", query.Depth, api.MaxGraphDepth)
+		return g, outOfRange("depth", api.MaxGraphDepth, "ask for the graph of a neighbor to see more",
+			"parameter depth is %d: it must be from 1 to %d", query.Depth, api.MaxGraphDepth)
 	}
 	g = q.Backend.Clients.Graph(q.Context(), svc, cmp.Or(query.Depth, 1), q.Visible())
 	return g, q.knownOrUsed(svc, len(g.Callers))

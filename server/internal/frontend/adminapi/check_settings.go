@@ -60,7 +60,7 @@ func changeCheckSettings(q *request, name api.ClusterName, change api.CheckChang
 		return out, err
 	}
 	if change == (api.CheckChange{}) {
-		return out, invalid("send a setting such as type, or reset", "the body changes nothing")
+		return out, missingValue("body", "send a setting such as type, or reset", "the body changes nothing")
 	}
 	if err := q.requireService(svc); err != nil {
 		return out, err

@@ -21,6 +21,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"rollcall/api"
+	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/frontend/web"
@@ -42,14 +43,14 @@ type none struct{}
 //
 // Each field of the struct Q is a query parameter, with a tag such as `query:"service"` or
 // `query:"service,required"`. It is a string, a number, a boolean, a time, or a pointer to one. B and R
-// are the body and the result, from package api. The result none is answered with 204, unless the
-// handler has written a stream and set request.begun. The handler itself reads or writes a [web.Zip].
+// are the body and the result, from package api. The result none is answered with 204. The handler
+// itself reads a [web.Zip], and writes a [web.Media] after it has set request.begun.
 func call[Q, B, R any](method, path string, permission access.Permission, summary string, handler func(*request, Q, B) (R, error), options ...option) route {
 	return func(g *gate) web.Route {
 		r := web.Route{
 			Method: method, Path: prefix + path, Permission: permission, Summary: summary, Parameters: parametersOf(reflect.TypeFor[Q]()),
 			Body: typeUnlessNone[B](), Result: typeUnlessNone[R](), Error: reflect.TypeFor[api.Error](),
-			Refuse: func(w http.ResponseWriter, _ *http.Request, e *web.Error) { writeError(w, e) },
+			Refuse: func(w http.ResponseWriter, _ *http.Request, e *web.Error) { writeError(w, e, nil) },
 		}
 		limit := int64(maxBody)
 		if slices.Contains(options, withContent) {
@@ -75,7 +76,7 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 			})
 			switch {
 			case err != nil:
-				writeError(w, err)
+				writeError(w, err, q.Params)
 			case q.begun:
 			case r.Result == nil:
 				w.WriteHeader(http.StatusNoContent)
@@ -120,10 +121,6 @@ func writeJSON(w http.ResponseWriter, status int, encoded []byte) {
 	web.Write(w, status, web.JSON, append(encoded, '\n'))
 }
 
-func invalid(hint, format string, args ...any) error {
-	return &api.Error{Code: api.CodeInvalid, Text: fmt.Sprintf(format, args...), Hint: hint}
-}
-
 // listKnown returns the hint that lists the parameters or fields of a request.
 func listKnown(what string, names []string) string {
 	if len(names) == 0 {
@@ -142,7 +139,7 @@ func isSafeguard(name string) bool {
 func (q *request) readQuery(parameters []web.Parameter, into reflect.Value) error {
 	values, err := url.ParseQuery(q.URL.RawQuery)
 	if err != nil {
-		return invalid("escape the values, for example with curl -G --data-urlencode", "the query cannot be read: %v", err)
+		return badValue("", "escape the values, for example with curl -G --data-urlencode", "the query cannot be read: %v", err)
 	}
 	var names []string
 	for _, p := range parameters {
@@ -152,13 +149,13 @@ func (q *request) readQuery(parameters []web.Parameter, into reflect.Value) erro
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		switch {
 		case !slices.Contains(names, name):
-			return invalid(known, "unknown parameter %q", web.Printable(name))
+			return unexpectedField(web.Printable(name), known, "unknown parameter %q", web.Printable(name))
 		case len(values[name]) > 1:
-			return invalid("send it once; "+known, "parameter %s is repeated", name)
+			return unexpectedField(name, "send it once; "+known, "parameter %s is repeated", name)
 		case !utf8.ValidString(values.Get(name)):
-			return invalid("convert it to UTF-8", "parameter %s is not valid UTF-8", name)
+			return badValue(name, "convert it to UTF-8", "parameter %s is not valid UTF-8", name)
 		case values.Get(name) == "" && q.Method != http.MethodGet && isSafeguard(name):
-			return invalid("give it a value, or leave it out", "nothing was changed: parameter %s is empty", name)
+			return missingValue(name, "give it a value, or leave it out", "nothing was changed: parameter %s is empty", name)
 		}
 		q.Params[name] = values.Get(name)
 	}
@@ -171,10 +168,10 @@ func (q *request) readQuery(parameters []web.Parameter, into reflect.Value) erro
 		}
 		switch {
 		case value == "" && p.Required:
-			return invalid(known, "parameter %s is missing", p.Name)
+			return missingValue(p.Name, known, "parameter %s is missing", p.Name)
 		case value == "":
 		case strings.TrimSpace(string(encoded)) == "null" || json.Unmarshal(encoded, field.Addr().Interface()) != nil:
-			return invalid("send "+expected(field.Type()), "parameter %s is %q", p.Name, web.Printable(value))
+			return badValue(p.Name, "send "+expected(field.Type()), "parameter %s is %q", p.Name, web.Printable(value))
 		}
 	}
 	return nil
@@ -203,29 +200,37 @@ func (q *request) readBody(t reflect.Type, limit int64, into any) error {
 	media, _, _ := mime.ParseMediaType(q.Header.Get("Content-Type")) // an unreadable type is empty
 	switch _, large := errors.AsType[*http.MaxBytesError](err); {
 	case large:
-		return &api.Error{Code: api.CodeLimit, Text: fmt.Sprintf("the body is larger than %d bytes", limit), Hint: "divide it into several requests"}
+		return &api.Error{
+			Code: api.CodeLimit, Reason: string(naming.RuleLength), Field: "body", Limit: limit,
+			Text: fmt.Sprintf("the body is larger than %d bytes", limit), Hint: "divide it into several requests",
+		}
 	case err != nil:
-		return invalid("send it again", "the body is incomplete: %v", err)
+		return badValue("body", "send it again", "the body is incomplete: %v", err)
 	case t == nil && len(body) > 0:
-		return invalid("send parameters in the query", "this route reads no body")
+		return unexpectedField("body", "send parameters in the query", "this route reads no body")
 	case t == nil:
 		return nil
 	case media != web.JSON:
-		return invalid("send JSON with Content-Type: application/json, for example with curl --json", "the content type is %q", web.Printable(media))
+		return badValue("body", "send JSON with Content-Type: application/json, for example with curl --json",
+			"the content type is %q", web.Printable(media))
 	case !utf8.Valid(body):
-		return invalid("convert it to UTF-8", "the body is not valid UTF-8")
+		return badValue("body", "convert it to UTF-8", "the body is not valid UTF-8")
 	case hasLoneSurrogate(body):
-		return invalid("send whole characters", `the body has half of a surrogate pair, from \ud800 to \udfff`)
+		return badValue("body", "send whole characters", `the body has half of a surrogate pair, from \ud800 to \udfff`)
 	}
 	err = json.Unmarshal(body, into)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return invalid("send "+expected(wrong.Type), "%s has a JSON %s", embeddedStruct.ReplaceAllString(strings.TrimSuffix("body."+wrong.Field, "."), ""), web.Printable(wrong.Value))
+		path := embeddedStruct.ReplaceAllString(strings.TrimSuffix("body."+wrong.Field, "."), "")
+		return badValue(inBody(path), "send "+expected(wrong.Type), "%s has a JSON %s", path, web.Printable(wrong.Value))
 	}
 	if err != nil {
-		return invalid("/openapi.yaml has its schema", "the body cannot be read: %s", web.Printable(err.Error()))
+		return badValue("body", "/openapi.yaml has its schema", "the body cannot be read: %s", web.Printable(err.Error()))
 	}
 	return checkFields("body", gjson.ParseBytes(body), web.SchemaOf(t))
 }
+
+// inBody returns the name of a field for [api.Error], given a path such as body.rule.tag.
+func inBody(path string) string { return strings.TrimPrefix(path, "body.") }
 
 // hasLoneSurrogate reports whether JSON has an escape that encoding/json would replace with U+FFFD.
 func hasLoneSurrogate(body []byte) bool {
@@ -255,7 +260,7 @@ func hasLoneSurrogate(body []byte) bool {
 // letter case, and null for a value that is no pointer.
 func checkFields(path string, value gjson.Result, s *web.Schema) error {
 	if value.Type == gjson.Null && s.Type != "" && !s.Nullable {
-		return invalid("send a value of type "+s.Type, "%s is null", path)
+		return missingValue(inBody(path), "send a value of type "+s.Type, "%s is null", path)
 	}
 	if s.Type != "object" && s.Type != "array" {
 		return nil
@@ -268,9 +273,9 @@ func checkFields(path string, value gjson.Result, s *web.Schema) error {
 		switch {
 		case value.Type == gjson.Null:
 		case inner == nil:
-			err = invalid(listKnown("fields", slices.Sorted(maps.Keys(s.Properties))), "unknown field %s", at)
+			err = unexpectedField(inBody(at), listKnown("fields", slices.Sorted(maps.Keys(s.Properties))), "unknown field %s", at)
 		case seen[name]:
-			err = invalid("send it once", "%s is repeated", at)
+			err = unexpectedField(inBody(at), "send it once", "%s is repeated", at)
 		default:
 			err = checkFields(at, element, inner)
 		}

@@ -71,7 +71,7 @@ func (q *request) drainSelection(query api.DrainTarget) (s drain.Selection, err 
 		return s, err
 	}
 	if filter.Address == "" && (filter.Service == "" || filter.Selector == "" && filter.State == "") {
-		return s, invalid("send address=IP:PORT or address=IP, or service and selector", "no instance is named")
+		return s, missingValue("address", "send address=IP:PORT or address=IP, or service and selector", "no instance is named")
 	}
 	s.Within = naming.ServiceKey{Namespace: filter.Namespace, Group: filter.Group}
 	s.HasPorts, s.Inspects = hasPorts(s.Filter), inspects(filter, query.DryRun)
@@ -94,7 +94,7 @@ func drainOptions(query api.DrainQuery) (o drain.Options, err error) {
 		case text == "":
 			return def
 		case unreadable != nil || d < least || d > most:
-			err = invalid("send a duration with a unit, such as 30s or 2m",
+			err = badValue(name, "send a duration with a unit, such as 30s or 2m",
 				"%s is %q: it must be from %s to %s", name, web.Printable(text), least, most)
 		}
 		return d

@@ -11,15 +11,17 @@ import (
 
 	"rollcall/api"
 	"rollcall/consistency"
+	"rollcall/internal/attribute"
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
 	"rollcall/server/internal/frontend/web"
 )
 
-// writeError answers with an [api.Error].
-func writeError(w http.ResponseWriter, err error) {
+// writeError answers with an [api.Error]. If that has a field but no value, it takes the value from the query.
+func writeError(w http.ResponseWriter, err error, query web.Params) {
 	e := *translate(err)
+	e.Value = cmp.Or(e.Value, naming.Clip(query[e.Field]))
 	e.Text = appconfig.ForAuthor(e.Text, err)
 	if e.Code == api.CodeUnauthenticated {
 		w.Header().Set("WWW-Authenticate", "Bearer")
@@ -47,7 +49,7 @@ func translate(err error) *api.Error {
 	out := &api.Error{Text: err.Error()}
 	out.Code, out.Hint = classify(err)
 	if broken, ok := errors.AsType[*naming.InvalidError](err); ok {
-		out.Reason, out.Field, out.Value = string(ruleOf(broken)), broken.Field, naming.Clip(broken.Value)
+		out.Reason, out.Field, out.Value = string(ruleOf(broken)), fieldName(broken.Field), naming.Clip(broken.Value)
 		if broken.Rule == naming.RuleLength || broken.Rule == naming.RuleCount {
 			out.Limit, _ = strconv.ParseInt(broken.Detail, 10, 64) // 0 if the core reports none
 		}
@@ -57,6 +59,28 @@ func translate(err error) *api.Error {
 		out.Reason = api.ReasonUnknownOutcome
 	}
 	return out
+}
+
+// fieldName returns the name that this API has for a parameter of Nacos.
+func fieldName(parameter string) string {
+	for _, a := range attribute.All() {
+		if a.Param == parameter {
+			return a.Name
+		}
+	}
+	return cmp.Or(map[string]string{
+		"namespaceId": "namespace", "namespaceId/tenant": "namespace", "namespaceShowName": "name", "namespaceDesc": "description",
+		"serviceName": "service", "groupName": "group", "clusterName": "cluster", "Metadata": "metadata", "version": "position",
+	}[parameter], parameter)
+}
+
+// withFieldName translates an error whose text may begin with a parameter of Nacos.
+func withFieldName(broken *naming.InvalidError) *api.Error {
+	e := translate(broken)
+	if broken.Predicate != "" {
+		e.Text = e.Field + " " + broken.Predicate
+	}
+	return e
 }
 
 // ruleOf returns the rule of an error, or else the one that follows from its fault.

@@ -38,7 +38,7 @@ func (q *request) explainQuestion(query api.ExplainQuery) (question explain.Ques
 	case query.Service != "":
 		question.Service, err = q.allowedService(query.ServiceName)
 	case query.Address == "":
-		err = invalid("name a service, an address, or both", "the parameters service and address are missing")
+		err = missingValue("service", "name a service, an address, or both", "the parameters service and address are missing")
 	default:
 		question.Service = naming.ServiceKey{Namespace: query.Namespace, Group: query.Group}
 		err = naming.CheckKey(naming.ServiceKey{Namespace: cmp.Or(query.Namespace, naming.DefaultNamespace), Group: cmp.Or(query.Group, naming.DefaultGroup), Name: "any"})

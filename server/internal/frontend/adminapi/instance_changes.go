@@ -96,10 +96,11 @@ func readInstanceChange(c api.InstanceChange) (registry.InstanceEdit, error) {
 	e := registry.InstanceEdit{Clear: c.Clear, Weight: c.Weight, Enabled: c.Enabled, Metadata: c.Metadata, Healthy: c.Healthy}
 	switch ms := c.ExpiresInMs; {
 	case ms == nil && !c.Clear && c.Weight == nil && c.Enabled == nil && c.Healthy == nil && len(c.Metadata) == 0:
-		return e, invalid("send weight, enabled, metadata, expiresInMs, healthy or clear", "the body changes nothing")
+		return e, missingValue("body", "send weight, enabled, metadata, expiresInMs, healthy or clear", "the body changes nothing")
 	case ms == nil:
 	case *ms < 0 || *ms > maxExpiry.Milliseconds():
-		return e, invalid("send 0 for no expiry", "expiresInMs is %d: it must be from 0 to %d (ten years)", *ms, maxExpiry.Milliseconds())
+		return e, outOfRange("expiresInMs", maxExpiry.Milliseconds(), "send 0 for no expiry",
+			"expiresInMs is %d: it must be from 0 to %d (ten years)", *ms, maxExpiry.Milliseconds())
 	case *ms == 0:
 		e.Until = new(time.Time)
 	default:
@@ -129,7 +130,7 @@ func (q *request) targetInstances(target api.InstanceTarget, consistent bool) (n
 	switch {
 	case err != nil:
 	case filter.Address == "" && filter.Selector == "":
-		err = invalid("name the instances with address or selector", "parameters address and selector are both missing")
+		err = missingValue("address", "name the instances with address or selector", "parameters address and selector are both missing")
 	case filter.Address == "":
 		err = q.RequireLists()
 	}

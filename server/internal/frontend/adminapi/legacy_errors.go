@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"rollcall/api"
 	"rollcall/naming"
@@ -46,6 +47,7 @@ func asAnswered(err error) error {
 		return err
 	}
 	cause, r := *translate(err), nacos.Refusal(err)
+	cause.Field, _, _ = strings.Cut(invalid.Field, "/") // the first of its names in Nacos
 	if invalid.Fault != naming.FaultAccount {
 		cause.Text = r.Text
 	}

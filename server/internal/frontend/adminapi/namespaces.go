@@ -103,7 +103,7 @@ func createNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (
 
 func changeNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {
 	if c == (api.NamespaceChange{}) {
-		return api.Namespace{}, invalid("send name, description or both", "the body changes nothing")
+		return api.Namespace{}, missingValue("body", "send name, description or both", "the body changes nothing")
 	}
 	return q.namespaceAfter(at.Namespace, q.Backend.Registry.ChangeNamespace(q.Context(), at.Namespace, c))
 }
@@ -114,12 +114,7 @@ func (q *request) namespaceAfter(id string, err error) (api.Namespace, error) {
 		if refused.Fault == naming.FaultNamespaceUnknown {
 			return api.Namespace{}, q.notCreated(id)
 		}
-		e := translate(err)
-		first, rest, _ := strings.Cut(e.Text, " ")
-		if field := map[string]string{"namespaceId": "namespace", "namespaceName": "name", "namespaceDesc": "description"}[first]; field != "" {
-			e.Text = field + " " + rest
-		}
-		return api.Namespace{}, e
+		return api.Namespace{}, withFieldName(refused)
 	}
 	if err != nil {
 		return api.Namespace{}, err
@@ -144,7 +139,7 @@ func deleteNamespace(q *request, at api.NamespaceQuery, _ none) (none, error) {
 		return none{}, err
 	}
 	if id == naming.DefaultNamespace {
-		return none{}, invalid("name another namespace", "namespace %s is the default one, which always exists", id)
+		return none{}, conflictingValue("namespace", "name another namespace", "namespace %s is the default one, which always exists", id)
 	}
 	if err := q.RequireLists(); err != nil {
 		return none{}, err

@@ -126,11 +126,11 @@ func unrouted(w http.ResponseWriter, r *http.Request, methods []string) bool {
 	case !strings.HasPrefix(r.URL.Path+"/", prefix):
 		return false
 	case len(methods) == 0:
-		writeError(w, &api.Error{Code: api.CodeNotFound, Text: "there is no route " + web.Printable(r.URL.Path), Hint: "/openapi.yaml lists the routes of this node"})
+		writeError(w, &api.Error{Code: api.CodeNotFound, Text: "there is no route " + web.Printable(r.URL.Path), Hint: "/openapi.yaml lists the routes of this node"}, nil)
 	default:
 		allow := strings.Join(methods, ", ")
 		w.Header().Set("Allow", allow)
-		writeError(w, &api.Error{Code: api.CodeMethod, Text: web.Printable(r.URL.Path) + " has no method " + web.Printable(r.Method), Hint: "its methods are " + allow})
+		writeError(w, &api.Error{Code: api.CodeMethod, Text: web.Printable(r.URL.Path) + " has no method " + web.Printable(r.Method), Hint: "its methods are " + allow}, nil)
 	}
 	return true
 }

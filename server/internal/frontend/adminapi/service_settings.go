@@ -110,11 +110,12 @@ func changeService(q *request, name api.ServiceName, c api.ServiceChange) (api.S
 	}
 	switch {
 	case c.Kind != "" && e.Kind == naming.KindNone:
-		err = invalid("omit it to let the first instance decide", "kind is %q: it must be ephemeral or persistent", web.Printable(c.Kind))
+		err = badValue("kind", "omit it to let the first instance decide",
+			"kind is %q: it must be ephemeral or persistent", web.Printable(c.Kind))
 	case c.NoProtection && c.ProtectThreshold != nil:
-		err = invalid("send one of them", "protectThreshold and noProtection contradict each other")
+		err = conflictingValue("noProtection", "send one of them", "protectThreshold and noProtection contradict each other")
 	case !c.Create && !c.NoProtection && c.Kind == "" && c.ProtectThreshold == nil && len(c.Metadata) == 0:
-		err = invalid("send protectThreshold, noProtection, metadata or create", "the body changes nothing")
+		err = missingValue("body", "send protectThreshold, noProtection, metadata or create", "the body changes nothing")
 	case !c.Create:
 		err = q.requireService(svc)
 	}

@@ -87,11 +87,13 @@ func (q *request) serviceQuery(asked api.ServicesQuery) (out registry.ServiceQue
 	}
 	switch {
 	case out.State != "" && !slices.Contains(api.ServiceStates(), out.State):
-		return out, invalid("send one of "+strings.Join(api.ServiceStates(), ", "), "parameter state is %q", web.Printable(out.State))
+		return out, badValue("state", "send one of "+strings.Join(api.ServiceStates(), ", "),
+			"parameter state is %q", web.Printable(out.State))
 	case !slices.Contains(api.ServiceSorts(), out.Sort):
-		return out, invalid("send one of "+strings.Join(api.ServiceSorts(), ", "), "parameter sort is %q", web.Printable(out.Sort))
+		return out, badValue("sort", "send one of "+strings.Join(api.ServiceSorts(), ", "), "parameter sort is %q", web.Printable(out.Sort))
 	case len(out.Search) > maxSearchBytes:
-		return out, invalid("search for a shorter text", "parameter q has %d bytes: the limit is %d", len(out.Search), maxSearchBytes)
+		return out, tooLong("q", maxSearchBytes, "search for a shorter text",
+			"parameter q has %d bytes: the limit is %d", len(out.Search), maxSearchBytes)
 	}
 	size, cursor, err := paging.Read[servicesCursor](asked.Page)
 	if err != nil {
@@ -110,7 +112,7 @@ func (q *request) serviceQuery(asked api.ServicesQuery) (out registry.ServiceQue
 func (q *request) allowedService(name api.ServiceName) (naming.ServiceKey, error) {
 	k := naming.ServiceKey{Namespace: cmp.Or(name.Namespace, naming.DefaultNamespace), Group: cmp.Or(name.Group, naming.DefaultGroup), Name: name.Service}
 	if k.Name == "" {
-		return k, invalid("name a service; GET "+prefix+"services lists them", "parameter service is missing")
+		return k, missingValue("service", "name a service; GET "+prefix+"services lists them", "parameter service is missing")
 	}
 	if err := naming.CheckKey(k); err != nil {
 		return k, err

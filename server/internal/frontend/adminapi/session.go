@@ -63,12 +63,13 @@ func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
 	}
 	if login.Link != "" {
 		if login.User+login.Password != "" {
-			return api.Session{}, invalid("send either a link, or a user and a password", "body.link excludes body.user and body.password")
+			return api.Session{}, conflictingValue("link", "send either a link, or a user and a password",
+				"body.link excludes body.user and body.password")
 		}
 		return beginLinkSession(q, login.Link)
 	}
 	if login.User == "" || login.Password == "" {
-		return api.Session{}, invalid("send both", "body.user or body.password is missing")
+		return api.Session{}, missingValue("password", "send both", "body.user or body.password is missing")
 	}
 	token, s, err := q.Backend.Accounts.BeginSession(q.Context(), login.User, login.Password, q.RemoteAddr)
 	if why, refused := access.Refused(err); refused && !why.Busy {

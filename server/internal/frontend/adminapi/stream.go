@@ -30,7 +30,7 @@ const (
 
 func streamRoutes() []route {
 	return []route{
-		call("GET", "stream", access.LoggedIn, "Changes of services, nodes and events, as server-sent events (text/event-stream) with status 200", serveStream),
+		call("GET", "stream", access.LoggedIn, "Changes of services, nodes and events, as server-sent events", serveStream),
 	}
 }
 
@@ -46,17 +46,22 @@ type stream struct {
 	lastNodes []api.NodeState
 }
 
-func serveStream(q *request, query api.StreamQuery, _ none) (none, error) {
+// eventStream is a result that the handler writes itself. The data of each event is an [api.Update].
+type eventStream struct{}
+
+func (eventStream) MediaType() string { return "text/event-stream" }
+
+func serveStream(q *request, query api.StreamQuery, _ none) (eventStream, error) {
 	s, err := newStream(q, query)
 	if err != nil {
-		return none{}, err
+		return eventStream{}, err
 	}
 	if err := s.check(); err != nil {
-		return none{}, err
+		return eventStream{}, err
 	}
 	viewer, err := q.Backend.Viewers.Open(s.Interest)
 	if err != nil {
-		return none{}, &api.Error{Code: api.CodeUnavailable, Text: fmt.Sprintf("this node serves %d streams already", live.MaxViewers), Hint: "close one, or ask another node"}
+		return eventStream{}, &api.Error{Code: api.CodeUnavailable, Text: fmt.Sprintf("this node serves %d streams already", live.MaxViewers), Hint: "close one, or ask another node"}
 	}
 	defer viewer.Close()
 	q.begun = true
@@ -67,7 +72,7 @@ func serveStream(q *request, query api.StreamQuery, _ none) (none, error) {
 	if q.Method != http.MethodHead {
 		s.run(viewer)
 	}
-	return none{}, nil
+	return eventStream{}, nil
 }
 
 func newStream(q *request, query api.StreamQuery) (*stream, error) {
@@ -80,7 +85,8 @@ func newStream(q *request, query api.StreamQuery) (*stream, error) {
 	}
 	topics := strings.Split(query.Topics, ",")
 	if len(topics) > maxTopics {
-		return nil, invalid("use the topic services", "parameter topics has %d topics: the limit is %d", len(topics), maxTopics)
+		return nil, tooMany("topics", maxTopics, "use the topic services",
+			"parameter topics has %d topics: the limit is %d", len(topics), maxTopics)
 	}
 	for _, topic := range topics {
 		switch key, named := strings.CutPrefix(topic, api.TopicService+":"); {
@@ -97,7 +103,7 @@ func newStream(q *request, query api.StreamQuery) (*stream, error) {
 		case topic == api.TopicNodes:
 			s.nodes = true
 		default:
-			return nil, invalid(known, "unknown topic %q", web.Printable(topic))
+			return nil, badValue("topics", known, "unknown topic %q", web.Printable(topic))
 		}
 	}
 	return s, nil
@@ -107,7 +113,8 @@ func newStream(q *request, query api.StreamQuery) (*stream, error) {
 func topicService(key, namespace string) (naming.ServiceKey, error) {
 	name, err := url.PathUnescape(key)
 	if err != nil {
-		return naming.ServiceKey{}, invalid("write % as %25 and a comma as %2C, before the query is escaped", "the topic of service %q has a wrong escape", web.Printable(key))
+		return naming.ServiceKey{}, badValue("topics", "write % as %25 and a comma as %2C, before the query is escaped",
+			"the topic of service %q has a wrong escape", web.Printable(key))
 	}
 	svc := naming.ServiceKey{Namespace: namespace, Group: naming.DefaultGroup, Name: name}
 	if first, rest, ok := strings.Cut(name, "##"); ok {

@@ -27,7 +27,7 @@ func setSwitch(q *request, s api.SwitchName, c api.SwitchChange) (api.Switch, er
 		return api.Switch{}, err
 	}
 	if c.Value == "" {
-		return api.Switch{}, invalid("reset the switch to get its default", "the value of %s is empty", s.Name)
+		return api.Switch{}, missingValue("value", "reset the switch to get its default", "the value of %s is empty", s.Name)
 	}
 	if err := q.Backend.Registry.ChangeSwitch(q.Context(), s.Name, c.Value, c.Local); err != nil {
 		return api.Switch{}, err

@@ -51,7 +51,7 @@ func waitForListeners(q *request, _ none, body api.ConfigWait) (p api.ConfigProg
 
 func (q *request) allowedVersions(asked []api.ConfigVersion) ([]delivery.Version, error) {
 	if len(asked) == 0 {
-		return nil, invalid(`name the configurations, such as {"configs":[{"dataId":"shop.yaml"}]}`, "body.configs is empty")
+		return nil, missingValue("configs", `name the configurations, such as {"configs":[{"dataId":"shop.yaml"}]}`, "body.configs is empty")
 	}
 	versions, seen := make([]delivery.Version, len(asked)), make(map[naming.ServiceKey]bool)
 	for n, v := range asked {
@@ -60,9 +60,10 @@ func (q *request) allowedVersions(asked []api.ConfigVersion) ([]delivery.Version
 		case err != nil:
 			return nil, err
 		case v.Number < 0:
-			return nil, invalid("leave it out for the present version", "body.configs.%d.number is %d: it must be above 0", n, v.Number)
+			return nil, badValue("configs", "leave it out for the present version",
+				"body.configs.%d.number is %d: it must be above 0", n, v.Number)
 		case seen[k]:
-			return nil, invalid("name each configuration once", "body.configs.%d repeats %s", n, k.Name)
+			return nil, conflictingValue("configs", "name each configuration once", "body.configs.%d repeats %s", n, k.Name)
 		}
 		versions[n], seen[k] = delivery.Version{Key: k, Number: v.Number}, true
 	}
@@ -73,11 +74,12 @@ func (q *request) allowedVersions(asked []api.ConfigVersion) ([]delivery.Version
 func readWait(body api.Wait, state any) (time.Duration, error) {
 	timeout, err := time.ParseDuration(cmp.Or(body.Timeout, "0"))
 	if err != nil || timeout < 0 || timeout > api.MaxWaitTimeout {
-		return 0, invalid("send a duration with a unit, such as 30s or 2m",
+		return 0, badValue("timeout", "send a duration with a unit, such as 30s or 2m",
 			"body.timeout is %q: it must be from 0s to %s", web.Printable(body.Timeout), api.MaxWaitTimeout)
 	}
 	if body.Continue != "" && confirm.Decode(body.Continue, state) != nil {
-		return 0, invalid("send the field continue of the previous answer unchanged, or none to begin a new wait", "body.continue cannot be read")
+		return 0, badValue("continue", "send the field continue of the previous answer unchanged, or none to begin a new wait",
+			"body.continue cannot be read")
 	}
 	return timeout, nil
 }

@@ -36,8 +36,8 @@ type host struct {
 	Port string `json:"port"`
 }
 
-func invalid(hint, format string, args ...any) error {
-	return &api.Error{Code: api.CodeInvalid, Text: fmt.Sprintf(format, args...), Hint: hint}
+func invalid(rule naming.Rule, field, hint, format string, args ...any) error {
+	return &api.Error{Code: api.CodeInvalid, Text: fmt.Sprintf(format, args...), Hint: hint, Reason: string(rule), Field: field}
 }
 
 // filterOf validates a query.
@@ -52,7 +52,7 @@ func filterOf(q api.EventQuery) (f filter, err error) {
 	}
 	switch {
 	case q.Service != "" && q.DataID != "":
-		return f, invalid("send one of them", "the parameters service and dataId exclude each other")
+		return f, invalid(naming.RuleConflict, "dataId", "send one of them", "the parameters service and dataId exclude each other")
 	case q.Service != "":
 		f.Service = complete
 	case q.DataID != "" && q.DataID != api.AllConfigs:
@@ -62,7 +62,8 @@ func filterOf(q api.EventQuery) (f filter, err error) {
 		}
 	}
 	if f.Since > f.Until {
-		return f, invalid("swap them", "parameter since is %s: it is after until, %s", q.Since.Format(time.RFC3339), q.Until.Format(time.RFC3339))
+		return f, invalid(naming.RuleConflict, "since", "swap them",
+			"parameter since is %s: it is after until, %s", q.Since.Format(time.RFC3339), q.Until.Format(time.RFC3339))
 	}
 	if f.Kinds, err = parseKinds(q.Kind); err != nil {
 		return f, err
@@ -92,7 +93,8 @@ func parseKinds(list string) (kinds []api.EventKind, err error) {
 	for text := range strings.SplitSeq(list, ",") {
 		kind := api.EventKind(strings.TrimSpace(text))
 		if !slices.Contains(known, kind) {
-			return nil, invalid("the kinds are "+strings.Trim(fmt.Sprint(known), "[]"), "parameter kind has the unknown kind %q", naming.Clip(text))
+			return nil, invalid(naming.RuleFormat, "kind", "the kinds are "+strings.Trim(fmt.Sprint(known), "[]"),
+				"parameter kind has the unknown kind %q", naming.Clip(text))
 		}
 		kinds = append(kinds, kind)
 	}
@@ -113,7 +115,8 @@ func parseAddress(text string) (readings []host, err error) {
 		}
 	}
 	if readings == nil {
-		return nil, invalid("write it like 10.0.0.7, 10.0.0.7:8080 or [fd00::7]:8080", "parameter address is %q: it must be ip or ip:port", naming.Clip(text))
+		return nil, invalid(naming.RuleFormat, "address", "write it like 10.0.0.7, 10.0.0.7:8080 or [fd00::7]:8080",
+			"parameter address is %q: it must be ip or ip:port", naming.Clip(text))
 	}
 	return readings, nil
 }

@@ -54,7 +54,7 @@ export interface Routes {
   'GET services': { query: { namespace?: string; group?: string; q?: string; state?: string; sort?: string; consistent?: boolean; size?: number; after?: string }; body: undefined; result: ServiceList }
   'GET session': { query: {  }; body: undefined; result: Session }
   'GET snapshot': { query: { stale?: boolean }; body: undefined; result: Blob }
-  'GET stream': { query: { topics: string; namespace?: string; clusters?: string }; body: undefined; result: undefined }
+  'GET stream': { query: { topics: string; namespace?: string; clusters?: string }; body: undefined; result: Blob }
   'GET subscribers': { query: { namespace?: string; group?: string; service?: string; size?: number; after?: string; sort?: string }; body: undefined; result: ListOfSubscriber }
   'GET switches': { query: {  }; body: undefined; result: ListOfSwitch }
   'GET users': { query: { consistent?: boolean }; body: undefined; result: Array<User> | null }

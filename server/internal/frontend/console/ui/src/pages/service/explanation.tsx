@@ -33,11 +33,11 @@ const t = messages({
 })
 
 /** Says a step in the present language. One whose facts would not tell it keeps the sentence of the server. */
-function told({ step, cause, time, node, actor, text }: Step, health?: Health) {
+function told({ step, cause, time, node, actor, text, textMessage }: Step) {
   if (!cause || !/^(registered|enabled|weight|health)$/.test(step)) return text
   return [
     cause === 'registered' && step !== 'registered' ? healthCauses.registered : translate(causes, cause),
-    cause === 'health check failed' && health?.text.split(' check failed: ')[1],
+    cause === 'health check failed' && textMessage?.parts?.health?.[0]?.params?.detail,
     time && clock(time),
     node && t.on(node),
     cause === 'operator request' && actor && t.by(actor),
@@ -58,7 +58,7 @@ export function Explanation({ of, health }: { of: ServiceName & { address: strin
             {reason === 'in-traffic' && health?.healthy && <p>{`${words.healthy} · ${translate(healthCauses, health.cause)}`}</p>}
             {findings.map((s) => (
               <p key={s.step}>
-                <Text whole>{told(s, health)}</Text>
+                <Text whole>{told(s)}</Text>
               </p>
             ))}
           </Notice>
