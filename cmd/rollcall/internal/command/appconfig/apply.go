@@ -71,46 +71,6 @@ and asks first, and needs --yes in a script. It refuses to remove anything on a 
 	return c
 }
 
-// hasGroup reports whether the namespace has a group. Without an answer it has none, and the calls that follow
-// report the cause.
-func hasGroup(t *cli.Tool, c *cobra.Command, cl *client.Admin, group string) bool {
-	return slices.ContainsFunc([]bool{false, true}, func(gray bool) bool {
-		found, _ := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: t.Namespace, Group: group, Gray: gray})
-		return len(found) > 0
-	})
-}
-
-// openConfigFiles reads a directory, a zip or a dump, narrowed to --group and to a namespace of the dump, and warns of
-// skipped entries and guesses. Only entries that exist stay in Unrecognized. The caller closes the bundle.
-func openConfigFiles(t *cli.Tool, c *cobra.Command, cl *client.Admin, source, ofDump string, skipInvalid bool) (*bundle.Bundle, error) {
-	isGroup := func(group string) bool { return hasGroup(t, c, cl, group) }
-	b, err := bundle.Open(source, bundle.Options{DefaultGroup: cmp.Or(t.Group, naming.DefaultGroup), IsGroup: isGroup, SkipInvalid: skipInvalid})
-	if errors.Is(err, bundle.ErrUnreadable) && !IsZipName(source) && bundle.TypeOf(source) != "text" {
-		return nil, fmt.Errorf("%s: %w\nFor a single file, use rollcall appconfig set DATAID FILE, or diff DATAID FILE", source, err)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", source, err)
-	}
-	namespace := t.Namespace
-	if b.Dump {
-		namespace = ofDump
-	}
-	if err := b.Narrow(namespace, namedGroup(t, c)); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", source, err), b.Close())
-	}
-	for _, text := range slices.Concat(b.Warnings, b.Guesses) {
-		cli.Printf(c.ErrOrStderr(), "warning: %s\n", text)
-	}
-	if b.LoneFolder != "" {
-		cli.Printf(c.ErrOrStderr(), "warning: %s. Name the group of its files: --group %s, or --group %q\n", b.Doubt(), naming.DefaultGroup, b.LoneFolder)
-	}
-	for _, u := range b.Unrecognized {
-		cli.Printf(c.ErrOrStderr(), "warning: %s is left out: %s\n", u.Path, u.Reason)
-	}
-	b.Unrecognized = slices.DeleteFunc(b.Unrecognized, func(u bundle.Unrecognized) bool { return u.Missing })
-	return b, nil
-}
-
 func (a *configApply) run(c *cobra.Command, args []string) error {
 	a.command, a.source = c, args[0]
 	if empty := a.emptyScope(); a.query.Prune && empty != "" {
@@ -293,8 +253,4 @@ func changesOf(result api.Imported) (changes []api.ConfigChanged) {
 		}
 	}
 	return changes
-}
-
-func errUnrecognized(source string) error {
-	return fmt.Errorf("%s has entries that are no configurations; see the warnings. Move each to GROUP/DATAID, or out of it", source)
 }

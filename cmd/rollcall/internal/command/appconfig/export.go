@@ -80,23 +80,6 @@ With --force, an export into an existing folder keeps the other files and their 
 	return c
 }
 
-// namedGroup returns the value of --group, and "" for all groups if the flag is not given.
-func namedGroup(t *cli.Tool, c *cobra.Command) string {
-	if c.Flags().Changed("group") {
-		return t.Group
-	}
-	return ""
-}
-
-func countConfigs(n int) string {
-	if n == 1 {
-		return "1 configuration"
-	}
-	return fmt.Sprint(n, " configurations")
-}
-
-func IsZipName(name string) bool { return strings.EqualFold(filepath.Ext(name), ".zip") }
-
 func checkExportTarget(target string, force bool) error {
 	info, err := os.Stat(target)
 	switch {

@@ -51,18 +51,6 @@ JSON and YAML have the five newest previous versions with their contents; with -
 	return c
 }
 
-// formerVersions returns the newest former versions with their contents, from a node of any release.
-func formerVersions(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]api.ConfigState, error) {
-	versions, err := cl.ConfigVersions(c.Context(), k)
-	if err == nil && len(versions) == 0 {
-		_, err = cl.Config(c.Context(), k) // tells a mistyped name from a first version
-	}
-	for n := range versions {
-		versions[n].Position = n + 1
-	}
-	return versions, err
-}
-
 func formerTable(w io.Writer, versions []api.ConfigState) {
 	cli.Printf(w, "VERSION\tBYTES\tMD5\tPUBLISHED\tBY\tNOTE\n")
 	for _, s := range versions {

@@ -3,7 +3,6 @@ package appconfig
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -167,12 +166,4 @@ func listenersUnknown(missing, uncertain []string, causes []api.UnknownNode) err
 		return nil
 	}
 	return errors.New(strings.Join(parts, "; ") + ": see rollcall node list")
-}
-
-// listenersError explains the error of a server that lacks the routes for listeners and gray releases.
-func listenersError(err error) error {
-	if client.LacksRoute(err) {
-		return fmt.Errorf("the node is too old for listeners and gray releases: upgrade it, or call one that is upgraded (%w)", err)
-	}
-	return err
 }

@@ -27,7 +27,10 @@ func readConfigScope(t *cli.Tool, c *cobra.Command, args []string) {
 	}
 }
 
-// configText names a configuration with its group and its namespace.
-func configText(k naming.ServiceKey) string {
-	return k.Name + " in " + cli.ScopeText(k.Namespace, k.Group)
+// namedGroup returns the value of --group, and "" for all groups if the flag is not given.
+func namedGroup(t *cli.Tool, c *cobra.Command) string {
+	if c.Flags().Changed("group") {
+		return t.Group
+	}
+	return ""
 }

@@ -2,9 +2,6 @@ package appconfig
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -13,8 +10,6 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/bundle"
-	"rollcall/internal/textfile"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )
@@ -95,66 +90,6 @@ func (p *configPublication) change(c *cobra.Command, args []string) (api.ConfigC
 	content, err := configContent(c, args)
 	change.Content, change.Type = &content, &kind
 	return change, err
-}
-
-// publish makes a change at any server. The result of Nacos and of an earlier release has no number.
-func publish(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, change api.ConfigChange) (api.ConfigChanged, error) {
-	result, err := cl.ChangeConfig(c.Context(), k, change)
-	lacks := client.LacksRoute(err)
-	if failed, ok := errors.AsType[*url.Error](err); ok && !failed.Timeout() {
-		// A server without the route may close the connection before it has read a large body.
-		_, probe := cl.ConfigHistory(c.Context(), k)
-		lacks = client.LacksRoute(probe)
-	}
-	if !lacks {
-		return result, err
-	}
-	if err := lacksOptions(c, "note", "if-number", "dry-run", "keep-content"); err != nil {
-		return result, err
-	}
-	return publishAsNacos(c, cl, k, change)
-}
-
-// publishAsNacos reads the fields that a change does not name, because Nacos's call replaces them all.
-func publishAsNacos(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, change api.ConfigChange) (out api.ConfigChanged, err error) {
-	d, unread := cl.ConfigDetails(c.Context(), k) // fails for a write-only user, and for a content that cannot be decrypted
-	switch {
-	case change.DataKey == nil && d.DataKey != "" && d.Content != *change.Content:
-		return out, fmt.Errorf("%s is encrypted, and clients need the key of the new content: name it with --data-key, or publish plain text with --data-key ''", k.Name)
-	case change.Tags != nil && *change.Tags == "" && (d.Tags != "" || unread != nil):
-		return out, errors.New("this server is Nacos or an earlier release, which cannot remove all tags: upgrade the node, or leave out --tags")
-	case d.Type == "text": // also the default of a publication without a type
-		d.Type = ""
-	}
-	d.Content, d.Type = *change.Content, cmp.Or(*change.Type, d.Type, bundle.TypeOf(k.Name))
-	d.Description, d.App = *cmp.Or(change.Description, &d.Description), *cmp.Or(change.App, &d.App)
-	d.Tags, d.DataKey = *cmp.Or(change.Tags, &d.Tags), *cmp.Or(change.DataKey, &d.DataKey)
-	err = cl.PublishConfig(c.Context(), k, d)
-	if err == nil && unread != nil {
-		c.PrintErrln("warning: the previous version could not be read, so its type, description and data key were not kept:", unread)
-	}
-	return api.ConfigChanged{Changed: true, MD5: client.NacosConfig{Content: d.Content}.Checksum()}, err
-}
-
-// configContent reads the file that args name, or standard input.
-func configContent(c *cobra.Command, args []string) (content string, err error) {
-	source := "standard input"
-	if len(args) == 1 && args[0] != "-" {
-		source = args[0]
-		content, err = textfile.Verbatim(source)
-	} else {
-		content, err = textfile.VerbatimFrom(source, c.InOrStdin())
-	}
-	if err != nil {
-		return "", err
-	}
-	if strings.TrimSpace(strings.TrimPrefix(content, "\uFEFF")) == "" {
-		return "", fmt.Errorf("%s is empty, and clients take an empty content for none: write a comment into it, or use rollcall appconfig remove", source)
-	}
-	if err := appconfig.CheckSize(content); err != nil {
-		return "", fmt.Errorf("%s: %w", source, err)
-	}
-	return content, nil
 }
 
 func unknownConfigType(word string) error {

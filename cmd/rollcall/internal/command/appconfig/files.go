@@ -1,0 +1,87 @@
+package appconfig
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/bundle"
+	"rollcall/internal/textfile"
+	"rollcall/naming"
+	"rollcall/server/appconfig"
+)
+
+// openConfigFiles reads a directory, a zip or a dump, narrowed to --group and to a namespace of the dump, and warns of
+// skipped entries and guesses. Only entries that exist stay in Unrecognized. The caller closes the bundle.
+func openConfigFiles(t *cli.Tool, c *cobra.Command, cl *client.Admin, source, ofDump string, skipInvalid bool) (*bundle.Bundle, error) {
+	isGroup := func(group string) bool { return hasGroup(t, c, cl, group) }
+	b, err := bundle.Open(source, bundle.Options{DefaultGroup: cmp.Or(t.Group, naming.DefaultGroup), IsGroup: isGroup, SkipInvalid: skipInvalid})
+	if errors.Is(err, bundle.ErrUnreadable) && !IsZipName(source) && bundle.TypeOf(source) != "text" {
+		return nil, fmt.Errorf("%s: %w\nFor a single file, use rollcall appconfig set DATAID FILE, or diff DATAID FILE", source, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", source, err)
+	}
+	namespace := t.Namespace
+	if b.Dump {
+		namespace = ofDump
+	}
+	if err := b.Narrow(namespace, namedGroup(t, c)); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", source, err), b.Close())
+	}
+	for _, text := range slices.Concat(b.Warnings, b.Guesses) {
+		cli.Printf(c.ErrOrStderr(), "warning: %s\n", text)
+	}
+	if b.LoneFolder != "" {
+		cli.Printf(c.ErrOrStderr(), "warning: %s. Name the group of its files: --group %s, or --group %q\n", b.Doubt(), naming.DefaultGroup, b.LoneFolder)
+	}
+	for _, u := range b.Unrecognized {
+		cli.Printf(c.ErrOrStderr(), "warning: %s is left out: %s\n", u.Path, u.Reason)
+	}
+	b.Unrecognized = slices.DeleteFunc(b.Unrecognized, func(u bundle.Unrecognized) bool { return u.Missing })
+	return b, nil
+}
+
+// hasGroup reports whether the namespace has a group. Without an answer it has none, and the calls that follow
+// report the cause.
+func hasGroup(t *cli.Tool, c *cobra.Command, cl *client.Admin, group string) bool {
+	return slices.ContainsFunc([]bool{false, true}, func(gray bool) bool {
+		found, _ := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: t.Namespace, Group: group, Gray: gray})
+		return len(found) > 0
+	})
+}
+
+func errUnrecognized(source string) error {
+	return fmt.Errorf("%s has entries that are no configurations; see the warnings. Move each to GROUP/DATAID, or out of it", source)
+}
+
+func IsZipName(name string) bool { return strings.EqualFold(filepath.Ext(name), ".zip") }
+
+// configContent reads the file that args name, or standard input.
+func configContent(c *cobra.Command, args []string) (content string, err error) {
+	source := "standard input"
+	if len(args) == 1 && args[0] != "-" {
+		source = args[0]
+		content, err = textfile.Verbatim(source)
+	} else {
+		content, err = textfile.VerbatimFrom(source, c.InOrStdin())
+	}
+	if err != nil {
+		return "", err
+	}
+	if strings.TrimSpace(strings.TrimPrefix(content, "\uFEFF")) == "" {
+		return "", fmt.Errorf("%s is empty, and clients take an empty content for none: write a comment into it, or use rollcall appconfig remove", source)
+	}
+	if err := appconfig.CheckSize(content); err != nil {
+		return "", fmt.Errorf("%s: %w", source, err)
+	}
+	return content, nil
+}
