@@ -18,19 +18,28 @@ import (
 // Source has the options with which both imports reach a Nacos server.
 type Source struct{ User, PasswordFile string }
 
-// Open returns a client of the Nacos server, logged in unless there is no user.
-func (s *Source) Open(t *cli.Tool, c *cobra.Command, server string) (*client.Admin, error) {
+// Check refuses mistakes in the address and the options. It calls no server.
+func (s *Source) Check(server string) error {
 	if NamesFile(server) {
-		return nil, cli.Usagef("%q looks like a file, and files are not read: name a running Nacos server, such as http://host:8848/nacos", server)
+		return cli.Usagef("%q looks like a file, and files are not read: name a running Nacos server, such as http://host:8848/nacos", server)
+	}
+	if _, err := client.NewAdmin(server, "", ""); err != nil {
+		return cli.Usage(err)
+	}
+	if s.User == "" && s.PasswordFile != "" {
+		return cli.Usagef("--password-file needs --username")
+	}
+	return nil
+}
+
+// Open returns a client of the Nacos server, logged in unless there is no user. It includes [Source.Check].
+func (s *Source) Open(t *cli.Tool, c *cobra.Command, server string) (*client.Admin, error) {
+	if err := s.Check(server); err != nil {
+		return nil, err
 	}
 	nacos, err := client.NewAdmin(server, "", t.Version)
-	switch {
-	case err != nil:
-		return nil, cli.Usage(err)
-	case s.User == "" && s.PasswordFile != "":
-		return nil, cli.Usagef("--password-file needs --username")
-	case s.User == "":
-		return nacos, nil
+	if err != nil || s.User == "" {
+		return nacos, err
 	}
 	password, err := t.ReadPassword(c, s.PasswordFile, "password of "+s.User+" at "+server+": ")
 	if err != nil {
@@ -39,16 +48,16 @@ func (s *Source) Open(t *cli.Tool, c *cobra.Command, server string) (*client.Adm
 	return nacos.WithNacosLogin(c.Context(), s.User, password)
 }
 
-// Explain adds the next step to a refusal of the Nacos server. right is what the user needs there.
-func (s *Source) Explain(err error, right string) error {
+// Explain adds the next step to a refusal of the Nacos server. permission is what the user needs there.
+func (s *Source) Explain(err error, permission string) error {
 	if !errors.Is(err, client.ErrNotAllowed) {
 		return err
 	}
-	reason, _, _ := strings.Cut(err.Error(), " Log in with") // that advice is for Rollcall
-	return fmt.Errorf("%s; name a user of Nacos with --username that %s", strings.TrimRight(reason, ".!"), right)
+	reason := strings.TrimRight(err.Error(), ".!") // Nacos ends its sentences
+	return fmt.Errorf("%s; name a user of Nacos with --username that %s", reason, permission)
 }
 
-// NamesFile reports whether the source of an import is meant as a file. A folder may have the name of a host.
+// NamesFile reports whether the source of an import is meant as a file. A directory may have the name of a host.
 func NamesFile(source string) bool {
 	lower := strings.ToLower(source)
 	if strings.HasPrefix(lower, "http://") || strings.HasPrefix(lower, "https://") {

@@ -1,17 +1,20 @@
 package appconfig
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/naming"
 )
 
+// Command returns the command appconfig.
 func Command(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use:   "appconfig",
+	c := t.Top(cli.Spec{
+		Name:  "appconfig",
 		Short: "Read and write the configurations of applications",
 		Long: `Read and write the configurations that applications keep in the server. (rollcall config shows the
 settings of the server itself.)
@@ -20,37 +23,25 @@ settings of the server itself.)
   rollcall appconfig get shop.yaml
   rollcall appconfig history shop.yaml
   rollcall appconfig rollback shop.yaml`,
-		PersistentPreRun: func(c *cobra.Command, args []string) { readConfigScope(t, c, args) },
-	}
-	t.Flags(c)
-	c.AddCommand(
-		newConfigList(t), newConfigGet(t), newConfigSet(t), newConfigRemove(t), newConfigHistory(t), newConfigRollback(t),
-		newConfigRestore(t), newConfigSearch(t), newConfigGray(t), newConfigListeners(t),
-		newConfigImport(t),
-		newConfigSyntax(t),
-		newConfigCheck(t),
-		newConfigRotateKey(t),
-		newConfigExport(t), newConfigApply(t), newConfigDiff(t),
-	)
-	t.ScopeFlags(c)
-	for _, sub := range c.Commands() {
-		if sub.Name() != "get" {
-			t.ReadFlags(sub)
-		}
-		if sub.Name() == "list" || sub.Name() == "history" {
-			t.Watchable(sub)
-		}
-	}
+		Options: cli.Scope,
+		Commands: []*cobra.Command{
+			newList(t), newGet(t), newSet(t), newRemove(t), newSearch(t),
+			newHistory(t), newRollback(t), newRestore(t), newGray(t), newListeners(t),
+			newExport(t), newApply(t), newDiff(t), newImport(t),
+			newSyntax(t), newCheck(t), newRotateKey(t),
+		},
+	})
+	c.PersistentPreRun = func(c *cobra.Command, _ []string) { replaceEmptyScope(t, c) }
 	return c
 }
 
-// configCommand returns a subcommand for the configuration that its first argument names.
-func configCommand(t *cli.Tool, use, short string, args cobra.PositionalArgs, run func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, args []string) error) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(c *cobra.Command, args []string) error {
-		cl, err := t.Client()
-		if err != nil {
-			return err
-		}
-		return run(c, cl, naming.ServiceKey{Namespace: t.Namespace, Group: t.Group, Name: args[0]}, args[1:])
-	}}
+// dataIDArg returns the argument DATAID.
+func dataIDArg(t *cli.Tool) cli.Arg {
+	complete := func(ctx context.Context, cl *client.Admin, _ []string, prefix string) ([]string, error) {
+		found, err := cl.FindConfigs(ctx, api.ConfigsQuery{Namespace: t.Namespace, Group: t.Group, DataID: prefix + "*"})
+		return cli.NamesOf(found, dataIDOf), err
+	}
+	return cli.Arg{Name: "DATAID", Complete: t.Completion(complete)}
 }
+
+func dataIDOf(s api.ConfigState) string { return s.DataID }

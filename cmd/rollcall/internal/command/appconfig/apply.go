@@ -21,11 +21,11 @@ import (
 	"rollcall/naming"
 )
 
-// configApply has the options of appconfig apply.
-type configApply struct {
+// applyCommand has the options of appconfig apply.
+type applyCommand struct {
 	*cli.Tool
 	query api.ImportQuery
-	wait  *configWait
+	wait  *listenerWait
 
 	command *cobra.Command
 	server  *client.Admin
@@ -34,11 +34,13 @@ type configApply struct {
 	body    []byte
 }
 
-func newConfigApply(t *cli.Tool) *cobra.Command {
-	a := &configApply{Tool: t}
+func newApply(t *cli.Tool) *cobra.Command {
+	a := &applyCommand{Tool: t, wait: newListenerWait(t)}
 	a.query.Policy = api.PolicyOverwrite
-	c := &cobra.Command{
-		Use: "apply DIR|FILE.zip|FILE.sql", Short: "Publish the configurations of a directory, a zip or a MySQL dump", Args: cobra.ExactArgs(1),
+	c := t.Command(cli.Spec{
+		Name:  "apply",
+		Args:  []cli.Arg{cli.PathArg("DIR|FILE.zip|FILE.sql")},
+		Short: "Publish the configurations of a directory, a zip or a MySQL dump",
 		Long: `Publish the files GROUP/DATAID of a directory or a zip, such as an export of Rollcall or Nacos. Files that are
 in no directory belong to --group. With --group, the other groups are left out. If a zip has only one
 directory, which is no group yet, and no metadata, --group names the group of its files.
@@ -58,7 +60,14 @@ and asks first, and needs --yes in a script. It refuses to remove anything on a 
 --wait waits for the listeners of all files, the unchanged ones too, and of what --prune has removed.`,
 		Example: `  rollcall appconfig apply ./configs --dry-run
   rollcall appconfig apply ./configs -n prod --prune --note 'release 12' --wait`,
-		RunE: a.run,
+		Options: cli.Output | cli.Yes,
+		Check:   a.check,
+		Call:    checkingNamespace(t, a.run),
+	})
+	c.PersistentPreRun = func(c *cobra.Command, _ []string) { // replaces that of appconfig
+		if !a.query.Prune { // which refuses an empty scope
+			replaceEmptyScope(t, c)
+		}
 	}
 	f := c.Flags()
 	f.BoolVar(&a.query.DryRun, "dry-run", false, "only print the plan")
@@ -66,29 +75,29 @@ and asks first, and needs --yes in a script. It refuses to remove anything on a 
 	f.BoolVar(&a.query.Force, "force", false, "publish files with syntax errors too")
 	f.BoolVar(&a.query.SkipInvalid, "skip-invalid", false, "skip files that are blank, too large or not UTF-8, or have an invalid name")
 	f.StringVar(&a.query.Note, "note", "", "reason of the change, for the history")
-	a.wait = configWaitFlag(t, c)
-	t.YesFlag(c)
+	a.wait.addFlag(c)
 	return c
 }
 
-func (a *configApply) run(c *cobra.Command, args []string) error {
-	a.command, a.source = c, args[0]
-	if empty := a.emptyScope(); a.query.Prune && empty != "" {
+func (a *applyCommand) check(c *cobra.Command, args []string) error {
+	if empty := a.emptyScope(c); a.query.Prune && empty != "" {
 		return fmt.Errorf("nothing was changed: %s is empty, so it is unclear what --prune should remove. Give it a value, or leave it out", empty)
 	}
-	var err error
-	if a.server, err = a.Client(); err != nil {
-		return err
-	}
+	return a.wait.check(c, args)
+}
+
+func (a *applyCommand) run(c *cobra.Command, cl *client.Admin, args []string) (err error) {
+	a.command, a.server, a.source = c, cl, args[0]
 	ofDump := api.AllNamespaces
-	if c.Flags().Changed("namespace") || a.Namespace != naming.DefaultNamespace || a.Variables[settings.EnvPrefix+"NAMESPACE"] != "" {
+	if a.NamesNamespace() || a.Variables[settings.EnvPrefix+"NAMESPACE"] != "" {
 		ofDump = cmp.Or(a.Namespace, naming.DefaultNamespace)
 	}
-	if a.files, err = openConfigFiles(a.Tool, c, a.server, args[0], ofDump, a.query.SkipInvalid); err != nil {
+	a.files, err = openFiles(a.Tool, c, cl, args[0], ofDump, a.query.SkipInvalid)
+	if err != nil {
 		return err
 	}
 	defer func() { _ = a.files.Close() }() // it was only read
-	a.query.Namespace, a.query.Group = a.Namespace, namedGroup(a.Tool, c)
+	a.query.Namespace, a.query.Group = a.Namespace, namedGroup(a.Tool)
 	if a.files.Dump {
 		if a.query.Prune && ofDump == api.AllNamespaces {
 			return errors.New("nothing was changed: a dump can have several namespaces, and --prune applies to one. Name it with -n")
@@ -101,7 +110,7 @@ func (a *configApply) run(c *cobra.Command, args []string) error {
 		a.query.Namespace = ofDump
 		a.body, err = os.ReadFile(args[0])
 	} else {
-		a.body, err = packConfigFiles(a.files)
+		a.body, err = packFiles(a.files)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", args[0], err)
@@ -113,8 +122,8 @@ func (a *configApply) run(c *cobra.Command, args []string) error {
 	return err
 }
 
-// packConfigFiles returns a zip. It has a blank file for each skipped one, which the server skips too, and does not prune.
-func packConfigFiles(b *bundle.Bundle) ([]byte, error) {
+// packFiles returns a zip. It has a blank file for each skipped one, which the server skips too, and does not prune.
+func packFiles(b *bundle.Bundle) ([]byte, error) {
 	files := slices.Clone(b.Files)
 	for _, n := range b.Skipped {
 		files = append(files, bundle.File{Group: n.Group, DataID: n.DataID, Content: func() (string, error) { return "", nil }})
@@ -124,7 +133,7 @@ func packConfigFiles(b *bundle.Bundle) ([]byte, error) {
 	return zip.Bytes(), err
 }
 
-func (a *configApply) planAndApply() error {
+func (a *applyCommand) planAndApply() error {
 	c, q := a.command, a.query
 	plan, err := a.plan()
 	if err != nil {
@@ -166,7 +175,7 @@ func (a *configApply) planAndApply() error {
 		}
 	}
 	q.Plan = plan.Plan
-	if q.Plan == "" { // an older node has no plans, and can check only the number of removals
+	if q.Plan == "" { // a legacy node has no plans, and can check only the number of removals
 		q.MaxRemoved = new(len(removed))
 	}
 	result, err := a.send(q)
@@ -182,19 +191,19 @@ func (a *configApply) planAndApply() error {
 }
 
 // plan makes a dry run, with diffs if it is going to be shown.
-func (a *configApply) plan() (api.Imported, error) {
+func (a *applyCommand) plan() (api.Imported, error) {
 	q := a.query
 	q.DryRun, q.Diff = true, q.DryRun || q.Prune && !a.Yes
 	plan, err := a.send(q)
 	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid && q.Diff && len(plan.Items) == 0 {
-		q.Diff = false // an older node refuses the parameter
+		q.Diff = false // a legacy node refuses the parameter
 		return a.send(q)
 	}
 	return plan, err
 }
 
 // send calls the server, and completes its result with what only the reader of the files knows.
-func (a *configApply) send(q api.ImportQuery) (api.Imported, error) {
+func (a *applyCommand) send(q api.ImportQuery) (api.Imported, error) {
 	result, err := a.server.ImportConfigs(a.command.Context(), q, bytes.NewReader(a.body))
 	if a.files.Dump {
 		printed := slices.Concat(a.files.Warnings, a.files.Guesses)
@@ -215,7 +224,7 @@ func (a *configApply) send(q api.ImportQuery) (api.Imported, error) {
 }
 
 // report prints a result, if there is one, and returns its error.
-func (a *configApply) report(result api.Imported, err error) error {
+func (a *applyCommand) report(result api.Imported, err error) error {
 	if err != nil && len(result.Items) == 0 {
 		return err
 	}
@@ -223,14 +232,14 @@ func (a *configApply) report(result api.Imported, err error) error {
 	return errors.Join(printImported(a.Tool, a.command, result), err)
 }
 
-func (a *configApply) warnOf(result api.Imported) {
+func (a *applyCommand) warnOf(result api.Imported) {
 	for _, text := range result.Warnings {
 		cli.Printf(a.command.ErrOrStderr(), "warning: %s\n", text)
 	}
 }
 
 // confirmPrune shows a plan with removals, and asks whether to apply it.
-func (a *configApply) confirmPrune(plan api.Imported, removals int) error {
+func (a *applyCommand) confirmPrune(plan api.Imported, removals int) error {
 	if !a.Yes {
 		w := a.command.ErrOrStderr()
 		a.warnOf(plan)

@@ -72,7 +72,8 @@ func importedTable(t *cli.Tool, w io.Writer, result api.Imported) {
 	for _, namespace := range slices.Sorted(maps.Keys(counts)) {
 		var sums []string
 		for _, action := range []string{
-			api.ImportCreated, api.ImportChanged, api.ImportRemoved, api.ImportUnchanged, api.ImportSkipped, api.ImportRefused, api.ImportFailed, api.ImportPending,
+			api.ImportCreated, api.ImportChanged, api.ImportRemoved, api.ImportUnchanged,
+			api.ImportSkipped, api.ImportRefused, api.ImportFailed, api.ImportPending,
 		} {
 			if n := counts[namespace][action]; n > 0 {
 				sums = append(sums, fmt.Sprint(n, " ", action))
@@ -89,20 +90,14 @@ func importedTable(t *cli.Tool, w io.Writer, result api.Imported) {
 // plannedFacts describes what a planned change replaces, and whom it reaches.
 func plannedFacts(i api.ImportedConfig) string {
 	var facts []string
-	count := func(n int, noun string) {
-		if n != 1 {
-			noun += "s"
-		}
-		facts = append(facts, fmt.Sprint(n, " ", noun))
-	}
 	if i.Seen > 0 {
 		facts = append(facts, fmt.Sprint("version ", i.Seen))
 	}
 	if i.Releases > 0 {
-		count(i.Releases, "gray release")
+		facts = append(facts, cli.Counted(i.Releases, "gray release"))
 	}
 	if i.Listeners != nil && (*i.Listeners > 0 || i.Action != api.ImportCreated) {
-		count(*i.Listeners, "listener")
+		facts = append(facts, cli.Counted(*i.Listeners, "listener"))
 	}
 	return strings.Join(facts, ", ")
 }

@@ -6,15 +6,17 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/bundle"
 	"rollcall/naming"
 )
 
 // emptyScope returns the flag or variable that would select the scope but is empty, as from an unset variable.
-func (a *configApply) emptyScope() string {
+func (a *applyCommand) emptyScope(c *cobra.Command) string {
 	for _, flag := range []string{"namespace", "group"} {
-		if f := a.command.Flag(flag); f.Changed && f.Value.String() == "" {
+		if f := c.Flag(flag); f.Changed && f.Value.String() == "" {
 			return "--" + flag
 		}
 	}
@@ -37,12 +39,12 @@ func (a *configApply) emptyScope() string {
 	return ""
 }
 
-// checkDumpNamespaces is [tool.checkNamespaceID] for each namespace of a dump.
-func (a *configApply) checkDumpNamespaces() error {
+// checkDumpNamespaces is [checkNamespaceID] for each namespace of a dump.
+func (a *applyCommand) checkDumpNamespaces() error {
 	ids := cli.NamesOf(a.files.Files, func(f bundle.File) string { return f.Namespace })
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
-		if err := a.CheckNamespaceID(a.command.Context(), a.server, id); err != nil {
+		if err := checkNamespaceID(a.command, a.server, id); err != nil {
 			return fmt.Errorf("%w\nThe dump names that namespace in the column tenant_id, which -n does not change", err)
 		}
 	}
@@ -50,7 +52,7 @@ func (a *configApply) checkDumpNamespaces() error {
 }
 
 // checkGroupDirectory refuses to prune a whole namespace by a directory that seems to be one of its groups.
-func (a *configApply) checkGroupDirectory() error {
+func (a *applyCommand) checkGroupDirectory() error {
 	path, err := filepath.Abs(a.source)
 	if err == nil {
 		path, err = filepath.EvalSymlinks(path)

@@ -11,31 +11,27 @@ import (
 	"rollcall/naming"
 )
 
-// configWriter has the options of each command that changes one configuration.
-type configWriter struct {
+// writeOptions has the options of each command that changes one configuration.
+type writeOptions struct {
 	tool     *cli.Tool
 	note     string
 	ifNumber int64
 	dryRun   bool
 }
 
-func (w *configWriter) flags(c *cobra.Command) {
+func (w *writeOptions) flags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&w.note, "note", "", "reason for the change, which the history shows")
 	f.Int64Var(&w.ifNumber, "if-number", 0, "fail unless this is the live version; 0: unless there is none")
 	f.BoolVar(&w.dryRun, "dry-run", false, "check everything, and change nothing")
 }
 
-func (w *configWriter) options(c *cobra.Command) api.ConfigWrite {
-	options := api.ConfigWrite{Note: w.note, DryRun: w.dryRun}
-	if c.Flags().Changed("if-number") {
-		options.IfNumber = &w.ifNumber
-	}
-	return options
+func (w *writeOptions) options(c *cobra.Command) api.ConfigWrite {
+	return api.ConfigWrite{Note: w.note, DryRun: w.dryRun, IfNumber: cli.ChangedFlag(c, "if-number", w.ifNumber)}
 }
 
 // report prints the result of a change. done is the verb: published, rolled back, restored or removed.
-func (w *configWriter) report(c *cobra.Command, done string, k naming.ServiceKey, r api.ConfigChanged) error {
+func (w *writeOptions) report(c *cobra.Command, done string, k naming.ServiceKey, r api.ConfigChanged) error {
 	r.ConfigName = api.ConfigNameOf(k)
 	text := done + " " + configText(k)
 	if r.Origin != 0 {

@@ -10,6 +10,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/syntax"
 	"rollcall/internal/textfile"
 	"rollcall/server/appconfig"
@@ -21,28 +22,32 @@ type checkedFile struct {
 	api.SyntaxVerdict
 }
 
-func newConfigCheck(t *cli.Tool) *cobra.Command {
+func newCheck(t *cli.Tool) *cobra.Command {
 	var kind string
-	c := &cobra.Command{
-		Use: "check FILE...", Short: "Find syntax errors in files, without a server", Args: cobra.MinimumNArgs(1),
+	c := t.Command(cli.Spec{
+		Name:  "check",
+		Args:  []cli.Arg{cli.PathArg("FILE").Repeated()},
+		Short: "Find syntax errors in files, without a server",
 		Long: `Find the first syntax error of each YAML, JSON, XML, TOML or properties file, as a node would.
 The extension of a file decides its format, and - is standard input. The exit status is 1 if a file
 is broken, unreadable, blank, too large or not UTF-8, or if no file has a known format.
 Valid YAML that Spring Boot cannot load gets a warning, which does not change the exit status.`,
-		Example:           "  rollcall appconfig check conf/*.yaml\n  rollcall appconfig check --type json - < rules",
-		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
-		RunE: func(c *cobra.Command, files []string) error {
-			if err := t.CheckOutput(); err != nil {
-				return err
-			}
+		Example: "  rollcall appconfig check conf/*.yaml\n  rollcall appconfig check --type json - < rules",
+		Options: cli.Output,
+		Offline: true,
+		Check: func(*cobra.Command, []string) error {
 			if kind != "" && syntax.FormatOf(kind, "") == "" {
 				return cli.Usagef("type is %q: it must be yaml, json, xml, toml or properties", kind)
 			}
+			return nil
+		},
+		Run: func(c *cobra.Command, files []string) error {
 			var results []checkedFile
 			var broken []string
 			for _, file := range files {
 				result := checkFile(c, file, kind)
-				if results = append(results, result); result.Broken {
+				results = append(results, result)
+				if result.Broken {
 					broken = append(broken, file)
 				}
 			}
@@ -55,10 +60,11 @@ Valid YAML that Spring Boot cannot load gets a warning, which does not change th
 			}
 			return err
 		},
-	}
-	c.Flags().StringVar(&kind, "type", "", "yaml, json, xml, toml or properties; empty: by the extension of each file")
-	_ = c.RegisterFlagCompletionFunc("type", cobra.FixedCompletions([]string{"yaml", "json", "xml", "toml", "properties"}, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
-	return cli.Offline(c)
+	})
+	cli.StringFlag(c.Flags(), input.Word, &kind, "type", "", "yaml, json, xml, toml or properties; empty: by the extension of each file")
+	formats := cobra.FixedCompletions([]string{"yaml", "json", "xml", "toml", "properties"}, cobra.ShellCompDirectiveNoFileComp)
+	_ = c.RegisterFlagCompletionFunc("type", formats) // the flag exists
+	return c
 }
 
 // checkFile reports a file that cannot be read or published as broken, without a line.

@@ -16,11 +16,10 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/bundle"
 	"rollcall/internal/printable"
-	"rollcall/naming"
 )
 
-// configDiff has the options of appconfig diff.
-type configDiff struct {
+// diffCommand has the options of appconfig diff.
+type diffCommand struct {
 	*cli.Tool
 	fromNumber, toNumber int64
 	toNamespace          string
@@ -30,10 +29,19 @@ type configDiff struct {
 	server  *client.Admin
 }
 
-func newConfigDiff(t *cli.Tool) *cobra.Command {
-	d := &configDiff{Tool: t}
-	c := &cobra.Command{
-		Use: "diff [DIR|FILE.zip|DATAID] [FILE]", Short: "Compare configurations with files, with previous versions or with another namespace", Args: cobra.MaximumNArgs(2),
+func newDiff(t *cli.Tool) *cobra.Command {
+	d := &diffCommand{Tool: t}
+	first := cli.PathArg("DIR|FILE.zip|DATAID")
+	first.Complete = func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if c.Flags().Changed("from-number") || c.Flags().Changed("to-namespace") {
+			return dataIDArg(t).Complete(c, args, prefix)
+		}
+		return nil, cobra.ShellCompDirectiveDefault
+	}
+	c := t.Command(cli.Spec{
+		Name:  "diff",
+		Args:  []cli.Arg{first.Optional(), cli.PathArg("FILE").Optional()},
+		Short: "Compare configurations with files, with previous versions or with another namespace",
 		Long: `Print the differences between configurations as a unified diff. The arguments say what is compared:
 
   DIR, FILE.zip or FILE.sql     the server with the files: what apply would change
@@ -46,14 +54,10 @@ The exit code is 0 without differences, 3 with differences, and 1 if the compari
   rollcall appconfig diff shop.yaml ./shop.yaml
   rollcall appconfig diff shop.yaml --from-number 3 --to-number 5
   rollcall appconfig diff -n test --to-namespace prod`,
-		RunE: d.run,
-		ValidArgsFunction: func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-			if len(args) > 0 || !c.Flags().Changed("from-number") && !c.Flags().Changed("to-namespace") {
-				return nil, cobra.ShellCompDirectiveDefault
-			}
-			return t.CompleteConfigs(c, args, prefix)
-		},
-	}
+		Options: cli.Output,
+		Check:   d.check,
+		Call:    d.run,
+	})
 	f := c.Flags()
 	f.Int64Var(&d.fromNumber, "from-number", 0, "version to compare")
 	f.Int64Var(&d.toNumber, "to-number", 0, "compare it with this version; default: the live one")
@@ -64,7 +68,7 @@ The exit code is 0 without differences, 3 with differences, and 1 if the compari
 	return c
 }
 
-func (d *configDiff) run(c *cobra.Command, args []string) (err error) {
+func (d *diffCommand) check(c *cobra.Command, args []string) error {
 	given := c.Flags().Changed
 	versions, namespaces := given("from-number"), given("to-namespace")
 	switch {
@@ -75,20 +79,24 @@ func (d *configDiff) run(c *cobra.Command, args []string) (err error) {
 	case len(args) == 0 && !namespaces:
 		return cli.WithUsage(c, errors.New("name a folder, a zip or a DATAID, or another namespace with --to-namespace"))
 	case len(args) == 2 && (versions || namespaces || d.prune):
-		return cli.WithUsage(c, fmt.Errorf("unexpected argument %q: a file cannot be combined with --from-number, --to-namespace or --prune", args[1]))
+		const text = "unexpected argument %q: a file cannot be combined with --from-number, --to-namespace or --prune"
+		return cli.WithUsage(c, fmt.Errorf(text, args[1]))
+	case namespaces && d.toNamespace == d.Namespace:
+		return cli.Usagef("--to-namespace is %s, and so is --namespace: name two namespaces", d.Namespace)
 	}
-	d.command = c
-	if d.server, err = d.Client(); err != nil {
-		return err
-	}
-	k := naming.ServiceKey{Namespace: d.Namespace, Group: d.Group}
+	return nil
+}
+
+func (d *diffCommand) run(c *cobra.Command, cl *client.Admin, args []string) (err error) {
+	d.command, d.server = c, cl
+	k := keyOf(d.Tool, "")
 	if len(args) > 0 {
 		k.Name = args[0]
 	}
 	switch {
-	case namespaces:
+	case c.Flags().Changed("to-namespace"):
 		err = d.namespaces(k)
-	case versions:
+	case c.Flags().Changed("from-number"):
 		err = d.versions(k)
 	case len(args) == 2:
 		err = d.file(k, args[1])
@@ -101,22 +109,22 @@ func (d *configDiff) run(c *cobra.Command, args []string) (err error) {
 	return err
 }
 
-// configSide is one side of a comparison. The zero value is a configuration that does not exist.
-type configSide struct {
+// diffSide is one side of a comparison. The zero value is a configuration that does not exist.
+type diffSide struct {
 	label      string
 	md5        string
 	attributes bundle.Attributes
 	content    func() (string, error)
 }
 
-// configPair is a configuration on both sides.
-type configPair struct {
+// diffPair is a configuration on both sides.
+type diffPair struct {
 	group, dataID string
-	from, to      configSide
+	from, to      diffSide
 }
 
-// configDifference is one item of the output.
-type configDifference struct {
+// diffItem is one item of the output.
+type diffItem struct {
 	Group      string                `json:"group"`
 	DataID     string                `json:"dataId"`
 	Change     string                `json:"change"` // added, removed or changed
@@ -125,8 +133,8 @@ type configDifference struct {
 }
 
 // compare returns the difference of a pair; nil if there is none. It reads no contents with equal checksums.
-func (p configPair) compare() (*configDifference, error) {
-	out := &configDifference{Group: p.group, DataID: p.dataID, Change: "changed"}
+func (p diffPair) compare() (*diffItem, error) {
+	out := &diffItem{Group: p.group, DataID: p.dataID, Change: "changed"}
 	to := maps.Collect(p.to.attributes.All())
 	for name, from := range p.from.attributes.All() {
 		if value, named := to[name]; named && value != from {
@@ -135,7 +143,7 @@ func (p configPair) compare() (*configDifference, error) {
 	}
 	if p.from.md5 != p.to.md5 {
 		labels, contents := [2]string{"/dev/null", "/dev/null"}, [2]string{}
-		for n, side := range []configSide{p.from, p.to} {
+		for n, side := range []diffSide{p.from, p.to} {
 			if side.content == nil {
 				out.Change = [...]string{"added", "removed"}[n]
 				continue
@@ -155,9 +163,9 @@ func (p configPair) compare() (*configDifference, error) {
 }
 
 // show compares pairs and prints their differences. As text it keeps one pair in memory at a time.
-func (d *configDiff) show(pairs []configPair) error {
+func (d *diffCommand) show(pairs []diffPair) error {
 	text := !d.Structured() && d.Output != "name"
-	found := []configDifference{}
+	found := []diffItem{}
 	for _, p := range pairs {
 		difference, err := p.compare()
 		if err != nil {
@@ -186,7 +194,7 @@ func (d *configDiff) show(pairs []configPair) error {
 	return nil
 }
 
-func (d *configDiff) write(difference *configDifference) {
+func (d *diffCommand) write(difference *diffItem) {
 	w, name := d.command.OutOrStdout(), difference.Group+"/"+difference.DataID
 	if difference.Diff == "" && difference.Attributes == nil {
 		cli.Printf(w, "%s: %s, but empty\n", name, difference.Change)
@@ -202,5 +210,5 @@ func writeDiff(w io.Writer, terminal bool, name string, attributes []api.Attribu
 	if terminal {
 		w, diff = printable.Writer(w), strings.ReplaceAll(diff, "\ufeff", `\ufeff`)
 	}
-	_, _ = io.WriteString(w, diff) // a failed write ends the command; see execute
+	_, _ = io.WriteString(w, diff) // a failed write ends the command; see cli.Execute
 }

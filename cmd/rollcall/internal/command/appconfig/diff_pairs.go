@@ -9,15 +9,15 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/attribute"
 	"rollcall/internal/bundle"
 	"rollcall/naming"
 )
 
 // listedSide returns the side of a configuration in a list, which has only the common attributes.
-func (d *configDiff) listedSide(s api.ConfigState) configSide {
-	return configSide{
-		label: s.Namespace + "/" + s.Group + "/" + s.DataID, md5: s.MD5,
-		attributes: bundle.Attributes{Type: &s.Type, App: &s.App, Description: &s.Description, Tags: &s.Tags},
+func (d *diffCommand) listedSide(s api.ConfigState) diffSide {
+	return diffSide{
+		label: s.Namespace + "/" + s.Group + "/" + s.DataID, md5: s.MD5, attributes: onlyListed(attribute.Of(&s)),
 		content: func() (string, error) {
 			c, err := d.server.ReadConfig(d.command.Context(), naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.DataID})
 			return c.Content, err
@@ -25,34 +25,43 @@ func (d *configDiff) listedSide(s api.ConfigState) configSide {
 	}
 }
 
+// onlyListed drops the attributes that come only with the content.
+func onlyListed(values attribute.Values) attribute.Values {
+	for _, a := range attribute.All() {
+		if !a.Listed {
+			*a.Optional(&values) = nil
+		}
+	}
+	return values
+}
+
 // readSide returns the side of a version that was read with its content. The mark of a removal is absent.
-func (d *configDiff) readSide(c api.Config) configSide {
+func (d *diffCommand) readSide(c api.Config) diffSide {
 	if c.Content == "" {
-		return configSide{}
+		return diffSide{}
 	}
 	side := d.listedSide(c.ConfigState)
 	side.content = func() (string, error) { return c.Content, nil }
-	a := &side.attributes
-	a.DataKey, a.Use, a.Effect, a.Schema = &c.DataKey, &c.Use, &c.Effect, &c.Schema
+	side.attributes = attribute.Of(&c.ConfigState)
 	return side
 }
 
 // presentSide reads a configuration, which need not exist.
-func (d *configDiff) presentSide(k naming.ServiceKey) (configSide, error) {
+func (d *diffCommand) presentSide(k naming.ServiceKey) (diffSide, error) {
 	c, err := d.server.ReadConfig(d.command.Context(), k)
 	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound && !client.LacksRoute(err) {
-		return configSide{}, nil
+		return diffSide{}, nil
 	}
 	return d.readSide(c), err
 }
 
 // listed returns the sides of the configurations of a namespace, or of --group.
-func (d *configDiff) listed(namespace string) (map[[2]string]configSide, error) {
+func (d *diffCommand) listed(namespace string) (map[[2]string]diffSide, error) {
 	if err := naming.CheckNamespace(namespace); err != nil { // a list would take * for all
 		return nil, cli.Usage(err)
 	}
-	all, err := d.server.FindConfigs(d.command.Context(), api.ConfigsQuery{Namespace: namespace, Group: namedGroup(d.Tool, d.command)})
-	sides := make(map[[2]string]configSide, len(all))
+	all, err := d.server.FindConfigs(d.command.Context(), api.ConfigsQuery{Namespace: namespace, Group: namedGroup(d.Tool)})
+	sides := make(map[[2]string]diffSide, len(all))
 	for _, s := range all {
 		sides[[2]string{s.Group, s.DataID}] = d.listedSide(s)
 	}
@@ -60,25 +69,25 @@ func (d *configDiff) listed(namespace string) (map[[2]string]configSide, error) 
 }
 
 // paired returns the sorted pairs of two sets. With all it includes those that only the first set has.
-func paired(from, to map[[2]string]configSide, all bool) []configPair {
-	var pairs []configPair
+func paired(from, to map[[2]string]diffSide, all bool) []diffPair {
+	var pairs []diffPair
 	for name, side := range to {
-		pairs = append(pairs, configPair{name[0], name[1], from[name], side})
+		pairs = append(pairs, diffPair{name[0], name[1], from[name], side})
 	}
 	for name, side := range from {
 		if _, both := to[name]; all && !both {
-			pairs = append(pairs, configPair{group: name[0], dataID: name[1], from: side})
+			pairs = append(pairs, diffPair{group: name[0], dataID: name[1], from: side})
 		}
 	}
-	slices.SortFunc(pairs, func(a, b configPair) int {
+	slices.SortFunc(pairs, func(a, b diffPair) int {
 		return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.dataID, b.dataID))
 	})
 	return pairs
 }
 
-// files compares the server with a folder or a zip.
-func (d *configDiff) files(source string) error {
-	b, err := openConfigFiles(d.Tool, d.command, d.server, source, d.Namespace, false)
+// files compares the server with a directory or a zip.
+func (d *diffCommand) files(source string) error {
+	b, err := openFiles(d.Tool, d.command, d.server, source, d.Namespace, false)
 	if err != nil {
 		return err
 	}
@@ -87,11 +96,11 @@ func (d *configDiff) files(source string) error {
 	if err != nil {
 		return err
 	}
-	files := make(map[[2]string]configSide, len(b.Files))
+	files := make(map[[2]string]diffSide, len(b.Files))
 	for _, f := range b.Files {
 		name := [2]string{f.Group, f.DataID}
-		files[name] = configSide{label: f.Path, md5: f.MD5, attributes: f.Attributes, content: f.Content}
-		if side, exists := stored[name]; exists && cmp.Or(f.DataKey, f.Use, f.Effect, f.Schema) != nil { // which a list lacks
+		files[name] = diffSide{label: f.Path, md5: f.MD5, attributes: f.Attributes, content: f.Content}
+		if side, exists := stored[name]; exists && f.Attributes != onlyListed(f.Attributes) {
 			full, err := d.presentSide(naming.ServiceKey{Namespace: d.Namespace, Group: f.Group, Name: f.DataID})
 			if err != nil {
 				return err
@@ -113,9 +122,9 @@ func (d *configDiff) files(source string) error {
 }
 
 // addGrayOnly adds the configurations that have only gray releases and no file, because prune removes those too.
-func (d *configDiff) addGrayOnly(stored, files map[[2]string]configSide) error {
+func (d *diffCommand) addGrayOnly(stored, files map[[2]string]diffSide) error {
 	ctx := d.command.Context()
-	gray, err := d.server.FindConfigs(ctx, api.ConfigsQuery{Namespace: d.Namespace, Group: namedGroup(d.Tool, d.command), Gray: true})
+	gray, err := d.server.FindConfigs(ctx, api.ConfigsQuery{Namespace: d.Namespace, Group: namedGroup(d.Tool), Gray: true})
 	for _, s := range gray {
 		name := [2]string{s.Group, s.DataID}
 		if _, hasFile := files[name]; hasFile || s.Release == "" {
@@ -133,8 +142,8 @@ func (d *configDiff) addGrayOnly(stored, files map[[2]string]configSide) error {
 }
 
 // file compares a configuration with a file.
-func (d *configDiff) file(k naming.ServiceKey, name string) error {
-	content, err := configContent(d.command, []string{name})
+func (d *diffCommand) file(k naming.ServiceKey, name string) error {
+	content, err := readContent(d.command, []string{name})
 	if err != nil {
 		return err
 	}
@@ -142,23 +151,23 @@ func (d *configDiff) file(k naming.ServiceKey, name string) error {
 	if err != nil {
 		return err
 	}
-	file := configSide{label: name, md5: bundle.Checksum([]byte(content)), content: func() (string, error) { return content, nil }}
-	return d.show([]configPair{{k.Group, k.Name, stored, file}})
+	file := diffSide{label: name, md5: bundle.Checksum([]byte(content)), content: func() (string, error) { return content, nil }}
+	return d.show([]diffPair{{k.Group, k.Name, stored, file}})
 }
 
 // versions compares two versions of a configuration.
-func (d *configDiff) versions(k naming.ServiceKey) error {
-	version := func(number int64) (configSide, error) {
+func (d *diffCommand) versions(k naming.ServiceKey) error {
+	version := func(number int64) (diffSide, error) {
 		c, err := d.server.ReadConfigVersion(d.command.Context(), k, number)
 		side := d.readSide(c)
 		side.label += fmt.Sprintf(" (version %d)", number)
 		return side, err
 	}
-	p := configPair{group: k.Group, dataID: k.Name}
-	var err error
-	if p.from, err = version(d.fromNumber); err != nil {
+	from, err := version(d.fromNumber)
+	if err != nil {
 		return err
 	}
+	p := diffPair{group: k.Group, dataID: k.Name, from: from}
 	if d.command.Flags().Changed("to-number") {
 		p.to, err = version(d.toNumber)
 	} else {
@@ -167,29 +176,28 @@ func (d *configDiff) versions(k naming.ServiceKey) error {
 	if err != nil {
 		return err
 	}
-	return d.show([]configPair{p})
+	return d.show([]diffPair{p})
 }
 
 // namespaces compares the configurations of two namespaces, or only that of a key with a name.
-func (d *configDiff) namespaces(k naming.ServiceKey) error {
-	if d.toNamespace == k.Namespace {
-		return cli.Usagef("--to-namespace is %s, and so is --namespace: name two namespaces", k.Namespace)
-	}
-	var sides [2]map[[2]string]configSide
+func (d *diffCommand) namespaces(k naming.ServiceKey) error {
+	var sides [2]map[[2]string]diffSide
 	for n, namespace := range []string{k.Namespace, d.toNamespace} {
-		var err error
-		if sides[n], err = d.selected(naming.ServiceKey{Namespace: namespace, Group: k.Group, Name: k.Name}); err != nil {
+		selected, err := d.selected(naming.ServiceKey{Namespace: namespace, Group: k.Group, Name: k.Name})
+		if err != nil {
 			return err
 		}
+		sides[n] = selected
 	}
 	if len(sides[0])+len(sides[1]) == 0 {
-		return fmt.Errorf("neither %s nor %s has such a configuration: check the names and --group; a namespace is an id, not a name", k.Namespace, d.toNamespace)
+		return fmt.Errorf("neither %s nor %s has such a configuration: check the names and --group; a namespace is an id, not a name",
+			k.Namespace, d.toNamespace)
 	}
 	return d.show(paired(sides[0], sides[1], true))
 }
 
-// selected is [configDiff.listed], or for a key with a name just that configuration.
-func (d *configDiff) selected(k naming.ServiceKey) (map[[2]string]configSide, error) {
+// selected is [diffCommand.listed], or for a key with a name just that configuration.
+func (d *diffCommand) selected(k naming.ServiceKey) (map[[2]string]diffSide, error) {
 	if k.Name == "" {
 		return d.listed(k.Namespace)
 	}
@@ -197,5 +205,5 @@ func (d *configDiff) selected(k naming.ServiceKey) (map[[2]string]configSide, er
 	if side.content == nil {
 		return nil, err
 	}
-	return map[[2]string]configSide{{k.Group, k.Name}: side}, err
+	return map[[2]string]diffSide{{k.Group, k.Name}: side}, err
 }

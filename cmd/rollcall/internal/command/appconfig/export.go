@@ -15,24 +15,28 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/attribute"
 	"rollcall/internal/bundle"
 	"rollcall/naming"
 )
 
-// configExport is the result of appconfig export.
-type configExport struct {
+// exportResult is the result of appconfig export.
+type exportResult struct {
 	File           string `json:"file"`
 	Namespace      string `json:"namespace"`
 	Configurations int    `json:"configurations"`
 	Encrypted      int    `json:"encrypted"` // by their clients
 }
 
-func newConfigExport(t *cli.Tool) *cobra.Command {
+func newExport(t *cli.Tool) *cobra.Command {
 	var selection api.ConfigSelection
 	var force bool
-	c := &cobra.Command{
-		Use: "export DIR|FILE.zip", Short: "Save the configurations of a namespace in a folder or a zip", Args: cobra.ExactArgs(1),
+	c := t.Command(cli.Spec{
+		Name:  "export",
+		Args:  []cli.Arg{cli.PathArg("DIR|FILE.zip")},
+		Short: "Save the configurations of a namespace in a folder or a zip",
 		Long: `Save the configurations of a namespace as files GROUP/DATAID, with their attributes in .metadata.yml; with
 --group only those of one group. A name that ends in .zip gives a zip that Nacos can import too.
 
@@ -42,37 +46,33 @@ releases are not exported. "rollcall appconfig apply" publishes the files again.
 With --force, an export into an existing folder keeps the other files and their attributes.`,
 		Example: `  rollcall appconfig export ./configs
   rollcall appconfig export prod.zip -n prod --group SHOP`,
-		RunE: func(c *cobra.Command, args []string) error {
+		Options: cli.Output,
+		Check:   func(_ *cobra.Command, args []string) error { return checkExportTarget(filepath.Clean(args[0]), force) },
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
 			target := filepath.Clean(args[0])
-			if err := checkExportTarget(target, force); err != nil {
-				return err
-			}
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
-			selection.Namespace, selection.Group = t.Namespace, namedGroup(t, c)
+			selection.Namespace, selection.Group = t.Namespace, namedGroup(t)
 			files, err := saveExport(target, func(w io.Writer) error { return cl.ExportConfigs(c.Context(), selection, w) })
 			if err != nil {
 				return err
 			}
-			result := configExport{File: target, Namespace: t.Namespace, Configurations: len(files)}
+			result := exportResult{File: target, Namespace: t.Namespace, Configurations: len(files)}
 			for _, f := range files {
 				if *f.DataKey != "" {
 					result.Encrypted++
 				}
 			}
 			if result.Encrypted > 0 {
-				cli.Printf(c.ErrOrStderr(), "note: clients have encrypted %d of the contents. Rollcall imports them with their keys; do not import them into Nacos, which ignores the keys\n", result.Encrypted)
+				cli.Printf(c.ErrOrStderr(), "note: clients have encrypted %d of the contents. Rollcall imports them with their keys; "+
+					"do not import them into Nacos, which ignores the keys\n", result.Encrypted)
 			}
-			if force && !IsZipName(target) {
+			if force && !isZipName(target) {
 				warnOfOtherFiles(c, target, files)
 			}
 			return t.Print(c.OutOrStdout(), result, func(w io.Writer) {
 				cli.Printf(w, "exported %s of namespace %s to %s\n", countConfigs(len(files)), t.Namespace, target)
 			})
 		},
-	}
+	})
 	f := c.Flags()
 	f.StringVar(&selection.DataID, "name", "", "only the data ids that match a pattern, in which * stands for any text")
 	f.BoolVar(&selection.Partial, "partial", false, "leave out what you may not read, instead of failing")
@@ -89,7 +89,7 @@ func checkExportTarget(target string, force bool) error {
 		return nil
 	case err != nil:
 		return err
-	case IsZipName(target) && !info.Mode().IsRegular(), !IsZipName(target) && !info.IsDir():
+	case isZipName(target) && !info.Mode().IsRegular(), !isZipName(target) && !info.IsDir():
 		return fmt.Errorf("%s exists and is of another kind: name a folder, or a file that ends in .zip", target)
 	case force:
 		return nil
@@ -103,13 +103,13 @@ func checkExportTarget(target string, force bool) error {
 	return err
 }
 
-// saveExport fetches a zip into a private folder, verifies it, and moves it or its files to target. It
+// saveExport fetches a zip into a private directory, verifies it, and moves it or its files to target. It
 // returns the files without their contents, and with all attributes named.
 func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File, err error) {
 	parent := filepath.Dir(target)
 	info, err := os.Stat(target)
 	merge := err == nil && info.IsDir()
-	if merge { // it may be a mount, or in a folder that cannot be written
+	if merge { // it may be a mount, or in a directory that cannot be written
 		parent = target
 	}
 	work := filepath.Join(parent, "..export-"+rand.Text()) // apply ignores such a name
@@ -123,7 +123,7 @@ func saveExport(target string, fetch func(io.Writer) error) (files []bundle.File
 	if err == nil {
 		defer func() { _ = b.Close() }() // it was only read
 		files = b.Files
-		if IsZipName(target) {
+		if isZipName(target) {
 			err = writePrivate(complete, func(w io.Writer) error { return bundle.NewZipWriter(w, bundle.FormatNew).Copy(files) })
 		} else {
 			obsolete, err = unpackExport(files, complete, target, merge)
@@ -163,15 +163,17 @@ func fetchExport(zip string, fetch func(io.Writer) error) (*bundle.Bundle, error
 		return nil, fmt.Errorf("the export could not be applied again: %w", err)
 	}
 	for n := range b.Files {
-		a := &b.Files[n].Attributes
-		for _, value := range []**string{&a.App, &a.Description, &a.Tags, &a.DataKey, &a.Use, &a.Effect, &a.Schema} {
-			*value = cmp.Or(*value, new(""))
+		values := &b.Files[n].Attributes
+		for _, a := range attribute.All() {
+			if value := a.Optional(values); *value == nil && value != &values.Type { // a type cannot be cleared
+				*value = new("")
+			}
 		}
 	}
 	return b, nil
 }
 
-// unpackExport writes files into the new folder name. With merge, they fit into the folder target, and
+// unpackExport writes files into the new directory name. With merge, they fit into the directory target, and
 // obsolete is that of [bundle.Writer.MergeInto].
 func unpackExport(files []bundle.File, name, target string, merge bool) (obsolete string, err error) {
 	if err := os.Mkdir(name, 0o700); err != nil {
@@ -184,7 +186,8 @@ func unpackExport(files []bundle.File, name, target string, merge bool) (obsolet
 	defer func() { err = errors.Join(err, root.Close()) }()
 	w := bundle.NewFolderWriter(root)
 	if merge {
-		if obsolete, err = w.MergeInto(os.DirFS(target)); err != nil {
+		obsolete, err = w.MergeInto(os.DirFS(target))
+		if err != nil {
 			return "", fmt.Errorf("the attributes of its files would be lost, so correct this or choose another folder: %w", err)
 		}
 	}
@@ -204,7 +207,7 @@ func checkGroupTargets(export, target string) error {
 	return err
 }
 
-// moveInto moves the files of the folder from, which is within target, to the same places in target. It then
+// moveInto moves the files of the directory from, which is within target, to the same places in target. It then
 // removes the file obsolete, if that is not empty.
 func moveInto(target, from, obsolete string) error {
 	root, err := os.OpenRoot(target) // follows no link that leaves target
@@ -224,17 +227,17 @@ func moveInto(target, from, obsolete string) error {
 	if err == nil && obsolete != "" {
 		err = root.Remove(obsolete)
 	}
-	if err = errors.Join(err, root.Close()); err != nil {
+	if err := errors.Join(err, root.Close()); err != nil {
 		return fmt.Errorf("%s has only a part of the export: %w", target, err)
 	}
 	return nil
 }
 
-// warnOfOtherFiles names the files in a folder that are not from the export, and that apply would publish.
-func warnOfOtherFiles(c *cobra.Command, folder string, exported []bundle.File) {
-	b, err := bundle.Open(folder, bundle.Options{DefaultGroup: naming.DefaultGroup})
+// warnOfOtherFiles names the files in a directory that are not from the export, and that apply would publish.
+func warnOfOtherFiles(c *cobra.Command, dir string, exported []bundle.File) {
+	b, err := bundle.Open(dir, bundle.Options{DefaultGroup: naming.DefaultGroup})
 	if err != nil {
-		cli.Printf(c.ErrOrStderr(), "warning: other files in %s keep it from being applied: %v\n", folder, err)
+		cli.Printf(c.ErrOrStderr(), "warning: other files in %s keep it from being applied: %v\n", dir, err)
 		return
 	}
 	fresh := make(map[[2]string]bool, len(exported))
@@ -243,7 +246,7 @@ func warnOfOtherFiles(c *cobra.Command, folder string, exported []bundle.File) {
 	}
 	for _, f := range b.Files {
 		if !fresh[[2]string{f.Group, f.DataID}] {
-			cli.Printf(c.ErrOrStderr(), "warning: %s is not from this export, and stays; apply would publish it\n", filepath.Join(folder, f.Path))
+			cli.Printf(c.ErrOrStderr(), "warning: %s is not from this export, and stays; apply would publish it\n", filepath.Join(dir, f.Path))
 		}
 	}
 }

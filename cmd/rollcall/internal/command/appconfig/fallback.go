@@ -12,6 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/attribute"
 	"rollcall/internal/bundle"
 	"rollcall/naming"
 )
@@ -22,18 +23,19 @@ func lacksOptions(c *cobra.Command, flags ...string) error {
 	if len(given) == 0 {
 		return nil
 	}
-	return fmt.Errorf("this server is Nacos or an earlier release, which lack --%s: upgrade the node, or leave that out", strings.Join(given, " and --"))
+	return fmt.Errorf("this server is Nacos or an earlier release, which lack --%s: upgrade the node, or leave that out",
+		strings.Join(given, " and --"))
 }
 
-// listenersError explains the error of a server that lacks the routes for listeners and gray releases.
-func listenersError(err error) error {
+// explainLegacyNode explains the error of a server that lacks the endpoints for listeners and gray releases.
+func explainLegacyNode(err error) error {
 	if client.LacksRoute(err) {
 		return fmt.Errorf("the node is too old for listeners and gray releases: upgrade it, or call one that is upgraded (%w)", err)
 	}
 	return err
 }
 
-// publish makes a change at any server. The result of Nacos and of an earlier release has no number.
+// publish makes a change at any server. The result of Nacos and of a legacy node has no number.
 func publish(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, change api.ConfigChange) (api.ConfigChanged, error) {
 	result, err := cl.ChangeConfig(c.Context(), k, change)
 	lacks := client.LacksRoute(err)
@@ -45,36 +47,37 @@ func publish(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, change api
 	if !lacks {
 		return result, err
 	}
-	if err := lacksOptions(c, "note", "if-number", "dry-run", "keep-content"); err != nil {
-		return result, err
-	}
-	return publishAsNacos(c, cl, k, change)
+	return legacyPublish(c, cl, k, change)
 }
 
-// publishAsNacos reads the fields that a change does not name, because Nacos's call replaces them all.
-func publishAsNacos(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, change api.ConfigChange) (out api.ConfigChanged, err error) {
+// legacyPublish reads the fields that a change does not name, because the call of Nacos replaces them all.
+func legacyPublish(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, change api.ConfigChange) (out api.ConfigChanged, err error) {
+	if err := lacksOptions(c, "note", "if-number", "dry-run", "keep-content"); err != nil {
+		return out, err
+	}
 	d, unread := cl.ConfigDetails(c.Context(), k) // fails for a write-only user, and for a content that cannot be decrypted
 	switch {
 	case change.DataKey == nil && d.DataKey != "" && d.Content != *change.Content:
-		return out, fmt.Errorf("%s is encrypted, and clients need the key of the new content: name it with --data-key, or publish plain text with --data-key ''", k.Name)
+		return out, fmt.Errorf("%s is encrypted, and clients need the key of the new content: "+
+			"name it with --data-key, or publish plain text with --data-key ''", k.Name)
 	case change.Tags != nil && *change.Tags == "" && (d.Tags != "" || unread != nil):
 		return out, errors.New("this server is Nacos or an earlier release, which cannot remove all tags: upgrade the node, or leave out --tags")
 	case d.Type == "text": // also the default of a publication without a type
 		d.Type = ""
 	}
-	d.Content, d.Type = *change.Content, cmp.Or(*change.Type, d.Type, bundle.TypeOf(k.Name))
-	d.Description, d.App = *cmp.Or(change.Description, &d.Description), *cmp.Or(change.App, &d.App)
-	d.Tags, d.DataKey = *cmp.Or(change.Tags, &d.Tags), *cmp.Or(change.DataKey, &d.DataKey)
-	err = cl.PublishConfig(c.Context(), k, d)
+	change.Type = new(cmp.Or(*change.Type, d.Type, bundle.TypeOf(k.Name)))
+	d.Content = *change.Content
+	attribute.Given(&change).Apply(&d)
+	err = cl.PublishConfig(c.Context(), k, d) //nolint:staticcheck // the fallback for Nacos and legacy nodes
 	if err == nil && unread != nil {
 		c.PrintErrln("warning: the previous version could not be read, so its type, description and data key were not kept:", unread)
 	}
 	return api.ConfigChanged{Changed: true, MD5: client.NacosConfig{Content: d.Content}.Checksum()}, err
 }
 
-// formerVersions returns the newest former versions with their contents, from a node of any release.
-func formerVersions(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]api.ConfigState, error) {
-	versions, err := cl.ConfigVersions(c.Context(), k)
+// previousContents returns the newest previous versions with their contents, from a node of any release.
+func previousContents(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]api.ConfigState, error) {
+	versions, err := cl.ConfigVersions(c.Context(), k) //nolint:staticcheck // only this call has the contents, and legacy nodes serve it
 	if err == nil && len(versions) == 0 {
 		_, err = cl.Config(c.Context(), k) // tells a mistyped name from a first version
 	}
@@ -82,4 +85,38 @@ func formerVersions(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]
 		versions[n].Position = n + 1
 	}
 	return versions, err
+}
+
+// legacyList filters the whole list of a namespace.
+func legacyList(c *cobra.Command, cl *client.Admin, q api.ConfigsQuery) ([]api.ConfigState, error) {
+	if err := lacksOptions(c, "all-namespaces", "gray", "app", "tag"); err != nil {
+		return nil, err
+	}
+	all, err := cl.Configs(c.Context(), q.Namespace) //nolint:staticcheck // the fallback for legacy nodes
+	return slices.DeleteFunc(all, func(s api.ConfigState) bool {
+		return cmp.Or(q.Group, s.Group) != s.Group || cmp.Or(q.Type, s.Type) != s.Type || !naming.Matches(cmp.Or(q.DataID, "*"), s.DataID)
+	}), err
+}
+
+func legacyRemove(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) (api.ConfigChanged, error) {
+	if err := lacksOptions(c, "note", "if-number", "dry-run"); err != nil {
+		return api.ConfigChanged{}, err
+	}
+	err := cl.RemoveExistingConfig(c.Context(), k) //nolint:staticcheck // the fallback for Nacos and legacy nodes
+	return api.ConfigChanged{Changed: true}, err
+}
+
+func legacyRestore(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, position int) (api.ConfigChanged, error) {
+	if err := lacksOptions(c, "number", "note", "if-number", "dry-run"); err != nil {
+		return api.ConfigChanged{}, err
+	}
+	err := cl.RestoreConfig(c.Context(), k, position) //nolint:staticcheck // the fallback for legacy nodes
+	return api.ConfigChanged{Changed: true}, err
+}
+
+func legacyHistory(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]api.ConfigState, error) {
+	if err := lacksOptions(c, "all"); err != nil {
+		return nil, err
+	}
+	return previousContents(c, cl, k)
 }

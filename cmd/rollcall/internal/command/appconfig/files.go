@@ -19,12 +19,12 @@ import (
 	"rollcall/server/appconfig"
 )
 
-// openConfigFiles reads a directory, a zip or a dump, narrowed to --group and to a namespace of the dump, and warns of
+// openFiles reads a directory, a zip or a dump, narrowed to --group and to a namespace of the dump, and warns of
 // skipped entries and guesses. Only entries that exist stay in Unrecognized. The caller closes the bundle.
-func openConfigFiles(t *cli.Tool, c *cobra.Command, cl *client.Admin, source, ofDump string, skipInvalid bool) (*bundle.Bundle, error) {
+func openFiles(t *cli.Tool, c *cobra.Command, cl *client.Admin, source, ofDump string, skipInvalid bool) (*bundle.Bundle, error) {
 	isGroup := func(group string) bool { return hasGroup(t, c, cl, group) }
 	b, err := bundle.Open(source, bundle.Options{DefaultGroup: cmp.Or(t.Group, naming.DefaultGroup), IsGroup: isGroup, SkipInvalid: skipInvalid})
-	if errors.Is(err, bundle.ErrUnreadable) && !IsZipName(source) && bundle.TypeOf(source) != "text" {
+	if errors.Is(err, bundle.ErrUnreadable) && !isZipName(source) && bundle.TypeOf(source) != "text" {
 		return nil, fmt.Errorf("%s: %w\nFor a single file, use rollcall appconfig set DATAID FILE, or diff DATAID FILE", source, err)
 	}
 	if err != nil {
@@ -34,14 +34,15 @@ func openConfigFiles(t *cli.Tool, c *cobra.Command, cl *client.Admin, source, of
 	if b.Dump {
 		namespace = ofDump
 	}
-	if err := b.Narrow(namespace, namedGroup(t, c)); err != nil {
+	if err := b.Narrow(namespace, namedGroup(t)); err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", source, err), b.Close())
 	}
 	for _, text := range slices.Concat(b.Warnings, b.Guesses) {
 		cli.Printf(c.ErrOrStderr(), "warning: %s\n", text)
 	}
 	if b.LoneFolder != "" {
-		cli.Printf(c.ErrOrStderr(), "warning: %s. Name the group of its files: --group %s, or --group %q\n", b.Doubt(), naming.DefaultGroup, b.LoneFolder)
+		cli.Printf(c.ErrOrStderr(), "warning: %s. Name the group of its files: --group %s, or --group %q\n",
+			b.Doubt(), naming.DefaultGroup, b.LoneFolder)
 	}
 	for _, u := range b.Unrecognized {
 		cli.Printf(c.ErrOrStderr(), "warning: %s is left out: %s\n", u.Path, u.Reason)
@@ -63,10 +64,10 @@ func errUnrecognized(source string) error {
 	return fmt.Errorf("%s has entries that are no configurations; see the warnings. Move each to GROUP/DATAID, or out of it", source)
 }
 
-func IsZipName(name string) bool { return strings.EqualFold(filepath.Ext(name), ".zip") }
+func isZipName(name string) bool { return strings.EqualFold(filepath.Ext(name), ".zip") }
 
-// configContent reads the file that args name, or standard input.
-func configContent(c *cobra.Command, args []string) (content string, err error) {
+// readContent reads the file that args name, or standard input.
+func readContent(c *cobra.Command, args []string) (content string, err error) {
 	source := "standard input"
 	if len(args) == 1 && args[0] != "-" {
 		source = args[0]
@@ -78,7 +79,8 @@ func configContent(c *cobra.Command, args []string) (content string, err error) 
 		return "", err
 	}
 	if strings.TrimSpace(strings.TrimPrefix(content, "\uFEFF")) == "" {
-		return "", fmt.Errorf("%s is empty, and clients take an empty content for none: write a comment into it, or use rollcall appconfig remove", source)
+		return "", fmt.Errorf("%s is empty, and clients take an empty content for none: "+
+			"write a comment into it, or use rollcall appconfig remove", source)
 	}
 	if err := appconfig.CheckSize(content); err != nil {
 		return "", fmt.Errorf("%s: %w", source, err)

@@ -12,25 +12,35 @@ import (
 	"rollcall/naming"
 )
 
-func newConfigGet(t *cli.Tool) *cobra.Command {
+func newGet(t *cli.Tool) *cobra.Command {
 	var number int64
-	c := configCommand(t, "get DATAID", "Print the content of a configuration", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) (err error) {
-		var content string
-		switch {
-		case t.JQ != "":
-			return cli.Usagef("this command prints the content as it is, so --jq has no effect: pipe it into jq")
-		case c.Flags().Changed("number"):
-			content, err = versionContent(c, cl, k, number)
-		default:
-			content, err = cl.Config(c.Context(), k)
-		}
-		if err == nil {
-			_, err = io.WriteString(c.OutOrStdout(), content)
-		}
-		return err
+	c := t.Command(cli.Spec{
+		Name:  "get",
+		Args:  []cli.Arg{dataIDArg(t)},
+		Short: "Print the content of a configuration",
+		Long: `Print the content of a configuration byte for byte, also with -o json or another output format.
+rollcall appconfig list --name DATAID -o json prints its attributes.`,
+		Example: `  rollcall appconfig get shop.yaml
+  rollcall appconfig get shop.yaml --number 12 -n test > shop.yaml`,
+		Check: func(*cobra.Command, []string) error {
+			if t.JQ != "" {
+				return cli.Usagef("this command prints the content as it is, so --jq has no effect: pipe it into jq")
+			}
+			return nil
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) (err error) {
+			var content string
+			if c.Flags().Changed("number") {
+				content, err = versionContent(c, cl, keyOf(t, args[0]), number)
+			} else {
+				content, err = cl.Config(c.Context(), keyOf(t, args[0]))
+			}
+			if err == nil {
+				_, err = io.WriteString(c.OutOrStdout(), content)
+			}
+			return err
+		},
 	})
-	c.Long = `Print the content of a configuration byte for byte, also with -o json or another output format.
-rollcall appconfig list --name DATAID -o json prints its attributes.`
 	c.Flags().Int64Var(&number, "number", 0, "print this version instead of the live one")
 	return c
 }

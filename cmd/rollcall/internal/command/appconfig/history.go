@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,66 +14,65 @@ import (
 	"rollcall/naming"
 )
 
-func newConfigHistory(t *cli.Tool) *cobra.Command {
+func newHistory(t *cli.Tool) *cobra.Command {
 	var all bool
 	const short = "List the previous versions of a configuration, also after its removal"
-	c := configCommand(t, "history DATAID", short, cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) (err error) {
-		var versions []api.ConfigState
-		former := !all && t.Output != "table" && !t.Wide()
-		if !former {
-			if versions, err = cl.ConfigHistory(c.Context(), k); client.LacksRoute(err) {
-				err = lacksOptions(c, "all")
-				former = err == nil
-			}
-		}
-		if former {
-			versions, err = formerVersions(c, cl, k)
-		}
-		if err != nil {
-			return err
-		}
-		if !t.Structured() && !all && !slices.ContainsFunc(versions, func(s api.ConfigState) bool { return s.Position != 0 }) {
-			cli.Printf(c.ErrOrStderr(), "note: %s has no previous version; --all also lists the live one\n", configText(k))
-		}
-		table := formerTable
-		if all {
-			table = historyTable
-		}
-		return t.Print(c.OutOrStdout(), versions, func(w io.Writer) { table(w, versions) })
-	})
-	c.Long = short + `, the newest first.
+	c := t.Command(cli.Spec{
+		Name:  "history",
+		Args:  []cli.Arg{dataIDArg(t)},
+		Short: short,
+		Long: short + `, the newest first.
 
 Each change gets the next VERSION, which never changes. rollback takes it with --to, and get with --number.
 
-JSON and YAML have the five newest previous versions with their contents; with --all, the rows of the table.`
+JSON and YAML have the five newest previous versions with their contents; with --all, the rows of the table.`,
+		Example: `  rollcall appconfig history shop.yaml
+  rollcall appconfig history shop.yaml --all -o json`,
+		Options: cli.Output,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			k, read := keyOf(t, args[0]), readHistory
+			if !all && t.Output != "table" && !t.Wide() {
+				read = previousContents
+			}
+			versions, err := read(c, cl, k)
+			if err != nil {
+				return err
+			}
+			rows := slices.DeleteFunc(slices.Clone(versions), func(s api.ConfigState) bool { return !all && s.Position == 0 })
+			if !t.Structured() && !all && len(rows) == 0 {
+				cli.Printf(c.ErrOrStderr(), "note: %s has no previous version; --all also lists the live one\n", configText(k))
+			}
+			return t.Print(c.OutOrStdout(), versions, func(w io.Writer) { historyTable(all).Write(w, t.Wide(), rows) })
+		},
+	})
 	c.Flags().BoolVar(&all, "all", false, "also list the live version, removals and gray releases")
+	t.Watchable(c)
 	return c
 }
 
-func formerTable(w io.Writer, versions []api.ConfigState) {
-	cli.Printf(w, "VERSION\tBYTES\tMD5\tPUBLISHED\tBY\tNOTE\n")
-	for _, s := range versions {
-		if s.Position != 0 {
-			cli.Printf(w, "%s\t%d\t%s\t%s\t%s\t%s\n", numberCell(s.Number), s.Bytes, s.MD5, changedAt(s), changedBy(s), cmp.Or(s.Note, "-"))
-		}
+func readHistory(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]api.ConfigState, error) {
+	versions, err := cl.ConfigHistory(c.Context(), k)
+	if client.LacksRoute(err) {
+		return legacyHistory(c, cl, k)
 	}
+	return versions, err
 }
 
-func historyTable(w io.Writer, versions []api.ConfigState) {
-	cli.Printf(w, "VERSION\tACTION\tSTATE\tRELEASE\tBYTES\tMD5\tPUBLISHED\tBY\tNOTE\n")
-	for _, s := range versions {
-		action := cmp.Or(s.Action, "-")
-		if s.Origin != 0 {
-			action += fmt.Sprint(" version ", s.Origin)
-		}
-		var marks []string
-		if s.Live {
-			marks = append(marks, "live")
-		}
-		if s.Broken {
-			marks = append(marks, "broken")
-		}
-		cli.Printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", numberCell(s.Number), action, cmp.Or(strings.Join(marks, ","), "-"),
-			cmp.Or(s.Release, "-"), numberCell(s.Bytes), cmp.Or(s.MD5, "-"), changedAt(s), changedBy(s), cmp.Or(s.Note, "-"))
+func historyTable(all bool) cli.Table[api.ConfigState] {
+	return cli.Table[api.ConfigState]{
+		{Header: "VERSION", Cell: func(s api.ConfigState) any { return numberCell(s.Number) }},
+		{Header: "ACTION", Omit: !all, Cell: func(s api.ConfigState) any {
+			if s.Origin != 0 {
+				return fmt.Sprint(cmp.Or(s.Action, "-"), " version ", s.Origin)
+			}
+			return cmp.Or(s.Action, "-")
+		}},
+		{Header: "STATE", Omit: !all, Cell: func(s api.ConfigState) any { return stateCell(s, "live", s.Live) }},
+		{Header: "RELEASE", Omit: !all, Cell: func(s api.ConfigState) any { return cmp.Or(s.Release, "-") }},
+		{Header: "BYTES", Cell: func(s api.ConfigState) any { return numberCell(s.Bytes) }},
+		{Header: "MD5", Cell: func(s api.ConfigState) any { return cmp.Or(s.MD5, "-") }},
+		{Header: "PUBLISHED", Cell: func(s api.ConfigState) any { return changedAt(s) }},
+		{Header: "BY", Cell: func(s api.ConfigState) any { return changedBy(s) }},
+		{Header: "NOTE", Cell: func(s api.ConfigState) any { return cmp.Or(s.Note, "-") }},
 	}
 }

@@ -25,12 +25,19 @@ import (
 	"rollcall/server/appconfig"
 )
 
-// newConfigImport returns the command that copies the configurations of a Nacos server.
-func newConfigImport(t *cli.Tool) *cobra.Command {
-	var source nacosimport.Source
-	var dryRun, follow bool
-	c := &cobra.Command{
-		Use: "import NACOS", Short: "Copy the configurations of a namespace from a Nacos server", Args: cobra.ExactArgs(1),
+// importCommand has the options of appconfig import.
+type importCommand struct {
+	tool           *cli.Tool
+	source         nacosimport.Source
+	dryRun, follow bool
+}
+
+func newImport(t *cli.Tool) *cobra.Command {
+	o := &importCommand{tool: t}
+	c := t.Command(cli.Spec{
+		Name:  "import",
+		Args:  []cli.Arg{{Name: "NACOS"}},
+		Short: "Copy the configurations of a namespace from a Nacos server",
 		Long: `Copy the configurations of a namespace from a running Nacos server, given as host:port or URL, with
 their types, descriptions and tags; with --group only those of one group. What exists here already stays
 as it is. Import before you move the clients that read them. For a zip, a directory or a MySQL dump, use
@@ -42,75 +49,83 @@ exits with 1.
 With --follow, the command then copies each change at the Nacos server until you stop it, so that clients
 can move one by one. What was changed here too stays as it is, and the command names it. After a restart,
 --follow catches up with each configuration whose last version here was imported from the same address.`,
-		RunE: func(c *cobra.Command, args []string) error {
-			if _, err := os.Stat(args[0]); nacosimport.NamesFile(args[0]) || err == nil && strings.Contains(args[0], "/") {
-				return cli.Usagef("%q looks like a file, and files are not read: name a running Nacos server. "+
-					"For a zip, a directory or a MySQL dump, use rollcall appconfig apply %[1]s%s", args[0], t.GivenScope())
-			}
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
-			nacos, err := source.Open(t, c, args[0])
-			if err != nil {
-				return err
-			}
-			at, _ := address.Parse(args[0]) // open has accepted it
-			i := &configImport{
-				from: nacos.NacosReader(t.Namespace), to: cl, namespace: t.Namespace, mark: "imported from " + at.HostPort(),
-				dryRun: dryRun, follows: follow, known: make(map[naming.ServiceKey]imported),
-				note: func(format string, args ...any) { nacosimport.Note(c, format, args...) },
-			}
-			where := "the namespace " + t.Namespace
-			if c.Flags().Changed("group") {
-				i.group, where = t.Group, "the group "+t.Group+" of "+where
-			}
-			if follow {
-				if err := i.adopt(c.Context()); err != nil {
-					return err
-				}
-			}
-			keys, err := i.outdated(c.Context())
-			if err != nil {
-				return source.Explain(err, "may read "+where)
-			}
-			if err := i.nameReleases(c.Context(), nacos, keys); err != nil {
-				return source.Explain(err, "may read "+where)
-			}
-			if len(keys)+i.releases == 0 {
-				if !follow && i.listed > 0 {
-					return fmt.Errorf("%s has no configuration in %s, but %d in other groups: check --group", args[0], where, i.listed)
-				}
-				if !follow {
-					return fmt.Errorf("%s has no configuration in %s: --namespace takes the id of a namespace, not its name", args[0], where)
-				}
-				i.note("%s has no configuration in %s yet", args[0], where)
-			}
-			all := len(keys) - i.gone
-			failed := i.copyAll(c.Context(), keys)
-			result := i.result(all)
-			if err := errors.Join(failed, t.Print(c.OutOrStdout(), result, result.write)); err != nil {
-				return fmt.Errorf("the import is incomplete: %w", err)
-			}
-			if follow {
-				if err := i.follow(c.Context()); err != nil {
-					return fmt.Errorf("changes are no longer copied: %w", err)
-				}
-			}
-			return i.result(all).incomplete()
-		},
-	}
-	c.Flags().BoolVar(&follow, "follow", false, "then copy each change, until you stop the command")
-	c.Flags().StringVar(&source.User, "username", "", "user of the Nacos server; empty: it needs no login")
-	c.Flags().BoolVar(&dryRun, "dry-run", false, "only say what would be copied")
+		Example: `  rollcall appconfig import nacos1:8848
+  rollcall appconfig import nacos1:8848 -n test`,
+		Options:    cli.Output,
+		ReadsNacos: true,
+		Check:      o.check,
+		Call:       checkingNamespace(t, o.run),
+	})
+	c.Flags().BoolVar(&o.follow, "follow", false, "then copy each change, until you stop the command")
+	c.Flags().StringVar(&o.source.User, "username", "", "user of the Nacos server; empty: it needs no login")
+	c.Flags().BoolVar(&o.dryRun, "dry-run", false, "only say what would be copied")
 	c.MarkFlagsMutuallyExclusive("dry-run", "follow")
-	cli.PasswordFlag(c, &source.PasswordFile)
+	cli.PasswordFlag(c, &o.source.PasswordFile)
 	return c
 }
 
-// configImport copies configurations from a Nacos server, in rounds. A round copies each one at most once, so
+func (o *importCommand) check(_ *cobra.Command, args []string) error {
+	if _, err := os.Stat(args[0]); nacosimport.NamesFile(args[0]) || err == nil && strings.Contains(args[0], "/") {
+		return cli.Usagef("%q looks like a file, and files are not read: name a running Nacos server. "+
+			"For a zip, a directory or a MySQL dump, use rollcall appconfig apply %[1]s%s", args[0], givenScope(o.tool))
+	}
+	return o.source.Check(args[0])
+}
+
+func (o *importCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+	t := o.tool
+	nacos, err := o.source.Open(t, c, args[0])
+	if err != nil {
+		return err
+	}
+	at, _ := address.Parse(args[0]) // Open has accepted it
+	i := &importer{
+		from: nacos.NacosReader(t.Namespace), to: cl, namespace: t.Namespace, mark: "imported from " + at.HostPort(),
+		dryRun: o.dryRun, follows: o.follow, known: make(map[naming.ServiceKey]imported),
+		note: func(format string, args ...any) { nacosimport.Note(c, format, args...) },
+	}
+	where := "the namespace " + t.Namespace
+	if c.Flags().Changed("group") {
+		i.group, where = t.Group, "the group "+t.Group+" of "+where
+	}
+	if o.follow {
+		if err := i.adopt(c.Context()); err != nil {
+			return err
+		}
+	}
+	keys, err := i.outdated(c.Context())
+	if err != nil {
+		return o.source.Explain(err, "may read "+where)
+	}
+	if err := i.nameReleases(c.Context(), nacos, keys); err != nil {
+		return o.source.Explain(err, "may read "+where)
+	}
+	if len(keys)+i.releases == 0 {
+		if !o.follow && i.listed > 0 {
+			return fmt.Errorf("%s has no configuration in %s, but %d in other groups: check --group", args[0], where, i.listed)
+		}
+		if !o.follow {
+			return fmt.Errorf("%s has no configuration in %s: --namespace takes the id of a namespace, not its name", args[0], where)
+		}
+		i.note("%s has no configuration in %s yet", args[0], where)
+	}
+	all := len(keys) - i.gone
+	failed := i.copyAll(c.Context(), keys)
+	result := i.result(all)
+	if err := errors.Join(failed, t.Print(c.OutOrStdout(), result, result.write)); err != nil {
+		return fmt.Errorf("the import is incomplete: %w", err)
+	}
+	if o.follow {
+		if err := i.follow(c.Context()); err != nil {
+			return fmt.Errorf("changes are no longer copied: %w", err)
+		}
+	}
+	return i.result(all).incomplete()
+}
+
+// importer copies configurations from a Nacos server, in rounds. A round copies each one at most once, so
 // that an older content never replaces a newer one.
-type configImport struct {
+type importer struct {
 	from      *client.NacosReader
 	to        *client.Admin
 	namespace string
@@ -139,7 +154,7 @@ type imported struct {
 	fault  string // why the content is not here
 	beta   string // the clients of its gray release
 
-	adopted bool // it is the copy of an earlier run, and this one has not read it at Nacos
+	adopted bool // it is the copy of a previous run, and this one has not read it at Nacos
 
 	retryAt time.Time // after a fault
 }
@@ -150,7 +165,7 @@ const (
 )
 
 // outdated lists the configurations of Nacos, and returns those that are new, changed or gone.
-func (i *configImport) outdated(ctx context.Context) ([]naming.ServiceKey, error) {
+func (i *importer) outdated(ctx context.Context) ([]naming.ServiceKey, error) {
 	listed, err := i.from.List(ctx)
 	if err != nil {
 		return nil, err
@@ -171,7 +186,7 @@ func (i *configImport) outdated(ctx context.Context) ([]naming.ServiceKey, error
 
 // nameReleases names the gray releases that only a node of Rollcall can list: all but those for addresses
 // of the listed configurations, which copy names.
-func (i *configImport) nameReleases(ctx context.Context, source *client.Admin, listed []naming.ServiceKey) error {
+func (i *importer) nameReleases(ctx context.Context, source *client.Admin, listed []naming.ServiceKey) error {
 	all, err := source.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: i.namespace, Group: i.group})
 	if refusal, rollcall := errors.AsType[*api.Error](err); rollcall && refusal.Code != api.CodeNotFound {
 		return fmt.Errorf("list the gray releases of the source: %w", err)
@@ -180,17 +195,19 @@ func (i *configImport) nameReleases(ctx context.Context, source *client.Admin, l
 		i.note("gray releases could not be listed, so those for tags and labels may be left out: %v", err)
 	}
 	for _, r := range all.Items {
-		if r.Rule.Addresses == "" || !slices.ContainsFunc(listed, func(k naming.ServiceKey) bool { return k.Group == r.Group && k.Name == r.DataID }) {
+		k := naming.ServiceKey{Namespace: i.namespace, Group: r.Group, Name: r.DataID}
+		same := func(l naming.ServiceKey) bool { return l.Group == k.Group && l.Name == k.Name }
+		if r.Rule.Addresses == "" || !slices.ContainsFunc(listed, same) {
 			i.releases++
-			k := naming.ServiceKey{Namespace: i.namespace, Group: r.Group, Name: r.DataID}
-			i.note("the gray release %s of %s in group %s is left out: start it here with %s", r.Release, k.Name, k.Group, hint.Config("gray set", k))
+			i.note("the gray release %s of %s in group %s is left out: start it here with %s",
+				r.Release, k.Name, k.Group, hint.Config("gray set", k))
 		}
 	}
 	return nil
 }
 
 // copyAll is one round. It stops at the first error that concerns more than one configuration.
-func (i *configImport) copyAll(ctx context.Context, keys []naming.ServiceKey) error {
+func (i *importer) copyAll(ctx context.Context, keys []naming.ServiceKey) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var wg sync.WaitGroup
@@ -208,7 +225,7 @@ func (i *configImport) copyAll(ctx context.Context, keys []naming.ServiceKey) er
 }
 
 // copy copies one configuration, and reports once why the copy differs from the source.
-func (i *configImport) copy(ctx context.Context, k naming.ServiceKey) error {
+func (i *importer) copy(ctx context.Context, k naming.ServiceKey) error {
 	i.mu.Lock()
 	was := i.known[k]
 	i.mu.Unlock()
@@ -242,7 +259,7 @@ func (i *configImport) copy(ctx context.Context, k naming.ServiceKey) error {
 	return nil
 }
 
-func (i *configImport) transfer(ctx context.Context, k naming.ServiceKey, was imported) (imported, error) {
+func (i *importer) transfer(ctx context.Context, k naming.ServiceKey, was imported) (imported, error) {
 	now := imported{base: was.base, copied: was.copied, retryAt: time.Now().Add(importRetry)}
 	from, err := i.from.Read(ctx, k)
 	if err == nil && from.Content != "" {
@@ -257,7 +274,8 @@ func (i *configImport) transfer(ctx context.Context, k naming.ServiceKey, was im
 	case from.Content == "" && base == "": // the import removes only its own copies
 		return now, nil
 	case i.follows:
-		if base, err = i.replaceable(ctx, k, base, from.Content == ""); err != nil {
+		base, err = i.replaceable(ctx, k, base, from.Content == "")
+		if err != nil {
 			return now, err
 		}
 	}
@@ -282,8 +300,8 @@ func (i *configImport) transfer(ctx context.Context, k naming.ServiceKey, was im
 	return now, err
 }
 
-// configResult counts the configurations of an import.
-type configResult struct {
+// importResult counts the configurations of an import.
+type importResult struct {
 	Namespace string `json:"namespace"`
 	DryRun    bool   `json:"dryRun"`
 	All       int    `json:"all"`
@@ -293,8 +311,8 @@ type configResult struct {
 	Gray      int    `json:"grayReleases"`
 }
 
-func (i *configImport) result(all int) configResult {
-	r := configResult{Namespace: i.namespace, DryRun: i.dryRun, All: all, Gray: i.releases}
+func (i *importer) result(all int) importResult {
+	r := importResult{Namespace: i.namespace, DryRun: i.dryRun, All: all, Gray: i.releases}
 	for _, c := range i.known {
 		switch {
 		case c.fault != "":
@@ -311,7 +329,7 @@ func (i *configImport) result(all int) configResult {
 	return r
 }
 
-func (r configResult) write(w io.Writer) {
+func (r importResult) write(w io.Writer) {
 	verb, same := "copied", ""
 	if r.DryRun {
 		verb = "would copy"
@@ -323,7 +341,7 @@ func (r configResult) write(w io.Writer) {
 }
 
 // incomplete returns an error if some client would get another content here than at Nacos.
-func (r configResult) incomplete() error {
+func (r importResult) incomplete() error {
 	if r.NotCopied+r.Gray == 0 {
 		return nil
 	}
@@ -331,5 +349,6 @@ func (r configResult) incomplete() error {
 	if r.DryRun {
 		verb = "would be"
 	}
-	return fmt.Errorf("the import %s incomplete (configurations left out: %d, gray releases left out: %d): see the lines above", verb, r.NotCopied, r.Gray)
+	return fmt.Errorf("the import %s incomplete (configurations left out: %d, gray releases left out: %d): see the lines above",
+		verb, r.NotCopied, r.Gray)
 }

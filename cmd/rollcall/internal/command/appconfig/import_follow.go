@@ -15,24 +15,24 @@ import (
 )
 
 const (
-	FollowPause  = time.Second // after a poll without a new content; doubles after each failure
+	followPause  = time.Second // after a poll without a new content; doubles after each failure
 	longestPause = 30 * time.Second
 	listPause    = 2 * time.Second // least time between two lists
 	listRest     = 10              // to list thousands keeps Nacos busy, so rest this many times as long, up to longestPause
 	maxDenials   = 3               // in a row; Nacos refuses valid users for moments while it starts
 )
 
-// configFollower copies the changes of a Nacos server. Long polls find changes at once. Lists find new
+// follower copies the changes of a Nacos server. Long polls find changes at once. Lists find new
 // configurations, and all changes if the server has no long polls.
-type configFollower struct {
-	*configImport
+type follower struct {
+	*importer
 	nextList time.Time
 	noPolls  bool
 }
 
 // follow copies changes until the context ends. It fails if a server keeps refusing the login.
-func (i *configImport) follow(ctx context.Context) error {
-	f := &configFollower{configImport: i, nextList: time.Now().Add(listPause)}
+func (i *importer) follow(ctx context.Context) error {
+	f := &follower{importer: i, nextList: time.Now().Add(listPause)}
 	i.verbose = true
 	failures, denials := 0, 0
 	for {
@@ -47,11 +47,12 @@ func (i *configImport) follow(ctx context.Context) error {
 			failures, denials = 0, 0
 			continue
 		case errors.Is(err, client.ErrNotAllowed):
-			if denials++; denials == maxDenials {
+			denials++
+			if denials == maxDenials {
 				return err
 			}
 		}
-		wait := min(FollowPause<<min(failures, 5), longestPause)
+		wait := min(followPause<<min(failures, 5), longestPause)
 		failures++
 		i.note("try again in %v: %v", wait, err)
 		cli.PauseFor(ctx, wait)
@@ -60,8 +61,8 @@ func (i *configImport) follow(ctx context.Context) error {
 }
 
 // replaceable returns the checksum of the content here that the import may replace; empty: none. base is the
-// last content that both servers had during this run. The history adds what an earlier run has written.
-func (i *configImport) replaceable(ctx context.Context, k naming.ServiceKey, base string, removal bool) (string, error) {
+// last content that both servers had during this run. The history adds what a previous run has written.
+func (i *importer) replaceable(ctx context.Context, k naming.ServiceKey, base string, removal bool) (string, error) {
 	history, err := i.to.ConfigHistory(ctx, k)
 	if e, ok := errors.AsType[*api.Error](err); client.LacksRoute(err) || ok && e.Code != api.CodeUnavailable && e.Code != api.CodeInternal {
 		return base, nil // it is new, or the copy reports the refusal
@@ -83,10 +84,11 @@ func (i *configImport) replaceable(ctx context.Context, k naming.ServiceKey, bas
 	return base, nil
 }
 
-// adopt adds the copies of an earlier run, so that a removal in between is copied too.
-func (i *configImport) adopt(ctx context.Context) error {
+// adopt adds the copies of a previous run, so that a removal in between is copied too.
+func (i *importer) adopt(ctx context.Context) error {
 	here, err := i.to.FindConfigs(ctx, api.ConfigsQuery{Namespace: i.namespace, Group: i.group})
-	if e, ok := errors.AsType[*api.Error](err); ok && (e.Code == api.CodeForbidden || e.Code == api.CodeUnauthenticated) || client.LacksRoute(err) {
+	e, ok := errors.AsType[*api.Error](err)
+	if ok && (e.Code == api.CodeForbidden || e.Code == api.CodeUnauthenticated) || client.LacksRoute(err) {
 		return nil // the next copy reports a refusal
 	}
 	for _, s := range here {
@@ -99,7 +101,7 @@ func (i *configImport) adopt(ctx context.Context) error {
 
 // addGone adds the known configurations that a list of Nacos lacks, so that their removal is copied. If most are
 // gone at once, Nacos has more likely lost its database, and the import forgets them instead.
-func (i *configImport) addGone(listed map[naming.ServiceKey]string) {
+func (i *importer) addGone(listed map[naming.ServiceKey]string) {
 	gone := slices.DeleteFunc(slices.Collect(maps.Keys(i.known)), func(k naming.ServiceKey) bool {
 		_, found := listed[k]
 		return found
@@ -118,7 +120,7 @@ func (i *configImport) addGone(listed map[naming.ServiceKey]string) {
 	i.gone = len(gone)
 }
 
-func (f *configFollower) round(ctx context.Context) error {
+func (f *follower) round(ctx context.Context) error {
 	began := time.Now()
 	if !began.Before(f.nextList) {
 		keys, err := f.outdated(ctx)
@@ -141,13 +143,13 @@ func (f *configFollower) round(ctx context.Context) error {
 		return err
 	}
 	if f.changes == before { // Nacos answers at once while its cache differs from its database
-		cli.PauseFor(ctx, min(FollowPause, time.Until(f.nextList)))
+		cli.PauseFor(ctx, min(followPause, time.Until(f.nextList)))
 	}
 	return nil
 }
 
 // poll waits for changes until the next list is due. After a failure it leaves them to that list.
-func (f *configFollower) poll(ctx context.Context) []naming.ServiceKey {
+func (f *follower) poll(ctx context.Context) []naming.ServiceKey {
 	ctx, cancel := context.WithDeadline(ctx, f.nextList)
 	defer cancel()
 	sums := make(map[naming.ServiceKey]string, len(f.known))
@@ -167,7 +169,8 @@ func (f *configFollower) poll(ctx context.Context) []naming.ServiceKey {
 			f.note("changes are found by comparing lists while long polls fail: %v", err)
 		}
 	}
-	if f.noPolls = err != nil; f.noPolls {
+	f.noPolls = err != nil
+	if f.noPolls {
 		<-ctx.Done()
 	}
 	return keys

@@ -2,52 +2,59 @@ package appconfig
 
 import (
 	"cmp"
-	"fmt"
-	"io"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/naming"
+	"rollcall/cmd/rollcall/internal/input"
 )
 
-// configList has the options of appconfig list.
-type configList struct {
+// listCommand has the options of appconfig list.
+type listCommand struct {
 	tool          *cli.Tool
 	query         api.ConfigsQuery
 	allNamespaces bool
 }
 
-func newConfigList(t *cli.Tool) *cobra.Command {
-	l := &configList{tool: t}
-	c := &cobra.Command{Use: "list", Aliases: []string{"ls"}, Short: "List the configurations of a namespace; with --group those of one group", Args: cobra.NoArgs, RunE: l.run}
+func newList(t *cli.Tool) *cobra.Command {
+	l := &listCommand{tool: t}
+	c := t.Command(cli.Spec{
+		Name:  "list",
+		Short: "List the configurations of a namespace; with --group those of one group",
+		Example: `  rollcall appconfig list
+  rollcall appconfig list -A --name 'shop-*' --type yaml`,
+		Options: cli.Output,
+		Check:   l.check,
+		Call:    l.run,
+	})
 	f := c.Flags()
 	f.BoolVarP(&l.allNamespaces, "all-namespaces", "A", false, "list the configurations of all namespaces")
 	f.StringVar(&l.query.DataID, "name", "", "only those whose data id matches this pattern, in which * stands for any text")
 	f.StringVar(&l.query.App, "app", "", "only those of this application")
 	f.StringVar(&l.query.Tag, "tag", "", "only those with this tag")
-	f.StringVar(&l.query.Type, "type", "", "only those of this type, such as yaml")
+	cli.StringFlag(f, input.Word, &l.query.Type, "type", "", "only those of this type, such as yaml")
 	f.BoolVar(&l.query.Gray, "gray", false, "only those with gray releases, also if they have no main content")
+	t.Watchable(c)
 	return c
 }
 
-func (l *configList) run(c *cobra.Command, _ []string) error {
-	t, q := l.tool, l.query
-	if err := t.Check(); err != nil {
-		return err
-	}
-	switch q.Type = configType(q.Type); {
-	case q.Type == "" && l.query.Type != "":
-		return unknownConfigType(l.query.Type)
+func (l *listCommand) check(*cobra.Command, []string) error {
+	switch t := l.tool; {
+	case l.query.Type != "" && parseType(l.query.Type) == "":
+		return unknownType(l.query.Type)
 	case l.allNamespaces && t.Given("namespace"):
 		return cli.Usagef("--all-namespaces and --namespace exclude each other: leave one out")
 	case l.allNamespaces && t.Output == "name":
 		return cli.Usagef("-o name cannot tell namespaces apart: leave out --all-namespaces, or use -o json")
 	}
+	return nil
+}
+
+func (l *listCommand) run(c *cobra.Command, cl *client.Admin, _ []string) error {
+	t, q := l.tool, l.query
+	q.Namespace, q.Type = t.Namespace, parseType(q.Type)
 	what := "configuration"
 	if t.Given("group") {
 		q.Group, what = t.Group, what+" in the group "+t.Group
@@ -55,10 +62,13 @@ func (l *configList) run(c *cobra.Command, _ []string) error {
 	if l.query != (api.ConfigsQuery{}) {
 		what += " that the filters select"
 	}
-	if q.Namespace = t.Namespace; l.allNamespaces {
+	if l.allNamespaces {
 		q.Namespace = api.AllNamespaces
 	}
-	all, err := l.fetch(c, q)
+	all, err := cl.FindConfigs(c.Context(), q)
+	if client.LacksRoute(err) {
+		all, err = legacyList(c, cl, q)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -67,48 +77,22 @@ func (l *configList) run(c *cobra.Command, _ []string) error {
 	case len(all) == 0 && !t.Structured():
 		cli.Printf(c.ErrOrStderr(), "note: no namespace has a %s\n", what)
 	}
-	return t.Print(c.OutOrStdout(), all, func(w io.Writer) { l.table(w, all) })
+	return listTable(q.Namespace == api.AllNamespaces).Print(t, c, all, all, dataIDOf)
 }
 
-func (l *configList) fetch(c *cobra.Command, q api.ConfigsQuery) ([]api.ConfigState, error) {
-	cl, err := l.tool.Client()
-	if err != nil {
-		return nil, err
-	}
-	all, err := cl.FindConfigs(c.Context(), q)
-	if !client.LacksRoute(err) {
-		return all, err
-	}
-	if err := lacksOptions(c, "all-namespaces", "gray", "app", "tag"); err != nil {
-		return nil, err
-	}
-	all, err = cl.Configs(c.Context(), q.Namespace)
-	return slices.DeleteFunc(all, func(s api.ConfigState) bool {
-		return cmp.Or(q.Group, s.Group) != s.Group || cmp.Or(q.Type, s.Type) != s.Type || !naming.Matches(cmp.Or(q.DataID, "*"), s.DataID)
-	}), err
-}
-
-func (l *configList) table(w io.Writer, all []api.ConfigState) {
-	row := func(namespace, dataID, group, kind, bytes, at, by, number, state, app, tags, description string) {
-		if l.allNamespaces || l.tool.Namespace == api.AllNamespaces {
-			cli.Printf(w, "%s\t", namespace)
-		}
-		cli.Printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s", dataID, group, kind, bytes, at, by, number, state)
-		if l.tool.Wide() {
-			cli.Printf(w, "\t%s\t%s\t%s", app, tags, description)
-		}
-		cli.Printf(w, "\n")
-	}
-	row("NAMESPACE", "DATAID", "GROUP", "TYPE", "BYTES", "CHANGED", "BY", "VERSION", "STATE", "APP", "TAGS", "DESCRIPTION")
-	for _, s := range all {
-		var marks []string
-		if s.ReleaseCount > 0 {
-			marks = append(marks, "gray")
-		}
-		if s.Broken {
-			marks = append(marks, "broken")
-		}
-		state := cmp.Or(strings.Join(marks, ","), "-")
-		row(s.Namespace, s.DataID, s.Group, s.Type, fmt.Sprint(s.Bytes), changedAt(s), changedBy(s), numberCell(s.Number), state, cmp.Or(s.App, "-"), cmp.Or(s.Tags, "-"), s.Description)
+func listTable(allNamespaces bool) cli.Table[api.ConfigState] {
+	return cli.Table[api.ConfigState]{
+		{Header: "NAMESPACE", Omit: !allNamespaces, Cell: func(s api.ConfigState) any { return s.Namespace }},
+		{Header: "DATAID", Cell: func(s api.ConfigState) any { return s.DataID }},
+		{Header: "GROUP", Cell: func(s api.ConfigState) any { return s.Group }},
+		{Header: "TYPE", Cell: func(s api.ConfigState) any { return s.Type }},
+		{Header: "BYTES", Cell: func(s api.ConfigState) any { return s.Bytes }},
+		{Header: "CHANGED", Cell: func(s api.ConfigState) any { return changedAt(s) }},
+		{Header: "BY", Cell: func(s api.ConfigState) any { return changedBy(s) }},
+		{Header: "VERSION", Cell: func(s api.ConfigState) any { return numberCell(s.Number) }},
+		{Header: "STATE", Cell: func(s api.ConfigState) any { return stateCell(s, "gray", s.ReleaseCount > 0) }},
+		{Header: "APP", Wide: true, Cell: func(s api.ConfigState) any { return cmp.Or(s.App, "-") }},
+		{Header: "TAGS", Wide: true, Cell: func(s api.ConfigState) any { return cmp.Or(s.Tags, "-") }},
+		{Header: "DESCRIPTION", Wide: true, Cell: func(s api.ConfigState) any { return s.Description }},
 	}
 }

@@ -13,50 +13,53 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/naming"
 )
 
-// listenerList has the options of appconfig listeners.
-type listenerList struct {
+// listenersCommand has the options of appconfig listeners.
+type listenersCommand struct {
 	tool    *cli.Tool
-	wait    *configWait
+	wait    *listenerWait
 	address string
 	pending bool
 }
 
-func newConfigListeners(t *cli.Tool) *cobra.Command {
-	l := listenerList{tool: t}
-	c := &cobra.Command{
-		Use:     "listeners [DATAID]",
-		Short:   "Show the clients that listen to a configuration, and whether they have its content",
-		Example: "  rollcall appconfig listeners shop.yaml\n  rollcall appconfig listeners shop.yaml --wait\n  rollcall appconfig listeners --address 10.0.0.7",
-		Args:    cobra.MaximumNArgs(1),
-		RunE:    l.run,
-	}
-	c.Flags().StringVar(&l.address, "address", "", "in place of DATAID: show what the clients at this IP address listen to, in all namespaces unless --namespace is given")
+func newListeners(t *cli.Tool) *cobra.Command {
+	l := &listenersCommand{tool: t, wait: newListenerWait(t)}
+	c := t.Command(cli.Spec{
+		Name:  "listeners",
+		Args:  []cli.Arg{dataIDArg(t).Optional()},
+		Short: "Show the clients that listen to a configuration, and whether they have its content",
+		Example: `  rollcall appconfig listeners shop.yaml
+  rollcall appconfig listeners shop.yaml --wait
+  rollcall appconfig listeners --address 10.0.0.7`,
+		Options: cli.Output,
+		Check:   l.check,
+		Call:    l.run,
+	})
+	c.Flags().StringVar(&l.address, "address", "",
+		"in place of DATAID: show what the clients at this IP address listen to, in all namespaces unless --namespace is given")
 	c.Flags().BoolVar(&l.pending, "pending", false, "show only the listeners that are not current")
-	l.wait = configWaitFlag(t, c)
-	t.ReadFlags(c)
+	l.wait.addFlag(c)
 	t.Watchable(c)
 	return c
 }
 
-func (l *listenerList) run(c *cobra.Command, args []string) error {
+func (l *listenersCommand) check(c *cobra.Command, args []string) error {
 	switch waits := *l.wait.limit > 0; {
 	case (len(args) == 0) == (l.address == ""):
 		return cli.Usagef("name either a configuration or --address")
 	case waits && (l.address != "" || c.Flags().Changed("watch")):
 		return cli.Usagef("--wait works with neither --address nor --watch")
 	}
+	return l.wait.check(c, args)
+}
+
+func (l *listenersCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
 	t := l.tool
-	cl, err := t.Client()
-	if err != nil {
-		return err
-	}
 	if l.address != "" {
 		return l.ofAddress(c, cl)
 	}
-	k := naming.ServiceKey{Namespace: t.Namespace, Group: t.Group, Name: args[0]}
+	k := keyOf(t, args[0])
 	if *l.wait.limit > 0 {
 		if err := l.wait.begin(c, cl, k); err != nil {
 			return err
@@ -67,7 +70,7 @@ func (l *listenerList) run(c *cobra.Command, args []string) error {
 	}
 	list, err := cl.ConfigListeners(c.Context(), api.ConfigListenersQuery{ConfigName: api.ConfigNameOf(k), Pending: l.pending})
 	if err != nil {
-		return listenersError(err)
+		return explainLegacyNode(err)
 	}
 	switch {
 	case !list.Complete || *l.wait.limit > 0 || t.Structured():
@@ -76,12 +79,11 @@ func (l *listenerList) run(c *cobra.Command, args []string) error {
 	case l.pending:
 		cli.Printf(c.ErrOrStderr(), "note: all listeners of %s are current\n", configText(k))
 	}
-	addresses := cli.NamesOf(list.Items, func(l api.ConfigListener) string { return l.Address })
-	err = t.PrintList(c, list, addresses, func(w io.Writer) { l.table(w, list.Items) })
+	err = l.table().Print(t, c, list, list.Items, func(x api.ConfigListener) string { return x.Address })
 	return cmp.Or(err, listenersUnknown(list.Missing, list.Uncertain, list.UnknownNodes))
 }
 
-func (l *listenerList) ofAddress(c *cobra.Command, cl *client.Admin) error {
+func (l *listenersCommand) ofAddress(c *cobra.Command, cl *client.Admin) error {
 	t := l.tool
 	q := api.AddressListenersQuery{Address: l.address, Namespace: api.AllNamespaces}
 	if c.Flags().Changed("namespace") {
@@ -89,12 +91,9 @@ func (l *listenerList) ofAddress(c *cobra.Command, cl *client.Admin) error {
 	}
 	list, err := cl.AddressListeners(c.Context(), q)
 	if err != nil {
-		return listenersError(err)
+		return explainLegacyNode(err)
 	}
-	var group string
-	if t.Given("group") {
-		group = t.Group
-	}
+	group := namedGroup(t)
 	list.Items = slices.DeleteFunc(list.Items, func(x api.ConfigListener) bool {
 		return l.pending && x.State == api.ListenerCurrent || group != "" && x.Group != group
 	})
@@ -104,37 +103,34 @@ func (l *listenerList) ofAddress(c *cobra.Command, cl *client.Admin) error {
 		if l.pending {
 			who = "pending client"
 		}
-		cli.Printf(c.ErrOrStderr(), "note: no %s at %s listens to a configuration that you may read in %s\n", who, l.address, cli.ScopeText(q.Namespace, group))
+		cli.Printf(c.ErrOrStderr(), "note: no %s at %s listens to a configuration that you may read in %s\n",
+			who, l.address, cli.ScopeText(q.Namespace, group))
 	}
-	err = t.Print(c.OutOrStdout(), list, func(w io.Writer) { l.table(w, list.Items) })
+	err = t.Print(c.OutOrStdout(), list, func(w io.Writer) { l.table().Write(w, t.Wide(), list.Items) })
 	return cmp.Or(err, listenersUnknown(list.Missing, nil, nil))
 }
 
-func (l *listenerList) table(w io.Writer, all []api.ConfigListener) {
-	if l.address == "" {
-		cli.Printf(w, "ADDRESS")
-	} else {
-		cli.Printf(w, "NAMESPACE\tGROUP\tDATAID")
-	}
-	cli.Printf(w, "\tNODE\tPROTOCOL\tSDK\tLABELS\tRELEASE\tVERSION\tMD5\tSTATE")
-	digits := 8
+func (l *listenersCommand) table() cli.Table[api.ConfigListener] {
+	byAddress, digits := l.address != "", 8
 	if l.tool.Wide() {
 		digits = 32
-		cli.Printf(w, "\tWANTED\tCLIENT")
 	}
-	for _, x := range all {
-		if l.address == "" {
-			cli.Printf(w, "\n%s", x.Address)
-		} else {
-			cli.Printf(w, "\n%s\t%s\t%s", x.Namespace, x.Group, x.DataID)
-		}
-		cli.Printf(w, "\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s", x.Node, x.Transport, cmp.Or(x.Agent, "-"), listenerLabels(&x), cmp.Or(x.Release, "-"),
-			numberCell(x.Number), cmp.Or(x.MD5[:min(len(x.MD5), digits)], "-"), x.State)
-		if l.tool.Wide() {
-			cli.Printf(w, "\t%s\t%s", numberCell(x.WantedNumber), cmp.Or(x.Client, "-"))
-		}
+	return cli.Table[api.ConfigListener]{
+		{Header: "ADDRESS", Omit: byAddress, Cell: func(x api.ConfigListener) any { return x.Address }},
+		{Header: "NAMESPACE", Omit: !byAddress, Cell: func(x api.ConfigListener) any { return x.Namespace }},
+		{Header: "GROUP", Omit: !byAddress, Cell: func(x api.ConfigListener) any { return x.Group }},
+		{Header: "DATAID", Omit: !byAddress, Cell: func(x api.ConfigListener) any { return x.DataID }},
+		{Header: "NODE", Cell: func(x api.ConfigListener) any { return x.Node }},
+		{Header: "PROTOCOL", Cell: func(x api.ConfigListener) any { return x.Transport }},
+		{Header: "SDK", Cell: func(x api.ConfigListener) any { return cmp.Or(x.Agent, "-") }},
+		{Header: "LABELS", Cell: func(x api.ConfigListener) any { return listenerLabels(&x) }},
+		{Header: "RELEASE", Cell: func(x api.ConfigListener) any { return cmp.Or(x.Release, "-") }},
+		{Header: "VERSION", Cell: func(x api.ConfigListener) any { return numberCell(x.Number) }},
+		{Header: "MD5", Cell: func(x api.ConfigListener) any { return cmp.Or(x.MD5[:min(len(x.MD5), digits)], "-") }},
+		{Header: "STATE", Cell: func(x api.ConfigListener) any { return x.State }},
+		{Header: "WANTED", Wide: true, Cell: func(x api.ConfigListener) any { return numberCell(x.WantedNumber) }},
+		{Header: "CLIENT", Wide: true, Cell: func(x api.ConfigListener) any { return cmp.Or(x.Client, "-") }},
 	}
-	cli.Printf(w, "\n")
 }
 
 func listenerLabels(l *api.ConfigListener) string {

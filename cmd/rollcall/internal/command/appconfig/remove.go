@@ -5,23 +5,28 @@ import (
 
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/naming"
 )
 
-func newConfigRemove(t *cli.Tool) *cobra.Command {
-	w := &configWriter{tool: t}
-	const short = "Remove a configuration with its gray releases; its history stays"
-	c := configCommand(t, "remove DATAID", short, cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) error {
-		result, err := cl.DeleteConfig(c.Context(), k, w.options(c))
-		if client.LacksRoute(err) {
-			if err = lacksOptions(c, "note", "if-number", "dry-run"); err == nil {
-				result.Changed, err = true, cl.RemoveExistingConfig(c.Context(), k)
+func newRemove(t *cli.Tool) *cobra.Command {
+	w := &writeOptions{tool: t}
+	c := t.Command(cli.Spec{
+		Name:  "remove",
+		Args:  []cli.Arg{dataIDArg(t)},
+		Short: "Remove a configuration with its gray releases; its history stays",
+		Example: `  rollcall appconfig remove shop.yaml
+  rollcall appconfig remove shop.yaml --group SHOP`,
+		Options: cli.Output,
+		Call: checkingNamespace(t, func(c *cobra.Command, cl *client.Admin, args []string) error {
+			k := keyOf(t, args[0])
+			result, err := cl.DeleteConfig(c.Context(), k, w.options(c))
+			if client.LacksRoute(err) {
+				result, err = legacyRemove(c, cl, k)
 			}
-		}
-		if err != nil {
-			return err
-		}
-		return w.report(c, "removed", k, result)
+			if err != nil {
+				return err
+			}
+			return w.report(c, "removed", k, result)
+		}),
 	})
 	w.flags(c)
 	return c

@@ -11,37 +11,48 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/hint"
-	"rollcall/naming"
 )
 
-// configRollback has the options of appconfig rollback.
-type configRollback struct {
-	configWriter
+// rollbackCommand has the options of appconfig rollback.
+type rollbackCommand struct {
+	writeOptions
 	to   int64
-	wait *configWait
+	wait *listenerWait
 }
 
-func newConfigRollback(t *cli.Tool) *cobra.Command {
-	r := &configRollback{configWriter: configWriter{tool: t}}
-	c := configCommand(t, "rollback DATAID", "Roll a configuration back to a previous version", cobra.ExactArgs(1), r.run)
-	c.Long = `Publish the content and the attributes of a previous version as a new version. rollcall appconfig history
+func newRollback(t *cli.Tool) *cobra.Command {
+	r := &rollbackCommand{writeOptions: writeOptions{tool: t}, wait: newListenerWait(t)}
+	c := t.Command(cli.Spec{
+		Name:  "rollback",
+		Args:  []cli.Arg{dataIDArg(t)},
+		Short: "Roll a configuration back to a previous version",
+		Long: `Publish the content and the attributes of a previous version as a new version. rollcall appconfig history
 lists the versions.
 
 Without --to, the command goes one step back. Repeating it goes further back, and never returns to the version
 that was rolled back. A removed configuration gets its last content again. Gray releases stay as they are.
 
-The command changes nothing and fails if somebody else publishes in the meantime.`
+The command changes nothing and fails if somebody else publishes in the meantime.`,
+		Example: `  rollcall appconfig rollback shop.yaml --wait
+  rollcall appconfig rollback shop.yaml --to 12 -n test --note 'pool too large'`,
+		Options: cli.Output,
+		Check:   r.wait.check,
+		Call:    checkingNamespace(t, r.run),
+	})
 	r.flags(c)
-	r.wait = configWaitFlag(t, c)
+	r.wait.addFlag(c)
 	c.Flags().Int64Var(&r.to, "to", 0, "version to roll back to; default: one step back")
 	return c
 }
 
-func (r *configRollback) run(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, _ []string) error {
+func (r *rollbackCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+	k := keyOf(r.tool, args[0])
 	history, err := cl.ConfigHistory(c.Context(), k)
 	if client.LacksRoute(err) {
-		return errors.New("this server is Nacos or an earlier release, which has no version numbers: upgrade the node, or use " + hint.Config("restore", k) + " 1")
-	} else if err != nil {
+		return errors.New("this server is Nacos or an earlier release, which has no version numbers: upgrade the node, or use " +
+			hint.Config("restore", k) + " 1")
+	}
+	if err != nil {
 		return err
 	}
 	var live api.ConfigState // zero after a removal
@@ -60,12 +71,12 @@ func (r *configRollback) run(c *cobra.Command, cl *client.Admin, k naming.Servic
 	case versionIn(history, r.to).Release != "":
 		return fmt.Errorf("version %d of %s belongs to a gray release, and was never the main content: %s", r.to, configText(k), see)
 	}
-	asked := api.ConfigRestore{Number: &r.to, ConfigWrite: r.options(c)}
-	asked.IfNumber = &live.Number
+	request := api.ConfigRestore{Number: &r.to, ConfigWrite: r.options(c)}
+	request.IfNumber = &live.Number
 	if err := r.wait.begin(c, cl, k); err != nil {
 		return err
 	}
-	result, err := cl.RestoreConfigVersion(c.Context(), k, asked)
+	result, err := cl.RestoreConfigVersion(c.Context(), k, request)
 	if err != nil {
 		return err
 	}

@@ -9,19 +9,32 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
-func newConfigRotateKey(t *cli.Tool) *cobra.Command {
-	return t.Act("rotate-key", "Replace the key that encrypts configurations", `Make a new data key, encrypt the configurations of all namespaces and their versions with it, and
+func newRotateKey(t *cli.Tool) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:  "rotate-key",
+		Short: "Replace the key that encrypts configurations",
+		Long: `Make a new data key, encrypt the configurations of all namespaces and their versions with it, and
 drop the former key. Reads and publications go on meanwhile, and clients notice nothing. If the command
 or its node is interrupted, the nodes complete the work. Earlier backups keep the former key.`,
-		cobra.NoArgs, func(c *cobra.Command, cl *client.Admin, _ []string) (string, error) {
-			if c.Flags().Changed("namespace") || c.Flags().Changed("group") {
-				return "", cli.Usagef("one key encrypts the configurations of all namespaces and groups: leave out --namespace and --group")
+		Example: `  rollcall appconfig rotate-key
+  rollcall appconfig rotate-key --server node1:8848`,
+		Options: cli.Output,
+		Check: func(*cobra.Command, []string) error {
+			if t.Given("namespace") || t.Given("group") {
+				return cli.Usagef("one key encrypts the configurations of all namespaces and groups: leave out --namespace and --group")
 			}
+			return nil
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			err := cl.ReplaceConfigKey(c.Context())
 			if cli.ChangeCutOff(err) {
-				return "", errors.New("the connection to the node ended without an answer, so the outcome is unknown. " +
+				return errors.New("the connection to the node ended without an answer, so the outcome is unknown. " +
 					"If the replacement has begun, the nodes complete it; to be sure of a new key, repeat the command")
 			}
-			return "replaced", err
-		})
+			if err != nil {
+				return err
+			}
+			return t.Confirm(c, "replaced", nil)
+		},
+	})
 }

@@ -13,57 +13,59 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
-// configSearch has the options of appconfig search.
-type configSearch struct {
+// searchCommand has the options of appconfig search.
+type searchCommand struct {
 	tool       *cli.Tool
 	pattern    string
 	ignoreCase bool
 }
 
-func newConfigSearch(t *cli.Tool) *cobra.Command {
-	s := &configSearch{tool: t}
-	c := &cobra.Command{
-		Use:   "search TEXT",
+func newSearch(t *cli.Tool) *cobra.Command {
+	s := &searchCommand{tool: t}
+	c := t.Command(cli.Spec{
+		Name:  "search",
+		Args:  []cli.Arg{{Name: "TEXT"}},
 		Short: "Find the lines of configurations that have a text",
 		Long: `Find the lines that have a text, in the live contents and gray releases that you may read. It searches all
 namespaces and groups, unless --namespace or --group names one. The text is no pattern.
 
 It exits with 0 if there is a match, and with 1 if there is none or the search fails. Only a complete search
 prints a result, so --jq length prints 0 if there is certainly no match.`,
-		Args: cobra.ExactArgs(1),
-		RunE: s.run,
-	}
+		Example: `  rollcall appconfig search db1.internal
+  rollcall appconfig search -i password -n test -o json`,
+		Options: cli.Output,
+		Check:   s.check,
+		Call:    s.run,
+	})
 	c.Flags().BoolVarP(&s.ignoreCase, "ignore-case", "i", false, "treat upper and lower case as equal")
 	c.Flags().StringVar(&s.pattern, "name", "", "only in those whose data id matches this pattern, in which * stands for any text")
 	return c
 }
 
-func (s *configSearch) run(c *cobra.Command, args []string) error {
-	t := s.tool
-	if err := t.Check(); err != nil {
-		return err
-	}
-	switch {
-	case args[0] == "" || strings.ContainsAny(args[0], "\r\n"):
+func (s *searchCommand) check(_ *cobra.Command, args []string) error {
+	switch t := s.tool; {
+	case strings.ContainsAny(args[0], "\r\n"):
 		return cli.Usagef("TEXT is empty or has a line break: search for a part of one line")
 	case t.Output == "name" && !t.Given("namespace"):
 		return cli.Usagef("-o name cannot tell namespaces apart: add --namespace, or use -o json")
 	}
-	in := api.ConfigSearchQuery{Namespace: api.AllNamespaces, DataID: s.pattern, Page: api.Page{Size: api.MaxPageSize}}
+	return nil
+}
+
+func (s *searchCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+	t := s.tool
+	in := api.ConfigSearchQuery{Namespace: api.AllNamespaces, Group: namedGroup(t), DataID: s.pattern, Page: api.Page{Size: api.MaxPageSize}}
 	if t.Given("namespace") {
 		in.Namespace = t.Namespace
 	}
-	if t.Given("group") {
-		in.Group = t.Group
-	}
-	found, err := s.fetch(c, in, args[0])
+	found, err := s.fetch(c, cl, in, args[0])
 	switch {
 	case client.LacksRoute(err):
 		return errors.New("this server is Nacos or an earlier release, which cannot search: upgrade the node")
 	case err != nil:
 		return err
 	case len(found) > 0 || t.Structured():
-		err = t.Print(c.OutOrStdout(), found, func(w io.Writer) { matchesTable(w, found) })
+		err = t.Print(c.OutOrStdout(), found, func(w io.Writer) { matchTable().Write(w, t.Wide(), matchRows(found)) })
 	}
 	if err == nil && len(found) == 0 {
 		where := cli.ScopeText(in.Namespace, in.Group)
@@ -75,11 +77,7 @@ func (s *configSearch) run(c *cobra.Command, args []string) error {
 	return err
 }
 
-func (s *configSearch) fetch(c *cobra.Command, in api.ConfigSearchQuery, text string) ([]api.ConfigMatch, error) {
-	cl, err := s.tool.Client()
-	if err != nil {
-		return nil, err
-	}
+func (s *searchCommand) fetch(c *cobra.Command, cl *client.Admin, in api.ConfigSearchQuery, text string) ([]api.ConfigMatch, error) {
 	found := []api.ConfigMatch{}
 	for match, err := range cl.SearchConfigs(c.Context(), in, api.ConfigSearch{Text: text, IgnoreCase: s.ignoreCase}) {
 		if err != nil {
@@ -90,18 +88,31 @@ func (s *configSearch) fetch(c *cobra.Command, in api.ConfigSearchQuery, text st
 	return found, nil
 }
 
-func matchesTable(w io.Writer, found []api.ConfigMatch) {
-	cli.Printf(w, "NAMESPACE\tGROUP\tDATAID\tLINE\tTEXT\n")
+// matchRow is a matching line, or the count of the lines that the server has left out.
+type matchRow struct{ namespace, group, name, line, text string }
+
+func matchRows(found []api.ConfigMatch) (rows []matchRow) {
 	for _, m := range found {
 		name := m.DataID
 		if m.Release != "" {
 			name += " (gray " + m.Release + ")"
 		}
 		for _, l := range m.Lines {
-			cli.Printf(w, "%s\t%s\t%s\t%d\t%s\n", m.Namespace, m.Group, name, l.Line, strings.TrimSpace(l.Excerpt))
+			rows = append(rows, matchRow{m.Namespace, m.Group, name, fmt.Sprint(l.Line), strings.TrimSpace(l.Excerpt)})
 		}
 		if more := m.Count - len(m.Lines); more > 0 {
-			cli.Printf(w, "%s\t%s\t%s\t-\tand %d more\n", m.Namespace, m.Group, name, more)
+			rows = append(rows, matchRow{m.Namespace, m.Group, name, "-", fmt.Sprintf("and %d more", more)})
 		}
+	}
+	return rows
+}
+
+func matchTable() cli.Table[matchRow] {
+	return cli.Table[matchRow]{
+		{Header: "NAMESPACE", Cell: func(r matchRow) any { return r.namespace }},
+		{Header: "GROUP", Cell: func(r matchRow) any { return r.group }},
+		{Header: "DATAID", Cell: func(r matchRow) any { return r.name }},
+		{Header: "LINE", Cell: func(r matchRow) any { return r.line }},
+		{Header: "TEXT", Cell: func(r matchRow) any { return r.text }},
 	}
 }

@@ -1,7 +1,6 @@
 package appconfig
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -10,40 +9,98 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/naming"
+	"rollcall/cmd/rollcall/internal/input"
+	"rollcall/internal/attribute"
 	"rollcall/server/appconfig"
 )
 
-// configPublication has the options of appconfig set.
-type configPublication struct {
-	configWriter
-	kind, description, app, tags, dataKey string
-	wait                                  *configWait
-	force, keepContent                    bool
+// setCommand has the options of appconfig set.
+type setCommand struct {
+	writeOptions
+	wait        *listenerWait
+	keepContent bool
+	change      api.ConfigChange
 }
 
-func newConfigSet(t *cli.Tool) *cobra.Command {
-	p := &configPublication{configWriter: configWriter{tool: t}}
-	c := configCommand(t, "set DATAID [FILE]", "Publish the content of a file, or of standard input", cobra.RangeArgs(1, 2), p.run)
-	c.Long = `Publish the content of a file, or of standard input, byte for byte. Attributes that no flag names stay
-as they are. A syntax error is a warning, unless the namespace refuses it: see rollcall appconfig syntax.`
+// attributeFlag is the flag for an attribute. The field of the change stays nil unless the flag is given.
+type attributeFlag struct {
+	field **string
+	name  string
+	kind  input.Kind
+	usage string
+}
+
+func (p *setCommand) attributeFlags() []attributeFlag {
+	a := &p.change
+	return []attributeFlag{
+		{&a.Type, "type", input.Word, "text, json, xml, yaml, html, properties or toml; empty: the present type, or else by the end of the name"},
+		{&a.Description, "description", input.Text, "what the configuration is for; without the flag it stays as it is"},
+		{&a.App, "app", input.Text, "application that it belongs to; empty: none"},
+		{&a.Tags, "tags", input.Tags, "at most five tags, separated by commas; empty: none"},
+		{&a.DataKey, "data-key", input.Text, "encryptedDataKey of a content that is encrypted for clients; empty: it is plain text"},
+	}
+}
+
+func newSet(t *cli.Tool) *cobra.Command {
+	p := &setCommand{writeOptions: writeOptions{tool: t}, wait: newListenerWait(t)}
+	c := t.Command(cli.Spec{
+		Name:  "set",
+		Args:  []cli.Arg{dataIDArg(t), cli.PathArg("FILE").Optional()},
+		Short: "Publish the content of a file, or of standard input",
+		Long: `Publish the content of a file, or of standard input, byte for byte. Attributes that no flag names stay
+as they are. A syntax error is a warning, unless the namespace refuses it: see rollcall appconfig syntax.`,
+		Example: `  rollcall appconfig set shop.yaml ./shop.yaml --note 'raise the pool'
+  rollcall appconfig set shop.yaml -n test --if-number 12 < shop.yaml`,
+		Options: cli.Output,
+		Check:   p.check,
+		Call:    checkingNamespace(t, p.run),
+	})
 	p.flags(c)
-	p.wait = configWaitFlag(t, c)
+	p.wait.addFlag(c)
 	f := c.Flags()
-	f.StringVar(&p.kind, "type", "", "text, json, xml, yaml, html, properties or toml; empty: the present type, or else by the end of the name")
-	f.StringVar(&p.description, "description", "", "what the configuration is for; without the flag it stays as it is")
-	f.StringVar(&p.app, "app", "", "application that it belongs to; empty: none")
-	f.StringVar(&p.tags, "tags", "", "at most five tags, separated by commas; empty: none")
-	f.StringVar(&p.dataKey, "data-key", "", "encryptedDataKey of a content that is encrypted for clients; empty: it is plain text")
-	f.BoolVar(&p.force, "force", false, "publish a content with a syntax error although the namespace refuses that")
+	for _, a := range p.attributeFlags() {
+		cli.StringFlag(f, a.kind, new(string), a.name, "", a.usage)
+	}
+	f.BoolVar(&p.change.Force, "force", false, "publish a content with a syntax error although the namespace refuses that")
 	f.BoolVar(&p.keepContent, "keep-content", false, "read no content, and change only attributes")
 	return c
 }
 
-func (p *configPublication) run(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, args []string) error {
-	change, err := p.change(c, args)
-	if err != nil {
-		return err
+// check reads the attributes of the command line into the change.
+func (p *setCommand) check(c *cobra.Command, args []string) error {
+	var flags []string
+	for _, a := range p.attributeFlags() {
+		*a.field = cli.ChangedFlag(c, a.name, c.Flag(a.name).Value.String())
+		flags = append(flags, "--"+a.name)
+	}
+	word := c.Flag("type").Value.String()
+	kind := parseType(word)
+	if p.change.Type != nil || !p.keepContent {
+		p.change.Type = &kind
+	}
+	switch last := len(flags) - 1; {
+	case kind == "" && word != "" && p.keepContent:
+		return unknownType(word)
+	case kind == "" && word != "":
+		// Release 7ef36c7 accepts any type. A typing error must not replace the stored type, and with it the syntax check.
+		cli.Printf(c.ErrOrStderr(), "warning: %v; --type is ignored\n", unknownType(word))
+	case p.keepContent && len(args) > 1:
+		return cli.Usagef("--keep-content reads no file: leave out the flag or %s", args[1])
+	case p.keepContent && attribute.Given(&p.change) == attribute.Values{}:
+		return cli.Usagef("--keep-content alone changes nothing: add %s or %s", strings.Join(flags[:last], ", "), flags[last])
+	}
+	return p.wait.check(c, args)
+}
+
+func (p *setCommand) run(c *cobra.Command, cl *client.Admin, args []string) error {
+	k, change := keyOf(p.tool, args[0]), p.change
+	change.ConfigWrite, change.NamespaceMode = p.options(c), true
+	if !p.keepContent {
+		content, err := readContent(c, args[1:])
+		if err != nil {
+			return err
+		}
+		change.Content = &content
 	}
 	if err := p.wait.begin(c, cl, k); err != nil {
 		return err
@@ -61,43 +118,12 @@ func (p *configPublication) run(c *cobra.Command, cl *client.Admin, k naming.Ser
 	return p.wait.end(c, cl, result)
 }
 
-// change returns the fields that the command line names.
-func (p *configPublication) change(c *cobra.Command, args []string) (api.ConfigChange, error) {
-	given := func(flag string, value *string) *string {
-		if c.Flags().Changed(flag) {
-			return value
-		}
-		return nil
-	}
-	kind := configType(p.kind)
-	change := api.ConfigChange{
-		Type: given("type", &kind), Description: given("description", &p.description), App: given("app", &p.app), Tags: given("tags", &p.tags),
-		DataKey: given("data-key", &p.dataKey), ConfigWrite: p.options(c), Force: p.force, NamespaceMode: true,
-	}
-	switch {
-	case kind == "" && p.kind != "" && p.keepContent:
-		return change, unknownConfigType(p.kind)
-	case kind == "" && p.kind != "":
-		// Release 7ef36c7 accepts any type. A typing error must not replace the stored type, and with it the syntax check.
-		cli.Printf(c.ErrOrStderr(), "warning: %v; --type is ignored\n", unknownConfigType(p.kind))
-	case p.keepContent && len(args) > 0:
-		return change, cli.Usagef("--keep-content reads no file: leave out the flag or %s", args[0])
-	case p.keepContent && cmp.Or(change.Type, change.Description, change.App, change.Tags, change.DataKey) == nil:
-		return change, cli.Usagef("--keep-content alone changes nothing: add --type, --description, --app, --tags or --data-key")
-	case p.keepContent:
-		return change, nil
-	}
-	content, err := configContent(c, args)
-	change.Content, change.Type = &content, &kind
-	return change, err
-}
-
-func unknownConfigType(word string) error {
+func unknownType(word string) error {
 	return cli.Usagef("type is %q: it must be one of %s", word, strings.Join(appconfig.Types(), ", "))
 }
 
-// configType returns the type that a word stands for, in any letter case; empty: none.
-func configType(word string) string {
+// parseType returns the type that a word stands for, in any letter case; empty: none.
+func parseType(word string) string {
 	switch word = strings.ToLower(word); {
 	case word == "yml":
 		return "yaml"

@@ -1,6 +1,7 @@
 package appconfig
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -15,12 +16,7 @@ func configText(k naming.ServiceKey) string {
 	return k.Name + " in " + cli.ScopeText(k.Namespace, k.Group)
 }
 
-func countConfigs(n int) string {
-	if n == 1 {
-		return "1 configuration"
-	}
-	return fmt.Sprint(n, " configurations")
-}
+func countConfigs(n int) string { return cli.Counted(n, "configuration") }
 
 func changedAt(s api.ConfigState) string {
 	return time.UnixMilli(s.ModifiedMs).Format(time.DateTime)
@@ -34,4 +30,16 @@ func numberCell[N int | int64](n N) string {
 		return "-"
 	}
 	return fmt.Sprint(n)
+}
+
+// stateCell shows a mark if it applies, and whether the content is broken.
+func stateCell(s api.ConfigState, mark string, applies bool) string {
+	var marks []string
+	if applies {
+		marks = append(marks, mark)
+	}
+	if s.Broken {
+		marks = append(marks, "broken")
+	}
+	return cmp.Or(strings.Join(marks, ","), "-")
 }

@@ -17,35 +17,44 @@ import (
 )
 
 const (
-	defaultConfigWait = 30 * time.Second
-	longestConfigWait = 10 * time.Minute // below api.MaxListenerLookback
-	namedListeners    = 20               // in the error of a wait
+	defaultWait    = 30 * time.Second
+	longestWait    = 10 * time.Minute // below api.MaxListenerLookback
+	namedListeners = 20               // in the error of a wait
 	// waitStep is how long one request of a wait blocks. The progress is shown, and a node that fails is
 	// replaced, between two of them.
 	waitStep = time.Second
 )
 
-// configWait is the --wait of a command that changes configurations. Call begin before the change, and
+// listenerWait is the --wait of a command that changes configurations. Call begin before the change, and
 // end after it; both do nothing without the flag.
-type configWait struct {
+type listenerWait struct {
 	tool  *cli.Tool
 	limit *time.Duration
 	began time.Time
 	known map[api.ConfigName]int64 // the newest change before the command's own
 }
 
-func configWaitFlag(t *cli.Tool, c *cobra.Command) *configWait {
-	limit := cli.WaitFlagUntil(c, defaultConfigWait, "every listener on every node has the content that it should have")
-	return &configWait{tool: t, limit: limit, known: make(map[api.ConfigName]int64)}
+func newListenerWait(t *cli.Tool) *listenerWait {
+	return &listenerWait{tool: t, known: make(map[api.ConfigName]int64)}
+}
+
+func (w *listenerWait) addFlag(c *cobra.Command) {
+	w.limit = cli.WaitFlagUntil(c, defaultWait, "every listener on every node has the content that it should have")
+}
+
+// check is the Check of a [cli.Spec]: it refuses a limit that is too long.
+func (w *listenerWait) check(*cobra.Command, []string) error {
+	if *w.limit > longestWait {
+		return cli.Usagef("--wait is %s: the limit is %s, because nodes forget the listeners that have left",
+			cli.ShortDuration(*w.limit), cli.ShortDuration(longestWait))
+	}
+	return nil
 }
 
 // begin fails if the wait cannot work, so that the change is not made in vain.
-func (w *configWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.ServiceKey) error {
+func (w *listenerWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.ServiceKey) error {
 	if *w.limit == 0 {
 		return nil
-	}
-	if *w.limit > longestConfigWait {
-		return cli.Usagef("--wait is %s: the limit is %s, because nodes forget the listeners that have left", cli.ShortDuration(*w.limit), cli.ShortDuration(longestConfigWait))
 	}
 	var probe api.ConfigWait
 	for _, k := range keys {
@@ -68,7 +77,7 @@ func (w *configWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.Se
 }
 
 // end waits for the listeners of the changes, which are stored.
-func (w *configWait) end(c *cobra.Command, cl *client.Admin, changes ...api.ConfigChanged) error {
+func (w *listenerWait) end(c *cobra.Command, cl *client.Admin, changes ...api.ConfigChanged) error {
 	var versions []api.ConfigVersion
 	for _, change := range changes {
 		if !change.DryRun {
@@ -85,7 +94,7 @@ func (w *configWait) end(c *cobra.Command, cl *client.Admin, changes ...api.Conf
 }
 
 // await returns nil when the server has found that all listeners have confirmed the versions. It asks at least once.
-func (w *configWait) await(c *cobra.Command, cl *client.Admin, versions ...api.ConfigVersion) error {
+func (w *listenerWait) await(c *cobra.Command, cl *client.Admin, versions ...api.ConfigVersion) error {
 	deadline, request := time.Now().Add(*w.limit), api.ConfigWait{Configs: slices.Clone(versions)}
 	var failures []error
 	var last api.ConfigProgress // with the items that are pending
@@ -111,7 +120,8 @@ func (w *configWait) await(c *cobra.Command, cl *client.Admin, versions ...api.C
 		switch {
 		case len(request.Configs) == 0:
 		case time.Now().After(deadline):
-			unconfirmed := fmt.Errorf("%s not confirmed after %s: %s%s", subjectOf(request.Configs), cli.ShortDuration(*w.limit), text, pendingLines(last.Items...))
+			unconfirmed := fmt.Errorf("%s not confirmed after %s: %s%s",
+				subjectOf(request.Configs), cli.ShortDuration(*w.limit), text, pendingLines(last.Items...))
 			return errors.Join(append(failures, unconfirmed)...)
 		case text != shown && request.Timeout != "":
 			shown = text
@@ -136,7 +146,7 @@ func passingRefusals() []api.Code {
 
 // record removes the configurations whose wait has ended from an answer and from the next request. It returns the
 // number of listeners that have confirmed them, and an error for each that cannot be confirmed.
-func (w *configWait) record(c *cobra.Command, next *api.ConfigWait, p *api.ConfigProgress) (listeners int, failures []error) {
+func (w *listenerWait) record(c *cobra.Command, next *api.ConfigWait, p *api.ConfigProgress) (listeners int, failures []error) {
 	asked, answered := next.Configs, p.Items
 	next.Continue, next.Configs, p.Items = p.Continue, nil, nil
 	for n, v := range asked {
@@ -169,7 +179,9 @@ func (w *configWait) record(c *cobra.Command, next *api.ConfigWait, p *api.Confi
 // warnOfDeparted names the listeners that had left before the wait began, and that it has therefore not
 // waited for. They may be frozen, or have ended for good.
 func warnOfDeparted(c *cobra.Command, cl *client.Admin, name api.ConfigName) {
-	q := api.ConfigListenersQuery{ConfigName: name, Pending: true, SinceMs: api.MaxListenerLookback.Milliseconds(), Page: api.Page{Size: namedListeners}}
+	q := api.ConfigListenersQuery{
+		ConfigName: name, Pending: true, SinceMs: api.MaxListenerLookback.Milliseconds(), Page: api.Page{Size: namedListeners},
+	}
 	list, err := cl.ConfigListenersPage(c.Context(), q)
 	if err != nil {
 		cli.Printf(c.ErrOrStderr(), "warning: the listeners that have left %s cannot be read: %v\n", name.DataID, err)
@@ -179,7 +191,8 @@ func warnOfDeparted(c *cobra.Command, cl *client.Admin, name api.ConfigName) {
 		return l.State != api.ListenerAway && l.State != api.ListenerDisconnected
 	})
 	if len(list.Items) > 0 {
-		cli.Printf(c.ErrOrStderr(), "warning: %s has listeners that left without confirming in the last %s, and are not back (at most %d are named):",
+		cli.Printf(c.ErrOrStderr(), "warning: %s has listeners that left without confirming in the last %s, "+
+			"and are not back (at most %d are named):",
 			name.DataID, cli.ShortDuration(api.MaxListenerLookback), namedListeners)
 		for line := range strings.SplitSeq(pendingLines(api.ConfigDelivery{Listeners: list.Items}), "\n") {
 			cli.Printf(c.ErrOrStderr(), "%s\n", line)
@@ -249,7 +262,8 @@ func pendingLines(items ...api.ConfigDelivery) string {
 		}
 		shown := item.Listeners[:min(len(item.Listeners), namedListeners-named)]
 		for _, l := range shown {
-			cli.Printf(&text, "\n  %s%s at node %s (%s), %s: %s", prefix, l.Address, l.Node, strings.TrimSpace(l.Transport+" "+l.Agent), l.State, reasons[l.State])
+			cli.Printf(&text, "\n  %s%s at node %s (%s), %s: %s",
+				prefix, l.Address, l.Node, strings.TrimSpace(l.Transport+" "+l.Agent), l.State, reasons[l.State])
 		}
 		if item.Pending > len(shown) {
 			cut = item.ConfigKey()

@@ -1,7 +1,6 @@
-package command
+package appconfig_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -10,8 +9,6 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"net/url"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,10 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 
-	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/server/wire"
 )
 
@@ -85,8 +81,6 @@ func (m *mockNacos) with(change func()) {
 	change()
 }
 
-func mockSum(content string) string { return client.NacosConfig{Content: content}.Checksum() }
-
 func (m *mockNacos) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -140,7 +134,7 @@ func mockPage[T any](r *http.Request, all []T) mockObject {
 
 // shown returns a configuration as administrators see it: decrypted.
 func (m *mockNacos) shown(id string) mockObject {
-	c := mockObject{"dataId": id, "group": "DEFAULT_GROUP", "content": m.configs[id], "md5": mockSum(m.configs[id])}
+	c := mockObject{"dataId": id, "group": "DEFAULT_GROUP", "content": m.configs[id], "md5": checksum(m.configs[id])}
 	if strings.HasPrefix(id, "cipher-") {
 		c["content"], c["encryptedDataKey"] = "plain text", "wrapped key"
 	}
@@ -187,7 +181,7 @@ func (m *mockNacos) poll(r *http.Request) (int, any) {
 	}
 	var changed strings.Builder
 	for _, line := range lines {
-		if f := strings.Split(line, "\x02"); m.staleCache || f[2] != mockSum(m.configs[f[0]]) {
+		if f := strings.Split(line, "\x02"); m.staleCache || f[2] != checksum(m.configs[f[0]]) {
 			_, _ = changed.WriteString(f[0] + "\x02" + f[1] + "\x01")
 		}
 	}
@@ -195,35 +189,21 @@ func (m *mockNacos) poll(r *http.Request) (int, any) {
 }
 
 // importRun is an import that runs.
-type importRun struct {
-	said
-	stop  context.CancelFunc
-	ended chan error
-}
+type importRun struct{ *clitest.Process }
+
+// String returns all output so far.
+func (r importRun) String() string { return r.Out() + r.Notes() }
 
 // startImport runs a command with the password of a Nacos user.
-func startImport(t *testing.T, password string, args ...string) *importRun {
-	t.Helper()
+func startImport(sh clitest.Shell, password string, args ...string) importRun {
 	if password != "" {
-		file := filepath.Join(t.TempDir(), "password")
-		require.NoError(t, os.WriteFile(file, []byte(password), 0o600))
-		args = append(args, "--password-file", file)
+		args = append(args, "--password-file", "-")
 	}
-	ctx, stop := context.WithCancel(t.Context())
-	r := &importRun{stop: stop, ended: make(chan error, 1)}
-	c := newRoot()
-	c.SetArgs(args)
-	c.SetOut(r)
-	c.SetErr(r)
-	var wg sync.WaitGroup
-	wg.Go(func() { r.ended <- c.ExecuteContext(ctx) })
-	t.Cleanup(wg.Wait)
-	return r
+	return importRun{sh.Input(password).Start(args...)}
 }
 
-func runImport(t *testing.T, password string, args ...string) (string, error) {
-	t.Helper()
-	r := startImport(t, password, args...)
-	err := <-r.ended
+func runImport(sh clitest.Shell, password string, args ...string) (string, error) {
+	r := startImport(sh, password, args...)
+	err := r.Wait().Err
 	return r.String(), err
 }

@@ -1,9 +1,8 @@
-package command
+package appconfig_test
 
 import (
 	"encoding/json"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,28 +14,27 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
 )
 
 // configTool runs appconfig commands against a node of its own.
 type configTool struct {
-	addr  string
+	shell clitest.Shell
 	admin *client.Admin
 }
 
 func startConfigTool(t *testing.T) configTool {
 	t.Helper()
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	addr := startServer(t)
-	admin, err := client.NewAdmin(addr, "", "test")
-	require.NoError(t, err)
-	return configTool{addr, admin}
+	sh, node := clitest.Start(t)
+	return configTool{sh, node.Admin}
 }
 
 func (c configTool) run(t *testing.T, args ...string) (string, error) {
 	t.Helper()
-	return run(t, append(append([]string{"appconfig"}, args...), "--server", c.addr)...)
+	r := c.shell.Run(append([]string{"appconfig"}, args...)...)
+	return r.Out, r.Err
 }
 
 func (c configTool) set(t *testing.T, name, content string, flags ...string) error {
@@ -54,11 +52,8 @@ func (c configTool) details(t *testing.T, name string) client.ConfigDetails {
 	return d
 }
 
-func configNamed(name string) naming.ServiceKey {
-	return naming.ServiceKey{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: name}
-}
-
 func TestAppConfig_SetStoresBytesOrRefuses(t *testing.T) {
+	t.Parallel()
 	c := startConfigTool(t)
 	for name, bad := range map[string]struct{ content, cause string }{
 		"gbk":       {"a: \xd5\xc5\xc8\xfd\n", "UTF-8"},
@@ -86,6 +81,7 @@ func TestAppConfig_SetStoresBytesOrRefuses(t *testing.T) {
 }
 
 func TestAppConfig_SetReadsTypes(t *testing.T) {
+	t.Parallel()
 	c := startConfigTool(t)
 	for _, x := range [][3]string{{"a", "yml", "yaml"}, {"b", "YAML", "yaml"}, {"c.JSON", "", "json"}, {"d.Orders", "", "text"}, {"e.xml", "text", "text"}} {
 		require.NoError(t, c.set(t, x[0], "1", "--type", x[1]))
@@ -101,6 +97,7 @@ func TestAppConfig_SetReadsTypes(t *testing.T) {
 }
 
 func TestAppConfig_SetAndRestoreLoseNoField(t *testing.T) {
+	t.Parallel()
 	c := startConfigTool(t)
 	const name = "cipher-aes-db"
 	first := client.ConfigDetails{Content: "one", Type: "yaml", Description: "d", App: "shop", DataKey: "key1", Use: "u", Effect: "e", Schema: "s"}
@@ -128,6 +125,7 @@ func TestAppConfig_SetAndRestoreLoseNoField(t *testing.T) {
 }
 
 func TestAppConfig_NothingMatchedFails(t *testing.T) {
+	t.Parallel()
 	c := startConfigTool(t)
 	require.NoError(t, c.set(t, "a", "1"))
 	require.NoError(t, c.set(t, "b", "1", "--group", "G2"))
@@ -159,7 +157,7 @@ func TestAppConfig_NothingMatchedFails(t *testing.T) {
 }
 
 func TestAppConfig_RemoveAtServerWithOnlyNacosCalls(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Parallel()
 	var removed atomic.Bool
 	mux := http.NewServeMux()
 	mux.HandleFunc("DELETE /nacos/v2/cs/config", func(http.ResponseWriter, *http.Request) { removed.Store(true) })
@@ -170,9 +168,7 @@ func TestAppConfig_RemoveAtServerWithOnlyNacosCalls(t *testing.T) {
 		}
 		_, _ = w.Write([]byte(`{"code":0,"data":"1"}`))
 	})
-	nacos := httptest.NewServer(mux)
-	defer nacos.Close()
-	c := configTool{addr: nacos.URL}
+	c := configTool{shell: startMock(t, mux)}
 	_, err := c.run(t, "remove", "a")
 	require.NoError(t, err)
 	require.True(t, removed.Load())

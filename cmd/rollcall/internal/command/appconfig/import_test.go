@@ -1,10 +1,9 @@
-package command
+package appconfig_test
 
 import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
 	"net/http"
 	"os"
@@ -20,44 +19,33 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/cmd/rollcall/internal/command/appconfig"
+	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/naming"
-	"rollcall/server"
 )
 
-// importTarget is a node that enforces rights, with a client of its operator.
+// importTarget is a node with a client and a shell of its administrator.
 type importTarget struct {
 	*client.Admin
+	shell       clitest.Shell
 	addr, token string
-	flags       []string
 }
 
 func startImportTarget(t *testing.T) importTarget {
 	t.Helper()
-	cfg := server.DefaultConfig()
-	cfg.DataDir, cfg.Bind, cfg.Port = t.TempDir(), "127.0.0.1", 0
-	n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, n.Close()) })
-	require.NoError(t, n.Start())
-	require.Eventually(t, func() bool { return n.Ready() == nil }, time.Minute, 5*time.Millisecond)
-	to := importTarget{addr: n.HTTPAddr(), token: server.OperatorToken(cfg.DataDir, n.HTTPAddr())}
-	to.flags = []string{"--server", to.addr, "--data-dir", cfg.DataDir}
-	to.Admin, err = client.NewAdmin(to.addr, to.token, "test")
-	require.NoError(t, err)
-	return to
+	sh, node := clitest.Start(t)
+	return importTarget{Admin: node.Admin, shell: sh, addr: node.HTTPAddr(), token: node.Token}
 }
 
 func shopConfig(id string) naming.ServiceKey {
 	return naming.ServiceKey{Namespace: "shop", Group: naming.DefaultGroup, Name: id}
 }
 
-func (to importTarget) configArgs(nacos string, more ...string) []string {
-	return slices.Concat([]string{"appconfig", "import", nacos, "--namespace", "shop", "--username", "shop"}, to.flags, more)
+func configArgs(nacos string, more ...string) []string {
+	return append([]string{"appconfig", "import", nacos, "--namespace", "shop", "--username", "shop"}, more...)
 }
 
 // await waits for a content; empty: for the removal.
-func (to importTarget) await(t *testing.T, r *importRun, id, content string) {
+func (to importTarget) await(t *testing.T, r fmt.Stringer, id, content string) {
 	t.Helper()
 	require.Eventually(t, func() bool {
 		got, _ := to.Config(t.Context(), shopConfig(id))
@@ -84,6 +72,7 @@ func TestImport_NamesWhatIsWrongWithTheSource(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "export")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
+	sh := startMock(t, http.NotFoundHandler())
 	old, v3 := new(mockNacos).start(t), (&mockNacos{v3: true}).start(t)
 	for _, c := range []struct {
 		password, args, want string
@@ -101,7 +90,7 @@ func TestImport_NamesWhatIsWrongWithTheSource(t *testing.T) {
 		{"secret", "appconfig import --username shop " + v3, "may read the namespace public", false},
 		{"secret", "appconfig import --username shop --namespace shop " + v3, "has no configuration in the namespace shop", false},
 	} {
-		_, err := runImport(t, c.password, append(strings.Fields(c.args), "--server", "127.0.0.1:1")...)
+		_, err := runImport(sh, c.password, strings.Fields(c.args)...)
 		require.ErrorContains(t, err, c.want, c.args)
 		require.NotContains(t, err.Error(), "rollcall login")
 		require.Equal(t, c.usage, errors.As(err, new(cli.UsageError)), c.args)
@@ -131,7 +120,7 @@ func TestConfigImport_TellsWhatHappened(t *testing.T) {
 			{"the rest is copied", func() {}, nil, []string{"copied 1 of 3"}, "configurations left out: 2"},
 		} {
 			m.with(c.change)
-			out, err := runImport(t, "secret", to.configArgs(nacos, c.flags...)...)
+			out, err := runImport(to.shell, "secret", configArgs(nacos, c.flags...)...)
 			if c.fault == "" {
 				require.NoError(t, err, c.cause)
 			} else {
@@ -152,7 +141,7 @@ func TestConfigImport_CopiesCipherTextWithItsKey(t *testing.T) {
 	to := startImportTarget(t)
 	for id, v3 := range map[string]bool{"cipher-aes-2": false, "cipher-aes-3": true} {
 		m := &mockNacos{v3: v3, configs: map[string]string{id: "c2VjcmV0"}}
-		_, err := runImport(t, "secret", to.configArgs(m.start(t))...)
+		_, err := runImport(to.shell, "secret", configArgs(m.start(t))...)
 		require.NoError(t, err)
 		served := to.served(t, "shop", id)
 		require.Contains(t, served, `"c2VjcmV0"`)
@@ -201,21 +190,20 @@ func TestConfigImport_FollowsEachKindOfServer(t *testing.T) {
 			t.Parallel()
 			to := startImportTarget(t)
 			m.configs = map[string]string{"changed": "1", "removed": "1"}
-			r := startImport(t, "secret", to.configArgs(m.start(t), "--follow")...)
+			r := startImport(to.shell, "secret", configArgs(m.start(t), "--follow")...)
 			to.await(t, r, "changed", "1")
 			to.await(t, r, "removed", "1")
 			m.with(func() { m.token, m.configs = "", map[string]string{"changed": "2", "new": "1"} })
 			to.await(t, r, "changed", "2")
 			to.await(t, r, "new", "1")
 			to.await(t, r, "removed", "")
-			r.stop()
-			require.NoError(t, <-r.ended)
+			require.NoError(t, r.Stop().Err)
 			require.NotContains(t, r.String(), "try again")
 			require.NotContains(t, r.String(), "long polls fail")
 			m.with(func() {
 				require.Equal(t, 2, m.logins)
 				if n := len(m.polls); n > 0 {
-					require.Less(t, n, 5+2*int(m.polls[n-1].Sub(m.polls[0])/appconfig.FollowPause), "polls without a pause")
+					require.Less(t, n, 5+2*int(m.polls[n-1].Sub(m.polls[0])/time.Second), "polls without a pause")
 				}
 			})
 		})
@@ -229,10 +217,10 @@ func TestConfigImport_StopsFollowingWithoutALogin(t *testing.T) {
 	}
 	to := startImportTarget(t)
 	m := &mockNacos{configs: map[string]string{"a": "1"}}
-	r := startImport(t, "secret", to.configArgs(m.start(t), "--follow")...)
+	r := startImport(to.shell, "secret", configArgs(m.start(t), "--follow")...)
 	to.await(t, r, "a", "1")
 	m.with(func() { m.token, m.locked = "", true })
-	require.ErrorContains(t, <-r.ended, "changes are no longer copied")
+	require.ErrorContains(t, r.Wait().Err, "changes are no longer copied")
 }
 
 func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
@@ -270,9 +258,9 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	to, ctx := startImportTarget(t), t.Context()
 	own := api.Rule{Resource: "prod:*:*", Action: "rw"}
 	require.NoError(t, errors.Join(to.AddRule(ctx, "wide", own), to.AddRule(ctx, "held", own), to.AddUser(ctx, "local", "", "", []string{"held"}, true)))
-	args := append([]string{"user", "import", m.start(t) + "/nacos/"}, to.flags...)
+	args := []string{"user", "import", m.start(t) + "/nacos/"}
 
-	out, err := runImport(t, "secret", args...)
+	out, err := runImport(to.shell, "secret", args...)
 	require.ErrorContains(t, err, "left out: 4", out)
 	require.Contains(t, out, "copied 12 of 12 users")
 	users, err := to.Users(ctx)
@@ -290,7 +278,7 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 		require.Contains(t, roles, want)
 	}
 
-	out, err = runImport(t, "secret", args...)
+	out, err = runImport(to.shell, "secret", args...)
 	require.ErrorContains(t, err, "left out: 4", out)
 	require.Contains(t, out, "user dora has no password here")
 	require.Contains(t, out, "copied 0 of 12 users; here already with their roles: 12")

@@ -1,4 +1,4 @@
-package command
+package appconfig_test
 
 import (
 	"os"
@@ -9,11 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/naming"
 )
 
 func TestAppConfigExport_IsTheInverseOfApply(t *testing.T) {
-	cl := serveConfigFiles(t)
+	t.Parallel()
+	sh, node := clitest.Start(t)
 	key := func(group, dataID string) naming.ServiceKey {
 		return naming.ServiceKey{Namespace: "public", Group: group, Name: dataID}
 	}
@@ -25,30 +27,30 @@ func TestAppConfigExport_IsTheInverseOfApply(t *testing.T) {
 		key(naming.DefaultGroup, "loose"):  {Content: "4", Type: "text"},
 	}
 	for k, d := range all {
-		require.NoError(t, cl.PublishConfig(t.Context(), k, d))
+		require.NoError(t, node.Admin.PublishConfig(t.Context(), k, d))
 	}
-	dir, zip := configFolder(t, "loose", "old", ".metadata.yaml", "metadata: []"), filepath.Join(t.TempDir(), "all.zip")
-	appconfigExits(t, 0, "export", zip)
+	dir, zip := configDir(t, "loose", "old", ".metadata.yaml", "metadata: []"), filepath.Join(t.TempDir(), "all.zip")
+	exits(t, sh, 0, "export", zip)
 	for _, selection := range [][]string{{}, {"--group", "A"}, {"--name", "ab"}} {
-		appconfigExits(t, 0, append([]string{"export", dir, "--force"}, selection...)...)
+		exits(t, sh, 0, append([]string{"export", dir, "--force"}, selection...)...)
 	}
 	for _, source := range []string{dir, zip} {
 		changed := client.ConfigDetails{
 			Content: "9", Type: "json", Description: "d", App: "a", Tags: "t", DataKey: "k", Use: "u", Effect: "e", Schema: "s",
 		}
 		for k := range all {
-			require.NoError(t, cl.PublishConfig(t.Context(), k, changed))
+			require.NoError(t, node.Admin.PublishConfig(t.Context(), k, changed))
 		}
-		appconfigExits(t, 0, "apply", source, "--force")
+		exits(t, sh, 0, "apply", source, "--force")
 		for k, want := range all {
-			got, err := cl.ConfigDetails(t.Context(), k)
+			got, err := node.Admin.ConfigDetails(t.Context(), k)
 			require.NoError(t, err)
 			require.Equal(t, want, got)
 		}
 	}
 
-	broken := configFolder(t, "A/a", "old", ".metadata.yml", "metadata: [")
-	require.ErrorContains(t, appconfigExits(t, 1, "export", broken, "--force").err, "would be lost")
+	broken := configDir(t, "A/a", "old", ".metadata.yml", "metadata: [")
+	require.ErrorContains(t, exits(t, sh, 1, "export", broken, "--force").Err, "would be lost")
 	content, err := os.ReadFile(filepath.Join(broken, "A/a"))
 	require.NoError(t, err)
 	require.Equal(t, "old", string(content))

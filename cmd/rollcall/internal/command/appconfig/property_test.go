@@ -1,4 +1,4 @@
-package command
+package appconfig_test
 
 import (
 	"archive/zip"
@@ -17,25 +17,26 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/cmd/rollcall/internal/command/appconfig"
+	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/internal/bundle"
 	"rollcall/naming"
 )
 
 // TestAppConfigFiles_Properties applies random sources to random namespaces. The name of a subtest is its seed.
 func TestAppConfigFiles_Properties(t *testing.T) {
-	cl := serveConfigFiles(t)
+	t.Parallel()
+	sh, node := clitest.Start(t)
 	seeds := uint64(12)
 	if os.Getenv("ROLLCALL_LONG") != "" {
 		seeds = 300
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			w := &configWorld{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), server: cl, namespace: fmt.Sprint("p", seed)}
+			w := &configWorld{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), shell: sh.For(t), node: node, namespace: fmt.Sprint("p", seed)}
 			for range 6 {
-				require.NoError(t, cl.PublishConfig(t.Context(), w.key(w.namespace), w.details()))
+				require.NoError(t, node.Admin.PublishConfig(t.Context(), w.key(w.namespace), w.details()))
 			}
-			require.NoError(t, cl.PublishConfig(t.Context(), w.key(w.namespace+"-other"), w.details()))
+			require.NoError(t, node.Admin.PublishConfig(t.Context(), w.key(w.namespace+"-other"), w.details()))
 			w.exportThenApply()
 			for range 3 {
 				require.NoError(t, w.writer()())
@@ -49,7 +50,8 @@ func TestAppConfigFiles_Properties(t *testing.T) {
 type configWorld struct {
 	*testing.T
 	*rand.Rand
-	server    *client.Admin
+	shell     clitest.Shell
+	node      *clitest.Node
 	namespace string
 }
 
@@ -86,10 +88,10 @@ func (w *configWorld) writer() func() error {
 func (w *configWorld) writerOf(k naming.ServiceKey, content string, gray bool) func() error {
 	return func() error {
 		if !gray {
-			return w.server.PublishConfig(w.Context(), k, client.ConfigDetails{Content: content, Type: "text"})
+			return w.node.Admin.PublishConfig(w.Context(), k, client.ConfigDetails{Content: content, Type: "text"})
 		}
 		change := api.ConfigReleaseChange{Content: content, DataKey: new(""), Rule: api.ConfigRule{Tag: "blue"}}
-		_, err := w.server.SetRelease(w.Context(), k, change)
+		_, err := w.node.Admin.SetRelease(w.Context(), k, change)
 		return err
 	}
 }
@@ -98,11 +100,11 @@ func (w *configWorld) snapshot(namespaces ...string) map[naming.ServiceKey]confi
 	all := make(map[naming.ServiceKey]configSnapshot)
 	for _, namespace := range namespaces {
 		for _, gray := range []bool{false, true} {
-			found, err := w.server.FindConfigs(w.Context(), api.ConfigsQuery{Namespace: namespace, Gray: gray})
+			found, err := w.node.Admin.FindConfigs(w.Context(), api.ConfigsQuery{Namespace: namespace, Gray: gray})
 			require.NoError(w, err)
 			for _, s := range found {
 				k := naming.ServiceKey{Namespace: namespace, Group: s.Group, Name: s.DataID}
-				c, err := w.server.ReadConfig(w.Context(), k)
+				c, err := w.node.Admin.ReadConfig(w.Context(), k)
 				require.NoError(w, err)
 				one := configSnapshot{number: c.Number, ConfigDetails: client.ConfigDetails{
 					Content: c.Content, Type: c.Type, Description: c.Description, App: c.App, Tags: c.Tags,
@@ -120,19 +122,19 @@ func (w *configWorld) snapshot(namespaces ...string) map[naming.ServiceKey]confi
 
 // exportThenApply checks that apply reverses export, also after a partial export into the same directory.
 func (w *configWorld) exportThenApply() {
-	run := func(args ...string) { appconfigExits(w.T, 0, append(args, "-n", w.namespace)...) }
+	run := func(args ...string) { exits(w.T, w.shell, 0, append(args, "-n", w.namespace)...) }
 	target := filepath.Join(w.TempDir(), oneOf(w, "out", "out", "out.zip"))
 	run("export", target)
-	if !appconfig.IsZipName(target) {
+	if filepath.Ext(target) != ".zip" {
 		k := w.key(w.namespace)
-		require.NoError(w, w.server.PublishConfig(w.Context(), k, w.details()))
+		require.NoError(w, w.node.Admin.PublishConfig(w.Context(), k, w.details()))
 		run(append([]string{"export", target, "--force"}, oneOf(w, []string{"--group", k.Group}, []string{"--name", k.Name})...)...)
 	}
 	before := w.snapshot(w.namespace)
 	run("apply", target, "--prune", "--yes")
 	require.Equal(w, before, w.snapshot(w.namespace))
 
-	appconfigExits(w.T, 0, "apply", target, "-n", w.namespace+"-copy", "--force")
+	exits(w.T, w.shell, 0, "apply", target, "-n", w.namespace+"-copy", "--force")
 	copies := w.snapshot(w.namespace + "-copy")
 	require.Len(w, copies, len(before))
 	for k, c := range copies {
@@ -169,7 +171,7 @@ func (w *configWorld) source(files map[naming.ServiceKey]client.ConfigDetails, b
 	archive := zip.NewWriter(&packed)
 	require.NoError(w, archive.AddFS(os.DirFS(dir)))
 	require.NoError(w, archive.Close())
-	return filepath.Join(configFolder(w.T, "in.zip", packed.String()), "in.zip")
+	return filepath.Join(configDir(w.T, "in.zip", packed.String()), "in.zip")
 }
 
 // applyRandomSource checks that the effect equals the plan, and that it stays within the scope.
@@ -190,16 +192,16 @@ func (w *configWorld) applyRandomSource() {
 		args = append(args, "--group", group)
 	}
 	w.Log(args, slices.Collect(maps.Keys(files)))
-	dry := piped(w.T, slices.Concat([]string{"appconfig"}, args, []string{"--dry-run"})...)
+	dry := w.shell.Run(slices.Concat([]string{"appconfig"}, args, []string{"--dry-run"})...)
 	require.Equal(w, before, snapshot(), "a dry run writes nothing")
-	if bare && dry.err != nil { // the layout is a guess, or a new content lacks its data key
-		appconfigExits(w.T, 1, args...)
+	if bare && dry.Err != nil { // the layout is a guess, or a new content lacks its data key
+		exits(w.T, w.shell, 1, args...)
 		require.Equal(w, before, snapshot())
 		return
 	}
-	require.NoError(w, dry.err)
+	require.NoError(w, dry.Err)
 	var plan api.Imported
-	require.NoError(w, json.Unmarshal([]byte(dry.out), &plan))
+	require.NoError(w, json.Unmarshal([]byte(dry.Out), &plan))
 	planned := make(map[naming.ServiceKey]api.ImportedConfig)
 	for _, i := range plan.Items {
 		planned[naming.ServiceKey{Namespace: w.namespace, Group: i.Group, Name: i.DataID}] = i
@@ -209,7 +211,7 @@ func (w *configWorld) applyRandomSource() {
 		return
 	}
 
-	appconfigExits(w.T, 0, args...)
+	exits(w.T, w.shell, 0, args...)
 	after, all := snapshot(), maps.Clone(before)
 	maps.Copy(all, after)
 	for k := range files {
@@ -246,16 +248,16 @@ func (w *configWorld) applyRandomSource() {
 func (w *configWorld) applyBesideWriter(args []string, k naming.ServiceKey) {
 	content, gray, racing := fmt.Sprint("theirs ", w.Uint64()), w.IntN(3) == 0, w.IntN(2) == 0
 	write, written := w.writerOf(k, content, gray), make(chan error, 1)
-	proxy := beforeApplying(w.T, func() {
+	proxy := beforeApplying(w.T, w.node, func() {
 		if racing {
 			go func() { written <- write() }()
 		} else {
 			written <- write()
 		}
 	})
-	s := piped(w.T, slices.Concat([]string{"appconfig"}, args, []string{"--server", proxy})...)
-	if s.err != nil {
-		require.ErrorContains(w, s.err, "changed since")
+	s := w.shell.Run(slices.Concat([]string{"appconfig"}, args, []string{"--server", proxy})...)
+	if s.Err != nil {
+		require.ErrorContains(w, s.Err, "changed since")
 	}
 	require.NoError(w, <-written)
 	if after := w.snapshot(w.namespace)[k]; gray {

@@ -1,10 +1,13 @@
-package command
+package appconfig_test
 
 import (
+	"context"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/cmd/rollcall/internal/command"
 )
 
 // TestImport_FromRealNacos runs both imports against the Nacos server at ROLLCALL_TEST_NACOS (host:port), and
@@ -36,7 +41,7 @@ func TestImport_FromRealNacos(t *testing.T) {
 	nacos.write(t, "cipher-trial-db", "password: s3cret", "")
 	to := startImportTarget(t)
 
-	out, _ := runImport(t, admin, append([]string{"user", "import", addr}, to.flags...)...) // fails if there are users of LDAP
+	out, _ := runImport(to.shell, admin, "user", "import", addr) // fails if there are users of LDAP
 	t.Log(out)
 	token, _, err := to.Login(t.Context(), "solo", user)
 	require.NoError(t, err)
@@ -45,7 +50,7 @@ func TestImport_FromRealNacos(t *testing.T) {
 	require.Error(t, to.WithToken(token).SetConfig(t.Context(), shopConfig("a"), "a", "", ""))
 
 	began := time.Now()
-	r := startImport(t, user, to.configArgs("http://"+addr+"/nacos/", "--username", "solo", "--follow")...)
+	r, stop := startLongImport(t, to.shell, user, configArgs("http://"+addr+"/nacos/", "--username", "solo", "--follow")...)
 	require.Eventually(t, func() bool { return strings.Contains(r.String(), "copied ") }, 10*time.Minute, 100*time.Millisecond, "%s", r)
 	t.Log("first copy:", time.Since(began))
 	all, err := to.Configs(t.Context(), "shop")
@@ -64,11 +69,36 @@ func TestImport_FromRealNacos(t *testing.T) {
 		to.await(t, r, c[0], c[1])
 		t.Log(c[0], time.Since(began))
 	}
-	r.stop()
-	require.ErrorContains(t, <-r.ended, "configurations left out: 0")
+	require.ErrorContains(t, stop(), "configurations left out: 0")
 	require.NotContains(t, r.String(), "try again")
 	require.NotContains(t, r.String(), "long polls fail")
 	t.Log(r)
+}
+
+// outputFile has all output of a command.
+type outputFile string
+
+func (name outputFile) String() string {
+	text, _ := os.ReadFile(string(name)) // the test misses its text
+	return string(text)
+}
+
+// startLongImport is startImport without [clitest.Deadline].
+func startLongImport(t *testing.T, sh clitest.Shell, password string, args ...string) (out outputFile, stop func() error) {
+	t.Helper()
+	file, err := os.Create(filepath.Join(t.TempDir(), "output"))
+	require.NoError(t, err)
+	env := sh.Env
+	env.In, env.Out, env.Err = strings.NewReader(password), file, file
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() {
+		ended <- errors.Join(command.Execute(ctx, &env, append(args, "--password-file", "-")), file.Close())
+	}()
+	return outputFile(file.Name()), func() error {
+		cancel()
+		return <-ended
+	}
 }
 
 type realNacos struct{ addr, password string }

@@ -1,0 +1,61 @@
+package appconfig_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/cmd/rollcall/internal/clitest"
+)
+
+func TestAppConfig_Rollback(t *testing.T) {
+	t.Parallel()
+	sh, node := clitest.Start(t)
+	rollback := func(flags, want, content string) {
+		t.Helper()
+		expect(sh, "appconfig rollback a "+flags, 0, want)
+		require.Equal(t, content, sh.Run("appconfig", "get", "a").Out)
+	}
+	requireSet(t, sh, "v1", "a")
+	expect(sh, "appconfig rollback a", 1, "no previous version")
+	requireSet(t, sh, "v2", "a")
+	expect(sh, "appconfig gray set a --tag x", 0, "version 3")
+	requireSet(t, sh, "v4", "a")
+	rollback("--dry-run", "would have rolled back a in group DEFAULT_GROUP of namespace public to version 2", "v4")
+	rollback("--note why --wait", "to version 2, published as version 5", "v2")
+	expect(sh, "appconfig history a --all", 0, "why")
+	expect(sh, "appconfig rollback a --if-number 4", 1, "is not at version 4")
+	rollback("--if-number 5", "to version 1, published as version 6", "v1")
+	expect(sh, "appconfig rollback a", 1, "no previous version")
+	expect(sh, "appconfig rollback a --to 3", 1, "gray release")
+	expect(sh, "appconfig rollback a --to 0", 1, "no version 0")
+	rollback("--to 4 --jq [.origin,.number]|add", "11", "v4")
+	rollback("--to 4", "nothing changed", "v4")
+	expect(sh, "appconfig remove a", 0, "")
+	expect(sh, "appconfig rollback a --to 8", 1, "marks a removal")
+	rollback("", "to version 7, published as version 9", "v4")
+	rollback("", "to version 2", "v2")
+
+	out := expect(sh, "appconfig restore a 1", 0, "to version 9, published as version 11")
+	require.Contains(t, out, "rollcall appconfig rollback a -n public --to")
+	require.NotContains(t, sh.Run("appconfig", "--help").Out, "restore")
+
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: node.HTTPAddr()})
+	racing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/restore") {
+			_ = node.Admin.SetConfig(r.Context(), configNamed("a"), "theirs", "", "") // the content is checked below
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	defer racing.Close()
+	expect(sh, "appconfig rollback a --server "+racing.URL, 1, "it has version 12")
+	require.Equal(t, "theirs", sh.Run("appconfig", "get", "a").Out)
+	requireSet(t, sh, "v1", "same")
+	expect(sh, "appconfig set same --keep-content --description d", 0, "")
+	require.Contains(t, sh.Run("appconfig", "rollback", "same").Notes, "the content stays the same")
+}
