@@ -46,10 +46,10 @@ type Finding struct {
 
 // Step is one link of the chain from a registration to the list of a client.
 type Step struct {
-	Step        string   `json:"step"`                  // such as StepRegistered
-	Result      string   `json:"result"`                // such as ResultStop
-	Text        string   `json:"text,omitempty"`        // for people; empty: the step has no information
-	TextMessage *Message `json:"textMessage,omitempty"` // the text for programs
+	Step        string         `json:"step"`                  // such as StepRegistered
+	Result      string         `json:"result"`                // such as ResultStop
+	Text        string         `json:"text,omitempty"`        // for people; empty: the step has no information
+	TextMessage EncodedMessage `json:"textMessage,omitempty"` // the text for programs
 	Finding
 }
 

@@ -41,9 +41,9 @@ type Problem struct {
 	Text     string      `json:"text"`   // its words may change
 	Remedy   string      `json:"remedy"` // the next step
 
-	// Text and Remedy for programs; nil from a node of an older release.
-	TextMessage   *Message `json:"textMessage,omitempty"`
-	RemedyMessage *Message `json:"remedyMessage,omitempty"`
+	// Text and Remedy for programs; empty from a node of an older release.
+	TextMessage   EncodedMessage `json:"textMessage,omitempty"`
+	RemedyMessage EncodedMessage `json:"remedyMessage,omitempty"`
 
 	// The subject, as far as there is one.
 	Node      string    `json:"node,omitempty"`

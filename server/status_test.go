@@ -3,7 +3,6 @@ package server
 import (
 	"net/http"
 	"net/url"
-	"reflect"
 	"slices"
 	"testing"
 
@@ -52,7 +51,7 @@ func TestOverview_OutageIsTheSameAtAllNodes_AndSurvivesARollingRestart(t *testin
 		require.NotEmpty(t, outagesAt(t, nodes[k]))
 	}
 	for _, n := range nodes {
-		wait(t, func() bool { return reflect.DeepEqual(want, outagesAt(t, n)) })
+		wait(t, func() bool { return slices.Equal(want, outagesAt(t, n)) })
 	}
 
 	require.NoError(t, adminOf(t, nodes[2]).DismissOutage(t.Context(), api.ServiceName{Service: "orders"}))

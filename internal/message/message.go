@@ -87,7 +87,9 @@ func NonZero(n int) string {
 
 // Problem returns a problem with its texts and their messages.
 func Problem(code api.ProblemCode, severity api.Severity, text, fix *api.Message) api.Problem {
-	return api.Problem{Code: code, Severity: severity, Text: Text(text), TextMessage: text, Remedy: Text(fix), RemedyMessage: fix}
+	return api.Problem{
+		Code: code, Severity: severity, Text: Text(text), TextMessage: text.Encode(), Remedy: Text(fix), RemedyMessage: fix.Encode(),
+	}
 }
 
 // Text renders a message. Its times have their dates.

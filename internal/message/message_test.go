@@ -141,3 +141,18 @@ func TestProblemsAndSteps_AreBuiltWithMessages(t *testing.T) {
 	})
 	require.GreaterOrEqual(t, checked, len(required))
 }
+
+// Programs compare problems with ==, and use them as keys of maps.
+func TestProblem_DecodedTwice_IsEqual(t *testing.T) {
+	t.Parallel()
+	text := New("node.dead-voter", "state", New("node.down", "node", "<n3>"))
+	sent := Problem(api.ProblemDeadVoter, api.SeverityDegraded, text, nil)
+	encoded, err := json.MarshalIndent(sent, "", "  ")
+	require.NoError(t, err)
+	require.Contains(t, string(encoded), `"textMessage": {`)
+	require.NotContains(t, string(encoded), "remedyMessage")
+	var received api.Problem
+	require.NoError(t, json.Unmarshal(encoded, &received))
+	require.Len(t, map[api.Problem]bool{sent: true, received: true}, 1)
+	require.Equal(t, sent.Text, Text(received.TextMessage.Decode()))
+}

@@ -248,9 +248,9 @@ func Overview(nodes []api.NodeState, warnings []api.Problem, reasons ...Reason) 
 	}
 	switch n := len(o.Problems); {
 	case v.Word == string(api.SeverityFailing):
-		o.SummaryMessage = message.New("summary.failing", "problem", o.Problems[0].TextMessage)
+		o.SummaryMessage = message.New("summary.failing", "problem", o.Problems[0].TextMessage.Decode())
 	case !o.Safe:
-		o.SummaryMessage = message.New("summary.degraded", "problem", o.Problems[0].TextMessage)
+		o.SummaryMessage = message.New("summary.degraded", "problem", o.Problems[0].TextMessage.Decode())
 	case n == 1:
 		o.SummaryMessage = message.New("summary.one-problem")
 	case n > 1:

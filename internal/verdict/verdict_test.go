@@ -78,8 +78,8 @@ func TestOf(t *testing.T) {
 			for _, p := range v.Problems {
 				got = append(got, string(p.Code)+" "+p.Node)
 				require.NotEmpty(t, p.Remedy)
-				require.Equal(t, p.Text, message.Text(p.TextMessage))
-				require.Equal(t, p.Remedy, message.Text(p.RemedyMessage))
+				require.Equal(t, p.Text, message.Text(p.TextMessage.Decode()))
+				require.Equal(t, p.Remedy, message.Text(p.RemedyMessage.Decode()))
 			}
 			require.Equal(t, c.want, got)
 			require.Equal(t, c.word, v.Word)

@@ -71,6 +71,8 @@ func (d declarations) name(t reflect.Type) string {
 	switch zero := reflect.Zero(t); {
 	case t.Implements(reflect.TypeFor[web.Media]()):
 		return "Blob"
+	case t == reflect.TypeFor[api.EncodedMessage]():
+		return d.name(reflect.TypeFor[api.Message]())
 	case t.Kind() == reflect.Pointer:
 		return d.name(t.Elem()) + " | null"
 	case t.Kind() == reflect.Interface, t == reflect.TypeFor[json.RawMessage]():

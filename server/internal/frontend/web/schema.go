@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"rollcall/api"
 )
 
 // Schema describes JSON values in the terms of OpenAPI 3.0.
@@ -29,6 +31,8 @@ func SchemaOf(t reflect.Type, outer ...reflect.Type) *Schema {
 		s := SchemaOf(t.Elem(), outer...)
 		s.Nullable = true
 		return s
+	case t == reflect.TypeFor[api.EncodedMessage]():
+		return SchemaOf(reflect.TypeFor[*api.Message](), outer...)
 	case t == reflect.TypeFor[time.Time]():
 		return &Schema{Type: "string", Format: "date-time"}
 	case t == reflect.TypeFor[[]byte]():

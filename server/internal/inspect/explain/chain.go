@@ -59,7 +59,7 @@ func explain(f *facts) api.Explanation {
 		}
 		o.text = withCircumstances(o.text, o.Finding)
 		e.Steps = append(e.Steps, api.Step{
-			Step: step.name, Result: o.result, Text: message.TextAt(o.text, f.now), TextMessage: o.text, Finding: o.Finding,
+			Step: step.name, Result: o.result, Text: message.TextAt(o.text, f.now), TextMessage: o.text.Encode(), Finding: o.Finding,
 		})
 		switch {
 		case o.result == api.ResultStop && answer.result == "":

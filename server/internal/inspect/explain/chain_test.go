@@ -215,9 +215,9 @@ func TestExplain_FirstStopIsTheAnswer(t *testing.T) {
 			require.Len(t, e.Steps, 10)
 			first := api.Step{Finding: e.Finding}
 			for _, s := range e.Steps {
-				require.Equal(t, s.Text, message.TextAt(s.TextMessage, f.now))
+				require.Equal(t, s.Text, message.TextAt(s.TextMessage.Decode(), f.now))
 				if s.Result == api.ResultStop || s.Result == api.ResultNote {
-					require.NotNil(t, s.TextMessage, s.Step)
+					require.NotNil(t, s.TextMessage.Decode(), s.Step)
 				}
 				if s.Result == api.ResultStop && first.Step == "" {
 					first = s

@@ -91,8 +91,8 @@ func TestMarkedNodes_HaveCodedReasons(t *testing.T) {
 	o := verdict.Overview(nodes, nil, append(reasons, markRecovering(nodes, shares)...)...)
 	addNotices(&o, shares)
 	require.Len(t, o.Problems, 2)
-	require.Equal(t, "node.some-peers", o.Problems[0].TextMessage.Parts["reason"][0].Code)
-	require.Equal(t, "node.recovering", o.Problems[1].TextMessage.Parts["reason"][0].Code)
+	require.Equal(t, "node.some-peers", o.Problems[0].TextMessage.Decode().Parts["reason"][0].Code)
+	require.Equal(t, "node.recovering", o.Problems[1].TextMessage.Decode().Parts["reason"][0].Code)
 	require.Equal(t, "The cluster is degraded: n1 does not answer n2 at its gossip port or its peer port. "+
 		"Note that --auth observe is set on n2.", o.Summary)
 	require.Equal(t, o.Summary, message.Text(o.SummaryMessage))
