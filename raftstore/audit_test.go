@@ -55,6 +55,7 @@ func TestAudit_KeepsTheNewestLines_AndRoutineDisplacesNoOperator(t *testing.T) {
 }
 
 func TestAudit_NoLineForOlderFormatsConflictsAndRepetitions(t *testing.T) {
+	t.Parallel()
 	f, key := newFSM(consistency.NewDataStore(), 1<<30), consistency.RecordKey{Collection: "new"}
 	ctx := consistency.WithAuthor(t.Context(), consistency.Author{Actor: "ann@host", Auditor: idleAuditor{}})
 	plain := must(AuditedUpdate(ctx, "n1", consistency.Update{RecordKey: key, Value: []byte("1")}))
@@ -70,6 +71,7 @@ func TestAudit_NoLineForOlderFormatsConflictsAndRepetitions(t *testing.T) {
 }
 
 func TestAuditLine_ShowsDifferencesWithoutSecrets(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ before, after, wantBefore, wantAfter string }{
 		{`{"a":1,"m":{"x":1,"y":2}}`, `{"a":1,"m":{"x":1,"y":3}}`, `{"m":{"y":2}}`, `{"m":{"y":3}}`},
 		{`{"password":"a"}`, `{"password":"b","l":[{"apiKey":"c"}]}`, `{"password":"***"}`, `{"l":[{"apiKey":"***"}],"password":"***"}`},

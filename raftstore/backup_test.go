@@ -22,6 +22,7 @@ func save(t testing.TB, s *Store) (file []byte, b Backup) {
 }
 
 func TestBackup_SaveAndInspect(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, patient)
 	c.writeAll(c.leader(), 0, 10)
 	require.NoError(t, c.forward(t.Context(), c.leader(), putSwitch("a", "1")))
@@ -77,6 +78,7 @@ func putSwitch(name, value string) []byte {
 
 // A backup replaces later data, and can be restored into new nodes.
 func TestBackup_Restore(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, patient)
 	c.writeAll(c.leader(), 0, 10)
 	require.NoError(t, c.forward(t.Context(), c.leader(), putSwitch("a", "1")))
@@ -140,6 +142,7 @@ func TestBackup_Restore(t *testing.T) {
 }
 
 func TestBackup_OfAnEmptyStore(t *testing.T) {
+	t.Parallel()
 	s, err := New(testConfig(t.TempDir()))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()
@@ -157,6 +160,7 @@ func TestBackup_OfAnEmptyStore(t *testing.T) {
 // A node that starts without the others applies its committed entries before Raft runs. Raft itself has
 // applied nothing.
 func TestBackup_OfANodeWithoutTheOthers(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, nil)
 	c.writeAll(c.leader(), 0, 10)
 	c.same()

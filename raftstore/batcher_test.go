@@ -105,6 +105,7 @@ func (f *fakeLog) fill(t *testing.T) (*entry, <-chan error) {
 }
 
 func TestBatcher_WhatWaitsGoesIntoOneEntryInOrder(t *testing.T) {
+	t.Parallel()
 	f := startBatcher(t)
 	entry, first := f.fill(t)
 	require.Equal(t, []string{"first"}, entry.operations, "nothing waits for company")
@@ -133,6 +134,7 @@ func TestBatcher_WhatWaitsGoesIntoOneEntryInOrder(t *testing.T) {
 }
 
 func TestBatcher_EntriesAreBounded(t *testing.T) {
+	t.Parallel()
 	f := startBatcher(t)
 	entry, _ := f.fill(t)
 	var doneChs []<-chan error
@@ -160,6 +162,7 @@ func (f *fakeLog) next(e *entry) *entry {
 }
 
 func TestBatcher_Outcomes(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		raft, want error
 	}{
@@ -179,6 +182,7 @@ func TestBatcher_Outcomes(t *testing.T) {
 }
 
 func TestBatcher_CallerGoesAway(t *testing.T) {
+	t.Parallel()
 	f := startBatcher(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	inFlight := f.submitAsync(ctx, t, "in flight")
@@ -198,6 +202,7 @@ func TestBatcher_CallerGoesAway(t *testing.T) {
 }
 
 func TestBatcher_WaitingIsBounded(t *testing.T) {
+	t.Parallel()
 	f := startBatcher(t)
 	entry, _ := f.fill(t)
 	for range maxWaiting {
@@ -211,6 +216,7 @@ func TestBatcher_WaitingIsBounded(t *testing.T) {
 }
 
 func TestBatcher_Stop(t *testing.T) {
+	t.Parallel()
 	f := startBatcher(t)
 	entry, first := f.fill(t)
 	waiting := f.submitAsync(t.Context(), t, "waiting")
@@ -223,6 +229,7 @@ func TestBatcher_Stop(t *testing.T) {
 }
 
 func TestBatcher_NobodyAnswers(t *testing.T) {
+	t.Parallel()
 	f := startBatcher(t)
 	entry, first := f.fill(t)
 	close(f.stopCh)
@@ -232,6 +239,7 @@ func TestBatcher_NobodyAnswers(t *testing.T) {
 }
 
 func TestStore_ConcurrentWritesShareEntries(t *testing.T) {
+	t.Parallel()
 	s := ready(t, start(t, testConfig(t.TempDir())))
 	before := s.raft.LastIndex()
 	const writers, rounds = 64, 10

@@ -76,6 +76,7 @@ func TestLog_ThatFilledTheDiskIsFreed(t *testing.T) {
 }
 
 func TestLog_FreedSpaceCountsAsFree(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	bolt, err := openDisk(dir)
 	require.NoError(t, err)
@@ -131,6 +132,7 @@ func TestReplication_ARequestIsBoundedByBytes(t *testing.T) {
 }
 
 func TestPipeline_EndsWhenTheFollowerIsBehind(t *testing.T) {
+	t.Parallel()
 	p := newPipeline(start(t, testConfig(t.TempDir())), nil)
 	defer p.cancel()
 	large := &raft.Log{Data: make([]byte, maxAppendBytes)}

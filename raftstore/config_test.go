@@ -7,6 +7,7 @@ import (
 )
 
 func TestConfig_Validate(t *testing.T) {
+	t.Parallel()
 	good := tcpConfig("dir")
 	require.NoError(t, good.Validate())
 	for want, change := range map[string]func(*Config){

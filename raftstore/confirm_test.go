@@ -25,6 +25,7 @@ func TestConfirmLeadership_CountsOnlyVoters(t *testing.T) {
 }
 
 func TestConfirmations_AnswersToEarlierRequestsDoNotCount(t *testing.T) {
+	t.Parallel()
 	c, voters := newConfirmations(), []raft.ServerID{"a", "b", "c"}
 	c.add("b", confirmation{term: 2, round: 1})
 	c.add("c", confirmation{term: 1, round: 2})
@@ -36,6 +37,7 @@ func TestConfirmations_AnswersToEarlierRequestsDoNotCount(t *testing.T) {
 
 // The server is removed between the check of the autopilot and its change.
 func TestAddVoter_DoesNotBringARemovedServerBack(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	s := ready(t, start(t, cfg))
 	server := configured(raft.Nonvoter, "other", endpoint{"n2", "127.0.0.1:1"})

@@ -84,6 +84,7 @@ func crashedConversion(t *testing.T, cfg Config, renames int) {
 }
 
 func TestConvert_ContinuesAfterACrashAtEachStep(t *testing.T) {
+	t.Parallel()
 	for renames := range 3 {
 		cfg := legacyFolder(t, filepath.Join(t.TempDir(), "raft"), 5, "a")
 		setCommit(t, cfg.Dir, 3) // lags behind the acknowledged writes
@@ -101,6 +102,7 @@ func TestConvert_ContinuesAfterACrashAtEachStep(t *testing.T) {
 }
 
 func TestConvert_AfterTheFirstReleaseRanAgain_TakesItsData(t *testing.T) {
+	t.Parallel()
 	cfg := legacyFolder(t, filepath.Join(t.TempDir(), "raft"), 5, "a")
 	crashedConversion(t, cfg, 1)
 	legacyFolder(t, cfg.Dir, 6, "a")
@@ -112,11 +114,13 @@ func TestConvert_AfterTheFirstReleaseRanAgain_TakesItsData(t *testing.T) {
 }
 
 func TestConvert_FolderWithoutWrites(t *testing.T) {
+	t.Parallel()
 	cfg := legacyFolder(t, filepath.Join(t.TempDir(), "raft"), 0, "a")
 	require.Contains(t, requireConverted(t, cfg, 0), "raft.first-release")
 }
 
 func TestConvert_LinkedFolder_StaysOnItsDisk(t *testing.T) {
+	t.Parallel()
 	target := legacyFolder(t, filepath.Join(t.TempDir(), "disk"), 5, "a").Dir
 	cfg := testConfig(filepath.Join(t.TempDir(), "raft"))
 	require.NoError(t, os.Symlink(target, cfg.Dir))
@@ -125,6 +129,7 @@ func TestConvert_LinkedFolder_StaysOnItsDisk(t *testing.T) {
 }
 
 func TestConvert_Refusals(t *testing.T) {
+	t.Parallel()
 	for _, servers := range [][]string{{"a", "b"}, {"b"}} {
 		require.ErrorIs(t, Convert(legacyFolder(t, filepath.Join(t.TempDir(), "raft"), 1, servers...)), ErrLegacyCluster)
 	}
@@ -150,6 +155,7 @@ func TestConvert_Refusals(t *testing.T) {
 }
 
 func TestExport_UnconfirmedWrites(t *testing.T) {
+	t.Parallel()
 	dir := legacyFolder(t, t.TempDir(), 5, "a", "b", "c").Dir
 	_, err := Export(dir, true, io.Discard)
 	require.ErrorContains(t, err, "has no committed data")
@@ -166,6 +172,7 @@ func TestExport_UnconfirmedWrites(t *testing.T) {
 }
 
 func TestExport_DamagedSnapshots(t *testing.T) {
+	t.Parallel()
 	cfg, older, newer, _ := folderWithTwoSnapshots(t)
 	var want, got bytes.Buffer
 	_, err := Export(cfg.Dir, false, &want)
@@ -183,6 +190,7 @@ func TestExport_DamagedSnapshots(t *testing.T) {
 
 // The first fields of a header have the same numbers in both encodings.
 func TestSnapshot_SmallOnesAreNotTakenForTheFirstRelease(t *testing.T) {
+	t.Parallel()
 	for index := range uint64(5) {
 		for services := range 3 {
 			for _, header := range []image{{}, {cluster: "c"}, {timeMs: 1}, {cluster: "c", timeMs: 1}} {
@@ -200,5 +208,6 @@ func TestSnapshot_SmallOnesAreNotTakenForTheFirstRelease(t *testing.T) {
 }
 
 func TestFormats_NewestHasAFixture(t *testing.T) {
+	t.Parallel()
 	require.DirExists(t, fmt.Sprint("../server/testdata/formats/", newestFormat), "run scripts/make-fixture.sh; see docs/data-formats.md")
 }

@@ -153,6 +153,7 @@ func TestDamage_IsNamed(t *testing.T) {
 }
 
 func TestDamage_WhileTheNodeRuns_RefusesWritesAndKeepsTheData(t *testing.T) {
+	t.Parallel()
 	for name, damage := range map[string]func(path string) error{
 		"removed": os.Remove,
 		"cut":     func(path string) error { return os.Truncate(path, 100) },
@@ -186,6 +187,7 @@ type unreadable struct{ disk }
 func (unreadable) Get([]byte) ([]byte, error) { return nil, os.ErrPermission }
 
 func TestServerID_IsNotReplacedAfterAReadError(t *testing.T) {
+	t.Parallel()
 	s, err := New(testConfig(t.TempDir()))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()

@@ -61,6 +61,7 @@ func (f *faulty) freeBytes() (uint64, error) {
 }
 
 func TestDisk_OneNode_TurnsReadOnlyAndRecovers(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []string{"write", "sync", "space"} {
 		t.Run(kind, func(t *testing.T) {
 			var disk faulty
@@ -98,6 +99,7 @@ func TestDisk_OneNode_TurnsReadOnlyAndRecovers(t *testing.T) {
 }
 
 func TestDisk_CloseWhileNothingCanBeWritten(t *testing.T) {
+	t.Parallel()
 	var disk faulty
 	cfg := testConfig(t.TempDir())
 	s := ready(t, start(t, cfg, disk.replace))
@@ -111,6 +113,7 @@ func TestDisk_CloseWhileNothingCanBeWritten(t *testing.T) {
 // If the leader's disk fails, another node takes over. The old leader catches up after the
 // disk is repaired.
 func TestDisk_LeaderGivesWay(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []string{"write", "sync", "space"} {
 		t.Run(kind, func(t *testing.T) {
 			c, disks := startFaulty(t, 3)
@@ -154,6 +157,7 @@ func startFaulty(t *testing.T, n int) (*cluster, map[string]*faulty) {
 
 // If all disks are full, the leader keeps its role.
 func TestDisk_LeaderFindsNoSuccessorWithSpace(t *testing.T) {
+	t.Parallel()
 	c, disks := startFaulty(t, 3)
 	for _, n := range c.running() {
 		disks[n.name].set("space")
@@ -167,6 +171,7 @@ func TestDisk_LeaderFindsNoSuccessorWithSpace(t *testing.T) {
 // The table blocks while the leader applies an entry. Raft's main loop and its heartbeats
 // do not notice that, but another node must take over.
 func TestDisk_LeaderThatStallsIsReplaced(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, nil)
 	hangs, goOn := make(chan struct{}), make(chan struct{})
 	release := sync.OnceFunc(func() { close(goOn) })
@@ -222,6 +227,7 @@ func metric(t testing.TB, reg prometheus.Registerer, name string) float64 {
 }
 
 func TestMetrics(t *testing.T) {
+	t.Parallel()
 	reg := prometheus.NewRegistry()
 	c := startCluster(t, 3, func(cfg *Config) {
 		patient(cfg)

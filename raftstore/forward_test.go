@@ -9,6 +9,7 @@ import (
 )
 
 func TestStore_WriteOfAnotherNode(t *testing.T) {
+	t.Parallel()
 	s := ready(t, start(t, testConfig(t.TempDir())))
 	write := func(operation []byte, request string) uint64 {
 		t.Helper()
@@ -41,6 +42,7 @@ func TestStore_WriteOfAnotherNode(t *testing.T) {
 
 // An answer that was lost must not turn a conflict into success, nor success into one.
 func TestStore_RepeatedConditionalWrite(t *testing.T) {
+	t.Parallel()
 	s := ready(t, start(t, testConfig(t.TempDir())))
 	u := settings(service(1), 0.5)
 	u.IfVersion = new(uint64)

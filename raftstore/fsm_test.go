@@ -27,6 +27,7 @@ func encoded(t testing.TB, op *Operation) []byte {
 }
 
 func TestFSM_MalformedCommandStopsIt(t *testing.T) {
+	t.Parallel()
 	command := func(ops ...*Operation) []byte {
 		var all [][]byte
 		for _, op := range ops {
@@ -79,6 +80,7 @@ func TestFSM_MalformedCommandStopsIt(t *testing.T) {
 // Three replicas apply the same log. One starts again from its snapshot now and
 // then, one gets the snapshot of another: nothing of that may show, to the byte.
 func TestFSM_SameEntriesGiveTheSameState(t *testing.T) {
+	t.Parallel()
 	for range 5 {
 		seed := rand.Uint64()
 		t.Logf("seed %d", seed)
@@ -118,6 +120,7 @@ func TestFSM_SameEntriesGiveTheSameState(t *testing.T) {
 }
 
 func TestFSM_EntryAppliedBeforeTheStartIsSkipped(t *testing.T) {
+	t.Parallel()
 	f := newFSM(consistency.NewDataStore(), 1<<20)
 	f.Apply(&raft.Log{Index: 1, Data: encodeCommand([][]byte{encoded(t, publishOperation(publication(service(1), host(1))))}, time.UnixMilli(1))})
 	f.Apply(&raft.Log{Index: 2, Data: encodeCommand([][]byte{encoded(t, publishOperation(publication(service(1))))}, time.UnixMilli(1))})
@@ -127,6 +130,7 @@ func TestFSM_EntryAppliedBeforeTheStartIsSkipped(t *testing.T) {
 }
 
 func TestFSM_TheFirstNameOfTheClusterCounts(t *testing.T) {
+	t.Parallel()
 	f := newFSM(consistency.NewDataStore(), 1<<20)
 	for n, name := range []string{"a", "b"} {
 		f.Apply(&raft.Log{Index: uint64(n + 1), Data: encodeCommand([][]byte{encoded(t, &Operation{Change: &Operation_SetCluster{name}})}, time.UnixMilli(1))})
@@ -173,6 +177,7 @@ func randomOperation(random *rand.Rand) *Operation {
 }
 
 func TestVersionAt_GrowsAlongTheLog(t *testing.T) {
+	t.Parallel()
 	require.Positive(t, versionAt(2, 0).Compare(versionAt(1, maxOperations)))
 	require.Positive(t, versionAt(1, 1).Compare(versionAt(1, 0)))
 	require.Less(t, maxOperations, 1<<positionBits)
@@ -225,6 +230,7 @@ func TestFSM_SmallEntriesDoNotOutnumberTheState(t *testing.T) {
 }
 
 func TestFSM_SnapshotAnswersEarlierRequests(t *testing.T) {
+	t.Parallel()
 	f := filledFSM(t, 1)
 	wake(f.fullCh)
 	persisted(t, f)
@@ -233,6 +239,7 @@ func TestFSM_SnapshotAnswersEarlierRequests(t *testing.T) {
 
 // Most verdicts of health checks have an empty value.
 func TestFSM_SnapshotKeepsEmptyRecords(t *testing.T) {
+	t.Parallel()
 	f, k := filledFSM(t, 1), consistency.RecordKey{Collection: "marks", Name: "a"}
 	require.NoError(t, f.table.Update(consistency.Update{RecordKey: k, Value: []byte{}}, 7))
 	require.EqualValues(t, 7, restored(t, f).table.Record(k).Version)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestUpdate_GroupsAndTheDataKeyHaveTheirFormat(t *testing.T) {
+	t.Parallel()
 	plain := settings(service(1), 0.5)
 	group := plain
 	group.With = []consistency.Update{{RecordKey: plain.RecordKey, IfVersion: new(uint64)}}

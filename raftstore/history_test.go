@@ -193,6 +193,7 @@ func TestHistory_LeaderIsKilledTwentyTimes(t *testing.T) {
 
 // The model must detect wrong histories.
 func TestHistory_ModelFindsAResurrection(t *testing.T) {
+	t.Parallel()
 	op := func(call, back int64, s step, output int) porcupine.Operation {
 		return porcupine.Operation{Input: s, Call: call, Output: output, Return: back}
 	}

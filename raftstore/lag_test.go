@@ -12,6 +12,7 @@ import (
 )
 
 func TestLags_MeasureTheAgeOfTheOldestMissingEntry(t *testing.T) {
+	t.Parallel()
 	var log strings.Builder
 	l := newLags(slog.New(slog.NewTextHandler(&log, nil)), 3*time.Second)
 	server := func(name string, index uint64) *autopilot.ServerState {

@@ -13,6 +13,7 @@ import (
 )
 
 func TestLibraryLogger_Levels(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		log  func(hclog.Logger)
 		want string

@@ -29,6 +29,7 @@ func (s twoSnapshots) List() ([]*raft.SnapshotMeta, error) {
 }
 
 func TestLogStore_PrefixClamp(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name        string
 		kept        uint64
@@ -77,6 +78,7 @@ func (d *measuredDisk) DeleteRange(from, to uint64) error {
 }
 
 func TestLogStore_CompactsInShortTransactions(t *testing.T) {
+	t.Parallel()
 	const installed = 1 << 40 // a snapshot from the leader leaves a gap in the log
 	bolt, err := openDisk(t.TempDir())
 	require.NoError(t, err)
@@ -96,6 +98,7 @@ func TestLogStore_CompactsInShortTransactions(t *testing.T) {
 }
 
 func TestNew_SecondStoreOnTheFolderIsRefused(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s, err := New(testConfig(dir))
 	require.NoError(t, err)
@@ -109,6 +112,7 @@ func TestNew_SecondStoreOnTheFolderIsRefused(t *testing.T) {
 }
 
 func TestNew_PortInUseIsRefused(t *testing.T) {
+	t.Parallel()
 	cfg := tcpConfig(t.TempDir())
 	s := start(t, cfg)
 	cfg.Dir = t.TempDir()
@@ -122,6 +126,7 @@ func TestNew_PortInUseIsRefused(t *testing.T) {
 }
 
 func TestNew_Advertise(t *testing.T) {
+	t.Parallel()
 	cfg := tcpConfig(t.TempDir())
 	cfg.Bind = ":0" // every interface: the library alone would refuse that
 	cfg.Advertise = "node-1.example:7848"

@@ -73,7 +73,7 @@ func (c *cluster) peerID(name string) string {
 // The leader adds each new node without a vote. After the node has caught up it gets one,
 // while there are fewer than five.
 func TestMembership_OneNodeGrowsToSix(t *testing.T) {
-	c := newCluster(t, nil)
+	c := newCluster(t, patient) // a voter that seems unhealthy loses its vote
 	first := c.start("n1", 1)
 	c.awaitReady()
 	c.writeAll(first, 0, 10)
@@ -110,6 +110,7 @@ func TestMembership_OneNodeGrowsToSix(t *testing.T) {
 }
 
 func TestMembership_FiveNodesWithTwoDown(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 5, nil)
 	c.awaitConfigured("n1 n2 n3 n4 n5")
 	c.kill(c.leader().name)
@@ -124,6 +125,7 @@ func TestMembership_FiveNodesWithTwoDown(t *testing.T) {
 // A node loses its disk and starts again as a new server with the same name and address. It
 // receives a snapshot, and replaces the old server.
 func TestMembership_WipedNodeCatchesUpBySnapshot(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, func(cfg *Config) {
 		patient(cfg) // another leader would have the whole log
 	})
@@ -234,6 +236,7 @@ func TestMembership_DeadNodeIsRemoved(t *testing.T) {
 
 // The autopilot decides to give a vote to a server that is removed at this moment.
 func TestPilot_RemovedServerGetsNoVote(t *testing.T) {
+	t.Parallel()
 	s := ready(t, start(t, testConfig(t.TempDir())))
 	require.ErrorContains(t, memberRaft{s.raft, s.appliedConfiguration}.AddVoter("gone", "127.0.0.1:1", 0, wait).Error(), "the server was removed")
 	require.Len(t, s.servers(), 1)
@@ -255,6 +258,7 @@ func TestMembership_DeadNodeOfFourIsRemoved(t *testing.T) {
 }
 
 func TestMembership_Remove(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, patient)
 	lead, gone := c.leader(), c.follower()
 	var redirect *consistency.RedirectError
@@ -274,6 +278,7 @@ func TestMembership_Remove(t *testing.T) {
 
 // A server is removed during a partition and comes back.
 func TestMembership_RemovedVoterDoesNotDisturb(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, func(cfg *Config) { cfg.HeartbeatTimeout = time.Second })
 	lead, removed := c.leader(), c.follower()
 	c.cut(removed.name, true)
@@ -300,6 +305,7 @@ func TestMembership_RemovedVoterDoesNotDisturb(t *testing.T) {
 
 // The nodes restart with swapped addresses.
 func TestMembership_AddressesAreSwapped(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, nil)
 	require.NoError(t, c.publish(c.leader(), publication(service(1), host(1))))
 	addresses := make(map[string]raft.ServerAddress)
@@ -321,6 +327,7 @@ func TestMembership_AddressesAreSwapped(t *testing.T) {
 // After each error the library waits longer before it sends entries again. So the transport
 // must not return an error before the follower is back.
 func TestMembership_EntriesWaitForAFollowerThatWasAway(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, patient)
 	lead, away := c.leader(), c.follower()
 	c.cut(away.name, true)
@@ -341,6 +348,7 @@ func TestMembership_EntriesWaitForAFollowerThatWasAway(t *testing.T) {
 
 // A node that starts with an empty disk has the same name as the dead server.
 func TestMembership_RemoveByName_RemovesTheDeadServer(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, patient)
 	lead, wiped := c.leader(), c.follower()
 	refuse := func(context.Context, string) error { return errUnreachable }
@@ -363,6 +371,7 @@ func TestMembership_RemoveByName_RemovesTheDeadServer(t *testing.T) {
 // Raft's configuration has the name and the address of a server that the membership does
 // not know.
 func TestMembership_ConfigurationHasNamesAndAddresses(t *testing.T) {
+	t.Parallel()
 	s := start(t, testConfig(t.TempDir()))
 	dead := configured(raft.Nonvoter, "the former n2", endpoint{"n2", "127.0.0.1:1"})
 	require.NoError(t, ready(t, s).raft.AddNonvoter(dead.ID, dead.Address, 0, wait).Error())

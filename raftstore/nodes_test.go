@@ -18,6 +18,7 @@ import (
 )
 
 func TestNodes_BeginTogetherAndRedirect(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, patient)
 	lead, follower := c.leader(), c.follower()
 	var redirect *consistency.RedirectError
@@ -37,6 +38,7 @@ func TestNodes_BeginTogetherAndRedirect(t *testing.T) {
 }
 
 func TestNodes_OneOfTheExpectedIsLate(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, func(cfg *Config) { cfg.LeaderWait = 50 * time.Millisecond })
 	first := c.start("n1", 3)
 	c.start("n2", 3)
@@ -59,6 +61,7 @@ func TestNodes_OneOfTheExpectedIsLate(t *testing.T) {
 
 // All nodes restart at addresses that are not in Raft's configuration.
 func TestNodes_AllRestartAtOtherAddresses(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, nil)
 	for n, node := range c.running() {
 		require.NoError(t, c.publish(node, publication(service(n), host(n))))
@@ -78,12 +81,14 @@ func TestNodes_AllRestartAtOtherAddresses(t *testing.T) {
 }
 
 func TestNodes_CloseHandsLeadershipOver(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, nil)
 	c.close(c.leader().name)
 	require.NoError(t, c.publish(c.follower(), publication(service(1), host(1))))
 }
 
 func TestNodes_Leads_CompleteWhileAllAreAlive(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, patient)
 	lead, follower := c.leader(), c.follower()
 	c.eventually(func() bool { term, complete := lead.Leads(); return term > 0 && complete })
@@ -94,6 +99,7 @@ func TestNodes_Leads_CompleteWhileAllAreAlive(t *testing.T) {
 }
 
 func TestNodes_StepDown(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, patient)
 	lead := c.leader()
 	require.NoError(t, lead.StepDown())
@@ -105,6 +111,7 @@ func TestNodes_StepDown(t *testing.T) {
 // A write that a leader has in its log when it is partitioned may be lost or not. The caller
 // must not get an error that means that nothing was written.
 func TestNodes_PartitionedLeader_OutcomeIsUnknown(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, func(cfg *Config) {
 		patient(cfg) // the leader must not lose its role before the write
 		cfg.LeaderWait = 500 * time.Millisecond
@@ -145,6 +152,7 @@ func TestNodes_WriteWithoutQuorumFailsInTime(t *testing.T) {
 // A write whose answer was lost is sent again: to the next leader, and to a leader that has
 // the write only from a snapshot. It is applied once.
 func TestNodes_RepeatedRequestIsAppliedOnce(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, nil)
 	lead := c.leader()
 	register := must(EncodePublish(publication(service(1), host(1))))
@@ -267,6 +275,7 @@ func TestNodes_WaitConsistentShowsWhatWasAcknowledged(t *testing.T) {
 }
 
 func TestNodes_WaitAppliedEndsWithContextAndStore(t *testing.T) {
+	t.Parallel()
 	s := ready(t, start(t, testConfig(t.TempDir())))
 	index, err := s.Write(t.Context(), must(EncodePublish(publication(service(1), host(1)))), "")
 	require.NoError(t, err)
@@ -312,6 +321,7 @@ func TestNodes_RestartWithoutTheOthers_ServesAsStale(t *testing.T) {
 // Followers get the commit index before the library sends it, which takes at least half of
 // the heartbeat timeout.
 func TestNodes_FollowerShowsItsWriteSoon(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, func(cfg *Config) { cfg.HeartbeatTimeout = 20 * time.Second })
 	follower := c.follower()
 	for n := range 3 {
@@ -323,6 +333,7 @@ func TestNodes_FollowerShowsItsWriteSoon(t *testing.T) {
 
 // A frozen leader does not answer, and its connections stay open.
 func TestNodes_NobodyWaitsForAFrozenLeader(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, nil)
 	lead, follower := c.leader(), c.follower()
 	writing, done := follower.WhileLeads(t.Context(), lead.name)
@@ -350,6 +361,7 @@ func TestNodes_NobodyWaitsForAFrozenLeader(t *testing.T) {
 
 // A node with a full disk applies no further entries.
 func TestNodes_WaitShownDoesNotWaitForAFullDisk(t *testing.T) {
+	t.Parallel()
 	var disk faulty
 	s := ready(t, start(t, testConfig(t.TempDir()), disk.replace))
 	require.NoError(t, s.WaitShown(t.Context(), s.fsm.index.load()))
@@ -363,6 +375,7 @@ func TestNodes_WaitShownDoesNotWaitForAFullDisk(t *testing.T) {
 // A follower can apply an entry before the leader does. Once a read has shown the entry, no
 // later read may miss it, whichever node it asks.
 func TestNodes_ReadIndexIncludesEverythingCommitted(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, nil)
 	lead, follower := c.leader(), c.follower()
 	before := follower.fsm.index.load()

@@ -36,6 +36,7 @@ func (a *applier) apply(op *Operation, request string, at time.Duration) result 
 }
 
 func TestRequests_ARepeatedWriteIsAppliedOnce(t *testing.T) {
+	t.Parallel()
 	a := newApplier(t)
 	register := publishOperation(publication(service(1), host(1)))
 	require.Equal(t, result{index: 1}, a.apply(register, "r1", 0))
@@ -54,6 +55,7 @@ func TestRequests_ARepeatedWriteIsAppliedOnce(t *testing.T) {
 }
 
 func TestRequests_AreForgottenByTheTimeInTheLog(t *testing.T) {
+	t.Parallel()
 	a := newApplier(t)
 	op := publishOperation(publication(service(1), host(1)))
 	a.apply(op, "r", 0)
@@ -65,6 +67,7 @@ func TestRequests_AreForgottenByTheTimeInTheLog(t *testing.T) {
 }
 
 func TestRequests_AreBounded(t *testing.T) {
+	t.Parallel()
 	a := newApplier(t)
 	a.requests.limit = 3000
 	op := publishOperation(publication(service(1), host(1)))

@@ -49,6 +49,7 @@ func applyNext(t testing.TB, f *fsm, operation []byte) error {
 }
 
 func TestRestore_OnlyTheLastPartChangesData(t *testing.T) {
+	t.Parallel()
 	file, want := largeBackup(t)
 	parts := partsOf(t, file)
 	f := filledFSM(t, 2)
@@ -65,6 +66,7 @@ func TestRestore_OnlyTheLastPartChangesData(t *testing.T) {
 }
 
 func TestRestore_InterruptedPartsChangeNothing(t *testing.T) {
+	t.Parallel()
 	file, want := largeBackup(t)
 	parts := partsOf(t, file)
 	for name, interrupt := range map[string]func(*fsm){
@@ -90,6 +92,7 @@ func TestRestore_InterruptedPartsChangeNothing(t *testing.T) {
 }
 
 func TestRestore_VersionsAreNewAndKeepTheirOrder(t *testing.T) {
+	t.Parallel()
 	file, _ := largeBackup(t)
 	f := filledFSM(t, 2)
 	first := versionAt(f.index.load()+1, 0).Time
@@ -142,6 +145,7 @@ func TestRestore_LeaderDies_AllNodesAgree(t *testing.T) {
 }
 
 func TestRestore_ConcurrentWritesWaitForIt(t *testing.T) {
+	t.Parallel()
 	file, _ := largeBackup(t)
 	s := ready(t, start(t, testConfig(t.TempDir())))
 	ctx, cancel := context.WithCancel(t.Context())
@@ -161,6 +165,7 @@ func TestRestore_ConcurrentWritesWaitForIt(t *testing.T) {
 }
 
 func TestRestore_IsRefusedBeforeAnyChange(t *testing.T) {
+	t.Parallel()
 	file, _ := largeBackup(t)
 	t.Run("a member of an older release", func(t *testing.T) {
 		s := ready(t, start(t, testConfig(t.TempDir())))
@@ -193,6 +198,7 @@ func TestRestore_IsRefusedBeforeAnyChange(t *testing.T) {
 // Release 7ef36c7 restored with the library's Restore, which leaves a gap in the log. The node
 // died before it wrote the next command.
 func TestStart_AfterAnInterruptedRestoreOfTheLastRelease_AcceptsWrites(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	s := ready(t, start(t, cfg))
 	writeAll(t, s, 0, 3)

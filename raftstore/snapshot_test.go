@@ -73,6 +73,7 @@ func filledFSM(t testing.TB, services int) *fsm {
 }
 
 func TestSnapshot_RoundTrip(t *testing.T) {
+	t.Parallel()
 	for _, services := range []int{0, 1, 500} {
 		f := filledFSM(t, services)
 		again := restored(t, f)
@@ -82,6 +83,7 @@ func TestSnapshot_RoundTrip(t *testing.T) {
 }
 
 func TestSnapshot_IsOfOneMoment(t *testing.T) {
+	t.Parallel()
 	f := filledFSM(t, 10)
 	want := content(f.table)
 	snapshot, err := f.Snapshot()
@@ -96,6 +98,7 @@ func TestSnapshot_IsOfOneMoment(t *testing.T) {
 }
 
 func TestSnapshot_RestoreReplacesEverything(t *testing.T) {
+	t.Parallel()
 	f := filledFSM(t, 3)
 	target := filledFSM(t, 5)
 	var changed []string
@@ -107,6 +110,7 @@ func TestSnapshot_RestoreReplacesEverything(t *testing.T) {
 
 // Whatever byte is damaged or missing: the snapshot is refused and the state stays.
 func TestSnapshot_DamageIsFound(t *testing.T) {
+	t.Parallel()
 	whole := persisted(t, filledFSM(t, 2))
 	target := filledFSM(t, 1)
 	want := content(target.table)
@@ -161,6 +165,7 @@ func ofNewerFormat(t testing.TB, snapshot []byte) []byte {
 // An older program must neither start with part of the data nor put the newer part
 // aside.
 func TestStart_NewerData_IsRefused(t *testing.T) {
+	t.Parallel()
 	t.Run("snapshot", func(t *testing.T) {
 		cfg, _, newer, _ := folderWithTwoSnapshots(t)
 		path := filepath.Join(newer, snapshotFile)
@@ -215,6 +220,7 @@ func startRefused(t *testing.T, cfg Config, why string) {
 
 // What a newer leader writes stops a node while it runs; the others go on.
 func TestStore_NewerEntry_Fails(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, patient)
 	lead := c.leader()
 	c.writeAll(lead, 0, 1)
@@ -228,6 +234,7 @@ func TestStore_NewerEntry_Fails(t *testing.T) {
 }
 
 func TestSnapshot_FailedPersistIsCancelled(t *testing.T) {
+	t.Parallel()
 	f := filledFSM(t, 1000)
 	snapshot, err := f.Snapshot()
 	require.NoError(t, err)
@@ -238,6 +245,7 @@ func TestSnapshot_FailedPersistIsCancelled(t *testing.T) {
 }
 
 func TestStore_SnapshotsByBytes(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	cfg.SnapshotBytes = 2000
 	s := start(t, cfg)
@@ -262,6 +270,7 @@ func (f fullDisk) Create(_ raft.SnapshotVersion, index, term uint64, _ raft.Conf
 }
 
 func TestSnapshot_OneThatCannotBeBegunLeavesNothing(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	under := filepath.Join(dir, snapshotFolder, "1-8-1.tmp") // one that is being written
 	require.NoError(t, os.MkdirAll(under, 0o750))
@@ -299,6 +308,7 @@ func folderWithTwoSnapshots(t *testing.T) (cfg Config, older, newer string, want
 }
 
 func TestStart_DamagedNewestSnapshot_StartsFromTheOlder(t *testing.T) {
+	t.Parallel()
 	for name, damage := range map[string]func(t *testing.T, folder string){
 		"state truncated": func(t *testing.T, folder string) {
 			t.Helper()
@@ -348,6 +358,7 @@ func flipByte(t *testing.T, folder string) {
 }
 
 func TestStart_NoSnapshotCanBeRead_IsRefused(t *testing.T) {
+	t.Parallel()
 	cfg, older, newer, _ := folderWithTwoSnapshots(t)
 	flipByte(t, older)
 	flipByte(t, newer)
@@ -365,6 +376,7 @@ func TestStart_NoSnapshotCanBeRead_IsRefused(t *testing.T) {
 
 // The log must go on from the older snapshot and reach what the newer one held.
 func TestStart_LogDoesNotReachTheSnapshot_IsRefused(t *testing.T) {
+	t.Parallel()
 	for name, deleted := range map[string]func(first, last uint64) (from, to uint64){
 		"gap":     func(first, _ uint64) (from, to uint64) { return first + 3, first + 3 },
 		"begins":  func(first, _ uint64) (from, to uint64) { return first, first + 1 },
@@ -391,6 +403,7 @@ func TestStart_LogDoesNotReachTheSnapshot_IsRefused(t *testing.T) {
 }
 
 func TestStart_SweepsInterruptedSnapshots(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	left := filepath.Join(cfg.Dir, snapshotFolder, "2-30-1700000000000"+unfinished)
 	require.NoError(t, os.MkdirAll(left, 0o750))
@@ -401,6 +414,7 @@ func TestStart_SweepsInterruptedSnapshots(t *testing.T) {
 // The library writes the term and then the first entry; killed in between, it
 // would take the folder for one that is in use, and never find a leader.
 func TestStart_CompletesAnInterruptedBootstrap(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	s, err := New(cfg)
 	require.NoError(t, err)
@@ -412,6 +426,7 @@ func TestStart_CompletesAnInterruptedBootstrap(t *testing.T) {
 
 // The node was killed while the cluster was created. No other node has its state, so it starts again.
 func TestStart_ForgetsAnInterruptedBeginning(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, nil)
 	n := c.start("n1", 3)
 	require.NoError(t, n.logs.SetUint64([]byte(keyCurrentTerm), firstTerm))

@@ -24,24 +24,21 @@ func TestStore_Contract(t *testing.T) {
 	})
 }
 
-func TestStore_FirstWriteComesSoonAfterStart(t *testing.T) {
+func TestStore_FirstWriteWaitsForNoTimer(t *testing.T) {
+	t.Parallel()
 	cfg := tcpConfig(t.TempDir())
-	for _, round := range []string{"empty folder", "restart"} {
-		begin := time.Now()
-		s, err := New(cfg)
-		require.NoError(t, err)
-		opened := time.Since(begin)
-		require.NoError(t, s.Start(nil))
-		started := time.Since(begin)
-		require.NoError(t, s.Publish(t.Context(), publication(service(1), host(1))))
-		t.Logf("%s: opened after %s, started after %s, first write after %s", round, opened, started, time.Since(begin))
-		require.Less(t, time.Since(begin), 5*time.Second)
+	cfg.HeartbeatTimeout, cfg.Interval = time.Hour, time.Hour
+	cfg.LeaderWait, cfg.WriteTimeout = wait, wait
+	for _, round := range []string{"empty directory", "restart"} {
+		s := start(t, cfg)
+		require.NoError(t, s.Publish(t.Context(), publication(service(1), host(1))), round)
 		ready(t, s)
 		require.NoError(t, s.Close())
 	}
 }
 
 func TestStore_RestartKeepsEverything(t *testing.T) {
+	t.Parallel()
 	cfg := tcpConfig(t.TempDir()) // another port each time, as of a container that was moved
 	first, err := New(cfg)
 	require.NoError(t, err)
@@ -72,6 +69,7 @@ func TestStore_RestartKeepsEverything(t *testing.T) {
 }
 
 func TestStore_NoticesFollowRestart(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s, err := New(testConfig(dir))
 	require.NoError(t, err)
@@ -106,6 +104,7 @@ func TestStore_NoticesFollowRestart(t *testing.T) {
 }
 
 func TestStore_Lifecycle(t *testing.T) {
+	t.Parallel()
 	t.Run("close without start", func(t *testing.T) {
 		s, err := New(testConfig(t.TempDir()))
 		require.NoError(t, err)
@@ -145,6 +144,7 @@ func TestStore_Lifecycle(t *testing.T) {
 }
 
 func TestStore_CloseWithWritesUnderWay(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := start(t, testConfig(dir))
 	var acknowledged [32]atomic.Int64
@@ -179,6 +179,7 @@ func TestStore_CloseWithWritesUnderWay(t *testing.T) {
 }
 
 func TestStore_WithoutLeader(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	cfg.Expect = 0
 	cfg.LeaderWait = 50 * time.Millisecond
@@ -193,6 +194,7 @@ func TestStore_WithoutLeader(t *testing.T) {
 }
 
 func TestStore_RefusesWhatItCannotStore(t *testing.T) {
+	t.Parallel()
 	s := start(t, testConfig(t.TempDir()))
 	large := host(1).With(func(i *naming.Instance) {
 		i.Metadata = map[string]string{"k": string(make([]byte, maxOperationBytes))}
@@ -204,6 +206,7 @@ func TestStore_RefusesWhatItCannotStore(t *testing.T) {
 
 // A new node gets the state as a snapshot when the log no longer reaches back.
 func TestStore_SnapshotIsInstalledOnANewNode(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	lead := ready(t, start(t, cfg))
 	for n := range 3 {
@@ -226,6 +229,7 @@ func TestStore_SnapshotIsInstalledOnANewNode(t *testing.T) {
 }
 
 func TestStore_ReplicatesOverTCP(t *testing.T) {
+	t.Parallel()
 	cfg := tcpConfig(t.TempDir())
 	lead := ready(t, start(t, cfg))
 	cfg.Dir, cfg.Expect = t.TempDir(), 0

@@ -63,6 +63,7 @@ func (peerList) ReadIndex(context.Context, string) (uint64, error) { return 0, e
 
 // A frozen peer accepts connections and never answers.
 func TestStore_CloseDoesNotWaitForAFrozenPeer(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // in a test
 	require.NoError(t, err)
 	var conns sync.WaitGroup
@@ -118,6 +119,7 @@ func TestStore_CloseDoesNotWaitForAFrozenPeer(t *testing.T) {
 
 // Three nodes create a cluster over TCP, and restart on other ports.
 func TestStore_ThreeNodesOverTCP(t *testing.T) {
+	t.Parallel()
 	m := &membership{nodes: make(map[string]*Store)}
 	dirs := map[string]string{"a": t.TempDir(), "b": t.TempDir(), "c": t.TempDir()}
 	for round := range 2 {
@@ -149,6 +151,7 @@ func TestStore_ThreeNodesOverTCP(t *testing.T) {
 
 // Nodes that the membership does not know are at the addresses in Raft's configuration.
 func TestStore_ThreeNodesRestartWithoutMembership(t *testing.T) {
+	t.Parallel()
 	m := &membership{nodes: make(map[string]*Store)}
 	for _, name := range []string{"a", "b", "c"} {
 		m.start(t, name, t.TempDir(), 3, fast)
@@ -184,6 +187,7 @@ func TestStore_ThreeNodesRestartWithoutMembership(t *testing.T) {
 // The library stops reading answers after the first refusal. Entries behind the refused one
 // must not block its sender for ever.
 func TestPipeline_EndsWithARefusal(t *testing.T) {
+	t.Parallel()
 	follower, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, wait, io.Discard)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, follower.Close()) }()
@@ -241,6 +245,7 @@ func TestPipeline_EndsWithARefusal(t *testing.T) {
 
 // A follower refuses a commit index that arrives before the entries.
 func TestPipeline_RepeatsARefusedCommitIndex(t *testing.T) {
+	t.Parallel()
 	s := ready(t, start(t, testConfig(t.TempDir())))
 	require.NoError(t, s.Publish(t.Context(), publication(service(1), host(1))))
 	ctx, cancel := context.WithCancel(t.Context())
@@ -330,6 +335,7 @@ func (silentPipeline) Close() error                       { return nil }
 
 // A former leader keeps its long timeouts until another node leads.
 func TestStore_LeaderHasLongerTimeouts(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 3, nil)
 	old := c.leader()
 	timeout := func(n *node) time.Duration { return n.raft.ReloadableConfig().HeartbeatTimeout }

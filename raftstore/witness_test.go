@@ -11,6 +11,7 @@ import (
 )
 
 func TestWitness_SaysTheTruthOrNothing(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	says := func() checkpoint {
 		seen, err := readWitness(dir)
