@@ -14,6 +14,7 @@ import (
 
 // The accounts of Nacos 2.x and 3.x come in pages, with and without an envelope.
 func TestAdmin_ReadsTheAccountsOfNacos(t *testing.T) {
+	t.Parallel()
 	for version, prefix := range map[string]string{"2.5.1": "/nacos/v1/auth/", "3.0.3": "/nacos/v3/auth/"} {
 		page := func(items string, no, of int) string {
 			text := fmt.Sprintf(`{"totalCount":%d,"pageNumber":%d,"pagesAvailable":%d,"pageItems":[%s]}`, of, no, of, items)

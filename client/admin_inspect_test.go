@@ -45,6 +45,7 @@ func TestAdmin_Overview_WritesAtALegacyNodeAreNoProblem(t *testing.T) {
 }
 
 func TestDiscountWrites_KeepsLastingDifferences(t *testing.T) {
+	t.Parallel()
 	for follower, want := range map[uint64]api.ProblemCode{100: api.ProblemNodeLagging, 2000: api.ProblemNodeAhead} {
 		later := pairOfNodes(1010, follower)
 		discountWrites(pairOfNodes(1000, follower), later)

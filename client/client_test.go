@@ -15,6 +15,7 @@ import (
 )
 
 func TestClient_RegisterFindDeregister(t *testing.T) {
+	t.Parallel()
 	eachMode(t, func(t *testing.T, mode client.Mode) {
 		node := clienttest.Start(t)
 		c := dial(t, configIn(t, mode, node))
@@ -45,6 +46,7 @@ func TestClient_RegisterFindDeregister(t *testing.T) {
 }
 
 func TestClient_SubscriptionReportsEachChangeOnce(t *testing.T) {
+	t.Parallel()
 	eachMode(t, func(t *testing.T, mode client.Mode) {
 		node := clienttest.Start(t)
 		provider, consumer := dial(t, configIn(t, mode, node)), dial(t, configIn(t, mode, node))
@@ -68,6 +70,7 @@ func TestClient_SubscriptionReportsEachChangeOnce(t *testing.T) {
 }
 
 func TestClient_SeveralInstancesOfOneService(t *testing.T) {
+	t.Parallel()
 	eachMode(t, func(t *testing.T, mode client.Mode) {
 		node := clienttest.Start(t)
 		c := dial(t, configIn(t, mode, node))
@@ -88,6 +91,7 @@ func TestClient_SeveralInstancesOfOneService(t *testing.T) {
 }
 
 func TestClient_Filters(t *testing.T) {
+	t.Parallel()
 	eachMode(t, func(t *testing.T, mode client.Mode) {
 		node := clienttest.Start(t)
 		c := dial(t, configIn(t, mode, node))
@@ -118,6 +122,7 @@ func TestClient_Filters(t *testing.T) {
 }
 
 func TestClient_Channel(t *testing.T) {
+	t.Parallel()
 	eachMode(t, func(t *testing.T, mode client.Mode) {
 		node := clienttest.Start(t)
 		c := dial(t, configIn(t, mode, node))
@@ -149,6 +154,7 @@ func TestClient_Channel(t *testing.T) {
 }
 
 func TestClient_UnsubscribesWithTheLastSubscription(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	one, err := c.Subscribe(bounded(t), svc("s"), naming.Filter{}, func(client.Change) {})
@@ -165,6 +171,7 @@ func TestClient_UnsubscribesWithTheLastSubscription(t *testing.T) {
 }
 
 func TestClient_PersistentInstances(t *testing.T) {
+	t.Parallel()
 	eachMode(t, func(t *testing.T, mode client.Mode) {
 		node := clienttest.Start(t)
 		c := dial(t, configIn(t, mode, node))
@@ -200,6 +207,7 @@ func TestClient_RefusalAfterTheCallHasReturnedIsLogged(t *testing.T) {
 }
 
 func TestClient_RefusedRegistrations(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	p := persistentHost(t)
@@ -217,6 +225,7 @@ func TestClient_RefusedRegistrations(t *testing.T) {
 }
 
 func TestClient_BadInput(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	bad := func(change func(*naming.Instance)) naming.Instance {
@@ -258,6 +267,7 @@ func TestClient_BadInput(t *testing.T) {
 }
 
 func TestClient_Closed(t *testing.T) {
+	t.Parallel()
 	eachMode(t, func(t *testing.T, mode client.Mode) {
 		node := clienttest.Start(t)
 		c := dial(t, configIn(t, mode, node))
@@ -277,6 +287,7 @@ func TestClient_Closed(t *testing.T) {
 }
 
 func TestClient_CloseIsBoundedByACallbackThatBlocks(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	cfg := config(t, node)
 	cfg.CloseTimeout = 400 * time.Millisecond
@@ -295,6 +306,7 @@ func TestClient_CloseIsBoundedByACallbackThatBlocks(t *testing.T) {
 }
 
 func TestNew_WithoutAServer(t *testing.T) {
+	t.Parallel()
 	cfg := client.DefaultConfig()
 	cfg.Servers, cfg.ConnectWait, cfg.Logger = []string{"127.0.0.1:1"}, 20*time.Millisecond, logTo(t)
 	c, err := client.New(t.Context(), cfg)
@@ -317,6 +329,7 @@ func TestNew_WithoutAServer(t *testing.T) {
 }
 
 func TestClient_Metrics(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	registry := prometheus.NewRegistry()
 	cfg := config(t, node)

@@ -29,6 +29,7 @@ var (
 )
 
 func TestFirstRelease_Client(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	logs, err := os.Create(filepath.Join(dir, "log"))
 	require.NoError(t, err)
@@ -96,6 +97,7 @@ func TestFirstRelease_Client(t *testing.T) {
 }
 
 func TestFirstRelease_Server(t *testing.T) {
+	t.Parallel()
 	cfg := server.DefaultConfig()
 	cfg.DataDir, cfg.Bind, cfg.Advertise, cfg.Port = t.TempDir(), "127.0.0.1", "127.0.0.9", 0
 	cfg.GossipKey = "AAECAwQFBgcICQoLDA0ODw=="

@@ -27,6 +27,7 @@ func offline(t *testing.T, dir string) client.Config {
 }
 
 func TestDisk_WrittenAndServedWithoutAServer(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	dir := t.TempDir()
 	cfg := config(t, node)
@@ -74,6 +75,7 @@ func TestDisk_WrittenAndServedWithoutAServer(t *testing.T) {
 }
 
 func TestDisk_FilesOfOtherSDKsAndBrokenOnes(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	folder := filepath.Join(dir, "naming", "public")
 	require.NoError(t, os.MkdirAll(filepath.Join(folder, "DEFAULT_GROUP@@folder"), 0o755))
@@ -110,6 +112,7 @@ func TestDisk_FilesOfOtherSDKsAndBrokenOnes(t *testing.T) {
 }
 
 func TestDisk_FolderThatCannotBeMade(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "file")
 	require.NoError(t, os.WriteFile(file, nil, 0o644))
 	_, err := client.New(t.Context(), offline(t, file))
@@ -117,6 +120,7 @@ func TestDisk_FolderThatCannotBeMade(t *testing.T) {
 }
 
 func TestFailover_SwitchedOnAndOff(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	dir := t.TempDir()
 	cfg := config(t, node)
@@ -172,6 +176,7 @@ func TestFailover_SwitchedOnAndOff(t *testing.T) {
 }
 
 func TestDisk_FilesOfEarlierReleases(t *testing.T) {
+	t.Parallel()
 	a, b := naming.NewInstance("10.0.0.1", 8080), naming.NewInstance("10.0.0.2", 8081)
 	b.Cluster, b.Weight, b.Healthy, b.Metadata = "east", 2.5, false, map[string]string{"zone": "é 日本"}
 	for _, release := range []string{"6b4a145", "7ef36c7"} {

@@ -57,7 +57,7 @@ func (c *crowd) recovers() {
 	c.t.Helper()
 	began := time.Now()
 	var err error
-	require.Eventually(c.t, func() bool { err = c.atServer(); return err == nil }, soon, 5*time.Millisecond, "%v", &err)
+	require.Eventually(c.t, func() bool { err = c.atServer(); return err == nil }, soon, 50*time.Millisecond, "%v", &err)
 	c.t.Logf("recovered after %v", time.Since(began).Round(time.Millisecond))
 }
 
@@ -186,6 +186,7 @@ func TestStory_MovedAtTheServersRequest(t *testing.T) {
 }
 
 func TestStory_MoveWithoutAnotherServer(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	w := subscribed(t, c, svc("s"), naming.Filter{})
@@ -196,6 +197,7 @@ func TestStory_MoveWithoutAnotherServer(t *testing.T) {
 }
 
 func TestClient_ReconnectsWhenTheConnectionIsUnknown(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	cfg := config(t, node)
 	cfg.HealthInterval = 50 * time.Millisecond
@@ -211,6 +213,7 @@ func TestClient_ReconnectsWhenTheConnectionIsUnknown(t *testing.T) {
 }
 
 func TestClient_StormOfUnknownConnections(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	cfg := config(t, node)
 	cfg.BackoffMin, cfg.BackoffMax = 20*time.Millisecond, 200*time.Millisecond
@@ -234,6 +237,7 @@ func requirePauses(t *testing.T, node *clienttest.Node, began time.Time, cfg cli
 }
 
 func TestClient_BusyAndStartingServers(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	for _, code := range []int{300, 503, -401, 500} {
@@ -244,6 +248,7 @@ func TestClient_BusyAndStartingServers(t *testing.T) {
 }
 
 func TestClient_InterruptedDeregistrationIsCompleted(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	w := subscribed(t, dial(t, config(t, node)), svc("s"), naming.Filter{})
@@ -261,6 +266,7 @@ func TestClient_InterruptedDeregistrationIsCompleted(t *testing.T) {
 }
 
 func TestClient_RequestsWithoutAServerAreSentLater(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	w := subscribed(t, c, svc("s"), naming.Filter{})
@@ -281,6 +287,7 @@ func TestClient_RequestsWithoutAServerAreSentLater(t *testing.T) {
 }
 
 func TestClient_DelayedPushes(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	w := subscribed(t, c, svc("s"), naming.Filter{})
@@ -292,6 +299,7 @@ func TestClient_DelayedPushes(t *testing.T) {
 }
 
 func TestClient_HiddenInstance(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	w := subscribed(t, c, svc("s"), naming.Filter{})
@@ -305,6 +313,7 @@ func TestClient_HiddenInstance(t *testing.T) {
 }
 
 func TestClient_RemovalsCountAfterTheGracePeriod(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	cfg := config(t, node)
 	cfg.GracePeriod = 100 * time.Millisecond

@@ -105,6 +105,7 @@ func (s *oldServer) config() client.Config {
 }
 
 func TestHTTP_Heartbeats(t *testing.T) {
+	t.Parallel()
 	s := newOldServer(t)
 	cfg := s.config()
 	cfg.BeatInterval = 50 * time.Millisecond
@@ -139,6 +140,7 @@ func TestHTTP_Heartbeats(t *testing.T) {
 }
 
 func TestHTTP_DatagramsOfEveryKind(t *testing.T) {
+	t.Parallel()
 	s := newOldServer(t)
 	c := dial(t, s.config())
 	w := subscribed(t, c, svc("s"), naming.Filter{})
@@ -207,6 +209,7 @@ func TestHTTP_DatagramsOfEveryKind(t *testing.T) {
 }
 
 func TestHTTP_PollsWithoutPushes(t *testing.T) {
+	t.Parallel()
 	s := newOldServer(t)
 	s.list = strings.ReplaceAll(s.hosts(1, 1), "10000", "50")
 	cfg := s.config()
@@ -233,6 +236,7 @@ func TestHTTP_PollsWithoutPushes(t *testing.T) {
 }
 
 func TestHTTP_ServerThatFails(t *testing.T) {
+	t.Parallel()
 	s := newOldServer(t)
 	s.status = http.StatusInternalServerError
 	c := dial(t, s.config())
@@ -253,6 +257,7 @@ func TestHTTP_ServerThatFails(t *testing.T) {
 }
 
 func TestHTTP_Login(t *testing.T) {
+	t.Parallel()
 	s := newOldServer(t)
 	var mu sync.Mutex
 	logins := 0

@@ -14,6 +14,7 @@ import (
 )
 
 func TestMaintain_Services(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	eachMode(t, func(t *testing.T, mode client.Mode) {
 		c := dial(t, configIn(t, mode, node))
@@ -44,6 +45,7 @@ func TestMaintain_Services(t *testing.T) {
 }
 
 func TestMaintain_Instances(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	w := subscribed(t, c, svc("s"), naming.Filter{})
@@ -70,6 +72,7 @@ func TestMaintain_Instances(t *testing.T) {
 
 // Servers of 3.x may not have the older paths, and servers of 1.x have no v2.
 func TestMaintain_OtherServers(t *testing.T) {
+	t.Parallel()
 	var supported string
 	var asked []string
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -11,6 +11,7 @@ import (
 )
 
 func TestMetadata_OtherEncodingsAreRefused(t *testing.T) {
+	t.Parallel()
 	cfg := client.DefaultConfig()
 	cfg.Servers = []string{clienttest.Start(t).Addr()}
 	c, err := client.New(t.Context(), cfg)

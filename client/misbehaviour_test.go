@@ -37,6 +37,7 @@ func once(typ string, replace func(body string) (string, string)) func(string, [
 
 // The client repeats a call if the answer is neither a success nor a refusal.
 func TestMisbehaviour_InvalidAnswers(t *testing.T) {
+	t.Parallel()
 	for name, replace := range map[string]func(string) (string, string){
 		"wrong type": func(body string) (string, string) { return "HealthCheckResponse", body },
 		"no type":    func(body string) (string, string) { return "", body },
@@ -62,6 +63,7 @@ func TestMisbehaviour_InvalidAnswers(t *testing.T) {
 }
 
 func TestMisbehaviour_Pushes(t *testing.T) {
+	t.Parallel()
 	lastRef := regexp.MustCompile(`"lastRefTime":\d+`)
 	for name, c := range map[string]struct {
 		rewrite func(body string) (string, string)
@@ -104,6 +106,7 @@ func TestMisbehaviour_Pushes(t *testing.T) {
 
 // The client accepts null for missing values, and strings for numbers.
 func TestMisbehaviour_NullsAndStrings(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	w := subscribed(t, c, svc("s"), naming.Filter{})
@@ -119,6 +122,7 @@ func TestMisbehaviour_NullsAndStrings(t *testing.T) {
 
 // The client pauses when a server accepts connections and closes them at once.
 func TestMisbehaviour_ServerThatDropsConnections(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	cfg := config(t, node)
 	cfg.BackoffMin, cfg.BackoffMax = 20*time.Millisecond, 300*time.Millisecond
@@ -135,6 +139,7 @@ func TestMisbehaviour_ServerThatDropsConnections(t *testing.T) {
 // Servers before 2.3 do not acknowledge the setup and have no abilities. The client uses HTTP for
 // their persistent instances.
 func TestClient_ServersWithoutAbilities(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	node.Rewrite(func(typ string, body []byte) (string, []byte) {
 		if typ == wire.TypeServerCheckAnswer {
@@ -158,6 +163,7 @@ func TestClient_ServersWithoutAbilities(t *testing.T) {
 }
 
 func TestClient_TLS(t *testing.T) {
+	t.Parallel()
 	web := httptest.NewTLSServer(nil) // has a certificate for 127.0.0.1
 	t.Cleanup(web.Close)
 	node := clienttest.Start(t, clienttest.WithTLS(&tls.Config{Certificates: web.TLS.Certificates, MinVersion: tls.VersionTLS12}))

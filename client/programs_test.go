@@ -107,6 +107,7 @@ func TestResolver_FollowsInstancesAndWeights(t *testing.T) {
 }
 
 func TestResolver_BadTargets(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	for _, target := range []string{"rollcall:///", "rollcall:///a/b/c", "rollcall://host/orders", "rollcall:///orders?zone=a", "rollcall:///or%20ders"} {
@@ -120,6 +121,7 @@ func TestResolver_BadTargets(t *testing.T) {
 }
 
 func TestTransport_SendsToInstances(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -173,6 +175,7 @@ func TestTransport_SendsToInstances(t *testing.T) {
 }
 
 func TestHealth_Handler(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	ask := func() (int, string) {

@@ -52,6 +52,7 @@ func play(t *testing.T, w *redoState, events string) string {
 }
 
 func TestRedoState_Orders(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ name, events, steps string }{
 		{"registered while connected", "connect register ok", "remove register ."},
 		{"registered before there is a connection", "register connect ok", ". register ."},
@@ -201,6 +202,7 @@ func (m *model) converge() {
 // After every order of events up to a length, the server gets the wanted state without superfluous
 // calls, and there are no calls after close.
 func TestRedoState_EveryOrderConverges(t *testing.T) {
+	t.Parallel()
 	const events, length = "rdcxXoeEnt", 9
 	count := 0
 	var walk func(m model, path string)

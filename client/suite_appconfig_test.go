@@ -25,6 +25,7 @@ func TestConfigSuite_Rollcall(t *testing.T) {
 }
 
 func TestConfigSuite_Nacos(t *testing.T) {
+	t.Parallel()
 	address := os.Getenv(nacosEnv)
 	if address == "" {
 		t.Skipf("NOT RUN against Nacos: set %s to the host:port of a Nacos server without logins", nacosEnv)

@@ -16,6 +16,7 @@ import (
 // Nacos does not name the callers. After the default of DrainWait, a subscriber and a client that
 // only polls have a list without the instance.
 func TestSuiteDrain_Nacos(t *testing.T) {
+	t.Parallel()
 	address := os.Getenv(nacosEnv)
 	if address == "" {
 		t.Skipf("NOT RUN against Nacos: set %s to the host:port of a Nacos 2.x server", nacosEnv)

@@ -20,10 +20,12 @@ import (
 )
 
 func TestStatusSuite_Rollcall(t *testing.T) {
+	t.Parallel()
 	statusSuite{address: clienttest.Start(t).Addr(), long: os.Getenv("ROLLCALL_LONG") != ""}.run(t)
 }
 
 func TestStatusSuite_Nacos(t *testing.T) {
+	t.Parallel()
 	address := os.Getenv(nacosEnv)
 	if address == "" {
 		t.Skipf("NOT RUN against Nacos: set %s to the host:port of a Nacos server on this machine", nacosEnv)

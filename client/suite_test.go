@@ -23,11 +23,13 @@ const nacosEnv = "ROLLCALL_TEST_NACOS"
 const lag = 15 * time.Second
 
 func TestSuite_Rollcall(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	eachMode(t, func(t *testing.T, mode client.Mode) { suite(t, node.Addr(), mode) })
 }
 
 func TestSuite_Nacos(t *testing.T) {
+	t.Parallel()
 	address := os.Getenv(nacosEnv)
 	if address == "" {
 		t.Skipf("NOT RUN against Nacos: set %s to the host:port of a Nacos 2.x server", nacosEnv)

@@ -75,6 +75,7 @@ func watching(t *testing.T, c *client.Client, group, service string) (*names, *c
 }
 
 func TestWatch_FollowsServices(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c, provider := dial(t, config(t, node)), dial(t, config(t, node))
 	none, _ := watching(t, c, "", "zzz")
@@ -125,6 +126,7 @@ func TestWatch_FollowsServices(t *testing.T) {
 }
 
 func TestWatch_BadInput(t *testing.T) {
+	t.Parallel()
 	node := clienttest.Start(t)
 	c := dial(t, config(t, node))
 	for _, pattern := range []string{"a*b", "a>>b", "a**"} {
