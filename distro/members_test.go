@@ -442,6 +442,7 @@ func TestMembers_SendEndsAtItsTimeLimit(t *testing.T) {
 			t.Parallel()
 			cfg := fast("n1", 1)
 			cfg.LeaveTimeout = 200 * time.Millisecond
+			cfg.SendTimeout, cfg.StreamTimeout = time.Minute, time.Minute // only waiting for one of them takes so long
 			n := start(t, cfg)
 			n.setAlive(stuck(t, "n2", reads))
 			began := time.Now()

@@ -168,6 +168,7 @@ func TestZip_RealNacos(t *testing.T) {
 
 // The audit has imports and clones among the changes of operators, whatever program sends them.
 func TestZip_ImportAndCloneAreAttributed(t *testing.T) {
+	t.Parallel()
 	n := StartNode(t)
 	ours, calls := zipServer{n, n}, zipAPIs()[1]
 	anna := WithHeader("Authorization", "Bearer "+n.AddApplication(t, "anna", "writer"))

@@ -156,7 +156,7 @@ func overlaid(tb testing.TB, files map[string]string) (path string) {
 	module, err := moduleDir()
 	require.NoError(tb, err)
 	path = filepath.Join(dir, "rollcall")
-	compile(tb, module, path, "-overlay", list)
+	compile(tb, module, path, "-ldflags=-s -w", "-overlay", list)
 	return path
 }
 

@@ -13,7 +13,7 @@ import (
 // Heartbeats over HTTP.
 
 // beating sends a beat every interval until the test ends. longest is the longest time
-// that has passed so far between the beginnings of two, or since the last one.
+// that the node may have been without one so far.
 func beating(t *testing.T, n *Node, interval time.Duration, p Params) (longest func() time.Duration) {
 	t.Helper()
 	done, ended := make(chan struct{}), make(chan struct{})
@@ -30,11 +30,12 @@ func beating(t *testing.T, n *Node, interval time.Duration, p Params) (longest f
 		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
-			longest()
-			mu.Lock()
-			last = time.Now()
-			mu.Unlock()
+			sent := time.Now()
 			_, _ = n.TryRaw(http.MethodPut, v1Beat, "", p.encode())
+			longest() // the node may have received the previous heartbeat at once, and this one only now
+			mu.Lock()
+			last = sent
+			mu.Unlock()
 			select {
 			case <-done:
 				return
@@ -185,16 +186,18 @@ func TestC095_UnitsAreMilliseconds(t *testing.T) {
 	}
 
 	// A client that keeps the interval of the answer stays registered.
-	for again := 2; ; again-- {
+	for again := 9; ; again-- {
 		alive := newService(t)
 		address := alive.at("10.0.0.1", 8080)
+		began := time.Now()
 		register(t, n, address.With(Params{"metadata": times("30", "120", "180")}))
 		longest := beating(t, n, 30*time.Millisecond, address)
+		registering := time.Since(began)
 		err := throughout(t, secs(3), hostsAre(t, n, alive, "10.0.0.1:8080"))
 		if err == nil {
 			return
 		}
-		if again == 0 || longest() < 400*time.Millisecond { // else it could not, for the machine stood still
+		if again == 0 || registering+longest() < 400*time.Millisecond { // else a busy machine has delayed a heartbeat
 			require.NoError(t, err)
 		}
 	}

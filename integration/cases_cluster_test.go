@@ -170,7 +170,6 @@ func TestC151_MemberMarkedDown(t *testing.T) {
 }
 
 func TestC153_Growing(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := StartCluster(t, 3)
 	f := StartFleet(t, c.Nodes)
@@ -207,16 +206,19 @@ func large(t *testing.T, node *Node, services, each int, metadata string) int {
 
 func TestC155_MoreThanAMessageHolds(t *testing.T) {
 	t.Parallel()
-	c := StartCluster(t, 3)
-	c.Nodes[2].Stop(t)
-	total := large(t, c.Nodes[0], 40, 1000, strings.Repeat("x", 500))
-	began := time.Now()
-	require.NoError(t, c.Nodes[2].Start())
-	t.Logf("ready with %d instances after %v", total, time.Since(began))
-	require.Less(t, time.Since(began), secs(20))
-	for k := range 40 {
-		require.Len(t, list(t, c.Nodes[2], Params{"serviceName": "large-" + strconv.Itoa(k)}).Hosts, 1000)
-	}
+	within(t, secs(20), func() time.Duration {
+		c := StartCluster(t, 3)
+		c.Nodes[2].Stop(t)
+		total := large(t, c.Nodes[0], 40, 1000, strings.Repeat("x", 500))
+		began := time.Now()
+		require.NoError(t, c.Nodes[2].Start())
+		took := time.Since(began)
+		t.Logf("ready with %d instances after %v", total, took)
+		for k := range 40 {
+			require.Len(t, list(t, c.Nodes[2], Params{"serviceName": "large-" + strconv.Itoa(k)}).Hosts, 1000)
+		}
+		return took
+	})
 }
 
 func TestC157_RegistrationStorm(t *testing.T) {

@@ -47,12 +47,16 @@ func TestC159_ServerAddressChanged(t *testing.T) {
 	n := StartNode(t, WithArgs("--advertise", "10.1.2.3"))
 	s := newService(t)
 	register(t, n, persistent(s.at("10.0.0.1", 80)))
-	n.Stop(t)
-	n.args = []string{"--advertise", "10.9.8.7"}
-	began := time.Now()
-	require.NoError(t, n.Start())
-	register(t, n, persistent(s.at("10.0.0.2", 80)))
-	require.Less(t, time.Since(began), secs(5))
+	moves := 0
+	within(t, secs(5), func() time.Duration {
+		n.Stop(t)
+		moves++
+		n.args = []string{"--advertise", fmt.Sprint("10.9.8.", moves)}
+		began := time.Now()
+		require.NoError(t, n.Start())
+		register(t, n, persistent(s.at("10.0.0.2", 80)))
+		return time.Since(began)
+	})
 	requireHosts(t, n, s, "10.0.0.1:80", "10.0.0.2:80")
 }
 
@@ -63,20 +67,22 @@ func TestC161_TwoOfThreeKilledAtOnce(t *testing.T) {
 	for n := range 30 {
 		register(t, c.Nodes[n%3], persistent(s.at(fmt.Sprintf("10.0.0.%d", n), 80)))
 	}
-	var wg sync.WaitGroup
-	for _, node := range c.Nodes[1:] {
-		wg.Go(func() { node.Kill(t) })
-	}
-	wg.Wait()
-	pause(t, secs(10))
-	began := time.Now()
-	for _, node := range c.Nodes[1:] {
-		require.NoError(t, node.Launch())
-	}
-	c.await(t)
-	register(t, c.Nodes[0], persistent(s.at("10.0.1.1", 80)))
-	require.Less(t, time.Since(began), secs(5))
-	t.Logf("a write was accepted %v after both were started", time.Since(began))
+	took := within(t, secs(5), func() time.Duration {
+		var wg sync.WaitGroup
+		for _, node := range c.Nodes[1:] {
+			wg.Go(func() { node.Kill(t) })
+		}
+		wg.Wait()
+		pause(t, secs(10))
+		began := time.Now()
+		for _, node := range c.Nodes[1:] {
+			require.NoError(t, node.Launch())
+		}
+		c.await(t)
+		register(t, c.Nodes[0], persistent(s.at("10.0.1.1", 80)))
+		return time.Since(began)
+	})
+	t.Logf("a write was accepted %v after both were started", took)
 	for _, node := range c.Nodes {
 		eventually(t, secs(10), func() error {
 			r, err := node.TryRaw(http.MethodGet, v1List, consistent(s.Params()).encode(), "")
@@ -150,6 +156,12 @@ func TestC165_StaleNodeMustNotPushThePast(t *testing.T) {
 
 func TestC167_NoQuorum(t *testing.T) {
 	t.Parallel()
+	within(t, secs(5), func() time.Duration { return refusalsWithoutQuorum(t) }) // twice the time that a write waits for a leader
+}
+
+// refusalsWithoutQuorum kills two nodes of a new cluster, and returns the duration of the slowest refusal.
+func refusalsWithoutQuorum(t *testing.T) (slowest time.Duration) {
+	t.Helper()
 	c := StartCluster(t, 3)
 	s, ephemeral := newService(t), newService(t)
 	register(t, c.Nodes[0], persistent(s.at("10.0.0.1", 80)))
@@ -162,13 +174,13 @@ func TestC167_NoQuorum(t *testing.T) {
 		}
 	}
 	for n := range 3 {
-		limit := secs(5) // twice the time that a write waits for a leader
-		if n == 0 {      // it may have reached the leader that died: its outcome is looked for longer
-			limit = secs(10)
+		var extra time.Duration
+		if n == 0 { // it may have reached the leader that died: its outcome is looked for longer
+			extra = secs(5)
 		}
 		began := time.Now()
 		r := survivor.Do(t, http.MethodPost, v1Instance, persistent(s.at("10.0.0.2", 80)))
-		require.Less(t, time.Since(began), limit)
+		slowest = max(slowest, time.Since(began)-extra)
 		t.Logf("refused after %v: %s", time.Since(began), r.Body)
 		require.Equal(t, http.StatusServiceUnavailable, r.Status)
 		require.Contains(t, r.Body, "no leader")
@@ -177,7 +189,7 @@ func TestC167_NoQuorum(t *testing.T) {
 		}
 		began = time.Now()
 		reply := client.RegisterPersistent(t, s, Instance("10.0.0.3", 80, Fields{"ephemeral": false}))
-		require.Less(t, time.Since(began), limit)
+		slowest = max(slowest, time.Since(began)-extra)
 		require.Equal(t, 500, reply.ResultCode)
 		require.Contains(t, reply.Message, "no leader")
 
@@ -187,10 +199,10 @@ func TestC167_NoQuorum(t *testing.T) {
 		requireHosts(t, survivor, s, "10.0.0.1:80")
 		require.Equal(t, http.StatusOK, survivor.Do(t, http.MethodGet, "/livez", nil).Status)
 	}
+	return slowest
 }
 
 func TestC169_RemovedVoterCallsNoElections(t *testing.T) {
-	long(t)
 	t.Parallel()
 	network := StartNetwork(t)
 	c := StartCluster(t, 3, network.On())

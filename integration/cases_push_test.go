@@ -182,7 +182,6 @@ func TestC119_OldPushMustNotOverwriteNew(t *testing.T) {
 }
 
 func TestC121_UDPSubscriberLivesByPolling(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := sharedNode(t)
 	s, polled := newService(t), newService(t)

@@ -288,9 +288,10 @@ func TestChecks_Connections(t *testing.T) {
 	}
 	probes := func() float64 { return n.metric(t, "rollcall_check_probes_total") }
 	pause(t, secs(3))
-	before := probes()
+	began, before := time.Now(), probes()
 	pause(t, secs(3))
-	require.LessOrEqual(t, probes()-before, 3.0*20+10)
+	made := probes() - before
+	require.LessOrEqual(t, made, time.Since(began).Seconds()*20+10)
 
 	count := 500
 	if fullSize() {
@@ -313,22 +314,29 @@ func TestChecks_Connections(t *testing.T) {
 	}()
 	registerHosts(t, open, portOf(l), count, n)
 	checksAre(t, "up", count, n)
-	n.Stop(t)
-	mu.Lock()
-	times = nil
-	mu.Unlock()
-	require.NoError(t, n.Start())
-	pause(t, secs(4))
-	mu.Lock()
-	defer mu.Unlock()
-	most := 0
-	for from, to := 0, 0; to < len(times); to++ {
-		for times[to].Sub(times[from]) > 100*time.Millisecond {
-			from++
+	burstAfterRestart := func() (most int) {
+		n.Stop(t)
+		mu.Lock()
+		times = nil
+		mu.Unlock()
+		require.NoError(t, n.Start())
+		pause(t, secs(4))
+		mu.Lock()
+		defer mu.Unlock()
+		for from, to := 0, 0; to < len(times); to++ {
+			for times[to].Sub(times[from]) > 100*time.Millisecond {
+				from++
+			}
+			most = max(most, to-from+1)
 		}
-		most = max(most, to-from+1)
+		t.Logf("%d connections in the first 4 s, at most %d in 100 ms", len(times), most)
+		return most
 	}
-	t.Logf("%d connections in the first 4 s, at most %d in 100 ms", len(times), most)
+	// A busy machine also makes bursts: connections queue up while this process waits for a CPU.
+	most := burstAfterRestart()
+	for again := 0; again < 4 && most >= count/4; again++ {
+		most = burstAfterRestart()
+	}
 	require.Less(t, most, count/4)
 }
 

@@ -21,6 +21,7 @@ func kills() int {
 }
 
 func TestCluster_AcknowledgedWritesSurviveKillsOfTheLeader(t *testing.T) {
+	t.Parallel()
 	c := StartCluster(t, 3)
 	w := c.startWriters(t)
 	stop := make(chan struct{})
@@ -64,6 +65,7 @@ func TestCluster_AcknowledgedWritesSurviveKillsOfTheLeader(t *testing.T) {
 }
 
 func TestCluster_AllKilledAtOnceAndBackOnOtherPorts(t *testing.T) {
+	t.Parallel()
 	c := StartCluster(t, 3)
 	for n := range 30 {
 		node := c.Nodes[n%3]
@@ -90,6 +92,7 @@ func TestCluster_AllKilledAtOnceAndBackOnOtherPorts(t *testing.T) {
 }
 
 func TestCluster_AWipedNodeCatchesUp(t *testing.T) {
+	t.Parallel()
 	c := StartCluster(t, 3)
 	for n := range 200 {
 		r := c.Nodes[0].Query(t, http.MethodPost, "/nacos/v1/ns/instance", Params{"serviceName": "kept", "ip": "10.0.0." + strconv.Itoa(n+1), "port": "80", "ephemeral": "false"})

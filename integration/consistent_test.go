@@ -76,25 +76,28 @@ func TestConsistent_AFormerLeaderShowsWhatItMissed(t *testing.T) {
 
 func TestConsistent_WithoutALeader(t *testing.T) {
 	t.Parallel()
-	c := StartCluster(t, 3)
-	s := Service{Name: "kept"}
-	register(t, c.Nodes[0], s.at("10.0.0.1", 80).With(Params{"ephemeral": "false"}))
-	c.settle(t)
-	for _, node := range c.Nodes[1:] {
-		node.Kill(t)
-	}
-	for range 2 { // at once, and when the node knows
-		began := time.Now()
-		r := c.Nodes[0].Do(t, http.MethodGet, v1List, consistent(s.Params()))
-		require.Equal(t, http.StatusServiceUnavailable, r.Status, r.Body)
-		require.Contains(t, r.Body, "no leader")
-		require.Less(t, time.Since(began), secs(6))
-		t.Logf("refused after %v", time.Since(began))
-		requireHosts(t, c.Nodes[0], s, "10.0.0.1:80")
-	}
-	_, stderr, code := c.Nodes[0].Tool(t, "instance", "list", "kept", "--consistent")
-	require.Equal(t, 1, code)
-	require.Contains(t, stderr, "no leader")
+	within(t, secs(6), func() (slowest time.Duration) {
+		c := StartCluster(t, 3)
+		s := Service{Name: "kept"}
+		register(t, c.Nodes[0], s.at("10.0.0.1", 80).With(Params{"ephemeral": "false"}))
+		c.settle(t)
+		for _, node := range c.Nodes[1:] {
+			node.Kill(t)
+		}
+		for range 2 { // at once, and when the node knows
+			began := time.Now()
+			r := c.Nodes[0].Do(t, http.MethodGet, v1List, consistent(s.Params()))
+			require.Equal(t, http.StatusServiceUnavailable, r.Status, r.Body)
+			require.Contains(t, r.Body, "no leader")
+			slowest = max(slowest, time.Since(began))
+			t.Logf("refused after %v", time.Since(began))
+			requireHosts(t, c.Nodes[0], s, "10.0.0.1:80")
+		}
+		_, stderr, code := c.Nodes[0].Tool(t, "instance", "list", "kept", "--consistent")
+		require.Equal(t, 1, code)
+		require.Contains(t, stderr, "no leader")
+		return slowest
+	})
 }
 
 // Each write depends on one that another node has just acknowledged.

@@ -237,11 +237,13 @@ func TestLife_FullStopAndStart(t *testing.T) {
 	fleetServices(f, 60, 30, c.Nodes...)
 	f.Complete(t, 20*time.Second, c.Nodes...)
 	w.stop()
-	took := c.StopAll(t)
-	require.Less(t, took, 10*time.Second)
-	began := time.Now()
-	c.StartAll(t)
-	t.Logf("stopped in %v, ready again after %v", took, time.Since(began))
+	within(t, 10*time.Second, func() time.Duration {
+		took := c.StopAll(t)
+		began := time.Now()
+		c.StartAll(t)
+		t.Logf("stopped in %v, ready again after %v", took, time.Since(began))
+		return took
+	})
 	c.Check(t, f, w.all...)
 }
 

@@ -26,6 +26,7 @@ func (c *Cluster) onAll(t *testing.T, path string, p Params, ok func(body string
 // Namespaces, switches and settings of clusters are written on one node and are those
 // of all, also of one that was restarted.
 func TestOperators_WhatOneNodeIsToldAllHave(t *testing.T) {
+	t.Parallel()
 	c := StartCluster(t, 3)
 	n1, n2, n3 := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	ok := func(r Response) {
@@ -81,6 +82,7 @@ func TestOperators_WhatOneNodeIsToldAllHave(t *testing.T) {
 
 // Any node has another one, which has more clients than its share, send some away.
 func TestOperators_ClientsAreSpread(t *testing.T) {
+	t.Parallel()
 	c := StartCluster(t, 3, WithArgs("--move-rate", "0"))
 	crowded, asked := c.Nodes[0], c.Nodes[2]
 	conns := make([]*Conn, 30)

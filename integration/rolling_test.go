@@ -125,10 +125,12 @@ func (n *Node) admits(token string) error {
 // A later version with a newer log format replaces the nodes one by one, under writes. It
 // must not write what the nodes that are not upgraded yet cannot read.
 func TestRolling_UpgradeToANewerFormat(t *testing.T) {
-	long(t)
 	t.Parallel()
 	next := NextBuild(t)
-	sizes := []int{3, 5}
+	sizes := []int{3}
+	if fullSize() {
+		sizes = append(sizes, 5)
+	}
 	for _, size := range sizes {
 		t.Run(strconv.Itoa(size)+" nodes", func(t *testing.T) {
 			c := StartCluster(t, size)
