@@ -219,30 +219,3 @@ func pendingStop(cl *client.Admin, name string) func(context.Context) (string, e
 		return "", fmt.Errorf("%s has stopped serving and leaves, but %w without a login for the other nodes: run `rollcall status` on one of them", name, cli.ErrUnverifiable)
 	}
 }
-
-// pendingRestore is for [await]: it ends when every live node has applied the log as it was after the restore.
-func pendingRestore(cl *client.Admin) func(context.Context) (string, error) {
-	var index uint64
-	renewed := time.Now().Add(3 * compareInterval) // until then, the states of other nodes may be from before
-	return func(ctx context.Context) (string, error) {
-		nodes, err := cl.Nodes(ctx)
-		if err != nil { // the snapshot has replaced the users too
-			return "", fmt.Errorf("the snapshot is restored and on its way to all nodes, but %w: %w", cli.ErrUnverifiable, err)
-		}
-		early := len(nodes) > 1 && time.Now().Before(renewed)
-		if index == 0 || early {
-			for _, n := range nodes {
-				index = max(index, n.AppliedIndex)
-			}
-		}
-		if early {
-			return "the nodes report their state", nil
-		}
-		for _, n := range nodes {
-			if n.Alive && n.AppliedIndex < index {
-				return n.Name + " does not have the restored data yet", nil
-			}
-		}
-		return "", nil
-	}
-}

@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -14,54 +15,56 @@ import (
 	"rollcall/server/access"
 )
 
-// confirmsAnyRemoval reports whether the server is a node of an earlier release, which answers ok to a removal
-// that matches nothing. Other nodes judge better than a look at their lists, which can lag behind the leader.
-func confirmsAnyRemoval(ctx context.Context, cl *client.Admin) bool {
-	id, err := cl.Identify(ctx)
-	return err == nil && !id.Node.IsValid()
+func Role(env *cli.Env) *cobra.Command {
+	t := cli.NewTool(env)
+	c := &cobra.Command{
+		Use: "role", Short: "Manage roles",
+		Long: `Manage roles. A rule allows an action (r, w or rw) on the services that match a resource,
+NAMESPACE:GROUP:naming/SERVICE, in which * stands for any text:
+
+  rollcall role allow shop-team rw 'shop:*:*'
+  rollcall role allow shop-team r  'public:DEFAULT_GROUP:naming/payments'
+  rollcall user grant anna shop-team`,
+	}
+	t.Flags(c)
+	t.ReadFlags(c)
+	rule := func(args []string) api.Rule { return api.Rule{Resource: args[2], Action: args[1]} }
+	c.AddCommand(
+		list(t, "List all roles with their rules", "ROLE\tACTION\tRESOURCE", func(c *cobra.Command, cl *client.Admin) ([]api.Role, error) { return cl.Roles(c.Context()) },
+			func(w io.Writer, r api.Role) {
+				if rights := access.BuiltIn(r.Name); rights != "" {
+					cli.Printf(w, "%s\t\t(built in: %s)\n", r.Name, rights)
+				} else if len(r.Rules) == 0 {
+					cli.Printf(w, "%s\t\t\n", r.Name)
+				}
+				for _, x := range r.Rules {
+					cli.Printf(w, "%s\t%s\t%s\n", r.Name, x.Action, x.Resource)
+				}
+			}),
+		t.Act("allow ROLE ACTION RESOURCE", "Add a rule to a role, and create the role if needed", "", cobra.ExactArgs(3), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
+			return allow(c.Context(), cl, args[0], rule(args))
+		}),
+		t.Act("deny ROLE ACTION RESOURCE", "Remove a rule from a role", `Remove a rule from a role, given as "role list" shows it. Rules only allow, so this command cannot
+make an exception from a wider rule. It fails if the role has no such rule, or keeps the right.`,
+			cobra.ExactArgs(3), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
+				return "changed " + args[0], deny(c, cl, args[0], rule(args))
+			}),
+		t.AskFirst(t.Act("remove ROLE", "Delete a role, and take it from all users", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
+			return "removed " + args[0], removeRole(c.Context(), cl, args[0])
+		}), "This deletes the role %s and takes it from all users"),
+	)
+	return c
 }
 
-// findUser returns a user, or an error if there is none.
-func findUser(ctx context.Context, cl *client.Admin, name string) (api.User, error) {
-	users, err := cl.Users(ctx)
-	if err != nil {
-		return api.User{}, err
+// roleName returns the name of a role as servers know it.
+func roleName(name string) string {
+	if name == "admin" {
+		return "ROLE_ADMIN"
 	}
-	if n := slices.IndexFunc(users, func(u api.User) bool { return u.Name == name }); n >= 0 {
-		return users[n], nil
-	}
-	return api.User{}, fmt.Errorf("user %s does not exist: see `rollcall user list`", name)
+	return name
 }
 
-func removeUser(ctx context.Context, cl *client.Admin, name string) error {
-	if confirmsAnyRemoval(ctx, cl) {
-		if _, err := findUser(ctx, cl, name); err != nil {
-			return err
-		}
-	}
-	return cl.RemoveUser(ctx, name)
-}
-
-// revoke takes a role from a user: that which the command line means by the name, or else one that is stored with it.
-func revoke(ctx context.Context, cl *client.Admin, name, role string) error {
-	if !confirmsAnyRemoval(ctx, cl) {
-		err := cl.Grant(ctx, name, roleName(role), false)
-		if err != nil && roleName(role) != role && cl.Grant(ctx, name, role, false) == nil {
-			return nil
-		}
-		return err
-	}
-	u, err := findUser(ctx, cl, name)
-	if err != nil {
-		return err
-	}
-	for _, stored := range []string{roleName(role), role} {
-		if slices.Contains(u.Roles, stored) {
-			return cl.Grant(ctx, name, stored, false)
-		}
-	}
-	return fmt.Errorf("user %s does not have the role %s: see `rollcall user list`", name, role)
-}
+const rolesHelp = "role: admin, operator, monitor, reader, writer, or a role that you have made; can be repeated"
 
 // findRole returns a role by its stored name, or else by the name that the command line has for it.
 func findRole(ctx context.Context, cl *client.Admin, name string) (api.Role, error) {

@@ -1,0 +1,126 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+)
+
+func newSnapshotRestore(t *cli.Tool) *cobra.Command {
+	var options api.RestoreOptions
+	var wait *time.Duration
+	var secretFile string
+	c := &cobra.Command{
+		Use:   "restore FILE",
+		Short: "Replace all persistent data by a snapshot",
+		Long: `Replace all persistent data of a running cluster by a snapshot. The server can be any node,
+and the snapshot may come from another cluster. Data that is not in the snapshot is
+deleted; --dry-run shows the changes first. Subscribers are notified of all changes.
+The name - is standard input. --wait returns when every live node has the data.
+
+A snapshot that is sealed with another secret than that of the cluster is refused before any
+change. --secret-file opens it, and the cluster seals the data with its own secret.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			cl, err := t.Client()
+			if err != nil {
+				return err
+			}
+			if options.SecretFile, err = secretOfBackup(c, secretFile); err != nil {
+				return err
+			}
+			content, _, err := readSnapshot(c, args[0], nil)
+			if err != nil {
+				return err
+			}
+			if !options.DryRun && args[0] != "-" { // standard input is taken
+				if err := t.ConfirmOnTerminal(c, "This replaces all persistent data of the cluster of "+t.Server+" by "+args[0]); err != nil {
+					return err
+				}
+			}
+			done, err := cl.RestoreSnapshotWith(c.Context(), bytes.NewReader(content), options)
+			if err != nil {
+				return fmt.Errorf("restore %s: %w", args[0], err)
+			}
+			type restored struct {
+				fileBackup
+				DryRun  bool             `json:"dryRun"`
+				Change  api.BackupChange `json:"change"`
+				Secret  string           `json:"secret,omitempty"`
+				LeftOut api.Sealed       `json:"leftOut,omitzero"`
+			}
+			out := restored{backupOf(args[0], done.Snapshot), done.DryRun, done.Change, done.Secret, done.LeftOut}
+			if err := t.Print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, args[0], done) }); err != nil || done.DryRun || *wait == 0 {
+				return err
+			}
+			return t.Await(c, *wait, pendingRestore(cl))
+		},
+	}
+	wait = cli.TerminalWaitFlag(c, time.Minute)
+	t.YesFlag(c)
+	c.Flags().BoolVar(&options.DryRun, "dry-run", false, "verify the snapshot, try the secrets, and show the changes without making them")
+	c.Flags().StringVar(&secretFile, "secret-file", "", "file with the secret that the cluster had when the snapshot was saved")
+	c.Flags().BoolVar(&options.WithoutSealed, "without-sealed", false, "if the secret is lost: restore what is readable, and name the rest")
+	return c
+}
+
+func restoredTable(w io.Writer, path string, done api.Restored) {
+	line := func(name, format string, args ...any) {
+		cli.Printf(w, name+"\t"+format+"\n", args...)
+	}
+	backupTable(w, path, done.Snapshot)
+	changed, left, sealed := "changed", "left out", "now sealed with"
+	if done.DryRun {
+		changed, left, sealed = "would change", "would leave out", "would seal with"
+	}
+	for _, name := range done.LeftOut.Configurations {
+		line(left, "configuration %s", name)
+	}
+	if done.LeftOut.Authority {
+		line(left, "the certificate authority: clients with TLS need the new one from `rollcall ca`")
+	}
+	if done.LeftOut.TokenKeys > 0 {
+		line(left, "the keys of logins: users log in again with their passwords")
+	}
+	if done.Secret != "" && !slices.Equal(done.Snapshot.Secrets, []string{done.Secret}) {
+		line(sealed, "%s, the secret of this cluster", done.Secret)
+	}
+	c := done.Change
+	line(changed, "%d added, %d removed, %d altered, %d unchanged", c.Added, c.Removed, c.Altered, c.Unchanged)
+}
+
+// pendingRestore is for [await]: it ends when every live node has applied the log as it was after the restore.
+func pendingRestore(cl *client.Admin) func(context.Context) (string, error) {
+	var index uint64
+	renewed := time.Now().Add(3 * compareInterval) // until then, the states of other nodes may be from before
+	return func(ctx context.Context) (string, error) {
+		nodes, err := cl.Nodes(ctx)
+		if err != nil { // the snapshot has replaced the users too
+			return "", fmt.Errorf("the snapshot is restored and on its way to all nodes, but %w: %w", cli.ErrUnverifiable, err)
+		}
+		early := len(nodes) > 1 && time.Now().Before(renewed)
+		if index == 0 || early {
+			for _, n := range nodes {
+				index = max(index, n.AppliedIndex)
+			}
+		}
+		if early {
+			return "the nodes report their state", nil
+		}
+		for _, n := range nodes {
+			if n.Alive && n.AppliedIndex < index {
+				return n.Name + " does not have the restored data yet", nil
+			}
+		}
+		return "", nil
+	}
+}

@@ -1,0 +1,121 @@
+package cluster
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/server"
+)
+
+func newSnapshotSave(t *cli.Tool) *cobra.Command {
+	var force, stale bool
+	c := &cobra.Command{
+		Use:   "save FILE",
+		Short: "Save all persistent data to a file",
+		Long: `Save all persistent data to a file. The server can be any node: the file contains every
+write that was acknowledged before. The file is created only after it is complete,
+verified and synced to disk. The name - is standard output.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if stale {
+				if err := t.PinFirst(); err != nil {
+					return err
+				}
+			}
+			cl, err := t.Client()
+			if err != nil {
+				return err
+			}
+			b, err := saveSnapshot(c, args[0], force, func(w io.Writer) error { return cl.SaveSnapshot(c.Context(), w, stale) })
+			if err != nil {
+				return err
+			}
+			return t.Print(c.OutOrStdout(), backupOf(args[0], b), func(w io.Writer) { backupTable(w, args[0], b) })
+		},
+	}
+	c.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
+	c.Flags().BoolVar(&stale, "stale", false, "save the data of this node, without a leader; the newest writes may be missing")
+	return c
+}
+
+// saveSnapshot is saveFile, or with the path - writes the verified backup to standard output. The
+// command's further output then goes to standard error.
+func saveSnapshot(c *cobra.Command, path string, force bool, fetch func(io.Writer) error) (api.Backup, error) {
+	if path != "-" {
+		return saveFile(path, force, fetch)
+	}
+	var content bytes.Buffer
+	if err := fetch(&content); err != nil {
+		return api.Backup{}, err
+	}
+	b, err := server.InspectBackup(bytes.NewReader(content.Bytes()))
+	if err == nil {
+		_, err = content.WriteTo(c.OutOrStdout())
+	}
+	c.SetOut(c.ErrOrStderr())
+	return b, err
+}
+
+// saveFile calls fetch to write a file, verifies it, and renames it to path. On an error path
+// remains unchanged.
+func saveFile(path string, force bool, fetch func(io.Writer) error) (b api.Backup, err error) {
+	if file, err := os.Stat(path); err == nil && !file.Mode().IsRegular() {
+		return b, fmt.Errorf("%s is no regular file: name a file, or - for standard output", path)
+	} else if err == nil && !force {
+		return b, fmt.Errorf("%s exists: choose another name, or replace it with --force", path)
+	}
+	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
+	if err != nil {
+		return b, cli.NotCreated(path, err)
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, ignoreClosed(file.Close()), os.Remove(file.Name()))
+		}
+	}()
+	read, write := io.Pipe()
+	type inspected struct {
+		backup api.Backup
+		err    error
+	}
+	inspectedCh := make(chan inspected, 1)
+	go func() {
+		b, err := server.InspectBackup(read)
+		_, _ = io.Copy(io.Discard, read) // the rest after an error
+		inspectedCh <- inspected{b, err}
+	}()
+	err = fetch(io.MultiWriter(file, write))
+	_ = write.CloseWithError(err)
+	seen := <-inspectedCh
+	if err == nil {
+		err = seen.err
+	}
+	if err == nil {
+		err = file.Sync()
+	}
+	if err == nil {
+		err = file.Close()
+	}
+	if err == nil {
+		err = os.Rename(file.Name(), path)
+	}
+	if err != nil {
+		return b, fmt.Errorf("%s was not written: %w", path, err)
+	}
+	return seen.backup, cli.SyncFolder(filepath.Dir(path))
+}
+
+func ignoreClosed(err error) error {
+	if errors.Is(err, os.ErrClosed) {
+		return nil
+	}
+	return err
+}
