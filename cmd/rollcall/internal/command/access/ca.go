@@ -3,25 +3,21 @@ package access
 import (
 	"github.com/spf13/cobra"
 
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
+// CA returns the command ca.
 func CA(env *cli.Env) *cobra.Command {
-	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use:   "ca",
+	return cli.NewTool(env).Top(cli.Spec{
+		Name:  "ca",
 		Short: "Print the authority of the cluster, which clients with TLS have to trust",
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
+		Example: `  rollcall ca > ca.pem
+  rollcall ca --server n1:8848`,
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			text, err := cl.Authority(c.Context())
 			c.Print(text)
 			return err
 		},
-	}
-	t.Flags(c)
-	return c
+	})
 }

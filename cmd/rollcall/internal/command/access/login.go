@@ -15,19 +15,22 @@ import (
 	"rollcall/internal/address"
 )
 
+// Login returns the command login.
 func Login(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	var file string
-	c := &cobra.Command{
-		Use:   "login USER",
+	c := t.Top(cli.Spec{
+		Name:  "login",
+		Args:  []cli.Arg{{Name: "USER"}},
 		Short: "Log in to the cluster for the next commands",
 		Long: `Log in at the server given by --server. The following commands use the login at every node of
 its cluster until it ends, by default after five hours. An address of a proxy or a mapped port
 needs a login of its own. On the machine of the server, commands that can read its data folder
 need no login. The variable ROLLCALL_TOKEN, if set, is used instead of both.
 A login at the servers of a context belongs to that context.`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
+		Example: `  rollcall login anna
+  rollcall login anna --server n1:8848 --password-file password`,
+		Run: func(c *cobra.Command, args []string) error {
 			cl, err := t.Anonymous()
 			if err != nil {
 				return err
@@ -44,8 +47,9 @@ A login at the servers of a context belongs to that context.`,
 			if err != nil {
 				return err
 			}
-			at, _ := address.Parse(t.Server) // anonymous has checked it
-			l, all := profile.Login{token, time.Now(), time.Now().Add(time.Duration(ttl) * time.Second), id.Cluster}, t.Profiles.Logins()
+			at, _ := address.Parse(t.Server) // Anonymous has checked it
+			l := profile.Login{Token: token, Made: time.Now(), Ends: time.Now().Add(time.Duration(ttl) * time.Second), Cluster: id.Cluster}
+			all := t.Profiles.Logins()
 			maps.DeleteFunc(all, func(key string, _ profile.Login) bool {
 				context, madeAt := profile.SplitLoginKey(key)
 				return context == t.LoginContext() && profile.SameServer(madeAt, at)
@@ -60,23 +64,21 @@ A login at the servers of a context belongs to that context.`,
 			}
 			return nil
 		},
-	}
-	t.Flags(c)
+	})
 	cli.PasswordFlag(c, &file)
 	return c
 }
 
+// Logout returns the command logout.
 func Logout(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use:   "logout",
+	return t.Top(cli.Spec{
+		Name:  "logout",
 		Short: "Forget the saved login for the cluster",
 		Long:  `Forget the saved login for the cluster of --server. "rollcall user logout" ends all logins of a user.`,
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			if err := t.Check(); err != nil {
-				return err
-			}
+		Example: `  rollcall logout
+  rollcall logout --context prod`,
+		Run: func(c *cobra.Command, _ []string) error {
 			var id client.Identity
 			cl, unreachable := t.Anonymous()
 			if unreachable == nil {
@@ -100,7 +102,5 @@ func Logout(env *cli.Env) *cobra.Command {
 			c.Println("logged out")
 			return nil
 		},
-	}
-	t.Flags(c)
-	return c
+	})
 }

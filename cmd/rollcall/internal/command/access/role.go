@@ -15,46 +15,123 @@ import (
 	"rollcall/server/access"
 )
 
+// Role returns the command role.
 func Role(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use: "role", Short: "Manage roles",
-		Long: `Manage roles. A rule allows an action (r, w or rw) on the services that match a resource,
-NAMESPACE:GROUP:naming/SERVICE, in which * stands for any text:
+	return t.Top(cli.Spec{
+		Name:  "role",
+		Short: "Manage roles",
+		Long: `Manage roles. A rule allows an action (r, w or rw) on the services and configurations that match
+a resource, in which * stands for any text:
 
-  rollcall role allow shop-team rw 'shop:*:*'
-  rollcall role allow shop-team r  'public:DEFAULT_GROUP:naming/payments'
+  NAMESPACE:GROUP:naming/SERVICE   services
+  NAMESPACE:GROUP:config/DATAID    configurations
+  NAMESPACE:GROUP:*                both`,
+		Example: `  rollcall role allow shop-team rw 'shop:*:*'
+  rollcall role allow shop-team r 'public:DEFAULT_GROUP:naming/payments'
+  rollcall role allow shop-team r 'public:DEFAULT_GROUP:config/shop-*.yaml'
   rollcall user grant anna shop-team`,
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	rule := func(args []string) api.Rule { return api.Rule{Resource: args[2], Action: args[1]} }
-	c.AddCommand(
-		list(t, "List all roles with their rules", "ROLE\tACTION\tRESOURCE", func(c *cobra.Command, cl *client.Admin) ([]api.Role, error) { return cl.Roles(c.Context()) },
-			func(w io.Writer, r api.Role) {
-				if rights := access.BuiltIn(r.Name); rights != "" {
-					cli.Printf(w, "%s\t\t(built in: %s)\n", r.Name, rights)
-				} else if len(r.Rules) == 0 {
-					cli.Printf(w, "%s\t\t\n", r.Name)
-				}
-				for _, x := range r.Rules {
-					cli.Printf(w, "%s\t%s\t%s\n", r.Name, x.Action, x.Resource)
-				}
-			}),
-		t.Act("allow ROLE ACTION RESOURCE", "Add a rule to a role, and create the role if needed", "", cobra.ExactArgs(3), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			return allow(c.Context(), cl, args[0], rule(args))
-		}),
-		t.Act("deny ROLE ACTION RESOURCE", "Remove a rule from a role", `Remove a rule from a role, given as "role list" shows it. Rules only allow, so this command cannot
-make an exception from a wider rule. It fails if the role has no such rule, or keeps the right.`,
-			cobra.ExactArgs(3), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-				return "changed " + args[0], deny(c, cl, args[0], rule(args))
-			}),
-		t.AskFirst(t.Act("remove ROLE", "Delete a role, and take it from all users", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			return "removed " + args[0], removeRole(c.Context(), cl, args[0])
-		}), "This deletes the role %s and takes it from all users"),
-	)
+		Options:  cli.Output,
+		Commands: []*cobra.Command{newRoleList(t), newRoleAllow(t), newRoleRevoke(t), newRoleRemove(t)},
+	})
+}
+
+func newRoleList(t *cli.Tool) *cobra.Command {
+	c := t.Command(cli.Spec{
+		Name:  "list",
+		Short: "List all roles with their rules",
+		Example: `  rollcall role list
+  rollcall role list -o yaml`,
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+			roles, err := cl.Roles(c.Context())
+			if err != nil {
+				return err
+			}
+			return t.Print(c.OutOrStdout(), roles, func(w io.Writer) { writeRoles(w, roles) })
+		},
+	})
+	t.Watchable(c)
 	return c
 }
+
+// writeRoles writes a row for each rule, and one for each role that is built in or has no rule.
+func writeRoles(w io.Writer, roles []api.Role) {
+	type row struct{ role, action, resource string }
+	var rows []row
+	for _, r := range roles {
+		if permissions := access.BuiltIn(r.Name); permissions != "" {
+			rows = append(rows, row{role: r.Name, resource: "(built in: " + permissions + ")"})
+		} else if len(r.Rules) == 0 {
+			rows = append(rows, row{role: r.Name})
+		}
+		for _, rule := range r.Rules {
+			rows = append(rows, row{r.Name, rule.Action, rule.Resource})
+		}
+	}
+	cli.Table[row]{
+		{Header: "ROLE", Cell: func(r row) any { return r.role }},
+		{Header: "ACTION", Cell: func(r row) any { return r.action }},
+		{Header: "RESOURCE", Cell: func(r row) any { return r.resource }},
+	}.Write(w, false, rows)
+}
+
+func newRoleAllow(t *cli.Tool) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:  "allow",
+		Args:  ruleArgs(),
+		Short: "Add a rule to a role, and create the role if needed",
+		Example: `  rollcall role allow shop rw 'public:*:*'
+  rollcall role allow shop r 'test:*:*'`,
+		Check: func(_ *cobra.Command, args []string) error {
+			resource := ruleOf(args).Resource
+			if trimmed := strings.TrimSpace(resource); trimmed != resource {
+				return cli.Usagef("resource is %q: it must not begin or end with a space; write %q", resource, trimmed)
+			}
+			return nil
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			done, err := allow(c.Context(), cl, args[0], ruleOf(args))
+			return printChange(t, c, done, err)
+		},
+	})
+}
+
+func newRoleRevoke(t *cli.Tool) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:    "revoke",
+		Aliases: []string{"deny"},
+		Args:    ruleArgs(),
+		Short:   "Remove a rule from a role",
+		Long: `Remove a rule from a role, given as "role list" shows it. Rules only allow, so this command cannot
+make an exception from a wider rule. It fails if the role has no such rule, or keeps the right.`,
+		Example: `  rollcall role revoke shop rw 'public:*:*'
+  rollcall role revoke shop r 'test:*:*'`,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			return printChange(t, c, "changed "+args[0], revokeRule(c, cl, args[0], ruleOf(args)))
+		},
+	})
+}
+
+func newRoleRemove(t *cli.Tool) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:  "remove",
+		Args:  []cli.Arg{{Name: "ROLE"}},
+		Short: "Remove a role, and take it from all users",
+		Example: `  rollcall role remove shop
+  rollcall role remove shop --yes`,
+		Confirm: "This deletes the role %s and takes it from all users",
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			return printChange(t, c, "removed "+args[0], removeRole(c.Context(), cl, args[0]))
+		},
+	})
+}
+
+func ruleArgs() []cli.Arg {
+	return []cli.Arg{{Name: "ROLE"}, cli.WordArg("ACTION", "r", "w", "rw"), {Name: "RESOURCE"}}
+}
+
+// ruleOf returns the rule in the values of [ruleArgs].
+func ruleOf(args []string) api.Rule { return api.Rule{Action: args[1], Resource: args[2]} }
 
 // roleName returns the name of a role as servers know it.
 func roleName(name string) string {
@@ -63,8 +140,6 @@ func roleName(name string) string {
 	}
 	return name
 }
-
-const rolesHelp = "role: admin, operator, monitor, reader, writer, or a role that you have made; can be repeated"
 
 // findRole returns a role by its stored name, or else by the name that the command line has for it.
 func findRole(ctx context.Context, cl *client.Admin, name string) (api.Role, error) {
@@ -86,7 +161,8 @@ func removeRole(ctx context.Context, cl *client.Admin, name string) error {
 		return err
 	}
 	if access.BuiltIn(role.Name) != "" {
-		return fmt.Errorf("role %s is built in and stays: take it from a user with `rollcall user revoke`, or remove a stored rule with `rollcall role deny`", name)
+		return fmt.Errorf("role %s is built in and stays: take it from a user with `rollcall user revoke`, "+
+			"or remove a stored rule with `rollcall role revoke`", name)
 	}
 	return cl.RemoveRule(ctx, role.Name, api.Rule{})
 }
@@ -96,9 +172,6 @@ func allow(ctx context.Context, cl *client.Admin, name string, r api.Rule) (done
 	stored := roleName(strings.TrimSpace(name))
 	if stored == access.RoleAdmin {
 		return "", fmt.Errorf("the role %s may do everything already: choose another name", name)
-	}
-	if trimmed := strings.TrimSpace(r.Resource); trimmed != r.Resource {
-		return "", cli.Usagef("resource is %q: it must not begin or end with a space; write %q", r.Resource, trimmed)
 	}
 	roles, err := cl.Roles(ctx)
 	if err != nil {
@@ -114,8 +187,8 @@ func allow(ctx context.Context, cl *client.Admin, name string, r api.Rule) (done
 	return done, cl.AddRule(ctx, name, r) // in any case, because the list can lag behind a removal
 }
 
-// deny removes a rule, and fails if the role still has the right by another one.
-func deny(c *cobra.Command, cl *client.Admin, name string, r api.Rule) error {
+// revokeRule removes a rule, and fails if the role still has the permission by another one.
+func revokeRule(c *cobra.Command, cl *client.Admin, name string, r api.Rule) error {
 	ctx := c.Context()
 	role, err := findRole(ctx, cl, name)
 	if err != nil {
@@ -135,8 +208,8 @@ func deny(c *cobra.Command, cl *client.Admin, name string, r api.Rule) error {
 	if by := access.AllowedBy(others, r); by != "" {
 		return fmt.Errorf("the rule is removed, but the role %s keeps the right by %s", name, by)
 	}
-	if rights := access.BuiltIn(role.Name); rights != "" {
-		cli.Printf(c.ErrOrStderr(), "note: the role %s keeps its built-in rights: %s\n", name, rights)
+	if permissions := access.BuiltIn(role.Name); permissions != "" {
+		cli.Printf(c.ErrOrStderr(), "note: the role %s keeps its built-in rights: %s\n", name, permissions)
 	}
 	return nil
 }

@@ -1,7 +1,8 @@
 package access
 
 import (
-	"io"
+	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -12,57 +13,97 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
+// Token returns the command token.
 func Token(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use: "token", Short: "Manage the tokens of applications",
+	return t.Top(cli.Spec{
+		Name:  "token",
+		Short: "Manage the tokens of applications",
 		Long: `Manage the tokens with which applications log in. Unmodified clients use the name of the
 application as user name, and the token as password. A token has no end: add another one, configure
 it everywhere, and then remove the old one.`,
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	var roles []string
-	var force bool
-	add := t.Act("add APPLICATION", "Print a new token, and create the application if needed", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-		users, err := cl.Users(c.Context())
-		if err != nil {
-			return "", err
-		}
-		for n := range roles {
-			roles[n] = roleName(roles[n])
-		}
-		at := slices.IndexFunc(users, func(u api.User) bool { return u.Name == args[0] })
-		known := at >= 0
-		if known {
-			roles = slices.DeleteFunc(roles, func(role string) bool { return slices.Contains(users[at].Roles, role) })
-		}
-		if !known {
-			err = cl.AddUser(c.Context(), args[0], "", "", roles, force)
-		}
-		for n := 0; n < len(roles) && known && err == nil; n++ {
-			err = cl.Grant(c.Context(), args[0], roles[n], true)
-		}
-		if err != nil {
-			return "", err
-		}
-		token, err := cl.AddSecret(c.Context(), args[0])
-		if err != nil {
-			return "", err
-		}
-		return "", t.Confirm(c, token, map[string]string{"application": args[0], "token": token})
+		Options:  cli.Output,
+		Commands: []*cobra.Command{newTokenList(t), newTokenAdd(t), newTokenRemove(t)},
 	})
-	add.Flags().StringArrayVar(&roles, "role", nil, rolesHelp)
-	add.Flags().BoolVar(&force, "force", false, "create the first user although clients without a login use the server")
-	c.AddCommand(
-		list(t, "List all tokens, without their texts", "ID\tAPPLICATION\tMADE", func(c *cobra.Command, cl *client.Admin) ([]api.Secret, error) { return cl.Secrets(c.Context()) },
-			func(w io.Writer, s api.Secret) {
-				cli.Printf(w, "%.12s\t%s\t%s\n", s.ID, s.User, s.Made.Format(time.DateTime))
-			}),
-		add,
-		t.AskFirst(t.Act("remove ID", "Remove a token", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			return "removed " + args[0], cl.RemoveSecret(c.Context(), args[0])
-		}), "This removes the token %s, and its application loses access"),
-	)
+}
+
+func newTokenList(t *cli.Tool) *cobra.Command {
+	c := t.Command(cli.Spec{
+		Name:  "list",
+		Short: "List all tokens, without their texts",
+		Example: `  rollcall token list
+  rollcall token list -o json`,
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+			tokens, err := cl.Secrets(c.Context())
+			if err != nil {
+				return err
+			}
+			return cli.Table[api.Secret]{
+				{Header: "ID", Cell: func(s api.Secret) any { return fmt.Sprintf("%.12s", s.ID) }},
+				{Header: "APPLICATION", Cell: func(s api.Secret) any { return s.User }},
+				{Header: "MADE", Cell: func(s api.Secret) any { return s.Made.Format(time.DateTime) }},
+			}.Print(t, c, tokens, tokens, func(s api.Secret) string { return s.ID })
+		},
+	})
+	t.Watchable(c)
 	return c
+}
+
+func newTokenAdd(t *cli.Tool) *cobra.Command {
+	var flags accountFlags
+	c := t.Command(cli.Spec{
+		Name:  "add",
+		Args:  []cli.Arg{{Name: "APPLICATION"}},
+		Short: "Print a new token, and create the application if needed",
+		Example: `  rollcall token add orders --role writer
+  rollcall token add prometheus --role monitor > token`,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			if err := ensureApplication(c.Context(), cl, args[0], flags); err != nil {
+				return err
+			}
+			token, err := cl.AddSecret(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return t.Confirm(c, token, map[string]string{"application": args[0], "token": token})
+		},
+	})
+	flags.addTo(c)
+	return c
+}
+
+// ensureApplication creates an application, or grants an existing one the roles that it lacks.
+func ensureApplication(ctx context.Context, cl *client.Admin, name string, flags accountFlags) error {
+	users, err := cl.Users(ctx)
+	if err != nil {
+		return err
+	}
+	roles := cli.NamesOf(flags.roles, roleName)
+	at := slices.IndexFunc(users, func(u api.User) bool { return u.Name == name })
+	if at < 0 {
+		return cl.AddUser(ctx, name, "", "", roles, flags.force)
+	}
+	for _, role := range roles {
+		if slices.Contains(users[at].Roles, role) {
+			continue
+		}
+		if err := cl.Grant(ctx, name, role, true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func newTokenRemove(t *cli.Tool) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:  "remove",
+		Args:  []cli.Arg{{Name: "ID"}},
+		Short: "Remove a token",
+		Example: `  rollcall token remove 3f9a1c2e
+  rollcall token remove 3f9a1c2e --yes`,
+		Confirm: "This removes the token %s, and its application loses access",
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			return printChange(t, c, "removed "+args[0], cl.RemoveSecret(c.Context(), args[0]))
+		},
+	})
 }

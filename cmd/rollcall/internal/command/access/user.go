@@ -3,7 +3,6 @@ package access
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/url"
 	"slices"
 	"strings"
@@ -15,96 +14,156 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
-// list returns a command that prints a list as a table or JSON.
-func list[T any](t *cli.Tool, short, header string, fetch func(*cobra.Command, *client.Admin) ([]T, error), line func(io.Writer, T)) *cobra.Command {
-	c := &cobra.Command{
-		Use: "list", Short: short, Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
-			all, err := fetch(c, cl)
-			if err != nil {
-				return err
-			}
-			return t.Print(c.OutOrStdout(), all, func(w io.Writer) {
-				_, _ = fmt.Fprintln(w, header)
-				for _, x := range all {
-					line(w, x)
-				}
-			})
-		},
-	}
-	t.Watchable(c)
-	return c
-}
-
+// User returns the command user.
 func User(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use: "user", Short: "Manage users",
+	return t.Top(cli.Spec{
+		Name:  "user",
+		Short: "Manage users",
 		Long: `Manage users, who log in with a password. For applications see "rollcall token".
 
 As long as there is no user, a server serves clients on its own machine without a login, and no
 others. From the first user on, all need a login, unless --anonymous says otherwise.`,
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	var file string
-	var roles []string
-	var force bool
-	add := t.Act("add NAME", "Create a user", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-		password, err := t.ReadNewPassword(c, file)
-		if err != nil {
-			return "", err
-		}
-		for n := range roles {
-			roles[n] = roleName(roles[n])
-		}
-		return "created " + args[0], cl.AddUser(c.Context(), args[0], password, "", roles, force)
+		Options: cli.Output,
+		Commands: []*cobra.Command{
+			newUserList(t), newUserAdd(t), newUserPassword(t),
+			newUserChange(t, "disable", "Refuse a user until it is enabled", "disabled", url.Values{"disabled": {"true"}}),
+			newUserChange(t, "enable", "Accept a disabled user again", "enabled", url.Values{"disabled": {"false"}}),
+			newUserChange(t, "logout", "End all logins of a user with its password", "ended the logins of", url.Values{"logout": {"true"}}),
+			newUserGrant(t), newUserRevoke(t), newUserRemove(t), newUserImport(t),
+		},
 	})
-	add.Flags().StringArrayVar(&roles, "role", nil, rolesHelp)
-	add.Flags().BoolVar(&force, "force", false, "create the first user although clients without a login use the server")
-	cli.PasswordFlag(add, &file)
-	password := t.Act("password NAME", "Replace the password of a user, which ends its logins", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-		password, err := t.ReadNewPassword(c, file)
-		if err != nil {
-			return "", err
-		}
-		return "changed " + args[0], cl.ChangeUser(c.Context(), args[0], url.Values{"password": {password}})
-	})
-	cli.PasswordFlag(password, &file)
-	change := func(use, short, done, field, value string) *cobra.Command {
-		return t.Act(use+" NAME", short, "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			return done + " " + args[0], cl.ChangeUser(c.Context(), args[0], url.Values{field: {value}})
-		})
-	}
-	grant := func(use, short string, on bool) *cobra.Command {
-		return t.Act(use+" NAME ROLE", short, "", cobra.ExactArgs(2), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			if on {
-				return "changed " + args[0], cl.Grant(c.Context(), args[0], roleName(args[1]), true)
+}
+
+func newUserList(t *cli.Tool) *cobra.Command {
+	c := t.Command(cli.Spec{
+		Name:  "list",
+		Short: "List all users",
+		Example: `  rollcall user list
+  rollcall user list -o name`,
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+			users, err := cl.Users(c.Context())
+			if err != nil {
+				return err
 			}
-			return "changed " + args[0], revoke(c.Context(), cl, args[0], args[1])
-		})
-	}
-	c.AddCommand(
-		list(t, "List all users", "USER\tROLES\tDISABLED\tPASSWORD", func(c *cobra.Command, cl *client.Admin) ([]api.User, error) { return cl.Users(c.Context()) },
-			func(w io.Writer, u api.User) {
-				cli.Printf(w, "%s\t%s\t%t\t%t\n", u.Name, strings.Join(u.Roles, ","), u.Disabled, u.Password)
-			}),
-		add, password,
-		change("disable", "Refuse a user until it is enabled", "disabled", "disabled", "true"),
-		change("enable", "Accept a disabled user again", "enabled", "disabled", "false"),
-		change("logout", "End all logins of a user with its password", "ended the logins of", "logout", "true"),
-		grant("grant", "Give a role to a user", true),
-		grant("revoke", "Take a role from a user", false),
-		t.AskFirst(t.Act("remove NAME", "Delete a user with its tokens", "", cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			return "removed " + args[0], removeUser(c.Context(), cl, args[0])
-		}), "This deletes the user %s with its tokens"),
-		newImport(t),
-	)
+			return cli.Table[api.User]{
+				{Header: "USER", Cell: func(u api.User) any { return u.Name }},
+				{Header: "ROLES", Cell: func(u api.User) any { return strings.Join(u.Roles, ",") }},
+				{Header: "DISABLED", Cell: func(u api.User) any { return u.Disabled }},
+				{Header: "PASSWORD", Cell: func(u api.User) any { return u.Password }},
+			}.Print(t, c, users, users, func(u api.User) string { return u.Name })
+		},
+	})
+	t.Watchable(c)
 	return c
+}
+
+// accountFlags are the flags of the commands that create a user or an application.
+type accountFlags struct {
+	roles []string
+	force bool
+}
+
+func (f *accountFlags) addTo(c *cobra.Command) {
+	c.Flags().StringArrayVar(&f.roles, "role", nil,
+		"role: admin, operator, monitor, reader, writer, or a role that you have made; can be repeated")
+	c.Flags().BoolVar(&f.force, "force", false, "create the first user although clients without a login use the server")
+}
+
+func newUserAdd(t *cli.Tool) *cobra.Command {
+	var file string
+	var flags accountFlags
+	c := t.Command(cli.Spec{
+		Name:  "add",
+		Args:  []cli.Arg{{Name: "NAME"}},
+		Short: "Create a user",
+		Example: `  rollcall user add anna --role admin
+  rollcall user add ben --role reader --password-file password`,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			password, err := t.ReadNewPassword(c, file)
+			if err != nil {
+				return err
+			}
+			err = cl.AddUser(c.Context(), args[0], password, "", cli.NamesOf(flags.roles, roleName), flags.force)
+			return printChange(t, c, "created "+args[0], err)
+		},
+	})
+	flags.addTo(c)
+	cli.PasswordFlag(c, &file)
+	return c
+}
+
+func newUserPassword(t *cli.Tool) *cobra.Command {
+	var file string
+	c := t.Command(cli.Spec{
+		Name:  "password",
+		Args:  []cli.Arg{{Name: "NAME"}},
+		Short: "Replace the password of a user, which ends its logins",
+		Example: `  rollcall user password anna
+  rollcall user password anna --password-file password`,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			password, err := t.ReadNewPassword(c, file)
+			if err != nil {
+				return err
+			}
+			return printChange(t, c, "changed "+args[0], cl.ChangeUser(c.Context(), args[0], url.Values{"password": {password}}))
+		},
+	})
+	cli.PasswordFlag(c, &file)
+	return c
+}
+
+// newUserChange returns a command that sends a fixed change. It prints done before the name of the user.
+func newUserChange(t *cli.Tool, name, short, done string, change url.Values) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:    name,
+		Args:    []cli.Arg{{Name: "NAME"}},
+		Short:   short,
+		Example: fmt.Sprintf("  rollcall user %s ben\n  rollcall user %[1]s ben --context prod", name),
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			return printChange(t, c, done+" "+args[0], cl.ChangeUser(c.Context(), args[0], change))
+		},
+	})
+}
+
+func newUserGrant(t *cli.Tool) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:  "grant",
+		Args:  []cli.Arg{{Name: "NAME"}, {Name: "ROLE"}},
+		Short: "Give a role to a user",
+		Example: `  rollcall user grant ben operator
+  rollcall user grant ben shop --context prod`,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			return printChange(t, c, "changed "+args[0], cl.Grant(c.Context(), args[0], roleName(args[1]), true))
+		},
+	})
+}
+
+func newUserRevoke(t *cli.Tool) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:  "revoke",
+		Args:  []cli.Arg{{Name: "NAME"}, {Name: "ROLE"}},
+		Short: "Take a role from a user",
+		Example: `  rollcall user revoke ben operator
+  rollcall user revoke ben shop --context prod`,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			return printChange(t, c, "changed "+args[0], revokeRole(c.Context(), cl, args[0], args[1]))
+		},
+	})
+}
+
+func newUserRemove(t *cli.Tool) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:  "remove",
+		Args:  []cli.Arg{{Name: "NAME"}},
+		Short: "Remove a user with its tokens",
+		Example: `  rollcall user remove ben
+  rollcall user remove ben --yes`,
+		Confirm: "This deletes the user %s with its tokens",
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			return printChange(t, c, "removed "+args[0], removeUser(c.Context(), cl, args[0]))
+		},
+	})
 }
 
 // findUser returns a user, or an error if there is none.
@@ -128,8 +187,8 @@ func removeUser(ctx context.Context, cl *client.Admin, name string) error {
 	return cl.RemoveUser(ctx, name)
 }
 
-// revoke takes a role from a user: that which the command line means by the name, or else one that is stored with it.
-func revoke(ctx context.Context, cl *client.Admin, name, role string) error {
+// revokeRole takes a role from a user: that which the command line means by the name, or else one that is stored with it.
+func revokeRole(ctx context.Context, cl *client.Admin, name, role string) error {
 	if !confirmsAnyRemoval(ctx, cl) {
 		err := cl.Grant(ctx, name, roleName(role), false)
 		if err != nil && roleName(role) != role && cl.Grant(ctx, name, role, false) == nil {

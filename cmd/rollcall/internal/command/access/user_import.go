@@ -16,28 +16,30 @@ import (
 	"rollcall/cmd/rollcall/internal/nacosimport"
 )
 
-// newImport returns the command that copies the accounts of a Nacos server.
-func newImport(t *cli.Tool) *cobra.Command {
+// newUserImport returns the command that copies the accounts of a Nacos server.
+func newUserImport(t *cli.Tool) *cobra.Command {
 	var source nacosimport.Source
-	c := &cobra.Command{
-		Use: "import NACOS", Short: "Copy users, roles and permissions from a Nacos server", Args: cobra.ExactArgs(1),
+	c := t.Command(cli.Spec{
+		Name:  "import",
+		Args:  []cli.Arg{{Name: "NACOS"}},
+		Short: "Copy users, roles and permissions from a Nacos server",
 		Long: `Copy users, roles and permissions from a running Nacos server, given as host:port or URL. Files are
 not read. What exists here already stays as it is, and nobody gains a right: a role whose name has
 another meaning here gets the prefix nacos-.
 
 Users keep their passwords, except users of LDAP and those with the default password of Nacos. The
 command names what it leaves out, and then exits with 1.`,
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
+		Example: `  rollcall user import nacos1:8848 --username nacos
+  rollcall user import nacos1:8848 --username nacos --password-file password`,
+		ReadsNacos: true,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
 			nacos, err := source.Open(t, c, args[0])
 			if err != nil {
 				return err
 			}
 			i := &userImport{to: cl, note: func(format string, args ...any) { nacosimport.Note(c, format, args...) }}
-			if i.from, err = nacos.Nacos(c.Context()); err != nil {
+			i.from, err = nacos.Nacos(c.Context())
+			if err != nil {
 				return source.Explain(err, "is an administrator")
 			}
 			if len(i.from.Users) == 0 {
@@ -51,7 +53,7 @@ command names what it leaves out, and then exits with 1.`,
 			}
 			return fmt.Errorf("the import is incomplete (users, passwords and rules left out: %d): see the lines above", i.result.LeftOut)
 		},
-	}
+	})
 	c.Flags().StringVar(&source.User, "username", "nacos", "administrator of the Nacos server")
 	cli.PasswordFlag(c, &source.PasswordFile)
 	return c
@@ -88,7 +90,8 @@ func (i *userImport) leaveOut(format string, args ...any) {
 }
 
 func (i *userImport) run(ctx context.Context) (err error) {
-	if i.users, err = i.to.Users(ctx); err != nil {
+	i.users, err = i.to.Users(ctx)
+	if err != nil {
 		return err
 	}
 	roles, err := i.copyRoles(ctx)
@@ -116,15 +119,16 @@ func (i *userImport) copyUser(ctx context.Context, name, hash string, own []impo
 	if why != "" {
 		hash = ""
 	}
-	var roles, withRights []string
+	var roles, withRules []string
 	for _, r := range own {
 		roles = append(roles, r.name)
 		if !r.empty {
-			withRights = append(withRights, r.name)
+			withRules = append(withRules, r.name)
 		}
 	}
 	if at := slices.IndexFunc(i.users, func(u api.User) bool { return u.Name == name }); at >= 0 {
-		if missing := slices.DeleteFunc(withRights, func(r string) bool { return slices.Contains(i.users[at].Roles, r) }); len(missing) > 0 {
+		missing := slices.DeleteFunc(withRules, func(r string) bool { return slices.Contains(i.users[at].Roles, r) })
+		if len(missing) > 0 {
 			i.leaveOut("user %s exists here and stays as it is, without the roles %s: see `rollcall user grant`", name, strings.Join(missing, ", "))
 		} else {
 			i.result.Same++
@@ -135,7 +139,7 @@ func (i *userImport) copyUser(ctx context.Context, name, hash string, own []impo
 		return
 	}
 	if hash == "" { // the server then accepts only roles that exist
-		roles = withRights
+		roles = withRules
 	}
 	if strings.TrimSpace(name) != name { // the server would trim it to the name of somebody else
 		i.leaveOut("user %q is left out: its name has blanks", name)

@@ -23,7 +23,7 @@ var (
 // importedRole is a role of Nacos as it exists here.
 type importedRole struct {
 	name  string
-	empty bool // it gives no right
+	empty bool // it gives no permission
 }
 
 // copyRoles copies the rules of all roles, and returns the roles by their names at Nacos.
@@ -38,11 +38,13 @@ func (i *userImport) copyRoles(ctx context.Context) (map[string]importedRole, er
 	for _, role := range slices.Sorted(maps.Keys(rules)) {
 		name := role
 		for n := 1; given[name] || !i.fits(name, rules[role], here) || name != role && rules[name] != nil; n++ {
-			if name = "nacos-" + notOfRoleName.ReplaceAllString(role, "-"); n > 1 {
+			name = "nacos-" + notOfRoleName.ReplaceAllString(role, "-")
+			if n > 1 {
 				name += "-" + strconv.Itoa(n)
 			}
 		}
-		if given[name] = true; name != role {
+		given[name] = true
+		if name != role {
 			i.note("role %s is called %s here: its name is invalid or stands for other rights", role, name)
 		}
 		empty := true
@@ -81,7 +83,8 @@ func unusableRule(r api.Rule, v3 bool) string {
 	switch {
 	case strings.ContainsAny(r.Resource, `\|?+^$()[]{}`):
 		return "it is a regular expression, and here only * stands for other text"
-	case !nacosResource.MatchString(r.Resource) || strings.TrimSpace(r.Resource) != r.Resource || !slices.Contains([]string{"r", "w", "rw"}, r.Action):
+	case !nacosResource.MatchString(r.Resource) || strings.TrimSpace(r.Resource) != r.Resource ||
+		!slices.Contains([]string{"r", "w", "rw"}, r.Action):
 		return "it must be r, w or rw on NAMESPACE:GROUP:*, NAMESPACE:GROUP:naming/NAME or NAMESPACE:GROUP:config/NAME"
 	case !v3 && naming.Matches(namespace, naming.DefaultNamespace) && !naming.Matches(namespace, ""):
 		return "it would cover the namespace public, which it does not in Nacos 2.x"
@@ -89,7 +92,7 @@ func unusableRule(r api.Rule, v3 bool) string {
 	return ""
 }
 
-// fits reports whether a role can get these rules under a name, without a new right for anybody.
+// fits reports whether a role can get these rules under a name, without a new permission for anybody.
 func (i *userImport) fits(name string, rules []api.Rule, here []api.Role) bool {
 	builtIn := []string{access.RoleAdmin, access.RoleOperator, access.RoleMonitor, access.RoleReader, access.RoleWriter}
 	if name == "" || notOfRoleName.MatchString(name) || slices.Contains(builtIn, roleName(name)) {

@@ -9,20 +9,20 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/server/access"
 )
 
+// Whoami returns the command whoami.
 func Whoami(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use: "whoami", Short: "Show your user, roles and permissions, and where the login comes from", Args: cobra.NoArgs,
+	return t.Top(cli.Spec{
+		Name:    "whoami",
+		Short:   "Show your user, roles and permissions, and where the login comes from",
 		Example: "  rollcall whoami\n  rollcall whoami --server n2:8848 -o json",
-		RunE: func(c *cobra.Command, _ []string) error {
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
+		Options: cli.Output,
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			s, err := cl.Session(c.Context())
 			if err != nil {
 				if hasTokenVariable(t) {
@@ -33,10 +33,7 @@ func Whoami(env *cli.Env) *cobra.Command {
 			me := identity{s, t.Server, loginSource(t, s)}
 			return t.PrintList(c, me, []string{cmp.Or(s.User, "(anonymous)")}, me.write)
 		},
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	return c
+	})
 }
 
 // identity is a session with the facts that only the command line knows.
@@ -48,7 +45,8 @@ type identity struct {
 
 func (i identity) write(w io.Writer) {
 	cli.Printf(w, "user:\t%s\nserver:\t%s\nlogin:\t%s\n", cmp.Or(i.User, "(anonymous)"), i.Server, i.Login)
-	cli.Printf(w, "roles:\t%s\npermissions:\t%s\n", cmp.Or(strings.Join(i.Roles, ", "), "none"), cmp.Or(strings.Join(i.Permissions, ", "), "none"))
+	cli.Printf(w, "roles:\t%s\n", cmp.Or(strings.Join(i.Roles, ", "), "none"))
+	cli.Printf(w, "permissions:\t%s\n", cmp.Or(strings.Join(i.Permissions, ", "), "none"))
 	for _, r := range i.Rules {
 		cli.Printf(w, "rule:\t%s %s\n", r.Action, r.Resource)
 	}
@@ -61,7 +59,7 @@ func hasTokenVariable(t *cli.Tool) bool {
 	return strings.TrimSpace(t.Variables["ROLLCALL_TOKEN"]) != ""
 }
 
-// loginSource names the origin of the token that [tool.token] has chosen.
+// loginSource names the origin of the token that [cli.Tool.Token] has chosen.
 func loginSource(t *cli.Tool, s api.Session) string {
 	switch {
 	case hasTokenVariable(t):

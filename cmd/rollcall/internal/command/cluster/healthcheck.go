@@ -6,23 +6,21 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
+// Healthcheck returns the command healthcheck.
 func Healthcheck(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use:   "healthcheck",
+	return t.Top(cli.Spec{
+		Name:  "healthcheck",
 		Short: "Exit with status 0 if the server is ready, for containers",
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			if err := t.PinFirst(); err != nil {
-				return err
-			}
+		Example: `  rollcall healthcheck
+  rollcall healthcheck --server n1:8848`,
+		OneNode: true,
+		Run: func(c *cobra.Command, _ []string) error {
 			cl, err := t.Anonymous()
 			if err != nil {
 				return err
 			}
 			return cl.Ready(c.Context())
 		},
-	}
-	t.Flags(c)
-	return c
+	})
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -9,74 +10,89 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	judgement "rollcall/internal/verdict"
+	"rollcall/internal/verdict"
 )
 
+// Node returns the command node.
 func Node(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{Use: "node", Short: "List, compare, drain and remove nodes"}
-	t.Flags(c)
-	t.ReadFlags(c)
-	c.AddCommand(newNodeList(t), newNodeState(t), newNodeCompare(t), newNodeDrain(t), newNodeUndrain(t), newNodeLeave(t), newNodeRemove(t))
-	return c
+	return t.Top(cli.Spec{
+		Name:    "node",
+		Short:   "List, compare, drain and remove nodes",
+		Options: cli.Output,
+		Commands: []*cobra.Command{
+			newNodeList(t), newNodeGet(t), newNodeCompare(t), newNodeDrain(t), newNodeUndrain(t), newNodeLeave(t), newNodeRemove(t),
+		},
+	})
 }
 
 func newNodeList(t *cli.Tool) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "list",
+	c := t.Command(cli.Spec{
+		Name:  "list",
 		Short: "List all nodes",
 		Long: `List all nodes as the server sees them. The last line is a verdict: ok, degraded or failing.
 The exit code is 1 if the cluster is failing: it accepts no persistent writes, or a node
 cannot decrypt stored data.`,
 		Example: "  rollcall node list\n  rollcall node list -o wide --watch",
-		Args:    cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			nodes, err := nodes(t, c)
-			if err == nil && judgement.LogsDiffer(nodes) { // a node of an earlier release has not asked its peers again
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+			nodes, err := cl.Nodes(c.Context())
+			if err == nil && verdict.LogsDiffer(nodes) { // a legacy node has not asked its peers again
 				var s status
-				s, err = clusterStatus(t, c.Context())
+				s, err = clusterStatus(c.Context(), t)
 				nodes = s.Nodes
 			}
 			if err != nil {
 				return err
 			}
-			if err := t.Print(c.OutOrStdout(), nodes, func(w io.Writer) { nodeTable(w, nodes, t.Wide()) }); err != nil {
+			if err := t.Print(c.OutOrStdout(), nodes, func(w io.Writer) { writeNodes(w, nodes, t.Wide()) }); err != nil {
 				return err
 			}
-			if word, why := verdict(nodes); word == failing {
+			if word, why := judgeCluster(nodes); word == failing {
 				return fmt.Errorf("the cluster is failing: %s", why)
 			}
 			return nil
 		},
-	}
+	})
 	t.Watchable(c, "nodes")
 	return c
 }
 
-func newNodeState(t *cli.Tool) *cobra.Command {
-	return &cobra.Command{
-		Use:     "state [NODE]",
+func newNodeGet(t *cli.Tool) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:    "get",
+		Aliases: []string{"state"},
+		Args:    []cli.Arg{nodeArg(t).Optional()},
 		Short:   "Show the state of one node; default: the first node of --server",
-		Example: "  rollcall node state n2\n  rollcall node state --server n2:8848 --jq .version",
-		Args:    cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				if err := t.PinFirst(); err != nil {
-					return err
-				}
-			}
-			nodes, err := nodes(t, c)
+		Example: "  rollcall node get n2\n  rollcall node get --server n2:8848 --jq .version",
+		OneNode: true,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			n, err := fetchNode(c.Context(), t, cl, args)
 			if err != nil {
 				return err
 			}
-			n, err := findNode(t, nodes, args)
-			if err != nil {
-				return err
-			}
-			return t.Print(c.OutOrStdout(), n, func(w io.Writer) { nodeLines(w, n) })
+			return t.Print(c.OutOrStdout(), n, func(w io.Writer) { writeNode(w, n) })
 		},
+	})
+}
+
+func nodeArg(t *cli.Tool) cli.Arg {
+	return cli.Arg{Name: "NODE", Complete: t.Completion(func(ctx context.Context, cl *client.Admin, _ []string, _ string) ([]string, error) {
+		nodes, err := cl.Nodes(ctx)
+		return cli.NamesOf(nodes, nodeName), err
+	})}
+}
+
+func nodeName(n api.NodeState) string { return n.Name }
+
+// fetchNode is [findNode] among the nodes that a server lists.
+func fetchNode(ctx context.Context, t *cli.Tool, cl *client.Admin, args []string) (api.NodeState, error) {
+	nodes, err := cl.Nodes(ctx)
+	if err != nil {
+		return api.NodeState{}, err
 	}
+	return findNode(t, nodes, args)
 }
 
 // findNode returns the node that the argument names, or without one the node that has answered.
@@ -86,38 +102,44 @@ func findNode(t *cli.Tool, nodes []api.NodeState, args []string) (api.NodeState,
 			return n, nil
 		}
 	}
-	return api.NodeState{}, fmt.Errorf("%s knows no node %v: its nodes are %s", t.Server, args, strings.Join(cli.NamesOf(nodes, cli.NodeName), ", "))
+	names := strings.Join(cli.NamesOf(nodes, nodeName), ", ")
+	return api.NodeState{}, fmt.Errorf("%s knows no node %v: its nodes are %s", t.Server, args, names)
 }
 
 // responds reports whether the state of a node is its own answer.
 func responds(n api.NodeState) bool { return n.Alive && n.Role != "unknown" }
 
-func nodes(t *cli.Tool, c *cobra.Command) ([]api.NodeState, error) {
-	cl, err := t.Client()
-	if err != nil {
-		return nil, err
+func nodeTable(wide bool) cli.Table[api.NodeState] {
+	return cli.Table[api.NodeState]{
+		{Header: "NODE", Cell: func(n api.NodeState) any { return n.Name }},
+		{Header: "ADDRESS", Cell: func(n api.NodeState) any { return n.Address }},
+		{Header: "STATE", Omit: wide, Cell: func(n api.NodeState) any { return nodeCondition(n) }},
+		{Header: "ALIVE", Wide: true, Cell: func(n api.NodeState) any { return n.Alive }},
+		{Header: "READY", Wide: true, Cell: func(n api.NodeState) any { return n.Ready }},
+		{Header: "DRAINING", Wide: true, Cell: func(n api.NodeState) any { return n.Draining }},
+		{Header: "ROLE", Cell: func(n api.NodeState) any {
+			if !wide && !n.Voter && n.Role == "follower" {
+				return "non-voter"
+			}
+			return n.Role
+		}},
+		{Header: "VOTER", Wide: true, Cell: func(n api.NodeState) any { return n.Voter }},
+		{Header: "TERM", Wide: true, Cell: func(n api.NodeState) any { return known(n, n.Term) }},
+		{Header: "INDEX", Wide: true, Cell: func(n api.NodeState) any { return known(n, n.LastIndex) }},
+		{Header: "LAG", Wide: true, Cell: func(n api.NodeState) any { return known(n, n.Lag) }},
+		{Header: "PERSISTENT", Wide: true, Cell: func(n api.NodeState) any { return persistence(n) }},
+		{Header: "INSTANCES", Omit: wide, Cell: func(n api.NodeState) any { return known(n, n.Instances) }},
+		{Header: "INSTANCES", Wide: true, Cell: func(n api.NodeState) any { return n.Instances }},
+		{Header: "DIFFERS", Wide: true, Cell: func(n api.NodeState) any { return n.Differs }},
+		{Header: "CONNECTIONS", Omit: wide, Cell: func(n api.NodeState) any { return known(n, n.Connections) }},
+		{Header: "CONNECTIONS", Wide: true, Cell: func(n api.NodeState) any { return n.Connections }},
+		{Header: "VERSION", Cell: func(n api.NodeState) any { return n.Version }},
 	}
-	return cl.Nodes(c.Context())
 }
 
-func nodeTable(w io.Writer, nodes []api.NodeState, wide bool) {
-	if wide {
-		cli.Printf(w, "NODE\tADDRESS\tALIVE\tREADY\tDRAINING\tROLE\tVOTER\tTERM\tINDEX\tLAG\tPERSISTENT\tINSTANCES\tDIFFERS\tCONNECTIONS\tVERSION\n")
-	} else {
-		cli.Printf(w, "NODE\tADDRESS\tSTATE\tROLE\tINSTANCES\tCONNECTIONS\tVERSION\n")
-	}
-	for _, n := range nodes {
-		if !wide {
-			role := n.Role
-			if !n.Voter && role == "follower" {
-				role = "non-voter"
-			}
-			cli.Printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", n.Name, n.Address, nodeCondition(n), role, known(n, n.Instances), known(n, n.Connections), n.Version)
-			continue
-		}
-		cli.Printf(w, "%s\t%s\t%t\t%t\t%t\t%s\t%t\t%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\n",
-			n.Name, n.Address, n.Alive, n.Ready, n.Draining, n.Role, n.Voter, known(n, n.Term), known(n, n.LastIndex), known(n, n.Lag), persistence(n), n.Instances, n.Differs, n.Connections, n.Version)
-	}
+// writeNodes writes the table of nodes, their problems, and the result for the cluster.
+func writeNodes(w io.Writer, nodes []api.NodeState, wide bool) {
+	nodeTable(wide).Write(w, wide, nodes)
 	for _, n := range nodes {
 		for _, why := range append([]string{n.NotReady}, n.Faults()...) {
 			if why != "" {
@@ -134,7 +156,7 @@ func nodeTable(w io.Writer, nodes []api.NodeState, wide bool) {
 	for _, why := range reasonsBeyondRows(nodes) {
 		cli.Printf(w, "(%s)\n", why)
 	}
-	word, why := verdict(nodes)
+	word, why := judgeCluster(nodes)
 	cli.Printf(w, "%s: %s\n", word, why)
 }
 
@@ -184,7 +206,7 @@ func persistence(n api.NodeState) string {
 	return "ok"
 }
 
-func nodeLines(w io.Writer, n api.NodeState) {
+func writeNode(w io.Writer, n api.NodeState) {
 	line := func(name string, value any) { cli.Printf(w, "%s\t%v\n", name, value) }
 	line("node", n.Name)
 	line("address", n.Address)
@@ -218,19 +240,21 @@ func nodeLines(w io.Writer, n api.NodeState) {
 	line("gRPC connections", n.Connections)
 }
 
-// failing is the verdict about a cluster that cannot do its job.
+// failing is the result for a cluster that cannot do its job.
 const failing = string(api.SeverityFailing)
 
-// verdict judges a cluster as the node that answered sees it: ok, degraded or failing.
-func verdict(nodes []api.NodeState) (word, why string) {
-	v := judgement.Of(nodes)
+// judgeCluster judges a cluster as the node that answered sees it: ok, degraded or failing.
+func judgeCluster(nodes []api.NodeState) (word, why string) {
+	v := verdict.Of(nodes)
 	return v.Word, v.Why
 }
 
-// reasonsBeyondRows returns the problems of the verdict that neither a row of the node table nor the faults of a node show.
+// reasonsBeyondRows returns the problems of the cluster that neither a row of the node table nor the faults of a node show.
 func reasonsBeyondRows(nodes []api.NodeState) (texts []string) {
-	codes := []api.ProblemCode{api.ProblemDeadVoter, api.ProblemNodeAhead, api.ProblemNodeLagging, api.ProblemNodesDisagree, api.ProblemNodeNoVote}
-	for _, p := range judgement.Of(nodes).Problems {
+	codes := []api.ProblemCode{
+		api.ProblemDeadVoter, api.ProblemNodeAhead, api.ProblemNodeLagging, api.ProblemNodesDisagree, api.ProblemNodeNoVote,
+	}
+	for _, p := range verdict.Of(nodes).Problems {
 		if slices.Contains(codes, p.Code) {
 			texts = append(texts, p.Text)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
@@ -42,41 +43,39 @@ type comparedPart struct {
 }
 
 func newNodeCompare(t *cli.Tool) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "compare",
+	c := t.Command(cli.Spec{
+		Name:  "compare",
 		Short: "Show whether all nodes have the same data",
 		Long: `Compare each node's persistent data with that of the leader, and its ephemeral instances with those
 of the node that owns them. A copy is equal (=), changing (it follows changes that are under way),
 differs, or unknown. The exit code is 1 if a copy differs or a node does not respond. The states of other
 nodes can be up to three seconds old.`,
 		Example: "  rollcall node compare\n  rollcall node compare --jq .agree",
-		Args:    cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			var samples [][]api.NodeState
 			var result comparison
-			for !result.Agree && len(samples) < compareSamples {
+			for len(samples) < compareSamples {
 				if len(samples) > 0 {
-					select {
-					case <-c.Context().Done(): // the next call fails
-					case <-time.After(compareInterval):
-					}
+					cli.PauseFor(c.Context(), compareInterval)
+					cl = t.Reselect(c.Context(), cl)
 				}
-				nodes, err := nodes(t, c)
+				nodes, err := cl.Nodes(c.Context())
 				if err != nil {
 					return err
 				}
 				samples = append(samples, nodes)
-				if result = compareNodes(samples); len(result.nodesWith(copyDiffers)) == 0 {
+				result = compareNodes(samples)
+				if len(result.nodesWith(copyDiffers)) == 0 {
 					break
 				}
 			}
-			names := cli.NamesOf(samples[len(samples)-1], cli.NodeName)
-			if err := t.PrintList(c, result, result.nodesWith(copyDiffers, copyUnknown), func(w io.Writer) { result.table(w, names) }); err != nil || result.Agree {
+			names, others := cli.NamesOf(samples[len(samples)-1], nodeName), result.nodesWith(copyDiffers, copyUnknown)
+			if err := t.PrintList(c, result, others, func(w io.Writer) { result.write(w, names) }); err != nil || result.Agree {
 				return err
 			}
-			return fmt.Errorf("no agreement with %s: `rollcall status` names the cause and the remedy", strings.Join(result.nodesWith(copyDiffers, copyUnknown), ", "))
+			return fmt.Errorf("no agreement with %s: `rollcall status` names the cause and the remedy", strings.Join(others, ", "))
 		},
-	}
+	})
 	t.Watchable(c, "nodes")
 	return c
 }
@@ -173,18 +172,13 @@ func (c comparison) nodesWith(states ...string) (nodes []string) {
 	return slices.Compact(nodes)
 }
 
-func (c comparison) table(w io.Writer, nodes []string) {
-	row := func(name string, cell func(node string) string) {
-		cli.Printf(w, "%s", name)
-		for _, node := range nodes {
-			cli.Printf(w, "\t%s", cell(node))
-		}
-		cli.Printf(w, "\n")
+func (c comparison) write(w io.Writer, nodes []string) {
+	table := cli.Table[comparedPart]{{Header: "DATA", Cell: func(p comparedPart) any { return p.Name }}}
+	for _, node := range nodes {
+		cell := func(p comparedPart) any { return strings.Replace(p.Copies[node], copyEqual, "=", 1) }
+		table = append(table, cli.Column[comparedPart]{Header: node, Cell: cell})
 	}
-	row("DATA", func(node string) string { return node })
-	for _, part := range c.Items {
-		row(part.Name, func(node string) string { return strings.Replace(part.Copies[node], copyEqual, "=", 1) })
-	}
+	table.Write(w, false, c.Items)
 	if c.Agree {
 		cli.Printf(w, "ok: all nodes agree\n")
 	}

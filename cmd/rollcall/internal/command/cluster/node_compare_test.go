@@ -9,6 +9,7 @@ import (
 )
 
 func TestCompareNodes_TellsDifferenceFromChange(t *testing.T) {
+	t.Parallel()
 	sample := func(digests ...string) (nodes []api.NodeState) {
 		for n, digest := range digests {
 			nodes = append(nodes, api.NodeState{
@@ -26,6 +27,7 @@ func TestCompareNodes_TellsDifferenceFromChange(t *testing.T) {
 
 // Each node drops the instances of an ended run at its own time.
 func TestCompareNodes_InstancesOfAnEndedRunAreChanging(t *testing.T) {
+	t.Parallel()
 	present, ended := api.Replica{Node: "a", Instances: 1, Digest: "1"}, api.Replica{Node: "a", Instances: 2, Digest: "2", Gone: "left"}
 	node := func(name string, replicas ...api.Replica) api.NodeState {
 		return api.NodeState{Name: name, Self: name == "a", Alive: true, Role: "follower", Replicas: replicas}

@@ -23,41 +23,38 @@ which must be one address.`
 const unchangedNode = "unchanged: "
 
 func newNodeDrain(t *cli.Tool) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "drain [NODE]",
+	var wait *time.Duration
+	c := nodeAction(t, cli.Spec{
+		Name:  "drain",
 		Short: "Move the clients of a node to other nodes",
 		Long: `Move the clients of a node to other nodes. The node accepts no new clients until it is undrained
 or restarted, but keeps serving the remaining ones. --wait returns when it has no gRPC connection.` + whichNode,
 		Example: "  rollcall node drain n2\n  rollcall node drain --server n2:8848 --wait 2m",
-	}
-	wait := cli.TerminalWaitFlag(c, time.Minute)
-	return nodeAction(t, c, func(c *cobra.Command, cl *client.Admin) (string, error) {
+	}, func(c *cobra.Command, cl *client.Admin) (string, error) {
 		if err := cl.Drain(c.Context(), true); err != nil || *wait == 0 {
 			return "draining", err
 		}
 		return "drained", t.Await(c, *wait, func(ctx context.Context) (string, error) {
-			nodes, err := cl.Nodes(ctx)
-			if err != nil {
-				return "", err
-			}
-			n, err := findNode(t, nodes, nil)
+			n, err := fetchNode(ctx, t, cl, nil)
 			if err != nil || n.Connections+n.Moving == 0 {
 				return "", err
 			}
 			return fmt.Sprintf("%s still has %d gRPC connections", n.Name, n.Connections+n.Moving), nil
 		})
 	})
+	wait = cli.TerminalWaitFlag(c, time.Minute)
+	return c
 }
 
 func newNodeUndrain(t *cli.Tool) *cobra.Command {
-	return nodeAction(t, &cobra.Command{
-		Use:     "undrain [NODE]",
+	return nodeAction(t, cli.Spec{
+		Name:    "undrain",
 		Short:   "Let a node accept clients again",
 		Long:    "Let a drained node accept clients again." + whichNode,
 		Example: "  rollcall node undrain n2\n  rollcall node undrain --server n2:8848",
 	}, func(c *cobra.Command, cl *client.Admin) (string, error) {
 		state := "takes clients"
-		nodes, _ := cl.Nodes(c.Context()) // only for the answer: the caller may lack the right to read
+		nodes, _ := cl.Nodes(c.Context()) // only for the answer: the caller may lack the permission to read
 		if slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Self && !n.Draining }) {
 			state = unchangedNode + state
 		}
@@ -66,17 +63,16 @@ func newNodeUndrain(t *cli.Tool) *cobra.Command {
 }
 
 func newNodeLeave(t *cli.Tool) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "leave [NODE]",
+	var wait *time.Duration
+	c := nodeAction(t, cli.Spec{
+		Name:  "leave",
 		Short: "Remove a live node from the cluster permanently",
 		Long: `Remove a node from the cluster permanently: it moves its clients to other nodes, leaves Raft,
 and exits. First disable its automatic restart. Its data folder remains; a node that is started
 with it joins the cluster again. --wait returns when the other nodes no longer count it.` + whichNode,
 		Example: "  rollcall node leave n2\n  rollcall node leave --server n2:8848 --wait --yes",
-	}
-	wait := cli.TerminalWaitFlag(c, 2*time.Minute)
-	t.YesFlag(c)
-	return nodeAction(t, c, func(c *cobra.Command, cl *client.Admin) (string, error) {
+		Options: cli.Yes,
+	}, func(c *cobra.Command, cl *client.Admin) (string, error) {
 		if err := t.ConfirmOnTerminal(c, "This stops the node at "+t.Server+" and removes it from the cluster"); err != nil {
 			return "", err
 		}
@@ -91,7 +87,7 @@ with it joins the cluster again. --wait returns when the other nodes no longer c
 		if err != nil {
 			return "", err
 		}
-		witnesses := witnesses(t, c.Context(), nodes)
+		witnesses := witnesses(c.Context(), t, nodes)
 		if err := cl.Leave(c.Context()); err != nil {
 			return "", err
 		}
@@ -100,56 +96,69 @@ with it joins the cluster again. --wait returns when the other nodes no longer c
 		}
 		return "left the cluster", t.Await(c, *wait, pendingLeave(witnesses, leaver.Name))
 	})
+	wait = cli.TerminalWaitFlag(c, 2*time.Minute)
+	return c
 }
 
 func newNodeRemove(t *cli.Tool) *cobra.Command {
-	c := t.Act("remove NODE", "Remove a dead node from the cluster permanently",
-		`Remove a dead node from the Raft cluster, by its name, so that it no longer counts for
+	return t.Command(cli.Spec{
+		Name:  "remove",
+		Args:  []cli.Arg{nodeArg(t)},
+		Short: "Remove a dead node from the cluster permanently",
+		Long: `Remove a dead node from the Raft cluster, by its name, so that it no longer counts for
 the quorum. The server can be any node; the cluster needs a leader. Live nodes cannot be
 removed, because they would join again. Dead nodes are removed automatically after 72
 hours, or when a healthy node takes their place. Unless that has the same name, waits for
 drains and configurations fail until you run this command: a partitioned node still serves
 its clients. Make sure that the node is stopped.`,
-		cobra.ExactArgs(1), func(c *cobra.Command, cl *client.Admin, args []string) (string, error) {
-			return "removed " + args[0], cl.RemoveNode(c.Context(), args[0])
-		})
-	c.Example = "  rollcall node remove n3\n  rollcall node remove n3 --server n1:8848 --yes"
-	return t.AskFirst(c, "This removes the node %s from the cluster")
+		Example: "  rollcall node remove n3\n  rollcall node remove n3 --server n1:8848 --yes",
+		Confirm: "This removes the node %s from the cluster",
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			if err := cl.RemoveNode(c.Context(), args[0]); err != nil {
+				return err
+			}
+			return t.Confirm(c, "removed "+args[0], nil)
+		},
+	})
 }
 
-// nodeAction completes a command that changes one node. call returns the new state of the node.
-func nodeAction(t *cli.Tool, c *cobra.Command, call func(*cobra.Command, *client.Admin) (string, error)) *cobra.Command {
-	c.Args = cobra.MaximumNArgs(1)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		cl, err := nodeClient(t, c, args)
-		if err != nil {
-			return err
+// nodeAction returns a command that changes one node. call gets a client of that node, and returns its new state.
+func nodeAction(t *cli.Tool, s cli.Spec, call func(*cobra.Command, *client.Admin) (string, error)) *cobra.Command {
+	s.Args, s.OneNode = []cli.Arg{nodeArg(t).Optional()}, true
+	s.Call = func(c *cobra.Command, cl *client.Admin, args []string) (err error) {
+		if len(args) > 0 {
+			cl, err = nodeClient(c.Context(), t, cl, args[0])
+			if err != nil {
+				return err
+			}
 		}
 		done, err := call(c, cl)
 		if err != nil {
 			return err
 		}
-		return t.Confirm(c, append(args, t.Server)[0]+" "+done, map[string]string{"server": t.Server, "result": strings.TrimPrefix(done, unchangedNode)})
+		fields := map[string]string{"server": t.Server, "result": strings.TrimPrefix(done, unchangedNode)}
+		return t.Confirm(c, append(args, t.Server)[0]+" "+done, fields)
+	}
+	var servers int // before OneNode pins the first, which must not be changed by accident
+	s.Check = func(c *cobra.Command, args []string) error {
+		if len(args) == 0 && servers > 1 {
+			return cli.Usagef("there are %d servers, and this command concerns one node: name it, as in `%s NODE`, "+
+				"or give --server one address", servers, c.CommandPath())
+		}
+		return nil
+	}
+	c := t.Command(s)
+	c.PreRunE = func(*cobra.Command, []string) error {
+		err := t.Check()
+		servers = len(t.Servers)
+		return err
 	}
 	return c
 }
 
-// nodeClient returns a client of the node that the argument names, or of the only server, and sets t.server to it.
-func nodeClient(t *cli.Tool, c *cobra.Command, args []string) (*client.Admin, error) {
-	if err := t.Check(); err != nil {
-		return nil, err
-	}
-	if len(args) == 0 {
-		if len(t.Servers) > 1 {
-			return nil, cli.Usagef("there are %d servers, and this command concerns one node: name it, as in `%s NODE`, or give --server one address", len(t.Servers), c.CommandPath())
-		}
-		return t.Client()
-	}
-	nodes, err := nodes(t, c)
-	if err != nil {
-		return nil, err
-	}
-	target, err := findNode(t, nodes, args)
+// nodeClient returns a client of the node with a name, and sets t.Server to it. cl is a client of any node.
+func nodeClient(ctx context.Context, t *cli.Tool, cl *client.Admin, name string) (*client.Admin, error) {
+	target, err := fetchNode(ctx, t, cl, []string{name})
 	switch {
 	case err != nil:
 		return nil, err
@@ -158,14 +167,16 @@ func nodeClient(t *cli.Tool, c *cobra.Command, args []string) (*client.Admin, er
 	case !target.Self:
 		t.Server = t.AddressOf(target)
 	}
-	cl, err := t.ClientOf(c.Context(), t.Server)
+	cl, err = t.ClientOf(ctx, t.Server)
 	if err != nil {
 		return nil, err
 	}
 	// A proxy or a mapped port can put another node behind the address.
-	if nodes, err = cl.Nodes(c.Context()); err != nil {
+	nodes, err := cl.Nodes(ctx)
+	if err != nil {
 		if !target.Self && client.Lasting(err) {
-			err = fmt.Errorf("%w\nthis command calls that node itself: without a login, run it on the machine of %s with that node's data folder", err, target.Name)
+			err = fmt.Errorf("%w\nthis command calls that node itself: without a login, run it on the machine of %s "+
+				"with that node's data folder", err, target.Name)
 		}
 		return nil, fmt.Errorf("node %s: %w", target.Name, err)
 	}
@@ -176,8 +187,8 @@ func nodeClient(t *cli.Tool, c *cobra.Command, args []string) (*client.Admin, er
 }
 
 // witnesses returns clients of the other nodes that show the caller their state. The operator's token
-// counts at its own node only.
-func witnesses(t *cli.Tool, ctx context.Context, nodes []api.NodeState) (found []*client.Admin) {
+// is valid at its own node only.
+func witnesses(ctx context.Context, t *cli.Tool, nodes []api.NodeState) (found []*client.Admin) {
 	for _, n := range nodes {
 		if n.Self || !responds(n) {
 			continue
@@ -193,7 +204,7 @@ func witnesses(t *cli.Tool, ctx context.Context, nodes []api.NodeState) (found [
 	return found
 }
 
-// pendingLeave is for [await]: it ends when another node neither counts nor reaches the node.
+// pendingLeave is for [cli.Env.Await]: it ends when another node neither counts nor reaches the node.
 func pendingLeave(witnesses []*client.Admin, name string) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		for _, cl := range witnesses {
@@ -216,6 +227,7 @@ func pendingStop(cl *client.Admin, name string) func(context.Context) (string, e
 		if !cli.IsTransportError(cl.Ready(ctx)) {
 			return name + " moves its clients", nil
 		}
-		return "", fmt.Errorf("%s has stopped serving and leaves, but %w without a login for the other nodes: run `rollcall status` on one of them", name, cli.ErrUnverifiable)
+		return "", fmt.Errorf("%s has stopped serving and leaves, but %w without a login for the other nodes: "+
+			"run `rollcall status` on one of them", name, cli.ErrUnverifiable)
 	}
 }

@@ -12,9 +12,10 @@ import (
 )
 
 func TestNodeTable_SaysWhatIsWrong(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	w := tabwriter.NewWriter(&out, 0, 4, 1, ' ', 0)
-	nodeTable(w, []api.NodeState{
+	writeNodes(w, []api.NodeState{
 		{Name: "n1", Role: "follower", Term: 3, LastIndex: 7, Lag: 2, NotReady: "no vote yet"},
 		{Name: "n2", Role: "leader", ReadOnly: "disk full"},
 		{Name: "n3", Role: "follower", Stale: true},
@@ -29,7 +30,8 @@ func TestNodeTable_SaysWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestVerdict(t *testing.T) {
+func TestJudgeCluster(t *testing.T) {
+	t.Parallel()
 	type nodes = []api.NodeState
 	dead := func(name string) api.NodeState { return api.NodeState{Name: name, Role: "unknown", Voter: true} }
 	for want, change := range map[string]func(n nodes){
@@ -49,19 +51,20 @@ func TestVerdict(t *testing.T) {
 			all = append(all, api.NodeState{Name: name, Self: name == "n1", Alive: true, Ready: true, Voter: true, Role: "follower", Leader: "n2"})
 		}
 		change(all)
-		word, why := verdict(all)
+		word, why := judgeCluster(all)
 		require.Equal(t, want, word+": "+why)
 	}
 }
 
 func TestNodeTable_GivesAReasonForEachNodeOfTheVerdict(t *testing.T) {
+	t.Parallel()
 	var all []api.NodeState
 	for _, name := range []string{"n1", "n2", "n3"} {
 		all = append(all, api.NodeState{Name: name, Self: name == "n1", Alive: true, Ready: true, Voter: true, Role: "follower", Leader: "n1"})
 	}
 	all[1].Behind, all[2].Lag = []string{"n1"}, 1000
 	var out strings.Builder
-	nodeTable(&out, all, false)
+	writeNodes(&out, all, false)
 	require.Contains(t, out.String(), "(n2 lacks the latest ephemeral instances of n1)")
 	require.Contains(t, out.String(), "(n3 lags 1000 log entries behind the leader)")
 }

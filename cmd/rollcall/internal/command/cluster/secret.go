@@ -10,20 +10,30 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/consistency/peernet"
 	"rollcall/internal/textfile"
 )
 
-func Secret(env *cli.Env) *cobra.Command {
-	c := &cobra.Command{Use: "secret", Short: "Make and identify the secret that the nodes of a cluster share"}
+// Secret returns the command secret.
+func Secret(*cli.Env) *cobra.Command {
+	return cli.Plain(cli.Spec{
+		Name:     "secret",
+		Short:    "Make and identify the secret that the nodes of a cluster share",
+		Commands: []*cobra.Command{newSecretNew(), newSecretFingerprint()},
+	})
+}
+
+func newSecretNew() *cobra.Command {
 	var file string
-	create := &cobra.Command{
-		Use:   "new",
+	c := cli.Plain(cli.Spec{
+		Name:  "new",
 		Short: "Print a new secret",
 		Long: `Print a new secret, or write it to a file. Copy the file to each node of the cluster, and
 start the nodes with --secret-file. Anybody with the secret can read and change all data.`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
+		Example: `  rollcall secret new --file secret
+  rollcall secret new >> secret`,
+		Run: func(c *cobra.Command, _ []string) error {
 			if file == "" {
 				c.Println(peernet.NewSecret())
 				return nil
@@ -42,15 +52,21 @@ start the nodes with --secret-file. Anybody with the secret can read and change 
 			_, err = fmt.Fprintln(f, peernet.NewSecret())
 			return errors.Join(err, f.Sync(), f.Close())
 		},
-	}
-	create.Flags().StringVar(&file, "file", "", "write the secret to this file, unless it exists")
-	c.AddCommand(create, &cobra.Command{
-		Use:   "fingerprint FILE",
+	})
+	cli.StringFlag(c.Flags(), input.Path, &file, "file", "", "write the secret to this file, unless it exists")
+	return c
+}
+
+func newSecretFingerprint() *cobra.Command {
+	return cli.Plain(cli.Spec{
+		Name:  "fingerprint",
+		Args:  []cli.Arg{cli.PathArg("FILE")},
 		Short: "Print the fingerprint of each secret in a file",
 		Long: `Print the fingerprint of each secret in a file. Snapshots and nodes name secrets by their
 fingerprints, which reveal nothing about them.`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
+		Example: `  rollcall secret fingerprint secret
+  rollcall secret fingerprint /etc/rollcall/secret`,
+		Run: func(c *cobra.Command, args []string) error {
 			_, secrets, err := readSecretFile(args[0])
 			for _, s := range secrets {
 				c.Println(s.Fingerprint())
@@ -58,7 +74,6 @@ fingerprints, which reveal nothing about them.`,
 			return err
 		},
 	})
-	return c
 }
 
 // readSecretFile returns the content of a secret file, and its secrets.

@@ -14,10 +14,11 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
+// Snapshot returns the command snapshot.
 func Snapshot(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use:   "snapshot",
+	return t.Top(cli.Spec{
+		Name:  "snapshot",
 		Short: "Save, inspect and restore all persistent data",
 		Long: `Save, inspect and restore all persistent data of the cluster: persistent instances,
 settings of services, overrides, switches, users, roles and configurations. A snapshot is
@@ -26,11 +27,9 @@ register again.
 
 Configurations and keys in a snapshot are sealed with the secret of the cluster, which the
 snapshot does not contain: keep a copy of the secret file too.`,
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	c.AddCommand(newSnapshotSave(t), cli.Offline(newSnapshotExport(t), "data-dir"), cli.Offline(newSnapshotInspect(t)), newSnapshotRestore(t))
-	return c
+		Options:  cli.Output,
+		Commands: []*cobra.Command{newSnapshotSave(t), newSnapshotExport(t), newSnapshotInspect(t), newSnapshotRestore(t)},
+	})
 }
 
 // fileBackup is a backup with its file name.
@@ -69,7 +68,8 @@ func backupTable(w io.Writer, path string, b api.Backup) {
 	}
 	for _, fingerprint := range b.Secrets {
 		if fingerprint == api.UnknownSecret {
-			line("needs secret", "yes, but an earlier version recorded no fingerprint: try a file with `rollcall snapshot inspect --secret-file`")
+			line("needs secret", "yes, but an earlier version recorded no fingerprint: "+
+				"try a file with `rollcall snapshot inspect --secret-file`")
 		} else {
 			line("needs secret", "%s: keep the secret file with this fingerprint, see `rollcall secret fingerprint`", fingerprint)
 		}

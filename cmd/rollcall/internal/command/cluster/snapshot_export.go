@@ -11,8 +11,9 @@ import (
 
 func newSnapshotExport(t *cli.Tool) *cobra.Command {
 	var force, committedOnly bool
-	c := &cobra.Command{
-		Use:   "export FILE",
+	c := t.Command(cli.Spec{
+		Name:  "export",
+		Args:  []cli.Arg{cli.PathArg("FILE")},
 		Short: "Save the data folder of a stopped node to a file, without a server",
 		Long: `Save the persistent data in the folder --data-dir to a file that "rollcall snapshot restore"
 accepts. The node must be stopped. The folder can be of any release, and is not changed.
@@ -21,11 +22,12 @@ Use it to upgrade a cluster of the first release, or after a cluster has lost it
 Export each folder that you have, and restore the file with the highest term, and among
 those the highest index. If you have the folders of a majority, it contains every
 acknowledged write.`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			if err := t.Check(); err != nil {
-				return err
-			}
+		Example: `  rollcall snapshot export rollcall.backup
+  rollcall snapshot export rollcall.backup --data-dir /var/lib/rollcall`,
+		Options: cli.DataDir,
+		Offline: true,
+		Check:   func(*cobra.Command, []string) error { return t.Check() }, // the data directory may come from a variable or a file
+		Run: func(c *cobra.Command, args []string) error {
 			var log server.ExportedLog
 			b, err := saveSnapshot(c, args[0], force, func(w io.Writer) (err error) {
 				log, err = server.ExportBackup(t.DataDir, committedOnly, w)
@@ -51,8 +53,9 @@ acknowledged write.`,
 				cli.Printf(w, "unconfirmed\t%d log entries that the node did not know to be committed are %s\n", log.Unconfirmed, fate)
 			})
 		},
-	}
+	})
 	c.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
-	c.Flags().BoolVar(&committedOnly, "committed-only", false, "leave out writes that the node did not know to be committed; after a crash, acknowledged ones may be among them")
+	c.Flags().BoolVar(&committedOnly, "committed-only", false,
+		"leave out writes that the node did not know to be committed; after a crash, acknowledged ones may be among them")
 	return c
 }

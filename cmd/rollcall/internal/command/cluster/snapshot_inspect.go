@@ -10,19 +10,20 @@ import (
 
 	"rollcall/api"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/server"
 )
 
 func newSnapshotInspect(t *cli.Tool) *cobra.Command {
 	var secretFile string
-	c := &cobra.Command{
-		Use:   "inspect FILE",
+	c := t.Command(cli.Spec{
+		Name:  "inspect",
+		Args:  []cli.Arg{cli.PathArg("FILE")},
 		Short: "Verify a snapshot and show its content, without a server",
-		Args:  cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			if err := t.CheckOutput(); err != nil {
-				return err
-			}
+		Example: `  rollcall snapshot inspect monday.snap
+  rollcall snapshot inspect monday.snap --secret-file secret`,
+		Offline: true,
+		Run: func(c *cobra.Command, args []string) error {
 			secrets, err := secretOfBackup(c, secretFile)
 			if err != nil {
 				return err
@@ -38,8 +39,8 @@ func newSnapshotInspect(t *cli.Tool) *cobra.Command {
 				}
 			})
 		},
-	}
-	c.Flags().StringVar(&secretFile, "secret-file", "", "fail unless the secrets in this file open the whole snapshot")
+	})
+	cli.StringFlag(c.Flags(), input.Path, &secretFile, "secret-file", "", "fail unless the secrets in this file open the whole snapshot")
 	return c
 }
 

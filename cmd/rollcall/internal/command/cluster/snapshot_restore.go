@@ -13,14 +13,16 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 )
 
 func newSnapshotRestore(t *cli.Tool) *cobra.Command {
 	var options api.RestoreOptions
 	var wait *time.Duration
 	var secretFile string
-	c := &cobra.Command{
-		Use:   "restore FILE",
+	c := t.Command(cli.Spec{
+		Name:  "restore",
+		Args:  []cli.Arg{cli.PathArg("FILE")},
 		Short: "Replace all persistent data by a snapshot",
 		Long: `Replace all persistent data of a running cluster by a snapshot. The server can be any node,
 and the snapshot may come from another cluster. Data that is not in the snapshot is
@@ -29,15 +31,15 @@ The name - is standard input. --wait returns when every live node has the data.
 
 A snapshot that is sealed with another secret than that of the cluster is refused before any
 change. --secret-file opens it, and the cluster seals the data with its own secret.`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, err := t.Client()
+		Example: `  rollcall snapshot restore monday.snap --dry-run
+  rollcall snapshot restore monday.snap --wait --yes`,
+		Options: cli.Yes,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			secrets, err := secretOfBackup(c, secretFile)
 			if err != nil {
 				return err
 			}
-			if options.SecretFile, err = secretOfBackup(c, secretFile); err != nil {
-				return err
-			}
+			options.SecretFile = secrets
 			content, _, err := readSnapshot(c, args[0], nil)
 			if err != nil {
 				return err
@@ -59,16 +61,17 @@ change. --secret-file opens it, and the cluster seals the data with its own secr
 				LeftOut api.Sealed       `json:"leftOut,omitzero"`
 			}
 			out := restored{backupOf(args[0], done.Snapshot), done.DryRun, done.Change, done.Secret, done.LeftOut}
-			if err := t.Print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, args[0], done) }); err != nil || done.DryRun || *wait == 0 {
+			err = t.Print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, args[0], done) })
+			if err != nil || done.DryRun || *wait == 0 {
 				return err
 			}
 			return t.Await(c, *wait, pendingRestore(cl))
 		},
-	}
+	})
 	wait = cli.TerminalWaitFlag(c, time.Minute)
-	t.YesFlag(c)
 	c.Flags().BoolVar(&options.DryRun, "dry-run", false, "verify the snapshot, try the secrets, and show the changes without making them")
-	c.Flags().StringVar(&secretFile, "secret-file", "", "file with the secret that the cluster had when the snapshot was saved")
+	cli.StringFlag(c.Flags(), input.Path, &secretFile, "secret-file", "",
+		"file with the secret that the cluster had when the snapshot was saved")
 	c.Flags().BoolVar(&options.WithoutSealed, "without-sealed", false, "if the secret is lost: restore what is readable, and name the rest")
 	return c
 }
@@ -98,7 +101,7 @@ func restoredTable(w io.Writer, path string, done api.Restored) {
 	line(changed, "%d added, %d removed, %d altered, %d unchanged", c.Added, c.Removed, c.Altered, c.Unchanged)
 }
 
-// pendingRestore is for [await]: it ends when every live node has applied the log as it was after the restore.
+// pendingRestore is for [cli.Env.Await]: it ends when every live node has applied the log as it was after the restore.
 func pendingRestore(cl *client.Admin) func(context.Context) (string, error) {
 	var index uint64
 	renewed := time.Now().Add(3 * compareInterval) // until then, the states of other nodes may be from before

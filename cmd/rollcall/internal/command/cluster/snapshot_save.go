@@ -11,36 +11,36 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/server"
 )
 
 func newSnapshotSave(t *cli.Tool) *cobra.Command {
 	var force, stale bool
-	c := &cobra.Command{
-		Use:   "save FILE",
+	c := t.Command(cli.Spec{
+		Name:  "save",
+		Args:  []cli.Arg{cli.PathArg("FILE")},
 		Short: "Save all persistent data to a file",
 		Long: `Save all persistent data to a file. The server can be any node: the file contains every
 write that was acknowledged before. The file is created only after it is complete,
 verified and synced to disk. The name - is standard output.`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			if stale {
-				if err := t.PinFirst(); err != nil {
-					return err
-				}
+		Example: `  rollcall snapshot save monday.snap
+  rollcall snapshot save - | gzip > monday.snap.gz`,
+		Check: func(*cobra.Command, []string) error {
+			if stale { // another node has other data
+				t.Servers = []string{t.Server}
 			}
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
+			return nil
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
 			b, err := saveSnapshot(c, args[0], force, func(w io.Writer) error { return cl.SaveSnapshot(c.Context(), w, stale) })
 			if err != nil {
 				return err
 			}
 			return t.Print(c.OutOrStdout(), backupOf(args[0], b), func(w io.Writer) { backupTable(w, args[0], b) })
 		},
-	}
+	})
 	c.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
 	c.Flags().BoolVar(&stale, "stale", false, "save the data of this node, without a leader; the newest writes may be missing")
 	return c

@@ -12,6 +12,7 @@ import (
 
 // A failed snapshot creates no file, and does not change an older one.
 func TestSaveFile_BrokenOff(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "file")
 	require.NoError(t, os.WriteFile(path, []byte("old"), 0o600))
 	lost := errors.New("connection lost")

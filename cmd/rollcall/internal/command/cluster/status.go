@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,16 +18,18 @@ import (
 )
 
 const (
-	statusInterval = 250 * time.Millisecond // between two questions of --wait
+	statusInterval = 250 * time.Millisecond // between two requests of --wait
 	statusTimeout  = 5 * time.Second        // of one of them
-	// earlierStateAge is how long a node of an earlier release shows a stopped peer as ready.
-	earlierStateAge = 3 * time.Second
+	// legacyStateAge is how long a legacy node shows a stopped peer as ready.
+	legacyStateAge = 3 * time.Second
 )
 
+// Status returns the command status.
 func Status(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use:   "status",
+	var wait *time.Duration
+	c := t.Top(cli.Spec{
+		Name:  "status",
 		Short: "Is everything all right? Show problems with their remedies, and what uses the most memory",
 		Long: `Show the problems of the cluster and its services, worst first, each with its remedy. Below them are
 the nodes, how many more of them may fail, and the namespaces and services that use the most memory.
@@ -38,25 +41,22 @@ Run it between the steps of a restart, an upgrade or a replacement. It keeps ask
 restarts.`,
 		Example: `  rollcall status
   systemctl restart rollcall && rollcall status --wait 2m`,
-		Args: cobra.NoArgs,
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	wait := cli.WaitFlag(c, 5*time.Minute)
-	c.Flags().Lookup("wait").Usage = "wait until the cluster is safe, at most this long"
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		if *wait > 0 {
-			return awaitSafety(t, c, *wait)
-		}
-		s, err := clusterStatus(t, c.Context())
-		if err == nil {
-			err = printStatus(t, c, s)
-		}
-		if n := len(s.Problems); err == nil && n > 0 {
-			err = fmt.Errorf("%s, the worst is %s", cli.Counted(n, "problem"), s.Problems[0].Code)
-		}
-		return err
-	}
+		Options: cli.Output,
+		Run: func(c *cobra.Command, _ []string) error {
+			if *wait > 0 {
+				return awaitSafety(t, c, *wait)
+			}
+			s, err := clusterStatus(c.Context(), t)
+			if err == nil {
+				err = printStatus(t, c, s)
+			}
+			if n := len(s.Problems); err == nil && n > 0 {
+				err = fmt.Errorf("%s, the worst is %s", cli.Counted(n, "problem"), s.Problems[0].Code)
+			}
+			return err
+		},
+	})
+	wait = cli.WaitFlagUntil(c, 5*time.Minute, "the cluster is safe")
 	t.Watchable(c, "nodes")
 	return c
 }
@@ -67,8 +67,8 @@ type status struct {
 	complete bool
 }
 
-// status reads the token for each call, because a node makes a new one at its start.
-func clusterStatus(t *cli.Tool, ctx context.Context) (s status, err error) {
+// clusterStatus reads the token for each call, because a node makes a new one at its start.
+func clusterStatus(ctx context.Context, t *cli.Tool) (s status, err error) {
 	cl, err := t.Client()
 	if err == nil {
 		s.Overview, s.complete, err = cl.Overview(ctx)
@@ -78,9 +78,6 @@ func clusterStatus(t *cli.Tool, ctx context.Context) (s status, err error) {
 
 // awaitSafety asks until the cluster is safe in two answers in a row.
 func awaitSafety(t *cli.Tool, c *cobra.Command, limit time.Duration) error {
-	if err := t.Check(); err != nil {
-		return err
-	}
 	if _, err := t.Admin(t.Server); err != nil { // a mistake in the options
 		return err
 	}
@@ -89,12 +86,12 @@ func awaitSafety(t *cli.Tool, c *cobra.Command, limit time.Duration) error {
 	for deadline := time.Now().Add(limit); ; {
 		asked := time.Now()
 		ctx, cancel := context.WithTimeout(c.Context(), statusTimeout)
-		s, err := clusterStatus(t, ctx)
+		s, err := clusterStatus(ctx, t)
 		cancel()
 		safeSince, refusedSince = heldSince(safeSince, asked, s.Safe), heldSince(refusedSince, asked, client.Lasting(err))
 		hold, reason := statusInterval, s.Summary
 		if !s.complete {
-			hold = earlierStateAge
+			hold = legacyStateAge
 		}
 		if err != nil {
 			reason = err.Error()
@@ -103,12 +100,13 @@ func awaitSafety(t *cli.Tool, c *cobra.Command, limit time.Duration) error {
 		case s.Safe && asked.Sub(safeSince) >= hold:
 			return printStatus(t, c, s)
 		case s.Safe:
-		case err != nil && client.Lasting(err) && asked.Sub(refusedSince) >= statusTimeout: // a node that starts may not know the login yet
-			return err
+		case err != nil && client.Lasting(err) && asked.Sub(refusedSince) >= statusTimeout:
+			return err // not at once: a node that starts may not know the login yet
 		case time.Now().After(deadline) && err != nil:
 			return fmt.Errorf("the state of the cluster is unknown after %s: %w", cli.ShortDuration(limit), err)
 		case time.Now().After(deadline):
-			return errors.Join(printStatus(t, c, s), fmt.Errorf("the cluster is not safe after %s: do not stop another node", cli.ShortDuration(limit)))
+			err := fmt.Errorf("the cluster is not safe after %s: do not stop another node", cli.ShortDuration(limit))
+			return errors.Join(printStatus(t, c, s), err)
 		case reason != reported:
 			reported = reason
 			t.Progress(c, "waiting: %s", reason)
@@ -149,8 +147,8 @@ func printStatus(t *cli.Tool, c *cobra.Command, s status) error {
 			return
 		}
 		n := s.Counts
-		cli.Printf(w, "\n%s, %s, %s, %s, %s\n", cli.Counted(n.Namespaces, "namespace"), cli.Counted(n.Services, "service"), cli.Counted(n.Instances, "instance"),
-			cli.Counted(n.Connections, "gRPC connection"), cli.Counted(n.Subscriptions, "subscription"))
+		cli.Printf(w, "\n%s, %s, %s, %s, %s\n", cli.Counted(n.Namespaces, "namespace"), cli.Counted(n.Services, "service"),
+			cli.Counted(n.Instances, "instance"), cli.Counted(n.Connections, "gRPC connection"), cli.Counted(n.Subscriptions, "subscription"))
 		if len(s.Missing) > 0 {
 			cli.Printf(w, "Subscriptions and health checks of %s are not counted.\n", strings.Join(s.Missing, ", "))
 		}
@@ -159,53 +157,71 @@ func printStatus(t *cli.Tool, c *cobra.Command, s status) error {
 }
 
 func statusNodes(t *cli.Tool, w io.Writer, o api.Overview) {
-	cli.Printf(w, "\nNODE\tADDRESS\tSTATE\tROLE\tCONNECTIONS\tVERSION")
-	if t.Wide() {
-		cli.Printf(w, "\tGRPC\tINDEX\tLAG")
-	}
-	for _, n := range o.Nodes {
-		state, role := "ready", n.Role
-		for _, p := range o.Problems {
-			if p.Node == n.Name && n.Answers() && p.Code != api.ProblemDeadVoter && p.Code != api.ProblemLocalSwitch {
-				state = strings.TrimPrefix(string(p.Code), "node-")
-				break
-			}
-		}
-		switch {
-		case !n.Answers():
-			state, role = "down", "-"
-		case !n.Voter:
-			role += ", no vote"
-		}
-		cli.Printf(w, "\n%s\t%s\t%s\t%s\t%d\t%s", n.Name, dashIfEmpty(n.Address), state, role, n.Connections, dashIfEmpty(n.Version))
-		if t.Wide() {
-			cli.Printf(w, "\t%s\t%s\t%s", dashIfEmpty(n.GRPCAddress), known(n, n.LastIndex), known(n, n.Lag))
-		}
-	}
+	cli.Printf(w, "\n")
+	cli.Table[api.NodeState]{
+		{Header: "NODE", Cell: func(n api.NodeState) any { return n.Name }},
+		{Header: "ADDRESS", Cell: func(n api.NodeState) any { return cmp.Or(n.Address, "-") }},
+		{Header: "STATE", Cell: func(n api.NodeState) any { return statusState(n, o.Problems) }},
+		{Header: "ROLE", Cell: func(n api.NodeState) any { return statusRole(n) }},
+		{Header: "CONNECTIONS", Cell: func(n api.NodeState) any { return n.Connections }},
+		{Header: "VERSION", Cell: func(n api.NodeState) any { return cmp.Or(n.Version, "-") }},
+		{Header: "GRPC", Wide: true, Cell: func(n api.NodeState) any { return cmp.Or(n.GRPCAddress, "-") }},
+		{Header: "INDEX", Wide: true, Cell: func(n api.NodeState) any { return known(n, n.LastIndex) }},
+		{Header: "LAG", Wide: true, Cell: func(n api.NodeState) any { return known(n, n.Lag) }},
+	}.Write(w, t.Wide(), o.Nodes)
 	switch {
 	case len(o.Problems) > 0 && o.Problems[0].Severity == api.SeverityFailing && o.Problems[0].Code != api.ProblemUndecryptable:
-		cli.Printf(w, "\n")
 	case len(o.Nodes) == 1:
-		cli.Printf(w, "\nThis is the only node.\n")
+		cli.Printf(w, "This is the only node.\n")
 	case o.MayFail == 0:
-		cli.Printf(w, "\nNo more voting nodes may fail: the quorum would be lost.\n")
+		cli.Printf(w, "No more voting nodes may fail: the quorum would be lost.\n")
 	default:
-		cli.Printf(w, "\n%s may fail.\n", cli.Counted(o.MayFail, "more voting node"))
+		cli.Printf(w, "%s may fail.\n", cli.Counted(o.MayFail, "more voting node"))
 	}
+}
+
+// statusState returns the worst problem of a node in one word.
+func statusState(n api.NodeState, problems []api.Problem) string {
+	if !n.Answers() {
+		return "down"
+	}
+	for _, p := range problems {
+		if p.Node == n.Name && p.Code != api.ProblemDeadVoter && p.Code != api.ProblemLocalSwitch {
+			return strings.TrimPrefix(string(p.Code), "node-")
+		}
+	}
+	return "ready"
+}
+
+func statusRole(n api.NodeState) string {
+	switch {
+	case !n.Answers():
+		return "-"
+	case !n.Voter:
+		return n.Role + ", no vote"
+	}
+	return n.Role
 }
 
 func statusUsage(w io.Writer, o api.Overview) {
 	if len(o.Namespaces) > 0 {
-		cli.Printf(w, "\nLARGEST NAMESPACES\tSERVICES\tINSTANCES\tMETADATA\n")
-	}
-	for _, u := range o.Namespaces {
-		cli.Printf(w, "%s\t%d\t%d\t%s\n", u.ID, u.Services, u.Instances, metadataSize(u.MetadataBytes))
+		cli.Printf(w, "\n")
+		cli.Table[api.Namespace]{
+			{Header: "LARGEST NAMESPACES", Cell: func(u api.Namespace) any { return u.ID }},
+			{Header: "SERVICES", Cell: func(u api.Namespace) any { return u.Services }},
+			{Header: "INSTANCES", Cell: func(u api.Namespace) any { return u.Instances }},
+			{Header: "METADATA", Cell: func(u api.Namespace) any { return metadataSize(u.MetadataBytes) }},
+		}.Write(w, false, o.Namespaces)
 	}
 	if len(o.Services) > 0 {
-		cli.Printf(w, "\nLARGEST SERVICES\tNAMESPACE\tGROUP\tINSTANCES\tMETADATA\n")
-	}
-	for _, u := range o.Services {
-		cli.Printf(w, "%s\t%s\t%s\t%d\t%s\n", u.Service, u.Namespace, u.Group, u.Instances, metadataSize(u.MetadataBytes))
+		cli.Printf(w, "\n")
+		cli.Table[api.ServiceUsage]{
+			{Header: "LARGEST SERVICES", Cell: func(u api.ServiceUsage) any { return u.Service }},
+			{Header: "NAMESPACE", Cell: func(u api.ServiceUsage) any { return u.Namespace }},
+			{Header: "GROUP", Cell: func(u api.ServiceUsage) any { return u.Group }},
+			{Header: "INSTANCES", Cell: func(u api.ServiceUsage) any { return u.Instances }},
+			{Header: "METADATA", Cell: func(u api.ServiceUsage) any { return metadataSize(u.MetadataBytes) }},
+		}.Write(w, false, o.Services)
 	}
 }
 
@@ -217,11 +233,4 @@ func metadataSize(bytes int) string {
 		return fmt.Sprintf("%.1f KB", float64(bytes)/(1<<10))
 	}
 	return fmt.Sprintf("%d B", bytes)
-}
-
-func dashIfEmpty(text string) string {
-	if text == "" {
-		return "-"
-	}
-	return text
 }

@@ -1,4 +1,4 @@
-package command
+package access_test
 
 import (
 	"io"
@@ -12,45 +12,44 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/cmd/rollcall/internal/clitest"
 
 	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/server"
 )
 
-func TestLogin_HoldsUnderEverySpelling_AndForNoStranger(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	n, dataDir, password := startGuarded(t)
+func TestLogin_IsValidUnderEverySpelling_AndForNoStranger(t *testing.T) {
+	t.Parallel()
+	sh, n := clitest.New(t), clitest.StartWithoutUsers(t)
+	password := filepath.Join(t.TempDir(), "password")
+	require.NoError(t, os.WriteFile(password, []byte("\uFEFFcorrect horse battery\r\n"), 0o600))
+	sh.OK("user", "add", "anna", "--role", "admin", "--password-file", password, "--data-dir", n.DataDir, "--server", "http://"+n.HTTPAddr()+"/")
 	at := n.HTTPAddr()
 	_, port, _ := net.SplitHostPort(at)
-	_, err := run(t, "login", "ben", "--password-file", password, "--server", at)
+	err := sh.Run("login", "ben", "--password-file", password, "--server", at).Err
 	require.ErrorContains(t, err, "wrong user or password")
 	require.NotContains(t, err.Error(), "rollcall login")
 	require.NoError(t, os.WriteFile(password, []byte("correct horse battery"), 0o600))
-	_, err = run(t, "login", "anna", "--password-file", password, "--server", at)
-	require.NoError(t, err)
+	sh.OK("login", "anna", "--password-file", password, "--server", at)
 
-	authority, err := run(t, "ca", "--server", at)
-	require.NoError(t, err)
+	authority := sh.OK("ca", "--server", at)
 	ca := filepath.Join(t.TempDir(), "ca.pem")
 	require.NoError(t, os.WriteFile(ca, []byte("\uFEFF"+authority), 0o600))
 	for _, spelling := range []string{at + "/", "HTTP://" + at + "/nacos/", "https://" + at, "localhost:" + port} {
-		_, err = run(t, "user", "list", "--server", spelling, "--ca", ca)
-		require.NoError(t, err, spelling)
-		_, err = run(t, "service", "list", "--server", spelling, "--ca", ca)
-		require.NoError(t, err, spelling)
+		sh.OK("user", "list", "--server", spelling, "--ca", ca)
+		sh.OK("service", "list", "--server", spelling, "--ca", ca)
 	}
 
 	// The same token, as if it came from another node.
-	l := profile.UserStore().Logins()[at]
-	require.NoError(t, profile.UserStore().SaveLogins(map[string]profile.Login{"127.0.0.2:1": l}))
-	_, err = run(t, "user", "list", "--server", at)
-	require.NoError(t, err)
+	l := sh.Env.Profiles.Logins()[at]
+	require.NoError(t, sh.Env.Profiles.SaveLogins(map[string]profile.Login{"127.0.0.2:1": l}))
+	sh.OK("user", "list", "--server", at)
 
-	other, _, _ := startGuarded(t)
-	_, err = run(t, "user", "list", "--server", other.HTTPAddr())
+	_, other := clitest.Start(t)
+	err = sh.Run("user", "list", "--server", other.HTTPAddr()).Err
 	require.ErrorContains(t, err, "user not found!", "a token would be refused for its signature")
 
 	var tokens atomic.Int32
@@ -69,27 +68,23 @@ func TestLogin_HoldsUnderEverySpelling_AndForNoStranger(t *testing.T) {
 	redirecting := spy(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "http://"+at+"/rollcall/v1/proof?nonce="+url.QueryEscape(r.FormValue("nonce")), http.StatusFound)
 	}))
-	require.NoError(t, profile.UserStore().SaveLogins(map[string]profile.Login{successor: l}))
+	require.NoError(t, sh.Env.Profiles.SaveLogins(map[string]profile.Login{successor: l}))
 	for _, stranger := range []string{proxy, successor, redirecting} {
-		// The folder of a node that had the same port.
+		// The data directory of a node that had the same port.
 		_, strangersPort, _ := net.SplitHostPort(stranger)
-		folder := t.TempDir()
-		token := strings.Replace(server.OperatorToken(dataDir, at), port, strangersPort, 1)
-		require.NoError(t, os.WriteFile(filepath.Join(folder, "operator-token"), []byte(token), 0o600))
-		_, err = run(t, "user", "list", "--server", stranger, "--data-dir", folder)
+		dir := t.TempDir()
+		token := strings.Replace(server.OperatorToken(n.DataDir, at), port, strangersPort, 1)
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "operator-token"), []byte(token), 0o600))
+		err = sh.Run("user", "list", "--server", stranger, "--data-dir", dir).Err
 		require.Error(t, err)
 		require.Zero(t, tokens.Load())
 	}
 
-	_, err = run(t, "login", "anna", "--password-file", password, "--server", proxy)
-	require.NoError(t, err)
-	_, err = run(t, "user", "list", "--server", proxy)
-	require.NoError(t, err)
-	_, err = run(t, "logout", "--server", at)
-	require.NoError(t, err)
-	require.Empty(t, profile.UserStore().Logins())
-	_, err = run(t, "logout", "--server", at)
-	require.ErrorContains(t, err, "no login is saved")
+	sh.OK("login", "anna", "--password-file", password, "--server", proxy)
+	sh.OK("user", "list", "--server", proxy)
+	sh.OK("logout", "--server", at)
+	require.Empty(t, sh.Env.Profiles.Logins())
+	require.ErrorContains(t, sh.Run("logout", "--server", at).Err, "no login is saved")
 
 	get := func(path string) string {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+at+path, nil)
@@ -104,7 +99,6 @@ func TestLogin_HoldsUnderEverySpelling_AndForNoStranger(t *testing.T) {
 	}
 	require.Contains(t, get("/rollcall/v1/users"), "anna")
 	require.Contains(t, get("/nacos/v1/console/server/state"), `"auth_enabled":"true"`)
-	_, err = run(t, "appconfig", "set", "a.txt", password, "--server", at, "--data-dir", dataDir)
-	require.NoError(t, err)
-	require.Eventually(t, func() bool { return strings.Contains(get("/nacos/v1/console/namespaces"), `"configCount":1`) }, 20*time.Second, 5*time.Millisecond)
+	sh.OK("appconfig", "set", "a.txt", password, "--server", at, "--data-dir", n.DataDir)
+	clitest.Eventually(t, func() bool { return strings.Contains(get("/nacos/v1/console/namespaces"), `"configCount":1`) })
 }

@@ -1,4 +1,4 @@
-package command
+package access_test
 
 import (
 	"encoding/json"
@@ -13,18 +13,21 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/cmd/rollcall/internal/clitest"
+
 	"rollcall/api"
 	"rollcall/server"
 )
 
 func TestAuthReport_OperatorOfOneNode_SeesAllNodes(t *testing.T) {
 	t.Parallel()
+	sh := clitest.New(t)
 	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
-	folders := []string{t.TempDir(), t.TempDir()}
+	dirs := []string{t.TempDir(), t.TempDir()}
 	var nodes []*server.Node
-	for k, folder := range folders {
+	for k, dir := range dirs {
 		cfg := server.DefaultConfig()
-		cfg.Node, cfg.DataDir, cfg.Bind = fmt.Sprint("n", k+1), folder, network+fmt.Sprint(k+1)
+		cfg.Node, cfg.DataDir, cfg.Bind = fmt.Sprint("n", k+1), dir, network+fmt.Sprint(k+1)
 		cfg.BootstrapExpect, cfg.Join, cfg.ShutdownTimeout = 2, network+"1:7847,"+network+"2:7847", time.Second
 		cfg.InsecurePeers = true
 		n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
@@ -36,21 +39,22 @@ func TestAuthReport_OperatorOfOneNode_SeesAllNodes(t *testing.T) {
 		require.NoError(t, n.Start())
 		nodes = append(nodes, n)
 	}
-	require.Eventually(t, func() bool { return nodes[0].Ready() == nil && nodes[1].Ready() == nil }, time.Minute, 10*time.Millisecond)
-	require.Eventually(t, func() bool {
-		return piped(t, "token", "add", "app", "--role", "admin", "--data-dir", folders[0]).err == nil
-	}, 20*time.Second, 50*time.Millisecond)
-	require.Eventually(t, func() bool { return piped(t, "node", "list", "--server", nodes[1].HTTPAddr()).err != nil }, time.Minute, 10*time.Millisecond)
+	clitest.Eventually(t, func() bool { return nodes[0].Ready() == nil && nodes[1].Ready() == nil })
+	clitest.Eventually(t, func() bool {
+		return sh.Run("token", "add", "app", "--role", "admin", "--data-dir", dirs[0]).Err == nil
+	})
+	clitest.Eventually(t, func() bool { return sh.Run("node", "list", "--server", nodes[1].HTTPAddr()).Err != nil })
 
-	s := piped(t, "auth", "report", "--data-dir", folders[0], "--jq", ".[].node")
-	require.NoError(t, s.err)
-	require.Contains(t, s.out, "n2\n")
+	s := sh.Run("auth", "report", "--data-dir", dirs[0], "--jq", ".[].node")
+	require.NoError(t, s.Err)
+	require.Contains(t, s.Out, "n2\n")
 
-	require.ErrorContains(t, piped(t, "node", "drain", "n2", "--data-dir", folders[0]).err, "on the machine of n2")
+	require.ErrorContains(t, sh.Run("node", "drain", "n2", "--data-dir", dirs[0]).Err, "on the machine of n2")
 }
 
-func TestAuthReport_EarlierRelease_AsksEachNode(t *testing.T) {
+func TestAuthReport_LegacyNodes_AsksEachNode(t *testing.T) {
 	t.Parallel()
+	sh := clitest.New(t)
 	serve := func(answers map[string]any) string {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if answer, ok := answers[strings.TrimPrefix(r.URL.Path, "/rollcall/v1/")]; ok {
@@ -68,7 +72,7 @@ func TestAuthReport_EarlierRelease_AsksEachNode(t *testing.T) {
 	old := map[string]any{"nodes": nodes, "refused": []api.Refused{{Agent: "one"}}}
 	mixed := map[string]any{"nodes": nodes, "refusals": json.RawMessage(`{"items":[{"node":"n1","agent":"one"}],"missing":["n2"]}`)}
 	for _, answers := range []map[string]any{old, mixed} {
-		s := piped(t, "auth", "report", "--server", serve(answers), "--jq", ".[] | .node + .agent")
-		require.Equal(t, cliOutcome{out: "n1one\nn2two\n"}, s)
+		s := sh.Run("auth", "report", "--server", serve(answers), "--jq", ".[] | .node + .agent")
+		require.Equal(t, clitest.Result{Out: "n1one\nn2two\n"}, s)
 	}
 }

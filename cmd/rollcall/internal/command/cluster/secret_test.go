@@ -1,4 +1,4 @@
-package command
+package cluster_test
 
 import (
 	"os"
@@ -7,17 +7,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/cmd/rollcall/internal/clitest"
+
 	"rollcall/consistency/peernet"
 )
 
 func TestSecret_New(t *testing.T) {
+	t.Parallel()
+	sh := clitest.New(t)
 	file := filepath.Join(t.TempDir(), "secret")
-	create := func(args ...string) string {
-		out, err := run(t, append([]string{"secret", "new"}, args...)...)
-		require.NoError(t, err)
-		return out
-	}
-	require.Empty(t, create("--file", file))
+	require.Empty(t, sh.OK("secret", "new", "--file", file))
 	first, err := os.ReadFile(file)
 	require.NoError(t, err)
 	_, err = peernet.ParseSecrets(first)
@@ -25,33 +24,39 @@ func TestSecret_New(t *testing.T) {
 	info, err := os.Stat(file)
 	require.NoError(t, err)
 	require.Equal(t, os.FileMode(0o600), info.Mode())
-	require.Contains(t, create("--file", file), "stays as it is")
+	require.Contains(t, sh.OK("secret", "new", "--file", file), "stays as it is")
 	again, err := os.ReadFile(file)
 	require.NoError(t, err)
 	require.Equal(t, first, again)
-	require.NotEqual(t, string(first), create())
+	require.NotEqual(t, string(first), sh.OK("secret", "new"))
 }
 
 func TestSecret_Fingerprint(t *testing.T) {
+	t.Parallel()
+	sh := clitest.New(t)
 	file := filepath.Join(t.TempDir(), "secret")
 	// Backups store fingerprints, so their derivation must never change.
 	const secret = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
 	require.NoError(t, os.WriteFile(file, []byte("# the present one\r\n"+secret+"\r\ninsecure"), 0o600))
-	out, err := run(t, "secret", "fingerprint", file)
-	require.NoError(t, err)
+	out := sh.OK("secret", "fingerprint", file)
 	require.Equal(t, "2358625000c97de4\nnone\n", out)
-	_, err = run(t, "secret", "fingerprint", secret)
+	err := sh.Run("secret", "fingerprint", secret).Err
 	require.ErrorContains(t, err, "not the secret itself")
 	require.NotContains(t, err.Error(), secret)
 }
 
 func TestSecret_EmptyFileIsAnError(t *testing.T) {
+	t.Parallel()
+	address, _ := mockNode(t, nil)
+	sh := clitest.New(t).With("ROLLCALL_SERVER", address)
 	file := filepath.Join(t.TempDir(), "secret")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	for _, args := range [][]string{
-		{"secret", "fingerprint"}, {"secret", "new", "--file"}, {"snapshot", "inspect", "b", "--secret-file"}, {"snapshot", "restore", "b", "--secret-file"},
+		{"secret", "fingerprint"},
+		{"secret", "new", "--file"},
+		{"snapshot", "inspect", "b", "--secret-file"},
+		{"snapshot", "restore", "b", "--secret-file"},
 	} {
-		_, err := run(t, append(args, file)...)
-		require.ErrorContains(t, err, file+": there is no secret", args)
+		require.ErrorContains(t, sh.Run(append(args, file)...).Err, file+": there is no secret", args)
 	}
 }
