@@ -68,7 +68,7 @@ func legacyPublish(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, chan
 	change.Type = new(cmp.Or(*change.Type, d.Type, bundle.TypeOf(k.Name)))
 	d.Content = *change.Content
 	attribute.Given(&change).Apply(&d)
-	err = cl.PublishConfig(c.Context(), k, d) //nolint:staticcheck // the fallback for Nacos and legacy nodes
+	err = cl.PublishConfig(c.Context(), k, d)
 	if err == nil && unread != nil {
 		c.PrintErrln("warning: the previous version could not be read, so its type, description and data key were not kept:", unread)
 	}
@@ -77,7 +77,7 @@ func legacyPublish(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, chan
 
 // previousContents returns the newest previous versions with their contents, from a node of any release.
 func previousContents(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) ([]api.ConfigState, error) {
-	versions, err := cl.ConfigVersions(c.Context(), k) //nolint:staticcheck // only this call has the contents, and legacy nodes serve it
+	versions, err := cl.ConfigVersions(c.Context(), k) // the only call with contents, so current nodes get it too
 	if err == nil && len(versions) == 0 {
 		_, err = cl.Config(c.Context(), k) // tells a mistyped name from a first version
 	}
@@ -92,7 +92,7 @@ func legacyList(c *cobra.Command, cl *client.Admin, q api.ConfigsQuery) ([]api.C
 	if err := lacksOptions(c, "all-namespaces", "gray", "app", "tag"); err != nil {
 		return nil, err
 	}
-	all, err := cl.Configs(c.Context(), q.Namespace) //nolint:staticcheck // the fallback for legacy nodes
+	all, err := cl.Configs(c.Context(), q.Namespace)
 	return slices.DeleteFunc(all, func(s api.ConfigState) bool {
 		return cmp.Or(q.Group, s.Group) != s.Group || cmp.Or(q.Type, s.Type) != s.Type || !naming.Matches(cmp.Or(q.DataID, "*"), s.DataID)
 	}), err
@@ -102,7 +102,7 @@ func legacyRemove(c *cobra.Command, cl *client.Admin, k naming.ServiceKey) (api.
 	if err := lacksOptions(c, "note", "if-number", "dry-run"); err != nil {
 		return api.ConfigChanged{}, err
 	}
-	err := cl.RemoveExistingConfig(c.Context(), k) //nolint:staticcheck // the fallback for Nacos and legacy nodes
+	err := cl.RemoveExistingConfig(c.Context(), k)
 	return api.ConfigChanged{Changed: true}, err
 }
 
@@ -110,7 +110,7 @@ func legacyRestore(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, posi
 	if err := lacksOptions(c, "number", "note", "if-number", "dry-run"); err != nil {
 		return api.ConfigChanged{}, err
 	}
-	err := cl.RestoreConfig(c.Context(), k, position) //nolint:staticcheck // the fallback for legacy nodes
+	err := cl.RestoreConfig(c.Context(), k, position)
 	return api.ConfigChanged{Changed: true}, err
 }
 

@@ -19,7 +19,10 @@ func TestAppConfigExport_ThenApply_ChangesNothingAndCopiesEverything(t *testing.
 	t.Parallel()
 	sh, node := clitest.Start(t)
 	all := map[[2]string]client.ConfigDetails{
-		{"G", "app.yaml"}: {Content: "\ufeffa: 1\r\n", Type: "yaml", Description: "说明: 1", App: "shop", Tags: "a,b", Use: "u", Effect: "e", Schema: "s\n"},
+		{"G", "app.yaml"}: {
+			Content: "\ufeffa: 1\r\n", Type: "yaml", Description: "说明: 1", App: "shop", Tags: "a,b", Use: "u", Effect: "e",
+			Schema: "s\n",
+		},
 		{"G", "APP.yaml"}: {Content: "a: [", Type: "text"},
 		{"..", ".."}:      {Content: "cipher text", Type: "json", DataKey: "k=="},
 	}
@@ -97,7 +100,8 @@ func TestAppConfigApply_KeepsAttributesThatAreNotNamed(t *testing.T) {
 	t.Parallel()
 	sh, node := clitest.Start(t)
 	k := naming.ServiceKey{Namespace: "public", Group: naming.DefaultGroup, Name: "a.txt"}
-	require.NoError(t, node.Admin.PublishConfig(t.Context(), k, client.ConfigDetails{Content: "1", Type: "json", Description: "d", App: "shop", Tags: "x"}))
+	require.NoError(t, node.Admin.PublishConfig(t.Context(), k,
+		client.ConfigDetails{Content: "1", Type: "json", Description: "d", App: "shop", Tags: "x"}))
 	dir := configDir(t, "a.txt", "2", ".metadata.yml", "metadata: [{group: DEFAULT_GROUP, dataId: a.txt, desc: ''}]")
 	require.Contains(t, exits(t, sh, 0, "apply", dir, "--dry-run").Out, "namespace public: 1 changed (dry run: nothing was written)\n")
 	require.Equal(t, "1", exits(t, sh, 0, "get", "a.txt").Out)
@@ -155,11 +159,13 @@ func TestAppConfigDiff(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
 	exits(t, sh, 0, "apply", configDir(t, "a", "1\n", "gone", "g\n", "same", "s\n"))
-	dir := configDir(t, "a", "2\x1b[0m\r\n", "new", "n\n", "same", "s\n", ".metadata.yml", "metadata: [{group: DEFAULT_GROUP, dataId: same, desc: d, use: u}]")
+	dir := configDir(t, "a", "2\x1b[0m\r\n", "new", "n\n", "same", "s\n", ".metadata.yml",
+		"metadata: [{group: DEFAULT_GROUP, dataId: same, desc: d, use: u}]")
 	const change = "@@ -1 +1 @@\n-1\n+2\x1b[0m\r\n"
 	require.Equal(t, "--- public/DEFAULT_GROUP/a\n+++ a\n"+change+"--- /dev/null\n+++ new\n@@ -0,0 +1 @@\n+n\n"+
 		"DEFAULT_GROUP/same: desc changes from \"\" to \"d\"\nDEFAULT_GROUP/same: use changes from \"\" to \"u\"\n", exits(t, sh, 3, "diff", dir).Out)
-	require.Equal(t, "a changed\ngone removed\nnew added\nsame changed\n", exits(t, sh, 3, "diff", dir, "--prune", "--jq", `.[] | .dataId + " " + .change`).Out)
+	require.Equal(t, "a changed\ngone removed\nnew added\nsame changed\n",
+		exits(t, sh, 3, "diff", dir, "--prune", "--jq", `.[] | .dataId + " " + .change`).Out)
 	shown := sh
 	shown.Env.Terminals.Out = true
 	require.Contains(t, shown.Run("appconfig", "diff", dir).Out, `+2\u001b[0m\r`+"\n")
@@ -173,7 +179,8 @@ func TestAppConfigDiff(t *testing.T) {
 	exits(t, sh, 1, "diff", "none", "--to-namespace", "test")
 
 	exits(t, sh, 0, "apply", dir)
-	require.Equal(t, "--- public/DEFAULT_GROUP/a (version 1)\n+++ public/DEFAULT_GROUP/a\n"+change, exits(t, sh, 3, "diff", "a", "--from-number", "1").Out)
+	require.Equal(t, "--- public/DEFAULT_GROUP/a (version 1)\n+++ public/DEFAULT_GROUP/a\n"+change,
+		exits(t, sh, 3, "diff", "a", "--from-number", "1").Out)
 	require.Empty(t, exits(t, sh, 0, "diff", "a", "--from-number", "2", "--to-number", "2", "-o", "name").Out)
 	exits(t, sh, 1, "diff", "a", "--from-number", "9")
 	exits(t, sh, 1, "diff", filepath.Join(dir, "none"))

@@ -20,7 +20,8 @@ func TestGray_SetListPromoteStop(t *testing.T) {
 	require.ErrorContains(t, runLine(sh, "", "gray stop shop.yaml").Err, "shop.yaml has no gray release")
 	outputOf(sh, "a: 2", "gray set shop.yaml --label zone=a --label tier=web")
 	outputOf(sh, "a: 3", "gray set shop.yaml --tag blue --note trial")
-	require.Contains(t, outputOf(sh, "a: 4", "gray set shop.yaml --address 127.0.0.7,127.1.0.0/16 --address ::ffff:127.0.0.8"), "published gray release beta")
+	require.Contains(t, outputOf(sh, "a: 4", "gray set shop.yaml --address 127.0.0.7,127.1.0.0/16 --address ::ffff:127.0.0.8"),
+		"published gray release beta")
 	require.Contains(t, outputOf(sh, "a: 3", "gray set shop.yaml --tag blue"), "unchanged")
 	outputOf(sh, "b", "gray set only --tag blue")
 
@@ -84,7 +85,10 @@ func TestGray_LegacyNodeIsNamedAndGetsNoWrite(t *testing.T) {
 		}
 		http.NotFound(w, r)
 	}))
-	for _, line := range []string{"gray set a --tag b", "gray list", "gray get a", "gray stop a", "listeners a", "set a --wait", "restore a 1 --wait"} {
+	for _, line := range []string{
+		"gray set a --tag b", "gray list", "gray get a", "gray stop a", "listeners a", "set a --wait",
+		"restore a 1 --wait",
+	} {
 		require.ErrorContains(t, runLine(sh, "x", line).Err, "too old", line)
 	}
 }
@@ -113,7 +117,10 @@ func TestGray_ImportNamesTheReleasesOfRollcall(t *testing.T) {
 	t.Parallel()
 	sh, from := startSource(t)
 	outputOf(sh, "a", "set shop")
-	for _, line := range []string{"shop --tag blue", "shop --label zone=a", "shop --address 127.0.0.7", "only --address 127.0.0.7", "other --group G --tag red"} {
+	for _, line := range []string{
+		"shop --tag blue", "shop --label zone=a", "shop --address 127.0.0.7", "only --address 127.0.0.7",
+		"other --group G --tag red",
+	} {
 		outputOf(sh, "b", "gray set "+line)
 	}
 	sh, _ = clitest.Start(t)

@@ -43,7 +43,8 @@ func TestAppConfig_ImportFollows(t *testing.T) {
 	is("shop.yaml", "")
 	set(to, "new.yaml", "b: here")
 	set(from, "new.yaml", "b: there")
-	require.Eventually(t, func() bool { return strings.Contains(out.String(), "new.yaml in group DEFAULT_GROUP stays as it is") }, time.Minute, 20*time.Millisecond)
+	require.Eventually(t, func() bool { return strings.Contains(out.String(), "new.yaml in group DEFAULT_GROUP stays as it is") },
+		time.Minute, 20*time.Millisecond)
 	is("new.yaml", "b: here")
 	is("ours.yaml", "ours")
 	require.Contains(t, out.String(), "copied 1 of 2 configurations")

@@ -129,7 +129,10 @@ func (m *mockNacos) data(v any) (int, any) {
 func mockPage[T any](r *http.Request, all []T) mockObject {
 	no, _ := strconv.Atoi(r.FormValue("pageNo"))
 	size, _ := strconv.Atoi(r.FormValue("pageSize"))
-	return mockObject{"totalCount": len(all), "pagesAvailable": (len(all) + size - 1) / size, "pageItems": all[min((no-1)*size, len(all)):min(no*size, len(all))]}
+	return mockObject{
+		"totalCount": len(all), "pagesAvailable": (len(all) + size - 1) / size,
+		"pageItems": all[min((no-1)*size, len(all)):min(no*size, len(all))],
+	}
 }
 
 // shown returns a configuration as administrators see it: decrypted.

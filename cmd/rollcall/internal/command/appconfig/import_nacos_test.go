@@ -115,7 +115,10 @@ func (n realNacos) write(t *testing.T, id, content, beta string) {
 		method = http.MethodDelete
 	}
 	k := shopConfig(id)
-	q := url.Values{"tenant": {k.Namespace}, "namespaceId": {k.Namespace}, "group": {k.Group}, "groupName": {k.Group}, "dataId": {id}, "content": {content}}
+	q := url.Values{
+		"tenant": {k.Namespace}, "namespaceId": {k.Namespace}, "group": {k.Group}, "groupName": {k.Group}, "dataId": {id},
+		"content": {content},
+	}
 	var text []byte
 	for _, path := range []string{"/v3/admin/cs/config", "/v1/cs/configs"} {
 		r, err := http.NewRequestWithContext(t.Context(), method, "http://"+n.addr+"/nacos"+path+"?"+q.Encode(), nil)

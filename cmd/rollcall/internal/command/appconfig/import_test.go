@@ -56,7 +56,8 @@ func (to importTarget) await(t *testing.T, r fmt.Stringer, id, content string) {
 // served returns the answer that a client gets for a configuration.
 func (to importTarget) served(t *testing.T, namespace, id string) string {
 	t.Helper()
-	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+to.addr+"/nacos/v3/client/cs/config?groupName=DEFAULT_GROUP&namespaceId="+namespace+"&dataId="+id, nil)
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet,
+		"http://"+to.addr+"/nacos/v3/client/cs/config?groupName=DEFAULT_GROUP&namespaceId="+namespace+"&dataId="+id, nil)
 	require.NoError(t, err)
 	r.Header.Set("Authorization", "Bearer "+to.token)
 	r.Close = true
@@ -114,9 +115,22 @@ func TestConfigImport_TellsWhatHappened(t *testing.T) {
 			{"first run", func() {}, nil, []string{"copied 1 of 1"}, ""},
 			{"second run", func() {}, nil, []string{"copied 0 of 1 configurations to namespace shop; the same here already: 1"}, ""},
 			{"other group", func() {}, []string{"--group", "G2"}, nil, "no configuration in the group G2"},
-			{"gray release", func() { m.betas = map[string]string{"a.yaml": "127.0.0.9"} }, nil, []string{"a.yaml in group DEFAULT_GROUP has a gray release for 127.0.0.9"}, "gray releases left out: 1"},
-			{"different", func() { m.betas, m.configs["a.yaml"] = nil, "a: 2" }, nil, []string{"a.yaml in group DEFAULT_GROUP stays as it is"}, "configurations left out: 1"},
-			{"refused name", func() { m.configs["规则\x1b"], m.configs["z"] = "x", "z" }, []string{"--dry-run"}, []string{`规则\x1b in group DEFAULT_GROUP is left out`, "would copy 1 of 3"}, "configurations left out: 2"},
+			{
+				"gray release", func() { m.betas = map[string]string{"a.yaml": "127.0.0.9"} }, nil,
+				[]string{"a.yaml in group DEFAULT_GROUP has a gray release for 127.0.0.9"},
+				"gray releases left out: 1",
+			},
+			{
+				"different", func() { m.betas, m.configs["a.yaml"] = nil, "a: 2" }, nil,
+				[]string{"a.yaml in group DEFAULT_GROUP stays as it is"},
+				"configurations left out: 1",
+			},
+			{
+				"refused name", func() { m.configs["规则\x1b"], m.configs["z"] = "x", "z" },
+				[]string{"--dry-run"},
+				[]string{`规则\x1b in group DEFAULT_GROUP is left out`, "would copy 1 of 3"},
+				"configurations left out: 2",
+			},
 			{"the rest is copied", func() {}, nil, []string{"copied 1 of 3"}, "configurations left out: 2"},
 		} {
 			m.with(c.change)
@@ -257,7 +271,8 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	}
 	to, ctx := startImportTarget(t), t.Context()
 	own := api.Rule{Resource: "prod:*:*", Action: "rw"}
-	require.NoError(t, errors.Join(to.AddRule(ctx, "wide", own), to.AddRule(ctx, "held", own), to.AddUser(ctx, "local", "", "", []string{"held"}, true)))
+	require.NoError(t, errors.Join(to.AddRule(ctx, "wide", own), to.AddRule(ctx, "held", own),
+		to.AddUser(ctx, "local", "", "", []string{"held"}, true)))
 	args := []string{"user", "import", m.start(t) + "/nacos/"}
 
 	out, err := runImport(to.shell, "secret", args...)

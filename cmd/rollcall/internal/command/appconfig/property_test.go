@@ -153,7 +153,8 @@ func (w *configWorld) source(files map[naming.ServiceKey]client.ConfigDetails, b
 	for _, k := range slices.SortedFunc(maps.Keys(files), naming.ServiceKey.Compare) {
 		d := files[k]
 		require.NoError(w, out.Add(k.Group, k.Name, d.Content, bundle.Attributes{
-			Type: &d.Type, App: &d.App, Description: &d.Description, Tags: &d.Tags, DataKey: &d.DataKey, Use: &d.Use, Effect: &d.Effect, Schema: &d.Schema,
+			Type: &d.Type, App: &d.App, Description: &d.Description, Tags: &d.Tags, DataKey: &d.DataKey, Use: &d.Use, Effect: &d.Effect,
+			Schema: &d.Schema,
 		}))
 	}
 	require.NoError(w, out.Close())
@@ -187,7 +188,10 @@ func (w *configWorld) applyRandomSource() {
 	added := w.key(w.namespace)
 	files[added] = w.details()
 	bare, prune, group := w.IntN(4) == 0, w.IntN(3) > 0, oneOf(w, "", "", added.Group)
-	args := []string{"apply", w.source(files, bare), "-n", w.namespace, "--force", "--skip-invalid", "-y", "-o", "json", fmt.Sprint("--prune=", prune)}
+	args := []string{
+		"apply", w.source(files, bare), "-n", w.namespace, "--force", "--skip-invalid", "-y", "-o", "json",
+		fmt.Sprint("--prune=", prune),
+	}
 	if group != "" {
 		args = append(args, "--group", group)
 	}

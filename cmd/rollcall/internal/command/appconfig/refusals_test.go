@@ -106,7 +106,8 @@ func TestAppConfigCheck_RefusesWhatCannotBePublished(t *testing.T) {
 	t.Parallel()
 	sh := withoutServer(t)
 	for want, content := range map[string]string{
-		"blank": " \n", "is blank": "", "the limit is 2097152": strings.Repeat("a", 2<<20+1), "after compression": noise(1200 << 10), "not UTF-8": "a: \xc4\xe3",
+		"blank": " \n", "is blank": "", "the limit is 2097152": strings.Repeat("a", 2<<20+1), "after compression": noise(1200 << 10),
+		"not UTF-8": "a: \xc4\xe3",
 	} {
 		dir := configDir(t, "a.yaml", content, "a.txt", content)
 		out := exits(t, sh, 1, "check", filepath.Join(dir, "a.yaml"), filepath.Join(dir, "a.txt")).Out

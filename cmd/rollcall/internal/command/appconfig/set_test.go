@@ -83,7 +83,13 @@ func TestAppConfig_SetStoresBytesOrRefuses(t *testing.T) {
 func TestAppConfig_SetReadsTypes(t *testing.T) {
 	t.Parallel()
 	c := startConfigTool(t)
-	for _, x := range [][3]string{{"a", "yml", "yaml"}, {"b", "YAML", "yaml"}, {"c.JSON", "", "json"}, {"d.Orders", "", "text"}, {"e.xml", "text", "text"}} {
+	for _, x := range [][3]string{
+		{"a", "yml", "yaml"},
+		{"b", "YAML", "yaml"},
+		{"c.JSON", "", "json"},
+		{"d.Orders", "", "text"},
+		{"e.xml", "text", "text"},
+	} {
 		require.NoError(t, c.set(t, x[0], "1", "--type", x[1]))
 		require.Equal(t, x[2], c.details(t, x[0]).Type, x)
 	}

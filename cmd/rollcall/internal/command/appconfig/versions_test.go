@@ -46,7 +46,8 @@ func TestAppConfig_NumbersStayAndPositionsShift(t *testing.T) {
 func TestAppConfig_AttributesAndSyntax(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
-	require.Contains(t, requireSet(t, sh, "{\n  \"a\" 1}", "a.json", "--app", "shop", "--tags", "x,y"), "warning: a.json: content is not valid json, line 2, column 7")
+	require.Contains(t, requireSet(t, sh, "{\n  \"a\" 1}", "a.json", "--app", "shop", "--tags", "x,y"),
+		"warning: a.json: content is not valid json, line 2, column 7")
 	require.Regexp(t, `a.json .* 1 +broken +shop +x,y`, expect(sh, "appconfig list --tag y -o wide", 0, ""))
 	expect(sh, "appconfig set a.json --keep-content --tags=", 0, "version 2")
 	expect(sh, "appconfig list --tag y", 0, "note: the namespace")

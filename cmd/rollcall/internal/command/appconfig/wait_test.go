@@ -33,7 +33,8 @@ func startThreeNodes(t *testing.T) (clitest.Shell, []*clitest.Node) {
 	nodes := make([]*clitest.Node, 3)
 	for k := range nodes {
 		cfg := server.DefaultConfig()
-		cfg.Anonymous, cfg.Node, cfg.DataDir, cfg.Bind, cfg.Port = access.AnonymousNone, fmt.Sprint("n", k+1), t.TempDir(), network+fmt.Sprint(k+1), 18848
+		cfg.Anonymous, cfg.Node, cfg.DataDir, cfg.Bind, cfg.Port = access.AnonymousNone, fmt.Sprint("n", k+1), t.TempDir(),
+			network+fmt.Sprint(k+1), 18848
 		cfg.BootstrapExpect, cfg.ShutdownTimeout = 3, time.Second
 		cfg.Join = network + "1:17847," + network + "2:17847," + network + "3:17847"
 		n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
@@ -98,7 +99,8 @@ func startPoller(t *testing.T, id, tag string, reads int, nodes ...*clitest.Node
 // connectListener returns a gRPC connection that reads no notice, and a function that reports a content.
 func connectListener(t *testing.T, n *clitest.Node, id string) (conn *grpc.ClientConn, report func(content string)) {
 	t.Helper()
-	conn, err := grpc.NewClient("passthrough:///"+n.GRPCAddr(), grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})))
+	conn, err := grpc.NewClient("passthrough:///"+n.GRPCAddr(), grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})))
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	stream, err := conn.NewStream(t.Context(), &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, "/BiRequestStream/requestBiStream")
@@ -110,7 +112,8 @@ func connectListener(t *testing.T, n *clitest.Node, id string) (conn *grpc.Clien
 		require.Eventually(t, func() bool {
 			reply := new(wire.Payload)
 			token := []wire.Header{{Name: "accessToken", Value: n.Token}}
-			err := conn.Invoke(t.Context(), "/Request/request", &wire.Payload{Type: "ConfigBatchListenRequest", Headers: token, Body: [][]byte{body}}, reply)
+			err := conn.Invoke(t.Context(), "/Request/request",
+				&wire.Payload{Type: "ConfigBatchListenRequest", Headers: token, Body: [][]byte{body}}, reply)
 			return err == nil && bytes.Contains(reply.JSON(), []byte(`"resultCode":200`))
 		}, time.Minute, 10*time.Millisecond)
 	}
