@@ -150,7 +150,7 @@ func TestLeave_IsAuditedWithItsConflict(t *testing.T) {
 	t.Parallel()
 	file, err := os.Create(filepath.Join(t.TempDir(), "audit"))
 	require.NoError(t, err)
-	defer file.Close()
+	t.Cleanup(func() { require.NoError(t, file.Close()) })
 	n := open(t, lastNode{}, access.Config{Observe: true, Audit: slog.New(slog.NewTextHandler(file, nil))})
 	r := n.do(t, "POST /rollcall/v1/leave", nil, nil)
 	require.Equal(t, "409 this is the last node\n", fmt.Sprint(r.status, " ", r.body))
