@@ -128,8 +128,8 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 	const other = -1 // the command creates its target, or waits for it
 	exceptions := map[string]int{
 		"instance register": other, "user add": other, "role allow": other, "token add": other, "watch": other,
-		"checks":           0, // a service without checked instances is an empty list
-		"namespace create": other,
+		"checks":        0, // a service without checked instances is an empty list
+		"namespace add": other,
 
 		"appconfig gray set": 2, // it needs a rule
 

@@ -1,2 +1,3 @@
-// Package selector reads the arguments and flags that select instances, and those that describe their metadata.
+// Package selector reads the arguments and flags that select services and instances, and those that describe their
+// metadata.
 package selector

@@ -70,9 +70,10 @@ func splitPairs(text string) (map[string]string, bool) {
 	return out, true
 }
 
+// MetadataChangesUsage is the help of a flag that [MetadataChanges] reads.
 const MetadataChangesUsage = "key=value sets a key, key- removes it, and others stay; can be repeated"
 
-// MetadataChanges is [pairs] with key- for a key to remove, whose value is nil. The last mention of a key counts.
+// MetadataChanges is [Pairs] with key- for a key to remove, whose value is nil. The last mention of a key applies.
 func MetadataChanges(list []string) (map[string]*string, error) {
 	out := make(map[string]*string)
 	for _, text := range list {
@@ -87,7 +88,8 @@ func MetadataChanges(list []string) (map[string]*string, error) {
 			continue
 		}
 		if mixedRemoval.MatchString(text) {
-			return nil, cli.Usagef(`metadata is %q, which may be one pair or a pair and a removal: repeat --metadata, or write {"key":"value"}`, text)
+			return nil, cli.Usagef(`metadata is %q, which may be one pair or a pair and a removal: `+
+				`repeat --metadata, or write {"key":"value"}`, text)
 		}
 		set, err := Pairs([]string{text})
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestMetadataFlag_Forms(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{
 		"a=b,c=d": "a=b c=d", "a=b, c=d": "a=b c=d", "a=x,y,c=": "a=x,y c=", "a=YQ==": `a="YQ=="`, "a=b c=d": `a="b c=d"`, `{"a":"b,c=d"}`: `a="b,c=d"`,
 		"dsn=host=db1,port=5432": `dsn="host=db1,port=5432"`, "url=http://h/?a=1,b=2": `url="http://h/?a=1,b=2"`,

@@ -1,6 +1,7 @@
 package selector
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,33 +16,40 @@ import (
 	"rollcall/naming"
 )
 
-// SelectFlags adds the options that [tool.instances] reads.
+// SelectFlags adds the flags that [InstanceFilter] reads.
 func SelectFlags(c *cobra.Command) {
 	FilterFlags(c)
 	c.Flags().Bool("dry-run", false, "show the affected instances, and change nothing")
 }
 
-// FilterFlags is selectFlags for a command that changes nothing.
+// FilterFlags is [SelectFlags] for a command that changes nothing.
 func FilterFlags(c *cobra.Command) {
-	SelectorFlag(c)
+	MetadataFlag(c)
 	c.Flags().String("cluster", "", "only instances of this cluster")
 }
 
-func SelectorFlag(c *cobra.Command) {
-	c.Flags().StringArrayP("selector", "l", nil, "select instances by metadata: key=value, key!=value, key or !key; all of several must hold")
+// MetadataFlag adds --selector alone.
+func MetadataFlag(c *cobra.Command) {
+	c.Flags().StringArrayP("selector", "l", nil,
+		"select instances by metadata: key=value, key!=value, key or !key; all of several must hold")
 }
 
 // Selected are the instances that a command line names.
 type Selected struct {
-	Client  *client.Admin
 	Service naming.ServiceKey
 	Filter  api.InstanceFilter
 	DryRun  bool
-	api.List[api.Instance]
 }
 
-// InstanceFilter reads SERVICE IP:PORT... and those options of [selectFlags] that the command has. It calls
-// no server.
+// Service returns a [cli.Spec.Check] that reads the argument SERVICE.
+func Service(t *cli.Tool, into *naming.ServiceKey) func(*cobra.Command, []string) error {
+	return func(_ *cobra.Command, args []string) (err error) {
+		*into, err = t.Service(args[0])
+		return err
+	}
+}
+
+// InstanceFilter reads SERVICE IP:PORT... and those flags of [SelectFlags] that the command has. It calls no server.
 func InstanceFilter(t *cli.Tool, c *cobra.Command, args []string) (s Selected, err error) {
 	if s.Service, err = t.Service(args[0]); err != nil {
 		return s, err
@@ -50,7 +58,9 @@ func InstanceFilter(t *cli.Tool, c *cobra.Command, args []string) (s Selected, e
 		return s, cli.WithUsage(c, errors.New(hint))
 	}
 	selectors, _ := c.Flags().GetStringArray("selector") // an option that the command lacks is empty
-	s.Filter = api.InstanceFilter{ServiceName: api.ServiceNameOf(s.Service), Address: strings.Join(args[1:], ","), Selector: strings.Join(selectors, ",")}
+	s.Filter = api.InstanceFilter{
+		ServiceName: api.ServiceNameOf(s.Service), Address: strings.Join(args[1:], ","), Selector: strings.Join(selectors, ","),
+	}
 	s.Filter.Cluster, _ = c.Flags().GetString("cluster")
 	s.DryRun, _ = c.Flags().GetBool("dry-run")
 	if c.Flags().Changed("selector") && s.Filter.Selector == "" { // an unset shell variable must not select more than was meant
@@ -59,6 +69,7 @@ func InstanceFilter(t *cli.Tool, c *cobra.Command, args []string) (s Selected, e
 	return s, CheckFilter(s.Filter)
 }
 
+// CheckFilter returns a usage error for an invalid filter.
 func CheckFilter(f api.InstanceFilter) error {
 	if _, err := selection.Parse(f); err != nil {
 		return cli.Usage(err)
@@ -66,7 +77,7 @@ func CheckFilter(f api.InstanceFilter) error {
 	return nil
 }
 
-// Selection is instanceFilter for a command that needs an address or a selector. It also sets the client.
+// Selection is [InstanceFilter] for a command that needs an address or a selector.
 func Selection(t *cli.Tool, c *cobra.Command, args []string) (Selected, error) {
 	s, err := InstanceFilter(t, c, args)
 	if err != nil {
@@ -75,27 +86,22 @@ func Selection(t *cli.Tool, c *cobra.Command, args []string) (Selected, error) {
 	if s.Filter.Address == "" && s.Filter.Selector == "" {
 		return s, cli.Usagef("no instance is named: add IP:PORT or --selector\nusage: %s", c.UseLine())
 	}
-	s.Client, err = t.Client()
-	return s, err
+	return s, nil
 }
 
-// Instances returns the instances that SERVICE IP:PORT... and the options of [selectFlags] name. It fails
-// unless each address has an instance, and at least one is selected.
-func Instances(t *cli.Tool, c *cobra.Command, args []string) (Selected, error) {
-	s, err := Selection(t, c, args)
+// Find returns the instances. It fails unless each address has an instance, and at least one is selected.
+func (s Selected) Find(ctx context.Context, cl *client.Admin) (api.List[api.Instance], error) {
+	list, err := cl.FindInstances(ctx, s.Filter)
 	if err != nil {
-		return s, err
+		return list, err
 	}
-	if s.List, err = s.Client.FindInstances(c.Context(), s.Filter); err != nil {
-		return s, err
+	f, _ := selection.Parse(s.Filter) // InstanceFilter has checked it
+	if a, unmatched := f.Unmatched(list.Items); unmatched {
+		all, _ := cl.FindInstances(ctx, api.InstanceFilter{ServiceName: s.Filter.ServiceName}) // only for the hint
+		return list, selection.NotFound(s.Service, a, all.Items)
 	}
-	f, _ := selection.Parse(s.Filter) // instanceFilter has checked it
-	if a, unmatched := f.Unmatched(s.Items); unmatched {
-		all, _ := s.Client.FindInstances(c.Context(), api.InstanceFilter{ServiceName: s.Filter.ServiceName}) // only for the hint
-		return s, selection.NotFound(s.Service, a, all.Items)
+	if len(list.Items) == 0 {
+		return list, fmt.Errorf("no instance of %s passes the filter; rollcall instance list shows their metadata", s.Service.Grouped())
 	}
-	if len(s.Items) == 0 {
-		return s, fmt.Errorf("no instance of %s passes the filter; rollcall instance list shows their metadata", s.Service.Grouped())
-	}
-	return s, nil
+	return list, nil
 }

@@ -15,23 +15,29 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/naming"
 )
 
+// Audit returns the command audit.
 func Audit(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	var q api.AuditQuery
 	var since, until string
 	var limit int
 	var operators bool
-	c := &cobra.Command{
-		Use: "audit [SERVICE]", Short: "Show who changed what, and when", Args: cobra.MaximumNArgs(1),
+	c := t.Top(cli.Spec{
+		Name:  "audit",
+		Args:  []cli.Arg{t.ServiceArg().Optional()},
+		Short: "Show who changed what, and when",
 		Long: `Show the changes that operators have made, with their authors and the values before and after. The
 newest is last. All nodes have the same last 10,000. Users, roles, tokens, keys and restores are
 shown to administrators only. Without --namespace, --data-id and SERVICE, all namespaces are shown.`,
-		Example:           "  rollcall audit orders --since 2h\n  rollcall audit --actor anna --kind switch -o json\n  rollcall audit --data-id shop.yaml",
-		ValidArgsFunction: t.CompleteServices,
-		RunE: func(c *cobra.Command, args []string) (err error) {
+		Example: `  rollcall audit orders --since 2h
+  rollcall audit --actor anna --kind switch -o json
+  rollcall audit --data-id shop.yaml`,
+		Options: cli.Output | cli.Scope,
+		Check: func(c *cobra.Command, args []string) (err error) {
 			if q.Since, err = auditTime("since", since); err != nil {
 				return err
 			}
@@ -47,13 +53,9 @@ shown to administrators only. Without --namespace, --data-id and SERVICE, all na
 			if operators {
 				q.Routine = new(bool)
 			}
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
-			if err := auditScope(t, c, args, &q); err != nil {
-				return err
-			}
+			return auditScope(t, c, args, &q)
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
 			list, err := fetchAudit(c.Context(), cl, q, limit)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeInvalid {
 				return cli.Usage(err) // with the hint, which lists the kinds
@@ -65,27 +67,27 @@ shown to administrators only. Without --namespace, --data-id and SERVICE, all na
 				noteUnrecorded(c, cl)
 			}
 			if q.Service != "" && list.Total == 0 {
-				return fmt.Errorf("no recorded change of service %s in namespace %s matches: check the filters, and the name with `rollcall service list`", args[0], q.Namespace)
+				return fmt.Errorf("no recorded change of service %s in namespace %s matches: "+
+					"check the filters, and the name with `rollcall service list`", args[0], q.Namespace)
 			}
 			if list.Total == 0 && q.Namespace+q.Group != "" && !t.Structured() {
 				cli.Printf(c.ErrOrStderr(), "note: searched only in %s\n", cli.ScopeText(cmp.Or(q.Namespace, api.AllNamespaces), q.Group))
 			}
-			return t.PrintList(c, list, cli.NamesOf(list.Items, func(l api.AuditLine) string { return l.ID }), func(w io.Writer) { writeAudit(t, w, list.Items) })
+			ids := cli.NamesOf(list.Items, func(e api.AuditLine) string { return e.ID })
+			return t.PrintList(c, list, ids, func(w io.Writer) { writeAudit(t, w, list.Items) })
 		},
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	t.ScopeFlags(c)
+	})
 	f := c.Flags()
 	f.StringVar(&since, "since", "", "only changes from this time on: an age such as 15m, or a time such as 2030-01-02T15:04:05Z")
 	f.StringVar(&until, "until", "", "only changes before this age or time")
 	f.StringVar(&q.Actor, "actor", "", "only changes by this user, or from this IP address")
-	f.StringVar(&q.Kind, "kind", "", "only this kind: "+strings.Join(api.AuditKinds(), ", "))
+	cli.StringFlag(f, input.Word, &q.Kind, "kind", "", "only this kind: "+strings.Join(api.AuditKinds(), ", "))
 	f.StringVar(&q.DataID, "data-id", "", "only changes of this configuration in --namespace and --group")
 	f.IntVar(&limit, "limit", 0, "only this number of the newest lines; 0: all")
 	f.BoolVar(&operators, "operators", false, "leave out the routine changes of applications")
 	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(api.AuditKinds(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	t.Watchable(c)
+	acceptFollow(c)
 	return c
 }
 
@@ -94,9 +96,6 @@ func auditScope(t *cli.Tool, c *cobra.Command, args []string, q *api.AuditQuery)
 	if len(args) == 1 {
 		svc, err := t.Service(args[0])
 		q.Namespace, q.Group, q.Service = svc.Namespace, svc.Group, svc.Name
-		return err
-	}
-	if err := t.Check(); err != nil {
 		return err
 	}
 	if t.NamesNamespace() || q.DataID != "" {
@@ -129,11 +128,12 @@ func auditTime(flag, text string) (time.Time, error) {
 	return time.Time{}, cli.Usagef("%s is %q: it must be an age such as 15m or 2d, or a time such as 2030-01-02T15:04:05Z", flag, text)
 }
 
-// fetchAudit joins all pages, or the newest lines up to a limit that is not 0.
+// fetchAudit joins all pages, or the newest entries up to a limit that is not 0.
 func fetchAudit(ctx context.Context, cl *client.Admin, q api.AuditQuery, limit int) (api.List[api.AuditLine], error) {
 	all := api.List[api.AuditLine]{Items: []api.AuditLine{}}
 	for {
-		if q.Size = api.MaxPageSize; limit > 0 {
+		q.Size = api.MaxPageSize
+		if limit > 0 {
 			q.Size = min(q.Size, limit-len(all.Items))
 		}
 		page, err := cl.Audit(ctx, q)
@@ -160,21 +160,40 @@ func noteUnrecorded(c *cobra.Command, cl *client.Admin) {
 	}
 }
 
-func writeAudit(t *cli.Tool, w io.Writer, lines []api.AuditLine) {
-	if len(lines) == 0 {
+// writeAudit writes entries, which are newest first, in the order of time.
+func writeAudit(t *cli.Tool, w io.Writer, entries []api.AuditLine) {
+	if len(entries) == 0 {
 		cli.Printf(w, "no recorded change matches\n")
 		return
 	}
-	cli.Printf(w, "TIME\tACTOR\tFROM\tNODE\tCHANGE\tOF\tVALUES\n")
-	for _, l := range slices.Backward(lines) {
-		actor, from := l.Actor, l.From
-		if !l.Verified {
-			actor = "(no login)"
-		}
-		if t.Wide() {
-			from += " " + l.Agent
-		}
-		cli.Printf(w, "%s\t%s\t%s\t%s\t%s %s\t%s\t%s\n", l.Time.Local().Format(time.DateTime), actor, from, l.Node, l.Kind, l.Action, auditTarget(&l), auditValues(&l))
+	auditTable(t).Write(w, t.Wide(), reversed(entries))
+}
+
+func reversed[T any](items []T) []T {
+	items = slices.Clone(items)
+	slices.Reverse(items)
+	return items
+}
+
+func auditTable(t *cli.Tool) cli.Table[api.AuditLine] {
+	return cli.Table[api.AuditLine]{
+		{Header: "TIME", Cell: func(l api.AuditLine) any { return l.Time.Local().Format(time.DateTime) }},
+		{Header: "ACTOR", Cell: func(l api.AuditLine) any {
+			if !l.Verified {
+				return "(no login)"
+			}
+			return l.Actor
+		}},
+		{Header: "FROM", Cell: func(l api.AuditLine) any {
+			if t.Wide() {
+				return l.From + " " + l.Agent
+			}
+			return l.From
+		}},
+		{Header: "NODE", Cell: func(l api.AuditLine) any { return l.Node }},
+		{Header: "CHANGE", Cell: func(l api.AuditLine) any { return l.Kind + " " + l.Action }},
+		{Header: "OF", Cell: func(l api.AuditLine) any { return auditTarget(&l) }},
+		{Header: "VALUES", Cell: func(l api.AuditLine) any { return auditValues(&l) }},
 	}
 }
 

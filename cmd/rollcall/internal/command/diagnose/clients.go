@@ -8,26 +8,28 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/naming"
 )
 
+// Clients returns the command clients.
 func Clients(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	var q api.ClientsQuery
-	c := &cobra.Command{
-		Use:     "clients [ID]",
+	c := t.Top(cli.Spec{
+		Name:    "clients",
+		Args:    []cli.Arg{cli.Arg{Name: "ID"}.Optional()},
 		Short:   "List the clients of all nodes, or show what one publishes and subscribes to",
 		Example: "  rollcall clients --search Java-Client:v1.\n  rollcall clients 1767225600000_10.0.0.9_51234",
-		Args:    cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
+		Options: cli.Output,
+		Check: func(_ *cobra.Command, args []string) error {
 			if len(args) == 1 && q.Text+q.Node != "" {
 				return cli.Usagef("--search and --node filter the list: leave them out, or leave out the ID")
 			}
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
+			return nil
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
 			if len(args) == 1 {
 				one, err := cl.Client(c.Context(), args[0])
 				if err != nil {
@@ -40,51 +42,67 @@ func Clients(env *cli.Env) *cobra.Command {
 				return err
 			}
 			if len(list.Items) == 0 && !t.Structured() {
-				cli.Printf(c.ErrOrStderr(), "note: no client was found; the list has gRPC connections, UDP subscribers and senders of heartbeats\n")
+				cli.Printf(c.ErrOrStderr(), "note: no client was found; "+
+					"the list has gRPC connections, UDP subscribers and senders of heartbeats\n")
 			}
-			ids := cli.NamesOf(list.Items, func(one api.Client) string { return one.Client })
-			return cmp.Or(t.PrintList(c, list, ids, func(w io.Writer) { clientTable(t, w, list.Items...) }), clientsMissing(list.Missing))
+			err = clientTable().Print(t, c, list, list.Items, func(one api.Client) string { return one.Client })
+			return cmp.Or(err, clientsMissing(list.Missing))
 		},
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
+	})
 	t.Watchable(c)
 	c.Flags().StringVar(&q.Text, "search", "", "part of the id, the address, the application, or the SDK with its version")
 	c.Flags().StringVar(&q.Node, "node", "", "only the clients of this node")
 	return c
 }
 
-func clientTable(t *cli.Tool, w io.Writer, all ...api.Client) {
-	cli.Printf(w, "CLIENT\tIP\tAPP\tAGENT\tNODE\tPUBLISHES\tSUBSCRIBES\tLISTS")
-	if t.Wide() {
-		cli.Printf(w, "\tTRANSPORT\tAGE\tIDLE\tLAST ACK")
+func clientTable() cli.Table[api.Client] {
+	return cli.Table[api.Client]{
+		{Header: "CLIENT", Cell: func(c api.Client) any { return c.Client }},
+		{Header: "IP", Cell: func(c api.Client) any { return c.IP }},
+		{Header: "APP", Cell: func(c api.Client) any { return cmp.Or(c.App, "-") }},
+		{Header: "AGENT", Cell: func(c api.Client) any { return cmp.Or(c.Agent, "-") }},
+		{Header: "NODE", Cell: func(c api.Client) any { return c.Node }},
+		{Header: "PUBLISHES", Cell: func(c api.Client) any { return c.Publications }},
+		{Header: "SUBSCRIBES", Cell: func(c api.Client) any { return c.Subscriptions }},
+		{Header: "LISTS", Cell: func(c api.Client) any {
+			if c.Subscriptions == 0 {
+				return "-"
+			}
+			return listState(c.Outdated == 0, c.BehindMs)
+		}},
+		{Header: "TRANSPORT", Wide: true, Cell: func(c api.Client) any { return c.Transport }},
+		{Header: "AGE", Wide: true, Cell: func(c api.Client) any { return cli.AgeOrDash(c.Since) }},
+		{Header: "IDLE", Wide: true, Cell: func(c api.Client) any { return cli.AgeOrDash(c.LastActive) }},
+		{Header: "LAST ACK", Wide: true, Cell: func(c api.Client) any { return cli.AgeOrDash(c.LastAck) }},
 	}
-	for _, c := range all {
-		lists := "-"
-		if c.Subscriptions > 0 {
-			lists = listState(c.Outdated == 0, c.BehindMs)
-		}
-		cli.Printf(w, "\n%s\t%s\t%s\t%s\t%s\t%d\t%d\t%s", c.Client, c.IP, cmp.Or(c.App, "-"), cmp.Or(c.Agent, "-"), c.Node, c.Publications, c.Subscriptions, lists)
-		if t.Wide() {
-			cli.Printf(w, "\t%s\t%s\t%s\t%s", c.Transport, cli.AgeOrDash(c.Since), cli.AgeOrDash(c.LastActive), cli.AgeOrDash(c.LastAck))
-		}
-	}
-	cli.Printf(w, "\n")
 }
 
 func clientDetails(t *cli.Tool, w io.Writer, c api.ClientDetails) {
-	clientTable(t, w, c.Client)
+	clientTable().Write(w, t.Wide(), []api.Client{c.Client})
 	if len(c.Publishes) > 0 {
-		cli.Printf(w, "\nPUBLISHES\tNAMESPACE\tINSTANCES\n")
-	}
-	for _, p := range c.Publishes {
-		cli.Printf(w, "%s\t%s\t%s\n", serviceArgument(p.Group, p.Service), p.Namespace, strings.Join(p.Addresses, " "))
+		cli.Printf(w, "\n")
+		publicationTable().Write(w, t.Wide(), c.Publishes)
 	}
 	if len(c.Subscribes) > 0 {
-		cli.Printf(w, "\nSUBSCRIBES\tNAMESPACE\tCLUSTERS\tLIST\n")
+		cli.Printf(w, "\n")
+		subscriptionTable().Write(w, t.Wide(), c.Subscribes)
 	}
-	for _, s := range c.Subscribes {
-		cli.Printf(w, "%s\t%s\t%s\t%s\n", serviceArgument(s.Group, s.Service), s.Namespace, cmp.Or(s.Clusters, "all"), subscriptionState(s))
+}
+
+func publicationTable() cli.Table[api.Publication] {
+	return cli.Table[api.Publication]{
+		{Header: "PUBLISHES", Cell: func(p api.Publication) any { return serviceArgument(p.Group, p.Service) }},
+		{Header: "NAMESPACE", Cell: func(p api.Publication) any { return p.Namespace }},
+		{Header: "INSTANCES", Cell: func(p api.Publication) any { return strings.Join(p.Addresses, " ") }},
+	}
+}
+
+func subscriptionTable() cli.Table[api.Subscriber] {
+	return cli.Table[api.Subscriber]{
+		{Header: "SUBSCRIBES", Cell: func(s api.Subscriber) any { return serviceArgument(s.Group, s.Service) }},
+		{Header: "NAMESPACE", Cell: func(s api.Subscriber) any { return s.Namespace }},
+		{Header: "CLUSTERS", Cell: func(s api.Subscriber) any { return cmp.Or(s.Clusters, "all") }},
+		{Header: "LIST", Cell: func(s api.Subscriber) any { return subscriptionState(s) }},
 	}
 }
 

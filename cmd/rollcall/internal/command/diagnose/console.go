@@ -5,22 +5,21 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
+// Console returns the command console.
 func Console(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	t.AsOperator = true
-	c := &cobra.Command{
-		Use: "console", Short: "Print a link that opens the web console as the operator", Args: cobra.NoArgs,
+	return t.Top(cli.Spec{
+		Name:  "console",
+		Short: "Print a link that opens the web console as the operator",
 		Long: `Print a link that opens the web console with all permissions. It works once, within ten
 minutes. Run the command on the machine of a node, where it can read the data folder.`,
 		Example: "  rollcall console\n  rollcall console --data-dir /var/lib/rollcall",
-		RunE: func(c *cobra.Command, _ []string) error {
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			link, err := cl.ConsoleLink(c.Context())
 			if err != nil {
 				return fmt.Errorf("get a link with the token in the data folder %s: %w", t.DataDir, err)
@@ -29,7 +28,5 @@ minutes. Run the command on the machine of a node, where it can read the data fo
 			t.Progress(c, "%s", cli.LinkAdvice)
 			return nil
 		},
-	}
-	t.Flags(c)
-	return c
+	})
 }

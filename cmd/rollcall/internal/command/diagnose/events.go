@@ -29,25 +29,31 @@ type eventOptions struct {
 	follow              bool
 }
 
+// Events returns the command events.
 func Events(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	var o eventOptions
-	c := &cobra.Command{
-		Use:   "events [SERVICE] [IP[:PORT]]",
+	var q api.EventQuery
+	c := t.Top(cli.Spec{
+		Name:  "events",
+		Args:  []cli.Arg{t.ServiceArg().Optional(), cli.Arg{Name: "IP[:PORT]", Complete: t.CompleteAddresses}.Optional()},
 		Short: "Show what has happened to instances, services, configurations and nodes, and why",
 		Long: "Show what has happened to instances, services, configurations and nodes, and why, oldest first.\n" +
-			"Without a service or a configuration it shows all namespaces, unless one is chosen.\n\nKinds: " + strings.Join(eventKinds(), ", "),
-		Example: "  rollcall events orders --since 15m\n  rollcall events 10.0.0.7:8080\n  rollcall events --kind expired,connection-lost --follow\n  rollcall events --data-id shop.yaml",
-		Args:    cobra.MaximumNArgs(2),
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, err := t.Client()
-			if err != nil {
-				return err
+			"Without a service or a configuration it shows all namespaces, unless one is chosen.\n\n" +
+			"Kinds: " + strings.Join(eventKinds(), ", "),
+		Example: `  rollcall events orders --since 15m
+  rollcall events 10.0.0.7:8080
+  rollcall events --kind expired,connection-lost --watch
+  rollcall events --data-id shop.yaml`,
+		Options: cli.Output | cli.Scope,
+		Check: func(c *cobra.Command, args []string) (err error) {
+			if o.follow && o.since == "" && !c.Flags().Changed("limit") {
+				o.limit = 20
 			}
-			q, err := eventQuery(t, c, args, o)
-			if err != nil {
-				return err
-			}
+			q, err = eventQuery(t, c, args, o)
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			list, err := cl.AllEvents(c.Context(), q, o.limit)
 			if err != nil {
 				return err
@@ -57,24 +63,16 @@ func Events(env *cli.Env) *cobra.Command {
 			}
 			return printEvents(t, c, cl, q, list)
 		},
-		ValidArgsFunction: t.CompleteAddresses,
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	t.ScopeFlags(c)
+	})
 	f := c.Flags()
 	f.StringVar(&o.since, "since", "", "only events since then: an age such as 15m or 2d, or a time such as 2026-01-31T10:00:00Z")
 	f.StringVar(&o.until, "until", "", "only events until then; written like --since")
 	f.StringSliceVar(&o.kinds, "kind", nil, "only these kinds, separated by commas")
 	f.StringVar(&o.actor, "actor", "", "only events by this user, address, client or node")
 	f.StringVar(&o.dataID, "data-id", "", "only events of this configuration in --namespace and --group, or with '*' of all configurations")
-	f.IntVar(&o.limit, "limit", 0, "only so many of the newest events; 0: all, or 20 with --follow and without --since")
-	f.BoolVarP(&o.follow, "follow", "f", false, "go on printing new events, until interrupted")
-	c.PreRun = func(c *cobra.Command, _ []string) {
-		if o.follow && o.since == "" && !c.Flags().Changed("limit") {
-			o.limit = 20
-		}
-	}
+	f.IntVar(&o.limit, "limit", 0, "only so many of the newest events; 0: all, or 20 with --watch and without --since")
+	f.BoolVarP(&o.follow, "watch", "w", false, "go on printing new events, until interrupted")
+	acceptFollow(c)
 	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(eventKinds(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	return c
 }
@@ -90,11 +88,9 @@ func eventQuery(t *cli.Tool, c *cobra.Command, args []string, o eventOptions) (q
 	case o.limit < 0:
 		return q, cli.Usagef("limit is %d: it must be 0 or more", o.limit)
 	case o.follow && o.until != "":
-		return q, cli.Usagef("--follow has no end: leave out --until")
+		return q, cli.Usagef("--watch (or --follow) has no end: leave out --until")
 	case o.dataID != "" && len(args) > 0:
 		return q, cli.Usagef("a configuration has no service and no address: leave out %s or --data-id", args[0])
-	case slices.Contains(args, ""):
-		return q, cli.Usagef(`an argument is "": it must be a service or an address`)
 	}
 	for _, kind := range o.kinds {
 		if !slices.Contains(eventKinds(), strings.TrimSpace(kind)) {
@@ -113,9 +109,6 @@ func eventQuery(t *cli.Tool, c *cobra.Command, args []string, o eventOptions) (q
 	if len(args) == 1 {
 		svc, err := t.Service(args[0])
 		q.ServiceName = api.ServiceNameOf(svc)
-		return q, err
-	}
-	if err := t.Check(); err != nil {
 		return q, err
 	}
 	oneConfig := o.dataID != "" && o.dataID != api.AllConfigs
@@ -143,7 +136,8 @@ func parseMoment(option, text string) (time.Time, error) {
 		return time.Time{}, nil
 	}
 	word := strings.ToLower(strings.TrimSpace(text))
-	if d, err := input.ParseDuration(word); err == nil && (d == 0 || d > 0 && !input.PlainNumber.MatchString(word)) { // that may be a Unix time
+	d, err := input.ParseDuration(word)
+	if err == nil && (d == 0 || d > 0 && !input.PlainNumber.MatchString(word)) { // that may be a Unix time
 		return time.Now().Add(-d), nil
 	}
 	for _, layout := range []string{time.RFC3339, time.DateTime, time.DateOnly} {
@@ -160,18 +154,14 @@ func printEvents(t *cli.Tool, c *cobra.Command, cl *client.Admin, q api.EventQue
 			return err
 		}
 	}
-	noteMissingEvents(c, list.Missing)
+	warnOfMissingEvents(c, list.Missing)
 	if len(list.Items) == 0 && !t.Structured() {
 		cli.Printf(c.ErrOrStderr(), "no such events in %s; events are stored since %s\n",
 			cli.ScopeText(cmp.Or(q.Namespace, api.AllNamespaces), q.Group), list.Since.Local().Format(time.DateTime))
 		return nil
 	}
-	return t.PrintList(c, list, cli.NamesOf(list.Items, func(e api.Event) string { return e.ID }), func(w io.Writer) {
-		printEventRow(t, w, nil)
-		for _, e := range slices.Backward(list.Items) {
-			printEventRow(t, w, &e)
-		}
-	})
+	ids := cli.NamesOf(list.Items, func(e api.Event) string { return e.ID })
+	return t.PrintList(c, list, ids, func(w io.Writer) { eventTable(t).Write(w, t.Wide(), reversed(list.Items)) })
 }
 
 // knownToEvents returns an error if the query names a service that does not exist and has no events at all.
@@ -186,36 +176,38 @@ func knownToEvents(c *cobra.Command, cl *client.Admin, q api.EventQuery) error {
 	if refusal, ok := errors.AsType[*api.Error](err); ok && refusal.Code == api.CodeNotFound {
 		config := api.EventQuery{ServiceName: api.ServiceName{Namespace: q.Namespace, Group: q.Group}, DataID: q.Service}
 		if all, _ := cl.AllEvents(c.Context(), config, 1); len(all.Items) > 0 { // without an answer there is no hint
-			return fmt.Errorf("%s is a configuration, not a service: use rollcall events --data-id %[1]s -n %s --group %s", q.Service, q.Namespace, q.Group)
+			return fmt.Errorf("%s is a configuration, not a service: use rollcall events --data-id %[1]s -n %s --group %s",
+				q.Service, q.Namespace, q.Group)
 		}
 		return err
 	}
 	return nil
 }
 
-func noteMissingEvents(c *cobra.Command, nodes []string) {
-	if len(nodes) > 0 {
-		cli.Printf(c.ErrOrStderr(), "note: no answer from %s (down, or of an earlier release); events that no other node has recorded are missing\n", strings.Join(nodes, ", "))
-	}
+func warnOfMissingEvents(c *cobra.Command, nodes []string) {
+	cli.WarnOfMissing(c, nodes, "events that no other node has recorded are missing")
 }
 
-// printEventRow prints an event, or the header for nil.
-func printEventRow(t *cli.Tool, w io.Writer, e *api.Event) {
-	row := []any{"TIME", "KIND", "SERVICE", "ADDRESS", "ACTOR", "CLUSTER", "NODE", "DETAILS"}
-	if e != nil {
-		layout, address := time.DateTime, "-"
-		if t.Wide() {
-			layout += ".000"
-		}
-		if n := strings.LastIndexByte(e.Address, ':'); n >= 0 {
-			address = net.JoinHostPort(naming.WithoutBrackets(e.Address[:n]), e.Address[n+1:])
-		}
-		row = []any{e.Time.Local().Format(layout), e.Kind, eventService(t, e), address, cmp.Or(e.Actor, "-"), cmp.Or(e.Cluster, "-"), e.Node, eventDetails(e)}
+func eventTable(t *cli.Tool) cli.Table[api.Event] {
+	layout := time.DateTime
+	if t.Wide() {
+		layout += ".000"
 	}
-	if !t.Wide() {
-		row = slices.Delete(row, 5, 7)
+	return cli.Table[api.Event]{
+		{Header: "TIME", Cell: func(e api.Event) any { return e.Time.Local().Format(layout) }},
+		{Header: "KIND", Cell: func(e api.Event) any { return e.Kind }},
+		{Header: "SERVICE", Cell: func(e api.Event) any { return eventService(t, &e) }},
+		{Header: "ADDRESS", Cell: func(e api.Event) any {
+			if n := strings.LastIndexByte(e.Address, ':'); n >= 0 {
+				return net.JoinHostPort(naming.WithoutBrackets(e.Address[:n]), e.Address[n+1:])
+			}
+			return "-"
+		}},
+		{Header: "ACTOR", Cell: func(e api.Event) any { return cmp.Or(e.Actor, "-") }},
+		{Header: "CLUSTER", Wide: true, Cell: func(e api.Event) any { return cmp.Or(e.Cluster, "-") }},
+		{Header: "NODE", Wide: true, Cell: func(e api.Event) any { return e.Node }},
+		{Header: "DETAILS", Cell: func(e api.Event) any { return eventDetails(&e) }},
 	}
-	cli.Printf(w, strings.Repeat("%s\t", len(row)-1)+"%s\n", row...)
 }
 
 // eventService returns the name of an event's service or configuration, with the namespace and the group unless they are the chosen ones.

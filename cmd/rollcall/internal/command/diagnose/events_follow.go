@@ -3,8 +3,10 @@ package diagnose
 import (
 	"context"
 	"errors"
+	"io"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"text/tabwriter"
 	"time"
@@ -14,13 +16,19 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
-	"rollcall/internal/printable"
 )
 
 const (
 	followInterval = 2 * time.Second // between two queries while the stream is silent
 	followOverlap  = 5 * time.Second // of two queries, because the clocks of nodes differ
 )
+
+// acceptFollow adds -f and --follow as hidden aliases of --watch, which the command must have.
+func acceptFollow(c *cobra.Command) {
+	alias := *c.Flags().Lookup("watch")
+	alias.Name, alias.Shorthand, alias.Hidden = "follow", "f", true
+	c.Flags().AddFlag(&alias)
+}
 
 // followEvents prints a list, then each new event. The stream has the events of only one node, so it serves
 // as the signal to query all nodes.
@@ -39,7 +47,7 @@ func followEvents(t *cli.Tool, c *cobra.Command, cl *client.Admin, q api.EventQu
 	own.Warned = true
 	signals.Go(func() { own.AnnounceChanges(ctx, []string{api.TopicEvents}, changedCh) })
 
-	noteMissingEvents(c, list.Missing)
+	warnOfMissingEvents(c, list.Missing)
 	if list.Next != "" { // the limit has left out older events
 		q.Since = list.Items[len(list.Items)-1].Time
 	}
@@ -50,7 +58,8 @@ func followEvents(t *cli.Tool, c *cobra.Command, cl *client.Admin, q api.EventQu
 			return err
 		}
 		for _, e := range list.Items {
-			if printed[e.ID] = e.Time; e.Time.Add(-followOverlap).After(q.Since) {
+			printed[e.ID] = e.Time
+			if e.Time.Add(-followOverlap).After(q.Since) {
 				q.Since = e.Time.Add(-followOverlap)
 			}
 		}
@@ -66,7 +75,8 @@ func followEvents(t *cli.Tool, c *cobra.Command, cl *client.Admin, q api.EventQu
 			if refusal, ok := errors.AsType[*api.Error](err); ctx.Err() != nil || ok && refusal.Code != api.CodeUnavailable {
 				return err
 			}
-			if list.Items = nil; !failing {
+			list.Items = nil
+			if !failing {
 				cli.Printf(c.ErrOrStderr(), "note: %v; trying again\n", err)
 			}
 			cl = t.Reselect(ctx, cl)
@@ -78,21 +88,25 @@ func followEvents(t *cli.Tool, c *cobra.Command, cl *client.Admin, q api.EventQu
 // printNewEvents prints events, which are newest first, in the order of time.
 func printNewEvents(t *cli.Tool, c *cobra.Command, events []api.Event, header bool) error {
 	out := c.OutOrStdout()
-	table := tabwriter.NewWriter(out, 17, 4, 2, ' ', 0) // most cells fit, so later rows are aligned with earlier ones
-	if header && !t.Structured() && t.Output != "name" {
-		printEventRow(t, printable.Writer(table), nil)
-	}
-	for _, e := range slices.Backward(events) {
-		switch {
-		case t.Structured():
-			if err := t.PrintRecord(out, e); err != nil {
+	if t.Structured() || t.Output == "name" {
+		for _, e := range slices.Backward(events) {
+			if !t.Structured() {
+				cli.Printf(out, "%s\n", e.ID)
+			} else if err := t.PrintRecord(out, e); err != nil {
 				return err
 			}
-		case t.Output == "name":
-			cli.Printf(out, "%s\n", e.ID)
-		default:
-			printEventRow(t, printable.Writer(table), &e)
 		}
+		return nil
+	}
+	var text strings.Builder
+	eventTable(t).Write(&text, t.Wide(), reversed(events))
+	rows := text.String()
+	if !header {
+		_, rows, _ = strings.Cut(rows, "\n")
+	}
+	table := tabwriter.NewWriter(out, 17, 4, 2, ' ', 0) // most cells fit, so later rows are aligned with earlier ones
+	if _, err := io.WriteString(table, rows); err != nil {
+		return err
 	}
 	return table.Flush()
 }

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -20,11 +21,14 @@ import (
 // maxChains is the number of instances up to which the table shows the steps of each.
 const maxChains = 5
 
+// Explain returns the command explain.
 func Explain(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	var q api.ExplainQuery
-	c := &cobra.Command{
-		Use:   "explain SERVICE|ADDRESS [IP:PORT]",
+	var meanings []api.ExplainQuery
+	c := t.Top(cli.Spec{
+		Name:  "explain",
+		Args:  []cli.Arg{{Name: "SERVICE|ADDRESS", Complete: t.CompleteServices}, t.AddressArg().Optional()},
 		Short: "Why is an instance unhealthy, out of traffic or gone? Which service has this address?",
 		Long: `Say in one sentence why an instance is in traffic, unhealthy, out of traffic or removed, with time,
 node and actor. The chain of facts follows; its first STOP is the answer.
@@ -37,10 +41,13 @@ The exit code is 1 if the service or the address is unknown.`,
 		Example: `  rollcall explain orders
   rollcall explain orders 10.0.0.7:8080 --client 10.0.0.9
   rollcall explain 10.0.0.7`,
-		Args:              cobra.RangeArgs(1, 2),
-		ValidArgsFunction: t.CompleteAddresses,
-		RunE: func(c *cobra.Command, args []string) error {
-			all, err := explain(t, c, args, q)
+		Options: cli.Output | cli.Scope,
+		Check: func(c *cobra.Command, args []string) (err error) {
+			meanings, err = explainMeanings(t, c, args, q)
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+			all, err := explain(c.Context(), cl, meanings)
 			if err != nil {
 				return err
 			}
@@ -53,10 +60,7 @@ The exit code is 1 if the service or the address is unknown.`,
 			}
 			return nil
 		},
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	t.ScopeFlags(c)
+	})
 	c.Flags().StringVar(&q.Client, "client", "", "IP address or id of a caller: also explain what its list shows")
 	c.Flags().StringVar(&q.Cluster, "cluster", "", "only instances of this cluster")
 	return c
@@ -64,23 +68,9 @@ The exit code is 1 if the service or the address is unknown.`,
 
 // explain asks the server. A single argument can be the name of a service or an address: it tries the
 // likelier meaning first, and the other one if that is unknown.
-func explain(t *cli.Tool, c *cobra.Command, args []string, q api.ExplainQuery) (all api.Explanations, err error) {
-	if slices.Contains(args, "") {
-		return all, cli.Usagef("an argument is empty; usage: %s", c.UseLine())
-	}
-	if len(args) == 2 {
-		q.Address = args[1]
-	}
-	if err := selection.CheckExplain(q); err != nil {
-		return all, cli.Usage(err)
-	}
-	cl, err := t.Client()
-	if err != nil {
-		return all, err
-	}
-	meanings, err := explainMeanings(t, c, args, q)
+func explain(ctx context.Context, cl *client.Admin, meanings []api.ExplainQuery) (all api.Explanations, err error) {
 	for n, meaning := range meanings {
-		found, failure := cl.Explain(c.Context(), meaning)
+		found, failure := cl.Explain(ctx, meaning)
 		if refused, ok := errors.AsType[*api.Error](failure); failure == nil {
 			return found, nil
 		} else if client.LacksRoute(failure) {
@@ -95,6 +85,12 @@ func explain(t *cli.Tool, c *cobra.Command, args []string, q api.ExplainQuery) (
 
 // explainMeanings returns the queries that the arguments can stand for, the likelier one first.
 func explainMeanings(t *cli.Tool, c *cobra.Command, args []string, q api.ExplainQuery) ([]api.ExplainQuery, error) {
+	if len(args) == 2 {
+		q.Address = args[1]
+	}
+	if err := selection.CheckExplain(q); err != nil {
+		return nil, cli.Usage(err)
+	}
 	var meanings []api.ExplainQuery
 	svc, err := t.Service(args[0])
 	if err == nil {
@@ -134,7 +130,8 @@ func explanationLines(t *cli.Tool, w io.Writer, all api.Explanations) {
 			if !chains || s.Text == "" {
 				continue
 			}
-			if shown++; s.Result == api.ResultStop {
+			shown++
+			if s.Result == api.ResultStop {
 				s.Result = strings.ToUpper(s.Result)
 			}
 			cli.Printf(w, "%2d %s\t%s\t%s\n", shown, s.Step, s.Result, s.Text)

@@ -14,47 +14,37 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/selection"
+	"rollcall/naming"
 )
 
+// Subscribers returns the command subscribers.
 func Subscribers(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	var holding string
-	c := &cobra.Command{
-		Use:               "subscribers SERVICE",
-		Short:             "Show who is subscribed to a service, and who has its newest list",
-		Example:           "  rollcall subscribers orders\n  rollcall subscribers orders --holding 10.0.0.7:8080",
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: t.CompleteServices,
-		RunE: func(c *cobra.Command, args []string) error {
+	var svc naming.ServiceKey
+	c := t.Top(cli.Spec{
+		Name:    "subscribers",
+		Args:    []cli.Arg{t.ServiceArg()},
+		Short:   "Show who is subscribed to a service, and who has its newest list",
+		Example: "  rollcall subscribers orders\n  rollcall subscribers orders --holding 10.0.0.7:8080",
+		Options: cli.Output | cli.Scope,
+		Check: func(c *cobra.Command, args []string) (err error) {
 			if _, err := selection.ParseAddress(holding); err != nil && c.Flags().Changed("holding") {
 				return cli.Usagef("--holding: %w", err)
 			}
-			cl, svc, err := clientForService(t, args[0])
-			if err != nil {
-				return err
-			}
-			if holding != "" {
-				return showHolders(t, c, cl, api.HoldersQuery{ServiceName: svc, Address: holding})
-			}
-			return showSubscribers(t, c, cl, svc)
+			svc, err = t.Service(args[0])
+			return err
 		},
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	t.ScopeFlags(c)
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+			if holding != "" {
+				return showHolders(t, c, cl, api.HoldersQuery{ServiceName: api.ServiceNameOf(svc), Address: holding})
+			}
+			return showSubscribers(t, c, cl, api.ServiceNameOf(svc))
+		},
+	})
 	t.Watchable(c)
 	c.Flags().StringVar(&holding, "holding", "", "show the clients that still have the instance at IP or IP:PORT, also those that only poll")
 	return c
-}
-
-// clientForService returns a client and the service that an argument names.
-func clientForService(t *cli.Tool, arg string) (*client.Admin, api.ServiceName, error) {
-	cl, err := t.Client()
-	if err != nil {
-		return nil, api.ServiceName{}, err
-	}
-	svc, err := t.Service(arg)
-	return cl, api.ServiceNameOf(svc), err
 }
 
 // clientsMissing returns an error if nodes have not answered.
@@ -74,29 +64,29 @@ func showSubscribers(t *cli.Tool, c *cobra.Command, cl *client.Admin, svc api.Se
 	if len(list.Items) == 0 && !t.Structured() {
 		cli.Printf(c.ErrOrStderr(), "note: %s has no subscribers; rollcall graph also shows the clients that only poll\n", svc.Service)
 	}
-	err = t.PrintList(c, list, subscriberIDs(list.Items), func(w io.Writer) { subscriberTable(t, w, list.Items) })
+	err = subscriberTable().Print(t, c, list, list.Items, subscriberID)
 	return cmp.Or(err, clientsMissing(list.Missing))
 }
 
-func subscriberIDs(all []api.Subscriber) []string {
-	return cli.NamesOf(all, func(s api.Subscriber) string { return s.Client })
+func subscriberID(s api.Subscriber) string { return s.Client }
+
+func subscriberTable() cli.Table[api.Subscriber] {
+	return cli.Table[api.Subscriber]{
+		{Header: "CLIENT", Cell: func(s api.Subscriber) any { return s.Client }},
+		{Header: "IP", Cell: func(s api.Subscriber) any { return s.IP }},
+		{Header: "APP", Cell: func(s api.Subscriber) any { return cmp.Or(s.App, "-") }},
+		{Header: "AGENT", Cell: func(s api.Subscriber) any { return cmp.Or(s.Agent, "-") }},
+		{Header: "NODE", Cell: func(s api.Subscriber) any { return s.Node }},
+		{Header: "LIST", Cell: func(s api.Subscriber) any { return subscriptionState(s) }},
+		{Header: "TRANSPORT", Wide: true, Cell: func(s api.Subscriber) any { return s.Transport }},
+		{Header: "CLUSTERS", Wide: true, Cell: func(s api.Subscriber) any { return cmp.Or(s.Clusters, "all") }},
+		{Header: "AGE", Wide: true, Cell: func(s api.Subscriber) any { return cli.AgeOrDash(s.Since) }},
+		{Header: "LAST ACK", Wide: true, Cell: func(s api.Subscriber) any { return cli.AgeOrDash(s.LastAck) }},
+		{Header: "REFUSALS", Wide: true, Cell: func(s api.Subscriber) any { return s.Refusals }},
+	}
 }
 
-func subscriberTable(t *cli.Tool, w io.Writer, all []api.Subscriber) {
-	cli.Printf(w, "CLIENT\tIP\tAPP\tAGENT\tNODE\tLIST")
-	if t.Wide() {
-		cli.Printf(w, "\tTRANSPORT\tCLUSTERS\tAGE\tLAST ACK\tREFUSALS")
-	}
-	for _, s := range all {
-		cli.Printf(w, "\n%s\t%s\t%s\t%s\t%s\t%s", s.Client, s.IP, cmp.Or(s.App, "-"), cmp.Or(s.Agent, "-"), s.Node, subscriptionState(s))
-		if t.Wide() {
-			cli.Printf(w, "\t%s\t%s\t%s\t%s\t%d", s.Transport, cmp.Or(s.Clusters, "all"), cli.AgeOrDash(s.Since), cli.AgeOrDash(s.LastAck), s.Refusals)
-		}
-	}
-	cli.Printf(w, "\n")
-}
-
-// listState says whether a client has the newest list.
+// subscriptionState says whether a client has the newest list.
 func subscriptionState(s api.Subscriber) string {
 	if s.Denied && !s.Current {
 		return "denied"
@@ -130,20 +120,28 @@ func showHolders(t *cli.Tool, c *cobra.Command, cl *client.Admin, q api.HoldersQ
 		return fmt.Errorf("%s has no instance at %s, and no subscriber has one: the address is wrong, or the instance was removed; "+
 			"rollcall instance list %[1]s shows the addresses, rollcall events %[1]s the removals", q.Service, q.Address)
 	}
-	err = t.PrintList(c, h, subscriberIDs(h.Pending), func(w io.Writer) {
+	err = t.PrintList(c, h, cli.NamesOf(h.Pending, subscriberID), func(w io.Writer) {
 		cli.Printf(w, "%d of %d subscribers have %s in their lists.\n", h.Holding, h.Holding+h.Acknowledged, q.Address)
 		if len(h.ListingNodes) > 0 {
 			cli.Printf(w, "It is still listed by %s.\n", strings.Join(h.ListingNodes, ", "))
 		}
 		if h.Holding > 0 {
-			subscriberTable(t, w, h.Pending)
+			subscriberTable().Write(w, t.Wide(), h.Pending)
 		}
 		if h.Polling > 0 {
-			cli.Printf(w, "\nClients that only poll, and may have it: %d\nIP\tAPP\tAGENT\tNODE\tNEXT POLL\n", h.Polling)
-		}
-		for _, p := range h.Pollers {
-			cli.Printf(w, "%s\t%s\t%s\t%s\tin %s\n", p.IP, cmp.Or(p.App, "-"), cmp.Or(p.Agent, "-"), p.Node, cli.Age(time.Until(p.NextPoll)))
+			cli.Printf(w, "\nClients that only poll, and may have it: %d\n", h.Polling)
+			pollerTable().Write(w, t.Wide(), h.Pollers)
 		}
 	})
 	return cmp.Or(err, clientsMissing(h.SilentNodes))
+}
+
+func pollerTable() cli.Table[api.Poller] {
+	return cli.Table[api.Poller]{
+		{Header: "IP", Cell: func(p api.Poller) any { return p.IP }},
+		{Header: "APP", Cell: func(p api.Poller) any { return cmp.Or(p.App, "-") }},
+		{Header: "AGENT", Cell: func(p api.Poller) any { return cmp.Or(p.Agent, "-") }},
+		{Header: "NODE", Cell: func(p api.Poller) any { return p.Node }},
+		{Header: "NEXT POLL", Cell: func(p api.Poller) any { return "in " + cli.Age(time.Until(p.NextPoll)) }},
+	}
 }

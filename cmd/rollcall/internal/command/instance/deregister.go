@@ -18,7 +18,8 @@ import (
 )
 
 // ephemeralWarning is for `instance deregister --ephemeral`.
-const ephemeralWarning = "--ephemeral is deprecated: without it, `rollcall instance deregister` finds an instance of either kind, and fails if there is none"
+const ephemeralWarning = "--ephemeral is deprecated: without it, `rollcall instance deregister` finds an instance of either kind, " +
+	"and fails if there is none"
 
 // deregistration is the JSON of instance deregister.
 type deregistration struct {
@@ -26,18 +27,19 @@ type deregistration struct {
 	api.InstanceResults
 }
 
-func newInstanceDeregister(t *cli.Tool) *cobra.Command {
+func newDeregister(t *cli.Tool) *cobra.Command {
 	i := naming.NewInstance("", 0)
-	c := &cobra.Command{
-		Use:   "deregister SERVICE [IP:PORT...]",
+	c := t.Command(cli.Spec{
+		Name:  "deregister",
+		Args:  []cli.Arg{t.ServiceArg(), t.AddressArg().Repeated().Optional()},
 		Short: "Deregister instances of any kind",
 		Long: `Deregister instances with their overrides: persistent ones, and ephemeral ones of HTTP and gRPC clients.
 A living client may register its instance again; rollcall instance drain keeps it out of traffic.`,
 		Example: `  rollcall instance deregister orders 10.0.0.7:8080
   rollcall instance deregister orders --selector zone=east --dry-run`,
-		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: t.CompleteAddresses,
-		RunE: func(c *cobra.Command, args []string) error {
+		Options: cli.Yes,
+		// Run, not Call: whether an invalid --ip is a usage error depends on the server.
+		Run: func(c *cobra.Command, args []string) error {
 			if err := checkAddressFlags(c, args[1:]); err != nil {
 				return err
 			}
@@ -52,13 +54,12 @@ A living client may register its instance again; rollcall instance drain keeps i
 			}
 			return deregisterSelected(t, c, args, i)
 		},
-	}
+	})
 	addressFlags(c, &i)
 	selector.SelectFlags(c)
 	c.Flag("cluster").Usage += "; with --ip the default is " + naming.DefaultCluster
 	c.Flags().BoolVar(&i.Ephemeral, "ephemeral", true, ephemeralWarning)
 	_ = c.Flags().MarkHidden("ephemeral") // MarkDeprecated would warn on standard output
-	t.YesFlag(c)
 	return c
 }
 
@@ -81,20 +82,24 @@ func deregisterSelected(t *cli.Tool, c *cobra.Command, args []string, i naming.I
 		i.Cluster = cmp.Or(s.Filter.Cluster, i.Cluster)
 		s.Filter.Cluster = i.Cluster
 	}
-	single := len(args) == 2 && s.Filter.Selector == "" && !s.DryRun // earlier releases can do that
-	if c.Flags().Changed("ephemeral") {
-		if !single {
-			return cli.Usagef("--ephemeral works only with one address: omit it")
-		}
-		c.PrintErrln("warning:", ephemeralWarning)
-		return confirmDeregistered(t, c, s.Service, i, deregisterKind(c.Context(), s.Client, s.Service, i))
+	single := len(args) == 2 && s.Filter.Selector == "" && !s.DryRun // legacy nodes can do that
+	if c.Flags().Changed("ephemeral") && !single {
+		return cli.Usagef("--ephemeral works only with one address: omit it")
 	}
-	if err := confirmDeregistration(t, c, s); err != nil {
+	cl, err := t.Client()
+	if err != nil {
 		return err
 	}
-	results, err := s.Client.RemoveInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: s.DryRun})
+	if c.Flags().Changed("ephemeral") {
+		c.PrintErrln("warning:", ephemeralWarning)
+		return confirmDeregistered(t, c, s.Service, i, deregisterKind(c.Context(), cl, s.Service, i))
+	}
+	if err := confirmDeregistration(t, c, cl, s); err != nil {
+		return err
+	}
+	results, err := cl.RemoveInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: s.DryRun})
 	if client.LacksRoute(err) && single {
-		return confirmDeregistered(t, c, s.Service, i, s.Client.Deregister(c.Context(), s.Service, i.Key()))
+		return confirmDeregistered(t, c, s.Service, i, deregisterHTTP(c.Context(), cl, s.Service, i))
 	}
 	if err != nil {
 		return err
@@ -103,14 +108,14 @@ func deregisterSelected(t *cli.Tool, c *cobra.Command, args []string, i naming.I
 }
 
 // confirmDeregistration asks before a deregistration. Scripts need --yes only for a selector.
-func confirmDeregistration(t *cli.Tool, c *cobra.Command, s selector.Selected) error {
+func confirmDeregistration(t *cli.Tool, c *cobra.Command, cl *client.Admin, s selector.Selected) error {
 	switch {
 	case s.DryRun:
 		return nil
 	case s.Filter.Selector == "":
 		return t.ConfirmOnTerminal(c, "This deregisters "+strings.ReplaceAll(s.Filter.Address, ",", ", ")+" from "+s.Service.Grouped())
 	}
-	planned, err := s.Client.RemoveInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: true})
+	planned, err := cl.RemoveInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: true})
 	if err != nil {
 		return err
 	}
@@ -129,7 +134,8 @@ func printDeregistered(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, res
 	line := func(r api.InstanceResult) string { return verb + r.Address + " from " + svc.Grouped() }
 	err := printResults(t, c, deregistration{line(api.InstanceResult{Address: strings.Join(done, ", ")}), results}, results, line)
 	if living && !results.DryRun {
-		cli.Printf(c.ErrOrStderr(), "warning: a living client may register its instance again, with its next heartbeat or connection; rollcall instance drain keeps it out of traffic\n")
+		cli.Printf(c.ErrOrStderr(), "warning: a living client may register its instance again, with its next heartbeat or connection; "+
+			"rollcall instance drain keeps it out of traffic\n")
 	}
 	return err
 }
@@ -141,14 +147,18 @@ func confirmDeregistered(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, i
 	return t.Confirm(c, "deregistered "+cli.HostPort(i.IP, i.Port)+" from "+svc.Grouped(), nil)
 }
 
-// deregisterStored deregisters an instance whose ip is invalid: an earlier release may have stored it.
+// deregisterStored deregisters an instance whose ip is invalid: an older release may have stored it.
 func deregisterStored(t *cli.Tool, c *cobra.Command, service string, i naming.Instance, invalid error) error {
 	s, err := selector.InstanceFilter(t, c, []string{service})
 	if err != nil {
 		return err
 	}
 	i.Cluster = cmp.Or(s.Filter.Cluster, i.Cluster)
-	if cl, err := t.Client(); err != nil || s.DryRun || s.Filter.Selector != "" || cl.Deregister(c.Context(), s.Service, i.Key()) != nil {
+	cl, err := t.Client()
+	if err != nil || s.DryRun || s.Filter.Selector != "" {
+		return cli.Usage(invalid)
+	}
+	if err := deregisterHTTP(c.Context(), cl, s.Service, i); err != nil {
 		return cli.Usage(invalid)
 	}
 	return confirmDeregistered(t, c, s.Service, i, nil)
@@ -157,7 +167,7 @@ func deregisterStored(t *cli.Tool, c *cobra.Command, service string, i naming.In
 // deregisterKind deregisters an instance unless it is of another kind than i.Ephemeral names. The server
 // can be Nacos, whose call succeeds without an instance.
 func deregisterKind(ctx context.Context, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
-	list, _ := cl.Instances(ctx, svc, i.Cluster, false) // the caller may have no right to read
+	list, _ := cl.Instances(ctx, svc, i.Cluster, false) // the caller may have no permission to read
 	n := slices.IndexFunc(list.Hosts, func(h client.ListedInstance) bool { return h.IP == i.IP && h.Port == i.Port })
 	switch {
 	case n >= 0 && list.Hosts[n].Ephemeral != i.Ephemeral:
@@ -165,5 +175,11 @@ func deregisterKind(ctx context.Context, cl *client.Admin, svc naming.ServiceKey
 	case n >= 0 && cl.Ready(ctx) != nil:
 		return cl.DeregisterInstance(ctx, svc, i)
 	}
-	return cl.Deregister(ctx, svc, i.Key())
+	return deregisterHTTP(ctx, cl, svc, i)
+}
+
+// deregisterHTTP removes an instance that was registered over HTTP. Unlike [client.Admin.RemoveInstances], it works
+// at legacy nodes, accepts an invalid ip that is stored, and never removes the instance of a gRPC client.
+func deregisterHTTP(ctx context.Context, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
+	return cl.Deregister(ctx, svc, i.Key()) //nolint:staticcheck // for legacy nodes, and the cases above
 }

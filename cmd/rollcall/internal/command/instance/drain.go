@@ -19,11 +19,13 @@ import (
 	"rollcall/naming"
 )
 
-func newInstanceDrain(t *cli.Tool) *cobra.Command {
+func newDrain(t *cli.Tool) *cobra.Command {
 	var q api.DrainQuery
 	var lasts, settle time.Duration
-	c := &cobra.Command{
-		Use:   "drain [SERVICE] IP[:PORT]...",
+	var wait *time.Duration
+	c := t.Command(cli.Spec{
+		Name:  "drain",
+		Args:  drainArgs(t),
 		Short: "Take instances out of traffic, and wait until no caller has them",
 		Long: `Take instances out of all lists, and wait until every subscriber has acknowledged that.
 
@@ -38,77 +40,81 @@ The exit status is 1 if a subscriber may still have an instance; the instances a
 		Example: `  rollcall instance drain orders 10.0.0.7:8080 --for 1h --reason "heap dump"
   rollcall instance drain "$POD_IP" --wait 20s --settle 2s
   rollcall instance drain orders --selector zone=b --dry-run`,
-		Args: cobra.MinimumNArgs(1), ValidArgsFunction: t.CompleteAddresses,
-	}
+		Check: func(c *cobra.Command, args []string) (err error) {
+			if !c.Flags().Changed("wait") {
+				*wait = api.DefaultDrainWait
+			}
+			err = errors.Join(naming.CheckReason(q.Reason), checkDrainTime("wait", *wait), checkDrainTime("settle", settle),
+				cli.CheckWaitUnit(c, args))
+			if err != nil {
+				return cli.Usage(err)
+			}
+			q.Wait, q.Settle = wait.String(), settle.String()
+			if c.Flags().Changed("for") {
+				q.For = lasts.String()
+				if lasts < time.Second {
+					return cli.Usagef("for is %s: it must be at least 1s; leave it out for a drain without an end time", lasts)
+				}
+			}
+			q.DrainTarget, err = drainTarget(t, c, args)
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			result, err := cl.DrainInstances(c.Context(), q)
+			if err != nil {
+				return drainError(c, args, err)
+			}
+			if err := t.PrintList(c, result, drainedAddresses(result.DrainChange), func(w io.Writer) { writeDrain(w, result) }); err != nil {
+				return err
+			}
+			warnOfDrain(c.ErrOrStderr(), result)
+			if result.Complete || result.DryRun || *wait == 0 {
+				return nil
+			}
+			return incompleteDrain(result)
+		},
+	})
 	selector.SelectFlags(c)
-	wait := cli.WaitFlag(c, api.DefaultDrainWait)
+	wait = cli.WaitFlag(c, api.DefaultDrainWait)
 	c.Flags().Lookup("wait").Usage = "wait for subscribers at most this long, up to 5m (default 10s); --wait=0 returns at once"
 	c.Flags().DurationVar(&lasts, "for", 0, "keep the drain for this time, also while the instance is absent")
 	c.Flags().DurationVar(&settle, "settle", 0, "wait this much longer, for polling clients and load balancers with a cache")
 	c.Flags().StringVar(&q.Reason, "reason", "", "why the instances are drained; lists and events show it")
-	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if !c.Flags().Changed("wait") {
-			*wait = api.DefaultDrainWait
-		}
-		if err := errors.Join(naming.CheckReason(q.Reason), checkDrainTime("wait", *wait), checkDrainTime("settle", settle), cli.CheckWaitUnit(c, args)); err != nil {
-			return cli.Usage(err)
-		}
-		q.Wait, q.Settle = wait.String(), settle.String()
-		if c.Flags().Changed("for") {
-			if q.For = lasts.String(); lasts < time.Second {
-				return cli.Usagef("for is %s: it must be at least 1s; leave it out for a drain without an end time", lasts)
-			}
-		}
-		var cl *client.Admin
-		if cl, q.DrainTarget, err = drainTarget(t, c, args); err != nil {
-			return err
-		}
-		result, err := cl.DrainInstances(c.Context(), q)
-		if err != nil {
-			return drainError(c, args, err)
-		}
-		if err := t.PrintList(c, result, drainedAddresses(result.DrainChange), func(w io.Writer) { drainTable(w, result) }); err != nil {
-			return err
-		}
-		warnOfDrain(c.ErrOrStderr(), result)
-		if result.Complete || result.DryRun || *wait == 0 {
-			return nil
-		}
-		return incompleteDrain(result)
-	}
-	t.ReadFlags(c)
-	t.ScopeFlags(c)
 	return c
 }
 
-func newInstanceUndrain(t *cli.Tool) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "undrain [SERVICE] IP[:PORT]...",
+func newUndrain(t *cli.Tool) *cobra.Command {
+	var target api.DrainTarget
+	c := t.Command(cli.Spec{
+		Name:  "undrain",
+		Args:  drainArgs(t),
 		Short: "Put drained instances back into traffic",
 		Example: `  rollcall instance undrain orders 10.0.0.7:8080
   rollcall instance undrain 10.0.0.7`,
-		Args: cobra.MinimumNArgs(1), ValidArgsFunction: t.CompleteAddresses,
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, target, err := drainTarget(t, c, args)
-			if err != nil {
-				return err
-			}
+		Check: func(c *cobra.Command, args []string) (err error) {
+			target, err = drainTarget(t, c, args)
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
 			change, err := cl.UndrainInstances(c.Context(), target)
 			if err != nil {
 				return drainError(c, args, err)
 			}
 			defer warnOfDrain(c.ErrOrStderr(), api.DrainResult{DrainChange: change})
 			return t.PrintList(c, change, drainedAddresses(change), func(w io.Writer) {
-				if printDrainChange(w, "undrain", change); change.Instances == 0 && !change.Redacted {
+				printDrainChange(w, "undrain", change)
+				if change.Instances == 0 && !change.Redacted {
 					cli.Printf(w, "none of these instances is drained\n")
 				}
 			})
 		},
-	}
+	})
 	selector.SelectFlags(c)
-	t.ReadFlags(c)
-	t.ScopeFlags(c)
 	return c
+}
+
+func drainArgs(t *cli.Tool) []cli.Arg {
+	return []cli.Arg{t.ServiceArg().Optional(), cli.Arg{Name: "IP[:PORT]", Complete: t.CompleteAddresses}.Repeated()}
 }
 
 func checkDrainTime(flag string, d time.Duration) error {
@@ -118,9 +124,9 @@ func checkDrainTime(flag string, d time.Duration) error {
 	return nil
 }
 
-// drainTarget reads [SERVICE] IP[:PORT]... and the options of [selectFlags]. The first argument is a service
+// drainTarget reads [SERVICE] IP[:PORT]... and the flags of [selector.SelectFlags]. The first argument is a service
 // unless it is an IP address, or nothing else names an instance.
-func drainTarget(t *cli.Tool, c *cobra.Command, args []string) (*client.Admin, api.DrainTarget, error) {
+func drainTarget(t *cli.Tool, c *cobra.Command, args []string) (api.DrainTarget, error) {
 	first, _ := selection.ParseAddress(args[0]) // a service need not be an address
 	_, noIP := netip.ParseAddr(first.IP)
 	allServices := noIP == nil || len(args) == 1 && !c.Flags().Changed("selector")
@@ -137,13 +143,14 @@ func drainTarget(t *cli.Tool, c *cobra.Command, args []string) (*client.Admin, a
 			s.Filter.Group = ""
 		}
 	}
-	return s.Client, api.DrainTarget{InstanceFilter: s.Filter, DryRun: s.DryRun}, err
+	return api.DrainTarget{InstanceFilter: s.Filter, DryRun: s.DryRun}, err
 }
 
 // drainError explains the error of a server that has no drains, and that for a service without an address.
 func drainError(c *cobra.Command, args []string, err error) error {
 	if client.LacksRoute(err) {
-		return fmt.Errorf("this server cannot drain instances: upgrade it, or disable the instance with PUT /nacos/v1/ns/instance?enabled=false: %w", err)
+		return fmt.Errorf("this server cannot drain instances: upgrade it, "+
+			"or disable the instance with PUT /nacos/v1/ns/instance?enabled=false: %w", err)
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("the node closed the connection before it answered, so the outcome is unknown: repeat the command")
@@ -193,7 +200,7 @@ func printDrainChange(w io.Writer, verb string, change api.DrainChange) {
 	}
 }
 
-func drainTable(w io.Writer, r api.DrainResult) {
+func writeDrain(w io.Writer, r api.DrainResult) {
 	printDrainChange(w, "drain", r.DrainChange)
 	switch {
 	case r.DryRun:
@@ -214,24 +221,35 @@ func drainTable(w io.Writer, r api.DrainResult) {
 		cli.Printf(w, "%d of %d subscribers%s have acknowledged\n", r.Acknowledged, r.Acknowledged+r.Holding, known)
 	}
 	if len(r.Pending) > 0 {
-		cli.Printf(w, "\nPENDING\tSERVICE\tCLIENT\tNODE\tAGENT\tLAST ACK\n")
-	}
-	for _, s := range r.Pending {
-		last := "never"
-		if !s.LastAck.IsZero() {
-			last = cli.Age(time.Since(s.LastAck)) + " ago"
-		}
-		switch {
-		case s.Disconnected:
-			last += ", disconnected"
-		case s.Denied:
-			last += ", denied"
-		}
-		cli.Printf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", s.IP, drainedServiceText(s.ServiceName), s.Client, s.Node, s.Agent, last)
+		cli.Printf(w, "\n")
+		pendingTable().Write(w, false, r.Pending)
 	}
 }
 
-// warnOfDrain names the traffic that a complete drain does not stop.
+func pendingTable() cli.Table[api.Subscriber] {
+	return cli.Table[api.Subscriber]{
+		{Header: "PENDING", Cell: func(s api.Subscriber) any { return s.IP }},
+		{Header: "SERVICE", Cell: func(s api.Subscriber) any { return drainedServiceText(s.ServiceName) }},
+		{Header: "CLIENT", Cell: func(s api.Subscriber) any { return s.Client }},
+		{Header: "NODE", Cell: func(s api.Subscriber) any { return s.Node }},
+		{Header: "AGENT", Cell: func(s api.Subscriber) any { return s.Agent }},
+		{Header: "LAST ACK", Cell: func(s api.Subscriber) any {
+			last := "never"
+			if !s.LastAck.IsZero() {
+				last = cli.Age(time.Since(s.LastAck)) + " ago"
+			}
+			switch {
+			case s.Disconnected:
+				last += ", disconnected"
+			case s.Denied:
+				last += ", denied"
+			}
+			return last
+		}},
+	}
+}
+
+// warnOfDrain shows the traffic that a complete drain does not stop.
 func warnOfDrain(w io.Writer, r api.DrainResult) {
 	if r.LeftOut {
 		cli.Printf(w, "warning: the address also has instances in services that you may not change; they were left out\n")
@@ -240,7 +258,8 @@ func warnOfDrain(w io.Writer, r api.DrainResult) {
 		cli.Printf(w, "warning: this leaves %s without an instance in traffic; %s\n", drainedServiceText(s), cli.EmptyListRisk)
 	}
 	if left := time.Until(r.NextPoll); r.Polling > 0 && left > 0 {
-		cli.Printf(w, "warning: polling clients (%d) may keep their list for another %s; --settle waits for them\n", r.Polling, (left.Truncate(time.Second) + time.Second).String())
+		cli.Printf(w, "warning: polling clients (%d) may keep their list for another %s; --settle waits for them\n",
+			r.Polling, (left.Truncate(time.Second) + time.Second).String())
 	}
 }
 

@@ -10,51 +10,58 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
 )
 
-func newInstanceGet(t *cli.Tool) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "get SERVICE [IP:PORT...]",
+func newGet(t *cli.Tool) *cobra.Command {
+	var s selector.Selected
+	c := t.Command(cli.Spec{
+		Name:  "get",
+		Args:  []cli.Arg{t.ServiceArg(), t.AddressArg().Repeated().Optional()},
 		Short: "Show everything about instances: published values, override, health, node and times",
 		Example: `  rollcall instance get orders 10.0.0.7:8080
   rollcall instance get orders --selector zone=east -o yaml`,
-		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: t.CompleteAddresses,
-		RunE: func(c *cobra.Command, args []string) error {
-			s, err := selector.Instances(t, c, args)
+		Check: func(c *cobra.Command, args []string) (err error) {
+			s, err = selector.Selection(t, c, args)
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+			list, err := s.Find(c.Context(), cl)
 			if err != nil {
 				return err
 			}
-			warnOfMissingHeartbeats(c, s.Missing)
-			return t.PrintList(c, s.List, addressesOf(s.Items), func(w io.Writer) {
-				for n, i := range s.Items {
+			warnOfMissingHeartbeats(c, list.Missing)
+			return t.PrintList(c, list, addressesOf(list.Items), func(w io.Writer) {
+				for n, i := range list.Items {
 					if n > 0 {
 						cli.Printf(w, "\n")
 					}
-					describeInstance(w, i)
+					describe(w, i)
 				}
 			})
 		},
-	}
+	})
 	selector.FilterFlags(c)
 	t.ConsistentFlag(c)
 	return c
 }
 
-func describeInstance(w io.Writer, i api.Instance) {
+func describe(w io.Writer, i api.Instance) {
 	health := i.Health.Text
 	if len(i.Health.Nodes) > 0 {
 		health += ", seen by " + strings.Join(i.Health.Nodes, ", ")
 	}
-	cli.PrintFacts(w, "address", i.Address, "service", i.Group+"@@"+i.Service+" in namespace "+i.Namespace, "cluster", i.Cluster, "kind", instanceKind(i),
+	cli.PrintFacts(w, "address", i.Address, "service", i.Group+"@@"+i.Service+" in namespace "+i.Namespace,
+		"cluster", i.Cluster, "kind", kindOf(i),
 		"state", strings.TrimSuffix(i.State+": "+i.Reason, ": "), "in traffic", yesOrNo(i.InTraffic),
 		"health", health, "health since", timeAndAge(i.Health.Since),
 		"weight", fmt.Sprint(i.Weight), "metadata", selector.MetadataText(i.Metadata))
 	if o := i.Override; o != nil {
 		cli.PrintFacts(w, "published", valuesText(&i.Published.Weight, &i.Published.Enabled, i.Published.Metadata),
-			"override", valuesText(o.Weight, o.Enabled, o.Metadata), "changed by", o.By, "changed", timeAndAge(o.Time), "expires", cmp.Or(timeAndAge(o.Expires), "never"))
+			"override", valuesText(o.Weight, o.Enabled, o.Metadata),
+			"changed by", o.By, "changed", timeAndAge(o.Time), "expires", cmp.Or(timeAndAge(o.Expires), "never"))
 	}
 	cli.PrintFacts(w, "node", i.Node, "connection", i.Connection, "also published by", strings.Join(i.OtherPublishers, ", "),
 		"registered", timeAndAge(i.Registered), "last heartbeat", timeAndAge(i.LastHeartbeat))

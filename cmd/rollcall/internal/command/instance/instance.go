@@ -11,20 +11,17 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
+// Command returns the command instance.
 func Command(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use:   "instance",
+	return t.Top(cli.Spec{
+		Name:  "instance",
 		Short: "List, change, drain, register and deregister instances",
 		Example: `  rollcall instance list orders
   rollcall instance set orders 10.0.0.7:8080 --weight 5`,
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	t.ScopeFlags(c)
-	c.AddCommand(newInstanceList(t), newInstanceGet(t), newInstanceSet(t), newInstanceRegister(t), newInstanceDeregister(t))
-	c.AddCommand(newInstanceDrain(t), newInstanceUndrain(t))
-	return c
+		Options:  cli.Output | cli.Scope,
+		Commands: []*cobra.Command{newList(t), newGet(t), newSet(t), newRegister(t), newDeregister(t), newDrain(t), newUndrain(t)},
+	})
 }
 
 // printResults prints a line for each instance of a successful result, and fails if a result has an error.

@@ -12,70 +12,65 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/selector"
 )
 
-// instanceListing is the JSON of instance list. Hosts is the list that clients get, so it lacks disabled and drained instances.
-type instanceListing struct {
+// listing is the JSON of instance list. Hosts is the list that clients get, so it lacks disabled and drained instances.
+type listing struct {
 	client.Listing
 	Instances []api.Instance `json:"instances"`
 }
 
-func newInstanceList(t *cli.Tool) *cobra.Command {
+func newList(t *cli.Tool) *cobra.Command {
 	var clusters, state string
 	var healthy bool
-	c := &cobra.Command{
-		Use:   "list SERVICE",
+	var s selector.Selected
+	c := t.Command(cli.Spec{
+		Name:  "list",
+		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "List the instances of a service with their states, also disabled and drained ones",
 		Long: `List the instances of a service with their states, also disabled and drained ones.
 In JSON, "instances" has all of them, and "hosts" only those that clients get.`,
 		Example: `  rollcall instance list orders
   rollcall instance list orders --state unhealthy --selector zone=east -o wide`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: t.CompleteServices,
-		RunE: func(c *cobra.Command, args []string) error {
-			s, err := selector.InstanceFilter(t, c, args)
-			if err != nil {
+		Check: func(c *cobra.Command, args []string) (err error) {
+			if s, err = selector.InstanceFilter(t, c, args); err != nil {
 				return err
 			}
-			s.Filter.Cluster, s.Filter.State = clusterList(clusters), strings.ToLower(state)
-			if err := selector.CheckFilter(s.Filter); err != nil {
-				return err
-			}
-			if s.Client, err = t.Client(); err != nil {
-				return err
-			}
-			return listInstances(t, c, s, healthy)
+			s.Filter.Cluster, s.Filter.State = clusters, state
+			return selector.CheckFilter(s.Filter)
 		},
-	}
-	c.Flags().StringVar(&clusters, "clusters", "", "clusters, separated by commas; empty: all")
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error { return listInstances(t, c, cl, s, healthy) },
+	})
+	clustersFlag(c, &clusters)
 	c.Flags().BoolVar(&healthy, "healthy", false, "only instances that clients get as healthy")
-	c.Flags().StringVar(&state, "state", "", "only instances in this state: "+strings.Join(api.InstanceStates(), ", "))
+	cli.StringFlag(c.Flags(), input.Word, &state, "state", "", "only instances in this state: "+strings.Join(api.InstanceStates(), ", "))
 	_ = c.RegisterFlagCompletionFunc("state", cobra.FixedCompletions(api.InstanceStates(), cobra.ShellCompDirectiveNoFileComp))
-	selector.SelectorFlag(c)
+	selector.MetadataFlag(c)
 	t.ConsistentFlag(c)
 	t.Watchable(c, api.TopicService)
 	return c
 }
 
-func listInstances(t *cli.Tool, c *cobra.Command, s selector.Selected, healthy bool) error {
+func listInstances(t *cli.Tool, c *cobra.Command, cl *client.Admin, s selector.Selected, healthy bool) error {
 	narrowed := s.Filter.State+s.Filter.Selector != ""
-	found, err := s.Client.FindInstances(c.Context(), s.Filter)
+	found, err := cl.FindInstances(c.Context(), s.Filter)
 	if client.LacksRoute(err) && !narrowed {
-		return listHosts(t, c, s, healthy)
+		return listHosts(t, c, cl, s, healthy)
 	}
 	if err != nil {
 		empty := client.Listing{Name: s.Service.Grouped(), Group: s.Service.Group, Clusters: s.Filter.Cluster, Hosts: []client.ListedInstance{}}
-		return t.FailWithEmpty(c, instanceListing{empty, []api.Instance{}}, err)
+		return t.FailWithEmpty(c, listing{empty, []api.Instance{}}, err)
 	}
-	out := instanceListing{Instances: found.Items}
+	out := listing{Instances: found.Items}
 	if t.Structured() || healthy {
-		if out.Listing, err = s.Client.Instances(c.Context(), s.Service, s.Filter.Cluster, healthy); err != nil {
+		if out.Listing, err = cl.Instances(c.Context(), s.Service, s.Filter.Cluster, healthy); err != nil {
 			return err
 		}
 	}
 	// Both lists keep only the instances that pass the filters of the other.
-	hostKey := func(h client.ListedInstance) string { return h.Cluster + " " + cli.HostPort(h.IP, h.Port) }
+	hostKey := func(h client.ListedInstance) string { return h.Cluster + " " + hostAddress(h) }
 	key := func(i api.Instance) string { return i.Cluster + " " + i.Address }
 	if healthy {
 		out.Instances = keepAmong(out.Instances, key, cli.NamesOf(out.Hosts, hostKey))
@@ -88,7 +83,7 @@ func listInstances(t *cli.Tool, c *cobra.Command, s selector.Selected, healthy b
 		cli.Printf(c.ErrOrStderr(), "note: the service %s has no instance%s\n", s.Service.Grouped(), filtered)
 	}
 	warnOfMissingHeartbeats(c, found.Missing)
-	return t.PrintList(c, out, addressesOf(out.Instances), func(w io.Writer) { instanceStates(t, w, out.Instances) })
+	return t.PrintList(c, out, addressesOf(out.Instances), func(w io.Writer) { stateTable().Write(w, t.Wide(), out.Instances) })
 }
 
 // keepAmong returns the items whose key is one of keys.
@@ -102,14 +97,12 @@ func addressesOf(list []api.Instance) []string {
 }
 
 func warnOfMissingHeartbeats(c *cobra.Command, missing []string) {
-	if len(missing) > 0 {
-		cli.Printf(c.ErrOrStderr(), "warning: no answer from %s, so some times of heartbeats may be missing\n", strings.Join(missing, ", "))
-	}
+	cli.WarnOfMissing(c, missing, "some times of heartbeats may be missing")
 }
 
-// listHosts lists the enabled instances at Nacos or an earlier release, which show no others.
-func listHosts(t *cli.Tool, c *cobra.Command, s selector.Selected, healthy bool) error {
-	list, err := s.Client.Instances(c.Context(), s.Service, s.Filter.Cluster, healthy)
+// listHosts lists the enabled instances at Nacos or a legacy node, which show no others.
+func listHosts(t *cli.Tool, c *cobra.Command, cl *client.Admin, s selector.Selected, healthy bool) error {
+	list, err := cl.Instances(c.Context(), s.Service, s.Filter.Cluster, healthy)
 	if err != nil {
 		return err
 	}
@@ -118,29 +111,29 @@ func listHosts(t *cli.Tool, c *cobra.Command, s selector.Selected, healthy bool)
 		what += " that passes --clusters and --healthy"
 	}
 	t.NoteEmpty(c, len(list.Hosts), what)
-	names := cli.NamesOf(list.Hosts, func(h client.ListedInstance) string { return cli.HostPort(h.IP, h.Port) })
-	return t.PrintList(c, list, names, func(w io.Writer) { instanceTable(w, list) })
+	return printHosts(t, c, list)
 }
 
-// instanceStates writes the table of instances.
-func instanceStates(t *cli.Tool, w io.Writer, list []api.Instance) {
-	cli.Printf(w, "ADDRESS\tCLUSTER\tSTATE\tTRAFFIC\tWEIGHT\tKIND\tAGE\t")
-	if t.Wide() {
-		cli.Printf(w, "NODE\tCONNECTION\tHEARTBEAT\t")
-	}
-	cli.Printf(w, "METADATA\tREASON\n")
-	for _, i := range list {
-		cli.Printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t", i.Address, i.Cluster, i.State, yesOrNo(i.InTraffic), weightText(i), instanceKind(i), cli.AgeOrDash(i.Registered))
-		if t.Wide() {
-			cli.Printf(w, "%s\t%s\t%s\t", cmp.Or(i.Node, "-"), cmp.Or(i.Connection, "-"), cli.AgeOrDash(i.LastHeartbeat))
-		}
-		cli.Printf(w, "%s\t%s\n", cmp.Or(selector.MetadataText(i.Metadata), "-"), cmp.Or(i.Reason, "-"))
+func stateTable() cli.Table[api.Instance] {
+	return cli.Table[api.Instance]{
+		{Header: "ADDRESS", Cell: func(i api.Instance) any { return i.Address }},
+		{Header: "CLUSTER", Cell: func(i api.Instance) any { return i.Cluster }},
+		{Header: "STATE", Cell: func(i api.Instance) any { return i.State }},
+		{Header: "TRAFFIC", Cell: func(i api.Instance) any { return yesOrNo(i.InTraffic) }},
+		{Header: "WEIGHT", Cell: func(i api.Instance) any { return weightText(i) }},
+		{Header: "KIND", Cell: func(i api.Instance) any { return kindOf(i) }},
+		{Header: "AGE", Cell: func(i api.Instance) any { return cli.AgeOrDash(i.Registered) }},
+		{Header: "NODE", Wide: true, Cell: func(i api.Instance) any { return cmp.Or(i.Node, "-") }},
+		{Header: "CONNECTION", Wide: true, Cell: func(i api.Instance) any { return cmp.Or(i.Connection, "-") }},
+		{Header: "HEARTBEAT", Wide: true, Cell: func(i api.Instance) any { return cli.AgeOrDash(i.LastHeartbeat) }},
+		{Header: "METADATA", Cell: func(i api.Instance) any { return cmp.Or(selector.MetadataText(i.Metadata), "-") }},
+		{Header: "REASON", Cell: func(i api.Instance) any { return cmp.Or(i.Reason, "-") }},
 	}
 }
 
 func yesOrNo(b bool) string { return map[bool]string{true: "yes", false: "no"}[b] }
 
-func instanceKind(i api.Instance) string {
+func kindOf(i api.Instance) string {
 	if i.Ephemeral {
 		return api.ServiceEphemeral
 	}
@@ -155,22 +148,29 @@ func weightText(i api.Instance) string {
 	return fmt.Sprintf("%g", i.Weight)
 }
 
-// instanceTable writes a list as clients get it.
-func instanceTable(w io.Writer, s client.Listing) {
-	_, _ = fmt.Fprintln(w, "ADDRESS\tCLUSTER\tHEALTHY\tWEIGHT\tEPHEMERAL\tMETADATA")
-	for _, i := range s.Hosts {
-		cli.Printf(w, "%s\t%s\t%t\t%g\t%t\t%s\n", cli.HostPort(i.IP, i.Port), i.Cluster, i.Healthy, i.Weight, i.Ephemeral, selector.MetadataText(i.Metadata))
-	}
-	if s.ReachedProtection {
-		_, _ = fmt.Fprintln(w, "(protection: too few are healthy, so all are shown as healthy)")
+// printHosts prints a list as clients get it.
+func printHosts(t *cli.Tool, c *cobra.Command, list client.Listing) error {
+	return t.PrintList(c, list, cli.NamesOf(list.Hosts, hostAddress), func(w io.Writer) {
+		hostTable().Write(w, t.Wide(), list.Hosts)
+		if list.ReachedProtection {
+			cli.Printf(w, "(protection: too few are healthy, so all are shown as healthy)\n")
+		}
+	})
+}
+
+func hostAddress(h client.ListedInstance) string { return cli.HostPort(h.IP, h.Port) }
+
+func hostTable() cli.Table[client.ListedInstance] {
+	return cli.Table[client.ListedInstance]{
+		{Header: "ADDRESS", Cell: func(h client.ListedInstance) any { return hostAddress(h) }},
+		{Header: "CLUSTER", Cell: func(h client.ListedInstance) any { return h.Cluster }},
+		{Header: "HEALTHY", Cell: func(h client.ListedInstance) any { return h.Healthy }},
+		{Header: "WEIGHT", Cell: func(h client.ListedInstance) any { return h.Weight }},
+		{Header: "EPHEMERAL", Cell: func(h client.ListedInstance) any { return h.Ephemeral }},
+		{Header: "METADATA", Cell: func(h client.ListedInstance) any { return selector.MetadataText(h.Metadata) }},
 	}
 }
 
-// clusterList returns the value of --clusters without blanks around its names.
-func clusterList(text string) string {
-	names := strings.Split(text, ",")
-	for n := range names {
-		names[n] = strings.TrimSpace(names[n])
-	}
-	return strings.Join(slices.DeleteFunc(names, func(name string) bool { return name == "" }), ",")
+func clustersFlag(c *cobra.Command, into *string) {
+	cli.StringFlag(c.Flags(), input.List, into, "clusters", "", "clusters, separated by commas; empty: all")
 }

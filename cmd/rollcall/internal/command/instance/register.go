@@ -20,12 +20,14 @@ import (
 	"rollcall/naming"
 )
 
-func newInstanceRegister(t *cli.Tool) *cobra.Command {
+func newRegister(t *cli.Tool) *cobra.Command {
 	i := naming.NewInstance("", 0)
 	var metadata []string
 	var keep bool
-	c := &cobra.Command{
-		Use:   "register SERVICE [IP:PORT]",
+	var svc naming.ServiceKey
+	c := t.Command(cli.Spec{
+		Name:  "register",
+		Args:  []cli.Arg{t.ServiceArg(), cli.Arg{Name: "IP:PORT"}.Optional()},
 		Short: "Register an instance",
 		Long: `Register an instance over HTTP. An ephemeral instance expires without heartbeats. With
 --keep this command sends them until it is interrupted, and then deregisters the instance.
@@ -33,19 +35,17 @@ A persistent instance (--ephemeral=false) remains until it is deregistered.
 A registration replaces all values; rollcall instance set changes single ones.`,
 		Example: `  rollcall instance register orders 127.0.0.1:8080 --metadata zone=east --keep
   rollcall instance register db 127.0.0.1:5432 --ephemeral=false`,
-		Args:              cobra.RangeArgs(1, 2),
-		ValidArgsFunction: t.CompleteServices,
-		RunE: func(c *cobra.Command, args []string) (err error) {
+		Check: func(c *cobra.Command, args []string) (err error) {
 			if i.Metadata, err = selector.Pairs(metadata); err != nil {
 				return err
 			}
 			if err := readRegistration(c, args[1:], &i); err != nil {
 				return err
 			}
-			cl, svc, err := t.Ask(args[0])
-			if err != nil {
-				return err
-			}
+			svc, err = t.Service(args[0])
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			result, err := cl.AddInstance(c.Context(), api.ServiceNameOf(svc), api.Registration{
 				Address: cli.HostPort(i.IP, i.Port), Cluster: i.Cluster, Weight: &i.Weight, Ephemeral: &i.Ephemeral, Metadata: i.Metadata,
 			})
@@ -67,9 +67,9 @@ A registration replaces all values; rollcall instance set changes single ones.`,
 			if !keep {
 				return err
 			}
-			return beat(t, c, cl, svc, i)
+			return sendHeartbeats(t, c, cl, svc, i)
 		},
-	}
+	})
 	addressFlags(c, &i)
 	f := c.Flags()
 	f.StringVar(&i.Cluster, "cluster", naming.DefaultCluster, "cluster of the instance")
@@ -138,19 +138,20 @@ func warnOfOverride(c *cobra.Command, i api.Instance) {
 		}
 	}
 	if hidden != nil {
-		cli.Printf(c.ErrOrStderr(), "warning: an operator's override hides what was registered: %s. Remove it with rollcall instance set --clear\n", strings.Join(hidden, ", "))
+		cli.Printf(c.ErrOrStderr(), "warning: an operator's override hides what was registered: %s. "+
+			"Remove it with rollcall instance set --clear\n", strings.Join(hidden, ", "))
 	}
 }
 
-// beat sends heartbeats until the command is interrupted, and then deregisters the instance.
-func beat(t *cli.Tool, c *cobra.Command, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
+// sendHeartbeats runs until the command is interrupted, and then deregisters the instance.
+func sendHeartbeats(t *cli.Tool, c *cobra.Command, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
 	interval := naming.DefaultBeatInterval
 	for {
 		select {
 		case <-c.Context().Done():
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context()), naming.DefaultBeatInterval)
 			defer cancel()
-			return cl.Deregister(ctx, svc, i.Key())
+			return deregisterHTTP(ctx, cl, svc, i)
 		case <-time.After(interval):
 		}
 		next, err := cl.Beat(c.Context(), svc, i)

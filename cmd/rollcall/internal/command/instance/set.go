@@ -7,28 +7,30 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
 	"rollcall/naming"
 )
 
-func newInstanceSet(t *cli.Tool) *cobra.Command {
+func newSet(t *cli.Tool) *cobra.Command {
 	var weight float64
 	var enabled, healthy, reset bool
 	var metadata []string
 	var expiry time.Duration
-	c := &cobra.Command{
-		Use:   "set SERVICE [IP:PORT...]",
+	var change api.InstanceChange
+	var s selector.Selected
+	c := t.Command(cli.Spec{
+		Name:  "set",
+		Args:  []cli.Arg{t.ServiceArg(), t.AddressArg().Repeated().Optional()},
 		Short: "Change the weight or metadata of instances, or disable them",
 		Long: `Change single values of instances. They form an override, which outlasts heartbeats and repeated
 registrations. It ends with --clear, after --for, or when the instance is deregistered.
 If the change is invalid for one instance, none is changed.`,
 		Example: `  rollcall instance set orders 10.0.0.7:8080 --weight 5 --metadata v=2 --metadata old-
   rollcall instance set orders --selector zone=east --enabled=false --for 1h`,
-		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: t.CompleteAddresses,
-		RunE: func(c *cobra.Command, args []string) (err error) {
-			change := api.InstanceChange{
+		Check: func(c *cobra.Command, args []string) (err error) {
+			change = api.InstanceChange{
 				Clear: reset, Weight: cli.ChangedFlag(c, "weight", weight), Enabled: cli.ChangedFlag(c, "enabled", enabled),
 				Healthy: cli.ChangedFlag(c, "healthy", healthy), ExpiresInMs: cli.ChangedFlag(c, "for", expiry.Milliseconds()),
 			}
@@ -41,17 +43,17 @@ If the change is invalid for one instance, none is changed.`,
 			if expiry != 0 && expiry < time.Second {
 				return cli.Usagef("for is %v: it must be at least 1s, or 0 for no end", expiry)
 			}
-			s, err := selector.Selection(t, c, args)
-			if err != nil {
-				return err
-			}
-			results, err := s.Client.ChangeInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: s.DryRun}, change)
+			s, err = selector.Selection(t, c, args)
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+			results, err := cl.ChangeInstances(c.Context(), api.InstanceTarget{InstanceFilter: s.Filter, DryRun: s.DryRun}, change)
 			if err != nil {
 				return cli.InvalidAsUsage(err)
 			}
 			return printResults(t, c, results, results, func(r api.InstanceResult) string { return changeLine(r, change, s.DryRun) })
 		},
-	}
+	})
 	f := c.Flags()
 	f.Float64Var(&weight, "weight", 0, "share of the traffic, 0 to 10000")
 	f.BoolVar(&enabled, "enabled", false, "--enabled=false takes it out of all lists; --enabled puts it back, and ends a drain")

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"reflect"
 	"time"
@@ -14,45 +13,39 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/selector"
 	"rollcall/internal/address"
 	"rollcall/naming"
 )
 
+// Watch returns the command watch.
 func Watch(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	var clusters string
-	c := &cobra.Command{
-		Use:               "watch SERVICE",
-		Short:             "Print the instances of a service now and after each change",
-		Example:           "  rollcall watch orders\n  rollcall watch orders --clusters east --jq '.hosts | length'",
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: t.CompleteServices,
-		RunE: func(c *cobra.Command, args []string) error {
-			if err := t.Check(); err != nil {
-				return err
-			}
-			svc, err := t.Service(args[0])
-			if err != nil {
-				return err
-			}
-			clusters = clusterList(clusters)
+	var svc naming.ServiceKey
+	c := t.Top(cli.Spec{
+		Name:    "watch",
+		Args:    []cli.Arg{t.ServiceArg()},
+		Short:   "Print the instances of a service now and after each change",
+		Example: "  rollcall watch orders\n  rollcall watch orders --clusters east --jq '.hosts | length'",
+		Options: cli.Output | cli.Scope,
+		Check:   selector.Service(t, &svc),
+		Run: func(c *cobra.Command, _ []string) error {
 			if err := watchStream(t, c, svc, clusters); !errors.Is(err, client.ErrNoStream) {
 				return err
 			}
 			return watchSubscription(t, c, svc, clusters)
 		},
-	}
-	t.Flags(c)
-	t.ReadFlags(c)
-	t.ScopeFlags(c)
-	c.Flags().StringVar(&clusters, "clusters", "", "clusters, separated by commas; empty: all")
+	})
+	clustersFlag(c, &clusters)
 	return c
 }
 
 // watchStream follows a service through the HTTP port.
 func watchStream(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, clusters string) error {
 	var last client.Listing
-	for update, err := range t.Follow(c.Context(), api.StreamQuery{Topics: api.ServiceTopic(svc.Namespace, svc.Group, svc.Name), Clusters: clusters}) {
+	query := api.StreamQuery{Topics: api.ServiceTopic(svc.Namespace, svc.Group, svc.Name), Clusters: clusters}
+	for update, err := range t.Follow(c.Context(), query) {
 		if errors.Is(err, client.ErrInterrupted) {
 			cli.Printf(c.ErrOrStderr(), "warning: %v; reconnecting\n", err)
 			continue
@@ -63,7 +56,8 @@ func watchStream(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, clusters 
 		if err := json.Unmarshal(update.List, &list); err != nil {
 			return fmt.Errorf("decode the list of %s: %w", svc.Grouped(), err)
 		}
-		if last.LastRefTimeMs = list.LastRefTimeMs; reflect.DeepEqual(list, last) {
+		last.LastRefTimeMs = list.LastRefTimeMs
+		if reflect.DeepEqual(list, last) {
 			continue
 		}
 		last = list
@@ -114,8 +108,8 @@ func printService(t *cli.Tool, c *cobra.Command, s client.Listing) error {
 		return t.PrintRecord(c.OutOrStdout(), s)
 	}
 	if t.Output != "name" {
-		cli.Printf(c.OutOrStdout(), "%s  %s%s%s  %s\n", time.UnixMilli(s.LastRefTimeMs).Format(time.RFC3339Nano), s.Group, naming.Separator, s.Name, cli.Counted(len(s.Hosts), "instance"))
+		cli.Printf(c.OutOrStdout(), "%s  %s%s%s  %s\n", time.UnixMilli(s.LastRefTimeMs).Format(time.RFC3339Nano),
+			s.Group, naming.Separator, s.Name, cli.Counted(len(s.Hosts), "instance"))
 	}
-	names := cli.NamesOf(s.Hosts, func(i client.ListedInstance) string { return cli.HostPort(i.IP, i.Port) })
-	return t.PrintList(c, s, names, func(w io.Writer) { instanceTable(w, s) })
+	return printHosts(t, c, s)
 }

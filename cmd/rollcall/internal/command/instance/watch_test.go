@@ -16,6 +16,6 @@ func TestWatch_OneInstanceIsSingular(t *testing.T) {
 	var out strings.Builder
 	c := new(cobra.Command)
 	c.SetOut(&out)
-	require.NoError(t, printService((&cli.Tool{Env: new(cli.Env), Output: "table"}), c, client.Listing{Hosts: make([]client.ListedInstance, 1)}))
+	require.NoError(t, printService(&cli.Tool{Env: new(cli.Env), Output: "table"}, c, client.Listing{Hosts: make([]client.ListedInstance, 1)}))
 	require.Contains(t, out.String(), "  1 instance\n")
 }

@@ -9,40 +9,32 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
 )
 
 func newChecksProbe(t *cli.Tool) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "probe SERVICE [IP:PORT...]",
+	var s selector.Selected
+	c := t.Command(cli.Spec{
+		Name:  "probe",
+		Args:  []cli.Arg{t.ServiceArg(), t.AddressArg().Repeated().Optional()},
 		Short: "Have each node probe instances now",
 		Long: `Have each node probe the persistent instances of a service once, with the stored settings. This
 changes no health. The command exits with 1 unless every probe has passed.`,
 		Example: `  rollcall checks probe db
   rollcall checks probe db 127.0.0.1:5432 -o json`,
-		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: t.CompleteAddresses,
-		RunE: func(c *cobra.Command, args []string) error {
-			s, err := selector.InstanceFilter(t, c, args)
-			if err != nil {
-				return err
-			}
-			cl, err := t.Client()
-			if err != nil {
-				return err
-			}
+		Check: func(c *cobra.Command, args []string) (err error) {
+			s, err = selector.InstanceFilter(t, c, args)
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			probes, err := cl.Probe(c.Context(), s.Filter)
 			if err != nil {
 				return err
 			}
 			failed := len(slices.DeleteFunc(slices.Clone(probes.Items), func(p api.Probe) bool { return p.Result == api.ProbePassed }))
-			err = t.Print(c.OutOrStdout(), probes, func(w io.Writer) {
-				cli.Printf(w, "INSTANCE\tCLUSTER\tTYPE\tNODE\tTOOK\tRESULT\n")
-				for _, p := range probes.Items {
-					cli.Printf(w, "%s\t%s\t%s\t%s\t%d ms\t%s\n", p.Address, p.Cluster, p.Type, p.Node, p.TookMs, strings.TrimSuffix(p.Result+": "+p.Reason, ": "))
-				}
-			})
+			err = t.Print(c.OutOrStdout(), probes, func(w io.Writer) { probeTable().Write(w, t.Wide(), probes.Items) })
 			switch {
 			case err == nil && len(probes.Missing) > 0:
 				return fmt.Errorf("the list is incomplete: no answer from %s", strings.Join(probes.Missing, ", "))
@@ -51,7 +43,18 @@ changes no health. The command exits with 1 unless every probe has passed.`,
 			}
 			return err
 		},
-	}
+	})
 	selector.FilterFlags(c)
 	return c
+}
+
+func probeTable() cli.Table[api.Probe] {
+	return cli.Table[api.Probe]{
+		{Header: "INSTANCE", Cell: func(p api.Probe) any { return p.Address }},
+		{Header: "CLUSTER", Cell: func(p api.Probe) any { return p.Cluster }},
+		{Header: "TYPE", Cell: func(p api.Probe) any { return p.Type }},
+		{Header: "NODE", Cell: func(p api.Probe) any { return p.Node }},
+		{Header: "TOOK", Cell: func(p api.Probe) any { return fmt.Sprint(p.TookMs, " ms") }},
+		{Header: "RESULT", Cell: func(p api.Probe) any { return resultText(p.Result, p.Reason) }},
+	}
 }

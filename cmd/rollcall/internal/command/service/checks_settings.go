@@ -3,77 +3,75 @@ package service
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"math"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/naming"
 )
 
 func newChecksGet(t *cli.Tool) *cobra.Command {
 	var cluster string
-	c := &cobra.Command{
-		Use:   "get SERVICE",
+	var svc naming.ServiceKey
+	c := t.Command(cli.Spec{
+		Name:  "get",
+		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "Show the check settings of the clusters of a service",
 		Example: `  rollcall checks get db
   rollcall checks get db --cluster east -o yaml`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: t.CompleteServices,
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, svc, err := t.Ask(args[0])
-			if err != nil {
-				return err
-			}
+		Check: selector.Service(t, &svc),
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			list, err := cl.CheckSettings(c.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster})
 			if err != nil {
 				return cli.InvalidAsUsage(err)
 			}
-			names := cli.NamesOf(list.Items, func(s api.CheckSettings) string { return s.Cluster })
-			return t.PrintList(c, list, names, func(w io.Writer) { checkSettingsTable(w, list.Items...) })
+			return checkSettingsTable().Print(t, c, list, list.Items, clusterName)
 		},
-	}
+	})
 	c.Flags().StringVar(&cluster, "cluster", "", "only this cluster")
 	return c
 }
 
 func newChecksSet(t *cli.Tool) *cobra.Command {
 	var cluster string
-	c := &cobra.Command{
-		Use:   "set SERVICE",
+	var svc naming.ServiceKey
+	var change api.CheckChange
+	c := t.Command(cli.Spec{
+		Name:  "set",
+		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "Change the check settings of a cluster",
 		Long: `Change the check settings of a cluster. Other settings stay, except those of a former type.
 An empty value or 0 selects the default.`,
 		Example: `  rollcall checks set web --type http --path /health --interval 5s
   rollcall checks set db --type mysql --user monitor --password-file ./password`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: t.CompleteServices,
-		RunE: func(c *cobra.Command, args []string) error {
-			change, err := readCheckChange(t, c)
-			if err != nil {
+		Check: func(c *cobra.Command, args []string) (err error) {
+			if change, err = readCheckChange(t, c); err != nil {
 				return err
 			}
-			cl, svc, err := t.Ask(args[0])
-			if err != nil {
-				return err
-			}
+			svc, err = t.Service(args[0])
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			s, err := cl.ChangeCheck(c.Context(), api.ClusterName{ServiceName: api.ServiceNameOf(svc), Cluster: cluster}, change)
 			if err != nil {
 				return cli.InvalidAsUsage(err)
 			}
 			if s.Instances == 0 && s.Type != "" {
-				cli.Printf(c.ErrOrStderr(), "warning: cluster %s has no persistent instance yet; rollcall checks get shows all clusters\n", s.Cluster)
+				cli.Printf(c.ErrOrStderr(), "warning: cluster %s has no persistent instance yet; "+
+					"rollcall checks get shows all clusters\n", s.Cluster)
 			}
-			return t.PrintList(c, s, []string{s.Cluster}, func(w io.Writer) { checkSettingsTable(w, s) })
+			return checkSettingsTable().Print(t, c, s, []api.CheckSettings{s}, clusterName)
 		},
-	}
+	})
 	f := c.Flags()
-	f.String("type", "", "tcp, http, grpc, mysql, or none to turn the checks off")
+	cli.StringFlag(f, input.Word, new(string), "type", "", "tcp, http, grpc, mysql, or none to turn the checks off")
 	f.Int("port", 0, "port to probe; 0: that of each instance")
 	f.Duration("interval", 0, "time between two probes, 500ms to 10m")
 	f.Duration("timeout", 0, "time limit of a probe, 100ms to 30s")
@@ -88,11 +86,12 @@ An empty value or 0 selects the default.`,
 	f.Int("expected-code", 0, "http: the status that passes")
 	f.String("grpc-service", "", "grpc: the service that the server is asked for")
 	f.String("user", "", "mysql: the user")
-	f.String("password-file", "", "mysql: file with the password; -: standard input")
+	cli.StringFlag(f, input.Path, new(string), "password-file", "", "mysql: file with the password; -: standard input")
 	f.String("command", "", "mysql: the statement")
 	f.Bool("reset", false, "begin with the defaults: TCP on the port of each instance")
 	f.StringVar(&cluster, "cluster", "DEFAULT", "cluster of the service")
-	_ = c.RegisterFlagCompletionFunc("type", cobra.FixedCompletions([]string{"tcp", "http", "grpc", "mysql", "none"}, cobra.ShellCompDirectiveNoFileComp))
+	types := []string{"tcp", "http", "grpc", "mysql", "none"}
+	_ = c.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(types, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 
@@ -106,11 +105,11 @@ func readCheckChange(t *cli.Tool, c *cobra.Command) (api.CheckChange, error) {
 	f := c.Flags()
 	text := func(name string) *string { return flagPointer(c, name, f.GetString) }
 	number := func(name string) *int { return flagPointer(c, name, f.GetInt) }
-	truth := func(name string) *bool { return flagPointer(c, name, f.GetBool) }
+	boolean := func(name string) *bool { return flagPointer(c, name, f.GetBool) }
 	change := api.CheckChange{
-		Type: text("type"), Port: number("port"), Rise: number("rise"), Fall: number("fall"), Strict: truth("strict"),
-		TLS: truth("tls"), ServerName: text("server-name"), Verify: truth("verify"), Path: text("path"), ExpectedCode: number("expected-code"),
-		GRPCService: text("grpc-service"), User: text("user"), Command: text("command"),
+		Type: text("type"), Port: number("port"), Rise: number("rise"), Fall: number("fall"), Strict: boolean("strict"),
+		TLS: boolean("tls"), ServerName: text("server-name"), Verify: boolean("verify"), Path: text("path"),
+		ExpectedCode: number("expected-code"), GRPCService: text("grpc-service"), User: text("user"), Command: text("command"),
 	}
 	change.Reset, _ = f.GetBool("reset")
 	if change.Type != nil {
@@ -145,15 +144,24 @@ func readCheckChange(t *cli.Tool, c *cobra.Command) (api.CheckChange, error) {
 	return change, nil
 }
 
-func checkSettingsTable(w io.Writer, list ...api.CheckSettings) {
-	cli.Printf(w, "CLUSTER\tINSTANCES\tTYPE\tPORT\tINTERVAL\tTIMEOUT\tRISE\tFALL\tDETAILS\n")
-	for _, s := range list {
-		port := "instance"
-		if s.Port != 0 {
-			port = strconv.Itoa(s.Port)
-		}
-		cli.Printf(w, "%s\t%d\t%s\t%s\t%v\t%v\t%d\t%d\t%s\n", s.Cluster, s.Instances, s.Type, port,
-			time.Duration(s.IntervalMs)*time.Millisecond, time.Duration(s.TimeoutMs)*time.Millisecond, s.Rise, s.Fall, checkDetails(s))
+func clusterName(s api.CheckSettings) string { return s.Cluster }
+
+func checkSettingsTable() cli.Table[api.CheckSettings] {
+	return cli.Table[api.CheckSettings]{
+		{Header: "CLUSTER", Cell: func(s api.CheckSettings) any { return s.Cluster }},
+		{Header: "INSTANCES", Cell: func(s api.CheckSettings) any { return s.Instances }},
+		{Header: "TYPE", Cell: func(s api.CheckSettings) any { return s.Type }},
+		{Header: "PORT", Cell: func(s api.CheckSettings) any {
+			if s.Port == 0 {
+				return "instance"
+			}
+			return s.Port
+		}},
+		{Header: "INTERVAL", Cell: func(s api.CheckSettings) any { return milliseconds(s.IntervalMs) }},
+		{Header: "TIMEOUT", Cell: func(s api.CheckSettings) any { return milliseconds(s.TimeoutMs) }},
+		{Header: "RISE", Cell: func(s api.CheckSettings) any { return s.Rise }},
+		{Header: "FALL", Cell: func(s api.CheckSettings) any { return s.Fall }},
+		{Header: "DETAILS", Cell: func(s api.CheckSettings) any { return checkDetails(s) }},
 	}
 }
 
@@ -161,8 +169,8 @@ func checkSettingsTable(w io.Writer, list ...api.CheckSettings) {
 func checkDetails(s api.CheckSettings) string {
 	details := make(map[string]string)
 	for name, value := range map[string]any{
-		"path": s.Path, "headers": s.Headers, "expected-code": s.ExpectedCode, "grpc-service": s.GRPCService, "user": s.User, "password": s.Password,
-		"command": s.Command, "tls": s.TLS, "server-name": s.ServerName, "verify": s.Verify, "strict": s.Strict,
+		"path": s.Path, "headers": s.Headers, "expected-code": s.ExpectedCode, "grpc-service": s.GRPCService, "user": s.User,
+		"password": s.Password, "command": s.Command, "tls": s.TLS, "server-name": s.ServerName, "verify": s.Verify, "strict": s.Strict,
 	} {
 		if value != "" && value != 0 && value != false {
 			details[name] = fmt.Sprint(value)

@@ -8,28 +8,27 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/naming"
 )
 
-// serviceList is the command service list with its options.
-type serviceList struct {
+// lister is the command service list with its options.
+type lister struct {
 	*cli.Tool
 	search, state, sort string
 	allNamespaces       bool
 	page, size          int
 }
 
-// ListedServices is the result of service list.
-type ListedServices struct {
+// listing is the result of service list.
+type listing struct {
 	// Count and Services are about one group, the default one without --group, and one page of it.
 	Count    int      `json:"count"`
 	Services []string `json:"services"`
@@ -39,40 +38,45 @@ type ListedServices struct {
 	Counts  *api.ServiceCounts `json:"counts,omitempty"` // nil: the server has only the lists of Nacos
 	Missing []string           `json:"missing,omitempty"`
 
-	groups    []string // of the namespace, if the server names them
+	groups    []string // of the namespace, if the server lists them
 	namesOnly bool     // the items have no counts
 }
 
-func newServiceList(t *cli.Tool) *cobra.Command {
-	l := &serviceList{Tool: t}
-	c := &cobra.Command{
-		Use:   "list",
+func newList(t *cli.Tool) *cobra.Command {
+	l := &lister{Tool: t}
+	var q api.ServicesQuery
+	c := t.Command(cli.Spec{
+		Name:  "list",
 		Short: "List services with their health, or find those of an IP address",
-		Long:  "List the services of a namespace with their healthy instances and subscribers: those of all groups, unless --group is given.",
+		Long: "List the services of a namespace with their healthy instances and subscribers: " +
+			"those of all groups, unless --group is given.",
 		Example: `  rollcall service list --state unhealthy --sort unhealthy
   rollcall service list --search 10.0.7.4 --all-namespaces`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return l.run(c) },
-	}
+		Check: func(c *cobra.Command, _ []string) (err error) {
+			q, err = l.query(c)
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error { return l.run(c, cl, q) },
+	})
 	f := c.Flags()
-	f.StringVar(&l.search, "search", "", "only services with this part of a name, with an instance at this IP or IP:PORT, or with this key=value in metadata")
-	f.StringVar(&l.state, "state", "", "only services in this state: "+strings.Join(api.ServiceStates(), ", "))
-	f.StringVar(&l.sort, "sort", api.SortName, "order: "+strings.Join(api.ServiceSorts(), ", "))
+	f.StringVar(&l.search, "search", "",
+		"only services with this part of a name, with an instance at this IP or IP:PORT, or with this key=value in metadata")
+	cli.StringFlag(f, input.Word, &l.state, "state", "", "only services in this state: "+strings.Join(api.ServiceStates(), ", "))
+	cli.StringFlag(f, input.Word, &l.sort, "sort", api.SortName, "order: "+strings.Join(api.ServiceSorts(), ", "))
 	f.BoolVarP(&l.allNamespaces, "all-namespaces", "A", false, "list the services of all namespaces")
 	f.IntVar(&l.page, "page", 1, "show only this page, from 1")
 	f.IntVar(&l.size, "size", 1000, "show only one page, of this many services")
+	f.Lookup("page").Hidden, f.Lookup("size").Hidden = true, true
 	for name, values := range map[string][]string{"state": api.ServiceStates(), "sort": api.ServiceSorts()} {
 		_ = c.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	}
 	t.ConsistentFlag(c)
-	t.ReadFlags(c)
-	t.ScopeFlags(c)
 	t.Watchable(c, "services")
 	return c
 }
 
 // query validates the options.
-func (l *serviceList) query(c *cobra.Command) (api.ServicesQuery, error) {
+func (l *lister) query(c *cobra.Command) (api.ServicesQuery, error) {
 	q := api.ServicesQuery{Namespace: cmp.Or(l.Namespace, naming.DefaultNamespace), Search: l.search, State: l.state, Sort: l.sort}
 	if l.allNamespaces {
 		q.Namespace = api.AllNamespaces
@@ -82,7 +86,8 @@ func (l *serviceList) query(c *cobra.Command) (api.ServicesQuery, error) {
 	}
 	switch {
 	case l.allNamespaces && l.Output == "name":
-		return q, cli.Usagef("-o name prints no namespaces, so the next command would look in the wrong one: list one with --namespace, or use --jq '.items[] | [.namespace, .group, .service] | @tsv'")
+		return q, cli.Usagef("-o name prints no namespaces, so the next command would look in the wrong one: " +
+			"list one with --namespace, or use --jq '.items[] | [.namespace, .group, .service] | @tsv'")
 	case l.page < 0 || l.size < 0:
 		return q, cli.Usagef("page is %d and size is %d: they must be 0 or more", l.page, l.size)
 	case c.Flags().Changed("search") && strings.TrimSpace(l.search) == "":
@@ -95,18 +100,7 @@ func (l *serviceList) query(c *cobra.Command) (api.ServicesQuery, error) {
 	return q, nil
 }
 
-func (l *serviceList) run(c *cobra.Command) error {
-	if err := l.Check(); err != nil {
-		return err
-	}
-	q, err := l.query(c)
-	if err != nil {
-		return err
-	}
-	cl, err := l.Client()
-	if err != nil {
-		return err
-	}
+func (l *lister) run(c *cobra.Command, cl *client.Admin, q api.ServicesQuery) error {
 	limit := 0
 	if c.Flags().Changed("page") || c.Flags().Changed("size") {
 		limit = l.pageEnd()
@@ -116,29 +110,32 @@ func (l *serviceList) run(c *cobra.Command) error {
 		list, err = l.fetchFromNacos(c.Context(), cl, q)
 	}
 	if err != nil {
-		return l.FailWithEmpty(c, ListedServices{Services: []string{}, Items: []api.ServiceRow{}}, err)
+		return l.FailWithEmpty(c, listing{Services: []string{}, Items: []api.ServiceRow{}}, err)
 	}
 	if limit > 0 {
 		list.Items = l.pageOf(list.Items)
 	}
-	if len(list.Missing) > 0 {
-		cli.Printf(c.ErrOrStderr(), "warning: no answer from %s: the subscribers there are not counted\n", strings.Join(list.Missing, ", "))
-	}
+	cli.WarnOfMissing(c, list.Missing, "the subscribers there are not counted")
 	if list.Total == 0 && !l.Structured() {
 		cli.Printf(c.ErrOrStderr(), "note: %s\n", whyNoServices(q, list.groups))
 	}
 	names := cli.NamesOf(list.Items, func(row api.ServiceRow) string { return l.RelativeName(row.Group, row.Service) })
-	return l.PrintList(c, list, names, func(w io.Writer) { l.table(w, &list) })
+	return l.PrintList(c, list, names, func(w io.Writer) {
+		l.table(&list).Write(w, l.Wide(), list.Items)
+		if len(list.Items) < list.Total {
+			cli.Printf(w, "(%d of %d; --page and --size show more)\n", len(list.Items), list.Total)
+		}
+	})
 }
 
 // pageEnd returns the number of services up to the end of the page.
 // It is at least 1, because 0 would mean all.
-func (l *serviceList) pageEnd() int {
+func (l *lister) pageEnd() int {
 	size := max(l.size, 1)
 	return min(max(l.page, 1), math.MaxInt/size) * size
 }
 
-func (l *serviceList) pageOf(rows []api.ServiceRow) []api.ServiceRow {
+func (l *lister) pageOf(rows []api.ServiceRow) []api.ServiceRow {
 	skipped := max(l.page, 1) - 1 // as in Nacos, page 0 is the first
 	if l.size == 0 || skipped > len(rows)/l.size {
 		return rows[:0]
@@ -147,9 +144,9 @@ func (l *serviceList) pageOf(rows []api.ServiceRow) []api.ServiceRow {
 	return rows[:min(len(rows), l.size)]
 }
 
-func (l *serviceList) fetch(ctx context.Context, cl *client.Admin, q api.ServicesQuery, limit int) (ListedServices, error) {
+func (l *lister) fetch(ctx context.Context, cl *client.Admin, q api.ServicesQuery, limit int) (listing, error) {
 	found, err := cl.FindServices(ctx, q, limit)
-	list := ListedServices{Items: found.Items, Total: found.Total, Counts: new(found.Counts), Missing: found.Missing, groups: found.Groups}
+	list := listing{Items: found.Items, Total: found.Total, Counts: new(found.Counts), Missing: found.Missing, groups: found.Groups}
 	if err != nil || !l.Structured() {
 		return list, err
 	}
@@ -164,29 +161,35 @@ func (l *serviceList) fetch(ctx context.Context, cl *client.Admin, q api.Service
 	return list, err
 }
 
-// fetchFromNacos reads the lists that Nacos and earlier releases have.
-func (l *serviceList) fetchFromNacos(ctx context.Context, cl *client.Admin, q api.ServicesQuery) (list ListedServices, err error) {
+// fetchFromNacos reads the lists that Nacos and legacy nodes have.
+func (l *lister) fetchFromNacos(ctx context.Context, cl *client.Admin, q api.ServicesQuery) (list listing, err error) {
 	group := cmp.Or(q.Group, naming.DefaultGroup)
 	names, count, err := cl.Services(ctx, l.Namespace, group, l.page, l.size)
 	if err != nil {
 		return list, err
 	}
 	if q.Search != "" || q.State != "" || q.Sort != api.SortName || l.allNamespaces {
-		return list, errors.New("this server is Nacos or an earlier release, which lack --search, --state, --sort and --all-namespaces: leave them out, or upgrade the node")
+		return list, errors.New("this server is Nacos or an earlier release, which lack --search, --state, --sort and --all-namespaces: " +
+			"leave them out, or upgrade the node")
 	}
 	list.Count, list.Services = count, append([]string{}, names...)
-	if list.Items, err = cl.NacosServices(ctx, q.Namespace); err != nil { // the catalog may be turned off, or need other rights
+	if list.Items, err = cl.NacosServices(ctx, q.Namespace); err != nil { // the catalog may be turned off, or need other permissions
 		if names, _, err = cl.Services(ctx, l.Namespace, group, 1, max(count, 1)); err != nil {
 			return list, err
 		}
 		list.Items, list.namesOnly = []api.ServiceRow{}, true
 		for _, name := range names {
-			list.Items = append(list.Items, api.ServiceRow{ServiceName: api.ServiceName{Namespace: q.Namespace, Group: group, Service: name}, States: []string{}})
+			list.Items = append(list.Items, api.ServiceRow{
+				ServiceName: api.ServiceName{Namespace: q.Namespace, Group: group, Service: name}, States: []string{},
+			})
 		}
 	}
 	if len(list.Items) == 0 && !list.namesOnly && q.Namespace != naming.DefaultNamespace {
 		if ids, err := cl.NacosNamespaces(ctx); err == nil && !slices.Contains(ids, q.Namespace) {
-			return list, &api.Error{Code: api.CodeNotFound, Text: "namespace " + q.Namespace + " has no services and was not created", Hint: "the created namespaces are " + strings.Join(ids, ", ")}
+			return list, &api.Error{
+				Code: api.CodeNotFound, Text: "namespace " + q.Namespace + " has no services and was not created",
+				Hint: "the created namespaces are " + strings.Join(ids, ", "),
+			}
 		}
 	}
 	list.Items = slices.DeleteFunc(list.Items, func(row api.ServiceRow) bool { return q.Group != "" && row.Group != q.Group })
@@ -221,37 +224,31 @@ func whyNoServices(q api.ServicesQuery, groups []string) string {
 	return text
 }
 
-func (l *serviceList) table(w io.Writer, list *ListedServices) {
-	row := func(namespace string, wide []string, cells ...string) {
-		if l.allNamespaces || l.Wide() {
-			cells = slices.Insert(cells, 0, namespace)
-		}
-		if l.Wide() {
-			cells = append(cells, wide...)
-		}
-		for _, text := range cells[:len(cells)-1] {
-			cli.Printf(w, "%s\t", text)
-		}
-		cli.Printf(w, "%s\n", cells[len(cells)-1])
+func (l *lister) table(list *listing) cli.Table[api.ServiceRow] {
+	counted := list.Counts != nil
+	return cli.Table[api.ServiceRow]{
+		{Header: "NAMESPACE", Wide: !l.allNamespaces, Cell: func(s api.ServiceRow) any { return s.Namespace }},
+		{Header: "SERVICE", Cell: func(s api.ServiceRow) any { return s.Service }},
+		{Header: "GROUP", Cell: func(s api.ServiceRow) any { return s.Group }},
+		{Header: "HEALTHY", Cell: func(s api.ServiceRow) any {
+			return dashUnless(!list.namesOnly, fmt.Sprintf("%d/%d", s.Healthy, s.Instances))
+		}},
+		{Header: "SUBSCRIBERS", Cell: func(s api.ServiceRow) any { return dashUnless(counted, s.Subscribers) }},
+		{Header: "STATE", Cell: func(s api.ServiceRow) any { return dashUnless(counted, cmp.Or(strings.Join(s.States, ","), "ok")) }},
+		{Header: "CHANGED", Cell: func(s api.ServiceRow) any { return cli.AgeOrDash(s.Changed) }},
+		{Header: "DISABLED", Wide: true, Cell: func(s api.ServiceRow) any { return dashUnless(counted, s.Disabled) }},
+		{Header: "IN-TRAFFIC", Wide: true, Cell: func(s api.ServiceRow) any {
+			if s.InTraffic == nil {
+				return "-"
+			}
+			return *s.InTraffic
+		}},
 	}
-	row("NAMESPACE", []string{"DISABLED", "IN-TRAFFIC"}, "SERVICE", "GROUP", "HEALTHY", "SUBSCRIBERS", "STATE", "CHANGED")
-	for _, s := range list.Items {
-		healthy, subscribers, state, changed, disabled, inTraffic := "-", "-", "-", "-", "-", "-"
-		if !list.namesOnly {
-			healthy = fmt.Sprintf("%d/%d", s.Healthy, s.Instances)
-		}
-		if list.Counts != nil {
-			subscribers, state, disabled = strconv.Itoa(s.Subscribers), cmp.Or(strings.Join(s.States, ","), "ok"), strconv.Itoa(s.Disabled)
-		}
-		if s.InTraffic != nil {
-			inTraffic = strconv.Itoa(*s.InTraffic)
-		}
-		if !s.Changed.IsZero() {
-			changed = cli.Age(time.Since(s.Changed))
-		}
-		row(s.Namespace, []string{disabled, inTraffic}, s.Service, s.Group, healthy, subscribers, state, changed)
+}
+
+func dashUnless(known bool, value any) any {
+	if !known {
+		return "-"
 	}
-	if len(list.Items) < list.Total {
-		cli.Printf(w, "(%d of %d; --page and --size show more)\n", len(list.Items), list.Total)
-	}
+	return value
 }

@@ -7,38 +7,47 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/naming"
 )
 
+// Command returns the command service.
 func Command(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{Use: "service", Short: "List services"}
-	t.Flags(c)
-	c.AddCommand(newServiceList(t))
-	c.AddCommand(serviceCommands(t)...)
-	return c
+	return t.Top(cli.Spec{
+		Name:  "service",
+		Short: "List, inspect, configure and remove services",
+		Example: `  rollcall service list
+  rollcall service set orders --protect-threshold 0.5`,
+		Options:  cli.Output | cli.Scope,
+		Commands: []*cobra.Command{newList(t), newGet(t), newSet(t), newRemove(t), newDismiss(t)},
+	})
 }
 
-func newServiceDelete(t *cli.Tool) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "delete SERVICE",
-		Short: "Delete a service without instances",
-		Example: `  rollcall service delete orders
-  rollcall service delete orders --namespace test --yes`,
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, svc, err := t.Ask(args[0])
-			if err != nil {
-				return err
-			}
-			// Ask only if it can work. A caller may have the right to write without the right to read.
+func newRemove(t *cli.Tool) *cobra.Command {
+	var svc naming.ServiceKey
+	return t.Command(cli.Spec{
+		Name:  "remove",
+		Args:  []cli.Arg{t.ServiceArg()},
+		Short: "Remove a service without instances",
+		Example: `  rollcall service remove orders
+  rollcall service remove orders --namespace test --yes`,
+		Options: cli.Yes,
+		Check:   selector.Service(t, &svc),
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
+			// Ask only if it can work. A caller may have permission to write but not to read.
 			s, err := cl.Service(c.Context(), api.ServiceNameOf(svc))
 			if e, ok := errors.AsType[*api.Error](err); err != nil && (!ok || e.Code != api.CodeForbidden) {
 				return err
 			}
 			if s.Instances > 0 {
-				return fmt.Errorf("service %s still has instances (%d): remove them first with rollcall instance deregister", svc.Grouped(), s.Instances)
+				return fmt.Errorf("service %s still has instances (%d): remove them first with rollcall instance deregister",
+					svc.Grouped(), s.Instances)
 			}
-			if err := t.ConfirmFirst(c, "This deletes the service "+svc.Grouped()+" in namespace "+svc.Namespace+" with its settings, check settings and overrides"); err != nil {
+			what := svc.Grouped() + " in namespace " + svc.Namespace + " with its settings, check settings and overrides"
+			if err := t.ConfirmFirst(c, "This deletes the service "+what); err != nil {
 				return err
 			}
 			if err := cl.DeleteService(c.Context(), api.ServiceNameOf(svc)); err != nil {
@@ -46,28 +55,25 @@ func newServiceDelete(t *cli.Tool) *cobra.Command {
 			}
 			return t.Confirm(c, "deleted "+svc.Grouped(), nil)
 		},
-	}
-	t.YesFlag(c)
-	return c
+	})
 }
 
-func newServiceDismiss(t *cli.Tool) *cobra.Command {
-	return &cobra.Command{
-		Use:   "dismiss SERVICE",
+func newDismiss(t *cli.Tool) *cobra.Command {
+	var svc naming.ServiceKey
+	return t.Command(cli.Spec{
+		Name:  "dismiss",
+		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "Stop reporting that a retired service has callers and no instance",
 		Long: `End the problem no-instances of a service that was retired on purpose, in the status and in the metric.
 If the service has an instance in traffic again and loses it, that is reported.`,
 		Example: `  rollcall service dismiss orders
   rollcall service dismiss orders --namespace test`,
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, svc, err := t.Ask(args[0])
-			if err != nil {
-				return err
-			}
+		Check: selector.Service(t, &svc),
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			if err := cl.DismissOutage(c.Context(), api.ServiceNameOf(svc)); err != nil {
 				return err
 			}
 			return t.Confirm(c, "dismissed the outage of "+svc.Grouped(), nil)
 		},
-	}
+	})
 }

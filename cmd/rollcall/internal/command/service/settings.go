@@ -5,60 +5,53 @@ import (
 	"fmt"
 	"io"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/naming"
 )
 
-// serviceCommands returns the commands for one service.
-func serviceCommands(t *cli.Tool) []*cobra.Command {
-	commands := []*cobra.Command{newServiceGet(t), newServiceSet(t), newServiceDelete(t), newServiceDismiss(t)}
-	for _, c := range commands {
-		c.Args, c.ValidArgsFunction = cobra.ExactArgs(1), t.CompleteServices
-	}
-	t.ReadFlags(commands...)
-	t.ScopeFlags(commands...)
-	return commands
-}
-
-func newServiceGet(t *cli.Tool) *cobra.Command {
-	return &cobra.Command{
-		Use:   "get SERVICE",
+func newGet(t *cli.Tool) *cobra.Command {
+	var svc naming.ServiceKey
+	return t.Command(cli.Spec{
+		Name:  "get",
+		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "Show the settings, the protection and the clusters of a service",
 		Example: `  rollcall service get orders
   rollcall service get orders --jq .protected`,
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, svc, err := t.Ask(args[0])
-			if err != nil {
-				return err
-			}
+		Check: selector.Service(t, &svc),
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			s, err := cl.Service(c.Context(), api.ServiceNameOf(svc))
 			if err != nil {
 				return err
 			}
-			return printServiceSettings(t, c, s)
+			return printSettings(t, c, s)
 		},
-	}
+	})
 }
 
-func newServiceSet(t *cli.Tool) *cobra.Command {
+func newSet(t *cli.Tool) *cobra.Command {
+	var svc naming.ServiceKey
 	var change api.ServiceChange
 	var threshold string
 	var metadata []string
-	c := &cobra.Command{
-		Use:   "set SERVICE",
+	c := t.Command(cli.Spec{
+		Name:  "set",
+		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "Change the protection or the metadata of a service, or create it",
 		Example: `  rollcall service set orders --protect-threshold 0.5 --metadata team=shop --metadata old-
   rollcall service set db --create --kind persistent`,
-		RunE: func(c *cobra.Command, args []string) (err error) {
+		Check: func(c *cobra.Command, args []string) (err error) {
 			if change.Metadata, err = selector.MetadataChanges(metadata); err != nil {
 				return err
 			}
-			if change.NoProtection = strings.EqualFold(threshold, "off"); !change.NoProtection && c.Flags().Changed("protect-threshold") {
+			change.NoProtection = threshold == "off"
+			if !change.NoProtection && c.Flags().Changed("protect-threshold") {
 				share, err := strconv.ParseFloat(threshold, 64)
 				if err != nil || !(share >= 0 && share <= 1) {
 					return cli.Usagef("protect-threshold is %q: it must be a number from 0 to 1, such as 0.5, or off", threshold)
@@ -68,11 +61,10 @@ func newServiceSet(t *cli.Tool) *cobra.Command {
 			if err := cli.CheckPrintable(args[0]); err != nil && t.Output == "name" { // before the change
 				return err
 			}
-			change.Kind = strings.ToLower(change.Kind)
-			cl, svc, err := t.Ask(args[0])
-			if err != nil {
-				return err
-			}
+			svc, err = t.Service(args[0])
+			return err
+		},
+		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			s, err := cl.ChangeService(c.Context(), api.ServiceNameOf(svc), change)
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound {
 				return fmt.Errorf("%w\n--create creates it", err)
@@ -80,19 +72,20 @@ func newServiceSet(t *cli.Tool) *cobra.Command {
 			if err != nil {
 				return cli.InvalidAsUsage(err)
 			}
-			return printServiceSettings(t, c, s)
+			return printSettings(t, c, s)
 		},
-	}
+	})
 	f := c.Flags()
-	f.StringVar(&threshold, "protect-threshold", "", "list all instances as healthy while at most this share is healthy: 0 to 1, or off")
+	cli.StringFlag(f, input.Word, &threshold, "protect-threshold", "",
+		"list all instances as healthy while at most this share is healthy: 0 to 1, or off")
 	f.StringArrayVar(&metadata, "metadata", nil, selector.MetadataChangesUsage)
 	f.BoolVar(&change.Create, "create", false, "create the service if it does not exist")
-	f.StringVar(&change.Kind, "kind", "", "of a new service: ephemeral or persistent; default: its instances decide")
+	cli.StringFlag(f, input.Word, &change.Kind, "kind", "", "of a new service: ephemeral or persistent; default: its instances decide")
 	c.MarkFlagsOneRequired("protect-threshold", "metadata", "create")
 	return c
 }
 
-func printServiceSettings(t *cli.Tool, c *cobra.Command, s api.Service) error {
+func printSettings(t *cli.Tool, c *cobra.Command, s api.Service) error {
 	protection := "off"
 	if s.ProtectThreshold != nil {
 		now := map[bool]string{true: "active, all are listed as healthy", false: "not active"}[s.Protected]
@@ -100,7 +93,8 @@ func printServiceSettings(t *cli.Tool, c *cobra.Command, s api.Service) error {
 	}
 	return t.PrintList(c, s, []string{t.RelativeName(s.Group, s.Service)}, func(w io.Writer) {
 		if s.Redacted {
-			cli.PrintFacts(w, "service", s.Group+"@@"+s.Service+" in namespace "+s.Namespace, "settings", "changed; this user may not read them")
+			cli.PrintFacts(w, "service", s.Group+"@@"+s.Service+" in namespace "+s.Namespace,
+				"settings", "changed; this user may not read them")
 			return
 		}
 		cli.PrintFacts(w, "service", s.Group+"@@"+s.Service+" in namespace "+s.Namespace, "kind", s.Kind,

@@ -1,20 +1,24 @@
-package command
+package instance_test
 
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/server"
 )
 
 func TestAccounts_SuccessMeansThatItHappened(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	t.Setenv("ROLLCALL_SERVER", startServer(t))
-	t.Chdir(t.TempDir())
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	dir := t.TempDir()
 	for name, text := range map[string]string{"good": "correct horse battery\n", "empty": "", "two": "correct horse battery\nstaple\n"} {
-		require.NoError(t, os.WriteFile(filepath.Clean(name), []byte(text), 0o600))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	for _, step := range []struct {
 		line string
@@ -24,7 +28,7 @@ func TestAccounts_SuccessMeansThatItHappened(t *testing.T) {
 		{"instance register orders --ip 127.0.0.1 --port 1", 0, ""},
 		{"user add ben --password-file empty", 1, "empty"},
 		{"user add ben --password-file two", 1, "line"},
-		{"user add ben --password-file good", 0, ""}, // the node only observes, so its client is no obstacle
+		{"user add ben --password-file good", 0, ""},
 		{"user password ben --password-file empty", 1, "empty"},
 		{"user add .. --password-file good", 1, "part of a URL"},
 		{"user remove ..", 1, "no such user"},
@@ -56,21 +60,22 @@ func TestAccounts_SuccessMeansThatItHappened(t *testing.T) {
 		{"node drain n2", 1, "knows no node [n2]"},
 		{"node list --server a;b", 2, "one host"},
 	} {
-		code, message := exitOf(t, strings.Fields(step.line)...)
-		require.Equal(t, step.code, code, "%.80s: %s", step.line, message)
-		require.Contains(t, message, step.want, "%.80s", step.line)
+		args := strings.Fields(step.line)
+		if n := slices.Index(args, "--password-file"); n >= 0 {
+			args[n+1] = filepath.Join(dir, args[n+1])
+		}
+		r := sh.Run(args...)
+		require.Equal(t, step.code, r.Code, "%.80s: %v", step.line, r.Err)
+		if step.code != 0 {
+			require.ErrorContains(t, r.Err, step.want, "%.80s", step.line)
+		}
 	}
 }
 
-func TestInstanceList_ValuesCannotForgeRows(t *testing.T) {
-	t.Setenv("ROLLCALL_SERVER", startServer(t))
-	_, err := run(t, "instance", "register", "orders", "--ip", "127.0.0.1", "--port", "1", "--cluster", "b", "--metadata", "k=v\n127.9.9.9:80\tDEFAULT\x1b[2J\u009b")
-	require.NoError(t, err)
-	out, err := run(t, "instance", "list", "orders", "--clusters", "a, b")
-	require.NoError(t, err)
-	require.Regexp(t, `^([ -~]+\n){2}$`, out)
-	require.Contains(t, out, `k=v\n127.9.9.9:80\tDEFAULT\u001b[2J\u009b`)
-	out, err = run(t, "instance", "list", "orders", "-o", "json")
-	require.NoError(t, err)
-	require.Regexp(t, `^[ -~\n]+$`, out)
+func TestUserAdd_NodeOnlyObserves_AnonymousClientIsNoObstacle(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartWithoutUsers(t, func(cfg *server.Config) { cfg.Auth = "observe" })
+	sh := clitest.New(t).With("ROLLCALL_SERVER", n.HTTPAddr())
+	sh.OK("instance", "register", "orders", "127.0.0.1:1")
+	sh.Input("correct horse battery\n").OK("user", "add", "ben", "--password-file", "-")
 }

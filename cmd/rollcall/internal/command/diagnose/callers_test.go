@@ -1,0 +1,63 @@
+package diagnose_test
+
+import (
+	"context"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/naming"
+)
+
+// connectProvider starts an SDK that provides one service and subscribes to others.
+func connectProvider(t *testing.T, n *clitest.Node, provides string, uses ...string) *client.Client {
+	t.Helper()
+	cfg := client.DefaultConfig()
+	cfg.Servers, cfg.Token = []string{n.HTTPAddr()}, n.Token
+	cfg.GRPCOffset = int(netip.MustParseAddrPort(n.GRPCAddr()).Port()) - int(netip.MustParseAddrPort(n.HTTPAddr()).Port())
+	ctx, cancel := context.WithTimeout(t.Context(), clitest.Deadline)
+	defer cancel()
+	c, err := client.New(t.Context(), cfg)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, c.Close()) })
+	require.NoError(t, c.Register(ctx, naming.ServiceKey{Name: provides}, naming.NewInstance("127.0.0.1", 80)))
+	for _, name := range uses {
+		_, err := c.SubscribeChan(t.Context(), naming.ServiceKey{Name: name}, naming.Filter{})
+		require.NoError(t, err)
+	}
+	return c
+}
+
+func TestCallers_CommandsShowSubscribersClientsAndTheGraph(t *testing.T) {
+	t.Parallel()
+	sh, n := clitest.Start(t)
+	connectProvider(t, n, "orders", "stock")
+	connectProvider(t, n, "web", "orders")
+	shows := func(want string, args ...string) (out string) {
+		clitest.Eventually(t, func() bool {
+			r := sh.Run(args...)
+			out = r.Out
+			return r.Err == nil && strings.Contains(strings.Join(strings.Fields(out), " "), want)
+		}, args)
+		return out
+	}
+	shows("current grpc all", "subscribers", "orders", "-o", "wide")
+	shows("1 of 1 subscribers have 127.0.0.1:80", "subscribers", "orders", "--holding", "127.0.0.1:80")
+	shows("CLIENTS web service 1/1 orders 1 CALLEE KIND HEALTHY CALLED BY CLIENTS stock service 0/0 orders 1", "graph", "orders")
+	shows("orders service 1/1 stock 1 web service 1/1 orders 1", "graph", "stock", "--depth", "2")
+	id := strings.TrimSpace(shows("_", "subscribers", "orders", "-o", "name"))
+	shows("1 1 current", "clients", "--search", id)
+	shows("web public 127.0.0.1:80 SUBSCRIBES NAMESPACE CLUSTERS LIST orders public all current", "clients", id)
+
+	for want, args := range map[string][]string{
+		"did you mean orders": {"subscribers", "order"}, "did you mean web": {"graph", "wep"},
+		"there is no node": {"clients", "--node", "n9"}, "from 1 to 3": {"graph", "web", "--depth", "4"},
+		"IP:PORT": {"subscribers", "web", "--holding", "a/b"},
+	} {
+		require.ErrorContains(t, sh.Run(args...).Err, want)
+	}
+}

@@ -1,0 +1,39 @@
+package diagnose_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/cmd/rollcall/internal/clitest"
+)
+
+func TestLocalSwitch_ConcernsOneNamedNode(t *testing.T) {
+	t.Parallel()
+	sh, n := clitest.Start(t)
+	at := n.HTTPAddr()
+	for _, line := range []string{"switch set check false --local", "switch reset check --local"} {
+		sh.Expect(line+" --server "+at+",http://"+at, 2, "give --server one address")
+	}
+	node := strings.TrimSpace(sh.Expect("node list -o name", 0, ""))
+	sh.Expect("switch set check false --local", 0, "false (only on "+node+")")
+	sh.Expect("status", 1, "switch reset check --local")
+	sh.Expect("switch reset check --local", 0, "true")
+	require.NotContains(t, sh.Expect("status", 0, ""), "switch")
+}
+
+func TestNodeUndrain_SaysUnchanged(t *testing.T) {
+	t.Parallel()
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/nodes") {
+			_ = json.NewEncoder(w).Encode(api.Nodes{Nodes: []api.NodeState{{Name: "n1", Self: true, Alive: true}}})
+		}
+	}))
+	t.Cleanup(node.Close)
+	clitest.New(t).Expect("node undrain n1 --server "+node.URL, 0, "n1 unchanged: takes clients")
+}
