@@ -50,7 +50,7 @@ func call[Q, B, R any](method, path string, permission access.Permission, summar
 		r := web.Route{
 			Method: method, Path: prefix + path, Permission: permission, Summary: summary, Parameters: parametersOf(reflect.TypeFor[Q]()),
 			Body: typeUnlessNone[B](), Result: typeUnlessNone[R](), Error: reflect.TypeFor[api.Error](),
-			Refuse: func(w http.ResponseWriter, _ *http.Request, e *web.Error) { writeError(w, e, nil) },
+			Refuse: func(w http.ResponseWriter, e *web.Error) { writeError(w, e, nil) },
 		}
 		limit := int64(maxBody)
 		if slices.Contains(options, withContent) {

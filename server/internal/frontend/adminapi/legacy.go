@@ -49,9 +49,6 @@ func legacy[P, R any](in input, method, path string, permission access.Permissio
 		r := web.Route{
 			Method: method, Path: path, Permission: permission, Summary: summary, Parameters: parametersOf(reflect.TypeFor[P]()),
 			Result: reflect.TypeFor[R](), Error: reflect.TypeFor[legacyBody](), ErrorHeader: api.ErrorHeader,
-			Refuse: func(w http.ResponseWriter, sent *http.Request, e *web.Error) {
-				writeLegacyError(w, web.SentPath(sent), e)
-			},
 		}
 		if in == withBackup {
 			r.Body = reflect.TypeFor[backupFile]()

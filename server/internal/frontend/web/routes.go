@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"rollcall/api"
 	"rollcall/server/access"
 )
 
@@ -27,13 +28,13 @@ type Route struct {
 	Permission   access.Permission
 	Serve        http.HandlerFunc
 	// Refuse encodes the refusal of a request that does not reach Serve; nil: [Error.Write].
-	Refuse func(http.ResponseWriter, *http.Request, *Error)
+	Refuse func(http.ResponseWriter, *Error)
 
 	Summary    string
 	Parameters []Parameter
 	// The types of the request's body, the result and errors; nil: none, or not described. See [Media].
 	Body, Result, Error reflect.Type
-	ErrorHeader         string // a header that each error has; empty: none
+	ErrorHeader         string // has the code of each error, in the format of api.ErrorHeader; empty: none
 }
 
 // router finds the route of a request.
@@ -108,8 +109,11 @@ func (t *router) byMethod(routes map[string]*Route) http.HandlerFunc {
 		case refusal == nil:
 			route.Serve(w, r)
 		case route.Refuse != nil:
-			route.Refuse(w, r, refusal)
+			route.Refuse(w, refusal)
 		default:
+			if route.ErrorHeader != "" {
+				w.Header().Set(route.ErrorHeader, "code="+string(api.CodeForbidden))
+			}
 			refusal.Write(w, r)
 		}
 	}
