@@ -41,7 +41,7 @@ func (p *program) output() string {
 func start(t *testing.T, name, server string) *program {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), name)
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "./"+name)
+	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", binary, "./"+name)
 	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as everything is that was compiled before
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
