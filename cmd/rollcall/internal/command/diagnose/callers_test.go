@@ -14,7 +14,7 @@ import (
 )
 
 // connectProvider starts an SDK that provides one service and subscribes to others.
-func connectProvider(t *testing.T, n *clitest.Node, provides string, uses ...string) *client.Client {
+func connectProvider(t *testing.T, n *clitest.Node, provides string, uses ...string) {
 	t.Helper()
 	cfg := client.DefaultConfig()
 	cfg.Servers, cfg.Token = []string{n.HTTPAddr()}, n.Token
@@ -29,7 +29,6 @@ func connectProvider(t *testing.T, n *clitest.Node, provides string, uses ...str
 		_, err := c.SubscribeChan(t.Context(), naming.ServiceKey{Name: name}, naming.Filter{})
 		require.NoError(t, err)
 	}
-	return c
 }
 
 func TestCallers_CommandsShowSubscribersClientsAndTheGraph(t *testing.T) {

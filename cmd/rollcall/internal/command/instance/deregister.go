@@ -181,5 +181,5 @@ func deregisterKind(ctx context.Context, cl *client.Admin, svc naming.ServiceKey
 // deregisterHTTP removes an instance that was registered over HTTP. Unlike [client.Admin.RemoveInstances], it works
 // at legacy nodes, accepts an invalid ip that is stored, and never removes the instance of a gRPC client.
 func deregisterHTTP(ctx context.Context, cl *client.Admin, svc naming.ServiceKey, i naming.Instance) error {
-	return cl.Deregister(ctx, svc, i.Key()) //nolint:staticcheck // for legacy nodes, and the cases above
+	return cl.Deregister(ctx, svc, i.Key())
 }

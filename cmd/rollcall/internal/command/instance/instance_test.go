@@ -184,7 +184,6 @@ func TestChangesWithoutEffect_SayUnchanged(t *testing.T) {
 		require.Regexp(t, "^"+step[1]+" ", sh.Expect(set+step[0], 0, ""), step[0])
 	}
 	require.Equal(t, "2\n", sh.Expect("audit orders --jq .total", 0, ""))
-
 }
 
 func TestInstanceRegister_SaysThatItMovesAnAddress(t *testing.T) {
