@@ -19,7 +19,7 @@ func StringFlag(flags *pflag.FlagSet, kind input.Kind, into *string, name, value
 }
 
 func withKind(f *pflag.Flag, kind input.Kind) *pflag.Flag {
-	f.Value = &InputFlag{Value: f.Value, name: f.Name, kind: kind}
+	f.Value = &inputFlag{Value: f.Value, name: f.Name, kind: kind}
 	return f
 }
 
@@ -40,10 +40,10 @@ func ReadFlagsAsSettings(c *cobra.Command) {
 	wrap := func(f *pflag.Flag) {
 		switch v := f.Value.(type) {
 		case *settings.Flag, *waitValue, *serverValue:
-		case *InputFlag:
+		case *inputFlag:
 			v.command = c
 		default:
-			f.Value = &InputFlag{Value: v, name: f.Name, kind: legacyKind(f), command: c}
+			f.Value = &inputFlag{Value: v, name: f.Name, kind: legacyKind(f), command: c}
 			if f.DefValue == "[]" || f.DefValue == "0s" { // the help hides these only for the types of pflag
 				f.DefValue = ""
 			}
@@ -53,21 +53,21 @@ func ReadFlagsAsSettings(c *cobra.Command) {
 	c.PersistentFlags().VisitAll(wrap)
 }
 
-// InputFlag reads a value by its kind, and hands it to a flag of pflag in the one notation that both read alike.
-type InputFlag struct {
+// inputFlag reads a value by its kind, and hands it to a flag of pflag in the one notation that both read alike.
+type inputFlag struct {
 	pflag.Value
 	name    string
 	kind    input.Kind
 	command *cobra.Command // for warnings
-	Given   bool
+	given   bool
 }
 
 // Kind returns how the value is read.
-func (f *InputFlag) Kind() input.Kind { return f.kind }
+func (f *inputFlag) Kind() input.Kind { return f.kind }
 
 // Set implements pflag.Value.
-func (f *InputFlag) Set(text string) error {
-	if f.Given && f.Type() == "string" { // the slices of pflag grow by themselves
+func (f *inputFlag) Set(text string) error {
+	if f.given && f.Type() == "string" { // the slices of pflag grow by themselves
 		text = f.kind.Repeat(f.String(), text)
 	}
 	value, err := f.kind.Parse(text)
@@ -81,7 +81,7 @@ func (f *InputFlag) Set(text string) error {
 	for _, warning := range warnings {
 		f.command.PrintErrln("warning:", warning)
 	}
-	f.Given = true
+	f.given = true
 	switch err := f.Value.Set(text); {
 	case errors.Is(err, strconv.ErrRange):
 		return input.ErrRange

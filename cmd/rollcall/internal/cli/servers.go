@@ -67,8 +67,8 @@ func (t *Tool) ClientOf(ctx context.Context, server string) (*client.Admin, erro
 }
 
 const (
-	// DefaultServer is called if nothing names a server.
-	DefaultServer = "127.0.0.1:8848"
+	// defaultServer is called if nothing names a server.
+	defaultServer = "127.0.0.1:8848"
 	// headStart is how long a server may stay silent before the next one is asked too.
 	headStart = 500 * time.Millisecond
 	// SelectTimeout limits the search for a server that answers.
@@ -109,7 +109,7 @@ func (t *Tool) resolve() error {
 	if err != nil {
 		return err
 	}
-	fill("data-dir", &t.DataDir, t.Variables["ROLLCALL_DATA_DIR"], configuredDataDir(t.Variables[settings.EnvPrefix+"CONFIG"]), t.packagedDataDir())
+	fill("data-dir", &t.DataDir, t.Variables["ROLLCALL_DATA_DIR"], settings.DataDir(t.Variables[settings.EnvPrefix+"CONFIG"]), t.packagedDataDir())
 	fill("ca", &t.CA, t.Variables["ROLLCALL_CA"], p.CA)
 	for name, path := range map[string]*string{"data-dir": &t.DataDir, "ca": &t.CA} {
 		if input.PathExists(*path) {
@@ -136,20 +136,13 @@ func (t *Tool) resolve() error {
 	case local != "":
 		t.Server, t.origin = local, "the data folder "+t.DataDir
 	default:
-		t.Server = DefaultServer
+		t.Server = defaultServer
 	}
 	if t.Servers, err = SplitServers(t.Server); err != nil {
 		return Usage(err)
 	}
 	t.Server = t.Servers[0]
 	return nil
-}
-
-// configuredDataDir returns the data folder in a settings file; empty: there is none.
-func configuredDataDir(file string) string {
-	values, _ := settings.FileValues(file) // the server reports the faults of its file
-	dir, _ := values["data-dir"].(string)
-	return dir
 }
 
 // SplitServers reads addresses that are separated by commas. The result has one at least.
@@ -282,5 +275,5 @@ func (t *Tool) packagedDataDir() string {
 	if input.PathExists(t.DataDir) {
 		return ""
 	}
-	return configuredDataDir(t.PackageConfig)
+	return settings.DataDir(t.PackageConfig)
 }

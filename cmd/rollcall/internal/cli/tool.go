@@ -62,7 +62,7 @@ func (t *Tool) Flags(c *cobra.Command) {
 	}
 	// It is text and no list: a second --server must replace the first, which may be that of an alias for another cluster.
 	servers := flags.VarPF(&serverValue{t}, "server", "", "addresses of nodes, separated by commas: host, host:port or URL "+
-		"(ROLLCALL_SERVER; default: the node of --data-dir, or "+DefaultServer+")")
+		"(ROLLCALL_SERVER; default: the node of --data-dir, or "+defaultServer+")")
 	t.options[servers] = ServerAndCA
 	add(contextName, input.Text, &t.ContextName, "context", "", "", "saved context to use instead of the current one (ROLLCALL_CONTEXT)")
 	add(DataDir, input.Path, &t.DataDir, "data-dir", "", server.DefaultConfig().DataDir,
@@ -79,6 +79,12 @@ func (t *Tool) Flags(c *cobra.Command) {
 	_ = c.RegisterFlagCompletionFunc("output", WordArg("", outputFormats()...).Complete)
 	_ = c.RegisterFlagCompletionFunc("context", t.CompleteContexts)
 	_ = c.RegisterFlagCompletionFunc("namespace", t.CompleteNamespaces)
+}
+
+// OutputFlag adds only -o, to a command that is not [Tool.Top].
+func (t *Tool) OutputFlag(c *cobra.Command, usage string) {
+	c.Flags().StringVarP(&t.Output, "output", "o", "table", usage)
+	withKind(c.Flags().Lookup("output"), input.Word)
 }
 
 // Check validates the options, and fills in those that come from variables and the context.

@@ -2,6 +2,9 @@ package clitest
 
 import (
 	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -51,4 +54,20 @@ func StartWithoutUsers(t *testing.T, edits ...func(*server.Config)) *Node {
 	admin, err := client.NewAdmin(n.HTTPAddr(), "", "test")
 	require.NoError(t, err)
 	return &Node{Node: n, DataDir: cfg.DataDir, Admin: admin.WithToken(server.OperatorToken(cfg.DataDir, n.HTTPAddr()))}
+}
+
+// SilentServer returns the address of a port that accepts connections and never answers.
+func SilentServer(t *testing.T) string {
+	t.Helper()
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = l.Close() })
+	return l.Addr().String()
+}
+
+// StoppedServer returns the address of a server that has stopped.
+func StoppedServer() string {
+	s := httptest.NewServer(http.NotFoundHandler())
+	s.Close()
+	return s.Listener.Addr().String()
 }

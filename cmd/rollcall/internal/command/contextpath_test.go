@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"context"
@@ -12,23 +12,28 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/server"
 )
 
 func TestServerFlag_WithContextPath(t *testing.T) {
+	t.Parallel()
 	for context, written := range map[string]string{"/": "/.", "/registry": "/registry", "/a/b": "/a/b/"} {
-		at := startServer(t, func(cfg *server.Config) { cfg.ContextPath = context })
+		sh, n := clitest.Start(t, func(cfg *server.Config) { cfg.ContextPath = context })
+		at := n.HTTPAddr()
 		for _, path := range []string{"", "/", written} {
-			executeLine(t, "healthcheck --server "+at+path, 0, "")
-			executeLine(t, "instance register orders 127.0.0.9:80 --server "+at+path, 0, "")
-			executeLine(t, "instance list orders --server "+at+path, 0, "127.0.0.9")
+			sh.Expect("healthcheck --server "+at+path, 0, "")
+			sh.Expect("instance register orders 127.0.0.9:80 --server "+at+path, 0, "")
+			sh.Expect("instance list orders --server "+at+path, 0, "127.0.0.9")
 		}
 	}
 }
 
 // The proxy stands for a server that has nothing below /nacos.
 func TestAdmin_RootContextPath(t *testing.T) {
-	node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: startServer(t, func(cfg *server.Config) { cfg.ContextPath = "/" })})
+	t.Parallel()
+	_, n := clitest.Start(t, func(cfg *server.Config) { cfg.ContextPath = "/" })
+	node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: n.HTTPAddr()})
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/nacos") {
 			http.NotFound(w, r)
@@ -38,7 +43,7 @@ func TestAdmin_RootContextPath(t *testing.T) {
 	}))
 	defer proxy.Close()
 	services := func(ctx context.Context, at string) error {
-		admin, err := client.NewAdmin(at, "", "test")
+		admin, err := client.NewAdmin(at, n.Token, "test")
 		require.NoError(t, err)
 		_, _, err = admin.Services(ctx, "public", "DEFAULT_GROUP", 1, 10)
 		return err

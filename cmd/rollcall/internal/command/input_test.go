@@ -1,19 +1,21 @@
-package command
+package command_test
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/cmd/rollcall/internal/clitest"
 )
 
 func TestInput_FlagsReadValuesAsSettingsDo(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)
-	t.Setenv("ROLLCALL_SERVER", startServer(t))
+	sh, _ := clitest.Start(t)
 	for _, c := range [][2]string{
 		{"instance register a --ip 127.0.0.1 --port 042397 --ephemeral=yes", "127.0.0.1:42397"},
 		{`instance register b --ip 127.0.0.1 --port 1 --metadata {"k":"\ud83d\ude00\\ud800"}`, "127.0.0.1:1"},
@@ -28,23 +30,19 @@ func TestInput_FlagsReadValuesAsSettingsDo(t *testing.T) {
 		{"instance list c --selector k=a\uff0cz", "127.0.0.1"},
 		{"events c --since 1W", "127.0.0.1:2"},
 	} {
-		out, err := run(t, strings.Fields(c[0])...)
-		require.NoError(t, err, c[0])
-		require.Contains(t, out, c[1])
+		sh.Expect(c[0], 0, c[1])
 	}
 	require.FileExists(t, filepath.Join(home, "sec"))
 	require.DirExists(t, filepath.Join(home, "dir"))
-	t.Setenv("ROLLCALL_CA", "~/sec")
-	_, err := run(t, "service", "list")
-	require.ErrorContains(t, err, filepath.Join(home, "sec"))
-	out, err := run(t, "instance", "register", "--help")
-	require.NoError(t, err)
+	sh = sh.With("ROLLCALL_CA", "~/sec")
+	sh.Expect("service list", 1, filepath.Join(home, "sec"))
+	out := sh.OK("instance", "register", "--help")
 	require.NotRegexp(t, `default (\[\]|false|0|"")?\)`, out)
 }
 
 func TestInput_RefusalsNameTheRule(t *testing.T) {
 	t.Chdir(t.TempDir())
-	t.Setenv("ROLLCALL_SERVER", startServer(t))
+	sh, _ := clitest.Start(t)
 	require.NoError(t, os.WriteFile("wrong.yaml", []byte("auth: foo"), 0o600))
 	const register = "instance register a --ip 127.0.0.1 --port 1 "
 	for _, c := range []struct {
@@ -74,33 +72,30 @@ func TestInput_RefusalsNameTheRule(t *testing.T) {
 		{"snapshot inspect wrong.yaml", 1, "no snapshot"},
 		{"snapshot save nodir/b", 1, "the folder nodir does not exist"},
 	} {
-		code, message := exitOf(t, strings.Fields(c.line)...)
+		code, message := exitOf(sh, strings.Fields(c.line)...)
 		require.Equal(t, c.code, code, "%q: %s", c.line, message)
 		require.Contains(t, message, c.want)
 	}
-	code, message := exitOf(t, "role", "allow", "team", "r", " shop:*:*")
+	code, message := exitOf(sh, "role", "allow", "team", "r", " shop:*:*")
 	require.Equal(t, 2, code, message)
 	require.Contains(t, message, `write "shop:*:*"`)
 }
 
 func TestInput_WordsInAnyCase(t *testing.T) {
-	root := newRoot()
-	c, _, err := root.Find([]string{"role", "allow"})
-	require.NoError(t, err)
-	args := []string{"Team", "RW", "Shop:*:*"}
-	require.NoError(t, c.ValidateArgs(args))
-	require.Equal(t, []string{"Team", "rw", "Shop:*:*"}, args)
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	sh.OK("role", "allow", "Team", "RW", "Shop:*:*")
+	require.Contains(t, clitest.JSON[[]api.Role](sh, "role list"), api.Role{Name: "Team", Rules: []api.Rule{{Resource: "Shop:*:*", Action: "rw"}}})
 }
 
-func TestNewPassword_BlankAtAnEndGetsAWarning(t *testing.T) {
-	for text, warned := range map[string]bool{"correct horse ": true, " correct horse": true, "correct horse": false} {
-		var errs bytes.Buffer
-		c := newRoot()
-		c.SetErr(&errs)
-		c.SetIn(strings.NewReader(text + "\n"))
-		password, err := processEnv().ReadNewPassword(c, "-")
-		require.NoError(t, err)
-		require.Equal(t, text, password)
-		require.Equal(t, warned, strings.Contains(errs.String(), "blank"))
-	}
+func TestInstanceDeregister_WithEphemeral_RemovesOnlyThatKind(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	const instance = " db --ip 127.0.0.1 --port 1 --ephemeral="
+	require.Empty(t, sh.Run(strings.Fields("instance register"+instance+"false")...).Notes)
+	sh.Expect("instance deregister"+instance+"true", 1, "has ephemeral=false and stays")
+	sh.Expect("instance deregister"+instance+"false", 0, "--ephemeral is deprecated")
+	require.NotContains(t, sh.OK("instance", "list", "db"), "127.0.0.1:1")
+	sh.Expect("instance deregister"+instance+"false", 1, "instance not found")
+	require.NotContains(t, sh.OK("instance", "deregister", "--help"), "--ephemeral")
 }

@@ -2,8 +2,11 @@ package command
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
+	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -18,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/client"
 	"rollcall/server"
 
 	"rollcall/cmd/rollcall/internal/cli"
@@ -122,4 +126,96 @@ func runWarned(t *testing.T, args ...string) (out, warnings string) {
 	root.SetArgs(args)
 	require.NoError(t, root.ExecuteContext(t.Context()))
 	return stdout.String(), stderr.String()
+}
+
+// executeLine runs a command line as main does, and requires its exit code and a text in its outputs or error.
+func executeLine(t *testing.T, line string, code int, want string) string {
+	t.Helper()
+	var out bytes.Buffer
+	root := newRoot()
+	root.SetOut(&out)
+	root.SetErr(&out)
+	root.SetIn(strings.NewReader("content of " + line + "\n"))
+	root.SetArgs(strings.Fields(line))
+	err := cli.Execute(t.Context(), root)
+	text := out.String()
+	if err != nil {
+		text += err.Error()
+	}
+	require.Equal(t, code, cli.ExitCode(err), "%s: %s", line, text)
+	require.Contains(t, text, want, line)
+	require.NotContains(t, text, "<html", line)
+	return text
+}
+
+// startNodeForLines starts a node that the commands of the test call, and returns a client of it.
+func startNodeForLines(t *testing.T) (*client.Admin, string) {
+	t.Helper()
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	at := startServer(t)
+	t.Setenv("ROLLCALL_SERVER", at)
+	cl, err := client.NewAdmin(at, "", "test")
+	require.NoError(t, err)
+	return cl, at
+}
+
+// cliOutcome is the outcome of a command line.
+type cliOutcome struct {
+	out, errs string
+	err       error
+}
+
+// typed runs a command line as the program does, with these streams as terminals and this input.
+func typed(t *testing.T, streams cli.Terminals, input string, args ...string) cliOutcome {
+	t.Helper()
+	var out, errs bytes.Buffer
+	env := processEnv()
+	env.Terminals = streams
+	root := New(env)
+	root.SetOut(&out)
+	root.SetErr(&errs)
+	root.SetIn(strings.NewReader(input))
+	root.SetArgs(args)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	err := cli.Execute(ctx, root)
+	return cliOutcome{out.String(), errs.String(), err}
+}
+
+func piped(t *testing.T, args ...string) cliOutcome {
+	t.Helper()
+	return typed(t, cli.Terminals{}, "", args...)
+}
+
+// exitOf runs a command line and returns its exit code and its error message.
+func exitOf(t *testing.T, args ...string) (code int, message string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	root := newRoot()
+	root.SetOut(io.Discard)
+	root.SetErr(io.Discard)
+	root.SetIn(strings.NewReader("text\n"))
+	root.SetArgs(append([]string{}, args...))
+	err := root.ExecuteContext(ctx)
+	if err != nil {
+		message = err.Error()
+	}
+	return cli.ExitCode(err), message
+}
+
+// silentServer returns the address of a port that accepts connections and never answers.
+func silentServer(t *testing.T) string {
+	t.Helper()
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = l.Close() })
+	return l.Addr().String()
+}
+
+// stoppedServer returns the address of a server that has stopped.
+func stoppedServer() string {
+	s := httptest.NewServer(http.NotFoundHandler())
+	s.Close()
+	return s.Listener.Addr().String()
 }

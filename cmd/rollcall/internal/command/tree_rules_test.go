@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"encoding/json"
@@ -9,14 +9,15 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
-	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/clitest"
 )
 
 // eachLeaf visits the commands that do something, apart from those that describe the program.
-func eachLeaf(visit func(c *cobra.Command, path []string)) {
-	eachCommand(newRoot(), func(c *cobra.Command, path []string) {
+func eachLeaf(t *testing.T, visit func(c *cobra.Command, path []string)) {
+	t.Helper()
+	eachCommand(newRoot(t), func(c *cobra.Command, path []string) {
 		if !c.HasSubCommands() && !c.Hidden && !slices.Contains([]string{"help", "completion", "version"}, path[0]) {
 			visit(c, path)
 		}
@@ -29,7 +30,7 @@ func isList(c *cobra.Command) bool {
 }
 
 func isReading(c *cobra.Command) bool {
-	return isList(c) || slices.Contains([]string{"get", "state", "inspect", "status", "explain", "events", "whoami", "watch"}, c.Name()) &&
+	return isList(c) || slices.Contains([]string{"get", "inspect", "status", "explain", "events", "whoami", "watch"}, c.Name()) &&
 		c.CommandPath() != "rollcall appconfig get"
 }
 
@@ -44,7 +45,7 @@ func requireAccepted(t *testing.T, line string) {
 		}
 		words = append(words, strings.Trim(word, `'"`))
 	}
-	c, rest, err := newRoot().Find(words)
+	c, rest, err := newRoot(t).Find(words)
 	require.NoError(t, err, line)
 	require.NoError(t, c.ParseFlags(rest), line)
 	if !strings.Contains(line, "xargs") {
@@ -53,7 +54,9 @@ func requireAccepted(t *testing.T, line string) {
 }
 
 func TestCommandTree_HelpHasExamplesAndOnlyOptionsWithAnEffect(t *testing.T) {
-	eachLeaf(func(c *cobra.Command, path []string) {
+	t.Parallel()
+	sh := clitest.New(t)
+	eachLeaf(t, func(c *cobra.Command, path []string) {
 		examples := slices.DeleteFunc(strings.Split(c.Example, "\n"), func(line string) bool { return !strings.Contains(line, "rollcall ") })
 		require.GreaterOrEqual(t, len(examples), 2, "examples of %s", path)
 		for _, line := range examples {
@@ -62,18 +65,18 @@ func TestCommandTree_HelpHasExamplesAndOnlyOptionsWithAnEffect(t *testing.T) {
 		if c.Flag("jq") == nil {
 			return
 		}
-		_, help, _ := strings.Cut(piped(t, append(path, "--help")...).out, "Flags:")
+		_, help, _ := strings.Cut(sh.Run(append(path, "--help")...).Out, "Flags:")
 		lists := func(flag string) bool { return regexp.MustCompile(`(?m)^ +(-\w, )?--` + flag + `\b`).MatchString(help) }
 		require.Equal(t, lists("context"), strings.Contains(help, "ROLLCALL_TOKEN"), "ROLLCALL_TOKEN in %s", path)
 		require.True(t, !isReading(c) || lists("output") && lists("jq"), "-o and --jq in %s", path)
-		require.True(t, !isList(c) || lists("watch"), "--watch in %s", path)
+		require.True(t, !isList(c) || c.Flag("watch") != nil && (path[0] == "context" || lists("watch") || lists("follow")), "--watch in %s", path)
 		if strings.Contains(c.Use, "SERVICE") || strings.Contains(c.Use, "DATAID") {
 			require.True(t, lists("namespace") && lists("group"), "--namespace and --group in %s", path)
 		}
 		if slices.Contains([]string{"node", "snapshot", "role", "token", "switch", "login", "whoami", "healthcheck"}, path[0]) {
 			require.False(t, lists("namespace") || lists("group"), "--namespace or --group in %s", path)
 		}
-		if irreversible := slices.Contains([]string{"delete", "remove", "leave"}, c.Name()); irreversible && path[0] != "context" && path[0] != "appconfig" {
+		if irreversible := slices.Contains([]string{"remove", "leave"}, c.Name()); irreversible && path[0] != "context" && path[0] != "appconfig" {
 			require.True(t, lists("yes"), "--yes in %s", path)
 		}
 		require.True(t, !isReading(c) || !lists("yes"), "--yes in %s", path)
@@ -81,25 +84,27 @@ func TestCommandTree_HelpHasExamplesAndOnlyOptionsWithAnEffect(t *testing.T) {
 }
 
 func TestCommandTree_IndexNamesCommandsThatExist(t *testing.T) {
-	calls := regexp.MustCompile(`rollcall [^,\n]+`).FindAllString(rootHelp, -1)
+	t.Parallel()
+	calls := regexp.MustCompile(`rollcall [^,\n]+`).FindAllString(newRoot(t).Long, -1)
 	require.NotEmpty(t, calls)
 	for _, call := range calls {
 		requireAccepted(t, strings.Replace(call, "IP:PORT", "127.0.0.1:80", 1))
 	}
-	for _, c := range newRoot().Commands() {
+	for _, c := range newRoot(t).Commands() {
 		require.True(t, c.Hidden || c.GroupID != "", "%s has no group", c.Name())
 	}
 }
 
 func TestCommandTree_ReadsHaveEveryFormat_WithTheFirstServerDown(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	t.Setenv("ROLLCALL_SERVER", stoppedServer()+","+startServer(t))
-	require.NoError(t, piped(t, "instance", "register", "orders", "--ip", "127.0.0.1", "--port", "80", "--metadata", "preserved.heart.beat.timeout=600000,preserved.ip.delete.timeout=600000").err)
-	require.NoError(t, typed(t, cli.Terminals{}, "a: 1", "appconfig", "set", "orders").err)
-	require.NoError(t, typed(t, cli.Terminals{}, "a: 2", "appconfig", "gray", "set", "orders", "--tag", "blue").err)
-	require.NoError(t, piped(t, "instance", "set", "orders", "127.0.0.1:80", "--weight", "2").err) // for the audit
-	values := map[string]string{"SERVICE": "orders", "DATAID": "orders", "IP:PORT": "127.0.0.1:80", "IP:PORT...": "127.0.0.1:80", "NODE": strings.TrimSpace(piped(t, "node", "list", "-o", "name").out)}
-	eachLeaf(func(c *cobra.Command, path []string) {
+	t.Parallel()
+	sh, n := clitest.Start(t)
+	sh = sh.With("ROLLCALL_SERVER", clitest.StoppedServer()+","+n.HTTPAddr())
+	sh.OK("instance", "register", "orders", "--ip", "127.0.0.1", "--port", "80", "--metadata", "preserved.heart.beat.timeout=600000,preserved.ip.delete.timeout=600000")
+	sh.Input("a: 1").OK("appconfig", "set", "orders")
+	sh.Input("a: 2").OK("appconfig", "gray", "set", "orders", "--tag", "blue")
+	sh.OK("instance", "set", "orders", "127.0.0.1:80", "--weight", "2") // for the audit
+	values := map[string]string{"SERVICE": "orders", "DATAID": "orders", "IP:PORT": "127.0.0.1:80", "IP:PORT...": "127.0.0.1:80", "NODE": strings.TrimSpace(sh.Run("node", "list", "-o", "name").Out)}
+	eachLeaf(t, func(c *cobra.Command, path []string) {
 		if !isReading(c) || c.Name() == "watch" || c.Name() == "inspect" {
 			return
 		}
@@ -110,22 +115,44 @@ func TestCommandTree_ReadsHaveEveryFormat_WithTheFirstServerDown(t *testing.T) {
 			}
 		}
 		for _, format := range []string{"-otable", "-owide", "-oname", "-ojson", "-oyaml", "--jq=type"} {
-			s := piped(t, append(slices.Clip(path), format)...)
-			require.NoError(t, s.err, "%s %s", path, format)
-			require.LessOrEqual(t, strings.Count(s.errs, "warning:"), 1, "%s: %s", path, s.errs)
-			require.NotContains(t, s.out+s.errs, "\x1b", path)
+			s := sh.Run(append(slices.Clip(path), format)...)
+			require.NoError(t, s.Err, "%s %s", path, format)
+			require.LessOrEqual(t, strings.Count(s.Notes, "warning:"), 1, "%s: %s", path, s.Notes)
+			require.NotContains(t, s.Out+s.Notes, "\x1b", path)
 			var value any
 			switch format {
 			case "-oname":
-				require.NotContains(t, s.out, "  ", "%s -o name prints a table", path)
+				require.NotContains(t, s.Out, "  ", "%s -o name prints a table", path)
 			case "-ojson":
-				require.NoError(t, json.Unmarshal([]byte(s.out), &value), path)
+				require.NoError(t, json.Unmarshal([]byte(s.Out), &value), path)
 			case "-oyaml":
-				require.NoError(t, yaml.Unmarshal([]byte(s.out), &value), path)
-				require.NotRegexp(t, `^\{"|^[A-Z]+  `, s.out, path)
+				require.NoError(t, yaml.Unmarshal([]byte(s.Out), &value), path)
+				require.NotRegexp(t, `^\{"|^[A-Z]+  `, s.Out, path)
 			case "--jq=type":
-				require.Regexp(t, `^((object|array)\n)+$`, s.out, path)
+				require.Regexp(t, `^((object|array)\n)+$`, s.Out, path)
 			}
 		}
 	})
+}
+
+func TestCommandTree_VerbsHaveOneNameAndTheirSynonyms(t *testing.T) {
+	t.Parallel()
+	root, verbs := newRoot(t), 0
+	eachCommand(root, func(c *cobra.Command, path []string) {
+		require.NotContains(t, []string{"create", "ls", "delete", "rm"}, c.Name(), path)
+		for _, alias := range map[string][]string{"add": {"create"}, "list": {"ls"}, "remove": {"delete", "rm"}}[c.Name()] {
+			found, _, err := root.Find(append(slices.Clone(path[:len(path)-1]), alias))
+			require.NoError(t, err)
+			require.Same(t, c, found, "%s %s", path, alias)
+			verbs++
+		}
+	})
+	require.NotZero(t, verbs)
+}
+
+func TestConfig_UnknownCommand_PointsToAppConfig(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{"config get app.yaml", "config set app.yaml --note x", "config list"} {
+		clitest.New(t).Expect(line, 2, "rollcall appconfig")
+	}
 }

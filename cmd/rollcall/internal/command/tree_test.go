@@ -1,7 +1,6 @@
-package command
+package command_test
 
 import (
-	"context"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -10,30 +9,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
-	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/cmd/rollcall/internal/command"
 )
-
-// exitOf runs a command line and returns its exit code and its error message.
-func exitOf(t *testing.T, args ...string) (code int, message string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	root := newRoot()
-	root.SetOut(io.Discard)
-	root.SetErr(io.Discard)
-	root.SetIn(strings.NewReader("text\n"))
-	root.SetArgs(append([]string{}, args...))
-	err := root.ExecuteContext(ctx)
-	if err != nil {
-		message = err.Error()
-	}
-	return cli.ExitCode(err), message
-}
 
 // eachCommand visits the whole tree, so that a new command is tested without an entry anywhere.
 func eachCommand(c *cobra.Command, visit func(c *cobra.Command, path []string)) {
@@ -58,12 +40,14 @@ func placeholders(c *cobra.Command) (names []string, required int) {
 }
 
 func TestCommandTree_MistakesExitWith2(t *testing.T) {
+	t.Parallel()
+	sh := clitest.New(t)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Error("called", r.URL) }))
 	defer server.Close()
-	t.Setenv("ROLLCALL_SERVER", server.URL)
-	eachCommand(newRoot(), func(c *cobra.Command, path []string) {
+	sh = sh.With("ROLLCALL_SERVER", server.URL)
+	eachCommand(newRoot(t), func(c *cobra.Command, path []string) {
 		refused := func(want string, args ...[]string) {
-			code, message := exitOf(t, slices.Concat(args...)...)
+			code, message := exitOf(sh, slices.Concat(args...)...)
 			require.Equal(t, 2, code, "%q: %s", args, message)
 			require.Contains(t, message, want, args)
 		}
@@ -121,8 +105,8 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 }
 
 func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	t.Setenv("ROLLCALL_SERVER", startServer(t))
+	t.Parallel()
+	sh, _ := clitest.Start(t)
 	nacos := httptest.NewServer(http.NotFoundHandler())
 	defer nacos.Close()
 	const other = -1 // the command creates its target, or waits for it
@@ -136,7 +120,7 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 		"appconfig syntax": 0, // its argument is a value, and names no target
 		"bench":            2, "help": 2, "context add": 2,
 	}
-	eachCommand(newRoot(), func(c *cobra.Command, path []string) {
+	eachCommand(newRoot(t), func(c *cobra.Command, path []string) {
 		want, special := exceptions[strings.Join(path, " ")]
 		if names, _ := placeholders(c); len(names) == 0 || want == other {
 			return
@@ -145,29 +129,47 @@ func TestCommandTree_UnknownTargetsExitWith1(t *testing.T) {
 			want = 1
 		}
 		args := nothingThere(t, c, path, nacos.URL)
-		code, message := exitOf(t, args...)
+		code, message := exitOf(sh, args...)
 		require.Equal(t, want, code, "%q: %s", args, message)
 	})
 }
 
 func TestCommandTree_RefusalsExitWith1AndShowTheReason(t *testing.T) {
+	t.Parallel()
+	sh := clitest.New(t)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, `{"code":30000,"message":"server error","data":"the disk is full\n\u001b[2J"}`, http.StatusServiceUnavailable)
 	}))
 	defer server.Close()
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	t.Setenv("ROLLCALL_SERVER", server.URL)
-	eachCommand(newRoot(), func(c *cobra.Command, path []string) {
+	sh = sh.With("ROLLCALL_SERVER", server.URL)
+	eachCommand(newRoot(t), func(c *cobra.Command, path []string) {
 		names, _ := placeholders(c)
 		if c.HasSubCommands() || c.Flag("server") == nil || !strings.Contains(c.UsageString(), "ROLLCALL_TOKEN") || slices.Contains(names, "FILE") || slices.Contains([]string{"watch", "bench", "logout"}, path[0]) {
 			return
 		}
 		args := nothingThere(t, c, path, server.URL)
 		if c.Name() == "apply" { // it reads its files before it calls
-			args[len(path)] = configFolder(t, "a", "1")
+			args[len(path)] = t.TempDir()
+			require.NoError(t, os.WriteFile(filepath.Join(args[len(path)], "a"), []byte("1"), 0o600))
 		}
-		code, message := exitOf(t, args...)
+		code, message := exitOf(sh, args...)
 		require.Equal(t, 1, code, "%q: %s", args, message)
 		require.Contains(t, message, `the disk is full\n\u001b[2J`, args)
 	})
+}
+
+func newRoot(t *testing.T) *cobra.Command {
+	t.Helper()
+	env := clitest.New(t).Env
+	env.Out, env.Err = io.Discard, io.Discard
+	return command.New(&env)
+}
+
+// exitOf runs a command line and returns its exit code and its error message.
+func exitOf(sh clitest.Shell, args ...string) (code int, message string) {
+	r := sh.Input("text\n").Run(args...)
+	if r.Err != nil {
+		message = r.Err.Error()
+	}
+	return r.Code, message
 }

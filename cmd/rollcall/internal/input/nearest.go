@@ -1,21 +1,21 @@
 package input
 
 import (
+	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
+	"rollcall/internal/nearest"
 )
 
-// DidYouMean returns the end of a sentence with the nearest names; empty if none is near.
+// DidYouMean returns the end of a sentence with the names that begin with typed, or else with the one that it misspells.
+// It is empty if there is none.
 func DidYouMean(typed string, names []string) string {
-	var all cobra.Command // cobra measures distances only for commands
-	for _, name := range names {
-		all.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
+	meant := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.HasPrefix(name, strings.ToLower(typed)) })
+	if len(meant) == 0 {
+		meant = strings.Fields(nearest.Typo(typed, names, 2))
 	}
-	for all.SuggestionsMinimumDistance = 1; all.SuggestionsMinimumDistance <= 2; all.SuggestionsMinimumDistance++ {
-		if near := all.SuggestionsFor(typed); len(near) > 0 {
-			return "; did you mean " + strings.Join(near, " or ") + "?"
-		}
+	if len(meant) == 0 {
+		return ""
 	}
-	return ""
+	return "; did you mean " + strings.Join(meant, " or ") + "?"
 }

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/textfile"
 )
 
-const ContextsFile = "contexts.yaml"
+const contextsFile = "contexts.yaml"
 
 // Context is a context: the options that are saved under one name. Its login is in [loginsFile].
 type Context struct {
@@ -33,7 +33,7 @@ type Contexts struct {
 
 // Contexts reads the file of contexts. A missing file has none.
 func (s Store) Contexts() (all Contexts, err error) {
-	path, homeless := s.Path(ContextsFile)
+	path, homeless := s.Path(contextsFile)
 	if homeless == nil && input.PathExists(path) {
 		all, err = readProfiles(path)
 	}
@@ -53,7 +53,8 @@ func readProfiles(path string) (all Contexts, err error) {
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	decoder.KnownFields(true)
 	if err := decoder.Decode(&all); err != nil && !errors.Is(err, io.EOF) {
-		return all, fmt.Errorf("%s: %w\nIts keys are current and contexts; those of a context are server, namespace, ca and token-file. Correct or delete the file", path, err)
+		return all, fmt.Errorf("%s: %s\nIts keys are current and contexts; those of a context are server, namespace, ca and token-file. "+
+			"Correct or delete the file", path, input.YAMLFaults(err))
 	}
 	var more any
 	if err := decoder.Decode(&more); more != nil || err != nil && !errors.Is(err, io.EOF) {
@@ -67,7 +68,7 @@ func (s Store) SaveContexts(all Contexts) error {
 	if err != nil {
 		return err
 	}
-	return s.save(ContextsFile, content)
+	return s.save(contextsFile, content)
 }
 
 func (all Contexts) Names() []string { return slices.Sorted(maps.Keys(all.Contexts)) }

@@ -20,13 +20,13 @@ func load(t *testing.T, file string, args ...string) (server.Config, error) {
 	t.Helper()
 	flags := pflag.NewFlagSet("test", pflag.ContinueOnError)
 	AddFlags(flags)
+	var path string
 	if file != "" {
-		path := filepath.Join(t.TempDir(), "rollcall.yaml")
+		path = filepath.Join(t.TempDir(), "rollcall.yaml")
 		require.NoError(t, os.WriteFile(path, []byte(file), 0o600))
-		args = append(args, "--config", path)
 	}
 	require.NoError(t, flags.Parse(args))
-	cfg, _, err := Load(flags, input.ProcessVariables())
+	cfg, _, err := Load(path, flags, input.ProcessVariables())
 	return cfg, err
 }
 
@@ -80,7 +80,7 @@ func TestLoadConfig_UnknownAndBadValuesAreNamed(t *testing.T) {
 		"bind is a name":          {args: []string{"--bind", "localhost"}, want: "bind"},
 		"time of zero":            {args: []string{"--detect", "0s"}, want: "detect"},
 		"no percentage":           {args: []string{"--push-cpu", "200"}, want: "push.cpu"},
-		"missing file":            {args: []string{"--config", "no-such-file.yaml"}, want: "no-such-file.yaml"},
+		"missing file":            {env: [2]string{"ROLLCALL_CONFIG", "no-such-file.yaml"}, want: "no-such-file.yaml"},
 		"advertise is no address": {args: []string{"--advertise", "n1"}, want: "advertise"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -113,10 +113,10 @@ func TestLoadConfig_IgnoresVariablesOfOrchestrators(t *testing.T) {
 
 func TestSettings_AreDocumentedAndUnique(t *testing.T) {
 	seen := make(map[string]bool)
-	for _, s := range Accepted() {
+	for _, s := range accepted() {
 		require.NotEmpty(t, s.Doc, s.Key)
-		require.False(t, seen[s.Flag()], "%s twice", s.Flag())
-		seen[s.Flag()] = true
+		require.False(t, seen[s.flag()], "%s twice", s.flag())
+		seen[s.flag()] = true
 	}
 }
 
@@ -130,7 +130,7 @@ func TestConfigurationPage_IsCurrent(t *testing.T) {
 func TestConfigurationPage_HasEachSettingOnceUnderATopic(t *testing.T) {
 	page := Markdown()
 	for _, s := range All() {
-		require.Equal(t, 1, strings.Count(page, "| `--"+s.Flag()+"` |"), s.Key)
+		require.Equal(t, 1, strings.Count(page, "| `--"+s.flag()+"` |"), s.Key)
 	}
 	_, without, _ := strings.Cut(page, "### Other settings")
 	require.Empty(t, without, "add these keys to settingsTopics")

@@ -10,9 +10,9 @@ import (
 // release had such settings, so their presence selects its default of bootstrap-expect: the node
 // that created its cluster would otherwise wait for one forever.
 func applyDeprecated(cfg *server.Config, given func(key string) bool) (warnings []string) {
-	for _, s := range Accepted() {
+	for _, s := range accepted() {
 		if s.successor != "" && given(s.Key) {
-			warnings = append(warnings, fmt.Sprintf("--%s (%s, key %s) is deprecated, use --%s: %s; see docs/upgrade.md", s.Flag(), s.Env(), s.Key, s.successor, s.Doc))
+			warnings = append(warnings, fmt.Sprintf("--%s (%s, key %s) is deprecated, use --%s: %s; see docs/upgrade.md", s.flag(), s.Env(), s.Key, s.successor, s.Doc))
 		}
 	}
 	switch expect := given("bootstrap-expect"); {

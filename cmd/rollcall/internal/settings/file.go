@@ -9,16 +9,23 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/textfile"
 )
 
-// FileValues reads a YAML file of settings. Without a path there are none.
-func FileValues(path string) (GivenValues, error) {
+// DataDir returns the data directory in a settings file; empty: there is none. The server reports the faults of the file.
+func DataDir(path string) string {
+	values, _ := fileValues(path)
+	dir, _ := values["data-dir"].(string)
+	return dir
+}
+
+// fileValues reads a YAML file of settings. Without a path there are none.
+func fileValues(path string) (givenValues, error) {
 	if path == "" {
-		return GivenValues{}, nil
+		return givenValues{}, nil
 	}
 	var text string
 	var err error
@@ -31,12 +38,12 @@ func FileValues(path string) (GivenValues, error) {
 	if err != nil {
 		return nil, fmt.Errorf("config: %w", err)
 	}
-	return YamlValues(path, text)
+	return yamlValues(path, text)
 }
 
-// YamlValues reads each value from its text. The types of YAML would turn the name 010 into 8.
-func YamlValues(name, text string) (GivenValues, error) {
-	f := settingsFile{name: name, all: Accepted(), values: make(GivenValues), lines: make(map[string]int)}
+// yamlValues reads each value from its text. The types of YAML would turn the name 010 into 8.
+func yamlValues(name, text string) (givenValues, error) {
+	f := settingsFile{name: name, all: accepted(), values: make(givenValues), lines: make(map[string]int)}
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	for found := false; ; {
 		var document yaml.Node
@@ -44,7 +51,7 @@ func YamlValues(name, text string) (GivenValues, error) {
 		case errors.Is(err, io.EOF):
 			return f.values, errors.Join(f.errs...)
 		case err != nil:
-			return nil, fmt.Errorf("%s is not YAML: %s; %s", name, strings.TrimPrefix(err.Error(), "yaml: "), yamlAdvice(text))
+			return nil, fmt.Errorf("%s is not YAML: %s; %s", name, input.YAMLFaults(err), yamlAdvice(text))
 		}
 		switch root := document.Content[0]; {
 		case isYAMLNull(root):
@@ -90,7 +97,7 @@ func isYAMLNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Short
 type settingsFile struct {
 	name   string
 	all    []Setting
-	values GivenValues
+	values givenValues
 	lines  map[string]int // of the values
 	errs   []error
 }
@@ -103,10 +110,7 @@ func (f *settingsFile) fail(at *yaml.Node, format string, args ...any) {
 func (f *settingsFile) readGroup(prefix string, mapping *yaml.Node) {
 	var members map[string]yaml.Node
 	if err := mapping.Decode(&members); err != nil { // it applies merge keys and refuses repeated ones
-		if several, ok := errors.AsType[*yaml.TypeError](err); ok {
-			err = errors.New(strings.Join(several.Errors, "; "))
-		}
-		f.errs = append(f.errs, fmt.Errorf("%s: %w; each key must be a name, and stand once", f.name, err))
+		f.errs = append(f.errs, fmt.Errorf("%s: %s; each key must be a name, and stand once", f.name, input.YAMLFaults(err)))
 		return
 	}
 	names := slices.Sorted(maps.Keys(members))
@@ -152,7 +156,7 @@ func (f *settingsFile) readValue(s Setting, node *yaml.Node) {
 		f.fail(node, "%s must be a single value, not a list or a group of keys; put a value with brackets in quotes", s.Key)
 		return
 	}
-	if text == "" && !s.IsText() {
+	if text == "" && !s.isText() {
 		return
 	}
 	value, err := s.parse(text)

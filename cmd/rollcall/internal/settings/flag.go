@@ -8,9 +8,8 @@ import (
 
 // AddFlags adds a flag for each setting.
 func AddFlags(flags *pflag.FlagSet) {
-	flags.String("config", "", "YAML file with settings")
-	for _, s := range Accepted() {
-		f := flags.VarPF(&Flag{Setting: s, Value: s.Default}, s.Flag(), "", s.Doc)
+	for _, s := range accepted() {
+		f := flags.VarPF(&Flag{Setting: s, value: s.Default}, s.flag(), "", s.Doc)
 		f.Hidden = s.successor != ""
 		if f.Value.Type() == "bool" {
 			f.NoOptDefVal = "true"
@@ -19,11 +18,11 @@ func AddFlags(flags *pflag.FlagSet) {
 }
 
 // flagValues returns the values of the flags that were given.
-func flagValues(flags *pflag.FlagSet) GivenValues {
-	out := make(GivenValues)
+func flagValues(flags *pflag.FlagSet) givenValues {
+	out := make(givenValues)
 	flags.Visit(func(f *pflag.Flag) {
 		if given, ok := f.Value.(*Flag); ok {
-			out[given.Key] = given.Value
+			out[given.Key] = given.value
 		}
 	})
 	return out
@@ -32,22 +31,23 @@ func flagValues(flags *pflag.FlagSet) GivenValues {
 // Flag implements pflag.Value, so that a flag reads its value as files and variables do.
 type Flag struct {
 	Setting
-	Value any
+	value any
 	given bool
 }
 
+// Set implements pflag.Value.
 func (f *Flag) Set(text string) error {
 	if f.given {
 		text = f.Kind().Repeat(f.String(), text)
 	}
 	value, err := f.parse(text)
 	if err == nil {
-		f.Value, f.given = value, true
+		f.value, f.given = value, true
 	}
 	return err
 }
 
-func (f *Flag) String() string { return fmt.Sprint(f.Value) }
+func (f *Flag) String() string { return fmt.Sprint(f.value) }
 
 // Type names the value in the help.
 func (f *Flag) Type() string { return f.typeName() }

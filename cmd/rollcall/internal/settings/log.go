@@ -2,13 +2,14 @@ package settings
 
 import (
 	"fmt"
+	"io"
 	"log/slog"
-	"os"
 
 	"rollcall/internal/printable"
 )
 
-func NewLogger(level, format string) (*slog.Logger, error) {
+// NewLogger returns the logger for the settings log-level and log-format.
+func NewLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(level)); err != nil {
 		return nil, fmt.Errorf("log-level is %q: it must be debug, info, warn or error", level)
@@ -16,9 +17,9 @@ func NewLogger(level, format string) (*slog.Logger, error) {
 	opts := &slog.HandlerOptions{Level: l}
 	switch format {
 	case "text":
-		return slog.New(slog.NewTextHandler(printable.Writer(os.Stderr), opts)), nil
+		return slog.New(slog.NewTextHandler(printable.Writer(w), opts)), nil
 	case "json":
-		return slog.New(slog.NewJSONHandler(printable.Writer(os.Stderr), opts)), nil
+		return slog.New(slog.NewJSONHandler(printable.Writer(w), opts)), nil
 	}
 	return nil, fmt.Errorf("log-format is %q: it must be text or json", format)
 }

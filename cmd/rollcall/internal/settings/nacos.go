@@ -114,7 +114,7 @@ func replacement(cfg server.Config, values []flagValue) string {
 			return ""
 		}
 		for _, c := range []*server.Config{&changed, &alone} {
-			s.Field(c).Set(reflect.ValueOf(value).Convert(s.Field(c).Type()))
+			s.field(c).Set(reflect.ValueOf(value).Convert(s.field(c).Type()))
 		}
 	}
 	switch {

@@ -83,7 +83,7 @@ func TestNacosSettingsPage_IsCurrent(t *testing.T) {
 	for _, s := range nacosSettings() {
 		fmt.Fprintf(&table, "| %s | %s | %s |\n", code(s.variables+" "+s.generic), code(s.properties), s.advice)
 		for _, flag := range regexp.MustCompile("`--([^`]+)`").FindAllStringSubmatch(s.advice, -1) {
-			require.True(t, slices.ContainsFunc(All(), func(s Setting) bool { return s.Flag() == flag[1] }), flag[0])
+			require.True(t, slices.ContainsFunc(All(), func(s Setting) bool { return s.flag() == flag[1] }), flag[0])
 		}
 	}
 	page, err := os.ReadFile("../../../../docs/nacos-settings.md")

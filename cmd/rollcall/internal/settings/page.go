@@ -141,5 +141,5 @@ func (s Setting) markdownRow() string {
 	if def != "" {
 		def = "`" + def + "`"
 	}
-	return fmt.Sprintf("| `%s` | `--%s` | `%s` | %s | %s |\n", s.Key, s.Flag(), s.Env(), def, s.Doc)
+	return fmt.Sprintf("| `%s` | `--%s` | `%s` | %s | %s |\n", s.Key, s.flag(), s.Env(), def, s.Doc)
 }

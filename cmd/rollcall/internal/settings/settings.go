@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"reflect"
 	"slices"
@@ -22,27 +23,29 @@ type Setting struct {
 	Key, Doc  string
 	Default   any
 	successor string // flag that replaces a deprecated setting; empty: it is not deprecated
-	Tag       reflect.StructTag
+	tag       reflect.StructTag
 	index     []int // of the field
 }
 
+// EnvPrefix begins the name of each environment variable.
 const EnvPrefix = "ROLLCALL_"
 
-func (s Setting) Flag() string { return strings.ReplaceAll(s.Key, ".", "-") }
+func (s Setting) flag() string { return strings.ReplaceAll(s.Key, ".", "-") }
 
+// Env returns the name of the setting's variable.
 func (s Setting) Env() string {
 	return EnvPrefix + strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(s.Key))
 }
 
 // Kind returns how the setting is read; empty: it is a string without a tag for that.
 func (s Setting) Kind() input.Kind {
-	if !s.IsText() {
+	if !s.isText() {
 		return input.TypeKind(s.typeName())
 	}
-	if s.Tag.Get("kind") == "" && s.Tag.Get("words") != "" {
+	if s.tag.Get("kind") == "" && s.tag.Get("words") != "" {
 		return input.Word
 	}
-	return input.Kind(s.Tag.Get("kind"))
+	return input.Kind(s.tag.Get("kind"))
 }
 
 // typeName returns the name that pflag has for the type of the setting.
@@ -56,18 +59,18 @@ func (s Setting) typeName() string {
 	return reflect.TypeOf(s.Default).Kind().String()
 }
 
-func (s Setting) IsText() bool { return reflect.TypeOf(s.Default).Kind() == reflect.String }
+func (s Setting) isText() bool { return reflect.TypeOf(s.Default).Kind() == reflect.String }
 
-func (s Setting) Field(cfg *server.Config) reflect.Value {
+func (s Setting) field(cfg *server.Config) reflect.Value {
 	return reflect.ValueOf(cfg).Elem().FieldByIndex(s.index)
 }
 
-// Accepted returns all settings in the order of the fields of server.Config.
-func Accepted() []Setting { return settingsOf("", nil, reflect.ValueOf(server.DefaultConfig())) }
+// accepted returns all settings in the order of the fields of server.Config.
+func accepted() []Setting { return settingsOf("", nil, reflect.ValueOf(server.DefaultConfig())) }
 
 // All returns the settings that are not deprecated.
 func All() []Setting {
-	return slices.DeleteFunc(Accepted(), func(s Setting) bool { return s.successor != "" })
+	return slices.DeleteFunc(accepted(), func(s Setting) bool { return s.successor != "" })
 }
 
 func settingsOf(prefix string, parent []int, v reflect.Value) []Setting {
@@ -84,27 +87,29 @@ func settingsOf(prefix string, parent []int, v reflect.Value) []Setting {
 	return out
 }
 
+// Warnings are the notes about settings that are accepted.
+type Warnings struct{ Deprecated, Doubtful []string }
+
 // FlagError is a fault of the configuration that its flags cause.
 type FlagError struct{ error }
 
 func (e FlagError) Unwrap() error { return e.error }
 
-// GivenValues has the values of one source by key. A nil value is a key without a value.
-type GivenValues map[string]any
+// givenValues has the values of one source by key. A nil value is a key without a value.
+type givenValues map[string]any
 
 // Load reads the configuration. Flags override environment variables, which override the
-// file, which overrides defaults. An unknown key is an error, a deprecated one a warning. A fault
+// file at path or in ROLLCALL_CONFIG, which overrides defaults. An unknown key is an error, a deprecated one a warning. A fault
 // that the flags cause is a [FlagError].
-func Load(flags *pflag.FlagSet, environment input.Variables) (server.Config, []string, error) {
-	path, _ := flags.GetString("config")
-	file, errFile := FileValues(cmp.Or(path, environment[EnvPrefix+"CONFIG"]))
-	variables, errVariables := VariableValues(environment)
+func Load(path string, flags *pflag.FlagSet, environment input.Variables) (server.Config, Warnings, error) {
+	file, errFile := fileValues(cmp.Or(path, environment[EnvPrefix+"CONFIG"]))
+	variables, errVariables := variableValues(environment)
 	if err := errors.Join(errFile, errVariables); err != nil {
-		return server.DefaultConfig(), nil, err
+		return server.DefaultConfig(), Warnings{}, err
 	}
-	cfg, warnings, err := MergeSettings(environment, file, variables, flagValues(flags))
+	cfg, warnings, err := mergeSettings(environment, file, variables, flagValues(flags))
 	if err != nil {
-		_, _, without := MergeSettings(environment, file, variables, nil)
+		_, _, without := mergeSettings(environment, file, variables, nil)
 		for fault := range strings.SplitSeq(err.Error(), "\n") {
 			if without == nil || !strings.Contains(without.Error(), fault) {
 				return cfg, warnings, FlagError{err}
@@ -114,14 +119,14 @@ func Load(flags *pflag.FlagSet, environment input.Variables) (server.Config, []s
 	return cfg, warnings, err
 }
 
-// MergeSettings returns the validated configuration of three sources.
-func MergeSettings(environment input.Variables, file, variables, flags GivenValues) (cfg server.Config, warnings []string, err error) {
+// mergeSettings returns the validated configuration of three sources.
+func mergeSettings(environment input.Variables, file, variables, flags givenValues) (cfg server.Config, warnings Warnings, err error) {
 	cfg = server.DefaultConfig()
 	given := make(map[string]bool)
-	sources := []GivenValues{file, variables, flags}
+	sources := []givenValues{file, variables, flags}
 	var errs []error
-	for _, s := range Accepted() {
-		field := s.Field(&cfg)
+	for _, s := range accepted() {
+		field := s.field(&cfg)
 		for _, source := range sources {
 			value, ok := source[s.Key]
 			given[s.Key] = given[s.Key] || ok
@@ -129,18 +134,19 @@ func MergeSettings(environment input.Variables, file, variables, flags GivenValu
 				field.Set(reflect.ValueOf(value).Convert(field.Type()))
 			}
 		}
-		if text, set := environment[s.Env()]; set && text == "" && s.IsText() && !field.IsZero() && flags[s.Key] == nil {
-			warnings = append(warnings, fmt.Sprintf("%s is empty, which means unset, so %s keeps its value: remove the variable, or clear the setting with --%s=", s.Env(), s.Key, s.Flag()))
+		if text, set := environment[s.Env()]; set && text == "" && s.isText() && !field.IsZero() && flags[s.Key] == nil {
+			warnings.Doubtful = append(warnings.Doubtful, fmt.Sprintf("%s is empty, which means unset, so %s keeps its value: "+
+				"remove the variable, or clear the setting with --%s=", s.Env(), s.Key, s.flag()))
 		}
-		if s.IsText() {
+		if s.isText() {
 			value, doubts, err := s.Kind().Resolve(s.Key, field.String())
-			warnings, errs = append(warnings, doubts...), append(errs, err)
+			warnings.Doubtful, errs = append(warnings.Doubtful, doubts...), append(errs, err)
 			field.SetString(value)
 		}
 	}
-	warnings = append(warnings, applyDeprecated(&cfg, func(key string) bool { return given[key] })...)
-	warnings = append(warnings, doubtfulSettings(cfg)...)
-	_, errLog := NewLogger(cfg.LogLevel, cfg.LogFormat)
+	warnings.Deprecated = applyDeprecated(&cfg, func(key string) bool { return given[key] })
+	warnings.Doubtful = append(warnings.Doubtful, doubtfulSettings(cfg)...)
+	_, errLog := NewLogger(io.Discard, cfg.LogLevel, cfg.LogFormat)
 	return cfg, warnings, errors.Join(append(errs, cfg.Validate(), errLog)...)
 }
 
@@ -156,9 +162,9 @@ func foreign(name, value string) bool {
 		name == "ROLLCALL_PORT" && strings.Contains(value, "://")
 }
 
-// VariableValues reads the settings in the environment. An empty variable is unset.
-func VariableValues(environment input.Variables) (GivenValues, error) {
-	all, out := Accepted(), make(GivenValues)
+// variableValues reads the settings in the environment. An empty variable is unset.
+func variableValues(environment input.Variables) (givenValues, error) {
+	all, out := accepted(), make(givenValues)
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(environment)) {
 		text := environment[name]

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -13,12 +14,13 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/server"
 )
 
 func settingByKey(t *testing.T, key string) Setting {
 	t.Helper()
-	for _, s := range Accepted() {
+	for _, s := range accepted() {
 		if s.Key == key {
 			return s
 		}
@@ -44,14 +46,14 @@ func inEverySource(t *testing.T, key, text string, check func(t *testing.T, got 
 			case "variable":
 				t.Setenv(s.Env(), text)
 			default:
-				args = []string{"--" + s.Flag() + "=" + text}
+				args = []string{"--" + s.flag() + "=" + text}
 			}
 			var cfg server.Config
 			err := flags.Parse(args)
 			if err == nil {
 				cfg, err = load(t, file, args...)
 			}
-			check(t, s.Field(&cfg).Interface(), err)
+			check(t, s.field(&cfg).Interface(), err)
 		})
 	}
 }
@@ -143,9 +145,9 @@ func TestSettings_RefusalQuotesWhatWasWritten(t *testing.T) {
 // A field of a type that parse does not know would fail only when a user sets it.
 func TestSettings_ReadTheirOwnDefaults(t *testing.T) {
 	var args []string
-	for _, s := range Accepted() {
-		args = append(args, fmt.Sprintf("--%s=%v", s.Flag(), s.Default))
-		require.Contains(t, []string{"", "B", "KB", "MB", "GB"}, s.Tag.Get("unit"), s.Key)
+	for _, s := range accepted() {
+		args = append(args, fmt.Sprintf("--%s=%v", s.flag(), s.Default))
+		require.Contains(t, []string{"", "B", "KB", "MB", "GB"}, s.tag.Get("unit"), s.Key)
 	}
 	cfg, err := load(t, "", args...)
 	require.NoError(t, err)
@@ -196,7 +198,7 @@ func TestSettings_FaultOfAFileNamesItsCause(t *testing.T) {
 		"# \xd5\xc5\xc8\xfd\nport: 9000":     "not UTF-8: line 1",
 		"port: 9000\ngrpc-port: 9000":        "port and grpc-port are both 9000",
 		`data-dir: "C:\rollcall"`:            "control character",
-		"push: &p\n  <<: *p\n  cpu: 5\nx: 1": "contains itself",
+		"push: &p\n  <<: *p\n  cpu: 5\nx: 1": "line 2: merge-key: cyclic merge alias",
 	} {
 		_, err := load(t, file)
 		require.ErrorContains(t, err, want, file)
@@ -231,7 +233,7 @@ func FuzzSettings(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		values, err := YamlValues("node.yaml", text)
+		values, err := yamlValues("node.yaml", text)
 		if err != nil {
 			require.True(t, strings.HasPrefix(err.Error(), "node.yaml"), err)
 			return
@@ -240,8 +242,46 @@ func FuzzSettings(f *testing.F) {
 			if value != nil {
 				flag := Flag{Setting: settingByKey(t, key)}
 				require.NoError(t, flag.Set(fmt.Sprint(value)))
-				require.Equal(t, value, flag.Value)
+				require.Equal(t, value, flag.value)
 			}
 		}
 	})
+}
+
+func TestSettings_EmptyVariableIsUnset(t *testing.T) {
+	for _, s := range accepted() {
+		t.Setenv(s.Env(), "")
+	}
+	cfg, err := load(t, "")
+	require.NoError(t, err)
+	require.Equal(t, server.DefaultConfig(), cfg)
+	warnings := doubts(t)
+	require.Contains(t, warnings, "clear the setting with --anonymous-from=")
+	require.NotContains(t, warnings, "ROLLCALL_PORT")
+
+	t.Setenv("ROLLCALL_DATADIR", "x")
+	_, err = load(t, "")
+	require.ErrorContains(t, err, "did you mean ROLLCALL_DATA_DIR?")
+}
+
+// A node that has its data in a folder named ~ must not start empty.
+func TestSettings_ExistingFolderNamedTildeIsKept(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.MkdirAll("~/data", 0o700))
+	cfg, err := load(t, "data-dir: ~/data")
+	require.NoError(t, err)
+	require.Equal(t, "~/data", cfg.DataDir)
+	warnings := doubts(t, "--data-dir", "~/data")
+	require.Contains(t, warnings, "write ./~/data")
+}
+
+// doubts returns the warnings about doubtful settings for some flags.
+func doubts(t *testing.T, args ...string) string {
+	t.Helper()
+	flags := pflag.NewFlagSet("test", pflag.ContinueOnError)
+	AddFlags(flags)
+	require.NoError(t, flags.Parse(args))
+	_, warnings, err := Load("", flags, input.ProcessVariables())
+	require.NoError(t, err)
+	return strings.Join(warnings.Doubtful, "\n")
 }

@@ -1,30 +1,33 @@
 package settings
 
 import (
+	"slices"
 	"strings"
 
-	"github.com/agnivade/levenshtein"
+	"rollcall/internal/nearest"
 )
 
 // suggestSetting returns the advice for an unknown key or variable: the nearest setting as spell
 // writes it, if one is near.
 func suggestSetting(unknown string, spell func(Setting) string) string {
+	const advice = "`rollcall config defaults` lists all settings"
 	letters := strings.NewReplacer("-", "", "_", "", ".", "", " ", "").Replace
-	typed := letters(strings.ToLower(unknown))
-	advice := "`rollcall config defaults` lists all settings"
-	nearest, least := "", max(2, len(typed)/3)+1
-	for _, s := range All() {
-		distance := levenshtein.ComputeDistance(typed, letters(s.Key))
-		// A key may lack its group, or stand in one that does not exist, such as server.port.
-		if strings.HasSuffix(s.Key, "."+unknown) || strings.HasSuffix(unknown, "."+s.Key) {
-			distance = min(distance, 1)
-		}
-		if distance < least {
-			nearest, least = spell(s), distance
-		}
+	all := All()
+	var names []string
+	for _, s := range all {
+		names = append(names, letters(s.Key))
 	}
-	if nearest == "" {
+	n := slices.Index(names, strings.ToLower(letters(unknown)))
+	if n < 0 { // a key may lack its group, or stand in one that does not exist, such as server.port
+		n = slices.IndexFunc(all, func(s Setting) bool {
+			return strings.HasSuffix(s.Key, "."+unknown) || strings.HasSuffix(unknown, "."+s.Key)
+		})
+	}
+	if n < 0 {
+		n = slices.Index(names, nearest.Typo(letters(unknown), names, 2))
+	}
+	if n < 0 {
 		return advice
 	}
-	return "did you mean " + nearest + "? " + advice
+	return "did you mean " + spell(all[n]) + "? " + advice
 }

@@ -11,11 +11,11 @@ import (
 // parse is [kind.parse] with the words and the unit of a setting.
 func (s Setting) parse(text string) (any, error) {
 	word := strings.ToLower(strings.TrimSpace(text))
-	switch k, words := s.Kind(), strings.Fields(s.Tag.Get("words")); {
+	switch k, words := s.Kind(), strings.Fields(s.tag.Get("words")); {
 	case k == input.Duration && slices.Contains(words, "never"):
 		return input.ParseAge(word)
 	case k == input.Int:
-		n, err := input.ParseSize(word, s.Tag.Get("unit"))
+		n, err := input.ParseSize(word, s.tag.Get("unit"))
 		if err == nil && reflect.ValueOf(s.Default).OverflowInt(n) {
 			err = input.ErrRange
 		}

@@ -3,7 +3,6 @@ package benchmark
 import (
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,23 +11,25 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 )
 
+// Command returns the command bench. It has none of the common options: its --server takes tokens.
 func Command(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	t.Output = "table"
 	cfg := bench.DefaultConfig()
 	quiet := false
-	c := &cobra.Command{
-		Use:   "bench SCENARIO",
+	c := cli.Plain(cli.Spec{
+		Name:  "bench",
+		Args:  []cli.Arg{cli.WordArg("SCENARIO", cli.NamesOf(bench.Scenarios(), func(s bench.Scenario) string { return s.Name })...)},
 		Short: "Measure a server under load",
 		Long:  "Measure a server under load. It can be any server with the Nacos protocols.\n\n" + scenarios(),
-		Args:  cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			if err := t.Check(); err != nil {
+		Example: `  rollcall bench register
+  rollcall bench fanout --instances 50 --server n1:8848`,
+		Run: func(c *cobra.Command, args []string) error {
+			if err := t.CheckOutput(); err != nil {
 				return err
 			}
 			cfg.Scenario, cfg.Servers, cfg.Beside = args[0], splitAtCommas(cfg.Servers), splitAtCommas(cfg.Beside)
 			if !quiet {
-				cfg.Progress = os.Stderr
+				cfg.Progress = env.Err
 			}
 			if err := cfg.Validate(); err != nil {
 				return cli.Usage(err)
@@ -42,12 +43,12 @@ func Command(env *cli.Env) *cobra.Command {
 			}
 			return failedCalls(r)
 		},
-	}
+	})
 	f := c.Flags()
 	// The error of a StringSlice would quote the tokens.
 	f.StringArrayVar(&cfg.Servers, "server", cfg.Servers, "HTTP `addresses` of the servers, each host, host:port or URL, with TOKEN@ before it for a login, separated by commas")
 	f.StringArrayVar(&cfg.Beside, "beside", nil, "HTTP `addresses` of other servers to compare with, each measured in turn with the first")
-	f.StringVarP(&t.Output, "output", "o", t.Output, "table, json or yaml")
+	t.OutputFlag(c, "table, json or yaml")
 	f.IntVar(&cfg.Connections, "connections", cfg.Connections, "connections, distributed over the servers")
 	f.IntVar(&cfg.Workers, "workers", cfg.Workers, "concurrent calls on each gRPC connection")
 	f.IntVar(&cfg.Instances, "instances", cfg.Instances, "instances of the service; scenario fill: instances in total")
@@ -67,14 +68,15 @@ func splitAtCommas(lists []string) []string {
 	return strings.FieldsFunc(strings.Join(lists, ","), func(r rune) bool { return r == ',' })
 }
 
+// Limit returns the hidden command that bench starts as a child process.
 func Limit(env *cli.Env) *cobra.Command {
-	return &cobra.Command{
-		Use:    bench.LimitCommand + " KIND",
+	return cli.Plain(cli.Spec{
+		Name:   bench.LimitCommand,
+		Args:   []cli.Arg{{Name: "KIND"}},
 		Short:  "Run the bare server for --limits of bench",
 		Hidden: true,
-		Args:   cobra.ExactArgs(1),
-		RunE:   func(_ *cobra.Command, args []string) error { return bench.ServeLimit(args[0], os.Stdin, os.Stdout) },
-	}
+		Run:    func(_ *cobra.Command, args []string) error { return bench.ServeLimit(args[0], env.In, env.Out) },
+	})
 }
 
 func scenarios() string {

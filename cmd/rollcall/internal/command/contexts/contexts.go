@@ -3,7 +3,6 @@ package contexts
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"maps"
 	"path/filepath"
 	"strings"
@@ -13,22 +12,23 @@ import (
 	"github.com/spf13/cobra"
 
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/internal/textfile"
 	"rollcall/naming"
 )
 
+// Command returns the command context.
 func Command(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
-	c := &cobra.Command{
-		Use:   "context",
+	return t.Top(cli.Spec{
+		Name:  "context",
 		Short: "Save servers, namespace, login and CA under a name",
 		Long: `Save the servers, the namespace, the login and the CA of a cluster under a name. Commands use the
 current context, or that of --context. A flag overrides a variable, and a variable overrides the context.`,
-	}
-	t.Flags(c)
-	c.AddCommand(newContextList(t), newContextAdd(t), newContextUse(t), newContextDelete(t))
-	return c
+		Offline:  true,
+		Commands: []*cobra.Command{newList(t), newAdd(t), newUse(t), newRemove(t)},
+	})
 }
 
 // contextRow is a context in a list.
@@ -39,14 +39,14 @@ type contextRow struct {
 	LoginEnds time.Time `json:"loginEnds,omitzero"`
 }
 
-func newContextList(t *cli.Tool) *cobra.Command {
-	c := cli.Offline(&cobra.Command{
-		Use: "list", Short: "List the contexts", Args: cobra.NoArgs,
+func newList(t *cli.Tool) *cobra.Command {
+	c := t.Command(cli.Spec{
+		Name:    "list",
+		Short:   "List the contexts",
 		Example: "  rollcall context list\n  rollcall context list --jq '.[] | select(.current).name'",
-		RunE: func(c *cobra.Command, _ []string) error {
-			if err := t.CheckOutput(); err != nil {
-				return err
-			}
+		Options: cli.Output,
+		Offline: true,
+		Run: func(c *cobra.Command, _ []string) error {
 			all, err := t.Profiles.Contexts()
 			if err != nil {
 				return err
@@ -67,35 +67,34 @@ func newContextList(t *cli.Tool) *cobra.Command {
 			if len(rows) == 0 && !t.Structured() {
 				c.PrintErrln("note: there is no context: save one with `rollcall context add NAME --server ADDRESS`")
 			}
-			return t.Print(c.OutOrStdout(), rows, func(w io.Writer) { contextTable(w, rows) })
+			return contextTable().Print(t, c, rows, rows, func(r contextRow) string { return r.Name })
 		},
 	})
-	t.ReadFlags(c)
 	t.Watchable(c)
+	c.Flags().Lookup("watch").Hidden = true
 	return c
 }
 
-func contextTable(w io.Writer, rows []contextRow) {
-	cli.Printf(w, "NAME\tCURRENT\tSERVER\tNAMESPACE\tLOGIN\tCA\n")
-	for _, r := range rows {
-		current, login := "", r.TokenFile
-		if r.Current {
-			current = "*"
-		}
-		if login == "" && !r.LoginEnds.IsZero() {
-			login = "ends in " + cli.Age(time.Until(r.LoginEnds))
-		}
-		cli.Printf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", r.Name, current, r.Server, cmp.Or(r.Namespace, naming.DefaultNamespace), cmp.Or(login, "-"), cmp.Or(r.CA, "-"))
+func contextTable() cli.Table[contextRow] {
+	return cli.Table[contextRow]{
+		{Header: "NAME", Cell: func(r contextRow) any { return r.Name }},
+		{Header: "CURRENT", Cell: func(r contextRow) any { return map[bool]string{true: "*"}[r.Current] }},
+		{Header: "SERVER", Cell: func(r contextRow) any { return r.Server }},
+		{Header: "NAMESPACE", Cell: func(r contextRow) any { return cmp.Or(r.Namespace, naming.DefaultNamespace) }},
+		{Header: "LOGIN", Cell: func(r contextRow) any {
+			if r.TokenFile == "" && !r.LoginEnds.IsZero() {
+				return "ends in " + cli.Age(time.Until(r.LoginEnds))
+			}
+			return cmp.Or(r.TokenFile, "-")
+		}},
+		{Header: "CA", Cell: func(r contextRow) any { return cmp.Or(r.CA, "-") }},
 	}
 }
 
 // contextChange returns a command that changes the file of contexts, and prints the text of change.
-func contextChange(t *cli.Tool, c *cobra.Command, change func(all *profile.Contexts, name string) (string, error)) *cobra.Command {
-	c.Args = cobra.ExactArgs(1)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := t.CheckOutput(); err != nil {
-			return err
-		}
+func contextChange(t *cli.Tool, s cli.Spec, change func(all *profile.Contexts, name string) (string, error)) *cobra.Command {
+	s.Offline = true
+	s.Run = func(c *cobra.Command, args []string) error {
 		all, err := t.Profiles.Contexts()
 		if err != nil {
 			return err
@@ -109,15 +108,20 @@ func contextChange(t *cli.Tool, c *cobra.Command, change func(all *profile.Conte
 		}
 		return t.Confirm(c, done, nil)
 	}
-	return c
+	return t.Command(s)
 }
 
-func newContextAdd(t *cli.Tool) *cobra.Command {
+func contextArg(t *cli.Tool) cli.Arg { return cli.Arg{Name: "CONTEXT", Complete: t.CompleteContexts} }
+
+func newAdd(t *cli.Tool) *cobra.Command {
 	var tokenFile string
 	var force bool
-	c := contextChange(t, &cobra.Command{
-		Use:   "add NAME --server ADDRESSES",
-		Short: "Save a context",
+	c := contextChange(t, cli.Spec{
+		Name:          "add",
+		Args:          []cli.Arg{{Name: "NAME"}},
+		RequiredFlags: "--server ADDRESSES",
+		Options:       cli.ServerAndCA | cli.Namespace,
+		Short:         "Save a context",
 		Long: `Save --server, --namespace, --ca and --token-file under a name. The first context becomes the
 current one. "rollcall login USER --context NAME" adds a login.`,
 		Example: "  rollcall context add prod --server n1,n2,n3\n  rollcall context add test --server https://t1 --ca ca.pem -n test",
@@ -129,19 +133,18 @@ current one. "rollcall login USER --context NAME" adds a login.`,
 		if _, exists := all.Contexts[name]; exists && !force {
 			return "", fmt.Errorf("the context %s exists: choose another name, or replace it with --force", name)
 		}
-		first := len(all.Contexts) == 0
-		if all.Contexts[name] = p; first {
+		if len(all.Contexts) == 0 {
 			all.Current = name
 		}
+		all.Contexts[name] = p
 		if all.Current == name {
 			return "saved the context " + name + ", which is the current one", nil
 		}
 		return "saved the context " + name + "; `rollcall context use " + name + "` makes it the current one", nil
 	})
-	c.Flags().StringVar(&tokenFile, "token-file", "", "file with the token of an application, used instead of a login")
+	cli.StringFlag(c.Flags(), input.Path, &tokenFile, "token-file", "", "file with the token of an application, used instead of a login")
 	c.Flags().BoolVar(&force, "force", false, "replace the context if it exists")
-	t.NamespaceFlag(c)
-	return cli.Offline(c, "server", "ca")
+	return c
 }
 
 // newProfile returns the context that the flags describe. Its files are verified, and have absolute paths.
@@ -182,26 +185,31 @@ func newProfile(t *cli.Tool, name, tokenFile string) (p profile.Context, err err
 	return p, err
 }
 
-func newContextUse(t *cli.Tool) *cobra.Command {
-	return cli.Offline(contextChange(t, &cobra.Command{
-		Use: "use CONTEXT", Short: "Make a context the current one",
+func newUse(t *cli.Tool) *cobra.Command {
+	return contextChange(t, cli.Spec{
+		Name:    "use",
+		Args:    []cli.Arg{contextArg(t)},
+		Short:   "Make a context the current one",
 		Example: "  rollcall context use prod\n  rollcall context use test && rollcall status",
 	}, func(all *profile.Contexts, name string) (string, error) {
 		p, err := all.Find(name)
 		all.Current = name
 		return "commands now call " + p.Server + " (context " + name + ")", err
-	}))
+	})
 }
 
-func newContextDelete(t *cli.Tool) *cobra.Command {
-	return cli.Offline(contextChange(t, &cobra.Command{
-		Use: "delete CONTEXT", Short: "Forget a context and its login",
-		Example: "  rollcall context delete test\n  rollcall context list -o name | xargs -n1 rollcall context delete",
+func newRemove(t *cli.Tool) *cobra.Command {
+	return contextChange(t, cli.Spec{
+		Name:    "remove",
+		Args:    []cli.Arg{contextArg(t)},
+		Short:   "Forget a context and its login",
+		Example: "  rollcall context remove test\n  rollcall context list -o name | xargs -n1 rollcall context remove",
 	}, func(all *profile.Contexts, name string) (string, error) {
 		if _, err := all.Find(name); err != nil {
 			return "", err
 		}
-		if delete(all.Contexts, name); all.Current == name {
+		delete(all.Contexts, name)
+		if all.Current == name {
 			all.Current = ""
 		}
 		logins := t.Profiles.Logins()
@@ -210,5 +218,5 @@ func newContextDelete(t *cli.Tool) *cobra.Command {
 			return context == name
 		})
 		return "deleted the context " + name, t.Profiles.SaveLogins(logins)
-	}))
+	})
 }

@@ -1,30 +1,40 @@
 package server
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/settings"
+	"rollcall/server"
 )
 
+// Config returns the command config.
 func Config(env *cli.Env) *cobra.Command {
-	c := &cobra.Command{Use: "config", Short: "Show and validate the settings of a server"}
-	validate := &cobra.Command{
-		Use:   "validate",
+	return cli.Plain(cli.Spec{
+		Name:      "config",
+		Short:     "Show and validate the settings of a server",
+		Elsewhere: "For the configurations of applications, use `rollcall appconfig`, such as `rollcall appconfig get DATAID`",
+		Commands:  []*cobra.Command{newValidate(env), newDefaults()},
+	})
+}
+
+func newValidate(env *cli.Env) *cobra.Command {
+	c := cli.Plain(cli.Spec{
+		Name:  "validate",
 		Short: "Validate the settings for `rollcall server`",
 		Long: `Check what a start of "rollcall server" with the same flags, variables and file would check: the
-values, the address to listen on, the secret, the certificate, and the folders to write. Ports and
+values, the address to listen on, the secret, the certificate, and the directories to write. Ports and
 stored data are left alone, so the node may be running.`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			cfg, warnings, err := settings.Load(c.Flags(), env.Variables)
+		Example: `  rollcall config validate --config node.yaml
+  rollcall config validate --port 18848 --bind 127.0.0.1`,
+		Run: func(c *cobra.Command, _ []string) error {
+			cfg, found, err := loadSettings(env, c)
 			nacos := settings.NacosEnvironment(env.Variables.Get)
-			warnings = slices.Concat(warnings, nacos.Advice(cfg), memoryWarnings(memoryLimit()))
+			warnings := slices.Concat(found.Deprecated, found.Doubtful, nacos.Advice(cfg), memoryWarnings(memoryLimit()))
 			if text := nacos.LostCluster(cfg); text != "" && err == nil {
 				warnings = append(warnings, text)
 			}
@@ -40,28 +50,44 @@ stored data are left alone, so the node may be running.`,
 			c.Println("ok")
 			return nil
 		},
-	}
-	settings.AddFlags(validate.Flags())
+	})
+	addSettings(c)
+	return c
+}
+
+func newDefaults() *cobra.Command {
 	var markdown bool
-	defaults := &cobra.Command{
-		Use:   "defaults",
+	c := cli.Plain(cli.Spec{
+		Name:  "defaults",
 		Short: "List all settings with their defaults",
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
+		Example: `  rollcall config defaults
+  rollcall config defaults | grep tls`,
+		Run: func(c *cobra.Command, _ []string) error {
 			if markdown {
 				c.Print(settings.Markdown())
 				return nil
 			}
 			w := tabwriter.NewWriter(c.OutOrStdout(), 0, 4, 2, ' ', 0)
-			_, err := fmt.Fprintln(w, "KEY\tDEFAULT\tENVIRONMENT\tMEANING")
-			for _, s := range settings.All() {
-				_, errLine := fmt.Fprintf(w, "%s\t%v\t%s\t%s\n", s.Key, s.Default, s.Env(), s.Doc)
-				err = errors.Join(err, errLine)
-			}
-			return errors.Join(err, w.Flush())
+			cli.Table[settings.Setting]{
+				{Header: "KEY", Cell: func(s settings.Setting) any { return s.Key }},
+				{Header: "DEFAULT", Cell: func(s settings.Setting) any { return s.Default }},
+				{Header: "ENVIRONMENT", Cell: func(s settings.Setting) any { return s.Env() }},
+				{Header: "MEANING", Cell: func(s settings.Setting) any { return s.Doc }},
+			}.Write(w, false, settings.All())
+			return w.Flush()
 		},
-	}
-	defaults.Flags().BoolVar(&markdown, "markdown", false, "print the page docs/configuration.md")
-	c.AddCommand(validate, defaults)
+	})
+	c.Flags().BoolVar(&markdown, "markdown", false, "print the page docs/configuration.md")
+	c.Flags().Lookup("markdown").Hidden = true
 	return c
+}
+
+// addSettings adds --config, and a flag for each setting.
+func addSettings(c *cobra.Command) {
+	cli.StringFlag(c.Flags(), input.Path, new(string), "config", "", "YAML file with settings")
+	settings.AddFlags(c.Flags())
+}
+
+func loadSettings(env *cli.Env, c *cobra.Command) (server.Config, settings.Warnings, error) {
+	return settings.Load(c.Flag("config").Value.String(), c.Flags(), env.Variables)
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,32 +14,10 @@ import (
 	"rollcall/server"
 )
 
-// announceFirstStart prints a link to the console on a terminal, once the node knows that it has no users. The
-// returned function ends the wait.
-func announceFirstStart(env *cli.Env, c *cobra.Command, node *server.Node) (stop func()) {
-	if !env.OnTerminal() {
-		return func() {}
-	}
-	stopCh, doneCh := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(doneCh)
-		for tick := time.Tick(100 * time.Millisecond); node.Ready() != nil; {
-			select {
-			case <-tick:
-			case <-stopCh:
-				return
-			}
-		}
-		if link := node.FirstStartLink(); link != "" {
-			env.Progress(c, "\nOpen the console as the operator:\n\n    %s\n\n%s\n\"rollcall console\" prints a new one.\n", link, cli.LinkAdvice)
-		}
-	}()
-	return func() { close(stopCh); <-doneCh }
-}
-
+// Command returns the command server.
 func Command(env *cli.Env) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "server",
+	c := cli.Plain(cli.Spec{
+		Name:  "server",
 		Short: "Run a node",
 		Long: `Run a node of the registry. Without flags it is a standalone node that stores its data
 in ./rollcall-data and listens on port 8848 for HTTP and UDP, and on 9848 for gRPC.
@@ -51,32 +28,32 @@ node leave" removes it permanently.
 
 On SIGHUP the node reopens --audit-log and reads --tls-cert and --tls-key again. Other
 settings are read only at the start.`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
+		Example: `  rollcall server
+  rollcall server --node n1 --bind 127.0.0.1 --join 127.0.0.2:7847 --secret-file secret`,
+		Run: func(c *cobra.Command, _ []string) error {
 			hangups := catchHangups()
-			cfg, warnings, err := settings.Load(c.Flags(), env.Variables)
+			cfg, warnings, err := loadSettings(env, c)
 			if err != nil {
 				return err
 			}
 			return serve(env, c, cfg, warnings, hangups)
 		},
-	}
-	settings.AddFlags(c.Flags())
+	})
+	addSettings(c)
 	return c
 }
 
 // serve runs a node until the context of the command ends.
-func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings []string, hangups <-chan os.Signal) error {
-	log, err := settings.NewLogger(cfg.LogLevel, cfg.LogFormat)
+func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.Warnings, hangups <-chan os.Signal) error {
+	log, err := settings.NewLogger(env.Err, cfg.LogLevel, cfg.LogFormat)
 	if err != nil {
 		return err
 	}
-	for _, text := range warnings {
-		if strings.Contains(text, "deprecated") {
-			log.Warn("deprecated setting", "advice", text)
-		} else {
-			log.Warn("doubtful setting", "advice", text)
-		}
+	for _, text := range warnings.Deprecated {
+		log.Warn("deprecated setting", "advice", text)
+	}
+	for _, text := range warnings.Doubtful {
+		log.Warn("doubtful setting", "advice", text)
 	}
 	nacos := settings.NacosEnvironment(env.Variables.Get)
 	for _, text := range nacos.Advice(cfg) {
@@ -149,4 +126,27 @@ func warnOfLostCluster(log *slog.Logger, text string) (stop func()) {
 		}
 	}()
 	return func() { close(stopCh) }
+}
+
+// announceFirstStart prints a link to the console on a terminal, once the node knows that it has no users. The
+// returned function ends the wait.
+func announceFirstStart(env *cli.Env, c *cobra.Command, node *server.Node) (stop func()) {
+	if !env.OnTerminal() {
+		return func() {}
+	}
+	stopCh, doneCh := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(doneCh)
+		for tick := time.Tick(100 * time.Millisecond); node.Ready() != nil; {
+			select {
+			case <-tick:
+			case <-stopCh:
+				return
+			}
+		}
+		if link := node.FirstStartLink(); link != "" {
+			env.Progress(c, "\nOpen the console as the operator:\n\n    %s\n\n%s\n\"rollcall console\" prints a new one.\n", link, cli.LinkAdvice)
+		}
+	}()
+	return func() { close(stopCh); <-doneCh }
 }

@@ -1,4 +1,4 @@
-package command
+package server_test
 
 import (
 	"crypto/ed25519"
@@ -14,37 +14,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/cmd/rollcall/internal/settings"
 	"rollcall/consistency/peernet"
-	"rollcall/server"
+
+	"rollcall/cmd/rollcall/internal/clitest"
 )
-
-func TestSettings_EmptyVariableIsUnset(t *testing.T) {
-	for _, s := range settings.Accepted() {
-		t.Setenv(s.Env(), "")
-	}
-	cfg, err := load(t, "")
-	require.NoError(t, err)
-	require.Equal(t, server.DefaultConfig(), cfg)
-	_, warnings := runWarned(t, "config", "validate")
-	require.Contains(t, warnings, "clear the setting with --anonymous-from=")
-	require.NotContains(t, warnings, "ROLLCALL_PORT")
-
-	t.Setenv("ROLLCALL_DATADIR", "x")
-	_, err = load(t, "")
-	require.ErrorContains(t, err, "did you mean ROLLCALL_DATA_DIR?")
-}
-
-// A node that has its data in a folder named ~ must not start empty.
-func TestSettings_ExistingFolderNamedTildeIsKept(t *testing.T) {
-	t.Chdir(t.TempDir())
-	require.NoError(t, os.MkdirAll("~/data", 0o700))
-	cfg, err := load(t, "data-dir: ~/data")
-	require.NoError(t, err)
-	require.Equal(t, "~/data", cfg.DataDir)
-	_, warnings := runWarned(t, "config", "validate", "--data-dir", "~/data")
-	require.Contains(t, warnings, "write ./~/data")
-}
 
 // savedByPowerShell returns a text in UTF-16 with a byte order mark and CRLF.
 func savedByPowerShell(text string) string {
@@ -91,15 +64,29 @@ func TestConfigValidate_ChecksWhatAStartWould(t *testing.T) {
 		"--audit-log .":                                      "is a directory",
 		"--join 127.0.0.1:1 --node a\x01b":                   "cannot be printed",
 	} {
-		out, err := run(t, append([]string{"config", "validate", "--bind", "127.0.0.1"}, strings.Fields(args)...)...)
+		r := clitest.New(t).Run(append([]string{"config", "validate", "--bind", "127.0.0.1"}, strings.Fields(args)...)...)
 		if want != "" {
-			require.ErrorContains(t, err, want, args)
+			require.ErrorContains(t, r.Err, want, args)
 			continue
 		}
-		require.NoError(t, err, args)
-		require.Equal(t, "ok\n", out)
+		require.NoError(t, r.Err, args)
+		require.Equal(t, "ok\n", r.Out)
 	}
 	left, err := os.ReadDir(".")
 	require.NoError(t, err)
 	require.Len(t, left, len(files))
+}
+
+func TestConfigValidate_WarnsOfMemorySettings(t *testing.T) {
+	sh := clitest.New(t)
+	t.Setenv("GOGC", "50%")
+	sh.Expect("config validate --bind 127.0.0.1 --data-dir "+t.TempDir(), 0, `warning: GOGC is "50%"`)
+}
+
+func TestConfigValidate_WarnsOfNacosVariables(t *testing.T) {
+	t.Parallel()
+	sh := clitest.New(t)
+	sh = sh.With("NACOS_SERVERS", "n1 n2 n3")
+	text := sh.Expect("config validate --bind 127.0.0.1 --data-dir "+t.TempDir(), 0, "warning: NACOS_SERVERS has no effect")
+	require.Contains(t, text, "warning: THIS NODE IS STANDALONE")
 }
