@@ -165,7 +165,7 @@ func (q *request) checkTransferNamespace(namespace string) error {
 		code, message = codeNoNamespaceV1, "目标 namespace 不存在"
 	}
 	if !q.entry.clones() { // a clone keeps the text that the recordings of Nacos have
-		message += fmt.Sprintf(": no namespace has the id %s. Check the id, or run: rollcall namespace create %[1]s", namespace)
+		message += fmt.Sprintf(": no namespace has the id %s. Check the id, or run: rollcall namespace add %[1]s", namespace)
 	}
 	return q.transferFailure(code, message)
 }

@@ -189,7 +189,7 @@ func TestImport_RefusalsWriteNothing(t *testing.T) {
 	}{
 		{importV1 + "&namespace=none", good, 200, `{"code":100001,"message":"目标 namespace 不存在: no namespace has the id none.`},
 		{importV3 + "namespaceId=none", good, 200, `{"code":22001,"message":"namespace not exist: no namespace has the id none.`},
-		{importV3 + "namespaceId=none", good, 200, `rollcall namespace create none","data":{"succCount":0}}`},
+		{importV3 + "namespaceId=none", good, 200, `rollcall namespace add none","data":{"succCount":0}}`},
 		{importV1, with(".metadata.yml", "{["), 200, `"code":100002`},
 		{importV3, []string{"file", good[1][:len(good[1])-30]}, 200, `"code":100004`},
 		{importV3, with("g/gbk", "\xc4\xe3"), 200, `"code":100004`},

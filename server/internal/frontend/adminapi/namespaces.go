@@ -78,7 +78,7 @@ const maxNamedNamespaces = 10
 // noSuchNamespace returns the error for an unknown namespace. Its hint lists the caller's namespaces, the
 // most similar first.
 func (q *request) noSuchNamespace(id string) *api.Error {
-	e := &api.Error{Code: api.CodeNotFound, Text: "there is no namespace " + id, Hint: "register a service in it, or create it with rollcall namespace create"}
+	e := &api.Error{Code: api.CodeNotFound, Text: "there is no namespace " + id, Hint: "register a service in it, or create it with rollcall namespace add"}
 	ids := q.namespaceIDs(q.Backend.Configs.Counts())
 	for _, other := range ids {
 		if n, _ := q.Backend.Registry.Namespace(other); strings.EqualFold(n.Name, id) { // an error leaves the name empty
@@ -129,7 +129,7 @@ func (q *request) notCreated(id string) *api.Error {
 	}
 	return &api.Error{
 		Code: api.CodeNotFound, Text: "namespace " + id + " was not created: it is listed while it has services or configurations",
-		Hint: "rollcall namespace create gives it a name and a description",
+		Hint: "rollcall namespace add gives it a name and a description",
 	}
 }
 
