@@ -30,7 +30,8 @@ type Spec struct {
 
 	// Offline marks a command that calls no server: no context is read for it.
 	Offline bool
-	// OneNode marks a command that concerns the node that it calls, unless an argument names another.
+	// OneNode marks a command that concerns the node that it calls, unless an argument names another. It
+	// never fails over; Check still sees all servers.
 	OneNode bool
 	// ReadsNacos marks a command that also calls a Nacos server.
 	ReadsNacos bool
@@ -56,7 +57,7 @@ func Plain(s Spec) *cobra.Command {
 // Top returns the top-level command of a tool, with the common options.
 func (t *Tool) Top(s Spec) *cobra.Command {
 	c := t.Command(s)
-	t.Flags(c)
+	t.addFlags(c)
 	return c
 }
 
@@ -80,9 +81,6 @@ func (t *Tool) run(c *cobra.Command, s *Spec, args []string) error {
 	if err := resolve(); err != nil {
 		return err
 	}
-	if s.OneNode && len(args) == 0 {
-		t.Servers = []string{t.Server}
-	}
 	if wait := waitOf(c); wait != nil && t.OnTerminal() {
 		wait.useTerminalDefault()
 	}
@@ -90,6 +88,9 @@ func (t *Tool) run(c *cobra.Command, s *Spec, args []string) error {
 		if err := s.Check(c, args); err != nil {
 			return err
 		}
+	}
+	if s.OneNode && len(args) == 0 {
+		t.Servers = []string{t.Server}
 	}
 	if consequence := s.Confirm; consequence != "" {
 		for _, arg := range args {
@@ -115,7 +116,6 @@ func build(s *Spec, run func(*cobra.Command, []string) error) *cobra.Command {
 	c := &cobra.Command{
 		Use: s.usageLine(), Aliases: slices.Concat(synonyms(s.Name), s.Aliases),
 		Short: s.Short, Long: s.Long, Example: s.Example, Hidden: s.Hidden,
-		Annotations: map[string]string{declared: "true"},
 	}
 	c.AddCommand(s.Commands...)
 	if s.Run == nil && s.Call == nil {

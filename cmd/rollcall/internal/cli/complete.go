@@ -14,13 +14,6 @@ import (
 	"rollcall/naming"
 )
 
-func (t *Tool) CompleteConfigs(c *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	return t.Complete(c, prefix, func(ctx context.Context, cl *client.Admin) ([]string, error) {
-		found, err := cl.FindConfigs(ctx, api.ConfigsQuery{Namespace: t.Namespace, Group: t.Group, DataID: prefix + "*"})
-		return NamesOf(found, func(s api.ConfigState) string { return s.DataID }), err
-	})
-}
-
 // completionTimeout limits the calls of one completion, so that the shell answers within 300 ms.
 const completionTimeout = 250 * time.Millisecond
 

@@ -43,7 +43,7 @@ func ReadFlagsAsSettings(c *cobra.Command) {
 		case *inputFlag:
 			v.command = c
 		default:
-			f.Value = &inputFlag{Value: v, name: f.Name, kind: legacyKind(f), command: c}
+			f.Value = &inputFlag{Value: v, name: f.Name, kind: input.TypeKind(v.Type()), command: c}
 			if f.DefValue == "[]" || f.DefValue == "0s" { // the help hides these only for the types of pflag
 				f.DefValue = ""
 			}

@@ -25,8 +25,7 @@ type Tool struct {
 	specs   map[*cobra.Command]*Spec
 	options map[*pflag.Flag]Options
 
-	AsOperator    bool // saved logins do not count
-	WritesConfigs bool // the next client checks the namespace
+	AsOperator bool // saved logins do not count
 
 	command     *cobra.Command // that has the flags
 	Server      string         // after check: the one of servers that is called
@@ -52,8 +51,8 @@ func NewTool(env *Env) *Tool {
 	return &Tool{Env: env, specs: make(map[*cobra.Command]*Spec), options: make(map[*pflag.Flag]Options)}
 }
 
-// Flags adds the common options to a command and those below it.
-func (t *Tool) Flags(c *cobra.Command) {
+// addFlags adds the common options to a command and those below it.
+func (t *Tool) addFlags(c *cobra.Command) {
 	t.command = c
 	flags := c.PersistentFlags()
 	add := func(option Options, kind input.Kind, into *string, name, shorthand, value, usage string) {
@@ -141,12 +140,7 @@ func (t *Tool) clientWithin(ctx context.Context) (*client.Admin, error) {
 		return nil, err
 	}
 	token, err := t.Token(ctx, cl)
-	cl = cl.WithToken(token)
-	if err == nil && t.WritesConfigs {
-		t.WritesConfigs = false
-		err = t.CheckNamespaceID(ctx, cl, t.Namespace)
-	}
-	return cl, err
+	return cl.WithToken(token), err
 }
 
 // Trusted returns which certificates of servers are trusted: those of --ca, or else of the system.

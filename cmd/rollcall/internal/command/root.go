@@ -82,7 +82,6 @@ func New(env *cli.Env) *cobra.Command {
 		access.Auth(env), access.CA(env))
 	const thisTool = "This tool:"
 	section(thisTool, contexts.Command(env), newVersion(env))
-	cli.Legacy(root)
 	cli.Root(root, thisTool)
 	return root
 }

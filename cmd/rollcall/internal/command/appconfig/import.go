@@ -188,7 +188,7 @@ func (i *importer) outdated(ctx context.Context) ([]naming.ServiceKey, error) {
 // of the listed configurations, which copy names.
 func (i *importer) nameReleases(ctx context.Context, source *client.Admin, listed []naming.ServiceKey) error {
 	all, err := source.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: i.namespace, Group: i.group})
-	if refusal, rollcall := errors.AsType[*api.Error](err); rollcall && refusal.Code != api.CodeNotFound {
+	if refusal, rollcall := errors.AsType[*api.Error](err); rollcall && refusal.Code != api.CodeNotFound && !client.LacksRoute(err) {
 		return fmt.Errorf("list the gray releases of the source: %w", err)
 	}
 	if _, unanswered := errors.AsType[*url.Error](err); unanswered { // no failure: a proxy before Nacos may drop unknown paths

@@ -139,21 +139,14 @@ func nodeAction(t *cli.Tool, s cli.Spec, call func(*cobra.Command, *client.Admin
 		fields := map[string]string{"server": t.Server, "result": strings.TrimPrefix(done, unchangedNode)}
 		return t.Confirm(c, append(args, t.Server)[0]+" "+done, fields)
 	}
-	var servers int // before OneNode pins the first, which must not be changed by accident
 	s.Check = func(c *cobra.Command, args []string) error {
-		if len(args) == 0 && servers > 1 {
+		if len(args) == 0 && len(t.Servers) > 1 { // the first must not be changed by accident
 			return cli.Usagef("there are %d servers, and this command concerns one node: name it, as in `%s NODE`, "+
-				"or give --server one address", servers, c.CommandPath())
+				"or give --server one address", len(t.Servers), c.CommandPath())
 		}
 		return nil
 	}
-	c := t.Command(s)
-	c.PreRunE = func(*cobra.Command, []string) error {
-		err := t.Check()
-		servers = len(t.Servers)
-		return err
-	}
-	return c
+	return t.Command(s)
 }
 
 // nodeClient returns a client of the node with a name, and sets t.Server to it. cl is a client of any node.
