@@ -88,7 +88,7 @@ linters:
         client:
           list-mode: lax
           files: ["${config-path}/client/**.go", "!${config-path}/client/clienttest/**.go", "!$test"]
-          allow: [rollcall/api$, rollcall/internal/, rollcall/naming$, rollcall/server/wire$]
+          allow: [rollcall/api$, rollcall/client/internal/, rollcall/internal/, rollcall/naming$, rollcall/server/wire$]
           deny:
             - {pkg: rollcall/, desc: "the client knows api, naming and Nacos's formats only"}
         # The one room under client that has a node in it, for users' tests.
@@ -229,10 +229,6 @@ linters:
     rules:
       - path: '(^cmd/|_synctest_test\.go$)'
         linters: [forbidigo]
-      # Tests keep the deprecated methods of client.Admin working.
-      - path: '_test\.go$'
-        linters: [staticcheck]
-        text: '^SA1019: .*Admin'
       # Golden files are rewritten by `go test -update`; a flag can only be registered once for a package.
       - path: '_test\.go$'
         linters: [gochecknoglobals]

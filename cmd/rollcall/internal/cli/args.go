@@ -23,6 +23,12 @@ type Arg struct {
 	optional, repeated bool
 }
 
+// Named returns the argument with another name in the usage line.
+func (a Arg) Named(name string) Arg {
+	a.Name = name
+	return a
+}
+
 // Optional returns the argument as one that may be left out.
 func (a Arg) Optional() Arg {
 	a.optional = true
@@ -126,12 +132,6 @@ func (s *Spec) complete(c *cobra.Command, args []string, prefix string) ([]strin
 	}
 	return nil, cobra.ShellCompDirectiveNoFileComp
 }
-
-// ServiceArg returns the argument SERVICE.
-func (t *Tool) ServiceArg() Arg { return Arg{Name: "SERVICE", Complete: t.CompleteServices} }
-
-// AddressArg returns the argument IP:PORT, for an instance of the service in the first argument.
-func (t *Tool) AddressArg() Arg { return Arg{Name: "IP:PORT", Complete: t.CompleteAddresses} }
 
 // PathArg returns an argument that names a file or a directory.
 func PathArg(name string) Arg { return Arg{Name: name, Kind: input.Path} }

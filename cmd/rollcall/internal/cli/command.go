@@ -119,13 +119,13 @@ func build(s *Spec, run func(*cobra.Command, []string) error) *cobra.Command {
 	}
 	c.AddCommand(s.Commands...)
 	if s.Run == nil && s.Call == nil {
-		Group(c, s.Elsewhere)
+		group(c, s.Elsewhere)
 		return c
 	}
 	var args []string // as read, and without the value of --wait
 	c.Args = func(c *cobra.Command, typed []string) (err error) {
 		if c.HasSubCommands() && len(typed) > len(s.Args) {
-			return UnknownCommand(c, typed[0])
+			return unknownCommand(c, typed[0])
 		}
 		args, err = s.readArgs(c, typed)
 		return WithUsage(c, cmp.Or(err, errors.Join(c.ValidateRequiredFlags(), c.ValidateFlagGroups())))
@@ -142,13 +142,13 @@ func build(s *Spec, run func(*cobra.Command, []string) error) *cobra.Command {
 	return c
 }
 
-// Group makes a command with subcommands refuse a command line that names none of them. See [Spec.Elsewhere].
-func Group(c *cobra.Command, elsewhere string) {
+// group makes a command with subcommands refuse a command line that names none of them. See [Spec.Elsewhere].
+func group(c *cobra.Command, elsewhere string) {
 	unknown := func(name string) error {
 		if elsewhere == "" {
-			return UnknownCommand(c, name)
+			return unknownCommand(c, name)
 		}
-		return fmt.Errorf("%w\n%s", UnknownCommand(c, name), elsewhere)
+		return fmt.Errorf("%w\n%s", unknownCommand(c, name), elsewhere)
 	}
 	c.Args = func(_ *cobra.Command, args []string) error {
 		if len(args) > 0 {

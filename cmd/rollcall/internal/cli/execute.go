@@ -21,16 +21,16 @@ func Root(root *cobra.Command, section string) {
 	root.SetCompletionCommandGroupID(section)
 	root.InitDefaultCompletionCmd()
 	completion, _, _ := root.Find([]string{"completion"}) // it has just been added
-	Group(completion, "")
+	group(completion, "")
 	for _, shell := range completion.Commands() {
 		shell.Args = func(c *cobra.Command, args []string) error { return WithUsage(c, new(Spec).checkCount(args)) }
 	}
 	root.SetHelpCommandGroupID(section)
 	root.InitDefaultHelpCmd()
 	help, _, _ := root.Find([]string{"help"})
-	help.Args = CheckHelpTopic
-	Group(root, "")
-	ReadFlagsAsSettings(root)
+	help.Args = checkHelpTopic
+	group(root, "")
+	readFlagsAsSettings(root)
 }
 
 // Execute runs a command line. It stops the command and fails if the output cannot be written.
@@ -41,7 +41,8 @@ func Execute(ctx context.Context, root *cobra.Command) error {
 	var noTopic error // a help function cannot return it
 	help := root.HelpFunc()
 	root.SetHelpFunc(func(c *cobra.Command, args []string) {
-		if noTopic = CheckHelpTopic(c, append(strings.Fields(c.CommandPath())[1:], c.Flags().Args()...)); noTopic == nil {
+		noTopic = checkHelpTopic(c, append(strings.Fields(c.CommandPath())[1:], c.Flags().Args()...))
+		if noTopic == nil {
 			help(c, args)
 		}
 	})

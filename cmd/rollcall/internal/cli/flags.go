@@ -31,11 +31,11 @@ func ChangedFlag[T any](c *cobra.Command, name string, value T) *T {
 	return &value
 }
 
-// ReadFlagsAsSettings makes the flags of a command, and of those below it, read their values as settings do. The
+// readFlagsAsSettings makes the flags of a command, and of those below it, read their values as settings do. The
 // kind of a value follows from the type of its flag.
-func ReadFlagsAsSettings(c *cobra.Command) {
+func readFlagsAsSettings(c *cobra.Command) {
 	for _, sub := range c.Commands() {
-		ReadFlagsAsSettings(sub)
+		readFlagsAsSettings(sub)
 	}
 	wrap := func(f *pflag.Flag) {
 		switch v := f.Value.(type) {

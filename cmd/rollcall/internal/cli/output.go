@@ -5,12 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/tidwall/gjson"
@@ -29,7 +26,7 @@ func PrintFacts(w io.Writer, pairs ...string) {
 	}
 }
 
-// Print writes v as JSON or YAML, or calls fill to write a table with [printf].
+// Print writes v as JSON or YAML, or calls fill to write a table with [Printf].
 func (t *Tool) Print(w io.Writer, v any, fill func(io.Writer)) error {
 	if t.Structured() {
 		return t.Encode(w, v)
@@ -49,7 +46,7 @@ func (t *Tool) Print(w io.Writer, v any, fill func(io.Writer)) error {
 	return err
 }
 
-// PrintList is [tool.print] for a result with names, which -o name prints one per line.
+// PrintList is [Tool.Print] for a result with names, which -o name prints one per line.
 func (t *Tool) PrintList(c *cobra.Command, v any, names []string, fill func(io.Writer)) error {
 	if t.Output != "name" {
 		return t.Print(c.OutOrStdout(), v, fill)
@@ -57,6 +54,7 @@ func (t *Tool) PrintList(c *cobra.Command, v any, names []string, fill func(io.W
 	return PrintNames(c.OutOrStdout(), names)
 }
 
+// PrintNames prints one name on each line, for -o name.
 func PrintNames(w io.Writer, names []string) error {
 	if err := CheckPrintable(names...); err != nil {
 		return err
@@ -115,7 +113,7 @@ func namesIn(v any) (names []string, ok bool) {
 	return names, true
 }
 
-// NamesOf returns the name of each item, for [tool.printList].
+// NamesOf returns the name of each item, for [Tool.PrintList].
 func NamesOf[T any](items []T, name func(T) string) []string {
 	names := make([]string, len(items))
 	for n, item := range items {
@@ -126,19 +124,6 @@ func NamesOf[T any](items []T, name func(T) string) []string {
 
 // Wide reports whether a table shows all its columns.
 func (t *Tool) Wide() bool { return t.Output == "wide" }
-
-// Age formats a duration in its largest unit: 45s, 12m, 5h, 2d.
-func Age(d time.Duration) string {
-	switch d = max(d, 0); {
-	case d < 2*time.Minute:
-		return fmt.Sprintf("%ds", d/time.Second)
-	case d < 2*time.Hour:
-		return fmt.Sprintf("%dm", d/time.Minute)
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%dh", d/time.Hour)
-	}
-	return fmt.Sprintf("%dd", d/(24*time.Hour))
-}
 
 // Confirm prints what a command has done: the text, or as JSON the fields. Without fields the text is the field result.
 func (t *Tool) Confirm(c *cobra.Command, text string, fields map[string]string) error {
@@ -151,7 +136,8 @@ func (t *Tool) Confirm(c *cobra.Command, text string, fields map[string]string) 
 // NoteEmpty prints the query above an empty table. A server answers a mistyped name with an empty list.
 func (t *Tool) NoteEmpty(c *cobra.Command, found int, what string) {
 	if found == 0 && !t.Structured() {
-		Printf(c.ErrOrStderr(), "note: the namespace %s has no %s: check the spelling, --namespace (an id, not a name) and --group\n", t.Namespace, what)
+		Printf(c.ErrOrStderr(), "note: the namespace %s has no %s: check the spelling, "+
+			"--namespace (an id, not a name) and --group\n", t.Namespace, what)
 	}
 }
 
@@ -165,29 +151,9 @@ func Printf(w io.Writer, format string, values ...any) {
 	_, _ = fmt.Fprintf(w, format, escaped...)
 }
 
-// HostPort returns the address of an instance, with an IPv6 address in brackets. Some clients register it with them.
-func HostPort(ip string, port int) string {
-	return net.JoinHostPort(strings.Trim(ip, "[]"), strconv.Itoa(port))
-}
-
 // cell formats a value without control characters.
 type cell struct{ value any }
 
 func (c cell) Format(f fmt.State, verb rune) {
 	_, _ = io.WriteString(f, printable.Text(fmt.Sprintf(fmt.FormatString(f, verb), c.value)))
-}
-
-// Counted returns a number with its noun, which has a plural in s.
-func Counted(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
-func AgeOrDash(at time.Time) string {
-	if at.IsZero() {
-		return "-"
-	}
-	return Age(time.Since(at))
 }

@@ -194,7 +194,8 @@ func (t *Tool) selectServer(ctx context.Context) error {
 	}
 	done := make(chan result, len(order))
 	use := func(n int) {
-		if t.Server = order[n]; n > 0 {
+		t.Server = order[n]
+		if n > 0 {
 			t.warn("%s; using %s", skipReason(order[0], results[0]), t.Server)
 		}
 	}
@@ -212,7 +213,8 @@ func (t *Tool) selectServer(ctx context.Context) error {
 		select {
 		case <-next:
 		case r := <-done:
-			if results[r.n] = r.err; r.err == nil {
+			results[r.n] = r.err
+			if r.err == nil {
 				use(r.n)
 				return nil
 			}
@@ -234,6 +236,7 @@ func (t *Tool) selectServer(ctx context.Context) error {
 	return fmt.Errorf("no answer from %s. Are the nodes up?%s", strings.Join(silent, ", "), t.originNote())
 }
 
+// IsTransportError reports whether a request got no HTTP response.
 func IsTransportError(err error) bool {
 	_, ok := errors.AsType[*url.Error](err)
 	return ok

@@ -53,7 +53,7 @@ func (t *Tool) ConfirmFirst(c *cobra.Command, consequence string) error {
 	return t.ConfirmOnTerminal(c, consequence)
 }
 
-// ConfirmOnTerminal is [tool.confirmFirst] for commands that scripts run without --yes.
+// ConfirmOnTerminal is [Tool.ConfirmFirst] for commands that scripts run without --yes.
 func (t *Tool) ConfirmOnTerminal(c *cobra.Command, consequence string) error {
 	if t.Yes || !t.OnTerminal() || !t.Terminals.In {
 		return nil

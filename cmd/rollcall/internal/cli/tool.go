@@ -76,8 +76,8 @@ func (t *Tool) addFlags(c *cobra.Command) {
 
 	// The only error is a function that is registered already.
 	_ = c.RegisterFlagCompletionFunc("output", WordArg("", outputFormats()...).Complete)
-	_ = c.RegisterFlagCompletionFunc("context", t.CompleteContexts)
-	_ = c.RegisterFlagCompletionFunc("namespace", t.CompleteNamespaces)
+	_ = c.RegisterFlagCompletionFunc("context", t.ContextArg().Complete)
+	_ = c.RegisterFlagCompletionFunc("namespace", t.NamespaceArg().Complete)
 }
 
 // OutputFlag adds only -o, to a command that is not [Tool.Top].
@@ -175,6 +175,7 @@ func (t *Tool) Service(name string) (naming.ServiceKey, error) {
 	return k, nil
 }
 
+// ConsistentFlag adds --consistent, which applies to all clients of the tool.
 func (t *Tool) ConsistentFlag(c *cobra.Command) {
 	c.Flags().BoolVar(&t.consistent, "consistent", false, "include every persistent write that any node has acknowledged before; needs a leader")
 }

@@ -30,10 +30,10 @@ type UsageError struct{ error }
 
 func (e UsageError) Unwrap() error { return e.error }
 
-// Usage returns err as a [usageError].
+// Usage returns err as a [UsageError].
 func Usage(err error) error { return UsageError{err} }
 
-// Usagef returns a [usageError].
+// Usagef returns a [UsageError].
 func Usagef(format string, args ...any) error { return UsageError{fmt.Errorf(format, args...)} }
 
 // ExitCode returns the status with which the program ends after a command.
@@ -53,15 +53,16 @@ func ExitCode(err error) int {
 	return 0
 }
 
-// CheckHelpTopic refuses the help for a command that does not exist.
-func CheckHelpTopic(c *cobra.Command, args []string) error {
+// checkHelpTopic refuses the help for a command that does not exist.
+func checkHelpTopic(c *cobra.Command, args []string) error {
 	found, rest, err := c.Root().Find(args)
 	if err == nil && len(rest) > 0 && found.HasSubCommands() {
-		return UnknownCommand(found, rest[0])
+		return unknownCommand(found, rest[0])
 	}
 	return err
 }
 
+// WithUsage returns err as a [UsageError] with the usage line of a command; nil for nil.
 func WithUsage(c *cobra.Command, err error) error {
 	if err == nil {
 		return nil
@@ -69,7 +70,7 @@ func WithUsage(c *cobra.Command, err error) error {
 	return Usagef("%w\nusage: %s", err, c.UseLine())
 }
 
-func UnknownCommand(c *cobra.Command, name string) error {
+func unknownCommand(c *cobra.Command, name string) error {
 	names := commandNames(c)
 	return Usagef("unknown command %q for %q%s\ncommands: %s", name, c.CommandPath(), input.DidYouMean(name, names), strings.Join(names, ", "))
 }
@@ -83,6 +84,7 @@ func commandNames(c *cobra.Command) (names []string) {
 	return names
 }
 
+// IsTruthValue reports whether an argument is true or false.
 func IsTruthValue(arg string) bool {
 	return strings.EqualFold(arg, "true") || strings.EqualFold(arg, "false")
 }

@@ -38,9 +38,10 @@ func WaitFlag(c *cobra.Command, def time.Duration) *time.Duration {
 	return WaitFlagUntil(c, def, "it is done")
 }
 
-// TerminalWaitFlag is [waitFlag] for a command that waits by default on a terminal.
+// TerminalWaitFlag is [WaitFlag] for a command that waits by default on a terminal.
 func TerminalWaitFlag(c *cobra.Command, def time.Duration) *time.Duration {
-	return addWaitFlag(&waitValue{command: c, def: def, byDefault: true}, "wait until it is done, at most this long; default on a terminal, where --wait=0 returns at once")
+	return addWaitFlag(&waitValue{command: c, def: def, byDefault: true},
+		"wait until it is done, at most this long; default on a terminal, where --wait=0 returns at once")
 }
 
 // WaitFlagUntil is [WaitFlag] with its own text in the help, which follows "wait until".
@@ -54,16 +55,9 @@ func addWaitFlag(v *waitValue, usage string) *time.Duration {
 	return &v.limit
 }
 
-// ShortDuration formats 5m0s as 5m.
-func ShortDuration(d time.Duration) string {
-	if text := d.String(); strings.HasSuffix(text, "m0s") {
-		return strings.TrimSuffix(text, "0s")
-	}
-	return d.String()
-}
-
 func (v *waitValue) Set(text string) error {
-	if v.next = -1; text == ShortDuration(v.def) {
+	v.next = -1
+	if text == ShortDuration(v.def) {
 		v.next = v.command.Flags().NArg()
 	}
 	word := strings.ToLower(strings.TrimSpace(text))
@@ -124,7 +118,7 @@ const PollInterval = 200 * time.Millisecond
 var ErrUnverifiable = errors.New("its end cannot be verified")
 
 // Await calls pending until that returns an empty text, and shows each new text as progress. An error of
-// pending ends the wait; [errUnverifiable] is only a warning unless the user gave --wait.
+// pending ends the wait; [ErrUnverifiable] is only a warning unless the user gave --wait.
 func (e *Env) Await(c *cobra.Command, limit time.Duration, pending func(context.Context) (string, error)) error {
 	ctx, cancel := context.WithTimeout(c.Context(), limit)
 	defer cancel()

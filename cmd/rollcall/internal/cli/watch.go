@@ -24,7 +24,7 @@ const (
 	watchPause = 100 * time.Millisecond
 )
 
-// ageCell matches a result of [age] in a later column of a table, with the padding around it.
+// ageCell matches a result of [Age] in a later column of a table, with the padding around it.
 var ageCell = regexp.MustCompile(`(?m)  +(?:\d+[smhd](?: ago)?(?:  +|$))*`)
 
 // Watchable adds --watch to a list whose RunE is set: the command runs again after a change of one of the
@@ -147,7 +147,8 @@ func (t *Tool) Follow(ctx context.Context, query api.StreamQuery) iter.Seq2[api.
 					if err = failure; err != nil {
 						break
 					}
-					if interrupted = false; !yield(update, nil) {
+					interrupted = false
+					if !yield(update, nil) {
 						return
 					}
 				}

@@ -34,7 +34,7 @@ Who subscribes to a service?                     rollcall subscribers SERVICE
 Who calls a service, and what does it call?      rollcall graph SERVICE
 Which service has this IP?                       rollcall explain IP
 Do all nodes agree?                              rollcall node compare
-List namespaces, or create one                   rollcall namespace list, rollcall namespace create ID
+List namespaces, or create one                   rollcall namespace list, rollcall namespace add ID
 Who changed a configuration?                     rollcall appconfig history DATAID --all
 Roll back a configuration                        rollcall appconfig rollback DATAID
 Who changed anything else?                       rollcall audit

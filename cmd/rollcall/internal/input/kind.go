@@ -13,6 +13,7 @@ import (
 // a setting declares it in a tag of server.Config, and a flag with cli.StringFlag.
 type Kind string
 
+// The kinds.
 const (
 	Bool     Kind = "bool"
 	Int      Kind = "int"
@@ -36,6 +37,7 @@ func TypeKind(name string) Kind {
 	}[name]
 }
 
+// IsList reports whether a value has several items.
 func (k Kind) IsList() bool { return k == List || k == Tags || k == Paths }
 
 // Repeat returns what a flag means that is given again: a list grows unless text is empty, and any other value is replaced.

@@ -61,6 +61,7 @@ func resolvePath(name, path string) (_ string, warnings []string, err error) {
 	}
 }
 
+// PathExists reports whether a file or a directory exists.
 func PathExists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil

@@ -10,6 +10,7 @@ import (
 	"time"
 )
 
+// ParseBool reads a boolean in lower case, such as yes or off.
 func ParseBool(word string) (bool, error) {
 	switch word {
 	case "true", "t", "yes", "y", "on", "1":
@@ -20,10 +21,12 @@ func ParseBool(word string) (bool, error) {
 	return false, errors.New("it must be true or false; yes, no, on, off, 1 and 0 also work")
 }
 
+// PlainNumber matches a number without a unit.
+var PlainNumber = regexp.MustCompile(`^[-+]?\d+(\.\d+)?$`)
+
 var (
 	blankAtUnit   = regexp.MustCompile(`(\d) +([a-zµ])|([a-z]) +(\d)`)
 	daysOrWeeks   = regexp.MustCompile(`[\d.]+[dw]`)
-	PlainNumber   = regexp.MustCompile(`^[-+]?\d+(\.\d+)?$`)
 	groupedNumber = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}([.,' \x{a0}\x{202f}]\d{3})+$`)
 	sizeWithUnit  = regexp.MustCompile(`^([\d.,_]+) *(?:([kmg])(?:i?b|i)?|b)$`)
 	ErrRange      = errors.New("the number is too large")
@@ -52,6 +55,7 @@ func ParseAge(word string) (time.Duration, error) {
 	return d, nil
 }
 
+// ParseDuration reads a duration in lower case. It also knows days and weeks.
 func ParseDuration(word string) (time.Duration, error) {
 	inHours := daysOrWeeks.ReplaceAllStringFunc(blankAtUnit.ReplaceAllString(word, "$1$2$3$4"), func(part string) string {
 		n, err := strconv.ParseFloat(part[:len(part)-1], 64)

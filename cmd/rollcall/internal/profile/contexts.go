@@ -17,7 +17,7 @@ import (
 
 const contextsFile = "contexts.yaml"
 
-// Context is a context: the options that are saved under one name. Its login is in [loginsFile].
+// Context is a context: the options that are saved under one name. Its login is in [Store.LoginsFile].
 type Context struct {
 	Server    string `json:"server"              yaml:"server"`
 	Namespace string `json:"namespace,omitempty" yaml:"namespace,omitempty"`
@@ -63,6 +63,7 @@ func readProfiles(path string) (all Contexts, err error) {
 	return all, nil
 }
 
+// SaveContexts replaces the file of contexts.
 func (s Store) SaveContexts(all Contexts) error {
 	content, err := yaml.Marshal(all)
 	if err != nil {
@@ -71,12 +72,15 @@ func (s Store) SaveContexts(all Contexts) error {
 	return s.save(contextsFile, content)
 }
 
+// Names returns the sorted names of the contexts.
 func (all Contexts) Names() []string { return slices.Sorted(maps.Keys(all.Contexts)) }
 
+// Find returns a context, or an error with the nearest name.
 func (all Contexts) Find(name string) (Context, error) {
 	p, ok := all.Contexts[name]
 	if !ok {
-		return p, fmt.Errorf("there is no context %q%s\n`rollcall context list` shows the contexts, and `rollcall context add` saves one", name, input.DidYouMean(name, all.Names()))
+		return p, fmt.Errorf("there is no context %q%s\n`rollcall context list` shows the contexts, "+
+			"and `rollcall context add` saves one", name, input.DidYouMean(name, all.Names()))
 	}
 	return p, nil
 }

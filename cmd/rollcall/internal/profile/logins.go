@@ -27,6 +27,7 @@ func LoginKey(context, madeAt string) string {
 	return context + "@" + madeAt
 }
 
+// SplitLoginKey is the inverse of [LoginKey].
 func SplitLoginKey(key string) (context, madeAt string) {
 	if context, madeAt, ok := strings.Cut(key, "@"); ok {
 		return context, madeAt
@@ -43,6 +44,7 @@ func (l Login) Holds(madeAt string, at address.Server, id client.Identity) bool 
 	return bytes.Equal(l.Cluster, id.Cluster) && (id.Direct || SameServer(madeAt, at))
 }
 
+// SameServer reports whether an address, as it was typed, means a server.
 func SameServer(text string, b address.Server) bool {
 	a, err := address.Parse(text)
 	place := func(s address.Server) address.Server {
@@ -57,7 +59,7 @@ func SameServer(text string, b address.Server) bool {
 // LoginsFile is where the command line keeps its logins.
 func (s Store) LoginsFile() (string, error) { return s.Path("logins.json") }
 
-// Logins returns the logins that have not ended, by [loginKey].
+// Logins returns the logins that have not ended, by [LoginKey].
 func (s Store) Logins() map[string]Login {
 	var all map[string]Login
 	if path, err := s.LoginsFile(); err == nil {
@@ -74,6 +76,7 @@ func (s Store) Logins() map[string]Login {
 	return out
 }
 
+// SaveLogins replaces the file of logins.
 func (s Store) SaveLogins(all map[string]Login) error {
 	content, err := json.Marshal(all)
 	if err != nil {

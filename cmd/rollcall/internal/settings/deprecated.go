@@ -12,7 +12,8 @@ import (
 func applyDeprecated(cfg *server.Config, given func(key string) bool) (warnings []string) {
 	for _, s := range accepted() {
 		if s.successor != "" && given(s.Key) {
-			warnings = append(warnings, fmt.Sprintf("--%s (%s, key %s) is deprecated, use --%s: %s; see docs/upgrade.md", s.flag(), s.Env(), s.Key, s.successor, s.Doc))
+			warnings = append(warnings, fmt.Sprintf("--%s (%s, key %s) is deprecated, use --%s: %s; see docs/upgrade.md",
+				s.flag(), s.Env(), s.Key, s.successor, s.Doc))
 		}
 	}
 	switch expect := given("bootstrap-expect"); {

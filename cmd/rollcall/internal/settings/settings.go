@@ -173,7 +173,8 @@ func variableValues(environment input.Variables) (givenValues, error) {
 		}
 		n := slices.IndexFunc(all, func(s Setting) bool { return s.Env() == name })
 		if n < 0 {
-			errs = append(errs, fmt.Errorf("the environment has the unknown setting %s; %s", name, suggestSetting(strings.TrimPrefix(name, EnvPrefix), Setting.Env)))
+			errs = append(errs, fmt.Errorf("the environment has the unknown setting %s; %s",
+				name, suggestSetting(strings.TrimPrefix(name, EnvPrefix), Setting.Env)))
 			continue
 		}
 		value, err := all[n].parse(text)

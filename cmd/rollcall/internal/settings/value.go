@@ -8,7 +8,7 @@ import (
 	"rollcall/cmd/rollcall/internal/input"
 )
 
-// parse is [kind.parse] with the words and the unit of a setting.
+// parse is [input.Kind.Parse] with the words and the unit of a setting.
 func (s Setting) parse(text string) (any, error) {
 	word := strings.ToLower(strings.TrimSpace(text))
 	switch k, words := s.Kind(), strings.Fields(s.tag.Get("words")); {

@@ -64,7 +64,7 @@ The exit code is 0 without differences, 3 with differences, and 1 if the compari
 	f.StringVar(&d.toNamespace, "to-namespace", "", "compare with this namespace")
 	f.BoolVar(&d.prune, "prune", false, "also show the configurations that have no file in the folder or zip")
 	c.MarkFlagsMutuallyExclusive("from-number", "to-namespace", "prune")
-	_ = c.RegisterFlagCompletionFunc("to-namespace", t.CompleteNamespaces) // the flag exists
+	_ = c.RegisterFlagCompletionFunc("to-namespace", t.NamespaceArg().Complete) // the flag exists
 	return c
 }
 

@@ -124,7 +124,8 @@ func unknownType(word string) error {
 
 // parseType returns the type that a word stands for, in any letter case; empty: none.
 func parseType(word string) string {
-	switch word = strings.ToLower(word); {
+	word = strings.ToLower(word)
+	switch {
 	case word == "yml":
 		return "yaml"
 	case word == "txt":

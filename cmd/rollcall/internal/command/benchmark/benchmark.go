@@ -46,7 +46,8 @@ func Command(env *cli.Env) *cobra.Command {
 	})
 	f := c.Flags()
 	// The error of a StringSlice would quote the tokens.
-	f.StringArrayVar(&cfg.Servers, "server", cfg.Servers, "HTTP `addresses` of the servers, each host, host:port or URL, with TOKEN@ before it for a login, separated by commas")
+	f.StringArrayVar(&cfg.Servers, "server", cfg.Servers,
+		"HTTP `addresses` of the servers, each host, host:port or URL, with TOKEN@ before it for a login, separated by commas")
 	f.StringArrayVar(&cfg.Beside, "beside", nil, "HTTP `addresses` of other servers to compare with, each measured in turn with the first")
 	t.OutputFlag(c, "table, json or yaml")
 	f.IntVar(&cfg.Connections, "connections", cfg.Connections, "connections, distributed over the servers")

@@ -111,8 +111,6 @@ func contextChange(t *cli.Tool, s cli.Spec, change func(all *profile.Contexts, n
 	return t.Command(s)
 }
 
-func contextArg(t *cli.Tool) cli.Arg { return cli.Arg{Name: "CONTEXT", Complete: t.CompleteContexts} }
-
 func newAdd(t *cli.Tool) *cobra.Command {
 	var tokenFile string
 	var force bool
@@ -188,7 +186,7 @@ func newProfile(t *cli.Tool, name, tokenFile string) (p profile.Context, err err
 func newUse(t *cli.Tool) *cobra.Command {
 	return contextChange(t, cli.Spec{
 		Name:    "use",
-		Args:    []cli.Arg{contextArg(t)},
+		Args:    []cli.Arg{t.ContextArg()},
 		Short:   "Make a context the current one",
 		Example: "  rollcall context use prod\n  rollcall context use test && rollcall status",
 	}, func(all *profile.Contexts, name string) (string, error) {
@@ -201,7 +199,7 @@ func newUse(t *cli.Tool) *cobra.Command {
 func newRemove(t *cli.Tool) *cobra.Command {
 	return contextChange(t, cli.Spec{
 		Name:    "remove",
-		Args:    []cli.Arg{contextArg(t)},
+		Args:    []cli.Arg{t.ContextArg()},
 		Short:   "Forget a context and its login",
 		Example: "  rollcall context remove test\n  rollcall context list -o name | xargs -n1 rollcall context remove",
 	}, func(all *profile.Contexts, name string) (string, error) {

@@ -36,7 +36,7 @@ func Events(env *cli.Env) *cobra.Command {
 	var q api.EventQuery
 	c := t.Top(cli.Spec{
 		Name:  "events",
-		Args:  []cli.Arg{t.ServiceArg().Optional(), cli.Arg{Name: "IP[:PORT]", Complete: t.CompleteAddresses}.Optional()},
+		Args:  []cli.Arg{t.ServiceArg().Optional(), t.AddressArg().Named("IP[:PORT]").Optional()},
 		Short: "Show what has happened to instances, services, configurations and nodes, and why",
 		Long: "Show what has happened to instances, services, configurations and nodes, and why, oldest first.\n" +
 			"Without a service or a configuration it shows all namespaces, unless one is chosen.\n\n" +

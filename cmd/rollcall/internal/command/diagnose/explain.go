@@ -28,7 +28,7 @@ func Explain(env *cli.Env) *cobra.Command {
 	var meanings []api.ExplainQuery
 	c := t.Top(cli.Spec{
 		Name:  "explain",
-		Args:  []cli.Arg{{Name: "SERVICE|ADDRESS", Complete: t.CompleteServices}, t.AddressArg().Optional()},
+		Args:  []cli.Arg{t.ServiceArg().Named("SERVICE|ADDRESS"), t.AddressArg().Optional()},
 		Short: "Why is an instance unhealthy, out of traffic or gone? Which service has this address?",
 		Long: `Say in one sentence why an instance is in traffic, unhealthy, out of traffic or removed, with time,
 node and actor. The chain of facts follows; its first STOP is the answer.

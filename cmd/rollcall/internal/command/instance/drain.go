@@ -114,7 +114,7 @@ func newUndrain(t *cli.Tool) *cobra.Command {
 }
 
 func drainArgs(t *cli.Tool) []cli.Arg {
-	return []cli.Arg{t.ServiceArg().Optional(), cli.Arg{Name: "IP[:PORT]", Complete: t.CompleteAddresses}.Repeated()}
+	return []cli.Arg{t.ServiceArg().Optional(), t.AddressArg().Named("IP[:PORT]").Repeated()}
 }
 
 func checkDrainTime(flag string, d time.Duration) error {

@@ -93,7 +93,7 @@ func newSet(t *cli.Tool) *cobra.Command {
 	var flags changeFlags
 	c := t.Command(cli.Spec{
 		Name:  "set",
-		Args:  []cli.Arg{{Name: "ID", Complete: t.CompleteNamespaces}},
+		Args:  []cli.Arg{t.NamespaceArg()},
 		Short: "Change the name or the description of a namespace",
 		Example: `  rollcall namespace set shop --name Shop
   rollcall namespace set shop --description ""`,
@@ -135,7 +135,7 @@ func printChange(t *cli.Tool, c *cobra.Command, verb string, n api.Namespace) er
 func newRemove(t *cli.Tool) *cobra.Command {
 	return t.Command(cli.Spec{
 		Name:  "remove",
-		Args:  []cli.Arg{{Name: "ID", Complete: t.CompleteNamespaces}},
+		Args:  []cli.Arg{t.NamespaceArg()},
 		Short: "Remove a namespace that has no services and no configurations",
 		Example: `  rollcall namespace remove shop-test
   rollcall namespace remove shop-test --yes`,

@@ -1,4 +1,4 @@
-package instance_test
+package access_test
 
 import (
 	"os"

@@ -1,4 +1,4 @@
-package diagnose_test
+package cluster_test
 
 import (
 	"encoding/json"
