@@ -106,6 +106,10 @@ linters:
           deny: *above-naming
         # Requests reach the stores through consistency.Router. Tests may run the ephemeral
         # store of a standalone node.
+        yaml:
+          files: [$all, "!$test", "!${config-path}/internal/syntax/*.go", "!${config-path}/integration/**"]
+          deny:
+            - {pkg: go.yaml.in/yaml/v4, desc: "it refuses files that earlier releases accept; only the syntax check needs its columns"}
         stores:
           files:
             - $all

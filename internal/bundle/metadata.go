@@ -12,7 +12,7 @@ import (
 	"strings"
 	"unicode"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	"rollcall/internal/attribute"
 	"rollcall/internal/printable"
@@ -164,7 +164,8 @@ func (m *metadata) parseNew(raw []byte, most int) error {
 				return tooManyValues()
 			}
 		}
-		if err := m.parsePiece(head+string(raw[:end]), max(lines-1, 0), most); err != nil {
+		piece := io.MultiReader(strings.NewReader(head), bytes.NewReader(raw[:end]))
+		if err := m.parsePiece(piece, max(lines-1, 0), most); err != nil {
 			return err
 		}
 		lines, raw = lines+bytes.Count(raw[:end], []byte("\n")), raw[end:]
@@ -188,14 +189,16 @@ func affordable(raw []byte, most int) int {
 	return len(raw)
 }
 
-func (m *metadata) parsePiece(piece string, linesBefore, most int) error {
-	for documents := yaml.NewDecoder(strings.NewReader(piece)); ; {
+func (m *metadata) parsePiece(piece io.Reader, linesBefore, most int) error {
+	for documents := yaml.NewDecoder(piece); ; {
 		var document yaml.Node
 		switch err := documents.Decode(&document); {
 		case errors.Is(err, io.EOF):
 			return nil
+		case err != nil && linesBefore > 0:
+			return fmt.Errorf("counted from line %d: %w", linesBefore+1, err)
 		case err != nil:
-			return syntaxError(err, piece, linesBefore)
+			return err
 		}
 		m.values += countValues(&document)
 		if m.values > most {
@@ -205,17 +208,6 @@ func (m *metadata) parsePiece(piece string, linesBefore, most int) error {
 			return err
 		}
 	}
-}
-
-// syntaxError returns an error of the parser with its line in the whole file.
-func syntaxError(err error, piece string, linesBefore int) error {
-	broken, ok := errors.AsType[*yaml.LoadError](err)
-	if !ok || broken.Mark.Line == 0 {
-		return err
-	}
-	piece = strings.TrimRight(piece, "\r\n")
-	last := 1 + max(strings.Count(piece, "\n"), strings.Count(piece, "\r")) // the parser puts the end one line further
-	return fmt.Errorf("line %d: %s", linesBefore+min(broken.Mark.Line, last), broken.Message)
 }
 
 func countValues(node *yaml.Node) int {
@@ -316,9 +308,6 @@ func newItem(k key, a Attributes) ([]byte, error) {
 		}
 		value := &yaml.Node{}
 		value.SetString(**f.value)
-		if value.Value == "<<" {
-			value.Tag = "" // the tag would add quotes, which the exports of older releases lack
-		}
 		if strings.ContainsFunc(**f.value, func(r rune) bool { return !unicode.IsPrint(r) }) {
 			value.Style = yaml.DoubleQuotedStyle // the only style that keeps every white space
 		}

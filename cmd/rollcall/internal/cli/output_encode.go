@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/itchyny/gojq"
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	"rollcall/internal/printable"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 )
 
 func TestOutput_YAML_HasTheValuesOfJSON(t *testing.T) {
@@ -26,6 +26,13 @@ func TestOutput_YAML_HasTheValuesOfJSON(t *testing.T) {
 	got, err := json.Marshal(read)
 	require.NoError(t, err)
 	require.Equal(t, string(want), string(got))
+}
+
+func TestOutput_YAML_KeepsALongValueInOneLine(t *testing.T) {
+	long := strings.Repeat("word ", 40) + "end"
+	var out bytes.Buffer
+	require.NoError(t, writeYAML(&out, map[string]string{"text": long}))
+	require.Equal(t, "text: "+long+"\n", out.String())
 }
 
 func TestWaitFlag_TakesAnOptionalDuration(t *testing.T) {

@@ -2,30 +2,24 @@ package input
 
 import (
 	"errors"
-	"fmt"
+	"regexp"
 	"strings"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 )
 
-// YAMLFaults returns the errors of the YAML library as lines and causes, without the stages of its parser.
+// goType matches the end of an error in which the YAML library names the type that it decodes into.
+var goType = regexp.MustCompile(` (in type|into) \S+$`)
+
+// YAMLFaults returns the errors of the YAML library as lines and causes, without the names of Go types.
 func YAMLFaults(err error) string {
-	var faults []*yaml.LoadError
-	if several, ok := errors.AsType[*yaml.LoadErrors](err); ok {
-		faults = several.Errors
-	} else if one, ok := errors.AsType[*yaml.LoadError](err); ok {
-		faults = append(faults, one)
+	several, ok := errors.AsType[*yaml.TypeError](err)
+	if !ok {
+		return strings.TrimPrefix(err.Error(), "yaml: ")
 	}
-	var texts []string
-	for _, f := range faults {
-		if f.Mark.Line == 0 {
-			texts = append(texts, f.Message)
-		} else {
-			texts = append(texts, fmt.Sprintf("line %d: %s", f.Mark.Line, f.Message))
-		}
-	}
-	if texts == nil {
-		return err.Error()
+	texts := make([]string, len(several.Errors))
+	for n, text := range several.Errors {
+		texts[n] = goType.ReplaceAllString(text, "")
 	}
 	return strings.Join(texts, "; ")
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/internal/textfile"

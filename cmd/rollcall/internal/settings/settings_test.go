@@ -198,7 +198,7 @@ func TestSettings_FaultOfAFileNamesItsCause(t *testing.T) {
 		"# \xd5\xc5\xc8\xfd\nport: 9000":     "not UTF-8: line 1",
 		"port: 9000\ngrpc-port: 9000":        "port and grpc-port are both 9000",
 		`data-dir: "C:\rollcall"`:            "control character",
-		"push: &p\n  <<: *p\n  cpu: 5\nx: 1": "line 2: merge-key: cyclic merge alias",
+		"push: &p\n  <<: *p\n  cpu: 5\nx: 1": "contains itself",
 	} {
 		_, err := load(t, file)
 		require.ErrorContains(t, err, want, file)
