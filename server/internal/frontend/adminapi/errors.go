@@ -23,6 +23,9 @@ func writeError(w http.ResponseWriter, err error, query web.Params) {
 	e := *translate(err)
 	e.Value = cmp.Or(e.Value, naming.Clip(query[e.Field]))
 	e.Text = appconfig.ForAuthor(e.Text, err)
+	if e.Code == api.CodeNotFound {
+		e.Reason = cmp.Or(e.Reason, string(naming.RuleUnknown))
+	}
 	if e.Code == api.CodeUnauthenticated {
 		w.Header().Set("WWW-Authenticate", "Bearer")
 	}

@@ -37,3 +37,15 @@ func TestErrors_HaveAReasonAndParameters(t *testing.T) {
 		require.Equal(t, e.want, got, e.request)
 	}
 }
+
+func TestErrors_NotFoundHasAReason(t *testing.T) {
+	t.Parallel()
+	c := startConfigs(t)
+	for _, path := range []string{"config?dataId=none", "none"} {
+		var got api.Error
+		r := c.send(t, "GET "+prefix+path, c.login, web.JSON, "")
+		require.NoError(t, json.Unmarshal([]byte(r.body), &got), r.body)
+		require.Equal(t, api.CodeNotFound, got.Code, path)
+		require.Equal(t, "unknown", got.Reason, path)
+	}
+}
