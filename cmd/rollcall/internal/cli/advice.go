@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -24,7 +23,10 @@ func (t *Tool) explain(s *Spec, err error) error {
 	if err == nil {
 		return nil
 	}
-	if next := cmp.Or(transportAdvice(s, err), t.tokenAdvice(err)); next != "" {
+	if next := t.tokenAdvice(err); next != "" { // it replaces the general advice of the client and the server
+		return errors.New(next)
+	}
+	if next := transportAdvice(s, err); next != "" {
 		if text, _, binary := strings.Cut(err.Error(), ` "\x00`); binary { // net/http quotes the frames of gRPC
 			err = errors.New(text)
 		}
@@ -75,14 +77,18 @@ func refusalReason(err error) string {
 	return ""
 }
 
+// tokenAdvice returns the cause and the next step if the server has refused the token; empty otherwise.
 func (t *Tool) tokenAdvice(err error) string {
-	switch reason := refusalReason(err); {
-	case reason != api.ReasonTokenInvalid && reason != api.ReasonTokenExpired && reason != api.ReasonTokenForeign:
+	cause, refused := map[string]string{
+		api.ReasonTokenInvalid: "is not valid", api.ReasonTokenExpired: "has expired", api.ReasonTokenForeign: "belongs to another cluster",
+	}[refusalReason(err)]
+	switch {
+	case !refused:
 		return ""
 	case t.Variables["ROLLCALL_TOKEN"] != "":
-		return "The token in ROLLCALL_TOKEN has ended, or is of another cluster: replace it, or unset it and use `rollcall login USER`"
+		return "the token in ROLLCALL_TOKEN " + cause + ": replace it, or unset it and use `rollcall login USER`"
 	}
-	return "The login has ended: log in again with `rollcall login USER`, or forget it with `rollcall logout`"
+	return "the saved token " + cause + ": log in again with `rollcall login USER`, or forget it with `rollcall logout`"
 }
 
 // dataDirAdvice returns the next step if the permission to read the data directory may have avoided an error.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -72,7 +73,12 @@ func WithUsage(c *cobra.Command, err error) error {
 
 func unknownCommand(c *cobra.Command, name string) error {
 	names := commandNames(c)
-	return Usagef("unknown command %q for %q%s\ncommands: %s", name, c.CommandPath(), input.DidYouMean(name, names), strings.Join(names, ", "))
+	var aliases []string
+	for _, sub := range c.Commands() {
+		aliases = append(aliases, sub.Aliases...)
+	}
+	meant := cmp.Or(input.DidYouMean(name, names), input.DidYouMean(name, aliases))
+	return Usagef("unknown command %q for %q%s\ncommands: %s", name, c.CommandPath(), meant, strings.Join(names, ", "))
 }
 
 func commandNames(c *cobra.Command) (names []string) {

@@ -138,7 +138,8 @@ func TestExecute_WrongAddressOrLoginNamesTheNextStep(t *testing.T) {
 		http.Error(w, "token expired!", http.StatusForbidden)
 	}))
 	defer refusing.Close()
-	sh.Expect("user list --server "+refusing.URL, 1, "The token in ROLLCALL_TOKEN")
+	sh.Expect("user list --server "+refusing.URL, 1, "the token in ROLLCALL_TOKEN has expired")
+	require.Equal(t, 1, strings.Count(sh.Expect("whoami --server "+at, 1, "ROLLCALL_TOKEN"), "rollcall login"))
 	sh = sh.With("ROLLCALL_TOKEN", "")
 	sh.Expect("user list --server "+refusing.URL, 1, "rollcall logout")
 }

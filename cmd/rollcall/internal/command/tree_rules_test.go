@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	"rollcall/cmd/rollcall/internal/clitest"
 )
@@ -154,5 +154,15 @@ func TestConfig_UnknownCommand_PointsToAppConfig(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{"config get app.yaml", "config set app.yaml --note x", "config list"} {
 		clitest.New(t).Expect(line, 2, "rollcall appconfig")
+	}
+}
+
+func TestCommandTree_TypoOfAnAlias_GetsASuggestion(t *testing.T) {
+	t.Parallel()
+	for line, meant := range map[string]string{
+		"namespace creat": "create", "namespace DELETE x": "delete", "service delte x": "delete", "role dney": "deny",
+		"node stat": "state", "events --folow": "--follow",
+	} {
+		clitest.New(t).Expect(line, 2, "did you mean "+meant+"?")
 	}
 }

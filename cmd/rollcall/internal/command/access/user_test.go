@@ -52,5 +52,5 @@ func TestUser_FirstSteps(t *testing.T) {
 	require.Contains(t, out, "checkout")
 	require.NotContains(t, out, token)
 	sh.OK("auth", "rotate", "--now")
-	require.ErrorContains(t, sh.Run("token", "list").Err, "Invalid signature")
+	require.ErrorContains(t, sh.Run("token", "list").Err, "belongs to another cluster")
 }

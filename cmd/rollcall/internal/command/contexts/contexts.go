@@ -25,7 +25,8 @@ func Command(env *cli.Env) *cobra.Command {
 		Name:  "context",
 		Short: "Save servers, namespace, login and CA under a name",
 		Long: `Save the servers, the namespace, the login and the CA of a cluster under a name. Commands use the
-current context, or that of --context. A flag overrides a variable, and a variable overrides the context.`,
+current context, or that of --context. A flag overrides a variable, and a variable overrides the context.
+ROLLCALL_TOKEN, if set, is sent instead of the saved credentials.`,
 		Offline:  true,
 		Commands: []*cobra.Command{newList(t), newAdd(t), newUse(t), newRemove(t)},
 	})
