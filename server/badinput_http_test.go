@@ -396,6 +396,9 @@ func TestBadInput_HTTP_Missing(t *testing.T) {
 			text := strings.Replace(strings.Replace(e.lacks, "%s", p.name, 1), "%s", typ, 1)
 			empty, blank := "", " \t\n"
 			for _, value := range []*string{nil, &empty, &blank} {
+				if e.method == "PATCH" && p.name == "metadata" && value != nil {
+					continue // Nacos requires this parameter, but accepts it without a value
+				}
 				all := e.with(t, p.name, value)
 				name := fmt.Sprintf("%s %s %s", e.method, e.path, all)
 				want := bad{fault: 10000, text: text}

@@ -31,6 +31,7 @@ func startTrio(t *testing.T, prepare func(*Node)) []*Node {
 		cfg.BootstrapExpect, cfg.Join = 3, network+"1:7847,"+network+"2:7847,"+network+"3:7847"
 		cfg.ShutdownTimeout, cfg.Grace, cfg.OverrideExpiry = time.Second, time.Second, 3*time.Second
 		cfg.EmptyServiceExpiry = 3 * time.Second
+		cfg.Idle = time.Hour // the raw connections of tests answer no health check
 		n, err := New(cfg, "test", slog.New(slog.DiscardHandler))
 		if err != nil && strings.Contains(err.Error(), "assign requested address") {
 			t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
