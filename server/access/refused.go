@@ -25,7 +25,7 @@ func (e *RefusedError) Error() string { return e.Text }
 
 // The refusals.
 var (
-	errLogin     = &RefusedError{Reason: ReasonLogin, Text: "the login is missing or wrong: log in with the name and password of a user, or with a token"}
+	errLogin     = &RefusedError{Reason: ReasonLogin, Text: "the credentials are missing, wrong or expired"}
 	errToken     = &RefusedError{Reason: ReasonToken, Text: "the token is not valid: log in again"}
 	errSignature = &RefusedError{Reason: ReasonSignature, Text: "the token has no signature of this cluster: log in again"}
 	errExpired   = &RefusedError{Reason: ReasonExpired, Text: "the token has expired: log in again"}

@@ -22,7 +22,7 @@ func (t *Tool) Token(ctx context.Context, cl *client.Admin) (string, error) {
 	if token := strings.TrimSpace(t.Variables["ROLLCALL_TOKEN"]); token != "" {
 		return token, nil
 	}
-	if !t.AsOperator && t.Profile != nil && t.Profile.TokenFile != "" && slices.Contains(t.Servers, t.Server) {
+	if t.usesTokenFile() {
 		token, err := textfile.Line(t.Profile.TokenFile)
 		if err != nil {
 			return "", fmt.Errorf("token-file of the context %s: %w", t.ContextName, err)
@@ -56,6 +56,10 @@ func (t *Tool) Token(ctx context.Context, cl *client.Admin) (string, error) {
 		return operator, nil
 	}
 	return "", nil
+}
+
+func (t *Tool) usesTokenFile() bool {
+	return !t.AsOperator && t.Profile != nil && t.Profile.TokenFile != "" && slices.Contains(t.Servers, t.Server)
 }
 
 // loginFor returns the key of the login for a server: that of the context, or else the newest. With the servers

@@ -5,6 +5,8 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -142,4 +144,8 @@ func TestExecute_WrongAddressOrLoginNamesTheNextStep(t *testing.T) {
 	require.Equal(t, 1, strings.Count(sh.Expect("whoami --server "+at, 1, "ROLLCALL_TOKEN"), "rollcall login"))
 	sh = sh.With("ROLLCALL_TOKEN", "")
 	sh.Expect("user list --server "+refusing.URL, 1, "rollcall logout")
+	token := filepath.Join(t.TempDir(), "token")
+	require.NoError(t, os.WriteFile(token, []byte("ended\n"), 0o600))
+	sh.Expect("context add ci --server "+at+" --token-file "+token, 0, "ci")
+	sh.With("ROLLCALL_SERVER", "").Expect("whoami --context ci", 1, "the token in "+token)
 }

@@ -29,8 +29,10 @@ var (
 	daysOrWeeks   = regexp.MustCompile(`[\d.]+[dw]`)
 	groupedNumber = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}([.,' \x{a0}\x{202f}]\d{3})+$`)
 	sizeWithUnit  = regexp.MustCompile(`^([\d.,_]+) *(?:([kmg])(?:i?b|i)?|b)$`)
-	ErrRange      = errors.New("the number is too large")
 )
+
+// ErrRange is returned for a number that does not fit its type.
+var ErrRange = errors.New("the number is too large")
 
 // isNanoseconds reports whether a plain number is a duration as programs in Go write it. One below 100ms is more
 // likely meant as seconds or milliseconds. So is 2592000000, which is 30 days in milliseconds, and hardly 2.592s.
