@@ -18,7 +18,7 @@ func TestMain(m *testing.M) {
 	if job := os.Getenv(childEnv); job != "" {
 		os.Exit(runChild(job))
 	}
-	_ = flag.Set("test.parallel", "16") // they wait most of the time; the command line may say otherwise
+	_ = flag.Set("test.parallel", "12") // they wait most of the time; the command line may say otherwise
 	flag.Parse()
 	// These tests start processes and wait in real time, which takes minutes.
 	if flag.Lookup("test.run").Value.String() == "" {

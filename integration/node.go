@@ -509,6 +509,20 @@ func (n *Node) get(ctx context.Context, url string) (status int, text string) {
 type given struct {
 	mu    sync.Mutex
 	ports map[int]bool
+	locks []net.PacketConn // see reserveLocked
+}
+
+// reserveLocked keeps other test processes from choosing the ports of a node while that node is stopped.
+// It occupies an unused port beside each of the node's three groups of ports, until this process ends.
+func (g *given) reserveLocked(main int) bool {
+	for _, port := range []int{main + 2, main + 1002, main - 998} {
+		lock, err := new(net.ListenConfig).ListenPacket(context.Background(), "udp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+		if err != nil {
+			return false
+		}
+		g.locks = append(g.locks, lock)
+	}
+	return true
 }
 
 //nolint:gochecknoglobals // the ports of a machine are one
@@ -523,6 +537,10 @@ func freePort() (int, error) {
 		main := 12000 + 5*rand.IntN(3500)
 		all := []int{main, main + 1000, main + 1001, main - 1000, main - 1001}
 		if slices.ContainsFunc(all, func(p int) bool { return givenPorts.ports[p] || !portFree(p) }) {
+			continue
+		}
+		reserved := givenPorts.reserveLocked(main)
+		if !reserved {
 			continue
 		}
 		for _, p := range all {
