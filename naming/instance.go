@@ -3,6 +3,7 @@ package naming
 import (
 	"maps"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -59,6 +60,12 @@ func (i *Instance) InstanceID(svc ServiceKey) string {
 	}
 	return i.IP + "#" + strconv.Itoa(i.Port) + "#" + i.Cluster + "#" + svc.Grouped()
 }
+
+// CopySuffix ends the ID of an instance that a link has copied from another registry.
+const CopySuffix = "#copy"
+
+// IsCopy reports whether a link has copied the instance from the registry where it is registered.
+func (i *Instance) IsCopy() bool { return i.Ephemeral && strings.HasSuffix(i.ID, CopySuffix) }
 
 // With returns a changed copy. change must replace Metadata instead of changing the map.
 func (i *Instance) With(change func(*Instance)) *Instance {

@@ -1,0 +1,12 @@
+// Package copies has the names by which a link and the nodes recognize each other. A link copies the instances of
+// one registry to another; see naming.Instance.IsCopy.
+package copies
+
+const (
+	// Ability is announced by a node whose cluster prefers an instance's own registration to a copy.
+	Ability = "rollcall.copies"
+	// App is the application name of a link's connections.
+	App = "rollcall-link"
+	// FromLabel is the label of a link's connection with the addresses of the registry that its copies come from.
+	FromLabel = "rollcall-link-from"
+)
