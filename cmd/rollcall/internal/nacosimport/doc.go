@@ -1,2 +1,6 @@
-// Package nacosimport connects to the Nacos server from which configurations or users are imported.
+// Package nacosimport connects to a Nacos server, and copies and follows its configurations.
+//
+// # Goroutines
+//
+// Each round of an import copies in [importWorkers] goroutines, and waits for them.
 package nacosimport

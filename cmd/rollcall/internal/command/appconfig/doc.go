@@ -2,8 +2,4 @@
 //
 // Each subcommand has a file of its name. A subcommand that writes wraps its call in [checkingNamespace]. The calls
 // for Nacos and for nodes that lack an endpoint are in fallback.go.
-//
-// # Goroutines
-//
-// Each round of an import copies in [importWorkers] goroutines, and waits for them.
 package appconfig

@@ -1,4 +1,4 @@
-package appconfig
+package nacosimport
 
 import (
 	"cmp"
@@ -25,14 +25,14 @@ const (
 // follower copies the changes of a Nacos server. Long polls find changes at once. Lists find new
 // configurations, and all changes if the server has no long polls.
 type follower struct {
-	*importer
+	*Importer
 	nextList time.Time
 	noPolls  bool
 }
 
-// follow copies changes until the context ends. It fails if a server keeps refusing the login.
-func (i *importer) follow(ctx context.Context) error {
-	f := &follower{importer: i, nextList: time.Now().Add(listPause)}
+// Follow copies changes until the context ends. It fails if a server keeps refusing the login.
+func (i *Importer) Follow(ctx context.Context) error {
+	f := &follower{Importer: i, nextList: time.Now().Add(listPause)}
 	i.verbose = true
 	failures, denials := 0, 0
 	for {
@@ -62,7 +62,7 @@ func (i *importer) follow(ctx context.Context) error {
 
 // replaceable returns the checksum of the content here that the import may replace; empty: none. base is the
 // last content that both servers had during this run. The history adds what a previous run has written.
-func (i *importer) replaceable(ctx context.Context, k naming.ServiceKey, base string, removal bool) (string, error) {
+func (i *Importer) replaceable(ctx context.Context, k naming.ServiceKey, base string, removal bool) (string, error) {
 	history, err := i.to.ConfigHistory(ctx, k)
 	if e, ok := errors.AsType[*api.Error](err); client.LacksRoute(err) || ok && e.Code != api.CodeUnavailable && e.Code != api.CodeInternal {
 		return base, nil // it is new, or the copy reports the refusal
@@ -84,9 +84,9 @@ func (i *importer) replaceable(ctx context.Context, k naming.ServiceKey, base st
 	return base, nil
 }
 
-// adopt adds the copies of a previous run, so that a removal in between is copied too.
-func (i *importer) adopt(ctx context.Context) error {
-	here, err := i.to.FindConfigs(ctx, api.ConfigsQuery{Namespace: i.namespace, Group: i.group})
+// Adopt adds the copies of a previous run, so that a removal in between is copied too.
+func (i *Importer) Adopt(ctx context.Context) error {
+	here, err := i.to.FindConfigs(ctx, api.ConfigsQuery{Namespace: i.namespace, Group: i.Group})
 	e, ok := errors.AsType[*api.Error](err)
 	if ok && (e.Code == api.CodeForbidden || e.Code == api.CodeUnauthenticated) || client.LacksRoute(err) {
 		return nil // the next copy reports a refusal
@@ -101,7 +101,7 @@ func (i *importer) adopt(ctx context.Context) error {
 
 // addGone adds the known configurations that a list of Nacos lacks, so that their removal is copied. If most are
 // gone at once, Nacos has more likely lost its database, and the import forgets them instead.
-func (i *importer) addGone(listed map[naming.ServiceKey]string) {
+func (i *Importer) addGone(listed map[naming.ServiceKey]string) {
 	gone := slices.DeleteFunc(slices.Collect(maps.Keys(i.known)), func(k naming.ServiceKey) bool {
 		_, found := listed[k]
 		return found
@@ -117,29 +117,29 @@ func (i *importer) addGone(listed map[naming.ServiceKey]string) {
 	for _, k := range gone {
 		listed[k] = ""
 	}
-	i.gone = len(gone)
+	i.Gone = len(gone)
 }
 
 func (f *follower) round(ctx context.Context) error {
 	began := time.Now()
 	if !began.Before(f.nextList) {
-		keys, err := f.outdated(ctx)
+		keys, err := f.Outdated(ctx)
 		if err != nil {
 			return err
 		}
 		took := time.Since(began)
 		f.nextList = time.Now().Add(max(listPause, took, min(listRest*took, longestPause)))
-		return f.copyAll(ctx, keys)
+		return f.CopyAll(ctx, keys)
 	}
 	before, keys := f.changes, f.poll(ctx)
 	if len(keys) > 1 && 2*len(keys) > len(f.known) { // a list tells whether Nacos has lost them
-		changed, err := f.outdated(ctx)
+		changed, err := f.Outdated(ctx)
 		if err != nil {
 			return err
 		}
 		keys = changed
 	}
-	if err := f.copyAll(ctx, keys); err != nil {
+	if err := f.CopyAll(ctx, keys); err != nil {
 		return err
 	}
 	if f.changes == before { // Nacos answers at once while its cache differs from its database

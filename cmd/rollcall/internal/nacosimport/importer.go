@@ -1,0 +1,269 @@
+package nacosimport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/address"
+	"rollcall/internal/hint"
+	"rollcall/naming"
+	"rollcall/server/appconfig"
+)
+
+// Importer copies the configurations of a namespace from a Nacos server, in rounds. A round copies each one at most
+// once, so that an older content never replaces a newer one.
+type Importer struct {
+	Group   string // empty: all
+	DryRun  bool
+	Follows bool // it replaces the copies of previous runs that nobody has changed here
+
+	Listed   int // configurations of all groups in the last list
+	Gone     int // known configurations that the last list lacks
+	Releases int // that NameReleases has named
+
+	from      *client.NacosReader
+	to        *client.Admin
+	namespace string
+	mark      string // the note of the versions that the import writes; a later run recognizes them by it
+	verbose   bool   // it reports each copy, and not only each removal
+	note      func(format string, args ...any)
+
+	mu      sync.Mutex // for the workers of a round
+	known   map[naming.ServiceKey]imported
+	changes int // new contents that were seen at Nacos
+}
+
+// NewImporter returns an importer from the Nacos server at the address server, which [Source.Open] has accepted.
+// note prints one line; several goroutines call it.
+func NewImporter(from *client.Admin, server string, to *client.Admin, namespace string, note func(string, ...any)) *Importer {
+	at, _ := address.Parse(server)
+	return &Importer{
+		from: from.NacosReader(namespace), to: to, namespace: namespace, mark: "imported from " + at.HostPort(),
+		note: note, known: make(map[naming.ServiceKey]imported),
+	}
+}
+
+// imported is the result of the import of one configuration.
+type imported struct {
+	stamp  string // of the last content at Nacos; empty: unknown
+	sum    string // checksum of the last content at Nacos
+	base   string // checksum of the last content that both servers had
+	copied bool
+	fault  string // why the content is not here
+	beta   string // the clients of its gray release
+
+	adopted bool // it is the copy of a previous run, and this one has not read it at Nacos
+
+	retryAt time.Time // after a fault
+}
+
+const (
+	importWorkers = 4                // configurations that are copied at a time
+	importRetry   = 30 * time.Second // of one that was left out, if it does not change
+)
+
+// Outdated lists the configurations of Nacos, and returns those that are new, changed or gone.
+func (i *Importer) Outdated(ctx context.Context) ([]naming.ServiceKey, error) {
+	listed, err := i.from.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	i.Listed = len(listed)
+	i.addGone(listed)
+	maps.DeleteFunc(listed, func(k naming.ServiceKey, stamp string) bool {
+		c := i.known[k]
+		if c.fault != "" {
+			return time.Now().Before(c.retryAt) && (c.stamp == "" || c.stamp == stamp)
+		}
+		return i.Group != "" && k.Group != i.Group || stamp != "" && stamp == c.stamp
+	})
+	return slices.SortedFunc(maps.Keys(listed), func(a, b naming.ServiceKey) int {
+		return strings.Compare(a.Group+" "+a.Name, b.Group+" "+b.Name)
+	}), nil
+}
+
+// NameReleases names the gray releases that only a node of Rollcall can list: all but those for addresses
+// of the listed configurations, which copy names.
+func (i *Importer) NameReleases(ctx context.Context, source *client.Admin, listed []naming.ServiceKey) error {
+	all, err := source.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: i.namespace, Group: i.Group})
+	if refusal, rollcall := errors.AsType[*api.Error](err); rollcall && refusal.Code != api.CodeNotFound && !client.LacksRoute(err) {
+		return fmt.Errorf("list the gray releases of the source: %w", err)
+	}
+	if _, unanswered := errors.AsType[*url.Error](err); unanswered { // no failure: a proxy before Nacos may drop unknown paths
+		i.note("gray releases could not be listed, so those for tags and labels may be left out: %v", err)
+	}
+	for _, r := range all.Items {
+		k := naming.ServiceKey{Namespace: i.namespace, Group: r.Group, Name: r.DataID}
+		same := func(l naming.ServiceKey) bool { return l.Group == k.Group && l.Name == k.Name }
+		if r.Rule.Addresses == "" || !slices.ContainsFunc(listed, same) {
+			i.Releases++
+			i.note("the gray release %s of %s in group %s is left out: start it here with %s",
+				r.Release, k.Name, k.Group, hint.Config("gray set", k))
+		}
+	}
+	return nil
+}
+
+// CopyAll is one round. It stops at the first error that concerns more than one configuration.
+func (i *Importer) CopyAll(ctx context.Context, keys []naming.ServiceKey) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var wg sync.WaitGroup
+	for first := range importWorkers {
+		wg.Go(func() {
+			for n := first; n < len(keys) && ctx.Err() == nil; n += importWorkers {
+				if err := i.copy(ctx, keys[n]); err != nil {
+					fail(fmt.Errorf("%s in group %s: %w", keys[n].Name, keys[n].Group, err))
+				}
+			}
+		})
+	}
+	wg.Wait()
+	return context.Cause(ctx)
+}
+
+// copy copies one configuration, and reports once why the copy differs from the source.
+func (i *Importer) copy(ctx context.Context, k naming.ServiceKey) error {
+	i.mu.Lock()
+	was := i.known[k]
+	i.mu.Unlock()
+	now, err := i.transfer(ctx, k, was)
+	switch {
+	case errors.Is(err, client.ErrChangedHere):
+		now.fault = "stays as it is: " + err.Error()
+	case errors.Is(err, client.ErrConfigRefused):
+		now.fault = "is " + err.Error()
+	case errors.Is(err, client.ErrNotAllowed) && was.adopted: // a list omits what the user may not read
+		i.note("%s in group %s stays as it is: %v", k.Name, k.Group, err)
+		now = imported{}
+	case err != nil:
+		return err
+	}
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if now.sum != was.sum {
+		i.changes++
+	}
+	if now.fault != "" && (now.fault != was.fault || now.sum != was.sum) {
+		i.note("%s in group %s %s", k.Name, k.Group, now.fault)
+	}
+	if now.beta != "" && now.beta != was.beta {
+		i.note("%s in group %s has a gray release for %s, which is left out: all clients get the main content here", k.Name, k.Group, now.beta)
+	}
+	i.known[k] = now
+	if now.sum == "" && now.fault == "" {
+		delete(i.known, k)
+	}
+	return nil
+}
+
+func (i *Importer) transfer(ctx context.Context, k naming.ServiceKey, was imported) (imported, error) {
+	now := imported{base: was.base, copied: was.copied, retryAt: time.Now().Add(importRetry)}
+	from, err := i.from.Read(ctx, k)
+	if err == nil && from.Content != "" {
+		now.beta, err = i.from.Beta(ctx, k)
+	}
+	base := was.base
+	switch {
+	case err != nil:
+		return now, err
+	case from.DataID != "" && strings.TrimSpace(from.Content) == "":
+		return now, fmt.Errorf("%w: it is empty, and clients take an empty content for none. Write a comment into it", client.ErrConfigRefused)
+	case from.Content == "" && base == "": // the import removes only its own copies
+		return now, nil
+	case i.Follows:
+		base, err = i.replaceable(ctx, k, base, from.Content == "")
+		if err != nil {
+			return now, err
+		}
+	}
+	now.stamp, now.sum = from.Stamp, from.Checksum()
+	from.Note = i.mark
+	if !slices.Contains(appconfig.Types(), from.Type) {
+		from.Type = "text"
+	}
+	write := i.to.CopyConfig
+	if i.DryRun {
+		write = i.to.WouldCopyConfig
+	}
+	changed, err := write(ctx, k, from, base)
+	if err == nil {
+		now.base, now.copied = now.sum, now.copied || changed
+		if changed && from.Content == "" {
+			i.note("removed %s", configText(k))
+		} else if changed && i.verbose {
+			i.note("copied %s", configText(k))
+		}
+	}
+	return now, err
+}
+
+// Result counts the configurations of an import.
+type Result struct {
+	Namespace string `json:"namespace"`
+	DryRun    bool   `json:"dryRun"`
+	All       int    `json:"all"`
+	Copied    int    `json:"copied"`
+	Same      int    `json:"same"`
+	NotCopied int    `json:"notCopied"`
+	Gray      int    `json:"grayReleases"`
+}
+
+// Result counts what the import has done with all configurations so far.
+func (i *Importer) Result(all int) Result {
+	r := Result{Namespace: i.namespace, DryRun: i.DryRun, All: all, Gray: i.Releases}
+	for _, c := range i.known {
+		switch {
+		case c.fault != "":
+			r.NotCopied++
+		case c.copied:
+			r.Copied++
+		default:
+			r.Same++
+		}
+		if c.beta != "" {
+			r.Gray++
+		}
+	}
+	return r
+}
+
+// Write prints the result as one line.
+func (r Result) Write(w io.Writer) {
+	verb, same := "copied", ""
+	if r.DryRun {
+		verb = "would copy"
+	}
+	if r.Same > 0 {
+		same = fmt.Sprintf("; the same here already: %d", r.Same)
+	}
+	cli.Printf(w, "%s %d of %d configurations to namespace %s%s\n", verb, r.Copied, r.All, r.Namespace, same)
+}
+
+// Incomplete returns an error if some client would get another content here than at Nacos.
+func (r Result) Incomplete() error {
+	if r.NotCopied+r.Gray == 0 {
+		return nil
+	}
+	verb := "is"
+	if r.DryRun {
+		verb = "would be"
+	}
+	return fmt.Errorf("the import %s incomplete (configurations left out: %d, gray releases left out: %d): see the lines above",
+		verb, r.NotCopied, r.Gray)
+}
+
+func configText(k naming.ServiceKey) string {
+	return k.Name + " in " + cli.ScopeText(k.Namespace, k.Group)
+}
