@@ -58,6 +58,17 @@ type record struct {
 	version  Version
 }
 
+// comparePrecedence implements [Datum.ComparePrecedence].
+func (r record) comparePrecedence(o record) int {
+	switch copied := r.instance.IsCopy(); {
+	case copied == o.instance.IsCopy():
+		return o.version.Compare(r.version)
+	case copied:
+		return 1
+	}
+	return -1
+}
+
 // NewDataStore returns an empty table.
 func NewDataStore() *DataStore {
 	return &DataStore{
@@ -142,11 +153,11 @@ func (d *DataStore) Service(k naming.ServiceKey) (naming.Service, bool) {
 	revision, doubled := s.revision, s.doubled
 	d.mu.RUnlock()
 
-	slices.SortFunc(rows, func(a, b record) int { // newest first within a row
+	slices.SortFunc(rows, func(a, b record) int {
 		if c := a.instance.Key().Compare(b.instance.Key()); c != 0 {
 			return c
 		}
-		return b.version.Compare(a.version)
+		return a.comparePrecedence(b)
 	})
 	out.Instances = make([]*naming.Instance, 0, len(rows))
 	for n, r := range rows {

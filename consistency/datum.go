@@ -25,6 +25,12 @@ type Datum struct {
 	Instance *naming.Instance
 }
 
+// ComparePrecedence orders the datums of one instance. Clients see the first: an own registration
+// precedes a copy from another registry, and otherwise the newer one is first.
+func (d Datum) ComparePrecedence(o Datum) int {
+	return record{d.Instance, d.Version}.comparePrecedence(record{o.Instance, o.Version})
+}
+
 // Publication is everything that one publisher has in one service.
 type Publication struct {
 	Service   naming.ServiceKey

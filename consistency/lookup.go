@@ -110,17 +110,17 @@ func (d *DataStore) ServiceAt(svc naming.ServiceKey, k naming.InstanceKey) (nami
 	if s == nil {
 		return out, false
 	}
-	var newest record
+	var shown record
 	s.candidates(k.Address(), s.connections > 0, func(_ string, r record) {
-		if r.instance.Key() == k && (newest.instance == nil || r.version.Compare(newest.version) > 0) {
-			newest = r
+		if r.instance.Key() == k && (shown.instance == nil || r.comparePrecedence(shown) < 0) {
+			shown = r
 		}
 	})
 	out.Settings, out.Clusters = s.settings, only(s.clusters, k.Cluster)
 	out.Overrides, out.Verdicts = only(s.overrides, k), only(s.verdicts, k)
-	if newest.instance != nil {
-		out.Instances = []*naming.Instance{newest.instance}
-		out.Verdicts = s.withPassedChecks(out.Verdicts, []record{newest})
+	if shown.instance != nil {
+		out.Instances = []*naming.Instance{shown.instance}
+		out.Verdicts = s.withPassedChecks(out.Verdicts, []record{shown})
 	}
 	return out, true
 }

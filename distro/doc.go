@@ -74,8 +74,8 @@
 // Numbers are big-endian; a text has its length in one byte in front.
 //
 // Metadata of a node, below 256 bytes: a version byte, now 1; a byte of flags (1 draining, 2
-// leaving, 4 voter); the boot id in 8 bytes; the HTTP, gRPC, peer and Raft ports in 2 bytes
-// each; the texts id and version of the program. Later releases may append fields.
+// leaving, 4 voter, 8 knows copies); the boot id in 8 bytes; the HTTP, gRPC, peer and Raft ports
+// in 2 bytes each; the texts id and version of the program. Later releases may append fields.
 //
 // Envelope of a message: a version byte, now 1; a byte of kind; the sender's boot id in 8 bytes;
 // the text of its name; the payload. The payloads of Store are described in package replica.

@@ -46,6 +46,7 @@ type Member struct {
 	PeerPort, RaftPort, GossipPort int
 	Version                        string
 	Draining, Leaving, Voter       bool
+	KnowsCopies                    bool // it prefers an own registration to a copy; see package replica
 	Alive                          bool // also while it is suspected to be dead
 }
 

@@ -17,6 +17,7 @@ const (
 	flagDraining = 1 << iota
 	flagLeaving
 	flagVoter
+	flagKnowsCopies
 )
 
 // encodeMeta writes what gossip carries of a member besides its name, its IP
@@ -26,7 +27,7 @@ func encodeMeta(m Member) []byte {
 	for _, f := range []struct {
 		set bool
 		bit byte
-	}{{m.Draining, flagDraining}, {m.Leaving, flagLeaving}, {m.Voter, flagVoter}} {
+	}{{m.Draining, flagDraining}, {m.Leaving, flagLeaving}, {m.Voter, flagVoter}, {m.KnowsCopies, flagKnowsCopies}} {
 		if f.set {
 			flags |= f.bit
 		}
@@ -56,6 +57,7 @@ func decodeMeta(b []byte) (m Member, err error) {
 		return m, errors.New("meta data is cut off")
 	}
 	m.Draining, m.Leaving, m.Voter = b[1]&flagDraining != 0, b[1]&flagLeaving != 0, b[1]&flagVoter != 0
+	m.KnowsCopies = b[1]&flagKnowsCopies != 0
 	m.Boot = binary.BigEndian.Uint64(b[2:])
 	for n, port := range []*int{&m.HTTPPort, &m.GRPCPort, &m.PeerPort, &m.RaftPort} {
 		*port = int(binary.BigEndian.Uint16(b[10+2*n:]))

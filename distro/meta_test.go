@@ -12,11 +12,11 @@ import (
 
 func TestMeta_RoundTrip(t *testing.T) {
 	t.Parallel()
-	check := func(boot uint64, http, grpc, peer, raft uint16, draining, leaving, voter bool, later []byte) bool {
+	check := func(boot uint64, http, grpc, peer, raft uint16, draining, leaving, voter, copies bool, later []byte) bool {
 		m := Member{
 			ID: "8f2b0f0e-9f6c-4c3f-8a43-2f8f4f5d3a11", Version: "v1.2.3", Boot: boot,
 			HTTPPort: int(http), GRPCPort: int(grpc), PeerPort: int(peer), RaftPort: int(raft),
-			Draining: draining, Leaving: leaving, Voter: voter,
+			Draining: draining, Leaving: leaving, Voter: voter, KnowsCopies: copies,
 		}
 		got, err := decodeMeta(append(encodeMeta(m), later...))
 		return err == nil && got == m

@@ -26,7 +26,9 @@ import (
 // newGRPC makes the gRPC front end. It precedes the others, because the registry and the operator need its connections.
 func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	gate := access.NewGate(n.guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: n.configs})
-	return grpcapi.New(n.cfg.grpc(u.tls), n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
+	cfg := n.cfg.grpc(u.tls)
+	cfg.Copies = copySupport{u.members, n.persistent}
+	return grpcapi.New(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
 }
 
 // addFrontEnds adds gRPC, the Nacos HTTP API with UDP, our own API with the console, and DNS.

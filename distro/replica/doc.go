@@ -68,6 +68,10 @@
 //     dead node. Names, not times: with clocks an hour apart, "older than t" covers
 //     registrations that the writer never saw.
 //   - The last run of a node is later than its earlier ones, whatever their clocks said.
+//   - A copy from another registry (naming.Instance.IsCopy) may repeat an outdated list. So clients
+//     see an attached own registration before it, whichever is newer. A copy hides an orphan, but
+//     does not name it: the orphan shows again if the copy ends within its grace period. Nor does a
+//     registration name a copy, because the link's connection may bring the address again later.
 //
 // # Removal that no client requested
 //

@@ -78,6 +78,12 @@ func (e *entry) newer(o *entry) bool {
 	return e.version().Compare(o.version()) > 0
 }
 
+// comparePrecedence orders the entries of one address as the table does.
+func (e *entry) comparePrecedence(o *entry) int {
+	return consistency.Datum{Instance: e.instance, Version: e.version()}.
+		ComparePrecedence(consistency.Datum{Instance: o.instance, Version: o.version()})
+}
+
 func (e *entry) version() consistency.Version {
 	return consistency.Version{Time: e.time, Node: e.log.Node}
 }

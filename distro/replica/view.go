@@ -23,15 +23,15 @@ func (c *Core) at(a address) []*entry {
 // clients.
 //
 // An attached entry hides orphans: a client that registers elsewhere takes its instance
-// over. Of several attached entries clients see the newest.
+// over. Of several attached entries clients see the newest, but an own registration before a copy.
 func visible(all []*entry) []*entry {
 	var orphan *entry
 	var attached []*entry
-	for _, e := range slices.SortedFunc(slices.Values(all), func(a, b *entry) int { return b.version().Compare(a.version()) }) {
+	for _, e := range slices.SortedFunc(slices.Values(all), (*entry).comparePrecedence) {
 		switch {
 		case e.state >= unseen || ended(e, all):
 		case !e.attached():
-			if orphan == nil || e.newer(orphan) {
+			if orphan == nil || e.instance.IsCopy() == orphan.instance.IsCopy() && e.newer(orphan) {
 				orphan = e
 			}
 		// Of an HTTP client that several nodes have, only the newest entry counts.
@@ -73,11 +73,11 @@ func (o *entry) follows(e *entry) bool {
 
 // claim returns what a new registration of a publisher claims: the other publishers of the
 // address. They are named, because a time would also cover registrations that this node
-// has never seen.
-func claim(publisher string, all []*entry) *[]uint64 {
+// has never seen. Copies and own registrations do not claim each other.
+func claim(publisher string, i *naming.Instance, all []*entry) *[]uint64 {
 	var out []uint64
 	for _, e := range all {
-		if e.state < unseen && !e.http && e.publisher != publisher {
+		if e.state < unseen && !e.http && e.publisher != publisher && e.instance.IsCopy() == i.IsCopy() {
 			out = append(out, hashText(0, e.publisher))
 		}
 	}
@@ -91,7 +91,7 @@ func claim(publisher string, all []*entry) *[]uint64 {
 func seen(all []*entry) *naming.Instance {
 	var best *entry
 	for _, e := range all {
-		if e.listed && (best == nil || e.version().Compare(best.version()) > 0) {
+		if e.listed && (best == nil || e.comparePrecedence(best) < 0) {
 			best = e
 		}
 	}
@@ -118,6 +118,9 @@ func (c *Core) review(a address, before *naming.Instance, changed *entry) {
 	quiet := before == after || before != nil && after != nil && before.Equal(after)
 	change := func(e *entry, i *naming.Instance) {
 		w := c.describe(e, i, changed)
+		if i == nil && quiet && after != nil && after.IsCopy() { // another link has the same copy
+			w.Cause = consistency.CauseRegisteredElsewhere
+		}
 		w.Key, w.Quiet = consistency.Key{Service: a.service.key, Publisher: e.publisher, Instance: a.key}, quiet
 		c.changes = append(c.changes, w)
 	}

@@ -130,7 +130,7 @@ func (c *Core) write(e *entry, a address, i *naming.Instance, said uint64, to st
 	all := c.at(a)
 	before := seen(all)
 	if to == live {
-		e.claims = claim(e.publisher, all)
+		e.claims = claim(e.publisher, i, all)
 	}
 	c.own.length++
 	c.own.put(e, a, c.own.length, to)

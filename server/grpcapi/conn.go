@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"rollcall/internal/copies"
 	"rollcall/internal/panics"
 	"rollcall/naming"
 	"rollcall/push"
@@ -484,13 +485,16 @@ func (c *conn) handleSetup(p *wire.Payload) {
 	}
 	c.register(&setup, push.Client{ID: c.id, IP: ip, Agent: string(setup.ClientVersion), App: string(setup.Labels["AppName"])})
 	if setup.AbilityTable != nil {
+		var further []string
+		if setup.AbilityTable[naming.MetaStart].Value {
+			further = append(further, naming.MetaStart)
+		}
+		if support := c.server.cfg.Copies; setup.AbilityTable[copies.Ability].Value && support != nil && support.Supported() {
+			further = append(further, copies.Ability)
+		}
 		c.mu.Lock()
 		_, fuzzyWatch := setup.AbilityTable["fuzzyWatch"]
 		fuzzyWatch = fuzzyWatch && c.naming // there is none of configurations
-		var further []string
-		if setup.AbilityTable[naming.MetaStart].Value {
-			further = []string{naming.MetaStart}
-		}
 		c.sendLocked(wire.SetupAck(c.server.cfg.IP, fuzzyWatch, further...))
 		c.mu.Unlock()
 	}

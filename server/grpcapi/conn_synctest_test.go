@@ -148,6 +148,22 @@ func TestConn_SetupAckOnlyForClientsWithAbilities(t *testing.T) {
 	}
 }
 
+type copySupport bool
+
+func (s copySupport) Supported() bool { return bool(s) }
+
+func TestConn_AnnouncesCopiesOnRequestIfAllNodesSupportThem(t *testing.T) {
+	for _, c := range []struct{ asked, supported bool }{{true, true}, {true, false}, {false, true}} {
+		synctest.Test(t, func(t *testing.T) {
+			link := start(t, func(cfg *Config) { cfg.Copies = copySupport(c.supported) }).dial(t)
+			link.open(t)
+			link.say(t, "ConnectionSetupRequest", fmt.Sprintf(`{"abilityTable":{"rollcall.copies":%t}}`, c.asked))
+			pass(0)
+			require.Equal(t, c.asked && c.supported, strings.Contains(string(link.messages()[0].JSON()), `"rollcall.copies":true`), "%+v", c)
+		})
+	}
+}
+
 func TestConn_Labels(t *testing.T) {
 	const gone = `"errorCode":-401`
 	for setup, naming := range map[string]bool{

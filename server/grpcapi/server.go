@@ -48,6 +48,12 @@ type Clients interface {
 	ConnectionLost(publisher string, services []naming.ServiceKey, moved bool)
 }
 
+// Copies says whether a link may register copies of the instances of another registry.
+type Copies interface {
+	// Supported reports whether all nodes prefer an own registration to a copy. It must not block.
+	Supported() bool
+}
+
 // Config configures the front end.
 type Config struct {
 	IP        string         // address of this server in messages to clients
@@ -58,6 +64,7 @@ type Config struct {
 	Workers   uint32         // goroutines that serve calls; 0: one for each call
 	TLS       *access.TLS    // nil: plain text only
 	Proxies   access.Proxies // may name the client of a connection
+	Copies    Copies         // nil: they are not supported
 
 	RequireProxyProtocol bool // Proxies must name it
 

@@ -101,14 +101,15 @@ func (r *Registry) deregister(ctx context.Context, p consistency.Publication, ep
 }
 
 // dropOverrides removes the overrides of deregistered instances: a new process on the old
-// address must not inherit them. If that cannot be written now, they expire.
+// address must not inherit them. If that cannot be written now, they expire. So does the
+// override of a copy, whose instance may be moving here.
 func (r *Registry) dropOverrides(ctx context.Context, svc naming.ServiceKey, gone []*naming.Instance, cause consistency.Cause) {
 	if st, _ := r.router.Stat(svc); st.Overrides == 0 {
 		return
 	}
 	for _, i := range gone {
 		s, _ := r.router.ServiceAt(svc, i.Key())
-		if s.Overrides[i.Key()] == nil || s.Find(i.Key()) != nil { // another publisher still has it
+		if i.IsCopy() || s.Overrides[i.Key()] == nil || s.Find(i.Key()) != nil { // another publisher still has it
 			continue
 		}
 		if err := r.router.Update(ctx, consistency.Update{RecordKey: consistency.OverrideKey(svc, i.Key()), Delete: true, Cause: cause}); err != nil {

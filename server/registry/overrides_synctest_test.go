@@ -289,3 +289,19 @@ func TestOverride_OfAnInstanceThatWasLostAMomentAgo(t *testing.T) {
 		require.Zero(t, f.overrides(service("a")))
 	})
 }
+
+func TestOverride_OutlastsACopy(t *testing.T) {
+	f := newFixture(t)
+	own := host("10.0.0.1")
+	copied := host("10.0.0.1", func(i *naming.Instance) { i.ID = "1" + naming.CopySuffix })
+	withdraw := func() {
+		require.NoError(t, f.RegisterBatch(t.Context(), service("a"), "link", []*naming.Instance{copied}))
+		f.override(t, service("a"), "10.0.0.1", 5)
+		require.NoError(t, f.Deregister(t.Context(), service("a"), "link", copied.Key()))
+	}
+	withdraw()
+	require.NoError(t, f.Register(t.Context(), service("a"), "own", own))
+	require.Equal(t, map[string]float64{"10.0.0.1": 5}, f.overridden(service("a")), "the instance has moved here")
+	withdraw()
+	require.Equal(t, map[string]float64{"10.0.0.1": 5}, f.overridden(service("a")))
+}

@@ -124,7 +124,7 @@ func (d *Directory) explain(svc naming.ServiceKey, i *api.Instance, now time.Tim
 // publications returns the ephemeral publications of an instance, the one that is shown first.
 func (d *Directory) publications(svc naming.ServiceKey, k naming.InstanceKey) []consistency.Datum {
 	all := slices.DeleteFunc(d.router.Store(true).AtAddress(svc, k.IP, k.Port), func(p consistency.Datum) bool { return p.Key.Instance != k })
-	slices.SortFunc(all, func(a, b consistency.Datum) int { return b.Version.Compare(a.Version) })
+	slices.SortFunc(all, consistency.Datum.ComparePrecedence)
 	return all
 }
 
