@@ -317,6 +317,10 @@ func (r *redoService) deregisterAll(ctx context.Context) error {
 	defer r.mu.Unlock()
 	var left []*redoItem
 	for _, x := range r.items[kindRegistration] {
+		// Copies end with the connection. A withdrawal would tell the nodes that their instances have stopped.
+		if len(x.instances) > 0 && x.instances[0].IsCopy() {
+			continue
+		}
 		if x.instances = nil; x.want {
 			r.doLocked(x, x.deregister())
 		}
