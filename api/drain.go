@@ -34,6 +34,8 @@ type InstanceName struct {
 	Gone bool `json:"gone,omitempty"`
 	// Disabled is set at the end of a drain if an override or the client still disables the instance.
 	Disabled bool `json:"disabled,omitempty"`
+	// CopiedFrom has the addresses of the registry of a copy, if they are known.
+	CopiedFrom string `json:"copiedFrom,omitempty"`
 }
 
 // DrainChange lists the instances that were drained, or whose drain was ended.
@@ -56,4 +58,7 @@ type DrainResult struct {
 	// and keep using the former one.
 	Emptied []ServiceName `json:"emptied,omitempty"`
 	TookMs  int64         `json:"tookMs"`
+	// Copies are the selected instances that were not drained, because they are registered at another registry. The
+	// drain is then not complete.
+	Copies []InstanceName `json:"copies,omitempty"`
 }

@@ -27,6 +27,7 @@ const (
 	ReasonUnexpected       = "unexpected"        // the endpoint does not accept Field, or not twice
 	ReasonSyntax           = "syntax"            // a configuration has a syntax error
 	ReasonAnonymousClients = "anonymous-clients" // the first user would lock out clients without credentials
+	ReasonCopy             = "copy"              // the instances are copies from another registry
 	ReasonUnknownOutcome   = "unknown-outcome"   // a change may still take effect
 )
 

@@ -25,6 +25,10 @@ type Instance struct {
 	Cluster   string `json:"cluster"`
 	ID        string `json:"id"`
 	Ephemeral bool   `json:"ephemeral"`
+	// Copy is set if the instance is registered at another registry, and a link has copied it. Node, Connection and
+	// Registered are then those of the link.
+	Copy       bool   `json:"copy,omitempty"`
+	CopiedFrom string `json:"copiedFrom,omitempty"` // the addresses of that registry, if they are known
 
 	State  string `json:"state"`            // such as InstanceHealthy
 	Reason string `json:"reason,omitempty"` // for people: why it is not simply healthy and in traffic

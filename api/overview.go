@@ -89,6 +89,7 @@ const (
 	ProblemNodeSecret      ProblemCode = "node-secret"
 
 	ProblemNodeRemoved        ProblemCode = "node-removed"
+	ProblemLinkGone           ProblemCode = "link-gone"
 	ProblemNoInstances        ProblemCode = "no-instances"
 	ProblemIncomplete         ProblemCode = "incomplete"
 	ProblemSwitch             ProblemCode = "switch"

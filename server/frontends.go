@@ -48,12 +48,13 @@ func (n *Node) addFrontEnds(u *useCases, clients *grpcapi.Server, op operator, t
 
 // newBackend returns the backend of our own API, with the use cases that only that API calls.
 func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, listeners *delivery.Directory,
-	frontEnds ...callers.FrontEnd,
+	clients, nacosAPI callers.FrontEnd,
 ) *adminapi.Backend {
 	activity := live.NewActivity(n.cfg.Node, u.push.Delays)
 	n.router.Watch(activity.Changed)
 	n.add("activity", activity.Start, activity.Close)
-	directory := instances.New(n.registry, n.router, n.presence, u.checker, u.fanout)
+	reporter, links := n.newOverview(u, op.Operator, clients)
+	directory := instances.New(n.registry, n.router, n.presence, u.checker, links, u.fanout)
 	subscribers := callers.New(u.fanout, u.push)
 	waiter := drain.NewWaiter(u.fanout, u.push, n.registry, n.persistent, transit)
 	facts := explain.Sources{
@@ -70,9 +71,9 @@ func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, li
 		Drainer:       drain.New(n.registry, directory, waiter),
 		Subscriptions: callers.NewCounts(u.fanout, u.push, n.registry.Search),
 		Viewers:       u.viewers,
-		Clients:       callers.NewDirectory(u.fanout, subscribers, n.router, n.presence, frontEnds...),
+		Clients:       callers.NewDirectory(u.fanout, subscribers, n.router, n.presence, clients, nacosAPI),
 		Accounts:      n.guard,
-		Overview:      n.newOverview(op.Operator, u.checker, u.fanout, u.push, n.fileProblems(u.tls, u.auditLog), n.metrics),
+		Overview:      reporter,
 		Refusals:      overview.NewRefusals(u.fanout, n.guard.Report),
 		Activity:      activity,
 		Explainer:     explain.New(facts, u.fanout),

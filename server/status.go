@@ -4,25 +4,23 @@ import (
 	"io"
 	"path/filepath"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"rollcall/api"
 	"rollcall/internal/message"
-	"rollcall/push"
 	"rollcall/server/access"
-	"rollcall/server/checks"
-	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/inspect/callers"
+	"rollcall/server/internal/inspect/links"
 	"rollcall/server/internal/inspect/outage"
 	"rollcall/server/internal/inspect/overview"
 )
 
-// newOverview wires the report of `rollcall status`.
-func (n *Node) newOverview(nodes overview.Nodes, checker *checks.Checker, questions *fanout.Nodes, engine *push.Engine,
-	files func() []api.Problem, metrics prometheus.Registerer,
-) *overview.Reporter {
-	outages := outage.New(filepath.Join(n.cfg.DataDir, "called-services"), n.router, engine, questions, n.log, metrics)
+// newOverview wires the report of `rollcall status`. It also returns the tracker of links, which knows their origins.
+func (n *Node) newOverview(u *useCases, nodes overview.Nodes, clients callers.FrontEnd) (*overview.Reporter, *links.Tracker) {
+	outages := outage.New(filepath.Join(n.cfg.DataDir, "called-services"), n.router, u.push, u.fanout, n.log, n.metrics)
 	n.add("outages", outages.Start, outages.Close)
-	return overview.New(n.registry, n.configs, nodes, checker, n.dnsTroubles, files, outages, n.cfg.Auth, questions)
+	linked := links.New(n.router, clients.Sessions(), outages.Called, u.fanout)
+	n.add("links", linked.Start, linked.Close)
+	files := n.fileProblems(u.tls, u.auditLog)
+	return overview.New(n.registry, n.configs, nodes, u.checker, n.dnsTroubles, files, outages, linked, n.cfg.Auth, u.fanout), linked
 }
 
 // fileProblems returns a function that lists the faults of this node's certificate and audit log.

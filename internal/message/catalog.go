@@ -67,6 +67,10 @@ var catalog = map[string]string{
 	"service.old-drain":           "{count} instance{count:s} drained for over an hour, {address} since {since} by {actor}",
 	"service.dns-name":            "its DNS name fails, because {other} has the same one",
 
+	// Problems of links.
+	"link.gone": "the link[ from {from}] has been gone since {since}; callers lack {instances} copied instance{instances:s} " +
+		"of {count} service{count:s}: {services}[ and {more} more]",
+
 	// Problems of settings and limits.
 	"limit.cluster":   "the cluster uses {percent} % of --{flag} ({used} of {limit})",
 	"limit.namespace": "namespace {namespace} uses {percent} % of --{flag} ({used} of {limit})",
@@ -86,6 +90,7 @@ var catalog = map[string]string{
 	// The problems that are only counted.
 	"more":                "{subject}: {count} more",
 	"more.outages":        "services without an instance in traffic",
+	"more.links":          "links that have gone",
 	"more.limits":         "limits that are nearly reached",
 	"more.protected":      "protected services",
 	"more.unhealthy":      "services with unhealthy instances",
@@ -128,13 +133,15 @@ var catalog = map[string]string{
 	"fix.renew-certificate": "renew the files of --tls-cert and --tls-key; no restart is needed",
 	"fix.free-audit-log":    "free space for the file of --audit-log; the next written entry ends this warning",
 	"fix.repeat-status":     "run `rollcall status` again; if this remains, check the load, the peer port and the version of these nodes",
-	"fix.end-outage":        "bring an instance back; `{events}` shows what happened. If the service is retired, run `{dismiss}`",
-	"fix.repair-instances":  "repair the instances; `{command}` shows the causes",
-	"fix.correct-check":     "correct the check; `{command}` shows the results",
-	"fix.reach-instances":   "let the nodes reach them, or turn the check off; `{command}` shows the results",
-	"fix.check-network":     "check the network between nodes and instances; `{command}` shows the results",
-	"fix.end-drain":         "stop the instance, or run `{command}`",
-	"fix.rename-service":    "rename one of the services, or deregister its instances; `{command}` shows them",
+	"fix.start-link": "start `rollcall link[ {from}]` again, and keep it running until no instance is registered there; " +
+		"if the instances of a service are retired, run `rollcall service dismiss SERVICE`",
+	"fix.end-outage":       "bring an instance back; `{events}` shows what happened. If the service is retired, run `{dismiss}`",
+	"fix.repair-instances": "repair the instances; `{command}` shows the causes",
+	"fix.correct-check":    "correct the check; `{command}` shows the results",
+	"fix.reach-instances":  "let the nodes reach them, or turn the check off; `{command}` shows the results",
+	"fix.check-network":    "check the network between nodes and instances; `{command}` shows the results",
+	"fix.end-drain":        "stop the instance, or run `{command}`",
+	"fix.rename-service":   "rename one of the services, or deregister its instances; `{command}` shows them",
 	"fix.correct-dns": "correct or remove the id in --dns-namespaces, or register a service there; " +
 		"`rollcall namespace list` shows the ids",
 	"fix.raise-limit": "remove what is not needed, or start the nodes with a larger --{flag}",
@@ -170,8 +177,10 @@ var catalog = map[string]string{
 	"state.differs":         "differs between the nodes",
 
 	// The steps, in their order.
-	"registered.persistent":       "persistent, in cluster {cluster}",
-	"registered.grpc":             "ephemeral, in cluster {cluster}, over gRPC connection {connection} on {node}, at {time:clock}",
+	"registered.persistent": "persistent, in cluster {cluster}",
+	"registered.grpc":       "ephemeral, in cluster {cluster}, over gRPC connection {connection} on {node}, at {time:clock}",
+	"registered.copy": "a copy of an instance at another registry[ ({from})], in cluster {cluster}, " +
+		"over the link's connection {connection} on {node}, at {time:clock}",
 	"registered.http":             "ephemeral, in cluster {cluster}, over HTTP on {node}, at {time:clock}",
 	"registered.never":            "no node has an event of it[ since {since:clock}][; {hint}]",
 	"registered.no-removal":       "no node has the event of its removal; the last event was {kind} at {time:clock}",
@@ -184,6 +193,7 @@ var catalog = map[string]string{
 	"kind.ephemeral":              "the service is ephemeral, and refuses persistent instances",
 	"kind.persistent":             "the service is persistent, and refuses ephemeral instances",
 	"kind.hidden":                 "a persistent instance hides the ephemeral registration of the same address",
+	"publisher.copies":            "it is shown instead of the copies of {others}",
 	"publisher.hidden":            "the newer registration of {publisher} hides that of {others}",
 	"filter.passes":               "{client} subscribes to cluster {cluster}",
 	"filter.excludes":             "it is in cluster {cluster}, and the client subscribes only to {filters: and }",
@@ -198,6 +208,7 @@ var catalog = map[string]string{
 	"weight.value":                "{weight}",
 	"health.details":              "{health}[, last heartbeat at {lastHeartbeat:clock}][; {probes}][; {doubt}]",
 	"health.connection":           "registered over a gRPC connection",
+	"health.copy":                 "{health} where it is registered",
 	"health.heartbeat":            "its heartbeats have not timed out",
 	"health.no-heartbeat":         "no heartbeat for {duration}",
 	"health.no-heartbeat-known":   "no heartbeat for at least {duration}",

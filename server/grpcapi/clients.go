@@ -1,6 +1,7 @@
 package grpcapi
 
 import (
+	"cmp"
 	"iter"
 	"maps"
 	"net"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/copies"
+	"rollcall/internal/printable"
 	"rollcall/naming"
 	"rollcall/server/internal/inspect/callers"
 )
@@ -45,12 +48,24 @@ func (s *Server) Sessions() iter.Seq[callers.Session] {
 			session := callers.Session{
 				Client: c.client, Transport: api.TransportGRPC, Since: c.opened, Active: c.lastActive(), Subscriber: c.subscriber, Publishes: c.published,
 			}
+			if c.client.App == copies.App {
+				session.CopiesFrom = c.copiesFromLocked()
+			}
 			c.mu.Unlock()
 			if listed && !yield(session) {
 				return
 			}
 		}
 	}
+}
+
+// maxCopiesFrom bounds the label of a link, which lists and problems show, in bytes.
+const maxCopiesFrom = 200
+
+// copiesFromLocked returns the label of a link with the addresses of its other registry.
+func (c *conn) copiesFromLocked() string {
+	from := cmp.Or(c.setup.Labels[copies.FromLabel], c.setup.Labels[appLabelPrefix+copies.FromLabel])
+	return printable.Clip(printable.Text(string(from)), maxCopiesFrom)
 }
 
 // published returns the services in which the connection has ephemeral instances.

@@ -27,6 +27,7 @@ type Registry interface {
 // Instances selects registered instances; see instances.Directory.
 type Instances interface {
 	Select(svc naming.ServiceKey, f selection.Filter) (found []api.Instance, exists bool)
+	Complete(ctx context.Context, svc naming.ServiceKey, list []api.Instance) (missing []string)
 }
 
 // Drainer drains instances anywhere in the cluster. Safe for concurrent use.

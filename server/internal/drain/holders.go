@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/copies"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"
@@ -54,6 +55,7 @@ type holdersAnswer struct {
 	confirm.Status
 	Connected map[confirm.Identity]int // by clientIdentity
 	Known     []confirm.Identity       // those of holdersRequest.Pending that the node had when it was asked
+	Linked    bool                     // a link subscribes
 }
 
 // subscriptionID identifies a subscription at a node.
@@ -122,6 +124,7 @@ func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions [
 	for _, p := range subscriptions {
 		s := callers.SubscriberOf(wr.node, p)
 		s.Disconnected = p.Dropped
+		a.Linked = a.Linked || s.App == copies.App
 		if !p.Dropped {
 			a.Connected[clientIdentity(s)]++
 		}

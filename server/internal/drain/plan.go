@@ -23,6 +23,8 @@ type Plan struct {
 	caller  Permissions
 	items   []item // ordered by service
 	leftOut bool   // a further instance is in a service that the caller may only read
+
+	hiddenCopy bool // a copy was left out that the caller may not know of
 }
 
 // item is an instance of a plan.
@@ -48,8 +50,12 @@ type Options struct {
 }
 
 // Drain takes the instances out of traffic, and waits for their subscribers. The end of ctx ends only the wait, with
-// an incomplete result.
+// an incomplete result. Copies are left out, which also makes it incomplete.
 func (p *Plan) Drain(ctx context.Context, o Options) (api.DrainResult, error) {
+	copies, err := p.leaveOutCopies(ctx)
+	if err != nil {
+		return api.DrainResult{}, err
+	}
 	if o.DryRun {
 		o.Wait, o.Settle = 0, 0
 	} else if err := p.write(ctx, p.items, func(ctx context.Context, i item) error {
@@ -63,6 +69,7 @@ func (p *Plan) Drain(ctx context.Context, o Options) (api.DrainResult, error) {
 	result.DrainChange = p.describe(p.items, o.DryRun, func(i item, name *api.InstanceName) { name.Gone = i.absent && o.Until.IsZero() })
 	result.Emptied = p.emptied()
 	result.Holders = p.await(ctx, o.Wait, o.Settle)
+	result.Copies, result.Complete = copies, result.Complete && len(copies) == 0 && !p.hiddenCopy
 	if result.Redacted {
 		p.redact(&result.Holders)
 	}
@@ -116,7 +123,7 @@ func (p *Plan) await(ctx context.Context, wait, settle time.Duration) api.Holder
 	for n, i := range p.items {
 		instances[n] = Target{Service: i.service, IP: i.IP, Port: i.Port, Cluster: i.Cluster}
 	}
-	var w Wait
+	w := Wait{Once: wait+settle == 0}
 	waiter := p.drainer.waiter
 	h := waiter.Await(ctx, &w, instances, wait)
 	if settle == 0 {
@@ -139,7 +146,7 @@ func (p *Plan) await(ctx context.Context, wait, settle time.Duration) api.Holder
 func (p *Plan) describe(items []item, dryRun bool, complete func(item, *api.InstanceName)) api.DrainChange {
 	change := api.DrainChange{
 		Items: []api.InstanceName{}, LeftOut: p.leftOut, DryRun: dryRun,
-		Redacted: slices.ContainsFunc(p.items, func(i item) bool { return i.hidden }),
+		Redacted: p.hiddenCopy || slices.ContainsFunc(p.items, func(i item) bool { return i.hidden }),
 	}
 	for _, i := range items {
 		if i.hidden && !i.named {

@@ -21,6 +21,7 @@ import (
 type machine struct {
 	Registry // the methods that no test calls
 	services []string
+	copied   string // the service whose instance is a copy
 	failing  string // the service whose drain cannot be written
 
 	mu      sync.Mutex
@@ -51,7 +52,12 @@ func (m *machine) Select(svc naming.ServiceKey, _ selection.Filter) ([]api.Insta
 	if !slices.Contains(m.services, svc.Name) {
 		return nil, false
 	}
-	return []api.Instance{{ServiceName: api.ServiceNameOf(svc), Address: "[::1]:80", IP: "::1", Port: 80}}, true
+	return []api.Instance{{ServiceName: api.ServiceNameOf(svc), Address: "[::1]:80", IP: "::1", Port: 80, Copy: svc.Name == m.copied}}, true
+}
+
+func (*machine) Complete(_ context.Context, _ naming.ServiceKey, list []api.Instance) []string {
+	list[0].CopiedFrom = "nacos:8848"
+	return nil
 }
 
 func (m *machine) Drain(ctx context.Context, svc naming.ServiceKey, _ naming.InstanceKey, _ time.Time, _ string) (bool, error) {
@@ -162,5 +168,24 @@ func TestDrain_AsksAgainAfterTheSettleTime(t *testing.T) {
 		require.NoError(t, err)
 		require.False(t, result.Complete)
 		require.Equal(t, []string{"n2"}, result.SilentNodes)
+	})
+}
+
+func TestDrain_DoesNotRevealACopyInAHiddenService(t *testing.T) {
+	t.Parallel()
+	withDuo(t, func(t *testing.T, d *duo) {
+		m := &machine{services: []string{"own", "secret"}, copied: "secret"}
+		p, err := m.plan(d, role{writes: m.services, reads: []string{"own"}}, Selection{})
+		require.NoError(t, err)
+		result, err := p.Drain(t.Context(), Options{Wait: time.Second})
+		require.NoError(t, err)
+		require.Equal(t, []string{"own"}, m.drained)
+		require.Empty(t, result.Copies)
+		require.False(t, result.Complete)
+
+		p, err = m.plan(d, role{writes: []string{"secret"}}, Selection{})
+		require.NoError(t, err)
+		_, err = p.Drain(t.Context(), Options{})
+		require.ErrorContains(t, err, "the selected instances are copies from another registry")
 	})
 }

@@ -56,18 +56,24 @@ func NewWaiter(nodes *fanout.Nodes, engine *push.Engine, registry Lists, log Log
 type Wait struct {
 	Nodes       confirm.Nodes
 	Subscribers confirm.Roster[api.Subscriber]
+	// Acknowledged is the time since which no subscriber has had the instances, if a link subscribes.
+	Acknowledged time.Time `json:",omitzero"`
+	// Once is set for a single question, which no call continues. It does not wait for links.
+	Once bool `json:"-"`
 }
 
 // Holders returns the clients of all nodes that have one of the instances now.
 func (wr *Waiter) Holders(ctx context.Context, instances ...Target) api.Holders {
-	return wr.Await(ctx, new(Wait), instances, 0)
+	return wr.Await(ctx, &Wait{Once: true}, instances, 0)
 }
 
 // Await waits until no node lists the instances and every subscriber has acknowledged a list without them; see
 // package confirm. After the timeout it returns those that have not, and another call continues w. Each node first
 // applies the persistent changes that this node has applied. Await does not wait for polling clients.
+// If a link subscribes, the wait is complete only linkDelay later, which may exceed the timeout.
 func (wr *Waiter) Await(ctx context.Context, w *Wait, instances []Target, timeout time.Duration) api.Holders {
 	h, index, first := merge(nil), wr.log.AppliedIndex(), true
+	linked := false
 	confirm.Run(ctx, timeout, func(left time.Duration) bool {
 		// Short rounds keep the roster up to date, in case a node restarts.
 		q := holdersRequest{Targets: instances, Index: index, Wait: min(left, fanout.Timeout)}
@@ -78,9 +84,16 @@ func (wr *Waiter) Await(ctx context.Context, w *Wait, instances []Target, timeou
 		answers, failures := wr.askHolders.Gather(ctx, q.Wait+fanout.Timeout, q)
 		if ctx.Err() == nil { // otherwise the failures are no fault of the nodes
 			h = w.observe(answers, failures)
+			linked = slices.ContainsFunc(answers, func(a fanout.Answer[holdersAnswer]) bool { return a.Value.Linked })
 		}
 		return h.Complete
 	})
+	switch {
+	case !h.Complete:
+		w.Acknowledged = time.Time{}
+	case linked && !w.Once:
+		h.Complete = w.awaitLinks(ctx, timeout > 0)
+	}
 	if ctx.Err() != nil && !h.Complete {
 		h.UnknownNodes = append(h.UnknownNodes, confirm.Interrupted(wr.node))
 	}

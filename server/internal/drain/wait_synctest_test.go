@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/copies"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/confirm"
@@ -199,4 +200,22 @@ func TestTargets_Match(t *testing.T) {
 	} {
 		require.Equal(t, want, byService([]Target{target})[naming.ServiceKey{}].match(i), target)
 	}
+}
+
+func TestAwait_WaitsLongerIfALinkSubscribes(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		link := d.n2.engine.NewSubscriber(push.Client{ID: "link", App: copies.App}, d.n2.engine.GRPC(), func() {})
+		link.Subscribe(db(), naming.Filter{})
+		d.confirm(link)
+		require.True(t, d.n1.Holders(t.Context(), Target{Service: db(), IP: "::1"}).Complete, "a single question")
+
+		began := time.Now()
+		require.True(t, d.await(time.Second).Complete)
+		require.Equal(t, linkDelay, time.Since(began))
+
+		d.state = ""
+		require.False(t, d.await(0).Complete)
+		time.Sleep(linkDelay)
+		require.True(t, d.await(0).Complete, "the console asks again and again")
+	})
 }

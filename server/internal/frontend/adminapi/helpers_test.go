@@ -141,7 +141,7 @@ func open(t *testing.T, o Operator, cfg access.Config, more ...route) *node {
 	n.backend = &Backend{Registry: reg, Configs: configs, Listeners: delivery.New(fanout.New("n1", nil), configs, router, transit), Accounts: guard, Operator: o, Metrics: promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), Version: "1.2.3", Log: log}
 	checker := checks.New(checks.Config{Node: "n1", Rate: 100, InFlight: 10, Loopback: true}, n.persistent, checks.Alone{}, wheel, reg.Switches, guard.Last, log, metrics)
 	t.Cleanup(func() { require.NoError(t, checker.Close()) })
-	n.backend.Instances = instances.New(reg, router, tracker, checker, fanout.New("n1", nil))
+	n.backend.Instances = instances.New(reg, router, tracker, checker, nil, fanout.New("n1", nil))
 	n.backend.Viewers = new(live.Hub)
 	reg.Listen(n.backend.Viewers.Changed)
 	n.backend.Subscriptions = callers.NewCounts(fanout.New("n1", nil), engine, reg.Search)

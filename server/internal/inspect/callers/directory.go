@@ -19,6 +19,7 @@ import (
 type Session struct {
 	push.Client
 	Transport     string
+	CopiesFrom    string // of a link: the addresses of its other registry
 	Since, Active time.Time
 	Subscriber    *push.Subscriber           // nil: it cannot subscribe
 	Publishes     func() []naming.ServiceKey // nil: it cannot publish

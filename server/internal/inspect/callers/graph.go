@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/copies"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/cluster/fanout"
@@ -32,6 +33,9 @@ func setOf[T comparable](list []T) map[T]bool {
 func (d *Directory) localCalls(_ context.Context, q callsQuestion) (out []calls, _ error) {
 	used, providers := setOf(q.Used), setOf(q.Providers)
 	add := func(client push.Client, publishes, uses []naming.ServiceKey) {
+		if client.App == copies.App { // a link subscribes to every service, and calls none
+			return
+		}
 		if !slices.ContainsFunc(publishes, func(svc naming.ServiceKey) bool { return providers[svc] }) {
 			uses = slices.DeleteFunc(uses, func(svc naming.ServiceKey) bool { return !used[svc] })
 		}

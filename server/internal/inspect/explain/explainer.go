@@ -149,7 +149,7 @@ func (x *Explainer) factsOf(s *subject, g *gathering, history api.Events) *facts
 	}
 	for _, d := range x.from.Router.Store(true).AtAddress(s.service, s.address.IP, s.address.Port) {
 		if i := d.Instance; i.Cluster == s.cluster {
-			f.publications = append(f.publications, publication{d.Publisher, i.Enabled && i.Healthy && i.Weight > 0})
+			f.publications = append(f.publications, publication{d.Publisher, i.Enabled && i.Healthy && i.Weight > 0, i.IsCopy()})
 		}
 	}
 	return f

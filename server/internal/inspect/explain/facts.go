@@ -50,6 +50,7 @@ type protection struct {
 type publication struct {
 	publisher string
 	usable    bool // enabled, healthy and with a weight
+	copied    bool // by a link
 }
 
 // latest returns the first of the events that has one of the kinds, or a zero event.

@@ -17,6 +17,9 @@ func registered(f *facts) outcome {
 		return absent(f)
 	case !i.Ephemeral:
 		return ok(message.New("registered.persistent", "cluster", i.Cluster))
+	case i.Copy && i.Connection != "":
+		return ok(message.New("registered.copy", "from", i.CopiedFrom, "cluster", i.Cluster, "connection", i.Connection, "node", i.Node,
+			"time", i.Registered))
 	case i.Connection != "":
 		return ok(message.New("registered.grpc", "cluster", i.Cluster, "connection", i.Connection, "node", i.Node, "time", i.Registered))
 	default:
@@ -75,6 +78,12 @@ func publisher(f *facts) outcome {
 		return outcome{result: api.ResultOK}
 	}
 	winner := cmp.Or(i.Connection, i.Address)
+	isOwn := func(id string) bool {
+		return !slices.ContainsFunc(f.publications, func(p publication) bool { return p.publisher == id && p.copied })
+	}
+	if !slices.ContainsFunc(i.OtherPublishers, isOwn) {
+		return ok(message.New("publisher.copies", "others", i.OtherPublishers))
+	}
 	text := message.New("publisher.hidden", "publisher", winner, "others", i.OtherPublishers)
 	usable := func(other bool) bool {
 		return slices.ContainsFunc(f.publications, func(p publication) bool {

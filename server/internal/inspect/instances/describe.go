@@ -18,7 +18,7 @@ func describe(s *naming.Service, published, effective *naming.Instance, protecte
 		ServiceName: api.ServiceNameOf(s.Key),
 		Address:     selection.Address{IP: published.IP, Port: published.Port}.String(),
 		IP:          published.IP, Port: published.Port, Cluster: published.Cluster, ID: published.InstanceID(s.Key), Ephemeral: published.Ephemeral,
-		InstanceValues: valuesOf(effective), Published: valuesOf(published), Override: overrideOf(s.Overrides[published.Key()]),
+		Copy: published.IsCopy(), InstanceValues: valuesOf(effective), Published: valuesOf(published), Override: overrideOf(s.Overrides[published.Key()]),
 		Health: api.Health{Healthy: effective.Healthy, Protected: protected && effective.Enabled && !effective.Healthy},
 	}
 	if !i.Ephemeral {
@@ -75,6 +75,8 @@ func explainEphemeral(i *api.Instance, now time.Time) (text *api.Message) {
 	timeout := max((&naming.Instance{Metadata: i.Metadata}).BeatTimeout(), naming.MinBeatTime)
 	last := cmp.Or(i.LastHeartbeat, i.Registered)
 	switch {
+	case i.Copy && i.Connection != "":
+		h.Cause, text = api.HealthRegistered, message.New("health.copy", "health", naming.HealthWord(h.Healthy))
 	case h.Healthy && i.Connection != "":
 		h.Cause, text = api.HealthConnection, message.New("health.connection")
 	case h.Healthy:

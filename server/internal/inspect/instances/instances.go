@@ -12,6 +12,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/inspect/links"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
 )
@@ -22,6 +23,7 @@ type Directory struct {
 	router   *consistency.Router
 	clients  *presence.Tracker
 	checker  *checks.Checker
+	links    *links.Tracker
 
 	heartbeats fanout.Question[heartbeatQuestion, map[string]time.Duration]
 	removals   fanout.Question[removal, struct{}]
@@ -30,8 +32,10 @@ type Directory struct {
 }
 
 // New returns a directory, and registers its questions. Call it before the node starts.
-func New(r *registry.Registry, router *consistency.Router, clients *presence.Tracker, checker *checks.Checker, nodes *fanout.Nodes) *Directory {
-	d := &Directory{registry: r, router: router, clients: clients, checker: checker, self: nodes.Self()}
+func New(r *registry.Registry, router *consistency.Router, clients *presence.Tracker, checker *checks.Checker, links *links.Tracker,
+	nodes *fanout.Nodes,
+) *Directory {
+	d := &Directory{registry: r, router: router, clients: clients, checker: checker, links: links, self: nodes.Self()}
 	d.heartbeats = fanout.Register(nodes, "instances.heartbeats", d.localHeartbeats)
 	d.removals = fanout.Register(nodes, "instances.remove", d.removeHere)
 	d.probes = fanout.Register(nodes, "instances.probe", d.probeHere)
@@ -63,7 +67,7 @@ func Key(i *api.Instance) naming.InstanceKey {
 	return naming.InstanceKey{Cluster: i.Cluster, IP: i.IP, Port: i.Port}
 }
 
-// Complete adds publishers, times, the cause of the health and the reason to results of [Directory.Select].
+// Complete adds publishers, origins of copies, times, the cause of the health and the reason to results of [Directory.Select].
 // It asks the other nodes if an instance sends heartbeats, and returns those that did not answer.
 func (d *Directory) Complete(ctx context.Context, svc naming.ServiceKey, list []api.Instance) (missing []string) {
 	_, missing = d.CompleteWithHealth(ctx, svc, list)
@@ -79,6 +83,9 @@ func (d *Directory) CompleteWithHealth(
 		if i := &list[n]; i.Ephemeral {
 			if d.addPublisher(svc, i); i.Connection == "" {
 				question.Publishers = append(question.Publishers, Key(i).Address())
+			}
+			if i.Copy && i.Connection != "" {
+				i.CopiedFrom = d.links.From(ctx, i.Connection)
 			}
 		}
 	}

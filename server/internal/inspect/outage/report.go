@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rollcall/api"
+	"rollcall/internal/copies"
 	"rollcall/internal/message"
 	"rollcall/naming"
 	"rollcall/push"
@@ -61,9 +62,12 @@ func (t *Tracker) report(q question) (out []Report) {
 	return out
 }
 
-// callers identifies the clients that subscribe to a service at this node, or poll it.
+// callers identifies the clients that subscribe to a service at this node, or poll it. A link is no caller.
 func (t *Tracker) callers(k naming.ServiceKey) (hashes []uint64) {
 	add := func(c push.Client) {
+		if c.App == copies.App {
+			return
+		}
 		h := fnv.New64a()
 		_, _ = h.Write([]byte(cmp.Or(c.ID, c.IP+" "+c.Agent+" "+c.App))) // a hash never fails
 		hashes = append(hashes, h.Sum64())
@@ -77,6 +81,9 @@ func (t *Tracker) callers(k naming.ServiceKey) (hashes []uint64) {
 	}
 	return hashes
 }
+
+// Called reports whether a service has callers at this node.
+func (t *Tracker) Called(k naming.ServiceKey) bool { return len(t.callers(k)) > 0 }
 
 // cause says why a service has no instance in traffic.
 func cause(s *naming.Service, removal string) *api.Message {

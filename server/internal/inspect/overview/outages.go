@@ -2,6 +2,7 @@ package overview
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"rollcall/api"
@@ -11,9 +12,13 @@ import (
 	"rollcall/server/internal/inspect/outage"
 )
 
-// Dismiss ends the problem of a service without instances; see [outage.Tracker.Dismiss].
+// Dismiss ends the problems of a service that lacks instances; see [outage.Tracker.Dismiss] and links.Tracker.Dismiss.
 func (r *Reporter) Dismiss(ctx context.Context, k naming.ServiceKey) error {
-	return r.outages.Dismiss(ctx, k)
+	lackedCopies := r.links.Dismiss(ctx, k)
+	if err := r.outages.Dismiss(ctx, k); !lackedCopies || !errors.Is(err, outage.ErrNone) {
+		return err
+	}
+	return nil
 }
 
 // outageProblems returns the services whose callers have no instance in traffic.

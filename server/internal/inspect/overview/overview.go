@@ -20,6 +20,7 @@ import (
 	"rollcall/server/appconfig"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/inspect/links"
 	"rollcall/server/internal/inspect/outage"
 	"rollcall/server/registry"
 )
@@ -40,6 +41,7 @@ type Reporter struct {
 	configs  *appconfig.Store
 	nodes    Nodes
 	outages  *outage.Tracker
+	links    *links.Tracker
 	shares   fanout.Question[struct{}, share]
 	switches fanout.Question[struct{}, map[string]string]
 	self     string
@@ -62,9 +64,9 @@ type share struct {
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
 func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, dns func() DNSTroubles,
-	files func() []api.Problem, outages *outage.Tracker, auth string, questions *fanout.Nodes,
+	files func() []api.Problem, outages *outage.Tracker, links *links.Tracker, auth string, questions *fanout.Nodes,
 ) *Reporter {
-	return &Reporter{r, configs, nodes, outages, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
+	return &Reporter{r, configs, nodes, outages, links, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
 		return share{
 			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), auth == "observe", true,
 			unreached(nodes.Nodes()), auth, files(),
@@ -77,8 +79,10 @@ func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *c
 // Report returns the overview. It names and counts only visible services; nil: all.
 func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) bool) api.Overview {
 	var nodes []api.NodeState
+	var gone []links.Gone
 	var survey panics.WaitGroup
 	survey.Go(func() { nodes = r.nodes.Survey(ctx) })
+	survey.Go(func() { gone = r.links.Gone(ctx, visible) })
 	shares, missing := r.shares.AskAll(ctx, fanout.Timeout, struct{}{})
 	survey.Wait()
 	reasons := markUnreachable(nodes, shares)
@@ -92,7 +96,8 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 		troubles, subscriptions = append(troubles, s.Value.Checks...), subscriptions+s.Value.Subscriptions
 	}
 	o := verdict.Overview(nodes, slices.Concat(
-		outageProblems(shares, visible), incompleteProblems(slices.Concat(missing, untracked(shares)), nodes), stoppingSwitches(r.registry.SharedSwitches()),
+		linkProblems(gone), outageProblems(shares, visible),
+		incompleteProblems(slices.Concat(missing, untracked(shares)), nodes), stoppingSwitches(r.registry.SharedSwitches()),
 		limitProblems(r.nearLimits()), historyProblems(r.configs), r.healthProblems(visible), checkProblems(troubles, visible),
 		r.drainProblems(visible, time.Now()), dnsProblems(shares, visible), files, switchProblems(shares),
 	), reasons...)

@@ -36,7 +36,11 @@ A drain ends with undrain, a deregistration, or a registration with a new value 
 With --for it otherwise holds until that time. Without --for it also ends when the instance returns after an
 absence of 10s or more; a process without rollcall.start that restarts faster stays drained.
 
-The exit status is 1 if a subscriber may still have an instance; the instances are drained then too.`,
+A copy that rollcall link has made cannot be drained here: drain or disable the instance where it is registered.
+The other selected instances are drained, and the exit status is 1. If a link subscribes to the service, the wait
+takes 2s longer, so that the callers at the other registry get the change.
+
+The exit status is also 1 if a subscriber may still have an instance; the instances are drained then too.`,
 		Example: `  rollcall instance drain orders 10.0.0.7:8080 --for 1h --reason "heap dump"
   rollcall instance drain "$POD_IP" --wait 20s --settle 2s
   rollcall instance drain orders --selector zone=b --dry-run`,
@@ -68,7 +72,7 @@ The exit status is 1 if a subscriber may still have an instance; the instances a
 				return err
 			}
 			warnOfDrain(c.ErrOrStderr(), result)
-			if result.Complete || result.DryRun || *wait == 0 {
+			if result.Complete || (result.DryRun || *wait == 0) && len(result.Copies) == 0 {
 				return nil
 			}
 			return incompleteDrain(result)
@@ -202,6 +206,10 @@ func printDrainChange(w io.Writer, verb string, change api.DrainChange) {
 
 func writeDrain(w io.Writer, r api.DrainResult) {
 	printDrainChange(w, "drain", r.DrainChange)
+	for _, i := range r.Copies {
+		cli.Printf(w, "left out %s %s: it is a copy from %s\n",
+			drainedServiceText(i.ServiceName), i.Address, cmp.Or(i.CopiedFrom, "another registry"))
+	}
 	switch {
 	case r.DryRun:
 		return
@@ -263,7 +271,12 @@ func warnOfDrain(w io.Writer, r api.DrainResult) {
 	}
 }
 
+const drainAtOrigin = "drain or disable those instances where they are registered"
+
 func incompleteDrain(h api.DrainResult) error {
+	if h.DryRun {
+		return fmt.Errorf("copies cannot be drained here (%d); %s", len(h.Copies), drainAtOrigin)
+	}
 	causes, advice := drainObstacles(h)
 	return fmt.Errorf("drained, but callers may still send requests: %s; %s", causes, advice)
 }
@@ -286,6 +299,7 @@ func drainObstacles(h api.DrainResult) (causes, advice string) {
 			denied++
 		}
 	}
+	note(len(h.Copies) > 0, fmt.Sprintf("copies from another registry were left out (%d)", len(h.Copies)), drainAtOrigin)
 	note(len(h.SilentNodes) > 0, "no answer from node "+strings.Join(h.SilentNodes, ", ")+", so its subscribers are unknown",
 		"start or remove a node that is down, or upgrade one of an earlier release: see rollcall node list")
 	for _, n := range h.UnknownNodes {

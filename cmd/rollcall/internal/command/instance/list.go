@@ -31,7 +31,8 @@ func newList(t *cli.Tool) *cobra.Command {
 		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "List the instances of a service with their states, also disabled and drained ones",
 		Long: `List the instances of a service with their states, also disabled and drained ones.
-In JSON, "instances" has all of them, and "hosts" only those that clients get.`,
+In JSON, "instances" has all of them, and "hosts" only those that clients get.
+The kind "copy" marks an instance that is registered at another registry, and that rollcall link has copied.`,
 		Example: `  rollcall instance list orders
   rollcall instance list orders --state unhealthy --selector zone=east -o wide`,
 		Check: func(c *cobra.Command, args []string) (err error) {
@@ -134,7 +135,12 @@ func stateTable() cli.Table[api.Instance] {
 func yesOrNo(b bool) string { return map[bool]string{true: "yes", false: "no"}[b] }
 
 func kindOf(i api.Instance) string {
-	if i.Ephemeral {
+	switch {
+	case i.CopiedFrom != "":
+		return "copy from " + i.CopiedFrom
+	case i.Copy:
+		return "copy"
+	case i.Ephemeral:
 		return api.ServiceEphemeral
 	}
 	return api.ServicePersistent

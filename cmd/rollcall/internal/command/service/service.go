@@ -65,7 +65,8 @@ func newDismiss(t *cli.Tool) *cobra.Command {
 		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "Stop reporting that a retired service has callers and no instance",
 		Long: `End the problem no-instances of a service that was retired on purpose, in the status and in the metric.
-If the service has an instance in traffic again and loses it, that is reported.`,
+If the service has an instance in traffic again and loses it, that is reported.
+It also takes the service out of the problem link-gone.`,
 		Example: `  rollcall service dismiss orders
   rollcall service dismiss orders --namespace test`,
 		Check: selector.Service(t, &svc),

@@ -1,0 +1,71 @@
+package drain
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"rollcall/api"
+)
+
+// linkDelay is how long a change takes through a link. A link acknowledges a list before the callers at its other
+// registry have it.
+const linkDelay = 2 * time.Second
+
+// awaitLinks reports whether linkDelay has passed since all subscribers have acknowledged. It waits for that if it may.
+func (w *Wait) awaitLinks(ctx context.Context, mayWait bool) bool {
+	if w.Acknowledged.IsZero() {
+		w.Acknowledged = time.Now()
+	}
+	left := min(linkDelay-time.Since(w.Acknowledged), linkDelay) // the time may be that of another node
+	if left <= 0 || !mayWait {
+		return left <= 0
+	}
+	select {
+	case <-time.After(left):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// leaveOutCopies removes the copies from the plan, and returns those that the caller may know of. A drain of a copy would
+// not reach the callers at the registry of its instance. It fails if the plan has nothing but copies.
+func (p *Plan) leaveOutCopies(ctx context.Context) (names []api.InstanceName, err error) {
+	for _, i := range p.items {
+		if !i.Copy || i.hidden && !i.named {
+			p.hiddenCopy = p.hiddenCopy || i.Copy
+			continue
+		}
+		described := []api.Instance{*i.Instance}
+		if !i.hidden {
+			p.drainer.instances.Complete(ctx, i.service, described)
+		}
+		names = append(names, api.InstanceName{
+			ServiceName: i.ServiceName, Address: i.Address, Cluster: i.Cluster, CopiedFrom: described[0].CopiedFrom,
+		})
+	}
+	p.items = slices.DeleteFunc(p.items, func(i item) bool { return i.Copy })
+	if len(p.items) == 0 {
+		return nil, onlyCopies(names)
+	}
+	return names, nil
+}
+
+func onlyCopies(names []api.InstanceName) error {
+	e := &api.Error{
+		Code: api.CodeConflict, Reason: api.ReasonCopy, Text: "the selected instances are copies from another registry",
+		Hint: "drain or disable an instance where it is registered; the link then withdraws its copy",
+	}
+	if len(names) > 0 {
+		i := names[0]
+		e.Text = fmt.Sprintf("%s of %s is a copy of an instance that is registered at %s",
+			i.Address, i.ServiceKey().Grouped(), cmp.Or(i.CopiedFrom, "another registry"))
+	}
+	if len(names) > 1 {
+		e.Text += fmt.Sprintf(", and all %d selected instances are copies", len(names))
+	}
+	return e
+}

@@ -1,0 +1,26 @@
+// Package links knows where the copies of instances come from, and finds the links that have gone while their copies
+// were in use. A link is a client that copies the instances of another registry; see package copies.
+//
+// # Origins
+//
+// Only the node of a link's connection has its label. The other nodes ask when they first see a copy of that
+// connection, and remember the answer, so that they can name the origin after the connection or its node has ended.
+//
+// # Lost copies
+//
+// A link withdraws a copy when its instance has stopped. It withdraws nothing when it stops itself. So a copy that is
+// removed because its connection or its node has ended is a loss, unless the address stays listed. As in package
+// outage, every node notes the losses by itself, a starting node takes those of its peers, and a loss is reported while
+// its service has callers at any node. A loss ends when
+//
+//   - a link from the same registry subscribes to the service, or has connected to its namespace since;
+//   - the addresses are listed again, or the service has as many instances as before;
+//   - an operator dismisses it, or it is a day old. Package outage goes on reporting a service that has no
+//     instance in traffic.
+//
+// Losses are not stored: they end when all nodes are down at once.
+//
+// # Goroutines
+//
+//   - One asks for the origins of new connections, and examines the losses ([Tracker.Start]).
+package links

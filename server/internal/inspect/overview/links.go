@@ -1,0 +1,30 @@
+package overview
+
+import (
+	"strings"
+
+	"rollcall/api"
+	"rollcall/internal/message"
+	"rollcall/naming"
+	"rollcall/server/internal/inspect/links"
+)
+
+// maxExamples is the number of services that the problem of a link names.
+const maxExamples = 3
+
+// linkProblems returns one problem for each registry whose links have gone.
+func linkProblems(gone []links.Gone) (out []api.Problem) {
+	for _, g := range gone {
+		var names []string
+		for _, k := range g.Services[:min(len(g.Services), maxExamples)] {
+			names = append(names, strings.TrimPrefix(k.Grouped(), naming.DefaultGroup+"@@"))
+		}
+		p := warning(api.ProblemLinkGone,
+			message.New("link.gone", "from", g.From, "since", g.Since, "instances", g.Instances, "count", len(g.Services),
+				"services", names, "more", message.NonZero(len(g.Services)-len(names))),
+			message.New("fix.start-link", "from", g.From))
+		p.Since, p.Count = g.Since, g.Instances
+		out = append(out, p)
+	}
+	return shorten(out, len(out), message.New("more.links"), message.New("fix.start-link", "from", ""))
+}
