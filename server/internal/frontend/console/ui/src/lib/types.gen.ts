@@ -585,6 +585,7 @@ export interface DrainResult {
   noneInTraffic?: boolean
   emptied?: Array<ServiceName>
   tookMs: number
+  copies?: Array<InstanceName>
 }
 
 export interface Error {
@@ -751,6 +752,8 @@ export interface Instance {
   cluster: string
   id: string
   ephemeral: boolean
+  copy?: boolean
+  copiedFrom?: string
   state: string
   reason?: string
   inTraffic: boolean
@@ -791,6 +794,7 @@ export interface InstanceName {
   cluster: string
   gone?: boolean
   disabled?: boolean
+  copiedFrom?: string
 }
 
 export interface InstanceResult {

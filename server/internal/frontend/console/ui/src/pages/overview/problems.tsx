@@ -28,6 +28,7 @@ const titles = messages({
   'node-not-ready': ['A node is not ready', '节点未就绪'],
   'node-no-vote': ['A node has no vote yet', '节点尚无投票权'],
   'node-secret': ['A secret is faulty', '密钥有误'],
+  'link-gone': ['A link to another registry has gone', '与其他注册中心的同步已中断'],
   'no-instances': ['Callers have no instance', '调用方没有可用实例'],
   incomplete: ['The state of a node is unknown', '节点状态未知'],
   switch: ['A switch stops work', '开关停用了部分功能'],
@@ -50,7 +51,7 @@ const titles = messages({
 
 function placeOf({ code, namespace = '', group = '', service }: Problem): string {
   if (service) return serviceLink({ namespace, group, service })
-  if (code === 'no-instances') return href('services', { sort: 'subscribers' })
+  if (code === 'no-instances' || code === 'link-gone') return href('services', { sort: 'subscribers' })
   if (code === 'history-quota') return href('configurations')
   if (code.endsWith('switch')) return href('settings', { tab: 'switches' })
   if (code === 'limit' || code === 'dns-namespace') return href('settings', { tab: 'namespaces' })

@@ -36,7 +36,7 @@ export function Actions({ of, small }: { of: Instance[]; small?: boolean }) {
   const out = of.filter((i) => !i.enabled)
   return (
     <>
-      {out.length < of.length && button(words.drain, () => drainNow(of))}
+      {of.some((i) => i.enabled && !i.copy) && button(words.drain, () => drainNow(of))}
       {out.length > 0 && button(words.back, () => putBack(out).catch(toastFailure))}
       {button(`${words.weight}…`, () => setOpen({ Form: Weight, of }))}
       {button(`${words.metadata}…`, () => setOpen({ Form: Metadata, of }))}
@@ -49,7 +49,8 @@ export function Actions({ of, small }: { of: Instance[]; small?: boolean }) {
 /** Drains the instances that are not drained yet; the others keep their end time. */
 export function drainNow(list: Instance[]) {
   const fresh = list.filter((i) => !i.override?.drain)
-  if (fresh.length) drain(fresh).catch(toastFailure)
+  // The server refuses copies and says where to drain them, so they get a request of their own.
+  for (const part of [fresh.filter((i) => !i.copy), fresh.filter((i) => i.copy)]) if (part.length) drain(part).catch(toastFailure)
 }
 
 function Weight({ of, onClose }: Props) {

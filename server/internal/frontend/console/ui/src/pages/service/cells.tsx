@@ -1,4 +1,4 @@
-import { Status, useNow } from '../../kit/display'
+import { Badge, Status, Text, useNow } from '../../kit/display'
 import { duration } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import type { Instance } from '../../lib/types.gen'
@@ -16,10 +16,27 @@ export const healthCauses = messages({
 
 const t = messages({
   silent: [(time: string) => `no heartbeat for ${time}`, (time) => `${time}无心跳`],
+  atOrigin: ['at its registry', '来自源注册中心'],
   protected: ['Yes, by protection', '是（保护中）'],
 })
 
-export function Health({ of: { health, lastHeartbeat } }: { of: Instance }) {
+/** The kind of an instance that a link has copied from another registry. */
+export const copyText = (i: Instance) => (i.copiedFrom ? words.copiedFrom(i.copiedFrom) : words.copy)
+
+export function Address({ of: i }: { of: Instance }) {
+  return (
+    <>
+      <Text>{i.address}</Text>{' '}
+      {i.copy && (
+        <span title={copyText(i)}>
+          <Badge tone="info">{words.copy}</Badge>
+        </span>
+      )}
+    </>
+  )
+}
+
+export function Health({ of: { health, lastHeartbeat, copy } }: { of: Instance }) {
   return (
     <>
       <Status tone={health.healthy ? 'good' : 'bad'}>{health.healthy ? words.healthy : words.unhealthy}</Status>{' '}
@@ -27,6 +44,8 @@ export function Health({ of: { health, lastHeartbeat } }: { of: Instance }) {
         {'· '}{' '}
         {health.cause === 'no-heartbeat' && lastHeartbeat ? (
           <Silence since={lastHeartbeat} />
+        ) : copy ? (
+          t.atOrigin
         ) : (
           translate(healthCauses, health.cause)
         )}

@@ -11,7 +11,7 @@ import { useKey } from '../../lib/keys'
 import { hrefWith, usePlace } from '../../lib/router'
 import type { Instance, Service, ServiceName } from '../../lib/types.gen'
 import { Actions, drainNow } from './actions'
-import { Health, Traffic, weightOf } from './cells'
+import { Address, Health, Traffic, weightOf } from './cells'
 import { defaultCluster, keyOf, mayWrite, useLive } from './data'
 import { Drains } from './drain'
 import { Override } from './override'
@@ -22,6 +22,7 @@ import { words } from './text'
 const t = messages({
   search: ['ip, ip:port or key=value', 'ip、ip:port 或 key=value'],
   anyCluster: ['All clusters', '全部集群'],
+  origin: ['Copied from', '副本来源'],
   since: ['Registered', '注册时间'],
   none: ['No instances', '没有实例'],
 })
@@ -97,7 +98,8 @@ export function Instances({ service, about }: { service: ServiceName; about?: Se
                   selection={writer ? selection : undefined}
                   empty={empty}
                   columns={[
-                    { title: common.address, kind: 'fit', cell: (i) => <Text>{i.address}</Text> },
+                    { title: common.address, kind: 'fit', cell: (i) => <Address of={i} /> },
+                    !address && rows.some((i) => i.copiedFrom) && { title: t.origin, cell: (i) => <Text>{i.copiedFrom}</Text> },
                     clusters.some((c) => c !== defaultCluster) && { title: words.cluster, cell: (i) => <Text>{i.cluster}</Text> },
                     { title: words.health, cell: (i) => <Health of={i} />, watch: (i) => i.health.healthy },
                     { title: words.inTraffic, kind: 'fit', cell: (i) => <Traffic of={i} />, watch: (i) => i.inTraffic },

@@ -9,7 +9,7 @@ import { may } from '../../lib/session'
 import type { Instance, ServiceName } from '../../lib/types.gen'
 import { EventList } from '../events/list'
 import { Actions } from './actions'
-import { Health } from './cells'
+import { copyText, Health } from './cells'
 import { mayWrite, useLive } from './data'
 import { Explanation } from './explanation'
 import { Override } from './override'
@@ -18,6 +18,10 @@ import { words } from './text'
 
 const t = messages({
   published: ['As registered', '注册信息'],
+  copy: [
+    'A link has copied this instance. Drain or change it where it is registered: changes here apply only to the callers here.',
+    '该实例是从其他注册中心同步来的副本。请在源注册中心摘流或修改；此处的修改只对本集群的调用方生效。',
+  ],
   enabled: ['Enabled', '启用'],
   connection: ['Connection', '连接'],
   others: ['Also registered by', '其他注册方'],
@@ -53,13 +57,14 @@ function Details({ of: i }: { of: Instance }) {
           <Actions small of={[i]} />
         </div>
       )}
+      {i.copy && <p class="muted">{t.copy}</p>}
       {i.override && <Override of={i} />}
       <div class="part">
         <h3>{t.published}</h3>
         <Facts
           of={[
             [words.health, <Health of={i} />],
-            [words.kind, i.ephemeral ? words.ephemeral : words.persistent],
+            [words.kind, i.copy ? <Text whole>{copyText(i)}</Text> : i.ephemeral ? words.ephemeral : words.persistent],
             [words.cluster, <Text>{i.cluster}</Text>],
             [words.weight, weight],
             [t.enabled, !enabled && words.no],
