@@ -109,17 +109,20 @@ func (h *hostJSON) instance(svc naming.ServiceKey) *naming.Instance {
 	return i
 }
 
-// normal sorts instances by key, in place, and keeps the last one of each key.
+// normal sorts instances by key, in place, and keeps one of each key: the last one that is no copy, or else the
+// last one. Nacos lists an instance and its copy side by side.
 func normal(list []*naming.Instance) []*naming.Instance {
 	if !slices.IsSortedFunc(list, byKey) {
 		slices.SortStableFunc(list, byKey)
 	}
 	out := list[:0]
-	for n, i := range list {
-		if n+1 < len(list) && byKey(i, list[n+1]) == 0 {
-			continue
+	for _, i := range list {
+		switch last := len(out) - 1; {
+		case last < 0 || byKey(out[last], i) != 0:
+			out = append(out, i)
+		case !i.IsCopy() || out[last].IsCopy():
+			out[last] = i
 		}
-		out = append(out, i)
 	}
 	return out
 }

@@ -40,6 +40,7 @@ func (e *ServerError) Error() string {
 const (
 	codeStarting     = 300
 	codeUnregistered = 301
+	codeNoHandler    = 302 // the server does not know the type of the request
 	codeForbidden    = 403
 	codeBusy         = 503
 	codeGone         = -401

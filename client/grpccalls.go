@@ -21,11 +21,20 @@ func serviceRequest(svc naming.ServiceKey, more request) request {
 	return r
 }
 
+// register sends even one instance as a batch to Nacos 2. Up to 2.3.0, a batch that replaces a single registration
+// stops the replication of the whole connection for minutes (alibaba/nacos#11701), and no ability tells those
+// versions from later ones. Servers with fuzzy watches are known to be newer. Copies always go as a batch.
 func (s *grpcSession) register(ctx context.Context, svc naming.ServiceKey, list []naming.Instance) error {
-	if list = s.withStart(list); len(list) == 1 {
-		return s.single(ctx, wire.TypeInstance, wire.RegisterInstance, svc, list[0])
+	list = s.withStart(list)
+	if len(list) > 1 || list[0].IsCopy() {
+		return s.batch(ctx, svc, list)
 	}
-	return s.batch(ctx, svc, list)
+	if !s.abilities[abilityFuzzyWatch] {
+		if err := s.batch(ctx, svc, list); !hasCode(err, codeNoHandler) { // Nacos before 2.1.1 has no batches
+			return err
+		}
+	}
+	return s.single(ctx, wire.TypeInstance, wire.RegisterInstance, svc, list[0])
 }
 
 // deregister replaces a batch by an empty one first, because some servers remove only one
@@ -36,7 +45,7 @@ func (s *grpcSession) deregister(ctx context.Context, svc naming.ServiceKey, lis
 		i = list[0]
 	}
 	if len(list) != 1 {
-		if err := s.batch(ctx, svc, nil); err != nil {
+		if err := s.batch(ctx, svc, nil); err != nil && !hasCode(err, codeNoHandler) {
 			return err
 		}
 	}
@@ -126,7 +135,8 @@ func texts(list []wire.Str) []string {
 var processStart = rand.Text()[:naming.StartLength] //nolint:gochecknoglobals // one value for the process
 
 // withStart returns instances with the start marker, if the server has the ability. Such a server keeps
-// the marker out of lists and limits; others would show it to every subscriber.
+// the marker out of lists and limits; others would show it to every subscriber. A copy gets none, because it
+// does not run in this process.
 func (s *grpcSession) withStart(list []naming.Instance) []naming.Instance {
 	if !s.abilities[naming.MetaStart] {
 		return list
@@ -134,6 +144,9 @@ func (s *grpcSession) withStart(list []naming.Instance) []naming.Instance {
 	marked := make([]naming.Instance, len(list))
 	for n, i := range list {
 		marked[n] = i
+		if i.IsCopy() {
+			continue
+		}
 		marked[n].Metadata = map[string]string{naming.MetaStart: processStart}
 		maps.Copy(marked[n].Metadata, i.Metadata) // the application may have a marker of its own
 	}

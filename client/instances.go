@@ -45,6 +45,7 @@ func (c *Client) Register(ctx context.Context, svc naming.ServiceKey, i naming.I
 func (c *Client) RegisterBatch(ctx context.Context, svc naming.ServiceKey, instances []naming.Instance) error {
 	key, err := c.key(svc)
 	var list []naming.Instance
+	seen := make(map[naming.InstanceKey]bool, len(instances)) // put searches the whole list
 	for n, i := range instances {
 		if err == nil {
 			_, err = c.checked(svc, &i)
@@ -56,7 +57,11 @@ func (c *Client) RegisterBatch(ctx context.Context, svc naming.ServiceKey, insta
 			err = fmt.Errorf("instances[%d]: %w", n, err)
 			break
 		}
-		list = put(list, i)
+		if seen[i.Key()] {
+			list = put(list, i)
+		} else {
+			list, seen[i.Key()] = append(list, i), true
+		}
 	}
 	if err == nil {
 		err = c.redo.register(ctx, key, func([]naming.Instance) []naming.Instance { return list })
