@@ -149,10 +149,10 @@ func (c *cache) close() { c.each((*entry).endGraceLocked) }
 // quietTime is the time without a list after which the server may have lost a subscription.
 const quietTime = time.Minute
 
-// refreshQuiet subscribes again to the services without a list for quietTime.
-func (c *cache) refreshQuiet() {
+// refreshQuiet subscribes again to the services without a list for some time.
+func (c *cache) refreshQuiet(quiet time.Duration) {
 	for _, e := range c.all() {
-		if _, source, at := e.current(); source == sourceServer && time.Since(at) >= quietTime {
+		if _, source, at := e.current(); source == sourceServer && time.Since(at) >= quiet {
 			c.redo.refresh(e.key) // does nothing while a call is in progress or paused
 		}
 	}

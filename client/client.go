@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rollcall/client/internal/work"
+	"rollcall/internal/clienthook"
 	"rollcall/naming"
 )
 
@@ -18,6 +19,7 @@ import (
 // methods are safe for concurrent use.
 type Client struct {
 	cfg       Config
+	hooks     clienthook.Hooks
 	log       *slog.Logger
 	metrics   *metrics
 	http      *http.Client
@@ -63,6 +65,8 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	log := cfg.logger()
 	cfg.Labels = maps.Clone(cfg.Labels)
 	c := &Client{cfg: cfg, log: log, metrics: newMetrics(), notifier: work.NewQueue(), copies: configCopies{cfg.CacheDir, log}}
+	hooks := clienthook.From(ctx)
+	c.hooks, hooks.Client = *hooks, hooked{c}
 	c.closing, c.end = context.WithCancel(context.Background())
 	c.close = sync.OnceValue(c.shutdown)
 	c.http = newHTTPClient(c)

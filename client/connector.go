@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -183,7 +184,7 @@ func (k *connector) monitor(conn connection) (next connection) {
 			}
 			continue
 		case <-sweep:
-			k.client.cache.refreshQuiet()
+			k.client.cache.refreshQuiet(cmp.Or(k.client.hooks.QuietTime, quietTime))
 			continue
 		case <-s.checkCh:
 			check = true

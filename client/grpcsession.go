@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"strings"
@@ -99,14 +100,19 @@ func (s *grpcSession) open(ctx context.Context) error {
 	for name, value := range s.client.cfg.Labels {
 		labels["app_"+name] = value
 	}
+	abilities := map[string]bool{abilityFuzzyWatch: true, naming.MetaStart: true}
+	maps.Copy(abilities, s.client.hooks.Abilities)
 	if err := s.send(wire.TypeConnectionSetup, request{
 		"clientVersion": grpcAgent, "tenant": s.client.cfg.Namespace, "module": "internal", "labels": labels,
-		"abilityTable": map[string]bool{abilityFuzzyWatch: true, naming.MetaStart: true},
+		"abilityTable": abilities,
 	}); err != nil {
 		return fmt.Errorf("send the setup: %w", err)
 	}
 	s.wg.Go(s.read)
-	return s.ready(ctx)
+	if err := s.ready(ctx); err != nil || s.client.hooks.Admit == nil {
+		return err
+	}
+	return s.client.hooks.Admit(s.abilities)
 }
 
 // check makes the first call, which returns the connection id.

@@ -1,0 +1,47 @@
+// Package clienthook gives a link access to parts of the SDK that are not public API. The hooks travel in the
+// context of client.New, as those of net/http/httptrace do.
+package clienthook
+
+import (
+	"context"
+	"net/url"
+	"time"
+)
+
+// Hooks connects one client to its owner.
+type Hooks struct {
+	// Abilities are added to the setup of each gRPC connection.
+	Abilities map[string]bool
+	// Admit gets the abilities of the server of each new gRPC connection. After an error the client tries
+	// the next server. It must not block.
+	Admit func(abilities map[string]bool) error
+	// QuietTime is the time without a push after which the client asks for a list again.
+	QuietTime time.Duration
+
+	// Client is set by client.New.
+	Client Client
+}
+
+// Client has the additional methods of a client.
+type Client interface {
+	// Get calls an HTTP endpoint below the context path of the current server, with the client's credentials.
+	Get(ctx context.Context, path string, query url.Values) ([]byte, error)
+	// Outdated returns nil if the client is connected and has received all its lists over that connection.
+	// Otherwise it returns the reason.
+	Outdated() error
+	// Expire empties the lists that were not received over the current connection, and notifies their subscriptions.
+	Expire()
+}
+
+type key struct{}
+
+// With returns a context for client.New.
+func With(ctx context.Context, h *Hooks) context.Context { return context.WithValue(ctx, key{}, h) }
+
+// From returns the hooks of a context, or empty ones.
+func From(ctx context.Context) *Hooks {
+	if h, ok := ctx.Value(key{}).(*Hooks); ok {
+		return h
+	}
+	return new(Hooks)
+}
