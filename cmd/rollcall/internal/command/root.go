@@ -13,6 +13,7 @@ import (
 	"rollcall/cmd/rollcall/internal/command/contexts"
 	"rollcall/cmd/rollcall/internal/command/diagnose"
 	"rollcall/cmd/rollcall/internal/command/instance"
+	"rollcall/cmd/rollcall/internal/command/link"
 	"rollcall/cmd/rollcall/internal/command/namespace"
 	"rollcall/cmd/rollcall/internal/command/server"
 	"rollcall/cmd/rollcall/internal/command/service"
@@ -77,6 +78,8 @@ func New(env *cli.Env) *cobra.Command {
 	section("Run a cluster:",
 		server.Command(env), server.Config(env), cluster.Secret(env), cluster.Node(env), cluster.Snapshot(env),
 		cluster.Switch(env), cluster.Healthcheck(env), benchmark.Command(env), benchmark.Limit(env))
+	section("Move from Nacos, or join two sites:",
+		link.Command(env))
 	section("Access:",
 		access.Login(env), access.Logout(env), access.Whoami(env), access.User(env), access.Role(env), access.Token(env),
 		access.Auth(env), access.CA(env))

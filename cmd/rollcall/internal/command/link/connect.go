@@ -1,0 +1,139 @@
+package link
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/link"
+	"rollcall/internal/address"
+)
+
+var errItself = errors.New("a cluster cannot be linked to itself; name the other registry as the argument, and this cluster with --server")
+
+// connect completes the sides of the configuration, and returns a client of each with its credentials. It fails
+// if a side does not answer, refuses the password, or cannot be linked.
+func (o *command) connect(c *cobra.Command) (admins [2]*client.Admin, err error) {
+	ctx, t := c.Context(), o.tool
+	here, there := &o.cfg.Sides[link.Here], &o.cfg.Sides[link.There]
+	var ids [2]client.Identity
+
+	anonymous, err := t.Anonymous()
+	if err != nil {
+		return admins, err
+	}
+	here.Servers = t.Servers
+	if here.Token, err = t.Token(ctx, anonymous); err != nil {
+		return admins, err
+	}
+	admins[link.Here] = anonymous.WithToken(here.Token)
+	if ids[link.Here], err = admins[link.Here].Identify(ctx); err != nil {
+		return admins, err
+	}
+	if !ids[link.Here].Node.IsValid() {
+		if _, err := admins[link.Here].Session(ctx); err != nil && !client.LacksRoute(err) {
+			return admins, err
+		}
+		return admins, fmt.Errorf("%s is no Rollcall node: name the Rollcall cluster with --server, and the other registry as the argument", t.Server)
+	}
+
+	var server string
+	for _, server = range there.Servers {
+		if admins[link.There], err = t.Admin(server); err != nil {
+			return admins, err
+		}
+		if ids[link.There], err = admins[link.There].Identify(ctx); err == nil {
+			break
+		}
+	}
+	if err != nil {
+		return admins, err
+	}
+	there.Nacos = !ids[link.There].Node.IsValid()
+	if there.Username = o.source.User; there.Username != "" {
+		if there.Password, err = t.ReadPassword(c, o.source.PasswordFile, "password of "+there.Username+" at "+server+": "); err != nil {
+			return admins, err
+		}
+		if admins[link.There], err = admins[link.There].WithNacosLogin(ctx, there.Username, there.Password); err != nil {
+			return admins, err
+		}
+	}
+	for _, r := range []*link.Registry{here, there} {
+		if at, _ := address.Parse(r.Servers[0]); at.Scheme == "https" { // the addresses are valid
+			if r.TLS, err = t.Trusted(); err != nil {
+				return admins, err
+			}
+		}
+	}
+	if there.Nacos {
+		return admins, o.adaptToVersion(ctx, server)
+	}
+	if sameCluster(ctx, admins) {
+		return admins, fmt.Errorf("%s and %s are one cluster: %w", t.Server, server, errItself)
+	}
+	return admins, nil
+}
+
+// sameCluster reports whether two Rollcall nodes are members of one cluster. Neither sign suffices alone: a cluster
+// that was restored from a backup has the key of another, and nodes in containers may have equal names and addresses.
+func sameCluster(ctx context.Context, admins [2]*client.Admin) bool {
+	var keys [2][]byte
+	for side, admin := range admins {
+		id, _ := admin.Identify(ctx) // a cluster makes its key for the first caller with credentials
+		keys[side] = id.Cluster
+	}
+	known := len(keys[link.Here]) > 0 && len(keys[link.There]) > 0
+	if known && !bytes.Equal(keys[link.Here], keys[link.There]) {
+		return false
+	}
+	here, hereErr := admins[link.Here].Nodes(ctx)
+	there, thereErr := admins[link.There].Nodes(ctx)
+	if hereErr != nil || thereErr != nil {
+		return known
+	}
+	return slices.ContainsFunc(there, func(a api.NodeState) bool {
+		return a.Self && slices.ContainsFunc(here, func(b api.NodeState) bool { return a.Name == b.Name && a.Address == b.Address })
+	})
+}
+
+// adaptToVersion selects the protocol of a Nacos server, and refuses to write to one without batches.
+func (o *command) adaptToVersion(ctx context.Context, server string) error {
+	there := &o.cfg.Sides[link.There]
+	version := nacosVersion(ctx, server, &http.Client{Timeout: cli.SelectTimeout, Transport: &http.Transport{
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: there.TLS, DisableKeepAlives: true,
+	}})
+	there.Legacy = strings.HasPrefix(version, "1.")
+	if !o.cfg.OneWay && !o.check && (there.Legacy || strings.HasPrefix(version, "2.0.") || strings.HasPrefix(version, "2.1.0")) {
+		return fmt.Errorf("%s is Nacos %s, which cannot take copies: add --one-way and move callers before their providers, or upgrade it to 2.2",
+			server, version)
+	}
+	return nil
+}
+
+// nacosVersion returns the version of a Nacos server. It is empty if the server does not tell, as Nacos 3 at this port.
+func nacosVersion(ctx context.Context, server string, h *http.Client) string {
+	at, _ := address.Parse(server) // it is valid
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, at.Scheme+"://"+at.HostPort()+at.Path+"/v1/console/server/state", nil)
+	if err != nil {
+		return ""
+	}
+	answer, err := h.Do(request)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = answer.Body.Close() }()
+	var state struct{ Version string }
+	_ = json.NewDecoder(io.LimitReader(answer.Body, 1<<20)).Decode(&state) // any other answer has no version
+	return state.Version
+}

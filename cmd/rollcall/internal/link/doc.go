@@ -1,0 +1,34 @@
+// Package link makes two registries show each other's instances. A link is a plain client of both: here, a Rollcall
+// cluster, and there, Nacos or another Rollcall cluster. It stores nothing, and several links do not know each other.
+//
+// [Run] copies until it is stopped, and [Check] compares. Both read the names of the services at an interval, and
+// subscribe to each service at both sides.
+//
+// # Rules
+//
+//   - A copy is an ephemeral instance whose ID ends in naming.CopySuffix. All other instances are own ones. A copy
+//     is never copied, which prevents loops; three registries need three links.
+//   - The copies of a service are a function of its two newest lists (rules.plan). Nothing is written before both
+//     are known. Lists are what consumers see, so the overrides of the side where an instance is registered apply at both.
+//   - The copies of a service are one batch. An instance that a side refuses is left out of it.
+//   - While a side does not answer, its last lists are valid for [Config.Keep]. Then they count as empty.
+//   - Every 15 intervals the link sends a batch again if a list lacks one of its copies, or an instance was refused.
+//
+// # Goroutines
+//
+//   - The caller of Run supervises: it expires lists, repeats failed calls, and reports.
+//   - One for each namespace reads the names of its services, and one more runs its [Task].
+//   - One reads the namespaces, if all are linked.
+//   - One for each service and side exists only while a call is due. A call that waits therefore delays no other service.
+//   - Those of the SDK, for each connection.
+//
+// # Decisions
+//
+//   - The marker is in the ID. One in the metadata can exceed the limit of Nacos, and sticks to the address when an
+//     operator saves the instance. Nacos shows the equal copies of several links as one instance.
+//   - A connection carries at most 250 services, because a Nacos cluster replicates all instances of a connection
+//     in one message of at most 10 MB, after each change.
+//   - A quiet list is read again after 5 minutes, not after one as in other clients. With thousands of services these
+//     calls would be most of the work of an idle link.
+//   - A service is dropped when neither side lists its name and it has no copies. A restarted Nacos server lists no names.
+package link

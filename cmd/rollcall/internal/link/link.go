@@ -1,0 +1,309 @@
+package link
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"rollcall/naming"
+)
+
+// Config is the configuration of a link.
+type Config struct {
+	Sides [2]Registry
+	// Namespace is the id of the namespace at both sides; empty: all, including those that appear later.
+	Namespace string
+	// Services are patterns for the names of services, with a group if they contain @@; empty: all.
+	Services []string
+	// OneWay copies only from there to here.
+	OneWay bool
+	// Hold copies every instance to both sides, and keeps one that is registered at neither for this time; 0: no hold.
+	Hold time.Duration
+	// Keep is the time for which the last lists of a side that does not answer are valid.
+	Keep time.Duration
+	// Interval is the shortest time between two readings of the names. The other periods of a link follow from it.
+	Interval time.Duration
+
+	// NewTask returns further work for a namespace; nil: there is none.
+	NewTask func(namespace string) Task
+	// Print prints a line for people. Its text may come from a server, and is not escaped. Calls do not overlap.
+	Print func(line string)
+	// Observe gets the state of the link twice in each Interval; it may be nil.
+	Observe func(Status)
+}
+
+// DefaultConfig returns the configuration without sides and callbacks.
+func DefaultConfig() Config {
+	return Config{Namespace: naming.DefaultNamespace, Keep: 3 * time.Minute, Interval: 2 * time.Second}
+}
+
+// Task is further work for one namespace, such as following its configurations. Its methods run concurrently.
+type Task interface {
+	// Run works until ctx ends. An error before that stops the link.
+	Run(ctx context.Context) error
+	// Ready returns nil while the task is up to date, and else the reason. The link prints a reason that lasts,
+	// apart from [ErrStarting], and is not ready meanwhile. Ready must not block.
+	Ready() error
+	// BeforeCopy is called with new and changed copies before they are first sent to a side. ctx ends after 2 s.
+	// The call delays only this service. The instances must not be changed.
+	BeforeCopy(ctx context.Context, svc naming.ServiceKey, copies []*naming.Instance, to Side)
+}
+
+// ErrStarting is the reason why a link or a [Task] is not ready before its first pass.
+var ErrStarting = errors.New("the link is starting")
+
+// sideError is the failure of a call at one side.
+type sideError struct {
+	side Side
+	err  error
+}
+
+func (e *sideError) Error() string {
+	switch {
+	case denied(e.err) && e.side == There:
+		return fmt.Sprintf("%v; name a user with --username that may read and write the services", e.err)
+	case denied(e.err):
+		return fmt.Sprintf("%v; set ROLLCALL_TOKEN to a token from `rollcall token add` that may read and write the services", e.err)
+	}
+	return e.err.Error()
+}
+
+func (e *sideError) Unwrap() error { return e.err }
+
+// link is a running link or comparison.
+type link struct {
+	cfg      Config
+	rules    rules
+	readOnly bool
+	readers  *shard // for names
+	stop     context.CancelCauseFunc
+	wg       sync.WaitGroup
+
+	mu          sync.Mutex
+	namespaces  map[string]*namespace
+	connections [2][]*connection
+	invalid     []string // why namespaces cannot be linked
+	err         error    // of the last reading of the namespaces
+}
+
+// Run links two registries until ctx ends, and then withdraws its copies and returns nil. It fails if a side cannot
+// be used at the start, or a [Task] fails. It reports later faults, and keeps trying.
+func Run(ctx context.Context, cfg Config) error {
+	err := open(ctx, cfg, false, func(ctx context.Context, l *link) error {
+		r := &reporter{cfg: cfg}
+		repairedAt := time.Now()
+		for sleep(ctx, cfg.Interval/2) {
+			now := time.Now()
+			repair := now.Sub(repairedAt) >= l.repairInterval()
+			if repair {
+				repairedAt = now
+			}
+			r.report(l.supervise(now, repair), now)
+		}
+		return context.Cause(ctx)
+	})
+	if ctx.Err() != nil {
+		return nil //nolint:nilerr // the caller has stopped the link
+	}
+	return err
+}
+
+// open starts a link, calls use, and stops the link.
+func open(ctx context.Context, cfg Config, readOnly bool, use func(context.Context, *link) error) (err error) {
+	l := &link{
+		cfg: cfg, readOnly: readOnly, namespaces: make(map[string]*namespace),
+		rules: rules{nacos: cfg.Sides[There].Nacos, oneWay: cfg.OneWay, hold: cfg.Hold},
+	}
+	ctx, l.stop = context.WithCancelCause(ctx)
+	defer l.close()
+	if l.readers, err = l.newShard(ctx, naming.DefaultNamespace); err != nil {
+		return err
+	}
+	for _, side := range sides() {
+		if err := l.awaitConnection(ctx, side); err != nil {
+			return err
+		}
+	}
+	if cfg.Namespace != "" {
+		n := l.addNamespace(cfg.Namespace)
+		if err := n.readNames(ctx); err != nil {
+			return err
+		}
+		if err := n.checkVisible(ctx); err != nil {
+			return err
+		}
+		l.startNamespace(ctx, n)
+		return use(ctx, l)
+	}
+	catalogs := l.catalogs()
+	read := func(ctx context.Context) error { return l.readNamespaces(ctx, &catalogs) }
+	if err := read(ctx); err != nil {
+		return err
+	}
+	l.wg.Go(func() { l.poll(ctx, read) })
+	return use(ctx, l)
+}
+
+// awaitConnection blocks until a side is connected, or has had the time to try each of its servers.
+func (l *link) awaitConnection(ctx context.Context, side Side) error {
+	deadline := time.Now().Add(callTimeout)
+	for {
+		err := l.readers[side].hooks.Outdated()
+		switch {
+		case err == nil:
+			return nil
+		case errors.Is(err, errNoCopies), errors.Is(err, errSwitched):
+			return err
+		case time.Now().After(deadline):
+			return fmt.Errorf("%w; a link also needs the gRPC port, which is 1000 above the main port", err)
+		case !sleep(ctx, 10*time.Millisecond):
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// close withdraws the copies, and returns when all goroutines have ended.
+func (l *link) close() {
+	l.stop(nil)
+	for _, s := range l.services() {
+		s.mu.Lock() // no goroutine starts after this, because the context of the service has ended
+		if s.holdTimer != nil {
+			s.holdTimer.Stop()
+		}
+		s.mu.Unlock()
+	}
+	l.wg.Wait()
+	for _, c := range slices.Concat(l.connections[:]...) {
+		l.wg.Go(func() { _ = c.Close() }) // after a failure, the copies go with the connection
+	}
+	l.wg.Wait()
+}
+
+func (l *link) newShard(ctx context.Context, namespace string) (*shard, error) {
+	s := new(shard)
+	for _, side := range sides() {
+		c, err := l.connect(ctx, side, namespace)
+		if err != nil {
+			return nil, err
+		}
+		s[side] = c
+		l.mu.Lock()
+		l.connections[side] = append(l.connections[side], c)
+		l.mu.Unlock()
+	}
+	return s, nil
+}
+
+func (l *link) catalogs() [2]catalog {
+	return [2]catalog{{get: l.readers[Here].hooks.Get}, {get: l.readers[There].hooks.Get}}
+}
+
+// readNamespaces starts the namespaces of both sides that are new. It never stops one.
+func (l *link) readNamespaces(ctx context.Context, catalogs *[2]catalog) (err error) {
+	var ids, invalid []string
+	defer func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.invalid, l.err = invalid, err
+	}()
+	for _, side := range sides() {
+		more, err := catalogs[side].namespaces(ctx)
+		if err != nil {
+			return &sideError{side, fmt.Errorf("list all namespaces: %w", err)}
+		}
+		ids = append(ids, more...)
+	}
+	for _, id := range ids {
+		if err := naming.CheckNamespace(id); err != nil {
+			invalid = append(invalid, fmt.Sprintf("the namespace %s (%v)", id, err))
+		} else if n := l.addNamespace(id); n != nil {
+			l.wg.Go(func() {
+				_ = n.readNames(ctx) // the supervisor reports it
+				l.startNamespace(ctx, n)
+			})
+		}
+	}
+	return nil
+}
+
+// addNamespace returns a new namespace, or nil if the link has it already.
+func (l *link) addNamespace(id string) *namespace {
+	l.mu.Lock()
+	known := l.namespaces[id] != nil
+	l.mu.Unlock()
+	if known {
+		return nil
+	}
+	n := &namespace{link: l, id: id, catalogs: l.catalogs(), load: make(map[*shard]int), services: make(map[naming.ServiceKey]*service)}
+	if l.cfg.NewTask != nil && !l.readOnly {
+		n.task = l.cfg.NewTask(id)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.namespaces[id] = n
+	return n
+}
+
+// startNamespace starts the goroutines of a namespace.
+func (l *link) startNamespace(ctx context.Context, n *namespace) {
+	l.wg.Go(func() { l.poll(ctx, n.readNames) })
+	if n.task != nil {
+		l.wg.Go(func() {
+			if err := n.task.Run(ctx); err != nil {
+				l.stop(fmt.Errorf("namespace %s: %w", n.id, err))
+			}
+		})
+	}
+}
+
+// poll calls read until ctx ends. It uses at most a tenth of a slow server's time.
+func (l *link) poll(ctx context.Context, read func(context.Context) error) {
+	for pause := l.cfg.Interval; sleep(ctx, pause); {
+		began := time.Now()
+		pause = l.cfg.Interval
+		if read(ctx) == nil {
+			pause = min(max(pause, 10*time.Since(began)), l.repairInterval())
+		}
+	}
+}
+
+func (l *link) repairInterval() time.Duration { return 15 * l.cfg.Interval }
+
+func (l *link) allNamespaces() []*namespace {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Collect(maps.Values(l.namespaces))
+}
+
+func (l *link) services() (all []*service) {
+	for _, n := range l.allNamespaces() {
+		all = append(all, n.all()...)
+	}
+	return all
+}
+
+// nameOf returns the name of a service for people, without the parts that are implied.
+func (l *link) nameOf(svc naming.ServiceKey) string {
+	name := svc.Grouped()
+	if svc.Group == naming.DefaultGroup {
+		name = svc.Name
+	}
+	if l.cfg.Namespace == "" {
+		return svc.Namespace + "/" + name
+	}
+	return name
+}
+
+// sleep returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

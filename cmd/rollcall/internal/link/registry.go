@@ -1,0 +1,85 @@
+package link
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"rollcall/client"
+	"rollcall/internal/clienthook"
+	"rollcall/internal/copies"
+)
+
+// Registry says how to reach one side.
+type Registry struct {
+	Servers []string
+	TLS     *tls.Config // nil: none
+	// A link authenticates with Username and Password, or with Token.
+	Username, Password, Token string
+	Nacos                     bool // it is no Rollcall cluster
+	Legacy                    bool // it is Nacos 1.x, which has no gRPC
+}
+
+// String returns the addresses.
+func (r Registry) String() string { return strings.Join(r.Servers, ",") }
+
+const (
+	// gracePeriod is the time after a reconnect in which providers register again at a restarted server.
+	gracePeriod = 10 * time.Second
+	quietTime   = 5 * time.Minute
+)
+
+var (
+	errNoCopies = errors.New("its cluster does not support copies: upgrade all its nodes to this release, and start those that are down")
+	errSwitched = errors.New("the address now leads to Rollcall: give the link the addresses of the Nacos nodes, not a name that you switch")
+)
+
+// connection is a client of one side.
+type connection struct {
+	*client.Client
+	hooks clienthook.Client
+
+	outdatedAt time.Time // used by the supervisor only; zero: its lists are current
+}
+
+// connect returns a client of a side. It connects in the background.
+func (l *link) connect(ctx context.Context, side Side, namespace string) (*connection, error) {
+	r, cfg, c := l.cfg.Sides[side], client.DefaultConfig(), new(connection)
+	cfg.Servers, cfg.TLS, cfg.Username, cfg.Password, cfg.Token = r.Servers, r.TLS, r.Username, r.Password, r.Token
+	cfg.Namespace, cfg.GracePeriod, cfg.ConnectWait = namespace, gracePeriod, 0
+	// A busy server must not be taken for a failed one: the copies of a connection go with it.
+	cfg.CallTimeout, cfg.ConnectTimeout, cfg.HealthTimeout = 10*time.Second, 5*time.Second, 5*time.Second
+	cfg.Calls = 4
+	hooks := &clienthook.Hooks{Abilities: map[string]bool{copies.Ability: true}, QuietTime: quietTime}
+	hooks.Admit = func(abilities map[string]bool) error {
+		switch {
+		case r.Nacos && abilities[copies.Ability]:
+			return errSwitched
+		case !r.Nacos && !abilities[copies.Ability]:
+			return errNoCopies
+		}
+		return nil
+	}
+	cfg.App = "rollcall"
+	if !l.readOnly { // the nodes must not take a comparison for a link
+		cfg.App, cfg.Labels = copies.App, map[string]string{copies.FromLabel: l.cfg.Sides[side.Other()].String()}
+	}
+	if r.Legacy {
+		cfg.Mode, cfg.Labels = client.ModeHTTP, nil
+	}
+	var err error
+	if c.Client, err = client.New(clienthook.With(ctx, hooks), cfg); err != nil {
+		return nil, fmt.Errorf("connect to %s: %w", r, err)
+	}
+	c.hooks = hooks.Client
+	return c, nil
+}
+
+// shard has the connections of some services, by side.
+type shard [2]*connection
+
+// shardSize is the largest number of services of a connection.
+const shardSize = 250

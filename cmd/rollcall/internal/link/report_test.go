@@ -1,0 +1,57 @@
+package link
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestReporter_PrintsEachChangeOnce(t *testing.T) {
+	t.Parallel()
+	var lines []string
+	var ready bool
+	cfg := DefaultConfig()
+	cfg.Sides[There].Servers, cfg.Print = []string{"n1", "n2"}, func(line string) { lines = append(lines, line) }
+	cfg.Observe = func(s Status) { ready = s.NotReady == nil }
+	at := func(second int) time.Time { return time.Date(2026, 1, 1, 12, 0, second, 0, time.UTC) }
+	down := func(v *survey) { v.Up[There], v.outages[There] = false, &outage{at(30), errors.New("refused")} }
+	failing := func(v *survey) { v.fail(errors.New("403")) }
+	moved := func(v *survey) { v.Registered = [2]int{9000, 0} }
+	r := &reporter{cfg: cfg}
+	for _, step := range []struct {
+		second int
+		change func(*survey)
+		ready  bool
+		want   string
+	}{
+		{0, func(v *survey) { v.pending = true }, false, ""},
+		{1, nil, true, "linked 3,000 services: 8,200 instances copied here, 800 there|12:00:01 registered there: 8,200, here: 800|left out: db"},
+		{2, failing, true, ""},
+		{3, nil, true, ""},
+		{4, failing, true, ""},
+		{5, failing, false, "12:00:05 error, will retry: 403"},
+		{6, failing, false, ""},
+		{7, nil, true, "12:00:07 linked again"},
+		{30, down, true, ""},
+		{31, down, false, "12:00:31 n1,n2 does not answer; its 8,200 copies stay until 12:03:30 (refused)"},
+		{210, down, false, ""},
+		{211, down, false, "12:03:31 n1,n2 still does not answer; its copies are removed"},
+		{220, moved, true, "12:03:40 linked again"},
+		{221, moved, true, ""},
+		{230, moved, true, "12:03:50 registered there: 0, here: 9,000"},
+		{300, moved, true, ""},
+	} {
+		v := &survey{leftOut: []string{"db"}}
+		v.Status = Status{Services: 3000, Up: [2]bool{true, true}, Registered: [2]int{800, 8200}, Copies: [2]int{8200, 800}}
+		if step.change != nil {
+			step.change(v)
+		}
+		lines = nil
+		r.report(v, at(step.second))
+		require.Equal(t, step.want, strings.Join(lines, "|"), "second %d", step.second)
+		require.Equal(t, step.ready, ready, "second %d", step.second)
+	}
+}

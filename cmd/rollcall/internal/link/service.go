@@ -1,0 +1,295 @@
+package link
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"rollcall/client"
+	"rollcall/naming"
+)
+
+const (
+	// callTimeout bounds a subscription or a batch, with the repetitions of the SDK.
+	callTimeout = 30 * time.Second
+	// prepareTimeout bounds Task.BeforeCopy.
+	prepareTimeout = 2 * time.Second
+)
+
+// service links one service.
+type service struct {
+	link  *link
+	key   naming.ServiceKey
+	task  Task // nil: none
+	shard *shard
+	ctx   context.Context // ends with the link, or when the service is dropped
+	end   context.CancelFunc
+
+	mu        sync.Mutex
+	sides     [2]serviceSide
+	plan      plan
+	leftOut   bool        // see rules.leavesOut
+	holdTimer *time.Timer // nil: no copy is about to go
+}
+
+// serviceSide is the state of a service at one side.
+type serviceSide struct {
+	subscription *client.Subscription // nil: none yet
+	listed       bool
+	list         instances
+
+	wanted   instances // the copies of the plan that are not refused
+	prepared instances // the copies that the task has seen
+	sent     instances // the batch that the side accepted last
+	resend   bool      // the side may have another batch than sent
+	refused  map[naming.InstanceKey]refusal
+
+	working   bool               // its goroutine runs
+	interrupt context.CancelFunc // ends the wait for a batch that is no longer wanted; nil: none
+	err       error              // of the last call
+	pause     time.Duration      // after that error
+	retryAt   time.Time
+}
+
+// refusal is an instance that a side does not accept.
+type refusal struct {
+	instance *naming.Instance
+	reason   error
+}
+
+func (d *serviceSide) due() bool { return d.subscription == nil || d.resend || !d.wanted.equal(d.sent) }
+
+// closeIfUnused ends the subscriptions and returns true, unless the service has copies or a call is under way.
+func (s *service) closeIfUnused() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	used := func(d serviceSide) bool { return len(d.wanted)+len(d.sent)+len(d.refused) > 0 || d.working || d.resend }
+	if slices.ContainsFunc(s.sides[:], used) {
+		return false
+	}
+	s.end()
+	for _, side := range sides() {
+		if sub := s.sides[side].subscription; sub != nil {
+			sub.Close()
+		}
+	}
+	return true
+}
+
+// received handles a list of a side.
+func (s *service) received(side Side, list instances) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sides[side].list, s.sides[side].listed = list, true
+	s.planLocked()
+}
+
+func (s *service) listsLocked() (lists [2]instances, known bool) {
+	return [2]instances{s.sides[Here].list, s.sides[There].list}, s.sides[Here].listed && s.sides[There].listed
+}
+
+// planLocked computes the copies of both sides, and sends those that have changed.
+func (s *service) planLocked() {
+	lists, known := s.listsLocked()
+	if !known || s.link.readOnly || s.ctx.Err() != nil {
+		return
+	}
+	s.plan, s.leftOut = s.link.rules.plan(s.key, lists, s.plan, time.Now()), s.link.rules.leavesOut(lists)
+	for _, side := range sides() {
+		d, planned := &s.sides[side], s.plan.copies[side]
+		maps.DeleteFunc(d.refused, func(k naming.InstanceKey, r refusal) bool {
+			i := planned.find(k)
+			return i == nil || !i.Equal(r.instance)
+		})
+		wanted := planned.where(func(i *naming.Instance) bool { return d.refused[i.Key()].instance == nil })
+		if wanted.equal(d.wanted) {
+			continue
+		}
+		d.wanted = wanted
+		if d.interrupt != nil {
+			d.interrupt()
+		}
+		s.startLocked(side)
+	}
+	if s.holdTimer != nil {
+		s.holdTimer.Stop()
+	}
+	if len(s.plan.heldTill) > 0 {
+		first := slices.MinFunc(slices.Collect(maps.Values(s.plan.heldTill)), time.Time.Compare)
+		s.holdTimer = time.AfterFunc(time.Until(first), func() {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.planLocked()
+		})
+	}
+}
+
+// retry makes the calls that are due, unless they have failed a moment ago. With repair it also sends a batch again
+// whose copies are refused or not listed.
+func (s *service) retry(now time.Time, repair bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, side := range sides() {
+		d := &s.sides[side]
+		if repair && !d.working {
+			d.wanted = s.plan.copies[side]
+			d.resend = d.resend || len(d.sent.within(d.list)) < len(d.sent)
+		}
+		if !now.Before(d.retryAt) {
+			s.startLocked(side)
+		}
+	}
+}
+
+func (s *service) startLocked(side Side) {
+	if d := &s.sides[side]; !d.working && d.due() && s.ctx.Err() == nil {
+		d.working = true
+		s.link.wg.Go(func() {
+			for s.step(side) {
+			}
+		})
+	}
+}
+
+// step makes the next call at a side. It returns false if none is due or the call has failed.
+func (s *service) step(side Side) bool {
+	s.mu.Lock()
+	d := &s.sides[side]
+	if !d.due() || s.ctx.Err() != nil {
+		d.working, d.err = false, nil
+		s.mu.Unlock()
+		return false
+	}
+	call := s.publish
+	if d.subscription == nil {
+		call = s.subscribe
+	}
+	s.mu.Unlock()
+
+	err := call(side)
+	if err != nil && s.shard[side].hooks.Outdated() != nil && errors.Is(err, context.DeadlineExceeded) {
+		return true // the lost connection is reported, and the next call waits for a new one
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err == nil || errors.Is(err, context.Canceled) {
+		d.pause = 0
+		return true
+	}
+	d.working, d.err, d.retryAt = false, err, time.Now().Add(d.pause)
+	d.pause = min(2*d.pause+s.link.cfg.Interval/2, s.link.repairInterval())
+	return false
+}
+
+func (s *service) subscribe(side Side) error {
+	ctx, cancel := context.WithTimeout(s.ctx, callTimeout)
+	defer cancel()
+	sub, err := s.shard[side].Subscribe(ctx, s.key, naming.Filter{}, func(c client.Change) { s.received(side, c.Service.Instances) })
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sides[side].subscription = sub
+	return err
+}
+
+// publish sends the wanted copies to a side. If it refuses them, publish finds the instances that are the cause.
+func (s *service) publish(side Side) error {
+	d := &s.sides[side]
+	s.mu.Lock()
+	batch, fresh := d.wanted, d.wanted.without(d.prepared)
+	d.prepared = batch
+	s.mu.Unlock()
+	if s.task != nil && len(fresh) > 0 {
+		ctx, cancel := context.WithTimeout(s.ctx, prepareTimeout)
+		s.task.BeforeCopy(ctx, s.key, fresh, side)
+		cancel()
+	}
+
+	// While a side does not answer, the SDK keeps the batch for the next connection. A change must replace it at once.
+	ctx, cancel := context.WithCancel(s.ctx)
+	defer cancel()
+	s.mu.Lock()
+	batch, d.interrupt = batch.within(d.wanted), cancel
+	accepted, suspects := d.sent.within(batch), batch.without(d.sent)
+	if !batch.equal(d.wanted) {
+		cancel()
+	}
+	s.mu.Unlock()
+	err := s.send(ctx, side, batch)
+	if refusesContent(err) && len(suspects) > 0 {
+		_, err = s.isolate(side, accepted, suspects, err)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.planLocked()
+	}
+	return err
+}
+
+// isolate bisects suspects, which the side has refused for a reason when they were added to accepted. Every attempt
+// includes the accepted copies, so that consumers miss none of them. It returns those that are accepted now.
+func (s *service) isolate(side Side, accepted, suspects instances, reason error) (instances, error) {
+	if len(suspects) == 1 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.sides[side].refused[suspects[0].Key()] = refusal{suspects[0], reason}
+		return accepted, nil
+	}
+	for half := range slices.Chunk(suspects, (len(suspects)+1)/2) {
+		next := accepted.with(half)
+		err := s.send(s.ctx, side, next)
+		if refusesContent(err) {
+			next, err = s.isolate(side, accepted, half, err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		accepted = next
+	}
+	return accepted, nil
+}
+
+// send replaces the batch at a side. After the end of ctx the SDK still sends it.
+func (s *service) send(ctx context.Context, side Side, batch instances) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, callTimeout, fmt.Errorf("%w after %v", context.DeadlineExceeded, callTimeout))
+	defer cancel()
+	values := make([]naming.Instance, len(batch))
+	for n, i := range batch {
+		values[n] = *i
+	}
+	err := s.shard[side].RegisterBatch(ctx, s.key, values)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch d := &s.sides[side]; {
+	case err == nil:
+		d.sent, d.resend, d.err = batch, false, nil
+		maps.DeleteFunc(d.refused, func(k naming.InstanceKey, _ refusal) bool { return batch.find(k) != nil })
+	case ctx.Err() != nil:
+		d.resend = true
+	}
+	return err
+}
+
+// codeNoHandler is the answer of Nacos to a type of request that it does not know.
+const codeNoHandler = 302
+
+// refusesContent reports whether a batch may pass without some of its instances.
+func refusesContent(err error) bool {
+	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+		return false
+	}
+	if e, ok := errors.AsType[*client.ServerError](err); ok {
+		return !denied(err) && e.Code != codeNoHandler
+	}
+	_, invalid := errors.AsType[*naming.InvalidError](err)
+	return invalid
+}
+
+// denied reports whether a server has refused the credentials, or they lack a permission.
+func denied(err error) bool {
+	e, ok := errors.AsType[*client.ServerError](err)
+	return ok && slices.ContainsFunc([]int{http.StatusUnauthorized, http.StatusForbidden}, func(n int) bool { return e.Code == n || e.Status == n })
+}

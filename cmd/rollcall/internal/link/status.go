@@ -1,0 +1,148 @@
+package link
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"rollcall/client"
+)
+
+// Status is the state of a link. Its arrays are indexed by [Side].
+type Status struct {
+	// NotReady is nil once the link has copied everything, while both sides answer and accept its calls.
+	NotReady   error
+	Services   int
+	Up         [2]bool
+	Registered [2]int // ephemeral instances that are no copies
+	Copies     [2]int // that the side has accepted from this link
+	LeftOut    int    // services and instances that cannot be copied
+}
+
+// survey is the result of one pass of the supervisor.
+type survey struct {
+	Status
+	pending  bool       // some names, lists or copies are under way
+	outages  [2]*outage // nil: the side answers
+	failures []failure
+	leftOut  []string // each a name with the reason
+}
+
+// outage is the time in which a side does not answer.
+type outage struct {
+	since  time.Time
+	reason error
+}
+
+// failure is a failed call. Those with the same kind are reported once.
+type failure struct {
+	kind string
+	err  error
+}
+
+func (v *survey) fail(err error) {
+	if err == nil {
+		return
+	}
+	kind := err.Error()
+	if at, ok := errors.AsType[*sideError](err); ok {
+		if v.outages[at.side] != nil {
+			return
+		}
+		kind = at.side.String()
+		if refusal, ok := errors.AsType[*client.ServerError](err); ok {
+			kind = fmt.Sprint(kind, refusal.Request, refusal.Code)
+		}
+	}
+	if !slices.ContainsFunc(v.failures, func(f failure) bool { return f.kind == kind }) {
+		v.failures = append(v.failures, failure{kind, err})
+	}
+}
+
+// supervise expires the lists of a side that does not answer, repeats calls, and returns the state of the link. Only
+// one goroutine may call it.
+func (l *link) supervise(now time.Time, repair bool) *survey {
+	v := new(survey)
+	l.mu.Lock()
+	connections, invalid, err := l.connections, l.invalid, l.err
+	l.mu.Unlock()
+	for _, side := range sides() {
+		for _, c := range connections[side] {
+			reason := c.hooks.Outdated()
+			if reason == nil {
+				c.outdatedAt = time.Time{}
+				continue
+			}
+			if c.outdatedAt.IsZero() {
+				c.outdatedAt = now
+			}
+			if now.Sub(c.outdatedAt) >= l.cfg.Keep {
+				c.hooks.Expire()
+			}
+			if v.outages[side] == nil || c.outdatedAt.Before(v.outages[side].since) {
+				v.outages[side] = &outage{c.outdatedAt, reason}
+			}
+		}
+		v.Up[side] = v.outages[side] == nil
+	}
+	v.fail(err)
+	v.leftOut = slices.Clone(invalid)
+	for _, n := range l.allNamespaces() {
+		n.survey(v)
+		for _, s := range n.all() {
+			s.retry(now, repair && v.Up == [2]bool{true, true})
+			s.survey(v)
+		}
+	}
+	v.leftOut = slices.Compact(slices.Sorted(slices.Values(v.leftOut)))
+	v.LeftOut = len(v.leftOut)
+	return v
+}
+
+func (n *namespace) survey(v *survey) {
+	if n.task != nil {
+		switch err := n.task.Ready(); {
+		case errors.Is(err, ErrStarting):
+			v.pending = true
+		case err != nil:
+			v.fail(fmt.Errorf("namespace %s: %w", n.id, err))
+		}
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	v.fail(n.err)
+	v.pending = v.pending || !n.read && n.err == nil
+	v.leftOut = append(v.leftOut, n.invalid...)
+}
+
+func (s *service) survey(v *survey) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	v.Services++
+	if s.leftOut {
+		v.leftOut = append(v.leftOut, s.link.nameOf(s.key)+" (persistent; copy it with rollcall migrate)")
+	}
+	for _, side := range sides() {
+		d := &s.sides[side]
+		v.pending = v.pending || d.err == nil && (!d.listed || d.due())
+		v.Copies[side] += len(d.sent)
+		for _, i := range d.list {
+			if copied(i) {
+				v.Registered[side]++
+			}
+		}
+		if d.err != nil {
+			v.fail(&sideError{side, d.err})
+		}
+		for k, r := range d.refused {
+			reason := r.reason.Error()
+			if e, ok := errors.AsType[*client.ServerError](r.reason); ok {
+				reason = e.Message
+			} else if cause := errors.Unwrap(errors.Unwrap(r.reason)); cause != nil { // without the position in its batch
+				reason = cause.Error()
+			}
+			v.leftOut = append(v.leftOut, fmt.Sprintf("%s %s (refused %s: %s)", s.link.nameOf(s.key), k.Address(), side, reason))
+		}
+	}
+}
