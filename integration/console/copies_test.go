@@ -25,7 +25,7 @@ func TestService_ShowsCopiesAndALinkThatHasGone(t *testing.T) {
 	require.NoError(t, link.RegisterBatch(t.Context(), naming.ServiceKey{Name: "orders"}, []naming.Instance{i}))
 
 	b := open(t, n, "service?name=orders")
-	b.sees("Copied from", "nacos1:8848,nacos2:8848")
+	b.sees("Remote copy", "nacos1:8848, nacos2:8848")
 	b.check("service-copies")
 	b.visit("service?name=orders&address=127.0.0.1:8081")
 	b.sees("Copy from nacos1:8848,nacos2:8848", "Drain or change it where it is registered")

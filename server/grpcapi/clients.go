@@ -1,7 +1,6 @@
 package grpcapi
 
 import (
-	"cmp"
 	"iter"
 	"maps"
 	"net"
@@ -64,7 +63,7 @@ const maxCopiesFrom = 200
 
 // copiesFromLocked returns the label of a link with the addresses of its other registry.
 func (c *conn) copiesFromLocked() string {
-	from := cmp.Or(c.setup.Labels[copies.FromLabel], c.setup.Labels[appLabelPrefix+copies.FromLabel])
+	from := c.setup.Labels[appLabelPrefix+copies.FromLabel]
 	return printable.Clip(printable.Text(string(from)), maxCopiesFrom)
 }
 

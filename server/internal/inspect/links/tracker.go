@@ -164,8 +164,8 @@ func (t *Tracker) hasUnasked() bool {
 	return false
 }
 
-// search asks all nodes for the connections of links, and updates the origins. With services, it also ends the losses
-// of the links that are back, and returns the test for that.
+// search asks all nodes for the connections of links, and updates the origins. With services, it also ends the
+// losses of the links that are back, and returns the test for that.
 func (t *Tracker) search(ctx context.Context, withServices bool) (isBack func(loss) bool) {
 	t.mu.Lock()
 	asked := maps.Clone(t.origins)

@@ -99,7 +99,11 @@ export function Instances({ service, about }: { service: ServiceName; about?: Se
                   empty={empty}
                   columns={[
                     { title: common.address, kind: 'fit', cell: (i) => <Address of={i} /> },
-                    !address && rows.some((i) => i.copiedFrom) && { title: t.origin, cell: (i) => <Text>{i.copiedFrom}</Text> },
+                    !address &&
+                      rows.some((i) => i.copiedFrom) && {
+                        title: t.origin,
+                        cell: (i) => <Text>{i.copiedFrom?.replaceAll(',', ', ')}</Text>,
+                      },
                     clusters.some((c) => c !== defaultCluster) && { title: words.cluster, cell: (i) => <Text>{i.cluster}</Text> },
                     { title: words.health, cell: (i) => <Health of={i} />, watch: (i) => i.health.healthy },
                     { title: words.inTraffic, kind: 'fit', cell: (i) => <Traffic of={i} />, watch: (i) => i.inTraffic },

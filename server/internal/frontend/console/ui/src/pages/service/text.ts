@@ -15,7 +15,7 @@ export const words = messages({
   inTraffic: ['In traffic', '接收流量'],
   ephemeral: ['Ephemeral', '临时'],
   persistent: ['Persistent', '持久化'],
-  copy: ['Copy', '副本'],
+  copy: ['Remote copy', '副本'],
   copiedFrom: [(from: string) => `Copy from ${from}`, (from) => `来自 ${from} 的副本`],
   kind: ['Kind', '类型'],
   check: ['Health check', '健康检查'],
