@@ -83,6 +83,28 @@ func TestCopy_KeepsItsGracePeriodAfterAnEarlierRegistration(t *testing.T) {
 	g.always(grace-time.Second, 1, "n1")
 }
 
+func TestCopy_KeepsItsGracePeriodAfterTheEndOfASecondLink(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2")
+	g.publish("n1", "first", copyOf(host(1)))
+	g.pass(time.Second)
+	g.publish("n2", "second", copyOf(host(1)))
+	g.lose("n2", "second")
+	g.pass(2 * time.Second)
+	g.loseAfter("n1", "first", 10*time.Second)
+	g.always(10*time.Second, 1, "n1", "n2")
+}
+
+func TestCopy_ThatIsWithdrawnAfterAReconnectDoesNotReturn(t *testing.T) {
+	g := groupOf(t, asIs, "n1", "n2", "n3")
+	g.publish("n3", "before", copyOf(host(1)))
+	g.pass(time.Second)
+	g.die("n3", Left)
+	g.publish("n1", "after", copyOf(host(1)))
+	g.publish("n1", "after")
+	g.pass(time.Second)
+	g.always(grace, 0, "n1", "n2")
+}
+
 func TestCopy_OfASecondLinkHidesTheEndOfTheFirst(t *testing.T) {
 	for _, link := range []string{"n1", "n2"} {
 		for name, end := range map[string]func(*group){

@@ -72,6 +72,7 @@
 //     see an attached own registration before it, whichever is newer. A copy hides an orphan, but
 //     does not name it: the orphan shows again if the copy ends within its grace period. Nor does a
 //     registration name a copy, because the link's connection may bring the address again later.
+//     A copy names only copies that are orphans: an attached one may be that of a second link.
 //
 // # Removal that no client requested
 //

@@ -73,11 +73,14 @@ func (o *entry) follows(e *entry) bool {
 
 // claim returns what a new registration of a publisher claims: the other publishers of the
 // address. They are named, because a time would also cover registrations that this node
-// has never seen. Copies and own registrations do not claim each other.
+// has never seen. Copies and own registrations do not claim each other, and a copy claims only orphans.
 func claim(publisher string, i *naming.Instance, all []*entry) *[]uint64 {
 	var out []uint64
 	for _, e := range all {
-		if e.state < unseen && !e.http && e.publisher != publisher && e.instance.IsCopy() == i.IsCopy() {
+		if e.state >= unseen || e.http || e.publisher == publisher {
+			continue
+		}
+		if copied := i.IsCopy(); copied == e.instance.IsCopy() && (!copied || !e.attached()) {
 			out = append(out, hashText(0, e.publisher))
 		}
 	}
