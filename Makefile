@@ -210,7 +210,7 @@ test-console: export ROLLCALL_TEST_CONSOLE := 1
 test-console: build $(GOTESTSUM) $(UI)/node_modules ## the web console in Chromium (RUN=regexp)
 	$(call twice,./console)
 
-# The images are those of docs/console.md.
+# The images are those of docs/use/console.md.
 .PHONY: console-screenshots
 console-screenshots: ## write the screenshots of the console into docs/images
 	ROLLCALL_TEST_IMAGES=$(CURDIR)/docs/images $(MAKE) test-console RUN=TestScreenshots
@@ -261,18 +261,18 @@ bench: $(BENCHSTAT) ## benchmarks (BENCH=regexp, BENCHTIME=1s or 1x), compared w
 	@mapfile -t pkgs < <(grep -rl --include='*_test.go' --exclude-dir=integration '^func Benchmark' . | xargs -r -n1 dirname | sort -u); \
 	  [ $${#pkgs[@]} -gt 0 ] || { echo 'no benchmarks'; exit 0; }; \
 	  $(GO) test -run '^$$' -bench '$(BENCH)' -benchmem -benchtime $(BENCHTIME) -timeout 60m "$${pkgs[@]}" | tee bin/bench.txt
-	@echo; echo 'Ratios, allocations and memory beside docs/benchmarks/baseline.txt:'
-	@$(BENCHSTAT) -filter '$(STEADY)' $(wildcard docs/benchmarks/baseline.txt) bin/bench.txt
+	@echo; echo 'Ratios, allocations and memory beside docs/reference/benchmarks/baseline.txt:'
+	@$(BENCHSTAT) -filter '$(STEADY)' $(wildcard docs/reference/benchmarks/baseline.txt) bin/bench.txt
 
 .PHONY: bench-baseline
 bench-baseline: ## save the results of the last `make bench` for comparisons
-	cp bin/bench.txt docs/benchmarks/baseline.txt
+	cp bin/bench.txt docs/reference/benchmarks/baseline.txt
 
 .PHONY: bench-growth
 bench-growth: ## cost of an operation by number of instances, drawn in docs/benchmarks
 	$(GO) test ./server -run '^$$' -bench Growth -benchtime $(BENCHTIME) -timeout 30m | tee bin/growth.txt
-	cd integration && $(GO) run ./benchplot -json ../docs/benchmarks/growth.json < ../bin/growth.txt && \
-	  $(GO) run ./benchplot -svg ../docs/benchmarks/growth.svg < ../docs/benchmarks/growth.json
+	cd integration && $(GO) run ./benchplot -json ../docs/reference/benchmarks/growth.json < ../bin/growth.txt && \
+	  $(GO) run ./benchplot -svg ../docs/reference/benchmarks/growth.svg < ../docs/reference/benchmarks/growth.json
 
 .PHONY: bench-cluster
 bench-cluster: build ## benchmarks of three real processes (BENCH=regexp)

@@ -68,7 +68,7 @@ const (
 // ProblemCode is the kind of a [Problem]. Codes are added, never removed or renamed.
 type ProblemCode string
 
-// The codes of problems, worst first. docs/status.md describes them.
+// The codes of problems, worst first. docs/operate/troubleshooting.md describes them.
 const (
 	ProblemNoQuorum         ProblemCode = "no-quorum"
 	ProblemNoLeader         ProblemCode = "no-leader"

@@ -16,7 +16,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall, instance: n1}
             exp_annotations:
               summary: "Prometheus cannot scrape n1."
-              description: "Run `rollcall status`. If the node is up, check the token of Prometheus. See docs/monitoring.md#rollcallnodedown."
+              description: "Run `rollcall status`. If the node is up, check the token of Prometheus. See docs/operate/monitoring.md#rollcallnodedown."
   - name: "AllNodesDown: one living node is enough"
     interval: 1m
     input_series:
@@ -32,7 +32,7 @@ tests:
           - exp_labels: {severity: critical, job: rollcall}
             exp_annotations:
               summary: "Prometheus cannot scrape any node of rollcall."
-              description: "Run `rollcall status`. If the nodes are up, check the token of Prometheus. See docs/monitoring.md#rollcallallnodesdown."
+              description: "Run `rollcall status`. If the nodes are up, check the token of Prometheus. See docs/operate/monitoring.md#rollcallallnodesdown."
   - name: "TargetsMissing: a restart does not fire"
     interval: 1m
     input_series:
@@ -50,7 +50,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall}
             exp_annotations:
               summary: "Prometheus has fewer targets than rollcall has nodes."
-              description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/monitoring.md#rollcalltargetsmissing."
+              description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/operate/monitoring.md#rollcalltargetsmissing."
   - name: "NoTargets: the targets of another cluster do not count"
     interval: 1m
     input_series:
@@ -65,7 +65,7 @@ tests:
           - exp_labels: {severity: critical, job: rollcall}
             exp_annotations:
               summary: "Prometheus has no target for rollcall."
-              description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/monitoring.md#rollcallnotargets."
+              description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/operate/monitoring.md#rollcallnotargets."
   - name: "NoTargets: there has never been one"
     interval: 1m
     input_series:
@@ -77,7 +77,7 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations:
               summary: "Prometheus has no target for Rollcall."
-              description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/monitoring.md#rollcallnotargets."
+              description: "Run `rollcall status`, and check the service discovery of Prometheus. See docs/operate/monitoring.md#rollcallnotargets."
   - name: "NoLeader: the leader of another cluster does not count"
     interval: 1m
     input_series:
@@ -92,7 +92,7 @@ tests:
           - exp_labels: {severity: critical, job: rollcall}
             exp_annotations:
               summary: "rollcall has no leader, so persistent writes fail."
-              description: "Run `rollcall status`, and start or reconnect a majority of the nodes. See docs/monitoring.md#rollcallnoleader."
+              description: "Run `rollcall status`, and start or reconnect a majority of the nodes. See docs/operate/monitoring.md#rollcallnoleader."
   - name: "NodeWithoutLeader: a cluster without any leader has another alert"
     interval: 1m
     input_series:
@@ -109,7 +109,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall, instance: n1}
             exp_annotations:
               summary: "n1 has no contact with the leader and serves its last state."
-              description: "Run `rollcall node list`, and check the Raft port of the node. See docs/monitoring.md#rollcallnodewithoutleader."
+              description: "Run `rollcall node list`, and check the Raft port of the node. See docs/operate/monitoring.md#rollcallnodewithoutleader."
   - name: "NodeUnreachable: two witnesses give one alert"
     interval: 1m
     input_series:
@@ -124,7 +124,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall}
             exp_annotations:
               summary: "A node of rollcall is down, or one of its ports is closed."
-              description: "`rollcall node list` names it. See docs/monitoring.md#rollcallnodeunreachable."
+              description: "`rollcall node list` names it. See docs/operate/monitoring.md#rollcallnodeunreachable."
   - name: "DiskReadOnly: only the node with the fault"
     interval: 1m
     input_series:
@@ -138,7 +138,7 @@ tests:
           - exp_labels: {severity: critical, job: rollcall, instance: n1}
             exp_annotations:
               summary: "The disk of n1 is full or faulty."
-              description: "Free or add space. `rollcall node list` shows the error. See docs/monitoring.md#rollcalldiskreadonly."
+              description: "Free or add space. `rollcall node list` shows the error. See docs/operate/monitoring.md#rollcalldiskreadonly."
   - name: "Undecryptable: only the node with the fault"
     interval: 1m
     input_series:
@@ -152,7 +152,7 @@ tests:
           - exp_labels: {severity: critical, job: rollcall, instance: n1}
             exp_annotations:
               summary: "n1 lacks the secret of stored data."
-              description: "Add that secret to the secret file. `rollcall status` names it. See docs/monitoring.md#rollcallundecryptable."
+              description: "Add that secret to the secret file. `rollcall status` names it. See docs/operate/monitoring.md#rollcallundecryptable."
   - name: "ServiceWithoutInstances: callers that move to another node keep it firing"
     interval: 1m
     input_series:
@@ -167,7 +167,7 @@ tests:
           - exp_labels: {severity: critical, job: rollcall}
             exp_annotations:
               summary: "A service of rollcall has callers and no instance in traffic."
-              description: "`rollcall status` shows the service and the cause. See docs/monitoring.md#rollcallservicewithoutinstances."
+              description: "`rollcall status` shows the service and the cause. See docs/operate/monitoring.md#rollcallservicewithoutinstances."
   - name: "FollowerLags: 5 s do not fire"
     interval: 1m
     input_series:
@@ -181,7 +181,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall, instance: n1, peer: n2}
             exp_annotations:
               summary: "n2 is more than 5 s behind the leader."
-              description: "Check its disk and network. `rollcall node list -o wide` shows the lag. See docs/monitoring.md#rollcallfollowerlags."
+              description: "Check its disk and network. `rollcall node list -o wide` shows the lag. See docs/operate/monitoring.md#rollcallfollowerlags."
   - name: "ReplicationStalls: a busy peer that keeps up does not fire"
     interval: 1m
     input_series:
@@ -195,7 +195,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall, instance: n1, peer: n2}
             exp_annotations:
               summary: "n2 does not receive the ephemeral instances of n1."
-              description: "Run `rollcall node compare`, and check the gossip port. See docs/monitoring.md#rollcallreplicationstalls."
+              description: "Run `rollcall node compare`, and check the gossip port. See docs/operate/monitoring.md#rollcallreplicationstalls."
   - name: "ReplicasDiffered: old repairs do not fire"
     interval: 1m
     input_series:
@@ -209,7 +209,7 @@ tests:
           - exp_labels: {severity: info, job: rollcall, instance: n1}
             exp_annotations:
               summary: "n1 has repaired its copy of ephemeral instances."
-              description: "Run `rollcall node compare`, and report a fault with the logs. See docs/monitoring.md#rollcallreplicasdiffered."
+              description: "Run `rollcall node compare`, and report a fault with the logs. See docs/operate/monitoring.md#rollcallreplicasdiffered."
   - name: "ClockSkew: a minute does not fire"
     interval: 1m
     input_series:
@@ -223,7 +223,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall}
             exp_annotations:
               summary: "The clock of a node of rollcall is or was more than a minute ahead."
-              description: "Compare `date` on the nodes, and correct the clock. See docs/monitoring.md#rollcallclockskew."
+              description: "Compare `date` on the nodes, and correct the clock. See docs/operate/monitoring.md#rollcallclockskew."
   - name: "PushesLate: 2 % fire, 0.5 % do not"
     interval: 1m
     input_series:
@@ -241,7 +241,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall, instance: n1}
             exp_annotations:
               summary: "More than 1 % of the pushes of n1 leave over a second late."
-              description: "Search its log for `push is late`. See docs/monitoring.md#rollcallpusheslate."
+              description: "Search its log for `push is late`. See docs/operate/monitoring.md#rollcallpusheslate."
   - name: "LimitNear: a warning that has ended does not fire"
     interval: 1m
     input_series:
@@ -256,7 +256,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall, limit: services, namespace: dev}
             exp_annotations:
               summary: "The namespace dev uses 80 % of the limit services."
-              description: "`rollcall status` shows the largest services. Remove data, or raise the limit. See docs/monitoring.md#rollcalllimitnear."
+              description: "`rollcall status` shows the largest services. Remove data, or raise the limit. See docs/operate/monitoring.md#rollcalllimitnear."
   - name: "LimitNear: in Kubernetes the label namespace is that of the pod"
     interval: 1m
     input_series:
@@ -269,7 +269,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall, limit: services, namespace: infra, exported_namespace: dev}
             exp_annotations:
               summary: "The namespace dev uses 80 % of the limit services."
-              description: "`rollcall status` shows the largest services. Remove data, or raise the limit. See docs/monitoring.md#rollcalllimitnear."
+              description: "`rollcall status` shows the largest services. Remove data, or raise the limit. See docs/operate/monitoring.md#rollcalllimitnear."
   - name: "ConfigurationsNearLimit: 80 % do not fire"
     interval: 1m
     input_series:
@@ -285,7 +285,7 @@ tests:
           - exp_labels: {severity: warning, job: rollcall}
             exp_annotations:
               summary: "The configurations of rollcall use more than 80 % of their room."
-              description: "Remove some (`rollcall appconfig list`), or raise --appconfig-limit. See docs/monitoring.md#rollcallconfigurationsnearlimit."
+              description: "Remove some (`rollcall appconfig list`), or raise --appconfig-limit. See docs/operate/monitoring.md#rollcallconfigurationsnearlimit."
   - name: "CertificateExpires: 13 days fire, 15 do not"
     interval: 1m
     input_series:
@@ -299,4 +299,4 @@ tests:
           - exp_labels: {severity: warning, job: rollcall, instance: n1}
             exp_annotations:
               summary: "The certificate of n1 expires in less than 14 days."
-              description: "Replace the files of --tls-cert and --tls-key. See docs/monitoring.md#rollcallcertificateexpires."
+              description: "Replace the files of --tls-cert and --tls-key. See docs/operate/monitoring.md#rollcallcertificateexpires."

@@ -71,12 +71,12 @@ func dashboardQueries(t *testing.T) (queries []query) {
 }
 
 func TestAlerts_HaveRemedyAndTest(t *testing.T) {
-	page, tests := string(read(t, "../docs/monitoring.md")), string(read(t, "alerts_test.yaml"))
+	page, tests := string(read(t, "../docs/operate/monitoring.md")), string(read(t, "alerts_test.yaml"))
 	all := rules(t)
 	for _, r := range all {
 		require.Contains(t, []string{"critical", "warning", "info"}, r.Labels["severity"], r.Alert)
 		require.NotEmpty(t, r.Annotations["summary"], r.Alert)
-		require.Contains(t, r.Annotations["description"], "docs/monitoring.md#"+strings.ToLower(r.Alert))
+		require.Contains(t, r.Annotations["description"], "docs/operate/monitoring.md#"+strings.ToLower(r.Alert))
 		require.Contains(t, page, "\n### "+r.Alert+"\n")
 		require.Contains(t, tests, "- alertname: "+r.Alert+"\n")
 		require.Contains(t, tests, "- {alertname: "+r.Alert+", eval_time: 0m, exp_alerts: []}")

@@ -20,7 +20,7 @@ func TestPackedManual_HasWhatItLinksTo(t *testing.T) {
 			require.FileExists(t, filepath.Join(filepath.Dir(page), link[1]), page)
 		}
 	}
-	require.Contains(t, pages[dir+"/docs/monitoring.md"], "](../deploy/alerts.yaml)")
-	require.Contains(t, pages[dir+"/docs/architecture.md"], "(source: `push/engine.go`)")
+	require.Contains(t, pages[dir+"/docs/operate/monitoring.md"], "](../deploy/alerts.yaml)")
+	require.Contains(t, pages[dir+"/docs/contribute/architecture.md"], "(source: `push/engine.go`)")
 	require.FileExists(t, dir+"/deploy/helm/rollcall/files/alerts.yaml")
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// followBackupGuide runs the rollcall commands of the first block in a section of docs/backup.md, with its files in a folder.
+// followBackupGuide runs the rollcall commands of the first block in a section of docs/operate/backup.md, with its files in a folder.
 func followBackupGuide(t *testing.T, n *Node, dir, heading string) (output string) {
 	t.Helper()
-	page, err := os.ReadFile("../docs/backup.md")
+	page, err := os.ReadFile("../docs/operate/backup.md")
 	require.NoError(t, err)
 	_, section, _ := strings.Cut(string(page), "## "+heading+"\n")
 	_, block, _ := strings.Cut(section, "```console\n")

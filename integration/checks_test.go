@@ -90,7 +90,7 @@ func stayWell(t *testing.T, d time.Duration, s Service, nodes ...*Node) {
 	}
 }
 
-// The story of docs/health-checks.md.
+// The story of docs/use/health-checks.md.
 func TestChecks_Database(t *testing.T) {
 	t.Parallel()
 	n, s := StartNode(t, WithArgs("--bind", "127.0.0.1")), newService(t)

@@ -43,7 +43,7 @@ type clientLoss struct {
 	grace    time.Duration
 }
 
-// The times of docs/waits.md.
+// The times of docs/use/drain.md.
 const (
 	restartGrace = 15 * time.Second
 	pauseGrace   = 5 * time.Second

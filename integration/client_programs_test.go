@@ -42,13 +42,13 @@ func runUntilListed(t *testing.T, n *Node, program string) {
 	})
 }
 
-// The lines of docs/client.md give the SDK to a module outside the checkout. They clone the last commit.
+// The lines of docs/use/go-sdk.md give the SDK to a module outside the checkout. They clone the last commit.
 func TestClientModule_FromTheLinesOfTheManual(t *testing.T) {
 	long(t)
 	t.Parallel()
 	root, err := moduleDir()
 	require.NoError(t, err)
-	page, err := os.ReadFile(filepath.Join(root, "docs", "client.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "use", "go-sdk.md"))
 	require.NoError(t, err)
 	lines := regexp.MustCompile("(?s)```sh\n(git clone .*?)```").FindSubmatch(page)
 	require.NotNil(t, lines)
@@ -69,7 +69,7 @@ func TestNode(t *testing.T) { clienttest.Start(t) }`
 	runIn(t, app, "go", "test", ".")
 }
 
-// The programs of the folder minimal work. The test logs their sizes for docs/client.md.
+// The programs of the folder minimal work. The test logs their sizes for docs/use/go-sdk.md.
 func TestClientComparison_Programs(t *testing.T) {
 	long(t)
 	t.Parallel()

@@ -20,13 +20,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// startHAProxy runs the configuration of docs/dns.md against two nodes, and returns its URL. Retries are
+// startHAProxy runs the configuration of docs/use/dns.md against two nodes, and returns its URL. Retries are
 // off, so that they cannot hide a request to a stopped instance.
 func startHAProxy(t *testing.T, first, second *Node) string {
 	t.Helper()
 	root, err := moduleDir()
 	require.NoError(t, err)
-	page, err := os.ReadFile(filepath.Join(root, "docs", "dns.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "use", "dns.md"))
 	require.NoError(t, err)
 	block := regexp.MustCompile("(?s)```haproxy\n(.*?)```").FindSubmatch(page)
 	require.NotNil(t, block)

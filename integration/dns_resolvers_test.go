@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// dnsRecipe returns the block of docs/dns.md that begins with a text, after replacements. Its first name server is a
+// dnsRecipe returns the block of docs/use/dns.md that begins with a text, after replacements. Its first name server is a
 // node that never becomes ready, and its second one has an instance of orders at a port.
 func dnsRecipe(t *testing.T, begin string, port int, replacements ...string) string {
 	t.Helper()
@@ -33,7 +33,7 @@ func dnsRecipe(t *testing.T, begin string, port int, replacements ...string) str
 	require.NoError(t, starting.Launch())
 	t.Cleanup(starting.Close)
 	t.Cleanup(func() { require.True(t, starting.Running() && !starting.Ready(), starting.Logs()) })
-	block := regexp.MustCompile("(?s)```[a-z]+\n(" + begin + ".*?)```").FindStringSubmatch(repositoryFile(t, "docs/dns.md"))
+	block := regexp.MustCompile("(?s)```[a-z]+\n(" + begin + ".*?)```").FindStringSubmatch(repositoryFile(t, "docs/use/dns.md"))
 	require.NotNil(t, block)
 	require.Contains(t, block[1], "127.0.0.1:8600 127.0.0.2:8600")
 	replacements = append(replacements, "127.0.0.1:8600", dnsAddr(t, starting), "127.0.0.2:8600", awaitDNS(t, dnsAddr(t, ready)))

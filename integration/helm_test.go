@@ -216,7 +216,7 @@ func TestHelm_Examples(t *testing.T) {
 func TestHelm_DefaultsAreThoseOfThePlainManifest(t *testing.T) {
 	long(t)
 	t.Parallel()
-	plain, chart := parseManifest(t, fileText(t, "../docs/kubernetes.yaml")), renderChart(t)
+	plain, chart := parseManifest(t, fileText(t, "../docs/operate/kubernetes.yaml")), renderChart(t)
 	for key, object := range plain {
 		require.Contains(t, chart, key)
 		for _, path := range []string{

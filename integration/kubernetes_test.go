@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// pods starts n nodes as docs/kubernetes.yaml does: bound to all addresses, advertising
+// pods starts n nodes as docs/operate/kubernetes.yaml does: bound to all addresses, advertising
 // the one that they find, and with one name as the only address to join.
 func pods(t *testing.T, n int) (*Network, *Cluster) {
 	t.Helper()
@@ -104,7 +104,7 @@ func TestKubernetes_ChartScalesWithoutASecondCluster(t *testing.T) {
 	require.NoError(t, first.Start())
 	c.awaitVoters(t, "rollcall-0", "rollcall-1", "rollcall-2", "rollcall-3", "rollcall-4")
 
-	// The way back of docs/kubernetes.md.
+	// The way back of docs/operate/kubernetes.md.
 	c.Nodes[4].Stop(t)
 	c.Nodes[3].Stop(t)
 	for _, name := range []string{"rollcall-4", "rollcall-3"} {

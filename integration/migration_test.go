@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// migration runs docs/migration/services.sh for the namespace shop of two nodes.
+// migration runs docs/start/migration/services.sh for the namespace shop of two nodes.
 type migration struct {
 	t        *testing.T
 	from, to *Node
@@ -30,7 +30,7 @@ func (m migration) run(code int, command string, n *Node, file string) (stdout, 
 	m.t.Helper()
 	ctx, cancel := context.WithTimeout(m.t.Context(), 2*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "bash", "../docs/migration/services.sh", command, "http://"+n.Addr()+"/nacos", "shop")
+	cmd := exec.CommandContext(ctx, "bash", "../docs/start/migration/services.sh", command, "http://"+n.Addr()+"/nacos", "shop")
 	var out, errOut strings.Builder
 	cmd.Env = append(os.Environ(), "API=v1", "TOKEN="+n.OperatorToken())
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(file), &out, &errOut

@@ -81,10 +81,10 @@ func repositoryFile(t *testing.T, path string) string {
 	return string(text)
 }
 
-// nginxBlocks returns the nginx blocks of docs/proxy.md.
+// nginxBlocks returns the nginx blocks of docs/operate/proxy.md.
 func nginxBlocks(t *testing.T) (blocks []string) {
 	t.Helper()
-	for _, match := range regexp.MustCompile("(?s)```nginx\n(.*?)```").FindAllStringSubmatch(repositoryFile(t, "docs/proxy.md"), -1) {
+	for _, match := range regexp.MustCompile("(?s)```nginx\n(.*?)```").FindAllStringSubmatch(repositoryFile(t, "docs/operate/proxy.md"), -1) {
 		blocks = append(blocks, match[1])
 	}
 	return blocks

@@ -32,7 +32,7 @@ func (n need) plus(factor float64, other need) need {
 
 func (n need) times(factor float64) need { return need{}.plus(factor, n) }
 
-// resident returns the memory of a node with so much data, as docs/sizing.md has it.
+// resident returns the memory of a node with so much data, as docs/operate/sizing.md has it.
 func resident(data float64) float64 { return 40e6 + data + max(64e6, data/2) }
 
 // installation is the load of a whole cluster. Rates are per second. Ten instances are a service, which has a
@@ -81,7 +81,7 @@ func (x installation) measure(b *testing.B, name string) (measured need, memory 
 	return measured, memory
 }
 
-// BenchmarkSizing measures the unit costs of docs/sizing.md: it adds one kind of load at a time to a base.
+// BenchmarkSizing measures the unit costs of docs/operate/sizing.md: it adds one kind of load at a time to a base.
 // Then it compares their sum with two clusters that have all kinds at once. The rates leave two cores enough
 // room for the nodes and the load generators. Run it with -benchtime 1x.
 func BenchmarkSizing(b *testing.B) {

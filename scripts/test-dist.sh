@@ -89,7 +89,7 @@ boot() {
 
 unit() { systemctl show --value --property "$1" rollcall; }
 
-# administer runs on the throw-away machine, and does what docs/install.md says.
+# administer runs on the throw-away machine, and does what docs/start/install.md says.
 administer() {
   local config=/etc/rollcall/rollcall.yaml pid
   trap '(($? == 0)) || journalctl --no-pager -n 30 -u rollcall' EXIT
@@ -106,7 +106,7 @@ administer() {
   prints '^700 rollcall$' stat -c '%a %U' /var/lib/rollcall
   registers_and_finds rollcall
   prints '__start_rollcall' bash -c 'source /usr/share/bash-completion/completions/rollcall && complete -p rollcall'
-  prints 'Move from Nacos' cat /usr/share/doc/rollcall/docs/migration.md
+  prints 'Move from Nacos' cat /usr/share/doc/rollcall/docs/start/migration.md
   links_work /usr/share/doc/rollcall
 
   step 'deb: the first commands, with and without the right to read the data folder'

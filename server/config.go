@@ -20,7 +20,7 @@ import (
 )
 
 // Config is the configuration of a node. The doc tags are the help texts of the flags and of
-// docs/configuration.md. The koanf tags name flags, environment variables and YAML keys. A
+// docs/reference/settings.md. The koanf tags name flags, environment variables and YAML keys. A
 // field with a successor tag is deprecated: its doc tag is part of the warning.
 //
 // A setting is a string, a bool, a signed integer or a duration, and a struct is a group of

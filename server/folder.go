@@ -24,7 +24,7 @@ func convertFolder(cfg Config, log *slog.Logger) error {
 			"    rollcall snapshot export rollcall.backup --data-dir %s\n\n"+
 			"start the nodes with new, empty data folders, and run\n\n"+
 			"    rollcall snapshot restore rollcall.backup\n\n"+
-			"See docs/data-formats.md", cfg.DataDir, err, shellWord(cfg.DataDir))
+			"See docs/operate/upgrade.md", cfg.DataDir, err, shellWord(cfg.DataDir))
 	}
 	if err != nil {
 		return fmt.Errorf("raftstore: %w", err)
@@ -41,7 +41,7 @@ func markLostData(cfg Config, log *slog.Logger) error {
 	}
 	next := "the node starts empty and without users: restore a backup with `rollcall snapshot restore`, or stop it and put the folder back"
 	if cfg.clustered() {
-		next = "the leader sends the data. If a majority of the nodes has lost it, see docs/backup.md#recover-from-a-lost-majority"
+		next = "the leader sends the data. If a majority of the nodes has lost it, see docs/operate/backup.md#recover-from-a-lost-majority"
 	}
 	log.Warn("the persistent data of the last run is missing", "folder", dir, "next", next)
 	if err := raftstore.MarkLost(dir); err != nil {

@@ -51,11 +51,11 @@ func TestRun_Refuses(t *testing.T) {
 
 // The page shows what is kept.
 func TestRun_ThePlotIsOfTheKeptResults(t *testing.T) {
-	kept, err := os.ReadFile("../../docs/benchmarks/growth.json")
+	kept, err := os.ReadFile("../../docs/reference/benchmarks/growth.json")
 	require.NoError(t, err)
 	drawn := filepath.Join(t.TempDir(), "growth.svg")
 	require.NoError(t, run("", drawn, bytes.NewReader(kept)))
-	want, err := os.ReadFile("../../docs/benchmarks/growth.svg")
+	want, err := os.ReadFile("../../docs/reference/benchmarks/growth.svg")
 	require.NoError(t, err)
 	got, err := os.ReadFile(drawn)
 	require.NoError(t, err)

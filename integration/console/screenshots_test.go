@@ -45,7 +45,7 @@ func startShop(t *testing.T) *integration.Node {
 	return n
 }
 
-// TestScreenshots writes the images of docs/console.md; see `make console-screenshots`.
+// TestScreenshots writes the images of docs/use/console.md; see `make console-screenshots`.
 func TestScreenshots(t *testing.T) {
 	folder := os.Getenv("ROLLCALL_TEST_IMAGES")
 	if folder == "" {

@@ -7,7 +7,7 @@
 // nothing or from a service, configuration, namespace or user that exists. Nacos applies many writes with a
 // delay, so the state is read until it is stable.
 //
-// A difference fails the test unless it is of an accepted kind. Each kind is a row of docs/differences.md, and
+// A difference fails the test unless it is of an accepted kind. Each kind is a row of docs/reference/nacos.md, and
 // a full run also fails if a kind no longer occurs.
 //
 // # How to run it

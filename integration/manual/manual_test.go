@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -48,15 +49,21 @@ func pages(t *testing.T, root string) map[string]string {
 	t.Helper()
 	docs, err := filepath.Glob(root + "/docs/*.md")
 	require.NoError(t, err)
+	parts, err := filepath.Glob(root + "/docs/*/*.md")
+	require.NoError(t, err)
 	require.NotEmpty(t, docs)
 	readmes, err := filepath.Glob(root + "/README*.md")
 	require.NoError(t, err)
 	out := make(map[string]string)
-	for _, path := range append(readmes, docs...) {
+	for _, path := range slices.Concat(readmes, docs, parts) {
 		name := filepath.Base(path)
-		if path == root+"/docs/README.md" {
+		if name == "README.md" && filepath.Dir(path) != root {
 			name = "index.md"
 		}
+		if filepath.Base(filepath.Dir(path)) == "protocol" { // a part of the last release's manual, without shell blocks
+			continue
+		}
+		require.NotContains(t, out, name, "two pages have this name")
 		out[name] = path
 	}
 	return out

@@ -1,7 +1,7 @@
 package message
 
 // recovery is the section of the manual for a cluster that cannot regain its quorum.
-const recovery = "docs/backup.md#recover-from-a-lost-majority"
+const recovery = "docs/operate/backup.md#recover-from-a-lost-majority"
 
 // catalog has the English templates by code. Clients translate by code: a template may be reworded, but one
 // with another meaning or other placeholders needs a new code.
@@ -109,10 +109,10 @@ var catalog = map[string]string{
 	"fix.bootstrap":           "start all nodes of --bootstrap-expect, and check --join",
 	"fix.await-election":      "wait for the election; if this lasts, check the Raft ports and the disks of the nodes",
 	"fix.free-disks":          "free disk space on the read-only nodes, or repair their disks",
-	"fix.free-disk":           "free disk space on {node}; for a damaged log, see docs/failures.md",
+	"fix.free-disk":           "free disk space on {node}; for a damaged log, see docs/operate/failures.md",
 	"fix.restore": "restore a backup with `rollcall snapshot restore FILE`; " +
-		"to put the directory back or to continue without the data, see docs/failures.md#lost-data",
-	"fix.start-others":       "start the other nodes; if none has the data, see docs/failures.md#lost-data",
+		"to put the directory back or to continue without the data, see docs/operate/failures.md#lost-data",
+	"fix.start-others":       "start the other nodes; if none has the data, see docs/operate/failures.md#lost-data",
 	"fix.finish-upgrade":     "finish the upgrade, with `rollcall status --wait` after each node",
 	"fix.check-peer-port":    "check that {node} runs, and that its peer port is open",
 	"fix.check-raft-port":    "wait if it has just started; otherwise check its Raft port {address}",
@@ -126,7 +126,7 @@ var catalog = map[string]string{
 		"and keep it running: the quorum needs it",
 	"fix.await-catch-up":    "wait until it has caught up; if the lag grows, check its disk and network",
 	"fix.await-repair":      "wait: it fetches them again; if this lasts, restart {node} and report the fault",
-	"fix.await-start":       "wait if it has just started; docs/failures.md lists the other reasons",
+	"fix.await-start":       "wait if it has just started; docs/operate/failures.md lists the other reasons",
 	"fix.await-vote":        "wait: it gets one when it has caught up and has been healthy for 5 s",
 	"fix.undrain-node":      "finish its maintenance, or run `rollcall node undrain --server {address}`",
 	"fix.correct-secret":    "correct the secret file of {node} before the node restarts",

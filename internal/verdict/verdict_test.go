@@ -106,7 +106,7 @@ func TestOf_RecommendsRemovalOnlyWithAQuorum(t *testing.T) {
 	for _, p := range problems {
 		require.NotContains(t, p.Remedy, "node remove")
 	}
-	require.Contains(t, problems[0].Remedy, "docs/backup.md#recover-from-a-lost-majority")
+	require.Contains(t, problems[0].Remedy, "docs/operate/backup.md#recover-from-a-lost-majority")
 }
 
 func TestOf_RecommendsNoRemovalOfANodeThatGossipReaches(t *testing.T) {
@@ -140,7 +140,7 @@ func TestOf_RefersToTheRecoveryWithoutAQuorum(t *testing.T) {
 		problems := Of(all).Problems
 		require.Len(t, problems, 3+len(formerVoters))
 		for _, p := range problems {
-			require.Contains(t, p.Remedy, "docs/backup.md#recover-from-a-lost-majority")
+			require.Contains(t, p.Remedy, "docs/operate/backup.md#recover-from-a-lost-majority")
 			require.NotContains(t, p.Remedy, "wait")
 		}
 	}

@@ -170,6 +170,6 @@ func (s *separation) secondStream(c *conn) {
 func (s *separation) warn(c *conn, cause string) {
 	s.warns.Do(func() {
 		s.log.Warn("a proxy separates the calls of gRPC clients from their streams", "from", c.raw.RemoteAddr().String(), "cause", cause,
-			"remedy", "forward the gRPC port as TCP: a stream block instead of grpc_pass in nginx, tcp_proxy in Envoy; see docs/proxy.md")
+			"remedy", "forward the gRPC port as TCP: a stream block instead of grpc_pass in nginx, tcp_proxy in Envoy; see docs/operate/proxy.md")
 	})
 }

@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains the chart. A key that is not listed here is an error.
+# docs/operate/kubernetes.md explains the chart. A key that is not listed here is an error.
 
 # There is no public image: build one with `make image`, and push it to your registry.
 image:
@@ -27,7 +27,7 @@ secret:
   existing: ""
   key: secret # in the existing Secret
 
-# Keys of docs/configuration.md, such as {log-format: json, limit: {services: 1000}}.
+# Keys of docs/reference/settings.md, such as {log-format: json, limit: {services: 1000}}.
 # A change restarts the pods, one at a time.
 settings: {}
 

@@ -8,7 +8,7 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** The application of docs/appconfig-clients.md. It reports its property "greeting"; see ../README.md. */
+/** The application of docs/start/connect.md. It reports its property "greeting"; see ../README.md. */
 @SpringBootConfiguration
 @EnableAutoConfiguration
 public class Config {

@@ -51,6 +51,12 @@ stop_all() {
   wait
 }
 
+# reset: ends all processes, and continues in an empty directory.
+reset() {
+  stop_all
+  cd "$(mktemp -d -p "$HOME")" && HOME=$PWD
+}
+
 # provider SERVICE IP PORT [FLAG...]: keeps an ephemeral instance registered; stop SERVICE-PORT ends it.
 provider() {
   rollcall instance register "$1" --ip "$2" --port "$3" --keep "${@:4}" >"$1-$3.log" 2>&1 &

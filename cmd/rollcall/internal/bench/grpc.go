@@ -106,7 +106,7 @@ func connect(ctx context.Context, server string) (*conn, error) {
 	if err := c.setUp(ctx); err != nil {
 		c.close()
 		if errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded {
-			err = fmt.Errorf("%w; a proxy that forwards single gRPC calls causes this: it must forward the port as TCP, see docs/proxy.md", err)
+			err = fmt.Errorf("%w; a proxy that forwards single gRPC calls causes this: it must forward the port as TCP, see docs/operate/proxy.md", err)
 		}
 		return nil, fmt.Errorf("connect to %s: %w", shown(server)[0], err)
 	}

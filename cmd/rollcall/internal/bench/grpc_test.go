@@ -61,5 +61,5 @@ func TestConnect_SetupTimesOut_NamesTheProxy(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	_, err := connect(ctx, unregistering(t))
-	require.ErrorContains(t, err, "docs/proxy.md")
+	require.ErrorContains(t, err, "docs/operate/proxy.md")
 }

@@ -122,9 +122,9 @@ func TestSettings_AreDocumentedAndUnique(t *testing.T) {
 
 // `rollcall config defaults --markdown` generates the page in docs.
 func TestConfigurationPage_IsCurrent(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "configuration.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "reference", "settings.md"))
 	require.NoError(t, err)
-	require.Equal(t, Markdown(), string(page), "generate it again: go run ./cmd/rollcall config defaults --markdown > docs/configuration.md")
+	require.Equal(t, Markdown(), string(page), "generate it again: go run ./cmd/rollcall config defaults --markdown > docs/reference/settings.md")
 }
 
 func TestConfigurationPage_HasEachSettingOnceUnderATopic(t *testing.T) {
@@ -142,7 +142,7 @@ func TestManifests_NameSettingsThatExist(t *testing.T) {
 	for _, s := range All() {
 		known[s.Env()] = true
 	}
-	for _, path := range []string{"../../../../docker-compose.yml", "../../../../docs/kubernetes.yaml"} {
+	for _, path := range []string{"../../../../docker-compose.yml", "../../../../docs/operate/kubernetes.yaml"} {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
 		names := regexp.MustCompile(`(?m)(?:^ *| name: )(ROLLCALL_[A-Z_]+)`).FindAllStringSubmatch(string(text), -1)

@@ -1,6 +1,6 @@
 package settings
 
-// nacosSetting is a setting of Nacos, or several with the same advice. docs/nacos-settings.md has all of them.
+// nacosSetting is a setting of Nacos, or several with the same advice. docs/reference/nacos.md has all of them.
 type nacosSetting struct {
 	variables  string // of Nacos's container image, separated by blanks
 	generic    string // variables with common names, which alone do not indicate Nacos

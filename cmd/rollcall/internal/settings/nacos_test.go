@@ -86,7 +86,7 @@ func TestNacosSettingsPage_IsCurrent(t *testing.T) {
 			require.True(t, slices.ContainsFunc(All(), func(s Setting) bool { return s.flag() == flag[1] }), flag[0])
 		}
 	}
-	page, err := os.ReadFile("../../../../docs/nacos-settings.md")
+	page, err := os.ReadFile("../../../../docs/reference/nacos.md")
 	require.NoError(t, err)
 	require.True(t, strings.HasSuffix(string(page), "|---|---|---|\n"+table.String()), "the page must end with these rows:\n%s", &table)
 }

@@ -116,7 +116,7 @@ func (t settingsTopic) matches(s Setting) bool {
 	})
 }
 
-// Markdown returns docs/configuration.md.
+// Markdown returns docs/reference/settings.md.
 func Markdown() string {
 	var b strings.Builder
 	b.WriteString(strings.ReplaceAll(settingsIntroduction, "´", "`"))

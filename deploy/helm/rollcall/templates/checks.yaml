@@ -55,7 +55,7 @@
 {{- /* At most five nodes vote, and any of them may be among the removed ones. */}}
 {{- $fewest := sub $running (div (sub (min $running 5) 1) 2) }}
 {{- if lt (int $.Values.replicas) (int $fewest) }}
-{{- fail (printf "replicas is %d: going from %d to fewer than %d nodes at once can lose the quorum. See docs/kubernetes.md#change-the-number-of-nodes" (int $.Values.replicas) $running $fewest) }}
+{{- fail (printf "replicas is %d: going from %d to fewer than %d nodes at once can lose the quorum. See docs/operate/kubernetes.md#change-the-number-of-nodes" (int $.Values.replicas) $running $fewest) }}
 {{- end }}
 {{- range .spec.template.spec.volumes }}
 {{- if and (eq .name "secret") (not $.Values.secret.existing) (ne .secret.secretName $name) }}
@@ -69,7 +69,7 @@
 {{- $restarts := ne (dig "metadata" "annotations" "checksum/pod" "" .) (include "rollcall.pod" $ | sha256sum) }}
 {{- $shrinks := lt (int $.Values.replicas) $running }}
 {{- if and (or $restarts $shrinks) (ne (int $.Values.forceRevision) $.Release.Revision) }}
-{{- $force := printf "To accept that, add --set forceRevision=%d. See docs/kubernetes.md#upgrade" $.Release.Revision }}
+{{- $force := printf "To accept that, add --set forceRevision=%d. See docs/operate/kubernetes.md#upgrade" $.Release.Revision }}
 {{- $rolling := ne (dig "status" "currentRevision" "" .) (dig "status" "updateRevision" "" .) }}
 {{- if and (or $restarts $rolling) $shrinks }}
 {{- fail (printf "replicas is %d: removing some of %d nodes while another restarts can lose the quorum. Finish any rollout, and change replicas in an upgrade of its own. %s" (int $.Values.replicas) $running $force) }}

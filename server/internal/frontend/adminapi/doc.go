@@ -1,6 +1,6 @@
 // Package adminapi is the front end of Rollcall's own HTTP API, /rollcall/v1, which the command line
 // and operators call. It also serves the endpoints for monitors: /livez, /readyz, /metrics and
-// /openapi.yaml. docs/api.md describes it for users.
+// /openapi.yaml. docs/reference/http-api.md describes it for users.
 //
 // # Adding a resource
 //

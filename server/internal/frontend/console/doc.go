@@ -4,6 +4,6 @@
 // knows no data and no users. All its URLs are relative: it works behind any prefix of a proxy.
 //
 // The sources are in ui, which is a module of its own so that `go build` needs neither Node nor esbuild.
-// `make console` writes dist, and CI fails if that differs from the committed files. docs/console-development.md
+// `make console` writes dist, and CI fails if that differs from the committed files. docs/contribute/development.md
 // describes the sources.
 package console

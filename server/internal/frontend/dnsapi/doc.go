@@ -1,5 +1,5 @@
 // Package dnsapi is the DNS front end. It is the authority of the zone "rollcall." and answers from
-// the lists that subscribers get. docs/dns.md describes the names.
+// the lists that subscribers get. docs/use/dns.md describes the names.
 //
 // # Decisions
 //

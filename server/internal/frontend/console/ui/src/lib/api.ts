@@ -6,7 +6,7 @@ export type Route = keyof Routes
 export type Query<R extends Route> = Routes[R]['query']
 export type Result<R extends Route> = Routes[R]['result']
 
-/** A failed call. Its code is one of docs/api.md, "offline" if no node has answered, or "redirected". */
+/** A failed call. Its code is one of docs/reference/http-api.md, "offline" if no node has answered, or "redirected". */
 export class Failure extends Error {
   constructor(readonly body: ErrorBody) {
     super(body.text)
