@@ -124,7 +124,7 @@ func (c *Admin) RestoreSnapshotWith(ctx context.Context, r io.Reader, o api.Rest
 	answer, err := c.stream(ctx, http.MethodPost, pathSnapshot, q, header, r)
 	if _, unanswered := errors.AsType[*url.Error](err); unanswered && !o.DryRun {
 		if op, ok := errors.AsType[*net.OpError](err); !ok || op.Op != "dial" {
-			err = fmt.Errorf("outcome unknown: the cluster has either the snapshot or its former data, so repeat the restore: %w", err)
+			err = fmt.Errorf("outcome unknown: the cluster has either the snapshot or its previous data, so repeat the restore: %w", err)
 		}
 	}
 	if err != nil {

@@ -237,7 +237,7 @@ func (c *Admin) republishConfig(ctx context.Context, k naming.ServiceKey, versio
 	case version < 1 || version > len(all):
 		return fmt.Errorf("position is %d: it must be a number from 1 to %d, see %s", version, len(all), hint.Config("history", k))
 	case d.DataKey != "" || strings.HasPrefix(k.Name, "cipher-"): // the prefix of encrypted configurations
-		return fmt.Errorf("%s is encrypted, and %s cannot restore the key of a former version: upgrade that node, or call one that is upgraded", k.Name, c.base.Host)
+		return fmt.Errorf("%s is encrypted, and %s cannot restore the key of a previous version: upgrade that node, or call one that is upgraded", k.Name, c.base.Host)
 	}
 	d.Content, d.Type = all[version-1].Content, all[version-1].Type
 	return c.PublishConfig(ctx, k, d)

@@ -137,7 +137,7 @@ func (c *Admin) pathAdvice() string {
 	if c.at.Path != address.DefaultPath {
 		return fmt.Sprintf("check the context path %q in the address; without one, %s is used", cmp.Or(c.at.Path, "/"), address.DefaultPath)
 	}
-	return "check the port and the context path in the address; a node of an earlier release may need an upgrade"
+	return "check the port and the context path in the address; a node of an older release may need an upgrade"
 }
 
 // hasStatus reports whether a server has answered with one of the statuses.

@@ -170,7 +170,7 @@ func (c Config) Validate() error {
 		}
 	}
 	if (c.Username == "") != (c.Password == "") {
-		bad("Username and Password must be set together; leave both empty for no login")
+		bad("Username and Password must be set together; leave both empty to send none")
 	}
 	if c.Username != "" && c.Token != "" {
 		bad("Token and Username are both set: set only one")
@@ -218,7 +218,7 @@ func (c Config) Validate() error {
 		bad("UDPAddress is %q: it must be an IP address that servers can reach, without a port, or empty", c.UDPAddress)
 	}
 	if c.LoadCacheAtStart && c.CacheDir == "" {
-		bad("LoadCacheAtStart needs CacheDir: set it to the folder of the cache")
+		bad("LoadCacheAtStart needs CacheDir: set it to the directory of the cache")
 	}
 	return errors.Join(append(errs, c.validateDeprecated())...)
 }

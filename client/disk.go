@@ -42,7 +42,7 @@ func newDiskCache(cfg Config, log *slog.Logger) (*diskCache, error) {
 	d := &diskCache{dir: cacheFolder(cfg), log: log, writer: work.NewQueue(), pending: make(map[naming.ServiceKey]*Service)}
 	d.job.Run = d.flush
 	if err := os.MkdirAll(d.dir, 0o755); err != nil {
-		return nil, fmt.Errorf("create the folder of the disk cache: %w; set CacheDir to a writable folder", err)
+		return nil, fmt.Errorf("create the directory of the disk cache: %w; set CacheDir to a writable directory", err)
 	}
 	return d, nil
 }

@@ -99,7 +99,7 @@ func (c *Client) ChangeInstance(ctx context.Context, svc naming.ServiceKey, i na
 		err = checkEncoding(change.Metadata)
 	}
 	if err == nil && change.Until != nil {
-		err = fmt.Errorf("%w: the routes of Nacos take no end time", ErrUnsupported)
+		err = fmt.Errorf("%w: the Nacos endpoints take no end time", ErrUnsupported)
 	}
 	if err != nil {
 		return fmt.Errorf("change %s in %s: %w", i.Address(), svc.Grouped(), err)

@@ -18,7 +18,7 @@ func TestStore_ForgetsInstancesOnlyByACrash(t *testing.T) {
 		return s
 	}
 	first := start()
-	require.False(t, first.LostState(0), "the data folder was empty")
+	require.False(t, first.LostState(0), "the data directory was empty")
 	second := start() // the first one has saved nothing
 	require.True(t, second.LostState(0))
 	require.NoError(t, second.Close())

@@ -158,7 +158,7 @@ func (m *Members) notify(e Event) {
 		log.Info("node joined", "version", e.Member.Version)
 		for _, o := range m.Alive() {
 			if o.ID == e.Member.ID && o.ID != "" && o.Name != e.Member.Name {
-				log.Error("two nodes have the same id: was a data folder copied?", "other", o.Name)
+				log.Error("two nodes have the same id: was a data directory copied?", "other", o.Name)
 			}
 		}
 	case Left:

@@ -110,7 +110,7 @@ func TestMembers_SameNameAtNewAddress(t *testing.T) {
 		nodes[2].crash(t)
 		again := start(t, inMemory("n3", 33, net.add()))
 		var refused *ConflictError
-		require.ErrorAs(t, again.Ready(), &refused, "the others do not know yet that the former one is dead")
+		require.ErrorAs(t, again.Ready(), &refused, "the others do not know yet that the previous one is dead")
 		require.False(t, refused.Answers)
 		require.Equal(t, []string{"10.0.0.4:7847", "10.0.0.3:7847"}, []string{refused.Mine, refused.Theirs})
 		eventually(t, func() bool { return again.Ready() == nil })
@@ -265,7 +265,7 @@ func TestMembers_AnotherClusterIsNotJoined(t *testing.T) {
 	logged := new(safeBuffer)
 	cfg.Logger = slog.New(slog.NewTextHandler(logged, nil))
 	b := start(t, cfg)
-	require.ErrorContains(t, b.Ready(), "belongs to the cluster a, this one to b; to join its cluster, start this node with an empty data folder")
+	require.ErrorContains(t, b.Ready(), "belongs to the cluster a, this one to b; to join its cluster, start this node with an empty data directory")
 	require.Contains(t, logged.String(), "an address to join belongs to another cluster")
 	require.Equal(t, []string{"n1"}, a.names())
 	require.Equal(t, []string{"n2"}, b.names())

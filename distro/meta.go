@@ -54,7 +54,7 @@ func decodeMeta(b []byte) (m Member, err error) {
 		return m, fmt.Errorf("meta data of format %d", b[0])
 	}
 	if len(b) < 18 {
-		return m, errors.New("meta data is cut off")
+		return m, errors.New("meta data is truncated")
 	}
 	m.Draining, m.Leaving, m.Voter = b[1]&flagDraining != 0, b[1]&flagLeaving != 0, b[1]&flagVoter != 0
 	m.KnowsCopies = b[1]&flagKnowsCopies != 0
@@ -65,7 +65,7 @@ func decodeMeta(b []byte) (m Member, err error) {
 	b = b[18:]
 	for _, s := range []*string{&m.ID, &m.Version} {
 		if len(b) == 0 || len(b) < 1+int(b[0]) {
-			return Member{}, errors.New("meta data is cut off")
+			return Member{}, errors.New("meta data is truncated")
 		}
 		end := 1 + int(b[0])
 		*s, b = string(b[1:end]), b[end:]
@@ -106,7 +106,7 @@ func decodeEnvelope(b []byte) (envelope, error) {
 		return envelope{}, fmt.Errorf("envelope of format %d", b[0])
 	}
 	if len(b) < 11 || len(b) < 11+int(b[10]) || b[10] == 0 {
-		return envelope{}, errors.New("envelope is cut off")
+		return envelope{}, errors.New("envelope is truncated")
 	}
 	name := 11 + int(b[10])
 	return envelope{kind: kind(b[1]), boot: binary.BigEndian.Uint64(b[2:]), from: string(b[11:name]), body: b[name:]}, nil

@@ -203,7 +203,7 @@ func (m *Members) round(a *attempts) time.Duration {
 				m.forgetAddress(addr)
 			default:
 				if refused {
-					stray = fmt.Errorf("the node at %s is not in the cluster of this node: %w; to join its cluster, start this node with an empty data folder", addr, err)
+					stray = fmt.Errorf("the node at %s is not in the cluster of this node: %w; to join its cluster, start this node with an empty data directory", addr, err)
 				} else if errors.Is(err, peernet.ErrSecret) || errors.Is(err, errClientPort) {
 					stray = err
 				}

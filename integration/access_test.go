@@ -59,7 +59,7 @@ func TestAccess_Newcomer(t *testing.T) {
 	require.Contains(t, refused.Body, "rollcall user add NAME")
 	require.Equal(t, 403, n.Do(t, "POST", "/nacos/v1/auth/users/admin", Params{"password": "x"}, WithoutLogin()).Status)
 
-	require.Equal(t, 403, n.Do(t, "GET", "/metrics", nil).Status, "the token of the data folder, from another machine")
+	require.Equal(t, 403, n.Do(t, "GET", "/metrics", nil).Status, "the token of the data directory, from another machine")
 
 	tool := []string{"--server", local, "--data-dir", n.DataDir()}
 	there("correct horse battery\n", append([]string{program, "user", "add", "anna", "--role", "writer", "--password-file", "-"}, tool...)...)

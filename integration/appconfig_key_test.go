@@ -58,7 +58,7 @@ func TestRotateKey_NodeIsKilledInTheMiddle(t *testing.T) {
 			interrupted = dataKeyBytes(t, survivor) > oneKey
 			require.Equal(t, randomText(configs+7, size), configAt(t, survivor, "c7"))
 			publishSoon(t, survivor, "meanwhile", fmt.Sprint(round))
-			require.Eventually(t, func() bool { return dataKeyBytes(t, survivor) <= oneKey }, secs(120), secs(2), "the former key is still there")
+			require.Eventually(t, func() bool { return dataKeyBytes(t, survivor) <= oneKey }, secs(120), secs(2), "the previous key is still there")
 			r.StartAll(t)
 		}
 		for k := range configs {

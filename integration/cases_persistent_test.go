@@ -328,7 +328,7 @@ func TestC173_LogStaysBounded(t *testing.T) {
 		require.NoError(t, n.Start())
 		return time.Since(began)
 	})
-	t.Logf("%d writes in %v, data folder %d MB, started in %v", writes, took, size>>20, started)
+	t.Logf("%d writes in %v, data directory %d MB, started in %v", writes, took, size>>20, started)
 }
 
 // sizeOf returns the bytes that the files of a folder take on the disk.

@@ -295,7 +295,7 @@ func TestHelm_BadValuesAreErrors(t *testing.T) {
 		"peerService=rollcall":           "choose another name",
 		"service.nodePort=30848":         "set service.type=NodePort",
 		"dns.enabled=true":               "dns.namespaces is empty",
-		"serviceMonitor.enabled=true":    "/metrics needs a login",
+		"serviceMonitor.enabled=true":    "/metrics needs credentials",
 		"prometheusRule.enabled=true":    "needs serviceMonitor.enabled",
 		"settings.bootstrap-expect=1":    "use the value replicas",
 		"resources.limits.memory=512Mi":  "resources.requests.memory is 1Gi, above its limit 512Mi",

@@ -169,7 +169,7 @@ func TestIdentity_FolderOfAnotherCluster(t *testing.T) {
 	require.NoError(t, node.Launch())
 	eventually(t, secs(20), func() error {
 		said, err := node.TryRaw(http.MethodGet, "/readyz", "", "")
-		if err == nil && (said.Status != http.StatusServiceUnavailable || !strings.Contains(said.Body, "start this node with an empty data folder")) {
+		if err == nil && (said.Status != http.StatusServiceUnavailable || !strings.Contains(said.Body, "start this node with an empty data directory")) {
 			err = fmt.Errorf("readyz says %d %s", said.Status, said.Body)
 		}
 		return err

@@ -48,7 +48,7 @@ func TestLogSize_OneLargeConfigurationPublishedOften(t *testing.T) {
 		publishConfig(t, n, "large", randomText(k, largeConfig))
 		largest = max(largest, folderMB(n.DataDir()))
 	}
-	t.Logf("the data folder had at most %d MB", largest)
+	t.Logf("the data directory had at most %d MB", largest)
 	require.Less(t, largest, 100)
 }
 

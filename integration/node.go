@@ -190,7 +190,7 @@ func NewNode(options ...Option) (*Node, error) {
 		o(n)
 	}
 	if n.dataDir == "" {
-		return nil, errors.New("a node needs a data folder")
+		return nil, errors.New("a node needs a data directory")
 	}
 	if n.prepare != nil {
 		if err := n.prepare(); err != nil {

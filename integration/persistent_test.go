@@ -170,7 +170,7 @@ func TestPersistent_LostMajorityIsRestoredIntoNewNodes(t *testing.T) {
 	require.NoError(t, old.Launch())
 	eventually(t, secs(20), func() error {
 		said, err := old.TryRaw(http.MethodGet, "/readyz", "", "")
-		if err == nil && !strings.Contains(said.Body, "start this node with an empty data folder") {
+		if err == nil && !strings.Contains(said.Body, "start this node with an empty data directory") {
 			err = fmt.Errorf("the old node says %d %s", said.Status, said.Body)
 		}
 		return err

@@ -91,7 +91,7 @@ func TestStatus_WaitsForTheClusterAndAnswersWithoutQuorum(t *testing.T) {
 	c.StartAll(t)
 	err = <-waited
 	require.NoError(t, err, string(output))
-	require.Contains(t, string(output), "1 more voting node may fail.")
+	require.Contains(t, string(output), "can tolerate the failure of 1 more voting node.")
 }
 
 func TestStatus_WarnsOfApplicationsAndStaysSafe(t *testing.T) {

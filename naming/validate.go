@@ -42,7 +42,7 @@ func illegal(field, value, must string) error {
 
 // padded is the error for a value that is valid without the blanks around it.
 func padded(field, value string) error {
-	return badValue(FaultParam, RuleBlanks, field, value, "have no blanks around it")
+	return badValue(FaultParam, RuleBlanks, field, value, "have no spaces around it")
 }
 
 func tooLong(field string, length, limit int) error {

@@ -32,7 +32,7 @@ if [[ $action == uninstall ]]; then
       found=yes
     fi
   done
-  [[ -n $found ]] || echo "nothing is installed below $root; PREFIX names another folder"
+  [[ -n $found ]] || echo "nothing is installed below $root; PREFIX selects another directory"
   exit
 fi
 

@@ -4,7 +4,7 @@
 data-dir: /var/lib/rollcall
 
 # HTTP and UDP use this port, and gRPC the port + 1000. Clients on other machines
-# are refused until they have a login: see `rollcall user add --help`.
+# are refused until they have credentials: see `rollcall user add --help`.
 #bind: 0.0.0.0
 #port: 8848
 

@@ -8,7 +8,7 @@ import (
 // Config holds the timing of pushes.
 type Config struct {
 	// CPU is the share of the node's processors for pushing changes, in percent.
-	CPU int `koanf:"cpu" doc:"percentage of the node's processors that pushing changes may use; beyond it, more changes are merged into one push"`
+	CPU int `koanf:"cpu" doc:"percentage of the node's CPUs that pushing changes may use; beyond it, more changes are merged into one push"`
 	// First is the delay of the first push of a new subscription. An earlier push could
 	// overtake the answer within the client, since one SDK runs callbacks in either order.
 	First time.Duration `koanf:"first" doc:"delay of the first push after a new subscription"`

@@ -99,7 +99,7 @@ func TestFanOut_HundredThousandSubscribers(t *testing.T) {
 			}
 			each := pushCost + time.Duration(listBytes(r.ServiceInfo(service("a"), naming.Filter{}))*sendNsPerByte)
 			require.InEpsilon(t, float64(subscribers)*float64(each)/e.cores, time.Since(began)+burst, 0.05)
-			t.Logf("%d nodes with %d processors: the last subscriber has the change after %v", x.nodes, x.processors, time.Since(began))
+			t.Logf("%d nodes with %d CPUs: the last subscriber has the change after %v", x.nodes, x.processors, time.Since(began))
 		})
 	}
 }

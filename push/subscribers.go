@@ -401,7 +401,7 @@ func (s *Subscriber) recordDelay(x *subscription, delay time.Duration) {
 	if delay > lateDelay {
 		e.warn.Do(func() {
 			k := x.view.topic.key
-			e.log.Warn("push is late: the client is slow, or the node needs a higher push.cpu or more processors",
+			e.log.Warn("push is late: the client is slow, or the node needs a higher push.cpu or more CPUs",
 				"namespace", k.Namespace, "group", k.Group, "service", k.Name, "client", s.client.ID, "delay", delay)
 		})
 	}

@@ -29,7 +29,7 @@ const (
 )
 
 // ErrInUse means that another process has the data folder open.
-var ErrInUse = errors.New("data folder is in use by another process")
+var ErrInUse = errors.New("data directory is in use by another process")
 
 // disk is the storage of a data folder. Tests replace it by one that fails.
 type disk interface {

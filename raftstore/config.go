@@ -91,7 +91,7 @@ func (c *Config) Validate() error {
 			faults = append(faults, fmt.Errorf("raftstore: "+format, args...))
 		}
 	}
-	check(c.Dir != "", "the data folder is missing")
+	check(c.Dir != "", "the data directory is missing")
 	check(c.Node != "", "the node has no name")
 	check(c.Expect >= 0 && c.Expect <= maxVoters, "%d nodes are expected, 0 to %d are possible", c.Expect, maxVoters)
 	check(c.HeartbeatTimeout >= 20*time.Millisecond, "the heartbeat timeout is %s, the minimum is 20ms", c.HeartbeatTimeout)

@@ -26,7 +26,7 @@ const legacyNodesFile = "nodes.json"
 
 // ErrLegacyCluster means that a folder belongs to a cluster of the first release. Its nodes
 // cannot talk to later ones, so the data moves to a new cluster through [Export].
-var ErrLegacyCluster = errors.New("it belongs to a cluster of the first release")
+var ErrLegacyCluster = errors.New("it belongs to a cluster of release 0.1.0")
 
 // Convert converts Config.Dir if a standalone node of the first release has written it, and
 // keeps the original folder beside it. Call it before [New]. It changes no other folder, and
@@ -118,7 +118,7 @@ func (c conversion) replace() error {
 		err = c.write(building, id, s)
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("convert the data of the first release: %w; %s is unchanged: "+
+		return errors.Join(fmt.Errorf("convert the data of release 0.1.0: %w; %s is unchanged: "+
 			"make sure that %s is writable and has free space, and start again", err, c.dir, filepath.Dir(c.dir)), os.RemoveAll(building))
 	}
 	if err := c.rename(building, built); err != nil {
@@ -134,7 +134,7 @@ func (c conversion) replace() error {
 	if err := c.rename(c.dir, kept); err != nil {
 		return err
 	}
-	c.log().Warn("data of the first release converted; delete the old files when you no longer need to go back",
+	c.log().Warn("data of release 0.1.0 converted; delete the old files when you no longer need to roll back",
 		"kept", kept, "index", s.Index, "instances", len(s.image.datums), "records", len(s.image.records))
 	return nil
 }
@@ -192,7 +192,7 @@ func exists(path string) bool {
 
 func renameSynced(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
-		return fmt.Errorf("convert the data of the first release: %w; nothing is lost: remove the cause, and start again", err)
+		return fmt.Errorf("convert the data of release 0.1.0: %w; nothing is lost: remove the cause, and start again", err)
 	}
 	return syncFolder(filepath.Dir(to))
 }

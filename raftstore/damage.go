@@ -20,9 +20,9 @@ var errDamaged = errors.New("is damaged")
 func damaged(dir string, cause error) error {
 	fallback := ""
 	if path, index := readableSnapshot(dir); path != "" {
-		fallback = fmt.Sprintf(" (%s in the moved folder is one, of the changes up to %d)", path, index)
+		fallback = fmt.Sprintf(" (%s in the moved directory is one, of the changes up to %d)", path, index)
 	}
-	return fmt.Errorf("%s %w: %w. Move the folder %s away, keep the files beside it, and start the node: if other nodes have the data, they send it; "+
+	return fmt.Errorf("%s %w: %w. Move the directory %s away, keep the files beside it, and start the node: if other nodes have the data, they send it; "+
 		"otherwise restore a backup with `rollcall snapshot restore`%s", filepath.Join(dir, logFile), errDamaged, cause, dir, fallback)
 }
 

@@ -85,7 +85,7 @@ func (f *folder) unreadable(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return err
 	}
-	next := "use the folder of another node, or restore a backup into an empty data folder"
+	next := "use the directory of another node, or restore a backup into an empty data directory"
 	if path, index := readableSnapshot(f.dir); path != "" {
 		next += fmt.Sprintf("; %s is a backup up to log index %d", filepath.Join(f.dir, path), index)
 	}
@@ -261,8 +261,8 @@ func (f *folder) read(committedOnly bool) (*folderState, error) {
 	case errors.Is(err, errNewer):
 		return nil, err
 	case err != nil && len(faults) > 0:
-		return nil, errors.Join(append(faults, fmt.Errorf("%s cannot replace it: %w: use the folder of another node, "+
-			"or restore a backup into an empty data folder", f.logPath(), err))...)
+		return nil, errors.Join(append(faults, fmt.Errorf("%s cannot replace it: %w: use the directory of another node, "+
+			"or restore a backup into an empty data directory", f.logPath(), err))...)
 	case err != nil:
 		return nil, f.unreadable(err)
 	}
@@ -340,7 +340,7 @@ func Export(dir string, committedOnly bool, w io.Writer) (Position, error) {
 		return Position{}, err
 	}
 	if s.image.index == 0 {
-		return Position{}, fmt.Errorf("%s has no committed data: use the folder of another node", dir)
+		return Position{}, fmt.Errorf("%s has no committed data: use the directory of another node", dir)
 	}
 	return s.Position, s.image.write(w)
 }

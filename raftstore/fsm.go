@@ -77,7 +77,7 @@ func (f *fsm) Apply(entry *raft.Log) any {
 	if err != nil {
 		return f.fail(fmt.Errorf("log entry %d of term %d cannot be applied: %w; to go on without it would make this node "+
 			"differ from the others: if a newer version of the program has written it, start that version; else the log is "+
-			"damaged: restore a backup into an empty data folder", entry.Index, entry.Term, err))
+			"damaged: restore a backup into an empty data directory", entry.Index, entry.Term, err))
 	}
 	return results
 }

@@ -62,9 +62,9 @@ func (s *Store) openFolder() error {
 	used := seen.index > 0 || len(list) > 0
 	switch file, err := os.Stat(filepath.Join(dir, logFile)); {
 	case used && errors.Is(err, fs.ErrNotExist):
-		return damaged(dir, errors.New("it is missing, but the folder shows that there was one"))
+		return damaged(dir, errors.New("it is missing, but the directory shows that there was one"))
 	case used && err == nil && file.Size() == 0:
-		return damaged(dir, errors.New("it is empty, but the folder shows that it had data"))
+		return damaged(dir, errors.New("it is empty, but the directory shows that it had data"))
 	}
 	disk, err := openDisk(dir)
 	if err != nil {
@@ -75,7 +75,7 @@ func (s *Store) openFolder() error {
 		return err
 	}
 	if used && seen.server != "" && seen.server != s.id {
-		return damaged(dir, fmt.Errorf("it has the server id %q, but the folder belongs to %q", s.id, seen.server))
+		return damaged(dir, fmt.Errorf("it has the server id %q, but the directory belongs to %q", s.id, seen.server))
 	}
 	s.witness, err = openWitness(dir, checkpoint{seen.index, s.id})
 	return err
@@ -92,7 +92,7 @@ func (s *Store) serverID(used bool) (raft.ServerID, error) {
 		return "", err
 	}
 	if used || !empty {
-		return "", damaged(s.cfg.Dir, errors.New("it has no server id, but the folder has data"))
+		return "", damaged(s.cfg.Dir, errors.New("it has no server id, but the directory has data"))
 	}
 	uuid := newUUID()
 	return raft.ServerID(uuid), s.logs.Set([]byte(keyServerID), []byte(uuid))

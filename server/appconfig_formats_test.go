@@ -123,7 +123,7 @@ func TestRestore_VersionsAndReleases_NeedTheSecretOfTheBackup(t *testing.T) {
 	_, err := VerifyBackup(bytes.NewReader(backup), secret)
 	require.NoError(t, err)
 	_, err = VerifyBackup(bytes.NewReader(backup), []byte(peernet.NewSecret()))
-	require.ErrorContains(t, err, described.Secrets[0]+" (sealed: 1 configurations")
+	require.ErrorContains(t, err, described.Secrets[0]+" (encrypted: 1 configurations")
 
 	restore := func(o api.RestoreOptions) (api.Restored, error) {
 		return adminOf(t, target).RestoreSnapshotWith(t.Context(), bytes.NewReader(backup), o)
@@ -172,7 +172,7 @@ func TestReplaceConfigKey(t *testing.T) {
 
 	require.NoError(t, adminOf(t, n).ReplaceConfigKey(t.Context()))
 	require.Equal(t, history, versionsOf(t, n, "app.yaml"))
-	require.Len(t, dataKeyOf(t, n), len(former), "the former key is dropped")
+	require.Len(t, dataKeyOf(t, n), len(former), "the previous key is dropped")
 	records := slices.Concat(n.persistent.Records(naming.ServiceKey{}, appconfig.Collection), n.persistent.Records(naming.ServiceKey{}, appconfig.CollectionVersions))
 	readable, _ := appconfig.Readable(records, former, nil)
 	require.Empty(t, readable)

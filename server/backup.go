@@ -183,10 +183,10 @@ func nameSealed(s api.Sealed) string {
 		parts = append(parts, fmt.Sprintf("%d configurations", n))
 	}
 	if s.Authority {
-		parts = append(parts, "the certificate authority")
+		parts = append(parts, "the CA")
 	}
 	if s.TokenKeys > 0 {
-		parts = append(parts, "the keys of logins")
+		parts = append(parts, "the keys that sign tokens")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -195,5 +195,5 @@ func whySealed(b openedBackup, lost string) string {
 	if len(b.Missing) == 0 {
 		return "the backup lacks the key of " + lost
 	}
-	return "the backup needs " + access.NameSecrets(b.Missing) + " (sealed: " + lost + ")"
+	return "the backup needs " + access.NameSecrets(b.Missing) + " (encrypted: " + lost + ")"
 }

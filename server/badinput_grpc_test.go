@@ -671,7 +671,7 @@ func TestBadInput_GRPC_Accepted(t *testing.T) {
 	for _, q := range []struct{ name, typ, body, shown string }{
 		{"a namespace that is missing", "ServiceListRequest", `{"groupName":"G1","pageNo":1,"pageSize":10}`, `"count":0,"serviceNames":[]`},
 		{"an empty namespace", "ServiceListRequest", `{"namespace":"","groupName":"G1","pageNo":1,"pageSize":10}`, `"count":0,"serviceNames":[]`},
-		{"a blank group", "ServiceListRequest", `{"namespace":"odd","groupName":" ","pageNo":1,"pageSize":10}`, `"count":0,"serviceNames":[]`},
+		{"a space group", "ServiceListRequest", `{"namespace":"odd","groupName":" ","pageNo":1,"pageSize":10}`, `"count":0,"serviceNames":[]`},
 		{"no page numbers", "ServiceListRequest", `{"namespace":"odd","groupName":"G1"}`, `"count":45,"serviceNames":[]`},
 		{"a page far away", "ServiceListRequest", `{"namespace":"odd","groupName":"G1","pageNo":9223372036854775807,"pageSize":9223372036854775806}`, `"count":45,"serviceNames":["`},
 		{"a page far away of one", "ServiceListRequest", `{"namespace":"odd","groupName":"G1","pageNo":9223372036854775807,"pageSize":1}`, `"count":45,"serviceNames":[]`},

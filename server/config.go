@@ -35,7 +35,7 @@ import (
 //   - unit:"MB": a size in B, KB, MB or GB, also with another one of these units.
 type Config struct {
 	Node    string `koanf:"node" kind:"text" doc:"name of this node, unique in the cluster; empty: the host name"`
-	DataDir string `koanf:"data-dir" kind:"path" doc:"folder for persistent data, created if it does not exist"`
+	DataDir string `koanf:"data-dir" kind:"path" doc:"directory for persistent data, created if it does not exist"`
 
 	Bind      string `koanf:"bind" kind:"text" doc:"IP address to listen on"`
 	Advertise string `koanf:"advertise" kind:"text" doc:"IP address of this node for clients and other nodes; empty: bind, or the first address of the host"`
@@ -44,12 +44,12 @@ type Config struct {
 	PeerPort  int    `koanf:"peer-port" doc:"port for gRPC between nodes; 0: port + 1001"`
 	RaftPort  int    `koanf:"raft-port" doc:"port for Raft; 0: port - 1000"`
 
-	ContextPath string `koanf:"context-path" kind:"text" doc:"path of Nacos's HTTP API, as contextPath in the clients, such as / or /registry; /nacos is always served too"`
+	ContextPath string `koanf:"context-path" kind:"text" doc:"path of the Nacos HTTP API, as contextPath in the clients, such as / or /registry; /nacos is always served too"`
 
 	Console string `koanf:"console" kind:"listen" words:"on off" doc:"web console: on (at /console/ of the HTTP port), off, or host:port of a separate listener, which also serves /rollcall/v1; :port uses the address of bind"`
 
 	DNS           string        `koanf:"dns" kind:"listen" doc:"ip:port for DNS over UDP and TCP, or :port for the address of bind; empty: disabled"`
-	DNSNamespaces string        `koanf:"dns-namespaces" kind:"list" doc:"namespaces whose services DNS shows to everybody, without a login, separated by commas; required with dns"`
+	DNSNamespaces string        `koanf:"dns-namespaces" kind:"list" doc:"namespaces whose services DNS shows to everybody, without credentials, separated by commas; required with dns"`
 	DNSTTL        time.Duration `koanf:"dns-ttl" doc:"time for which resolvers may cache an answer, in whole seconds up to 1h"`
 
 	Join            string `koanf:"join" kind:"list" doc:"gossip addresses of other nodes, host:port, separated by commas; names are resolved again for each attempt"`
@@ -60,7 +60,7 @@ type Config struct {
 	InsecurePeers   bool   `koanf:"insecure-peers" doc:"run a cluster without a secret: any host that can connect to the ports between nodes can read, change and delete all data"`
 
 	Auth          string        `koanf:"auth" words:"enforce observe-clients observe" doc:"enforce; observe-clients: serve the calls of clients, and report those without credentials or permission; observe: the same for every request, also for administration"`
-	Anonymous     string        `koanf:"anonymous" words:"auto none read write" doc:"what callers without a login may do with services and configurations of applications: none, read or write; auto: write until the first user exists, then none"`
+	Anonymous     string        `koanf:"anonymous" words:"auto none read write" doc:"what callers without credentials may do with services and configurations of applications: none, read or write; auto: write until the first user exists, then none"`
 	AnonymousFrom string        `koanf:"anonymous-from" kind:"list" doc:"addresses of callers that anonymous applies to, separated by commas"`
 	TokenTTL      time.Duration `koanf:"token-ttl" doc:"lifetime of the token that a client gets for its login; clients renew it"`
 	AuditLog      string        `koanf:"audit-log" kind:"path" doc:"file for a log of logins, refused requests and what operators do, as lines of JSON; -: standard output; empty: none"`
@@ -70,7 +70,7 @@ type Config struct {
 	ProxyProtocol       string `koanf:"proxy-protocol" words:"optional require-grpc require" doc:"whether trusted proxies must use the PROXY protocol: optional, require-grpc (on the gRPC port) or require (on the HTTP ports too, where no header then gives the address of a client)"`
 
 	TLS     string `koanf:"tls" words:"optional require off" doc:"encryption between clients and this node: optional, require (plain text only from this machine) or off"`
-	TLSCert string `koanf:"tls-cert" kind:"path" doc:"PEM file with the certificate for clients, read again when it changes; empty: the authority of the cluster issues one, see rollcall ca"`
+	TLSCert string `koanf:"tls-cert" kind:"path" doc:"PEM file with the certificate for clients, read again when it changes; empty: the cluster's CA issues one, see rollcall ca"`
 	TLSKey  string `koanf:"tls-key" kind:"path" doc:"PEM file with the key of tls-cert"`
 
 	LogLevel  string `koanf:"log-level" words:"debug info warn error" doc:"debug, info, warn or error"`
@@ -242,7 +242,7 @@ func (c Config) Validate() error {
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if c.DataDir == "" {
-		bad("data-dir is empty: name a folder for persistent data")
+		bad("data-dir is empty: name a directory for persistent data")
 	}
 	if net.ParseIP(c.Bind) == nil {
 		bad("bind is %q: it must be an IP address, such as 0.0.0.0 or 127.0.0.1", c.Bind)

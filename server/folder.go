@@ -19,10 +19,10 @@ import (
 func convertFolder(cfg Config, log *slog.Logger) error {
 	err := raftstore.Convert(cfg.raft(nil, log, nil))
 	if errors.Is(err, raftstore.ErrLegacyCluster) {
-		return fmt.Errorf("the data folder %s is intact and unchanged, but %w, which cannot be upgraded node by node. "+
-			"Keep the folder, and stop all nodes. Then run\n\n"+
+		return fmt.Errorf("the data directory %s is intact and unchanged, but %w, which cannot be upgraded node by node. "+
+			"Keep the directory, and stop all nodes. Then run\n\n"+
 			"    rollcall snapshot export rollcall.backup --data-dir %s\n\n"+
-			"start the nodes with new, empty data folders, and run\n\n"+
+			"start the nodes with new, empty data directories, and run\n\n"+
 			"    rollcall snapshot restore rollcall.backup\n\n"+
 			"See docs/operate/upgrade.md", cfg.DataDir, err, shellWord(cfg.DataDir))
 	}
@@ -39,7 +39,7 @@ func markLostData(cfg Config, log *slog.Logger) error {
 	if entries, _ := os.ReadDir(dir); len(entries) > 0 || !exists(cfg.bootFile()) {
 		return nil
 	}
-	next := "the node starts empty and without users: restore a backup with `rollcall snapshot restore`, or stop it and put the folder back"
+	next := "the node starts empty and without users: restore a backup with `rollcall snapshot restore`, or stop it and put the directory back"
 	if cfg.clustered() {
 		next = "the leader sends the data. If a majority of the nodes has lost it, see docs/operate/backup.md#recover-from-a-lost-majority"
 	}
@@ -79,7 +79,7 @@ type ExportedLog struct {
 func ExportBackup(dataDir string, committedOnly bool, w io.Writer) (ExportedLog, error) {
 	dir := filepath.Join(dataDir, "raft")
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		return ExportedLog{}, fmt.Errorf("data-dir is %q: it has no folder raft; name the data folder of a node", dataDir)
+		return ExportedLog{}, fmt.Errorf("data-dir is %q: it has no directory raft; name the data directory of a node", dataDir)
 	}
 	p, err := raftstore.Export(dir, committedOnly, w)
 	if errors.Is(err, raftstore.ErrInUse) {

@@ -427,7 +427,7 @@ func TestNew_DamagedFolderOfTheFirstRelease_IsRefusedUnchanged(t *testing.T) {
 func TestExportBackup_Refusals(t *testing.T) {
 	cfg := nodeConfig(t)
 	_, err := ExportBackup(cfg.DataDir, false, io.Discard)
-	require.ErrorContains(t, err, "name the data folder of a node")
+	require.ErrorContains(t, err, "name the data directory of a node")
 	runNode(t, cfg)
 	_, err = ExportBackup(cfg.DataDir, false, io.Discard)
 	require.ErrorIs(t, err, raftstore.ErrInUse)

@@ -174,13 +174,13 @@ func (n *Node) Start() error {
 	}
 	n.log.Info("node started", "http", n.http.Addr().String(), "grpc", n.grpc.Addr().String(), "data", n.cfg.DataDir)
 	if p := n.cfg.contextPath(); !p.IsDefault() {
-		n.log.Info("context path of Nacos's API", "path", p.String(), "also", "/nacos")
+		n.log.Info("context path of the Nacos API", "path", p.String(), "also", "/nacos")
 	}
 	if url := n.ConsoleURL(); url != "" {
 		n.log.Info("web console", "url", url)
 	}
 	if n.dns != nil {
-		n.log.Info("DNS without a login", "dns", n.dns.Addr(), "zone", dnsapi.Zone, "namespaces", n.cfg.DNSNamespaces)
+		n.log.Info("DNS without credentials", "dns", n.dns.Addr(), "zone", dnsapi.Zone, "namespaces", n.cfg.DNSNamespaces)
 	}
 	return nil
 }

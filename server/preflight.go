@@ -30,7 +30,7 @@ func (c Config) Preflight() error {
 	}
 	errs = append(errs, c.canListenForDNS())
 	if err := canCreateIn(c.DataDir); err != nil {
-		errs = append(errs, fmt.Errorf("data-dir is %q: %w; name a folder that this user can write", c.DataDir, err))
+		errs = append(errs, fmt.Errorf("data-dir is %q: %w; name a directory that this user can write", c.DataDir, err))
 	} else {
 		secrets := newSecrets(c, peernet.New(c.Cluster, nil), slog.New(slog.DiscardHandler))
 		_, err := secrets.read()
@@ -81,7 +81,7 @@ func (c Config) canAudit() error {
 		data, _ := filepath.Abs(c.DataDir)
 		const separator = string(filepath.Separator)
 		if !exists(dir) && !strings.HasPrefix(data+separator, dir+separator) { // a start makes only the data folder
-			return fmt.Errorf("the folder %s does not exist", dir)
+			return fmt.Errorf("the directory %s does not exist", dir)
 		}
 		return canCreateIn(dir)
 	case err != nil:

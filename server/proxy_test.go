@@ -222,7 +222,7 @@ func TestProxyProtocol_OnTheHTTPPort(t *testing.T) {
 		n := behindProxy(t, func(c *Config) { c.TLS = mode })
 		silent, err := new(net.Dialer).DialContext(t.Context(), "tcp", n.HTTPAddr())
 		require.NoError(t, err)
-		for header, want := range map[string]string{proxyHeader("10.1.0.7"): "^200", v2: "^200", proxyHeader("10.9.9.7"): "^403.*needs a login"} {
+		for header, want := range map[string]string{proxyHeader("10.1.0.7"): "^200", v2: "^200", proxyHeader("10.9.9.7"): "^403.*needs credentials"} {
 			send := func(encrypted bool) string {
 				return dialing{header: header, tls: encrypted}.send(t, n.HTTPAddr(), "GET", someList, forwardedFor, "10.1.0.8", "X-Forwarded-Proto", "https")
 			}

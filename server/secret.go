@@ -115,8 +115,8 @@ func (s *secrets) create(store storedRecords) error {
 	_ = store.WaitConsistent(s.ctx)
 	keys := append(store.Records(naming.ServiceKey{}, access.CollectionKeys), store.Records(naming.ServiceKey{}, consistency.CollectionDataKey)...)
 	if needed := access.SealedBy(keys); len(needed) > 0 {
-		return fmt.Errorf("the secret file %s is missing, and the data beside it is sealed with %s. Put the file back, or name it with --secret-file. "+
-			"If the secret is lost for good, run `rollcall secret new --file %[1]s` and start the node: it then says how to drop the sealed data",
+		return fmt.Errorf("the secret file %s is missing, and the data beside it is encrypted with %s. Put the file back, or name it with --secret-file. "+
+			"If the secret is lost for good, run `rollcall secret new --file %[1]s` and start the node: it then says how to drop the encrypted data",
 			s.own, access.NameSecrets(needed))
 	}
 	if err := writePrivate(s.own, []byte(peernet.NewSecret()+"\n")); err != nil {

@@ -159,7 +159,7 @@ func TestSecret_Wrong_IsReportedAndHealsWithoutARestart(t *testing.T) {
 	var saved bytes.Buffer
 	require.NoError(t, adminOf(t, n).SaveSnapshot(t.Context(), &saved, false))
 	_, err := VerifyBackup(&saved, next)
-	require.NoError(t, err, "the former secret is no longer needed")
+	require.NoError(t, err, "the previous secret is no longer needed")
 }
 
 func adminOf(t *testing.T, n *Node) *client.Admin {

@@ -183,7 +183,7 @@ func (c *credentials) by(authority *x509.Certificate) *keys {
 
 // ErrSecret means that two nodes could not agree on a secret.
 var ErrSecret = errors.New("the nodes may have different secrets: all nodes of a cluster need the same --secret-file; " +
-	"or the other node runs the first release: keep its data folder, and see docs/operate/upgrade.md")
+	"or the other node runs release 0.1.0: keep its data directory, and see docs/operate/upgrade.md")
 
 // Fingerprints names the secrets that Reveal accepts. Protect uses the first one.
 func (n *Network) Fingerprints() []string {

@@ -77,7 +77,7 @@ const maxWords = 1 << 14
 const maxTime = 1 << 62
 
 var (
-	errCutOff = errors.New("message is cut off")
+	errCutOff = errors.New("message is truncated")
 	errValue  = errors.New("message has a value out of range")
 )
 

@@ -69,7 +69,7 @@ func TestServing_BehindBasicAuthOfNginx(t *testing.T) {
 
 	n.RequireTool(t, "auth", "rotate", "--now")
 	register(t, n, "orders-new", 8080, nil)
-	b.sees("Your login has ended")
+	b.sees("Your session has ended")
 	b.logIn("anna", password)
 	b.sees("orders-new")
 

@@ -144,7 +144,7 @@ func TestConfigurations_ImportExportAndClone(t *testing.T) {
 
 	b.click("More actions")
 	b.click("Syntax check…")
-	b.choose("If a content has a syntax error", "Refuse it")
+	b.choose("If content has a syntax error", "Refuse it")
 	b.click("Save")
 	b.sees("Saved the syntax check")
 	require.Contains(t, n.RequireTool(t, "appconfig", "syntax"), "refuse")

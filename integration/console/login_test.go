@@ -20,19 +20,19 @@ func TestFirstStart_LinkLeadsToTheFirstAdministrator(t *testing.T) {
 
 	b := newTab(t, base)
 	b.do(chromedp.Navigate(link))
-	b.sees("Create the first administrator", "every client needs a login")
+	b.sees("Create the first administrator", "every client needs credentials")
 	require.NotContains(t, eval[string](b, "navigation.entries().map((e) => e.url).join()"), token)
 	b.check("first-start")
 	b.click("Later")
 	require.Contains(t, b.commands(), "curl -s http")
 
 	eval[bool](b, "!!fetch('../rollcall/v1/session', {method: 'DELETE'}).then(() => dispatchEvent(new Event('focus')))")
-	b.sees("Your login has ended", "in a new tab")
+	b.sees("Your session has ended", "in a new tab")
 	other := b.sibling()
 	other.do(chromedp.Navigate(strings.TrimSpace(n.RequireTool(t, "console"))))
 	other.sees("Create the first administrator")
 	eval[bool](b, "dispatchEvent(new Event('focus'))")
-	b.lacks("Your login has ended")
+	b.lacks("Your session has ended")
 
 	b.click("Operator")
 	b.click("Create the first administrator")
@@ -43,7 +43,7 @@ func TestFirstStart_LinkLeadsToTheFirstAdministrator(t *testing.T) {
 	b.sees("The passwords differ")
 	b.fill("Repeat the password", password)
 	b.click("Create")
-	b.sees("Clients without a login use this node", "--anonymous write")
+	b.sees("Clients without credentials use this node", "--anonymous write")
 	b.click("Create anyway")
 	b.sees("you are logged in", "anna")
 	require.Regexp(t, `anna.*ROLE_ADMIN`, n.RequireTool(t, "user", "list"))
@@ -106,13 +106,13 @@ func TestLogin_Ends_PageAndInputStay(t *testing.T) {
 
 		n.RequireTool(t, "auth", "rotate", "--now")
 		register(t, n, "orders-new", 8080, nil)
-		b.sees("Your login has ended")
+		b.sees("Your session has ended")
 		b.click("Close")
-		b.sees("Your login has ended", "orders")
+		b.sees("Your session has ended", "orders")
 		register(t, n, "orders-late", 8080, nil)
 		b.logIn("anna", password)
 		b.sees("orders-late")
-		b.lacks("Your login has ended")
+		b.lacks("Your session has ended")
 		require.Equal(t, "order", eval[string](b, "probe.find(%s).value", filter))
 	}
 }

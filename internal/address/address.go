@@ -71,7 +71,7 @@ func parse(text string) (s Server, err error) {
 	case s.Scheme != "http" && s.Scheme != "https":
 		return s, errors.New("its scheme must be http or https")
 	case strings.Contains(text, "@"):
-		return s, errors.New("it must not hold a user or a password")
+		return s, errors.New("it must not contain a user or a password")
 	case strings.Contains(rest, "?"):
 		return s, errors.New("it must not have a query")
 	case strings.ContainsAny(rest, ",;") || strings.ContainsFunc(rest, unicode.IsSpace):

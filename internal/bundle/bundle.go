@@ -121,7 +121,7 @@ func (b *Bundle) Close() error {
 // The files of a [Bundle.LoneFolder] move into the group instead, which is a guess.
 func (b *Bundle) KeepGroup(group string) (dropped int, err error) {
 	if b.LoneFolder != "" && b.LoneFolder != group {
-		b.Guesses = append(b.Guesses, fmt.Sprintf("the files of the folder %q are read as the group %q", b.LoneFolder, group))
+		b.Guesses = append(b.Guesses, fmt.Sprintf("the files of the directory %q are read as the group %q", b.LoneFolder, group))
 		for n := range b.Files {
 			b.Files[n].Group = group
 		}
@@ -144,7 +144,7 @@ func (b *Bundle) KeepGroup(group string) (dropped int, err error) {
 
 // Doubt describes the two meanings of a [Bundle.LoneFolder] whose group does not exist yet.
 func (b *Bundle) Doubt() string {
-	return fmt.Sprintf("the zip has no metadata and only the folder %q, which would become a new group but may be just the folder that was packed", b.LoneFolder)
+	return fmt.Sprintf("the zip has no metadata and only the directory %q, which would become a new group but may be just the directory that was packed", b.LoneFolder)
 }
 
 // Options say how to read a source.

@@ -212,7 +212,7 @@ func (s *script) skipItem() {
 
 func (s *script) addColumn(columns []string) []string {
 	if len(columns) == maxColumns {
-		s.fail(ErrLimit, s.line, "config_info has more than %d columns, so it is not the table of Nacos", maxColumns)
+		s.fail(ErrLimit, s.line, "config_info has more than %d columns, so it is not the Nacos table", maxColumns)
 	}
 	return append(columns, s.name())
 }

@@ -74,15 +74,15 @@ func (e entry) key(root, looseGroup string, m *metadata) (k key, reason string) 
 	case e.unfit != "":
 		return key{}, e.unfit
 	case !inside:
-		return key{}, "it is outside the folder that has the metadata"
+		return key{}, "it is outside the directory that has the metadata"
 	case isMetadata(e.base()):
 		return key{}, "it is metadata, but not that of this set"
 	case strings.Contains(dataID, "/"):
-		return key{}, "it is in a folder within a group"
+		return key{}, "it is in a directory within a group"
 	case grouped:
 		return key{m.nameOf(group), m.nameOf(dataID)}, ""
 	case looseGroup == "":
-		return key{}, "it is not in the folder of a group"
+		return key{}, "it is not in the directory of a group"
 	}
 	return key{looseGroup, m.nameOf(name)}, ""
 }

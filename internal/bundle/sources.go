@@ -24,7 +24,7 @@ func Open(name string, o Options) (*Bundle, error) {
 	case info.IsDir():
 		return ReadFolder(os.DirFS(name), o)
 	case !info.Mode().IsRegular():
-		return nil, faultf(ErrUnreadable, "it is neither a folder nor a regular file. Save it in a file first")
+		return nil, faultf(ErrUnreadable, "it is neither a directory nor a regular file. Save it in a file first")
 	}
 	file, err := os.Open(name)
 	if err != nil {
@@ -127,7 +127,7 @@ func (b *Bundle) noteLayout(root string, o Options) {
 	for folder := range folders {
 		known = known || folder != "" && o.knownGroup(folder)
 	}
-	parent := fmt.Sprintf("the folder %q of the zip is read as the parent of the groups, not as a group", strings.TrimSuffix(root, "/"))
+	parent := fmt.Sprintf("the directory %q of the zip is read as the parent of the groups, not as a group", strings.TrimSuffix(root, "/"))
 	switch {
 	case root == "" && len(folders) == 1 && !folders[""] && !known:
 		b.LoneFolder = b.Files[0].Group
@@ -194,7 +194,7 @@ func ReadFolder(folder fs.FS, o Options) (*Bundle, error) {
 func list(entries []entry, folder fs.FS, dir string) ([]entry, error) {
 	found, err := fs.ReadDir(folder, dir)
 	if err != nil {
-		return entries, faultf(ErrUnreadable, "the folder %s cannot be read: %v", printable.Text(dir), cause(err))
+		return entries, faultf(ErrUnreadable, "the directory %s cannot be read: %v", printable.Text(dir), cause(err))
 	}
 	for _, f := range found {
 		name := path.Join(dir, f.Name())
@@ -212,7 +212,7 @@ func list(entries []entry, folder fs.FS, dir string) ([]entry, error) {
 		case info.IsDir() && toolFolder(f.Name()):
 			continue
 		case info.IsDir():
-			e.unfit = "it is a folder within a group"
+			e.unfit = "it is a directory within a group"
 		case !info.Mode().IsRegular():
 			e.unfit = "it is no regular file"
 		default:

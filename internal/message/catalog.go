@@ -154,7 +154,7 @@ var catalog = map[string]string{
 	"fix.list-causes":        "`{command}` shows the causes",
 	"fix.list-traffic":       "`rollcall service list -A -o wide --sort subscribers` shows the instances in traffic",
 	"fix.list-usage":         "`rollcall namespace list` shows the usage of each namespace",
-	"fix.read-dns-log":       "the log of a node with DNS names them",
+	"fix.read-dns-log":       "the log of a node with DNS lists them",
 
 	// The summaries of explanations.
 	"explain.counts": "{subject}: {inTraffic} healthy and in traffic, {unhealthy} unhealthy, {outOfTraffic} out of traffic, " +

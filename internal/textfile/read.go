@@ -110,7 +110,7 @@ func readUnicode(name string, r io.Reader) (string, error) {
 	}
 	if e, ok := marked(raw); ok {
 		if raw, ok = e.decode(raw); !ok {
-			return "", fmt.Errorf("%s begins as %s, but is cut off or continues in another encoding: save it as UTF-8", name, e.name)
+			return "", fmt.Errorf("%s begins as %s, but is truncated or continues in another encoding: save it as UTF-8", name, e.name)
 		}
 	}
 	if foreignFormat(raw) != "" {

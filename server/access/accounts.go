@@ -122,7 +122,7 @@ const (
 func checkName(field, name string) error {
 	bad := func(r rune) bool { return r == ':' || r == '/' || unicode.IsSpace(r) || !unicode.IsPrint(r) }
 	if name == "" || len(name) > maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, bad) {
-		return invalid(field, field+" is '"+naming.Clip(name)+"': it must have 1 to 128 characters, without blanks, colons and slashes")
+		return invalid(field, field+" is '"+naming.Clip(name)+"': it must have 1 to 128 characters, without spaces, colons and slashes")
 	}
 	if name == "." || name == ".." {
 		return invalid(field, field+" is '"+name+"', which cannot be part of a URL: choose another name")

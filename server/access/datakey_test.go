@@ -65,7 +65,7 @@ func TestGuard_DataKey_FollowsTheSecret(t *testing.T) {
 
 	require.NoError(t, g.SetDataKey(t.Context(), []byte("next"), version))
 	_, _, err = behind.DataKey()
-	require.ErrorIs(t, err, consistency.ErrNotReady, "it must not take the former key for the new one")
+	require.ErrorIs(t, err, consistency.ErrNotReady, "it must not take the previous key for the new one")
 }
 
 func TestOpenKeys_DataKey(t *testing.T) {

@@ -102,7 +102,7 @@ func TestGuard_FirstStart(t *testing.T) {
 	require.Contains(t, g.with(t, Credentials{}), errNoUsers.Text)
 	require.Contains(t, g.with(t, Credentials{}), "rollcall user add")
 	require.Empty(t, g.with(t, Credentials{Token: "operator", From: "[::1]:5000"}))
-	require.NotEmpty(t, g.with(t, Credentials{Token: "operator"}), "from a stolen copy of the data folder")
+	require.NotEmpty(t, g.with(t, Credentials{Token: "operator"}), "from a stolen copy of the data directory")
 	local := g.identify(t.Context(), Credentials{From: loopback})
 	for _, p := range []Permission{WriteOperator, Admin, ""} {
 		require.False(t, local.May(p, naming.ServiceKey{}), p)

@@ -32,13 +32,13 @@ var (
 	errRights    = &RefusedError{Reason: ReasonRights, Text: "no role of this user allows the request: ask an administrator, see `rollcall role list`", Known: true}
 	errBusy      = &RefusedError{Text: "too many passwords to check: try again", Busy: true}
 	errGuesses   = &RefusedError{Reason: ReasonAddress, Text: "Too many wrong passwords came from this address: try again in a minute"}
-	errLocal     = &RefusedError{Reason: ReasonAddress, Text: "Without a login, this machine may only use services and read the state of nodes: run `rollcall` where it can read the data folder of the server (--data-dir), or log in"}
-	errProxied   = &RefusedError{Reason: ReasonAddress, Text: "This server has no users yet, and a caller behind a proxy or a sidecar, or at an address in --trusted-proxies, needs a login: run `rollcall user add NAME --role admin` on the machine of the server"}
-	errNoUsers   = &RefusedError{Reason: ReasonAddress, Text: "This server has no users yet, and serves only its own machine without a login: " +
+	errLocal     = &RefusedError{Reason: ReasonAddress, Text: "Without credentials, this machine may only use services and read the state of nodes: run `rollcall` where it can read the data directory of the server (--data-dir), or log in"}
+	errProxied   = &RefusedError{Reason: ReasonAddress, Text: "This server has no users yet, and a caller behind a proxy or a sidecar, or at an address in --trusted-proxies, needs credentials: run `rollcall user add NAME --role admin` on the machine of the server"}
+	errNoUsers   = &RefusedError{Reason: ReasonAddress, Text: "This server has no users yet, and serves only its own machine without credentials: " +
 		"run `rollcall user add NAME` there, or start it with --anonymous write --anonymous-from ADDRESSES"}
 	errNotLocal = &RefusedError{Reason: ReasonAddress, Text: "Loopback entries of --anonymous-from do not apply behind a proxy or a sidecar: " +
 		"log in, or add the proxy to --trusted-proxies and the networks of its clients to --anonymous-from"}
-	errHost = &RefusedError{Reason: ReasonAddress, Text: "Without a login, the header Host must be an IP address or a name without dots, " +
+	errHost = &RefusedError{Reason: ReasonAddress, Text: "Without credentials, the header Host must be an IP address or a name without dots, " +
 		"and the request must not come from a page of another site: call the server as localhost or by its address, or log in"}
 	errDisputed = &RefusedError{Reason: ReasonAddress, Text: "The headers X-Forwarded-For and X-Real-IP name different clients: " +
 		"log in, or start the server with the header that its proxy sets in --client-address-header"}

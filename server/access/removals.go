@@ -62,7 +62,7 @@ func (a *Accounts) HasRule(ctx context.Context, role string, r api.Rule) error {
 	}
 	text := "role " + role + " has no rule '" + naming.Clip(r.Action+" "+r.Resource) + "', so nothing changed"
 	if by := AllowedBy(roles[n], r); by != "" {
-		return invalid("resource", text+". It has that right by "+by+". Rules only allow: remove the wider one, and allow what shall remain")
+		return invalid("resource", text+". It has that permission by "+by+". Rules only allow: remove the wider one, and allow what shall remain")
 	}
 	return invalid("resource", text+": see `rollcall role list`")
 }

@@ -87,7 +87,7 @@ func NameSecrets(fingerprints []string) string {
 	for n, f := range fingerprints {
 		switch f {
 		case api.UnknownSecret:
-			names[n] = "a secret whose fingerprint an earlier version did not record"
+			names[n] = "a secret whose fingerprint an older version did not record"
 		case peernet.NoSecret:
 			names[n] = "no secret"
 		default:
@@ -114,7 +114,7 @@ func (g *Guard) sealedAuthority() error {
 	if !slices.ContainsFunc(sealed, isAuthority) {
 		return nil
 	}
-	return g.cannotDecrypt("configurations and the certificate authority", sealed)
+	return g.cannotDecrypt("configurations and the CA", sealed)
 }
 
 func (g *Guard) cannotDecrypt(what string, sealed []consistency.Record) error {
@@ -128,12 +128,12 @@ func (g *Guard) UndecryptableLogins() error {
 	if len(sealed) == 0 || slices.ContainsFunc(sealed, isAuthority) {
 		return nil
 	}
-	return fmt.Errorf("this node cannot decrypt the keys of earlier logins: %s. If it is lost for good, "+
-		"end those logins with `rollcall auth rotate --now`", g.lacks(sealed))
+	return fmt.Errorf("this node cannot decrypt the previous keys that sign tokens: %s. If it is lost for good, "+
+		"end those sessions with `rollcall auth rotate --now`", g.lacks(sealed))
 }
 
 func (g *Guard) lacks(sealed []consistency.Record) string {
-	return fmt.Sprintf("they are sealed with %s, and the node has %s. Add the missing secret as a further line to the node's secret file, "+
+	return fmt.Sprintf("they are encrypted with %s, and the node has %s. Add the missing secret as a further line to the node's secret file, "+
 		"which is read again without a restart", NameSecrets(SealedBy(sealed)), NameSecrets(g.sealer.Fingerprints()))
 }
 
@@ -193,7 +193,7 @@ func OpenKeys(records []consistency.Record, cluster, former Sealer) (*BackupKeys
 // Derive is [Guard.Derive] for the data of the backup.
 func (k *BackupKeys) Derive(label string) ([]byte, error) {
 	if k.authority == nil {
-		return nil, errors.New("the backup has no readable key of the authority")
+		return nil, errors.New("the backup has no readable key of the CA")
 	}
 	return derive(k.authority, label)
 }

@@ -234,7 +234,7 @@ func (t *TLS) issue(hello *tls.ClientHelloInfo, issuer *tls.Certificate) (*tls.C
 func (t *TLS) clusterAuthority(ctx context.Context) (*tls.Certificate, error) {
 	seed, made, err := t.authority(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("the authority for certificates: %w", err)
+		return nil, fmt.Errorf("load the CA: %w", err)
 	}
 	if known := t.issuer.Load(); known != nil && bytes.Equal(known.seed, seed) {
 		return known.Certificate, nil

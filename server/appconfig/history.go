@@ -50,7 +50,7 @@ func (c *snapshot) numbered(number int64) (*Version, error) {
 }
 
 // ErrHistoryDropped is [ErrMissing] for a removed configuration that has no version left to restore.
-var ErrHistoryDropped = fmt.Errorf("%w, and its former versions are no longer kept", ErrMissing)
+var ErrHistoryDropped = fmt.Errorf("%w, and its previous versions are no longer kept", ErrMissing)
 
 // Restore publishes a former version again, with all its fields. Position 1 is the newest of [Restorable].
 // It fails with [ErrMissing] if there is neither a configuration nor a history.

@@ -32,7 +32,7 @@ func LabelRule(labels map[string]string) (Rule, error) {
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		pair := key + "=" + labels[key]
 		if key == "" || labels[key] == "" || strings.Contains(key, "=") || strings.ContainsFunc(pair, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
-			return Rule{}, invalid("labels", "labels has %q: a label is KEY=VALUE, both not empty and without commas or blanks", naming.Clip(pair))
+			return Rule{}, invalid("labels", "labels has %q: a label is KEY=VALUE, both not empty and without commas or spaces", naming.Clip(pair))
 		}
 		pairs = append(pairs, pair)
 	}

@@ -126,7 +126,7 @@ func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg promet
 		}
 		reg.MustRegister(s.broken,
 			gauge("rollcall_appconfig_bytes", "Size of the configurations of applications, with their previous versions.", func() int64 { return s.size }),
-			gauge("rollcall_appconfig_live_bytes", "Size without former versions; at appconfig-limit publications are refused.", func() int64 { return s.live }),
+			gauge("rollcall_appconfig_live_bytes", "Size without previous versions; at appconfig-limit publications are refused.", func() int64 { return s.live }),
 			gauge("rollcall_appconfig_limit_bytes", "The setting appconfig-limit.", func() int64 { return s.limits.Bytes }))
 	}
 	return s

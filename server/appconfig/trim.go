@@ -142,7 +142,7 @@ func (s *Store) makeRoom(ctx context.Context) {
 		return s.drop(ctx, oldest(heads, bytes, s.limits.Bytes/100))
 	})
 	if err != nil { // the next publication tries again
-		s.log.Debug("drop former versions", "err", err)
+		s.log.Debug("drop previous versions", "err", err)
 	}
 }
 

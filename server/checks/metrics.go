@@ -39,7 +39,7 @@ func newMetrics(c *Checker, reg prometheus.Registerer) *metrics {
 		}),
 		targets:  prometheus.NewDesc("rollcall_check_targets", "Targets that this node probes, by state.", []string{"state"}, nil),
 		interval: prometheus.NewDesc("rollcall_check_interval_seconds", "Shortest time between two probes of a healthy target that check-rate allows.", nil, nil),
-		frozen:   prometheus.NewDesc("rollcall_check_frozen", "1 while this node withholds verdicts because it was paused, may have lost its network, or gets no result from a peer.", nil, nil),
+		frozen:   prometheus.NewDesc("rollcall_check_frozen", "1 while this node withholds results because it was paused, may have lost its network, or gets no result from a peer.", nil, nil),
 		total:    map[string]*classCounts{naming.CheckTCP: {}, naming.CheckHTTP: {}, naming.CheckGRPC: {}, naming.CheckMySQL: {}},
 	}
 	if reg != nil {

@@ -56,7 +56,7 @@ func (c *Checker) write(uses []use, v naming.Verdict) {
 	defer func() { <-c.writeCh }()
 	for _, u := range uses {
 		if err := c.writeOne(u, v); err != nil {
-			c.log.Debug("verdict is not stored yet", "service", u.service.Value().String(), "instance", u.instance.Key().Address(), "err", err)
+			c.log.Debug("check result is not stored yet", "service", u.service.Value().String(), "instance", u.instance.Key().Address(), "err", err)
 			return
 		}
 		c.refresh(u.name())

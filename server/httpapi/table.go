@@ -194,7 +194,7 @@ func (s *Server) table() []group {
 			{"DELETE", "configs", access.WriteConfig, s.removeConfigV1, "Remove a configuration or a gray release, or several configurations with delType=ids", "dataId= group= tenant namespaceId tag beta delType ids"},
 			{"GET", "configs/catalog", access.ReadConfig, s.configCatalog, "Attributes of a configuration", "dataId= group= tenant"},
 			{"GET", "history", access.ReadConfig, s.historyByID, "A change of a configuration; with search=accurate and no nid, a page of them", "dataId= group= nid! tenant search pageNo pageSize"},
-			{"GET", "history/previous", access.ReadConfig, s.historyPrevious, "The newest former content of a configuration", "dataId= group= id! tenant"},
+			{"GET", "history/previous", access.ReadConfig, s.historyPrevious, "The latest previous version of a configuration", "dataId= group= id! tenant"},
 			{"GET", "history/configs", access.ReadConfig, s.configNames, "All configurations of a namespace", "tenant"},
 			{"POST", "configs/listener", access.ReadConfig, s.listenConfigs, "Wait until a configuration differs from what the client has", "Listening-Configs tenant"},
 			{"GET", "configs/listener", access.ReadConfig, s.configListeners, "Checksums that the listeners of a configuration have, by address", "dataId= group= tenant"},
@@ -208,7 +208,7 @@ func (s *Server) table() []group {
 			{"GET", "history/list", access.ReadConfig, s.historyPage, "Changes of a configuration", "dataId= group= namespaceId pageNo pageSize"},
 			{"GET", "history", access.ReadConfig, s.historyByID, "A change of a configuration", "dataId= group= nid! namespaceId"},
 			{"GET", "history/detail", access.ReadConfig, s.historyDetail, "A change with the contents before and after it", "dataId= group= nid! namespaceId"},
-			{"GET", "history/previous", access.ReadConfig, s.historyPrevious, "The newest former content of a configuration", "dataId= group= id! namespaceId"},
+			{"GET", "history/previous", access.ReadConfig, s.historyPrevious, "The latest previous version of a configuration", "dataId= group= id! namespaceId"},
 			{"GET", "history/configs", access.ReadConfig, s.configNames, "All configurations of a namespace", "namespaceId"},
 		}},
 		{formV2, "/nacos/v2/cs/", []route{
@@ -227,7 +227,7 @@ func (s *Server) table() []group {
 			{"DELETE", "config/beta", access.WriteConfig, s.stopBeta, "Stop the gray release for addresses", configV3},
 			{"GET", "history/list", access.ReadConfig, s.historyPage, "Changes of a configuration", configV3 + " pageNo pageSize"},
 			{"GET", "history", access.ReadConfig, s.historyByID, "A change of a configuration", configV3 + " nid!"},
-			{"GET", "history/previous", access.ReadConfig, s.historyPrevious, "The newest former content of a configuration", configV3 + " id!"},
+			{"GET", "history/previous", access.ReadConfig, s.historyPrevious, "The latest previous version of a configuration", configV3 + " id!"},
 			{"GET", "history/configs", access.ReadConfig, s.configNames, "All configurations of a namespace", "namespaceId"},
 		}},
 		{singleV2, "/nacos/v3/admin/cs/", []route{
@@ -356,7 +356,7 @@ func (s *Server) table() []group {
 			{"GET", "cluster/nodes", see, s.members, "All nodes", "keyword"},
 			{"GET", "cluster/simple/nodes", see, s.memberAddresses, "Addresses of all nodes", ""},
 			{"GET", "cluster/health", see, succeed("UP"), "State of this node", ""},
-			{"POST", "cluster/report", operate, refuseReport, "Between nodes of Nacos: refused", ""},
+			{"POST", "cluster/report", operate, refuseReport, "Between Nacos nodes: refused", ""},
 			{"POST", "cluster/switch/lookup", operate, refuseLookup, "Choose how nodes find each other: refused, gossip does that", "type!"},
 			{"POST", "cluster/server/leave", operate, refuseLeave, "Let nodes leave: refused, see rollcall node leave", ""},
 			{"GET", "ops/idInfo", access.ReadIDs, s.ids, "State of the generator of instance ids", ""},
@@ -375,7 +375,7 @@ func (s *Server) table() []group {
 			{"PUT", "cluster/lookup", operate, refuseLookup, "Choose how nodes find each other: refused, gossip does that", "type!"},
 		}},
 		{fieldV2, "/nacos/v1/core/ /nacos/v2/core/ /nacos/v3/admin/core/", []route{
-			{"POST", "ops/raft", operate, refuseRaft, "Commands for Nacos's Raft: refused, see rollcall node", ""},
+			{"POST", "ops/raft", operate, refuseRaft, "Raft commands of a Nacos cluster: refused, see rollcall node", ""},
 		}},
 		{fieldV2, "/nacos/v3/admin/core/", []route{
 			{"GET", "ops/ids", access.ReadIDs, s.ids, "State of the generator of instance ids", ""},

@@ -40,7 +40,7 @@ func describedSwitches(s naming.Switches) []api.Switch {
 		of("tcpHealthParams", times(s.TCPCheck), "TCP"+probes),
 		of("httpHealthParams", times(s.HTTPCheck), "HTTP and gRPC"+probes),
 		of("mysqlHealthParams", times(s.MySQLCheck), "MySQL"+probes),
-		of("limitedUrlMap", strings.Join(limited, ","), "paths of Nacos that only answer with a status, as /path:503,/other:429"),
+		of("limitedUrlMap", strings.Join(limited, ","), "Nacos paths that only answer with a status, as /path:503,/other:429"),
 		of("overriddenServerStatus", cmp.Or(s.OverriddenStatus, "null"), "state that the nodes report; others than UP and null refuse naming calls of version 1"),
 		of("pushVersion.java", s.PushJava, "lowest version of Java"+udp),
 		of("pushVersion.go", s.PushGo, "lowest version of Go"+udp),

@@ -19,7 +19,7 @@ func (r *Registry) warnOfTimes(svc naming.ServiceKey, instances []*naming.Instan
 		}
 		if last := r.timesWarned.Load(); (last == nil || time.Since(*last) >= timesInterval) && r.timesWarned.CompareAndSwap(last, new(time.Now())) {
 			r.log.Warn("a time in the metadata is ignored", "service", svc.String(), "instance", i.Key().Address(),
-				"err", key+" is '"+naming.Clip(i.Metadata[key])+"', so the default counts; write milliseconds in digits, such as 60000")
+				"err", key+" is '"+naming.Clip(i.Metadata[key])+"', so the default applies; write milliseconds in digits, such as 60000")
 		}
 		return
 	}

@@ -68,7 +68,7 @@ func (r *Registry) dropVerdicts(ctx context.Context, svc naming.ServiceKey, gone
 			continue
 		}
 		if err := r.router.Update(ctx, consistency.Update{RecordKey: record.RecordKey, Delete: true, IfVersion: &record.Version, Cause: consistency.CauseInstanceGone}); err != nil {
-			r.log.Debug("verdict is not deleted yet", "service", svc.String(), "instance", i.Key().Address(), "err", err)
+			r.log.Debug("check result is not deleted yet", "service", svc.String(), "instance", i.Key().Address(), "err", err)
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 const (
 	mysqlPort    = 3306
-	mysqlWarning = "MySQL blocks hosts that connect without a login: use the check type MYSQL for a MySQL server"
+	mysqlWarning = "MySQL blocks hosts that connect without credentials: use the check type MYSQL for a MySQL server"
 )
 
 // Of the MySQL client/server protocol.

@@ -60,7 +60,7 @@ func (p *Prober) Probe(e Endpoint) Result {
 	case p.ctx.Err() != nil:
 		return Result{Text: "this node is shutting down"}
 	case time.Since(a.deadline) > late:
-		return Result{Text: "this node had no processor time"}
+		return Result{Text: "this node had no CPU time"}
 	}
 	return r
 }

@@ -105,7 +105,7 @@ func (t *Tool) dataDirAdvice(err error) string {
 	if _, err := os.ReadDir(t.DataDir); !errors.Is(err, fs.ErrPermission) {
 		return ""
 	}
-	return fmt.Sprintf("You may not read the data folder %s. With sudo, the command finds its node and needs no login", t.DataDir)
+	return fmt.Sprintf("You may not read the data directory %s. With sudo, the command finds its node and needs no credentials", t.DataDir)
 }
 
 // explainSilence replaces the words of net/http for an unanswered request by its cause and the next step.

@@ -37,7 +37,7 @@ func (e *Env) ReadPassword(c *cobra.Command, file, prompt string) (string, error
 func (e *Env) ReadNewPassword(c *cobra.Command, file string) (string, error) {
 	password, err := e.ReadPassword(c, file, "new password: ")
 	if err == nil && password != strings.TrimSpace(password) {
-		c.PrintErrln("warning: the password begins or ends with a blank, which every login must have too; " +
+		c.PrintErrln("warning: the password begins or ends with a space, which clients must send too; " +
 			"if that is not meant, set it again with `rollcall user password`")
 	}
 	return password, err

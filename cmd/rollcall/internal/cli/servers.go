@@ -134,7 +134,7 @@ func (t *Tool) resolve() error {
 	case p.Server != "" && (local == "" || !t.Given("data-dir") || t.Given("context")):
 		t.Server, t.origin, t.Profile = p.Server, "the context "+t.ContextName, &p
 	case local != "":
-		t.Server, t.origin = local, "the data folder "+t.DataDir
+		t.Server, t.origin = local, "the data directory "+t.DataDir
 	default:
 		t.Server = defaultServer
 	}

@@ -65,7 +65,7 @@ func (t *Tool) addFlags(c *cobra.Command) {
 	t.options[servers] = ServerAndCA
 	add(contextName, input.Text, &t.ContextName, "context", "", "", "saved context to use instead of the current one (ROLLCALL_CONTEXT)")
 	add(DataDir, input.Path, &t.DataDir, "data-dir", "", server.DefaultConfig().DataDir,
-		"data directory of a node on this machine; a command that can read it finds the node and needs no login (ROLLCALL_DATA_DIR)")
+		"data directory of a node on this machine; a command that can read it finds the node and needs no credentials (ROLLCALL_DATA_DIR)")
 	add(ServerAndCA, input.Path, &t.CA, "ca", "", "", "PEM file with the CA of a server with https://, see rollcall ca (ROLLCALL_CA)")
 	add(Output, input.Word, &t.Output, "output", "o", "table", "table, wide, json, yaml or name")
 	add(Output, input.Text, &t.JQ, "jq", "", "", "jq expression that filters the JSON output; strings are printed without quotes")

@@ -56,7 +56,7 @@ func TestExecute_NodeOfAnEarlierRelease(t *testing.T) {
 	sh.Expect("role remove nosuch", 1, "not found")
 	sh.Expect("role remove reader", 1, "built in")
 	sh.Expect("user revoke anna reader", 1, "does not have the role")
-	sh.Expect("role revoke shop w shop:x:*", 1, "nothing changed. It has that right by 'rw shop:*:*'")
+	sh.Expect("role revoke shop w shop:x:*", 1, "nothing changed. It has that permission by 'rw shop:*:*'")
 	for _, line := range []string{"user revoke anna shop", "role revoke shop rw shop:*:*", "user remove anna"} {
 		sh.Expect(line, 0, "")
 		sh.Expect(line, 1, "")
@@ -88,8 +88,8 @@ func TestExecute_SaysWhatHappened(t *testing.T) {
 	t.Parallel()
 	sh, n := clitest.Start(t)
 	at := n.HTTPAddr()
-	sh.Expect("role allow reader rw shop:*:*", 0, "every user with this role gains the right")
-	sh.Expect("role revoke reader rw shop:*:*", 0, "keeps its built-in rights")
+	sh.Expect("role allow reader rw shop:*:*", 0, "every user with this role gains the permission")
+	sh.Expect("role revoke reader rw shop:*:*", 0, "keeps its built-in permissions")
 	sh.Expect("role allow shop r shop:*:*", 0, "changed shop")
 	sh.Expect("role allow shop r shop:*:*", 0, "unchanged")
 	for _, line := range []string{"checks nosuch", "service list --group typo", "appconfig list --namespace typo"} {

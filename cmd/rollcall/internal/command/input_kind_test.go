@@ -23,7 +23,7 @@ func TestKinds_EveryFlagHasOneAndBehavesSo(t *testing.T) {
 			c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 				where, kind := c.CommandPath()+" --"+f.Name, flagKind(f)
 				if kind == input.Text && f.Name != "server" {
-					require.NotRegexp(t, `(?i)^(\w+ )?(file|folder|directory)\b|commas|host:port`, f.Usage, "%s needs cli.StringFlag", where)
+					require.NotRegexp(t, `(?i)^(\w+ )?(file|directory|directory)\b|commas|host:port`, f.Usage, "%s needs cli.StringFlag", where)
 				}
 				if _, isSetting := f.Value.(*settings.Flag); isSetting { // package settings tests its cases
 					return

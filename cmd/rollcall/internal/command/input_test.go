@@ -70,7 +70,7 @@ func TestInput_RefusalsNameTheRule(t *testing.T) {
 		{"config validate --advertise :: --insecure-peers --join n1.invalid:1", 2, "other nodes reach"},
 		{"snapshot inspect \xff", 1, "no such file"},
 		{"snapshot inspect wrong.yaml", 1, "no snapshot"},
-		{"snapshot save nodir/b", 1, "the folder nodir does not exist"},
+		{"snapshot save nodir/b", 1, "the directory nodir does not exist"},
 	} {
 		code, message := exitOf(sh, strings.Fields(c.line)...)
 		require.Equal(t, c.code, code, "%q: %s", c.line, message)

@@ -42,7 +42,7 @@ Who changed anything else?                       rollcall audit
 What uses the memory?                            rollcall status
 
 Commands call the nodes of --server or ROLLCALL_SERVER, of the context, or the node of this machine.
-They prove who you are with ROLLCALL_TOKEN, a login, or the data folder of that node.
+They authenticate with ROLLCALL_TOKEN, a saved token, or the data directory of that node.
 
 A command exits with 0 if it did all that was asked, with 1 if it failed, matched nothing or did
 only a part, and with 2 after a mistake in the command line.`

@@ -74,7 +74,7 @@ func ExpandHome(path string) (string, error) {
 		return path, nil
 	}
 	if rest != "" && !os.IsPathSeparator(rest[0]) {
-		return "", fmt.Errorf("%q names the home folder of another user: write the whole path, or ./%s", path, path)
+		return "", fmt.Errorf("%q names the home directory of another user: write the whole path, or ./%s", path, path)
 	}
 	home, err := os.UserHomeDir()
 	if err != nil {

@@ -54,7 +54,7 @@ func (s *Source) Explain(err error, permission string) error {
 		return err
 	}
 	reason := strings.TrimRight(err.Error(), ".!") // Nacos ends its sentences
-	return fmt.Errorf("%s; name a user of Nacos with --username that %s", reason, permission)
+	return fmt.Errorf("%s; name a Nacos user with --username that %s", reason, permission)
 }
 
 // NamesFile reports whether the source of an import is meant as a file. A directory may have the name of a host.

@@ -31,7 +31,7 @@ func FilterFlags(c *cobra.Command) {
 // MetadataFlag adds --selector alone.
 func MetadataFlag(c *cobra.Command) {
 	c.Flags().StringArrayP("selector", "l", nil,
-		"select instances by metadata: key=value, key!=value, key or !key; all of several must hold")
+		"select instances by metadata: key=value, key!=value, key or !key; all of several must match")
 }
 
 // Selected are the instances that a command line names.

@@ -22,7 +22,7 @@ func applyDeprecated(cfg *server.Config, given func(key string) bool) (warnings 
 		warnings = append(warnings, "--bootstrap-expect 0 without --join runs a standalone node: add --join for a node that waits for a cluster")
 	case !expect && cfg.Join != "":
 		cfg.BootstrapExpect = 1
-		warnings = append(warnings, "with a deprecated setting, --bootstrap-expect has its former default 1: "+
+		warnings = append(warnings, "with a deprecated setting, --bootstrap-expect has its previous default 1: "+
 			"if this node is new and finds no cluster, it creates one; set --bootstrap-expect 0 to only join")
 	}
 	return warnings

@@ -78,17 +78,17 @@ func yamlAdvice(text string) string {
 	case strings.HasPrefix(text, "```") || strings.Contains(text, "\n```"):
 		return "remove the lines with ```, which belong to Markdown"
 	case strings.Contains(text, ":\u00a0") || strings.Contains(text, "\n\u00a0"):
-		return "it has no-break spaces (U+00A0), as text from a web page does: replace them with blanks"
+		return "it has no-break spaces (U+00A0), as text from a web page does: replace them with spaces"
 	case fullWidthColon.MatchString(text):
-		return "a key ends with a full-width colon (U+FF1A): write : and a blank"
+		return "a key ends with a full-width colon (U+FF1A): write : and a space"
 	case propertiesLine.MatchString(text):
-		return "write `key: value` in place of `key=value`. The application.properties of Nacos is not read: `rollcall config defaults` lists all keys"
+		return "write `key: value` in place of `key=value`. The Nacos application.properties is not read: `rollcall config defaults` lists all keys"
 	case clusterConfLine.MatchString(text):
 		return "the nodes of a cluster.conf belong into the key join, with their gossip ports: `join: [host1:7847, host2:7847]`"
 	case strings.Contains(text, "\n\t"):
-		return "indent with blanks, not with tabs"
+		return "indent with spaces, not with tabs"
 	}
-	return "write one `key: value` in each line, with a blank after the colon"
+	return "write one `key: value` in each line, with a space after the colon"
 }
 
 func isYAMLNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
@@ -150,7 +150,7 @@ func (f *settingsFile) readValue(s Setting, node *yaml.Node) {
 		text = strings.Join(items, ",")
 	case node.Kind == yaml.ScalarNode && node.Decode(&text) == nil:
 	case s.Kind().IsList():
-		f.fail(node, "%s must be a list of single values, such as [a, b]; put a value with brackets or a blank after a colon in quotes", s.Key)
+		f.fail(node, "%s must be a list of single values, such as [a, b]; put a value with brackets or a space after a colon in quotes", s.Key)
 		return
 	default:
 		f.fail(node, "%s must be a single value, not a list or a group of keys; put a value with brackets in quotes", s.Key)

@@ -194,7 +194,7 @@ func TestSettings_FaultOfAFileNamesItsCause(t *testing.T) {
 		"```yaml\nport: 1\n```":              "Markdown",
 		"port:\u00a01\nnode: a":              "no-break spaces",
 		"port\uff1a1":                        "full-width colon",
-		"port:8848":                          "a blank after the colon",
+		"port:8848":                          "a space after the colon",
 		"# \xd5\xc5\xc8\xfd\nport: 9000":     "not UTF-8: line 1",
 		"port: 9000\ngrpc-port: 9000":        "port and grpc-port are both 9000",
 		`data-dir: "C:\rollcall"`:            "control character",

@@ -32,7 +32,7 @@
 {{- fail "dns.namespaces is empty: DNS has no login, so name the namespaces that it may serve, such as [public]" }}
 {{- end }}
 {{- if and .Values.serviceMonitor.enabled (not .Values.serviceMonitor.tokenSecret) }}
-{{- fail "serviceMonitor.tokenSecret is empty: /metrics needs a login. Name a Secret for the output of `rollcall token add prometheus --role monitor`" }}
+{{- fail "serviceMonitor.tokenSecret is empty: /metrics needs credentials. Name a Secret for the output of `rollcall token add prometheus --role monitor`" }}
 {{- end }}
 {{- if and .Values.prometheusRule.enabled (not .Values.serviceMonitor.enabled) }}
 {{- fail "prometheusRule.enabled needs serviceMonitor.enabled: the rules select its job" }}

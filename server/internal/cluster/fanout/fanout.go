@@ -48,7 +48,7 @@ func (n *Nodes) Self() string { return n.self }
 func (n *Nodes) Answer(ctx context.Context, name string, question []byte) ([]byte, error) {
 	answer := n.answers[name]
 	if answer == nil {
-		return nil, fmt.Errorf("node %s does not know the question %q", n.self, name)
+		return nil, fmt.Errorf("node %s does not know the request %q", n.self, name)
 	}
 	return answer(ctx, question)
 }
@@ -69,7 +69,7 @@ func Register[Q, A any](n *Nodes, name string, local func(context.Context, Q) (A
 	n.answers[name] = func(ctx context.Context, encoded []byte) ([]byte, error) {
 		var q Q
 		if err := json.Unmarshal(encoded, &q); err != nil {
-			return nil, fmt.Errorf("decode question %s: %w", name, err)
+			return nil, fmt.Errorf("decode request %s: %w", name, err)
 		}
 		a, err := local(ctx, q)
 		if err != nil {

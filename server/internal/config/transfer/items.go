@@ -62,7 +62,7 @@ func Clones(ctx context.Context, store *appconfig.Store, copies []Copy) ([]appco
 			}
 			if v == nil || v.MD5() != checksum {
 				return &naming.InvalidError{Fault: naming.FaultState, Field: "dataId", Text: fmt.Sprintf(
-					"the source %s/%s has changed during the clone, and its former version is not kept: clone it again", c.From.Group, c.From.Name)}
+					"the source %s/%s has changed during the clone, and its previous version is not kept: clone it again", c.From.Group, c.From.Name)}
 			}
 			tags := target.Tags
 			if *target = v.Config; c.KeepTags {

@@ -158,7 +158,7 @@ func (s *Seed) attempt(store *appconfig.Store, records appconfig.Records) error 
 	if state, version := stateOf(records); state == loaded || state == skipped {
 		s.waiting.Store(nil) // a later start needs no leader
 		if version != 0 {
-			s.log.Info("appconfig-seed is not read: it counts only for the first start of a cluster")
+			s.log.Info("appconfig-seed is not read: it applies only to the first start of a cluster")
 			return nil
 		}
 	}
@@ -223,7 +223,7 @@ func (s *Seed) read(store *appconfig.Store) (items []appconfig.Item, closeAll fu
 			faults = append(faults, fmt.Errorf("%s: %s is no configuration: %s", source.Path, u.Path, u.Reason))
 		}
 		if b.LoneFolder != "" {
-			b.Warnings = append(b.Warnings, b.Doubt()+". In that case, name the unpacked folder")
+			b.Warnings = append(b.Warnings, b.Doubt()+". In that case, name the unpacked directory")
 		}
 		for _, text := range slices.Concat(b.Warnings, b.Guesses) {
 			s.log.Warn("doubtful appconfig-seed", "path", source.Path, "advice", text)

@@ -14,7 +14,7 @@ func accountRoutes() []route {
 	return []route{
 		legacy(inForm, "GET", prefix+"users", access.Admin, "All users", accountList((*access.Guard).Users)),
 		legacy(inForm, "POST", prefix+"users", access.Admin, "Create a user; without a password for an application", addUser),
-		legacy(inForm, "PUT", prefix+"users/{user}", access.Admin, "Change the password of a user, disable it, or end its logins", changeUser),
+		legacy(inForm, "PUT", prefix+"users/{user}", access.Admin, "Change the password of a user, disable it, or end its sessions", changeUser),
 		legacy(inForm, "DELETE", prefix+"users/{user}", access.Admin, "Delete a user with its secrets", dropUser),
 		legacy(inForm, "PUT", grant, access.Admin, "Give a role to a user", grantRole),
 		legacy(inForm, "DELETE", grant, access.Admin, "Take a role from a user", revokeRole),
@@ -24,7 +24,7 @@ func accountRoutes() []route {
 		legacy(inForm, "GET", prefix+"roles", access.Admin, "All roles with their rules", accountList((*access.Guard).Roles)),
 		legacy(inForm, "PUT", prefix+"roles/{role}", access.Admin, "Add a rule to a role", addRule),
 		legacy(inForm, "DELETE", prefix+"roles/{role}", access.Admin, "Remove a rule of a role, or the role", removeRules),
-		legacy(inForm, "POST", prefix+"keys", access.Admin, "Replace the key for tokens; with now=true all logins end", newKey),
+		legacy(inForm, "POST", prefix+"keys", access.Admin, "Replace the key for tokens; with now=true all sessions end", newKey),
 		legacy(inForm, "GET", prefix+"refused", access.ReadOperator,
 			"Callers that this node refused, or would refuse if it did not only observe", accountList((*access.Guard).Report)),
 	}
@@ -59,8 +59,8 @@ type newUser struct {
 func addUser(q *request, u newUser) (plainText, error) {
 	accounts, c := q.Backend.Accounts, q.Backend.Registry.Counts()
 	if !u.Force && !accounts.ObservesClients() && accounts.ServesAnonymous() && c.Connections+c.EphemeralPublishers > 0 {
-		text := "clients without a login use this server, and will be refused from the first user on: repeat the command with " +
-			"--force (the call with force=true), or start the server with --auth observe-clients until they have a login"
+		text := "clients without credentials use this server, and will be refused from the first user on: repeat the command with " +
+			"--force (the call with force=true), or start the server with --auth observe-clients until they have credentials"
 		return "", released(&api.Error{Code: api.CodeConflict, Reason: api.ReasonAnonymousClients, Text: text})
 	}
 	roles := slices.DeleteFunc(strings.Split(orDefault(u.Roles, ""), ","), func(role string) bool { return role == "" })
@@ -91,7 +91,7 @@ func changeUser(q *request, c userChange) (plainText, error) {
 	accounts := q.Backend.Accounts
 	switch {
 	case c.Password != nil && *c.Password == "":
-		return "", noChange("password is empty: the former one stays")
+		return "", noChange("password is empty: the previous one stays")
 	case c.Password == nil && !c.Logout && c.Disabled == nil:
 		return "", noChange("nothing to change: set password, disabled or logout=true")
 	}

@@ -25,7 +25,7 @@ func releaseRoutes() []route {
 	return []route{
 		call("GET", "configs/releases", access.ReadConfig, "Gray releases with the numbers of their listeners; namespace=* lists all namespaces", listReleases),
 		call("GET", "config/release", access.ReadConfig, "A gray release with its content", readRelease),
-		call("PUT", "config/release", access.WriteConfig, "Publish a content for the clients that a rule selects", publishRelease, withContent),
+		call("PUT", "config/release", access.WriteConfig, "Publish content for the clients that a rule selects", publishRelease, withContent),
 		call("DELETE", "config/release", access.WriteConfig, "Stop a gray release; its clients get the main content", stopRelease),
 		call("POST", "config/release/promote", access.WriteConfig, "Make a gray release the main content, and end it", promoteRelease),
 	}

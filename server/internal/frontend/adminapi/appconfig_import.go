@@ -66,7 +66,7 @@ func (q *request) checkImportScope(query api.ImportQuery) error {
 	}
 	scope := naming.ServiceKey{Namespace: namespace, Group: cmp.Or(query.Group, "*"), Name: "*"}
 	if err := q.Allow(scope); err != nil {
-		return withHint(err, "prune needs the right to write all configurations of the namespace, or of the group that you name")
+		return withHint(err, "prune needs permission to write all configurations of the namespace, or of the group that you name")
 	}
 	return q.Require(access.ReadConfig, scope) // the result names them
 }
@@ -165,10 +165,10 @@ func stopped(result api.Imported, err error, prune bool) error {
 		out.Code = api.CodeConflict
 	}
 	if len(refused) > 0 {
-		out.Text, out.Hint = "the check refuses "+someOf(refused), "correct what the result names"
+		out.Text, out.Hint = "the check refuses "+someOf(refused), "correct what the result lists"
 	}
 	if _, full := errors.AsType[*appconfig.FullError](err); full && prune {
-		out.Hint = "pruning comes last, so the room that it frees does not count yet: first remove some of the configurations " +
+		out.Hint = "pruning comes last, so the space that it frees does not count yet: first remove some of the configurations " +
 			"that have no file with rollcall appconfig remove (diff --prune lists them), or raise --appconfig-limit"
 	}
 	if broken {

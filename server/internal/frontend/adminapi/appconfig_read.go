@@ -19,7 +19,7 @@ func configRoutes() []route {
 		call("GET", "configs", access.ReadConfig, "Configurations without their contents; namespace=* lists all namespaces", findConfigs),
 		call("POST", "configs/search", access.ReadConfig, "Lines of configurations that have a text; namespace=* searches all namespaces", searchConfigs),
 		call("GET", "config", access.ReadConfig, "A configuration with its content and its gray releases, or the version with a number", readConfig),
-		call("PATCH", "config", access.WriteConfig, "Publish a content or attributes; the others stay as they are", publishConfig, withContent),
+		call("PATCH", "config", access.WriteConfig, "Publish content or attributes; the others stay as they are", publishConfig, withContent),
 		call("DELETE", "config", access.WriteConfig, "Remove a configuration with its gray releases; its history stays", removeConfig),
 		call("GET", "config/history", access.ReadConfig, "Versions of a configuration without their contents, the newest first", configHistory),
 		call("POST", "config/restore", access.WriteConfig, "Publish a previous version again", restoreVersion),

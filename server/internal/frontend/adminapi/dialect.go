@@ -124,7 +124,7 @@ func writeJSON(w http.ResponseWriter, status int, encoded []byte) {
 // listKnown returns the hint that lists the parameters or fields of a request.
 func listKnown(what string, names []string) string {
 	if len(names) == 0 {
-		return "this route has no " + what
+		return "this endpoint has no " + what
 	}
 	return "the " + what + " are " + strings.Join(names, ", ")
 }
@@ -207,7 +207,7 @@ func (q *request) readBody(t reflect.Type, limit int64, into any) error {
 	case err != nil:
 		return badValue("body", "send it again", "the body is incomplete: %v", err)
 	case t == nil && len(body) > 0:
-		return unexpectedField("body", "send parameters in the query", "this route reads no body")
+		return unexpectedField("body", "send parameters in the query", "this endpoint reads no body")
 	case t == nil:
 		return nil
 	case media != web.JSON:

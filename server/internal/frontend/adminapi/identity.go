@@ -41,7 +41,7 @@ func prove(q *request, query proofQuery) (api.Proof, error) {
 		ctx, cancel := context.WithTimeout(q.Context(), 3*time.Second)
 		defer cancel()
 		if err := q.Backend.Accounts.MakeAuthority(ctx); err != nil {
-			q.Backend.Log.Warn("a login holds at one address only", "err", err)
+			q.Backend.Log.Warn("saved tokens are valid at one address only", "err", err)
 		}
 	}
 	var at string

@@ -10,7 +10,7 @@ import (
 
 func overviewRoutes() []route {
 	return []route{
-		call("GET", "overview", access.ReadOperator, "Problems with their remedies, counts, nodes, and the largest users; needs no quorum", getOverview, anytime),
+		call("GET", "overview", access.ReadOperator, "Problems with their fixes, counts, nodes, and the largest users; needs no quorum", getOverview, anytime),
 		call("POST", "service/dismiss", access.WriteService, "End the problem no-instances of a retired service", dismissOutage),
 		call("GET", "activity", access.ReadOperator, "Rate of changes and delay of pushes of this node in the last 15 minutes", getActivity, anytime),
 		call("GET", "refusals", access.ReadOperator, "Callers that any node refused, or would refuse if it did not only observe", listRefusals, anytime),

@@ -126,7 +126,7 @@ func unrouted(w http.ResponseWriter, r *http.Request, methods []string) bool {
 	case !strings.HasPrefix(r.URL.Path+"/", prefix):
 		return false
 	case len(methods) == 0:
-		writeError(w, &api.Error{Code: api.CodeNotFound, Text: "there is no route " + web.Printable(r.URL.Path), Hint: "/openapi.yaml lists the routes of this node"}, nil)
+		writeError(w, &api.Error{Code: api.CodeNotFound, Text: "there is no endpoint " + web.Printable(r.URL.Path), Hint: "/openapi.yaml lists the endpoints of this node"}, nil)
 	default:
 		allow := strings.Join(methods, ", ")
 		w.Header().Set("Allow", allow)

@@ -14,7 +14,7 @@ func sessionRoutes() []route {
 	return []route{
 		call("GET", "session", access.Open, "The user, roles and permissions of the caller", session),
 		call("POST", "session", access.Open, "Log in with a name and a password, or with a link; the answer sets a cookie", beginSession),
-		call("DELETE", "session", access.Open, "End the login of the cookie", endSession),
+		call("DELETE", "session", access.Open, "End the session of the cookie", endSession),
 	}
 }
 

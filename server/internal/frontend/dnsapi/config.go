@@ -36,7 +36,7 @@ func (c Config) Validate() error {
 			bad("dns is %q: it must be ip:port or :port, such as 127.0.0.1:8600, or empty for no DNS", c.Address)
 		}
 		if len(c.Namespaces) == 0 {
-			bad("dns-namespaces is empty: DNS has no login, so name the namespaces that everybody may read, such as --dns-namespaces public")
+			bad("dns-namespaces is empty: DNS has no authentication, so name the namespaces that everybody may read, such as --dns-namespaces public")
 		}
 	}
 	for n, id := range c.Namespaces {

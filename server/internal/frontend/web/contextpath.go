@@ -61,7 +61,7 @@ func ParseContextPath(text string) (ContextPath, error) {
 	case beginsWith(p, ownNames()) || slices.Contains(ownNames(), path.Base(p)):
 		return "", fmt.Errorf("its first and last name must not be a path of Rollcall itself (%s); choose another, such as /registry", strings.Join(ownNames(), ", "))
 	case beginsWith(p, nacosNames()) || inNacos && beginsWith("/"+below, nacosNames()):
-		return "", fmt.Errorf("its first name, and one after /nacos, must not be a path of Nacos's API (%s); write only the part before it", strings.Join(nacosNames(), ", "))
+		return "", fmt.Errorf("its first name, and one after /nacos, must not be a path of the Nacos API (%s); write only the part before it", strings.Join(nacosNames(), ", "))
 	}
 	return ContextPath(p), nil
 }

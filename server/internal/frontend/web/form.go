@@ -88,7 +88,7 @@ func (p Params) addBody(r *http.Request, add func(Params, []byte) error, larger 
 		first := maps.Clone(p)
 		_ = add(first, body) // the last value is incomplete
 		if !larger(first) {
-			return tooLarge(MaxForm, " A larger one needs a login in a header, in the query or before the parameter content.")
+			return tooLarge(MaxForm, " A larger one needs credentials in a header, in the query or before the parameter content.")
 		}
 		rest := bytes.NewBuffer(body)
 		_, err = rest.ReadFrom(io.LimitReader(r.Body, maxConfigForm-MaxForm))

@@ -69,7 +69,7 @@ func TestParse_LargerFormNeedsALoginAtItsBeginning(t *testing.T) {
 	require.Len(t, p["content"], len(content))
 
 	_, unread, err := read(escaped)
-	require.ErrorContains(t, err, "needs a login")
+	require.ErrorContains(t, err, "needs credentials")
 	require.Equal(t, len(escaped)-MaxForm-1, unread)
 
 	_, _, err = read("accessToken=t&" + escaped + escaped)

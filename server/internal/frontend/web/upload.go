@@ -69,7 +69,7 @@ func ParseUpload(r *http.Request, knows func(context.Context, access.Credentials
 	case len(first) <= MaxForm && err != nil: // a longer body is incomplete here
 		return nil, err
 	case len(first) > MaxForm && !knows(r.Context(), Credentials(r, p, false)):
-		return nil, tooLarge(MaxForm, " A larger one needs a login in a header, in the query or before the part file.")
+		return nil, tooLarge(MaxForm, " A larger one needs credentials in a header, in the query or before the part file.")
 	}
 	return p, p.decode("", "")
 }

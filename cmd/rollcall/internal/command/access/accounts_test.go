@@ -36,7 +36,7 @@ func TestAccounts_SuccessMeansThatItHappened(t *testing.T) {
 		{"role deny shop w shop:*:*", 1, "by 'rw shop:*:*'"},
 		{"role deny shop w shop:secret:*", 1, "by 'rw shop:*:*'"},
 		{"role allow shop w shop:a:*", 0, ""},
-		{"role deny shop w shop:a:*", 1, "keeps the right by 'rw shop:*:*'"},
+		{"role deny shop w shop:a:*", 1, "keeps the permission by 'rw shop:*:*'"},
 		{"role deny reader r shop:*:*", 1, "built in"},
 		{"role remove admin", 1, "built in"},
 		{"role allow admin r shop:*:*", 1, "everything already"},

@@ -19,7 +19,7 @@ func Auth(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	return t.Top(cli.Spec{
 		Name:     "auth",
-		Short:    "List refused callers, and replace the key that signs logins",
+		Short:    "List refused callers, and replace the key that signs tokens",
 		Options:  cli.Output,
 		Commands: []*cobra.Command{newAuthReport(t), newAuthRotate(t)},
 	})
@@ -29,7 +29,7 @@ func newAuthRotate(t *cli.Tool) *cobra.Command {
 	var now bool
 	c := t.Command(cli.Spec{
 		Name:  "rotate",
-		Short: "Replace the key that signs logins",
+		Short: "Replace the key that signs tokens",
 		Long: `Replace the key that signs the tokens of logins. The cluster does so every 30 days by itself. Present
 logins stay valid, unless --now is set: then every client has to log in again, which some do only
 when their token would have ended.`,
@@ -38,22 +38,22 @@ when their token would have ended.`,
 		Options: cli.Yes,
 		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			if now {
-				if err := t.ConfirmOnTerminal(c, "This ends all logins"); err != nil {
+				if err := t.ConfirmOnTerminal(c, "This ends all sessions"); err != nil {
 					return err
 				}
 			}
 			return printChange(t, c, "replaced", cl.ReplaceKey(c.Context(), now))
 		},
 	})
-	c.Flags().BoolVar(&now, "now", false, "end all logins")
+	c.Flags().BoolVar(&now, "now", false, "end all sessions")
 	return c
 }
 
 func newAuthReport(t *cli.Tool) *cobra.Command {
 	c := t.Command(cli.Spec{
 		Name:  "report",
-		Short: "List callers without a login or permission, on all nodes",
-		Long: `List the callers that the nodes have refused since their start, because they had no login or no
+		Short: "List callers without credentials or permission, on all nodes",
+		Long: `List the callers that the nodes have refused since their start, because they had no credentials or no
 permission. Nodes with --auth observe-clients have served the clients among them, and nodes with
 --auth observe all. When the list stays empty, set enforce.`,
 		Example: `  rollcall auth report

@@ -11,7 +11,7 @@ import (
 func CA(env *cli.Env) *cobra.Command {
 	return cli.NewTool(env).Top(cli.Spec{
 		Name:  "ca",
-		Short: "Print the authority of the cluster, which clients with TLS have to trust",
+		Short: "Print the CA certificate of the cluster, which clients with TLS have to trust",
 		Example: `  rollcall ca > ca.pem
   rollcall ca --server n1:8848`,
 		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {

@@ -23,10 +23,10 @@ func Login(env *cli.Env) *cobra.Command {
 		Name:  "login",
 		Args:  []cli.Arg{{Name: "USER"}},
 		Short: "Log in to the cluster for the next commands",
-		Long: `Log in at the server given by --server. The following commands use the login at every node of
+		Long: `Log in at the server given by --server. The following commands use the token at every node of
 its cluster until it ends, by default after five hours. An address of a proxy or a mapped port
-needs a login of its own. On the machine of the server, commands that can read its data folder
-need no login. The variable ROLLCALL_TOKEN, if set, is used instead of both.
+needs its own token. On the machine of the server, commands that can read its data directory
+need no credentials. The variable ROLLCALL_TOKEN, if set, is used instead of both.
 A login at the servers of a context belongs to that context.`,
 		Example: `  rollcall login anna
   rollcall login anna --server n1:8848 --password-file password`,
@@ -60,7 +60,7 @@ A login at the servers of a context belongs to that context.`,
 			}
 			cli.Printf(c.OutOrStdout(), "logged in at %s until %s\n", t.Server, l.Ends.Format(time.DateTime))
 			if t.Variables["ROLLCALL_TOKEN"] != "" {
-				c.PrintErrln("warning: commands use ROLLCALL_TOKEN instead of this login until you unset it")
+				c.PrintErrln("warning: commands use ROLLCALL_TOKEN instead of this token until you unset it")
 			}
 			return nil
 		},
@@ -74,8 +74,8 @@ func Logout(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	return t.Top(cli.Spec{
 		Name:  "logout",
-		Short: "Forget the saved login for the cluster",
-		Long:  `Forget the saved login for the cluster of --server. "rollcall user logout" ends all logins of a user.`,
+		Short: "Forget the saved token for the cluster",
+		Long:  `Forget the saved token for the cluster of --server. "rollcall user logout" ends all sessions of a user.`,
 		Example: `  rollcall logout
   rollcall logout --context prod`,
 		Run: func(c *cobra.Command, _ []string) error {
@@ -94,7 +94,7 @@ func Logout(env *cli.Env) *cobra.Command {
 				return cli.NamesServer(t.Servers, madeAt) || len(l.Cluster) > 0 && bytes.Equal(l.Cluster, id.Cluster)
 			})
 			if len(all) == before {
-				return errors.Join(fmt.Errorf("no login is saved for %s", t.Server), unreachable)
+				return errors.Join(fmt.Errorf("no token is saved for %s", t.Server), unreachable)
 			}
 			if err := t.Profiles.SaveLogins(all); err != nil {
 				return err

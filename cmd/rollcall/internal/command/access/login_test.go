@@ -84,7 +84,7 @@ func TestLogin_IsValidUnderEverySpelling_AndForNoStranger(t *testing.T) {
 	sh.OK("user", "list", "--server", proxy)
 	sh.OK("logout", "--server", at)
 	require.Empty(t, sh.Env.Profiles.Logins())
-	require.ErrorContains(t, sh.Run("logout", "--server", at).Err, "no login is saved")
+	require.ErrorContains(t, sh.Run("logout", "--server", at).Err, "no token is saved")
 
 	get := func(path string) string {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+at+path, nil)

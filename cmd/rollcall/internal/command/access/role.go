@@ -103,7 +103,7 @@ func newRoleRevoke(t *cli.Tool) *cobra.Command {
 		Args:    ruleArgs(),
 		Short:   "Remove a rule from a role",
 		Long: `Remove a rule from a role, given as "role list" shows it. Rules only allow, so this command cannot
-make an exception from a wider rule. It fails if the role has no such rule, or keeps the right.`,
+make an exception from a wider rule. It fails if the role has no such rule, or keeps the permission.`,
 		Example: `  rollcall role revoke shop rw 'public:*:*'
   rollcall role revoke shop r 'test:*:*'`,
 		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
@@ -179,7 +179,7 @@ func allow(ctx context.Context, cl *client.Admin, name string, r api.Rule) (done
 	}
 	done = "changed " + name
 	if access.BuiltIn(stored) != "" {
-		done += ", which is built in: every user with this role gains the right"
+		done += ", which is built in: every user with this role gains the permission"
 	}
 	if slices.ContainsFunc(roles, func(x api.Role) bool { return x.Name == name && slices.Contains(x.Rules, r) }) {
 		done = "unchanged: " + name + " has this rule already"
@@ -197,7 +197,7 @@ func revokeRule(c *cobra.Command, cl *client.Admin, name string, r api.Rule) err
 	if !slices.Contains(role.Rules, r) && confirmsAnyRemoval(ctx, cl) {
 		next := ": see `rollcall role list`"
 		if by := access.AllowedBy(role, r); by != "" {
-			next = ". It has that right by " + by + ". Rules only allow: remove the wider one, and allow what shall remain"
+			next = ". It has that permission by " + by + ". Rules only allow: remove the wider one, and allow what shall remain"
 		}
 		return fmt.Errorf("role %s has no rule '%s %s', so nothing changed%s", name, r.Action, r.Resource, next)
 	}
@@ -206,10 +206,10 @@ func revokeRule(c *cobra.Command, cl *client.Admin, name string, r api.Rule) err
 	}
 	others := api.Role{Rules: slices.DeleteFunc(role.Rules, func(x api.Rule) bool { return x == r })}
 	if by := access.AllowedBy(others, r); by != "" {
-		return fmt.Errorf("the rule is removed, but the role %s keeps the right by %s", name, by)
+		return fmt.Errorf("the rule is removed, but the role %s keeps the permission by %s", name, by)
 	}
 	if permissions := access.BuiltIn(role.Name); permissions != "" {
-		cli.Printf(c.ErrOrStderr(), "note: the role %s keeps its built-in rights: %s\n", name, permissions)
+		cli.Printf(c.ErrOrStderr(), "note: the role %s keeps its built-in permissions: %s\n", name, permissions)
 	}
 	return nil
 }

@@ -22,14 +22,14 @@ func User(env *cli.Env) *cobra.Command {
 		Short: "Manage users",
 		Long: `Manage users, who log in with a password. For applications see "rollcall token".
 
-As long as there is no user, a server serves clients on its own machine without a login, and no
-others. From the first user on, all need a login, unless --anonymous says otherwise.`,
+As long as there is no user, a server serves clients on its own machine without credentials, and no
+others. From the first user on, all need credentials, unless --anonymous says otherwise.`,
 		Options: cli.Output,
 		Commands: []*cobra.Command{
 			newUserList(t), newUserAdd(t), newUserPassword(t),
 			newUserChange(t, "disable", "Refuse a user until it is enabled", "disabled", url.Values{"disabled": {"true"}}),
 			newUserChange(t, "enable", "Accept a disabled user again", "enabled", url.Values{"disabled": {"false"}}),
-			newUserChange(t, "logout", "End all logins of a user with its password", "ended the logins of", url.Values{"logout": {"true"}}),
+			newUserChange(t, "logout", "End all sessions of a user with its password", "ended the sessions of", url.Values{"logout": {"true"}}),
 			newUserGrant(t), newUserRevoke(t), newUserRemove(t), newUserImport(t),
 		},
 	})
@@ -67,7 +67,7 @@ type accountFlags struct {
 func (f *accountFlags) addTo(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.roles, "role", nil,
 		"role: admin, operator, monitor, reader, writer, or a role that you have made; can be repeated")
-	c.Flags().BoolVar(&f.force, "force", false, "create the first user although clients without a login use the server")
+	c.Flags().BoolVar(&f.force, "force", false, "create the first user although clients without credentials use the server")
 }
 
 func newUserAdd(t *cli.Tool) *cobra.Command {
@@ -98,7 +98,7 @@ func newUserPassword(t *cli.Tool) *cobra.Command {
 	c := t.Command(cli.Spec{
 		Name:  "password",
 		Args:  []cli.Arg{{Name: "NAME"}},
-		Short: "Replace the password of a user, which ends its logins",
+		Short: "Replace the password of a user, which ends its sessions",
 		Example: `  rollcall user password anna
   rollcall user password anna --password-file password`,
 		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {

@@ -24,11 +24,11 @@ func newUserImport(t *cli.Tool) *cobra.Command {
 		Args:  []cli.Arg{{Name: "NACOS"}},
 		Short: "Copy users, roles and permissions from a Nacos server",
 		Long: `Copy users, roles and permissions from a running Nacos server, given as host:port or URL. Files are
-not read. What exists here already stays as it is, and nobody gains a right: a role whose name has
+not read. What exists here already stays as it is, and nobody gains a permission: a role whose name has
 another meaning here gets the prefix nacos-.
 
-Users keep their passwords, except users of LDAP and those with the default password of Nacos. The
-command names what it leaves out, and then exits with 1.`,
+Users keep their passwords, except users of LDAP and those with the default Nacos password. The
+command lists what it leaves out, and then exits with 1.`,
 		Example: `  rollcall user import nacos1:8848 --username nacos
   rollcall user import nacos1:8848 --username nacos --password-file password`,
 		ReadsNacos: true,
@@ -142,7 +142,7 @@ func (i *userImport) copyUser(ctx context.Context, name, hash string, own []impo
 		roles = withRules
 	}
 	if strings.TrimSpace(name) != name { // the server would trim it to the name of somebody else
-		i.leaveOut("user %q is left out: its name has blanks", name)
+		i.leaveOut("user %q is left out: its name has spaces", name)
 		return
 	}
 	if err := i.to.AddUser(ctx, name, "", hash, roles, true); err != nil {
@@ -169,7 +169,7 @@ func unusablePassword(name, hash string) string {
 	case err != nil || cost > slowest:
 		return "Nacos gives no usable hash of it"
 	case bcrypt.CompareHashAndPassword([]byte(hash), []byte("nacos")) == nil:
-		return "it has the default password of Nacos, which everybody knows"
+		return "it has the default Nacos password, which everybody knows"
 	}
 	return ""
 }

@@ -45,7 +45,7 @@ func (i *userImport) copyRoles(ctx context.Context) (map[string]importedRole, er
 		}
 		given[name] = true
 		if name != role {
-			i.note("role %s is called %s here: its name is invalid or stands for other rights", role, name)
+			i.note("role %s is called %s here: its name is invalid or stands for other permissions", role, name)
 		}
 		empty := true
 		for _, r := range rules[role] {

@@ -25,7 +25,7 @@ func TestUser_FirstSteps(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(secret, []byte("correct horse battery\n"), 0o600))
 	r := sh.Run("user", "add", "anna", "--role", "admin", "--password-file", secret, "--data-dir", n.DataDir)
-	require.ErrorContains(t, r.Err, "clients without a login use this server")
+	require.ErrorContains(t, r.Err, "clients without credentials use this server")
 	require.Contains(t, operator("user", "add", "anna", "--role", "admin", "--password-file", secret, "--force"), "created anna")
 	require.Contains(t, operator("user", "list"), "ROLE_ADMIN")
 	require.ErrorContains(t, sh.Run("instance", "list", "orders").Err, "rollcall login")

@@ -19,7 +19,7 @@ func Whoami(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	return t.Top(cli.Spec{
 		Name:    "whoami",
-		Short:   "Show your user, roles and permissions, and where the login comes from",
+		Short:   "Show your user, roles and permissions, and where the token comes from",
 		Example: "  rollcall whoami\n  rollcall whoami --server n2:8848 -o json",
 		Options: cli.Output,
 		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
@@ -67,7 +67,7 @@ func loginSource(t *cli.Tool, s api.Session) string {
 	case t.Profile != nil && t.Profile.TokenFile != "":
 		return "the token file of the context " + t.ContextName
 	case s.User == access.OperatorName:
-		return "the operator's token in the data folder of the node"
+		return "the operator's token in the data directory of the node"
 	case s.User != "":
 		path, _ := t.Profiles.LoginsFile() // the login was read from it
 		return "rollcall login, saved in " + path

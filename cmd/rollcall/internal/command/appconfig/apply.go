@@ -51,7 +51,7 @@ The command makes a plan, and applies exactly that plan: it never overwrites or 
 in between. --dry-run prints the plan with diffs and the numbers of listeners.
 
 All files are checked before the first one is written. Attributes that .metadata.yml does not name stay as
-they are, and an unchanged configuration gets no new version. If the command names an entry that is no
+they are, and an unchanged configuration gets no new version. If the command lists an entry that is no
 configuration, it publishes the rest and exits with 1.
 
 --prune also removes the configurations of the namespace, or of --group, that have no file. It shows the plan

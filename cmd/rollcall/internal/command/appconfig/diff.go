@@ -62,7 +62,7 @@ The exit code is 0 without differences, 3 with differences, and 1 if the compari
 	f.Int64Var(&d.fromNumber, "from-number", 0, "version to compare")
 	f.Int64Var(&d.toNumber, "to-number", 0, "compare it with this version; default: the live one")
 	f.StringVar(&d.toNamespace, "to-namespace", "", "compare with this namespace")
-	f.BoolVar(&d.prune, "prune", false, "also show the configurations that have no file in the folder or zip")
+	f.BoolVar(&d.prune, "prune", false, "also show the configurations that have no file in the directory or zip")
 	c.MarkFlagsMutuallyExclusive("from-number", "to-namespace", "prune")
 	_ = c.RegisterFlagCompletionFunc("to-namespace", t.NamespaceArg().Complete) // the flag exists
 	return c
@@ -77,7 +77,7 @@ func (d *diffCommand) check(c *cobra.Command, args []string) error {
 	case namespaces && d.toNamespace == "":
 		return cli.Usagef("--to-namespace is empty: name the id of a namespace")
 	case len(args) == 0 && !namespaces:
-		return cli.WithUsage(c, errors.New("name a folder, a zip or a DATAID, or another namespace with --to-namespace"))
+		return cli.WithUsage(c, errors.New("name a directory, a zip or a DATAID, or another namespace with --to-namespace"))
 	case len(args) == 2 && (versions || namespaces || d.prune):
 		const text = "unexpected argument %q: a file cannot be combined with --from-number, --to-namespace or --prune"
 		return cli.WithUsage(c, fmt.Errorf(text, args[1]))

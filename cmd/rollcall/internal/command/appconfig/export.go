@@ -36,14 +36,14 @@ func newExport(t *cli.Tool) *cobra.Command {
 	c := t.Command(cli.Spec{
 		Name:  "export",
 		Args:  []cli.Arg{cli.PathArg("DIR|FILE.zip")},
-		Short: "Save the configurations of a namespace in a folder or a zip",
+		Short: "Save the configurations of a namespace in a directory or a zip",
 		Long: `Save the configurations of a namespace as files GROUP/DATAID, with their attributes in .metadata.yml; with
 --group only those of one group. A name that ends in .zip gives a zip that Nacos can import too.
 
-The files appear only when the export is complete, and only you can read them. Former versions and gray
+The files appear only when the export is complete, and only you can read them. Previous versions and gray
 releases are not exported. "rollcall appconfig apply" publishes the files again.
 
-With --force, an export into an existing folder keeps the other files and their attributes.`,
+With --force, an export into an existing directory keeps the other files and their attributes.`,
 		Example: `  rollcall appconfig export ./configs
   rollcall appconfig export prod.zip -n prod --group SHOP`,
 		Options: cli.Output,
@@ -76,7 +76,7 @@ With --force, an export into an existing folder keeps the other files and their 
 	f := c.Flags()
 	f.StringVar(&selection.DataID, "name", "", "only the data ids that match a pattern, in which * stands for any text")
 	f.BoolVar(&selection.Partial, "partial", false, "leave out what you may not read, instead of failing")
-	f.BoolVar(&force, "force", false, "replace the zip, or the same configurations in the folder")
+	f.BoolVar(&force, "force", false, "replace the zip, or the same configurations in the directory")
 	return c
 }
 
@@ -84,13 +84,13 @@ func checkExportTarget(target string, force bool) error {
 	info, err := os.Stat(target)
 	switch {
 	case target == "-":
-		return cli.Usagef("an export is checked before it is kept, so it cannot go to standard output: name a folder or FILE.zip")
+		return cli.Usagef("an export is checked before it is kept, so it cannot go to standard output: name a directory or FILE.zip")
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
 		return err
 	case isZipName(target) && !info.Mode().IsRegular(), !isZipName(target) && !info.IsDir():
-		return fmt.Errorf("%s exists and is of another kind: name a folder, or a file that ends in .zip", target)
+		return fmt.Errorf("%s exists and is of another kind: name a directory, or a file that ends in .zip", target)
 	case force:
 		return nil
 	case !info.IsDir():
@@ -98,7 +98,7 @@ func checkExportTarget(target string, force bool) error {
 	}
 	entries, err := os.ReadDir(target)
 	if len(entries) > 0 {
-		return fmt.Errorf("%s is not empty: choose another folder, or replace the files of the same names with --force", target)
+		return fmt.Errorf("%s is not empty: choose another directory, or replace the files of the same names with --force", target)
 	}
 	return err
 }
@@ -188,7 +188,7 @@ func unpackExport(files []bundle.File, name, target string, merge bool) (obsolet
 	if merge {
 		obsolete, err = w.MergeInto(os.DirFS(target))
 		if err != nil {
-			return "", fmt.Errorf("the attributes of its files would be lost, so correct this or choose another folder: %w", err)
+			return "", fmt.Errorf("the attributes of its files would be lost, so correct this or choose another directory: %w", err)
 		}
 	}
 	return obsolete, w.Copy(files)

@@ -23,7 +23,7 @@ func lacksOptions(c *cobra.Command, flags ...string) error {
 	if len(given) == 0 {
 		return nil
 	}
-	return fmt.Errorf("this server is Nacos or an earlier release, which lack --%s: upgrade the node, or leave that out",
+	return fmt.Errorf("this server is Nacos or an older release, which lack --%s: upgrade the node, or leave that out",
 		strings.Join(given, " and --"))
 }
 
@@ -61,7 +61,7 @@ func legacyPublish(c *cobra.Command, cl *client.Admin, k naming.ServiceKey, chan
 		return out, fmt.Errorf("%s is encrypted, and clients need the key of the new content: "+
 			"name it with --data-key, or publish plain text with --data-key ''", k.Name)
 	case change.Tags != nil && *change.Tags == "" && (d.Tags != "" || unread != nil):
-		return out, errors.New("this server is Nacos or an earlier release, which cannot remove all tags: upgrade the node, or leave out --tags")
+		return out, errors.New("this server is Nacos or an older release, which cannot remove all tags: upgrade the node, or leave out --tags")
 	case d.Type == "text": // also the default of a publication without a type
 		d.Type = ""
 	}

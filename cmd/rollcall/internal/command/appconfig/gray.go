@@ -19,8 +19,8 @@ import (
 func newGray(t *cli.Tool) *cobra.Command {
 	return t.Command(cli.Spec{
 		Name:  "gray",
-		Short: "Give a content to some clients first, then promote or stop it",
-		Long: `A gray release is a content for the clients at some addresses, with a tag, or with labels. All other
+		Short: "Roll out a change to some clients first, then promote or stop it",
+		Long: `A gray release (canary) is content for the clients at some addresses, with a tag, or with labels. All other
 clients keep the main content.
 
   rollcall appconfig gray set shop.yaml ./shop.yaml --label zone=a --wait
@@ -101,7 +101,7 @@ func newGraySet(t *cli.Tool) *cobra.Command {
 	f.StringArrayVar(&labels, "label", nil, "for the clients with the label KEY=VALUE; can be repeated, and all must match")
 	f.StringVar(&change.Note, "note", "", "the reason for the change, for the history")
 	f.BoolVar(&change.Force, "force", false, "publish the content even if it has a syntax error")
-	f.StringVar(&dataKey, "data-key", "", "encryptedDataKey of a content that is encrypted for clients; empty: it is plain text")
+	f.StringVar(&dataKey, "data-key", "", "encryptedDataKey of content that is encrypted for clients; empty: it is plain text")
 	wait.addFlag(c)
 	return c
 }

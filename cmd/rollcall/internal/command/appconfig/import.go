@@ -31,11 +31,11 @@ their types, descriptions and tags; with --group only those of one group. What e
 as it is. Import before you move the clients that read them. For a zip, a directory or a MySQL dump, use
 appconfig apply.
 
-The command names each configuration that is different here, is refused, or has a gray release, and then
+The command lists each configuration that is different here, is refused, or has a gray release, and then
 exits with 1.
 
 With --follow, the command then copies each change at the Nacos server until you stop it, so that clients
-can move one by one. What was changed here too stays as it is, and the command names it. After a restart,
+can move one by one. What was changed here too stays as it is, and the command lists it. After a restart,
 --follow catches up with each configuration whose last version here was imported from the same address.`,
 		Example: `  rollcall appconfig import nacos1:8848
   rollcall appconfig import nacos1:8848 -n test`,
@@ -45,7 +45,7 @@ can move one by one. What was changed here too stays as it is, and the command n
 		Call:       checkingNamespace(t, o.run),
 	})
 	c.Flags().BoolVar(&o.follow, "follow", false, "then copy each change, until you stop the command")
-	c.Flags().StringVar(&o.source.User, "username", "", "user of the Nacos server; empty: it needs no login")
+	c.Flags().StringVar(&o.source.User, "username", "", "user of the Nacos server; empty: it needs no credentials")
 	c.Flags().BoolVar(&o.dryRun, "dry-run", false, "only say what would be copied")
 	c.MarkFlagsMutuallyExclusive("dry-run", "follow")
 	cli.PasswordFlag(c, &o.source.PasswordFile)

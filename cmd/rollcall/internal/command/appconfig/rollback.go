@@ -49,7 +49,7 @@ func (r *rollbackCommand) run(c *cobra.Command, cl *client.Admin, args []string)
 	k := keyOf(r.tool, args[0])
 	history, err := cl.ConfigHistory(c.Context(), k)
 	if client.LacksRoute(err) {
-		return errors.New("this server is Nacos or an earlier release, which has no version numbers: upgrade the node, or use " +
+		return errors.New("this server is Nacos or an older release, which has no version numbers: upgrade the node, or use " +
 			hint.Config("restore", k) + " 1")
 	}
 	if err != nil {

@@ -61,7 +61,7 @@ func (s *searchCommand) run(c *cobra.Command, cl *client.Admin, args []string) e
 	found, err := s.fetch(c, cl, in, args[0])
 	switch {
 	case client.LacksRoute(err):
-		return errors.New("this server is Nacos or an earlier release, which cannot search: upgrade the node")
+		return errors.New("this server is Nacos or an older release, which cannot search: upgrade the node")
 	case err != nil:
 		return err
 	case len(found) > 0 || t.Structured():

@@ -37,7 +37,7 @@ func (p *setCommand) attributeFlags() []attributeFlag {
 		{&a.Description, "description", input.Text, "what the configuration is for; without the flag it stays as it is"},
 		{&a.App, "app", input.Text, "application that it belongs to; empty: none"},
 		{&a.Tags, "tags", input.Tags, "at most five tags, separated by commas; empty: none"},
-		{&a.DataKey, "data-key", input.Text, "encryptedDataKey of a content that is encrypted for clients; empty: it is plain text"},
+		{&a.DataKey, "data-key", input.Text, "encryptedDataKey of content that is encrypted for clients; empty: it is plain text"},
 	}
 }
 
@@ -61,7 +61,7 @@ as they are. A syntax error is a warning, unless the namespace refuses it: see r
 	for _, a := range p.attributeFlags() {
 		cli.StringFlag(f, a.kind, new(string), a.name, "", a.usage)
 	}
-	f.BoolVar(&p.change.Force, "force", false, "publish a content with a syntax error although the namespace refuses that")
+	f.BoolVar(&p.change.Force, "force", false, "publish content with a syntax error although the namespace refuses that")
 	f.BoolVar(&p.keepContent, "keep-content", false, "read no content, and change only attributes")
 	return c
 }

@@ -17,7 +17,7 @@ func newSyntax(t *cli.Tool) *cobra.Command {
 		Name:  "syntax",
 		Args:  []cli.Arg{mode.Optional()},
 		Short: "Show or set what happens to a configuration with a syntax error",
-		Long: `Show or set what happens when appconfig set or a client of Nacos publishes a configuration with a
+		Long: `Show or set what happens when appconfig set or a Nacos client publishes a configuration with a
 syntax error. Each namespace has its own mode, and only administrators can set it.
 
   off     publish it without a check

@@ -47,7 +47,7 @@ func Command(env *cli.Env) *cobra.Command {
 	f := c.Flags()
 	// The error of a StringSlice would quote the tokens.
 	f.StringArrayVar(&cfg.Servers, "server", cfg.Servers,
-		"HTTP `addresses` of the servers, each host, host:port or URL, with TOKEN@ before it for a login, separated by commas")
+		"HTTP `addresses` of the servers, each host, host:port or URL, with TOKEN@ before it to authenticate, separated by commas")
 	f.StringArrayVar(&cfg.Beside, "beside", nil, "HTTP `addresses` of other servers to compare with, each measured in turn with the first")
 	t.OutputFlag(c, "table, json or yaml")
 	f.IntVar(&cfg.Connections, "connections", cfg.Connections, "connections, distributed over the servers")
@@ -143,11 +143,11 @@ func printResult(w io.Writer, r *bench.Result) {
 	}
 	switch compared := r.Limit != nil && r.Pushes > 0; {
 	case r.CPURatio > 0:
-		row("processor time relative to the bare server\t%.2f", r.CPURatio)
+		row("CPU time relative to the bare server\t%.2f", r.CPURatio)
 	case compared && r.RSS == 0:
-		row("processor time relative to the bare server\tunknown without --pid")
+		row("CPU time relative to the bare server\tunknown without --pid")
 	case compared:
-		row("processor time relative to the bare server\ttoo small to measure: raise --duration")
+		row("CPU time relative to the bare server\ttoo small to measure: raise --duration")
 	}
 	if r.Syncs > 0 {
 		row("4 KB made safe on this disk\t%.0f per second", r.Syncs)

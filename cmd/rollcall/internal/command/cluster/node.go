@@ -32,7 +32,7 @@ func newNodeList(t *cli.Tool) *cobra.Command {
 	c := t.Command(cli.Spec{
 		Name:  "list",
 		Short: "List all nodes",
-		Long: `List all nodes as the server sees them. The last line is a verdict: ok, degraded or failing.
+		Long: `List all nodes as the server sees them. The last line is the result: ok, degraded or failing.
 The exit code is 1 if the cluster is failing: it accepts no persistent writes, or a node
 cannot decrypt stored data.`,
 		Example: "  rollcall node list\n  rollcall node list -o wide --watch",
@@ -235,7 +235,7 @@ func writeNode(w io.Writer, n api.NodeState) {
 		if h.Gone != "" {
 			of += ", it is gone: " + h.Gone
 		}
-		line("holds of "+h.Node, of)
+		line("replica of "+h.Node, of)
 	}
 	line("gRPC connections", n.Connections)
 }

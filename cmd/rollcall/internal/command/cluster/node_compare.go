@@ -73,7 +73,7 @@ nodes can be up to three seconds old.`,
 			if err := t.PrintList(c, result, others, func(w io.Writer) { result.write(w, names) }); err != nil || result.Agree {
 				return err
 			}
-			return fmt.Errorf("no agreement with %s: `rollcall status` names the cause and the remedy", strings.Join(others, ", "))
+			return fmt.Errorf("no agreement with %s: `rollcall status` lists the cause and the fix", strings.Join(others, ", "))
 		},
 	})
 	t.Watchable(c, "nodes")

@@ -68,7 +68,7 @@ func newNodeLeave(t *cli.Tool) *cobra.Command {
 		Name:  "leave",
 		Short: "Remove a live node from the cluster permanently",
 		Long: `Remove a node from the cluster permanently: it moves its clients to other nodes, leaves Raft,
-and exits. First disable its automatic restart. Its data folder remains; a node that is started
+and exits. First disable its automatic restart. Its data directory remains; a node that is started
 with it joins the cluster again. --wait returns when the other nodes no longer count it.` + whichNode,
 		Example: "  rollcall node leave n2\n  rollcall node leave --server n2:8848 --wait --yes",
 		Options: cli.Yes,
@@ -168,8 +168,8 @@ func nodeClient(ctx context.Context, t *cli.Tool, cl *client.Admin, name string)
 	nodes, err := cl.Nodes(ctx)
 	if err != nil {
 		if !target.Self && client.Lasting(err) {
-			err = fmt.Errorf("%w\nthis command calls that node itself: without a login, run it on the machine of %s "+
-				"with that node's data folder", err, target.Name)
+			err = fmt.Errorf("%w\nthis command calls that node itself: without credentials, run it on the machine of %s "+
+				"with that node's data directory", err, target.Name)
 		}
 		return nil, fmt.Errorf("node %s: %w", target.Name, err)
 	}
@@ -220,7 +220,7 @@ func pendingStop(cl *client.Admin, name string) func(context.Context) (string, e
 		if !cli.IsTransportError(cl.Ready(ctx)) {
 			return name + " moves its clients", nil
 		}
-		return "", fmt.Errorf("%s has stopped serving and leaves, but %w without a login for the other nodes: "+
+		return "", fmt.Errorf("%s has stopped serving and leaves, but %w without credentials for the other nodes: "+
 			"run `rollcall status` on one of them", name, cli.ErrUnverifiable)
 	}
 }

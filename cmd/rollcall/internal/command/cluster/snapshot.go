@@ -25,7 +25,7 @@ settings of services, overrides, switches, users, roles and configurations. A sn
 one file with a checksum. It does not contain ephemeral instances, which their clients
 register again.
 
-Configurations and keys in a snapshot are sealed with the secret of the cluster, which the
+Configurations and keys in a snapshot are encrypted with the secret of the cluster, which the
 snapshot does not contain: keep a copy of the secret file too.`,
 		Options:  cli.Output,
 		Commands: []*cobra.Command{newSnapshotSave(t), newSnapshotExport(t), newSnapshotInspect(t), newSnapshotRestore(t)},
@@ -53,7 +53,7 @@ func backupTable(w io.Writer, path string, b api.Backup) {
 	line("cluster", "%s", b.Cluster)
 	line("content", "%d services, %d instances, %d settings, %d settings of clusters, %d overrides, %d switches, %d recorded namespaces",
 		b.Services, b.Instances, b.Settings, b.Clusters, b.Overrides, b.Switches, b.Recorded)
-	line("", "%d configurations, %d users, %d applications, %d tokens, %d roles, %d keys, %d health verdicts, %d other records",
+	line("", "%d configurations, %d users, %d applications, %d tokens, %d roles, %d keys, %d health check results, %d other records",
 		b.Configurations, b.Users, b.Applications, b.Tokens, b.Roles, b.Keys, b.Verdicts, b.Other)
 	if b.ConfigVersions > 0 {
 		line("", "%d versions of configurations", b.ConfigVersions)
@@ -68,7 +68,7 @@ func backupTable(w io.Writer, path string, b api.Backup) {
 	}
 	for _, fingerprint := range b.Secrets {
 		if fingerprint == api.UnknownSecret {
-			line("needs secret", "yes, but an earlier version recorded no fingerprint: "+
+			line("needs secret", "yes, but an older version recorded no fingerprint: "+
 				"try a file with `rollcall snapshot inspect --secret-file`")
 		} else {
 			line("needs secret", "%s: keep the secret file with this fingerprint, see `rollcall secret fingerprint`", fingerprint)

@@ -14,13 +14,13 @@ func newSnapshotExport(t *cli.Tool) *cobra.Command {
 	c := t.Command(cli.Spec{
 		Name:  "export",
 		Args:  []cli.Arg{cli.PathArg("FILE")},
-		Short: "Save the data folder of a stopped node to a file, without a server",
-		Long: `Save the persistent data in the folder --data-dir to a file that "rollcall snapshot restore"
-accepts. The node must be stopped. The folder can be of any release, and is not changed.
+		Short: "Save the data directory of a stopped node to a file, without a server",
+		Long: `Save the persistent data in the directory --data-dir to a file that "rollcall snapshot restore"
+accepts. The node must be stopped. The directory can be of any release, and is not changed.
 
-Use it to upgrade a cluster of the first release, or after a cluster has lost its majority.
-Export each folder that you have, and restore the file with the highest term, and among
-those the highest index. If you have the folders of a majority, it contains every
+Use it to upgrade a cluster of release 0.1.0, or after a cluster has lost its majority.
+Export each directory that you have, and restore the file with the highest term, and among
+those the highest index. If you have the directories of a majority, it contains every
 acknowledged write.`,
 		Example: `  rollcall snapshot export rollcall.backup
   rollcall snapshot export rollcall.backup --data-dir /var/lib/rollcall`,

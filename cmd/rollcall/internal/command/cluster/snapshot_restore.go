@@ -29,8 +29,8 @@ and the snapshot may come from another cluster. Data that is not in the snapshot
 deleted; --dry-run shows the changes first. Subscribers are notified of all changes.
 The name - is standard input. --wait returns when every live node has the data.
 
-A snapshot that is sealed with another secret than that of the cluster is refused before any
-change. --secret-file opens it, and the cluster seals the data with its own secret.`,
+A snapshot that is encrypted with another secret than that of the cluster is refused before any
+change. --secret-file decrypts it, and the cluster encrypts the data with its own secret.`,
 		Example: `  rollcall snapshot restore monday.snap --dry-run
   rollcall snapshot restore monday.snap --wait --yes`,
 		Options: cli.Yes,
@@ -81,18 +81,18 @@ func restoredTable(w io.Writer, path string, done api.Restored) {
 		cli.Printf(w, name+"\t"+format+"\n", args...)
 	}
 	backupTable(w, path, done.Snapshot)
-	changed, left, sealed := "changed", "left out", "now sealed with"
+	changed, left, sealed := "changed", "left out", "now encrypted with"
 	if done.DryRun {
-		changed, left, sealed = "would change", "would leave out", "would seal with"
+		changed, left, sealed = "would change", "would leave out", "would encrypt with"
 	}
 	for _, name := range done.LeftOut.Configurations {
 		line(left, "configuration %s", name)
 	}
 	if done.LeftOut.Authority {
-		line(left, "the certificate authority: clients with TLS need the new one from `rollcall ca`")
+		line(left, "the CA: clients with TLS need the new one from `rollcall ca`")
 	}
 	if done.LeftOut.TokenKeys > 0 {
-		line(left, "the keys of logins: users log in again with their passwords")
+		line(left, "the keys that sign tokens: users log in again with their passwords")
 	}
 	if done.Secret != "" && !slices.Equal(done.Snapshot.Secrets, []string{done.Secret}) {
 		line(sealed, "%s, the secret of this cluster", done.Secret)

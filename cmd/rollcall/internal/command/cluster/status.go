@@ -30,9 +30,9 @@ func Status(env *cli.Env) *cobra.Command {
 	var wait *time.Duration
 	c := t.Top(cli.Spec{
 		Name:  "status",
-		Short: "Is everything all right? Show problems with their remedies, and what uses the most memory",
-		Long: `Show the problems of the cluster and its services, worst first, each with its remedy. Below them are
-the nodes, how many more of them may fail, and the namespaces and services that use the most memory.
+		Short: "Is everything all right? Show problems with their fixes, and what uses the most memory",
+		Long: `Show the problems of the cluster and its services, worst first, each with its fix. Below them are
+the nodes, how many failures they can tolerate, and the namespaces and services that use the most memory.
 The command needs no quorum. The exit code is 1 if there is a problem; a notice leaves it at 0.
 
 With --wait it returns as soon as the cluster is safe: every member is up, ready, up to date and has
@@ -143,7 +143,7 @@ func printStatus(t *cli.Tool, c *cobra.Command, s status) error {
 		}
 		statusNodes(t, w, s.Overview)
 		if !s.complete {
-			cli.Printf(w, "\nThe server runs an earlier release, which reports only on nodes.\n")
+			cli.Printf(w, "\nThe server runs an older release, which reports only on nodes.\n")
 			return
 		}
 		n := s.Counts
@@ -174,9 +174,9 @@ func statusNodes(t *cli.Tool, w io.Writer, o api.Overview) {
 	case len(o.Nodes) == 1:
 		cli.Printf(w, "This is the only node.\n")
 	case o.MayFail == 0:
-		cli.Printf(w, "No more voting nodes may fail: the quorum would be lost.\n")
+		cli.Printf(w, "The cluster would lose its quorum if another voting node failed.\n")
 	default:
-		cli.Printf(w, "%s may fail.\n", cli.Counted(o.MayFail, "more voting node"))
+		cli.Printf(w, "The cluster can tolerate the failure of %s.\n", cli.Counted(o.MayFail, "more voting node"))
 	}
 }
 

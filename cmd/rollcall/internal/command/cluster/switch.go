@@ -45,7 +45,7 @@ func newSwitchList(t *cli.Tool) *cobra.Command {
 			return switchTable().Print(t, c, list, list.Items, switchName)
 		},
 	})
-	c.Flags().BoolVar(&all, "all", false, "also the switches of Nacos that have no effect here")
+	c.Flags().BoolVar(&all, "all", false, "also the Nacos switches that have no effect here")
 	t.Watchable(c)
 	return c
 }

@@ -23,8 +23,8 @@ func Command(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	return t.Top(cli.Spec{
 		Name:  "context",
-		Short: "Save servers, namespace, login and CA under a name",
-		Long: `Save the servers, the namespace, the login and the CA of a cluster under a name. Commands use the
+		Short: "Save servers, namespace, credentials and CA under a name",
+		Long: `Save the servers, the namespace, the credentials and the CA of a cluster under a name. Commands use the
 current context, or that of --context. A flag overrides a variable, and a variable overrides the context.
 ROLLCALL_TOKEN, if set, is sent instead of the saved credentials.`,
 		Offline:  true,
@@ -122,7 +122,7 @@ func newAdd(t *cli.Tool) *cobra.Command {
 		Options:       cli.ServerAndCA | cli.Namespace,
 		Short:         "Save a context",
 		Long: `Save --server, --namespace, --ca and --token-file under a name. The first context becomes the
-current one. "rollcall login USER --context NAME" adds a login.`,
+current one. "rollcall login USER --context NAME" adds a token.`,
 		Example: "  rollcall context add prod --server n1,n2,n3\n  rollcall context add test --server https://t1 --ca ca.pem -n test",
 	}, func(all *profile.Contexts, name string) (string, error) {
 		p, err := newProfile(t, name, tokenFile)
@@ -141,7 +141,7 @@ current one. "rollcall login USER --context NAME" adds a login.`,
 		}
 		return "saved the context " + name + "; `rollcall context use " + name + "` makes it the current one", nil
 	})
-	cli.StringFlag(c.Flags(), input.Path, &tokenFile, "token-file", "", "file with the token of an application, used instead of a login")
+	cli.StringFlag(c.Flags(), input.Path, &tokenFile, "token-file", "", "file with the token of an application, used instead of credentials")
 	c.Flags().BoolVar(&force, "force", false, "replace the context if it exists")
 	return c
 }
@@ -201,7 +201,7 @@ func newRemove(t *cli.Tool) *cobra.Command {
 	return contextChange(t, cli.Spec{
 		Name:    "remove",
 		Args:    []cli.Arg{t.ContextArg()},
-		Short:   "Forget a context and its login",
+		Short:   "Forget a context and its token",
 		Example: "  rollcall context remove test\n  rollcall context list -o name | xargs -n1 rollcall context remove",
 	}, func(all *profile.Contexts, name string) (string, error) {
 		if _, err := all.Find(name); err != nil {

@@ -180,7 +180,7 @@ func auditTable(t *cli.Tool) cli.Table[api.AuditLine] {
 		{Header: "TIME", Cell: func(l api.AuditLine) any { return l.Time.Local().Format(time.DateTime) }},
 		{Header: "ACTOR", Cell: func(l api.AuditLine) any {
 			if !l.Verified {
-				return "(no login)"
+				return "(anonymous)"
 			}
 			return l.Actor
 		}},

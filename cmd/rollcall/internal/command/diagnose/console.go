@@ -17,12 +17,12 @@ func Console(env *cli.Env) *cobra.Command {
 		Name:  "console",
 		Short: "Print a link that opens the web console as the operator",
 		Long: `Print a link that opens the web console with all permissions. It works once, within ten
-minutes. Run the command on the machine of a node, where it can read the data folder.`,
+minutes. Run the command on the machine of a node, where it can read the data directory.`,
 		Example: "  rollcall console\n  rollcall console --data-dir /var/lib/rollcall",
 		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
 			link, err := cl.ConsoleLink(c.Context())
 			if err != nil {
-				return fmt.Errorf("get a link with the token in the data folder %s: %w", t.DataDir, err)
+				return fmt.Errorf("create a login link with the operator token of the data directory %s: %w", t.DataDir, err)
 			}
 			cli.Printf(c.OutOrStdout(), "%s\n", link)
 			t.Progress(c, "%s", cli.LinkAdvice)

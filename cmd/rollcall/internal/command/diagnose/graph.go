@@ -69,7 +69,7 @@ func writeGraph(w io.Writer, g api.Graph) {
 	}
 	cli.Printf(w, "\n")
 	writeNeighbors(w, g, g.Callers, "CALLER", "CALLS", "No client subscribes to it or polls it.")
-	writeNeighbors(w, g, g.Callees, "CALLEE", "CALLED BY", "No connection that publishes it uses a service.")
+	writeNeighbors(w, g, g.Callees, "CALLEE", "CALLED BY", "Its providers subscribe to no other service.")
 	if g.Truncated {
 		cli.Printf(w, "\nOnly the first %d in each direction are shown.\n", api.MaxNeighbors)
 	}

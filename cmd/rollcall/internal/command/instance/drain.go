@@ -33,7 +33,7 @@ Without SERVICE it drains all services of the address, in all namespaces unless 
 Without PORT it drains all ports.
 
 A drain ends with undrain, a deregistration, or a registration with a new value of the metadata rollcall.start.
-With --for it otherwise holds until that time. Without --for it also ends when the instance returns after an
+With --for it otherwise lasts until that time. Without --for it also ends when the instance returns after an
 absence of 10s or more; a process without rollcall.start that restarts faster stays drained.
 
 A copy that rollcall link has made cannot be drained here: drain or disable the instance where it is registered.
@@ -301,7 +301,7 @@ func drainObstacles(h api.DrainResult) (causes, advice string) {
 	}
 	note(len(h.Copies) > 0, fmt.Sprintf("copies from another registry were left out (%d)", len(h.Copies)), drainAtOrigin)
 	note(len(h.SilentNodes) > 0, "no answer from node "+strings.Join(h.SilentNodes, ", ")+", so its subscribers are unknown",
-		"start or remove a node that is down, or upgrade one of an earlier release: see rollcall node list")
+		"start or remove a node that is down, or upgrade one of an older release: see rollcall node list")
 	for _, n := range h.UnknownNodes {
 		note(true, n.Text, "")
 	}

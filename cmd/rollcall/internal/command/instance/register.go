@@ -89,7 +89,7 @@ func addressFlags(c *cobra.Command, i *naming.Instance) {
 func checkAddressFlags(c *cobra.Command, addresses []string) error {
 	switch ip, port := c.Flags().Changed("ip"), c.Flags().Changed("port"); {
 	case slices.Contains(addresses, "true") || slices.Contains(addresses, "false"):
-		return cli.WithUsage(c, errors.New("unexpected argument: write a truth value as --flag=false"))
+		return cli.WithUsage(c, errors.New("unexpected argument: write a boolean as --flag=false"))
 	case (ip || port) && len(addresses) > 0:
 		return cli.WithUsage(c, fmt.Errorf("the instance is named twice: give %s, or --ip and --port", addresses[0]))
 	case ip && !port:

@@ -58,7 +58,7 @@ If the change is invalid for one instance, none is changed.`,
 	f.Float64Var(&weight, "weight", 0, "share of the traffic, 0 to 10000")
 	f.BoolVar(&enabled, "enabled", false, "--enabled=false takes it out of all lists; --enabled puts it back, and ends a drain")
 	f.StringArrayVar(&metadata, "metadata", nil, selector.MetadataChangesUsage)
-	f.DurationVar(&expiry, "for", 0, "the whole override ends after this time; 0 removes an earlier end")
+	f.DurationVar(&expiry, "for", 0, "the whole override ends after this time; 0 removes a previous end")
 	f.BoolVar(&healthy, "healthy", false, "--healthy or --healthy=false: the health of a persistent instance whose checks are off")
 	f.BoolVar(&reset, "clear", false, "first remove all that operators have set, also a drain")
 	c.MarkFlagsOneRequired("weight", "enabled", "metadata", "for", "healthy", "clear")

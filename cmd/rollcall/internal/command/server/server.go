@@ -57,7 +57,7 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 	}
 	nacos := settings.NacosEnvironment(env.Variables.Get)
 	for _, text := range nacos.Advice(cfg) {
-		log.Warn("variable of Nacos's image", "advice", text)
+		log.Warn("variable of the Nacos image", "advice", text)
 	}
 	limitMemory(log)
 	paceCollector(c.Context())

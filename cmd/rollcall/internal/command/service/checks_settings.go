@@ -47,7 +47,7 @@ func newChecksSet(t *cli.Tool) *cobra.Command {
 		Name:  "set",
 		Args:  []cli.Arg{t.ServiceArg()},
 		Short: "Change the check settings of a cluster",
-		Long: `Change the check settings of a cluster. Other settings stay, except those of a former type.
+		Long: `Change the check settings of a cluster. Other settings stay, except those of a previous type.
 An empty value or 0 selects the default.`,
 		Example: `  rollcall checks set web --type http --path /health --interval 5s
   rollcall checks set db --type mysql --user monitor --password-file ./password`,
@@ -82,7 +82,7 @@ An empty value or 0 selects the default.`,
 	f.String("server-name", "", "name in the TLS handshake")
 	f.Bool("verify", false, "the certificate must be valid")
 	f.String("path", "", "http: path and query")
-	f.StringArray("header", nil, "http: name:value; can be repeated, and replaces all earlier headers")
+	f.StringArray("header", nil, "http: name:value; can be repeated, and replaces all previous headers")
 	f.Int("expected-code", 0, "http: the status that passes")
 	f.String("grpc-service", "", "grpc: the service that the server is asked for")
 	f.String("user", "", "mysql: the user")

@@ -169,7 +169,7 @@ func (l *lister) fetchFromNacos(ctx context.Context, cl *client.Admin, q api.Ser
 		return list, err
 	}
 	if q.Search != "" || q.State != "" || q.Sort != api.SortName || l.allNamespaces {
-		return list, errors.New("this server is Nacos or an earlier release, which lack --search, --state, --sort and --all-namespaces: " +
+		return list, errors.New("this server is Nacos or an older release, which lack --search, --state, --sort and --all-namespaces: " +
 			"leave them out, or upgrade the node")
 	}
 	list.Count, list.Services = count, append([]string{}, names...)

@@ -17,7 +17,7 @@ import (
 )
 
 func main() {
-	out := flag.String("o", "../dist", "the folder that the built files replace")
+	out := flag.String("o", "../dist", "the directory that the built files replace")
 	flag.Parse()
 	if err := build(*out); err != nil {
 		log.Fatal(err)
@@ -51,7 +51,7 @@ func writeLicenses(out, metafile string) error {
 		packages = append(packages, match[1])
 	}
 	if len(packages) == 0 {
-		return errors.New("no package of node_modules is in the scripts: it must be a folder here, not a link")
+		return errors.New("no package of node_modules is in the scripts: it must be a directory here, not a link")
 	}
 	slices.Sort(packages)
 	var all strings.Builder

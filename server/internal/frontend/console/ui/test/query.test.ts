@@ -144,7 +144,7 @@ test('a reconnection, a new login and another user cause a reload', async () => 
   }
 })
 
-test('polling pauses in a hidden tab and without a login', async () => {
+test('polling pauses in a hidden tab and without credentials', async () => {
   const view = await counting({ every: 1000 })
   await advance(2000)
   assert.equal(view.value.data, 3)

@@ -23,7 +23,7 @@ export const loginText = messages({
     'Check both. An administrator can set a new password, or enable a disabled user.',
     '请检查后重试。管理员可以重设密码，或启用被禁用的用户。',
   ],
-  ended: ['Your login has ended', '登录已失效'],
+  ended: ['Your session has ended', '登录已失效'],
   kept: ['Your input is kept. The page gets no updates until you log in.', '你的输入已保留。重新登录前，本页不会更新。'],
   operator: ['Operator', '本机运维'],
 })

@@ -22,7 +22,7 @@ const t = messages({
   age: [(age: string) => `The data on this page is ${age} old.`, (age) => `本页数据是 ${age}前的。`],
   unknown: ['There is no such page', '页面不存在'],
   start: ['Go to the start', '返回首页'],
-  forbidden: ['This page needs another login', '需要登录有权限的账号'],
+  forbidden: ['This page needs other permissions', '需要登录有权限的账号'],
 })
 
 export function Shell() {

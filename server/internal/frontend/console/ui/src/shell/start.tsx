@@ -15,7 +15,7 @@ import { loadSession, logIn, session } from '../lib/session'
 const t = messages({
   first: ['Create the first administrator', '创建第一个管理员'],
   effect: [
-    'From then on every client needs a login, also on this machine. Until then, other machines are refused by default.',
+    'From then on every client needs credentials, also on this machine. Until then, other machines are refused by default.',
     '创建后，所有客户端（包括本机的）都需要登录。在此之前，默认拒绝其他机器的访问。',
   ],
   user: ['User', '用户名'],
@@ -27,7 +27,7 @@ const t = messages({
   anyway: ['Create anyway', '仍然创建'],
   later: ['Later', '以后再说'],
   clients: [
-    'Clients without a login use this node, and will be refused. To keep serving them until they have a login, first restart the node with --anonymous write.',
+    'Clients without credentials use this node, and will be refused. To keep serving them until they have credentials, first restart the node with --anonymous write.',
     '有未登录的客户端正在使用本节点，创建后它们将被拒绝。如需在它们配置好账号前继续提供服务，请先加上 --anonymous write 重启节点。',
   ],
   created: ['The administrator exists, and you are logged in.', '管理员已创建，你已登录。'],

@@ -22,7 +22,7 @@ const t = messages({
   reach: ['Reach', '覆盖情况'],
   none: ['No gray release', '没有灰度发布'],
   create: [
-    'To give a content to some clients first, edit it, review the changes and choose “Gray release”.',
+    'To roll out a change to some clients first, edit it, review the changes and choose “Gray release”.',
     '如需先向部分客户端发布，请编辑内容，查看变更后选择“灰度发布”。',
   ],
   edit: ['Edit the content', '编辑内容'],

@@ -10,7 +10,7 @@ import { useQuery } from '../../lib/query'
 
 const t = messages({
   title: [(namespace: string) => `Syntax check in ${namespace}`, (namespace) => `${namespace} 的语法检查`],
-  mode: ['If a content has a syntax error', '内容有语法错误时'],
+  mode: ['If content has a syntax error', '内容有语法错误时'],
   hint: [
     'Applies to what applications publish from now on. Stored contents are not checked again.',
     '对应用此后发布的内容生效，已保存的内容不会重新检查。',

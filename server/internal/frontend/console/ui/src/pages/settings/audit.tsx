@@ -24,7 +24,7 @@ const t = messages({
   anyTime: ['Any time', '全部时间'],
   last: [(span: string) => `Last ${span}`, (span) => `最近 ${span}`],
   operators: ['Hide applications', '隐藏应用的例行操作'],
-  anonymous: ['No login', '未登录'],
+  anonymous: ['Anonymous', '未登录'],
   none: ['No changes found', '没有找到变更记录'],
   did: [(kind: string, action: string) => `${kind} ${action}`, (kind, action) => `${kind}${action}`],
 })

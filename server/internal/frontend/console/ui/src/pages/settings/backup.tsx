@@ -22,7 +22,7 @@ const t = messages({
   ],
   keep: ['Keep a copy of the secret file too', '请同时保存一份密钥文件'],
   sealed: [
-    'Configurations and keys in a backup are sealed with the secret of the cluster. The backup does not contain it.',
+    'Configurations and keys in a backup are encrypted with the secret of the cluster. The backup does not contain it.',
     '备份中的配置和密钥由集群密钥加密，而备份本身不包含集群密钥。',
   ],
   download: ['Download backup', '下载备份'],
@@ -34,10 +34,10 @@ const t = messages({
   harmless: ['Choosing a file changes nothing: it is verified first.', '选择文件后先进行校验，不会改变任何数据。'],
   secret: ['Secret of the backup', '备份的密钥'],
   secretHint: [
-    'Only if this cluster has another one: a line of the former secret file.',
+    'Only if this cluster has another one: a line of the previous secret file.',
     '仅当本集群的密钥不同时需要：原密钥文件中的一行。',
   ],
-  withoutSealed: ['The secret is lost: leave out what is sealed', '密钥已丢失：跳过加密的数据'],
+  withoutSealed: ['The secret is lost: leave out what is encrypted', '密钥已丢失：跳过加密的数据'],
   dryRun: ['Verify and dry run', '校验并试运行'],
   valid: ['The backup is intact. Nothing has changed yet.', '备份完好，尚未改变任何数据。'],
   time: ['Data as of', '数据时间'],
@@ -52,8 +52,8 @@ const t = messages({
       `新增 ${number(c.added)} 条记录，删除 ${number(c.removed)} 条，修改 ${number(c.altered)} 条，保留 ${number(c.unchanged)} 条`,
   ],
   leftOut: ['This is left out', '以下内容将被跳过'],
-  authority: ['the certificate authority', '证书颁发机构'],
-  loginKeys: ['the keys of logins', '登录签名密钥'],
+  authority: ['the CA', '证书颁发机构'],
+  loginKeys: ['the keys that sign tokens', '登录签名密钥'],
   restore: ['Restore', '恢复'],
   consequence: [
     'This replaces all persistent data of the cluster. Everything since the backup is lost, also versions of configurations. Users and passwords are those of the backup, so you may have to log in again.',

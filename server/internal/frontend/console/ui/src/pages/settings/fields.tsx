@@ -9,8 +9,8 @@ import { words } from './parts'
 // Parts that users, roles and tokens share.
 
 const t = messages({
-  first: ['From the first user on, every client needs a login', '创建第一个用户后，所有客户端都需要登录'],
-  force: ['Also if clients without a login are connected', '即使仍有未登录的客户端在连接也继续'],
+  first: ['From the first user on, every client needs credentials', '创建第一个用户后，所有客户端都需要登录'],
+  force: ['Also if clients without credentials are connected', '即使仍有未登录的客户端在连接也继续'],
 })
 
 const builtIn = messages({

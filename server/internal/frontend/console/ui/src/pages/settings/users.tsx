@@ -30,9 +30,9 @@ const t = messages({
   password: ['Password', '密码'],
   setPassword: ['Set password', '设置密码'],
   rules: ['At least 10 characters, without the name or a common word.', '至少 10 个字符，不能包含用户名或常见词。'],
-  logOut: ['End logins', '结束登录'],
-  loginsEnd: ['All present logins with the password end. Tokens stay valid.', '当前使用密码的登录将全部结束，令牌仍然有效。'],
-  loggedOut: [(name: string) => `Ended the logins of ${name}`, (name) => `已结束 ${name} 的登录`],
+  logOut: ['End sessions', '结束会话'],
+  loginsEnd: ['All sessions that were started with the password end. Tokens stay valid.', '当前使用密码的登录将全部结束，令牌仍然有效。'],
+  loggedOut: [(name: string) => `Ended the sessions of ${name}`, (name) => `已结束 ${name} 的登录`],
   deletion: [
     'The user and all its tokens stop working. This cannot be undone.',
     '该用户及其所有令牌将立即失效，此操作无法撤销。',
