@@ -11,7 +11,7 @@ export CGO_ENABLED := 0
 export GOFLAGS += -trimpath
 
 GO ?= go
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+VERSION ?= $(shell packaging/version.sh)
 IMAGE ?= rollcall:dev
 # Extra flags of every `go test`, such as GOTESTFLAGS='-count=1 -v'.
 GOTESTFLAGS ?=
@@ -73,7 +73,7 @@ run: build ## start a standalone node (ARGS='--port 8858' adds flags)
 
 .PHONY: build
 build: ## build the static binary bin/rollcall
-	$(GO) build -ldflags '-s -w -X main.version=$(VERSION)' -o bin/rollcall ./cmd/rollcall
+	$(GO) build -ldflags '-s -w -X main.version=$(shell packaging/version.sh binary '$(VERSION)')' -o bin/rollcall ./cmd/rollcall
 
 # Under sudo nothing is built: root may have no Go, and would own the result. A shell may leave the ~ of PREFIX=~/.local.
 INSTALL_ROOT = $(DESTDIR)$(if $(filter ~/%,$(firstword $(PREFIX))),$(PREFIX:~/%=$(HOME)/%),$(PREFIX))
@@ -87,7 +87,6 @@ uninstall: ## remove what `make install` has installed
 	@packaging/install.sh uninstall '$(INSTALL_ROOT)'
 
 .PHONY: dist
-dist: VERSION = $(shell packaging/version.sh)
 dist: build $(if $(findstring linux,$(PLATFORMS)),$(NFPM)) ## archives, deb, rpm and checksums in bin/dist (PLATFORMS=linux/amd64 selects)
 	@GO='$(GO)' NFPM='$(NFPM)' VERSION='$(VERSION)' PLATFORMS='$(PLATFORMS)' packaging/dist.sh
 

@@ -37,7 +37,7 @@ for platform in "${platforms[@]}"; do
   name=rollcall_${VERSION}_${os}_$arch
   echo "== $platform"
   cp -r "$work/common" "$work/$name"
-  GOOS=$os GOARCH=$arch $GO build -ldflags "-s -w -X main.version=$VERSION" -o "$work/$name/" ./cmd/rollcall
+  GOOS=$os GOARCH=$arch $GO build -ldflags "-s -w -X main.version=$(packaging/version.sh binary "$VERSION")" -o "$work/$name/" ./cmd/rollcall
   if [[ $os == windows ]]; then
     (cd "$work" && zip -qrX "$out/$name.zip" "$name")
   else

@@ -242,7 +242,7 @@ main() {
     prints '' ls LICENSE NOTICE README.md completions/rollcall.{bash,zsh,fish}
     links_work .
     refuses 'not a dynamic executable' ldd rollcall
-    [[ $(./rollcall version) == "$first" ]] || fail "the binary does not have the version $first"
+    [[ $(./rollcall version) == "$("$scratch/clone/packaging/version.sh" binary "$first")" ]] || fail "the binary does not have the version $first"
     "${alone[@]}" serves ./rollcall ./rollcall server --config rollcall.yaml
   )
 

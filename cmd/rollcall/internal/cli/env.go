@@ -3,7 +3,6 @@ package cli
 import (
 	"io"
 	"os"
-	"runtime/debug"
 
 	"golang.org/x/term"
 
@@ -42,16 +41,4 @@ func ProcessEnv(version string) *Env {
 		PackageConfig: "/etc/rollcall/rollcall.yaml",
 		Version:       version,
 	}
-}
-
-// sourceVersion names the revision from which the program was built.
-func sourceVersion() string {
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			if s.Key == "vcs.revision" && len(s.Value) >= 12 {
-				return "devel-" + s.Value[:12]
-			}
-		}
-	}
-	return "devel"
 }
