@@ -31,7 +31,10 @@ const t = messages({
   setPassword: ['Set password', '设置密码'],
   rules: ['At least 10 characters, without the name or a common word.', '至少 10 个字符，不能包含用户名或常见词。'],
   logOut: ['End sessions', '结束会话'],
-  loginsEnd: ['All sessions that were started with the password end. Tokens stay valid.', '当前使用密码的登录将全部结束，令牌仍然有效。'],
+  loginsEnd: [
+    'All sessions that were started with the password end. Tokens stay valid.',
+    '当前使用密码的登录将全部结束，令牌仍然有效。',
+  ],
   loggedOut: [(name: string) => `Ended the sessions of ${name}`, (name) => `已结束 ${name} 的登录`],
   deletion: [
     'The user and all its tokens stop working. This cannot be undone.',
