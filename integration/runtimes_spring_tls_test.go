@@ -57,7 +57,7 @@ func springTLS(t *testing.T, n *Node) string {
 	return javaTLS(t, authority)[0] + " -Djdk.net.hosts.file=" + hosts
 }
 
-// TestRuntimes_SpringOverTLS runs the Spring recipe of docs/operate/security.md, and the two lists of addresses that it warns of.
+// TestRuntimes_SpringOverTLS runs the Spring recipe of docs/start/connect.md, and the two lists of addresses that it warns of.
 func TestRuntimes_SpringOverTLS(t *testing.T) {
 	long(t)
 	program := installConfigProgram(t, "spring", "2023.0.3.4")

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRuntimes_OverTLS runs clients with the TLS settings of docs/operate/security.md.
+// TestRuntimes_OverTLS runs clients with the TLS settings of docs/start/connect.md.
 func TestRuntimes_OverTLS(t *testing.T) {
 	long(t)
 	for _, c := range []struct {
