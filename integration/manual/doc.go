@@ -1,9 +1,12 @@
-// Package manual runs the shell blocks of the README and of docs/*.md, and compares what they print.
+// Package manual runs the shell blocks of the READMEs and of the manual, and compares what they print.
 //
 //	make test-manual                    # all pages
 //	make test-manual RUN=/drain.md      # one page; GOTESTFLAGS=-v shows all output, -short gives up sooner
 //
-// Each page gets one bash in an empty folder, which is also its home, on a host named n1 that has only
+// The pages are docs/*.md and docs/*/*.md. They are selected by file name, which must be unique; docs/README.md is
+// selected as index. Translations below docs are not run: a test in docs requires that they have the same commands.
+//
+// Each page gets one bash in an empty directory, which is also its home, on a host named n1 that has only
 // loopback addresses and its own processes. The commands run in the order of the page.
 //
 // # Blocks
@@ -34,5 +37,6 @@
 //	binary  every command is the present binary
 //	client  "rollcall server" is the present binary, and every other command is that of the release
 //
-// It compares only exit codes. testdata/corrected.txt lists the codes that have changed on purpose.
+// It compares only exit codes. testdata/corrected.txt lists the codes that have changed on purpose. A step that
+// waits for output also accepts the output of the same command on the present page; see successor for renamed pages.
 package manual

@@ -57,16 +57,36 @@ func pages(t *testing.T, root string) map[string]string {
 	out := make(map[string]string)
 	for _, path := range slices.Concat(readmes, docs, parts) {
 		name := filepath.Base(path)
-		if name == "README.md" && filepath.Dir(path) != root {
-			name = "index.md"
-		}
-		if filepath.Base(filepath.Dir(path)) == "protocol" { // a part of the last release's manual, without shell blocks
+		switch dir := filepath.Dir(path); {
+		case dir == root:
+		case strings.HasSuffix(name, ".zh.md"): // package docs requires the commands of the English page
 			continue
+		case filepath.Base(dir) == "protocol": // a part of the last release's manual, without shell blocks
+			continue
+		case name == "README.md":
+			name = "index.md"
 		}
 		require.NotContains(t, out, name, "two pages have this name")
 		out[name] = path
 	}
 	return out
+}
+
+func TestPages_ReadsFlatAndGroupedManuals(t *testing.T) {
+	t.Parallel()
+	root, want := t.TempDir(), make(map[string]string)
+	for path, name := range map[string]string{
+		"README.md": "README.md", "README.zh.md": "README.zh.md", "docs/README.md": "index.md", "docs/flat.md": "flat.md",
+		"docs/start/install.md": "install.md", "docs/start/install.zh.md": "", "docs/protocol/README.md": "",
+	} {
+		path = filepath.Join(root, path)
+		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		require.NoError(t, os.WriteFile(path, nil, 0o600))
+		if name != "" {
+			want[name] = path
+		}
+	}
+	require.Equal(t, want, pages(t, root))
 }
 
 func readSteps(t *testing.T, path string) []step {
