@@ -2,13 +2,17 @@
 package docs_test
 
 import (
+	"maps"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -29,24 +33,8 @@ func read(t *testing.T, patterns ...string) map[string]string {
 	return files
 }
 
-func TestLinks_LeadToFilesAndHeadings(t *testing.T) {
-	for page, text := range read(t, "*.md", "protocol/*.md", "../*.md") {
-		for _, link := range regexp.MustCompile(`\]\(([^)#:]*)#?([^):]*)\)`).FindAllStringSubmatch(text, -1) {
-			target := page
-			if link[1] != "" {
-				target = filepath.Join(filepath.Dir(page), link[1])
-			}
-			require.FileExists(t, target, page)
-			if link[2] != "" {
-				headings := strings.ReplaceAll(strings.ToLower(read(t, target)[target]), " ", "-")
-				require.Regexp(t, `(?m)^#+-`+link[2]+`$`, headings, page)
-			}
-		}
-	}
-}
-
 func TestArchitecture_ShowsAllPackages(t *testing.T) {
-	page := read(t, "architecture.md")["architecture.md"]
+	page := read(t, "contribute/architecture.md")["contribute/architecture.md"]
 	list := exec.CommandContext(t.Context(), "go", "list", "-f", "{{if .GoFiles}}{{.ImportPath}}{{end}}", "rollcall/...")
 	packages, err := list.Output()
 	require.NoError(t, err)
@@ -58,7 +46,7 @@ func TestArchitecture_ShowsAllPackages(t *testing.T) {
 }
 
 func TestArchitecture_NamesExist(t *testing.T) {
-	page := read(t, "architecture.md")["architecture.md"]
+	page := read(t, "contribute/architecture.md")["contribute/architecture.md"]
 	for _, name := range regexp.MustCompile("`([a-z]+)\\.([A-Z]\\w*)\\.?([A-Z]\\w*)?`").FindAllStringSubmatch(page, -1) {
 		declaration := regexp.MustCompile(`(?m)^(type|func) ` + name[2] + `\b`)
 		if name[3] != "" {
@@ -72,12 +60,70 @@ func TestArchitecture_NamesExist(t *testing.T) {
 	}
 }
 
+// A translation may instead be linked from its English page, and a page of the protocol from the index of those.
 func TestIndex_LeadsToEveryPage(t *testing.T) {
-	pages := read(t, "*.md")
-	index := pages["README.md"]
-	delete(pages, "README.md")
-	for page := range pages {
-		require.Contains(t, index, "]("+page+")")
+	pages := markdownPages(t, os.DirFS(".."))
+	linksTo := func(from, to string) bool {
+		return slices.ContainsFunc(links(from, pages[from]), func(l link) bool { return l.file == to })
+	}
+	for name := range pages {
+		if !strings.HasPrefix(name, "docs/") || name == "docs/README.md" {
+			continue
+		}
+		found := linksTo("docs/README.md", name) || linksTo(path.Dir(name)+"/README.md", name)
+		if english, ok := strings.CutSuffix(name, ".zh.md"); ok {
+			found = found || linksTo(english+".md", name)
+		}
+		assert.True(t, found, "no index links to %s", name)
+	}
+}
+
+func TestStart_HasTheSameCommandsInChinese(t *testing.T) {
+	pages := read(t, "start/*.md")
+	for _, name := range []string{"concepts", "install", "production", "connect"} {
+		assert.Contains(t, slices.Collect(maps.Keys(pages)), "start/"+name+".zh.md")
+	}
+	for name, text := range pages {
+		if english, ok := strings.CutSuffix(name, ".zh.md"); ok {
+			assert.Equal(t, codeLines(pages[english+".md"]), codeLines(text), name)
+		}
+	}
+}
+
+// comment matches a comment of the shell, YAML, Go or Java.
+var comment = regexp.MustCompile(`(^|\s)(#|//) .*`)
+
+// codeLines returns the lines of all fenced blocks that have a language, without comments. Translations may change
+// comments, and diagrams, which have no language or text.
+func codeLines(page string) (lines []string) {
+	for _, block := range fenced.FindAllStringSubmatch(page, -1) {
+		if block[1] == "" || block[1] == "text" {
+			continue
+		}
+		for line := range strings.Lines(block[2]) {
+			if line = strings.TrimSpace(comment.ReplaceAllString(line, "")); line != "" {
+				lines = append(lines, line)
+			}
+		}
+	}
+	return lines
+}
+
+// Users know releases by their versions. The benchmarks name the commits that were measured.
+func TestPages_HaveCommitsOfReleasesOnlyInUpgrade(t *testing.T) {
+	upgrade := read(t, "operate/upgrade.md")["operate/upgrade.md"]
+	var commits []string
+	for _, word := range regexp.MustCompile(`\b[0-9a-f]{7}\b`).FindAllString(upgrade, -1) {
+		if strings.ContainsAny(word, "abcdef") {
+			commits = append(commits, word)
+		}
+	}
+	require.Subset(t, commits, []string{"6b4a145", "7ef36c7", "8d5923b"})
+	anyCommit := regexp.MustCompile(strings.Join(commits, "|"))
+	for name, text := range markdownPages(t, os.DirFS("..")) {
+		if name != "docs/operate/upgrade.md" && name != "docs/reference/benchmarks.md" {
+			assert.Empty(t, anyCommit.FindAllString(text, -1), name)
+		}
 	}
 }
 

@@ -1,9 +1,9 @@
 package docs_test
 
 import (
+	"os"
 	"os/exec"
-	"path/filepath"
-	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,13 +14,15 @@ func TestPackedManual_HasWhatItLinksTo(t *testing.T) {
 	dir := t.TempDir()
 	out, err := exec.CommandContext(t.Context(), "../packaging/manual.sh", dir).CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	pages := read(t, dir+"/*.md", dir+"/docs/*.md", dir+"/docs/*/*.md")
-	for page, text := range pages {
-		for _, link := range regexp.MustCompile(`\]\(([^)#:]+)[)#]`).FindAllStringSubmatch(text, -1) {
-			require.FileExists(t, filepath.Join(filepath.Dir(page), link[1]), page)
+	packed := os.DirFS(dir)
+	require.Empty(t, strings.Join(deadLinks(t, packed), "\n"))
+	pages := markdownPages(t, packed)
+	for name := range markdownPages(t, os.DirFS("..")) {
+		if strings.HasPrefix(name, "docs/") {
+			require.Contains(t, pages, name)
 		}
 	}
-	require.Contains(t, pages[dir+"/docs/operate/monitoring.md"], "](../deploy/alerts.yaml)")
-	require.Contains(t, pages[dir+"/docs/contribute/architecture.md"], "(source: `push/engine.go`)")
+	require.Contains(t, pages["docs/operate/monitoring.md"], "](../../deploy/alerts.yaml)")
+	require.Regexp(t, "\\(source: `\\w+/[\\w/]+\\.go`\\)", pages["docs/contribute/architecture.md"])
 	require.FileExists(t, dir+"/deploy/helm/rollcall/files/alerts.yaml")
 }

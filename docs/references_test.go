@@ -41,8 +41,8 @@ func TestReferences_BrokenOnesAreFound(t *testing.T) {
 		{"a/testdata/a.json", `{"note": "400 (none.md C1)"}`, "none.md does not exist"},
 	} {
 		broken := brokenReferences(t, fstest.MapFS{
-			"docs/protocol/wire.md":  {Data: []byte("## 1.2 Ports\n## 3 Errors\n| L1 | a rule |\n")},
-			"docs/protocol/twice.md": {}, "docs/twice.md": {}, "b/b.go": {},
+			"docs/contribute/protocol/wire.md":  {Data: []byte("## 1.2 Ports\n## 3 Errors\n| L1 | a rule |\n")},
+			"docs/contribute/protocol/twice.md": {}, "docs/twice.md": {}, "b/b.go": {},
 			c.file: {Data: []byte(c.text)},
 		})
 		if c.want == "" {
@@ -65,7 +65,7 @@ var (
 )
 
 // brokenReferences describes each reference in a tree to a missing file, or to a missing section of a
-// page in docs/protocol.
+// page in docs/contribute/protocol.
 func brokenReferences(t *testing.T, tree fs.FS) (broken []string) {
 	t.Helper()
 	files := sourceFiles(t, tree)
@@ -83,7 +83,7 @@ func brokenReferences(t *testing.T, tree fs.FS) (broken []string) {
 				broken = append(broken, fmt.Sprintf("%s: %s does not exist", from, name))
 			case len(targets) > 1 && extension == "md":
 				broken = append(broken, fmt.Sprintf("%s: %s is ambiguous: write one of %v", from, name, targets))
-			case path.Dir(targets[0]) == "docs/protocol":
+			case path.Dir(targets[0]) == "docs/contribute/protocol":
 				page, err := fs.ReadFile(tree, targets[0])
 				require.NoError(t, err)
 				for _, number := range sectionNumbers.FindAllString(m[3], -1) {
