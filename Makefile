@@ -99,6 +99,10 @@ proto: ## generate Go code from the .proto files
 	  protoc --plugin=protoc-gen-go=bin/protoc-gen-go --proto_path=. --go_out=. --go_opt=paths=source_relative "$${files[@]}"; \
 	  printf 'generated from %s\n' "$${files[@]}"
 
+.PHONY: docs
+docs: ## generate the tables of docs/reference from the code; commit the result
+	$(GO) test ./cmd/rollcall/internal/settings ./cmd/rollcall/internal/command ./server/internal/frontend/adminapi -run '^TestReference_' -update
+
 $(UI)/node_modules: $(UI)/package-lock.json
 	cd $(UI) && npm ci --ignore-scripts && touch node_modules
 

@@ -188,7 +188,7 @@ func TestOpenAPI_RandomRequests(t *testing.T) {
 // imitated matches the paths that Nacos has, too.
 var imitated = regexp.MustCompile(`^(/nacos)?/(v[123]/|prometheus|serverlist|actuator/(health|metrics))`)
 
-// The table of docs/reference/nacos.md has the paths that are served, with their methods.
+// The tables of docs/contribute/protocol/paths.md have the paths that are served, with their methods.
 func TestOpenAPI_IsInCompatibilityTable(t *testing.T) {
 	n := startBadNode(t)
 	served := make(map[string][]string)
@@ -204,7 +204,7 @@ func TestOpenAPI_IsInCompatibilityTable(t *testing.T) {
 			served[path] = append(served[path], o.method)
 		}
 	}
-	doc, err := os.ReadFile("../docs/reference/nacos.md")
+	doc, err := os.ReadFile("../docs/contribute/protocol/paths.md")
 	require.NoError(t, err)
 	told := make(map[string][]string)
 	for _, row := range regexp.MustCompile("(?m)^\\| `(/[^`…]+)` \\| ([A-Z, ]+) \\|").FindAllStringSubmatch(string(doc), -1) {

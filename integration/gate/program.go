@@ -119,17 +119,17 @@ func (p program) hasFlag(tb testing.TB, subject string) bool {
 	return ok || strings.HasSuffix(flag, "=") && strings.Contains(stderr, "invalid argument")
 }
 
-var settingRow = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| `--[^`]+` \\| `(\\w+)` \\| `?([^`|]*?)`? \\|")
+var settingRow = regexp.MustCompile(`(?m)^(\S+) +(.*?) +(ROLLCALL_\w+) `)
 
 // settings returns the keys and variables of a server with their defaults.
 func (p program) settings(tb testing.TB) entries {
 	tb.Helper()
-	page, stderr, ok := p.run(tb, nil, "config", "defaults", "--markdown")
+	page, stderr, ok := p.run(tb, nil, "config", "defaults")
 	require.True(tb, ok, stderr)
 	out := make(entries)
 	for _, m := range settingRow.FindAllStringSubmatch(page, -1) {
-		out.add("key", m[1]+"="+m[3])
-		out.add("variable", m[2]+"="+m[3])
+		out.add("key", m[1]+"="+m[2])
+		out.add("variable", m[3]+"="+m[2])
 	}
 	require.NotEmpty(tb, out, "no table of settings in:\n%s", page)
 	return out

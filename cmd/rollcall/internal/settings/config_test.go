@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 	"time"
 
@@ -118,22 +117,6 @@ func TestSettings_AreDocumentedAndUnique(t *testing.T) {
 		require.False(t, seen[s.flag()], "%s twice", s.flag())
 		seen[s.flag()] = true
 	}
-}
-
-// `rollcall config defaults --markdown` generates the page in docs.
-func TestConfigurationPage_IsCurrent(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "reference", "settings.md"))
-	require.NoError(t, err)
-	require.Equal(t, Markdown(), string(page), "generate it again: go run ./cmd/rollcall config defaults --markdown > docs/reference/settings.md")
-}
-
-func TestConfigurationPage_HasEachSettingOnceUnderATopic(t *testing.T) {
-	page := Markdown()
-	for _, s := range All() {
-		require.Equal(t, 1, strings.Count(page, "| `--"+s.flag()+"` |"), s.Key)
-	}
-	_, without, _ := strings.Cut(page, "### Other settings")
-	require.Empty(t, without, "add these keys to settingsTopics")
 }
 
 // With an unknown setting in a manifest the node would not start.

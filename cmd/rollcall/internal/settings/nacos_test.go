@@ -2,7 +2,6 @@ package settings
 
 import (
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -72,7 +71,7 @@ func TestNacosVariables_SecretsAreNotPrinted(t *testing.T) {
 	}
 }
 
-func TestNacosSettingsPage_IsCurrent(t *testing.T) {
+func TestReference_HasAllNacosSettings(t *testing.T) {
 	code := func(names string) string {
 		if strings.TrimSpace(names) == "" {
 			return ""
@@ -86,7 +85,5 @@ func TestNacosSettingsPage_IsCurrent(t *testing.T) {
 			require.True(t, slices.ContainsFunc(All(), func(s Setting) bool { return s.flag() == flag[1] }), flag[0])
 		}
 	}
-	page, err := os.ReadFile("../../../../docs/reference/nacos.md")
-	require.NoError(t, err)
-	require.True(t, strings.HasSuffix(string(page), "|---|---|---|\n"+table.String()), "the page must end with these rows:\n%s", &table)
+	requireGenerated(t, "nacos.md", "\n| Variable of the image | Property | In Rollcall |\n|---|---|---|\n"+table.String())
 }

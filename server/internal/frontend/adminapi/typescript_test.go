@@ -19,7 +19,7 @@ import (
 	"rollcall/server/internal/frontend/web"
 )
 
-var update = flag.Bool("update", false, "rewrite the types of the console")
+var update = flag.Bool("update", false, "rewrite the types of the console and the endpoints in the manual")
 
 // The type checker of the console knows each route, so a change here that breaks a page fails the build.
 func TestConsole_HasTheTypesOfAllRoutes(t *testing.T) {

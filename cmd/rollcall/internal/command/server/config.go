@@ -77,7 +77,7 @@ func newDefaults() *cobra.Command {
 			return w.Flush()
 		},
 	})
-	c.Flags().BoolVar(&markdown, "markdown", false, "print the page docs/reference/settings.md")
+	c.Flags().BoolVar(&markdown, "markdown", false, "print the tables of docs/reference/settings.md")
 	c.Flags().Lookup("markdown").Hidden = true
 	return c
 }
