@@ -209,5 +209,5 @@ func TestSnapshot_SmallOnesAreNotTakenForTheFirstRelease(t *testing.T) {
 
 func TestFormats_NewestHasAFixture(t *testing.T) {
 	t.Parallel()
-	require.DirExists(t, fmt.Sprint("../server/testdata/formats/", newestFormat), "run scripts/make-fixture.sh; see docs/operate/upgrade.md")
+	require.DirExists(t, fmt.Sprint("../server/testdata/formats/", newestFormat), "run scripts/make-fixture.sh; see docs/contribute/data-formats.md")
 }

@@ -5,7 +5,7 @@ running_cluster() {
   printf '%s\n' 'secret-file: secret' 'join: [127.0.0.1:7847, 127.0.0.2:7847, 127.0.0.3:7847]' >node.yaml
 }
 
-# first_release FOLDER: unpacks the data folder of a member that the first release has written.
+# first_release DIRECTORY: unpacks the data directory of a member that the first release has written.
 first_release() { tar xzf "$REPOSITORY/server/testdata/formats/3/data.tar.gz" n1 && mv n1 "$1"; }
 
 # node_without_probes: starts a node that does not connect to the instances of that data.
