@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -74,18 +73,20 @@ func TestIndex_LeadsToEveryPage(t *testing.T) {
 		if english, ok := strings.CutSuffix(name, ".zh.md"); ok {
 			found = found || linksTo(english+".md", name)
 		}
-		assert.True(t, found, "no index links to %s", name)
+		if !found {
+			t.Errorf("no index links to %s", name)
+		}
 	}
 }
 
 func TestStart_HasTheSameCommandsInChinese(t *testing.T) {
 	pages := read(t, "start/*.md")
 	for _, name := range []string{"concepts", "install", "production", "connect"} {
-		assert.Contains(t, slices.Collect(maps.Keys(pages)), "start/"+name+".zh.md")
+		require.Contains(t, slices.Collect(maps.Keys(pages)), "start/"+name+".zh.md")
 	}
 	for name, text := range pages {
 		if english, ok := strings.CutSuffix(name, ".zh.md"); ok {
-			assert.Equal(t, codeLines(pages[english+".md"]), codeLines(text), name)
+			require.Equal(t, codeLines(pages[english+".md"]), codeLines(text), name)
 		}
 	}
 }
@@ -122,7 +123,9 @@ func TestPages_HaveCommitsOfReleasesOnlyInUpgrade(t *testing.T) {
 	anyCommit := regexp.MustCompile(strings.Join(commits, "|"))
 	for name, text := range markdownPages(t, os.DirFS("..")) {
 		if name != "docs/operate/upgrade.md" && name != "docs/reference/benchmarks.md" {
-			assert.Empty(t, anyCommit.FindAllString(text, -1), name)
+			if commit := anyCommit.FindString(text); commit != "" {
+				t.Errorf("%s has the commit %s: write the version", name, commit)
+			}
 		}
 	}
 }
