@@ -19,6 +19,6 @@ func TestNewPassword_BlankAtAnEndGetsAWarning(t *testing.T) {
 		password, err := new(Env).ReadNewPassword(c, "-")
 		require.NoError(t, err)
 		require.Equal(t, text, password)
-		require.Equal(t, warned, strings.Contains(errs.String(), "blank"))
+		require.Equal(t, warned, strings.Contains(errs.String(), "space"))
 	}
 }

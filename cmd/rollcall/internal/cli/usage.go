@@ -117,13 +117,17 @@ func TruthValueHint(c *cobra.Command) string {
 // flagError returns a mistake in the flags of a command, with the nearest name for an unknown one.
 func flagError(c *cobra.Command, err error) error {
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && len(unknown.GetSpecifiedName()) > 1 {
-		var names []string
+		var names, hidden []string
 		c.Flags().VisitAll(func(f *pflag.Flag) {
-			if !f.Hidden {
+			switch {
+			case !f.Hidden:
 				names = append(names, "--"+f.Name)
+			case f.Shorthand != "" && c.LocalNonPersistentFlags().Lookup(f.Name) != nil: // a previous spelling
+				hidden = append(hidden, "--"+f.Name)
 			}
 		})
-		return WithUsage(c, fmt.Errorf("%w%s", err, input.DidYouMean("--"+unknown.GetSpecifiedName(), names)))
+		typed := "--" + unknown.GetSpecifiedName()
+		return WithUsage(c, fmt.Errorf("%w%s", err, cmp.Or(input.DidYouMean(typed, names), input.DidYouMean(typed, hidden))))
 	}
 	return WithUsage(c, err)
 }

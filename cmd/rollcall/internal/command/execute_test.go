@@ -80,7 +80,7 @@ func TestExecute_NodeOfAnEarlierRelease(t *testing.T) {
 		"set b.yaml --tags=", "set a --note n", "set a --if-number 1", "set a --dry-run", "set a --keep-content --app x", "get a --number 1",
 		"restore a --number 1", "restore a 1 --note n", "remove a --if-number 1", "remove a --dry-run", "history a --all", "list -A", "list --gray", "list --tag x", "search x",
 	} {
-		sh.Expect("appconfig "+line, 1, "earlier release")
+		sh.Expect("appconfig "+line, 1, "older release")
 	}
 }
 

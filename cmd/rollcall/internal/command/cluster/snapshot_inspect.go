@@ -35,7 +35,7 @@ func newSnapshotInspect(t *cli.Tool) *cobra.Command {
 			return t.Print(c.OutOrStdout(), backupOf(args[0], b), func(w io.Writer) {
 				backupTable(w, args[0], b)
 				if secrets != nil {
-					cli.Printf(w, "verified\t%s opens the whole snapshot\n", secretFile)
+					cli.Printf(w, "verified\t%s decrypts the whole snapshot\n", secretFile)
 				}
 			})
 		},

@@ -23,10 +23,10 @@ const (
 	followOverlap  = 5 * time.Second // of two queries, because the clocks of nodes differ
 )
 
-// acceptFollow adds -f and --follow as aliases of --watch, which the command must have.
+// acceptFollow adds -f and --follow as hidden aliases of --watch, which the command must have.
 func acceptFollow(c *cobra.Command) {
 	alias := *c.Flags().Lookup("watch")
-	alias.Name, alias.Shorthand, alias.Usage = "follow", "f", "the same as --watch"
+	alias.Name, alias.Shorthand, alias.Hidden = "follow", "f", true
 	c.Flags().AddFlag(&alias)
 }
 

@@ -162,7 +162,7 @@ func TestInstanceCommands_WorkWithoutTheNewRoutes(t *testing.T) {
 	sh.Expect("instance list a", 0, "127.0.0.1:1")
 	require.Len(t, clitest.JSON[client.Listing](sh, "instance list a").Hosts, 1)
 	sh.Expect("instance deregister a 127.0.0.1:1", 0, "deregistered")
-	sh.Expect("instance list a --state drained", 1, "earlier release")
+	sh.Expect("instance list a --state drained", 1, "older release")
 }
 
 func TestChangesWithoutEffect_SayUnchanged(t *testing.T) {
