@@ -1,4 +1,4 @@
-package access
+package migrate
 
 import (
 	"cmp"
@@ -94,8 +94,8 @@ func unusableRule(r api.Rule, v3 bool) string {
 
 // fits reports whether a role can get these rules under a name, without a new permission for anybody.
 func (i *userImport) fits(name string, rules []api.Rule, here []api.Role) bool {
-	builtIn := []string{access.RoleAdmin, access.RoleOperator, access.RoleMonitor, access.RoleReader, access.RoleWriter}
-	if name == "" || notOfRoleName.MatchString(name) || slices.Contains(builtIn, roleName(name)) {
+	builtIn := []string{access.RoleAdmin, "admin", access.RoleOperator, access.RoleMonitor, access.RoleReader, access.RoleWriter}
+	if name == "" || notOfRoleName.MatchString(name) || slices.Contains(builtIn, name) {
 		return false
 	}
 	at := slices.IndexFunc(here, func(r api.Role) bool { return r.Name == name })
