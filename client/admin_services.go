@@ -220,6 +220,21 @@ func (c *Admin) ChangeInstances(ctx context.Context, t api.InstanceTarget, chang
 	return callBulk[api.InstanceResults](ctx, c, http.MethodPatch, "instances", t, change)
 }
 
+// Overrides returns the overrides of a service, those of absent instances included. Only Rollcall supports it.
+func (c *Admin) Overrides(ctx context.Context, svc api.ServiceName) (api.List[api.AddressOverride], error) {
+	return callAPI[api.List[api.AddressOverride]](ctx, c, http.MethodGet, "overrides", svc, nil)
+}
+
+// ReplaceOverride replaces the override of an address. If no instance is registered there, the override waits for one.
+// Only Rollcall supports it.
+func (c *Admin) ReplaceOverride(ctx context.Context, svc api.ServiceName, o api.AddressOverride) error {
+	if err := checkEncoding(o.Override.Metadata); err != nil {
+		return err
+	}
+	_, err := callAPI[struct{}](ctx, c, http.MethodPut, "overrides", svc, o)
+	return err
+}
+
 // checkKeyEncoding refuses texts that JSON would alter.
 func checkKeyEncoding(metadata map[string]*string) error {
 	texts := make(map[string]string, len(metadata))

@@ -16,6 +16,8 @@ func instanceRoutes() []route {
 		call("POST", "instances", access.Publish, "Register an instance; the answer shows an override that hides its values", registerInstance),
 		call("PATCH", "instances", access.WriteService, "Change weight, enabled, single metadata keys, expiry or health of instances", changeInstances),
 		call("DELETE", "instances", access.WriteService, "Deregister instances of any kind; a living client may register them again", deregisterInstances),
+		call("GET", "overrides", access.ReadService, "The overrides of a service, those of absent instances included", listOverrides),
+		call("PUT", "overrides", access.WriteService, "Replace or remove the override of an address, also before its instance registers", replaceOverride),
 		legacy(inQuery, "DELETE", prefix+"instance", access.WriteService, "Deregister an instance, or fail if that has no effect", removeInstance),
 	}
 }

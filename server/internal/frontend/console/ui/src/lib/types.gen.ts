@@ -44,6 +44,7 @@ export interface Routes {
   'GET instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; size?: number; after?: string; consistent?: boolean }; body: undefined; result: ListOfInstance }
   'GET namespaces': { query: { size?: number; after?: string }; body: undefined; result: ListOfNamespace }
   'GET nodes': { query: {  }; body: undefined; result: Nodes }
+  'GET overrides': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: ListOfAddressOverride }
   'GET overview': { query: {  }; body: undefined; result: Overview }
   'GET proof': { query: { nonce: string }; body: undefined; result: Proof }
   'GET refusals': { query: {  }; body: undefined; result: ListOfRefusal }
@@ -88,6 +89,7 @@ export interface Routes {
   'POST users': { query: { username: string; password?: string; hash?: string; roles?: string; force?: boolean }; body: undefined; result: Blob }
   'PUT appconfig/syntax': { query: { namespace?: string }; body: Partial<SyntaxChange>; result: SyntaxSetting }
   'PUT config/release': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigReleaseChange>; result: ConfigReleaseChanged }
+  'PUT overrides': { query: { namespace?: string; group?: string; service?: string }; body: Partial<AddressOverride>; result: undefined }
   'PUT roles/{role}': { query: { role: string; resource: string; action: string }; body: undefined; result: Blob }
   'PUT switches': { query: { name: string }; body: Partial<SwitchChange>; result: Switch }
   'PUT users/{user}': { query: { user: string; password?: string; logout?: boolean; disabled?: boolean }; body: undefined; result: Blob }
@@ -104,6 +106,12 @@ export interface ActivitySample {
   changesPerSecond: number
   pushes: number
   pushP99Ms: number
+}
+
+export interface AddressOverride {
+  address: string
+  cluster?: string
+  override: Override
 }
 
 export interface Agent {
@@ -815,6 +823,13 @@ export interface InstanceValues {
   weight: number
   enabled: boolean
   metadata: Record<string, string> | null
+}
+
+export interface ListOfAddressOverride {
+  items: Array<AddressOverride> | null
+  total: number
+  next?: string
+  missing?: Array<string>
 }
 
 export interface ListOfAgent {

@@ -1,0 +1,10 @@
+package api
+
+// AddressOverride is the override of an address of a service, whether or not an instance is registered there. It is an
+// item of GET /rollcall/v1/overrides, and the body of PUT. PUT replaces weight, enabled and metadata, and ignores the
+// other fields of the override; without any of the three it removes the override.
+type AddressOverride struct {
+	Address  string   `json:"address"`           // ip:port
+	Cluster  string   `json:"cluster,omitempty"` // default: DEFAULT
+	Override Override `json:"override"`
+}
