@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -60,6 +61,17 @@ func (c *Admin) call(ctx context.Context, method, path string, q url.Values, int
 		return fmt.Errorf("decode the answer of %s: %w", c.base.Host, err)
 	}
 	return nil
+}
+
+// CallNacos calls an endpoint of the Nacos API that has no method here, and decodes the JSON of the answer into into,
+// unless that is nil. path follows the context path, as in /v1/ns/service. The error is [errors.ErrUnsupported] if
+// the server lacks the endpoint or its subject, and [ErrNotAllowed] if it refuses the caller.
+func (c *Admin) CallNacos(ctx context.Context, method, path string, form url.Values, into any) error {
+	err := c.call(ctx, method, address.DefaultPath+path, form, into)
+	if notServed(err) {
+		return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
+	}
+	return deniedByNacos(err)
 }
 
 // maxRefusal is the size in bytes up to which a refusal is read. That of an import lists its configurations.

@@ -14,6 +14,7 @@ import (
 	"rollcall/cmd/rollcall/internal/command/diagnose"
 	"rollcall/cmd/rollcall/internal/command/instance"
 	"rollcall/cmd/rollcall/internal/command/link"
+	"rollcall/cmd/rollcall/internal/command/migrate"
 	"rollcall/cmd/rollcall/internal/command/namespace"
 	"rollcall/cmd/rollcall/internal/command/server"
 	"rollcall/cmd/rollcall/internal/command/service"
@@ -79,7 +80,7 @@ func New(env *cli.Env) *cobra.Command {
 		server.Command(env), server.Config(env), cluster.Secret(env), cluster.Node(env), cluster.Snapshot(env),
 		cluster.Switch(env), cluster.Healthcheck(env), benchmark.Command(env), benchmark.Limit(env))
 	section("Move from Nacos, or join two sites:",
-		link.Command(env))
+		migrate.Command(env), link.Command(env))
 	section("Access:",
 		access.Login(env), access.Logout(env), access.Whoami(env), access.User(env), access.Role(env), access.Token(env),
 		access.Auth(env), access.CA(env))

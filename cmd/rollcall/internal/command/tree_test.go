@@ -98,6 +98,9 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 			path = append(path, "--"+flag, value)
 		}
 	}
+	if c.Name() == "migrate" {
+		path = append(path, "--from", nacos)
+	}
 	if strings.Contains(c.UsageString(), "--yes ") {
 		path = append(path, "--yes")
 	}

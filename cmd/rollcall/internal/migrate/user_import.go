@@ -28,6 +28,9 @@ type userImport struct {
 	note   func(format string, args ...any)
 	users  []api.User // here, before the import
 	result UserResult
+
+	dryRun bool
+	rules  struct{ missing, present int } // here, before the import
 }
 
 // UserResult counts the users of an import.
@@ -108,9 +111,11 @@ func (i *userImport) copyUser(ctx context.Context, name, hash string, own []impo
 		i.leaveOut("user %q is left out: its name has spaces", name)
 		return
 	}
-	if err := i.to.AddUser(ctx, name, "", hash, roles, true); err != nil {
-		i.leaveOut("user %s is left out: %v", name, err)
-		return
+	if !i.dryRun {
+		if err := i.to.AddUser(ctx, name, "", hash, roles, true); err != nil {
+			i.leaveOut("user %s is left out: %v", name, err)
+			return
+		}
 	}
 	i.result.Copied++
 	i.noPassword(name, why)

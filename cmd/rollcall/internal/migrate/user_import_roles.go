@@ -49,7 +49,7 @@ func (i *userImport) copyRoles(ctx context.Context) (map[string]importedRole, er
 		}
 		empty := true
 		for _, r := range rules[role] {
-			if err := i.to.AddRule(ctx, name, r); err != nil {
+			if err := i.addRule(ctx, here, name, r); err != nil {
 				i.leaveOut("rule %s %s of role %s is left out: %v", r.Action, r.Resource, role, err)
 			} else {
 				empty = false
@@ -58,6 +58,18 @@ func (i *userImport) copyRoles(ctx context.Context) (map[string]importedRole, er
 		out[role] = importedRole{name, empty}
 	}
 	return out, ctx.Err()
+}
+
+func (i *userImport) addRule(ctx context.Context, here []api.Role, role string, r api.Rule) error {
+	if slices.ContainsFunc(here, func(h api.Role) bool { return h.Name == role && hasRules(h.Rules, []api.Rule{r}) }) {
+		i.rules.present++
+	} else {
+		i.rules.missing++
+	}
+	if i.dryRun {
+		return nil
+	}
+	return i.to.AddRule(ctx, role, r)
 }
 
 // nacosRules returns the rules that can be copied, for each role but that of administrators. No list is nil.

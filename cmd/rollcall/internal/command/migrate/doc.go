@@ -1,0 +1,2 @@
+// Package migrate has the command migrate.
+package migrate

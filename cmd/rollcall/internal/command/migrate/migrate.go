@@ -1,0 +1,146 @@
+package migrate
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/migrate"
+	"rollcall/cmd/rollcall/internal/nacosimport"
+)
+
+const help = `Copy all stored data from a running Nacos server, or back to it: namespaces, users and roles,
+configurations, the settings and health checks of services, persistent instances, and the overrides of
+ephemeral instances. The command can be repeated, and removes nothing. With --namespace it copies only
+that namespace, and no users. Run it as an administrator of both servers.
+
+It then reads both servers again and compares them. It lists each difference with its fix, and exits with
+1 if something is different or could not be checked. --dry-run only compares, and exits with 1 if a run
+would leave a difference. Notices about clients and about data that only the target has do not count.
+
+--from replaces the settings of services and the values of persistent instances. Users and configurations
+that were changed at Rollcall stay as they are. An instance that is disabled at Nacos, or has another
+weight than 1, gets an override that waits until the instance has moved. Nacos does not show which
+metadata an operator has set: name those keys with --override-metadata. Run the command again after
+changing an instance at Nacos, and after a service has lost all its instances here for a minute.
+
+--to also replaces the configurations of Nacos. Passwords, secrets of health checks, encrypted
+configurations, gray releases and drains cannot be copied back.`
+
+// options are the options of migrate.
+type options struct {
+	tool         *cli.Tool
+	source       nacosimport.Source
+	from, to     string
+	metadataKeys []string
+	dryRun       bool
+}
+
+// Command returns the command migrate.
+func Command(env *cli.Env) *cobra.Command {
+	o := &options{tool: cli.NewTool(env)}
+	c := o.tool.Top(cli.Spec{
+		Name:          "migrate",
+		RequiredFlags: "--from NACOS | --to NACOS",
+		Short:         "Copy all stored data from a Nacos server, or back to it",
+		Long:          help,
+		Example: `  rollcall migrate --from nacos1:8848 --username nacos --dry-run
+  rollcall migrate --from nacos1:8848 --username nacos --password-file password
+  rollcall migrate --to nacos1:8848 --username nacos -n shop`,
+		Options:    cli.Output | cli.Namespace,
+		ReadsNacos: true,
+		Check:      o.check,
+		Call:       o.run,
+	})
+	flags := c.Flags()
+	flags.StringVar(&o.from, "from", "", "Nacos server to copy from, as an address or a URL")
+	flags.StringVar(&o.to, "to", "", "Nacos server to copy back to, as an address or a URL")
+	flags.StringVar(&o.source.User, "username", "", "administrator of the Nacos server; empty: it needs no credentials")
+	cli.PasswordFlag(c, &o.source.PasswordFile)
+	flags.StringSliceVar(&o.metadataKeys, "override-metadata", nil,
+		"keys of the metadata that operators set on ephemeral instances at Nacos, separated by commas")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "change nothing, and list what would be copied and each obstacle")
+	namespace := c.PersistentFlags().Lookup("namespace")
+	namespace.Usage, namespace.DefValue = "id of the only namespace to copy (default: all)", ""
+	return c
+}
+
+func (o *options) check(*cobra.Command, []string) error {
+	switch {
+	case (o.from == "") == (o.to == ""):
+		return cli.Usagef("name the Nacos server with either --from or --to, as in rollcall migrate --from nacos1:8848")
+	case o.to != "" && len(o.metadataKeys) > 0:
+		return cli.Usagef("--override-metadata needs --from: --to copies all metadata that operators have set")
+	}
+	return o.source.Check(cmp.Or(o.from, o.to))
+}
+
+func (o *options) run(c *cobra.Command, cl *client.Admin, _ []string) error {
+	t, address := o.tool, cmp.Or(o.from, o.to)
+	nacos, err := o.source.Open(t, c, address)
+	if err != nil {
+		return err
+	}
+	var mu sync.Mutex
+	m := &migrate.Migration{
+		Nacos: nacos, NacosAddress: address, Rollcall: cl, RollcallAddress: t.Server,
+		Back: o.to != "", MetadataKeys: o.metadataKeys, DryRun: o.dryRun,
+		Progress: func(format string, args ...any) {
+			mu.Lock()
+			defer mu.Unlock()
+			nacosimport.Note(c, format, args...)
+		},
+	}
+	if c.Flags().Changed("namespace") { // the namespace of a variable or a context would silently leave the others out
+		m.Namespace = t.Namespace
+	}
+	report, err := m.Run(c.Context())
+	if err != nil {
+		return o.source.Explain(err, "is an administrator")
+	}
+	if err := t.Print(c.OutOrStdout(), report, func(w io.Writer) { write(w, report, t.Wide()) }); err != nil {
+		return err
+	}
+	if different, unknown := report.Obstacles(); different+unknown > 0 {
+		verb := "is"
+		if o.dryRun {
+			verb = "would be"
+		}
+		return fmt.Errorf("the migration %s incomplete (different: %d, not checked: %d): see the fixes above", verb, different, unknown)
+	}
+	return nil
+}
+
+// write prints the findings and the counts. Only the wide format lists what a dry run would copy.
+func write(w io.Writer, r *migrate.Report, wide bool) {
+	for _, f := range r.Findings {
+		if f.Result == migrate.ResultToCopy && !wide {
+			continue
+		}
+		subject := strings.TrimSpace(f.Kind + " " + strings.Trim(f.Namespace+"/"+f.Name, "/"))
+		cli.Printf(w, "%s: %s: %s\n", f.Result, subject, f.Text)
+		if f.Fix != "" {
+			cli.Printf(w, "  fix: %s\n", f.Fix)
+		}
+	}
+	copied := "COPIED"
+	if r.DryRun {
+		copied = "TO COPY"
+	}
+	cli.Table[migrate.Count]{
+		{Header: "DATA", Cell: func(c migrate.Count) any { return c.Kind }},
+		{Header: copied, Cell: func(c migrate.Count) any { return c.Copied }},
+		{Header: "EQUAL", Cell: func(c migrate.Count) any { return c.Equal }},
+		{Header: "DIFFERENT", Cell: func(c migrate.Count) any { return c.Different }},
+		{Header: "UNKNOWN", Cell: func(c migrate.Count) any { return c.Unknown }},
+	}.Write(w, wide, r.Counts)
+	if r.Equal {
+		cli.Printf(w, "%s has the stored data of %s in %s\n", r.To, r.From, cli.Counted(len(r.Namespaces), "namespace"))
+	}
+}

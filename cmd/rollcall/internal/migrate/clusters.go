@@ -1,0 +1,88 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rollcall/naming"
+)
+
+func (c cluster) configured() bool {
+	return c.checker != nil && (len(c.checker) > 1 || c.checker["type"] != naming.CheckTCP || len(c.metadata) > 0 || !c.useInstancePort)
+}
+
+// syncCluster reconciles the health check and the metadata of a cluster.
+func (r *run) syncCluster(ctx context.Context, svc, target service, name string) {
+	s := Subject{kindClusters, svc.key.Namespace, svc.key.Grouped() + " cluster " + name}
+	want := svc.clusters[name]
+	have, shown := target.clusters[name]
+	if !want.configured() && !have.configured() || !r.target.rollcall && !r.fitNacos(s, &want) {
+		return
+	}
+	difference := cmp.Or(missing(shown), want.difference(have))
+	switch {
+	case want.hasMask() && difference == "":
+		r.find(s, ResultUnknown, "Rollcall does not give out the secrets of the check", "check them at "+r.target.address)
+		return
+	case want.hasMask():
+		r.find(s, ResultDifferent, "Rollcall does not give out the secrets of the check", "set the check at "+r.target.address)
+		return
+	case !shown && r.accepted(s) && !r.writing && !r.target.rollcall:
+		r.find(s, ResultUnknown, "it is written, but Nacos shows only clusters with instances", "run the command again when it has some")
+		return
+	case have.hasMask() && !r.accepted(s):
+		difference = cmp.Or(difference, "the target does not show the secrets of the check")
+	}
+	r.reconcile(s, difference, func() error {
+		if svc.configured() && !target.configured() { // at Nacos any stored setting turns protection on, also with the threshold 0
+			if err := r.target.writeSettings(ctx, svc, target.exists); err != nil {
+				return err
+			}
+		}
+		return r.target.writeCluster(ctx, svc.key, name, want)
+	})
+}
+
+// fitNacos removes the settings of a check that Nacos lacks, and reports whether the rest checks the same.
+func (r *run) fitNacos(s Subject, c *cluster) bool {
+	if c.checker["type"] == naming.CheckGRPC || c.checker["tls"] == true {
+		r.find(s, ResultDifferent, "Nacos has no checks over gRPC or TLS", "choose another check with rollcall checks set")
+		return false
+	}
+	c.checker = maps.Clone(c.checker)
+	for _, key := range []string{"serverName", "interval", "timeout", "rise", "fall", "strict"} {
+		if c.checker[key] != nil {
+			r.find(s, ResultNotice, "Nacos lacks the setting "+key+" of a check, which is left out", "")
+			delete(c.checker, key)
+		}
+	}
+	return true
+}
+
+func (c cluster) hasMask() bool { return strings.Contains(jsonText(c.checker), naming.HiddenPassword) }
+
+// difference describes a difference without the values of the check, which may be secret.
+func (c cluster) difference(have cluster) string {
+	for _, key := range slices.Concat([]string{"type"}, slices.Sorted(maps.Keys(c.checker)), slices.Sorted(maps.Keys(have.checker))) {
+		a, b := fmt.Sprint(cmp.Or[any](c.checker[key], "")), fmt.Sprint(cmp.Or[any](have.checker[key], ""))
+		if !matchesMasked(a, b) && !matchesMasked(b, a) {
+			return "the field " + key + " of the check differs"
+		}
+	}
+	if !c.useInstancePort && c.checkPort != have.checkPort {
+		return differs("the port of the check", c.checkPort, have.checkPort)
+	}
+	return cmp.Or(differs("useInstancePort4Check", c.useInstancePort, have.useInstancePort), differs("metadata", c.metadata, have.metadata))
+}
+
+// matchesMasked reports whether a text equals another, in which each mask stands for any text.
+func matchesMasked(text, masked string) bool {
+	pattern := strings.ReplaceAll(regexp.QuoteMeta(masked), regexp.QuoteMeta(naming.HiddenPassword), ".*")
+	matches, _ := regexp.MatchString("(?s)^"+pattern+"$", text) // an oversized pattern matches nothing
+	return text == masked || matches
+}

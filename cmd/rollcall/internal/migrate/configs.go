@@ -1,0 +1,185 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/nacosimport"
+	"rollcall/internal/hint"
+	"rollcall/internal/quirks"
+	"rollcall/naming"
+)
+
+const (
+	configsPerLine = 500 // of progress
+	configFix      = "finish a gray release or correct a name at the Nacos server; make differing contents equal at either server"
+)
+
+func configSubject(k naming.ServiceKey) Subject {
+	return Subject{kindConfigs, k.Namespace, k.Name + " in group " + k.Group}
+}
+
+// importConfigs runs the importer, which replaces only the copies that nobody has changed here. It does not adopt
+// previous copies, and so removes nothing.
+func (r *run) importConfigs(ctx context.Context, namespace string) {
+	s := Subject{Kind: kindConfigs, Namespace: namespace}
+	i := nacosimport.NewImporter(r.Nacos, r.NacosAddress, r.Rollcall, namespace, func(format string, args ...any) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.report.Findings = append(r.report.Findings, Finding{Subject: s, Result: ResultDifferent, Text: fmt.Sprintf(format, args...), Fix: configFix})
+	})
+	i.DryRun, i.Follows = !r.writing, true
+	keys, err := i.Outdated(ctx)
+	if err == nil {
+		err = i.NameReleases(ctx, r.Nacos, keys)
+	}
+	if err != nil {
+		r.unreadable(s, err)
+		return
+	}
+	all := len(keys)
+	keys = r.withoutContainedMappings(ctx, namespace, keys)
+	for done := 0; done < len(keys); done += configsPerLine {
+		if done > 0 {
+			r.Progress("  %d of %d configurations", done, len(keys))
+		}
+		if err := i.CopyAll(ctx, keys[done:min(done+configsPerLine, len(keys))]); err != nil {
+			r.unreadable(s, err)
+			break
+		}
+	}
+	result := i.Result(all)
+	r.count(kindConfigs, func(c *Count) {
+		c.Equal += result.Same + all - len(keys)
+		c.Different += result.NotCopied + result.Gray
+	})
+	r.countImport(s, result.Copied)
+}
+
+// countImport records how many subjects an importer has written, or would write.
+func (r *run) countImport(s Subject, n int) {
+	switch {
+	case r.writing:
+		r.copied[s.Kind] += n
+	case r.DryRun:
+		r.count(s.Kind, func(c *Count) { c.Copied += n })
+	case n > 0:
+		r.find(s, ResultDifferent, fmt.Sprint("missing or outdated at the target: ", n), "run the command again")
+		r.count(s.Kind, func(c *Count) { c.Different += n - 1 })
+	}
+}
+
+// withoutContainedMappings drops the mappings of Dubbo whose applications Rollcall has, perhaps among others. The importer
+// would write those in every run. It also reports the errors that this function ignores.
+func (r *run) withoutContainedMappings(ctx context.Context, namespace string, keys []naming.ServiceKey) []naming.ServiceKey {
+	if !slices.ContainsFunc(keys, quirks.IsDubboMapping) {
+		return keys
+	}
+	from := r.Nacos.NacosReader(namespace)
+	if _, err := from.List(ctx); err != nil {
+		return keys
+	}
+	return slices.DeleteFunc(keys, func(k naming.ServiceKey) bool {
+		if !quirks.IsDubboMapping(k) {
+			return false
+		}
+		have, _ := r.Rollcall.Config(ctx, k)
+		want, _ := from.Read(ctx, k)
+		return have != "" && want.Content != "" && withApplications(k, have, want.Content) == have
+	})
+}
+
+// withApplications returns a mapping of Dubbo with the applications of both contents. Any other content replaces have.
+func withApplications(k naming.ServiceKey, have, want string) string {
+	names, isList := quirks.DubboApplications(have)
+	added, isOtherList := quirks.DubboApplications(want)
+	if !quirks.IsDubboMapping(k) || have == "" || !isList || !isOtherList {
+		return want
+	}
+	added = slices.DeleteFunc(added, func(name string) bool { return slices.Contains(names, name) })
+	return strings.Join(append([]string{have}, added...), ",")
+}
+
+// returnConfigs replaces the configurations of Nacos with those of Rollcall.
+func (r *run) returnConfigs(ctx context.Context, namespace string) {
+	all := Subject{Kind: kindConfigs, Namespace: namespace}
+	from, to := r.Rollcall.NacosReader(namespace), r.Nacos.NacosReader(namespace)
+	keys, err := from.List(ctx)
+	if err != nil {
+		r.unreadable(all, err)
+		return
+	}
+	existing, err := to.List(ctx)
+	if err != nil {
+		r.unreadable(all, err)
+		return
+	}
+	each(ctx, r, "configurations", slices.Collect(maps.Keys(keys)), func(k naming.ServiceKey) {
+		if err := r.returnConfig(ctx, from, to, k); err != nil {
+			r.unreadable(configSubject(k), err)
+		}
+	})
+	for k := range existing {
+		if _, known := keys[k]; !known {
+			r.find(configSubject(k), ResultNotice, "it is only at the target", "remove it there if it is obsolete")
+		}
+	}
+	releases, err := r.Rollcall.ConfigReleases(ctx, api.ConfigReleasesQuery{Namespace: namespace})
+	if err != nil {
+		r.unreadable(all, err)
+	}
+	for _, release := range releases.Items {
+		k := naming.ServiceKey{Namespace: namespace, Group: release.Group, Name: release.DataID}
+		r.find(configSubject(k), ResultDifferent, "the gray release "+release.Release+" is left out", "promote it, or run "+hint.Config("gray stop", k))
+	}
+}
+
+func (r *run) returnConfig(ctx context.Context, from, to *client.NacosReader, k naming.ServiceKey) error {
+	s := configSubject(k)
+	want, err := from.Read(ctx, k)
+	if err != nil || want.Content == "" { // it was removed meanwhile
+		return err
+	}
+	have, err := to.Read(ctx, k)
+	if err != nil {
+		return err
+	}
+	want.Content = withApplications(k, have.Content, want.Content)
+	if !slices.Contains([]string{"properties", "xml", "json", "html", "yaml"}, want.Type) { // the types of all versions of Nacos
+		want.Type = cmp.Or(have.Type, "text")
+	}
+	difference := cmp.Or(missing(have.Content != ""), differs("the checksum", want.Checksum(), have.Checksum()),
+		differs("type", want.Type, have.Type), differs("description", cmp.Or(want.Description, have.Description), have.Description))
+	if strings.HasPrefix(k.Name, "cipher-") && difference != "" {
+		r.find(s, ResultDifferent, "a client has encrypted it, and Nacos would encrypt it again", "publish it at the Nacos server through a client")
+		return nil
+	}
+	r.reconcile(s, difference, func() error { return r.nacos.writeConfig(ctx, k, want) })
+	if have.Content == "" || r.writing {
+		return nil
+	}
+	beta, err := to.Beta(ctx, k)
+	if beta != "" {
+		r.find(s, ResultDifferent, "the Nacos server has a gray release of it for "+beta, "stop it in the Nacos console")
+	}
+	return err
+}
+
+func (g *registry) writeConfig(ctx context.Context, k naming.ServiceKey, c client.NacosConfig) error {
+	if k.Namespace == naming.DefaultNamespace {
+		k.Namespace = "" // 2.x would store "public" as another namespace
+	}
+	form := url.Values{
+		g.pick("tenant", "namespaceId"): {k.Namespace}, g.pick("group", "groupName"): {k.Group}, "dataId": {k.Name}, "content": {c.Content},
+		"type": {c.Type}, "desc": {c.Description}, "appName": {c.App}, g.pick("config_tags", "configTags"): {c.Tags},
+	}
+	return g.CallNacos(ctx, http.MethodPost, g.pick("/v1/cs/configs", "/v3/admin/cs/config"), form, nil)
+}

@@ -1,0 +1,155 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/naming"
+)
+
+// syncServices reconciles the services of a namespace. If only is not nil, it selects them by their grouped names.
+func (r *run) syncServices(ctx context.Context, namespace string, only map[string]bool) {
+	keys, err := r.source.serviceKeys(ctx, namespace)
+	var targetKeys []naming.ServiceKey
+	if err == nil {
+		targetKeys, err = r.target.serviceKeys(ctx, namespace)
+	}
+	if err != nil {
+		r.unreadable(Subject{Kind: kindServices, Namespace: namespace}, err)
+		return
+	}
+	listed := make(map[naming.ServiceKey]bool)
+	for _, k := range targetKeys {
+		listed[k] = true
+	}
+	keys = slices.DeleteFunc(keys, func(k naming.ServiceKey) bool { return only != nil && !only[k.Grouped()] })
+	each(ctx, r, "services", keys, func(k naming.ServiceKey) {
+		if err := r.syncService(ctx, k, listed[k]); err != nil {
+			r.unreadable(Subject{kindServices, namespace, k.Grouped()}, err)
+		}
+	})
+}
+
+// repeatWrites passes again over the services whose persistent instances were written since a count of writes: an
+// override at the target outlasts a registration, and shows only after it.
+func (r *run) repeatWrites(ctx context.Context, namespace string, before int) {
+	if !r.awaitTarget(ctx, before) {
+		return
+	}
+	only := make(map[string]bool)
+	for s := range r.written {
+		if s.Kind == kindInstances && s.Namespace == namespace {
+			name, _, _ := strings.Cut(s.Name, " ")
+			only[name] = true
+		}
+	}
+	before, r.repeating = r.writes, true
+	r.syncServices(ctx, namespace, only)
+	r.repeating = false
+	r.awaitTarget(ctx, before)
+}
+
+func (r *run) syncService(ctx context.Context, k naming.ServiceKey, listed bool) error {
+	s := Subject{kindServices, k.Namespace, k.Grouped()}
+	if err := naming.CheckKey(k); err != nil {
+		r.find(s, ResultDifferent, err.Error(), "rename the service before it moves")
+		return nil //nolint:nilerr // it is reported
+	}
+	want, err := r.source.readService(ctx, k)
+	if err != nil {
+		return err
+	}
+	var have service
+	if listed {
+		if have, err = r.target.readService(ctx, k); err != nil {
+			return err
+		}
+	}
+	switch {
+	case want.hasCopies && len(want.instances) == 0 && !want.configured(): // only a link has created it at the source
+		return r.syncOverrides(ctx, want, have)
+	case have.hasKind() && want.hasKind() && have.ephemeral != want.ephemeral:
+		r.find(s, ResultDifferent, differs("ephemeral", want.ephemeral, have.ephemeral), "remove the service at one of the servers")
+		return nil
+	case want.configured() || have.configured():
+		r.reconcile(s, want.settingsDifference(have), func() error { return r.target.writeSettings(ctx, want, have.exists) })
+		have.exists = have.exists || r.accepted(s)
+	}
+	for name := range want.clusters { // before the instances, so that no default check judges those
+		r.syncCluster(ctx, want, have, name)
+	}
+	if want.ephemeral {
+		return r.syncOverrides(ctx, want, have)
+	}
+	r.syncInstances(ctx, want, have)
+	return nil
+}
+
+// configured reports whether an operator has changed the settings of the service or of a cluster.
+func (s service) configured() bool {
+	for _, c := range s.clusters {
+		if c.configured() {
+			return true
+		}
+	}
+	return s.settings.ProtectThreshold != 0 || len(s.settings.Metadata) > 0 || cmp.Or(s.settings.Selector.Type, "none") != "none"
+}
+
+func (s service) hasKind() bool { return len(s.instances) > 0 || s.hasCopies || s.configured() }
+
+func (s service) settingsDifference(have service) string {
+	a, b := s.settings, have.settings
+	return cmp.Or(missing(have.exists),
+		differs("protectThreshold", float32(a.ProtectThreshold), float32(b.ProtectThreshold)), // Nacos has 32 bits
+		differs("metadata", a.Metadata, b.Metadata),
+		differs("selector", cmp.Or(a.Selector.Type, "none"), cmp.Or(b.Selector.Type, "none")),
+		differs("selector", a.Selector.Expression, b.Selector.Expression))
+}
+
+func instanceSubject(kind string, svc naming.ServiceKey, k naming.InstanceKey) Subject {
+	return Subject{kind, svc.Namespace, svc.Grouped() + " " + cli.HostPort(k.IP, k.Port) + " in cluster " + k.Cluster}
+}
+
+// syncInstances reconciles the instances of a persistent service.
+func (r *run) syncInstances(ctx context.Context, want, have service) {
+	for k, i := range want.instances {
+		s := instanceSubject(kindInstances, want.key, k)
+		if err := naming.CheckInstance(&i, math.MaxInt); err != nil {
+			r.find(s, ResultDifferent, err.Error(), "register it with valid values at "+r.source.address)
+			continue
+		}
+		old, exists := have.instances[k]
+		difference := cmp.Or(missing(exists), valuesDifference(i, old))
+		var health string
+		if want.clusters[k.Cluster].checker["type"] == naming.CheckNone {
+			health = differs("healthy", i.Healthy, old.Healthy)
+		}
+		r.reconcile(s, cmp.Or(difference, health), func() error {
+			form := r.target.instanceForm(want.key, i)
+			if !r.repeating || !exists {
+				return r.target.write(ctx, http.MethodPost, "instance", form)
+			}
+			if difference != "" {
+				if err := r.target.write(ctx, http.MethodPut, "instance", form); err != nil || health == "" {
+					return err
+				}
+			}
+			return r.target.write(ctx, http.MethodPut, "health/instance", form)
+		})
+	}
+	for k := range have.instances {
+		if _, known := want.instances[k]; !known {
+			r.find(instanceSubject(kindInstances, want.key, k), ResultNotice, "it is only at the target", "deregister it there if it is obsolete")
+		}
+	}
+}
+
+func valuesDifference(want, have naming.Instance) string {
+	return cmp.Or(differs("weight", want.Weight, have.Weight), differs("enabled", want.Enabled, have.Enabled),
+		differs("metadata", want.Metadata, have.Metadata))
+}
