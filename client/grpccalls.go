@@ -26,7 +26,7 @@ func serviceRequest(svc naming.ServiceKey, more request) request {
 // versions from later ones. Servers with fuzzy watches are known to be newer. Copies always go as a batch.
 func (s *grpcSession) register(ctx context.Context, svc naming.ServiceKey, list []naming.Instance) error {
 	list = s.withStart(list)
-	if len(list) > 1 || list[0].IsCopy() {
+	if len(list) != 1 || list[0].IsCopy() {
 		return s.batch(ctx, svc, list)
 	}
 	if !s.abilities[abilityFuzzyWatch] {

@@ -1,4 +1,3 @@
-// Package link has the command link, which makes two registries show each other's instances.
 package link
 
 import (
