@@ -20,7 +20,8 @@ type auth struct {
 	mu        sync.Mutex
 	token     string
 	renewAt   time.Time // zero: never
-	lastLogin time.Time
+	lastLogin time.Time // when the last login ended
+	lastErr   error     // of that login
 }
 
 // loginInterval is the shortest time between two logins that refused tokens cause.
@@ -41,26 +42,32 @@ func (a *auth) current() string {
 func (a *auth) renewIfDue(ctx context.Context, s server) error {
 	a.mu.Lock()
 	due := a.client.cfg.Username != "" && (a.token == "" || !a.renewAt.IsZero() && time.Now().After(a.renewAt))
+	last, err := a.lastLogin, a.lastErr
 	a.mu.Unlock()
-	if !due {
+	switch {
+	case !due:
 		return nil
+	case hasCode(err, codeForbidden) && time.Since(last) < loginInterval:
+		return err
 	}
-	return a.login(ctx, s)
+	return a.login(ctx, s, last)
 }
 
-// renewed replaces the token if err is the refusal of a call for lack of permission. It
+// renewed replaces the used token if err is the refusal of a call for lack of permission. It
 // reports whether the call is worth repeating.
-func (a *auth) renewed(ctx context.Context, s server, err error) bool {
+func (a *auth) renewed(ctx context.Context, s server, used string, err error) bool {
 	if !hasCode(err, codeForbidden) || a.client.cfg.Username == "" {
 		return false
 	}
 	a.mu.Lock()
-	recent := time.Since(a.lastLogin) < loginInterval
+	last, replaced := a.lastLogin, a.token != used
 	a.mu.Unlock()
-	return !recent && a.login(ctx, s) == nil
+	return replaced || time.Since(last) >= loginInterval && a.login(ctx, s, last) == nil
 }
 
-func (a *auth) login(ctx context.Context, s server) error {
+// login gets a new token. If another login has ended since the one at last, it returns the result of that instead:
+// a server needs about 100 ms of CPU time to check a password.
+func (a *auth) login(ctx context.Context, s server, last time.Time) error {
 	select {
 	case a.loginCh <- struct{}{}:
 	case <-ctx.Done():
@@ -68,8 +75,11 @@ func (a *auth) login(ctx context.Context, s server) error {
 	}
 	defer func() { <-a.loginCh }()
 	a.mu.Lock()
-	a.lastLogin = time.Now()
+	overtaken, lastErr := !a.lastLogin.Equal(last), a.lastErr
 	a.mu.Unlock()
+	if overtaken {
+		return lastErr
+	}
 	form := url.Values{"username": {a.client.cfg.Username}, "password": {a.client.cfg.Password}}
 	var answer struct {
 		Token wire.Str `json:"accessToken"`
@@ -82,11 +92,13 @@ func (a *auth) login(ctx context.Context, s server) error {
 	if err == nil && answer.Token == "" {
 		err = errors.New("the answer has no accessToken")
 	}
-	if err != nil {
-		return fmt.Errorf("log in as %s: %w", a.client.cfg.Username, err)
-	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.lastLogin, a.lastErr = time.Now(), nil
+	if err != nil {
+		a.lastErr = fmt.Errorf("log in as %s: %w", a.client.cfg.Username, err)
+		return a.lastErr
+	}
 	a.token, a.renewAt = string(answer.Token), time.Time{}
 	if ttl := time.Duration(answer.TTL) * time.Second; ttl > 0 {
 		a.renewAt = time.Now().Add(ttl - ttl/10)

@@ -71,6 +71,9 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	c.close = sync.OnceValue(c.shutdown)
 	c.http = newHTTPClient(c)
 	c.auth = newAuth(c)
+	if other, ok := hooks.TokenOf.(hooked); ok {
+		c.auth = other.client.auth
+	}
 	c.cache = newCache(cfg, c.notifier)
 	c.redo = newRedoService(cfg, log, c.cache, c.metrics)
 	c.connector = newConnector(c, servers)

@@ -184,8 +184,9 @@ func (s *grpcSession) health(ctx context.Context) error {
 
 // call makes a call, and repeats it after a new login if the server refuses the token.
 func (s *grpcSession) call(ctx context.Context, typ string, body request) (*message, error) {
+	token := s.client.auth.current()
 	answer, err := s.invoke(ctx, typ, body)
-	if s.client.auth.renewed(ctx, s.server, err) {
+	if s.client.auth.renewed(ctx, s.server, token, err) {
 		answer, err = s.invoke(ctx, typ, body)
 	}
 	return answer, err

@@ -50,8 +50,9 @@ func newHTTPClient(c *Client) *http.Client {
 // call makes a request with the token, and repeats it after a new login if the server
 // refuses the token. See send.
 func (c *Client) call(ctx context.Context, s server, method, path string, q url.Values, into any) error {
-	err := c.send(ctx, s, method, path, q, c.auth.current(), into)
-	if c.auth.renewed(ctx, s, err) {
+	token := c.auth.current()
+	err := c.send(ctx, s, method, path, q, token, into)
+	if c.auth.renewed(ctx, s, token, err) {
 		err = c.send(ctx, s, method, path, q, c.auth.current(), into)
 	}
 	return err

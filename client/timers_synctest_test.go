@@ -117,10 +117,10 @@ func TestAuth_RenewsTokens(t *testing.T) {
 		require.NoError(t, a.renewIfDue(t.Context(), server{}))
 		require.Equal(t, "t1", a.current())
 		refusal := &ServerError{Code: codeForbidden}
-		require.False(t, a.renewed(t.Context(), server{}, refusal), "the last login is recent")
+		require.False(t, a.renewed(t.Context(), server{}, a.current(), refusal), "the last login is recent")
 		time.Sleep(loginInterval)
-		require.False(t, a.renewed(t.Context(), server{}, &ServerError{Code: 400}))
-		require.True(t, a.renewed(t.Context(), server{}, refusal))
+		require.False(t, a.renewed(t.Context(), server{}, a.current(), &ServerError{Code: 400}))
+		require.True(t, a.renewed(t.Context(), server{}, a.current(), refusal))
 		require.Equal(t, "t2", a.current())
 		time.Sleep(91 * time.Second)
 		require.NoError(t, a.renewIfDue(t.Context(), server{}))

@@ -17,6 +17,8 @@ type Hooks struct {
 	Admit func(abilities map[string]bool) error
 	// QuietTime is the time without a push after which the client asks for a list again.
 	QuietTime time.Duration
+	// TokenOf is a client with the same servers and credentials, whose token the new one shares; nil: none.
+	TokenOf Client
 
 	// Client is set by client.New.
 	Client Client

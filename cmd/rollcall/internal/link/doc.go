@@ -28,6 +28,8 @@
 //     operator saves the instance. Nacos shows the equal copies of several links as one instance.
 //   - A connection carries at most 250 services, because a Nacos cluster replicates all instances of a connection
 //     in one message of at most 10 MB, after each change.
+//   - The connections to a side share one token. With a login for each, a slow Nacos server cannot check the
+//     passwords in time, and the repeated logins keep it overloaded.
 //   - A quiet list is read again after 5 minutes, not after one as in other clients. With thousands of services these
 //     calls would be most of the work of an idle link.
 //   - A service is dropped when neither side lists its name and it has no copies. A restarted Nacos server lists no names.

@@ -54,6 +54,9 @@ func (l *link) connect(ctx context.Context, side Side, namespace string) (*conne
 	cfg.CallTimeout, cfg.ConnectTimeout, cfg.HealthTimeout = 10*time.Second, 5*time.Second, 5*time.Second
 	cfg.Calls = 4
 	hooks := &clienthook.Hooks{Abilities: map[string]bool{copies.Ability: true}, QuietTime: quietTime}
+	if l.readers != nil {
+		hooks.TokenOf = l.readers[side].hooks
+	}
 	hooks.Admit = func(abilities map[string]bool) error {
 		switch {
 		case r.Nacos && abilities[copies.Ability]:
