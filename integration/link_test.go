@@ -132,7 +132,8 @@ func TestLink_RealNacos(t *testing.T) {
 	}
 	instance := naming.NewInstance("127.0.0.1", 80)
 	instance.Metadata = map[string]string{
-		"dubbo.endpoints": `[{"port":20880,"protocol":"dubbo"}]`, "dubbo.metadata.revision": "a1", "dubbo.metadata.storage-type": "local", "timestamp": "1",
+		"dubbo.endpoints": `[{"port":20880,"protocol":"dubbo"}]`, "dubbo.metadata.revision": "a1",
+		"dubbo.metadata.storage-type": "local", "timestamp": "1",
 	}
 	require.NoError(t, there.Register(t.Context(), svc, instance))
 	t.Logf("a new service in a new group is at both sides after %v", awaitRows(1))
@@ -163,7 +164,10 @@ func TestLink_RealNacos(t *testing.T) {
 
 	registerMany(t, here, "MANY")
 	began := time.Now()
-	eventually(t, 5*time.Minute, func() error {
+	for _, l := range links {
+		l.await(t, "here: 9,000")
+	}
+	eventually(t, 2*time.Minute, func() error {
 		check := startLinkProcess(t, node, password, append(args, "--check")...)
 		return check.cmd.Wait()
 	})

@@ -75,7 +75,8 @@ func TestPlan(t *testing.T) {
 
 func TestPlan_CopyDiffersOnlyInItsID(t *testing.T) {
 	t.Parallel()
-	own := naming.Instance{ID: "7", IP: "::1", Port: 80, Cluster: "east", Weight: 3, Enabled: true, Ephemeral: true, Metadata: map[string]string{"a": "b"}}
+	own := naming.Instance{ID: "7", IP: "::1", Port: 80, Cluster: "east", Weight: 3, Enabled: true, Ephemeral: true}
+	own.Metadata = map[string]string{"a": "b"}
 	p := rules{}.plan(orders(), [2]instances{There: {&own}}, plan{}, time.Time{})
 	require.Equal(t, instances{own.With(func(i *naming.Instance) { i.ID = "7#copy" })}, p.copies[Here])
 }

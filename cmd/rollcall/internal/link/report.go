@@ -120,7 +120,7 @@ func counted(n int, noun string) string {
 }
 
 func copiesText(n int) string {
-	if n == 1 {
+	if n <= 1 {
 		return "copies"
 	}
 	return Number(n) + " copies"

@@ -42,6 +42,7 @@ type serviceSide struct {
 	subscription *client.Subscription // nil: none yet
 	listed       bool
 	list         instances
+	registered   int // instances of list that get a copy
 
 	wanted   instances // the copies of the plan that are not refused
 	prepared instances // the copies that the task has seen
@@ -85,7 +86,8 @@ func (s *service) closeIfUnused() bool {
 func (s *service) received(side Side, list instances) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.sides[side].list, s.sides[side].listed = list, true
+	d := &s.sides[side]
+	d.list, d.listed, d.registered = list, true, len(list.where(copied))
 	s.planLocked()
 }
 

@@ -70,8 +70,9 @@ func (l *link) supervise(now time.Time, repair bool) *survey {
 	for _, side := range sides() {
 		for _, c := range connections[side] {
 			reason := c.hooks.Outdated()
-			if reason == nil {
-				c.outdatedAt = time.Time{}
+			connecting := errors.Is(reason, client.ErrNotConnected) // it is new, and no attempt has failed
+			if reason == nil || connecting {
+				c.outdatedAt, v.pending = time.Time{}, v.pending || connecting
 				continue
 			}
 			if c.outdatedAt.IsZero() {
@@ -127,11 +128,7 @@ func (s *service) survey(v *survey) {
 		d := &s.sides[side]
 		v.pending = v.pending || d.err == nil && (!d.listed || d.due())
 		v.Copies[side] += len(d.sent)
-		for _, i := range d.list {
-			if copied(i) {
-				v.Registered[side]++
-			}
-		}
+		v.Registered[side] += d.registered
 		if d.err != nil {
 			v.fail(&sideError{side, d.err})
 		}

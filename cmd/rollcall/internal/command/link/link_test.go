@@ -125,6 +125,7 @@ func TestLink_TwoSites_KeepTheirListsWhileTheLineIsCut(t *testing.T) {
 		})
 	}
 	await("linked 1 service", 2)
+	a.Expect("instance drain orders 127.0.0.1:81 -n shop", 1, "copy")
 	toA.cut()
 	toB.cut()
 	await("does not answer", 2)
