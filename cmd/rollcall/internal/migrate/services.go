@@ -58,7 +58,7 @@ func (r *run) syncService(ctx context.Context, k naming.ServiceKey, listed bool)
 	s := Subject{kindServices, k.Namespace, k.Grouped()}
 	if err := naming.CheckKey(k); err != nil {
 		r.find(s, ResultDifferent, err.Error(), "rename the service before it moves")
-		return nil //nolint:nilerr // it is reported
+		return nil
 	}
 	want, err := r.source.readService(ctx, k)
 	if err != nil {

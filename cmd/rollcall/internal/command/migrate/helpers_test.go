@@ -55,7 +55,7 @@ func (s side) migrate(code int, args ...string) (report migrate.Report, text str
 	s.t.Helper()
 	r := s.Run(append([]string{"migrate", "-o", "json"}, args...)...)
 	require.Equal(s.t, code, r.Code, "%v\n%s%s", r.Err, r.Out, r.Notes)
-	require.NoError(s.t, json.Unmarshal([]byte(r.Out), &report), r.Err)
+	require.NoError(s.t, json.Unmarshal([]byte(r.Out), &report), "%v", r.Err)
 	for _, f := range report.Findings {
 		text += fmt.Sprintf("%s: %s: %s; %s\n", f.Result, f.Name, f.Text, f.Fix)
 	}

@@ -13,7 +13,9 @@ import (
 	"rollcall/naming"
 )
 
-var db = naming.ServiceKey{Namespace: "shop", Group: naming.DefaultGroup, Name: "db"}
+func db() naming.ServiceKey {
+	return naming.ServiceKey{Namespace: "shop", Group: naming.DefaultGroup, Name: "db"}
+}
 
 func TestMigrate_CopiesAllNamespaces_AndCatchesUp(t *testing.T) {
 	t.Parallel()
@@ -21,7 +23,7 @@ func TestMigrate_CopiesAllNamespaces_AndCatchesUp(t *testing.T) {
 	from.OK("namespace", "add", "test", "--name", "Test")
 	from.write("POST", "instance", "") // in a namespace that was never created
 	from.list("/v1/cs/configs*", `{"tenant":"ghost"}`)
-	require.NoError(t, from.Admin.SetConfig(t.Context(), naming.ServiceKey{Namespace: "ghost", Group: "g", Name: "a"}, "1", "", "")) //nolint:staticcheck // as a client
+	require.NoError(t, from.Admin.SetConfig(t.Context(), naming.ServiceKey{Namespace: "ghost", Group: "g", Name: "a"}, "1", "", ""))
 	for _, name := range []string{"changed", "edited", "gone"} {
 		from.setConfig(name, "1")
 	}
@@ -72,7 +74,7 @@ func TestMigrate_ReplacesTheValuesOfTheTarget(t *testing.T) {
 	require.Contains(t, text, "orders: protectThreshold is 0 at the source, 0.5 at the target")
 	_, text = to.migrate(0, "--from", from.url)
 	require.Contains(t, text, "127.0.0.1:3 in cluster DEFAULT: it is only at the target")
-	east, err := to.Admin.FindInstances(t.Context(), api.InstanceFilter{ServiceName: api.ServiceNameOf(db), Cluster: "east"})
+	east, err := to.Admin.FindInstances(t.Context(), api.InstanceFilter{ServiceName: api.ServiceNameOf(db()), Cluster: "east"})
 	require.NoError(t, err)
 	require.Equal(t, api.InstanceValues{Weight: 1, Enabled: true, Metadata: map[string]string{"a": "1"}}, east.Items[0].InstanceValues)
 	require.True(t, east.Items[0].Health.Healthy)
@@ -101,7 +103,7 @@ func TestMigrate_DisabledInstance_GetsNoTrafficAfterItsMove(t *testing.T) {
 	for _, port := range []string{"1", "2", "3"} {
 		to.write("POST", "instance", lasting+"&port="+port)
 	}
-	list, err := to.Admin.Instances(t.Context(), db, "", false)
+	list, err := to.Admin.Instances(t.Context(), db(), "", false)
 	require.NoError(t, err)
 	require.Len(t, list.Hosts, 2)
 	require.Equal(t, []any{2, 5.0, "blue", ""}, []any{list.Hosts[0].Port, list.Hosts[0].Weight, list.Hosts[0].Metadata["lane"], list.Hosts[0].Metadata["other"]})
