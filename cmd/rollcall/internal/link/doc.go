@@ -30,6 +30,8 @@
 //     in one message of at most 10 MB, after each change.
 //   - The connections to a side share one token. With a login for each, a slow Nacos server cannot check the
 //     passwords in time, and the repeated logins keep it overloaded.
+//   - Only a few subscriptions and first batches are under way at a time. Thousands of them would time out in the queue
+//     of a slow server, and be repeated. Later changes never wait for them.
 //   - A quiet list is read again after 5 minutes, not after one as in other clients. With thousands of services these
 //     calls would be most of the work of an idle link.
 //   - A service is dropped when neither side lists its name and it has no copies. A restarted Nacos server lists no names.

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"rollcall/naming"
 )
 
@@ -79,7 +81,8 @@ type link struct {
 	cfg      Config
 	rules    rules
 	readOnly bool
-	readers  *shard // for names
+	readers  *shard                 // for names
+	starting [2]*semaphore.Weighted // see maxStarting
 	stop     context.CancelCauseFunc
 	wg       sync.WaitGroup
 
@@ -116,7 +119,8 @@ func Run(ctx context.Context, cfg Config) error {
 func open(ctx context.Context, cfg Config, readOnly bool, use func(context.Context, *link) error) (err error) {
 	l := &link{
 		cfg: cfg, readOnly: readOnly, namespaces: make(map[string]*namespace),
-		rules: rules{nacos: cfg.Sides[There].Nacos, oneWay: cfg.OneWay, hold: cfg.Hold},
+		starting: [2]*semaphore.Weighted{semaphore.NewWeighted(maxStarting), semaphore.NewWeighted(maxStarting)},
+		rules:    rules{nacos: cfg.Sides[There].Nacos, oneWay: cfg.OneWay, hold: cfg.Hold},
 	}
 	ctx, l.stop = context.WithCancelCause(ctx)
 	defer l.close()

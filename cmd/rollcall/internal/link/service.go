@@ -19,6 +19,8 @@ const (
 	callTimeout = 30 * time.Second
 	// prepareTimeout bounds Task.BeforeCopy.
 	prepareTimeout = 2 * time.Second
+	// maxStarting is the number of subscriptions and first batches that are under way at a side.
+	maxStarting = 16
 )
 
 // service links one service.
@@ -189,6 +191,10 @@ func (s *service) step(side Side) bool {
 }
 
 func (s *service) subscribe(side Side) error {
+	if err := s.link.starting[side].Acquire(s.ctx, 1); err != nil {
+		return err
+	}
+	defer s.link.starting[side].Release(1)
 	ctx, cancel := context.WithTimeout(s.ctx, callTimeout)
 	defer cancel()
 	sub, err := s.shard[side].Subscribe(ctx, s.key, naming.Filter{}, func(c client.Change) { s.received(side, c.Service.Instances) })
@@ -217,10 +223,17 @@ func (s *service) publish(side Side) error {
 	s.mu.Lock()
 	batch, d.interrupt = batch.within(d.wanted), cancel
 	accepted, suspects := d.sent.within(batch), batch.without(d.sent)
-	if !batch.equal(d.wanted) {
+	first := len(d.sent) == 0 && !d.resend
+	if !batch.equal(d.wanted) && !first {
 		cancel()
 	}
 	s.mu.Unlock()
+	if first {
+		if err := s.link.starting[side].Acquire(ctx, 1); err != nil {
+			return err
+		}
+		defer s.link.starting[side].Release(1)
+	}
 	err := s.send(ctx, side, batch)
 	if refusesContent(err) && len(suspects) > 0 {
 		_, err = s.isolate(side, accepted, suspects, err)
