@@ -2,7 +2,6 @@
 package docs_test
 
 import (
-	"maps"
 	"os"
 	"os/exec"
 	"path"
@@ -81,12 +80,11 @@ func TestIndex_LeadsToEveryPage(t *testing.T) {
 
 func TestStart_HasTheSameCommandsInChinese(t *testing.T) {
 	pages := read(t, "start/*.md")
-	for _, name := range []string{"concepts", "install", "production", "connect"} {
-		require.Contains(t, slices.Collect(maps.Keys(pages)), "start/"+name+".zh.md")
-	}
 	for name, text := range pages {
-		if english, ok := strings.CutSuffix(name, ".zh.md"); ok {
-			require.Equal(t, codeLines(pages[english+".md"]), codeLines(text), name)
+		if !strings.HasSuffix(name, ".zh.md") {
+			chinese, translated := pages[strings.TrimSuffix(name, "md")+"zh.md"]
+			require.True(t, translated, "%s has no Chinese page", name)
+			require.Equal(t, codeLines(text), codeLines(chinese), name)
 		}
 	}
 }

@@ -106,7 +106,7 @@ administer() {
   prints '^700 rollcall$' stat -c '%a %U' /var/lib/rollcall
   registers_and_finds rollcall
   prints '__start_rollcall' bash -c 'source /usr/share/bash-completion/completions/rollcall && complete -p rollcall'
-  prints 'Move from Nacos' cat /usr/share/doc/rollcall/docs/start/migration.md
+  prints 'Migrate from Nacos' cat /usr/share/doc/rollcall/docs/start/migration.md
   links_work /usr/share/doc/rollcall
 
   step 'deb: the first commands, with and without the right to read the data folder'

@@ -1,10 +1,8 @@
-# A second node stands in for Nacos, whose routes it serves.
+# A second node stands in for Nacos, whose endpoints it serves.
 
-# empty_nacos: starts one at 127.0.0.2 that has only its administrator.
-empty_nacos() {
-  rm -rf nacos-data
-  rollcall server --node nacos --bind 127.0.0.2 --data-dir nacos-data >>nacos.log 2>&1 &
-  echo $! >nacos.pid
+# nacos: starts one at 127.0.0.2 with its administrator.
+nacos() {
+  rollcall server --node nacos --bind 127.0.0.2 --data-dir nacos-data --auth observe-clients >>nacos.log 2>&1 &
   ready 127.0.0.2
   printf blue-kettle-73 >password
   at_nacos user add nacos --role admin --password-file password
@@ -12,32 +10,26 @@ empty_nacos() {
 
 at_nacos() { rollcall "$@" --data-dir nacos-data; }
 
-# nacos: starts one with the namespace shop.
-nacos() {
-  empty_nacos &&
-    at_nacos namespace create shop --name Shop &&
+# both_registries: starts Nacos with the namespace shop, and a node. Unlike Nacos, the stand-in gives out no
+# password hashes, so the node has the user already.
+both_registries() {
+  nacos &&
+    at_nacos namespace add shop --name Shop &&
     echo 'greeting: hello' | at_nacos appconfig set app.yaml -n shop &&
-    at_nacos service set orders -n shop --create --kind ephemeral --protect-threshold 0.5 &&
-    at_nacos instance register db 127.0.0.1:5432 -n shop --ephemeral=false --weight 2 --metadata '{"note":"a b&c=10%"}' &&
-    at_nacos instance register db 127.0.0.1:5433 -n shop --ephemeral=false --cluster east &&
+    at_nacos instance register db 127.0.0.1:5432 -n shop --ephemeral=false --weight 2 &&
     at_nacos checks set db -n shop --type none &&
-    at_nacos checks set db -n shop --type none --cluster east
+    provider orders 127.0.0.7 8080 -n shop --data-dir nacos-data &&
+    node --bind 127.0.0.1 --auth observe-clients &&
+    rollcall user add nacos --role admin --password-file password
 }
 
-# wrong_password_fails: checks the function login of the page.
-wrong_password_fails() { mkdir wrong && (cd wrong && printf wrong >password && ! login "$OLD"); }
+# move_orders: deploys the provider with the address of Rollcall.
+move_orders() { provider orders 127.0.0.7 8081 -n shop && stop orders-8080; }
 
-# import_users: does what `rollcall user import` does with a real Nacos.
-import_users() { rollcall user add nacos --role admin --password-file password; }
-
-# close: does step 9, and leaves a Nacos with an empty database.
-close() {
-  # Not stop_all: after a crash a node shows no lists for 5 s.
-  local pid
-  for pid in $(jobs -p | tac); do
-    kill $(pgrep -P "$pid") "$pid"
-    wait "$pid"
-  done
-  printf green-ladder-41 >checkout-password # unlike Nacos, a node takes no token as a password
-  node --bind 127.0.0.1 && empty_nacos
+# finish: stops the link, changes a configuration, and removes the token, which Nacos lacks.
+finish() {
+  unset ROLLCALL_TOKEN
+  kill $(pgrep -f '^rollcall link') &&
+    rollcall user remove link &&
+    echo 'greeting: welcome' | rollcall appconfig set app.yaml -n shop
 }
