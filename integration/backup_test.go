@@ -130,7 +130,7 @@ func TestBackup_AllDisksAreLost(t *testing.T) {
 	c.StartAll(t)
 	requireRestored()
 
-	out = followBackupGuide(t, c.followers(t)[0], kept, "Go on without the secret")
+	out = followBackupGuide(t, c.followers(t)[0], kept, "Recover without the secret")
 	require.Regexp(t, `left out +configuration public/`+configGroup+`/app.yaml`, out)
 	c.settle(t)
 	for k, n := range c.Nodes {

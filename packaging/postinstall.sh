@@ -14,7 +14,7 @@ done
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || true
   if systemctl is-active --quiet rollcall.service; then
-    echo 'The node still runs the former version. Restart it with: systemctl restart rollcall'
+    echo 'The node still runs the previous version. Restart it with: systemctl restart rollcall'
     exit 0
   fi
 fi

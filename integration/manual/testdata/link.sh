@@ -1,4 +1,6 @@
-. "$REPOSITORY/integration/manual/testdata/migration.sh"
-
-# nacos_with_client: starts the stand-in for Nacos, and connects a client to it.
-nacos_with_client() { nacos && ROLLCALL_SERVER=127.0.0.2:8848 application reports -subscribe orders; }
+# nacos_with_client: starts a node that stands in for Nacos at all addresses, and connects a client to it.
+nacos_with_client() {
+  printf blue-kettle-73 >password
+  node --auth observe-clients && rollcall user add nacos --role admin --password-file password &&
+    application reports -subscribe orders
+}

@@ -62,7 +62,9 @@ func backupTable(w io.Writer, path string, b api.Backup) {
 	for _, name := range slices.Sorted(maps.Keys(b.Namespaces)) {
 		namespaces = append(namespaces, fmt.Sprintf("%s (%d)", name, b.Namespaces[name]))
 	}
-	line("namespaces", "%s", strings.Join(namespaces, ", "))
+	if len(namespaces) > 0 {
+		line("namespaces", "%s", strings.Join(namespaces, ", "))
+	}
 	if len(b.Secrets) == 0 {
 		line("needs secret", "none")
 	}

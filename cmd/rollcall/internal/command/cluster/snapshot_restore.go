@@ -61,7 +61,7 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 				LeftOut api.Sealed       `json:"leftOut,omitzero"`
 			}
 			out := restored{backupOf(args[0], done.Snapshot), done.DryRun, done.Change, done.Secret, done.LeftOut}
-			err = t.Print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, args[0], done) })
+			err = t.Print(c.OutOrStdout(), out, func(w io.Writer) { restoredTable(w, args[0], t.Server, done) })
 			if err != nil || done.DryRun || *wait == 0 {
 				return err
 			}
@@ -76,11 +76,12 @@ change. --secret-file decrypts it, and the cluster encrypts the data with its ow
 	return c
 }
 
-func restoredTable(w io.Writer, path string, done api.Restored) {
+func restoredTable(w io.Writer, path, server string, done api.Restored) {
 	line := func(name, format string, args ...any) {
 		cli.Printf(w, name+"\t"+format+"\n", args...)
 	}
 	backupTable(w, path, done.Snapshot)
+	line("target", "the cluster of %s", server)
 	changed, left, sealed := "changed", "left out", "now encrypted with"
 	if done.DryRun {
 		changed, left, sealed = "would change", "would leave out", "would encrypt with"

@@ -115,3 +115,12 @@ func TestSnapshot_ThroughPipes(t *testing.T) {
 
 	require.ErrorContains(t, from.Run("snapshot", "save", t.TempDir(), "--force").Err, "is no regular file")
 }
+
+// A context or a variable can select another cluster than the user has in mind.
+func TestSnapshotRestore_ShowsItsTarget(t *testing.T) {
+	t.Parallel()
+	sh, n := clitest.Start(t)
+	file := filepath.Join(t.TempDir(), "backup")
+	require.NotContains(t, sh.Expect("snapshot save "+file, 0, "checksum verified"), "\nnamespaces", "it has no services")
+	sh.Expect("snapshot restore "+file+" --dry-run", 0, "the cluster of "+n.HTTPAddr())
+}
