@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -49,6 +50,7 @@ func (n NacosConfig) Checksum() string {
 type NacosReader struct {
 	admin     *Admin
 	namespace string
+	group     string // of List; empty: all
 	v3        bool
 	listed    bool
 }
@@ -58,6 +60,11 @@ func (c *Admin) NacosReader(namespace string) *NacosReader {
 	patient, h := *c, *c.http
 	h.Timeout, patient.http = nacosTimeout, &h
 	return &NacosReader{admin: &patient, namespace: namespace}
+}
+
+// InGroup returns a reader whose List has only one group. It needs no List of its own if r has had one.
+func (r *NacosReader) InGroup(group string) *NacosReader {
+	return &NacosReader{admin: r.admin, namespace: r.namespace, group: group, v3: r.v3}
 }
 
 // tenant returns the namespace as all versions know it: 2.x finds nothing under "public".
@@ -93,7 +100,7 @@ func (r *NacosReader) List(ctx context.Context) (map[naming.ServiceKey]string, e
 	at := func(v3 bool) func() error {
 		return func() (err error) {
 			r.v3 = v3
-			l := nacosList[NacosConfig, naming.ServiceKey]{r.admin, nacosConfigsV1, r.query(naming.ServiceKey{}), key}
+			l := nacosList[NacosConfig, naming.ServiceKey]{r.admin, nacosConfigsV1, r.query(naming.ServiceKey{Group: r.group}), key}
 			if v3 {
 				l.path = nacosConfigsV3 + "/list"
 			}
@@ -192,6 +199,18 @@ func (r *NacosReader) Beta(ctx context.Context, k naming.ServiceKey) (string, er
 	var rule struct{ Expr string }
 	_ = json.Unmarshal([]byte(out.Data.GrayRule), &rule) // v1 has no rule
 	return cmp.Or(out.Data.BetaIPs, rule.Expr, "some clients"), nil
+}
+
+// CompareAndSet publishes a content with its type, description and application, if the present content has the
+// checksum before, or if there is none and before is empty. Nacos reports a conflict as an internal error, so
+// read again after a failure.
+func (r *NacosReader) CompareAndSet(ctx context.Context, k naming.ServiceKey, c NacosConfig, before string) error {
+	path, q := nacosConfigsV1, r.query(k)
+	if r.v3 {
+		path = nacosConfigsV3
+	}
+	maps.Copy(q, url.Values{"content": {c.Content}, "type": {cmp.Or(c.Type, "text")}, "desc": {c.Description}, "appName": {c.App}})
+	return configFault(deniedByNacos(r.admin.call(ctx, http.MethodPost, path, q, nil, "casMd5", cmp.Or(before, "none"))))
 }
 
 // NacosConfigs reads the configurations of a namespace of a Nacos server that are not known yet, and calls

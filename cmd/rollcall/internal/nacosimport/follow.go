@@ -22,21 +22,31 @@ const (
 	maxDenials   = 3               // in a row; Nacos refuses valid users for moments while it starts
 )
 
-// follower copies the changes of a Nacos server. Long polls find changes at once. Lists find new
+// Follower copies the changes of a Nacos server. Long polls find changes at once. Lists find new
 // configurations, and all changes if the server has no long polls.
-type follower struct {
+type Follower struct {
 	*Importer
 	nextList time.Time
 	noPolls  bool
 }
 
+// Follower returns a follower for the time after the first round. From then on the importer reports each copy.
+func (i *Importer) Follower() *Follower {
+	i.verbose = true
+	return &Follower{Importer: i, nextList: time.Now().Add(listPause)}
+}
+
+// ListPause returns the time to wait after a list that took the given time.
+func ListPause(took time.Duration) time.Duration {
+	return max(listPause, took, min(listRest*took, longestPause))
+}
+
 // Follow copies changes until the context ends. It fails if a server keeps refusing the login.
 func (i *Importer) Follow(ctx context.Context) error {
-	f := &follower{Importer: i, nextList: time.Now().Add(listPause)}
-	i.verbose = true
+	f := i.Follower()
 	failures, denials := 0, 0
 	for {
-		err := f.round(ctx)
+		err := f.Round(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return nil //nolint:nilerr // the user has stopped the command
@@ -56,32 +66,42 @@ func (i *Importer) Follow(ctx context.Context) error {
 		failures++
 		i.note("try again in %v: %v", wait, err)
 		cli.PauseFor(ctx, wait)
-		f.nextList = time.Time{} // a list finds all that was missed
 	}
 }
 
-// replaceable returns the checksum of the content here that the import may replace; empty: none. base is the
-// last content that both servers had during this run. The history adds what a previous run has written.
-func (i *Importer) replaceable(ctx context.Context, k naming.ServiceKey, base string, removal bool) (string, error) {
+// history returns the versions of a configuration here, newest first. Only an import that follows needs them.
+func (i *Importer) history(ctx context.Context, k naming.ServiceKey) ([]api.ConfigState, error) {
+	if !i.Follows {
+		return nil, nil
+	}
 	history, err := i.to.ConfigHistory(ctx, k)
 	if e, ok := errors.AsType[*api.Error](err); client.LacksRoute(err) || ok && e.Code != api.CodeUnavailable && e.Code != api.CodeInternal {
-		return base, nil // it is new, or the copy reports the refusal
+		return nil, nil // it is new, or the copy reports the refusal
 	}
+	return history, err
+}
+
+// wrote reports whether a version was imported from the same source.
+func (i *Importer) wrote(s api.ConfigState) bool { return slices.Contains(i.marks, s.Note) }
+
+// replaceable returns the checksum of the content here that the import may replace; empty: none. base is the
+// last content that both servers had during this run. The history adds what a previous run has written.
+func (i *Importer) replaceable(history []api.ConfigState, base string, removal bool) string {
 	if removal && slices.ContainsFunc(history, func(s api.ConfigState) bool { return s.Live && s.Release != "" }) {
-		return "", nil // the gray release was started here, and would be removed too
+		return "" // the gray release was started here, and would be removed too
 	}
-	history = slices.DeleteFunc(history, func(s api.ConfigState) bool { return s.Release != "" })
-	switch n := slices.IndexFunc(history, func(s api.ConfigState) bool { return s.Note == i.mark }); {
+	history = slices.DeleteFunc(slices.Clone(history), func(s api.ConfigState) bool { return s.Release != "" })
+	switch n := slices.IndexFunc(history, i.wrote); {
 	case n < 0:
-		return base, err
+		return base
 	case n == 0:
-		return history[0].MD5, nil
+		return history[0].MD5
 	case history[0].MD5 == "": // removed here: a checksum keeps the import from creating it again
-		return cmp.Or(base, history[n].MD5), nil
+		return cmp.Or(base, history[n].MD5)
 	case history[0].MD5 == history[n].MD5: // changed here, if only in an attribute
-		return "", nil
+		return ""
 	}
-	return base, nil
+	return base
 }
 
 // Adopt adds the copies of a previous run, so that a removal in between is copied too.
@@ -92,8 +112,8 @@ func (i *Importer) Adopt(ctx context.Context) error {
 		return nil // the next copy reports a refusal
 	}
 	for _, s := range here {
-		if s.Note == i.mark {
-			i.known[naming.ServiceKey{Namespace: i.namespace, Group: s.Group, Name: s.DataID}] = imported{sum: s.MD5, base: s.MD5, adopted: true}
+		if k := (naming.ServiceKey{Namespace: i.namespace, Group: s.Group, Name: s.DataID}); i.wrote(s) && !i.skips(k) {
+			i.known[k] = imported{sum: s.MD5, base: s.MD5, adopted: true}
 		}
 	}
 	return err
@@ -120,15 +140,23 @@ func (i *Importer) addGone(listed map[naming.ServiceKey]string) {
 	i.Gone = len(gone)
 }
 
-func (f *follower) round(ctx context.Context) error {
+// Round waits for changes, at most until the next list is due, and copies them.
+func (f *Follower) Round(ctx context.Context) error {
+	err := f.round(ctx)
+	if err != nil {
+		f.nextList = time.Time{} // a list finds all that was missed
+	}
+	return err
+}
+
+func (f *Follower) round(ctx context.Context) error {
 	began := time.Now()
 	if !began.Before(f.nextList) {
 		keys, err := f.Outdated(ctx)
 		if err != nil {
 			return err
 		}
-		took := time.Since(began)
-		f.nextList = time.Now().Add(max(listPause, took, min(listRest*took, longestPause)))
+		f.nextList = time.Now().Add(ListPause(time.Since(began)))
 		return f.CopyAll(ctx, keys)
 	}
 	before, keys := f.changes, f.poll(ctx)
@@ -149,7 +177,7 @@ func (f *follower) round(ctx context.Context) error {
 }
 
 // poll waits for changes until the next list is due. After a failure it leaves them to that list.
-func (f *follower) poll(ctx context.Context) []naming.ServiceKey {
+func (f *Follower) poll(ctx context.Context) []naming.ServiceKey {
 	ctx, cancel := context.WithDeadline(ctx, f.nextList)
 	defer cancel()
 	sums := make(map[naming.ServiceKey]string, len(f.known))

@@ -27,6 +27,8 @@ type Importer struct {
 	Group   string // empty: all
 	DryRun  bool
 	Follows bool // it replaces the copies of previous runs that nobody has changed here
+	// Skip selects configurations that are neither copied nor removed; nil: none.
+	Skip func(naming.ServiceKey) bool
 
 	Listed   int // configurations of all groups in the last list
 	Gone     int // known configurations that the last list lacks
@@ -35,8 +37,8 @@ type Importer struct {
 	from      *client.NacosReader
 	to        *client.Admin
 	namespace string
-	mark      string // the note of the versions that the import writes; a later run recognizes them by it
-	verbose   bool   // it reports each copy, and not only each removal
+	marks     []string // the notes by which it recognizes imported versions; it writes the first
+	verbose   bool     // it reports each copy, and not only each removal
 	note      func(format string, args ...any)
 
 	mu      sync.Mutex // for the workers of a round
@@ -47,12 +49,22 @@ type Importer struct {
 // NewImporter returns an importer from the Nacos server at the address server, which [Source.Open] has accepted.
 // note prints one line; several goroutines call it.
 func NewImporter(from *client.Admin, server string, to *client.Admin, namespace string, note func(string, ...any)) *Importer {
-	at, _ := address.Parse(server)
-	return &Importer{
-		from: from.NacosReader(namespace), to: to, namespace: namespace, mark: "imported from " + at.HostPort(),
-		note: note, known: make(map[naming.ServiceKey]imported),
-	}
+	i := &Importer{namespace: namespace, note: note, known: make(map[naming.ServiceKey]imported)}
+	i.Use(from, to)
+	i.AddAddress(server)
+	return i
 }
+
+// AddAddress adds the valid address of another node of the source. The importer treats copies from there as its own.
+func (i *Importer) AddAddress(server string) {
+	at, _ := address.Parse(server)
+	i.marks = append(i.marks, "imported from "+at.HostPort())
+}
+
+// Use replaces the clients, to continue at other nodes after a failure. The next round must begin with a list.
+func (i *Importer) Use(from, to *client.Admin) { i.from, i.to = from.NacosReader(i.namespace), to }
+
+func (i *Importer) skips(k naming.ServiceKey) bool { return i.Skip != nil && i.Skip(k) }
 
 // imported is the result of the import of one configuration.
 type imported struct {
@@ -71,6 +83,9 @@ type imported struct {
 const (
 	importWorkers = 4                // configurations that are copied at a time
 	importRetry   = 30 * time.Second // of one that was left out, if it does not change
+
+	importAttempts = 4 // to copy one that another import writes at the same time
+	attemptPause   = 50 * time.Millisecond
 )
 
 // Outdated lists the configurations of Nacos, and returns those that are new, changed or gone.
@@ -79,6 +94,7 @@ func (i *Importer) Outdated(ctx context.Context) ([]naming.ServiceKey, error) {
 	if err != nil {
 		return nil, err
 	}
+	maps.DeleteFunc(listed, func(k naming.ServiceKey, _ string) bool { return i.skips(k) })
 	i.Listed = len(listed)
 	i.addGone(listed)
 	maps.DeleteFunc(listed, func(k naming.ServiceKey, stamp string) bool {
@@ -168,7 +184,27 @@ func (i *Importer) copy(ctx context.Context, k naming.ServiceKey) error {
 	return nil
 }
 
+// transfer copies one configuration, and starts again if another import writes it meanwhile. It reads the history
+// before the source, so that it never replaces the newer copy of another import with an older content.
 func (i *Importer) transfer(ctx context.Context, k naming.ServiceKey, was imported) (imported, error) {
+	for n := 1; ; n++ {
+		history, err := i.history(ctx, k)
+		if err != nil {
+			return was, err
+		}
+		now, err := i.attempt(ctx, k, was, history)
+		if !errors.Is(err, client.ErrChangedHere) || !i.Follows || n == importAttempts {
+			return now, err
+		}
+		main := slices.IndexFunc(history, func(s api.ConfigState) bool { return s.Release == "" })
+		if main >= 0 && history[main].MD5 != i.replaceable(history, was.base, false) {
+			return now, err // the history explains the conflict
+		}
+		cli.PauseFor(ctx, time.Duration(n)*attemptPause) // this node may not have the other write yet
+	}
+}
+
+func (i *Importer) attempt(ctx context.Context, k naming.ServiceKey, was imported, history []api.ConfigState) (imported, error) {
 	now := imported{base: was.base, copied: was.copied, retryAt: time.Now().Add(importRetry)}
 	from, err := i.from.Read(ctx, k)
 	if err == nil && from.Content != "" {
@@ -183,13 +219,10 @@ func (i *Importer) transfer(ctx context.Context, k naming.ServiceKey, was import
 	case from.Content == "" && base == "": // the import removes only its own copies
 		return now, nil
 	case i.Follows:
-		base, err = i.replaceable(ctx, k, base, from.Content == "")
-		if err != nil {
-			return now, err
-		}
+		base = i.replaceable(history, base, from.Content == "")
 	}
 	now.stamp, now.sum = from.Stamp, from.Checksum()
-	from.Note = i.mark
+	from.Note = i.marks[0]
 	if !slices.Contains(appconfig.Types(), from.Type) {
 		from.Type = "text"
 	}
