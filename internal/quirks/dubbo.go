@@ -7,18 +7,40 @@ import (
 	"rollcall/naming"
 )
 
+// DubboMappingGroup is the group of the mappings.
+const DubboMappingGroup = "mapping"
+
 // IsDubboMapping reports whether a configuration lists the applications that provide an interface.
 //
 // Dubbo 3 (seen with 3.3.6) writes this set as a text with compare-and-set, from all processes at once
 // when a fleet starts. A conditional write of names therefore adds them instead of being refused.
 // If an operator removes a name in that moment, it may come back.
-func IsDubboMapping(k naming.ServiceKey) bool { return k.Group == "mapping" }
+func IsDubboMapping(k naming.ServiceKey) bool { return k.Group == DubboMappingGroup }
 
 // DubboApplications reads the content of a mapping. ok is false if it is no list of names.
 func DubboApplications(content string) (names []string, ok bool) {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_:."
 	names = strings.Split(content, ",")
 	return names, !slices.ContainsFunc(names, func(name string) bool { return name == "" || strings.Trim(name, allowed) != "" })
+}
+
+// DubboMetadataOf returns the configuration from which consumers read the interfaces of an instance. ok is false
+// unless the instance uses remote metadata. The service is named after its application.
+func DubboMetadataOf(svc naming.ServiceKey, i *naming.Instance) (k naming.ServiceKey, ok bool) {
+	k = naming.ServiceKey{Namespace: svc.Namespace, Group: i.Metadata["dubbo.metadata.revision"], Name: svc.Name}
+	return k, i.Metadata["dubbo.metadata.storage-type"] == "remote" && isDubboRevision(k.Group)
+}
+
+// isDubboRevision reports whether a text is an MD5 checksum, as the revision of an application with interfaces is.
+func isDubboRevision(text string) bool {
+	return len(text) == 32 && strings.Trim(text, "0123456789abcdefABCDEF") == ""
+}
+
+// WrittenByDubbo reports whether a configuration is named like one that the processes of Dubbo publish: a mapping,
+// remote metadata, or the definition of a provider or consumer.
+func WrittenByDubbo(k naming.ServiceKey) bool {
+	parts := strings.Split(k.Name, ":")
+	return IsDubboMapping(k) || isDubboRevision(k.Group) || len(parts) == 5 && (parts[3] == "provider" || parts[3] == "consumer")
 }
 
 // SameDubboDefinition reports whether two contents define an interface, and differ at most in the

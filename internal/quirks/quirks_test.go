@@ -19,6 +19,20 @@ func TestDubboApplications_AcceptsOnlyListsOfNames(t *testing.T) {
 	}
 }
 
+func TestWrittenByDubbo_KnowsMappingsMetadataAndDefinitions(t *testing.T) {
+	t.Parallel()
+	for k, want := range map[naming.ServiceKey]bool{
+		{Group: "mapping", Name: "shop.Orders"}:                   true,
+		{Group: "0123456789abcdef0123456789abcdef", Name: "shop"}: true,
+		{Group: "dubbo", Name: "shop.Orders:::consumer:web"}:      true,
+		{Group: "dubbo", Name: "shop.Orders::.condition-router"}:  false,
+		{Group: "dubbo", Name: "dubbo.properties"}:                false,
+		{Group: "cafe", Name: "shop"}:                             false,
+	} {
+		require.Equal(t, want, quirks.WrittenByDubbo(k), k)
+	}
+}
+
 func TestSameDubboDefinition_IgnoresOnlyTheProcess(t *testing.T) {
 	k := naming.ServiceKey{Name: "com.acme.Api:1::provider:stock"}
 	const first = `{"parameters":{"pid":"1","side":"provider"}}`

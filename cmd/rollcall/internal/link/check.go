@@ -14,6 +14,7 @@ import (
 
 // Comparison is the result of [Check].
 type Comparison struct {
+	Namespaces      []string     `json:"namespaces"`
 	Services        int          `json:"services"`
 	Equal           int          `json:"equal"` // services without a difference
 	RegisteredThere int          `json:"registeredThere"`
@@ -95,6 +96,10 @@ func (l *link) compare(v *survey) Comparison {
 		Services: v.Services, RegisteredThere: v.Registered[There], RegisteredHere: v.Registered[Here],
 		Differences: []Difference{}, LeftOut: append([]string{}, v.leftOut...),
 	}
+	for _, n := range l.allNamespaces() {
+		c.Namespaces = append(c.Namespaces, n.id)
+	}
+	slices.Sort(c.Namespaces)
 	all := l.services()
 	slices.SortFunc(all, func(a, b *service) int { return a.key.Compare(b.key) })
 	for _, s := range all {

@@ -11,6 +11,7 @@ import (
 
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/link"
+	"rollcall/cmd/rollcall/internal/linkconfig"
 	"rollcall/cmd/rollcall/internal/nacosimport"
 	"rollcall/naming"
 )
@@ -26,14 +27,20 @@ so run two links, on different machines. They need no coordination.
 A link copies the ephemeral instances that consumers see, with their weight, health and metadata. Change
 or drain an instance at the side where it is registered. Copy persistent instances with rollcall migrate.
 
+From Nacos, a link also follows the configurations of its namespaces, as appconfig import --follow does.
+Change them there until the links stop; what was changed here stays, and the link names it. It continues
+an import or a migration from one of the addresses in OTHER. From another Rollcall cluster it follows
+them only with --follow-configs. Dubbo's mappings and remote metadata always go both ways, unless you
+give --one-way, and are never removed.
+
 To move clients without restarting them, run a further link with --hold for those minutes. It copies
 every instance to both sides, so that none is missing while its client reconnects.
 
 With --check, the command only compares both sides. It exits with 1 if a difference lasts for 3 seconds.
 
 --username is a user of the other side. A login here expires, so give a link that runs for long a token
-from rollcall token add in ROLLCALL_TOKEN. Both need permission to read and write the services. The file
-of --ca may have the CAs of both sides.`
+from rollcall token add in ROLLCALL_TOKEN. Both need permission to read and write the services and
+configurations. The file of --ca may have the CAs of both sides.`
 
 // command has the options of link.
 type command struct {
@@ -41,6 +48,7 @@ type command struct {
 	cfg        link.Config
 	source     nacosimport.Source
 	all, check bool
+	follow     bool
 	listen     string
 }
 
@@ -67,6 +75,7 @@ func Command(env *cli.Env) *cobra.Command {
 	flags.StringVar(&o.source.User, "username", "", "user of the other side; empty: it needs no login")
 	cli.PasswordFlag(c, &o.source.PasswordFile)
 	flags.BoolVar(&o.cfg.OneWay, "one-way", false, "copy only from there to here; also works with Nacos 1.x to 2.1")
+	flags.BoolVar(&o.follow, followFlag, false, "copy configurations from there to here; on for Nacos, unless you give --follow-configs=false")
 	flags.DurationVar(&o.cfg.Hold, "hold", 0, "copy every instance to both sides, and keep a stopped one listed for this time")
 	flags.DurationVar(&o.cfg.Keep, "keep", o.cfg.Keep, "how long the copies from a side stay while it does not answer")
 	flags.BoolVar(&o.check, "check", false, "only compare both sides, and exit with 1 if they differ")
@@ -119,10 +128,12 @@ func (o *command) run(c *cobra.Command, _ []string) error {
 	if _, err := o.connect(c); err != nil {
 		return err
 	}
-	if o.check {
-		return o.compare(c)
-	}
 	o.cfg.Print = func(line string) { cli.Printf(c.OutOrStdout(), "%s\n", line) }
+	configs := o.configs(c)
+	if o.check {
+		return o.compare(c, configs)
+	}
+	o.cfg.NewTask = func(namespace string) link.Task { return linkconfig.NewTask(configs, namespace) }
 	if o.listen != "" {
 		m, err := startMonitor(c.Context(), o.listen)
 		if err != nil {
@@ -139,13 +150,24 @@ func (o *command) run(c *cobra.Command, _ []string) error {
 	return nil
 }
 
-func (o *command) compare(c *cobra.Command) error {
-	r, err := link.Check(c.Context(), o.cfg)
+func (o *command) compare(c *cobra.Command, configs linkconfig.Config) error {
+	var r struct {
+		link.Comparison
+		Configs []linkconfig.Difference `json:"configDifferences"`
+	}
+	var err error
+	r.Comparison, err = link.Check(c.Context(), o.cfg)
+	if err == nil {
+		r.Configs, err = linkconfig.Check(c.Context(), configs, r.Namespaces, o.cfg.Interval*3/2)
+	}
 	if err != nil {
 		return fmt.Errorf("the comparison is incomplete: %w", err)
 	}
 	err = o.tool.Print(c.OutOrStdout(), r, func(w io.Writer) {
 		for _, d := range r.Differences {
+			cli.Printf(w, "%s\n", d.Text)
+		}
+		for _, d := range r.Configs {
 			cli.Printf(w, "%s\n", d.Text)
 		}
 		for _, text := range r.LeftOut {
@@ -160,7 +182,7 @@ func (o *command) compare(c *cobra.Command) error {
 		return err
 	case missing && r.CopiesHere+r.CopiesThere == 0:
 		return errors.New("neither side has a copy, so no link seems to run: start one with this command, without --check")
-	case len(r.Differences)+len(r.LeftOut) > 0:
+	case len(r.Differences)+len(r.Configs)+len(r.LeftOut) > 0:
 		return errors.New("the two sides differ")
 	case r.Services == 0 && len(o.cfg.Services) > 0:
 		return errors.New("no service matches at either side: check --service and --namespace")

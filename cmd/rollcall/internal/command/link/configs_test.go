@@ -1,0 +1,33 @@
+package link_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/naming"
+)
+
+func TestLink_TwoSites_FollowConfigurationsOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	here, there := startSite(t), startSite(t)
+	app := naming.ServiceKey{Namespace: "shop", Group: "G", Name: "app.txt"}
+	mapping := naming.ServiceKey{Namespace: "shop", Group: "mapping", Name: "shop.Orders"}
+	content := func(s site, k naming.ServiceKey) string {
+		text, _ := s.node.Admin.Config(t.Context(), k)
+		return text
+	}
+	require.NoError(t, there.node.Admin.SetConfig(t.Context(), app, "a", "text", ""))
+	require.NoError(t, here.node.Admin.SetConfig(t.Context(), mapping, "orders", "text", ""))
+	other := clitest.StoppedServer() + "," + there.address
+
+	awaitOutput(t, here.startLink(other, "-n shop"), "linked 0 services")
+	require.Equal(t, "orders", content(there, mapping))
+	require.Empty(t, content(here, app))
+	here.Expect(linkTo(there.address, "-n shop --check --follow-configs"), 1, "missing here")
+
+	awaitOutput(t, here.startLink(other, "-n shop --follow-configs"), "linked 0 services")
+	require.Equal(t, "a", content(here, app))
+	here.Expect(linkTo(there.address, "-n shop --check --follow-configs"), 0, "equal: 0 of 0 services")
+}

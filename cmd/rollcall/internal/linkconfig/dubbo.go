@@ -1,0 +1,189 @@
+package linkconfig
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/link"
+	"rollcall/cmd/rollcall/internal/nacosimport"
+	"rollcall/internal/quirks"
+	"rollcall/naming"
+)
+
+// metadataWait is the time for which the link looks for remote metadata that the side of the instance lacks.
+const metadataWait = 30 * time.Second
+
+var (
+	errNoNames    = fmt.Errorf("%w: it is no list of Dubbo applications", client.ErrConfigRefused)
+	errNoMetadata = errors.New("neither side has it in this namespace, which must be that of Dubbo's metadata center too")
+)
+
+// metadata is a configuration with remote metadata, and the side that needs it.
+type metadata struct {
+	key naming.ServiceKey
+	to  link.Side
+}
+
+// exchange is the session for the configurations of Dubbo.
+func (t *Task) exchange(ctx context.Context, admins [2]*client.Admin, done func()) error {
+	lists := newReaders(admins, t.namespace).inGroup(quirks.DubboMappingGroup)
+	for ctx.Err() == nil {
+		began := time.Now()
+		stamps, err := lists.list(ctx)
+		if err != nil {
+			return err
+		}
+		pause := nacosimport.ListPause(time.Since(began))
+		t.mu.Lock()
+		if t.readers == (readers{}) {
+			close(t.opened)
+		}
+		t.readers = lists.inGroup("") // a list must not overlap with the reads of BeforeCopy
+		t.mu.Unlock()
+		if err := cmp.Or(t.retryMetadata(ctx, lists), t.mergeAll(ctx, lists, stamps)); err != nil {
+			return err
+		}
+		done()
+		cli.PauseFor(ctx, pause)
+	}
+	return nil
+}
+
+// mergeAll merges the mappings that differ, unless it has done so since their last change.
+func (t *Task) mergeAll(ctx context.Context, r readers, stamps map[naming.ServiceKey][2]string) error {
+	maps.DeleteFunc(t.merged, func(k naming.ServiceKey, s [2]string) bool { return stamps[k] != s })
+	for k, s := range stamps {
+		if _, merged := t.merged[k]; merged || same(s) {
+			continue
+		}
+		sums, err := t.merge(ctx, r, k)
+		switch {
+		case err == nil && sums == s:
+			t.merged[k] = s
+		case errors.Is(err, client.ErrConfigRefused):
+			if !t.leftOut[k] {
+				t.note("%s in group %s is %v", k.Name, k.Group, err)
+			}
+			t.leftOut[k] = true
+		case err != nil:
+			return fmt.Errorf("%s in group %s: %w", k.Name, k.Group, err)
+		}
+	}
+	return nil
+}
+
+// merge adds to a mapping at each side the applications that only the other has. It returns the resulting checksums.
+func (t *Task) merge(ctx context.Context, r readers, k naming.ServiceKey) (sums [2]string, err error) {
+	both, err := r.read(ctx, k)
+	if err != nil {
+		return sums, err
+	}
+	for _, to := range t.cfg.targets() {
+		added, err := lacking(both[to].Content, both[to.Other()].Content)
+		if err != nil {
+			return sums, err
+		}
+		if len(added) == 0 {
+			continue
+		}
+		next := both[to]
+		next.Content = strings.TrimPrefix(next.Content+","+strings.Join(added, ","), ",")
+		written, err := r.write(ctx, to, k, next, both[to].Checksum())
+		if !written {
+			return sums, err // after a conflict, the next round continues
+		}
+		both[to] = next
+	}
+	return [2]string{both[link.Here].Checksum(), both[link.There].Checksum()}, nil
+}
+
+// lacking returns the applications that the mapping other has, and own does not.
+func lacking(own, other string) ([]string, error) {
+	if other == "" || other == own {
+		return nil, nil
+	}
+	have, ownOK := quirks.DubboApplications(own)
+	names, otherOK := quirks.DubboApplications(other)
+	if !otherOK || !ownOK && own != "" {
+		return nil, errNoNames
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(have, name) }), nil
+}
+
+// BeforeCopy creates the remote metadata of Dubbo instances at a side. What it cannot create before ctx ends is left to Run.
+func (t *Task) BeforeCopy(ctx context.Context, svc naming.ServiceKey, copies []*naming.Instance, to link.Side) {
+	if !slices.Contains(t.cfg.targets(), to) {
+		return
+	}
+	needed := make(map[metadata]bool)
+	for _, i := range copies {
+		if k, ok := quirks.DubboMetadataOf(svc, i); ok {
+			needed[metadata{k, to}] = true
+		}
+	}
+	for m := range needed {
+		if t.awaitMetadata(ctx, m) {
+			continue
+		}
+		t.mu.Lock()
+		t.missing[m] = time.Now()
+		t.mu.Unlock()
+	}
+}
+
+// awaitMetadata makes one attempt as soon as the task is connected, and reports whether the metadata is in place.
+func (t *Task) awaitMetadata(ctx context.Context, m metadata) bool {
+	select {
+	case <-t.opened:
+	case <-ctx.Done():
+		return false
+	}
+	t.mu.Lock()
+	r := t.readers
+	t.mu.Unlock()
+	return r.createMetadata(ctx, m) == nil
+}
+
+// retryMetadata creates the metadata that BeforeCopy has left.
+func (t *Task) retryMetadata(ctx context.Context, r readers) error {
+	t.mu.Lock()
+	missing := maps.Clone(t.missing)
+	t.mu.Unlock()
+	for m, since := range missing {
+		switch err := r.createMetadata(ctx, m); {
+		case errors.Is(err, errNoMetadata), errors.Is(err, client.ErrConfigRefused):
+			if time.Since(since) < metadataWait {
+				continue
+			}
+			t.note("the Dubbo metadata of %s, revision %s, is not copied %s: %v", m.key.Name, m.key.Group, m.to, err)
+		case err != nil:
+			return fmt.Errorf("%s in group %s: %w", m.key.Name, m.key.Group, err)
+		}
+		t.mu.Lock()
+		delete(t.missing, m)
+		t.mu.Unlock()
+	}
+	return nil
+}
+
+// createMetadata copies metadata to a side that lacks it.
+func (r readers) createMetadata(ctx context.Context, m metadata) error {
+	present, err := r[m.to].Read(ctx, m.key)
+	if err != nil || present.Content != "" {
+		return err
+	}
+	source, err := r[m.to.Other()].Read(ctx, m.key)
+	if err != nil || source.Content == "" {
+		return cmp.Or(err, errNoMetadata)
+	}
+	_, err = r.write(ctx, m.to, m.key, source, "")
+	return err
+}

@@ -1,0 +1,180 @@
+package linkconfig
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/cmd/rollcall/internal/link"
+	"rollcall/cmd/rollcall/internal/nacosimport"
+	"rollcall/internal/quirks"
+	"rollcall/naming"
+)
+
+// Config is the configuration of the tasks of a link.
+type Config struct {
+	// Connect returns a client of each side, with its credentials, at a node that answers. It is called again after a failure.
+	Connect func(context.Context) ([2]*client.Admin, error)
+	// Servers are the valid addresses of the other side. An import from any of them is continued.
+	Servers []string
+	// Follow copies the configurations of people from there to here.
+	Follow bool
+	// OneWay writes nothing there.
+	OneWay bool
+	// Print prints a line, which is not escaped. Calls can overlap.
+	Print func(line string)
+}
+
+// targets returns the sides that may be written.
+func (c Config) targets() []link.Side {
+	if c.OneWay {
+		return []link.Side{link.Here}
+	}
+	return []link.Side{link.Here, link.There}
+}
+
+const longestPause = 8 * time.Second // after a failure
+
+// Task is the [link.Task] for the configurations of one namespace.
+type Task struct {
+	cfg       Config
+	namespace string
+	opened    chan struct{} // closed when readers is first set
+
+	// Used by the goroutine for Dubbo only.
+	merged  map[naming.ServiceKey][2]string // the stamps with which a mapping needed no write
+	leftOut map[naming.ServiceKey]bool      // mappings that were reported
+
+	mu        sync.Mutex
+	readers   readers
+	missing   map[metadata]time.Time // not yet copied, and since when
+	dubboErr  error
+	followErr error
+}
+
+// NewTask returns the task of a namespace.
+func NewTask(cfg Config, namespace string) *Task {
+	t := &Task{
+		cfg: cfg, namespace: namespace, opened: make(chan struct{}), dubboErr: link.ErrStarting,
+		merged: make(map[naming.ServiceKey][2]string), leftOut: make(map[naming.ServiceKey]bool), missing: make(map[metadata]time.Time),
+	}
+	if cfg.Follow {
+		t.followErr = link.ErrStarting
+	}
+	return t
+}
+
+// Run works until ctx ends, and returns nil.
+func (t *Task) Run(ctx context.Context) error {
+	var wg sync.WaitGroup
+	if t.cfg.Follow {
+		wg.Go(func() { t.follow(ctx) })
+	}
+	t.repeat(ctx, "exchange the configurations of Dubbo", &t.dubboErr, t.exchange)
+	wg.Wait()
+	return nil
+}
+
+// Ready returns the error of the last round, or [link.ErrStarting] before the first.
+func (t *Task) Ready() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if errors.Is(t.followErr, link.ErrStarting) {
+		return cmp.Or(t.dubboErr, t.followErr)
+	}
+	return cmp.Or(t.followErr, t.dubboErr)
+}
+
+// session works with one pair of clients until it fails or ctx ends. It calls done after each round.
+type session func(ctx context.Context, admins [2]*client.Admin, done func()) error
+
+// repeat runs sessions until ctx ends, and stores the result of each round in state.
+func (t *Task) repeat(ctx context.Context, what string, state *error, run session) {
+	set := func(err error) {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		*state = err
+	}
+	for pause := time.Second; ctx.Err() == nil; pause = min(2*pause, longestPause) {
+		admins, err := t.cfg.Connect(ctx)
+		if err == nil {
+			err = run(ctx, admins, func() {
+				pause = time.Second
+				set(nil)
+			})
+		}
+		if err != nil {
+			set(fmt.Errorf("%s: %w", what, explain(err)))
+		}
+		cli.PauseFor(ctx, pause)
+	}
+}
+
+// explain adds the next step to a refusal.
+func explain(err error) error {
+	if errors.Is(err, client.ErrNotAllowed) {
+		return fmt.Errorf("%w; the users of the link need permission for the configurations at both sides", err)
+	}
+	return err
+}
+
+func (t *Task) note(format string, args ...any) {
+	t.cfg.Print(time.Now().Format("15:04:05 ") + t.namespace + ": " + fmt.Sprintf(format, args...))
+}
+
+// follow copies the configurations of people until ctx ends.
+func (t *Task) follow(ctx context.Context) {
+	var i *nacosimport.Importer
+	var f *nacosimport.Follower
+	t.repeat(ctx, "follow the configurations", &t.followErr, func(ctx context.Context, admins [2]*client.Admin, done func()) error {
+		if i == nil {
+			i = nacosimport.NewImporter(admins[link.There], t.cfg.Servers[0], admins[link.Here], t.namespace, t.note)
+			i.Follows, i.Skip = true, quirks.WrittenByDubbo
+			for _, server := range t.cfg.Servers[1:] {
+				i.AddAddress(server)
+			}
+		}
+		i.Use(admins[link.There], admins[link.Here])
+		if f == nil {
+			if err := t.catchUp(ctx, i, admins[link.There]); err != nil {
+				return err
+			}
+			f = i.Follower()
+			done()
+		}
+		for ctx.Err() == nil {
+			if err := f.Round(ctx); err != nil {
+				return err
+			}
+			done()
+		}
+		return nil
+	})
+}
+
+// catchUp is the first round of an importer.
+func (t *Task) catchUp(ctx context.Context, i *nacosimport.Importer, source *client.Admin) error {
+	if err := i.Adopt(ctx); err != nil {
+		return err
+	}
+	keys, err := i.Outdated(ctx)
+	if err != nil {
+		return err
+	}
+	if err := i.NameReleases(ctx, source, keys); err != nil {
+		return err
+	}
+	if err := i.CopyAll(ctx, keys); err != nil {
+		return err
+	}
+	if r := i.Result(i.Listed); r.All > 0 {
+		t.note("following the configurations: %s copied, %s equal already, %s left out",
+			link.Number(r.Copied), link.Number(r.Same), link.Number(r.NotCopied))
+	}
+	return nil
+}
