@@ -106,6 +106,10 @@ func (t *Tool) anonymousWithin(ctx context.Context) (*client.Admin, error) {
 	if err := t.Check(); err != nil {
 		return nil, err
 	}
+	if t.Profile != nil && t.Given("data-dir") && !t.Given("context") { // the user means a local node, and not the current context
+		return nil, fmt.Errorf("--data-dir is %q: it has no running node, or you may not read it; correct it, "+
+			"or leave it out to use the context %s", t.DataDir, t.ContextName)
+	}
 	if len(t.Servers) > 1 && slices.Contains(t.Servers, t.Server) {
 		if err := t.selectServer(ctx); err != nil {
 			return nil, err

@@ -82,6 +82,17 @@ func TestServers_DataFolder_LeadsToItsNode(t *testing.T) {
 	sh.OK("user", "list", "--data-dir", n.DataDir)
 }
 
+func TestServers_MistypedDataDirectory_DoesNotLeadToTheContext(t *testing.T) {
+	t.Parallel()
+	sh, n := clitest.Start(t)
+	sh = sh.With("ROLLCALL_SERVER", "")
+	sh.OK("context", "add", "production", "--server", n.HTTPAddr())
+	for _, dir := range []string{t.TempDir(), "rehearsl", ""} {
+		sh.Expect("namespace add test --data-dir="+dir, 1, "no running node")
+	}
+	sh.Expect("namespace add test --data-dir rehearsl --context production", 0, "created")
+}
+
 func TestNamespace_OfTheVariable_AppliesToServicesAndInstances(t *testing.T) {
 	t.Parallel()
 	sh, _ := clitest.Start(t)
