@@ -93,7 +93,7 @@ type link struct {
 	err         error    // of the last reading of the namespaces
 }
 
-// Run links two registries until ctx ends, and then withdraws its copies and returns nil. It fails if a side cannot
+// Run links two registries until ctx ends, and then closes its connections and returns nil. It fails if a side cannot
 // be used at the start, or a [Task] fails. It reports later faults, and keeps trying.
 func Run(ctx context.Context, cfg Config) error {
 	err := open(ctx, cfg, false, func(ctx context.Context, l *link) error {
@@ -170,7 +170,7 @@ func (l *link) awaitConnection(ctx context.Context, side Side) error {
 	}
 }
 
-// close withdraws the copies, and returns when all goroutines have ended.
+// close ends the connections, and with them the copies. It returns when all goroutines have ended.
 func (l *link) close() {
 	l.stop(nil)
 	for _, s := range l.services() {
@@ -182,7 +182,7 @@ func (l *link) close() {
 	}
 	l.wg.Wait()
 	for _, c := range slices.Concat(l.connections[:]...) {
-		l.wg.Go(func() { _ = c.Close() }) // after a failure, the copies go with the connection
+		l.wg.Go(func() { _ = c.Close() })
 	}
 	l.wg.Wait()
 }

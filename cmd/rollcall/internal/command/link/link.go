@@ -38,7 +38,7 @@ every instance to both sides, so that none is missing while its client reconnect
 
 With --check, the command only compares both sides. It exits with 1 if a difference lasts for 3 seconds.
 
---username is a user of the other side. A login here expires, so give a link that runs for long a token
+--username is a user of the other side. A session here expires, so give a link that runs for long a token
 from rollcall token add in ROLLCALL_TOKEN. Both need permission to read and write the services and
 configurations. The file of --ca may have the CAs of both sides.`
 
@@ -72,7 +72,7 @@ func Command(env *cli.Env) *cobra.Command {
 	flags := c.Flags()
 	flags.BoolVar(&o.all, "all-namespaces", false, "link all namespaces, including those that appear later")
 	flags.StringSliceVar(&o.cfg.Services, "service", nil, "only services that match one of these patterns, such as 'order*' or 'GROUP@@*'")
-	flags.StringVar(&o.source.User, "username", "", "user of the other side; empty: it needs no login")
+	flags.StringVar(&o.source.User, "username", "", "user of the other side; empty: it needs no credentials")
 	cli.PasswordFlag(c, &o.source.PasswordFile)
 	flags.BoolVar(&o.cfg.OneWay, "one-way", false, "copy only from there to here; also works with Nacos 1.x to 2.1")
 	flags.BoolVar(&o.follow, followFlag, false, "copy configurations from there to here; on for Nacos, unless you give --follow-configs=false")
