@@ -281,6 +281,39 @@ tests:
 	require.NoError(t, run("promtool", "test", "rules", filepath.Join(dir, "test.yaml")))
 }
 
+const linkValues = "link.enabled=true,link.other={a:8848,b:8848},link.tokenSecret=token"
+
+func TestHelm_Link(t *testing.T) {
+	long(t)
+	t.Parallel()
+	without := renderChart(t, "--set", "link=null")
+	require.Empty(t, append(without.all("Deployment"), renderChart(t).all("Deployment")...))
+	m := renderChart(t, "--set", linkValues)
+	require.Equal(t, without["StatefulSet/rollcall"].Raw, m["StatefulSet/rollcall"].Raw, "the option restarts no node")
+	require.JSONEq(t, `["link", "a:8848,b:8848", "--server=rollcall:8848", "--all-namespaces", "--listen=:9850"]`,
+		m["Deployment/rollcall-link"].Get(containerPath+"args").Raw)
+
+	m = renderChart(t, "--set", linkValues+",link.namespace=shop,link.username=u,link.passwordSecret=pw,link.caSecret=ca,"+
+		"link.server=https://r:8848,link.extraArgs={--one-way},antiAffinity=required")
+	link := m["Deployment/rollcall-link"]
+	require.JSONEq(t, `["link", "a:8848,b:8848", "--server=https://r:8848", "--namespace=shop", "--listen=:9850", "--username=u",
+		"--password-file=/password/password", "--ca=/ca/ca.crt", "--one-way"]`, link.Get(containerPath+"args").Raw)
+	labels := link.Get("spec.template.metadata.labels").Raw
+	for path, want := range map[string]string{
+		"spec.replicas": "2",
+		containerPath + "env.0.valueFrom.secretKeyRef":                             `{"key":"token","name":"token"}`,
+		containerPath + "volumeMounts.#.mountPath":                                 `["/password","/ca"]`,
+		containerPath + "readinessProbe.httpGet.path":                              "/readyz",
+		containerPath + "livenessProbe.tcpSocket.port":                             "monitor",
+		podPath + "volumes.#.secret.secretName":                                    `["pw","ca"]`,
+		podPath + "affinity.podAntiAffinity.required*.0.labelSelector.matchLabels": labels,
+	} {
+		require.Equal(t, want, link.Get(path).String(), path)
+	}
+	require.Equal(t, labels, m["PodDisruptionBudget/rollcall-link"].Get("spec.selector.matchLabels").Raw)
+	require.NotEqual(t, m["Service/rollcall"].Get("spec.selector.*name").Str, gjson.Get(labels, "*name").Str, "clients never reach a link")
+}
+
 func TestHelm_BadValuesAreErrors(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -308,6 +341,13 @@ func TestHelm_BadValuesAreErrors(t *testing.T) {
 		"dns.port=8848":                  "dns.port is 8848",
 		"settings.port=8080":             "settings.port is set by the chart",
 		"settings.tls=require,serviceMonitor.enabled=true,serviceMonitor.tokenSecret=a": "set serviceMonitor.tlsConfig",
+
+		"link.enabled=true":                  "link.other is empty",
+		"link.enabled=true,link.other={a}":   "link.tokenSecret is empty",
+		"link.namespace=*":                   "namespace",
+		"link.resources.limits.memory=1Mi":   "link.resources.requests.memory is 128Mi",
+		linkValues + ",link.username=u":      "set both, or neither",
+		linkValues + ",settings.tls=require": "set link.server",
 	} {
 		_, err := helm(t, "template", "rollcall", chartDir, "--set", values)
 		require.ErrorContains(t, err, want, values)

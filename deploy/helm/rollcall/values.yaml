@@ -60,6 +60,29 @@ dns:
   port: 8600 # in the pod
   clusterIP: "" # a fixed address, for a forward rule of CoreDNS
 
+# Two pods of `rollcall link`, which make this cluster and Nacos, or another site, show each other's
+# instances. They share the image, security contexts, pod labels and annotations, antiAffinity, nodeAffinity,
+# nodeSelector, tolerations and priority of the nodes, and serve /readyz and /metrics at port 9850.
+link:
+  enabled: false
+  # The nodes of the other side, such as [nacos-0.nacos-hs.old:8848]; required. Never a name that you will switch.
+  other: []
+  namespace: "" # of Rollcall, such as public; empty: all
+  # A Secret with the output of `rollcall token add`, for a user that may read and write services and
+  # configurations; required.
+  tokenSecret: ""
+  tokenKey: token
+  # A user of the other side, and a Secret with its password; empty: it needs no login.
+  username: ""
+  passwordSecret: ""
+  passwordKey: password
+  server: "" # the address of this cluster; empty: its service, without TLS
+  caSecret: "" # a Secret whose ca.crt has the CAs for https:// addresses
+  extraArgs: [] # such as [--one-way, --keep=10m]
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 512Mi}
+
 # Lets Kubernetes evict one pod at a time. A single node has no budget.
 disruptionBudget:
   enabled: true

@@ -12,11 +12,14 @@
 {{- if regexMatch "[:@][^/]*$" .Values.image.repository }}
 {{- fail (printf "image.repository is %s: put the tag into image.tag" .Values.image.repository) }}
 {{- end }}
-{{- $resources := .Values.resources | default dict }}
+{{- $link := .Values.link | default dict }}
+{{- range $path, $given := dict "resources" .Values.resources "link.resources" $link.resources }}
+{{- $resources := $given | default dict }}
 {{- range $kind, $request := $resources.requests }}
 {{- $limit := get ($resources.limits | default dict) $kind }}
 {{- if and $limit (gt (float64 (include "rollcall.quantity" $request)) (float64 (include "rollcall.quantity" $limit))) }}
-{{- fail (printf "resources.requests.%s is %v, above its limit %v: set both" $kind $request $limit) }}
+{{- fail (printf "%s.requests.%s is %v, above its limit %v: set both" $path $kind $request $limit) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- if and .Values.service.nodePort (eq .Values.service.type "ClusterIP") }}
@@ -39,6 +42,21 @@
 {{- end }}
 {{- if and (include "rollcall.requiresTLS" .) .Values.serviceMonitor.enabled (not .Values.serviceMonitor.tlsConfig) }}
 {{- fail "settings.tls is require, so the nodes refuse a scrape in plain text: set serviceMonitor.tlsConfig" }}
+{{- end }}
+
+{{- if $link.enabled }}
+{{- if not $link.other }}
+{{- fail "link.other is empty: name the nodes of the other side, such as [nacos-0.nacos-hs.old:8848]" }}
+{{- end }}
+{{- if not $link.tokenSecret }}
+{{- fail "link.tokenSecret is empty: the link writes to this cluster. Name a Secret for the output of `rollcall token add`" }}
+{{- end }}
+{{- if ne (empty $link.username) (empty $link.passwordSecret) }}
+{{- fail "only one of link.username and link.passwordSecret is set: set both, or neither if the other side needs no login" }}
+{{- end }}
+{{- if and (include "rollcall.requiresTLS" .) (not (hasPrefix "https://" ($link.server | default ""))) }}
+{{- fail "settings.tls is require, so the nodes refuse a link in plain text: set link.server to an https:// address, and link.caSecret" }}
+{{- end }}
 {{- end }}
 
 {{- $values := dict "bootstrap-expect" "replicas" "join" "peerService" "secret-file" "secret" "insecure-peers" "secret" "data-dir" "storage" "shutdown-timeout" "terminationGracePeriodSeconds" "dns" "dns" "dns-namespaces" "dns" "dns-ttl" "dns" }}
