@@ -92,7 +92,7 @@ unit() { systemctl show --value --property "$1" rollcall; }
 # administer runs on the throw-away machine, and does what docs/start/install.md says.
 administer() {
   local config=/etc/rollcall/rollcall.yaml pid
-  trap '(($? == 0)) || journalctl --no-pager -n 30 -u rollcall' EXIT
+  trap '(($? == 0)) || journalctl --no-pager -n 30 -u rollcall -u rollcall-link@site' EXIT
   eventually systemctl is-active multi-user.target
 
   step 'deb: install and start'
@@ -145,6 +145,22 @@ administer() {
   eventually bash -c 'journalctl -u rollcall | grep "read only at the start"'
   prints '^600 rollcall$' stat -c '%a %U' /var/log/rollcall/audit.log
 
+  step 'deb: a link to a second node'
+  prints '^$' systemd-analyze verify rollcall-link@site.service
+  refuses '' ls /etc/systemd/system/*.wants/rollcall-link*
+  prints '' systemd-run --unit other rollcall server --bind 127.0.0.1 --port 8868 --data-dir /var/lib/other
+  local other=(env ROLLCALL_SERVER=127.0.0.1:8868 ROLLCALL_DATA_DIR=/var/lib/other rollcall)
+  prints '' "${other[@]}" status --wait
+  prints link "${other[@]}" user add link --role admin --password-file /tmp/password --force
+  install -m 600 /tmp/password /etc/rollcall/link-site.password
+  install -m 600 /dev/stdin /etc/rollcall/link-site.env <<EOF
+LINK_ARGS=127.0.0.1:8868 --server 127.0.0.1:8858 --service '*' --listen 127.0.0.1:9850
+LINK_USERNAME=link
+ROLLCALL_TOKEN=$(rollcall token add anna)
+EOF
+  prints '' systemctl enable --now rollcall-link@site
+  eventually curl -fsS http://127.0.0.1:9850/readyz
+
   step 'deb: upgrade'
   prints 'systemctl restart rollcall' dpkg -i /dist/second.deb
   prints "^$pid\$" unit MainPID
@@ -156,6 +172,9 @@ administer() {
   step 'deb: remove, purge, and install again'
   prints '/var/lib/rollcall and the user rollcall are kept' dpkg -r rollcall
   refuses '' pgrep -u rollcall
+  refuses '' systemctl is-active rollcall-link@site
+  refuses '' ls /etc/systemd/system/*.wants/rollcall-link*
+  prints '' systemctl stop other
   [[ -e $config && ! -L /etc/systemd/system/multi-user.target.wants/rollcall.service ]] || fail 'a removal must keep the settings and disable the unit'
   prints 'are kept' dpkg -P rollcall
   prints '' dpkg -i /dist/second.deb
@@ -252,7 +271,7 @@ main() {
   prints '/etc/rollcall/rollcall.yaml cn' "${query[@]}" --qf '[%{FILENAMES} %{FILEFLAGS:fflags}\n]'
   prints '/etc/logrotate.d/rollcall cn' "${query[@]}" --qf '[%{FILENAMES} %{FILEFLAGS:fflags}\n]'
   prints 'LICENSE.*deploy/alerts.yaml.*docs/README.md.*examples/provider' "${query[@]}" --list
-  prints 'rollcall.service.*completions/rollcall.*rollcall.fish.*site-functions/_rollcall' "${query[@]}" --list
+  prints 'rollcall-link@.service.*rollcall.service.*completions/rollcall.*rollcall.fish.*site-functions/_rollcall' "${query[@]}" --list
   prints 'postinstall.*useradd.*preuninstall.*systemctl stop.*postuninstall.*are kept' "${query[@]}" --scripts
 
   step 'source archive of the next commit, without git'
