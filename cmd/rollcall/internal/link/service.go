@@ -52,7 +52,7 @@ type serviceSide struct {
 	resend   bool      // the side may have another batch than sent
 	refused  map[naming.InstanceKey]refusal
 
-	working   bool               // its goroutine runs
+	working   bool               // its goroutine runs; always while a call is due, unless err is set
 	interrupt context.CancelFunc // ends the wait for a batch that is no longer wanted; nil: none
 	err       error              // of the last call
 	pause     time.Duration      // after that error
@@ -133,7 +133,7 @@ func (s *service) planLocked() {
 	}
 }
 
-// retry makes the calls that are due, unless they have failed a moment ago. With repair it also sends a batch again
+// retry repeats the calls that have failed, when their pause has ended. With repair it also sends a batch again
 // whose copies are refused or not listed.
 func (s *service) retry(now time.Time, repair bool) {
 	s.mu.Lock()
@@ -141,10 +141,12 @@ func (s *service) retry(now time.Time, repair bool) {
 	for _, side := range sides() {
 		d := &s.sides[side]
 		if repair && !d.working {
-			d.wanted = s.plan.copies[side]
+			if len(d.refused) > 0 {
+				d.wanted = s.plan.copies[side]
+			}
 			d.resend = d.resend || len(d.sent.within(d.list)) < len(d.sent)
 		}
-		if !now.Before(d.retryAt) {
+		if (repair || d.err != nil) && !now.Before(d.retryAt) {
 			s.startLocked(side)
 		}
 	}

@@ -126,7 +126,7 @@ func (s *service) survey(v *survey) {
 	}
 	for _, side := range sides() {
 		d := &s.sides[side]
-		v.pending = v.pending || d.err == nil && (!d.listed || d.due())
+		v.pending = v.pending || d.err == nil && (!d.listed || d.working)
 		v.Copies[side] += len(d.sent)
 		v.Registered[side] += d.registered
 		if d.err != nil {
