@@ -22,9 +22,10 @@ func (r *run) syncOverrides(ctx context.Context, want, have service) error {
 		return nil
 	}
 	list, err := r.here.Overrides(ctx, api.ServiceNameOf(want.key))
-	if client.LacksRoute(err) {
-		return errors.New("the overrides cannot be read: upgrade the nodes of Rollcall")
-	} else if err != nil {
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound || client.LacksRoute(err) {
+		r.abort(errors.New(r.here.address + " runs an older release, which cannot take overrides: upgrade the Rollcall nodes"))
+	}
+	if err != nil {
 		return err
 	}
 	stored := make(map[addressKey]api.Override)

@@ -2,6 +2,10 @@ package migrate_test
 
 import (
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -224,4 +228,17 @@ func TestMigrate_Back_ReplacesConfigurations_AndNamesWhatCannotReturn(t *testing
 	}
 	rule, _ := to.posts.Load("POST /v1/auth/permissions")
 	require.Equal(t, "action=r&resource=%3A%2A%3A%2A&role=ops", rule)
+}
+
+func TestMigrate_NodeOfAnOlderRelease_NeedsAnUpgrade(t *testing.T) {
+	t.Parallel()
+	from, to := startNacos(t), startSide(t)
+	from.write("POST", "instance", lasting)
+	node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: to.HTTPAddr()})
+	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.URL.Path = strings.Replace(r.URL.Path, "/overrides", "/unknown", 1)
+		node.ServeHTTP(w, r)
+	}))
+	t.Cleanup(older.Close)
+	to.Expect("migrate --from "+from.url+" --server "+older.URL, 1, "upgrade the Rollcall nodes")
 }
