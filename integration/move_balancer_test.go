@@ -1,0 +1,95 @@
+//go:build linux && !race
+
+package integration
+
+import (
+	"context"
+	"io"
+	"net"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// moveBalancer is a TCP balancer for the HTTP and gRPC ports of a registry, whose backends can be replaced.
+type moveBalancer struct {
+	front *Node
+
+	mu       sync.Mutex
+	backends []*Node
+	turn     int
+	open     map[int]net.Conn // connections to backends, by their local port
+}
+
+func startMoveBalancer(t *testing.T, backends []*Node) *moveBalancer {
+	t.Helper()
+	port, err := freePort()
+	require.NoError(t, err)
+	b := &moveBalancer{front: NodeAt("127.0.0.1", port), backends: backends, open: make(map[int]net.Conn)}
+	for _, address := range []func(*Node) string{(*Node).Addr, (*Node).GRPCAddr} {
+		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address(b.front))
+		require.NoError(t, err)
+		t.Cleanup(func() { _ = l.Close() })
+		go func() {
+			for {
+				client, err := l.Accept()
+				if err != nil {
+					return
+				}
+				go b.forward(t.Context(), client, address)
+			}
+		}()
+	}
+	return b
+}
+
+// forward connects a client to the next backend that accepts it, until one of them closes the connection.
+func (b *moveBalancer) forward(ctx context.Context, client net.Conn, address func(*Node) string) {
+	defer func() { _ = client.Close() }()
+	b.mu.Lock()
+	b.turn++
+	backends, turn := b.backends, b.turn
+	b.mu.Unlock()
+	for k := range backends {
+		backend, err := new(net.Dialer).DialContext(ctx, "tcp", address(backends[(turn+k)%len(backends)]))
+		if err != nil {
+			continue
+		}
+		port := backend.LocalAddr().(*net.TCPAddr).Port
+		b.mu.Lock()
+		b.open[port] = backend
+		b.mu.Unlock()
+		go func() {
+			_, _ = io.Copy(backend, client)
+			_ = backend.Close()
+		}()
+		_, _ = io.Copy(client, backend)
+		b.mu.Lock()
+		delete(b.open, port)
+		b.mu.Unlock()
+		return
+	}
+}
+
+// pointTo sends new connections to other backends.
+func (b *moveBalancer) pointTo(backends []*Node) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.backends = backends
+}
+
+func (b *moveBalancer) closeConnections() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, backend := range b.open {
+		_ = backend.Close()
+	}
+}
+
+// carries reports whether a connection that a backend sees from this port is the balancer's.
+func (b *moveBalancer) carries(port int) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.open[port] != nil
+}
