@@ -2,6 +2,7 @@ package link
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -54,4 +55,29 @@ func TestReporter_PrintsEachChangeOnce(t *testing.T) {
 		require.Equal(t, step.want, strings.Join(lines, "|"), "second %d", step.second)
 		require.Equal(t, step.ready, ready, "second %d", step.second)
 	}
+}
+
+// failingTask has another error each time.
+type failingTask struct {
+	Task
+	attempts int
+}
+
+func (k *failingTask) Ready() error {
+	k.attempts++
+	return fmt.Errorf("attempt %d", k.attempts)
+}
+
+func TestSurvey_TaskThatKeepsFailing_IsOneFailureAndNoneDuringAnOutage(t *testing.T) {
+	t.Parallel()
+	n := &namespace{id: "shop", task: new(failingTask)}
+	failures := func(up bool) []failure {
+		v := &survey{Status: Status{Up: [2]bool{true, up}}}
+		n.survey(v)
+		return v.failures
+	}
+	first, second := failures(true), failures(true)
+	require.EqualError(t, second[0].err, "namespace shop: attempt 2")
+	require.Equal(t, first[0].kind, second[0].kind)
+	require.Empty(t, failures(false))
 }

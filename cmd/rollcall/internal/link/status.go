@@ -106,8 +106,8 @@ func (n *namespace) survey(v *survey) {
 		switch err := n.task.Ready(); {
 		case errors.Is(err, ErrStarting):
 			v.pending = true
-		case err != nil:
-			v.fail(fmt.Errorf("namespace %s: %w", n.id, err))
+		case err != nil && v.Up == [2]bool{true, true}: // an outage is reported already
+			v.failures = append(v.failures, failure{"task " + n.id, fmt.Errorf("namespace %s: %w", n.id, err)})
 		}
 	}
 	n.mu.Lock()
