@@ -139,7 +139,7 @@ func openNacosSide(t *testing.T, namespace, user, password string) *moveSide {
 	}
 	if user != "" {
 		var login struct{ AccessToken string }
-		s.do(t, s.nodes[0], "POST", "/nacos/v1/auth/login", Params{"username": user, "password": password}).JSON(t, &login)
+		s.do(t, s.nodes[0], "POST", "/nacos/v1/auth/users/login", Params{"username": user, "password": password}).JSON(t, &login)
 		s.options = []HTTPOption{WithHeader("Authorization", "Bearer "+login.AccessToken)}
 	}
 	s.v3 = s.nodes[0].Do(t, "GET", "/nacos/v3/admin/core/namespace/list", nil, s.options...).Status == http.StatusOK
