@@ -26,10 +26,9 @@ both_registries() {
 # move_orders: deploys the provider with the address of Rollcall.
 move_orders() { provider orders 127.0.0.7 8081 -n shop && stop orders-8080; }
 
-# finish: stops the link, changes a configuration, and removes the token, which Nacos lacks.
+# finish: stops the link, and changes a configuration.
 finish() {
   unset ROLLCALL_TOKEN
   kill $(pgrep -f '^rollcall link') &&
-    rollcall user remove link &&
     echo 'greeting: welcome' | rollcall appconfig set app.yaml -n shop
 }

@@ -162,6 +162,12 @@ func (r *run) returnConfig(ctx context.Context, from, to *client.NacosReader, k 
 		r.find(s, ResultDifferent, "a client has encrypted it, and Nacos would encrypt it again", "publish it at the Nacos server through a client")
 		return nil
 	}
+	if have.Content != "" && have.Content != want.Content && !quirks.IsDubboMapping(k) {
+		replace, err := r.mayReplace(ctx, k)
+		if !replace {
+			return err
+		}
+	}
 	r.reconcile(s, difference, func() error { return r.nacos.writeConfig(ctx, k, want) })
 	if have.Content == "" || r.writing {
 		return nil
@@ -171,6 +177,24 @@ func (r *run) returnConfig(ctx context.Context, from, to *client.NacosReader, k 
 		r.find(s, ResultDifferent, "the Nacos server has a gray release of it for "+beta, "stop it in the Nacos console")
 	}
 	return err
+}
+
+// mayReplace reports whether a content at Nacos gives way to a different one here, and tells the user in either case.
+func (r *run) mayReplace(ctx context.Context, k naming.ServiceKey) (bool, error) {
+	here, err := r.Rollcall.ReadConfig(ctx, k)
+	switch s := configSubject(k); {
+	case err != nil:
+		return false, err
+	case nacosimport.Imported(here.ConfigState):
+		r.find(s, ResultDifferent, "it stays as it is at the Nacos server, because nobody has changed its copy here",
+			"copy it here with rollcall migrate --from, or publish the wanted content at the Nacos server")
+		return false, nil
+	case r.writing:
+		r.Progress("  replacing %s", s.Name)
+	case r.DryRun:
+		r.find(s, ResultNotice, "its different content at the Nacos server would be replaced", "")
+	}
+	return true, nil
 }
 
 func (g *registry) writeConfig(ctx context.Context, k naming.ServiceKey, c client.NacosConfig) error {

@@ -50,7 +50,7 @@ func (r *run) importUsers(ctx context.Context, accounts client.NacosAccounts) er
 			"run it on the machine of a node with --data-dir, or after rollcall login")
 		return nil
 	}
-	i := &userImport{from: accounts, to: r.Rollcall, dryRun: !r.writing}
+	i := &userImport{from: r.withoutVoidRules(accounts), to: r.Rollcall, dryRun: !r.writing}
 	i.note = func(format string, args ...any) {
 		if text := fmt.Sprintf(format, args...); r.writing {
 			r.Progress("  %s", text) // the comparison cannot repeat the reason of a refused write
@@ -66,6 +66,23 @@ func (r *run) importUsers(ctx context.Context, accounts client.NacosAccounts) er
 	r.count(kindUsers, func(c *Count) { c.Equal += i.result.Same + i.rules.present })
 	r.countImport(s, i.result.Copied+i.rules.missing)
 	return nil
+}
+
+// withoutVoidRules returns the accounts without the rules for "public" of Nacos 2.x, which allow nothing there. Leaving them
+// out is no difference.
+func (r *run) withoutVoidRules(accounts client.NacosAccounts) client.NacosAccounts {
+	all := accounts.Permissions
+	accounts.Permissions = nil
+	for _, p := range all {
+		if accounts.V3 || !strings.HasPrefix(p.Resource, naming.DefaultNamespace+":") {
+			accounts.Permissions = append(accounts.Permissions, p)
+			continue
+		}
+		r.find(Subject{Kind: kindUsers}, ResultNotice,
+			fmt.Sprintf("rule %s %s of role %s is left out: it has no effect in Nacos 2.x", p.Action, p.Resource, p.Role),
+			"if the role needs it, add it with rollcall role allow after the last run")
+	}
+	return accounts
 }
 
 // returnUsers gives the users that Nacos has the roles and rules that they have here.

@@ -55,10 +55,16 @@ func NewImporter(from *client.Admin, server string, to *client.Admin, namespace 
 	return i
 }
 
+// importNote begins the note of each version that an import writes.
+const importNote = "imported from "
+
+// Imported reports whether an import has written a version, from any server.
+func Imported(s api.ConfigState) bool { return strings.HasPrefix(s.Note, importNote) }
+
 // AddAddress adds the valid address of another node of the source. The importer treats copies from there as its own.
 func (i *Importer) AddAddress(server string) {
 	at, _ := address.Parse(server)
-	i.marks = append(i.marks, "imported from "+at.HostPort())
+	i.marks = append(i.marks, importNote+at.HostPort())
 }
 
 // Use replaces the clients, to continue at other nodes after a failure. The next round must begin with a list.

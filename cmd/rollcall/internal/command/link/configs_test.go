@@ -20,14 +20,15 @@ func TestLink_TwoSites_FollowConfigurationsOnlyOnRequest(t *testing.T) {
 	}
 	require.NoError(t, there.node.Admin.SetConfig(t.Context(), app, "a", "text", ""))
 	require.NoError(t, here.node.Admin.SetConfig(t.Context(), mapping, "orders", "text", ""))
+	there.register(t, "shop", "orders", 80, 1)
 	other := clitest.StoppedServer() + "," + there.address
 
-	awaitOutput(t, here.startLink(other, "-n shop"), "linked 0 services")
+	awaitOutput(t, here.startLink(other, "-n shop"), "linked 1 service")
 	require.Equal(t, "orders", content(there, mapping))
 	require.Empty(t, content(here, app))
 	here.Expect(linkTo(there.address, "-n shop --check --follow-configs"), 1, "missing here")
 
-	awaitOutput(t, here.startLink(other, "-n shop --follow-configs"), "linked 0 services")
+	awaitOutput(t, here.startLink(other, "-n shop --follow-configs"), "linked 1 service")
 	require.Equal(t, "a", content(here, app))
-	here.Expect(linkTo(there.address, "-n shop --check --follow-configs"), 0, "equal: 0 of 0 services")
+	here.Expect(linkTo(there.address, "-n shop --check --follow-configs"), 0, "equal: 1 of 1 services")
 }

@@ -187,7 +187,7 @@ func (o *command) compare(c *cobra.Command, configs linkconfig.Config) error {
 	case r.Services == 0 && len(o.cfg.Services) > 0:
 		return errors.New("no service matches at either side: check --service and --namespace")
 	case r.Services == 0 && !o.all:
-		o.tool.NoteEmpty(c, 0, "service at either side")
+		return fmt.Errorf("neither side has a service in the namespace %s: check --namespace, which takes an id and not a name", o.cfg.Namespace)
 	}
 	return nil
 }

@@ -157,6 +157,7 @@ equal: 0 of 3 services; registered there: 2, here: 1
 	require.Equal(t, link.KindChanged, result.Differences[0].Kind)
 	require.Zero(t, here.count(t, "shop", "stock"))
 	here.Expect(linkTo(there.address, "-n shop --check --service typo"), 1, "no service matches")
+	startSite(t).Expect(linkTo(startSite(t).address, "-n shop --check"), 1, "neither side has a service")
 }
 
 func TestLink_AllNamespaces_IncludesLaterOnes(t *testing.T) {

@@ -30,8 +30,8 @@ weight than 1, gets an override that waits until the instance has moved. Nacos d
 metadata an operator has set: name those keys with --override-metadata. Run the command again after
 changing an instance at Nacos, and after a service has lost all its instances here for a minute.
 
---to also replaces the configurations of Nacos. Passwords, secrets of health checks, encrypted
-configurations, gray releases and drains cannot be copied back.`
+--to also replaces the configurations of Nacos, except those that were changed only there.
+Passwords, secrets of health checks, encrypted configurations, gray releases and drains cannot be copied back.`
 
 // options are the options of migrate.
 type options struct {
@@ -71,8 +71,10 @@ func Command(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func (o *options) check(*cobra.Command, []string) error {
+func (o *options) check(c *cobra.Command, _ []string) error {
 	switch {
+	case c.Flags().Changed("namespace") && strings.TrimSpace(o.tool.Namespace) == "":
+		return cli.Usagef("--namespace is empty: write the id of a namespace, such as public, or leave the flag out for all")
 	case (o.from == "") == (o.to == ""):
 		return cli.Usagef("name the Nacos server with either --from or --to, as in rollcall migrate --from nacos1:8848")
 	case o.to != "" && len(o.metadataKeys) > 0:

@@ -132,6 +132,7 @@ func TestMigrate_FailsForWhatItDidNotCopy(t *testing.T) {
 	from, to := startNacos(t), startSide(t)
 	to.Expect("migrate", 2, "either --from or --to")
 	to.Expect("migrate --from a --to b", 2, "either --from or --to")
+	to.Expect("migrate --to "+from.url+" --namespace=", 2, "--namespace is empty")
 	to.Expect("migrate --from "+from.url+" -n shop", 1, "has no namespace shop")
 	to.Expect("migrate --from "+clitest.StoppedServer(), 1, "read the namespaces of the Nacos server")
 
@@ -193,6 +194,10 @@ func TestMigrate_FirstUsers_DoNotLockTheOperatorOut(t *testing.T) {
 	_, _, err = plain.Login(t.Context(), "b", "secret")
 	require.NoError(t, err)
 
+	from.list("/v1/auth/permissions", `{"role":"shop","resource":"shop:*:*","action":"rw"},{"role":"shop","resource":"public:*:*","action":"r"}`)
+	_, notice := operator.migrate(0, "--from", from.url)
+	require.Contains(t, notice, "notice: : rule r public:*:* of role shop is left out")
+
 	from.list("/v1/auth/permissions", `{"role":"other","resource":"(a|b):*:*","action":"rw"}`)
 	_, text := operator.migrate(1, "--from", from.url, "--dry-run")
 	require.Contains(t, text, "regular expression")
@@ -241,4 +246,20 @@ func TestMigrate_NodeOfAnOlderRelease_NeedsAnUpgrade(t *testing.T) {
 	}))
 	t.Cleanup(older.Close)
 	to.Expect("migrate --from "+from.url+" --server "+older.URL, 1, "upgrade the Rollcall nodes")
+}
+
+func TestMigrate_Back_KeepsWhatWasChangedOnlyAtNacos(t *testing.T) {
+	t.Parallel()
+	other, here := startNacos(t), startSide(t)
+	other.setConfig("theirs", "1")
+	other.setConfig("ours", "1")
+	here.migrate(0, "--from", other.url)
+	other.setConfig("theirs", "2")
+	here.setConfig("ours", "2")
+
+	_, text := here.migrate(1, "--to", other.url, "--dry-run")
+	require.Contains(t, text, "ours in group DEFAULT_GROUP: its different content at the Nacos server would be replaced")
+	_, text = here.migrate(1, "--to", other.url)
+	require.Contains(t, text, "theirs in group DEFAULT_GROUP: it stays as it is")
+	require.Equal(t, "22", other.OK("appconfig", "get", "theirs")+other.OK("appconfig", "get", "ours"))
 }
