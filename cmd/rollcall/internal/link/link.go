@@ -19,6 +19,8 @@ type Config struct {
 	Sides [2]Registry
 	// Namespace is the id of the namespace at both sides; empty: all, including those that appear later.
 	Namespace string
+	// Unlisted are further namespaces of a link for all: those that were never created and may have no services.
+	Unlisted []string
 	// Services are patterns for the names of services, with a group if they contain @@; empty: all.
 	Services []string
 	// OneWay copies only from there to here.
@@ -208,7 +210,8 @@ func (l *link) catalogs() [2]catalog {
 
 // readNamespaces starts the namespaces of both sides that are new. It never stops one.
 func (l *link) readNamespaces(ctx context.Context, catalogs *[2]catalog) (err error) {
-	var ids, invalid []string
+	var invalid []string
+	ids := slices.Clone(l.cfg.Unlisted)
 	defer func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 
+	"rollcall/client"
 	"rollcall/naming"
 )
 
@@ -100,6 +101,21 @@ func (r *run) isUnused(ctx context.Context, id string) bool {
 	return err == nil && len(configs) == 0
 }
 
+// NamespacesOfConfigs returns the ids of the namespaces in which a server has configurations, whether or not they were
+// created. It may return others too, and reads all configurations of Nacos 2.
+func NamespacesOfConfigs(ctx context.Context, admin *client.Admin, address string) (ids []string, err error) {
+	g, err := openNacos(ctx, admin, address)
+	if err != nil {
+		return nil, err
+	}
+	search := g.namespacesOfConfigs
+	if g.rollcall {
+		search = g.namespacesOfRollcall
+	}
+	err = search(ctx, func(id string) { ids = append(ids, cmp.Or(id, naming.DefaultNamespace)) })
+	return slices.Compact(slices.Sorted(slices.Values(ids))), err
+}
+
 // usedNamespaces returns the ids of the namespaces with services or configurations. Nacos lists only created ones.
 func (r *run) usedNamespaces(ctx context.Context) (ids []string) {
 	var mu sync.Mutex
@@ -108,9 +124,9 @@ func (r *run) usedNamespaces(ctx context.Context) (ids []string) {
 		defer mu.Unlock()
 		ids = append(ids, cmp.Or(id, naming.DefaultNamespace))
 	}
-	searches := []func(context.Context, func(string)) error{r.namespacesOfConfigs, r.namespacesOfServices}
+	searches := []func(context.Context, func(string)) error{r.source.namespacesOfConfigs, r.namespacesOfServices}
 	if r.source.rollcall {
-		searches = []func(context.Context, func(string)) error{r.namespacesOfRollcall}
+		searches = []func(context.Context, func(string)) error{r.source.namespacesOfRollcall}
 	}
 	for _, search := range searches {
 		if err := search(ctx, add); err != nil {
@@ -122,18 +138,17 @@ func (r *run) usedNamespaces(ctx context.Context) (ids []string) {
 	return ids
 }
 
-func (r *run) namespacesOfRollcall(ctx context.Context, add func(string)) error {
-	list, err := r.source.Namespaces(ctx)
+func (g *registry) namespacesOfRollcall(ctx context.Context, add func(string)) error {
+	list, err := g.Namespaces(ctx)
 	for _, n := range list.Items {
 		add(n.ID)
 	}
 	return err
 }
 
-func (r *run) namespacesOfConfigs(ctx context.Context, add func(string)) error {
+func (g *registry) namespacesOfConfigs(ctx context.Context, add func(string)) error {
 	type config struct{ Tenant, NamespaceID, Group, GroupName, DataID string }
 	const pageSize = 500 // the pages of v1 have the contents
-	g := r.source
 	query := url.Values{"search": {"blur"}, "dataId": {""}, g.pick("group", "groupName"): {""}, g.pick("tenant", "namespaceId"): {"*"}}
 	all, err := readPages(ctx, g, g.pick("/v1/cs/configs", "/v3/admin/cs/config/list"), query, pageSize, func(c config) config { return c })
 	for _, c := range all {

@@ -7,6 +7,7 @@ import (
 
 	"rollcall/cmd/rollcall/internal/clitest"
 	"rollcall/naming"
+	"rollcall/server/access"
 )
 
 func TestLink_TwoSites_FollowConfigurationsOnlyOnRequest(t *testing.T) {
@@ -31,4 +32,13 @@ func TestLink_TwoSites_FollowConfigurationsOnlyOnRequest(t *testing.T) {
 	awaitOutput(t, here.startLink(other, "-n shop --follow-configs"), "linked 1 service")
 	require.Equal(t, "a", content(here, app))
 	here.Expect(linkTo(there.address, "-n shop --check --follow-configs"), 0, "equal: 1 of 1 services")
+}
+
+func TestLink_AllNamespaces_IncludesThoseWithOnlyConfigurations(t *testing.T) {
+	t.Parallel()
+	here, there := startSite(t), startSite(t)
+	require.NoError(t, there.node.Admin.Grant(t.Context(), "link", access.RoleWriter, true))
+	app := naming.ServiceKey{Namespace: "ghost", Group: "G", Name: "app.txt"}
+	require.NoError(t, there.node.Admin.SetConfig(t.Context(), app, "a", "text", ""))
+	here.Expect(linkTo(there.address, "--all-namespaces --follow-configs --check"), 1, "namespace ghost: missing here")
 }

@@ -12,6 +12,7 @@ import (
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/link"
 	"rollcall/cmd/rollcall/internal/linkconfig"
+	"rollcall/cmd/rollcall/internal/migrate"
 	"rollcall/cmd/rollcall/internal/nacosimport"
 	"rollcall/naming"
 )
@@ -125,11 +126,18 @@ func (o *command) validate(c *cobra.Command, args []string) error {
 }
 
 func (o *command) run(c *cobra.Command, _ []string) error {
-	if _, err := o.connect(c); err != nil {
+	admins, err := o.connect(c)
+	if err != nil {
 		return err
 	}
 	o.cfg.Print = func(line string) { cli.Printf(c.OutOrStdout(), "%s\n", line) }
 	configs := o.configs(c)
+	if o.all && configs.Follow {
+		o.cfg.Unlisted, err = migrate.NamespacesOfConfigs(c.Context(), admins[link.There], o.cfg.Sides[link.There].String())
+		if err != nil {
+			return fmt.Errorf("find the namespaces with configurations: %w", o.source.Explain(err, "may read all namespaces"))
+		}
+	}
 	if o.check {
 		return o.compare(c, configs)
 	}
@@ -182,8 +190,10 @@ func (o *command) compare(c *cobra.Command, configs linkconfig.Config) error {
 		return err
 	case missing && r.CopiesHere+r.CopiesThere == 0:
 		return errors.New("neither side has a copy, so no link seems to run: start one with this command, without --check")
-	case len(r.Differences)+len(r.Configs)+len(r.LeftOut) > 0:
+	case len(r.Differences)+len(r.LeftOut) > 0:
 		return errors.New("the two sides differ")
+	case len(r.Configs) > 0:
+		return errors.New("the configurations of the two sides differ")
 	case r.Services == 0 && len(o.cfg.Services) > 0:
 		return errors.New("no service matches at either side: check --service and --namespace")
 	case r.Services == 0 && !o.all:
