@@ -11,7 +11,7 @@ func TestConfig_Validate(t *testing.T) {
 	good := tcpConfig("dir")
 	require.NoError(t, good.Validate())
 	for want, change := range map[string]func(*Config){
-		"the data directory is missing":                func(c *Config) { c.Dir = "" },
+		"the data directory is missing":             func(c *Config) { c.Dir = "" },
 		"the node has no name":                      func(c *Config) { c.Node = "" },
 		"-1 nodes are expected":                     func(c *Config) { c.Expect = -1 },
 		"7 nodes are expected, 0 to 5 are possible": func(c *Config) { c.Expect = 7 },

@@ -139,7 +139,7 @@ func TestDamage_IsNamed(t *testing.T) {
 		"its header in page 0 is not valid":    flipped(v.log, 16, 0),
 		"its header in page 1 is not valid":    flipped(v.log, page+64, 0),
 		"its checksum does not match":          altered("service-29"),
-		"but the directory belongs to":            altered(v.id),
+		"but the directory belongs to":         altered(v.id),
 		"it has no server id":                  altered(keyServerID),
 		"it has the cluster id":                altered(keyCluster),
 		"it has term 0":                        altered(keyCurrentTerm),

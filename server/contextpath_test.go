@@ -49,7 +49,7 @@ func TestContextPath_Values(t *testing.T) {
 		"at most 200":               {strings.Repeat("a", 200)},
 		"between single slashes":    {" ", "//", "/a//b", "/a b", "/a/..", "/.", "/a%2Fb", "/a?b", "/{a}", "/a;b", `"/"`, "host:8848/a"},
 		"a path of Rollcall itself": {"/rollcall", "console", "/metrics/a", "/a/rollcall", "/readyz", "/openapi.yaml"},
-		"a path of the Nacos API":     {"/v1", "/v3/a", "/nacos/v1", "/actuator"},
+		"a path of the Nacos API":   {"/v1", "/v3/a", "/nacos/v1", "/actuator"},
 	} {
 		for _, text := range texts {
 			cfg := nodeConfig(t)

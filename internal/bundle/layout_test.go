@@ -37,7 +37,7 @@ func TestReadZip_TopFolder(t *testing.T) {
 		"existing group alone": {entries: []string{"G/a", "1"}, want: []string{"G/a=1"}},
 		"unknown, alone":       {entries: []string{"x/a", "1"}, want: []string{"x/a=1"}, lone: "x"},
 		"unknown, with files":  {entries: []string{"x/a", "1", "x/G/a", "2"}, want: []string{"D/a=1", "G/a=2"}, guess: true},
-		"unknown directories":      {entries: []string{"x/old/a", "1"}, want: []string{"old/a=1"}, guess: true},
+		"unknown directories":  {entries: []string{"x/old/a", "1"}, want: []string{"old/a=1"}, guess: true},
 		"parent of a group":    {entries: []string{"x/G/a", "1", "x/H/a", "2"}, want: []string{"G/a=1", "H/a=2"}},
 		"hidden parent":        {entries: []string{".deploy/G/a", "1"}, want: []string{"G/a=1"}},
 		"packed by jar":        {entries: []string{"META-INF/MANIFEST.MF", "m", "x/G/a", "1"}, want: []string{"G/a=1"}},

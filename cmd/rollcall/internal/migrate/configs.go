@@ -190,7 +190,7 @@ func (r *run) mayReplace(ctx context.Context, k naming.ServiceKey) (bool, error)
 			"copy it here with rollcall migrate --from, or publish the wanted content at the Nacos server")
 		return false, nil
 	case r.writing:
-		r.Progress("  replacing %s", s.Name)
+		r.Progress("  replacing %s of namespace %s", s.Name, s.Namespace)
 	case r.DryRun:
 		r.find(s, ResultNotice, "its different content at the Nacos server would be replaced", "")
 	}

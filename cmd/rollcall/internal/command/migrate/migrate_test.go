@@ -259,7 +259,8 @@ func TestMigrate_Back_KeepsWhatWasChangedOnlyAtNacos(t *testing.T) {
 
 	_, text := here.migrate(1, "--to", other.url, "--dry-run")
 	require.Contains(t, text, "ours in group DEFAULT_GROUP: its different content at the Nacos server would be replaced")
-	_, text = here.migrate(1, "--to", other.url)
+	report, text := here.migrate(1, "--to", other.url)
+	require.Equal(t, 1, copied(report))
 	require.Contains(t, text, "theirs in group DEFAULT_GROUP: it stays as it is")
 	require.Equal(t, "22", other.OK("appconfig", "get", "theirs")+other.OK("appconfig", "get", "ours"))
 }
