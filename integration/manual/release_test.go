@@ -103,10 +103,14 @@ func splitProgram(t *testing.T, server, client string) string {
 
 // exitCodesOnly returns the steps without comparisons of output. Later steps depend on the output that a step waits
 // for, so such a step still waits: for the released output, or for that of the same command on the rewritten page.
+// The first lines of a background command may have grown at their ends.
 func exitCodesOnly(released, rewritten []step) []step {
 	out := slices.Clone(released)
 	for n, s := range out {
 		out[n].compare = s.compare && s.mode != ""
+		if s.mode == "background" {
+			out[n].alternatives = [][]string{strings.Split(strings.Join(s.output, "…\n")+"…", "\n")}
+		}
 		for _, other := range rewritten {
 			known := slices.ContainsFunc(released, func(r step) bool { return slices.Equal(r.output, other.output) })
 			if out[n].compare && other.compare && other.command == s.command && !known {
@@ -177,4 +181,7 @@ func TestExitCodesOnly_KeepsWaits(t *testing.T) {
 	for output, want := range map[string]bool{"after": true, "afterwards": true, "before": false, "other": false} {
 		require.Equal(t, want, got[1].accepts(output), output)
 	}
+	background := exitCodesOnly([]step{shows("a", "background", "copied 1")}, nil)[0]
+	require.True(t, background.accepts("copied 1 to shop"))
+	require.False(t, background.accepts(""))
 }
