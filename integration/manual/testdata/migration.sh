@@ -3,6 +3,7 @@
 # nacos: starts one at 127.0.0.2 with its administrator, and a configuration in the namespace shop.
 nacos() {
   rollcall server --node nacos --bind 127.0.0.2 --data-dir nacos-data --auth observe-clients >>nacos.log 2>&1 &
+  echo $! >nacos.pid
   ready 127.0.0.2
   printf blue-kettle-73 >password
   at_nacos user add nacos --role admin --password-file password &&
