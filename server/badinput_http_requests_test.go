@@ -81,7 +81,7 @@ func TestBadInput_HTTP_Requests(t *testing.T) {
 		{"a group with the character of the separator", "POST", register, good + "&groupName=@g@", "", "", badChars("serviceName", "")[0]},
 		{"a group in the name, a bad one beside it", "POST", register, "namespaceId=bad&serviceName=G%201@@new&ip=10.0.0.1&port=80&groupName=G1", "", "", badChars("group", "")[0]},
 		{"a beat that an ampersand cuts", "PUT", register + "/beat", "", urlencoded, `namespaceId=bad&serviceName=G1@@new&beat={"ip":"10.0.0.1","port":80,"metadata":{"a":"x&y=1"}}`, bad{fault: 20002, text: badBeat}},
-		{"a beat whose parameter is no address", "PUT", register + "/beat", "namespaceId=bad&serviceName=new&ip=10.0.0.1%20", urlencoded, `beat={"ip":"10.0.0.1","port":80}`, bad{fault: asParam, text: "Param 'ip' is illegal, '10.0.0.1 ' should have no spaces around it."}},
+		{"a beat whose parameter is no address", "PUT", register + "/beat", "namespaceId=bad&serviceName=new&ip=10.0.0.1%20", urlencoded, `beat={"ip":"10.0.0.1","port":80}`, bad{fault: asParam, text: "Param 'ip' is illegal, '10.0.0.1 ' should have no blanks around it."}},
 		{"a switch without its value", "PUT", "/nacos/v1/ns/operator/switches", "entry=lightBeatEnabled", "", "", missing("Parameter 'value' is missing")},
 		{"a switch without anything", "PUT", "/nacos/v1/ns/operator/switches", "", "", "", missing("Parameter 'entry' is missing")},
 	} {

@@ -104,7 +104,7 @@ func badValues(kind string) []bad {
 	case "clusterName", "cluster", "clusters":
 		return slices.Concat(
 			badChars("cluster", "a b", ",", "a,", ",a", "a,,b", "a,b c", "a@b", "a.b", "é", "中", "a\x00", "{}"),
-			badTexts(asParam, "Param 'cluster' is illegal, ' b' should have no spaces around it.", " b"),
+			badTexts(asParam, "Param 'cluster' is illegal, ' b' should have no blanks around it.", " b"),
 			badLength("cluster", 64, badRepeat("a", 65), "a,"+badRepeat("b", 65), badRepeat("a", 100_000)),
 		)
 	case "newCluster":
@@ -112,7 +112,7 @@ func badValues(kind string) []bad {
 			badTexts(21004, "Instance 'clusterName' should be characters with only 0-9a-zA-Z-. (current: {})", "a_b", "_"))
 	case "ip":
 		return slices.Concat(
-			badTexts(asParam, "Param 'ip' is illegal, '{}' should have no spaces around it.", " 10.0.0.1", "10.0.0.1 "),
+			badTexts(asParam, "Param 'ip' is illegal, '{}' should have no blanks around it.", " 10.0.0.1", "10.0.0.1 "),
 			badTexts(asParam, "Param 'ip' is illegal, '{}' is neither an IP address nor a host name. Give the host alone, without scheme, port or path.", "127.0.0.1:80", "http://127.0.0.1"),
 			badChars("ip", "10.0 .0.1", "10.0.0.1\n", "10.0.0.1\x00", "中", "a\u00a0b"),
 			badLength("ip", 128, badRepeat("a", 129), badRepeat("1", 129), badRepeat("a", 100_000)),

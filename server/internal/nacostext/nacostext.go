@@ -25,7 +25,7 @@ const notNumber = `For input string: "{value}"`
 var sentences = map[check]string{ //nolint:gochecknoglobals // a constant table
 	{naming.RuleLength, ""}:     "Param '{field}' is illegal, the param length should not exceed {detail}.",
 	{naming.RuleCharacters, ""}: "Param '{field}' is illegal, illegal characters should not appear in the param.",
-	{naming.RuleBlanks, ""}:     "Param '{field}' is illegal, '{value}' should have no spaces around it.",
+	{naming.RuleBlanks, ""}:     "Param '{field}' is illegal, '{value}' should have no blanks around it.",
 	{naming.RuleNumber, ""}:     notNumber,
 
 	{naming.RuleRequired, "ip"}:                    "Param 'ip' is required.",

@@ -32,7 +32,7 @@ func TestText(t *testing.T) {
 		want string
 	}{
 		{naming.CheckIP(""), "Param 'ip' is required."},
-		{naming.CheckIP(" a"), "Param 'ip' is illegal, ' a' should have no spaces around it."},
+		{naming.CheckIP(" a"), "Param 'ip' is illegal, ' a' should have no blanks around it."},
 		{naming.CheckIP("{field}"), "Param 'ip' is illegal, '{field}' is neither an IP address nor a host name."},
 		{naming.CheckIP("a:80"), "Param 'ip' is illegal, 'a:80' is neither an IP address nor a host name. Give the host alone, without scheme, port or path."},
 		{naming.CheckNamespace("a b"), "Param 'namespaceId/tenant' is illegal, illegal characters should not appear in the param."},
