@@ -1,4 +1,4 @@
-import { useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { url } from '../lib/api'
 import { shell } from '../lib/format'
 import { messages } from '../lib/i18n'
@@ -37,18 +37,40 @@ export function curl(path: string, query?: Params): string {
   return shell('curl', '-s', login && '-u', login, url(path, query))
 }
 
-/** Text to copy, such as a command. */
-export function Code({ children }: { children: string }) {
-  const code = useRef<HTMLElement>(null)
+/** Returns whether a text was just copied, and the function that copies it. */
+function useCopy(text: string) {
   const [copied, setCopied] = useState(false)
+  const fill = (event: ClipboardEvent) => {
+    event.preventDefault()
+    event.clipboardData?.setData('text/plain', text)
+  }
   const copy = () => {
-    if (code.current) getSelection()?.selectAllChildren(code.current)
+    getSelection()?.selectAllChildren(document.activeElement ?? document.body) // Safari copies only with a selection
+    addEventListener('copy', fill)
     setCopied(document.execCommand('copy')) // navigator.clipboard needs TLS
+    removeEventListener('copy', fill)
+    getSelection()?.removeAllRanges()
     setTimeout(() => setCopied(false), 2000)
   }
+  return [copied, copy] as const
+}
+
+/** A small icon that copies a text. The label says what it copies. */
+export function CopyButton({ text, label }: { text: string; label: string }) {
+  const [copied, copy] = useCopy(text)
+  return (
+    <Button small kind="quiet" label={copied ? common.copied : label} onClick={copy}>
+      <Icon name={copied ? 'check' : 'copy'} />
+    </Button>
+  )
+}
+
+/** Text to copy, such as a command. */
+export function Code({ children }: { children: string }) {
+  const [copied, copy] = useCopy(children)
   return (
     <div class="code" data-stay>
-      <code ref={code}>{children}</code>
+      <code>{children}</code>
       <Button small onClick={copy}>
         {copied ? common.copied : common.copy}
       </Button>

@@ -5,6 +5,7 @@ import { useAction } from '../lib/query'
 import { Button, classes } from './button'
 import { Field, Input } from './form'
 import { Icon } from './icon'
+import { NamespaceBadge } from './namespace'
 import { FailureNotice } from './notice'
 import { common } from './text'
 
@@ -14,13 +15,15 @@ const t = messages({
 
 interface DialogProps {
   title: ComponentChildren
+  /** The namespace that the dialog reads or changes. */
+  namespace?: string
   onClose: () => void
   wide?: boolean
   children: ComponentChildren
 }
 
 /** A modal dialog, open while it is rendered. The first field gets the focus, which returns afterwards. */
-export function Dialog({ title, onClose, wide, children }: DialogProps) {
+export function Dialog({ title, namespace, onClose, wide, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const id = useId()
   useLayoutEffect(() => {
@@ -37,7 +40,10 @@ export function Dialog({ title, onClose, wide, children }: DialogProps) {
   return (
     <dialog ref={dialog} class={classes('dialog', wide && 'wide')} aria-labelledby={id} onClose={closed}>
       <div class="head">
-        <h2 id={id}>{title}</h2>
+        <div class="row">
+          <h2 id={id}>{title}</h2>
+          {namespace && <NamespaceBadge id={namespace} />}
+        </div>
         <Button kind="quiet" small label={common.close} onClick={onClose}>
           <Icon name="close" />
         </Button>

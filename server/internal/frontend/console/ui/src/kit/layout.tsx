@@ -6,10 +6,13 @@ import { Button } from './button'
 import { Commands } from './commands'
 import { Text } from './display'
 import { Icon } from './icon'
+import { NamespaceBadge, useNamespace } from './namespace'
 import { common } from './text'
 
 interface PageProps {
   title: string
+  /** The namespace of what the page shows. It is beside the title, and in the title of the tab. */
+  namespace?: string
   /** A line below the title. */
   about?: ComponentChildren
   /** The list that this page belongs to. Esc goes there. */
@@ -20,10 +23,11 @@ interface PageProps {
   children: ComponentChildren
 }
 
-export function Page({ title, about, parent, actions, commands, children }: PageProps) {
+export function Page({ title, namespace, about, parent, actions, commands, children }: PageProps) {
+  const { label } = useNamespace(namespace ?? '')
   useEffect(() => {
-    document.title = `${title.slice(0, 80)} · Rollcall`
-  }, [title])
+    document.title = [title.slice(0, 80), label, 'Rollcall'].filter(Boolean).join(' · ')
+  }, [title, label])
   useKey('Escape', parent && (() => go(parent[1])))
   return (
     <div class="page stack">
@@ -35,9 +39,12 @@ export function Page({ title, about, parent, actions, commands, children }: Page
               {parent[0]}
             </a>
           )}
-          <h1>
-            <Text>{title}</Text>
-          </h1>
+          <div class="row">
+            <h1>
+              <Text>{title}</Text>
+            </h1>
+            {namespace && <NamespaceBadge id={namespace} />}
+          </div>
           {about && <div class="row muted">{about}</div>}
         </div>
         <div class="row">

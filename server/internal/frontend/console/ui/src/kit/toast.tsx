@@ -14,46 +14,56 @@ interface Toast {
   undo?: () => Promise<unknown>
 }
 
-const shown = atom<Toast | undefined>(undefined)
-visit.watch(() => shown.set(undefined))
+const shown = atom<(Toast & { id: number })[]>([])
+visit.watch(() => shown.set([]))
+let lastId = 0
+
+const close = (id: number) => shown.set(shown.get().filter((other) => other.id !== id))
+
+/** Adds a toast below the others. It replaces those with the same text that have no undo. */
+function show(next: Toast): number {
+  lastId++
+  shown.set([...shown.get().filter((other) => other.undo || other.text !== next.text), { ...next, id: lastId }])
+  return lastId
+}
 
 /** Confirms an action that has succeeded. With undo, the user can take it back for a while, also with the key u. */
 export function toast(text: string, undo?: () => Promise<unknown>) {
-  const next = { text, undo }
-  shown.set(next)
-  setTimeout(() => shown.get() === next && shown.set(undefined), undo ? 15_000 : 4000)
+  const id = show({ text, undo })
+  setTimeout(() => close(id), undo ? 15_000 : 4000)
 }
 
 /** Reports the failure of an action that has no place of its own for it. It stays until the user closes it. */
 export function toastFailure(error: unknown) {
   const { code, text } = failureOf(error).body
-  shown.set({ text: [translate(failures, code), text].filter(Boolean).join(': '), failed: true })
+  show({ text: [translate(failures, code), text].filter(Boolean).join(': '), failed: true })
 }
 
 export function Toasts() {
-  const present = useAtom(shown)
-  const undo = () => {
-    shown.set(undefined)
-    present?.undo?.().catch(toastFailure)
+  const all = useAtom(shown)
+  const undo = (of: (typeof all)[number]) => () => {
+    close(of.id)
+    of.undo?.().catch(toastFailure)
   }
-  useKey('u', present?.undo && undo)
+  const latest = all.findLast((one) => one.undo)
+  useKey('u', latest && undo(latest))
   return (
-    <div class="toasts" role="status">
-      {present && (
-        <div class="toast">
+    <div class="toasts" role="status" aria-atomic="false">
+      {all.map((present) => (
+        <div key={present.id} class="toast">
           <Status tone={present.failed ? 'bad' : 'good'}>
             <Text whole={present.failed}>{present.text}</Text>
           </Status>
           {present.undo && (
-            <Button small writes onClick={undo}>
+            <Button small writes onClick={undo(present)}>
               {common.undo}
             </Button>
           )}
-          <Button small kind="quiet" label={common.close} onClick={() => shown.set(undefined)}>
+          <Button small kind="quiet" label={common.close} onClick={() => close(present.id)}>
             <Icon name="close" />
           </Button>
         </div>
-      )}
+      ))}
     </div>
   )
 }

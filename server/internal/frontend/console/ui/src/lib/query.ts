@@ -2,6 +2,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { call, type Failure, failureOf, offlineSince, type Query, type Result, type Route } from './api'
 import { useAtom } from './atom'
 import { loginEnded, session } from './session'
+import { orNothing } from './storage'
 import { useStream } from './stream'
 import type { Update } from './types.gen'
 
@@ -84,15 +85,6 @@ export function useLoad<T>(key: string, load: (signal: AbortSignal) => Promise<T
 
   if (state.key === key) return { ...state, reload }
   return key && keep ? { data: state.data, stale: true, reload } : { reload }
-}
-
-/** The storage of a browser can be full or turned off. */
-function orNothing<T>(access: () => T) {
-  try {
-    return access()
-  } catch {
-    return undefined
-  }
 }
 
 /** Is useLoad for a wait on the server, which each read continues, also after a reload. Another key begins a new one. */

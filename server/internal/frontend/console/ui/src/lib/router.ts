@@ -31,8 +31,7 @@ export function encode(params: Params): string {
 
 /** Returns the link to a page, in the present namespace unless params has ns. */
 export function href(page: string, params: Params = {}): string {
-  const ns = params.ns ?? place.get().namespace
-  return `#/${page}${encode({ ...params, ns: ns === defaultNamespace ? undefined : ns })}`
+  return `#/${page}${encode({ ...params, ns: (params.ns ?? place.get().namespace) || defaultNamespace })}`
 }
 
 /** Returns the link to the present page with some parameters changed. */

@@ -1,8 +1,9 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { Menu } from '../kit/button'
 import { Text } from '../kit/display'
 import { Search } from '../kit/form'
 import { Icon } from '../kit/icon'
+import { namespaces } from '../kit/namespace'
 import { common } from '../kit/text'
 import { number } from '../lib/format'
 import { messages } from '../lib/i18n'
@@ -23,6 +24,7 @@ export function NamespaceMenu() {
   const { page, namespace } = usePlace()
   const [text, setText] = useState('')
   const { data, reload } = useQuery('GET namespaces', { size: 500 })
+  useEffect(() => namespaces.set(data?.items ?? undefined), [data])
   const all = data?.items ?? []
   const found = all.filter((n) => `${n.id} ${n.name}`.toLowerCase().includes(text.toLowerCase()))
   const face = (

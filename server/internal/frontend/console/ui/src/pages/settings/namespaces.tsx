@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Badge, Status, Text } from '../../kit/display'
@@ -16,7 +17,7 @@ import { useQuery } from '../../lib/query'
 import { defaultNamespace, href } from '../../lib/router'
 import { may } from '../../lib/session'
 import type { Namespace } from '../../lib/types.gen'
-import { AddButton, type Closable, Described, Intro, polled, RowMenu, useDialog, words } from './parts'
+import { AddButton, type Closable, Described, Intro, polled, useDialog, words } from './parts'
 
 const t = messages({
   about: ['Clients use the ID of a namespace, never its name.', '客户端使用命名空间的 ID，而不是名称。'],

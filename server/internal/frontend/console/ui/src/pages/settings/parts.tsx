@@ -1,10 +1,9 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { Button, Menu } from '../../kit/button'
+import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Text } from '../../kit/display'
 import { Icon } from '../../kit/icon'
-import { common } from '../../kit/text'
 import { messages } from '../../lib/i18n'
 
 /** Words that several tabs use. */
@@ -51,14 +50,6 @@ export function Described({ by, children }: { by: string | undefined; children: 
         </span>
       )}
     </div>
-  )
-}
-
-export function RowMenu({ of, children }: { of: string; children: ComponentChildren }) {
-  return (
-    <Menu quiet face={<Icon name="more" />} label={`${common.more}: ${of}`}>
-      {children}
-    </Menu>
   )
 }
 

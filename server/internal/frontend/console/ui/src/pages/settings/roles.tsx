@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Badge, Text } from '../../kit/display'
@@ -15,7 +16,7 @@ import { scopeOf } from '../../lib/session'
 import type { Role, Rule } from '../../lib/types.gen'
 import { adminRole, change, roleName, useAccounts } from './accounts'
 import { explain } from './fields'
-import { AddButton, type Closable, Confirm, Intro, RowMenu, useDialog, words } from './parts'
+import { AddButton, type Closable, Confirm, Intro, useDialog, words } from './parts'
 
 const t = messages({
   about: ['Rules only allow. A user may do what any of their roles allows.', '规则只授予权限，用户拥有其所有角色的权限之和。'],

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Badge, Status, Text } from '../../kit/display'
@@ -14,7 +15,7 @@ import { loadSession, session } from '../../lib/session'
 import type { User } from '../../lib/types.gen'
 import { addUser, adminRole, change, grant, useAccounts } from './accounts'
 import { FirstUser, RoleNames, RolesField } from './fields'
-import { AddButton, type Closable, Confirm, Intro, RowMenu, useDialog, words } from './parts'
+import { AddButton, type Closable, Confirm, Intro, useDialog, words } from './parts'
 
 const t = messages({
   about: ['People log in with a password, applications with a token.', '人员使用密码登录，应用使用令牌登录。'],

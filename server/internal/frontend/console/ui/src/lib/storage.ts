@@ -1,0 +1,35 @@
+import { session, visit } from './session'
+
+/** The storage of a browser can be full or turned off. */
+export function orNothing<T>(access: () => T) {
+  try {
+    return access()
+  } catch {
+    return undefined
+  }
+}
+
+// A proxy can serve several clusters below one origin.
+const cluster = `rollcall.user ${location.pathname} `
+const owner = () => `${cluster}${JSON.stringify(session.get()?.user ?? '')} `
+
+/** Texts of the present user, shared by all tabs. They survive a reload, and go on logout and when the user changes. */
+export const userStorage = {
+  get: (key: string) => orNothing(() => localStorage.getItem(owner() + key)) ?? undefined,
+  /** Reports whether the browser has stored the value. */
+  set(key: string, value: string): boolean {
+    orNothing(() => localStorage.setItem(owner() + key, value))
+    return userStorage.get(key) === value
+  },
+  remove: (key: string) => orNothing(() => localStorage.removeItem(owner() + key)),
+}
+
+function clear(kept: (key: string) => boolean) {
+  orNothing(() => {
+    for (const key of Object.keys(localStorage)) if (key.startsWith(cluster) && !kept(key)) localStorage.removeItem(key)
+  })
+}
+
+visit.watch(() => clear(() => false))
+// A login that has only expired leaves the texts for its user.
+session.watch(() => session.get()?.user && clear((key) => key.startsWith(owner())))
