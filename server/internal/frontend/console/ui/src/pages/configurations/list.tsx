@@ -13,10 +13,10 @@ import { configLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { may } from '../../lib/session'
 import type { ConfigState } from '../../lib/types.gen'
+import { CloneDialog } from './clone'
 import { download } from './export'
 import { RemovalDialog } from './removal'
 import { keyOf, live, words } from './shared'
-import { CloneDialog } from './transfer'
 
 const t = messages({
   version: ['Version', '版本'],

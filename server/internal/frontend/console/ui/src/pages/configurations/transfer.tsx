@@ -5,11 +5,10 @@ import { Dialog } from '../../kit/dialog'
 import { Checkbox, Field, FileInput, Input, Select } from '../../kit/form'
 import { Await, FailureNotice, Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
-import { call, request } from '../../lib/api'
+import { request } from '../../lib/api'
 import { plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
-import { useAction, useQuery } from '../../lib/query'
-import { may } from '../../lib/session'
+import { useAction } from '../../lib/query'
 import type { Imported } from '../../lib/types.gen'
 import { Result } from './outcomes'
 import { planWords, type Step, usePlan } from './plan'
@@ -21,10 +20,6 @@ const t = messages({
   skipInvalid: ['Skip files that cannot be published', '跳过无法发布的文件'],
   file: ['Zip file or MySQL dump', 'zip 文件或 MySQL 转储'],
   fileHint: ['From Nacos or Rollcall. A preview comes first.', 'Nacos 或 Rollcall 导出的文件，写入前会先显示预览。'],
-  clone: [(n: number) => `Clone ${plural(n, 'configuration')}`, (n) => `克隆 ${n} 个配置`],
-  to: ['Into the namespace', '目标命名空间'],
-  choose: ['Choose…', '请选择…'],
-  noTarget: ['There is no other namespace that you may write to.', '没有其他可写入的命名空间。'],
   policy: ['If one exists and differs', '已存在且内容不同时'],
   skip: ['Keep it', '跳过'],
   overwrite: ['Overwrite it', '覆盖'],
@@ -39,7 +34,7 @@ const t = messages({
 const policies = ['skip', 'overwrite', 'abort'] as const
 
 type Options = Step & { policy: string; force: boolean }
-type Send = (options: Options, signal?: AbortSignal) => Promise<Imported>
+export type Send = (options: Options, signal?: AbortSignal) => Promise<Imported>
 
 export function ImportDialog({ namespace, onClose }: { namespace: string; onClose: () => void }) {
   const [chosen, setChosen] = useState<{ file?: File; serial: number }>({ serial: 0 })
@@ -76,28 +71,6 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
   )
 }
 
-export function CloneDialog({ namespace, configs, onClose }: { namespace: string; configs: string; onClose: () => void }) {
-  const [to, setTo] = useState('')
-  const { data, failure, reload } = useQuery('GET namespaces', { size: 500 })
-  const targets = (data?.items ?? []).filter((n) => n.id !== namespace && may('configuration write', { namespace: n.id }))
-  const send: Send = (options, signal) => call('POST configs/clone', { namespace, configs, to, ...options }, undefined, signal)
-  return (
-    <Transfer title={t.clone(configs.split(',').length)} source={to} send={send} onClose={onClose}>
-      <Field label={t.to} hint={data && !targets.length && t.noTarget}>
-        <Select
-          value={to}
-          onChange={setTo}
-          options={[
-            ['', t.choose],
-            ...targets.map((n): [string, string] => [n.id, n.name && n.name !== n.id ? `${n.name} (${n.id})` : n.id]),
-          ]}
-        />
-      </Field>
-      <FailureNotice of={failure} retry={reload} />
-    </Transfer>
-  )
-}
-
 interface TransferProps {
   title: string
   /** Identifies what the children have chosen; empty until then. */
@@ -110,7 +83,7 @@ interface TransferProps {
 }
 
 /** Shows the plan for the present options, applies exactly that plan, and then shows the result. */
-function Transfer({ title, source, send, options, onClose, children }: TransferProps) {
+export function Transfer({ title, source, send, options, onClose, children }: TransferProps) {
   const [policy, setPolicy] = useState<string>(policies[0])
   const [force, setForce] = useState(false)
   const [note, setNote] = useState('')
