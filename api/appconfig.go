@@ -50,6 +50,11 @@ type ConfigState struct {
 	Release      string     `json:"release,omitempty"`
 	Rule         ConfigRule `json:"rule,omitzero"`
 	ReleaseCount int        `json:"releaseCount,omitempty"` // of the configuration; not in a history
+
+	// Listeners counts the clients that listen to the configuration; only with [ConfigsQuery].Listeners.
+	Listeners *int `json:"listeners,omitempty"`
+	// Restorable is the number of the last main content; only with [ConfigsQuery].Removed. 0: it is no longer kept.
+	Restorable int64 `json:"restorable,omitempty"`
 }
 
 // ConfigRule selects the clients of a gray release. One field is set.
@@ -77,7 +82,28 @@ type ConfigsQuery struct {
 	Type      string `query:"type"`
 	// Gray selects configurations with gray releases. One without a main content is described by its first release.
 	Gray bool `query:"gray"`
+	// Search finds a part of the data ID in any letter case. With a *, it is a pattern for the whole data ID.
+	Search string `query:"q"`
+	// Removed selects removed configurations instead. Each has the number, time, author and note of its removal, and
+	// the attributes of its last content.
+	Removed bool   `query:"removed"`
+	Sort    string `query:"sort"` // SortName, also if it is empty, or SortChanged
+	// Listeners asks all nodes for the number of listeners. List.Missing has those whose listeners are not counted.
+	Listeners bool `query:"listeners"`
 	Page
+}
+
+// ConfigValuesQuery is the query of GET /rollcall/v1/configs/values.
+type ConfigValuesQuery struct {
+	Namespace string `query:"namespace"`      // empty: the default one; or AllNamespaces
+	Field     string `query:"field,required"` // group, app or tag
+	Search    string `query:"q"`              // a part of the value, in any letter case
+	Page
+}
+
+// ConfigValue is a group, an application or a tag that configurations have.
+type ConfigValue struct {
+	Value string `json:"value"`
 }
 
 // ConfigQuery is the query of GET /rollcall/v1/config.

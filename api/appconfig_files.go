@@ -60,6 +60,9 @@ type RemoveConfigsQuery struct {
 type CloneQuery struct {
 	ConfigSelection
 	To string `query:"to,required"` // the namespace that gets the copies
+	// As names the copies as GROUP/DATAID, one for each entry of Configs and in the same order. With it, To may be the
+	// namespace of the originals.
+	As string `query:"as"`
 	ImportOptions
 }
 

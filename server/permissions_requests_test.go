@@ -74,6 +74,7 @@ const plainValues = `namespace=NS&namespaceId=NS&tenant=NS&customNamespaceId=NS&
 	`ip=127.0.0.7&port=80&address=127.0.0.7:80&clusterName=DEFAULT&weight=9&enabled=true&metadata=` + lasting + `&pageNo=1&pageSize=100&` +
 	`protectThreshold=0&healthChecker={"type":"NONE"}&useInstancePort4Check=true&wait=20s&username=bert&password=&` +
 	`content=new&text=content&rule={"tag":"new"}&body.position=1&body.configs=[{"namespace":"NS","group":"GROUP","dataId":"NAME"}]&` +
+	`with=copy&field=group&` +
 	"Listening-Configs=NAME\x02GROUP\x02\x02NS\x01"
 
 // guesses change the plain values, one line at a time, for each endpoint that has all the names of the line. An empty
@@ -124,6 +125,12 @@ configDetail=*content-b*
 appName=b
 app=b&tag=b
 gray=true
+removed=true
+gray=false&q=EX&sort=changed&listeners=true
+field=app
+field=tag
+with=copy&state=onlyHere
+with=vault
 ids=ID
 delType=ids&ids=ID
 exportV2=true
@@ -133,6 +140,7 @@ import=true
 clone=true
 partial=true
 configs=GROUP/NAME&group=&dataId=
+configs=GROUP/NAME&group=&dataId=&as=SECRET/orders&to=shop&policy=overwrite&dryRun=true&diff=true
 policy=abort&content=content-a
 policy=skip&content=content-a
 policy=overwrite&content=new

@@ -207,6 +207,7 @@ func (s *Store) setHeadLocked(k naming.ServiceKey, h *head) {
 	listed := len(s.listed)
 	s.listed = withMember(s.listed, e, h.exists())
 	s.released = withMember(s.released, e, len(h.releases()) > 0)
+	s.removed = withMember(s.removed, e, h != nil && len(h.Live) == 0)
 	if s.counts[e.key.Namespace] += len(s.listed) - listed; s.counts[e.key.Namespace] == 0 {
 		delete(s.counts, e.key.Namespace)
 	}

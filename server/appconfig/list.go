@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sort"
 
+	"rollcall/internal/attribute"
 	"rollcall/naming"
 )
 
@@ -17,9 +18,12 @@ type Filter struct {
 	// Released selects configurations with gray releases. One without a main content is described by its
 	// first release.
 	Released bool
-	Key      func(naming.ServiceKey) bool
-	Version  func(*Version) bool // gets no content
-	Content  func(string) bool
+	// Removed selects removed configurations instead, for as long as their removal is recorded. Released and Content
+	// do not apply to them.
+	Removed bool
+	Key     func(naming.ServiceKey) bool
+	Version func(*Version) bool // gets no content
+	Content func(string) bool
 }
 
 // Listed is a configuration in a list.
@@ -27,15 +31,20 @@ type Listed struct {
 	naming.ServiceKey
 	*Version
 	Releases int
+	// Restorable is the number of the last main content of a removed configuration; 0 if it is no longer kept.
+	Restorable int64
 }
 
 // chunk is the number of keys that an iteration copies at a time.
 const chunk = 256
 
-// rangeLocked returns the entries that a filter's first two fields select.
+// rangeLocked returns the entries that a filter selects without its functions.
 func (s *Store) rangeLocked(f Filter) []*entry {
 	list := s.listed
-	if f.Released {
+	switch {
+	case f.Removed:
+		list = s.removed
+	case f.Released:
 		list = s.released
 	}
 	if f.Namespace == "" {
@@ -53,7 +62,7 @@ func keysOf(entries []*entry) []naming.ServiceKey {
 	return keys
 }
 
-// walk yields the keys after a key that a filter's first three fields select.
+// walk yields the keys after a key that a filter selects without Version and Content.
 func (s *Store) walk(f Filter, after naming.ServiceKey) iter.Seq[naming.ServiceKey] {
 	return func(yield func(naming.ServiceKey) bool) {
 		for {
@@ -74,9 +83,12 @@ func (s *Store) walk(f Filter, after naming.ServiceKey) iter.Seq[naming.ServiceK
 	}
 }
 
-// describe returns a configuration if a filter's last two fields select it; otherwise it has no version.
+// describe returns a configuration if Version and Content of a filter select it; otherwise it has no version.
 func (s *Store) describe(k naming.ServiceKey, f Filter) (Listed, error) {
 	out, err := view(s, k, func(c *snapshot) (Listed, error) {
+		if f.Removed {
+			return c.removal(f)
+		}
 		l := c.Live.Find("")
 		if l.Number == 0 && f.Released && len(c.Live) > 0 {
 			l = c.Live[0]
@@ -90,7 +102,7 @@ func (s *Store) describe(k naming.ServiceKey, f Filter) (Listed, error) {
 				return Listed{}, err
 			}
 		}
-		return Listed{k, v, len(c.releases())}, nil
+		return Listed{ServiceKey: k, Version: v, Releases: len(c.releases())}, nil
 	})
 	if errors.Is(err, errOtherKey) { // see indexed
 		err = nil
@@ -98,7 +110,35 @@ func (s *Store) describe(k naming.ServiceKey, f Filter) (Listed, error) {
 	return out, err
 }
 
-// Keys returns the sorted keys that a filter's first three fields select. It decrypts nothing, and fails
+// removal describes a removed configuration by its removal, with the attributes of its last main content. The author
+// and the attributes are empty once their versions are dropped.
+func (c *snapshot) removal(f Filter) (Listed, error) {
+	if c.Last == 0 || len(c.Live) > 0 { // it has changed since it was listed
+		return Listed{}, nil
+	}
+	mark := &Version{Number: c.Last, Action: Removed, Config: Config{ModifiedMs: c.ModifiedMs}}
+	out := Listed{ServiceKey: c.key, Version: mark}
+	for _, number := range c.numbers() {
+		v, err := c.version(number, false)
+		if err != nil {
+			return Listed{}, err
+		}
+		if number == c.Last {
+			mark.User, mark.From, mark.Note = v.User, v.From, v.Note
+		}
+		if kindOf(v.Rule, v.HasContent()) == kindMain {
+			attribute.Of(&v.Config).Apply(&mark.Config)
+			out.Restorable = number
+			break
+		}
+	}
+	if f.Version != nil && !f.Version(mark) {
+		return Listed{}, nil
+	}
+	return out, nil
+}
+
+// Keys returns the sorted keys that a filter selects without Version and Content. It decrypts nothing, and fails
 // if this node cannot decrypt the key of the configurations, as all lists do.
 func (s *Store) Keys(ctx context.Context, f Filter) ([]naming.ServiceKey, error) {
 	if err := s.indexed(ctx); err != nil {
@@ -133,7 +173,7 @@ func (s *Store) All(ctx context.Context, f Filter, after naming.ServiceKey) iter
 func (s *Store) Page(ctx context.Context, f Filter, offset, limit int) (page []Listed, total int, err error) {
 	keys, total, err := s.pageKeys(ctx, f, offset, limit)
 	for _, k := range keys {
-		c, err := s.describe(k, Filter{Released: f.Released})
+		c, err := s.describe(k, Filter{Released: f.Released, Removed: f.Removed})
 		if err != nil {
 			return nil, 0, err
 		}

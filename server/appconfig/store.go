@@ -88,6 +88,7 @@ type Store struct {
 	entries    map[naming.ServiceKey]*entry
 	listed     []*entry         // that have a main content, sorted by key
 	released   []*entry         // that have gray releases, sorted by key
+	removed    []*entry         // that have no live version, sorted by key
 	counts     map[string]int   // of listed entries, by namespace
 	size, live int64            // bytes of everything, and of the live versions
 	protected  int64            // bytes of the previous versions that are never dropped for space

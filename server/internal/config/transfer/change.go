@@ -37,11 +37,7 @@ type Change struct {
 }
 
 // Clone copies configurations with their attributes into a namespace.
-func (c *Change) Clone(ctx context.Context, keys []naming.ServiceKey, to string) (api.Imported, error) {
-	copies := make([]Copy, len(keys))
-	for n, k := range keys {
-		copies[n] = Copy{From: k, To: naming.ServiceKey{Namespace: to, Group: k.Group, Name: k.Name}}
-	}
+func (c *Change) Clone(ctx context.Context, copies []Copy, to string) (api.Imported, error) {
 	items, err := Clones(ctx, c.Store, copies)
 	if err != nil {
 		return api.Imported{}, err

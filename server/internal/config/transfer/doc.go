@@ -1,6 +1,7 @@
 // Package transfer moves sets of configurations into and out of the store: it receives zips, turns
 // their files and the sources of a clone into the items of [appconfig.Store.Import], and writes exports.
 // [Change] is the use case of import, clone and bulk removal: it makes a plan, and applies exactly that plan.
+// [Compare] finds the differences between two namespaces.
 // The front ends check the permissions, or pass in the check. [Seed] loads files into a new cluster.
 //
 // # Decisions

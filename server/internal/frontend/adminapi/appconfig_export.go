@@ -23,7 +23,7 @@ func configFileRoutes() []route {
 	return []route{
 		call("GET", "configs/export", access.ReadConfig, "Configurations of a namespace as a zip", exportConfigs),
 		call("POST", "configs/import", access.WriteConfig, "Check all configurations of a zip, and then publish them", importZip),
-		call("POST", "configs/clone", access.WriteConfig, "Copy configurations into another namespace", cloneConfigs),
+		call("POST", "configs/clone", access.WriteConfig, "Copy configurations into another namespace, or under other names", cloneConfigs),
 	}
 }
 
@@ -111,20 +111,32 @@ func (q *request) namedConfigs(namespace string, s api.ConfigSelection) (map[nam
 		return nil, conflictingValue("configs", "leave out configs, or the others",
 			"parameter configs cannot be combined with group, dataId or partial")
 	}
+	keys, err := parseConfigNames("configs", namespace, s.Configs)
+	if err != nil {
+		return nil, err
+	}
 	named := make(map[naming.ServiceKey]bool)
-	for text := range strings.SplitSeq(s.Configs, ",") {
-		group, dataID, _ := strings.Cut(text, "/")
-		k := naming.ServiceKey{Namespace: namespace, Group: group, Name: dataID}
-		if err := appconfig.CheckKey(k); err != nil {
-			return nil, badValue("configs", "write GROUP/DATAID, separated by commas",
-				"parameter configs has %q: %v", web.Printable(text), err)
-		}
+	for _, k := range keys {
 		if err := q.Require(access.ReadConfig, k); err != nil {
 			return nil, err
 		}
 		named[k] = true
 	}
 	return named, nil
+}
+
+// parseConfigNames reads a parameter that lists configurations of a namespace.
+func parseConfigNames(parameter, namespace, list string) (keys []naming.ServiceKey, _ error) {
+	for text := range strings.SplitSeq(list, ",") {
+		group, dataID, _ := strings.Cut(text, "/")
+		k := naming.ServiceKey{Namespace: namespace, Group: group, Name: dataID}
+		if err := appconfig.CheckKey(k); err != nil {
+			return nil, badValue(parameter, "write GROUP/DATAID, separated by commas",
+				"parameter %s has %q: %v", parameter, web.Printable(text), err)
+		}
+		keys = append(keys, k)
+	}
+	return keys, nil
 }
 
 // checkScope refuses a namespace, and a group that is not empty, if no configuration can have it.

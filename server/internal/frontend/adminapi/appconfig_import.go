@@ -94,23 +94,6 @@ func refusedBody(err error) error {
 	return &api.Error{Code: code, Text: "the body is refused: " + err.Error(), Hint: hint}
 }
 
-func cloneConfigs(q *request, query api.CloneQuery, _ none) (api.Imported, error) {
-	change, err := q.newChange(query.ImportOptions)
-	if err = cmp.Or(err, checkScope(query.To, "")); err != nil {
-		return api.Imported{}, err
-	}
-	if query.To == cmp.Or(query.Namespace, naming.DefaultNamespace) {
-		return api.Imported{}, conflictingValue("to", "name another namespace",
-			"parameter to is %q, which is the namespace of the originals", query.To)
-	}
-	keys, err := q.selectConfigs(query.ConfigSelection)
-	if err != nil {
-		return api.Imported{}, err
-	}
-	result, err := change.Clone(q.Context(), keys, query.To)
-	return result, stopped(result, err, false)
-}
-
 func removeConfigs(q *request, query api.RemoveConfigsQuery, _ none) (api.Imported, error) {
 	namespace := cmp.Or(query.Namespace, naming.DefaultNamespace)
 	change, err := q.newChange(api.ImportOptions{DryRun: query.DryRun, Note: query.Note, Plan: query.Plan, Diff: query.Diff})

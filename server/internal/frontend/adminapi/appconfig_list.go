@@ -2,12 +2,14 @@ package adminapi
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/delivery"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/internal/paging"
 )
@@ -18,6 +20,8 @@ type configsCursor struct {
 	// Total is counted for the first page only: with a filter, that visits every configuration.
 	Total    int  `json:",omitempty"`
 	Releases bool `json:",omitempty"` // a search has read all main contents
+	// ModifiedMs completes the position in a list that is sorted by change.
+	ModifiedMs int64 `json:",omitempty"`
 }
 
 // configsIn selects the configurations that the caller may read, by parameters that may be empty.
@@ -48,6 +52,24 @@ func (q *request) configsIn(namespace, group, pattern string) (f appconfig.Filte
 	return f, nil
 }
 
+// withSearch narrows a filter by the parameter q of [api.ConfigsQuery].
+func withSearch(f appconfig.Filter, text string) (appconfig.Filter, error) {
+	if len(text) > maxSearchBytes {
+		return f, tooLong("q", maxSearchBytes, "search for a shorter text", "parameter q has %d bytes: the limit is %d", len(text), maxSearchBytes)
+	}
+	pattern, selects := strings.ToLower(strings.TrimSpace(text)), f.Key
+	if pattern == "" {
+		return f, nil
+	}
+	if !strings.Contains(pattern, "*") {
+		pattern = "*" + pattern + "*"
+	}
+	f.Key = func(k naming.ServiceKey) bool {
+		return naming.Matches(pattern, strings.ToLower(k.Name)) && (selects == nil || selects(k))
+	}
+	return f, nil
+}
+
 func checkConfigType(field, kind string) error {
 	if kind != "" && !slices.Contains(appconfig.Types(), kind) {
 		return badValue(field, "send one of "+strings.Join(appconfig.Types(), ", "), "%s is %q", field, web.Printable(kind))
@@ -57,40 +79,107 @@ func checkConfigType(field, kind string) error {
 
 func listedConfig(c appconfig.Listed) api.ConfigState {
 	s := configState(c.ServiceKey, c.Version)
-	s.ReleaseCount = c.Releases
+	s.ReleaseCount, s.Restorable = c.Releases, c.Restorable
 	return s
+}
+
+func tagsOf(v *appconfig.Version) []string {
+	tags := strings.Split(v.Tags, ",")
+	for n, tag := range tags {
+		tags[n] = strings.TrimSpace(tag)
+	}
+	return tags
+}
+
+// configFilter validates the filters of a query, and limits them to the configurations that the caller may read.
+func (q *request) configFilter(asked api.ConfigsQuery) (f appconfig.Filter, err error) {
+	if err := checkConfigType("parameter type", asked.Type); err != nil {
+		return f, err
+	}
+	if asked.Gray && asked.Removed {
+		return f, conflictingValue("removed", "leave out one of them", "parameter removed cannot be combined with gray")
+	}
+	f, err = q.configsIn(asked.Namespace, asked.Group, asked.DataID)
+	if err != nil {
+		return f, err
+	}
+	f.Released, f.Removed = asked.Gray, asked.Removed
+	if asked.App != "" || asked.Tag != "" || asked.Type != "" {
+		f.Version = func(v *appconfig.Version) bool {
+			tagged := asked.Tag == "" || slices.Contains(tagsOf(v), asked.Tag)
+			return tagged && cmp.Or(asked.App, v.App) == v.App && cmp.Or(asked.Type, v.Type) == v.Type
+		}
+	}
+	return withSearch(f, asked.Search)
 }
 
 func findConfigs(q *request, asked api.ConfigsQuery, _ none) (out api.List[api.ConfigState], err error) {
 	size, cursor, err := paging.Read[configsCursor](asked.Page)
-	if err = cmp.Or(err, checkConfigType("parameter type", asked.Type)); err != nil {
+	switch {
+	case err != nil:
 		return out, err
+	case !slices.Contains([]string{"", api.SortName, api.SortChanged}, asked.Sort):
+		return out, badValue("sort", "send name or changed", "parameter sort is %q", web.Printable(asked.Sort))
+	case asked.After != "" && (cursor.ModifiedMs != 0) != (asked.Sort == api.SortChanged):
+		e := paging.InvalidCursor(asked.Page)
+		e.Hint += ", with the same sort"
+		return out, e
 	}
-	f, err := q.configsIn(asked.Namespace, asked.Group, asked.DataID)
+	f, err := q.configFilter(asked)
 	if err != nil {
 		return out, err
-	}
-	if f.Released = asked.Gray; asked.App != "" || asked.Tag != "" || asked.Type != "" {
-		f.Version = func(v *appconfig.Version) bool {
-			tagged := asked.Tag == "" || slices.ContainsFunc(strings.Split(v.Tags, ","), func(tag string) bool { return strings.TrimSpace(tag) == asked.Tag })
-			return tagged && cmp.Or(asked.App, v.App) == v.App && cmp.Or(asked.Type, v.Type) == v.Type
-		}
 	}
 	if asked.After == "" {
 		if _, cursor.Total, err = q.Backend.Configs.Page(q.Context(), f, 0, 0); err != nil {
 			return out, err
 		}
 	}
+	read := q.configsByName
+	if asked.Sort == api.SortChanged {
+		read = q.Backend.Configs.Latest
+	}
+	page, next, err := read(q.Context(), f, appconfig.Position{ModifiedMs: cursor.ModifiedMs, Key: cursor.Key}, size)
+	if err != nil {
+		return out, err
+	}
 	out.Items, out.Total = []api.ConfigState{}, cursor.Total
-	for c, err := range q.Backend.Configs.All(q.Context(), f, cursor.Key) {
-		if err != nil {
-			return out, err
-		}
-		if len(out.Items) == size {
-			out.Next = paging.Cursor(cursor)
-			break
-		}
-		out.Items, cursor.Key = append(out.Items, listedConfig(c)), c.ServiceKey
+	for _, c := range page {
+		out.Items = append(out.Items, listedConfig(c))
+	}
+	if next != (appconfig.Position{}) {
+		out.Next = paging.Cursor(configsCursor{Key: next.Key, ModifiedMs: next.ModifiedMs, Total: cursor.Total})
+	}
+	if asked.Listeners {
+		out.Missing = q.countListeners(out.Items)
 	}
 	return out, nil
+}
+
+// configsByName is [appconfig.Store.Latest] for the order of the keys.
+func (q *request) configsByName(
+	ctx context.Context, f appconfig.Filter, after appconfig.Position, size int,
+) (page []appconfig.Listed, next appconfig.Position, _ error) {
+	for c, err := range q.Backend.Configs.All(ctx, f, after.Key) {
+		if err != nil {
+			return nil, next, err
+		}
+		if len(page) == size {
+			return page, appconfig.Position{Key: page[size-1].ServiceKey}, nil
+		}
+		page = append(page, c)
+	}
+	return page, next, nil
+}
+
+// countListeners sets the number of listeners in each configuration, and returns the nodes without an answer.
+func (q *request) countListeners(configs []api.ConfigState) (missing []string) {
+	keys := make([]naming.ServiceKey, len(configs))
+	for n, c := range configs {
+		keys[n] = naming.ServiceKey{Namespace: c.Namespace, Group: c.Group, Name: c.DataID}
+	}
+	found := q.Backend.Listeners.Find(q.Context(), keys, delivery.Selection{})
+	for n, k := range keys {
+		configs[n].Listeners = new(found.Summaries[k].Current + found.Summaries[k].Pending)
+	}
+	return found.Missing
 }

@@ -17,6 +17,8 @@ import (
 func configRoutes() []route {
 	return []route{
 		call("GET", "configs", access.ReadConfig, "Configurations without their contents; namespace=* lists all namespaces", findConfigs),
+		call("GET", "configs/values", access.ReadConfig, "Groups, applications or tags that configurations have", listConfigValues),
+		call("GET", "configs/compare", access.ReadConfig, "Which configurations of two namespaces are equal, differ or are missing", compareConfigs),
 		call("POST", "configs/search", access.ReadConfig, "Lines of configurations that have a text; namespace=* searches all namespaces", searchConfigs),
 		call("GET", "config", access.ReadConfig, "A configuration with its content and its gray releases, or the version with a number", readConfig),
 		call("PATCH", "config", access.WriteConfig, "Publish content or attributes; the others stay as they are", publishConfig, withContent),

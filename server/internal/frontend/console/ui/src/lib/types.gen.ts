@@ -33,10 +33,12 @@ export interface Routes {
   'GET config/history': { query: { namespace?: string; group?: string; dataId: string; size?: number; after?: string }; body: undefined; result: ListOfConfigState }
   'GET config/listeners': { query: { namespace?: string; group?: string; dataId: string; pending?: boolean; sinceMs?: number; size?: number; after?: string }; body: undefined; result: ConfigListeners }
   'GET config/release': { query: { namespace?: string; group?: string; dataId: string; release?: string }; body: undefined; result: ConfigState }
-  'GET configs': { query: { namespace?: string; group?: string; dataId?: string; app?: string; tag?: string; type?: string; gray?: boolean; size?: number; after?: string }; body: undefined; result: ListOfConfigState }
+  'GET configs': { query: { namespace?: string; group?: string; dataId?: string; app?: string; tag?: string; type?: string; gray?: boolean; q?: string; removed?: boolean; sort?: string; listeners?: boolean; size?: number; after?: string }; body: undefined; result: ListOfConfigState }
+  'GET configs/compare': { query: { namespace?: string; with: string; q?: string; state?: string; size?: number; after?: string }; body: undefined; result: ConfigComparison }
   'GET configs/export': { query: { namespace?: string; group?: string; dataId?: string; configs?: string; partial?: boolean }; body: undefined; result: Blob }
   'GET configs/listeners': { query: { address: string; namespace?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigListener }
   'GET configs/releases': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigRelease }
+  'GET configs/values': { query: { namespace?: string; field: string; q?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigValue }
   'GET events': { query: { namespace?: string; group?: string; service?: string; size?: number; after?: string; address?: string; kind?: string; actor?: string; since?: string; until?: string; dataId?: string }; body: undefined; result: Events }
   'GET explain': { query: { namespace?: string; group?: string; service?: string; size?: number; after?: string; address?: string; cluster?: string; client?: string }; body: undefined; result: Explanations }
   'GET graph': { query: { namespace?: string; group?: string; service?: string; depth?: number }; body: undefined; result: Graph }
@@ -69,7 +71,7 @@ export interface Routes {
   'POST checks/probe': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string }; body: undefined; result: ListOfProbe }
   'POST config/release/promote': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean }; body: undefined; result: ConfigReleaseChanged }
   'POST config/restore': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigRestore>; result: ConfigChanged }
-  'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; configs?: string; partial?: boolean; to: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean }; body: undefined; result: Imported }
+  'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; configs?: string; partial?: boolean; to: string; as?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean }; body: undefined; result: Imported }
   'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; prune?: boolean; maxRemoved?: number; skipInvalid?: boolean }; body: Blob; result: Imported }
   'POST configs/key': { query: {  }; body: undefined; result: undefined }
   'POST configs/search': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: Partial<ConfigSearch>; result: ConfigMatches }
@@ -281,6 +283,14 @@ export interface ClientDetails {
   subscribes: Array<Subscriber> | null
 }
 
+export interface ComparedConfig {
+  group: string
+  dataId: string
+  state: string
+  here?: ConfigState
+  there?: ConfigState
+}
+
 export interface Config {
   namespace: string
   group: string
@@ -310,6 +320,8 @@ export interface Config {
   release?: string
   rule?: ConfigRule
   releaseCount?: number
+  listeners?: number
+  restorable?: number
   releases: Array<ConfigState> | null
 }
 
@@ -340,6 +352,15 @@ export interface ConfigChanged {
   origin?: number
   md5?: string
   warning?: ConfigWarning
+}
+
+export interface ConfigComparison {
+  items: Array<ComparedConfig> | null
+  total: number
+  next?: string
+  missing?: Array<string>
+  counts: Record<string, number> | null
+  partial?: boolean
 }
 
 export interface ConfigDelivery {
@@ -448,6 +469,8 @@ export interface ConfigRelease {
   release?: string
   rule?: ConfigRule
   releaseCount?: number
+  listeners?: number
+  restorable?: number
   listeners: number
   current: number
 }
@@ -523,6 +546,12 @@ export interface ConfigState {
   release?: string
   rule?: ConfigRule
   releaseCount?: number
+  listeners?: number
+  restorable?: number
+}
+
+export interface ConfigValue {
+  value: string
 }
 
 export interface ConfigVersion {
@@ -876,6 +905,13 @@ export interface ListOfConfigRelease {
 
 export interface ListOfConfigState {
   items: Array<ConfigState> | null
+  total: number
+  next?: string
+  missing?: Array<string>
+}
+
+export interface ListOfConfigValue {
+  items: Array<ConfigValue> | null
   total: number
   next?: string
   missing?: Array<string>
