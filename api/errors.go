@@ -29,6 +29,9 @@ const (
 	ReasonAnonymousClients = "anonymous-clients" // the first user would lock out clients without credentials
 	ReasonCopy             = "copy"              // the instances are copies from another registry
 	ReasonUnknownOutcome   = "unknown-outcome"   // a change may still take effect
+	ReasonNoLeader         = "no-leader"         // persistent data needs a leader, and the cluster has none
+	ReasonReadOnly         = "read-only"         // a node cannot write to its disk
+	ReasonEncoding         = "encoding"          // the file in Value is not UTF-8 text
 )
 
 // ErrorHeader is set in the errors of legacy endpoints, whose body is no [Error]. Its value has the fields code,

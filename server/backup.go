@@ -54,7 +54,7 @@ func (b *backups) Restore(ctx context.Context, r io.Reader, o api.RestoreOptions
 		}
 		text += ". Name the file with the secret of the backup with --secret-file (`rollcall secret fingerprint FILE` shows what a file has), " +
 			"or restore everything else with --without-sealed"
-		return api.Restored{}, &naming.InvalidError{Fault: naming.FaultValue, Field: "snapshot", Text: text}
+		return api.Restored{}, &naming.InvalidError{Fault: naming.FaultValue, Field: "snapshot", Rule: naming.RuleRequired, Text: text}
 	}
 	file.SetContent(keys.Records)
 	if author := consistency.AuthorOf(ctx); author.Auditor != nil {

@@ -184,6 +184,15 @@ func (e *EmptyError) Error() string {
 	return text
 }
 
+// EncodingError is the form of [ErrEncoding] for the content of one file.
+type EncodingError struct {
+	Path string
+	text string
+}
+
+func (e *EncodingError) Unwrap() error { return ErrEncoding }
+func (e *EncodingError) Error() string { return e.text }
+
 // check reads each file once.
 func (b *Bundle) check(order []key, found map[key]entry, m *metadata, o Options) error {
 	total := 0
@@ -227,7 +236,7 @@ func (c *collector) add(content []byte, f File) {
 	if name := printable.Text(f.Path); len(content) > MaxFileSize {
 		fault = tooLarge(name, MaxFileSize)
 	} else if err := textfile.Check(name, content); err != nil {
-		fault = faultf(ErrEncoding, "%v", err)
+		fault = &EncodingError{Path: name, text: err.Error()}
 	}
 	if fault == nil {
 		c.Files = append(c.Files, f)

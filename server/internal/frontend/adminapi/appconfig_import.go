@@ -86,12 +86,25 @@ func refusedBody(err error) error {
 	if errors.Is(err, transfer.ErrBusy) {
 		return err
 	}
-	code := api.CodeInvalid
-	if errors.Is(err, bundle.ErrLimit) {
-		code = api.CodeLimit
-	}
 	const hint = "send a zip with the files GROUP/DATAID or a MySQL dump, for example with curl --data-binary @FILE.zip"
-	return &api.Error{Code: code, Text: "the body is refused: " + err.Error(), Hint: hint}
+	e := &api.Error{Code: api.CodeInvalid, Text: "the body is refused: " + err.Error(), Hint: hint, Field: "body"}
+	switch file, wrong := errors.AsType[*bundle.EncodingError](err); {
+	case errors.Is(err, bundle.ErrLimit):
+		e.Code = api.CodeLimit
+	case wrong:
+		e.Reason, e.Value = api.ReasonEncoding, naming.Clip(file.Path)
+	case errors.Is(err, bundle.ErrEncoding):
+		e.Reason = api.ReasonEncoding
+	case errors.Is(err, bundle.ErrUnreadable):
+		e.Reason = string(naming.RuleFormat)
+	case errors.Is(err, bundle.ErrEmpty):
+		e.Reason = string(naming.RuleRequired)
+	case errors.Is(err, bundle.ErrMetadata):
+		e.Reason = api.ReasonSyntax
+	case errors.Is(err, bundle.ErrDuplicate):
+		e.Reason = string(naming.RuleConflict)
+	}
+	return e
 }
 
 func removeConfigs(q *request, query api.RemoveConfigsQuery, _ none) (api.Imported, error) {

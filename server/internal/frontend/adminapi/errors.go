@@ -51,17 +51,32 @@ func translate(err error) *api.Error {
 	}
 	out := &api.Error{Text: err.Error()}
 	out.Code, out.Hint = classify(err)
-	if broken, ok := errors.AsType[*naming.InvalidError](err); ok {
+	if _, full := errors.AsType[*appconfig.FullError](err); full {
+		out.Reason, out.Field = string(naming.RuleQuota), "content"
+	} else if broken, ok := errors.AsType[*naming.InvalidError](err); ok {
 		out.Reason, out.Field, out.Value = string(ruleOf(broken)), fieldName(broken.Field), naming.Clip(broken.Value)
 		if broken.Rule == naming.RuleLength || broken.Rule == naming.RuleCount {
 			out.Limit, _ = strconv.ParseInt(broken.Detail, 10, 64) // 0 if the core reports none
 		}
 	} else if why, refused := access.Refused(err); refused {
 		out.Reason = reasonOf(why)
-	} else if isUnknownOutcome(err) {
-		out.Reason = api.ReasonUnknownOutcome
+	} else {
+		out.Reason = whyUnavailable(err)
 	}
 	return out
+}
+
+// whyUnavailable returns the reason of an error of the stores; empty for any other.
+func whyUnavailable(err error) string {
+	switch {
+	case isUnknownOutcome(err):
+		return api.ReasonUnknownOutcome
+	case errors.Is(err, consistency.ErrReadOnly):
+		return api.ReasonReadOnly
+	case errors.Is(err, consistency.ErrNoLeader):
+		return api.ReasonNoLeader
+	}
+	return ""
 }
 
 // fieldName returns the name that this API has for a parameter of Nacos.

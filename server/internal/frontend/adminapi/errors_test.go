@@ -2,12 +2,15 @@ package adminapi
 
 import (
 	"encoding/json"
+	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/server/internal/frontend/web"
 )
 
@@ -47,5 +50,17 @@ func TestErrors_NotFoundHasAReason(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(r.body), &got), r.body)
 		require.Equal(t, api.CodeNotFound, got.Code, path)
 		require.Equal(t, "unknown", got.Reason, path)
+	}
+}
+
+func TestTranslate_SaysWhyTheClusterIsUnavailable(t *testing.T) {
+	t.Parallel()
+	for cause, want := range map[error]string{
+		consistency.ErrNoLeader: api.ReasonNoLeader, consistency.ErrReadOnly: api.ReasonReadOnly, consistency.ErrClosed: "",
+		errors.Join(consistency.ErrNoLeader, consistency.ErrUnknownOutcome): api.ReasonUnknownOutcome,
+	} {
+		e := translate(fmt.Errorf("write: %w", cause))
+		require.Equal(t, api.CodeUnavailable, e.Code, cause)
+		require.Equal(t, want, e.Reason, cause)
 	}
 }
