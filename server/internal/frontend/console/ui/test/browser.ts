@@ -12,6 +12,7 @@ Object.assign(globalThis, {
     postMessage() {}
   },
 })
+Object.defineProperty(globalThis, 'navigator', { value: { language: 'en' } })
 Object.defineProperty(globalThis, 'sessionStorage', {
   value: {
     getItem: (key: string) => stored.get(key) ?? null,

@@ -3,7 +3,8 @@ import type { Failure } from '../lib/api'
 import { translate } from '../lib/i18n'
 import type { Loaded } from '../lib/query'
 import { Button } from './button'
-import { Status, Text, type Tone } from './display'
+import { Status, type Tone } from './display'
+import { FailureText } from './message'
 import { common, failures } from './text'
 
 interface NoticeProps {
@@ -26,11 +27,10 @@ export function Notice({ tone, title, children, actions }: NoticeProps) {
   )
 }
 
-/** The translated code of a failure, with the cause and the next step in the words of the server. */
+/** The kind of a failure, with its cause and the next step. */
 export function FailureNotice({ of, retry }: { of: Failure | undefined; retry?: () => void }) {
   if (!of) return null
-  const { code, text } = of.body
-  const hint = !of.body.hint?.includes('/openapi.yaml') && of.body.hint // users of the console write no requests
+  const { code } = of.body
   const mayPass = !['invalid', 'forbidden', 'not-found'].includes(code)
   return (
     <Notice
@@ -38,7 +38,7 @@ export function FailureNotice({ of, retry }: { of: Failure | undefined; retry?: 
       title={translate(failures, code)}
       actions={mayPass && retry && <Button onClick={retry}>{common.retry}</Button>}
     >
-      {text && <Text whole>{hint ? `${text}; ${hint}` : text}</Text>}
+      <FailureText of={of} />
     </Notice>
   )
 }

@@ -1,5 +1,6 @@
 import { number } from '../lib/format'
 import { messages } from '../lib/i18n'
+import { operatorName } from '../lib/session'
 
 /** Words that many pages use. */
 export const common = messages({
@@ -9,6 +10,9 @@ export const common = messages({
   undo: ['Undo', '撤销'],
   copy: ['Copy', '复制'],
   copied: ['Copied', '已复制'],
+  details: ['Technical details', '技术详情'],
+  uncertain: ['A change may or may not have been made.', '变更可能已生效，也可能未生效。'],
+  operator: [operatorName, '本机运维人员'],
   retry: ['Try again', '重试'],
   loading: ['Loading…', '加载中…'],
   all: ['All', '全部'],
@@ -35,6 +39,9 @@ export const common = messages({
   ],
 })
 
+/** Returns the author of a change, such as "anna@10.0.0.7", with the operator's name in the present language. */
+export const actorText = (actor: string) => actor.replace(operatorName, common.operator)
+
 /** Headlines of failures, by the code of the error. */
 export const failures = messages({
   invalid: ['This is not valid', '输入无效'],
@@ -46,6 +53,6 @@ export const failures = messages({
   limit: ['A limit is reached', '已达到上限'],
   internal: ['Something went wrong', '出现错误'],
   unavailable: ['The cluster cannot do this now', '集群暂时无法处理'],
-  offline: ['The node does not answer. A change may or may not have been made.', '节点无应答，变更可能已生效，也可能未生效。'],
+  offline: ['The node does not answer', '节点无应答'],
   redirected: ['A proxy has redirected the change. It may not have been made.', '代理重定向了此变更，变更可能未生效。'],
 })

@@ -1,4 +1,4 @@
-import { failureOf } from '../lib/api'
+import { type Failure, failureOf } from '../lib/api'
 import { atom, useAtom } from '../lib/atom'
 import { translate } from '../lib/i18n'
 import { useKey } from '../lib/keys'
@@ -6,11 +6,12 @@ import { visit } from '../lib/session'
 import { Button } from './button'
 import { Status, Text } from './display'
 import { Icon } from './icon'
+import { FailureText } from './message'
 import { common, failures } from './text'
 
 interface Toast {
   text: string
-  failed?: boolean
+  failure?: Failure
   undo?: () => Promise<unknown>
 }
 
@@ -23,7 +24,10 @@ const close = (id: number) => shown.set(shown.get().filter((other) => other.id !
 /** Adds a toast below the others. It replaces those with the same text that have no undo. */
 function show(next: Toast): number {
   lastId++
-  shown.set([...shown.get().filter((other) => other.undo || other.text !== next.text), { ...next, id: lastId }])
+  shown.set([
+    ...shown.get().filter((other) => other.undo || other.text !== next.text || other.failure?.message !== next.failure?.message),
+    { ...next, id: lastId },
+  ])
   return lastId
 }
 
@@ -35,8 +39,8 @@ export function toast(text: string, undo?: () => Promise<unknown>) {
 
 /** Reports the failure of an action that has no place of its own for it. It stays until the user closes it. */
 export function toastFailure(error: unknown) {
-  const { code, text } = failureOf(error).body
-  show({ text: [translate(failures, code), text].filter(Boolean).join(': '), failed: true })
+  const failure = failureOf(error)
+  show({ text: translate(failures, failure.body.code), failure })
 }
 
 export function Toasts() {
@@ -51,8 +55,15 @@ export function Toasts() {
     <div class="toasts" role="status" aria-atomic="false">
       {all.map((present) => (
         <div key={present.id} class="toast">
-          <Status tone={present.failed ? 'bad' : 'good'}>
-            <Text whole={present.failed}>{present.text}</Text>
+          <Status tone={present.failure ? 'bad' : 'good'}>
+            <div>
+              <Text>{present.text}</Text>
+              {present.failure && (
+                <div>
+                  <FailureText of={present.failure} />
+                </div>
+              )}
+            </div>
           </Status>
           {present.undo && (
             <Button small writes onClick={undo(present)}>

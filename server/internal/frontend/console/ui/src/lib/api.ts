@@ -6,9 +6,21 @@ export type Route = keyof Routes
 export type Query<R extends Route> = Routes[R]['query']
 export type Result<R extends Route> = Routes[R]['result']
 
+/** The call that has failed. A failure that a page has worded itself has no route. */
+interface Origin {
+  route?: Route
+  /** Whether the call could change something. */
+  changes?: boolean
+  /** Names the part of a bulk change that has failed. */
+  subject?: string
+}
+
 /** A failed call. Its code is one of docs/reference/http-api.md, "offline" if no node has answered, or "redirected". */
 export class Failure extends Error {
-  constructor(readonly body: ErrorBody) {
+  constructor(
+    readonly body: ErrorBody,
+    readonly origin: Origin = {},
+  ) {
     super(body.text)
   }
 }
@@ -51,19 +63,22 @@ const codes: Record<number, string> = {
 }
 
 /** Reads an error. A legacy route has its code in a header, and its text in a line or in the JSON of Nacos. A proxy has no code. */
-async function refusal(response: Response): Promise<Failure> {
+async function refusal(response: Response, origin: Origin): Promise<Failure> {
   const text = (await response.text()).trim()
   const json = isJSON(response) ? JSON.parse(text) : {}
-  if (typeof json.code === 'string') return new Failure(json)
+  if (typeof json.code === 'string') return new Failure(json, origin)
   const { code, reason, field, value, limit } = Object.fromEntries(
     new URLSearchParams(response.headers.get('Rollcall-Error') ?? ''),
   )
-  return new Failure({
-    code: code ?? codes[response.status] ?? 'internal',
-    text: json.message ?? text,
-    hint: '',
-    ...{ reason, field, value, limit: Number(limit) || undefined },
-  })
+  return new Failure(
+    {
+      code: code ?? codes[response.status] ?? 'internal',
+      text: json.message ?? text,
+      hint: '',
+      ...{ reason, field, value, limit: Number(limit) || undefined },
+    },
+    origin,
+  )
 }
 
 const isJSON = (response: Response) => !!response.headers.get('Content-Type')?.includes('json')
@@ -93,16 +108,17 @@ export async function send<R extends Route>(route: R, parameters: Query<R>, { fo
   headers.set('X-Requested-With', 'rollcall-console') // the node then ignores the basic authentication of a proxy
   const response = await fetch(url(path, query), { ...init, method, body, headers }).catch(() => init.signal?.throwIfAborted())
   const writing = method !== 'GET'
+  const origin = { route, changes: writing && !values.dryRun && !/(^session|\/(wait|search|check|probe))$/.test(path) }
   // After 301, 302 or 303 a browser can repeat a write as GET, and it does not tell which redirect it has followed.
   if (writing && response?.redirected) {
     const text = `the ${method} request was redirected to ${response.url.split('?')[0]}`
-    throw new Failure({ code: 'redirected', text, hint: 'let the proxy forward it, or open the console at that address' })
+    throw new Failure({ code: 'redirected', text, hint: '' }, origin)
   }
   // Only a proxy answers with these statuses, or with a page.
   const absent = !response || [502, 504].includes(response.status) || !!response.headers.get('Content-Type')?.includes('html')
   reached(!absent)
-  if (absent) throw new Failure({ code: 'offline', text: '', hint: '' })
-  if (!response.ok) throw await refusal(response)
+  if (absent) throw new Failure({ code: 'offline', text: '', hint: '' }, origin)
+  if (!response.ok) throw await refusal(response, origin)
   if (writing && path !== 'session' && !path.endsWith('/wait')) writes.set(writes.get() + 1)
   return response
 }

@@ -1,5 +1,6 @@
-import { Text } from '../../kit/display'
+import { Said } from '../../kit/message'
 import { Await, Notice } from '../../kit/notice'
+import { actorText } from '../../kit/text'
 import { clock } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import type { Health, ServiceName, Step } from '../../lib/types.gen'
@@ -32,18 +33,18 @@ const t = messages({
   by: [(who: string) => `by ${who}`, (who) => `操作人 ${who}`],
 })
 
-/** Says a step in the present language. One whose facts would not tell it keeps the sentence of the server. */
-function told({ step, cause, time, node, actor, text, textMessage }: Step) {
-  if (!cause || !/^(registered|enabled|weight|health)$/.test(step)) return text
-  return [
+/** A step by its facts, which are shorter than its sentence. One that they would not tell keeps the sentence. */
+function Finding({ of: { step, cause, time, node, actor, text, textMessage } }: { of: Step }) {
+  if (!cause || !/^(registered|enabled|weight|health)$/.test(step)) return <Said text={text} message={textMessage} />
+  const result = cause === 'health check failed' && textMessage?.parts?.health?.[0]?.params?.detail
+  const facts = [
     cause === 'registered' && step !== 'registered' ? healthCauses.registered : translate(causes, cause),
-    cause === 'health check failed' && textMessage?.parts?.health?.[0]?.params?.detail,
+    result && <Said text={result} />,
     time && clock(time),
     node && t.on(node),
-    cause === 'operator request' && actor && t.by(actor),
+    cause === 'operator request' && actor && t.by(actorText(actor)),
   ]
-    .filter(Boolean)
-    .join(' · ')
+  return <bdi class="text">{facts.filter(Boolean).flatMap((fact, n) => (n ? [' · ', fact] : [fact]))}</bdi>
 }
 
 /** Says why an address is in traffic, out of it, or gone. */
@@ -58,7 +59,7 @@ export function Explanation({ of, health }: { of: ServiceName & { address: strin
             {reason === 'in-traffic' && health?.healthy && <p>{`${words.healthy} · ${translate(healthCauses, health.cause)}`}</p>}
             {findings.map((s) => (
               <p key={s.step}>
-                <Text whole>{told(s)}</Text>
+                <Finding of={s} />
               </p>
             ))}
           </Notice>

@@ -1,0 +1,111 @@
+/** The Chinese for constants that are parameters of messages. */
+export const words = {
+  healthy: '健康',
+  unhealthy: '不健康',
+  disabled: '已下线',
+  drained: '已摘流',
+  misconfigured: '配置有误',
+  unreachable: '不可达',
+  disputed: '结果不一致',
+}
+
+/**
+ * The Chinese for texts that have no code, because nodes store or exchange them as text. As in gettext, the key
+ * is the English text, with %s for each value. The first that fits is used. They only change what is displayed,
+ * and a test fails if the server no longer has one.
+ */
+export const phrases: Record<string, string> = {
+  // Results of probes.
+  '%s (seen by %s)': '{1:detail}（由 {2} 判定）',
+  'connection refused': '连接被拒绝',
+  'no answer': '无应答',
+  'connected, but no answer in time': '已连接，但应答超时',
+  'the name %s does not exist': '域名 {1} 不存在',
+  'HTTP status %s': 'HTTP 状态码 {1}',
+  'no valid HTTP response': '没有有效的 HTTP 响应',
+  'the body of the response is incomplete': '响应体不完整',
+  'the path is not valid in a URL': '路径不是合法的 URL 路径',
+  'gRPC status %s: the server does not report the health of %s': 'gRPC 状态 {1}：对方不报告 {2} 的健康状态',
+  'gRPC status %s': 'gRPC 状态 {1}',
+  'the response has no gRPC status': '响应中没有 gRPC 状态',
+  'unreadable answer': '应答无法解析',
+  'read_only is ON': '数据库处于只读状态',
+  'the authentication method of the account is not supported': '不支持该账号的认证方式',
+  'the server does not offer TLS': '对方不支持 TLS',
+  '%s is not probed: %s': '不允许探测 {1}：{2:quoted}',
+  'this node is shutting down': '本节点正在关闭',
+  'this node has too many probes in progress': '本节点正在进行的探测过多',
+
+  // Texts of events.
+  passed: '检查通过',
+  'no heartbeat for %s': '{1:duration}没有心跳',
+  'connection %s ended, and its client did not return': '连接已断开，客户端未重连',
+  'its client did not return after node %s stopped': '节点 {1} 停止后，客户端未重连',
+  'its client registered other instances in its place': '客户端注册了其他实例来替换它',
+  'settings of cluster %s': '集群 {1} 的设置',
+  override: '人工修改',
+  "a restored backup or the leader's snapshot differs": '恢复的备份或主节点的快照与此前不同',
+  'the subscriber refused a push or did not acknowledge it': '订阅者拒绝了推送，或未确认',
+  'the UDP subscriber stopped querying': 'UDP 订阅者已停止查询',
+  'the subscriber may not read the service, so the node sends it no list': '订阅者没有该服务的读权限，节点不向其发送实例列表',
+  'node %s started': '节点 {1} 已启动',
+  'the share of healthy instances is at most the threshold %s: clients see unhealthy instances as healthy':
+    '健康实例的比例不高于保护阈值 {1}：客户端会把不健康的实例视为健康',
+  'clients see the actual health again': '客户端重新看到真实的健康状态',
+  'registrations beyond 1,000 a second were only counted': '每秒超过 1,000 次的注册仅计数',
+  'changes came faster than they could be recorded, and were only counted': '变更过快，来不及记录，仅计数',
+
+  // States of nodes.
+  'not ready: local data is not complete': '本地数据尚不完整',
+  'not ready: local data is not complete: %s': '本地数据尚不完整：{1:detail}',
+  '%s of %s nodes reached, and no leader is known': '{2} 个节点中已连通 {1} 个，尚无主节点',
+  'this node has no vote yet; the cluster may lose its majority if another node stops':
+    '本节点尚无投票权，再有节点停止就可能失去多数派',
+  'a voting node is dead; the cluster may lose its majority if another node stops':
+    '有投票节点已宕机，再有节点停止就可能失去多数派',
+  'is not reached by gossip: it is down, or its gossip port is closed': '无法通过 gossip 连通：节点已宕机，或 gossip 端口未开放',
+  'is not reached by gossip: it is down, or its gossip port %s is closed': '无法通过 gossip 连通：节点已宕机，或端口 {1} 未开放',
+  'does not answer calls at its peer port %s': '节点间通信端口 {1} 无应答',
+  'it shows no lists until clients had time to register again after a crash': '崩溃后正在等待客户端重新注册',
+  'does not answer %s at its gossip port or its peer port': 'gossip 端口或节点间通信端口不响应 {1}',
+  'this node does not follow the leader, because it cannot write to its log': '本节点无法写入日志，因此未跟随主节点',
+  'no quorum: %s of %s voting nodes are reachable and %s are needed; %s':
+    '已失去多数派：{2} 个投票节点中 {1} 个可达，至少需要 {3} 个。持久化写入会失败，临时实例不受影响',
+  'no leader: this node is no member of a cluster yet; %s': '没有主节点：本节点尚未加入集群。持久化写入会失败，临时实例不受影响',
+  'no leader: none is elected yet; %s': '尚未选出主节点。持久化写入会失败，临时实例不受影响',
+  'this node cannot decrypt %s configurations, whose key a restore has replaced: %s':
+    '恢复备份时替换了密钥，本节点无法解密 {1} 个配置：请重新发布或删除这些配置',
+  'this node cannot decrypt %s': '本节点缺少加密这些数据时使用的密钥：请修正密钥文件。详情：{1:quoted}',
+  'the secrets stay as they were, but the node would not start again: %s': '仍在使用原密钥，但节点将无法再次启动：{1:quoted}',
+
+  // Rows and warnings of an import or a clone.
+  'not valid %s: %s': '不是有效的 {1}：{2:quoted}',
+  'it exists and is different. Choose the policy overwrite or skip': '已存在且内容不同，请选择覆盖或跳过',
+  'it exists, and you may not read it. Choose the policy overwrite or skip': '已存在，但你没有读权限，请选择覆盖或跳过',
+  '%s is blank: give it a value': '`{1}` 不能为空',
+  '%s is %s: it must consist of ASCII letters, digits and the signs _ - . :': '名称 {2} 只能包含英文字母、数字和 `_ - . :`',
+  '%s is not UTF-8: line %s has another encoding, %s': '{1} 的第 {2} 行不是 UTF-8 编码（可能是 GBK），请另存为 UTF-8',
+  '%s is not UTF-8 text%s': '{1} 不是 UTF-8 文本文件',
+  '%s has more than %s bytes, which is the limit. Divide it': '{1} 超过 {2} 字节的上限，请拆分',
+  'type is %s: it must be one of %s. Correct it in .metadata.yml': '格式 {1} 无效，请在 `.metadata.yml` 中改为 `{2}` 之一',
+  'the import has this configuration twice: remove one of them': '该配置出现了两次，请删除其中一个',
+  'the configuration has changed since it was read: read it again, and repeat the change': '配置已被修改，请重新预览',
+  'the configurations of all applications %s': '配置的存储配额已用完',
+  'no leader: persistent data takes no writes%s': '集群没有主节点，未写入',
+  'outcome unknown: the write may still take effect%s': '结果未知，写入仍可能生效',
+  'no role of this user allows the request: %s': '没有权限，请联系管理员',
+  'its name is ignored': '此类文件名会被忽略',
+  'it is outside the directory that has the metadata': '不在元数据所在的目录中',
+  'it is metadata, but not that of this set': '是其他导出包的元数据',
+  'it is in a directory within a group': '位于分组下的子目录中',
+  'it is not in the directory of a group': '不在任何分组的目录中',
+  'it is a MySQL dump. To publish the configurations in it, name that file itself, unpacked':
+    '这是 MySQL 导出文件，请解压后单独导入',
+  '%s has no item for it': '{1} 中没有对应的条目',
+  '%s has an item for it, but there is no such file': '{1} 中有对应的条目，但文件不存在',
+  '%s has the unknown key %s, which is ignored': '已忽略 {1} 中的未知字段 {2}',
+  'files of other groups than %s are left out: %s': '已略过 {2} 个不属于分组 {1} 的文件',
+  'the files of the directory %s are read as the group %s': '目录 {1} 中的文件将归入分组 {2}',
+  'the directory %s of the zip is read as the parent of the groups, not as a group':
+    '目录 {1} 被视为各分组的上级目录，而不是分组',
+}

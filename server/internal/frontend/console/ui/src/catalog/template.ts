@@ -1,0 +1,52 @@
+import { clock } from '../lib/format'
+
+/** Enclose a command or a flag, and a quotation, in a filled template. A backtick could be part of a name. */
+export const [codeMark, quoteMark] = ['\uE000', '\uE001']
+
+export const quoted = (text: string) => quoteMark + text + quoteMark
+
+/**
+ * Fills a template in the syntax of the Go package internal/message. Commands and flags stand between backticks.
+ * textOf returns the text of a placeholder; nothing if it has no value.
+ */
+export function fill(template: string, textOf: (name: string, format: string) => string | undefined): string {
+  return template.replaceAll('`', codeMark).replace(/\[([^\]]*)\]|\{[^}]*\}/g, (found, optional?: string) =>
+    (optional?.split('|') ?? [found])
+      .flatMap((clause) => {
+        let complete = true
+        const text = clause.replace(/\{(\w+)(?::([^}]*))?\}/g, (_, name, format = '') => {
+          const value = textOf(name, format)
+          complete &&= !!value
+          return value ?? ''
+        })
+        return complete ? text : []
+      })
+      .join('，'),
+  )
+}
+
+/** The titles of the pages of the manual that messages refer to. */
+export const manualPages: Record<string, string> = {
+  'docs/operate/backup.md': 'Back up and restore',
+  'docs/operate/failures.md': 'Failures and recovery',
+}
+
+/** Prepares an English text of the server for the page. */
+export const english = (text: string) =>
+  text
+    .split('`')
+    .map((part, n) => (n % 2 ? part : prose(part)))
+    .join(codeMark)
+
+/** Makes times local, cites the manual by its titles, and marks flags. */
+function prose(text: string): string {
+  const today = new Date().toISOString().slice(0, 10)
+  return text
+    .replace(/(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d:\d\d:\d\d)(?:Z| UTC)/g, (_, day = today, time) => clock(`${day}T${time}Z`))
+    .replace(/(docs\/[\w/-]+\.md)(?:#(\w)([\w-]*))?/g, (found, page, first = '', rest = '') => {
+      const title = manualPages[page]
+      const section = first && `, section ${quoted(first.toUpperCase() + rest.replaceAll('-', ' '))}`
+      return title ? `the manual, page ${quoted(title)}${section}` : found
+    })
+    .replace(/(?<![\w-])--[a-z][\w-]*/g, `${codeMark}$&${codeMark}`)
+}

@@ -1,0 +1,95 @@
+import './browser'
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import { phrase, sentence } from '../src/catalog/chinese'
+import { errors } from '../src/catalog/errors'
+import { explain } from '../src/catalog/failure'
+import { templates } from '../src/catalog/messages'
+import { phrases } from '../src/catalog/phrases'
+import { codeMark, english, manualPages, quoted } from '../src/catalog/template'
+import { Failure } from '../src/lib/api'
+import { clock } from '../src/lib/format'
+import { language } from '../src/lib/i18n'
+
+const root = '../../../../../' // of the repository; the tests run in ui
+const read = (path: string) => readFileSync(root + path, 'utf8')
+const all = (text: string, pattern: RegExp) => [...new Set([...text.matchAll(pattern)].map((match) => match[1] ?? ''))].sort()
+const joinLiterals = (source: string) => source.replace(/" \+\s+"/g, '')
+
+const catalogSource = joinLiterals(read('internal/message/catalog.go'))
+const recovery = /const recovery = "(.*)"/.exec(catalogSource)?.[1]
+const catalog = [...catalogSource.replaceAll('" + recovery', `${recovery}"`).matchAll(/^\t"([\w.-]+)": +"(.*)",$/gm)]
+
+test('each message has a Chinese template with the same placeholders, commands and references', () => {
+  assert.deepEqual(Object.keys(templates).sort(), catalog.map(([, code]) => code).sort())
+  for (const [, code = '', source = ''] of catalog) {
+    const template = templates[code] ?? ''
+    assert.deepEqual(all(template, /\{(\w+)/g), all(source, /\{(\w+)/g), code)
+    for (const literal of all(source, /(`[^`]*`|--[\w-]+|docs\/[\w/.#-]+)/g))
+      assert.ok(template.includes(literal), `${code}: ${literal}`)
+    assert.doesNotMatch(template.replace(/`[^`]*`|\{[^}]*\}/g, '_'), /[a-z]+ [a-z]+/, code)
+  }
+})
+
+test('each code and reason of an error has a Chinese sentence', () => {
+  const codes = all(read('api/errors.go') + read('naming/errors.go'), /^\t(?:Code|Reason|Rule)\w+ +(?:\w+ )?= "(.*?)"/gm)
+  assert.ok(codes.includes('invalid') && codes.includes('credentials') && codes.includes('quota'))
+  for (const code of codes) assert.ok(errors[code], code)
+  for (const [key, wording] of Object.entries(errors)) assert.match([wording].flat().at(-1) ?? '', /\p{Script=Han}/u, key)
+})
+
+test('the server has each text that is translated without a code', () => {
+  const files = ['server', 'internal', 'consistency'].flatMap((directory) => goFiles(directory))
+  const source = joinLiterals(files.map(read).join('\n') + catalogSource)
+  for (const text of Object.keys(phrases)) {
+    for (const part of text.split('%s')) assert.ok(source.includes(part.replace(/^[:; ]+|[:; ]+$/g, '')), `${text}: ${part}`)
+  }
+})
+
+function goFiles(directory: string): string[] {
+  return readdirSync(root + directory, { withFileTypes: true }).flatMap((entry) => {
+    const path = `${directory}/${entry.name}`
+    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : goFiles(path)
+    return /(?<!_test)\.go$/.test(path) ? [path] : []
+  })
+}
+
+test('references have the titles of the manual', () => {
+  for (const reference of all(catalogSource, /(docs\/[\w/.#-]+)/g)) {
+    const [page = '', anchor] = reference.split('#')
+    const headings = read(page).split('\n')
+    assert.equal(headings[0], `# ${manualPages[page]}`)
+    const sections = headings.flatMap((line) => (line.startsWith('## ') ? quoted(line.slice(3)) : []))
+    assert.ok(!anchor || sections.some((title) => english(reference).endsWith(title)), reference)
+  }
+})
+
+test('a message has its parts, clauses, times and durations', () => {
+  const time = '2030-01-02T10:00:00Z'
+  const health = { code: 'health.no-heartbeat', params: { duration: '1m30s' } }
+  assert.equal(
+    sentence({ code: 'health.details', params: { lastHeartbeat: time }, parts: { health: [health] } }),
+    `已有 1 分 30 秒没有心跳，最后一次心跳在 ${clock(time)}`,
+  )
+  assert.equal(sentence({ code: 'service.out-of-traffic', params: { drained: '2', noWeight: '1' } }), '2 个已摘流，1 个权重为 0')
+  assert.equal(sentence({ code: 'node.down', params: { node: '`{node}[a|b]' } }), '`{node}[a|b] 已宕机')
+  assert.equal(english(`since ${time}: \`a ${time}\``), `since ${clock(time)}: ${codeMark}a ${time}${codeMark}`)
+})
+
+test('what the catalog lacks keeps the text of the server', () => {
+  assert.equal(sentence({ code: 'of.the-future' }), undefined)
+  assert.equal(sentence({ code: 'node.dead-voter', parts: { state: [{ code: 'constructor' }] } }), undefined)
+  assert.equal(phrase('HTTP status 503 (seen by n1)'), 'HTTP 状态码 503（由 n1 判定）')
+  assert.equal(phrase('tls: bad record'), quoted('tls: bad record'))
+  const future = new Failure({ code: 'of-the-future', text: 'it is so', hint: 'use curl' }, { route: 'GET services' })
+  language.set('zh')
+  assert.deepEqual(explain(future), { sentence: 'it is so' })
+})
+
+test('only a failed change may have taken effect', () => {
+  language.set('en')
+  const body = { code: 'unavailable', reason: 'unknown-outcome', text: 'context deadline exceeded', hint: '' }
+  assert.match(explain(new Failure(body, { route: 'PATCH config', changes: true })).sentence, /may still take effect/)
+  assert.doesNotMatch(explain(new Failure(body, { route: 'POST holders/wait' })).sentence, /effect|change/)
+})
