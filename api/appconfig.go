@@ -51,8 +51,8 @@ type ConfigState struct {
 	Rule         ConfigRule `json:"rule,omitzero"`
 	ReleaseCount int        `json:"releaseCount,omitempty"` // of the configuration; not in a history
 
-	// Listeners counts the clients that listen to the configuration; only with [ConfigsQuery].Listeners.
-	Listeners *int `json:"listeners,omitempty"`
+	// ListenerCount is the number of clients that listen to the configuration; only with [ConfigsQuery].Listeners.
+	ListenerCount *int `json:"listenerCount,omitempty"`
 	// Restorable is the number of the last main content; only with [ConfigsQuery].Removed. 0: it is no longer kept.
 	Restorable int64 `json:"restorable,omitempty"`
 }

@@ -179,7 +179,7 @@ func (q *request) countListeners(configs []api.ConfigState) (missing []string) {
 	}
 	found := q.Backend.Listeners.Find(q.Context(), keys, delivery.Selection{})
 	for n, k := range keys {
-		configs[n].Listeners = new(found.Summaries[k].Current + found.Summaries[k].Pending)
+		configs[n].ListenerCount = new(found.Summaries[k].Current + found.Summaries[k].Pending)
 	}
 	return found.Missing
 }

@@ -85,8 +85,8 @@ func TestConfigs_Listeners_AreCountedOnRequest(t *testing.T) {
 		c.backend.Configs.Notices().Watch(func() {}, nil).Listen(t.Context(), []watch.Known{{Key: k}})
 	}
 	items := askConfigs[api.List[api.ConfigState]](c, "GET configs?listeners=true", "").Items
-	require.Equal(t, []*int{new(0), new(2)}, []*int{items[0].Listeners, items[1].Listeners})
-	require.NotContains(t, c.ask("GET configs", "").body, "listeners")
+	require.Equal(t, []*int{new(0), new(2)}, []*int{items[0].ListenerCount, items[1].ListenerCount})
+	require.NotContains(t, c.ask("GET configs", "").body, "listenerCount")
 }
 
 func TestConfigValues_AreThoseOfReadableConfigurations(t *testing.T) {

@@ -320,7 +320,7 @@ export interface Config {
   release?: string
   rule?: ConfigRule
   releaseCount?: number
-  listeners?: number
+  listenerCount?: number
   restorable?: number
   releases: Array<ConfigState> | null
 }
@@ -469,7 +469,7 @@ export interface ConfigRelease {
   release?: string
   rule?: ConfigRule
   releaseCount?: number
-  listeners?: number
+  listenerCount?: number
   restorable?: number
   listeners: number
   current: number
@@ -546,7 +546,7 @@ export interface ConfigState {
   release?: string
   rule?: ConfigRule
   releaseCount?: number
-  listeners?: number
+  listenerCount?: number
   restorable?: number
 }
 
