@@ -31,6 +31,23 @@ type ConfigReleaseChange struct {
 	Force bool `json:"force,omitempty"` // publish a content with a syntax error
 }
 
+// ConfigRuleMatchQuery is the query of GET /rollcall/v1/config/release/match. It has one field of a [ConfigRule].
+type ConfigRuleMatchQuery struct {
+	ConfigName
+	Addresses string `query:"addresses"`
+	Tag       string `query:"tag"`
+	Labels    string `query:"labels"`
+	Replaces  string `query:"replaces"` // a gray release that counts as stopped
+}
+
+// ConfigRuleMatch counts the listeners that a gray release with a rule would get now.
+type ConfigRuleMatch struct {
+	Listeners  int      `json:"listeners"`         // of the configuration, on all nodes
+	Selected   int      `json:"selected"`          // would get the release
+	Overridden int      `json:"overridden"`        // match the rule, but get a release that takes precedence
+	Missing    []string `json:"missing,omitempty"` // nodes whose listeners are not counted
+}
+
 // ConfigReleaseEnd is the query of DELETE /rollcall/v1/config/release, where IfNumber refers to the release,
 // and of POST /rollcall/v1/config/release/promote.
 type ConfigReleaseEnd struct {

@@ -59,6 +59,7 @@ type ConfigListener struct {
 	Transport string            `json:"transport"`        // TransportGRPC, or TransportHTTP for long polls
 	Client    string            `json:"client,omitempty"` // the id of its connection
 	Agent     string            `json:"agent,omitempty"`  // its SDK
+	App       string            `json:"app,omitempty"`    // the name that it reports
 	Tag       string            `json:"tag,omitempty"`
 	Labels    map[string]string `json:"labels,omitempty"`
 

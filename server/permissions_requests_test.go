@@ -118,6 +118,7 @@ dryRun=true&content=&type=json
 ifNumber=99
 casMd5=0
 release=tag_none
+addresses=127.0.0.0/8&labels=
 beta=true
 search=blur
 search=blur&config_detail=content-b

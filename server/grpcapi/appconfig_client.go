@@ -27,7 +27,9 @@ func (c *conn) configClient() appconfig.Client {
 func (c *conn) configClientLocked() *appconfig.Client {
 	if c.identity == nil {
 		labels := c.appLabelsLocked()
-		c.identity = &appconfig.Client{Address: c.client.IP, Tag: labels[nacos.TagHeader], Labels: labels, ID: c.id, Agent: c.client.Agent}
+		c.identity = &appconfig.Client{
+			Address: c.client.IP, Tag: labels[nacos.TagHeader], Labels: labels, ID: c.id, Agent: c.client.Agent, App: c.client.App,
+		}
 	}
 	return c.identity
 }

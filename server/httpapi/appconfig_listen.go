@@ -97,7 +97,7 @@ func (s *Server) listenConfigs(q *request) (any, error) {
 		}
 	}, func(k naming.ServiceKey) bool { return caller.May(access.ReadConfig, k) })
 	client := q.configClient()
-	client.Polls = true
+	client.Polls, client.App = true, q.Header.Get("Client-AppName")
 	w.Identify(client)
 	defer w.Pause()
 	changed := w.Listen(q.Context(), known)

@@ -30,6 +30,7 @@ type Directory struct {
 	transit   *confirm.Transit
 	listeners fanout.Question[question, answer]
 	listened  fanout.Question[addressQuestion, []Listened]
+	match     fanout.Question[matchQuestion, api.ConfigRuleMatch]
 }
 
 // New registers the questions of a directory.
@@ -37,6 +38,7 @@ func New(nodes *fanout.Nodes, store *appconfig.Store, log Log, transit *confirm.
 	d := &Directory{node: nodes.Self(), store: store, log: log, transit: transit}
 	d.listeners = fanout.Register(nodes, "config.listeners", d.local)
 	d.listened = fanout.Register(nodes, "config.listened", d.localListened)
+	d.match = fanout.Register(nodes, "config.match", d.localMatch)
 	return d
 }
 

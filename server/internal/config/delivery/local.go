@@ -110,7 +110,7 @@ func (d *Directory) rowOf(k naming.ServiceKey, l *watch.Listener) row {
 	r := row{api.ConfigListener{
 		ConfigName: api.ConfigNameOf(k),
 		Address:    l.Address, Node: d.node, Transport: api.TransportGRPC, Client: l.ID, Agent: l.Agent, Tag: l.Tag, Labels: l.Labels,
-		State: stateOf(l), MD5: l.MD5(), Release: l.Rule().Name(),
+		App: l.App, State: stateOf(l), MD5: l.MD5(), Release: l.Rule().Name(),
 	}, l.Serial}
 	if r.WantedNumber, r.WantedMD5 = l.Wanted(); l.Polls {
 		r.Transport = api.TransportHTTP

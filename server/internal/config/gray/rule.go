@@ -16,8 +16,8 @@ type Client struct {
 	Labels  map[string]string // without the prefix that SDKs add
 	Strict  bool              // it reads only gray releases, never the main content
 
-	ID, Agent string // of its connection, and its SDK; both only describe it
-	Polls     bool   // it listens with long polls
+	ID, Agent, App string // of its connection, its SDK and its application; they only describe it
+	Polls          bool   // it listens with long polls
 }
 
 // Rule selects the clients of a gray release. One field is set; the zero rule is that of the main content.

@@ -30,12 +30,26 @@ type Set []Live
 // UnmarshalJSON implements [json.Unmarshaler]. A decoded set parses its addresses once, at their first use.
 func (s *Set) UnmarshalJSON(text []byte) error {
 	err := json.Unmarshal(text, (*[]Live)(s))
-	for n, l := range *s {
+	s.parseOnce()
+	return err
+}
+
+func (s Set) parseOnce() {
+	for n, l := range s {
 		if list := l.Rule.Addresses; list != "" {
-			(*s)[n].addresses = new(sync.OnceValue(func() *addressSet { return parseAddresses(list) }))
+			s[n].addresses = new(sync.OnceValue(func() *addressSet { return parseAddresses(list) }))
 		}
 	}
-	return err
+}
+
+// Selector returns a function that reports whether a client matches any of some rules.
+func Selector(rules ...Rule) func(*Client) bool {
+	s := make(Set, len(rules))
+	for n, r := range rules {
+		s[n].Rule = r
+	}
+	s.parseOnce()
+	return func(c *Client) bool { return s.Index(c) >= 0 }
 }
 
 // Find returns the release with a name, or for an empty name the main content.

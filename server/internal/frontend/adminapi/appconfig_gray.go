@@ -25,6 +25,7 @@ func releaseRoutes() []route {
 	return []route{
 		call("GET", "configs/releases", access.ReadConfig, "Gray releases with the numbers of their listeners; namespace=* lists all namespaces", listReleases),
 		call("GET", "config/release", access.ReadConfig, "A gray release with its content", readRelease),
+		call("GET", "config/release/match", access.ReadConfig, "Count the listeners that a gray release with a rule would get", matchRelease),
 		call("PUT", "config/release", access.WriteConfig, "Publish content for the clients that a rule selects", publishRelease, withContent),
 		call("DELETE", "config/release", access.WriteConfig, "Stop a gray release; its clients get the main content", stopRelease),
 		call("POST", "config/release/promote", access.WriteConfig, "Make a gray release the main content, and end it", promoteRelease),
@@ -144,6 +145,21 @@ func readRelease(q *request, asked api.ConfigReleaseName, _ none) (out api.Confi
 		return out, cmp.Or(err, appconfig.ErrNoRelease)
 	}
 	return configState(k, v), nil
+}
+
+func matchRelease(q *request, asked api.ConfigRuleMatchQuery, _ none) (out api.ConfigRuleMatch, err error) {
+	k, err := q.allowedConfig(asked.ConfigName)
+	if err != nil {
+		return out, err
+	}
+	if asked.Addresses+asked.Tag+asked.Labels == "" {
+		return out, missingValue("rule", "send one of addresses, tag and labels", "the query has no rule")
+	}
+	rule, err := strictRule(api.ConfigRule{Addresses: asked.Addresses, Tag: asked.Tag, Labels: asked.Labels})
+	if err = cmp.Or(err, appconfig.CheckRule(rule)); err != nil {
+		return out, err
+	}
+	return q.Backend.Listeners.Match(q.Context(), k, rule, gray.Canonical(asked.Replaces))
 }
 
 func publishRelease(q *request, name api.ConfigName, c api.ConfigReleaseChange) (out api.ConfigReleaseChanged, err error) {

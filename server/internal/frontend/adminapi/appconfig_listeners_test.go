@@ -51,3 +51,21 @@ func TestListeners_OfAnAddressArePagedAndOnlyTheReadableOnes(t *testing.T) {
 		require.Equal(t, status, n.do(t, "GET "+prefix+request, shop, nil).status, request)
 	}
 }
+
+func TestMatchRelease_CountsListenersAndRefusesWhatAPublicationWould(t *testing.T) {
+	n := guarded(t)
+	w := n.backend.Configs.Notices().Watch(func() {}, nil)
+	w.Identify(appconfig.Client{Address: "127.0.0.7"})
+	w.Listen(t.Context(), []watch.Known{{Key: naming.ServiceKey{Namespace: "shop", Group: naming.DefaultGroup, Name: "a"}}})
+	shop := n.login(t, "shop")
+	match := func(query string) response {
+		return n.do(t, "GET "+prefix+"config/release/match?dataId=a&"+query, shop, nil)
+	}
+	require.JSONEq(t, `{"listeners":1,"selected":1,"overridden":0}`, match("namespace=shop&addresses=127.0.0.0/24").body)
+	require.Equal(t, http.StatusForbidden, match("tag=blue").status)
+	for rule, words := range map[string]string{
+		"": "no rule", "addresses=127.0.0.*": "127.0.0.*", "labels=zone": "KEY=VALUE", "tag=a&labels=b=c": "more than one",
+	} {
+		match("namespace=shop&"+rule).requireError(t, http.StatusBadRequest, api.CodeInvalid, words)
+	}
+}

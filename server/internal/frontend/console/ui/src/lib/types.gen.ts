@@ -33,6 +33,7 @@ export interface Routes {
   'GET config/history': { query: { namespace?: string; group?: string; dataId: string; size?: number; after?: string }; body: undefined; result: ListOfConfigState }
   'GET config/listeners': { query: { namespace?: string; group?: string; dataId: string; pending?: boolean; sinceMs?: number; size?: number; after?: string }; body: undefined; result: ConfigListeners }
   'GET config/release': { query: { namespace?: string; group?: string; dataId: string; release?: string }; body: undefined; result: ConfigState }
+  'GET config/release/match': { query: { namespace?: string; group?: string; dataId: string; addresses?: string; tag?: string; labels?: string; replaces?: string }; body: undefined; result: ConfigRuleMatch }
   'GET configs': { query: { namespace?: string; group?: string; dataId?: string; app?: string; tag?: string; type?: string; gray?: boolean; q?: string; removed?: boolean; sort?: string; listeners?: boolean; size?: number; after?: string }; body: undefined; result: ListOfConfigState }
   'GET configs/compare': { query: { namespace?: string; with: string; q?: string; state?: string; size?: number; after?: string }; body: undefined; result: ConfigComparison }
   'GET configs/export': { query: { namespace?: string; group?: string; dataId?: string; configs?: string; partial?: boolean }; body: undefined; result: Blob }
@@ -394,6 +395,7 @@ export interface ConfigListener {
   transport: string
   client?: string
   agent?: string
+  app?: string
   tag?: string
   labels?: Record<string, string>
   state: string
@@ -510,6 +512,13 @@ export interface ConfigRule {
   addresses?: string
   tag?: string
   labels?: string
+}
+
+export interface ConfigRuleMatch {
+  listeners: number
+  selected: number
+  overridden: number
+  missing?: Array<string>
 }
 
 export interface ConfigSearch {
