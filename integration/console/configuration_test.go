@@ -14,14 +14,19 @@ import (
 	"rollcall/integration"
 )
 
-// editorOf is the element with the lines of the last editor or diff that takes input.
-const editorOf = `[...probe.scope().querySelectorAll('.editor')].at(-1)?.shadowRoot.querySelector('.cm-content')`
+const (
+	// sidesOf are the elements with the lines of the last editor or diff that takes input. A diff can have two.
+	sidesOf  = `[...[...probe.scope().querySelectorAll('.editor')].at(-1)?.shadowRoot.querySelectorAll('.cm-content') ?? []]`
+	editorOf = sidesOf + `[0]`
+)
 
 // editorHas waits until the editor, or in a dialog the diff, shows each text.
 func (b *tab) editorHas(texts ...string) {
 	b.t.Helper()
 	for _, text := range texts {
-		b.until("the editor shows "+text, func() bool { return strings.Contains(eval[string](b, editorOf+"?.innerText ?? ''"), text) })
+		b.until("the editor shows "+text, func() bool {
+			return strings.Contains(eval[string](b, sidesOf+`.map((e) => e.innerText + '\n').join('')`), text)
+		})
 	}
 }
 
@@ -109,7 +114,7 @@ func TestConfiguration_FromCreationToGoingBack(t *testing.T) {
 	b.fill("Description", hostile)
 	b.click("Review changes")
 	b.editorHas("maxpool: 2\n", "maxpool: 20")
-	b.sees("→ " + hostile)
+	b.sees("Publish app.yaml to public, 1 listener", "Group DEFAULT_GROUP", "→ "+hostile)
 	note := hostile + strings.Repeat("n", 150)
 	b.fill("Note", note)
 	b.check("configuration-review")
@@ -125,20 +130,23 @@ func TestConfiguration_FromCreationToGoingBack(t *testing.T) {
 	b.sees("Created")
 	require.Contains(t, eval[string](b, "document.body.textContent"), "v1/config/history?")
 	b.check("configuration-history")
-	b.click("Compare")
+	b.click("More actions: Version 2")
+	b.click("Show changes")
 	b.editorHas("maxpool: 2\n", "maxpool: 20")
 	b.choose("From", "Version 2")
 	b.sees("The content is the same.")
 	b.click("Close")
 	b.click("Roll back…")
 	b.editorHas("maxpool: 20")
+	b.sees("Roll back app.yaml in public to version 1, 1 listener")
 	b.click("Publish")
 	b.sees("Version 3 is published")
 	first.Number = 3
 	require.Equal(t, first, appYAML(t, n))
 
-	b.click("More actions")
+	b.click("Actions")
 	b.click("Remove…")
+	b.sees("Remove app.yaml from public, 1 listener")
 	b.click("Remove")
 	b.sees("This configuration does not exist", "Removed")
 	b.click("Roll back…")
@@ -172,9 +180,16 @@ func TestConfiguration_TwoPeopleLoseNoText(t *testing.T) {
 	ben.sees("Places that both have changed: 1")
 	ben.lacks("Their changes")
 	ben.editorHas("a: 12", "a: 14", "Take theirs")
+	ben.typeAtLine(2, "6")
+	ben.editorHas("b: 16")
+	clashes := func() int { return eval[int](ben, editorOf+".querySelectorAll('.cm-chunkButtons').length") }
+	require.Equal(t, 1, clashes(), "changes that only Ben has made are not marked")
 	ben.check("configuration-merged")
+	eval[bool](ben, "("+editorOf+".querySelector('.cm-chunkButtons button').click(), true)") // Keep mine
+	ben.lacks("Places that both have changed")
+	require.Zero(t, clashes())
 	ben.publishDraft(3)
-	require.Equal(t, "a: 14\nb: 1\nc: 155\nd: 1\ne: 13\n", appYAML(t, n).Content)
+	require.Equal(t, "a: 14\nb: 16\nc: 155\nd: 1\ne: 13\n", appYAML(t, n).Content)
 	anna.editorHas("c: 155")
 }
 
@@ -243,6 +258,7 @@ func TestConfiguration_GrayReleaseAndReader(t *testing.T) {
 
 	b.click("Promote…")
 	b.editorHas("a: 10")
+	b.sees("Promote the gray release beta of app.yaml in public, 1 listener")
 	b.click("Promote")
 	b.sees("Version 4 is published", "1 of 1 listener")
 	b.lacks("Addresses")

@@ -1,3 +1,4 @@
 // The second script of the console. Pages import only its types, and load it by its URL.
-export { merge } from './editor/merge'
+export { type Clashes, merge } from './editor/merge'
+export { mountSides } from './editor/sides'
 export { mount, type Options } from './editor/view'

@@ -31,7 +31,7 @@ const control = {
 
 // The tokens of the console reach into the shadow root, and follow its theme.
 const theme = EditorView.theme({
-  '&': { maxHeight: 'var(--most)', fontSize: '0.8125rem' },
+  '&': { height: 'var(--height, auto)', maxHeight: 'var(--most)', fontSize: '0.8125rem' },
   '&.cm-focused': { outline: 'none' },
   '.cm-scroller': { overflow: 'auto', fontFamily: 'var(--mono)', lineHeight: '1.6' },
   '.cm-content, .cm-gutter': { minHeight: 'var(--least)' },
@@ -60,12 +60,16 @@ const theme = EditorView.theme({
   '&.cm-merge-b .cm-changedLine': { background: 'var(--good-tint)' },
   '.cm-changedLine::before': sign('+', 'var(--good)'),
   '&.cm-merge-b .cm-changedText': { background: 'none', boxShadow: '0 2px var(--good)' },
-  '.cm-deletedChunk': { background: 'var(--bad-tint)' },
-  '.cm-deletedLine::before': sign('−', 'var(--bad)'),
-  '&.cm-merge-b .cm-deletedChunk .cm-deletedText': { background: 'none', boxShadow: '0 2px var(--bad)' },
+  '.cm-deletedChunk, &.cm-merge-a .cm-changedLine': { background: 'var(--bad-tint)' },
+  '.cm-deletedLine::before, &.cm-merge-a .cm-changedLine::before': sign('−', 'var(--bad)'),
+  '&.cm-merge-b .cm-deletedChunk .cm-deletedText, &.cm-merge-a .cm-changedText': {
+    background: 'none',
+    boxShadow: '0 2px var(--bad)',
+  },
   '.cm-deletedChunk .cm-chunkButtons': { position: 'static', float: 'right', fontFamily: 'system-ui' },
   '.cm-deletedChunk:has(button)': { display: 'flow-root' },
   '.cm-collapsedLines': { background: 'var(--sunken)', color: 'var(--muted)' },
+  '.cm-collapsedLines:before, .cm-collapsedLines:after': { content: 'none' }, // many systems lack the glyph of the default
 })
 
 export const look = [theme, syntaxHighlighting(colours)]

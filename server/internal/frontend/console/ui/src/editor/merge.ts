@@ -2,8 +2,16 @@ import { Chunk } from '@codemirror/merge'
 import { Text } from '@codemirror/state'
 import { diffConfig } from './bytes'
 
-/** Adds their changes of a base to mine. Where both have changed the same lines, mine stay, and that counts as a clash. */
-export function merge(base: string, mine: string, theirs: string): { content: string; clashes: number } {
+/** The places that both have changed: their number, and the merged content with their lines there. */
+export type Clashes = { count: number; theirs: string }
+
+/** Adds their changes of a base to mine. Where both have changed the same lines, mine stay. */
+export function merge(base: string, mine: string, theirs: string): { content: string; clashes?: Clashes } {
+  const { content, clashes } = combine(base, mine, theirs)
+  return { content, clashes: clashes ? { count: clashes, theirs: combine(base, theirs, mine).content } : undefined }
+}
+
+function combine(base: string, mine: string, theirs: string): { content: string; clashes: number } {
   const lines = (text: string) => Text.of(text.split('\n')) // a CR stays in its line, so positions are those of the content
   const chunks = (text: string) => Chunk.build(lines(base), lines(text), diffConfig)
   const own = chunks(mine)

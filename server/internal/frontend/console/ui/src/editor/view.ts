@@ -1,11 +1,19 @@
 import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands'
 import { setDiagnostics } from '@codemirror/lint'
-import { unifiedMergeView } from '@codemirror/merge'
+import { acceptChunk, getChunks, getOriginalDoc, unifiedMergeView } from '@codemirror/merge'
 import { openSearchPanel, search, searchKeymap } from '@codemirror/search'
 import { Compartment, EditorState } from '@codemirror/state'
-import { EditorView, highlightActiveLineGutter, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view'
+import {
+  EditorView,
+  highlightActiveLineGutter,
+  highlightSpecialChars,
+  keymap,
+  lineNumbers,
+  type ViewUpdate,
+} from '@codemirror/view'
 import { diffConfig, inFormOf, plain } from './bytes'
 import { languages, look } from './look'
+import type { Clashes } from './merge'
 
 export interface Options {
   content: string
@@ -15,10 +23,28 @@ export interface Options {
   phrases: Record<string, string>
   /** A content to show the differences from. */
   original?: string
-  /** Without it the text is read-only. */
-  onChange?: (content: string) => void
+  /** Without it the text is read-only. With an original, the differences are clashes, and it gets those that are left. */
+  onChange?: (content: string, clashes?: Clashes) => void
   /** The position counts from 1, in characters. */
   problem?: { line?: number; column?: number; message?: string }
+}
+
+export const settingsOf = (options: Options) => [
+  languages.get(options.type) ?? [],
+  EditorState.readOnly.of(!options.onChange),
+  EditorState.phrases.of(options.phrases),
+  EditorView.contentAttributes.of({ 'aria-label': options.label, tabindex: '0' }),
+]
+
+const chunksOf = (state: EditorState) => getChunks(state)?.chunks ?? []
+
+/** Takes an edit outside the marked places into the original, so that it is not marked as a clash. */
+function acceptEdits({ view, startState, changes }: ViewUpdate) {
+  const moved = (at: number, side: number) => changes.mapPos(Math.min(at, startState.doc.length), side)
+  const marked = chunksOf(startState).map((c) => ({ from: moved(c.fromB, -1), to: moved(c.endB, 1) }))
+  for (const c of chunksOf(view.state)) {
+    if (!marked.some(({ from, to }) => from <= c.endB && c.fromB <= to)) acceptChunk(view, c.fromB)
+  }
 }
 
 /** Shows an editor in a shadow root, where its styles need no exception from the content security policy. */
@@ -26,18 +52,13 @@ export function mount(host: HTMLElement, first: Options) {
   let options = first
   let source = first.content // decides the line ends
   let content = source
+  let original = first.original
   const settings = new Compartment()
-  const configure = () => [
-    languages.get(options.type) ?? [],
-    EditorState.readOnly.of(!options.onChange),
-    EditorState.phrases.of(options.phrases),
-    EditorView.contentAttributes.of({ 'aria-label': options.label, tabindex: '0' }),
-  ]
   const create = () =>
     EditorState.create({
       doc: plain(source),
       extensions: [
-        settings.of(configure()),
+        settings.of(settingsOf(options)),
         look,
         lineNumbers(),
         highlightActiveLineGutter(),
@@ -55,13 +76,18 @@ export function mount(host: HTMLElement, first: Options) {
               mergeControls: !!options.onChange && chunkButton,
               collapseUnchanged: options.onChange ? undefined : {},
             }),
-        EditorView.updateListener.of(({ docChanged, state }) => {
-          if (!docChanged) return
-          content = inFormOf(source, state.doc.toString())
-          options.onChange?.(content)
-        }),
+        EditorView.updateListener.of(report),
       ],
     })
+  const report = (update: ViewUpdate) => {
+    if (!update.docChanged && !update.transactions.some((tr) => tr.isUserEvent('accept'))) return
+    if (update.docChanged) acceptEdits(update)
+    const { state } = update.view
+    content = inFormOf(source, state.doc.toString())
+    if (original === undefined) return options.onChange?.(content)
+    original = getOriginalDoc(state).toString()
+    options.onChange?.(content, { count: chunksOf(state).length, theirs: original })
+  }
   // The buttons of CodeMirror react only to the mouse.
   const chunkButton = (kind: 'accept' | 'reject', onclick: (event: MouseEvent) => void) =>
     Object.assign(document.createElement('button'), { textContent: options.phrases[kind], onclick })
@@ -85,11 +111,14 @@ export function mount(host: HTMLElement, first: Options) {
       const old = options
       const summary = (o: Options) => JSON.stringify([o.type, o.label, o.phrases, !o.onChange])
       options = next
-      const replaced = (next.content !== old.content && next.content !== content) || next.original !== old.original
+      const replaced =
+        (next.content !== old.content && next.content !== content) ||
+        (next.original !== old.original && next.original !== original)
       if (replaced) {
         source = content = next.content
+        original = next.original
         view.setState(create())
-      } else if (summary(next) !== summary(old)) view.dispatch({ effects: settings.reconfigure(configure()) })
+      } else if (summary(next) !== summary(old)) view.dispatch({ effects: settings.reconfigure(settingsOf(next)) })
       if (replaced || next.problem !== old.problem) markProblem()
     },
     search: () => void openSearchPanel(view),

@@ -11,10 +11,12 @@ const t = messages({
 /** The namespaces that the user may read; undefined until they are known. The header keeps them up to date. */
 export const namespaces = atom<(Namespace & { production?: boolean })[] | undefined>(undefined)
 
+export const namespaceLabel = ({ id, name }: { id: string; name?: string }) => (name && name !== id ? `${name} (${id})` : id)
+
 /** Returns how people know a namespace, such as "Production (prod)", and whether it is marked as production. */
 export function useNamespace(id: string): { label: string; production: boolean } {
   const { name, production = false } = useAtom(namespaces)?.find((n) => n.id === id) ?? {}
-  return { label: name && name !== id ? `${name} (${id})` : id, production }
+  return { label: namespaceLabel({ id, name }), production }
 }
 
 export function NamespaceBadge({ id }: { id: string }) {

@@ -1,12 +1,12 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type * as Script from '../../editor'
-import { classes } from '../../kit/button'
 import { Await, Notice } from '../../kit/notice'
 import { Failure } from '../../lib/api'
 import { language, messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
 import './configuration.css'
 
+export type Clashes = Script.Clashes
 export type Editor = ReturnType<typeof Script.mount>
 
 const t = messages({
@@ -52,24 +52,28 @@ export async function loadEditor(): Promise<typeof Script> {
   return script
 }
 
-type Props = Omit<Script.Options, 'phrases'> & { handle?: { current: Editor | undefined } }
+type Props = Omit<Script.Options, 'phrases'> & { handle?: { current: Editor | undefined }; sides?: boolean }
 
 /** A content in the editor, which is loaded when it is first needed. */
 export function Source(props: Props) {
   const loading = useLoad(script ? '' : 'editor', loadEditor, { every: script ? 0 : 3000 })
   if (!script && loading.failure) return <Notice tone="warn" title={t.offline} />
-  return script ? <Mounted {...props} mount={script.mount} /> : <Await query={loading}>{() => null}</Await>
+  return script ? <Mounted key={props.sides} {...props} script={script} /> : <Await query={loading}>{() => null}</Await>
 }
 
-function Mounted({ mount, handle, ...rest }: Props & Pick<typeof Script, 'mount'>) {
+function Mounted({ script, handle, sides, ...rest }: Props & { script: typeof Script }) {
   const host = useRef<HTMLDivElement>(null)
-  const editor = useRef<Editor | undefined>(undefined)
+  const editor = useRef<Pick<Editor, 'update' | 'destroy'> | undefined>(undefined)
   useLayoutEffect(() => {
     const options = { ...rest, phrases: phrases[language.get()] }
     if (editor.current) editor.current.update(options)
-    else if (host.current) editor.current = mount(host.current, options)
-    if (handle) handle.current = editor.current
+    else if (host.current && sides) editor.current = script.mountSides(host.current, options)
+    else if (host.current) {
+      const mounted = script.mount(host.current, options)
+      editor.current = mounted
+      if (handle) handle.current = mounted
+    }
   })
   useLayoutEffect(() => () => editor.current?.destroy(), [])
-  return <div ref={host} class={classes('editor', rest.original !== undefined && !handle && 'diff')} />
+  return <div ref={host} class="editor" />
 }

@@ -1,16 +1,16 @@
 import { useRef, useState } from 'preact/hooks'
-import { Button, Menu } from '../../kit/button'
 import { cli, curl } from '../../kit/commands'
 import { Text, Time } from '../../kit/display'
-import { Icon } from '../../kit/icon'
 import { Page, Tabs } from '../../kit/layout'
 import { Await, FailureNotice, Notice } from '../../kit/notice'
-import { common } from '../../kit/text'
 import { number } from '../../lib/format'
 import { messages } from '../../lib/i18n'
+import { listLink } from '../../lib/links'
 import { useLoad } from '../../lib/query'
 import { defaultGroup, href, setParams, usePlace } from '../../lib/router'
 import { may } from '../../lib/session'
+import { Actions } from './actions'
+import { Compare } from './compare'
 import { Content } from './content'
 import { Delivery, type Published, Reach, useDelivery } from './delivery'
 import { Gray } from './gray'
@@ -18,7 +18,6 @@ import { History } from './history'
 import { Listeners } from './listeners'
 import { author, changesOf, type Name, readLive, type Subject, type Version, words } from './model'
 import { NameFields, validName } from './name'
-import { Remove, removal } from './remove'
 
 const t = messages({
   list: ['Configurations', '配置'],
@@ -31,8 +30,8 @@ const t = messages({
   back: ['If it was removed, its history can bring it back.', '如果已被删除，可从历史版本恢复。'],
 })
 
-const views = { history: History, listeners: Listeners, gray: Gray }
-const routes = { history: 'config/history', listeners: 'config/listeners', gray: 'configs/releases' }
+const views = { history: History, listeners: Listeners, gray: Gray, compare: Compare }
+const routes = { history: 'config/history', listeners: 'config/listeners', gray: 'configs/releases', compare: 'config' }
 
 export function ConfigurationPage() {
   const { namespace, params } = usePlace()
@@ -43,7 +42,7 @@ export function ConfigurationPage() {
   if (shown.name !== keyOf(name)) Object.assign(shown, { name: keyOf(name), visit: shown.visit + 1 })
   const settle = (next: Name) => {
     shown.name = keyOf(next)
-    setParams({ group: next.group, id: next.dataId })
+    setParams({ group: next.group, id: next.dataId, newGroup: undefined, newId: undefined })
   }
   return <Configuration key={shown.visit} given={name} settle={settle} />
 }
@@ -51,8 +50,10 @@ export function ConfigurationPage() {
 function Configuration({ given, settle }: { given: Name; settle: (name: Name) => void }) {
   const { params } = usePlace()
   const creating = !given.dataId
-  const [typed, setTyped] = useState(given)
-  const name = creating ? { ...typed, dataId: typed.dataId.trim(), group: typed.group.trim() || defaultGroup } : given
+  // The URL has the typed name, so that it survives a reload with the draft.
+  const typed = { ...given, group: params.get('newGroup') ?? '', dataId: params.get('newId') ?? '' }
+  const setTyped = (next: Name) => setParams({ newGroup: next.group, newId: next.dataId })
+  const name = creating ? { ...typed, dataId: typed.dataId.trim(), group: typed.group.trim() || given.group } : given
   const query = useLoad(
     !creating || validName(name) ? JSON.stringify(name) : '',
     (signal) => readLive(name, signal),
@@ -65,7 +66,6 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
   const known = read && read.over === query.data ? read.version : query.data
   const live = known ?? {}
   const [last, setLast] = useState<Published>()
-  const [removing, setRemoving] = useState(false)
   const published = last?.number === live.number ? last : undefined
   const delivery = useDelivery(name, creating ? 0 : live.number, published)
 
@@ -78,11 +78,10 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       if (number) setLast({ number, startedAt })
     },
   }
-  const tab = (['history', 'listeners', 'gray'] as const).find((view) => !creating && view === params.get('tab'))
+  const tab = (['history', 'listeners', 'gray', 'compare'] as const).find((view) => !creating && view === params.get('tab'))
   const View = tab && views[tab]
   const link = (tab?: string) => href('configuration', { group: params.get('group') ?? '', id: name.dataId, tab })
   const releases = live.releases?.length ?? 0
-  const exists = !creating && !!(live.number || releases)
   const command = (...verb: string[]) =>
     cli(
       ['appconfig', ...verb, [name.dataId || 'app.yaml'], ...(name.group === defaultGroup ? [] : ['--group', name.group])],
@@ -92,11 +91,15 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
   return (
     <Page
       title={creating ? t.create : name.dataId}
-      parent={[t.list, href('configurations')]}
+      namespace={name.namespace}
+      parent={[t.list, listLink('configurations')]}
       commands={
         creating
           ? [command('set')]
-          : [command(...(tab === 'gray' ? [tab, 'list'] : [tab ?? 'get'])), curl(tab ? routes[tab] : 'config', { ...name })]
+          : [
+              command(...(tab === 'gray' ? [tab, 'list'] : [!tab || tab === 'compare' ? 'get' : tab])),
+              curl(tab ? routes[tab] : 'config', { ...name }),
+            ]
       }
       about={
         !creating && (
@@ -114,13 +117,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       actions={
         <>
           {delivery && !published && <Reach of={delivery} gray={releases > 0} />}
-          {exists && subject.writable && (
-            <Menu face={<Icon name="more" />} label={common.more}>
-              <Button kind="danger" writes onClick={() => setRemoving(true)}>
-                {`${removal.remove}…`}
-              </Button>
-            </Menu>
-          )}
+          {!creating && known && <Actions {...subject} />}
         </>
       }
     >
@@ -139,6 +136,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
               count: delivery && number(delivery.current + delivery.pending),
             },
             { name: words.gray, link: link('gray'), current: tab === 'gray', count: releases ? String(releases) : '' },
+            { name: words.compare, link: link('compare'), current: tab === 'compare' },
           ]}
         />
       )}
@@ -162,7 +160,6 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
         onRead={(version) => setRead({ version, over: latest.current })}
       />
       {View && known && <View {...subject} />}
-      {removing && <Remove {...subject} onClose={() => setRemoving(false)} />}
     </Page>
   )
 }

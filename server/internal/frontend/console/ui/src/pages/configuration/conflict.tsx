@@ -1,7 +1,7 @@
 import { FormDialog } from '../../kit/dialog'
 import { Text, Time } from '../../kit/display'
 import { messages } from '../../lib/i18n'
-import { loadEditor } from './code'
+import { type Clashes, loadEditor } from './code'
 import { Changes } from './diff'
 import { author, differing, type Version } from './model'
 
@@ -11,6 +11,7 @@ const t = messages({
     (who, n) => `${who} 已在此期间发布了版本 ${n}`,
   ],
   removed: ['The configuration was removed in the meantime', '该配置已在此期间被删除'],
+  ended: ['The gray release has ended in the meantime', '该灰度已在此期间结束'],
   theirs: ['Their changes', '对方的修改'],
   mine: ['Your changes', '你的修改'],
   merge: ['Merge', '合并'],
@@ -20,25 +21,27 @@ const t = messages({
   ],
 })
 
-export const conflictTitle = (theirs: Version) => (theirs.number ? t.changed(author(theirs), theirs.number) : t.removed)
+export const conflictTitle = (base: Version, theirs: Version) =>
+  theirs.number ? t.changed(author(theirs), theirs.number) : base.release ? t.ended : t.removed
 
 interface Props {
+  namespace: string
   base: Version
   mine: Version
   theirs: Version
-  /** Gets the fields that differ from theirs, and how many places both have changed. */
-  onMerge: (edits: Version, clashes: number) => void
+  /** Gets the fields that differ from theirs, and the places that both have changed. */
+  onMerge: (edits: Version, clashes?: Clashes) => void
   onClose: () => void
 }
 
-export function Conflict({ base, mine, theirs, onMerge, onClose }: Props) {
+export function Conflict({ namespace, base, mine, theirs, onMerge, onClose }: Props) {
   const run = async () => {
-    if (!theirs.number) return onMerge(mine, 0)
+    if (!theirs.number) return onMerge(mine)
     const { content, clashes } = (await loadEditor()).merge(base.content ?? '', mine.content ?? '', theirs.content ?? '')
     onMerge({ ...Object.fromEntries(differing(base, mine).map((field) => [field, mine[field]])), content }, clashes)
   }
   return (
-    <FormDialog wide title={conflictTitle(theirs)} action={t.merge} onSubmit={run} onClose={onClose}>
+    <FormDialog wide namespace={namespace} title={conflictTitle(base, theirs)} action={t.merge} onSubmit={run} onClose={onClose}>
       {theirs.number && (
         <>
           <h3>

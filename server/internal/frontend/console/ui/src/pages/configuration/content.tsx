@@ -1,18 +1,22 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { Button } from '../../kit/button'
-import { Badge, Facts, Status, Text } from '../../kit/display'
-import { Field, Input, Select } from '../../kit/form'
+import { Button, classes } from '../../kit/button'
+import { Badge, Status, Text } from '../../kit/display'
+import { Select } from '../../kit/form'
 import { Icon } from '../../kit/icon'
 import { Card } from '../../kit/layout'
+import { NamespaceBadge } from '../../kit/namespace'
 import { Notice } from '../../kit/notice'
 import { toast } from '../../kit/toast'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import { place, setParams, useLeaveGuard } from '../../lib/router'
+import { go, hrefWith, place, setParams, useLeaveGuard } from '../../lib/router'
+import { Attributes } from './attributes'
 import { type Editor, Source } from './code'
 import { Conflict, conflictTitle } from './conflict'
 import { formOf } from './diff'
-import { attributes, differing, formatOf, readLive, type Subject, typeOfName, types, type Version, words } from './model'
+import { type Draft, saveDraft, slotOf, useDraft } from './draft'
+import { useEditorKeys } from './keys'
+import { differing, formatOf, readLive, type Subject, typeOfName, types, type Version, words } from './model'
 import { validName } from './name'
 import { type Publication, Review } from './review'
 import { syntaxText, useSyntax } from './syntax'
@@ -30,32 +34,38 @@ const t = messages({
   show: ['Show', '定位'],
   resolve: ['Compare and merge', '对比并合并'],
   kept: ['Your text is untouched.', '你的文本未受影响。'],
-  merged: ['Merged. What differs from their version is marked.', '已合并，与对方版本的差异已标出。'],
+  merged: ['Merged. Nothing is published yet.', '已合并，尚未发布。'],
   clashes: [
     (n: number) => `Places that both have changed: ${n}. Your lines stay unless you take theirs.`,
     (n) => `有 ${n} 处双方都修改过。除非采用对方的，否则保留你的内容。`,
   ],
   started: ['The gray release has started', '灰度已开始'],
+  updated: ['The gray release is updated', '灰度已更新'],
+  unstored: ['This browser cannot store the draft', '浏览器无法保存草稿'],
+  full: ['Full screen', '全屏'],
+  exit: ['Exit full screen', '退出全屏'],
+  save: ['Ctrl+S or ⌘S opens the review', '按 Ctrl+S 或 ⌘S 查看变更'],
   unchanged: ['Nothing has changed', '没有变化'],
 })
 
-/** Edits, and the version that they started from. After a merge it has the number of clashes. */
-type Draft = { base: Version; edits: Version; clashes?: number }
-
 interface Props extends Subject {
   /** The name is still being typed, and live is what has that name now. settle makes it the name of the page. */
-  creating: boolean
-  settle: () => void
-  hidden: boolean
+  creating?: boolean
+  settle?: () => void
+  /** The gray release that is edited. Then live is its version. */
+  release?: string
+  hidden?: boolean
   /** Takes what the server has now, ahead of the stream. */
-  onRead: (live: Version) => void
+  onRead?: (live: Version) => void
 }
 
-export function Content({ name, live, writable, changed, creating, settle, hidden, onRead }: Props) {
-  const [draft, setDraft] = useState<Draft>()
+export function Content({ name, live, writable, changed, creating, settle, release, hidden, onRead }: Props) {
+  const slot = slotOf(creating ? { ...name, group: '', dataId: '' } : name, release)
+  const { draft, stored } = useDraft(slot)
   const [note, setNote] = useState('')
-  const [reviewing, setReviewing] = useState(false)
+  const [reviewing, setReviewing] = useState(!!release && place.get().params.has('rule'))
   const [sending, setSending] = useState(false) // its own publication may show up in live before the answer
+  const [full, setFull] = useState(false)
   const editor = useRef<Editor | undefined>(undefined)
 
   const base = draft?.base ?? (creating ? {} : live)
@@ -65,38 +75,51 @@ export function Content({ name, live, writable, changed, creating, settle, hidde
   useEffect(() => {
     if (refused) setReviewing(false)
   }, [refused])
-  const conflict = !creating && !!draft && !sending && (live.number ?? 0) !== (base.number ?? 0)
+  // After a restored backup, the number of an old draft can be that of another content.
+  const outdated = (live.number ?? 0) !== (base.number ?? 0) || (live.content ?? '') !== (base.content ?? '')
+  const conflict = !creating && !!draft && !sending && outdated
   const editable = writable || !!draft // an expired login takes the right away only until the next one
   const verdict = useSyntax(mine)
   const problem = verdict?.broken ? verdict : undefined
-  const here = place.get()
-  useLeaveGuard(
-    draft ? t.leave : '',
-    (next) => next.page === here.page && ['ns', 'group', 'id'].every((p) => next.params.get(p) === here.params.get(p)),
-  )
+  const ready = editable && (!!draft || !!release) && !refused && !!mine.content
+  useEditorKeys(!hidden && editable && (() => setReviewing(ready)), full && !hidden && (() => setFull(false)))
 
-  const keep = (next: Draft) => setDraft(differing(next.base, { ...next.base, ...next.edits }).length ? next : undefined)
-  const edit = (edits: Version) => keep({ ...draft, base, edits: { ...draft?.edits, ...edits } })
+  const keep = (next: Draft, to = slot) =>
+    saveDraft(to, differing(next.base, { ...next.base, ...next.edits }).length ? next : undefined)
+  const edit = (edits: Version, clashes = draft?.clashes) =>
+    keep({ ...draft, base, edits: { ...draft?.edits, ...edits }, clashes })
   const discard = () => {
-    setDraft(undefined)
-    toast(t.discarded, async () => setDraft(draft))
+    const link = hrefWith({})
+    saveDraft(slot, undefined)
+    toast(t.discarded, async () => {
+      saveDraft(slot, draft)
+      go(link)
+    })
   }
 
   const write = async ({ force, gray }: Publication) => {
     const startedAt = Date.now()
     if (gray) {
-      await call('PUT config/release', name, { ...gray, content: mine.content ?? '', note, force })
-      settle()
-      keep({ base, edits: { ...draft?.edits, content: base.content } })
+      const { ends, ...change } = gray
+      const former = ends && { ...name, release: ends, ifNumber: base.number, note }
+      // The dry run fails if someone has changed the former release.
+      if (former) await call('DELETE config/release', { ...former, dryRun: true })
+      await call('PUT config/release', name, { ...change, content: mine.content ?? '', dataKey: mine.dataKey, note, force })
+      if (former) await call('DELETE config/release', former)
+      saveDraft(slot, undefined)
+      if (!release) keep({ base, edits: { ...draft?.edits, content: base.content } }, slotOf(name))
+      settle?.()
       changed()
-      setParams({ tab: 'gray' })
-      return toast(t.started)
+      setFull(false)
+      setParams({ tab: 'gray', release: undefined, rule: undefined })
+      return toast(release ? t.updated : t.started)
     }
     const edits = Object.fromEntries(differing(base, mine).map((field) => [field, mine[field] ?? '']))
     const result = await call('PATCH config', name, { ...edits, note, force, ifNumber: base.number ?? 0 })
-    onRead(await readLive(name).catch(() => ({ ...mine, number: result.number })))
-    settle()
-    setDraft(undefined)
+    onRead?.(await readLive(name).catch(() => ({ ...mine, number: result.number })))
+    saveDraft(slot, undefined)
+    settle?.()
+    setFull(false)
     if (result.changed) changed(result.number, startedAt)
     else toast(t.unchanged)
   }
@@ -114,113 +137,123 @@ export function Content({ name, live, writable, changed, creating, settle, hidde
   }
 
   return (
-    <div class="stack" hidden={hidden}>
+    <div class={classes('stack', full && !hidden && 'full-screen')} hidden={hidden}>
       {conflict && (
         <div role="status">
           <Notice
             tone="warn"
-            title={conflictTitle(live)}
+            title={conflictTitle(base, live)}
             actions={<Button onClick={() => setReviewing(true)}>{t.resolve}</Button>}
           >
             {t.kept}
           </Notice>
         </div>
       )}
-      {draft?.clashes !== undefined && !conflict && (
-        <Notice tone={draft.clashes ? 'warn' : 'info'} title={t.merged}>
-          {draft.clashes > 0 && t.clashes(draft.clashes)}
+      {draft?.merged && !conflict && (
+        <Notice tone={draft.clashes?.count ? 'warn' : 'info'} title={t.merged}>
+          {!!draft.clashes?.count && t.clashes(draft.clashes.count)}
         </Notice>
       )}
-      <Card flush>
-        <div class="editor-bar row spread">
-          <div class="row">
-            {editable ? (
-              <Select
-                label={words.type}
-                value={mine.type ?? ''}
-                onChange={(type) => edit({ type })}
-                options={types.map((x) => [x, x])}
-              />
-            ) : (
-              <Badge>{t.readOnly}</Badge>
-            )}
-            <Button kind="quiet" label={t.search} onClick={() => editor.current?.search()}>
-              <Icon name="search" />
-            </Button>
-            {mine.dataKey && <Badge>{t.encrypted}</Badge>}
-            {draft && <Badge tone="warn">{t.unsaved}</Badge>}
-          </div>
-          {editable && (
+      <div class="editing">
+        <Card flush>
+          <div class="editor-bar row spread">
             <div class="row">
-              {draft && (
-                <Button kind="quiet" onClick={discard}>
-                  {t.discard}
-                </Button>
+              {full && (
+                <>
+                  <strong>
+                    <Text>{name.dataId}</Text>
+                  </strong>
+                  <NamespaceBadge id={name.namespace} />
+                </>
               )}
-              <Button kind="primary" writes disabled={!draft || refused || !mine.content} onClick={() => setReviewing(true)}>
-                {t.review}
+              {release ? (
+                <Badge tone="info">{words.gray}</Badge>
+              ) : editable ? (
+                <Select
+                  label={words.type}
+                  value={mine.type ?? ''}
+                  onChange={(type) => edit({ type })}
+                  options={types.map((x) => [x, x])}
+                />
+              ) : (
+                <Badge>{t.readOnly}</Badge>
+              )}
+              <Button kind="quiet" label={t.search} onClick={() => editor.current?.search()}>
+                <Icon name="search" />
               </Button>
+              <Button kind="quiet" label={full ? t.exit : t.full} onClick={() => setFull(!full)}>
+                <Icon name={full ? 'shrink' : 'expand'} />
+              </Button>
+              {mine.dataKey && <Badge>{t.encrypted}</Badge>}
+              {draft && <Badge tone="warn">{t.unsaved}</Badge>}
+              {draft && !stored && <Badge tone="bad">{t.unstored}</Badge>}
             </div>
-          )}
-        </div>
-        <Source
-          handle={editor}
-          label={words.content}
-          content={mine.content ?? ''}
-          type={formatOf(mine)}
-          original={draft?.clashes === undefined ? undefined : base.content}
-          problem={problem}
-          onChange={editable && !mine.dataKey ? (content) => edit({ content }) : undefined}
-        />
-        <div class="editor-bar row spread">
-          <div class="row" role="status">
-            {problem ? (
-              <>
-                <Status tone="bad">{syntaxText.at(problem.line ?? 1)}</Status>
-                <Text>{problem.message}</Text>
-                <Button small onClick={() => editor.current?.showProblem()}>
-                  {t.show}
+            {editable && (
+              <div class="row">
+                {draft && (
+                  <Button kind="quiet" onClick={discard}>
+                    {t.discard}
+                  </Button>
+                )}
+                <Button kind="primary" writes disabled={!ready} onClick={() => setReviewing(true)}>
+                  {t.review}
                 </Button>
-              </>
-            ) : verdict?.warning ? (
-              <>
-                <Status tone="warn">{syntaxText.warning(verdict.line ?? 1)}</Status>
-                <Text>{verdict.message}</Text>
-              </>
-            ) : (
-              verdict?.format && <Status tone="good">{syntaxText.valid(verdict.format)}</Status>
+              </div>
             )}
           </div>
-          <small class="muted">{[editable && t.wayOut, formOf(mine.content ?? '')].filter(Boolean).join(' · ')}</small>
-        </div>
-      </Card>
-      {editable ? (
-        <div class="columns">
-          {attributes.map(
-            (field) =>
-              (base[field] ? field !== 'type' && field !== 'schema' : ['description', 'app', 'tags'].includes(field)) && (
-                <Field key={field} label={words[field]}>
-                  <Input value={mine[field] ?? ''} onChange={(value) => edit({ [field]: value })} />
-                </Field>
-              ),
-          )}
-        </div>
-      ) : (
-        <Facts of={attributes.map((field) => [words[field], mine[field] && <Text key={field}>{mine[field]}</Text>])} />
-      )}
+          <Source
+            handle={editor}
+            label={words.content}
+            content={mine.content ?? ''}
+            type={formatOf(mine)}
+            original={draft?.clashes?.theirs}
+            problem={problem}
+            onChange={editable && !mine.dataKey ? (content, clashes) => edit({ content }, clashes) : undefined}
+          />
+          <div class="editor-bar row spread">
+            <div class="row" role="status">
+              {problem ? (
+                <>
+                  <Status tone="bad">{syntaxText.at(problem.line ?? 1)}</Status>
+                  <Text>{problem.message}</Text>
+                  <Button small onClick={() => editor.current?.showProblem()}>
+                    {t.show}
+                  </Button>
+                </>
+              ) : verdict?.warning ? (
+                <>
+                  <Status tone="warn">{syntaxText.warning(verdict.line ?? 1)}</Status>
+                  <Text>{verdict.message}</Text>
+                </>
+              ) : (
+                verdict?.format && <Status tone="good">{syntaxText.valid(verdict.format)}</Status>
+              )}
+            </div>
+            <small class="muted">
+              {[editable && t.save, editable && t.wayOut, formOf(mine.content ?? '')].filter(Boolean).join(' · ')}
+            </small>
+          </div>
+        </Card>
+        {!release && !full && <Attributes of={mine} base={base} onEdit={editable ? edit : undefined} />}
+      </div>
+      {draft && !stored && <LeaveGuard />}
       {reviewing && !hidden && conflict && (
         <Conflict
+          namespace={name.namespace}
           base={base}
           mine={mine}
           theirs={live}
           onClose={() => setReviewing(false)}
           onMerge={(edits, clashes) => {
-            keep({ base: live, edits, clashes: live.number ? clashes : undefined })
+            keep({ base: live, edits, clashes, merged: !!live.number })
           }}
         />
       )}
-      {reviewing && !hidden && !conflict && draft && (
+      {reviewing && !hidden && !conflict && ready && (
         <Review
+          key={base.number} // it starts from the rule of that version
+          name={name}
+          edited={release}
           before={base}
           after={mine}
           releases={live.releases ?? []}
@@ -228,9 +261,22 @@ export function Content({ name, live, writable, changed, creating, settle, hidde
           note={note}
           onNote={setNote}
           onPublish={publish}
-          onClose={() => setReviewing(false)}
+          onClose={() => {
+            setReviewing(false)
+            if (release && !draft && place.get().params.has('rule')) setParams({ release: undefined, rule: undefined })
+          }}
         />
       )}
     </div>
   )
+}
+
+/** Asks before the user leaves a draft that the browser has refused to store. */
+function LeaveGuard() {
+  const here = place.get()
+  useLeaveGuard(
+    t.leave,
+    (next) => next.page === here.page && ['ns', 'group', 'id', 'release'].every((p) => next.params.get(p) === here.params.get(p)),
+  )
+  return null
 }

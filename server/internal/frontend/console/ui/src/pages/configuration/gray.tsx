@@ -1,21 +1,24 @@
 import { useState } from 'preact/hooks'
+import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
-import { FormDialog } from '../../kit/dialog'
 import { Status, Text, Time } from '../../kit/display'
 import { Card } from '../../kit/layout'
-import { Await, Empty } from '../../kit/notice'
+import { Await, Empty, Notice } from '../../kit/notice'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import { useQuery } from '../../lib/query'
-import { hrefWith, setParams } from '../../lib/router'
+import { useLoad, useQuery } from '../../lib/query'
+import { hrefWith, setParams, usePlace } from '../../lib/router'
 import type { ConfigRelease } from '../../lib/types.gen'
+import { Content } from './content'
 import { Comparison } from './history'
 import { listenerText, polling } from './listeners'
-import { changesOf, type Subject, words } from './model'
+import { changesOf, ifAbsent, type Subject, type Version, words } from './model'
 import { Replace } from './replace'
-import { NoteField, ruleKinds, ruleText } from './review'
+import { NoteField } from './review'
+import { ruleKinds, ruleText } from './rule'
+import { LastStep, reachOf } from './step'
 
 const t = messages({
   clients: ['Clients', '客户端'],
@@ -26,6 +29,19 @@ const t = messages({
     '如需先向部分客户端发布，请编辑内容，查看变更后选择“灰度发布”。',
   ],
   edit: ['Edit the content', '编辑内容'],
+  widen: ['Change the clients…', '调整灰度范围…'],
+  compare: ['Compare with the main content', '与正式内容对比'],
+  editing: [(name: string) => `You are editing the gray release ${name}`, (name) => `正在编辑灰度 ${name}`],
+  ended: [(name: string) => `The gray release ${name} has ended`, (name) => `灰度 ${name} 已结束`],
+  back: ['All gray releases', '全部灰度'],
+  promoteTitle: [
+    (id: string, ns: string, name: string) => `Promote the gray release ${name} of ${id} in ${ns}`,
+    (id, ns, name) => `将 ${ns} 中 ${id} 的灰度 ${name} 全量发布`,
+  ],
+  stopTitle: [
+    (id: string, ns: string, name: string) => `Stop the gray release ${name} of ${id} in ${ns}`,
+    (id, ns, name) => `停止 ${ns} 中 ${id} 的灰度 ${name}`,
+  ],
   promote: ['Promote', '全量发布'],
   promotes: ['It becomes the main content, and the gray release ends.', '该内容将成为正式内容，灰度随之结束。'],
   stop: ['Stop', '停止灰度'],
@@ -36,6 +52,43 @@ const t = messages({
 })
 
 export function Gray(subject: Subject) {
+  const release = usePlace().params.get('release')
+  return release && subject.writable ? <Release key={release} {...subject} release={release} /> : <Releases {...subject} />
+}
+
+/** The editor for a running gray release. With the parameter rule it starts at the review, which has the rule. */
+function Release({ release, ...subject }: Subject & { release: string }) {
+  const { name, live } = subject
+  const query = useLoad<Version>(
+    release,
+    (signal) => call('GET config/release', { ...name, release }, undefined, signal).catch(ifAbsent({})),
+    changesOf(name),
+  )
+  const changed = () => {
+    query.reload()
+    subject.changed()
+  }
+  return (
+    <Await query={query}>
+      {(version) => (
+        <>
+          <Notice
+            tone={version.number ? 'info' : 'warn'}
+            title={<Text>{version.number ? t.editing(release) : t.ended(release)}</Text>}
+            actions={
+              <a class="button" href={hrefWith({ release: undefined, rule: undefined })}>
+                {t.back}
+              </a>
+            }
+          />
+          <Content {...subject} live={{ ...version, releases: live.releases }} release={release} changed={changed} />
+        </>
+      )}
+    </Await>
+  )
+}
+
+function Releases(subject: Subject) {
   const { name, live, writable, changed } = subject
   const list = useQuery('GET configs/releases', name, { ...changesOf(name), every: polling(2000) })
   const [asked, setAsked] = useState<{ promote?: ConfigRelease; stop?: ConfigRelease }>({})
@@ -103,15 +156,21 @@ export function Gray(subject: Subject) {
                 kind: 'actions',
                 cell: (r) => (
                   <div class="row">
-                    <Button small onClick={() => setParams({ a: live.number, b: r.number })}>
-                      {words.compare}
-                    </Button>
                     {writable &&
                       (['promote', 'stop'] as const).map((verb) => (
                         <Button key={verb} small writes onClick={() => setAsked({ [verb]: r })}>
                           {`${t[verb]}…`}
                         </Button>
                       ))}
+                    <RowMenu of={r.release ?? ''}>
+                      {writable && (
+                        <>
+                          <a href={hrefWith({ release: r.release })}>{t.edit}</a>
+                          <a href={hrefWith({ release: r.release, rule: true })}>{t.widen}</a>
+                        </>
+                      )}
+                      <Button onClick={() => setParams({ a: live.number, b: r.number })}>{t.compare}</Button>
+                    </RowMenu>
                   </div>
                 ),
               },
@@ -124,7 +183,7 @@ export function Gray(subject: Subject) {
         <Replace
           of={subject}
           number={promote.number ?? 0}
-          title={`${t.promote} ${promote.release}`}
+          title={(id, ns) => t.promoteTitle(id, ns, promote.release ?? '')}
           action={t.promote}
           write={promoteShown}
           onClose={close}
@@ -133,16 +192,18 @@ export function Gray(subject: Subject) {
         </Replace>
       )}
       {stop && (
-        <FormDialog
+        <LastStep
+          name={name}
+          reach={reachOf(stop.listeners, list.data?.missing)}
           danger
-          title={`${t.stop} ${stop.release}`}
+          title={(id, ns) => t.stopTitle(id, ns, stop.release ?? '')}
           action={t.stop}
           onClose={close}
           onSubmit={() => call('DELETE config/release', { ...name, release: stop.release, ifNumber: stop.number, note })}
         >
           <p>{t.stops}</p>
           <NoteField value={note} onChange={setNote} />
-        </FormDialog>
+        </LastStep>
       )}
     </Card>
   )

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { Dialog } from '../../kit/dialog'
 import { Badge, Text, Time } from '../../kit/display'
@@ -11,7 +12,7 @@ import { common } from '../../kit/text'
 import { call } from '../../lib/api'
 import { messages, translate } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
-import { setParams, usePlace } from '../../lib/router'
+import { hrefWith, setParams, usePlace } from '../../lib/router'
 import { Changes } from './diff'
 import { author, changesOf, ifAbsent, type Name, type Subject, type Version, words } from './model'
 import { Replace } from './replace'
@@ -25,8 +26,12 @@ const t = messages({
   from: ['From', '从'],
   to: ['To', '到'],
   back: ['Roll back…', '回滚…'],
-  backTo: [(n: number) => `Roll back to version ${n}`, (n) => `回滚到版本 ${n}`],
-  publish: ['Publish', '发布'],
+  backTo: [
+    (id: string, ns: string, n: number) => `Roll back ${id} in ${ns} to version ${n}`,
+    (id, ns, n) => `将 ${ns} 中的 ${id} 回滚到版本 ${n}`,
+  ],
+  changes: ['Show changes', '查看变更内容'],
+  withLive: ['Compare with the live version', '与当前版本对比'],
   how: ['Its content and attributes are published as a new version.', '其内容和属性将作为新版本发布。'],
 })
 
@@ -51,9 +56,9 @@ export function History(subject: Subject) {
   )
   const [target, setTarget] = useState(0)
   const versions: Version[] = list.data?.items?.filter(hasContent) ?? []
-  const compare = ({ number = 0 }: Version) => {
+  const changesIn = ({ number = 0 }: Version) => {
     const previous = versions.find((v) => !v.release && (v.number ?? 0) < number)?.number
-    setParams({ a: previous ?? (list.data && 'next' in list.data ? live.number : 0), b: number })
+    return hrefWith({ a: previous ?? (list.data && 'next' in list.data ? live.number : 0), b: number })
   }
   return (
     <Card flush>
@@ -80,7 +85,11 @@ export function History(subject: Subject) {
                   title: t.change,
                   cell: (v) => (
                     <span class="row">
-                      {translate(actions, v.action ?? '')}
+                      {hasContent(v) ? (
+                        <a href={changesIn(v)}>{translate(actions, v.action ?? '')}</a>
+                      ) : (
+                        translate(actions, v.action ?? '')
+                      )}
                       {v.origin && <span class="muted">← {v.origin}</span>}
                       {v.release && <Badge tone="info">{words.gray}</Badge>}
                       {v.release && <Text mono>{v.release}</Text>}
@@ -102,9 +111,12 @@ export function History(subject: Subject) {
                             {t.back}
                           </Button>
                         )}
-                        <Button small onClick={() => compare(v)}>
-                          {words.compare}
-                        </Button>
+                        <RowMenu of={words.numbered(v.number ?? 0)}>
+                          <a href={changesIn(v)}>{t.changes}</a>
+                          {live.number && live.number !== v.number && (
+                            <Button onClick={() => setParams({ a: live.number, b: v.number })}>{t.withLive}</Button>
+                          )}
+                        </RowMenu>
                       </div>
                     ),
                 },
@@ -119,8 +131,8 @@ export function History(subject: Subject) {
         <Replace
           of={subject}
           number={target}
-          title={t.backTo(target)}
-          action={t.publish}
+          title={(id, ns) => t.backTo(id, ns, target)}
+          action={words.publish}
           write={(options) => call('POST config/restore', name, { ...options, number: target })}
           onClose={() => setTarget(0)}
         >
@@ -138,11 +150,17 @@ export function Comparison({ name, versions }: { name: Name; versions: Version[]
   const read = async (number: number): Promise<Version> => (number ? call('GET config', { ...name, number }) : {})
   const pair = useLoad(params.has('b') ? `${a} ${b}` : '', () => Promise.all([read(a), read(b)]))
   if (!params.has('b')) return null
+  const nameOf = (n: number) => (n ? words.numbered(n) : t.nothing)
   const options = [...new Set([a, b, 0, ...versions.map((v) => v.number ?? 0)])]
     .sort((x, y) => y - x)
-    .map((n): [string, string] => [String(n), n ? words.numbered(n) : t.nothing])
+    .map((n): [string, string] => [String(n), nameOf(n)])
   return (
-    <Dialog wide title={words.compare} onClose={() => setParams({ a: undefined, b: undefined })}>
+    <Dialog
+      wide
+      namespace={name.namespace}
+      title={`${words.compare} ${name.dataId}`}
+      onClose={() => setParams({ a: undefined, b: undefined })}
+    >
       <div class="stack">
         <div class="columns">
           <Field label={t.from}>
@@ -156,6 +174,7 @@ export function Comparison({ name, versions }: { name: Name; versions: Version[]
           {([x, y]) => (
             // A gray release has no attributes of its own.
             <Changes
+              names={[nameOf(a), nameOf(b)]}
               before={x.release ? { ...y, content: x.content } : x}
               after={y.release && !x.release ? { ...x, content: y.content } : y}
             />

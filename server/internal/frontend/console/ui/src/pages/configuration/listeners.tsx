@@ -6,8 +6,10 @@ import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { number, plural } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
+import { hostLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { may } from '../../lib/session'
+import { Reported } from '../callers/parts'
 import { changesOf, type Subject, words } from './model'
 
 export const listenerText = messages({
@@ -51,7 +53,15 @@ export function Listeners({ name }: Subject) {
               view={JSON.stringify(query)}
               empty={<Empty title={listenerText.none}>{listenerText.why}</Empty>}
               columns={[
-                { title: common.address, cell: (l) => <Text mono>{l.address}</Text> },
+                {
+                  title: common.address,
+                  cell: (l) => (
+                    <a href={hostLink(l.address)}>
+                      <Text mono>{l.address}</Text>
+                    </a>
+                  ),
+                },
+                { title: words.app, cell: (l) => <Reported name={l.app} /> },
                 {
                   title: common.state,
                   watch: (l) => l.state,

@@ -29,6 +29,7 @@ export const words = messages({
   use: ['Use', '用途'],
   effect: ['Effect', '影响'],
   schema: ['Schema', '约束'],
+  attributes: ['Attributes', '属性'],
   note: ['Note', '变更说明'],
   version: ['Version', '版本'],
   numbered: [(n: number) => `Version ${n}`, (n) => `版本 ${n}`],
@@ -36,6 +37,8 @@ export const words = messages({
   listeners: ['Listeners', '监听者'],
   history: ['History', '历史版本'],
   compare: ['Compare', '对比'],
+  clientCode: ['Client code', '示例代码'],
+  publish: ['Publish', '发布'],
   broken: ['Syntax error', '语法错误'],
 })
 

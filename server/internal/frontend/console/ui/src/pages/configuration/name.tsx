@@ -51,7 +51,13 @@ export function NameFields({ typed, name, taken, onChange }: Props) {
       </div>
       <div>
         <Field label={common.group}>
-          <Input mono maxLength={128} value={typed.group} onChange={(group) => onChange({ ...typed, group })} />
+          <Input
+            mono
+            maxLength={128}
+            placeholder={name.group}
+            value={typed.group}
+            onChange={(group) => onChange({ ...typed, group })}
+          />
         </Field>
         <small class="refusal" role="status">
           {invalid(name.group) && t.invalid}

@@ -1,13 +1,14 @@
 import { useState } from 'preact/hooks'
-import { FormDialog } from '../../kit/dialog'
 import { toast } from '../../kit/toast'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import type { Subject } from './model'
 import { NoteField } from './review'
+import { LastStep } from './step'
 
 export const removal = messages({
   remove: ['Remove', '删除'],
+  title: [(id: string, ns: string) => `Remove ${id} from ${ns}`, (id, ns) => `从 ${ns} 删除 ${id}`],
   consequence: [
     'Clients lose this configuration at once, and its gray releases end. The history can bring it back.',
     '客户端将立即失去该配置，其灰度也会结束。之后可从历史版本恢复。',
@@ -24,9 +25,9 @@ export function Remove({ name, live, changed, onClose }: Subject & { onClose: ()
     toast(removal.done)
   }
   return (
-    <FormDialog danger title={`${removal.remove} ${name.dataId}`} action={removal.remove} onSubmit={remove} onClose={onClose}>
+    <LastStep danger name={name} title={removal.title} action={removal.remove} onSubmit={remove} onClose={onClose}>
       <p>{removal.consequence}</p>
       <NoteField value={note} onChange={setNote} />
-    </FormDialog>
+    </LastStep>
   )
 }

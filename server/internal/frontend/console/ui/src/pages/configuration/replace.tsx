@@ -1,16 +1,16 @@
 import { useState } from 'preact/hooks'
-import { FormDialog } from '../../kit/dialog'
 import { Await, Notice } from '../../kit/notice'
 import { useQuery } from '../../lib/query'
 import type { ConfigChanged } from '../../lib/types.gen'
 import { Changes } from './diff'
 import { type Subject, words } from './model'
 import { NoteField } from './review'
+import { LastStep } from './step'
 
 interface Props {
   of: Subject
   number: number
-  title: string
+  title: (dataId: string, namespace: string) => string
   action: string
   /** What the action does. */
   children: string
@@ -28,13 +28,13 @@ export function Replace({ of: { name, live, changed }, number, children, write, 
     changed((await write({ note, ifNumber: before.number ?? 0 })).number, startedAt)
   }
   return (
-    <FormDialog wide {...dialog} disabled={!version.data} onSubmit={submit}>
+    <LastStep wide name={name} {...dialog} disabled={!version.data} onSubmit={submit}>
       <p>{children}</p>
       <Await query={version}>
         {(v) => <Changes before={before} after={v.release ? { ...before, content: v.content } : v} />}
       </Await>
       {version.data?.broken && <Notice tone="warn" title={words.broken} />}
       <NoteField value={note} onChange={setNote} />
-    </FormDialog>
+    </LastStep>
   )
 }

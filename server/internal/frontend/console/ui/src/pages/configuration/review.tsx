@@ -1,21 +1,27 @@
 import { useState } from 'preact/hooks'
-import { FormDialog } from '../../kit/dialog'
 import { Text } from '../../kit/display'
-import { Checkbox, Chips, Field, Input, Select } from '../../kit/form'
+import { Checkbox, Chips, Field, Input } from '../../kit/form'
 import { Notice } from '../../kit/notice'
 import { messages } from '../../lib/i18n'
 import type { ConfigRule, SyntaxVerdict } from '../../lib/types.gen'
 import { Changes } from './diff'
-import { differing, type Version, words } from './model'
+import { differing, type Name, type Version, words } from './model'
+import { RuleFields, replaces, ruleOf, typedOf, useMatch } from './rule'
+import { LastStep, reachOf } from './step'
 import { syntaxText } from './syntax'
 
 const t = messages({
-  title: ['Review changes', '查看变更'],
-  publish: ['Publish', '发布'],
+  title: [(id: string, ns: string) => `Publish ${id} to ${ns}`, (id, ns) => `将 ${id} 发布到 ${ns}`],
+  startTitle: [(id: string, ns: string) => `Start a gray release of ${id} in ${ns}`, (id, ns) => `在 ${ns} 中灰度发布 ${id}`],
+  changeTitle: [(id: string, ns: string) => `Update a gray release of ${id} in ${ns}`, (id, ns) => `更新 ${ns} 中 ${id} 的灰度`],
+  change: ['Update gray release', '更新灰度'],
+  ends: [
+    (name: string) => `The rule is part of the name: a new gray release starts, and then ${name} stops.`,
+    (name) => `规则是灰度名称的一部分：将先开始新的灰度，再停止 ${name}。`,
+  ],
   start: ['Start gray release', '开始灰度'],
   audience: ['Publish to', '发布范围'],
   everybody: ['All clients', '全部客户端'],
-  by: ['Select clients by', '灰度方式'],
   anyway: ['Publish anyway', '仍然发布'],
   onlyContent: [
     'A gray release has only the content. Changed attributes stay unpublished.',
@@ -25,15 +31,6 @@ const t = messages({
   shielded: ['Clients of a gray release keep its content.', '灰度中的客户端仍使用灰度内容。'],
 })
 
-export const ruleText = messages({
-  addresses: ['Addresses', '地址'],
-  tag: ['Tag', 'Tag'],
-  labels: ['Labels', '客户端标签'],
-})
-
-const examples = { addresses: '10.0.0.7, 10.0.1.0/24', tag: 'blue', labels: 'zone=a, tier=web' }
-export const ruleKinds = ['addresses', 'tag', 'labels'] as const
-
 export function NoteField(props: { value: string; onChange: (note: string) => void }) {
   return (
     <Field label={words.note}>
@@ -42,10 +39,13 @@ export function NoteField(props: { value: string; onChange: (note: string) => vo
   )
 }
 
-/** With a rule it is a gray release, and ifNumber is that of the release which it replaces. */
-export type Publication = { force: boolean; gray?: { rule: ConfigRule; ifNumber: number } }
+/** With a rule it is a gray release, and ifNumber is that of the release which it replaces. Then the release ends stops. */
+export type Publication = { force: boolean; gray?: { rule: ConfigRule; ifNumber: number; ends?: string } }
 
 interface Props {
+  name: Name
+  /** The name of the gray release that before is a version of. */
+  edited?: string
   before: Version
   after: Version
   releases: Version[]
@@ -57,24 +57,28 @@ interface Props {
 }
 
 /** The only way from the editor to a publication. The server refuses a syntax error that the user has not accepted. */
-export function Review({ before, after, releases, problem, note, onNote, onPublish, onClose }: Props) {
-  const [audience, setAudience] = useState<'all' | 'gray'>('all')
-  const [kind, setKind] = useState<keyof ConfigRule>('addresses')
-  const [value, setValue] = useState('')
+export function Review({ name, edited, before, after, releases, problem, note, onNote, onPublish, onClose }: Props) {
+  const [audience, setAudience] = useState<'all' | 'gray'>(edited ? 'gray' : 'all')
+  const [typed, setTyped] = useState(typedOf(after.rule))
   const [force, setForce] = useState(false)
   const gray = audience === 'gray'
-  const parts = value.split(',').flatMap((part) => part.trim() || [])
-  const sorted = (labels: string[] = []) => labels.toSorted().join()
-  const replaced = releases.find(
-    ({ rule }) => rule?.[kind] && (kind === 'addresses' || sorted(rule[kind].split(',')) === sorted(parts)),
-  )
-  const release = { rule: { [kind]: parts.join() }, ifNumber: replaced?.number ?? 0 }
+  const match = useMatch(name, gray ? typed : undefined, edited)
+  const replaced = releases.find(({ rule }) => replaces(typed, rule))
+  const ends = before.number && !replaces(typed, before.rule) ? edited : undefined
+  const release = {
+    rule: ruleOf(typed),
+    ifNumber: (edited && replaces(typed, before.rule) ? before : replaced)?.number ?? 0,
+    ends,
+  }
+  const counted = match.failure ? match.failure.body.code !== 'invalid' : !!match.data
   return (
-    <FormDialog
+    <LastStep
       wide
-      title={t.title}
-      action={gray ? t.start : t.publish}
-      disabled={!!problem && !force}
+      name={name}
+      title={edited ? t.changeTitle : gray ? t.startTitle : t.title}
+      reach={gray ? (match.data ? reachOf(match.data.selected, match.data.missing) : '') : undefined}
+      action={edited ? t.change : gray ? t.start : words.publish}
+      disabled={(!!problem && !force) || (gray && !counted)}
       onClose={onClose}
       onSubmit={() => onPublish({ force, gray: gray ? release : undefined })}
     >
@@ -93,7 +97,7 @@ export function Review({ before, after, releases, problem, note, onNote, onPubli
         </Notice>
       )}
       <NoteField value={note} onChange={onNote} />
-      {!after.dataKey && (
+      {!after.dataKey && !edited && (
         <Chips
           label={t.audience}
           value={audience}
@@ -104,19 +108,11 @@ export function Review({ before, after, releases, problem, note, onNote, onPubli
           ]}
         />
       )}
-      {gray && (
-        <div class="columns">
-          <Field label={t.by}>
-            <Select value={kind} onChange={setKind} options={ruleKinds.map((k) => [k, ruleText[k]])} />
-          </Field>
-          <Field label={ruleText[kind]}>
-            <Input mono required value={value} onChange={setValue} placeholder={examples[kind]} />
-          </Field>
-        </div>
-      )}
-      {gray && replaced && <Notice tone="warn" title={t.replaces(replaced.release ?? '')} />}
+      {gray && <RuleFields value={typed} onChange={setTyped} match={match} />}
+      {gray && replaced && replaced.number !== before.number && <Notice tone="warn" title={t.replaces(replaced.release ?? '')} />}
+      {ends && <p class="muted">{t.ends(ends)}</p>}
       {gray && before.number && differing(before, after).some((f) => f !== 'content') && <p class="muted">{t.onlyContent}</p>}
       {!gray && releases.length > 0 && <p class="muted">{t.shielded}</p>}
-    </FormDialog>
+    </LastStep>
   )
 }

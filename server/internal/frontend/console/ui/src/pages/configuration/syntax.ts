@@ -1,8 +1,8 @@
-import { useEffect, useState } from 'preact/hooks'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
 import type { SyntaxVerdict } from '../../lib/types.gen'
+import { usePaused } from './keys'
 import type { Version } from './model'
 
 export const syntaxText = messages({
@@ -15,10 +15,5 @@ export const syntaxText = messages({
 export function useSyntax({ dataId, type, content = '', dataKey }: Version): SyntaxVerdict | undefined {
   const text = { dataId, type, content }
   const key = content && !dataKey ? JSON.stringify(text) : ''
-  const [settled, settle] = useState(key)
-  useEffect(() => {
-    const timer = setTimeout(() => settle(key), 300)
-    return () => clearTimeout(timer)
-  }, [key])
-  return useLoad(settled === key ? key : '', (signal) => call('POST appconfig/check', {}, text, signal)).data
+  return useLoad(usePaused(key) ? key : '', (signal) => call('POST appconfig/check', {}, text, signal)).data
 }

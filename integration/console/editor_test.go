@@ -1,0 +1,168 @@
+package console
+
+import (
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/require"
+
+	"rollcall/integration"
+)
+
+func (b *tab) pressCtrlS() {
+	b.do(chromedp.KeyEvent("s", chromedp.KeyModifiers(chromedp.ModifierCtrl)))
+}
+
+func TestEditor_DraftSurvivesUntilLogout(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	setAppYAML(t, n, "a: 1\nb: 1\nc: 1\n")
+	password := n.AddUser(t, "anna", "writer")
+	b := open(t, n, "configuration?id=app.yaml")
+	b.logIn("anna", password)
+	b.resize(1440, 900)
+	b.editorHas("a: 1")
+	require.Less(t, eval[float64](b, "probe.find('Tags').getBoundingClientRect().bottom"), 900.0)
+	b.click("Full screen")
+	b.typeAtLine(1, "2")
+	require.False(t, eval[bool](b, "(e => (e.focus(), e.matches(':focus')))(document.querySelector('.tabs a'))"), "a covered link takes no focus")
+	require.Greater(t, eval[float64](b, editorOf+".getBoundingClientRect().height"), 700.0)
+	b.shoot("configuration-full-screen")
+	b.press(kb.Escape)
+
+	b.click("Discard")
+	b.visit("services")
+	b.sees("No services yet")
+	b.click("Undo")
+	b.editorHas("a: 12")
+
+	setAppYAML(t, n, "a: 1\nb: 1\nc: 3\n")
+	b.do(chromedp.Reload())
+	b.editorHas("a: 12", "c: 1")
+	b.sees("has published version 2 in the meantime")
+	b.typeAtLine(1, "")
+	b.pressCtrlS()
+	b.click("Merge")
+	b.sees("Merged.")
+	b.pressCtrlS()
+	b.click("Publish")
+	b.sees("Version 3 is published")
+	require.Equal(t, "a: 12\nb: 1\nc: 3\n", appYAML(t, n).Content)
+
+	b.visit("configuration")
+	b.fill("Data ID", "new.yaml")
+	b.typeAtLine(1, "secret: 1")
+	b.do(chromedp.Reload())
+	b.editorHas("secret: 1")
+	require.Equal(t, "new.yaml", eval[string](b, "probe.find('Data ID').value"))
+	b.click("anna")
+	b.click("Log out")
+	b.until("the login is shown", func() bool { return b.offers("Password") })
+	require.NotContains(t, eval[string](b, "JSON.stringify(localStorage)"), "secret")
+}
+
+func TestEditor_ComparesAndShowsClientCode(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	n.RequireTool(t, "namespace", "create", "prod", "--name", "Production")
+	const rest = "a: 1\nb: 1\nc: 1\nd: 1\ne: 1\nf: 1\ng: 1\nh: 1\n"
+	storeConfig(t, n, "app.yaml", "pool: 5\n"+rest, nil)
+	storeConfig(t, n, "app.yaml", "pool: 50\n"+rest, integration.Params{"tenant": "prod"})
+	storeConfig(t, n, "shared", "pool: 7\n"+rest, integration.Params{"tenant": "prod", "type": "yaml"})
+	b := openAs(t, n, "writer", "configuration?ns=public&group=SHOP&id=app.yaml")
+	sides := func(want int) {
+		b.until("the diff has its layout", func() bool { return eval[int](b, sidesOf+".length") == want })
+	}
+	b.click("Compare")
+	b.editorHas("pool: 5\n", "pool: 50")
+	sides(2)
+	require.Equal(t, "none", eval[string](b, "getComputedStyle("+editorOf+".querySelector('.cm-collapsedLines'), ':before').content"))
+	b.check("configuration-compare")
+	b.resize(360, 800)
+	sides(1)
+	b.resize(1280, 800)
+	b.click("Inline")
+	b.do(chromedp.Reload())
+	b.editorHas("pool: 50")
+	sides(1)
+	b.fill("Data ID", "share")
+	b.sees("SHOP/share does not exist in Production (prod)")
+	b.fill("Data ID", "shared")
+	b.editorHas("pool: 7")
+
+	b.click("Actions")
+	b.shoot("configuration-actions")
+	b.click("Client code…")
+	b.sees("server-addr="+n.Addr(), "spring.config.import=nacos:app.yaml?group=SHOP", `getConfig("app.yaml", "SHOP", 5000)`)
+	require.NotContains(t, b.text(), "namespace=", "clients name no namespace for public")
+	b.click("Close")
+	b.click("Open shared in Production (prod)")
+	b.until("the tab names the namespace", func() bool { return eval[string](b, "document.title") == "shared · Production (prod) · Rollcall" })
+	b.click("Actions")
+	b.click("Client code…")
+	b.fill("Server address", "n1:8848, n2:8848")
+	b.sees("config.namespace=prod", "config.file-extension=yaml", `put("namespace", "prod")`, `put("serverAddr", "n1:8848,n2:8848")`)
+	b.check("configuration-client-code")
+	b.click("Close")
+
+	b.click("Actions")
+	b.click("Clone…")
+	b.click("Cancel")
+	b.click("Actions")
+	b.click("Remove…")
+	b.sees("Remove shared from Production (prod), no listeners", "Group SHOP")
+}
+
+func TestEditor_WidensAndEditsAGrayRelease(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	setAppYAML(t, n, "a: 1")
+	for _, tier := range []string{"web", "batch"} {
+		labels := integration.Fields{"module": "config", "AppName": "shop-" + tier, "app_zone": "a", "app_tier": tier}
+		listenToAppYAML(t, integration.Connect(t, n.GRPCAddr(), integration.WithLogin(n.OperatorToken()),
+			integration.WithClientIP("127.0.0.1"), integration.WithSetup(integration.Fields{"labels": labels})), "a: 1")
+	}
+	b := openAs(t, n, "writer", "configuration?id=app.yaml")
+	const rule = "css=input[required]"
+	b.editorHas("a: 1")
+	b.typeAtLine(1, "0")
+	b.click("Review changes")
+	b.click("Gray release")
+	b.fill(rule, "127.0.0.*")
+	b.sees("127.0.0.*")
+	require.False(t, b.offers("Start gray release"))
+	b.choose("Select clients by", "Labels")
+	b.fill(rule, "zone=a, tier=wbe")
+	b.sees("No listener would get this gray release")
+	b.shoot("configuration-gray-nobody")
+	b.fill(rule, "zone=a, tier=web")
+	b.sees("Start a gray release of app.yaml in public, 1 listener", "Selects 1 of 2 listeners")
+	b.click("Start gray release")
+
+	b.click("More actions: label_tier=web,zone=a")
+	b.click("Change the clients…")
+	b.sees("Selects 1 of 2 listeners")
+	require.Equal(t, "tier=web, zone=a", eval[string](b, "probe.find(%s).value", rule))
+	b.fill(rule, "zone=a")
+	b.sees("Update a gray release of app.yaml in public, 2 listeners")
+	b.shoot("configuration-gray-widen")
+	b.click("Update gray release")
+
+	b.click("More actions: label_zone=a")
+	b.click("Edit the content")
+	b.editorHas("a: 10")
+	b.typeAtLine(1, "1")
+	b.check("configuration-gray-edit")
+	b.click("Review changes")
+	b.click("Update gray release")
+	b.sees("Promote…")
+	var release configVersion
+	n.Query(t, "GET", "/rollcall/v1/config/release", integration.Params{"dataId": "app.yaml"}).JSON(t, &release) // the only one
+	require.Equal(t, []string{"a: 101", "a: 1"}, []string{release.Content, appYAML(t, n).Content})
+
+	b.visit("configuration?id=app.yaml&tab=listeners")
+	b.sees("shop-web", "shop-batch")
+	b.shoot("configuration-listeners")
+	require.Contains(t, eval[string](b, "probe.find('127.0.0.1').hash"), "#/host?ip=127.0.0.1")
+}

@@ -1,0 +1,49 @@
+import type { ComponentProps } from 'preact'
+import { FormDialog } from '../../kit/dialog'
+import { Text } from '../../kit/display'
+import { NamespaceBadge, useNamespace } from '../../kit/namespace'
+import { common } from '../../kit/text'
+import { call } from '../../lib/api'
+import { number, plural } from '../../lib/format'
+import { messages } from '../../lib/i18n'
+import { useLoad } from '../../lib/query'
+import { polling } from './listeners'
+import { ifAbsent, type Name } from './model'
+
+export const reachText = messages({
+  title: [(step: string, reach: string) => `${step}, ${reach}`, (step, reach) => `${step}，${reach}`],
+  all: [(n: number) => (n ? plural(n, 'listener') : 'no listeners'), (n) => (n ? `${number(n)} 个监听者` : '没有监听者')],
+  atLeast: [(n: number) => `at least ${plural(n, 'listener')}`, (n) => `至少 ${number(n)} 个监听者`],
+  unknown: ['number of listeners unknown', '监听者数量未知'],
+})
+
+/** Words a number of listeners, which lacks those of the missing nodes. */
+export const reachOf = (n: number, missing?: string[]) =>
+  !missing?.length ? reachText.all(n) : n ? reachText.atLeast(n) : reachText.unknown
+
+interface Props extends Omit<ComponentProps<typeof FormDialog>, 'title'> {
+  name: Name
+  title: (dataId: string, namespace: string) => string
+  /** Replaces the number of all listeners, for a step that concerns only some. */
+  reach?: string
+}
+
+/** The last step before a change. It says what changes, where, and for how many listeners. */
+export function LastStep({ name, title, reach, children, ...dialog }: Props) {
+  const { data, failure } = useLoad(
+    reach === undefined ? JSON.stringify(name) : '',
+    (signal) => call('GET config/listeners', { ...name, size: 1 }, undefined, signal).catch(ifAbsent({ total: 0, missing: [] })),
+    { every: polling(5000) },
+  )
+  const step = title(name.dataId, useNamespace(name.namespace).label)
+  const listeners = reach ?? (failure ? reachText.unknown : data && reachOf(data.total, data.missing))
+  return (
+    <FormDialog {...dialog} title={listeners ? reachText.title(step, listeners) : step}>
+      <p class="row step-target">
+        <NamespaceBadge id={name.namespace} />
+        <span class="muted">{common.group}</span> <Text whole>{name.group}</Text>
+      </p>
+      {children}
+    </FormDialog>
+  )
+}
