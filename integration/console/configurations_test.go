@@ -164,7 +164,7 @@ func TestConfigurations_FindAndRemove(t *testing.T) {
 	b.click("Select SHOP/orders.yaml")
 	b.check("configurations")
 
-	b.click("Remove")
+	b.click("Remove…")
 	b.sees("namespace public", "SHOP/orders.yaml To remove", "Listeners")
 	b.click("Remove 1 configuration")
 	b.sees("Removed 1 configuration")
@@ -177,7 +177,7 @@ func TestConfigurations_FindAndRemove(t *testing.T) {
 	// A configuration that changes after the user has seen it stays.
 	b.click("Select SHOP/orders.yaml")
 	b.click("Select SHOP/mail.yaml")
-	b.click("Remove")
+	b.click("Remove…")
 	b.sees("Their gray releases end too")
 	storeConfig(t, n, "orders.yaml", "name: orders\npool: 6\n", nil)
 	b.click("Remove 2 configurations")
@@ -192,7 +192,7 @@ func TestConfigurations_FindAndRemove(t *testing.T) {
 	require.Equal(t, "a: 1\n", storedConfig(t, n, "", "mail.yaml"))
 
 	b = openAs(t, n, "reader", "configurations")
-	b.fill("Find a data id", "ord")
+	b.fill("Find a Data ID", "ord")
 	b.lacks("mail.yaml")
 	b.click("Select SHOP/orders.yaml")
 	b.sees("1 selected")

@@ -3,6 +3,7 @@ import { messages } from '../lib/i18n'
 import { may, type Resource } from '../lib/session'
 import { ClientsPage } from '../pages/clients/clients'
 import { ConfigurationPage } from '../pages/configuration/configuration'
+import { ComparisonPage } from '../pages/configurations/comparison'
 import { ConfigurationsPage } from '../pages/configurations/configurations'
 import { EventsPage } from '../pages/events/events'
 import { NodesPage } from '../pages/nodes/nodes'
@@ -51,7 +52,7 @@ export const sections: Section[] = [
     name: 'configurations',
     key: 'c',
     allowed: (where) => may('configuration read', where),
-    pages: { configuration: ConfigurationPage, configurations: ConfigurationsPage },
+    pages: { configuration: ConfigurationPage, configurations: ConfigurationsPage, comparison: ComparisonPage },
   },
   {
     name: 'clients',

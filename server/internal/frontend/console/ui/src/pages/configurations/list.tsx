@@ -1,51 +1,79 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
+import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
-import { Badge, Text, Time } from '../../kit/display'
 import { Card } from '../../kit/layout'
 import { Await } from '../../kit/notice'
-import { Pager, SelectionBar, useSelection } from '../../kit/paging'
+import { Pager, SelectionBar, setFilter, useSelection } from '../../kit/paging'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import type { Query } from '../../lib/api'
+import { number } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { configLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { may } from '../../lib/session'
 import type { ConfigState } from '../../lib/types.gen'
+import { age, muted, Name } from './cells'
 import { CloneDialog } from './clone'
 import { download } from './export'
 import { RemovalDialog } from './removal'
-import { keyOf, live, words } from './shared'
+import { keyOf, live, mayWrite, words } from './shared'
 
 const t = messages({
-  version: ['Version', '版本'],
   changed: ['Changed', '最近变更'],
-  by: ['By', '操作人'],
-  broken: ['Syntax error', '语法错误'],
+  edit: ['Edit', '编辑'],
+  view: ['View', '查看'],
+  compare: ['Compare', '对比'],
   export: ['Export', '导出'],
-  clone: ['Clone…', '克隆…'],
-  remove: ['Remove', '删除'],
+  remove: ['Remove…', '删除…'],
 })
 
-const muted = (text: string | undefined) =>
-  text && (
-    <span class="muted config-fact">
-      <Text>{text}</Text>
-    </span>
-  )
+export interface ListProps {
+  query: Query<'GET configs'> & { namespace: string }
+  empty: ComponentChildren
+}
 
-/** A page of configurations, with the actions for the selected ones. */
-export function ConfigList({ query, empty }: { query: Query<'GET configs'> & { namespace: string }; empty: ComponentChildren }) {
+/** A page of configurations, with the actions for each one and for the selected ones. */
+export function ConfigList({ query, empty }: ListProps) {
   const { namespace } = query
   const list = useQuery('GET configs', query, live)
+  const rows = list.data?.items ?? []
+  const listeners = useListeners(query, list.stale ? [] : rows)
   const selection = useSelection()
   const [cloned, setCloned] = useState<string>()
   const [removed, setRemoved] = useState<string>()
-  const clear = () => selection.set([])
-  const rows = list.data?.items ?? []
   const chosen = rows.filter((c) => selection.keys.includes(keyOf(c)))
-  const configs = chosen.map(keyOf).join(',')
+  const unselectRemoved = () => selection.set(selection.keys.filter((key) => !removed?.split(',').includes(key)))
+  const sortBy = (order: string) => ({ active: query.sort === order, descending: !!order, set: () => setFilter({ sort: order }) })
+
+  const actions = (of: ConfigState[], inMenu = false) => {
+    const configs = of.map(keyOf).join(',')
+    return (
+      <>
+        {may('configuration write') && (
+          <Button writes onClick={() => setCloned(configs)}>
+            {words.clone}
+          </Button>
+        )}
+        <Button onClick={() => download({ namespace, configs })}>{t.export}</Button>
+        {of.every(mayWrite) && (
+          <Button writes kind={inMenu ? 'danger' : undefined} onClick={() => setRemoved(configs)}>
+            {t.remove}
+          </Button>
+        )}
+      </>
+    )
+  }
+  const menu = (c: ConfigState) => (
+    <RowMenu of={keyOf(c)}>
+      <a href={configLink(c)}>{mayWrite(c) ? t.edit : t.view}</a>
+      <a href={configLink(c, { tab: 'history' })}>{words.history}</a>
+      <a href={configLink(c, { tab: 'listeners' })}>{words.listeners}</a>
+      <a href={configLink(c, { tab: 'compare' })}>{t.compare}</a>
+      {actions([c], true)}
+    </RowMenu>
+  )
   return (
     <>
       <Card flush>
@@ -61,21 +89,15 @@ export function ConfigList({ query, empty }: { query: Query<'GET configs'> & { n
                 selection={selection}
                 empty={empty}
                 columns={[
-                  { title: words.dataId, cell: (c) => <Name of={c} /> },
+                  { title: words.dataId, cell: (c) => <Name of={c} />, sort: sortBy('') },
                   { title: common.group, kind: 'fit', cell: (c) => muted(c.group) },
                   { title: words.type, kind: 'fit', cell: (c) => muted(c.type) },
-                  rows.some((c) => c.app) && { title: words.app, cell: (c) => muted(c.app) },
-                  { title: t.version, kind: 'number', cell: (c) => c.number, watch: (c) => c.number },
-                  {
-                    title: t.changed,
-                    kind: 'fit',
-                    cell: (c) => (
-                      <span class="muted">
-                        <Time at={c.modifiedMs} />
-                      </span>
-                    ),
-                  },
-                  { title: t.by, cell: (c) => muted(c.user || c.from) },
+                  rows.some((c) => c.app) && { title: words.app, kind: 'fit', cell: (c) => muted(c.app) },
+                  { title: words.listeners, kind: 'number', cell: listeners },
+                  { title: words.version, kind: 'number', cell: (c) => c.number, watch: (c) => c.number },
+                  { title: t.changed, kind: 'fit', cell: age, sort: sortBy('changed') },
+                  { title: words.by, kind: 'fit', cell: (c) => muted(c.user || c.from) },
+                  { title: common.actions, kind: 'actions', cell: menu },
                 ]}
               />
               <Pager list={page} />
@@ -83,30 +105,26 @@ export function ConfigList({ query, empty }: { query: Query<'GET configs'> & { n
           )}
         </Await>
       </Card>
-      <SelectionBar count={chosen.length} onClear={clear}>
-        <Button onClick={() => download({ namespace, configs })}>{t.export}</Button>
-        {may('configuration write') && (
-          <Button writes onClick={() => setCloned(configs)}>
-            {t.clone}
-          </Button>
-        )}
-        {chosen.every((c) => may('configuration write', { namespace, group: c.group, name: c.dataId })) && (
-          <Button writes onClick={() => setRemoved(configs)}>
-            {t.remove}
-          </Button>
-        )}
+      <SelectionBar count={chosen.length} onClear={() => selection.set([])}>
+        {actions(chosen)}
       </SelectionBar>
       {cloned && <CloneDialog namespace={namespace} configs={cloned} onClose={() => setCloned(undefined)} />}
-      {removed && <RemovalDialog namespace={namespace} configs={removed} onDone={clear} onClose={() => setRemoved(undefined)} />}
+      {removed && (
+        <RemovalDialog namespace={namespace} configs={removed} onDone={unselectRemoved} onClose={() => setRemoved(undefined)} />
+      )}
     </>
   )
 }
 
-function Name({ of }: { of: ConfigState }) {
-  return (
-    <>
-      <Text>{of.dataId}</Text> {!!(of.releaseCount || of.release) && <Badge tone="info">{words.gray}</Badge>}{' '}
-      {of.broken && <Badge tone="bad">{t.broken}</Badge>}
-    </>
-  )
+/** Returns the cell with the number of listeners. All nodes must answer for it, so it is read after the rows. */
+function useListeners(query: ListProps['query'], rows: ConfigState[]) {
+  const { data, failure } = useQuery('GET configs', rows.length > 0 && { ...query, listeners: true }, { ...live, every: 15_000 })
+  const counts = new Map(data?.items?.map((c) => [`${c.namespace}/${keyOf(c)}`, c.listenerCount]))
+  const missing = data?.missing?.join(', ')
+  return (c: ConfigState) => {
+    const count = failure ? undefined : counts.get(`${c.namespace}/${keyOf(c)}`)
+    if (count == null) return <span class="muted">–</span>
+    if (missing) return <span title={common.missing(missing)}>≥ {number(count)}</span>
+    return count ? <a href={configLink(c, { tab: 'listeners' })}>{number(count)}</a> : <span class="muted">0</span>
+  }
 }

@@ -9,7 +9,7 @@ import { messages } from '../../lib/i18n'
 import { configLink } from '../../lib/links'
 import { useLoad } from '../../lib/query'
 import type { ConfigMatch } from '../../lib/types.gen'
-import { keyOf, live, words } from './shared'
+import { keyOf, live, typingPause, words } from './shared'
 
 const t = messages({
   lines: ['Matching lines', '匹配的行'],
@@ -18,14 +18,13 @@ const t = messages({
 })
 
 const pageSize = 50
-const typingPause = 200 // a search decrypts every content
 
 /** The configurations that have a text, with their matching lines. */
 export function Matches({ namespace, group, text }: { namespace: string; group: string; text: string }) {
   const [wanted, setWanted] = useState(pageSize)
   const key = JSON.stringify([namespace, group, text, wanted])
   const search = async (signal: AbortSignal) => {
-    await new Promise((resume) => setTimeout(resume, typingPause))
+    await typingPause() // a search decrypts every content
     const items: ConfigMatch[] = []
     let after: string | undefined
     do {

@@ -1,5 +1,6 @@
 import { Badge, Status, Text, type Tone } from '../../kit/display'
 import { Card } from '../../kit/layout'
+import { Said } from '../../kit/message'
 import { Notice } from '../../kit/notice'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
@@ -7,13 +8,12 @@ import { number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import type { Imported, ImportedConfig } from '../../lib/types.gen'
 import { PlannedDiff } from './planned'
-import { keyOf } from './shared'
+import { keyOf, words } from './shared'
 
 const t = messages({
   result: ['Result', '结果'],
   preview: ['Preview', '预览'],
   details: ['Details', '详情'],
-  listeners: ['Listeners', '监听者'],
   namespace: [(id: string) => `namespace ${id}`, (id) => `命名空间 ${id}`],
   moved: ['Changed since the last preview', '自上次预览后已变化'],
   at: [(line: number, column: number) => `Line ${line}, column ${column}`, (line, column) => `第 ${line} 行，第 ${column} 列`],
@@ -73,7 +73,7 @@ export function Result({ of, outdated }: { of: Imported; outdated?: Imported }) 
   return (
     <>
       {of.warnings?.map((warning) => (
-        <Notice key={warning} tone="warn" title={<Text whole>{warning}</Text>} />
+        <Notice key={warning} tone="warn" title={<Said text={warning} />} />
       ))}
       {outcomes.length > 0 && <Outcomes of={outcomes} namespace={of.namespace} preview={of.dryRun} moved={moved} />}
     </>
@@ -122,7 +122,7 @@ function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace:
                   {!!o.line && <div>{t.at(o.line, o.column ?? 1)}</div>}
                   {o.problem && (
                     <span class="muted">
-                      <Text whole>{o.line ? o.problem.replace(/, line \d+, column \d+/, '') : o.problem}</Text>
+                      <Said text={o.line ? o.problem.replace(/, line \d+, column \d+/, '') : o.problem} />
                     </span>
                   )}
                   {o.diff && <PlannedDiff of={o.diff} seen={o.seen} releases={o.releases} open={o.action === 'changed'} />}
@@ -130,7 +130,7 @@ function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace:
               ),
             },
             rows.some((o) => o.listeners != null) && {
-              title: t.listeners,
+              title: words.listeners,
               kind: 'number',
               cell: (o) => o.listeners != null && number(o.listeners),
             },

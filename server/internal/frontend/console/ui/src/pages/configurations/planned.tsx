@@ -1,6 +1,6 @@
 import { Text } from '../../kit/display'
 import { plural } from '../../lib/format'
-import { messages } from '../../lib/i18n'
+import { messages, translate } from '../../lib/i18n'
 import type { ConfigDiff } from '../../lib/types.gen'
 
 const t = messages({
@@ -8,6 +8,18 @@ const t = messages({
   version: [(n: number) => `Diff against version ${n}`, (n) => `与版本 ${n} 的差异`],
   releases: [(n: number) => `Stops ${plural(n, 'gray release')}`, (n) => `终止 ${n} 个灰度发布`],
   truncated: ['The diff is too large to be shown in full.', '差异过大，未完整显示。'],
+})
+
+// By their keys in .metadata.yml.
+const attributes = messages({
+  type: ['Type', '格式'],
+  appName: ['Application', '所属应用'],
+  desc: ['Description', '描述'],
+  configTags: ['Tags', '标签'],
+  encryptedDataKey: ['Encrypted data key', '加密的数据密钥'],
+  use: ['Use', '用途'],
+  effect: ['Effect', '影响'],
+  schema: ['Schema', '约束'],
 })
 
 /** The change of one row of a plan. */
@@ -22,7 +34,7 @@ export function PlannedDiff({ of, seen, releases, open }: { of: ConfigDiff; seen
           <summary>{seen ? t.version(seen) : t.content}</summary>
           {of.attributes?.map((a) => (
             <div key={a.name}>
-              <Text>{`${a.name}: ${a.from || '–'} → ${a.to || '–'}`}</Text>
+              <Text>{`${translate(attributes, a.name)}: ${a.from || '–'} → ${a.to || '–'}`}</Text>
             </div>
           ))}
           {runs.length > 0 && (

@@ -2,56 +2,36 @@ import { useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Dialog } from '../../kit/dialog'
 import { Field, Input } from '../../kit/form'
+import { useNamespace } from '../../kit/namespace'
 import { Await, FailureNotice, Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
-import { toast, toastFailure } from '../../kit/toast'
-import { call, Failure, failureOf } from '../../lib/api'
+import { toast } from '../../kit/toast'
+import { call } from '../../lib/api'
 import { plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useAction } from '../../lib/query'
 import type { Imported } from '../../lib/types.gen'
 import { Result } from './outcomes'
 import { planWords, usePlan } from './plan'
+import { type Restorable, undoRemoval } from './restore'
 import { keyOf } from './shared'
 
 const t = messages({
   question: [(n: number) => `Remove ${plural(n, 'configuration')}?`, (n) => `删除 ${n} 个配置？`],
   consequence: [
-    'Their gray releases end too. Undo brings back the main contents, but no gray release.',
-    '其灰度发布也会一并终止。撤销只能恢复正式内容，不能恢复灰度发布。',
+    'Their gray releases end too. A restore brings back the main contents, but no gray release.',
+    '其灰度发布也会一并终止。恢复时仅还原正式内容，不含灰度发布。',
   ],
   type: [(name: string) => `Type ${name} to confirm`, (name) => `请输入 ${name} 以确认`],
   remove: [(n: number) => `Remove ${plural(n, 'configuration')}`, (n) => `删除 ${n} 个配置`],
   removed: [(n: number) => `Removed ${plural(n, 'configuration')}`, (n) => `已删除 ${n} 个配置`],
-  restored: [(n: number) => `Restored ${plural(n, 'configuration')}`, (n) => `已恢复 ${n} 个配置`],
+  listened: [
+    (n: number) => `${plural(n, 'listener')} will lose the content at once.`,
+    (n) => `${n} 个监听者将立即失去配置内容。`,
+  ],
+  wayBack: ['Removed configurations can be restored under “Removed”.', '删除后可在“已删除”中恢复。'],
   partly: [(n: number, all: number) => `Removed ${n} of ${all}`, (n, all) => `已删除 ${n} 个，共 ${all} 个`],
 })
-
-const atOnce = 4 // of the six connections that a browser has
-
-type Version = { namespace: string; group: string; dataId: string; number: number }
-
-const nameOf = ({ namespace, group, dataId }: Version) => ({ namespace, group, dataId })
-
-/** Changes each configuration, and returns the failures. */
-async function changeEach(configs: Version[], change: (c: Version) => Promise<unknown>) {
-  const failures = new Map<Version, Failure>()
-  const queue = configs.values()
-  const work = async () => {
-    for (const c of queue) await change(c).catch((error) => failures.set(c, failureOf(error)))
-  }
-  await Promise.all(Array.from({ length: atOnce }, work))
-  return failures
-}
-
-/** Publishes the removed versions again, except where somebody has created the configuration anew. */
-async function restore(configs: Version[]) {
-  const failures = await changeEach(configs, (c) => call('POST config/restore', nameOf(c), { number: c.number, ifNumber: 0 }))
-  const [first] = failures.values()
-  const restored = t.restored(configs.length - failures.size)
-  if (!first) return toast(restored)
-  throw new Failure({ ...first.body, text: `${[...failures.keys()].map(keyOf).join(', ')} (${first.body.text}). ${restored}` })
-}
 
 const removedIn = (result?: Imported) => result?.items?.filter((i) => i.action === 'removed') ?? []
 
@@ -69,24 +49,30 @@ export function RemovalDialog({ namespace, configs, onDone, onClose }: RemovalPr
     call('DELETE configs', { namespace, configs, ...step }, undefined, signal),
   )
   const planned = removedIn(preview.data?.result)
+  const { production } = useNamespace(namespace)
   const [typed, setTyped] = useState('')
-  const [restorable, setRestorable] = useState<Version[]>([])
+  const [restorable, setRestorable] = useState<Restorable[]>([])
   const remove = useAction(async () => {
     const report = await apply()
     if (!report) return
     const removed = new Set(removedIn(report.result).map(keyOf))
     const back = planned.flatMap((i) =>
-      i.seen && removed.has(keyOf(i)) ? [{ namespace, group: i.group, dataId: i.dataId, number: i.seen }] : [],
+      i.seen && removed.has(keyOf(i)) ? [{ namespace, group: i.group, dataId: i.dataId, restorable: i.seen }] : [],
     )
     onDone()
     if (report.failure) return setRestorable(back)
     onClose()
-    toast(t.removed(removed.size), back.length ? () => restore(back) : undefined)
+    toast(t.removed(removed.size), back.length ? () => undoRemoval(back) : undefined)
   })
-  const undo = useAction(() => restore(restorable).catch(toastFailure).then(onClose))
+  const undo = useAction(() => undoRemoval(restorable).then(onClose))
   if (final?.failure) {
     return (
-      <Dialog wide title={t.partly(removedIn(final.result).length, final.result.items?.length ?? 0)} onClose={onClose}>
+      <Dialog
+        wide
+        namespace={namespace}
+        title={t.partly(removedIn(final.result).length, final.result.items?.length ?? 0)}
+        onClose={onClose}
+      >
         <div class="stack">
           <Result of={final.result} />
           <div class="row end">
@@ -101,9 +87,10 @@ export function RemovalDialog({ namespace, configs, onDone, onClose }: RemovalPr
       </Dialog>
     )
   }
-  const many = planned.length > 10
+  const mustType = planned.length > (production ? 1 : 10)
+  const listeners = planned.reduce((sum, i) => sum + (i.listeners ?? 0), 0)
   return (
-    <Dialog wide title={t.question(configs.split(',').length)} onClose={onClose}>
+    <Dialog wide namespace={namespace} title={t.question(configs.split(',').length)} onClose={onClose}>
       <div class="stack">
         <Await query={preview}>
           {({ result, failure }) => (
@@ -114,8 +101,11 @@ export function RemovalDialog({ namespace, configs, onDone, onClose }: RemovalPr
             </>
           )}
         </Await>
-        {planned.some((i) => i.releases) && <p>{t.consequence}</p>}
-        {many && (
+        {listeners > 0 && <Notice tone="warn" title={t.listened(listeners)} />}
+        <p>
+          {t.wayBack} {planned.some((i) => i.releases) && t.consequence}
+        </p>
+        {mustType && (
           <Field label={t.type(namespace)}>
             <Input value={typed} onChange={setTyped} mono />
           </Field>
@@ -127,7 +117,7 @@ export function RemovalDialog({ namespace, configs, onDone, onClose }: RemovalPr
             writes
             kind="danger"
             busy={remove.busy}
-            disabled={!ready || !planned.length || (many && typed !== namespace)}
+            disabled={!ready || !planned.length || (mustType && typed !== namespace)}
             onClick={() => remove.run()}
           >
             {t.remove(planned.length)}

@@ -9,7 +9,7 @@ import { messages } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
 
 const t = messages({
-  title: [(namespace: string) => `Syntax check in ${namespace}`, (namespace) => `${namespace} 的语法检查`],
+  title: ['Syntax check', '语法检查'],
   mode: ['If content has a syntax error', '内容有语法错误时'],
   hint: [
     'Applies to what applications publish from now on. Stored contents are not checked again.',
@@ -30,7 +30,7 @@ export function SyntaxDialog({ namespace, onClose }: { namespace: string; onClos
   const set = (mode: string | undefined) => call('PUT appconfig/syntax', { namespace }, { mode })
   const save = () => set(chosen ?? before).then(() => toast(t.saved, () => set(before)))
   return (
-    <FormDialog title={t.title(namespace)} action={common.save} disabled={!before} onSubmit={save} onClose={onClose}>
+    <FormDialog title={t.title} namespace={namespace} action={common.save} disabled={!before} onSubmit={save} onClose={onClose}>
       <Await query={setting}>
         {({ mode }) => (
           <Field label={t.mode} hint={t.hint}>

@@ -14,7 +14,7 @@ import { Result } from './outcomes'
 import { planWords, type Step, usePlan } from './plan'
 
 const t = messages({
-  import: [(namespace: string) => `Import into ${namespace}`, (namespace) => `导入到 ${namespace}`],
+  import: ['Import configurations', '导入配置'],
   importAll: ['Import into the namespaces of the dump', '导入到转储中的各命名空间'],
   all: ['All namespaces of the dump', '转储中的全部命名空间'],
   skipInvalid: ['Skip files that cannot be published', '跳过无法发布的文件'],
@@ -58,7 +58,8 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
   )
   return (
     <Transfer
-      title={query.namespace === '*' ? t.importAll : t.import(namespace)}
+      title={query.namespace === '*' ? t.importAll : t.import}
+      namespace={query.namespace === '*' ? undefined : namespace}
       source={chosen.file ? JSON.stringify([chosen.serial, query]) : ''}
       send={send}
       options={options}
@@ -73,6 +74,12 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
 
 interface TransferProps {
   title: string
+  /** The namespace that is written. */
+  namespace?: string
+  /** The policy that is chosen at first. */
+  policy?: (typeof policies)[number]
+  /** Fields below the first row. */
+  details?: ComponentChildren
   /** Identifies what the children have chosen; empty until then. */
   source: string
   send: Send
@@ -83,8 +90,18 @@ interface TransferProps {
 }
 
 /** Shows the plan for the present options, applies exactly that plan, and then shows the result. */
-export function Transfer({ title, source, send, options, onClose, children }: TransferProps) {
-  const [policy, setPolicy] = useState<string>(policies[0])
+export function Transfer({
+  title,
+  namespace,
+  policy: first = 'skip',
+  details,
+  source,
+  send,
+  options,
+  onClose,
+  children,
+}: TransferProps) {
+  const [policy, setPolicy] = useState<string>(first)
   const [force, setForce] = useState(false)
   const [note, setNote] = useState('')
   const { preview, final, outdated, ready, apply } = usePlan(source && JSON.stringify([source, policy, force]), (step, signal) =>
@@ -94,7 +111,7 @@ export function Transfer({ title, source, send, options, onClose, children }: Tr
   const items = preview.data?.result.items ?? []
   const writes = preview.data?.failure ? 0 : items.filter((i) => i.action === 'created' || i.action === 'changed').length
   return (
-    <Dialog wide title={title} onClose={onClose}>
+    <Dialog wide title={title} namespace={namespace} onClose={onClose}>
       <div class="stack">
         {final ? (
           <>
@@ -112,6 +129,7 @@ export function Transfer({ title, source, send, options, onClose, children }: Tr
                 <Input value={note} onChange={setNote} maxLength={256} />
               </Field>
             </div>
+            {details}
             {source && (
               <Await query={preview}>
                 {({ result, failure }) => (

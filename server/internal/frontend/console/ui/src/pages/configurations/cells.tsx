@@ -1,0 +1,35 @@
+import { Badge, Text, Time } from '../../kit/display'
+import { messages } from '../../lib/i18n'
+import type { ConfigState } from '../../lib/types.gen'
+import { words } from './shared'
+
+const t = messages({
+  broken: ['Syntax error', '语法错误'],
+})
+
+export const muted = (text: string | undefined) =>
+  text && (
+    <span class="muted config-fact">
+      <Text>{text}</Text>
+    </span>
+  )
+
+export const age = (c: ConfigState) => (
+  <span class="muted">
+    <Time at={c.modifiedMs} />
+  </span>
+)
+
+export function Name({ of }: { of: ConfigState }) {
+  return (
+    <>
+      <Text>{of.dataId}</Text> {!!(of.releaseCount || of.release) && <Badge tone="info">{words.gray}</Badge>}{' '}
+      {of.broken && <Badge tone="bad">{t.broken}</Badge>}
+      {of.description && (
+        <span class="muted config-description">
+          <Text>{of.description}</Text>
+        </span>
+      )}
+    </>
+  )
+}

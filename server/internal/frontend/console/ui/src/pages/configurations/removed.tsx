@@ -1,0 +1,120 @@
+import { useState } from 'preact/hooks'
+import { Button } from '../../kit/button'
+import { Dialog } from '../../kit/dialog'
+import { Text } from '../../kit/display'
+import { Card } from '../../kit/layout'
+import { Await, FailureNotice } from '../../kit/notice'
+import { Pager, SelectionBar, useSelection } from '../../kit/paging'
+import { Table } from '../../kit/table'
+import { common } from '../../kit/text'
+import type { Failure } from '../../lib/api'
+import { plural } from '../../lib/format'
+import { messages } from '../../lib/i18n'
+import { configLink } from '../../lib/links'
+import { useAction, useQuery } from '../../lib/query'
+import type { ConfigState } from '../../lib/types.gen'
+import { age, muted, Name } from './cells'
+import type { ListProps } from './list'
+import { restore } from './restore'
+import { keyOf, live, mayWrite, words } from './shared'
+
+const t = messages({
+  title: ['Removed configurations', '已删除的配置'],
+  removed: ['Removed', '删除时间'],
+  note: ['Note', '变更说明'],
+  dropped: ['Content no longer kept', '内容已不再保留'],
+  restore: ['Restore…', '恢复…'],
+  question: [(n: number) => `Restore ${plural(n, 'configuration')}?`, (n) => `恢复 ${n} 个配置？`],
+  confirm: [(n: number) => `Restore ${plural(n, 'configuration')}`, (n) => `恢复 ${n} 个配置`],
+  consequence: [
+    'Clients get the last content again at once. Gray releases are not restored.',
+    '客户端将立即重新获得删除前的内容，灰度发布不会恢复。',
+  ],
+})
+
+const canRestore = (c: ConfigState) => !!c.restorable && mayWrite(c)
+
+/** A page of removed configurations, the latest removal first. */
+export function RemovedList({ query, empty }: ListProps) {
+  const list = useQuery('GET configs', query, live)
+  const selection = useSelection()
+  const [restored, setRestored] = useState<ConfigState[]>()
+  const rows = list.data?.items ?? []
+  const chosen = rows.filter((c) => selection.keys.includes(keyOf(c)))
+  const button = (configs: ConfigState[], small = false) =>
+    configs.length > 0 && (
+      <Button writes small={small} onClick={() => setRestored(configs)}>
+        {t.restore}
+      </Button>
+    )
+  return (
+    <>
+      <Card flush>
+        <Await query={list}>
+          {(page) => (
+            <>
+              <Table
+                label={t.title}
+                rows={rows}
+                rowKey={keyOf}
+                view={JSON.stringify([query, list.stale])}
+                link={(c) => configLink(c, { tab: 'history' })}
+                selection={rows.some(canRestore) ? selection : undefined}
+                empty={empty}
+                columns={[
+                  { title: words.dataId, cell: (c) => <Name of={c} /> },
+                  { title: common.group, kind: 'fit', cell: (c) => muted(c.group) },
+                  rows.some((c) => c.note) && { title: t.note, cell: (c) => muted(c.note) },
+                  { title: t.removed, kind: 'fit', cell: age },
+                  { title: words.by, kind: 'fit', cell: (c) => muted(c.user || c.from) },
+                  {
+                    title: common.actions,
+                    kind: 'actions',
+                    cell: (c) => (c.restorable ? button([c].filter(mayWrite), true) : <span class="muted">{t.dropped}</span>),
+                  },
+                ]}
+              />
+              <Pager list={page} />
+            </>
+          )}
+        </Await>
+      </Card>
+      <SelectionBar count={chosen.length} onClear={() => selection.set([])}>
+        {button(chosen.filter(canRestore))}
+      </SelectionBar>
+      {restored && <RestoreDialog namespace={query.namespace} configs={restored} onClose={() => setRestored(undefined)} />}
+    </>
+  )
+}
+
+/** Asks before a restore. Those that fail stay in the dialog, each with its cause. */
+function RestoreDialog({ namespace, configs, onClose }: { namespace: string; configs: ConfigState[]; onClose: () => void }) {
+  const [failures, setFailures] = useState<Map<ConfigState, Failure>>()
+  const left = failures ? [...failures.keys()] : configs
+  const action = useAction(() => restore(left).then((failed) => (failed.size ? setFailures(failed) : onClose())))
+  return (
+    <Dialog title={t.question(left.length)} namespace={namespace} onClose={onClose}>
+      <div class="stack">
+        <p>{t.consequence}</p>
+        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+        <ul class="outcomes restored" tabIndex={0}>
+          {left.map((c) => (
+            <li key={keyOf(c)}>
+              <Text>{keyOf(c)}</Text>
+              <span class="muted">
+                {words.version} {c.restorable}
+              </span>
+              <FailureNotice of={failures?.get(c)} />
+            </li>
+          ))}
+        </ul>
+        <div class="row end">
+          <Button onClick={onClose}>{common.cancel}</Button>
+          <Button writes kind="primary" busy={action.busy} onClick={() => action.run()}>
+            {t.confirm(left.length)}
+          </Button>
+        </div>
+      </div>
+    </Dialog>
+  )
+}
