@@ -28,6 +28,8 @@ const (
 	ReasonSyntax           = "syntax"            // a configuration has a syntax error
 	ReasonAnonymousClients = "anonymous-clients" // the first user would lock out clients without credentials
 	ReasonCopy             = "copy"              // the instances are copies from another registry
+	ReasonNodeUnreachable  = "node-unreachable"  // the node in Value is down or partitioned
+	ReasonNodeOutdated     = "node-outdated"     // the node in Value runs a release that lacks the request
 	ReasonUnknownOutcome   = "unknown-outcome"   // a change may still take effect
 	ReasonNoLeader         = "no-leader"         // persistent data needs a leader, and the cluster has none
 	ReasonReadOnly         = "read-only"         // a node cannot write to its disk

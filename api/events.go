@@ -101,7 +101,9 @@ type Event struct {
 	Cause string `json:"cause,omitempty"`
 	// Actor is the client's id, "user@address" of another request, or the node that drew the conclusion.
 	Actor string `json:"actor,omitempty"`
-	Text  string `json:"text,omitempty"` // for people; at most 200 bytes, like Old and New
+	// App is the application of an actor that is a gRPC connection, as long as its node remembers it. The stream lacks it.
+	App  string `json:"app,omitempty"`
+	Text string `json:"text,omitempty"` // for people; at most 200 bytes, like Old and New
 	// Old and New have the fields that changed, such as "weight=1" and "weight=5".
 	Old string `json:"old,omitempty"`
 	New string `json:"new,omitempty"`

@@ -10,10 +10,15 @@ type Nodes struct {
 	Nodes []NodeState `json:"nodes"`
 }
 
+// NodeQuery names a node.
+type NodeQuery struct {
+	Node string `query:"node,required"`
+}
+
 // NodeState is the state of one node, as the node that answers knows it.
 type NodeState struct {
 	Name         string `json:"name"`
-	Address      string `json:"address"` // of HTTP
+	Address      string `json:"address"` // of HTTP; empty: this node has not seen it since its own start
 	Self         bool   `json:"self"`    // the node that answers
 	Alive        bool   `json:"alive"`
 	Role         string `json:"role"` // leader, follower, candidate; unknown: the node does not respond

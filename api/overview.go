@@ -32,6 +32,8 @@ type Counts struct {
 	Instances     int `json:"instances"`
 	Connections   int `json:"connections"` // of gRPC clients
 	Subscriptions int `json:"subscriptions"`
+	// Configurations is absent if there are none, and from a node of an older release.
+	Configurations int `json:"configurations,omitempty"`
 }
 
 // Problem is a condition that needs an action.

@@ -18,9 +18,9 @@ import (
 	"rollcall/server/internal/inspect/audit"
 	"rollcall/server/internal/inspect/callers"
 	"rollcall/server/internal/inspect/explain"
-	"rollcall/server/internal/inspect/instances"
 	"rollcall/server/internal/inspect/live"
 	"rollcall/server/internal/inspect/overview"
+	"rollcall/server/internal/inspect/search"
 )
 
 // newGRPC makes the gRPC front end. It precedes the others, because the registry and the operator need its connections.
@@ -53,13 +53,14 @@ func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, li
 	activity := live.NewActivity(n.cfg.Node, u.push.Delays)
 	n.router.Watch(activity.Changed)
 	n.add("activity", activity.Start, activity.Close)
-	reporter, links := n.newOverview(u, op.Operator, clients)
-	directory := instances.New(n.registry, n.router, n.presence, u.checker, links, u.fanout)
+	reporter, directory := n.newOverview(u, op.Operator, clients)
 	subscribers := callers.New(u.fanout, u.push)
 	waiter := drain.NewWaiter(u.fanout, u.push, n.registry, n.persistent, transit)
 	facts := explain.Sources{
 		Registry: n.registry, Router: n.router, Instances: directory, Events: u.events, Callers: subscribers, Waiter: waiter, Checker: u.checker,
 	}
+	connected := callers.NewDirectory(u.fanout, subscribers, n.router, n.presence, clients, nacosAPI)
+	finder := &search.Finder{Registry: n.registry, Router: n.router, Configs: n.configs, Listeners: listeners, Clients: connected, Events: u.events}
 	return &adminapi.Backend{
 		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Registry:      n.registry,
@@ -71,7 +72,9 @@ func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, li
 		Drainer:       drain.New(n.registry, directory, waiter),
 		Subscriptions: callers.NewCounts(u.fanout, u.push, n.registry.Search),
 		Viewers:       u.viewers,
-		Clients:       callers.NewDirectory(u.fanout, subscribers, n.router, n.presence, clients, nacosAPI),
+		Clients:       connected,
+		Applications:  callers.NewApplications(u.fanout, op.Applications),
+		Search:        finder,
 		Accounts:      n.guard,
 		Overview:      reporter,
 		Refusals:      overview.NewRefusals(u.fanout, n.guard.Report),

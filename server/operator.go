@@ -1,7 +1,10 @@
 package server
 
 import (
+	"context"
+
 	"rollcall/server/grpcapi"
+	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/peers"
 )
 
@@ -12,6 +15,12 @@ type operator struct {
 	*peers.Lifecycle
 	*logLevels
 	*grpcapi.Server
+	drains fanout.Question[bool, bool]
+}
+
+// DrainNode starts or ends the drain of any node, and reports whether that has changed its state.
+func (o operator) DrainNode(ctx context.Context, node string, on bool) (changed bool, err error) {
+	return o.drains.Ask(ctx, 5*fanout.Timeout, node, on) // longer than a read, because a timeout leaves the outcome unknown
 }
 
 // Machine returns the load average and the used share of memory.
@@ -36,5 +45,10 @@ func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *logLeve
 		n.lifecycle = peers.NewLifecycle(u.cluster, u.members, n.persistent, u.ephemeral, &n.drain, balancer, n.cfg.ShutdownTimeout, n.log)
 		n.add("permanent removal", nil, n.lifecycle.End) // closes after the front ends; see peers.Lifecycle.End
 	}
-	return operator{nodes, &backups{peers.NewBackups(n.persistent, u.cluster), u.network, n.guard, n.cfg.Node}, n.lifecycle, levels, clients}
+	drains := fanout.Register(u.fanout, "node.drain", func(_ context.Context, on bool) (bool, error) {
+		changed := n.drain.Draining() != on
+		return changed, n.lifecycle.Drain(on)
+	})
+	saved := &backups{peers.NewBackups(n.persistent, u.cluster), u.network, n.guard, n.cfg.Node}
+	return operator{nodes, saved, n.lifecycle, levels, clients, drains}
 }

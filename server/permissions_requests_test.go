@@ -99,6 +99,8 @@ serviceName=GROUP@@NAME&cluster=DEFAULT
 serviceName=GROUP@@NAME&beat={"ip":"127.0.0.7","port":80,"metadata":` + lasting + `}
 q=127.0.0.8
 q=zone=b
+q=EX
+q=127.0.0.
 sort=subscribers
 size=1
 depth=3

@@ -8,19 +8,21 @@ import (
 	"rollcall/internal/message"
 	"rollcall/server/access"
 	"rollcall/server/internal/inspect/callers"
+	"rollcall/server/internal/inspect/instances"
 	"rollcall/server/internal/inspect/links"
 	"rollcall/server/internal/inspect/outage"
 	"rollcall/server/internal/inspect/overview"
 )
 
-// newOverview wires the report of `rollcall status`. It also returns the tracker of links, which knows their origins.
-func (n *Node) newOverview(u *useCases, nodes overview.Nodes, clients callers.FrontEnd) (*overview.Reporter, *links.Tracker) {
+// newOverview wires the report of `rollcall status`. It also returns the directory of instances, which shares its sources.
+func (n *Node) newOverview(u *useCases, nodes overview.Nodes, clients callers.FrontEnd) (*overview.Reporter, *instances.Directory) {
 	outages := outage.New(filepath.Join(n.cfg.DataDir, "called-services"), n.router, u.push, u.fanout, n.log, n.metrics)
 	n.add("outages", outages.Start, outages.Close)
 	linked := links.New(n.router, clients.Sessions(), outages.Called, u.fanout)
 	n.add("links", linked.Start, linked.Close)
 	files := n.fileProblems(u.tls, u.auditLog)
-	return overview.New(n.registry, n.configs, nodes, u.checker, n.dnsTroubles, files, outages, linked, n.cfg.Auth, u.fanout), linked
+	directory := instances.New(n.registry, n.router, n.presence, u.checker, linked, u.fanout)
+	return overview.New(n.registry, n.configs, nodes, u.checker, directory, n.dnsTroubles, files, outages, linked, n.cfg.Auth, u.fanout), directory
 }
 
 // fileProblems returns a function that lists the faults of this node's certificate and audit log.

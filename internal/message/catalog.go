@@ -61,6 +61,7 @@ var catalog = map[string]string{
 	"service.out-of-traffic":      "[{disabled} disabled|{drained} drained|{unhealthy} unhealthy|{noWeight} with weight 0]",
 	"service.protected":           "protection is active, so clients also get unhealthy instances; {healthy} of {total} are healthy",
 	"service.unhealthy":           "{count} of {total} instances are unhealthy",
+	"service.caused":              "{problem}[: {causes:; }]",
 	"service.check-misconfigured": "{count} instance{count:s} cannot be checked with these settings",
 	"service.check-unreachable":   "{count} instance{count:s} never reached by a probe, and listed as registered",
 	"service.check-disputed":      "{count} instance{count:s} reached by some nodes only, and listed as healthy",

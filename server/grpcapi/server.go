@@ -109,6 +109,7 @@ type Server struct {
 	conns    map[*conn]struct{}
 	admits   map[string]int // admitted connections by the client's address
 	admitted int
+	closed   closedApplications
 	closing  bool
 }
 
@@ -235,9 +236,13 @@ func (s *Server) nextID() int64 {
 func (s *Server) forget(c *conn, admitted string) {
 	ip, _, _ := net.SplitHostPort(c.from)
 	s.callers.Remove(ip)
+	app := c.application()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.conns, c)
+	if app != "" {
+		s.closed.add(c.id, app)
+	}
 	if admitted != "" {
 		s.admitted--
 		if s.admits[admitted]--; s.admits[admitted] == 0 {

@@ -70,7 +70,7 @@ func (s *Server) destination(q *request) (ip string, port int, err error) {
 		return "", 0, err
 	}
 	address := net.JoinHostPort(ip, strconv.Itoa(port))
-	if !slices.ContainsFunc(q.operator.Nodes(), func(n api.NodeState) bool { return n.Address == address }) {
+	if !slices.ContainsFunc(q.operator.Nodes(), func(n api.NodeState) bool { return n.Alive && n.Address == address }) {
 		return "", 0, web.BadValue("redirectAddress", address, "the address of a node, as `rollcall node list` shows it")
 	}
 	return ip, port, nil

@@ -116,6 +116,9 @@ func (n *Operator) nodesWith(own *peerpb.StateReply, stateOf func(node string) *
 		unreachable := n.Cluster.states.unreachable()
 		for k := range out {
 			out[k].Unreachable = unreachable[out[k].Name]
+			if m, seen := n.Cluster.members.Get(out[k].Name); seen && !out[k].Alive {
+				out[k].Address = hostPort(m.IP, m.HTTPPort)
+			}
 		}
 	}
 	var last uint64

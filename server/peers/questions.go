@@ -12,6 +12,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/panics"
+	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/peers/internal/peerpb"
 )
 
@@ -61,9 +62,9 @@ func askError(ctx context.Context, node string, err error) error {
 	case !errors.As(err, &answered):
 		return err
 	case code == codes.Unimplemented:
-		return fmt.Errorf("node %s runs an older release: upgrade it", node)
+		return fmt.Errorf("node %s %w: upgrade it", node, fanout.ErrOutdated)
 	case code == codes.Unknown: // see Service.ask
-		return fmt.Errorf("node %s runs an older release and cannot answer (%s): upgrade it", node, answered.GRPCStatus().Message())
+		return fmt.Errorf("node %s %w and cannot answer (%s): upgrade it", node, fanout.ErrOutdated, answered.GRPCStatus().Message())
 	}
 	return fmt.Errorf("node %s: %s", node, answered.GRPCStatus().Message())
 }

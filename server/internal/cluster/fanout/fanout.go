@@ -9,6 +9,7 @@ package fanout
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,9 @@ import (
 
 // Timeout is how long a read waits for other nodes.
 const Timeout = time.Second
+
+// ErrOutdated is in the error for a node that does not know a question.
+var ErrOutdated = errors.New("runs an older release")
 
 // Peers are the other nodes.
 type Peers interface {
@@ -84,6 +88,13 @@ func Register[Q, A any](n *Nodes, name string, local func(context.Context, Q) (A
 type Answer[A any] struct {
 	Node  string
 	Value A
+}
+
+// Ask asks one node, which may be this one. The error is for users, and names the node.
+func (q Question[Q, A]) Ask(ctx context.Context, timeout time.Duration, node string, question Q) (A, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return q.ask(ctx, node, question)
 }
 
 // AskAll asks all nodes at once, this one included. Both results are sorted by node.

@@ -35,7 +35,9 @@ func listEvents(q *request, query api.EventQuery, _ none) (api.Events, error) {
 	if err != nil {
 		return api.Events{}, err
 	}
-	return q.Backend.Events.QueryWithConfigs(q.Context(), query, q.Visible(), q.configsWithEvents())
+	page, err := q.Backend.Events.QueryWithConfigs(q.Context(), query, q.Visible(), q.configsWithEvents())
+	q.Backend.Applications.Name(q.Context(), &page)
+	return page, err
 }
 
 // requireEvents returns an error unless the caller may read a service or a configuration of a namespace;

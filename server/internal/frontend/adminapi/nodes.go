@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 
@@ -8,6 +9,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/verdict"
 	"rollcall/server/access"
+	"rollcall/server/internal/cluster/fanout"
 )
 
 func nodeRoutes() []route {
@@ -16,6 +18,9 @@ func nodeRoutes() []route {
 		legacy(inQuery, "DELETE", prefix+"nodes/{node}", access.Admin, "Remove a dead node from Raft", removeNode),
 		legacy(inQuery, "POST", prefix+"drain", access.Admin, "Move all clients to other nodes", setDrain),
 		legacy(inQuery, "DELETE", prefix+"drain", access.Admin, "Accept clients again", setDrain),
+		// A legacy node would ignore a parameter of the routes above, and drain itself.
+		call("POST", "node/drain", access.Admin, "Move all clients of any node to the other nodes", setNodeDrain, anytime),
+		call("DELETE", "node/drain", access.Admin, "Let any node accept clients again", setNodeDrain, anytime),
 		legacy(inQuery, "POST", prefix+"leave", access.Admin, "Remove this node from the cluster permanently", leave),
 	}
 }
@@ -59,6 +64,39 @@ func setDrain(q *request, _ none) (plainText, error) {
 		return begun(q.Backend.Operator.Drain(on))
 	}
 	return begun(q.auditNode("", action, q.Backend.Operator.Drain(on)))
+}
+
+// setNodeDrain returns before the clients have moved.
+func setNodeDrain(q *request, at api.NodeQuery, _ none) (none, error) {
+	if err := q.knownNode(at.Node); err != nil {
+		return none{}, err
+	}
+	on, action := q.Method == http.MethodPost, "undrained"
+	if on {
+		action = "drained"
+	}
+	changed, err := q.Backend.Operator.DrainNode(q.Context(), at.Node, on)
+	switch {
+	case err != nil:
+		return none{}, nodeDrainError(err)
+	case !changed:
+		consistency.AuditUnchanged(q.Context())
+		return none{}, nil
+	}
+	return none{}, q.auditNode(at.Node, action, nil)
+}
+
+func nodeDrainError(err error) error {
+	e := &api.Error{Code: api.CodeConflict, Field: "node", Text: err.Error()}
+	switch {
+	case isUnknownOutcome(err):
+		return err
+	case errors.Is(err, consistency.ErrUnreachable):
+		e.Code, e.Reason, e.Hint = api.CodeUnavailable, api.ReasonNodeUnreachable, "start or reconnect the node; rollcall node list shows its state"
+	case errors.Is(err, fanout.ErrOutdated):
+		e.Reason, e.Hint = api.ReasonNodeOutdated, "until then, rollcall node drain and rollcall node undrain call the node directly"
+	}
+	return e
 }
 
 func leave(q *request, _ none) (plainText, error) {

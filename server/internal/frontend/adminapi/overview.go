@@ -5,6 +5,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/server/access"
+	"rollcall/server/appconfig"
 	"rollcall/server/internal/inspect/outage"
 )
 
@@ -18,7 +19,15 @@ func overviewRoutes() []route {
 }
 
 func getOverview(q *request, _, _ none) (api.Overview, error) {
-	return q.Backend.Overview.Report(q.Context(), q.Visible()), nil
+	o := q.Backend.Overview.Report(q.Context(), q.Visible())
+	for id, count := range q.Backend.Configs.Counts() {
+		if lists := q.Backend.Accounts.ListedConfigs(q.Caller(), id); lists != nil {
+			keys, _ := q.Backend.Configs.Keys(q.Context(), appconfig.Filter{Namespace: id, Key: lists}) // the problem undecryptable reports an error
+			count = len(keys)
+		}
+		o.Counts.Configurations += count
+	}
+	return o, nil
 }
 
 func dismissOutage(q *request, name api.ServiceName, _ none) (none, error) {

@@ -22,6 +22,7 @@ import (
 	"rollcall/server/internal/inspect/instances"
 	"rollcall/server/internal/inspect/live"
 	"rollcall/server/internal/inspect/overview"
+	"rollcall/server/internal/inspect/search"
 	"rollcall/server/registry"
 )
 
@@ -40,6 +41,8 @@ type Backend struct {
 	Subscriptions *callers.Counts
 	Viewers       *live.Hub
 	Clients       *callers.Directory
+	Applications  *callers.Applications
+	Search        *search.Finder
 	Accounts      *access.Guard
 	Overview      *overview.Reporter
 	Refusals      *overview.Refusals
@@ -60,6 +63,8 @@ type Operator interface {
 	Survey(ctx context.Context) []api.NodeState
 	RemoveNode(ctx context.Context, node string) error
 	Drain(on bool) error
+	// DrainNode is Drain for any node. It reports whether that has changed its state.
+	DrainNode(ctx context.Context, node string, on bool) (changed bool, err error)
 	Leave() error
 	Save(ctx context.Context, w io.Writer, stale bool) error
 	Restore(ctx context.Context, r io.Reader, o api.RestoreOptions) (api.Restored, error)

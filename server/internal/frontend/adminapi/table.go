@@ -18,6 +18,7 @@ func table() []route {
 		namespaceRoutes(),
 		overviewRoutes(),
 		explainRoutes(),
+		searchRoutes(),
 		eventRoutes(),
 		streamRoutes(),
 		auditRoutes(),

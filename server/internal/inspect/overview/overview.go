@@ -20,6 +20,7 @@ import (
 	"rollcall/server/appconfig"
 	"rollcall/server/checks"
 	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/inspect/instances"
 	"rollcall/server/internal/inspect/links"
 	"rollcall/server/internal/inspect/outage"
 	"rollcall/server/registry"
@@ -40,6 +41,7 @@ type Reporter struct {
 	registry *registry.Registry
 	configs  *appconfig.Store
 	nodes    Nodes
+	health   *instances.Directory
 	outages  *outage.Tracker
 	links    *links.Tracker
 	shares   fanout.Question[struct{}, share]
@@ -63,10 +65,10 @@ type share struct {
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
-func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, dns func() DNSTroubles,
-	files func() []api.Problem, outages *outage.Tracker, links *links.Tracker, auth string, questions *fanout.Nodes,
+func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, health *instances.Directory,
+	dns func() DNSTroubles, files func() []api.Problem, outages *outage.Tracker, links *links.Tracker, auth string, questions *fanout.Nodes,
 ) *Reporter {
-	return &Reporter{r, configs, nodes, outages, links, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
+	return &Reporter{r, configs, nodes, health, outages, links, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
 		return share{
 			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), auth == "observe", true,
 			unreached(nodes.Nodes()), auth, files(),

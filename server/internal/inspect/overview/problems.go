@@ -113,7 +113,7 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) []api.Pr
 	for _, s := range page.Rows {
 		k := s.ServiceKey()
 		protected = append(protected, about(api.ProblemProtected, k, s.Instances-s.Healthy,
-			message.New("service.protected", "healthy", s.Healthy, "total", s.Instances),
+			r.withCauses(k, message.New("service.protected", "healthy", s.Healthy, "total", s.Instances)),
 			message.New("fix.repair-instances", "command", command("explain", k))))
 	}
 	protected = shorten(protected, page.Total, message.New("more.protected"), listFix("rollcall service list --state protected"))
@@ -127,11 +127,16 @@ func (r *Reporter) healthProblems(visible func(naming.ServiceKey) bool) []api.Pr
 			continue
 		}
 		unhealthy = append(unhealthy, about(api.ProblemUnhealthy, k, s.Instances-s.Healthy,
-			message.New("service.unhealthy", "count", s.Instances-s.Healthy, "total", s.Instances),
+			r.withCauses(k, message.New("service.unhealthy", "count", s.Instances-s.Healthy, "total", s.Instances)),
 			message.New("fix.list-causes", "command", command("explain", k))))
 	}
 	unhealthy = shorten(unhealthy, page.Total, message.New("more.unhealthy"), listFix("rollcall service list --state unhealthy"))
 	return append(protected, unhealthy...)
+}
+
+// withCauses adds why instances of a service are unhealthy to the text of a problem.
+func (r *Reporter) withCauses(k naming.ServiceKey, text *api.Message) *api.Message {
+	return message.New("service.caused", "problem", text, "causes", r.health.Causes(k))
 }
 
 // checkProblems sums up the troubles of all nodes by service.

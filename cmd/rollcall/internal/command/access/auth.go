@@ -102,7 +102,7 @@ func refusals(ctx context.Context, t *cli.Tool, cl *client.Admin) (all []api.Ref
 // refusedAt calls the node with a name. cl is the client of the node that has listed the nodes.
 func refusedAt(ctx context.Context, t *cli.Tool, cl *client.Admin, nodes []api.NodeState, name string) (_ []api.Refused, err error) {
 	switch at := slices.IndexFunc(nodes, func(n api.NodeState) bool { return n.Name == name }); {
-	case at < 0 || !nodes[at].Self && nodes[at].Address == "":
+	case at < 0 || !nodes[at].Self && !nodes[at].Alive:
 		return nil, errors.New("it does not answer; see `rollcall node list`")
 	case !nodes[at].Self:
 		cl, err = t.ClientOf(ctx, t.AddressOf(nodes[at]))

@@ -98,6 +98,14 @@ export const errors: Record<string, Wording> = {
     'These instances are copies from another registry. Drain or change them where they are registered.',
     '这些实例是其他注册中心的副本，请到原注册中心摘流或修改。',
   ],
+  'node-unreachable': [
+    'The node {value} is down or cannot be reached. Start or reconnect it, and try again.',
+    '节点{value}已宕机或无法连通。请启动该节点或恢复其网络连接后重试。',
+  ],
+  'node-outdated': [
+    'The node {value} runs an older release, which other nodes cannot drain. Open its own console, or upgrade it.',
+    '节点{value}运行的是旧版本，无法从其他节点对其摘流。请打开该节点自己的控制台，或先升级它。',
+  ],
   'unknown-outcome': [
     'The cluster has not confirmed the change in time, but it may still take effect. Check the result before you repeat it.',
     '集群未能及时确认，但变更仍可能生效。请先确认结果，再决定是否重试。',

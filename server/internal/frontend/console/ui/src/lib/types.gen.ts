@@ -10,6 +10,7 @@ export interface Routes {
   'DELETE instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean }; body: undefined; result: InstanceResults }
   'DELETE instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean }; body: undefined; result: DrainChange }
   'DELETE namespaces': { query: { namespace: string }; body: undefined; result: undefined }
+  'DELETE node/drain': { query: { node: string }; body: undefined; result: undefined }
   'DELETE nodes/{node}': { query: { node: string }; body: undefined; result: Blob }
   'DELETE roles/{role}': { query: { role: string; resource?: string; action?: string }; body: undefined; result: Blob }
   'DELETE secrets/{id}': { query: { id: string }; body: undefined; result: Blob }
@@ -53,6 +54,7 @@ export interface Routes {
   'GET refusals': { query: {  }; body: undefined; result: ListOfRefusal }
   'GET refused': { query: { consistent?: boolean }; body: undefined; result: Array<Refused> | null }
   'GET roles': { query: { consistent?: boolean }; body: undefined; result: Array<Role> | null }
+  'GET search': { query: { q: string; namespace?: string }; body: undefined; result: SearchResult }
   'GET secrets': { query: { consistent?: boolean }; body: undefined; result: Array<Secret> | null }
   'GET service': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: Service }
   'GET services': { query: { namespace?: string; group?: string; q?: string; state?: string; sort?: string; consistent?: boolean; size?: number; after?: string }; body: undefined; result: ServiceList }
@@ -85,6 +87,7 @@ export interface Routes {
   'POST keys': { query: { now?: boolean }; body: undefined; result: Blob }
   'POST leave': { query: {  }; body: undefined; result: Blob }
   'POST namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
+  'POST node/drain': { query: { node: string }; body: undefined; result: undefined }
   'POST secrets': { query: { username: string }; body: undefined; result: NewSecret }
   'POST service/dismiss': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: undefined }
   'POST session': { query: {  }; body: Partial<Login>; result: Session }
@@ -599,6 +602,7 @@ export interface Counts {
   instances: number
   connections: number
   subscriptions: number
+  configurations?: number
 }
 
 export interface DrainChange {
@@ -664,6 +668,7 @@ export interface Event {
   broken?: boolean
   cause?: string
   actor?: string
+  app?: string
   text?: string
   old?: string
   new?: string
@@ -1206,6 +1211,24 @@ export interface Sealed {
   configurations?: Array<string>
   authority?: boolean
   tokenKeys?: number
+}
+
+export interface SearchHit {
+  kind: string
+  name: string
+  namespace?: string
+  group?: string
+  service?: string
+  client?: string
+  app?: string
+  removed?: boolean
+}
+
+export interface SearchResult {
+  hits: Array<SearchHit> | null
+  services: number
+  configurations: number
+  missing?: Array<string>
 }
 
 export interface Secret {

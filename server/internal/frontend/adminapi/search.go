@@ -1,0 +1,37 @@
+package adminapi
+
+import (
+	"cmp"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/access"
+	"rollcall/server/internal/inspect/search"
+)
+
+func searchRoutes() []route {
+	return []route{
+		call("GET", "search", access.LoggedIn,
+			"The best matches among services, configurations, hosts, instances and clients that the caller may read, also removed ones", searchAll),
+	}
+}
+
+func searchAll(q *request, asked api.SearchQuery, _ none) (out api.SearchResult, err error) {
+	query := search.Query{
+		Text: strings.TrimSpace(asked.Text), Namespace: cmp.Or(asked.Namespace, naming.DefaultNamespace),
+		Services: q.Visible(), Configs: q.Backend.Accounts.ListedConfigs(q.Caller(), ""),
+		Clients: q.Backend.Accounts.Observes() || q.Caller().May(access.ReadOperator, naming.ServiceKey{}),
+	}
+	switch {
+	case query.Text == "":
+		return out, missingValue("q", "send a part of a name, or an address", "parameter q is blank")
+	case len(query.Text) > maxSearchBytes:
+		return out, tooLong("q", maxSearchBytes, "search for a shorter text",
+			"parameter q has %d bytes: the limit is %d", len(query.Text), maxSearchBytes)
+	}
+	if err := cmp.Or(naming.CheckNamespace(query.Namespace), q.RequireLists()); err != nil {
+		return out, err
+	}
+	return q.Backend.Search.Find(q.Context(), query)
+}
