@@ -17,7 +17,7 @@ func TestOverview_NamesAProblemAndLeadsToIt(t *testing.T) {
 	b.check("overview-empty")
 	register(t, n, "orders", 8080, nil)
 	register(t, n, "orders", 8081, integration.Params{"healthy": "false"})
-	b.sees("1 problem needs attention", "Unhealthy instances", "127.0.0.1:8081")
+	b.sees("1 problem needs attention", "Unhealthy instances", "1 of 2 instances are unhealthy: registered as unhealthy", "127.0.0.1:8081")
 	b.check("overview")
 	b.click("Show")
 	b.until("the service is open", func() bool { return eval[bool](b, "location.hash.includes('name=orders')") })
@@ -36,14 +36,19 @@ func TestNodes_DrainSilenceAndRemoval(t *testing.T) {
 	own, other := c.Running()[0], c.Running()[2]
 	register(t, own, "orders", 8080, nil)
 	b := openAs(t, own, "ROLE_ADMIN", "nodes")
-	b.sees("3 nodes agree", "1 more may fail")
+	b.sees("3 nodes agree", "Persistent writes continue if 1 node fails")
 	b.click("Drain")
 	b.until("the node drains", func() bool { return !own.Ready() })
 	b.click("Undo")
 	b.until("the node is ready", own.Ready)
+	b.click("css=tbody tr:last-child .button.small")
+	b.until("the other node drains", func() bool { return !other.Ready() })
+	require.True(t, own.Ready())
+	b.click("Accept clients")
+	b.until("the other node is ready", other.Ready)
 
 	other.Kill(t)
-	b.sees("1 node does not answer", "A voting node is down", "Unknown")
+	b.sees("1 node does not answer", "A voting node is down", "Unknown", c.Name(other)+" is down", other.Addr(), "writes stop if a voting node fails")
 	b.check("nodes")
 	b.click("css=tbody tr:has(.bad) [popovertarget]")
 	b.click("Remove…")
@@ -52,6 +57,10 @@ func TestNodes_DrainSilenceAndRemoval(t *testing.T) {
 	b.fill("Type "+c.Name(other)+" to confirm", c.Name(other))
 	b.click("Remove")
 	b.sees("2 nodes agree")
+
+	c.Running()[1].Kill(t)
+	b.sees("Persistent writes have stopped", "No quorum", "1 node does not answer · writes have stopped")
+	b.shoot("nodes-no-quorum")
 }
 
 func TestNodes_PartitionShowsOnBothSidesAndHeals(t *testing.T) {

@@ -23,7 +23,9 @@ func TestSearch_ByKeyboardAlone(t *testing.T) {
 	b.sees("orders.yaml")
 	arrives := func(place string) {
 		t.Helper()
-		b.until("the place is "+place, func() bool { return strings.HasSuffix(eval[string](b, "location.hash"), place) })
+		b.until("the place is "+place, func() bool {
+			return strings.HasSuffix(strings.NewReplacer("ns=public&", "", "&ns=public", "").Replace(eval[string](b, "location.hash")), place)
+		})
 	}
 
 	// Enter comes before the answer.
@@ -36,7 +38,7 @@ func TestSearch_ByKeyboardAlone(t *testing.T) {
 	b.press(kb.Escape)
 	b.lacks("Nothing matches")
 	b.press("/orders")
-	b.sees("orders Service · DEFAULT_GROUP back-orders Service · DEFAULT_GROUP orders.yaml Configuration · SHOP All matching services 2")
+	b.sees("orders Service · DEFAULT_GROUP Namespace: public orders.yaml Configuration · SHOP Namespace: public back-orders Service", "All matching services 2")
 	b.check("search")
 	b.press(kb.ArrowUp + kb.Enter)
 	arrives("#/configurations?q=orders")

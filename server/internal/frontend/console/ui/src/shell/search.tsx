@@ -1,82 +1,68 @@
 import './search.css'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { Text } from '../kit/display'
+import { Badge, Text } from '../kit/display'
 import { Icon } from '../kit/icon'
+import { NamespaceBadge } from '../kit/namespace'
 import { common, failures } from '../kit/text'
 import { number } from '../lib/format'
 import { messages, translate } from '../lib/i18n'
 import { useKey } from '../lib/keys'
-import { configLink, hitLink } from '../lib/links'
+import { clientLink, configLink, hostLink, serviceLink } from '../lib/links'
 import { useQuery } from '../lib/query'
 import { go, href, usePlace } from '../lib/router'
-import { may } from '../lib/session'
-import { namePattern } from '../pages/configurations/shared'
+import type { SearchHit } from '../lib/types.gen'
 
 const t = messages({
   label: ['Search', '搜索'],
   hint: ['Search a name, ip:port or key=value', '搜索名称、ip:port 或 key=value'],
+  service: ['Service', '服务'],
   configuration: ['Configuration', '配置'],
+  host: ['Host', '主机'],
+  instance: ['Instance', '实例'],
+  client: ['Client', '客户端'],
+  removed: ['Removed', '已删除'],
+  gone: ['Gone', '已移除'],
   services: ['All matching services', '全部匹配的服务'],
   configurations: ['All matching configurations', '全部匹配的配置'],
-  none: ['Nothing matches in this namespace.', '此命名空间中没有匹配项。'],
+  none: ['Nothing matches in any namespace.', '所有命名空间中都没有匹配项。'],
 })
-
-const size = 50 // read of each kind
-const shown = 5
 
 interface Hit {
   name: string
   about: string
   link: string
+  namespace?: string
+  /** Says that it no longer exists. */
+  mark?: string | false
   /** It opens a list. */
   list?: boolean
 }
 
-/** Returns the hits with the name itself first, then those that begin with it, then those that have it. */
-function closest(q: string, hits: Hit[]): Hit[] {
-  const part = q.toLowerCase()
-  const rank = ({ name }: Hit) => {
-    const text = name.toLowerCase()
-    return +(text === part) + +text.startsWith(part) + +text.includes(part)
-  }
-  return hits.toSorted((a, b) => rank(b) - rank(a)).slice(0, shown)
+function linkOf({ kind, name, namespace = '', group = '', service = name, client = '', removed }: SearchHit): string {
+  if (kind === 'host') return hostLink(name)
+  if (kind === 'client') return clientLink(client)
+  if (kind === 'configuration') return configLink({ namespace, group, dataId: name }, { tab: removed && 'history' })
+  return serviceLink({ namespace, group, service }, { address: kind === 'instance' && name })
 }
 
 function useHits(q: string) {
   const { namespace } = usePlace()
-  const asked = {
-    services: !!q && may('service read', { namespace }),
-    // The server refuses a pattern that no data id can match.
-    configurations: /^[\w:.*-]{1,250}$/.test(q) && may('configuration read', { namespace }),
-  }
-  const services = useQuery('GET services', asked.services && { namespace, q, size }, { keep: true })
-  const configs = useQuery('GET configs', asked.configurations && { namespace, dataId: namePattern(q), size }, { keep: true })
-  const all = (page: keyof typeof asked, total = 0): Hit[] =>
-    total ? [{ name: t[page], about: number(total), link: href(page, { q }), list: true }] : []
-  const hits: Hit[] = [
-    ...closest(
-      q,
-      (services.data?.items ?? []).map((s) => ({
-        name: s.service,
-        about: `${common.service} · ${s.group}`,
-        link: hitLink(s, q),
-      })),
-    ),
-    ...closest(
-      q,
-      (configs.data?.items ?? []).map((c) => ({
-        name: c.dataId,
-        about: `${t.configuration} · ${c.group}`,
-        link: configLink(c),
-      })),
-    ),
-    ...all('services', services.data?.total),
-    ...all('configurations', configs.data?.total),
-  ]
-  return { hits, loading: services.stale || configs.stale, failure: services.failure ?? configs.failure }
+  const { data, stale, failure } = useQuery('GET search', !!q && { namespace, q }, { keep: true })
+  const found = (data?.hits ?? []).map((h) => ({
+    name: h.name,
+    about: [translate(t, h.kind), h.service ?? h.group, h.app !== 'unknown' && h.app].filter(Boolean).join(' · '),
+    link: linkOf(h),
+    namespace: h.namespace,
+    mark: h.removed && (h.kind === 'instance' ? t.gone : t.removed),
+  }))
+  const lists = (['services', 'configurations'] as const).flatMap((page) =>
+    data?.[page] ? { name: t[page], about: number(data[page]), link: href(page, { q }), namespace, list: true } : [],
+  )
+  const hits: Hit[] = [...found, ...lists]
+  return { hits, loading: stale, failure, missing: data?.missing }
 }
 
-/** Finds services and configurations of the present namespace. */
+/** Finds everything that the user may read, in all namespaces. */
 export function HeaderSearch() {
   const input = useRef<HTMLInputElement>(null)
   const [text, setText] = useState('')
@@ -84,7 +70,7 @@ export function HeaderSearch() {
   const [position, setPosition] = useState(0)
   const [entered, setEntered] = useState(false)
   const q = focused ? text.trim() : ''
-  const { hits, loading, failure } = useHits(q)
+  const { hits, loading, failure, missing } = useHits(q)
   const active = Math.min(position, hits.length - 1)
   useKey('/', () => input.current?.focus())
 
@@ -115,7 +101,8 @@ export function HeaderSearch() {
     else return
     event.preventDefault()
   }
-  const notice = failure ? translate(failures, failure.body.code) : !hits.length && (loading ? common.loading : t.none)
+  const lack = missing ? common.missing(missing.join(', ')) : !hits.length && (loading ? common.loading : t.none)
+  const notice = failure ? translate(failures, failure.body.code) : lack
   return (
     <div class="finder">
       <div class="search">
@@ -154,7 +141,10 @@ export function HeaderSearch() {
                 aria-selected={n === active}
                 onClick={() => leave(hit)}
               >
-                <Text>{hit.name}</Text> <span class="count">{hit.about}</span>
+                <span class="name">
+                  <Text>{hit.name}</Text> {hit.mark && <Badge tone="bad">{hit.mark}</Badge>}
+                </span>
+                <span class="count">{hit.about}</span> {hit.namespace && <NamespaceBadge id={hit.namespace} />}
               </div>
             ))}
           </div>

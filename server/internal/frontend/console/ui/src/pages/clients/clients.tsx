@@ -1,3 +1,4 @@
+import { RowMenu } from '../../kit/actions'
 import { cli, curl } from '../../kit/commands'
 import { Text, Time } from '../../kit/display'
 import { Search, Select } from '../../kit/form'
@@ -8,15 +9,19 @@ import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
+import { hostLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { hrefWith, usePlace } from '../../lib/router'
 import { Lag, Reported, Sdk, words } from '../callers/parts'
-import { ClientPanel } from './panel'
+import { ClientPanel, eventsLink } from './panel'
 
 const t = messages({
   title: ['Clients', '客户端'],
   search: ['Address, application or SDK', '地址、应用或 SDK'],
   anySdk: ['All SDK versions', '全部 SDK 版本'],
+  details: ['Details', '详情'],
+  host: ['Host', '主机'],
+  events: ['Events', '事件'],
   count: [(n: number) => plural(n, 'client'), (n) => `${number(n)} 个客户端`],
   none: ['No clients are connected', '没有已连接的客户端'],
   noMatch: ['No client matches', '没有匹配的客户端'],
@@ -106,6 +111,17 @@ export function ClientsPage() {
                         <span class="muted">
                           <Time at={c.since} />
                         </span>
+                      ),
+                    },
+                    {
+                      title: common.actions,
+                      kind: 'actions',
+                      cell: (c) => (
+                        <RowMenu of={c.ip}>
+                          <a href={hrefWith({ id: c.client })}>{t.details}</a>
+                          <a href={hostLink(c.ip)}>{t.host}</a>
+                          <a href={eventsLink(c.ip)}>{t.events}</a>
+                        </RowMenu>
                       ),
                     },
                   ]}

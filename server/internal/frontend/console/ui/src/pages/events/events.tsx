@@ -33,6 +33,7 @@ export function EventsPage() {
   return (
     <Page
       title={t.title}
+      namespace={everywhere ? undefined : namespace}
       commands={[cli(['events', [service, address], ...options]), curl('events', query)]}
       actions={
         <>

@@ -9,7 +9,7 @@ import { clock } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
 import type { Event, Events } from '../../lib/types.gen'
-import { actorOf, Details, Kind, Subject } from './parts'
+import { Actor, Details, Kind, Subject } from './parts'
 import { useReading } from './reading'
 import './events.css'
 
@@ -88,15 +88,7 @@ function Shown({ latest, view, query, compact, paused }: Props & { latest: Event
               { title: t.event, kind: 'fit', cell: (e) => <Kind of={e} />, watch: (e) => e.count },
               { title: t.subject, cell: (e) => <Subject of={e} query={{ service: query.service }} /> },
               { title: t.details, cell: (e) => <Details of={e} /> },
-              {
-                title: t.actor,
-                cell: (e) =>
-                  actorOf(e) && (
-                    <span class="muted">
-                      <Text>{actorOf(e)}</Text>
-                    </span>
-                  ),
-              },
+              { title: t.actor, kind: 'fit', cell: (e) => <Actor of={e} /> },
               {
                 title: common.node,
                 kind: 'fit',
@@ -128,11 +120,7 @@ function Brief({ events, query }: { events: Event[]; query: Props['query'] }) {
             <div class="why muted">
               <Details of={e} />
             </div>
-            {e.actor?.includes('@') && (
-              <span class="muted">
-                <Text>{e.actor}</Text>
-              </span>
-            )}
+            {(e.app || e.actor?.includes('@')) && <Actor of={e} />}
           </div>
           <span class="muted">
             <Time at={e.time} as="clock" />

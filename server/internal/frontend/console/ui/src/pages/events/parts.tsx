@@ -1,9 +1,11 @@
-import { Fragment } from 'preact'
+import { type ComponentChildren, Fragment } from 'preact'
 import { Badge, Status, Text } from '../../kit/display'
+import { Said } from '../../kit/message'
+import { actorText } from '../../kit/text'
 import type { Query } from '../../lib/api'
 import { clock, number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
-import { configLink, serviceLink } from '../../lib/links'
+import { clientLink, configLink, hostLink, serviceLink } from '../../lib/links'
 import { href } from '../../lib/router'
 import { may } from '../../lib/session'
 import type { Event } from '../../lib/types.gen'
@@ -29,23 +31,36 @@ export function Kind({ of: e }: { of: Event }) {
   )
 }
 
-/** Links to what an event is about. It leaves out what the query has fixed. */
+/** A name that wraps after its dots and colons, which long names of Dubbo have. */
+export function Name({ children: name }: { children: string }) {
+  return (
+    <bdi class="text clamped" title={name.length > 32 ? name : undefined}>
+      {name.split(/(?<=[.:])/).flatMap((part, n) => [part, <wbr key={n} />])}
+    </bdi>
+  )
+}
+
+/**
+ * Links to what an event is about, without what the query has fixed. The name leads to the instance, and the
+ * address to its host. Without a name, the address leads to the instance.
+ */
 export function Subject({ of: e, query = {} }: { of: Event; query?: Query<'GET events'> }) {
   const { namespace = '', group = '', service = '', dataId, address } = e
   if (!service && !dataId) return may('operator read') ? <a href={href('nodes')}>{e.actor}</a> : <Text>{e.actor}</Text>
   const name = { namespace, group, service }
   const named = dataId ? query.dataId !== dataId : !query.service
   const ofCaller = ['push-failed', 'push-denied', 'subscriber-dropped'].includes(e.kind)
+  const details = serviceLink(name, ofCaller ? { tab: 'callers' } : { address })
   return (
     <span class="subject">
       {named && (
-        <a href={dataId ? configLink({ namespace, group, dataId }) : serviceLink(name)}>
-          <Text>{dataId ?? service}</Text>
+        <a href={dataId ? configLink({ namespace, group, dataId }) : details}>
+          <Name>{dataId ?? service}</Name>
         </a>
       )}
       {named && <Scope of={e} />}
       {address && address !== query.address && (
-        <a class="muted" href={serviceLink(name, ofCaller ? { tab: 'callers' } : { address })}>
+        <a href={named ? hostLink(address.replace(/:\d+$/, '')) : details}>
           <Text mono>{address.replace(/:0$/, '')}</Text>
         </a>
       )}
@@ -57,21 +72,23 @@ export function Subject({ of: e, query = {} }: { of: Event; query?: Query<'GET e
 const selfExplaining = /^(connection-lost|replaced|changed|node-.*|(un)?protected|subscriber-dropped)$/
 
 /** Returns why an event has happened, as phrases. */
-function reasons(e: Event): string[] {
+function reasons(e: Event): ComponentChildren[] {
   const silence = e.cause === 'heartbeat expired' && /^no heartbeat for (\S+)$/.exec(e.text ?? '')?.[1]
   const [, end, reason] = (e.kind === 'drained' && /^until (\d{4}-[\d-]+T[\d:]+Z)(?:: (.*))?$/s.exec(e.text ?? '')) || []
   const cause = e.cause !== 'registered' || e.kind !== 'registered' ? e.cause : undefined
+  const ofUser = (text?: string) => text && <Text whole>{text}</Text>
+  const said = e.text && !silence && e.cause !== 'snapshot' && !selfExplaining.test(e.kind) && <Said text={e.text} />
   return [
     silence ? t.silent(silence) : cause && translate(causes, cause),
     e.lastHeartbeat && t.heartbeat(clock(e.lastHeartbeat)),
     e.version && t.version(e.version),
     e.origin && t.origin(e.origin),
-    e.release,
+    ofUser(e.release),
     end && t.until(clock(end)),
-    end ? reason : !silence && e.cause !== 'snapshot' && !selfExplaining.test(e.kind) && e.text,
+    e.dataId || e.kind === 'drained' ? ofUser(end ? reason : e.text) : said,
     e.first && t.first(clock(e.first)),
     e.late && t.late,
-  ].filter((phrase): phrase is string => !!phrase)
+  ].filter(Boolean)
 }
 
 /** The cause of an event, and the values before and after it. */
@@ -80,9 +97,9 @@ export function Details({ of: e }: { of: Event }) {
   return (
     <>
       {phrases.map((phrase, n) => (
-        <Fragment key={phrase}>
+        <Fragment key={n}>
           {n > 0 && ' · '}
-          <Text whole>{phrase}</Text>
+          {phrase}
         </Fragment>
       ))}
       {e.broken && ' '}
@@ -96,5 +113,10 @@ export function Details({ of: e }: { of: Event }) {
   )
 }
 
-/** Returns who has caused an event, unless that is its subject. */
-export const actorOf = (e: Event) => ((e.service || e.dataId) && e.actor !== e.address ? e.actor : undefined)
+/** Who has caused an event, unless that is its subject. A connection goes by its application, or else by its address. */
+export function Actor({ of: e }: { of: Event }) {
+  if (!e.actor || !(e.service || e.dataId) || e.actor === e.address) return null
+  const ip = /^\d+_(.+)_\d+$/.exec(e.actor)?.[1]
+  const name = <Text>{e.app ?? ip ?? actorText(e.actor)}</Text>
+  return ip && may('operator read') ? <a href={clientLink(e.actor)}>{name}</a> : <span class="muted">{name}</span>
+}

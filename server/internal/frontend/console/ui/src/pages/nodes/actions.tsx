@@ -1,13 +1,14 @@
 import { useState } from 'preact/hooks'
-import { Button, Menu } from '../../kit/button'
+import { RowMenu } from '../../kit/actions'
+import { Button } from '../../kit/button'
 import { Code, cli } from '../../kit/commands'
-import { FormDialog } from '../../kit/dialog'
-import { Icon } from '../../kit/icon'
+import { Dialog, FormDialog } from '../../kit/dialog'
 import { Notice } from '../../kit/notice'
-import { common } from '../../kit/text'
 import { toast, toastFailure } from '../../kit/toast'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
+import { href } from '../../lib/router'
+import { may } from '../../lib/session'
 import type { NodeState } from '../../lib/types.gen'
 import { answers } from './agreement'
 
@@ -33,45 +34,46 @@ const t = messages({
     'That is no majority, now or afterwards. Start the missing nodes first.',
     '现在或之后无法形成多数派，请先启动缺失的节点。',
   ],
-  elsewhere: [
-    'A node drains and leaves by itself. Open its console, or run:',
-    '摘流和退出由节点自己执行。请打开该节点的控制台，或运行：',
-  ],
+  elsewhere: ['A node leaves by itself. Open its console, or run:', '退出由节点自己执行。请打开该节点的控制台，或运行：'],
+  clients: ['Clients', '客户端'],
+  events: ['Events', '事件'],
 })
 
 const setDrain = (node: string, on: boolean): Promise<void> =>
-  call(on ? 'POST drain' : 'DELETE drain', {}).then(() =>
+  call(on ? 'POST node/drain' : 'DELETE node/drain', { node }).then(() =>
     toast(on ? t.draining(node) : t.accepting(node), () => setDrain(node, !on)),
   )
 
 export function NodeActions({ node, all }: { node: NodeState; all: NodeState[] }) {
   const [asking, setAsking] = useState(false)
-  const more = <Icon name="more" />
-  if (answers(node) && !node.self) {
-    return (
-      <Menu quiet face={more} label={common.more}>
-        <div class="commands stack">
-          <p class="muted">{t.elsewhere}</p>
-          {[node.draining ? 'undrain' : 'drain', 'leave'].map((verb) => (
-            <Code key={verb}>{cli(['node', verb, node.name])}</Code>
-          ))}
-        </div>
-      </Menu>
-    )
-  }
+  const changes = all.length > 1 && may('admin')
+  const elsewhere = answers(node) && !node.self
+  const close = () => setAsking(false)
   return (
     <div class="row">
-      {node.self && (
+      {changes && answers(node) && (
         <Button small writes onClick={() => setDrain(node.name, !node.draining).catch(toastFailure)}>
           {node.draining ? t.undrain : t.drain}
         </Button>
       )}
-      <Menu quiet face={more} label={common.more}>
-        <Button writes kind="danger" onClick={() => setAsking(true)}>
-          {node.self ? t.leave : t.remove}…
-        </Button>
-      </Menu>
-      {asking && <Departure node={node} all={all} onClose={() => setAsking(false)} />}
+      <RowMenu of={node.name}>
+        {answers(node) && <a href={href('clients', { node: node.name })}>{t.clients}</a>}
+        <a href={href('events', { everywhere: true, actor: node.name })}>{t.events}</a>
+        {changes && (
+          <Button writes kind="danger" onClick={() => setAsking(true)}>
+            {answers(node) ? t.leave : t.remove}…
+          </Button>
+        )}
+      </RowMenu>
+      {asking && !elsewhere && <Departure node={node} all={all} onClose={close} />}
+      {asking && elsewhere && (
+        <Dialog title={`${t.leave}: ${node.name}`} onClose={close}>
+          <div class="stack">
+            <p>{t.elsewhere}</p>
+            <Code>{cli(['node', 'leave', node.name])}</Code>
+          </div>
+        </Dialog>
+      )}
     </div>
   )
 }

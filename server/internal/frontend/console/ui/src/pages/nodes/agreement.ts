@@ -58,5 +58,13 @@ export function copyOf(holder: NodeState, origin: NodeState, now: number): Copy 
   return { state: 'differs', since, instances: Math.abs(count(holder, origin.name) - count(origin, origin.name)) }
 }
 
+/** Returns the faults that a node reports, as codes of problems. */
 export const faultsOf = (n: NodeState) =>
-  [n.notReady, n.noLeader, n.readOnly, n.undecryptable, n.unreachable, ...(n.warnings ?? [])].filter((text) => !!text)
+  Object.entries({
+    'node-not-ready': n.notReady,
+    'no-leader': n.noLeader,
+    'node-read-only': n.readOnly,
+    undecryptable: n.undecryptable,
+    'node-unreachable': n.unreachable,
+    'node-secret': n.warnings?.length,
+  }).flatMap(([code, fault]) => (fault ? code : []))

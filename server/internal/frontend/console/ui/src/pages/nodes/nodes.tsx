@@ -6,18 +6,21 @@ import { common } from '../../kit/text'
 import { duration, number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
-import { may, useOutdated } from '../../lib/session'
-import type { NodeState } from '../../lib/types.gen'
-import { ProblemNotice } from '../overview/problems'
+import { useOutdated } from '../../lib/session'
+import type { NodeState, Overview } from '../../lib/types.gen'
+import { ProblemCards } from '../overview/problems'
+import { titles } from '../overview/words'
 import { NodeActions } from './actions'
 import { answers, copyOf, faultsOf, useNodes } from './agreement'
 
 const t = messages({
   title: ['Nodes', '节点'],
   mayFail: [
-    (n: number) => (n ? `${n} more may fail without stopping writes` : 'No node may fail without stopping persistent writes'),
-    (n) => (n ? `还可容忍 ${n} 个节点故障` : '任一节点故障都会中断持久化写入'),
+    (n: number) => `Persistent writes continue if ${n === 1 ? '1 node fails' : `${n} nodes fail`}`,
+    (n) => `${n} 个节点故障时，持久化写入仍可继续`,
   ],
+  noneMayFail: ['Persistent writes stop if a voting node fails', '任一投票节点故障都会中断持久化写入'],
+  stopped: ['Persistent writes have stopped', '持久化写入已中断'],
   self: ['this one', '当前'],
   role: ['Role', '角色'],
   leader: ['Leader', '主节点'],
@@ -56,10 +59,10 @@ export function NodesPage() {
   return (
     <Page
       title={t.title}
-      about={clustered && !outdated && overview && t.mayFail(overview.mayFail)}
+      about={clustered && !outdated && overview && <Tolerance of={overview} />}
       commands={[cli(['node', 'list']), cli(['node', 'compare']), curl('nodes')]}
     >
-      {overview?.problems?.map((p) => p.severity !== 'warning' && <ProblemNotice key={`${p.code} ${p.node}`} of={p} />)}
+      <ProblemCards of={overview?.problems?.filter((p) => p.severity !== 'warning') ?? []} />
       <Card flush>
         <Table
           label={t.title}
@@ -84,7 +87,7 @@ export function NodesPage() {
               watch: (n) => `${answers(n)} ${n.ready}`,
             },
             { title: t.role, cell: known((n) => translate(t, n.role) + (n.voter ? '' : `, ${t.noVote}`)), watch: (n) => n.role },
-            { title: common.address, cell: (n) => <Text mono>{n.address}</Text> },
+            { title: common.address, cell: (n) => <Text mono>{n.address || '–'}</Text> },
             {
               title: t.clients,
               kind: 'number',
@@ -93,8 +96,7 @@ export function NodesPage() {
             },
             { title: t.disk, cell: known((n) => (n.readOnly ? t.readOnly : t.writable)) },
             { title: t.version, cell: (n) => <Text>{n.version}</Text> },
-            clustered &&
-              may('admin') && { title: common.actions, kind: 'actions', cell: (n) => <NodeActions node={n} all={nodes} /> },
+            { title: common.actions, kind: 'actions', cell: (n) => <NodeActions node={n} all={nodes ?? []} /> },
           ]}
         />
       </Card>
@@ -103,17 +105,20 @@ export function NodesPage() {
   )
 }
 
+function Tolerance({ of: { problems, mayFail } }: { of: Overview }) {
+  if (problems?.some((p) => /^no-(quorum|leader|writable-quorum)$/.test(p.code))) return <Status tone="bad">{t.stopped}</Status>
+  return <>{mayFail ? t.mayFail(mayFail) : t.noneMayFail}</>
+}
+
+/** The cards above the table describe the faults. */
 function NodeStatus({ of: node }: { of: NodeState }) {
   if (!answers(node)) return <Status tone="bad">{t.silent}</Status>
   const faults = faultsOf(node)
+  const others = faults.filter((code) => code !== 'node-not-ready').map((code) => translate(titles, code))
   return (
     <>
       <Status tone={faults.length ? 'warn' : 'good'}>{node.draining ? t.draining : node.ready ? t.ready : t.notReady}</Status>
-      {!node.draining && faults.length > 0 && (
-        <div class="muted">
-          <Text>{faults.join('; ')}</Text>
-        </div>
-      )}
+      {others.length > 0 && <div class="muted">{others.join(' · ')}</div>}
     </>
   )
 }

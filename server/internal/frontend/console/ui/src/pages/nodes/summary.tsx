@@ -9,6 +9,7 @@ const t = messages({
   alone: ['1 node', '单节点'],
   agree: [(n: number) => `${n} nodes agree`, (n) => `${n} 个节点一致`],
   silent: [(n: number) => `${plural(n, 'node does', 'nodes do')} not answer`, (n) => `${n} 个节点无应答`],
+  stopped: ['writes have stopped', '写入已中断'],
   differ: ['Nodes differ', '节点不一致'],
   faulty: [(n: number) => `${plural(n, 'node needs', 'nodes need')} attention`, (n) => `${n} 个节点需要关注`],
 })
@@ -21,10 +22,14 @@ export function NodeSummary() {
   const faulty = nodes.filter((n) => faultsOf(n).length).length
   const differ = nodes.some((holder) => holder.differs || nodes.some((origin) => copyOf(holder, origin, now).state === 'differs'))
   const trouble = silent ? t.silent(silent) : differ ? t.differ : faulty ? t.faulty(faulty) : ''
+  const stopped = nodes.some((n) => n.self && n.noLeader)
   return (
     <a class="button quiet node-summary" href={href('nodes')}>
-      <Status tone={silent ? 'bad' : trouble ? 'warn' : 'good'}>
-        <span>{trouble || (nodes.length > 1 ? t.agree(nodes.length) : t.alone)}</span>
+      <Status tone={silent || stopped ? 'bad' : trouble ? 'warn' : 'good'}>
+        <span>
+          {trouble || (nodes.length > 1 ? t.agree(nodes.length) : t.alone)}
+          {stopped && ` · ${t.stopped}`}
+        </span>
       </Status>
     </a>
   )
