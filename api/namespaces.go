@@ -5,6 +5,8 @@ type Namespace struct {
 	ID          string `json:"id"` // clients and all other calls use this, not the name
 	Name        string `json:"name"`
 	Description string `json:"description"`
+	// Production makes the console highlight the namespace, and ask for its id before a bulk removal.
+	Production bool `json:"production,omitempty"`
 	// Created is false for a namespace that exists only because it has services or configurations.
 	Created        bool `json:"created"`
 	Services       int  `json:"services"` // empty ones included
@@ -22,9 +24,10 @@ type NamespaceQuery struct {
 	Namespace string `query:"namespace,required"`
 }
 
-// NamespaceChange sets the texts of a namespace. An absent one stays as it is; the name of a new
-// namespace is its id by default.
+// NamespaceChange changes a namespace. An absent field stays as it is; the name of a new
+// namespace is its id by default. Of the default namespace, only Production can change.
 type NamespaceChange struct {
 	Name        *string `json:"name,omitempty"`
 	Description *string `json:"description,omitempty"`
+	Production  *bool   `json:"production,omitempty"`
 }

@@ -6,6 +6,7 @@ import "strings"
 // that nobody recorded.
 type Namespace struct {
 	ID, Name, Description string
+	Production            bool // it changes only how the console treats the namespace
 }
 
 // maxNamespaceText bounds the name and the description of a namespace, in

@@ -16,37 +16,47 @@ import (
 // CollectionNamespaces is the collection of the namespaces that operators created, by id.
 const CollectionNamespaces = "namespaces"
 
+// collectionDefaultNamespace has the record of the default namespace, which is never created.
+const collectionDefaultNamespace = "default-namespace"
+
 // namespace is the value of a record.
 type namespace struct {
 	Name        string `json:"name"`
 	Description string `json:"description"`
+	Production  bool   `json:"production,omitempty"`
 }
 
 // Namespaces returns the default namespace and then the created ones, sorted by id. Services
 // may be in other namespaces too: a registration does not check whether one was created.
 func (r *Registry) Namespaces() []naming.Namespace {
-	out := []naming.Namespace{defaultNamespace}
+	out := []naming.Namespace{r.defaultNamespace()}
 	for _, record := range r.router.Records(naming.ServiceKey{}, CollectionNamespaces) {
 		out = append(out, r.readNamespace(record))
 	}
 	return out
 }
 
-var defaultNamespace = naming.Namespace{ID: naming.DefaultNamespace, Name: naming.DefaultNamespace, Description: "Default Namespace"} //nolint:gochecknoglobals // a constant
+func (r *Registry) defaultNamespace() naming.Namespace {
+	n := naming.Namespace{ID: naming.DefaultNamespace, Name: naming.DefaultNamespace, Description: "Default Namespace"}
+	if record := r.router.Record(defaultNamespaceKey()); record.Version != 0 {
+		n.Production = r.readNamespace(record).Production
+	}
+	return n
+}
 
 func (r *Registry) readNamespace(record consistency.Record) naming.Namespace {
 	var n namespace
 	if err := json.Unmarshal(record.Value, &n); err != nil {
 		r.log.Warn("namespace cannot be read", "namespace", record.Name, "err", err)
 	}
-	return naming.Namespace{ID: record.Name, Name: n.Name, Description: n.Description}
+	return naming.Namespace{ID: record.Name, Name: n.Name, Description: n.Description, Production: n.Production}
 }
 
 // Namespace returns a namespace by its id. The error is of FaultNamespaceUnknown if it was not
 // created.
 func (r *Registry) Namespace(id string) (naming.Namespace, error) {
 	if id == naming.DefaultNamespace {
-		return defaultNamespace, nil
+		return r.defaultNamespace(), nil
 	}
 	if record := r.router.Record(namespaceKey(id)); record.Version != 0 {
 		return r.readNamespace(record), nil
@@ -75,7 +85,7 @@ func (r *Registry) CreateNamespace(ctx context.Context, n naming.Namespace) erro
 	if err := r.roomForNamespace(); err != nil {
 		return err
 	}
-	err := r.router.Set(ctx, namespaceKey(n.ID), new(uint64), namespace{n.Name, n.Description})
+	err := r.router.Set(ctx, namespaceKey(n.ID), new(uint64), namespace{n.Name, n.Description, n.Production})
 	if errors.Is(err, consistency.ErrConflict) {
 		return valueError(naming.FaultNamespaceExists, naming.RuleExists, "namespaceId", n.ID, "that namespace exists. Choose another id")
 	}
@@ -87,13 +97,16 @@ func (r *Registry) UpdateNamespace(ctx context.Context, n naming.Namespace) erro
 	return r.ChangeNamespace(ctx, n.ID, api.NamespaceChange{Name: &n.Name, Description: &n.Description})
 }
 
-// ChangeNamespace sets the name or the description of a namespace, and keeps the other.
+// ChangeNamespace sets the fields of a namespace that c has, and keeps the others.
 func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.NamespaceChange) error {
 	n := naming.Namespace{ID: id, Name: *cmp.Or(c.Name, new("")), Description: *cmp.Or(c.Description, new(""))}
 	if err := checkNamespace(n); err != nil {
 		return err
 	}
 	if n.ID == naming.DefaultNamespace {
+		if c.Production != nil && c.Name == nil && c.Description == nil {
+			return r.markDefaultNamespace(ctx, *c.Production)
+		}
 		const predicate = "[public] is the default namespace, whose name is fixed"
 		return &naming.InvalidError{Fault: naming.FaultNamespace, Field: "namespaceId", Text: "namespaceId " + predicate, Predicate: predicate}
 	}
@@ -105,8 +118,30 @@ func (r *Registry) ChangeNamespace(ctx context.Context, id string, c api.Namespa
 		return r.router.Set(ctx, namespaceKey(n.ID), &version, struct {
 			Name        *string `json:"name,omitempty"`
 			Description *string `json:"description,omitempty"`
+			Production  *bool   `json:"production,omitempty"`
 		}(c))
 	})
+}
+
+// markDefaultNamespace sets whether the default namespace is production. The audit shows it as a change of that namespace.
+func (r *Registry) markDefaultNamespace(ctx context.Context, production bool) error {
+	before, after := map[string]bool{"production": !production}, map[string]bool{"production": production}
+	fields, err := consistency.Fields(after)
+	if err != nil {
+		return err
+	}
+	note := &consistency.Note{Key: namespaceKey(naming.DefaultNamespace), Before: before, After: after}
+	return r.router.UntilUnchanged(ctx, func() error {
+		version := r.router.Record(defaultNamespaceKey()).Version
+		if r.defaultNamespace().Production == production {
+			return nil
+		}
+		return r.router.Update(ctx, consistency.Update{RecordKey: defaultNamespaceKey(), Set: fields, IfVersion: &version, Note: note})
+	})
+}
+
+func defaultNamespaceKey() consistency.RecordKey {
+	return consistency.RecordKey{Collection: collectionDefaultNamespace, Name: naming.DefaultNamespace}
 }
 
 // DeleteNamespace deletes a namespace but no service in it. An unknown one is no error, and the

@@ -22,7 +22,7 @@ func (r *Registry) usage(namespace string) (held consistency.Usage, namespaces i
 // need not exist. Its configurations are not counted.
 func (r *Registry) NamespaceUsage(id string, visible func(naming.ServiceKey) bool) api.Namespace {
 	n, err := r.Namespace(id)
-	out := api.Namespace{ID: id, Name: n.Name, Description: n.Description, Created: err == nil}
+	out := api.Namespace{ID: id, Name: n.Name, Description: n.Description, Production: n.Production, Created: err == nil}
 	var held consistency.Usage
 	if visible == nil {
 		t, _ := r.index.count(scope{namespace: id})

@@ -20,7 +20,7 @@ func namespaceRoutes() []route {
 	return []route{
 		call("GET", "namespaces", access.LoggedIn, "Namespaces with their usage, also those that only have services or configurations", listNamespaces),
 		call("POST", "namespaces", access.Admin, "Create a namespace", createNamespace),
-		call("PATCH", "namespaces", access.Admin, "Change the name or the description of a namespace", changeNamespace),
+		call("PATCH", "namespaces", access.Admin, "Change the name or the description of a namespace, or mark it as production", changeNamespace),
 		call("DELETE", "namespaces", access.Admin, "Delete a namespace that has no services and no configurations", deleteNamespace),
 	}
 }
@@ -98,12 +98,13 @@ func (q *request) noSuchNamespace(id string) *api.Error {
 
 func createNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {
 	n := naming.Namespace{ID: at.Namespace, Name: *cmp.Or(c.Name, &at.Namespace), Description: *cmp.Or(c.Description, new(""))}
+	n.Production = c.Production != nil && *c.Production
 	return q.namespaceAfter(n.ID, q.Backend.Registry.CreateNamespace(q.Context(), n))
 }
 
 func changeNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {
 	if c == (api.NamespaceChange{}) {
-		return api.Namespace{}, missingValue("body", "send name, description or both", "the body changes nothing")
+		return api.Namespace{}, missingValue("body", "send name, description or production", "the body changes nothing")
 	}
 	return q.namespaceAfter(at.Namespace, q.Backend.Registry.ChangeNamespace(q.Context(), at.Namespace, c))
 }
@@ -129,7 +130,7 @@ func (q *request) notCreated(id string) *api.Error {
 	}
 	return &api.Error{
 		Code: api.CodeNotFound, Text: "namespace " + id + " was not created: it is listed while it has services or configurations",
-		Hint: "rollcall namespace add gives it a name and a description",
+		Hint: "rollcall namespace add creates it, and keeps what it has",
 	}
 }
 

@@ -63,6 +63,7 @@ func table() cli.Table[api.Namespace] {
 			return fmt.Sprintf("%.0f%% of --%s", 100*n.LimitUsed, n.Limit)
 		}},
 		{Header: "METADATA", Wide: true, Cell: func(n api.Namespace) any { return fmt.Sprintf("%d KB", (n.MetadataBytes+1023)>>10) }},
+		{Header: "PRODUCTION", Wide: true, Cell: func(n api.Namespace) any { return n.Production }},
 		{Header: "DESCRIPTION", Wide: true, Cell: func(n api.Namespace) any { return n.Description }},
 	}
 }
@@ -94,9 +95,10 @@ func newSet(t *cli.Tool) *cobra.Command {
 	c := t.Command(cli.Spec{
 		Name:  "set",
 		Args:  []cli.Arg{t.NamespaceArg()},
-		Short: "Change the name or the description of a namespace",
+		Short: "Change the name or the description of a namespace, or mark it as production",
 		Example: `  rollcall namespace set shop --name Shop
-  rollcall namespace set shop --description ""`,
+  rollcall namespace set shop --description ""
+  rollcall namespace set public --production`,
 		Check: checkID,
 		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
 			before, _ := cl.Namespaces(c.Context()) // only for the verb: the caller may lack permission to read
@@ -104,7 +106,9 @@ func newSet(t *cli.Tool) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			same := func(b api.Namespace) bool { return b.ID == n.ID && b.Name == n.Name && b.Description == n.Description }
+			same := func(b api.Namespace) bool {
+				return b.ID == n.ID && b.Name == n.Name && b.Description == n.Description && b.Production == n.Production
+			}
 			if slices.ContainsFunc(before.Items, same) {
 				return printChange(t, c, "unchanged", n)
 			}
@@ -112,20 +116,27 @@ func newSet(t *cli.Tool) *cobra.Command {
 		},
 	})
 	flags.addTo(c)
-	c.MarkFlagsOneRequired("name", "description")
+	c.MarkFlagsOneRequired("name", "description", "production")
 	return c
 }
 
 // changeFlags are the flags of add and set.
-type changeFlags struct{ name, description string }
+type changeFlags struct {
+	name, description string
+	production        bool
+}
 
 func (f *changeFlags) addTo(c *cobra.Command) {
 	c.Flags().StringVar(&f.name, "name", "", "name that consoles show; that of a new namespace is its id by default")
 	c.Flags().StringVar(&f.description, "description", "", "what the namespace is for")
+	c.Flags().BoolVar(&f.production, "production", false, "highlight it in the console, and ask for its id there before a bulk removal")
 }
 
 func (f *changeFlags) change(c *cobra.Command) api.NamespaceChange {
-	return api.NamespaceChange{Name: cli.ChangedFlag(c, "name", f.name), Description: cli.ChangedFlag(c, "description", f.description)}
+	return api.NamespaceChange{
+		Name: cli.ChangedFlag(c, "name", f.name), Description: cli.ChangedFlag(c, "description", f.description),
+		Production: cli.ChangedFlag(c, "production", f.production),
+	}
 }
 
 func printChange(t *cli.Tool, c *cobra.Command, verb string, n api.Namespace) error {

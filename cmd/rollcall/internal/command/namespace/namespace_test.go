@@ -1,6 +1,8 @@
 package namespace_test
 
 import (
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -31,4 +33,32 @@ func TestNamespaceSet_WithoutEffect_SaysUnchanged(t *testing.T) {
 	sh.Expect("namespace add team --name Team", 0, "created")
 	sh.Expect("namespace set team --name Team", 0, "unchanged namespace")
 	require.Regexp(t, "^changed", sh.Expect("namespace set team --name Other", 0, ""))
+}
+
+func TestNamespaceSet_Production_IsAuditedAndBackedUp_AndGoesWithItsNamespace(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	marked := func() []string {
+		return strings.Fields(sh.OK("namespace", "list", "--jq", ".items[] | select(.production) | .id"))
+	}
+	sh.Expect("namespace set public --production=false", 0, "unchanged")
+	sh.Expect("namespace set public --production --name Other", 1, "name is fixed")
+	sh.Expect("namespace set shop --production", 1, "no namespace shop")
+	require.Empty(t, marked())
+
+	sh.OK("namespace", "add", "shop", "--production")
+	sh.OK("namespace", "set", "shop", "--name", "Shop")
+	require.Regexp(t, "^changed", sh.OK("namespace", "set", "public", "--production"))
+	require.Equal(t, []string{"public", "shop"}, marked())
+	require.Equal(t, "changed false true\n",
+		sh.OK("audit", "--jq", `.items[] | select(.kind == "namespace" and .name == "public") | "\(.action) \(.before.production) \(.after.production)"`))
+	backup := filepath.Join(t.TempDir(), "backup")
+	sh.OK("snapshot", "save", backup)
+
+	sh.OK("namespace", "set", "public", "--production=false")
+	sh.OK("namespace", "remove", "shop", "--yes")
+	sh.OK("namespace", "add", "shop")
+	require.Empty(t, marked())
+	sh.OK("snapshot", "restore", backup, "--yes")
+	require.Equal(t, []string{"public", "shop"}, marked())
 }
