@@ -60,6 +60,8 @@ type Session struct {
 	Rules       []Rule   `json:"rules"`
 	Enforced    bool     `json:"enforced"`          // false: the node only reports refusals, and serves every request
 	NoUsers     bool     `json:"noUsers,omitempty"` // nobody can log in with a password yet
+	// NoLeader means that this node has no leader, so persistent writes fail. Only a caller with a permission is told.
+	NoLeader bool `json:"noLeader,omitempty"`
 }
 
 // Login is the body of a request that begins a session.
@@ -67,6 +69,12 @@ type Login struct {
 	User     string `json:"user"`
 	Password string `json:"password"`
 	Link     string `json:"link,omitempty"` // the token of a [ConsoleLink], instead of both
+}
+
+// PasswordChange is the body of a request with which users change their own password.
+type PasswordChange struct {
+	OldPassword string `json:"oldPassword"`
+	Password    string `json:"password"`
 }
 
 // ConsoleLink is the answer to POST /rollcall/v1/console/link. Its token logs one browser in as the operator.

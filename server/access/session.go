@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"rollcall/api"
@@ -31,6 +32,18 @@ func (g *Guard) BeginSession(ctx context.Context, name, password, from string) (
 		return t, api.Session{}, err
 	}
 	return t, g.Session(g.byToken(t.Text, from)), nil
+}
+
+// ChangeOwnPassword is [Accounts.ChangePassword] for a user who knows the old password. It refuses and
+// slows a wrong one as [Guard.Login] does. The secret of an application does not count as a password.
+func (g *Guard) ChangeOwnPassword(ctx context.Context, name, old, password, from string) error {
+	if strings.HasPrefix(old, secretPrefix) {
+		return errLogin
+	}
+	if _, err := g.Login(ctx, name, old, from); err != nil {
+		return err
+	}
+	return g.ChangePassword(ctx, name, password)
 }
 
 // EndSession makes the token of a session invalid on all nodes. It ignores any other caller.

@@ -3,6 +3,7 @@ package adminapi
 import (
 	"cmp"
 	"net/http"
+	"slices"
 
 	"rollcall/api"
 	"rollcall/naming"
@@ -15,6 +16,7 @@ func sessionRoutes() []route {
 		call("GET", "session", access.Open, "The user, roles and permissions of the caller", session),
 		call("POST", "session", access.Open, "Log in with a name and a password, or with a link; the answer sets a cookie", beginSession),
 		call("DELETE", "session", access.Open, "End the session of the cookie", endSession),
+		call("PUT", "session/password", access.LoggedIn, "Change the caller's own password; the answer sets a new cookie", changeOwnPassword),
 	}
 }
 
@@ -84,6 +86,30 @@ func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
 	return s, err
 }
 
+// changeOwnPassword begins a new session, because the change ends all sessions of the user.
+func changeOwnPassword(q *request, _ none, c api.PasswordChange) (api.Session, error) {
+	name := q.Caller().Name
+	if name == "" || name == access.OperatorName {
+		return api.Session{}, &api.Error{Code: api.CodeForbidden, Text: "only a user has a password", Hint: "log in with a name and a password"}
+	}
+	if c.OldPassword == "" {
+		return api.Session{}, missingValue("oldPassword", "send the current password", "body.oldPassword is missing")
+	}
+	if err := access.CheckPassword(name, c.Password); err != nil {
+		return api.Session{}, err
+	}
+	q.Audit()
+	err := q.Backend.Accounts.ChangeOwnPassword(q.Attribute(q.Context()), name, c.OldPassword, c.Password, q.RemoteAddr)
+	if why, refused := access.Refused(err); refused && !why.Busy { // not 401: the caller is still logged in
+		return api.Session{}, invalid(api.ReasonCredentials, "oldPassword", 0,
+			"check it; an administrator can set a password with rollcall user password", "the current password is wrong")
+	}
+	if err != nil {
+		return api.Session{}, err
+	}
+	return beginSession(q, none{}, api.Login{User: name, Password: c.Password})
+}
+
 // endSession removes the cookie also if the cluster cannot store the end of its token.
 func endSession(q *request, _, _ none) (none, error) {
 	if err := q.requireSameOrigin(); err != nil {
@@ -106,5 +132,9 @@ func session(q *request, _, _ none) (api.Session, error) {
 			Hint: "send Authorization: Bearer TOKEN, or use curl -u",
 		}
 	}
-	return q.Backend.Accounts.Session(q.Caller()), nil
+	s := q.Backend.Accounts.Session(q.Caller())
+	if len(s.Permissions) > 0 || !s.Enforced {
+		s.NoLeader = slices.ContainsFunc(q.Backend.Operator.Nodes(), func(n api.NodeState) bool { return n.Self && n.NoLeader != "" })
+	}
+	return s, nil
 }

@@ -97,6 +97,7 @@ export interface Routes {
   'PUT config/release': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigReleaseChange>; result: ConfigReleaseChanged }
   'PUT overrides': { query: { namespace?: string; group?: string; service?: string }; body: Partial<AddressOverride>; result: undefined }
   'PUT roles/{role}': { query: { role: string; resource: string; action: string }; body: undefined; result: Blob }
+  'PUT session/password': { query: {  }; body: Partial<PasswordChange>; result: Session }
   'PUT switches': { query: { name: string }; body: Partial<SwitchChange>; result: Switch }
   'PUT users/{user}': { query: { user: string; password?: string; logout?: boolean; disabled?: boolean }; body: undefined; result: Blob }
   'PUT users/{user}/roles/{role}': { query: { user: string; role: string }; body: undefined; result: Blob }
@@ -994,6 +995,7 @@ export interface Namespace {
   id: string
   name: string
   description: string
+  production?: boolean
   created: boolean
   services: number
   instances: number
@@ -1006,6 +1008,7 @@ export interface Namespace {
 export interface NamespaceChange {
   name?: string
   description?: string
+  production?: boolean
 }
 
 export interface Neighbor {
@@ -1090,6 +1093,11 @@ export interface Overview {
   namespaces: Array<Namespace> | null
   services: Array<ServiceUsage> | null
   missing?: Array<string>
+}
+
+export interface PasswordChange {
+  oldPassword: string
+  password: string
 }
 
 export interface Poller {
@@ -1320,6 +1328,7 @@ export interface Session {
   rules: Array<Rule> | null
   enforced: boolean
   noUsers?: boolean
+  noLeader?: boolean
 }
 
 export interface Step {
