@@ -80,12 +80,16 @@ func load(name string) file {
 }
 
 // serve lets a browser keep the file, but makes it ask each time: the next answer may come from another version.
+// A chunk never changes.
 func (f file) serve(w http.ResponseWriter, r *http.Request, name string) {
 	h, body := w.Header(), f.plain
 	h.Set("Content-Type", contentType(name))
 	h.Set("Content-Security-Policy", policy)
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Cache-Control", "no-cache")
+	if isChunk(name) {
+		h.Set("Cache-Control", "max-age=31536000, immutable")
+	}
 	h.Set("Vary", "Accept-Encoding")
 	h.Set("ETag", f.tag)
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
@@ -94,6 +98,10 @@ func (f file) serve(w http.ResponseWriter, r *http.Request, name string) {
 	}
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(body))
 }
+
+// isChunk reports whether app.js loads a file on demand. Its name has a hash of itself and of app.js,
+// so a node of another version answers 404 instead of code that does not fit.
+func isChunk(name string) bool { return strings.HasPrefix(name, "chunk-") }
 
 // contentType does not ask package mime, whose answers depend on the machine.
 func contentType(name string) string {
@@ -113,7 +121,7 @@ func contentType(name string) string {
 // redirectBrowser leaves the addresses that people type to programs, which probe some of them.
 func redirectBrowser(w http.ResponseWriter, r *http.Request) bool {
 	switch r.URL.Path {
-	case "/", "/nacos", "/nacos/", "/nacos/index.html":
+	case "/", "/index.html", "/nacos", "/nacos/", "/nacos/index.html":
 		if r.Method == http.MethodGet && wantsPage(r) {
 			redirect(w, r)
 			return true

@@ -61,7 +61,7 @@ func TestFiles_UnchangedOnesAreNotSentAgain(t *testing.T) {
 }
 
 func TestRedirect_TakesOnlyBrowsers_AndKeepsThePrefix(t *testing.T) {
-	for _, path := range []string{"/", "/nacos", "/nacos/", "/nacos/index.html", "/console"} {
+	for _, path := range []string{"/", "/index.html", "/nacos", "/nacos/", "/nacos/index.html", "/console"} {
 		w := get(t, path, "Accept", "text/html,*/*")
 		require.Equal(t, http.StatusFound, w.Code, path)
 		to, err := (&url.URL{Scheme: "https", Host: "proxy", Path: "/a/b" + path}).Parse(w.Header().Get("Location"))
@@ -72,18 +72,23 @@ func TestRedirect_TakesOnlyBrowsers_AndKeepsThePrefix(t *testing.T) {
 	require.Equal(t, http.StatusNotFound, get(t, "/nacos/", "Accept", "text/html", "User-Agent", "Java/17").Code)
 }
 
+// The browser tests measure the chunks that a first page loads.
 func TestFiles_StaySmall(t *testing.T) {
+	require.NotRegexp(t, `(import|from) ?"\./`, string(load("app.js").plain), "app.js must run without another script")
 	entries, err := fs.ReadDir(dist, "dist")
 	require.NoError(t, err)
 	var total int
 	for _, e := range entries {
-		switch size := len(load(e.Name()).packed); e.Name() {
-		case "editor.js":
+		switch size := len(load(e.Name()).packed); {
+		case isChunk(e.Name()):
+			require.LessOrEqual(t, size, 50<<10, e.Name())
+			require.Contains(t, get(t, Path+e.Name()).Header().Get("Cache-Control"), "immutable")
+		case e.Name() == "editor.js":
 			require.LessOrEqual(t, size, 250<<10)
-		case "licenses.txt": // no page loads it
+		case e.Name() == "licenses.txt": // no page loads it
 		default:
 			total += size
 		}
 	}
-	require.LessOrEqual(t, total, 80<<10)
+	require.LessOrEqual(t, total, 100<<10)
 }

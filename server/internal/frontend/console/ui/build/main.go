@@ -25,23 +25,32 @@ func main() {
 }
 
 func build(out string) error {
-	// Each script is complete: the editor shares no code with the application, which loads it by its URL.
-	entries, err := filepath.Glob("src/*.ts*")
-	if err = cmp.Or(err, os.RemoveAll(out)); err != nil {
+	if err := os.RemoveAll(out); err != nil {
 		return err
 	}
-	result := api.Build(api.BuildOptions{
-		EntryPoints: entries, Outdir: out, Bundle: true, Write: true, Metafile: true, Format: api.FormatESModule,
-		Target: api.ES2022, Charset: api.CharsetUTF8, LogLevel: api.LogLevelWarning, LegalComments: api.LegalCommentsNone,
-		MinifyWhitespace: true, MinifyIdentifiers: true, MinifySyntax: true,
-	})
-	if n := len(result.Errors) + len(result.Warnings); n > 0 {
+	// The editor shares no code with the application, which loads it by its URL.
+	app, editor := api.Build(splitting(options(appEntry, out))), api.Build(options("src/editor.ts", out))
+	if n := len(app.Errors) + len(app.Warnings) + len(editor.Errors) + len(editor.Warnings); n > 0 {
 		return fmt.Errorf("esbuild has %d findings", n)
 	}
-	if err := os.CopyFS(out, os.DirFS("static")); err != nil {
+	files, err := joinApp(app.OutputFiles)
+	if err = cmp.Or(err, os.CopyFS(out, os.DirFS("static"))); err != nil {
 		return err
 	}
-	return writeLicenses(out, result.Metafile)
+	for _, f := range append(files, editor.OutputFiles...) {
+		if err := os.WriteFile(f.Path, f.Contents, 0o644); err != nil {
+			return err
+		}
+	}
+	return writeLicenses(out, app.Metafile+editor.Metafile)
+}
+
+func options(entry, out string) api.BuildOptions {
+	return api.BuildOptions{
+		EntryPoints: []string{entry}, Outdir: out, Bundle: true, Metafile: true, Format: api.FormatESModule,
+		Target: api.ES2022, Charset: api.CharsetUTF8, LogLevel: api.LogLevelWarning, LegalComments: api.LegalCommentsNone,
+		MinifyWhitespace: true, MinifyIdentifiers: true, MinifySyntax: true,
+	}
 }
 
 // writeLicenses collects the licence of each package that is part of a script.
