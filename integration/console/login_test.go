@@ -86,7 +86,7 @@ func TestLogin_RightsInOneNamespace_StartsThere(t *testing.T) {
 		b.sees(c.shown)
 		require.Contains(t, eval[string](b, "location.hash"), "ns=shop")
 		b.visit("configuration?ns=other&id=a")
-		b.sees("You lack the permission")
+		b.sees("You may not read this in other")
 		require.False(t, b.offers("Try again"))
 	}
 }

@@ -45,7 +45,7 @@ func TestSettings_AccountsThatAnAdministratorCreatesWork(t *testing.T) {
 	b.fill("ID", "shop")
 	b.fill("Description", hostile)
 	b.click("Create")
-	b.sees("shop shop " + hostile)
+	b.sees("shop " + hostile + " shop")
 	require.Contains(t, n.RequireTool(t, "namespace", "list", "-o", "name"), "shop")
 
 	b.click("Roles")
@@ -100,6 +100,7 @@ func TestSettings_AccountsThatAnAdministratorCreatesWork(t *testing.T) {
 	require.Equal(t, 403, registers(token, "public"))
 	b.click("Done")
 	b.lacks(token)
+	b.click("css=tbody [popovertarget]")
 	b.click("Delete")
 	b.sees("refused from now on")
 	b.click("Delete")
@@ -107,7 +108,7 @@ func TestSettings_AccountsThatAnAdministratorCreatesWork(t *testing.T) {
 	require.Equal(t, 403, registers(token, "shop"))
 
 	b.click("Audit log")
-	b.sees("Namespace created shop", "Role created shop-team", "User created ben", "roles.shop-team: true → removed", "Token created", "Token deleted")
+	b.sees("Namespace created shop", "Role created shop-team", "User created ben", "Role removed: shop-team", "Token created", "Token deleted")
 	require.NotContains(t, b.text(), password)
 	b.check("settings-audit")
 }
@@ -121,7 +122,8 @@ func TestSettings_SwitchAndBackupCanBeTakenBack(t *testing.T) {
 	b.logIn("anna", password)
 	b.visit("settings?tab=switches")
 	set := func(value string) {
-		b.click("Change: " + name)
+		b.click("More actions: " + name)
+		b.click("Change")
 		b.fill("Value", value)
 		b.click("Save")
 		b.sees(value + " Changed")

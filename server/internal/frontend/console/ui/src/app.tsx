@@ -7,10 +7,11 @@ import './shell/shell.css'
 import { render } from 'preact'
 import { offlineSince, writes } from './lib/api'
 import { bind } from './lib/keys'
-import { go, href, place } from './lib/router'
+import { go, place } from './lib/router'
 import { loginEnded, session } from './lib/session'
 import { theme } from './shell/header'
-import { sections } from './shell/pages'
+import { sectionLink, sections } from './shell/pages'
+import { keepScrollPositions } from './shell/scroll'
 import { Shell } from './shell/shell'
 import { connect } from './shell/start'
 
@@ -18,12 +19,14 @@ const applyTheme = () => document.documentElement.setAttribute('data-theme', the
 applyTheme()
 theme.watch(applyTheme)
 
-for (const { name, key, allowed } of sections) if (key) bind(`g ${key}`, () => allowed() && go(href(name)))
+for (const s of sections) if (s.key) bind(`g ${s.key}`, () => s.allowed() && go(sectionLink(s)))
+keepScrollPositions()
 
-// The session is the cheapest call, so it also finds out when the node is back.
+// The session is the cheapest call, so it also finds out whether the node is frozen, has a leader, or is back.
 const refresh = () => connect().catch(() => undefined)
 void refresh()
 setInterval(() => (offlineSince.get() || !session.get()) && refresh(), 2000)
+setInterval(() => document.hidden || offlineSince.get() || refresh(), 5000)
 place.watch(() => place.get().params.has('login') && refresh())
 // Another tab may have logged in or out.
 document.addEventListener('visibilitychange', () => document.hidden || refresh())

@@ -1,22 +1,28 @@
 import { atom, useAtom } from '../lib/atom'
 import { messages } from '../lib/i18n'
+import { visit } from '../lib/session'
 import type { Namespace } from '../lib/types.gen'
 import { classes } from './button'
 import { common } from './text'
 
 const t = messages({
-  production: ['production', '生产环境'],
+  production: ['Production', '生产'],
 })
 
 /** The namespaces that the user may read; undefined until they are known. The header keeps them up to date. */
-export const namespaces = atom<(Namespace & { production?: boolean })[] | undefined>(undefined)
+export const namespaces = atom<Namespace[] | undefined>(undefined)
+visit.watch(() => namespaces.set(undefined))
 
+/** Counts the changes of namespaces that this tab has made. */
+export const namespaceChanges = atom(0)
+
+/** Returns how people know a namespace, such as "Production (prod)". */
 export const namespaceLabel = ({ id, name }: { id: string; name?: string }) => (name && name !== id ? `${name} (${id})` : id)
 
-/** Returns how people know a namespace, such as "Production (prod)", and whether it is marked as production. */
+/** Returns the label of a namespace, and whether it is marked as production. */
 export function useNamespace(id: string): { label: string; production: boolean } {
-  const { name, production = false } = useAtom(namespaces)?.find((n) => n.id === id) ?? {}
-  return { label: namespaceLabel({ id, name }), production }
+  const known = useAtom(namespaces)?.find((n) => n.id === id)
+  return { label: namespaceLabel(known ?? { id }), production: !!known?.production }
 }
 
 export function NamespaceBadge({ id }: { id: string }) {
@@ -29,3 +35,5 @@ export function NamespaceBadge({ id }: { id: string }) {
     </span>
   )
 }
+
+export const ProductionBadge = () => <span class="badge production">{t.production}</span>

@@ -21,13 +21,11 @@ let lastId = 0
 
 const close = (id: number) => shown.set(shown.get().filter((other) => other.id !== id))
 
-/** Adds a toast below the others. It replaces those with the same text that have no undo. */
+/** Adds a toast. Of the older ones, those with an undo and other failures stay. */
 function show(next: Toast): number {
   lastId++
-  shown.set([
-    ...shown.get().filter((other) => other.undo || other.text !== next.text || other.failure?.message !== next.failure?.message),
-    { ...next, id: lastId },
-  ])
+  const stays = (old: Toast) => old.undo || (old.failure && old.failure.message !== next.failure?.message)
+  shown.set([{ ...next, id: lastId }, ...shown.get().filter(stays)])
   return lastId
 }
 
@@ -49,7 +47,7 @@ export function Toasts() {
     close(of.id)
     of.undo?.().catch(toastFailure)
   }
-  const latest = all.findLast((one) => one.undo)
+  const latest = all.find((one) => one.undo)
   useKey('u', latest && undo(latest))
   return (
     <div class="toasts" role="status" aria-atomic="false">

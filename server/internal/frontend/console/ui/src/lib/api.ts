@@ -106,7 +106,9 @@ export async function send<R extends Route>(route: R, parameters: Query<R>, { fo
     : [Object.fromEntries(rest), init.body]
   const headers = new Headers(init.headers)
   headers.set('X-Requested-With', 'rollcall-console') // the node then ignores the basic authentication of a proxy
-  const response = await fetch(url(path, query), { ...init, method, body, headers }).catch(() => init.signal?.throwIfAborted())
+  const response = await fetch(url(path, query), { ...init, method, body, headers }).catch((error) => {
+    if (error.name !== 'TimeoutError') init.signal?.throwIfAborted()
+  })
   const writing = method !== 'GET'
   const origin = { route, changes: writing && !values.dryRun && !/(^session|\/(wait|search|check|probe))$/.test(path) }
   // After 301, 302 or 303 a browser can repeat a write as GET, and it does not tell which redirect it has followed.

@@ -35,15 +35,20 @@ export function useAtom<T>(source: Atom<T>): T {
   return value
 }
 
+/** The storage of a browser can be full or turned off. */
+export function orNothing<T>(access: () => T) {
+  try {
+    return access()
+  } catch {
+    return undefined
+  }
+}
+
 /** Returns a choice that the browser remembers. Without storage it lasts until the page closes. */
 export function preference<T extends string>(name: string, choices: readonly T[], fallback: T): Atom<T> {
   const key = `rollcall.${name}`
   const choice = atom(fallback)
-  try {
-    choice.set(choices.find((c) => c === localStorage.getItem(key)) ?? fallback)
-    choice.watch(() => localStorage.setItem(key, choice.get()))
-  } catch {
-    // The browser forbids storage.
-  }
+  choice.set(orNothing(() => choices.find((c) => c === localStorage.getItem(key))) ?? fallback)
+  choice.watch(() => orNothing(() => localStorage.setItem(key, choice.get())))
   return choice
 }

@@ -24,12 +24,19 @@ export function duration(ms: number): string {
   return `${Math.floor(seconds / size)} ${locale() === 'en' ? en : zh}`
 }
 
-/** Returns the time of day, and the date unless it is today. */
+/** Names the browser's time zone at a date by its offset, such as UTC+8. */
+function zone(date: Date): string {
+  const offset = -date.getTimezoneOffset()
+  const [hours, minutes] = [Math.floor(Math.abs(offset) / 60), Math.abs(offset) % 60]
+  return offset ? `UTC${offset > 0 ? '+' : '-'}${hours}${minutes ? `:${minutes}` : ''}` : 'UTC'
+}
+
+/** Returns the time of day with its zone, and the date unless it is today. */
 export function clock(at: string | number, precise = false): string {
   const date = new Date(at)
   const day = date.toDateString() === new Date().toDateString() ? {} : ({ month: 'short', day: 'numeric' } as const)
   const fraction = precise ? ({ fractionalSecondDigits: 3 } as const) : {}
-  return date.toLocaleString(locale(), {
+  const time = date.toLocaleString(locale(), {
     ...day,
     ...fraction,
     hour: '2-digit',
@@ -37,6 +44,7 @@ export function clock(at: string | number, precise = false): string {
     second: '2-digit',
     hourCycle: 'h23',
   })
+  return `${time} ${zone(date)}`
 }
 
 /** Joins the words of a shell command, quoted where needed. It leaves out false and empty ones. */

@@ -1,8 +1,7 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { call, type Failure, failureOf, offlineSince, type Query, type Result, type Route } from './api'
-import { useAtom } from './atom'
+import { orNothing, useAtom } from './atom'
 import { loginEnded, session } from './session'
-import { orNothing } from './storage'
 import { useStream } from './stream'
 import type { Update } from './types.gen'
 

@@ -1,5 +1,6 @@
 import { useEffect } from 'preact/hooks'
-import { atom, useAtom } from './atom'
+import { atom, orNothing, useAtom } from './atom'
+import { fromNacos } from './bookmarks'
 
 export type Params = Record<string, string | number | boolean | undefined>
 
@@ -13,10 +14,23 @@ export interface Place {
 export const defaultNamespace = 'public'
 export const defaultGroup = 'DEFAULT_GROUP'
 
+const startKey = `rollcall.namespace ${location.pathname}`
+
+/** The namespace of a URL without a page, as in a new tab. A link to a page must mean the same to everyone. */
+export const startNamespace = {
+  get: () => orNothing(() => localStorage.getItem(startKey)),
+  set: (id: string) => orNothing(() => localStorage.setItem(startKey, id)),
+}
+
 function read(): Place {
   const [, page = '', query = ''] = /^#?\/?([^?]*)\??(.*)$/s.exec(location.hash) ?? []
   const params = new URLSearchParams(query)
-  return { page: page || 'overview', params, namespace: params.get('ns') || defaultNamespace }
+  const bookmark = fromNacos(page, params)
+  if (bookmark) {
+    history.replaceState(null, '', `#/${bookmark[0]}${encode(bookmark[1])}`)
+    return read()
+  }
+  return { page: page || 'overview', params, namespace: params.get('ns') || (!page && startNamespace.get()) || defaultNamespace }
 }
 
 export const place = atom(read())
@@ -29,7 +43,7 @@ export function encode(params: Params): string {
   return query && `?${query}`
 }
 
-/** Returns the link to a page, in the present namespace unless params has ns. */
+/** Returns the link to a page. It always has a namespace: the present one, unless params has ns. */
 export function href(page: string, params: Params = {}): string {
   return `#/${page}${encode({ ...params, ns: (params.ns ?? place.get().namespace) || defaultNamespace })}`
 }
@@ -46,7 +60,7 @@ export function go(link: string) {
 
 /** Changes parameters of the present page without an entry in the browser's history. */
 export function setParams(changes: Params) {
-  history.replaceState(null, '', hrefWith(changes))
+  history.replaceState(history.state, '', hrefWith(changes))
   place.set(read())
 }
 

@@ -1,6 +1,6 @@
-import { askForLogin, call, failureOf, loginRequest, offlineSince } from './api'
+import { askForLogin, call, failureOf, loginRequest, offlineSince, send } from './api'
 import { atom, useAtom } from './atom'
-import type { Login, Rule, Session } from './types.gen'
+import type { Login, PasswordChange, Rule, Session } from './types.gen'
 
 /** The user and their rights; undefined until the node has answered. The whole page renders again when it changes. */
 export const session = atom<Session | undefined>(undefined)
@@ -10,6 +10,9 @@ export const loginEnded = atom(false)
 
 /** Reports whether the page gets no updates, so that it must not claim that something is all right. */
 export const useOutdated = () => [useAtom(offlineSince), useAtom(loginEnded)].some(Boolean)
+
+/** The node has no leader, so persistent writes fail. */
+export const noLeader = atom(false)
 
 /** Counts logouts and changes of the user. Nothing that was shown before one may stay. */
 export const visit = atom(0)
@@ -22,18 +25,30 @@ let logins = 0 // an answer from before a login or logout is outdated
 /** Reports whether a caller has neither a login nor a right. */
 export const isStranger = (s = session.get()) => !!s?.enforced && !s.user && !s.permissions?.length
 
-function accept(next: Session) {
+function accept({ noLeader: leaderless, ...next }: Session) {
+  noLeader.set(!!leaderless)
   const former = session.get()
   if (former?.user && former.user !== next.user) visit.set(visit.get() + 1)
   if (JSON.stringify(next) !== JSON.stringify(former)) session.set(next)
   loginEnded.set(false)
 }
 
-export async function logIn(login: Login) {
-  const next = await call('POST session', {}, login)
+function begin(next: Session) {
   logins++
   accept(next)
   loginRequest.get()?.(true)
+}
+
+export const logIn = (login: Login) => call('POST session', {}, login).then(begin)
+
+// A change of the password ends the session before its answer brings the next cookie.
+let renewal: Promise<unknown> | undefined
+
+export function changePassword(change: PasswordChange) {
+  const headers = { 'Content-Type': 'application/json' }
+  const changed = send('PUT session/password', {}, { headers, body: JSON.stringify(change) }).then((reply) => reply.json())
+  renewal = changed.catch(() => undefined)
+  return changed.then(begin)
 }
 
 export async function logOut() {
@@ -45,13 +60,21 @@ export async function logOut() {
   }
 }
 
-/** A cookie that is no longer valid is removed. */
-const readSession = () =>
-  call('GET session', {}).catch(async (error) => {
+const answerTimeout = 5000
+
+/** A cookie that is no longer valid is removed. A node that takes too long counts as unreachable. */
+async function readSession(): Promise<Session> {
+  const known = renewal
+  if (known) await known
+  try {
+    return await call('GET session', {}, undefined, session.get() && AbortSignal.timeout(answerTimeout))
+  } catch (error) {
     if (failureOf(error).body.code !== 'unauthenticated') throw error
+    if (known !== renewal) return readSession()
     await call('DELETE session', {}).catch(() => undefined) // it removes the cookie in any case
     return call('GET session', {})
-  })
+  }
+}
 
 /** Reads the session again, and asks for a login if it has ended. */
 export async function loadSession() {

@@ -1,13 +1,5 @@
+import { orNothing } from './atom'
 import { session, visit } from './session'
-
-/** The storage of a browser can be full or turned off. */
-export function orNothing<T>(access: () => T) {
-  try {
-    return access()
-  } catch {
-    return undefined
-  }
-}
 
 // A proxy can serve several clusters below one origin.
 const cluster = `rollcall.user ${location.pathname} `

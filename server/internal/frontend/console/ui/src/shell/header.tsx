@@ -1,6 +1,7 @@
-import { Button, Menu } from '../kit/button'
+import { Button, classes, Menu } from '../kit/button'
 import { Icon } from '../kit/icon'
 import { Tabs } from '../kit/layout'
+import { useNamespace } from '../kit/namespace'
 import { preference, useAtom } from '../lib/atom'
 import { language, messages } from '../lib/i18n'
 import { href, usePlace } from '../lib/router'
@@ -10,7 +11,7 @@ import { Help } from './help'
 
 import { UserMenu } from './login'
 import { NamespaceMenu } from './namespaces'
-import { sectionOf, sections, titles } from './pages'
+import { sectionLink, sectionOf, sections, titles } from './pages'
 import { HeaderSearch } from './search'
 
 const t = messages({
@@ -26,11 +27,13 @@ const themes = ['system', 'light', 'dark'] as const
 export const theme = preference('theme', themes, 'system')
 
 export function Header() {
-  const present = sectionOf(usePlace().page)
+  const { page, namespace } = usePlace()
+  const present = sectionOf(page)
+  const { production } = useNamespace(namespace)
   const chosen = useAtom(theme)
   const allowed = sections.filter((s) => s.allowed())
   return (
-    <header class="top">
+    <header class={classes('top', production && 'production')}>
       <div class="bar">
         <a class="brand" href={href('overview')}>
           <img src="icon.svg" alt="" />
@@ -56,7 +59,7 @@ export function Header() {
           <UserMenu />
         </div>
       </div>
-      <Tabs label={t.pages} of={allowed.map((s) => ({ name: titles[s.name], link: href(s.name), current: s === present }))} />
+      <Tabs label={t.pages} of={allowed.map((s) => ({ name: titles[s.name], link: sectionLink(s), current: s === present }))} />
     </header>
   )
 }

@@ -16,7 +16,7 @@ const t = messages({
   select: ['Select the row', '选择当前行'],
   open: ['Open the row', '打开当前行'],
   drain: ['Drain instances', '摘流实例'],
-  review: ['Review the changes of a configuration', '查看配置的变更'],
+  review: ['Review changes', '查看变更'],
   back: ['Close, or go back', '关闭或返回'],
   help: ['This list', '本列表'],
 })
@@ -32,8 +32,8 @@ export function Help() {
     x: t.select,
     Enter: t.open,
     d: t.drain,
-    u: common.undo,
     'Ctrl+S': t.review,
+    u: common.undo,
     Esc: t.back,
     '?': t.help,
   }

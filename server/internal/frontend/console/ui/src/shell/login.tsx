@@ -11,6 +11,7 @@ import { useAtom } from '../lib/atom'
 import { messages } from '../lib/i18n'
 import { useAction } from '../lib/query'
 import { isStranger, loadSession, logIn, loginEnded, logOut, operatorName, session } from '../lib/session'
+import { ChangePassword, passwordText } from './password'
 import { LinkCommand, offerAdministrator, startText } from './start'
 
 export const loginText = messages({
@@ -112,6 +113,7 @@ export function EndedNotice() {
 
 export function UserMenu() {
   const present = useAtom(session)
+  const [changing, setChanging] = useState(false)
   if (!present || isStranger()) return null
   if (!present.user)
     return (
@@ -126,9 +128,13 @@ export function UserMenu() {
     </>
   )
   return (
-    <Menu quiet face={face}>
-      {present.noUsers && <Button onClick={() => offerAdministrator.set(true)}>{startText.first}</Button>}
-      <Button onClick={leave}>{t.logOut}</Button>
-    </Menu>
+    <>
+      <Menu quiet face={face}>
+        {present.noUsers && <Button onClick={() => offerAdministrator.set(true)}>{startText.first}</Button>}
+        {present.user !== operatorName && <Button onClick={() => setChanging(true)}>{passwordText.title}</Button>}
+        <Button onClick={leave}>{t.logOut}</Button>
+      </Menu>
+      {changing && <ChangePassword onClose={() => setChanging(false)} />}
+    </>
   )
 }

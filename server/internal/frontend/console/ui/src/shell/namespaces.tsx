@@ -3,34 +3,53 @@ import { Menu } from '../kit/button'
 import { Text } from '../kit/display'
 import { Search } from '../kit/form'
 import { Icon } from '../kit/icon'
-import { namespaces } from '../kit/namespace'
+import { namespaceLabel, namespaceChanges, namespaces, ProductionBadge } from '../kit/namespace'
 import { common } from '../kit/text'
-import { number } from '../lib/format'
+import { call } from '../lib/api'
+import { number, plural } from '../lib/format'
 import { messages } from '../lib/i18n'
-import { useQuery } from '../lib/query'
-import { href, usePlace } from '../lib/router'
-import { sectionOf } from './pages'
+import { useLoad } from '../lib/query'
+import { href, startNamespace, usePlace } from '../lib/router'
+import type { Namespace } from '../lib/types.gen'
+import { firstSection, sectionOf } from './pages'
 
 const t = messages({
   find: ['Find a namespace', '搜索命名空间'],
   none: ['No namespace matches.', '没有匹配的命名空间。'],
   contents: [
-    (services: string, configs: string) => `${services} services, ${configs} configurations`,
-    (services, configs) => `${services} 个服务，${configs} 个配置`,
+    (n: Namespace) => `${plural(n.services, 'service')} · ${plural(n.configurations, 'configuration')}`,
+    (n) => `${number(n.services)} 个服务 · ${number(n.configurations)} 个配置`,
   ],
 })
 
+async function readAll(signal: AbortSignal, after?: string): Promise<Namespace[]> {
+  const { items, next } = await call('GET namespaces', { size: 500, after }, undefined, signal)
+  return [...(items ?? []), ...(next ? await readAll(signal, next) : [])]
+}
+
+/** Chooses the namespace. It also keeps the list of namespaces up to date for all pages. */
 export function NamespaceMenu() {
   const { page, namespace } = usePlace()
   const [text, setText] = useState('')
-  const { data, reload } = useQuery('GET namespaces', { size: 500 })
-  useEffect(() => namespaces.set(data?.items ?? undefined), [data])
-  const all = data?.items ?? []
-  const found = all.filter((n) => `${n.id} ${n.name}`.toLowerCase().includes(text.toLowerCase()))
+  const { data, failure, reload } = useLoad('namespaces', readAll, { every: 30_000 })
+  useEffect(() => namespaces.set(data ?? (failure && [])), [data, failure])
+  useEffect(() => namespaceChanges.watch(reload), [])
+  const present = data?.find((n) => n.id === namespace)
+  useEffect(() => {
+    if (present) startNamespace.set(namespace)
+    else if (data && startNamespace.get() === namespace) startNamespace.set('') // it is deleted, or no longer readable
+  }, [namespace, !present, !data])
+
+  const found = data?.filter((n) => namespaceLabel(n).toLowerCase().includes(text.toLowerCase()))
+  const link = (ns: string) => {
+    const section = sectionOf(page)
+    return href((section?.allowed({ namespace: ns }) ? section : firstSection(ns))?.name ?? page, { ns })
+  }
   const face = (
     <>
       <span class="hidden">{common.namespace}</span>
-      <bdi class="one-line">{all.find((n) => n.id === namespace)?.name || namespace}</bdi>
+      <bdi class="one-line">{present?.name || namespace}</bdi>
+      {present?.production && <ProductionBadge />}
       <Icon name="down" />
     </>
   )
@@ -38,20 +57,14 @@ export function NamespaceMenu() {
     <Menu face={face} onOpen={reload}>
       <div class="namespaces">
         <Search label={t.find} value={text} onChange={setText} />
-        {found.map((n) => (
-          <a
-            key={n.id}
-            class="choice"
-            href={href(sectionOf(page)?.name ?? page, { ns: n.id })}
-            aria-current={n.id === namespace || undefined}
-          >
-            <Text>{n.name && n.name !== n.id ? `${n.name} (${n.id})` : n.id}</Text>
-            <span class="count" title={t.contents(number(n.services), number(n.configurations))}>
-              {number(n.services + n.configurations)}
-            </span>
+        {found?.map((n) => (
+          <a key={n.id} class="choice" href={link(n.id)} aria-current={n.id === namespace || undefined}>
+            <Text>{namespaceLabel(n)}</Text>
+            {n.production && <ProductionBadge />}
+            <span class="count">{t.contents(n)}</span>
           </a>
         ))}
-        {data && !found.length && <p class="choice muted">{t.none}</p>}
+        {found?.length === 0 && <p class="choice muted">{t.none}</p>}
       </div>
     </Menu>
   )

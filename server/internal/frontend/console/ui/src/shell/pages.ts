@@ -1,5 +1,7 @@
 import type { ComponentType } from 'preact'
+import { lazy } from '../kit/lazy'
 import { messages } from '../lib/i18n'
+import { href, place } from '../lib/router'
 import { may, type Resource } from '../lib/session'
 import { ClientsPage } from '../pages/clients/clients'
 import { ConfigurationPage } from '../pages/configuration/configuration'
@@ -12,7 +14,6 @@ import { OverviewPage } from '../pages/overview/overview'
 import { ServicePage } from '../pages/service/service'
 
 import { ServicesPage } from '../pages/services/services'
-import { SettingsPage } from '../pages/settings/settings'
 
 export const titles = messages({
   overview: ['Overview', '概览'],
@@ -75,8 +76,15 @@ export const sections: Section[] = [
   {
     name: 'settings',
     allowed: () => may('operator read'),
-    pages: { settings: SettingsPage },
+    pages: { settings: lazy(() => import('../pages/settings/settings').then((m) => m.SettingsPage)) },
   },
 ]
 
 export const sectionOf = (page: string) => sections.find((s) => Object.hasOwn(s.pages, page))
+
+/** Returns the section in which a user starts, if possible one that they may read in a namespace. */
+export const firstSection = (namespace: string) =>
+  sections.find((s) => s.allowed({ namespace })) ?? sections.find((s) => s.allowed())
+
+/** Returns the link to a section. If the user may not read it in the present namespace, its list chooses another. */
+export const sectionLink = (s: Section) => (s.allowed({ namespace: place.get().namespace }) ? href(s.name) : `#/${s.name}`)

@@ -2,16 +2,19 @@ import { useMemo } from 'preact/hooks'
 import { Text, Time } from '../../kit/display'
 import { Checkbox, Search, Select } from '../../kit/form'
 import { Card } from '../../kit/layout'
+import { namespaces } from '../../kit/namespace'
 import { Await, Empty } from '../../kit/notice'
 import { Pager, setFilter, usePaging } from '../../kit/paging'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
+import { useAtom } from '../../lib/atom'
 import { duration } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
 import { defaultGroup, usePlace } from '../../lib/router'
 import type { AuditLine } from '../../lib/types.gen'
 import { Described, polled, words } from './parts'
+import { Values } from './values'
 
 const t = messages({
   actor: ['By', '操作者'],
@@ -63,6 +66,8 @@ const actions = messages({
   drained: ['drained', '已摘流'],
   undrained: ['put back', '已恢复'],
   left: ['left', '已退出'],
+  promoted: ['promoted', '已转正'],
+  'outage dismissed': ['outage dismissed', '故障提示已忽略'],
   served: ['served', '已处理'],
   'gray-published': ['in gray release', '已灰度发布'],
   'gray-stopped': ['gray release stopped', '灰度已停止'],
@@ -84,7 +89,7 @@ export function Audit() {
   )
   const query = { actor, kind, namespace, since, routine: operators ? false : undefined, ...usePaging() }
   const list = useQuery('GET audit', query, { ...polled, keep: true })
-  const known = useQuery('GET namespaces', { size: 500 }).data?.items?.map((n) => n.id) ?? []
+  const known = useAtom(namespaces)?.map((n) => n.id) ?? []
   return (
     <>
       <div class="row">
@@ -163,41 +168,3 @@ const subject = (l: AuditLine) =>
   ]
     .filter(Boolean)
     .join(' · ')
-
-/** Fields that only repeat the time, the actor or the version of their line. */
-const repeated = ['at', 'by', 'drained.by', 'drained.since', 'md5']
-
-/** Returns the plain values within a value by their paths, such as metadata.zone. */
-function leaves(value: unknown, path = ''): [string, string][] {
-  if (value === undefined || value === null) return []
-  if (typeof value !== 'object') return [[path, String(value) || '""']]
-  return Object.entries(value).flatMap(([key, inner]) => leaves(inner, path ? `${path}.${key}` : key))
-}
-
-function Values({ of }: { of: AuditLine }) {
-  const [before, after] = [new Map(leaves(of.before)), new Map(leaves(of.after))]
-  // A hidden value that has changed looks the same on both sides.
-  const differs = (path: string) => before.get(path) !== after.get(path) || after.get(path) === '***'
-  return (
-    <div class="settings-lines">
-      {[...new Set([...before.keys(), ...after.keys()])]
-        .filter((path) => differs(path) && !repeated.includes(path))
-        .map((path) => (
-          <div key={path}>
-            {path && (
-              <span class="muted">
-                <Text>{`${path}:`}</Text>{' '}
-              </span>
-            )}
-            {before.has(path) && (
-              <span class="muted">
-                <Text>{before.get(path)}</Text>
-                {' → '}
-              </span>
-            )}
-            {after.has(path) ? <Text>{after.get(path)}</Text> : <em>{translate(actions, 'removed')}</em>}
-          </div>
-        ))}
-    </div>
-  )
-}

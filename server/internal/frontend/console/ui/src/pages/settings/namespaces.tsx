@@ -1,10 +1,12 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
+import { CopyButton } from '../../kit/commands'
 import { FormDialog } from '../../kit/dialog'
 import { Badge, Status, Text } from '../../kit/display'
-import { Field, Input } from '../../kit/form'
+import { Checkbox, Field, Input } from '../../kit/form'
 import { Card } from '../../kit/layout'
+import { namespaceChanges, ProductionBadge } from '../../kit/namespace'
 import { Await, Empty } from '../../kit/notice'
 import { Pager, usePaging } from '../../kit/paging'
 import { Table } from '../../kit/table'
@@ -12,17 +14,24 @@ import { common } from '../../kit/text'
 import { toast, toastFailure } from '../../kit/toast'
 import { call } from '../../lib/api'
 import { number } from '../../lib/format'
-import { messages } from '../../lib/i18n'
+import { messages, translate } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
 import { defaultNamespace, href } from '../../lib/router'
 import { may } from '../../lib/session'
-import type { Namespace } from '../../lib/types.gen'
+import type { Namespace, NamespaceChange } from '../../lib/types.gen'
 import { AddButton, type Closable, Described, Intro, polled, useDialog, words } from './parts'
 
 const t = messages({
   about: ['Clients use the ID of a namespace, never its name.', '客户端使用命名空间的 ID，而不是名称。'],
   add: ['New namespace', '新建命名空间'],
-  rename: ['Rename', '重命名'],
+  edit: ['Edit', '编辑'],
+  copy: [(id: string) => `Copy the ID ${id}`, (id) => `复制 ID ${id}`],
+  mark: ['Mark as production', '标记为生产环境'],
+  unmark: ['Remove the production mark', '取消生产环境标记'],
+  production: [
+    'It gets its own colour, and bulk removal in it asks for its ID.',
+    '生产环境以专用颜色显示，批量删除前需输入其 ID。',
+  ],
   description: ['Description', '描述'],
   instances: ['Instances', '实例'],
   limit: ['Nearest limit', '最接近的上限'],
@@ -31,30 +40,52 @@ const t = messages({
   none: ['No namespaces', '没有命名空间'],
 })
 
+const gauges = messages({
+  'limit-services': ['of the allowed services', '服务数上限'],
+  'limit-instances': ['of the allowed instances', '实例数上限'],
+  'limit-metadata-mb': ['of the allowed metadata', '元数据上限'],
+})
+
+const changed = () => namespaceChanges.set(namespaceChanges.get() + 1)
+const create = (namespace: string, body: NamespaceChange) => call('POST namespaces', { namespace }, body).finally(changed)
+const patch = (namespace: string, body: NamespaceChange) => call('PATCH namespaces', { namespace }, body).finally(changed)
+
+async function remove({ id, name, description, production }: Namespace) {
+  await call('DELETE namespaces', { namespace: id }).finally(changed)
+  toast(words.deleted(id), () => create(id, { name, description, production }))
+}
+
+async function toggleProduction({ id, created, production = false }: Namespace) {
+  await (created ? patch : create)(id, { production: !production })
+  toast(words.changed(id), () => patch(id, { production }))
+}
+
 export function Namespaces() {
   const paging = usePaging()
   const list = useQuery('GET namespaces', paging, polled)
+  useEffect(() => namespaceChanges.watch(list.reload), [])
   const [dialog, show] = useDialog()
-  const edit = (of?: Namespace) => show((p) => <Edit {...p} of={of} reload={list.reload} />)
-  const remove = async ({ id: namespace, name, description }: Namespace) => {
-    await call('DELETE namespaces', { namespace }).finally(list.reload)
-    toast(words.deleted(namespace), () => call('POST namespaces', { namespace }, { name, description }).finally(list.reload))
-  }
-  const actions = (n: Namespace) =>
-    n.id !== defaultNamespace && (
-      <RowMenu of={n.id}>
+  const edit = (of?: Namespace) => show((p) => <Edit {...p} of={of} />)
+  const actions = (n: Namespace) => (
+    <RowMenu of={n.id}>
+      {n.id !== defaultNamespace && (
         <Button writes onClick={edit(n)}>
-          {n.created ? t.rename : words.create}
+          {n.created ? t.edit : words.create}
         </Button>
-        {n.services + n.configurations > 0 ? (
+      )}
+      <Button writes onClick={() => toggleProduction(n).catch(toastFailure)}>
+        {n.production ? t.unmark : t.mark}
+      </Button>
+      {n.id !== defaultNamespace &&
+        (n.services + n.configurations > 0 ? (
           <p class="choice muted">{t.inUse}</p>
         ) : (
           <Button writes kind="danger" onClick={() => remove(n).catch(toastFailure)}>
             {words.delete}
           </Button>
-        )}
-      </RowMenu>
-    )
+        ))}
+    </RowMenu>
+  )
   return (
     <>
       <Intro text={t.about}>{may('admin') && <AddButton onClick={edit()}>{t.add}</AddButton>}</Intro>
@@ -70,11 +101,22 @@ export function Namespaces() {
                 link={(n) => href('services', { ns: n.id })}
                 empty={<Empty title={t.none} />}
                 columns={[
-                  { title: 'ID', cell: (n) => <Text>{n.id}</Text> },
                   {
                     title: common.name,
                     cell: (n) => (
-                      <Described by={n.description}>{n.created ? <Text>{n.name}</Text> : <Badge>{t.implicit}</Badge>}</Described>
+                      <Described by={n.description}>
+                        <Text>{n.name || n.id}</Text> {!n.created && <Badge>{t.implicit}</Badge>}
+                        {n.production && <ProductionBadge />}
+                      </Described>
+                    ),
+                  },
+                  {
+                    title: 'ID',
+                    cell: (n) => (
+                      <span class="settings-line">
+                        <Text mono>{n.id}</Text>
+                        <CopyButton text={n.id} label={t.copy(n.id)} />
+                      </span>
                     ),
                   },
                   { title: words.services, kind: 'number', cell: (n) => number(n.services) },
@@ -98,46 +140,56 @@ function Limit({ of: { limit, limitUsed = 0 } }: { of: Namespace }) {
   if (!limit) return <span class="muted">–</span>
   return (
     <Status tone={limitUsed < 0.8 ? 'good' : limitUsed < 1 ? 'warn' : 'bad'}>
-      {Math.floor(limitUsed * 100)} % <code class="muted">--{limit}</code>
+      {Math.floor(limitUsed * 100) || '< 1'} %{' '}
+      <span class="muted" title={`--${limit}`}>
+        {translate(gauges, limit)}
+      </span>
     </Status>
   )
 }
 
-function Edit({ of, reload, onClose }: Closable & { of?: Namespace; reload: () => void }) {
-  const [namespace, setID] = useState(of?.id ?? '')
+function Edit({ of, onClose }: Closable & { of?: Namespace }) {
+  const [id, setID] = useState(of?.id ?? '')
   const [name, setName] = useState(of?.name ?? '')
   const [description, setDescription] = useState(of?.description ?? '')
-  const patch = (body: { name: string; description: string }) => call('PATCH namespaces', { namespace }, body).finally(reload)
+  const [production, setProduction] = useState(!!of?.production)
   const submit = async () => {
-    const body = { name: name || namespace, description }
+    // A node of an older version refuses the field, so it is sent only if it changes.
+    const mark = (value: boolean) => (production === !!of?.production ? undefined : value)
+    const body = { name: name || id, description, production: mark(production) }
     if (of?.created) {
-      await patch(body)
-      toast(words.changed(namespace), () => patch({ name: of.name, description: of.description }))
+      await patch(id, body)
+      toast(words.changed(id), () => patch(id, { name: of.name, description: of.description, production: mark(!production) }))
     } else {
-      await call('POST namespaces', { namespace }, body).finally(reload)
-      toast(words.created(namespace))
+      await create(id, body)
+      toast(words.created(id))
     }
   }
   return (
     <FormDialog
-      title={of?.created ? t.rename : t.add}
+      title={of?.created ? t.edit : t.add}
+      namespace={of?.id}
       action={of?.created ? common.save : words.create}
       onSubmit={submit}
       onClose={onClose}
     >
-      {of ? (
-        <Text mono>{of.id}</Text>
-      ) : (
+      {!of && (
         <Field label="ID" hint={t.about}>
-          <Input required mono value={namespace} onChange={setID} />
+          <Input required mono value={id} onChange={setID} />
         </Field>
       )}
       <Field label={common.name}>
-        <Input placeholder={namespace} value={name} onChange={setName} />
+        <Input placeholder={id} value={name} onChange={setName} />
       </Field>
       <Field label={t.description}>
         <Input value={description} onChange={setDescription} />
       </Field>
+      <div class="field">
+        <Checkbox value={production} onChange={setProduction}>
+          {t.mark}
+        </Checkbox>
+        <small>{t.production}</small>
+      </div>
     </FormDialog>
   )
 }

@@ -123,19 +123,23 @@ export function Roles() {
   )
 }
 
-function RuleLine({ role, rule }: { role: Role; rule: Rule }) {
+export function describeRule(rule: Rule): string {
   const { namespace, group, kind, name } = scopeOf(rule)
-  const remove = () =>
-    allow(role.name, rule, false).then(() => toast(words.changed(role.name), () => allow(role.name, rule, true)), toastFailure)
   const parts = [
     kindName(kind),
     name !== '*' && t.named(name),
     namespace === '*' ? t.everywhere : t.inside(namespace),
     group !== '*' && t.inGroup(group),
   ]
+  return `${translate(t, rule.action)}: ${parts.filter(Boolean).join('')}`
+}
+
+function RuleLine({ role, rule }: { role: Role; rule: Rule }) {
+  const remove = () =>
+    allow(role.name, rule, false).then(() => toast(words.changed(role.name), () => allow(role.name, rule, true)), toastFailure)
   return (
     <div class="settings-line">
-      <Text whole>{`${translate(t, rule.action)}: ${parts.filter(Boolean).join('')}`}</Text>
+      <Text whole>{describeRule(rule)}</Text>
       <Button small writes kind="quiet" label={t.removeRule} onClick={remove}>
         <Icon name="close" />
       </Button>

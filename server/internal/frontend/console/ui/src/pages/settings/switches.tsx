@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks'
+import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Badge, Status, Text } from '../../kit/display'
 import { Checkbox, Chips, Field, Input, Select } from '../../kit/form'
-import { Icon } from '../../kit/icon'
 import { Card } from '../../kit/layout'
 import { Await, Empty } from '../../kit/notice'
 import { Table } from '../../kit/table'
@@ -84,22 +84,16 @@ export function Switches() {
   }
   const actions = (s: Switch) =>
     (s.effect || s.value) && (
-      <div class="row">
+      <RowMenu of={s.name}>
+        <Button writes onClick={show((p) => <Change {...p} of={s} write={write} />)}>
+          {t.change}
+        </Button>
         {s.changed && (
-          <Button small writes kind="quiet" onClick={() => write(s, undefined, s.local).catch(toastFailure)}>
+          <Button writes onClick={() => write(s, undefined, s.local).catch(toastFailure)}>
             {s.local ? t.endLocal : t.reset}
           </Button>
         )}
-        <Button
-          small
-          writes
-          kind="quiet"
-          label={`${t.change}: ${s.name}`}
-          onClick={show((p) => <Change {...p} of={s} write={write} />)}
-        >
-          <Icon name="edit" />
-        </Button>
-      </div>
+      </RowMenu>
     )
   return (
     <>

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { Code } from '../../kit/commands'
 import { Dialog, FormDialog } from '../../kit/dialog'
@@ -46,17 +47,19 @@ export function Tokens() {
     const name = `${s.user} ${shortID(s)}`
     const remove = () => change('DELETE secrets/{id}', { id: s.id }).then(() => toast(words.deleted(name)))
     return (
-      <Button
-        small
-        writes
-        onClick={show((p) => (
-          <Confirm {...p} action={words.delete} name={name} onSubmit={remove}>
-            {t.deletion}
-          </Confirm>
-        ))}
-      >
-        {words.delete}
-      </Button>
+      <RowMenu of={name}>
+        <Button
+          writes
+          kind="danger"
+          onClick={show((p) => (
+            <Confirm {...p} action={words.delete} name={name} onSubmit={remove}>
+              {t.deletion}
+            </Confirm>
+          ))}
+        >
+          {words.delete}
+        </Button>
+      </RowMenu>
     )
   }
   return (
