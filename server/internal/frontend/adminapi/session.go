@@ -16,7 +16,7 @@ func sessionRoutes() []route {
 		call("GET", "session", access.Open, "The user, roles and permissions of the caller", session),
 		call("POST", "session", access.Open, "Log in with a name and a password, or with a link; the answer sets a cookie", beginSession),
 		call("DELETE", "session", access.Open, "End the session of the cookie", endSession),
-		call("PUT", "session/password", access.LoggedIn, "Change the caller's own password; the answer sets a new cookie", changeOwnPassword),
+		call("PUT", "password", access.LoggedIn, "Change the caller's own password; the answer sets a new cookie", changeOwnPassword),
 	}
 }
 
@@ -86,7 +86,8 @@ func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
 	return s, err
 }
 
-// changeOwnPassword begins a new session, because the change ends all sessions of the user.
+// changeOwnPassword begins a new session, because the change ends all sessions of the user. Its path must be
+// in the folder of the other routes that set the cookie; see [request.setCookie].
 func changeOwnPassword(q *request, _ none, c api.PasswordChange) (api.Session, error) {
 	name := q.Caller().Name
 	if name == "" || name == access.OperatorName {

@@ -54,7 +54,7 @@ func TestChangeOwnPassword_NeedsTheOldOne_AndKeepsOnlyThisSession(t *testing.T) 
 	n := guarded(t)
 	require.NoError(t, n.backend.Accounts.AddUser(t.Context(), "ben", old))
 	change := func(header http.Header, from, to string) response {
-		return n.send(t, "PUT /rollcall/v1/session/password", header, web.JSON, fmt.Sprintf(`{"oldPassword":%q,"password":%q}`, from, to))
+		return n.send(t, "PUT /rollcall/v1/password", header, web.JSON, fmt.Sprintf(`{"oldPassword":%q,"password":%q}`, from, to))
 	}
 	cookieOf := func(r response) http.Header {
 		require.Equal(t, http.StatusOK, r.status, r.body)

@@ -46,7 +46,7 @@ let renewal: Promise<unknown> | undefined
 
 export function changePassword(change: PasswordChange) {
   const headers = { 'Content-Type': 'application/json' }
-  const changed = send('PUT session/password', {}, { headers, body: JSON.stringify(change) }).then((reply) => reply.json())
+  const changed = send('PUT password', {}, { headers, body: JSON.stringify(change) }).then((reply) => reply.json())
   renewal = changed.catch(() => undefined)
   return changed.then(begin)
 }
