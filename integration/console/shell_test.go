@@ -103,10 +103,9 @@ func TestShell_ProductionNamespace_IsMarkedAndRemembered(t *testing.T) {
 		b.sees("Changed " + id)
 	}
 	b.until("the header has the colour", func() bool { return eval[bool](b, coloured) })
-	b.check("namespaces")
 	b.click("css=.toast:last-child [data-writes]")
 	b.until("public is no longer marked", func() bool { return !eval[bool](b, coloured) })
-	b.sees("Changed implicit")
+	b.sees("implicit Production")
 
 	rename := integration.Params{"namespace": "prod", "namespaceShowName": "Live"}
 	require.Equal(t, "true", n.Do(t, "PUT", "/nacos/v1/console/namespaces", rename).Body)
@@ -115,6 +114,7 @@ func TestShell_ProductionNamespace_IsMarkedAndRemembered(t *testing.T) {
 	b.shoot("namespace-menu")
 	b.click("Live (prod)")
 	b.isAt("settings?ns=prod")
+	b.check("namespaces")
 
 	_, err := chromedp.Call(b.ctx, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "Asia/Kolkata"})
 	require.NoError(t, err)

@@ -74,6 +74,7 @@ export const errors: Record<string, Wording> = {
   ],
 
   // Reasons.
+  'credentials.oldPassword': ['The current password is wrong.', '当前密码错误。'],
   credentials: ['The name or the password is wrong, or the user is disabled.', '用户名或密码错误，或该用户已停用。'],
   'token-invalid': logInAgain,
   'token-expired': logInAgain,

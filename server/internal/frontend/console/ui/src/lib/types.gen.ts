@@ -96,8 +96,8 @@ export interface Routes {
   'PUT appconfig/syntax': { query: { namespace?: string }; body: Partial<SyntaxChange>; result: SyntaxSetting }
   'PUT config/release': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigReleaseChange>; result: ConfigReleaseChanged }
   'PUT overrides': { query: { namespace?: string; group?: string; service?: string }; body: Partial<AddressOverride>; result: undefined }
-  'PUT roles/{role}': { query: { role: string; resource: string; action: string }; body: undefined; result: Blob }
   'PUT password': { query: {  }; body: Partial<PasswordChange>; result: Session }
+  'PUT roles/{role}': { query: { role: string; resource: string; action: string }; body: undefined; result: Blob }
   'PUT switches': { query: { name: string }; body: Partial<SwitchChange>; result: Switch }
   'PUT users/{user}': { query: { user: string; password?: string; logout?: boolean; disabled?: boolean }; body: undefined; result: Blob }
   'PUT users/{user}/roles/{role}': { query: { user: string; role: string }; body: undefined; result: Blob }

@@ -3,7 +3,7 @@ import { FormDialog } from '../kit/dialog'
 import { Field, Input } from '../kit/form'
 import { common } from '../kit/text'
 import { toast } from '../kit/toast'
-import { Failure, failureOf } from '../lib/api'
+import { Failure } from '../lib/api'
 import { messages } from '../lib/i18n'
 import { changePassword } from '../lib/session'
 import { startText } from './start'
@@ -12,7 +12,6 @@ export const passwordText = messages({
   title: ['Change password', '修改密码'],
   old: ['Current password', '当前密码'],
   next: ['New password', '新密码'],
-  wrong: ['The current password is wrong.', '当前密码错误。'],
   effect: [
     'You stay logged in here. Your other sessions end, and clients that use this password need the new one.',
     '当前会话保持登录，其他会话将全部结束；使用该密码的客户端需改用新密码。',
@@ -25,12 +24,9 @@ export function ChangePassword({ onClose }: { onClose: () => void }) {
   const [oldPassword, setOld] = useState('')
   const [password, setPassword] = useState('')
   const [repeated, setRepeated] = useState('')
-  const invalid = (text: string) => new Failure({ code: 'invalid', text, hint: '' })
   const submit = async () => {
-    if (password !== repeated) throw invalid(startText.differs)
-    await changePassword({ oldPassword, password }).catch((error) => {
-      throw failureOf(error).body.field === 'oldPassword' ? invalid(t.wrong) : error
-    })
+    if (password !== repeated) throw new Failure({ code: 'invalid', text: startText.differs, hint: '' })
+    await changePassword({ oldPassword, password })
     toast(t.changed)
   }
   return (

@@ -1,6 +1,7 @@
 import { useLayoutEffect, useMemo, useReducer } from 'preact/hooks'
+import { orNothing } from '../../lib/atom'
 import { visit } from '../../lib/session'
-import { orNothing, userStorage } from '../../lib/storage'
+import { userStorage } from '../../lib/storage'
 import type { Clashes } from './code'
 import type { Name, Version } from './model'
 

@@ -6,7 +6,7 @@ import { namespaces } from '../../kit/namespace'
 import { Await, Empty } from '../../kit/notice'
 import { Pager, setFilter, usePaging } from '../../kit/paging'
 import { Table } from '../../kit/table'
-import { common } from '../../kit/text'
+import { actorText, common } from '../../kit/text'
 import { useAtom } from '../../lib/atom'
 import { duration } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
@@ -141,7 +141,7 @@ export function Audit() {
                     cell: (l) => (
                       <Described by={`${l.from} → ${l.node}`}>
                         <span title={l.agent}>
-                          <Text>{l.verified ? l.actor : t.anonymous}</Text>
+                          <Text>{l.verified ? actorText(l.actor) : t.anonymous}</Text>
                         </span>
                       </Described>
                     ),

@@ -35,6 +35,7 @@ const t = messages({
   description: ['Description', '描述'],
   instances: ['Instances', '实例'],
   limit: ['Nearest limit', '最接近的上限'],
+  default: ['Default namespace', '默认命名空间'],
   implicit: ['Not created', '未创建'],
   inUse: ['Only an empty namespace can be deleted.', '只能删除空的命名空间。'],
   none: ['No namespaces', '没有命名空间'],
@@ -104,7 +105,7 @@ export function Namespaces() {
                   {
                     title: common.name,
                     cell: (n) => (
-                      <Described by={n.description}>
+                      <Described by={n.id === defaultNamespace ? t.default : n.description}>
                         <Text>{n.name || n.id}</Text> {!n.created && <Badge>{t.implicit}</Badge>}
                         {n.production && <ProductionBadge />}
                       </Described>
