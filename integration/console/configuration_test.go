@@ -180,8 +180,8 @@ func TestConfiguration_TwoPeopleLoseNoText(t *testing.T) {
 	ben.sees("Places that both have changed: 1")
 	ben.lacks("Their changes")
 	ben.editorHas("a: 12", "a: 14", "Take theirs")
-	ben.typeAtLine(2, "6")
-	ben.editorHas("b: 16")
+	ben.typeAtLine(4, "6")
+	ben.editorHas("d: 16")
 	clashes := func() int { return eval[int](ben, editorOf+".querySelectorAll('.cm-chunkButtons').length") }
 	require.Equal(t, 1, clashes(), "changes that only Ben has made are not marked")
 	ben.check("configuration-merged")
@@ -189,7 +189,7 @@ func TestConfiguration_TwoPeopleLoseNoText(t *testing.T) {
 	ben.lacks("Places that both have changed")
 	require.Zero(t, clashes())
 	ben.publishDraft(3)
-	require.Equal(t, "a: 14\nb: 16\nc: 155\nd: 1\ne: 13\n", appYAML(t, n).Content)
+	require.Equal(t, "a: 14\nb: 1\nc: 155\nd: 16\ne: 13\n", appYAML(t, n).Content)
 	anna.editorHas("c: 155")
 }
 

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -66,9 +67,9 @@ func TestEditor_ComparesAndShowsClientCode(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
 	n.RequireTool(t, "namespace", "create", "prod", "--name", "Production")
-	const rest = "a: 1\nb: 1\nc: 1\nd: 1\ne: 1\nf: 1\ng: 1\nh: 1\n"
+	rest := strings.Repeat("# same\n", 12)
 	storeConfig(t, n, "app.yaml", "pool: 5\n"+rest, nil)
-	storeConfig(t, n, "app.yaml", "pool: 50\n"+rest, integration.Params{"tenant": "prod"})
+	storeConfig(t, n, "app.yaml", "pool: 50\n"+rest+strings.Repeat("# more\n", 500)+"last: 1", integration.Params{"tenant": "prod"})
 	storeConfig(t, n, "shared", "pool: 7\n"+rest, integration.Params{"tenant": "prod", "type": "yaml"})
 	b := openAs(t, n, "writer", "configuration?ns=public&group=SHOP&id=app.yaml")
 	sides := func(want int) {
@@ -79,6 +80,8 @@ func TestEditor_ComparesAndShowsClientCode(t *testing.T) {
 	sides(2)
 	require.Equal(t, "none", eval[string](b, "getComputedStyle("+editorOf+".querySelector('.cm-collapsedLines'), ':before').content"))
 	b.check("configuration-compare")
+	eval[int](b, editorOf+".closest('.cm-mergeView').scrollTop = 1000000")
+	b.editorHas("last: 1")
 	b.resize(360, 800)
 	sides(1)
 	b.resize(1280, 800)

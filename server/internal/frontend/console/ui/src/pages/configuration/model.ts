@@ -1,3 +1,4 @@
+import { actorText } from '../../kit/text'
 import { call, failureOf } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import type { Config, Update } from '../../lib/types.gen'
@@ -57,7 +58,7 @@ export const formatOf = ({ type, dataId = '' }: Version) => (type && type !== 't
 
 export const differing = (a: Version, b: Version) => fields.filter((field) => (a[field] ?? '') !== (b[field] ?? ''))
 
-export const author = (v: Version) => v.user || v.from || '?'
+export const author = (v: Version) => actorText(v.user || v.from || '?')
 
 /** Returns a handler that turns "not found" into a value. */
 export const ifAbsent =

@@ -19,8 +19,8 @@ const t = messages({
     '请为应用创建令牌，将其名称放入环境变量 ROLLCALL_TOKEN_NAME，令牌放入 ROLLCALL_TOKEN。',
   ],
   tls: [
-    'With TLS, Spring needs a single DNS name, and both clients need these options with the file from “rollcall ca”:',
-    '使用 TLS 时，Spring 只能填写一个域名；两种客户端都需要以下参数，证书文件由“rollcall ca”导出：',
+    'With TLS, Spring needs a single DNS name, and Java needs https:// before each address. Start both with these options; “rollcall ca” prints ca.pem.',
+    '使用 TLS 时，Spring 只能填写一个域名，Java 的每个地址前都需加 https://。两者启动时都需要以下参数，ca.pem 由“rollcall ca”导出。',
   ],
 })
 
