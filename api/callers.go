@@ -69,6 +69,7 @@ type Holders struct {
 	// UnknownAddress is set by GET holders if no address is registered, overridden, recently lost or held.
 	UnknownAddress bool `json:"unknownAddress,omitempty"`
 	// NoneInTraffic is set by GET holders if the service has no instance in traffic; see [DrainResult].Emptied.
+	// For a query without a service, it is set if that applies to one of the services that have callers.
 	NoneInTraffic bool `json:"noneInTraffic,omitempty"`
 }
 
@@ -85,7 +86,8 @@ const (
 	SubscribersByAddress     = "address"
 )
 
-// HoldersQuery selects instances of a service.
+// HoldersQuery selects instances of a service. Without a service it selects from all services that the caller may
+// read; an empty namespace or group then stands for all.
 type HoldersQuery struct {
 	ServiceName
 	Address string `query:"address,required"` // ip or ip:port; several with commas
@@ -110,6 +112,7 @@ type ClientsQuery struct {
 	Text  string `query:"q"`     // part of the id, address, application or agent, in any letter case
 	Node  string `query:"node"`  // empty: all
 	Agent string `query:"agent"` // exactly this SDK and version; empty: all
+	IP    string `query:"ip"`    // exactly this IP address; empty: all
 }
 
 // AgentsQuery selects a page of the agents of all clients, sorted as text.

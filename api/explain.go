@@ -12,6 +12,9 @@ type ExplainQuery struct {
 	Address string `query:"address"` // ip:port or ip
 	Cluster string `query:"cluster"` // empty: any
 	Client  string `query:"client"`  // IP address or id of a subscriber; its list is explained
+	// Removed selects only the instances that were removed in the last hour and have not returned, the latest first.
+	// The list may be empty. The summary also counts the registered instances.
+	Removed bool `query:"removed"`
 }
 
 // Explanations is a page of explanations, ordered by service and address.

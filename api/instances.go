@@ -112,6 +112,9 @@ type InstanceFilter struct {
 
 // InstanceQuery is the query of GET /rollcall/v1/instances. The order is by cluster, ip and port. The
 // nodes in [List].Missing take no instance from the list, only the times of heartbeats.
+//
+// With an address and no service it lists the instances of all services that the caller may read, by service.
+// An empty namespace or group then stands for all.
 type InstanceQuery struct {
 	InstanceFilter
 	Page

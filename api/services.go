@@ -26,11 +26,14 @@ const (
 	SortInstances   = "instances"
 	SortSubscribers = "subscribers"
 	SortChanged     = "changed"
+	// SortFailing begins with the services that have no instance in traffic, then those with unhealthy instances.
+	// The others follow by name. An empty service fails only if it has lost its instances while it had callers.
+	SortFailing = "failing"
 )
 
 // ServiceSorts returns all orders of services.
 func ServiceSorts() []string {
-	return []string{SortName, SortUnhealthy, SortInstances, SortSubscribers, SortChanged}
+	return []string{SortName, SortUnhealthy, SortInstances, SortSubscribers, SortChanged, SortFailing}
 }
 
 // AllNamespaces stands for every namespace in a [ServicesQuery].

@@ -44,10 +44,10 @@ type service struct {
 	verdicts  map[naming.InstanceKey]*naming.Verdict // without those of passed checks
 	// doubled is set when a reader found one address with several publishers: then an
 	// equal registration can still change which of them is shown.
-	doubled   bool
-	unhealthy int32            // instances that are published as unhealthy
-	revision  uint64           // raised with each publication
-	last      *naming.Instance // the one that was published last; nil if there was none
+	doubled  bool
+	unusable int32            // instances that are published as unhealthy, disabled or without weight
+	revision uint64           // raised with each publication
+	last     *naming.Instance // the one that was published last; nil if there was none
 
 	connections int32 // publishers that are not the ip:port of their only instance
 	respelled   int32 // other publishers whose ip is not in its canonical spelling
@@ -186,7 +186,7 @@ func (d *DataStore) Stat(k naming.ServiceKey) Stat {
 		return Stat{}
 	}
 	st := Stat{Exists: true, Instances: s.instances, Bytes: s.bytes, Overrides: len(s.overrides), Settings: s.settings, Key: s.key}
-	st.Doubts = int(s.unhealthy) + len(s.verdicts)
+	st.Doubts = int(s.unusable) + len(s.verdicts)
 	if s.last != nil {
 		st.Metadata, st.IP = s.last.Metadata, s.last.IP
 	}

@@ -27,8 +27,8 @@ func (s *service) setPublisher(publisher string, records []record) {
 
 func (s *service) countPublisher(publisher string, records []record, delta int32) {
 	for _, r := range records {
-		if !r.instance.Healthy {
-			s.unhealthy += delta
+		if i := r.instance; !i.Healthy || !i.Enabled || i.Weight == 0 {
+			s.unusable += delta
 		}
 	}
 	switch {

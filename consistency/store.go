@@ -74,7 +74,7 @@ type Stat struct {
 	Bytes     int              // see Usage
 	IP        string           // of the instance that was published last
 	Overrides int              // operator overrides
-	Doubts    int              // instances published as unhealthy, and verdicts but passed checks; 0: all are healthy
+	Doubts    int              // instances published as unhealthy, disabled or without weight, and verdicts but passed checks
 	Settings  *naming.Settings // nil when there are none
 
 	// The service's key and the metadata of its last publication. Callers that store them can

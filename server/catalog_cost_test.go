@@ -71,6 +71,7 @@ func (c *crowdedNode) firstPages() map[string]func() {
 		"v1 namespaces":         "/nacos/v1/console/namespaces",
 		"v1 metrics":            "/nacos/v1/ns/operator/metrics?onlyStatus=false",
 		"services":              "/rollcall/v1/services",
+		"services, failing":     "/rollcall/v1/services?sort=failing",
 		"namespaces":            "/rollcall/v1/namespaces",
 		"overview":              "/rollcall/v1/overview",
 		"scrape":                "/metrics",

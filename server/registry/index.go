@@ -22,6 +22,7 @@ const (
 	stateListed    state = iota // every entry
 	stateStored                 // a store has it, so it counts towards the limits
 	stateDoubtful               // its states follow from its instances; see [index.review]
+	stateNoTraffic              // it has instances, and none is in traffic
 	stateUnhealthy              // this one and the following are those of package api
 	stateEmpty
 	stateProtected
@@ -35,7 +36,7 @@ type states uint8
 // The states that lists show, and those of them that only a review can find.
 const (
 	shownStates    = reviewedStates | 1<<stateEmpty
-	reviewedStates = states(1<<stateUnhealthy | 1<<stateProtected | 1<<stateOverridden)
+	reviewedStates = states(1<<stateNoTraffic | 1<<stateUnhealthy | 1<<stateProtected | 1<<stateOverridden)
 )
 
 func (s states) has(one state) bool { return s&(1<<one) != 0 }
@@ -263,7 +264,7 @@ func summarize(s *naming.Service) summary {
 		out.states = out.states.with(stateOverridden, s.Overrides[i.Key()] != nil)
 	}
 	out.states = out.states.with(stateUnhealthy, out.healthy < out.instances).with(stateEmpty, out.instances == 0).
-		with(stateProtected, protected)
+		with(stateProtected, protected).with(stateNoTraffic, out.instances > 0 && out.inTraffic == 0)
 	return out
 }
 

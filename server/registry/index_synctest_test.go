@@ -41,7 +41,7 @@ func TestIndex_RandomWrites_AgreesWithTheStores(t *testing.T) {
 			i := host(fmt.Sprint("10.0.0.", random.IntN(2)), func(i *naming.Instance) { i.Ephemeral = k.Name != "s0" })
 			switch random.IntN(10) { // refused writes are part of the sequence
 			case 0, 1, 2:
-				i.Healthy = random.IntN(3) > 0
+				i.Healthy, i.Enabled, i.Weight = random.IntN(3) > 0, random.IntN(5) > 0, float64(random.IntN(5))
 				_ = f.RegisterAddress(t.Context(), k, i)
 			case 3, 4:
 				_ = f.DeregisterAddress(t.Context(), k, i.Ephemeral, i.Key())
@@ -97,6 +97,21 @@ func requireIndexAgrees(t *testing.T, f *fixture, keys []naming.ServiceKey, seen
 			require.Equal(t, len(listed), counts.All)
 		}
 	}
+	requireFailingFirst(t, f, len(listed))
+}
+
+// requireFailingFirst compares the order api.SortFailing with the rows, and its short way with a pass over all services.
+func requireFailingFirst(t *testing.T, f *fixture, services int) {
+	t.Helper()
+	rows, _ := f.allRows(t, ServiceQuery{Sort: api.SortFailing, Size: 2})
+	scanned, _ := f.allRows(t, ServiceQuery{Sort: api.SortFailing, Size: 20, Visible: func(naming.ServiceKey) bool { return true }})
+	require.Equal(t, scanned, rows)
+	require.Len(t, rows, services)
+	var classes []int
+	for _, row := range rows {
+		classes = append(classes, slices.Index([]bool{row.Instances > 0 && *row.InTraffic == 0, row.Healthy < row.Instances, true}, true))
+	}
+	require.IsNonDecreasing(t, classes)
 }
 
 func TestIndex_ManyServices_PagesAreWholeInEveryOrder(t *testing.T) {
@@ -112,6 +127,7 @@ func TestIndex_ManyServices_PagesAreWholeInEveryOrder(t *testing.T) {
 		subscribers := map[naming.ServiceKey]int{service("s100"): 1}
 		for sort, first := range map[string]string{
 			api.SortName: "s000", api.SortInstances: "s002", api.SortUnhealthy: "s002", api.SortChanged: "s199", api.SortSubscribers: "s100",
+			api.SortFailing: "s002",
 		} {
 			rows, _ := f.allRows(t, ServiceQuery{Namespace: "public", Sort: sort, Subscribers: subscribers, Size: 64})
 			var got []string

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -21,6 +22,7 @@ type ServiceQuery struct {
 	Search, State, Sort string
 	Visible             func(naming.ServiceKey) bool // nil: all
 	Subscribers         map[naming.ServiceKey]int    // for api.SortSubscribers
+	Outages             map[naming.ServiceKey]bool   // for api.SortFailing: the services whose callers have lost all instances
 	After               Position                     // zero: the first page
 	Size                int
 }
@@ -44,7 +46,8 @@ type ServiceRows struct {
 }
 
 // Services returns a page of services. In the order by name, without a search and a filter of rights,
-// it costs as much as the page holds. Otherwise it visits each service of the namespace or group.
+// it costs as much as the page holds. The order api.SortFailing also visits the services that have a state.
+// Otherwise it visits each service of the namespace or group.
 func (r *Registry) Services(q ServiceQuery) ServiceRows {
 	r.index.review()
 	in, fits := scope{q.Namespace, q.Group}, both(q.Visible, r.textFilter(q.Search))
@@ -54,20 +57,9 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 	wanted := state(max(slices.Index(stateNames[:], q.State), 0)) //nolint:gosec // an index of stateNames
 	var page []Position                                           // with one more, if there is a next page
 	var t tally
-	if fits == nil && cmp.Or(q.Sort, api.SortName) == api.SortName {
+	if fits == nil && (cmp.Or(q.Sort, api.SortName) == api.SortName || q.Sort == api.SortFailing) {
 		t, _ = r.index.count(in)
-		tree := r.index.flagged
-		if wanted == stateListed {
-			tree = r.index.all
-		}
-		for e := range r.index.scan(tree, in, q.After.Service) {
-			if e.states.has(wanted) {
-				page = append(page, Position{Service: e.key()})
-			}
-			if len(page) > q.Size || len(page) >= t[wanted] {
-				break
-			}
-		}
+		page = r.indexedPage(&q, in, wanted, min(q.Size+1, t[wanted]))
 	} else {
 		first := paging.NewFirst(q.Size+1, Position.compare)
 		for e := range r.index.entries(in) {
@@ -75,7 +67,7 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 				continue
 			}
 			t.add(e.states, 1)
-			if p := (Position{q.rank(e), e.key()}); e.states.has(wanted) && (q.After == Position{} || q.After.compare(p) < 0) {
+			if p := (Position{q.rank(e), e.key()}); e.states.has(wanted) && q.follows(p) {
 				first.Add(p)
 			}
 		}
@@ -95,8 +87,45 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 	return out
 }
 
+// indexedPage returns up to size positions of an order in which only flagged services have a rank.
+func (r *Registry) indexedPage(q *ServiceQuery, in scope, wanted state, size int) (page []Position) {
+	after := q.After.Service
+	if q.Sort == api.SortFailing && (q.After == Position{} || q.After.Rank > 0) {
+		first := paging.NewFirst(q.Size+1, Position.compare)
+		for e := range r.index.scan(r.index.flagged, in, naming.ServiceKey{}) {
+			if p := (Position{q.rank(e), e.key()}); p.Rank > 0 && e.states.has(wanted) && q.follows(p) {
+				first.Add(p)
+			}
+		}
+		page, after = first.Sorted(), naming.ServiceKey{}
+	}
+	tree := r.index.flagged
+	if wanted == stateListed {
+		tree = r.index.all
+	}
+	for e := range r.index.scan(tree, in, after) {
+		if len(page) >= size {
+			break
+		}
+		if e.states.has(wanted) && q.rank(e) == 0 {
+			page = append(page, Position{Service: e.key()})
+		}
+	}
+	return page
+}
+
+// follows reports whether a position comes after the previous page.
+func (q *ServiceQuery) follows(p Position) bool {
+	return q.After == Position{} || q.After.compare(p) < 0
+}
+
 func (q *ServiceQuery) rank(e entry) int64 {
 	switch q.Sort {
+	case api.SortFailing:
+		if e.states.has(stateNoTraffic) || e.states.has(stateEmpty) && q.Outages[e.key()] {
+			return math.MaxInt64
+		}
+		fallthrough
 	case api.SortUnhealthy:
 		if e.unhealthy > 0 {
 			return int64(e.unhealthy)<<32 - int64(e.instances) // 1 of 1 precedes 1 of 2
@@ -123,7 +152,7 @@ func (r *Registry) ServiceRow(k naming.ServiceKey) api.ServiceRow {
 		row.Changed = time.Unix(0, e.changed).UTC().Truncate(time.Millisecond)
 	}
 	for one := range stateCount {
-		if found.states.has(one) {
+		if found.states.has(one) && stateNames[one] != "" {
 			row.States = append(row.States, stateNames[one])
 		}
 	}

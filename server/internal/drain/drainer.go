@@ -42,23 +42,42 @@ func New(r Registry, instances Instances, waiter *Waiter) *Drainer {
 	return &Drainer{registry: r, instances: instances, waiter: waiter}
 }
 
-// Await is [Waiter.Await] for the instances of a service that a query names. It writes nothing, so it can continue
-// the wait of a drain, or follow a deregistration.
-func (d *Drainer) Await(ctx context.Context, w *Wait, svc naming.ServiceKey, q api.HoldersQuery, timeout time.Duration) (api.Holders, error) {
+// Await is [Waiter.Await] for the instances that a query names, within a key as in [Selection]. Without a service it waits for
+// the visible ones that have or recently had such an instance. It writes nothing, so it can continue the wait of a drain, or
+// follow a deregistration.
+func (d *Drainer) Await(
+	ctx context.Context, w *Wait, within naming.ServiceKey, q api.HoldersQuery, visible func(naming.ServiceKey) bool, timeout time.Duration,
+) (api.Holders, error) {
 	f, err := selection.Parse(api.InstanceFilter{Address: q.Address, Cluster: q.Cluster})
 	if err != nil {
 		return api.Holders{}, err
 	}
-	var named []Target
-	for _, at := range f.Addresses {
-		for cluster := range strings.SplitSeq(q.Cluster, ",") {
-			named = append(named, Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: strings.TrimSpace(cluster)})
-		}
+	services := []naming.ServiceKey{within}
+	if within.Name == "" {
+		services, _ = d.candidates(Selection{Within: within, Filter: f})
+		services = slices.DeleteFunc(services, func(svc naming.ServiceKey) bool { return visible != nil && !visible(svc) })
 	}
-	h := d.waiter.Await(ctx, w, named, timeout)
-	registered, _ := d.instances.Select(svc, f)
-	h.UnknownAddress = h.Complete && len(registered) == 0 && len(d.absentInstances(svc, f)) == 0
-	h.NoneInTraffic = d.noneInTraffic(svc, nil)
+	targetsIn := func(services []naming.ServiceKey) (named []Target) {
+		for _, svc := range services {
+			for _, at := range f.Addresses {
+				for cluster := range strings.SplitSeq(q.Cluster, ",") {
+					named = append(named, Target{Service: svc, IP: at.IP, Port: max(at.Port, 0), Cluster: strings.TrimSpace(cluster)})
+				}
+			}
+		}
+		return named
+	}
+	h := d.waiter.Await(ctx, w, targetsIn(services), timeout)
+	h.UnknownAddress = h.Complete && !slices.ContainsFunc(services, func(svc naming.ServiceKey) bool {
+		registered, _ := d.instances.Select(svc, f)
+		return len(registered) > 0 || len(d.absentInstances(svc, f)) > 0
+	})
+	emptied := slices.DeleteFunc(services, func(svc naming.ServiceKey) bool { return !d.noneInTraffic(svc, nil) })
+	h.NoneInTraffic = len(emptied) > 0
+	if h.NoneInTraffic && within.Name == "" {
+		of := d.waiter.Holders(ctx, targetsIn(emptied)...)
+		h.NoneInTraffic = of.Acknowledged+of.Holding+of.Polling+len(of.SilentNodes) > 0
+	}
 	return h, nil
 }
 

@@ -42,14 +42,11 @@ func (d *Drainer) Select(ctx context.Context, caller Permissions, s Selection) (
 	if err := d.registry.AwaitConsistent(ctx); err != nil {
 		return nil, err
 	}
-	absent := d.absentInstances(s.Within, s.Filter)
-	services := slices.AppendSeq(d.servicesOf(s), maps.Keys(absent))
-	slices.SortFunc(services, naming.ServiceKey.Compare)
-
+	services, absent := d.candidates(s)
 	p := &Plan{drainer: d, caller: caller}
 	var allowed []api.Instance
 	var refusal error // for a service that the caller may read
-	for _, svc := range slices.Compact(services) {
+	for _, svc := range services {
 		found, exists := d.instances.Select(svc, s.Filter)
 		registered := len(found)
 		found = append(found, absent[svc]...)
@@ -85,6 +82,14 @@ func (d *Drainer) Select(ctx context.Context, caller Permissions, s Selection) (
 		}
 	}
 	return p, nil
+}
+
+// candidates returns the sorted services in which a selection may have instances, and its absent instances.
+func (d *Drainer) candidates(s Selection) ([]naming.ServiceKey, map[naming.ServiceKey][]api.Instance) {
+	absent := d.absentInstances(s.Within, s.Filter)
+	services := slices.AppendSeq(d.servicesOf(s), maps.Keys(absent))
+	slices.SortFunc(services, naming.ServiceKey.Compare)
+	return slices.Compact(services), absent
 }
 
 // servicesOf returns the service that a selection names, or else those that have an instance at one of its addresses.

@@ -63,14 +63,14 @@ func listHolders(q *request, query api.HoldersQuery, _ none) (api.Holders, error
 
 // holders continues a wait for the subscribers of some instances.
 func (q *request) holders(query api.HoldersQuery, w *drain.Wait, timeout time.Duration) (h api.Holders, err error) {
-	svc, err := q.allowedService(query.ServiceName)
+	svc, err := q.serviceScope(query.ServiceName, query.Address)
 	if err != nil {
 		return h, err
 	}
 	ctx, cancel := q.waitContext(timeout)
 	defer cancel()
-	h, err = q.Backend.Drainer.Await(ctx, w, svc, query, timeout)
-	if err != nil {
+	h, err = q.Backend.Drainer.Await(ctx, w, svc, query, q.Visible(), timeout)
+	if err != nil || svc.Name == "" {
 		return h, err
 	}
 	return h, q.knownOrUsed(svc, h.Acknowledged+h.Holding+h.Polling)
@@ -96,6 +96,9 @@ func listClients(q *request, query api.ClientsQuery, _ none) (api.List[api.Clien
 	}
 	if err := q.knownNode(query.Node); err != nil {
 		return api.List[api.Client]{}, err
+	}
+	if query.IP != "" && naming.CheckIP(query.IP) != nil {
+		return api.List[api.Client]{}, badValue("ip", "send an IP address without a port", "parameter ip is %q", web.Printable(query.IP))
 	}
 	list, more := q.Backend.Clients.Clients(q.Context(), query, after, size)
 	if more {

@@ -1,12 +1,10 @@
 package adminapi
 
 import (
-	"cmp"
 	"errors"
 
 	"rollcall/api"
 	"rollcall/internal/selection"
-	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/internal/inspect/explain"
 	"rollcall/server/internal/paging"
@@ -33,16 +31,11 @@ func getExplanations(q *request, query api.ExplainQuery, _ none) (api.Explanatio
 
 // explainQuestion validates a query, and checks the caller's permission for its service.
 func (q *request) explainQuestion(query api.ExplainQuery) (question explain.Question, err error) {
-	question = explain.Question{Cluster: query.Cluster, Client: query.Client, Visible: q.Visible()}
-	switch {
-	case query.Service != "":
-		question.Service, err = q.allowedService(query.ServiceName)
-	case query.Address == "":
-		err = missingValue("service", "name a service, an address, or both", "the parameters service and address are missing")
-	default:
-		question.Service = naming.ServiceKey{Namespace: query.Namespace, Group: query.Group}
-		err = naming.CheckKey(naming.ServiceKey{Namespace: cmp.Or(query.Namespace, naming.DefaultNamespace), Group: cmp.Or(query.Group, naming.DefaultGroup), Name: "any"})
+	question = explain.Question{Cluster: query.Cluster, Client: query.Client, Removed: query.Removed, Visible: q.Visible()}
+	if query.Service == "" && query.Address == "" {
+		return question, missingValue("service", "name a service, an address, or both", "the parameters service and address are missing")
 	}
+	question.Service, err = q.serviceScope(query.ServiceName, query.Address)
 	if err != nil {
 		return question, err
 	}

@@ -2,6 +2,7 @@ package adminapi
 
 import (
 	"fmt"
+	"strings"
 
 	"rollcall/api"
 	"rollcall/internal/selection"
@@ -12,7 +13,7 @@ import (
 
 func instanceRoutes() []route {
 	return []route{
-		call("GET", "instances", access.ReadService, "The instances of a service with their overrides and the causes of their health", listInstances),
+		call("GET", "instances", access.ReadService, "The instances of a service, or of an address in all services, with their overrides and the causes of their health", listInstances),
 		call("POST", "instances", access.Publish, "Register an instance; the answer shows an override that hides its values", registerInstance),
 		call("PATCH", "instances", access.WriteService, "Change weight, enabled, single metadata keys, expiry or health of instances", changeInstances),
 		call("DELETE", "instances", access.WriteService, "Deregister instances of any kind; a living client may register them again", deregisterInstances),
@@ -23,7 +24,11 @@ func instanceRoutes() []route {
 }
 
 func listInstances(q *request, query api.InstanceQuery, _ none) (list api.List[api.Instance], err error) {
-	svc, f, err := q.instanceFilter(query.InstanceFilter)
+	svc, err := q.serviceScope(query.ServiceName, query.Address)
+	if err != nil {
+		return list, err
+	}
+	f, err := selection.Parse(query.InstanceFilter)
 	if err != nil {
 		return list, err
 	}
@@ -32,9 +37,9 @@ func listInstances(q *request, query api.InstanceQuery, _ none) (list api.List[a
 			return list, err
 		}
 	}
-	found, exists := q.Backend.Instances.Select(svc, f)
-	if !exists {
-		return list, q.noSuchService(svc)
+	found, err := q.listedInstances(svc, f)
+	if err != nil {
+		return list, err
 	}
 	// Sorting pointers with prepared keys costs a fraction of sorting the instances.
 	type keyed struct {
@@ -44,6 +49,9 @@ func listInstances(q *request, query api.InstanceQuery, _ none) (list api.List[a
 	all := make([]keyed, len(found))
 	for n := range found {
 		all[n] = keyed{fmt.Sprintf("%s %s %05d", found[n].Cluster, found[n].IP, found[n].Port), &found[n]}
+		if i := &found[n]; svc.Name == "" {
+			all[n].key = strings.Join([]string{i.Namespace, i.Group, i.Service, all[n].key}, "\x00")
+		}
 	}
 	page, err := paging.List(all, query.Page, func(k keyed) string { return k.key })
 	if err != nil {
@@ -53,8 +61,20 @@ func listInstances(q *request, query api.InstanceQuery, _ none) (list api.List[a
 	for n, k := range page.Items {
 		list.Items[n] = *k.instance
 	}
-	list.Missing = q.Backend.Instances.Complete(q.Context(), svc, list.Items)
+	list.Missing = q.Backend.Instances.CompleteAll(q.Context(), list.Items)
 	return list, nil
+}
+
+// listedInstances returns the instances of a result of serviceScope that pass a filter.
+func (q *request) listedInstances(scope naming.ServiceKey, f selection.Filter) ([]api.Instance, error) {
+	if scope.Name == "" {
+		return q.Backend.Instances.SelectAt(scope, f, q.Visible()), nil
+	}
+	found, exists := q.Backend.Instances.Select(scope, f)
+	if !exists {
+		return nil, q.noSuchService(scope)
+	}
+	return found, nil
 }
 
 // instanceFilter reads a filter, and checks the caller's permission for its service.

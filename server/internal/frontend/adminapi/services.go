@@ -47,6 +47,9 @@ func listServices(q *request, asked api.ServicesQuery, _ none) (out api.ServiceL
 	if query.Sort == api.SortSubscribers {
 		query.Subscribers, out.Missing = q.Backend.Subscriptions.In(q.Context(), query.Namespace)
 	}
+	if query.Sort == api.SortFailing {
+		query.Outages = q.Backend.Overview.Outages()
+	}
 	page := r.Services(query)
 	if out.Groups = []string{}; query.Namespace != "" {
 		out.Groups = r.Groups(query.Namespace, maxGroups, q.VisibleIn(query.Namespace, ""))
@@ -118,6 +121,18 @@ func (q *request) allowedService(name api.ServiceName) (naming.ServiceKey, error
 		return k, err
 	}
 	return k, q.Allow(k)
+}
+
+// serviceScope is allowedService for a request that may name an address instead of a service. The key then has no name, and an
+// empty namespace or group stands for all. The caller must leave out the services that are not visible.
+func (q *request) serviceScope(name api.ServiceName, address string) (naming.ServiceKey, error) {
+	if name.Service != "" || address == "" {
+		return q.allowedService(name)
+	}
+	k := name.ServiceKey()
+	return k, naming.CheckKey(naming.ServiceKey{
+		Namespace: cmp.Or(k.Namespace, naming.DefaultNamespace), Group: cmp.Or(k.Group, naming.DefaultGroup), Name: "any",
+	})
 }
 
 // maxElsewhere is the number of namespaces and groups that a hint lists.

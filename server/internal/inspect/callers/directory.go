@@ -91,7 +91,10 @@ type clientsQuestion struct {
 	Text, Node, Agent string
 	After             []byte // a ClientKey
 	Size              int
+	IP                string // release 8d5923b ignores it
 }
+
+func (q clientsQuestion) hasIP(ip string) bool { return q.IP == "" || naming.SameHost(q.IP, ip) }
 
 // ClientKey is unique in the cluster, and gives the order of clients.
 func ClientKey(c api.Caller) string { return c.IP + "\x00" + c.Client + "\x00" + c.Node }
@@ -99,9 +102,14 @@ func ClientKey(c api.Caller) string { return c.IP + "\x00" + c.Client + "\x00" +
 // Clients returns up to size clients whose [ClientKey] follows after, and whether there are more. Each
 // node sends only as many.
 func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after string, size int) (list api.List[api.Client], more bool) {
-	answers, missing := d.askClients.AskAll(ctx, fanout.Timeout, clientsQuestion{strings.ToLower(q.Text), q.Node, q.Agent, []byte(after), size + 1})
+	question := clientsQuestion{strings.ToLower(q.Text), q.Node, q.Agent, []byte(after), size + 1, q.IP}
+	answers, missing := d.askClients.AskAll(ctx, fanout.Timeout, question)
 	list.Items, list.Missing = []api.Client{}, slices.DeleteFunc(missing, func(name string) bool { return q.Node != "" && name != q.Node })
 	for _, a := range answers {
+		if slices.ContainsFunc(a.Value.Items, func(c api.Client) bool { return !question.hasIP(c.IP) }) {
+			list.Missing = append(list.Missing, a.Node) // it is too old to answer this question
+			continue
+		}
 		list.Items, list.Total = append(list.Items, a.Value.Items...), list.Total+a.Value.Total
 	}
 	slices.SortFunc(list.Items, func(a, b api.Client) int { return strings.Compare(ClientKey(a.Caller), ClientKey(b.Caller)) })
@@ -122,7 +130,7 @@ func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api
 	page := paging.NewFirst(q.Size, func(a, b keyed) int { return strings.Compare(a.key, b.key) })
 	matches := func(text string) bool { return q.Text == "" || strings.Contains(strings.ToLower(text), q.Text) }
 	consider := func(s Session) {
-		if q.Agent != "" && q.Agent != s.Agent || !matches(s.ID) && !matches(s.IP) && !matches(s.App) && !matches(s.Agent) {
+		if !q.hasIP(s.IP) || q.Agent != "" && q.Agent != s.Agent || !matches(s.ID) && !matches(s.IP) && !matches(s.App) && !matches(s.Agent) {
 			return
 		}
 		list.Total++

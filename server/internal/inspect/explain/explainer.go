@@ -60,6 +60,7 @@ type Question struct {
 	Service         naming.ServiceKey  // without a name: all services of the parts that are set
 	Address         *selection.Address // nil: the instances of the service that need attention
 	Cluster, Client string
+	Removed         bool
 	Visible         func(naming.ServiceKey) bool // nil: all
 	Size            int
 	After           string // Next of the page before
@@ -83,12 +84,17 @@ func (x *Explainer) Explain(ctx context.Context, q Question) (out api.Explanatio
 		return out, err
 	}
 	x.addHistory(q, subjects, history.Items)
-	if len(subjects) == 0 {
+	if len(subjects) == 0 && !q.Removed {
 		if err := x.addUnknown(q, subjects, history); err != nil {
 			return out, err
 		}
 	}
 
+	out.SummaryMessage = summary(q, subjects, total, history.Next != "")
+	out.Summary = message.Text(out.SummaryMessage)
+	if q.Removed {
+		subjects = subjects.removed()
+	}
 	keys := slices.Collect(maps.Keys(subjects))
 	page, last := paging.After(keys, q.After, q.Size, func(key string) string { return key })
 	out.Next = last
@@ -100,8 +106,6 @@ func (x *Explainer) Explain(ctx context.Context, q Question) (out api.Explanatio
 		f := x.factsOf(s, gathered[s.service], history)
 		out.Items[n], out.Missing = explain(f), union(out.Missing, f.missing)
 	}
-	out.SummaryMessage = summary(q, subjects, total, history.Next != "")
-	out.Summary = message.Text(out.SummaryMessage)
 	if q.Address != nil && len(keys) == 1 && len(page) == 1 {
 		out.Summary, out.SummaryMessage = out.Items[0].Summary, out.Items[0].SummaryMessage
 	}

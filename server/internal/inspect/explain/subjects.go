@@ -3,6 +3,7 @@ package explain
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -41,6 +42,17 @@ func instanceKey(cluster string, a selection.Address) string {
 
 func (s *subject) key() string {
 	return strings.Join([]string{s.service.Namespace, s.service.Group, s.service.Name, instanceKey(s.cluster, s.address)}, "\x00")
+}
+
+// removed returns the subjects that are not registered, keyed so that the latest removal is first.
+func (all subjects) removed() subjects {
+	out := make(subjects)
+	for key, s := range all {
+		if s.instance == nil {
+			out[fmt.Sprintf("%019d%s", math.MaxInt64-s.events[0].Time.UnixNano(), key)] = s
+		}
+	}
+	return out
 }
 
 func addressOf(i *api.Instance) selection.Address {
@@ -91,7 +103,11 @@ func (x *Explainer) history(ctx context.Context, q Question) (all api.Events, er
 	kinds := append(removals(), api.EventUnhealthy, api.EventDrained, api.EventChanged)
 	if q.Address != nil {
 		query.Address, kinds = q.Address.String(), append(kinds, api.EventRegistered, api.EventHealthy, api.EventUndrained, api.EventOverrideEnded)
-	} else {
+	}
+	if q.Removed {
+		kinds = removals()
+	}
+	if q.Removed || q.Address == nil {
 		query.Since = time.Now().Add(-recently)
 	}
 	query.Kind = kindList(kinds...)

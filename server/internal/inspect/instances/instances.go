@@ -8,6 +8,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/message"
+	"rollcall/internal/panics"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 	"rollcall/server/checks"
@@ -62,6 +63,24 @@ func (d *Directory) Select(svc naming.ServiceKey, f selection.Filter) (found []a
 	return found, exists
 }
 
+// SelectAt is [Directory.Select] for the visible services that have an instance at an address of the filter. It looks in the
+// namespace and the group of a key; an empty one stands for all. It scans the instances of the namespace once for each address.
+func (d *Directory) SelectAt(within naming.ServiceKey, f selection.Filter, visible func(naming.ServiceKey) bool) (found []api.Instance) {
+	services := make(map[naming.ServiceKey]bool)
+	for _, a := range f.Addresses {
+		for _, datum := range d.registry.InstancesOfHost(within.Namespace, a.IP, max(a.Port, 0), visible) {
+			services[datum.Service] = within.Group == "" || within.Group == datum.Service.Group
+		}
+	}
+	for svc, wanted := range services {
+		if wanted {
+			of, _ := d.Select(svc, f)
+			found = append(found, of...)
+		}
+	}
+	return found
+}
+
 // Key returns the key of an instance.
 func Key(i *api.Instance) naming.InstanceKey {
 	return naming.InstanceKey{Cluster: i.Cluster, IP: i.IP, Port: i.Port}
@@ -72,6 +91,23 @@ func Key(i *api.Instance) naming.InstanceKey {
 func (d *Directory) Complete(ctx context.Context, svc naming.ServiceKey, list []api.Instance) (missing []string) {
 	_, missing = d.CompleteWithHealth(ctx, svc, list)
 	return missing
+}
+
+// CompleteAll is [Directory.Complete] for instances that are ordered by service. It asks about all services at once, so a node that
+// does not answer delays it only once.
+func (d *Directory) CompleteAll(ctx context.Context, list []api.Instance) []string {
+	missing := make([][]string, len(list))
+	var calls panics.WaitGroup
+	for start, end := 0, 1; end <= len(list); end++ {
+		if end < len(list) && list[end].ServiceName == list[start].ServiceName {
+			continue
+		}
+		part := list[start:end]
+		calls.Go(func() { missing[end-1] = d.Complete(ctx, part[0].ServiceKey(), part) })
+		start = end
+	}
+	calls.Wait()
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(missing...))))
 }
 
 // CompleteWithHealth is like [Directory.Complete], and also returns the message of each instance's health.

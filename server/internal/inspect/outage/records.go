@@ -41,6 +41,17 @@ func (t *Tracker) records() map[naming.ServiceKey]record {
 	return all
 }
 
+// Stored returns the services that have a stored loss which is not dismissed. It asks no other node, so a loss may have just ended.
+func (t *Tracker) Stored() map[naming.ServiceKey]bool {
+	services := make(map[naming.ServiceKey]bool)
+	for k, r := range t.records() {
+		if !r.Dismissed {
+			services[k] = true
+		}
+	}
+	return services
+}
+
 // store records the losses that have callers at this node, and adds the cause of a later removal to a record.
 // It also runs during Close, so it has a deadline of its own; the next round writes the rest.
 func (t *Tracker) store() error {

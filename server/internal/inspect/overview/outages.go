@@ -12,6 +12,9 @@ import (
 	"rollcall/server/internal/inspect/outage"
 )
 
+// Outages returns the services whose callers have lost all instances; see [outage.Tracker.Stored].
+func (r *Reporter) Outages() map[naming.ServiceKey]bool { return r.outages.Stored() }
+
 // Dismiss ends the problems of a service that lacks instances; see [outage.Tracker.Dismiss] and links.Tracker.Dismiss.
 func (r *Reporter) Dismiss(ctx context.Context, k naming.ServiceKey) error {
 	lackedCopies := r.links.Dismiss(ctx, k)

@@ -28,7 +28,7 @@ export interface Routes {
   'GET checks': { query: { serviceName?: string; groupName?: string; namespaceId?: string; state?: string }; body: undefined; result: Checks }
   'GET checks/settings': { query: { namespace?: string; group?: string; service?: string; cluster?: string }; body: undefined; result: ListOfCheckSettings }
   'GET client': { query: { id: string }; body: undefined; result: ClientDetails }
-  'GET clients': { query: { size?: number; after?: string; q?: string; node?: string; agent?: string }; body: undefined; result: ListOfClient }
+  'GET clients': { query: { size?: number; after?: string; q?: string; node?: string; agent?: string; ip?: string }; body: undefined; result: ListOfClient }
   'GET clients/agents': { query: { size?: number; after?: string }; body: undefined; result: ListOfAgent }
   'GET config': { query: { namespace?: string; group?: string; dataId: string; number?: number }; body: undefined; result: Config }
   'GET config/history': { query: { namespace?: string; group?: string; dataId: string; size?: number; after?: string }; body: undefined; result: ListOfConfigState }
@@ -42,7 +42,7 @@ export interface Routes {
   'GET configs/releases': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigRelease }
   'GET configs/values': { query: { namespace?: string; field: string; q?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigValue }
   'GET events': { query: { namespace?: string; group?: string; service?: string; size?: number; after?: string; address?: string; kind?: string; actor?: string; since?: string; until?: string; dataId?: string }; body: undefined; result: Events }
-  'GET explain': { query: { namespace?: string; group?: string; service?: string; size?: number; after?: string; address?: string; cluster?: string; client?: string }; body: undefined; result: Explanations }
+  'GET explain': { query: { namespace?: string; group?: string; service?: string; size?: number; after?: string; address?: string; cluster?: string; client?: string; removed?: boolean }; body: undefined; result: Explanations }
   'GET graph': { query: { namespace?: string; group?: string; service?: string; depth?: number }; body: undefined; result: Graph }
   'GET holders': { query: { namespace?: string; group?: string; service?: string; address: string; cluster?: string }; body: undefined; result: Holders }
   'GET instances': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; size?: number; after?: string; consistent?: boolean }; body: undefined; result: ListOfInstance }
