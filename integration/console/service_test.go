@@ -39,7 +39,7 @@ func TestService_NewcomerDrainsTheFirstInstance(t *testing.T) {
 	b.press("d")
 	b.sees("127.0.0.1:8080 out of traffic. Safe to stop.", "Out of traffic: drained by hand ·")
 	require.Equal(t, api.InstanceDrained, instancesOf(t, n)[0].State)
-	b.click("End time…")
+	b.click("Reason and end…")
 	b.choose("End time", "After 1 h")
 	b.fill("Reason", hostile)
 	b.click("Save")
@@ -61,7 +61,7 @@ func TestService_NewcomerDrainsTheFirstInstance(t *testing.T) {
 
 	b.click("Deregister…")
 	b.click("Deregister")
-	b.sees("Gone: deregistered", "No instances")
+	b.sees("Gone: deregistered", "All instances have been removed")
 	require.Empty(t, instancesOf(t, n))
 }
 

@@ -8,6 +8,7 @@ import { ConfigurationPage } from '../pages/configuration/configuration'
 import { ComparisonPage } from '../pages/configurations/comparison'
 import { ConfigurationsPage } from '../pages/configurations/configurations'
 import { EventsPage } from '../pages/events/events'
+import { HostPage } from '../pages/host/host'
 import { NodesPage } from '../pages/nodes/nodes'
 import { OverviewPage } from '../pages/overview/overview'
 
@@ -47,7 +48,7 @@ export const sections: Section[] = [
     name: 'services',
     key: 's',
     allowed: (where) => may('service read', where),
-    pages: { services: ServicesPage, service: ServicePage },
+    pages: { services: ServicesPage, service: ServicePage, host: HostPage },
   },
   {
     name: 'configurations',

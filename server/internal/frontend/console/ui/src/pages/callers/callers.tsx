@@ -1,3 +1,4 @@
+import { RowMenu } from '../../kit/actions'
 import { Badge, Text, Time } from '../../kit/display'
 import { Card } from '../../kit/layout'
 import { Await, Empty } from '../../kit/notice'
@@ -6,7 +7,7 @@ import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { number } from '../../lib/format'
 import { messages } from '../../lib/i18n'
-import { clientLink } from '../../lib/links'
+import { clientLink, hostLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { may } from '../../lib/session'
 import { serviceTopic } from '../../lib/stream'
@@ -15,6 +16,7 @@ import { Lag, Reported, Sdk, words } from './parts'
 
 const t = messages({
   title: ['Callers', '调用方'],
+  client: ['Show the client', '查看客户端'],
   clusters: ['Clusters', '集群'],
   refused: [(n: string) => `${n} refused`, (n) => `拒绝 ${n} 次`],
   none: ['No client subscribes to this service', '没有客户端订阅此服务'],
@@ -35,7 +37,7 @@ export function Callers({ service: { namespace, group, service } }: { service: S
               rows={page.items}
               rowKey={(s) => `${s.node} ${s.client} ${s.clusters}`}
               view={JSON.stringify(query)}
-              link={may('operator read') ? (s) => clientLink(s.client) : undefined}
+              link={(s) => hostLink(s.ip)}
               empty={<Empty title={t.none}>{t.polling}</Empty>}
               columns={[
                 { title: common.address, kind: 'fit', cell: (s) => <Text mono>{s.ip}</Text> },
@@ -58,6 +60,15 @@ export function Callers({ service: { namespace, group, service } }: { service: S
                 { title: common.node, kind: 'fit', cell: (s) => <Text>{s.node}</Text> },
                 { title: words.lastAck, kind: 'fit', cell: (s) => <Time at={s.lastAck} /> },
                 { title: words.connected, kind: 'fit', cell: (s) => <Time at={s.since} /> },
+                may('operator read') && {
+                  title: common.actions,
+                  kind: 'actions',
+                  cell: (s) => (
+                    <RowMenu of={s.ip}>
+                      <a href={clientLink(s.client)}>{t.client}</a>
+                    </RowMenu>
+                  ),
+                },
               ]}
             />
             <Pager list={page} />

@@ -6,7 +6,7 @@ import { Card } from '../../kit/layout'
 import { Await } from '../../kit/notice'
 import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
-import { serviceLink } from '../../lib/links'
+import { hostLink, serviceLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { setParams, usePlace } from '../../lib/router'
 import { serviceTopic } from '../../lib/stream'
@@ -122,8 +122,9 @@ function Side({ name, of, find, limit }: SideProps) {
       <ul class={classes(name, found.length > 0 && 'joined')} aria-label={t[name]}>
         {found.slice(0, limit).map((n) => {
           const link =
-            n.kind === 'service' &&
-            serviceLink({ namespace: n.namespace ?? '', group: n.group ?? '', service: n.name }, { tab: 'graph' })
+            n.kind === 'service'
+              ? serviceLink({ namespace: n.namespace ?? '', group: n.group ?? '', service: n.name }, { tab: 'graph' })
+              : n.kind === 'address' && hostLink(n.name)
           const Box = link ? 'a' : 'div'
           return (
             <li key={[n.kind, n.namespace, n.group, n.name].join()}>
@@ -133,7 +134,11 @@ function Side({ name, of, find, limit }: SideProps) {
                   <Scope of={n} />
                 </strong>
                 <span class="row spread">
-                  {link ? <Health of={n} /> : <span class="muted">{n.kind === 'address' ? t.unnamed : t.application}</span>}
+                  {n.kind === 'service' ? (
+                    <Health of={n} />
+                  ) : (
+                    <span class="muted">{n.kind === 'address' ? t.unnamed : t.application}</span>
+                  )}
                   <span class="muted">{t.clients(n.clients)}</span>
                 </span>
               </Box>

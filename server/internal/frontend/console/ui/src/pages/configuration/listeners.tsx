@@ -26,7 +26,7 @@ export const listenerText = messages({
   ],
 })
 
-const states = messages({
+export const states = messages({
   current: ['Up to date', '已是最新'],
   outdated: ['Outdated', '未更新'],
   notified: ['Notified', '已通知'],

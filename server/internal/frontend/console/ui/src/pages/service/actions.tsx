@@ -1,12 +1,19 @@
 import { useState } from 'preact/hooks'
+import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Field, Input } from '../../kit/form'
+import { Icon } from '../../kit/icon'
+import { useNamespace } from '../../kit/namespace'
 import { common } from '../../kit/text'
 import { toastFailure } from '../../kit/toast'
 import { messages } from '../../lib/i18n'
+import { hostLink } from '../../lib/links'
 import type { Instance } from '../../lib/types.gen'
 import { deregister, drain, edit, putBack, who } from './changes'
+import { keyOf, mayWrite } from './data'
+import { closeDialog, Opener } from './dialogs'
+import { DrainDialog } from './drain'
 import { useMetadata } from './metadata'
 import { words } from './text'
 
@@ -17,32 +24,79 @@ const t = messages({
     '将删除注册信息和所有人工修改，且无法撤销。仍在运行的客户端会重新注册；如需停止流量，请使用摘流。',
   ],
   weightHint: ['Its share of the traffic. With 0 it gets none.', '所占的流量份额，0 表示不接收流量。'],
+  withReason: ['Drain with a reason…', '摘流并填写原因…'],
+  healthy: ['Mark as healthy', '标记为健康'],
+  unhealthy: ['Mark as unhealthy', '标记为不健康'],
+  edit: [(address: string) => `Edit ${address}`, (address) => `编辑 ${address}`],
+  host: [(ip: string) => `Show the host ${ip}`, (ip) => `查看主机 ${ip}`],
 })
 
-interface Props {
-  of: Instance[]
-  onClose: () => void
-}
+const mayDrain = (i: Instance) => i.enabled && !i.copy
 
-/** The buttons that change some instances. */
+/** The buttons that change some instances of one service. */
 export function Actions({ of, small }: { of: Instance[]; small?: boolean }) {
-  // A dialog keeps the instances for which it was opened.
-  const [open, setOpen] = useState<{ Form: typeof Weight; of: Instance[] }>()
   const button = (text: string, onClick: () => void) => (
     <Button writes small={small} onClick={onClick}>
       {text}
     </Button>
   )
-  const out = of.filter((i) => !i.enabled)
+  const opener = (text: string, dialog: preact.ComponentChild) => (
+    <Opener small={small} dialog={dialog}>
+      {text}
+    </Opener>
+  )
+  const health = (healthy: boolean) =>
+    of.every((i) => i.health.check === 'NONE') &&
+    of.some((i) => i.health.healthy !== healthy) &&
+    button(healthy ? t.healthy : t.unhealthy, () => edit(of, { healthy }).catch(toastFailure))
+  const [drainable, out] = [of.filter(mayDrain), of.filter((i) => !i.enabled)]
   return (
     <>
-      {of.some((i) => i.enabled && !i.copy) && button(words.drain, () => drainNow(of))}
+      {drainable.length > 0 && button(words.drain, () => drainNow(of))}
+      {drainable.length > 0 &&
+        opener(
+          t.withReason,
+          <DrainDialog
+            title={`${words.drain} ${who(drainable)}`}
+            namespace={of[0]?.namespace}
+            action={words.drain}
+            onSubmit={(options) => drain(drainable, options)}
+          />,
+        )}
       {out.length > 0 && button(words.back, () => putBack(out).catch(toastFailure))}
-      {button(`${words.weight}…`, () => setOpen({ Form: Weight, of }))}
-      {button(`${words.metadata}…`, () => setOpen({ Form: Metadata, of }))}
-      {button(`${t.deregister}…`, () => setOpen({ Form: Deregister, of }))}
-      {open && <open.Form of={open.of} onClose={() => setOpen(undefined)} />}
+      {opener(`${words.weight}…`, <Edit of={of} only="weight" />)}
+      {opener(`${words.metadata}…`, <Edit of={of} only="metadata" />)}
+      {health(true)}
+      {health(false)}
+      {opener(`${t.deregister}…`, <Deregister of={of} />)}
     </>
+  )
+}
+
+/** The menu of a row. A wide table also has buttons for the most frequent actions, which pause while rows are selected. */
+export function RowActions({ of: i, paused, atHost }: { of: Instance; paused?: boolean; atHost?: boolean }) {
+  const writer = mayWrite(i)
+  return (
+    <div class="row">
+      {writer && (
+        <span class="frequent">
+          {mayDrain(i) && (
+            <Button writes small disabled={paused} onClick={() => drainNow([i])}>
+              {words.drain}
+            </Button>
+          )}
+          <Opener small kind="quiet" disabled={paused} label={t.edit(keyOf(i))} dialog={<Edit of={[i]} />}>
+            <Icon name="edit" />
+          </Opener>
+        </span>
+      )}
+      {(writer || !atHost) && (
+        <RowMenu of={atHost ? `${i.service} ${keyOf(i)}` : keyOf(i)}>
+          {!atHost && <a href={hostLink(i.ip)}>{t.host(i.ip)}</a>}
+          {writer && <Actions of={[i]} />}
+        </RowMenu>
+      )}
+    </div>
   )
 }
 
@@ -53,36 +107,47 @@ export function drainNow(list: Instance[]) {
   for (const part of [fresh.filter((i) => !i.copy), fresh.filter((i) => i.copy)]) if (part.length) drain(part).catch(toastFailure)
 }
 
-function Weight({ of, onClose }: Props) {
-  const [weight, setWeight] = useState(of.every((i) => i.weight === of[0]?.weight) ? String(of[0]?.weight) : '')
-  return (
-    <FormDialog title={who(of)} action={common.save} onClose={onClose} onSubmit={() => edit(of, { weight: Number(weight) })}>
-      <Field label={words.weight} hint={t.weightHint}>
-        <Input type="number" required min={0} max={10000} step="any" value={weight} onChange={setWeight} />
-      </Field>
-    </FormDialog>
-  )
-}
-
-function Metadata({ of, onClose }: Props) {
+/** Edits the weight and the metadata that all instances share, and sends only what the user has changed. */
+function Edit({ of, only }: { of: Instance[]; only?: 'weight' | 'metadata' }) {
+  const before = of.every((i) => i.weight === of[0]?.weight) ? String(of[0]?.weight) : ''
+  const [weight, setWeight] = useState(before)
   const shared = Object.entries(of[0]?.metadata ?? {}).filter(([key, value]) => of.every((i) => i.metadata?.[key] === value))
   const metadata = useMetadata(Object.fromEntries(shared))
-  const save = async () => edit(of, { metadata: metadata.changes() })
+  const save = async () =>
+    edit(of, {
+      weight: weight === before ? undefined : Number(weight),
+      metadata: metadata.untouched ? undefined : metadata.changes(),
+    })
   return (
-    <FormDialog title={who(of)} action={common.save} disabled={metadata.untouched} onClose={onClose} onSubmit={save}>
-      {metadata.field}
+    <FormDialog
+      title={who(of)}
+      namespace={of[0]?.namespace}
+      action={common.save}
+      disabled={weight === before && metadata.untouched}
+      onClose={closeDialog}
+      onSubmit={save}
+    >
+      {only !== 'metadata' && (
+        <Field label={words.weight} hint={t.weightHint}>
+          <Input type="number" required min={0} max={10000} step="any" value={weight} onChange={setWeight} />
+        </Field>
+      )}
+      {only !== 'weight' && metadata.field}
     </FormDialog>
   )
 }
 
-function Deregister({ of, onClose }: Props) {
+function Deregister({ of }: { of: Instance[] }) {
+  const { namespace = '', service } = of[0] ?? {}
+  const { production } = useNamespace(namespace)
   return (
     <FormDialog
       danger
       title={`${t.deregister} ${who(of)}`}
+      namespace={namespace}
       action={t.deregister}
-      confirmBy={of.length > 10 ? of[0]?.service : undefined}
-      onClose={onClose}
+      confirmBy={production && of.length > 1 ? namespace : of.length > 10 ? service : undefined}
+      onClose={closeDialog}
       onSubmit={() => deregister(of)}
     >
       <p>{t.consequence}</p>

@@ -1,5 +1,5 @@
 import { Badge, Status, Text, useNow } from '../../kit/display'
-import { duration } from '../../lib/format'
+import { duration, number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import type { Instance } from '../../lib/types.gen'
 import { words } from './text'
@@ -39,7 +39,7 @@ export function Address({ of: i }: { of: Instance }) {
 export function Health({ of: { health, lastHeartbeat, copy } }: { of: Instance }) {
   return (
     <>
-      <Status tone={health.healthy ? 'good' : 'bad'}>{health.healthy ? words.healthy : words.unhealthy}</Status>{' '}
+      <Status tone={health.healthy ? 'good' : 'warn'}>{health.healthy ? words.healthy : words.unhealthy}</Status>{' '}
       <span class="muted">
         {'· '}{' '}
         {health.cause === 'no-heartbeat' && lastHeartbeat ? (
@@ -61,7 +61,26 @@ function Silence({ since }: { since: string }) {
 export function Traffic({ of: i }: { of: Instance }) {
   if (i.inTraffic)
     return i.health.protected ? <Status tone="warn">{t.protected}</Status> : <Status tone="good">{words.yes}</Status>
-  return <Status tone="idle">{i.enabled ? words.no : translate(words, i.state)}</Status>
+  const reason = i.override?.drain?.reason
+  return (
+    <>
+      <Status tone="idle">{i.enabled ? words.no : translate(words, i.state)}</Status>{' '}
+      {reason && (
+        <span class="reason muted" title={reason}>
+          · <bdi>{reason}</bdi>
+        </span>
+      )}
+    </>
+  )
+}
+
+/** The heading of a list with the number of its rows. */
+export function Counted({ title, of }: { title: string; of?: { total: number } }) {
+  return (
+    <>
+      {title} {of && <span class="count">{number(of.total)}</span>}
+    </>
+  )
 }
 
 /** The weight, after the published one if that differs. */

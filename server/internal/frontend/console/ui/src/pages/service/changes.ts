@@ -7,7 +7,7 @@ import { words } from './text'
 
 // Each change throws unless it has succeeded for all instances, and else confirms itself.
 
-const t = messages({
+export const confirmations = messages({
   drained: [(who: string) => `Drained ${who}`, (who) => `已摘流 ${who}`],
   back: [(who: string) => `Back in traffic: ${who}`, (who) => `已上线 ${who}`],
   stillOut: [(who: string) => `Out of traffic for another reason: ${who}`, (who) => `${who} 因其他原因仍不接收流量`],
@@ -33,14 +33,20 @@ async function forAll(list: Instance[], send: (target: Target) => Promise<Instan
   const failed = results.flatMap((r) => r.items ?? []).filter((item) => item.error)
   const [first] = failed
   if (first?.error)
-    throw new Failure({ ...first.error, text: `${t.partly(failed.length, list.length)}; ${first.address}: ${first.error.text}` })
+    throw new Failure({
+      ...first.error,
+      text: `${confirmations.partly(failed.length, list.length)}; ${first.address}: ${first.error.text}`,
+    })
 }
 
 const patch = (list: Instance[], change: InstanceChange) => forAll(list, (target) => call('PATCH instances', target, change))
 const undrain = (list: Instance[]) => written(byCluster(list, (target) => call('DELETE instances/drain', target)))
 const msUntil = (time: string | undefined) => (time ? Math.max(1, Date.parse(time) - Date.now()) : undefined)
 
-interface DrainOptions {
+/** Returns the duration of a drain that ends at a time. The server accepts none below a second. */
+export const timeLeft = (until: string) => `${Math.max(1000, Date.parse(until) - Date.now())}ms`
+
+export interface DrainOptions {
   for?: string
   reason?: string
 }
@@ -49,16 +55,16 @@ const startDrain = (list: Instance[], options?: DrainOptions) =>
   written(byCluster(list, (target) => call('POST instances/drain', { ...target, ...options, wait: '0s' })))
 
 /** Brings back the drain that an instance had, with its end. */
-function drainAgain(i: Instance) {
+export function drainAgain(i: Instance) {
   const { until, reason } = i.override?.drain ?? {}
-  return startDrain([i], { reason, for: until && `${msUntil(until)}ms` })
+  return startDrain([i], { reason, for: until && timeLeft(until) })
 }
 
 const isDrained = (i: Instance) => !!i.override?.drain
 
 export async function drain(list: Instance[], options?: DrainOptions) {
   await startDrain(list, options)
-  toast(t.drained(who(list)), () =>
+  toast(confirmations.drained(who(list)), () =>
     Promise.all([undrain(list.filter((i) => !isDrained(i))), ...list.filter(isDrained).map(drainAgain)]),
   )
 }
@@ -68,30 +74,32 @@ export async function putBack(list: Instance[]) {
   await Promise.all([undrain(drained), patch(disabled, { enabled: true })])
   const after = await byCluster(list, (target) => call('GET instances', { ...target, size: 500, consistent: true }))
   const out = after.flatMap((page) => page.items ?? []).filter((i) => !i.inTraffic)
-  toast(out.length ? t.stillOut(who(out)) : t.back(who(list)), () =>
+  toast(out.length ? confirmations.stillOut(who(out)) : confirmations.back(who(list)), () =>
     Promise.all([patch(disabled, { enabled: false }), ...drained.map(drainAgain)]),
   )
 }
 
-export async function edit(list: Instance[], change: Pick<InstanceChange, 'weight' | 'metadata'>) {
+export async function edit(list: Instance[], change: Pick<InstanceChange, 'weight' | 'metadata' | 'healthy'>) {
   await patch(list, change)
   const undo = (i: Instance): InstanceChange => {
     const keys = Object.keys(change.metadata ?? {})
     // A key that is removed from a persistent instance leaves its registration, so clear does not bring it back.
     const removes = keys.some((key) => change.metadata?.[key] === null)
     if (!i.override && !removes && i.health.cause !== 'operator') return { clear: true }
-    return change.metadata
-      ? { metadata: Object.fromEntries(keys.map((key) => [key, i.metadata?.[key] ?? null])) }
-      : { weight: i.weight }
+    return {
+      metadata: change.metadata && Object.fromEntries(keys.map((key) => [key, i.metadata?.[key] ?? null])),
+      weight: change.weight === undefined ? undefined : i.weight,
+      healthy: change.healthy === undefined ? undefined : i.health.healthy,
+    }
   }
-  toast(t.changed(who(list)), () => Promise.all(list.map((i) => patch([i], undo(i)))))
+  toast(confirmations.changed(who(list)), () => Promise.all(list.map((i) => patch([i], undo(i)))))
 }
 
 export async function clearOverride(i: Instance) {
   const { weight, enabled, metadata, expires, drain } = i.override ?? {}
   const healthy = i.health.cause === 'operator' ? i.health.healthy : undefined
   await patch([i], { clear: true })
-  toast(t.cleared(i.address), async () => {
+  toast(confirmations.cleared(i.address), async () => {
     await patch([i], { weight, metadata, healthy, enabled: drain ? undefined : enabled, expiresInMs: msUntil(expires) ?? 0 })
     if (drain) await drainAgain(i)
   })
@@ -99,5 +107,5 @@ export async function clearOverride(i: Instance) {
 
 export async function deregister(list: Instance[]) {
   await forAll(list, (target) => call('DELETE instances', target))
-  toast(t.deregistered(who(list)))
+  toast(confirmations.deregistered(who(list)))
 }

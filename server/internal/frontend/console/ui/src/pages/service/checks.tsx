@@ -7,6 +7,7 @@ import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import type { CheckSettings, ServiceName } from '../../lib/types.gen'
 import { saved } from './data'
+import { closeDialog } from './dialogs'
 import { words } from './text'
 
 const labels = messages({
@@ -55,7 +56,7 @@ export function CheckFacts({ of }: { of: CheckSettings }) {
   return <Facts of={[[words.kind, of.type === 'NONE' ? t.none : of.type], ...keysOf(of).map(row)]} />
 }
 
-export function CheckDialog({ service, of, onClose }: { service: ServiceName; of: CheckSettings; onClose: () => void }) {
+export function CheckDialog({ service, of }: { service: ServiceName; of: CheckSettings }) {
   const [before] = useState(of)
   const [form, setForm] = useState(of)
   const set = (key: Key | 'type') => (value: string | boolean) => setForm((old) => ({ ...old, [key]: value }))
@@ -67,7 +68,7 @@ export function CheckDialog({ service, of, onClose }: { service: ServiceName; of
   }
   const types = Object.keys(ofType).map((type): [string, string] => [type, type])
   return (
-    <FormDialog title={words.check} action={common.save} onClose={onClose} onSubmit={save}>
+    <FormDialog title={words.check} namespace={service.namespace} action={common.save} onClose={closeDialog} onSubmit={save}>
       <Field label={words.kind}>
         <Select value={form.type} onChange={set('type')} options={[...types, ['NONE', t.none]]} />
       </Field>

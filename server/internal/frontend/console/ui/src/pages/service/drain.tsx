@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
@@ -6,15 +7,16 @@ import { Field, Input, Select } from '../../kit/form'
 import { FailureNotice, Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { toastFailure } from '../../kit/toast'
-import { call, offlineSince } from '../../lib/api'
+import { call, offlineSince, type Query } from '../../lib/api'
 import { useAtom } from '../../lib/atom'
 import { clock, duration, number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useWait } from '../../lib/query'
 import { serviceTopic } from '../../lib/stream'
-import type { Holders, Instance, ServiceName } from '../../lib/types.gen'
-import { drain, putBack, who } from './changes'
+import type { Holders, Instance, InstanceDrain, ServiceName } from '../../lib/types.gen'
+import { type DrainOptions, drain, putBack, timeLeft, who } from './changes'
 import { mayWrite, orNull, useLive } from './data'
+import { closeDialog, Opener } from './dialogs'
 import { words } from './text'
 
 const t = messages({
@@ -25,13 +27,21 @@ const t = messages({
     (n: number, of: number) => `${number(n)} of ${plural(of, 'caller')} ${of === 1 ? 'has' : 'have'} the new list.`,
     (n, of) => `${of} 个调用方中有 ${n} 个已收到新列表。`,
   ],
-  noCallers: ['The service has no callers.', '该服务没有调用方。'],
+  noCallers: ['There are no callers.', '没有调用方。'],
   waiting: ['Waiting for ', '正在等待 '],
   poll: [(time: string) => `(next poll within ${time})`, (time) => `（${time}内再次轮询）`],
   pushOff: [(nodes: string) => `Pushes are switched off on ${nodes}.`, (nodes) => `节点 ${nodes} 已关闭推送。`],
   emptied: [
     'No instance is left in traffic, and some SDKs ignore an empty list. Start another one first.',
     '已没有实例接收流量，而部分 SDK 会忽略空列表。请先启动其他实例。',
+  ],
+  oneEmptied: [
+    'A service that has callers has no instance left in traffic, and some SDKs ignore an empty list. Start another one first.',
+    '某个仍有调用方的服务已没有实例接收流量，而部分 SDK 会忽略空列表。请先启动其他实例。',
+  ],
+  unknown: [
+    'The node does not answer, so it is not known which callers have the new list.',
+    '节点无应答，无法确认哪些调用方已收到新列表。',
   ],
   lost: [
     (n: number) => `${plural(n, 'caller')} disconnected before acknowledging, and may still use the old list.`,
@@ -43,21 +53,53 @@ const t = messages({
   ],
   onRestart: ['The drain ends when the process starts again, or by hand.', '进程重新启动或手动上线后，摘流结束。'],
   until: [(time: string) => `A drain ends at ${time} at the latest.`, (time) => `摘流最晚于 ${time} 结束。`],
+  because: [(reason: string) => `Reason: ${reason}`, (reason) => `原因：${reason}`],
+  change: ['Reason and end…', '原因与结束时间…'],
+  reasonHint: ['Optional. Others see it beside the instance and in the events.', '可选。其他人可在实例旁和事件中看到。'],
   end: ['End time', '结束时间'],
   restart: ['When the process starts again', '进程重新启动时'],
   after: [(time: string) => `After ${time}`, (time) => `${time}后`],
   endHint: ['Choose a time for a process that pauses, as in a debugger.', '进程会暂停时（如调试），请选择一个时间。'],
 })
 
+/** Returns the start of the latest drain. An answer about an earlier drain of the same address says nothing about it. */
+export const drainedSince = (list: Instance[]) => Math.max(...list.map((i) => Date.parse(i.override?.drain?.since ?? '') || 0))
+
 /** Shows how far the drains of a service have come. It reads them from the server, so a reload loses none. */
 export function Drains({ service }: { service: ServiceName }) {
   const { data } = useLive('GET instances', { ...service, state: 'drained', size: 500 })
-  const drained = data?.items ?? []
-  // An answer about an earlier drain of the same address says nothing about this one.
-  const since = Math.max(...drained.map((i) => Date.parse(i.override?.drain?.since ?? '') || 0))
+  const of = data?.items ?? []
+  const cluster = of.every((i) => i.cluster === of[0]?.cluster) ? of[0]?.cluster : ''
+  const change = (
+    <DrainDialog
+      title={who(of)}
+      namespace={service.namespace}
+      action={common.save}
+      present={of[0]?.override?.drain}
+      onSubmit={(options) => drain(of, options)}
+    />
+  )
   return (
     <div class="drains" role="status">
-      {drained.length > 0 && <Drain key={since} service={service} of={drained} since={since} />}
+      {of.length > 0 && (
+        <Drain
+          key={drainedSince(of)}
+          subject={who(of)}
+          query={{ ...service, cluster, address: of.map((i) => i.address).join() }}
+          topics={[serviceTopic(service)]}
+          of={of}
+          actions={
+            mayWrite(service) && (
+              <>
+                <Opener dialog={change}>{t.change}</Opener>
+                <Button writes onClick={() => putBack(of).catch(toastFailure)}>
+                  {words.back}
+                </Button>
+              </>
+            )
+          }
+        />
+      )}
     </div>
   )
 }
@@ -69,16 +111,27 @@ function latePollers({ pollers, polling, pollingMore }: Holders, since: number) 
   return (pollers ?? []).filter((p) => Date.parse(p.lastPoll) < since + 1000 + (unlisted ? interval(p) : 0))
 }
 
-function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; since: number }) {
+interface DrainProps {
+  /** What is out of traffic, for the title. */
+  subject: string
+  query: Query<'POST holders/wait'>
+  topics?: string[]
+  of: Instance[]
+  /** A known reason not to stop. It takes the place of the wait. */
+  obstacle?: string | false
+  note?: string | false
+  actions: ComponentChildren
+}
+
+/** Waits until no caller has some drained instances. Give it the key drainedSince. */
+export function Drain({ subject, query, topics, of, obstacle, note, actions }: DrainProps) {
   const [every, setEvery] = useState(500)
-  const [editing, setEditing] = useState(false)
-  const cluster = of.every((i) => i.cluster === of[0]?.cluster) ? of[0]?.cluster : ''
-  const query = { ...service, cluster, address: of.map((i) => i.address).join() }
+  const since = drainedSince(of)
   // The key stays while instances are put back, so that the wait still knows the callers that it has lost.
   const { data, failure } = useWait(
-    JSON.stringify([service, since]),
+    obstacle ? '' : JSON.stringify([query.namespace, query.group, query.service ?? query.address, since]),
     (state, signal) => orNull(call('POST holders/wait', query, { continue: state }, signal)),
-    { topics: [serviceTopic(service)], every },
+    { topics, every },
   )
   const holders = useAtom(offlineSince) || failure ? undefined : data
   const late = holders ? latePollers(holders, since) : []
@@ -98,26 +151,20 @@ function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; s
     ...late.map((p) => `${caller(p)} ${t.poll(duration(Date.parse(p.nextPoll) - Date.now() + 999))}`),
   ]
   const [until] = of.flatMap((i) => i.override?.drain?.until ?? []).sort()
+  const reasons = [...new Set(of.flatMap((i) => i.override?.drain?.reason ?? []))].join('; ')
+  // The wait is a POST, but changes nothing.
+  const unanswered = failure && ['offline', 'redirected'].includes(failure.body.code)
   return (
     <Notice
       tone={safe ? 'good' : 'warn'}
-      title={`${t.out(who(of))} ${safe ? t.safe : holders || failure ? t.notYet : ''}`}
-      actions={
-        mayWrite(service) && (
-          <>
-            <Button writes onClick={() => setEditing(true)}>{`${t.end}…`}</Button>
-            <Button writes onClick={() => putBack(of).catch(toastFailure)}>
-              {words.back}
-            </Button>
-            {editing && <End of={of} onClose={() => setEditing(false)} />}
-          </>
-        )
-      }
+      title={`${t.out(subject)} ${safe ? t.safe : holders || failure || obstacle ? t.notYet : ''}`}
+      actions={actions}
     >
       <div class="drain" aria-live="off">
+        {reasons && <Text>{t.because(reasons)}</Text>}
         {all > 0 && <Progress done={done} of={all} label={t.progress(done, all)} />}
         <p>
-          {all > 0 ? t.progress(done, all) : safe && t.noCallers} {until ? t.until(clock(until)) : t.onRestart}
+          {obstacle || (all > 0 ? t.progress(done, all) : safe && t.noCallers)} {until ? t.until(clock(until)) : t.onRestart}
         </p>
         {awaited.length > 0 && <Text>{t.waiting + awaited.slice(0, 5).join(', ') + (awaited.length > 5 ? ', …' : '')}</Text>}
         {!!holders?.silentNodes?.length && <p>{common.missing(holders.silentNodes.join(', '))}</p>}
@@ -125,27 +172,47 @@ function Drain({ service, of, since }: { service: ServiceName; of: Instance[]; s
         {reconnecting.length > 0 && <p>{common.reconnecting(reconnecting.join(', '))}</p>}
         {denied > 0 && <p>{t.denied(denied)}</p>}
         {lost > 0 && <p>{t.lost(lost)}</p>}
-        {emptied && <p>{t.emptied}</p>}
-        <FailureNotice of={failure} />
+        {emptied && <p>{query.service ? t.emptied : t.oneEmptied}</p>}
+        {note && <p>{note}</p>}
+        {unanswered ? <p>{t.unknown}</p> : <FailureNotice of={failure} />}
       </div>
     </Notice>
   )
 }
 
-function End({ of, onClose }: { of: Instance[]; onClose: () => void }) {
-  const [after, setAfter] = useState('')
-  const [reason, setReason] = useState(of[0]?.override?.drain?.reason ?? '')
-  const times = [15, 60, 240, 1440, 10080].map((minutes): [string, string] => [
+interface DialogProps {
+  title: string
+  namespace?: string
+  action: string
+  disabled?: boolean
+  /** The drain to change. */
+  present?: InstanceDrain
+  onSubmit: (options: DrainOptions) => Promise<unknown>
+  children?: ComponentChildren
+}
+
+/** Asks for the reason and the end of a drain. */
+export function DrainDialog({ present, onSubmit, children, ...dialog }: DialogProps) {
+  const until = present?.until
+  const [end, setEnd] = useState(until ?? '')
+  const [reason, setReason] = useState(present?.reason ?? '')
+  const ends: [string, string][] = [15, 60, 240, 1440, 10080].map((minutes) => [
     `${minutes}m`,
     t.after(duration(minutes * 60_000)),
   ])
+  if (until) ends.unshift([until, clock(until)])
   return (
-    <FormDialog title={who(of)} action={common.save} onClose={onClose} onSubmit={() => drain(of, { for: after, reason })}>
-      <Field label={t.end} hint={t.endHint}>
-        <Select value={after} onChange={setAfter} options={[['', t.restart], ...times]} />
-      </Field>
-      <Field label={words.reason}>
+    <FormDialog
+      {...dialog}
+      onClose={closeDialog}
+      onSubmit={() => onSubmit({ for: end === until ? timeLeft(until) : end, reason })}
+    >
+      {children}
+      <Field label={words.reason} hint={t.reasonHint}>
         <Input value={reason} onChange={setReason} maxLength={200} />
+      </Field>
+      <Field label={t.end} hint={t.endHint}>
+        <Select value={end} onChange={setEnd} options={[['', t.restart], ...ends]} />
       </Field>
     </FormDialog>
   )

@@ -1,4 +1,5 @@
-import { Button, Menu } from '../../kit/button'
+import { useEffect } from 'preact/hooks'
+import { Button, classes, Menu } from '../../kit/button'
 import { Badge, Pairs, Text, Time } from '../../kit/display'
 import { Chips, Search, Select } from '../../kit/form'
 import { Card } from '../../kit/layout'
@@ -10,13 +11,14 @@ import { messages } from '../../lib/i18n'
 import { useKey } from '../../lib/keys'
 import { hrefWith, usePlace } from '../../lib/router'
 import type { Instance, Service, ServiceName } from '../../lib/types.gen'
-import { Actions, drainNow } from './actions'
+import { Actions, drainNow, RowActions } from './actions'
 import { Address, Health, Traffic, weightOf } from './cells'
 import { defaultCluster, keyOf, mayWrite, useLive } from './data'
 import { Drains } from './drain'
 import { Override } from './override'
 import { InstancePanel } from './panel'
 import { HowToRegister } from './register'
+import { Removed, useRemoved } from './removed'
 import { words } from './text'
 
 const t = messages({
@@ -24,14 +26,35 @@ const t = messages({
   anyCluster: ['All clusters', '全部集群'],
   origin: ['Copied from', '副本来源'],
   since: ['Registered', '注册时间'],
+  emptied: ['All instances have been removed', '所有实例均已移除'],
+  why: ['The causes are listed below.', '移除原因见下方列表。'],
   none: ['No instances', '没有实例'],
 })
 
 const states = ['healthy', 'unhealthy', 'drained', 'disabled', 'overridden'] as const
 
-/** Leaves out the keys that tune heartbeats, which would crowd out the others. */
+/** Leaves out the keys that SDKs and nodes set for themselves, which would crowd out the others. */
 const ownMetadata = (i: Instance) =>
-  Object.fromEntries(Object.entries(i.metadata ?? {}).filter(([key]) => !key.startsWith('preserved.')))
+  Object.fromEntries(Object.entries(i.metadata ?? {}).filter(([key]) => !/^(preserved|rollcall)\./.test(key)))
+
+/** Returns the metadata of a row, after a badge if it was changed by hand. A drain alone has its own column. */
+function notesOf(i: Instance) {
+  const { weight, enabled, metadata, drain } = i.override ?? {}
+  const changed = weight !== undefined || !!metadata || (enabled !== undefined && !drain)
+  const own = ownMetadata(i)
+  return (
+    (changed || Object.keys(own).length > 0) && (
+      <div class="notes">
+        {changed && (
+          <Menu quiet face={<Badge tone="info">{words.overridden}</Badge>}>
+            <Override of={i} />
+          </Menu>
+        )}
+        <Pairs of={own} most={changed ? 1 : 3} />
+      </div>
+    )
+  )
+}
 
 export function Instances({ service, about }: { service: ServiceName; about?: Service | null }) {
   const { params } = usePlace()
@@ -42,6 +65,8 @@ export function Instances({ service, about }: { service: ServiceName; about?: Se
   const query = { ...service, ...search, state, cluster, ...usePaging() }
   const list = useLive('GET instances', query, { keep: true })
   const rows = list.data?.items ?? []
+  const removed = useRemoved(service, { every: 10_000 })
+  useEffect(removed.list.reload, [about?.instances])
   const selection = useSelection()
   const chosen = rows.filter((i) => selection.keys.includes(keyOf(i)))
   const opened = rows.find((i) => i.address === address && (!within || i.cluster === within))
@@ -53,18 +78,20 @@ export function Instances({ service, about }: { service: ServiceName; about?: Se
     drainNow(chosen.length ? chosen : rows.filter((i) => (focused ? link(i) === focused : i === opened)))
   }
   useKey('d', writer && drainByKey)
-  const empty =
-    q || state || cluster || query.after ? (
-      <Empty title={words.noMatch}>
-        <Button onClick={() => setFilter({ q: '', state: '', cluster: '' })}>{words.clearFilters}</Button>
-      </Empty>
-    ) : (
-      <Empty title={t.none}>{writer && <HowToRegister service={service} kind={about?.kind} />}</Empty>
-    )
+  const filtered = q || state || cluster || query.after
+  const empty = filtered ? (
+    <Empty title={words.noMatch}>
+      <Button onClick={() => setFilter({ q: '', state: '', cluster: '' })}>{words.clearFilters}</Button>
+    </Empty>
+  ) : removed.list.data?.total ? (
+    <Empty title={t.emptied}>{t.why}</Empty>
+  ) : (
+    <Empty title={t.none}>{writer && removed.list.data && <HowToRegister service={service} kind={about?.kind} />}</Empty>
+  )
   return (
     <>
       <Drains service={service} />
-      <div class="row spread">
+      <div class={classes('row spread instance-filters', !filtered && rows.length < 6 && 'few')}>
         <Chips
           label={common.state}
           value={state}
@@ -84,51 +111,47 @@ export function Instances({ service, about }: { service: ServiceName; about?: Se
         </div>
       </div>
       <div class="split">
-        <Card flush>
-          <Await query={list}>
-            {(page) => (
-              <>
-                <Table
-                  label={words.instances}
-                  rows={rows}
-                  rowKey={keyOf}
-                  view={JSON.stringify([query, list.stale])}
-                  link={link}
-                  current={opened && keyOf(opened)}
-                  selection={writer ? selection : undefined}
-                  empty={empty}
-                  columns={[
-                    { title: common.address, kind: 'fit', cell: (i) => <Address of={i} /> },
-                    !address &&
-                      rows.some((i) => i.copiedFrom) && {
-                        title: t.origin,
-                        cell: (i) => <Text>{i.copiedFrom?.replaceAll(',', ', ')}</Text>,
+        <div class="stack instances">
+          <Card flush>
+            <Await query={list}>
+              {(page) => (
+                <>
+                  <Table
+                    label={words.instances}
+                    rows={rows}
+                    rowKey={keyOf}
+                    view={JSON.stringify([query, list.stale])}
+                    link={link}
+                    current={opened && keyOf(opened)}
+                    selection={writer ? selection : undefined}
+                    empty={empty}
+                    columns={[
+                      { title: common.address, kind: 'fit', cell: (i) => <Address of={i} /> },
+                      !address &&
+                        rows.some((i) => i.copiedFrom) && {
+                          title: t.origin,
+                          cell: (i) => <Text>{i.copiedFrom?.replaceAll(',', ', ')}</Text>,
+                        },
+                      clusters.some((c) => c !== defaultCluster) && {
+                        title: words.cluster,
+                        cell: (i) => <Text>{i.cluster}</Text>,
                       },
-                    clusters.some((c) => c !== defaultCluster) && { title: words.cluster, cell: (i) => <Text>{i.cluster}</Text> },
-                    { title: words.health, cell: (i) => <Health of={i} />, watch: (i) => i.health.healthy },
-                    { title: words.inTraffic, kind: 'fit', cell: (i) => <Traffic of={i} />, watch: (i) => i.inTraffic },
-                    { title: words.weight, kind: 'number', cell: weightOf, watch: weightOf },
-                    !address &&
-                      about?.kind !== 'persistent' && { title: t.since, kind: 'fit', cell: (i) => <Time at={i.registered} /> },
-                    !address && about?.kind !== 'persistent' && { title: common.node, kind: 'fit', cell: (i) => i.node },
-                    !address && { title: words.metadata, cell: (i) => <Pairs of={ownMetadata(i)} most={3} /> },
-                    {
-                      title: words.overridden,
-                      kind: 'actions',
-                      cell: (i) =>
-                        i.override && (
-                          <Menu quiet face={<Badge tone="info">{words.overridden}</Badge>}>
-                            <Override of={i} />
-                          </Menu>
-                        ),
-                    },
-                  ]}
-                />
-                {page && <Pager list={page} />}
-              </>
-            )}
-          </Await>
-        </Card>
+                      { title: words.health, cell: (i) => <Health of={i} />, watch: (i) => i.health.healthy },
+                      { title: words.inTraffic, cell: (i) => <Traffic of={i} />, watch: (i) => i.inTraffic },
+                      { title: words.weight, kind: 'number', cell: weightOf, watch: weightOf },
+                      !address &&
+                        about?.kind !== 'persistent' && { title: t.since, kind: 'fit', cell: (i) => <Time at={i.registered} /> },
+                      !address && { title: words.metadata, cell: notesOf },
+                      { title: common.actions, kind: 'actions', cell: (i) => <RowActions of={i} paused={chosen.length > 0} /> },
+                    ]}
+                  />
+                  {page && <Pager list={page} />}
+                </>
+              )}
+            </Await>
+          </Card>
+          <Removed of={removed} />
+        </div>
         {address && <InstancePanel key={address + within} of={{ ...service, address, cluster: within }} />}
       </div>
       <SelectionBar count={writer ? chosen.length : 0} onClear={() => selection.set([])}>

@@ -6,31 +6,49 @@ import { words } from './text'
 
 const t = messages({
   hint: ['One key=value on each line.', '每行一个 key=value。'],
+  quotes: [
+    'A key with = or a value with line breaks goes in double quotes, as in JSON: "a=b"="one\\ntwo".',
+    '含 = 的键或含换行的值请按 JSON 字符串书写："a=b"="one\\ntwo"。',
+  ],
 })
+
+/** Leaves out the key by which the nodes recognize a restart. It is no setting. */
+export const withoutStart = (metadata?: Record<string, string> | null) =>
+  Object.entries(metadata ?? {}).filter(([key]) => key !== 'rollcall.start')
+
+const quoted = (text: string, needed: RegExp) => (needed.test(text) ? JSON.stringify(text) : text)
+
+/** Reads a JSON string. Any other text stands for itself. */
+function unquoted(text: string): string {
+  try {
+    return text.startsWith('"') ? JSON.parse(text) : text
+  } catch {
+    return text
+  }
+}
 
 function parse(text: string) {
   const lines = text.split('\n').filter((line) => line.trim())
   return new Map(
     lines.map((line) => {
-      const at = line.indexOf('=')
-      if (at < 1) throw new Failure({ code: 'invalid', text: line, hint: t.hint })
-      return [line.slice(0, at).trim(), line.slice(at + 1)]
+      const [, key, value = ''] = /^(\s*"(?:[^"\\]|\\.)*"\s*|[^=]+)=(.*)$/s.exec(line) ?? []
+      if (!key) throw new Failure({ code: 'invalid', text: line, hint: t.hint })
+      return [unquoted(key.trim()), unquoted(value)]
     }),
   )
 }
 
-/** Edits metadata as lines. It leaves alone the pairs that do not fit on a line. */
+/** Edits metadata as lines. */
 export function useMetadata(initial?: Record<string, string> | null) {
   const [before] = useState(() =>
-    Object.entries(initial ?? {})
-      .filter(([key, value]) => key && !/[=\s]/.test(key) && !/[\r\n]/.test(value))
-      .map((pair) => pair.join('='))
+    withoutStart(initial)
+      .map(([key, value]) => `${quoted(key, /^$|[=\s"]/)}=${quoted(value, /^"|[\r\n]/)}`)
       .join('\n'),
   )
   const [text, setText] = useState(before)
   return {
     field: (
-      <Field label={words.metadata} hint={t.hint}>
+      <Field label={words.metadata} hint={`${t.hint} ${t.quotes}`}>
         <TextArea value={text} onChange={setText} placeholder="zone=east" />
       </Field>
     ),

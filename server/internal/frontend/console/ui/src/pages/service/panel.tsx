@@ -3,15 +3,16 @@ import { Panel } from '../../kit/layout'
 import { FailureNotice } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { messages } from '../../lib/i18n'
-import { clientLink } from '../../lib/links'
+import { clientLink, hostLink } from '../../lib/links'
 import { setParams } from '../../lib/router'
 import { may } from '../../lib/session'
 import type { Instance, ServiceName } from '../../lib/types.gen'
 import { EventList } from '../events/list'
 import { Actions } from './actions'
 import { copyText, Health } from './cells'
-import { mayWrite, useLive } from './data'
+import { mayWrite, unlessOffline, useLive } from './data'
 import { Explanation } from './explanation'
+import { withoutStart } from './metadata'
 import { Override } from './override'
 import { Check } from './probe'
 import { words } from './text'
@@ -25,6 +26,7 @@ const t = messages({
   enabled: ['Enabled', '启用'],
   connection: ['Connection', '连接'],
   others: ['Also registered by', '其他注册方'],
+  client: [(n: number) => `Client ${n}`, (n) => `客户端 ${n}`],
   heartbeat: ['Last heartbeat', '最近心跳'],
   events: ['Latest events', '最近事件'],
 })
@@ -37,7 +39,7 @@ export function InstancePanel({ of }: { of: ServiceName & { address: string; clu
   return (
     <Panel title={of.address} onClose={() => setParams({ address: '', in: '' })}>
       <Explanation of={of} health={instance?.health} />
-      <FailureNotice of={failure} />
+      <FailureNotice of={unlessOffline(failure)} />
       {instance && <Details of={instance} />}
       <div class="part">
         <h3>{t.events}</h3>
@@ -47,9 +49,14 @@ export function InstancePanel({ of }: { of: ServiceName & { address: string; clu
   )
 }
 
+/** A further client that has registered an address. Its id means nothing to people. */
+function Publisher({ id, n }: { id: string; n: number }) {
+  return <p>{may('operator read') ? <a href={clientLink(id)}>{t.client(n + 2)}</a> : t.client(n + 2)}</p>
+}
+
 function Details({ of: i }: { of: Instance }) {
   const { weight, enabled, metadata } = i.published
-  const connection = i.connection && <Text mono>{i.connection}</Text>
+  const connection = may('operator read') ? <a href={clientLink(i.connection ?? '')}>gRPC</a> : 'gRPC'
   return (
     <>
       {mayWrite(i) && (
@@ -63,6 +70,7 @@ function Details({ of: i }: { of: Instance }) {
         <h3>{t.published}</h3>
         <Facts
           of={[
+            [words.host, <a href={hostLink(i.ip)}>{i.ip}</a>],
             [words.health, <Health of={i} />],
             [words.kind, i.copy ? <Text whole>{copyText(i)}</Text> : i.ephemeral ? words.ephemeral : words.persistent],
             [words.cluster, <Text>{i.cluster}</Text>],
@@ -70,23 +78,12 @@ function Details({ of: i }: { of: Instance }) {
             [t.enabled, !enabled && words.no],
             [common.time, i.registered && <Time at={i.registered} as="clock" />],
             [common.node, i.node],
-            [
-              t.connection,
-              i.connection ? (
-                may('operator read') ? (
-                  <a href={clientLink(i.connection)}>{connection}</a>
-                ) : (
-                  connection
-                )
-              ) : (
-                i.ephemeral && 'HTTP'
-              ),
-            ],
-            [t.others, i.otherPublishers && <Text mono>{i.otherPublishers.join(' ')}</Text>],
+            [t.connection, i.connection ? connection : i.ephemeral && 'HTTP'],
+            [t.others, i.otherPublishers?.map((id, n) => <Publisher key={id} id={id} n={n} />)],
             [t.heartbeat, i.lastHeartbeat && <Time at={i.lastHeartbeat} />],
           ]}
         />
-        <Pairs of={metadata} />
+        <Pairs of={Object.fromEntries(withoutStart(metadata))} />
       </div>
       {!i.ephemeral && i.health.check !== 'NONE' && <Check of={i} />}
     </>

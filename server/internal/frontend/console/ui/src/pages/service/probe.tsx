@@ -7,7 +7,7 @@ import { call } from '../../lib/api'
 import { messages, translate } from '../../lib/i18n'
 import { useAction, useLoad } from '../../lib/query'
 import type { Instance, Probe } from '../../lib/types.gen'
-import { keyOf, mayWrite, nameOf } from './data'
+import { keyOf, mayWrite, nameOf, unlessOffline } from './data'
 import { words } from './text'
 
 const t = messages({
@@ -52,7 +52,7 @@ export function Check({ of: i }: { of: Instance }) {
           ...(probes ?? []).map((p): [string, preact.ComponentChild] => [`${common.node} ${p.node}`, <Result of={p} />]),
         ]}
       />
-      <FailureNotice of={probe.failure ?? failure} />
+      <FailureNotice of={probe.failure ?? unlessOffline(failure)} />
       {mayWrite(i) && (
         <div>
           <Button small writes busy={probe.busy} onClick={probe.run}>
@@ -67,7 +67,7 @@ export function Check({ of: i }: { of: Instance }) {
 function Result({ of: { result = '', reason, tookMs } }: { of: { result?: string; reason?: string; tookMs: number } }) {
   return (
     <>
-      <Status tone={result === 'passed' ? 'good' : 'bad'}>{translate(results, result)}</Status>{' '}
+      <Status tone={result === 'passed' ? 'good' : 'warn'}>{translate(results, result)}</Status>{' '}
       <span class="muted">{tookMs} ms</span>
       <p>
         <Text whole>{reason}</Text>

@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks'
-import { Button } from '../../kit/button'
 import { Code, cli, curl } from '../../kit/commands'
 import { FormDialog } from '../../kit/dialog'
 import { Field, Input, Select } from '../../kit/form'
@@ -11,7 +10,8 @@ import { messages } from '../../lib/i18n'
 import { serviceLink } from '../../lib/links'
 import { defaultGroup, go } from '../../lib/router'
 import type { ServiceName } from '../../lib/types.gen'
-import { defaultCluster, mayWrite, written } from './data'
+import { defaultCluster, written } from './data'
+import { closeDialog, Opener } from './dialogs'
 import { useMetadata } from './metadata'
 import { words } from './text'
 
@@ -55,19 +55,10 @@ interface Props {
 }
 
 export function RegisterButton({ primary, ...props }: Props & { primary?: boolean }) {
-  const [open, setOpen] = useState(false)
-  if (!mayWrite(props.service)) return null
-  return (
-    <>
-      <Button writes kind={primary ? 'primary' : undefined} onClick={() => setOpen(true)}>
-        {`${t.title}…`}
-      </Button>
-      {open && <Register {...props} onClose={() => setOpen(false)} />}
-    </>
-  )
+  return <Opener kind={primary ? 'primary' : undefined} dialog={<Register {...props} />}>{`${t.title}…`}</Opener>
 }
 
-function Register({ service: given, kind: fixed, onClose }: Props & { onClose: () => void }) {
+function Register({ service: given, kind: fixed }: Props) {
   const [form, setForm] = useState({
     ...given,
     group: given.group || defaultGroup,
@@ -91,7 +82,13 @@ function Register({ service: given, kind: fixed, onClose }: Props & { onClose: (
     go(serviceLink(service))
   }
   return (
-    <FormDialog title={t.title} action={t.register} onClose={onClose} onSubmit={register}>
+    <FormDialog
+      title={given.service ? `${t.title} · ${given.service}` : t.title}
+      namespace={given.namespace}
+      action={t.register}
+      onClose={closeDialog}
+      onSubmit={register}
+    >
       {!given.service && (
         <div class="columns halves">
           {field('service', common.service, { placeholder: 'orders' })}

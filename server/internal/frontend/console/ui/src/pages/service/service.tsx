@@ -1,28 +1,26 @@
+import { Menu } from '../../kit/button'
 import { cli, curl } from '../../kit/commands'
 import { Badge, Text } from '../../kit/display'
+import { Icon } from '../../kit/icon'
 import { Card, Page, Tabs } from '../../kit/layout'
 import { Await, Empty } from '../../kit/notice'
+import { common } from '../../kit/text'
 import { number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
-import { serviceLink } from '../../lib/links'
-import { defaultGroup, href, usePlace } from '../../lib/router'
+import { listLink, serviceLink } from '../../lib/links'
+import { defaultGroup, usePlace } from '../../lib/router'
 import { Callers } from '../callers/callers'
 import { Graph } from '../callers/graph'
 import { EventList } from '../events/list'
-import { useLive } from './data'
+import { mayWrite, useLive } from './data'
+import { Dialogs } from './dialogs'
 import { Instances } from './instances'
-import { RegisterButton } from './register'
-import { Settings } from './settings'
-import { words } from './text'
+import { ServiceActions, Settings } from './settings'
+import { tabTitles, words } from './text'
 import './service.css'
 
 const t = messages({
   services: ['Services', '服务'],
-  instances: ['Instances', '实例'],
-  callers: ['Callers', '调用方'],
-  graph: ['Graph', '调用关系'],
-  events: ['Events', '事件'],
-  settings: ['Settings', '设置'],
   summary: [(n: string, of: string) => `${n} of ${of} in traffic`, (n, of) => `${of} 个实例中 ${n} 个接收流量`],
   protected: ['Protection is active', '保护已触发'],
   unknown: ['This service does not exist', '该服务不存在'],
@@ -56,7 +54,8 @@ export function ServicePage() {
     <Page
       key={name}
       title={service.service}
-      parent={[t.services, href('services')]}
+      namespace={namespace}
+      parent={[t.services, listLink('services')]}
       about={
         <>
           <Text>{facts.filter(Boolean).join(' · ')}</Text>
@@ -64,7 +63,13 @@ export function ServicePage() {
           {data?.protected && <Badge tone="warn">{t.protected}</Badge>}
         </>
       }
-      actions={<RegisterButton service={service} kind={data?.kind} />}
+      actions={
+        mayWrite(service) && (
+          <Menu face={<Icon name="more" />} label={common.more}>
+            <ServiceActions of={service} facts={data} empty={data?.instances === 0} />
+          </Menu>
+        )
+      }
       commands={[
         cli([...command.split(' '), [name]], true),
         ...(address ? [cli(['explain', [name, address]], true), cli(['instance', 'drain', [name, address]], true)] : []),
@@ -74,7 +79,7 @@ export function ServicePage() {
       <Tabs
         label={service.service}
         of={tabNames.map((n) => ({
-          name: t[n],
+          name: tabTitles[n],
           link: serviceLink(service, { tab: n !== 'instances' && n }),
           current: n === tab,
         }))}
@@ -88,6 +93,7 @@ export function ServicePage() {
         </Card>
       )}
       {tab === 'settings' && <Await query={about}>{(s) => (s ? <Settings of={s} /> : <Empty title={t.unknown} />)}</Await>}
+      <Dialogs />
     </Page>
   )
 }

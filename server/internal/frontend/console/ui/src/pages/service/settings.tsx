@@ -1,6 +1,5 @@
 import type { ComponentChild } from 'preact'
 import { useState } from 'preact/hooks'
-import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Facts, Pairs, Text } from '../../kit/display'
 import { Field, Input } from '../../kit/form'
@@ -9,15 +8,19 @@ import { common } from '../../kit/text'
 import { toast } from '../../kit/toast'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import { go, href } from '../../lib/router'
-import type { Service } from '../../lib/types.gen'
+import { listLink } from '../../lib/links'
+import { go } from '../../lib/router'
+import type { Service, ServiceName } from '../../lib/types.gen'
 import { CheckDialog, CheckFacts } from './checks'
 import { mayWrite, nameOf, saved } from './data'
+import { closeDialog, Opener } from './dialogs'
 import { useMetadata } from './metadata'
+import { RegisterButton } from './register'
 import { words } from './text'
 
 const t = messages({
   edit: ['Edit…', '编辑…'],
+  editSettings: ['Edit protection and metadata…', '编辑保护阈值和元数据…'],
   off: ['Off', '关闭'],
   none: ['None', '无'],
   protection: [
@@ -36,24 +39,17 @@ const t = messages({
 const percent = ({ protectThreshold: share }: Service) => (share === undefined ? '' : String(+(share * 100).toFixed(4)))
 
 export function Settings({ of }: { of: Service }) {
-  const [dialog, setDialog] = useState<ComponentChild>()
-  const close = () => setDialog(undefined)
   const service = nameOf(of)
   const writer = mayWrite(of)
-  const opener = (text: string, form: ComponentChild, disabled?: boolean) =>
+  const opener = (text: string, dialog: ComponentChild, disabled?: boolean) =>
     writer && (
-      <Button small writes disabled={disabled} onClick={() => setDialog(form)}>
+      <Opener small disabled={disabled} dialog={dialog}>
         {text}
-      </Button>
+      </Opener>
     )
-  const remove = async () => {
-    await call('DELETE service', service)
-    toast(t.removed(of.service))
-    go(href('services'))
-  }
   return (
     <div class="stack service-settings">
-      <Card title={common.service} actions={opener(t.edit, <Edit of={of} onClose={close} />)}>
+      <Card title={common.service} actions={opener(t.edit, <Edit of={of} />)}>
         <Facts
           of={[
             [words.protection, percent(of) ? `${percent(of)} %` : t.off],
@@ -66,7 +62,7 @@ export function Settings({ of }: { of: Service }) {
           <Card
             key={name}
             title={<Text>{`${words.check} · ${name}`}</Text>}
-            actions={opener(t.edit, <CheckDialog service={service} of={check} onClose={close} />)}
+            actions={opener(t.edit, <CheckDialog service={service} of={check} />)}
           >
             <CheckFacts of={check} />
           </Card>
@@ -75,22 +71,46 @@ export function Settings({ of }: { of: Service }) {
         <Card>
           <div class="row spread">
             <p class="muted">{t.notEmpty}</p>
-            {opener(
-              `${t.remove}…`,
-              <FormDialog danger title={t.remove} action={t.remove} onClose={close} onSubmit={remove}>
-                <p>{t.consequence}</p>
-              </FormDialog>,
-              of.instances > 0,
-            )}
+            {opener(`${t.remove}…`, <Delete of={service} />, of.instances > 0)}
           </div>
         </Card>
       )}
-      {dialog}
     </div>
   )
 }
 
-function Edit({ of, onClose }: { of: Service; onClose: () => void }) {
+/** The entries of the menu of a service that change it. A row of the list has too few facts to edit the settings. */
+export function ServiceActions({ of, facts, empty }: { of: ServiceName; facts?: Service | null; empty: boolean }) {
+  return (
+    <>
+      {facts && <Opener dialog={<Edit of={facts} />}>{t.editSettings}</Opener>}
+      <RegisterButton service={nameOf(of)} kind={facts?.kind} />
+      {empty && <Opener kind="danger" dialog={<Delete of={nameOf(of)} />}>{`${t.remove}…`}</Opener>}
+    </>
+  )
+}
+
+function Delete({ of }: { of: ServiceName }) {
+  const remove = async () => {
+    await call('DELETE service', of)
+    toast(t.removed(of.service))
+    go(listLink('services'))
+  }
+  return (
+    <FormDialog
+      danger
+      title={`${t.remove} ${of.service}`}
+      namespace={of.namespace}
+      action={t.remove}
+      onClose={closeDialog}
+      onSubmit={remove}
+    >
+      <p>{t.consequence}</p>
+    </FormDialog>
+  )
+}
+
+function Edit({ of }: { of: Service }) {
   const [share, setShare] = useState(percent(of))
   const metadata = useMetadata(of.metadata)
   const protection =
@@ -98,10 +118,11 @@ function Edit({ of, onClose }: { of: Service; onClose: () => void }) {
   const save = async () => saved(call('PATCH service', nameOf(of), { ...protection, metadata: metadata.changes() }))
   return (
     <FormDialog
-      title={common.service}
+      title={of.service}
+      namespace={of.namespace}
       action={common.save}
       disabled={!protection && metadata.untouched}
-      onClose={onClose}
+      onClose={closeDialog}
       onSubmit={save}
     >
       <Field label={`${words.protection} (%)`} hint={t.protection}>

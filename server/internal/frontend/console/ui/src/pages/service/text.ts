@@ -1,8 +1,10 @@
+import { plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 
 /** Words that several parts of the page use. */
 export const words = messages({
   instances: ['Instances', '实例'],
+  host: ['Host', '主机'],
   cluster: ['Cluster', '集群'],
   health: ['Health', '健康状态'],
   weight: ['Weight', '权重'],
@@ -28,5 +30,14 @@ export const words = messages({
   drain: ['Drain', '摘流'],
   noMatch: ['Nothing matches', '没有匹配项'],
   clearFilters: ['Clear filters', '清除筛选'],
-  count: [(n: number) => `${n} instances`, (n) => `${n} 个实例`],
+  count: [(n: number) => plural(n, 'instance'), (n) => `${n} 个实例`],
+})
+
+/** The tabs of a service, by their names in the URL. */
+export const tabTitles = messages({
+  instances: ['Instances', '实例'],
+  callers: ['Callers', '调用方'],
+  graph: ['Graph', '调用关系'],
+  events: ['Events', '事件'],
+  settings: ['Settings', '设置'],
 })

@@ -1,7 +1,9 @@
-import { Button } from '../../kit/button'
+import { RowMenu } from '../../kit/actions'
+import { Button, Menu } from '../../kit/button'
 import { cli, curl } from '../../kit/commands'
 import { Badge, Status, Text, Time } from '../../kit/display'
 import { Chips, Search, Select } from '../../kit/form'
+import { Icon } from '../../kit/icon'
 import { Card, Page } from '../../kit/layout'
 import { Await, Empty } from '../../kit/notice'
 import { Pager, setFilter, usePaging } from '../../kit/paging'
@@ -9,13 +11,16 @@ import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { number } from '../../lib/format'
 import { messages } from '../../lib/i18n'
-import { hitLink } from '../../lib/links'
+import { hitLink, serviceLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { defaultGroup, usePlace } from '../../lib/router'
 import type { ServiceRow } from '../../lib/types.gen'
 import { mayWrite } from '../service/data'
+import { Dialogs } from '../service/dialogs'
 import { HowToRegister, RegisterButton } from '../service/register'
-import { words } from '../service/text'
+import { ServiceActions } from '../service/settings'
+import { tabTitles, words } from '../service/text'
+import './services.css'
 
 const t = messages({
   title: ['Services', '服务'],
@@ -37,11 +42,16 @@ const states = ['unhealthy', 'empty', 'protected', 'overridden'] as const
 export function ServicesPage() {
   const { namespace, params } = usePlace()
   const [q = '', state = '', group = '', sort = ''] = ['q', 'state', 'group', 'sort'].map((name) => params.get(name) ?? '')
-  const query = { namespace, q, state, group, sort, ...usePaging() }
+  const query = { namespace, q, state, group, sort: sort || 'failing', ...usePaging() }
   const list = useQuery('GET services', query, { topics: ['services'], every: 10_000, keep: true })
-  const sortBy = (order: string) => ({ active: sort === order, descending: !!order, set: () => setFilter({ sort: order }) })
+  const sortBy = (order: string) => ({
+    active: (sort === 'unhealthy' ? '' : sort) === order,
+    descending: order !== 'name',
+    set: () => setFilter({ sort: order }),
+  })
   const count = (name: 'all' | (typeof states)[number]) => list.data && number(list.data.counts[name])
   const filtered = q || state || group || query.after
+  const unnamed = { namespace, group, service: '' }
   const empty = filtered ? (
     <Empty title={t.noMatch}>
       <Button onClick={() => setFilter({ q: '', state: '', group: '' })}>{words.clearFilters}</Button>
@@ -52,8 +62,18 @@ export function ServicesPage() {
   return (
     <Page
       title={t.title}
-      actions={<RegisterButton primary={!filtered && list.data?.total === 0} service={{ namespace, group, service: '' }} />}
-      commands={[cli(['service', 'list'], true), curl('services', query)]}
+      namespace={namespace}
+      actions={
+        mayWrite(unnamed) &&
+        (!filtered && list.data?.total === 0 ? (
+          <RegisterButton primary service={unnamed} />
+        ) : (
+          <Menu face={<Icon name="more" />} label={common.more}>
+            <RegisterButton service={unnamed} />
+          </Menu>
+        ))
+      }
+      commands={[cli(['service', 'list', '--sort', query.sort], true), curl('services', query)]}
     >
       <div class="row spread">
         <Chips
@@ -72,57 +92,61 @@ export function ServicesPage() {
           />
         </div>
       </div>
-      <Card flush>
-        <Await query={list}>
-          {(page) => (
-            <>
-              <Table
-                label={t.title}
-                rows={page.items}
-                rowKey={(s) => `${s.group}@@${s.service}`}
-                view={JSON.stringify([query, list.stale])}
-                link={(s) => hitLink(s, q.trim())}
-                empty={empty}
-                columns={[
-                  { title: common.service, cell: (s) => <Text>{s.service}</Text>, sort: sortBy('') },
-                  {
-                    title: common.group,
-                    cell: (s) => (
-                      <span class="muted">
-                        <Text>{s.group}</Text>
-                      </span>
-                    ),
-                  },
-                  {
-                    title: words.inTraffic,
-                    cell: (s) => <Health of={s} />,
-                    watch: (s) => `${s.inTraffic}/${s.healthy}/${s.instances}`,
-                    sort: sortBy('unhealthy'),
-                  },
-                  {
-                    title: t.callers,
-                    kind: 'number',
-                    cell: (s) => number(s.subscribers),
-                    watch: (s) => s.subscribers,
-                    sort: sortBy('subscribers'),
-                  },
-                  {
-                    title: t.changed,
-                    kind: 'fit',
-                    cell: (s) => (
-                      <span class="muted">
-                        <Time at={s.changed} />
-                      </span>
-                    ),
-                    sort: sortBy('changed'),
-                  },
-                ]}
-              />
-              <Pager list={page} />
-            </>
-          )}
-        </Await>
-      </Card>
+      <div class="service-list">
+        <Card flush>
+          <Await query={list}>
+            {(page) => (
+              <>
+                <Table
+                  label={t.title}
+                  rows={page.items}
+                  rowKey={(s) => `${s.group}@@${s.service}`}
+                  view={JSON.stringify([query, list.stale])}
+                  link={(s) => hitLink(s, q.trim())}
+                  empty={empty}
+                  columns={[
+                    { title: common.service, cell: (s) => <Text>{s.service}</Text>, sort: sortBy('name') },
+                    {
+                      title: common.group,
+                      cell: (s) => (
+                        <span class="muted">
+                          <Text>{s.group}</Text>
+                        </span>
+                      ),
+                    },
+                    {
+                      title: words.inTraffic,
+                      cell: (s) => <Health of={s} />,
+                      watch: (s) => `${s.inTraffic}/${s.healthy}/${s.instances}`,
+                      sort: sortBy(''),
+                    },
+                    {
+                      title: t.callers,
+                      kind: 'number',
+                      cell: (s) => number(s.subscribers),
+                      watch: (s) => s.subscribers,
+                      sort: sortBy('subscribers'),
+                    },
+                    {
+                      title: t.changed,
+                      kind: 'fit',
+                      cell: (s) => (
+                        <span class="muted">
+                          <Time at={s.changed} />
+                        </span>
+                      ),
+                      sort: sortBy('changed'),
+                    },
+                    { title: common.actions, kind: 'actions', cell: (s) => <Actions of={s} /> },
+                  ]}
+                />
+                <Pager list={page} />
+              </>
+            )}
+          </Await>
+        </Card>
+      </div>
+      <Dialogs />
     </Page>
   )
 }
@@ -133,11 +157,25 @@ export function NoServices() {
   return <Empty title={t.none}>{mayWrite(first) && <HowToRegister service={first} />}</Empty>
 }
 
+function Actions({ of }: { of: ServiceRow }) {
+  return (
+    <RowMenu of={of.service}>
+      {(['callers', 'graph', 'events', 'settings'] as const).map((tab) => (
+        <a key={tab} href={serviceLink(of, { tab })}>
+          {tabTitles[tab]}
+        </a>
+      ))}
+      {mayWrite(of) && <ServiceActions of={of} empty={!of.instances} />}
+    </RowMenu>
+  )
+}
+
 function Health({ of: { healthy, inTraffic = healthy, instances, subscribers, states } }: { of: ServiceRow }) {
   const tone = !instances && !subscribers ? 'idle' : !inTraffic ? 'bad' : healthy < instances ? 'warn' : 'good'
   return (
-    <span class="row">
+    <span class="row traffic">
       <Status tone={tone}>{instances ? `${number(inTraffic)} / ${number(instances)}` : t.empty}</Status>
+      {instances > 0 && <progress class={`meter ${tone}`} value={inTraffic} max={instances} aria-hidden="true" />}
       {healthy < instances && <Badge tone="warn">{t.sick(number(instances - healthy))}</Badge>}
       {states?.includes('protected') && <Badge tone="warn">{t.protected}</Badge>}
       {states?.includes('overridden') && <Badge tone="info">{t.overridden}</Badge>}
