@@ -102,6 +102,9 @@ q=zone=b
 q=EX
 q=127.0.0.
 sort=subscribers
+sort=failing
+address=127.0.0.7&removed=true
+address=127.0.0.9&removed=true
 size=1
 depth=3
 topics=services,events

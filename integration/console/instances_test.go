@@ -83,7 +83,9 @@ func TestInstances_AreChangedFromTheirRows(t *testing.T) {
 func TestInstances_HealthIsSetAndProductionAsksForItsID(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
-	n.RequireTool(t, "namespace", "create", "prod", "--production")
+	created := n.Raw(t, "POST", "/rollcall/v1/namespaces", "namespace=prod", `{"production":true}`,
+		integration.WithHeader("Content-Type", "application/json"))
+	require.Equal(t, http.StatusOK, created.Status, created.Body)
 	for _, port := range []string{"1", "2"} {
 		r := n.Do(t, "POST", "/nacos/v1/ns/instance",
 			integration.Params{"namespaceId": "prod", "serviceName": "db", "ip": "127.0.0.1", "port": port, "ephemeral": "false"})

@@ -55,7 +55,8 @@ func TestService_NewcomerDrainsTheFirstInstance(t *testing.T) {
 	b.fill("Weight", "5")
 	b.click("Save")
 	b.sees("1 → 5")
-	b.click("Undo")
+	b.sees("Changed 127.0.0.1:8080")
+	b.click("css=.toast:last-child [data-writes]")
 	b.lacks("1 → 5")
 	require.Nil(t, instancesOf(t, n)[0].Override)
 

@@ -8,7 +8,6 @@ import { ConfigurationPage } from '../pages/configuration/configuration'
 import { ComparisonPage } from '../pages/configurations/comparison'
 import { ConfigurationsPage } from '../pages/configurations/configurations'
 import { EventsPage } from '../pages/events/events'
-import { HostPage } from '../pages/host/host'
 import { NodesPage } from '../pages/nodes/nodes'
 import { OverviewPage } from '../pages/overview/overview'
 
@@ -37,6 +36,8 @@ export interface Section {
   pages: Record<string, ComponentType>
 }
 
+const HostPage = lazy(() => import('../pages/host/host').then((m) => m.HostPage))
+
 export const sections: Section[] = [
   {
     name: 'overview',
@@ -54,7 +55,7 @@ export const sections: Section[] = [
     name: 'configurations',
     key: 'c',
     allowed: (where) => may('configuration read', where),
-    pages: { configuration: ConfigurationPage, configurations: ConfigurationsPage, comparison: ComparisonPage },
+    pages: { configuration: ConfigurationPage, configurations: ConfigurationsPage, comparison: ComparisonPage, host: HostPage },
   },
   {
     name: 'clients',
@@ -81,7 +82,11 @@ export const sections: Section[] = [
   },
 ]
 
-export const sectionOf = (page: string) => sections.find((s) => Object.hasOwn(s.pages, page))
+/** Returns the section of a page. Of several, it prefers one that the user may read. */
+export function sectionOf(page: string) {
+  const all = sections.filter((s) => Object.hasOwn(s.pages, page))
+  return all.find((s) => s.allowed()) ?? all[0]
+}
 
 /** Returns the section in which a user starts, if possible one that they may read in a namespace. */
 export const firstSection = (namespace: string) =>

@@ -77,7 +77,7 @@ export function Actions({ of, small }: { of: Instance[]; small?: boolean }) {
 export function RowActions({ of: i, paused, atHost }: { of: Instance; paused?: boolean; atHost?: boolean }) {
   const writer = mayWrite(i)
   return (
-    <div class="row">
+    <div class="row instance-actions">
       {writer && (
         <span class="frequent">
           {mayDrain(i) && (

@@ -1,7 +1,7 @@
 import { toast } from '../../kit/toast'
 import { call, Failure } from '../../lib/api'
 import { messages } from '../../lib/i18n'
-import type { Instance, InstanceChange, InstanceResults, ServiceName } from '../../lib/types.gen'
+import type { Instance, InstanceChange, ServiceName } from '../../lib/types.gen'
 import { nameOf, written } from './data'
 import { words } from './text'
 
@@ -28,18 +28,19 @@ function byCluster<T>(list: Instance[], send: (target: Target) => Promise<T>) {
   return Promise.all([...firsts].map(([cluster, i]) => send({ ...nameOf(i), cluster, address: addresses(cluster) })))
 }
 
-async function forAll(list: Instance[], send: (target: Target) => Promise<InstanceResults>) {
-  const results = await written(byCluster(list, send))
+async function forAll(list: Instance[], route: 'PATCH instances' | 'DELETE instances', change?: InstanceChange) {
+  const results = await written(byCluster(list, (target) => call(route, target, change)))
   const failed = results.flatMap((r) => r.items ?? []).filter((item) => item.error)
   const [first] = failed
   if (first?.error)
-    throw new Failure({
-      ...first.error,
-      text: `${confirmations.partly(failed.length, list.length)}; ${first.address}: ${first.error.text}`,
+    throw new Failure(first.error, {
+      route,
+      changes: true,
+      subject: `${confirmations.partly(failed.length, list.length)}; ${first.address}`,
     })
 }
 
-const patch = (list: Instance[], change: InstanceChange) => forAll(list, (target) => call('PATCH instances', target, change))
+const patch = (list: Instance[], change: InstanceChange) => forAll(list, 'PATCH instances', change)
 const undrain = (list: Instance[]) => written(byCluster(list, (target) => call('DELETE instances/drain', target)))
 const msUntil = (time: string | undefined) => (time ? Math.max(1, Date.parse(time) - Date.now()) : undefined)
 
@@ -106,6 +107,6 @@ export async function clearOverride(i: Instance) {
 }
 
 export async function deregister(list: Instance[]) {
-  await forAll(list, (target) => call('DELETE instances', target))
+  await forAll(list, 'DELETE instances')
   toast(confirmations.deregistered(who(list)))
 }

@@ -1,6 +1,6 @@
 import { useEffect } from 'preact/hooks'
 import { toast } from '../../kit/toast'
-import { call, type Failure, failureOf, type Query, type Route } from '../../lib/api'
+import { call, failureOf, type Query, type Route } from '../../lib/api'
 import { atom } from '../../lib/atom'
 import { serviceLink } from '../../lib/links'
 import { type Liveness, type Loaded, useLoad } from '../../lib/query'
@@ -26,9 +26,6 @@ export const instanceLink = (i: ServiceName & { address: string; cluster?: strin
 /** Turns the failure for something that does not exist into null. */
 export const orNull = <T>(answer: Promise<T>) =>
   answer.catch((e) => (failureOf(e).body.code === 'not-found' ? null : Promise.reject(e)))
-
-/** Leaves out the failure of a read that got no answer: the banner reports that, and no change is in doubt. */
-export const unlessOffline = (failure?: Failure) => (failure?.body.code === 'offline' ? undefined : failure)
 
 const writes = atom(0)
 

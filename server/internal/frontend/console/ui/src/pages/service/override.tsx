@@ -1,6 +1,6 @@
 import { Button } from '../../kit/button'
 import { Facts, Pairs, Text, Time } from '../../kit/display'
-import { common } from '../../kit/text'
+import { actorText, common } from '../../kit/text'
 import { toastFailure } from '../../kit/toast'
 import { messages } from '../../lib/i18n'
 import type { Instance } from '../../lib/types.gen'
@@ -28,7 +28,7 @@ export function Override({ of: i }: { of: Instance }) {
           [words.reason, drain?.reason && <Text whole>{drain.reason}</Text>],
           [words.weight, weight !== undefined && weightOf(i)],
           [words.metadata, metadata && <Pairs of={metadata} />],
-          [t.by, by && <Text>{by}</Text>],
+          [t.by, by && <Text>{actorText(by)}</Text>],
           [common.time, <Time at={time} as="clock" />],
           [t.expires, ends && <Time at={ends} as="clock" />],
         ]}

@@ -10,7 +10,7 @@ import type { Instance, ServiceName } from '../../lib/types.gen'
 import { EventList } from '../events/list'
 import { Actions } from './actions'
 import { copyText, Health } from './cells'
-import { mayWrite, unlessOffline, useLive } from './data'
+import { mayWrite, useLive } from './data'
 import { Explanation } from './explanation'
 import { withoutStart } from './metadata'
 import { Override } from './override'
@@ -39,7 +39,7 @@ export function InstancePanel({ of }: { of: ServiceName & { address: string; clu
   return (
     <Panel title={of.address} onClose={() => setParams({ address: '', in: '' })}>
       <Explanation of={of} health={instance?.health} />
-      <FailureNotice of={unlessOffline(failure)} />
+      <FailureNotice of={failure} />
       {instance && <Details of={instance} />}
       <div class="part">
         <h3>{t.events}</h3>

@@ -7,7 +7,7 @@ import { call } from '../../lib/api'
 import { messages, translate } from '../../lib/i18n'
 import { useAction, useLoad } from '../../lib/query'
 import type { Instance, Probe } from '../../lib/types.gen'
-import { keyOf, mayWrite, nameOf, unlessOffline } from './data'
+import { keyOf, mayWrite, nameOf } from './data'
 import { words } from './text'
 
 const t = messages({
@@ -52,7 +52,7 @@ export function Check({ of: i }: { of: Instance }) {
           ...(probes ?? []).map((p): [string, preact.ComponentChild] => [`${common.node} ${p.node}`, <Result of={p} />]),
         ]}
       />
-      <FailureNotice of={probe.failure ?? unlessOffline(failure)} />
+      <FailureNotice of={probe.failure ?? failure} />
       {mayWrite(i) && (
         <div>
           <Button small writes busy={probe.busy} onClick={probe.run}>

@@ -2,7 +2,7 @@ import { Status, Text, Time } from '../../kit/display'
 import { Card } from '../../kit/layout'
 import { Await } from '../../kit/notice'
 import { type Column, Table } from '../../kit/table'
-import { common } from '../../kit/text'
+import { actorText, common } from '../../kit/text'
 import type { Query } from '../../lib/api'
 import { messages, translate } from '../../lib/i18n'
 import { type Liveness, useQuery } from '../../lib/query'
@@ -64,7 +64,7 @@ export function Removed({ of, leading = [] }: { of: ReturnType<typeof useRemoved
 }
 
 function Cause({ of: { reason = '', cause, actor } }: { of: Explanation }) {
-  const details = [cause && translate(causes, cause), cause === 'operator request' && actor]
+  const details = [cause && translate(causes, cause), cause === 'operator request' && actor && actorText(actor)]
   return (
     <>
       <Status tone={toneOf(reason)}>{translate(kinds, reason)}</Status>

@@ -76,14 +76,16 @@ export function ServicePage() {
         curl(route, service),
       ]}
     >
-      <Tabs
-        label={service.service}
-        of={tabNames.map((n) => ({
-          name: tabTitles[n],
-          link: serviceLink(service, { tab: n !== 'instances' && n }),
-          current: n === tab,
-        }))}
-      />
+      <div class="service-tabs">
+        <Tabs
+          label={service.service}
+          of={tabNames.map((n) => ({
+            name: tabTitles[n],
+            link: serviceLink(service, { tab: n !== 'instances' && n }),
+            current: n === tab,
+          }))}
+        />
+      </div>
       {tab === 'instances' && <Instances service={service} about={data} />}
       {tab === 'callers' && <Callers service={service} />}
       {tab === 'graph' && <Graph service={service} />}
