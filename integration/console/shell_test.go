@@ -1,6 +1,8 @@
 package console
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -165,10 +167,24 @@ func TestShell_FirstLoad_StaysSmall_AndAMissingChunkIsReported(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
 	register(t, n, "orders", 8080, nil)
+	register(t, n, "orders", 8081, integration.Params{"healthy": "false"})
 	storeIn(t, n, "", "app.txt", "text")
 	node := &httputil.ReverseProxy{ErrorLog: log.New(io.Discard, "", 0), Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(&url.URL{Scheme: "http", Host: n.Addr()})
 	}}
+	var sent atomic.Int64
+	node.ModifyResponse = func(r *http.Response) error {
+		path := r.Request.URL.Path
+		if !strings.HasPrefix(path, "/console/") || path == "/console/editor.js" {
+			return nil
+		}
+		body, err := io.ReadAll(r.Body)
+		sent.Add(int64(len(body)))
+		r.Header.Set("Cache-Control", "no-store")
+		err = errors.Join(err, r.Body.Close())
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		return err
+	}
 	var upgraded atomic.Bool
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if upgraded.Load() && strings.Contains(r.URL.Path, "/chunk-") {
@@ -183,19 +199,24 @@ func TestShell_FirstLoad_StaysSmall_AndAMissingChunkIsReported(t *testing.T) {
 	b.visit("")
 	b.logIn("anna", password)
 
-	// All pages at which a visit begins, in both languages.
-	for place, text := range map[string]string{"overview": "orders", "services": "orders", "configurations": "app.txt"} {
+	// Chinese needs the most files. The editor has a limit of its own.
+	b.show(look{"zh", "light", 1280})
+	for place, text := range map[string]string{
+		"overview": "127.0.0.1:8081", "services": "orders", "service?name=orders": "127.0.0.1:8081",
+		"configurations": "app.txt", "configuration?id=app.txt": "历史版本", "settings": "默认命名空间",
+	} {
+		b.do(chromedp.Navigate("about:blank"))
+		sent.Store(0)
 		b.visit(place)
 		b.sees(text)
+		eval[bool](b, "new Promise((resume) => requestIdleCallback(() => resume(true), {timeout: 1000}))")
+		t.Log(place, sent.Load(), "bytes")
+		require.Greater(t, sent.Load(), int64(50<<10), "nothing comes from a cache")
+		require.LessOrEqual(t, sent.Load(), int64(100<<10), place)
 	}
-	b.show(look{"zh", "light", 1280})
-	b.sees("概览")
 	b.show(look{"en", "light", 1280})
-	size := eval[int](b, `[...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')]
-		.filter((e) => e.name.includes('/console/')).reduce((sum, e) => sum + e.encodedBodySize, 0)`)
-	t.Log(size, "bytes")
-	require.Greater(t, size, 50<<10, "the browser reports the sizes")
-	require.LessOrEqual(t, size, 100<<10)
+	b.do(chromedp.Navigate("about:blank"))
+	b.visit("services")
 
 	upgraded.Store(true)
 	b.click("Settings")

@@ -3,17 +3,18 @@ import { lazy } from '../kit/lazy'
 import { messages } from '../lib/i18n'
 import { href, place } from '../lib/router'
 import { may, type Resource } from '../lib/session'
-import { ClientsPage } from '../pages/clients/clients'
-import { ConfigurationPage } from '../pages/configuration/configuration'
-import { ComparisonPage } from '../pages/configurations/comparison'
 import { ConfigurationsPage } from '../pages/configurations/configurations'
 import { EventsPage } from '../pages/events/events'
 import { NodesPage } from '../pages/nodes/nodes'
 import { OverviewPage } from '../pages/overview/overview'
-
 import { ServicePage } from '../pages/service/service'
-
 import { ServicesPage } from '../pages/services/services'
+
+// Loaded on demand. The pages that help during a failure are not: the node may no longer serve their code.
+const ClientsPage = lazy(() => import('../pages/clients/clients').then((m) => m.ClientsPage))
+const ComparisonPage = lazy(() => import('../pages/configurations/comparison').then((m) => m.ComparisonPage))
+const ConfigurationPage = lazy(() => import('../pages/configuration/configuration').then((m) => m.ConfigurationPage))
+const SettingsPage = lazy(() => import('../pages/settings/settings').then((m) => m.SettingsPage))
 
 export const titles = messages({
   overview: ['Overview', '概览'],
@@ -78,7 +79,7 @@ export const sections: Section[] = [
   {
     name: 'settings',
     allowed: () => may('operator read'),
-    pages: { settings: lazy(() => import('../pages/settings/settings').then((m) => m.SettingsPage)) },
+    pages: { settings: SettingsPage },
   },
 ]
 

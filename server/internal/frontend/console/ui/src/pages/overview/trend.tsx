@@ -23,16 +23,13 @@ function ceiling(most: number): number {
   return unit * ([1, 2, 5].find((n) => n * unit >= most) ?? 10)
 }
 
-const zone = () =>
-  new Intl.DateTimeFormat(locale(), { timeZoneName: 'short' }).formatToParts().find((p) => p.type === 'timeZoneName')?.value
-
 /** The bars of recent values, the newest at the right. The figure is the last value, or the one that the user points at. */
 export function Trend({ title, samples, show }: Props) {
   const [chosen, setChosen] = useState<number>() // counted from the newest
   const back = Math.min(chosen ?? 0, samples.length - 1)
   const sample = chosen === undefined ? (samples.findLast((s) => s.value !== undefined) ?? samples.at(-1)) : samples.at(-1 - back)
   const figure = sample?.value === undefined ? '–' : show(sample.value)
-  const time = sample ? `${clock(sample.time)} ${zone()}` : t.none
+  const time = sample ? clock(sample.time) : t.none
   const top = ceiling(Math.max(0, ...samples.map((s) => s.value ?? 0)) || 1)
   const bars = samples.map(({ value }, n) =>
     value ? `M${slots - samples.length + n + 0.5} 100v${-Math.max(1.5, (value / top) * 100)}` : '',
