@@ -24,6 +24,7 @@ const t = messages({
   changed: ['Changed', '最近变更'],
   edit: ['Edit', '编辑'],
   view: ['View', '查看'],
+  code: ['Client code', '示例代码'],
   compare: ['Compare', '对比'],
   export: ['Export', '导出'],
   remove: ['Remove…', '删除…'],
@@ -71,6 +72,7 @@ export function ConfigList({ query, empty }: ListProps) {
       <a href={configLink(c, { tab: 'history' })}>{words.history}</a>
       <a href={configLink(c, { tab: 'listeners' })}>{words.listeners}</a>
       <a href={configLink(c, { tab: 'compare' })}>{t.compare}</a>
+      <a href={configLink(c, { code: true })}>{t.code}</a>
       {actions([c], true)}
     </RowMenu>
   )
