@@ -61,7 +61,8 @@ func TestInstances_AreChangedFromTheirRows(t *testing.T) {
 	require.NotZero(t, instancesOf(t, n)[2].Override.Drain.Until, "a new reason keeps the end")
 
 	// A failed wait is a read.
-	eval[bool](b, `window.realFetch = fetch, window.fetch = (url, init) => url.includes('/wait') ? Promise.reject() : realFetch(url, init), true`)
+	eval[bool](b, `window.realFetch = fetch,
+		window.fetch = (url, init) => url.includes('/wait') ? Promise.reject(new TypeError()) : realFetch(url, init), true`)
 	b.sees("so it is not known which callers have the new list")
 	require.NotContains(t, b.text(), "may not have been made")
 	eval[bool](b, "window.fetch = realFetch, true")

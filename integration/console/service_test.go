@@ -56,7 +56,7 @@ func TestService_NewcomerDrainsTheFirstInstance(t *testing.T) {
 	b.click("Save")
 	b.sees("1 → 5")
 	b.sees("Changed 127.0.0.1:8080")
-	b.click("css=.toast:last-child [data-writes]")
+	b.click("Undo")
 	b.lacks("1 → 5")
 	require.Nil(t, instancesOf(t, n)[0].Override)
 
