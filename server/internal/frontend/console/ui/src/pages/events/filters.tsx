@@ -11,7 +11,7 @@ const t = messages({
   dataId: ['Data ID', 'Data ID'],
   kind: ['Kind', '类型'],
   actor: ['Actor', '操作者'],
-  actorHint: ['User, client or node', '用户、客户端或节点'],
+  actorHint: ['User or node', '用户或节点'],
   exact: ['Whole name', '完整名称'],
   addressHint: ['ip or ip:port', 'ip 或 ip:port'],
   last: [(time: string) => `Last ${time}`, (time) => `最近 ${time}`],

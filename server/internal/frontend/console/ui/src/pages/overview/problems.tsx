@@ -30,7 +30,7 @@ function placeOf({ code, namespace, group = '', service }: Problem): string {
     const tab = code === 'check-misconfigured' && 'settings'
     return serviceLink({ namespace: namespace ?? '', group, service }, { tab })
   }
-  if (code === 'no-instances' || code === 'link-gone') return href('services', { sort: 'subscribers' })
+  if (code === 'no-instances' || code === 'link-gone') return href('services', { sort: 'failing' })
   if (code === 'history-quota') return href('configurations')
   if (code.endsWith('switch')) return href('settings', { tab: 'switches' })
   if (code === 'limit' || code === 'dns-namespace') return href('settings', { tab: 'namespaces' })

@@ -1,0 +1,100 @@
+package console
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/require"
+
+	"rollcall/integration"
+)
+
+func TestOverview_CausesSearchEventsAndClients(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	const dubbo = "providers:org.example.shop.inventory.api.WarehouseReservationService:1.0.0:east"
+	app := application(t, n, "storefront", "2.5.1")
+	app.Register(t, integration.Service{Name: dubbo}, integration.Instance("127.0.0.8", 20880)).OK(t)
+	register(t, n, "db", 1, integration.Params{"ephemeral": "false"}) // nothing listens there
+	for k := range 6 {
+		register(t, n, fmt.Sprint("orders-", k), 8080+k, integration.Params{"healthy": "false", "namespaceId": "prod"})
+	}
+	register(t, n, "mail", 25, integration.Params{
+		"ip": "127.0.0.9", "namespaceId": "prod",
+		"metadata": `{"preserved.heart.beat.interval":"500","preserved.heart.beat.timeout":"1000","preserved.ip.delete.timeout":"2000"}`,
+	})
+	storeConfig(t, n, "app.yaml", "a: 1", integration.Params{"group": "DEFAULT_GROUP"})
+	storeConfig(t, n, "App-old.yaml", "a: 1", integration.Params{"tenant": "prod"})
+	require.Equal(t, 200, n.Do(t, "DELETE", "/nacos/v1/cs/configs", integration.Params{"tenant": "prod", "group": "SHOP", "dataId": "App-old.yaml"}).Status)
+	at := func(b *tab, part string) {
+		t.Helper()
+		b.until("the place has "+part, func() bool { return strings.Contains(eval[string](b, "location.hash"), part) })
+	}
+
+	// Events name the application, also after it has gone.
+	b := open(t, n, "events?everywhere=true")
+	b.sees("Registered "+dubbo+" 127.0.0.8:20880 storefront", "Expired mail")
+	eval[bool](b, "scrollTo(0, 1000), true")
+	b.shoot("events-dubbo")
+	eval[bool](b, "scrollTo(0, 0), true")
+	app.Abort(t)
+	b.sees("Connection lost " + dubbo)
+	b.sees("127.0.0.8:20880 storefront")
+	b.click("127.0.0.8:20880")
+	at(b, "host?ip=127.0.0.8")
+
+	// The search finds what is gone, in another namespace.
+	b.press("/127.0.0.9")
+	b.sees("127.0.0.9:25 Gone Instance · mail Namespace: prod")
+	b.click("css=[role=option]:has(.badge.bad)")
+	b.sees("its heartbeats stopped")
+	b.visit("clients?ns=public")
+	b.press("/app")
+	b.sees("app.yaml Configuration · DEFAULT_GROUP Namespace: public App-old.yaml Removed Configuration · SHOP Namespace: prod")
+	b.shoot("search-removed")
+	b.press(kb.ArrowDown + kb.Enter)
+	b.sees("Roll back")
+
+	// A client is one search away, with the configurations that it listens to.
+	listener := integration.Connect(t, n.GRPCAddr(), integration.WithSetup(integration.Fields{
+		"clientVersion": "Nacos-Java-Client:v2.5.1", "labels": integration.Fields{"source": "sdk", "module": "config", "AppName": "Billing"},
+	}))
+	listenToAppYAML(t, listener, "a: 1")
+	b.press("/billing" + kb.Enter)
+	b.sees("Listens to 1 app.yaml", "Up to date")
+	b.shoot("client-listens")
+	b.click("css=tr.chosen [popovertarget]")
+	b.click("Host")
+	at(b, "host?ip=")
+
+	// Problems of one kind share a card, and state their causes.
+	b.visit("overview?ns=public")
+	b.sees("orders-0 in namespace prod: 1 of 1 instances are unhealthy: registered as unhealthy", "7 problems", "Configurations 1 ")
+	require.Equal(t, 1, strings.Count(b.text(), "Unhealthy instances"))
+	require.NotContains(t, b.text(), "rollcall explain")
+	b.shoot("overview-problems")
+	b.click("Show 3 more")
+	b.sees("db: 1 of 1 instances are unhealthy: TCP check failed: connection refused")
+
+	// Keys and the pointer choose a sample of a chart.
+	const changes = "document.querySelectorAll('.plot')[1]"
+	b.until("the chart has a sample", func() bool { return eval[bool](b, changes+".ariaValueMax > 0") })
+	eval[bool](b, changes+".focus(), true")
+	b.press(kb.Home)
+	b.until("the key chooses the first sample", func() bool { return eval[bool](b, changes+".ariaValueNow == 1 && !!"+changes+".querySelector('.cursor')") })
+	first := eval[string](b, changes+".ariaValueText")
+	require.Regexp(t, `^[\d.]+, .*\d\d:\d\d:\d\d [A-Z]`, first)
+	box := eval[[]float64](b, "(({x, y}) => [x, y])("+changes+".getBoundingClientRect())")
+	eval[bool](b, changes+".blur(), true")
+	b.until("the cursor goes", func() bool { return !b.offers("css=.cursor") })
+	b.do(chromedp.MouseEvent(input.DispatchMouseEventTypeMouseMoved, box[0]+5, box[1]+5))
+	b.until("the pointer chooses it", func() bool { return b.offers("css=.cursor") && eval[string](b, changes+".ariaValueText") == first })
+	b.shoot("overview-chart")
+	b.sees("Services 7 1 in public")
+	b.click("1 in public")
+	b.sees("All 1 ")
+}
