@@ -92,9 +92,9 @@ func mayDiffer() *regexp.Regexp {
 func requireServed(t *testing.T, statuses map[string]map[string]bool) {
 	t.Helper()
 	neverServed := regexp.MustCompile(strings.Join([]string{
-		`^(POST|DELETE) .*/service$|/dismiss$`,               // all services have instances
-		`^PUT .*/health(/instance)?$|^P.*/checks/\w+$`,       // they are ephemeral
-		`/v3/.*/(history|beta)$|/session$|/login$|/\{file}$`, // the test has no such row, release, password or file
+		`^(POST|DELETE) .*/service$|/dismiss$`,                        // all services have instances
+		`^PUT .*/health(/instance)?$|^P.*/checks/\w+$`,                // they are ephemeral
+		`/v3/.*/(history|beta)$|/(session|login|password)$|/\{file}$`, // the test has no such row, release, password or file
 	}, "|"))
 	for e, seen := range statuses {
 		delete(seen, "403")

@@ -108,7 +108,8 @@ func (b *tab) note(m chromedp.ConsoleMessage) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	failed, ofAPI := m.Type == "error" || m.Exception != nil, m.Source == "network" && strings.Contains(m.URL, "/rollcall/v1/")
-	stopped := strings.HasPrefix(m.URL, b.base) && strings.Contains(m.Text, "net::ERR_CONNECTION_") // a browser loads the icon at any time
+	broken := strings.Contains(m.Text, "net::ERR_CONNECTION_") || strings.Contains(m.Text, "net::ERR_EMPTY_RESPONSE")
+	stopped := broken && strings.HasPrefix(m.URL, b.base) // a browser loads the icon at any time
 	if failed && !ofAPI && !stopped {
 		b.faults = append(b.faults, m.URL+": "+m.Text)
 	}
