@@ -75,7 +75,7 @@ export const errors: Record<string, Wording> = {
 
   // Reasons.
   'credentials.oldPassword': ['The current password is wrong.', '当前密码错误。'],
-  credentials: ['The name or the password is wrong, or the user is disabled.', '用户名或密码错误，或该用户已停用。'],
+  credentials: ['The name or the password is wrong, or the user is disabled.', '用户名或密码错误，或该用户已被禁用。'],
   'token-invalid': logInAgain,
   'token-expired': logInAgain,
   'token-foreign': logInAgain,
@@ -88,8 +88,8 @@ export const errors: Record<string, Wording> = {
     '配置内容[第 {line} 行第 {column} 列]有语法错误。请修正，或改用其他格式。',
   ],
   encoding: [
-    'The file[ {value}] is not UTF-8 text; it may be GBK. Save it as UTF-8 and try again, or skip invalid files.',
-    '文件{value}不是 UTF-8 文本，可能是 GBK 编码。请另存为 UTF-8 后重试，或跳过无效文件。',
+    'The file[ {value}] is not UTF-8 text; it may be GBK. Save it as UTF-8 and try again, or skip the files that cannot be published.',
+    '文件{value}不是 UTF-8 文本，可能是 GBK 编码。请另存为 UTF-8 后重试，或跳过无法发布的文件。',
   ],
   'anonymous-clients': [
     'Clients without credentials use this node, and the first user locks them out. Give them credentials, or confirm that you accept this.',
@@ -97,7 +97,7 @@ export const errors: Record<string, Wording> = {
   ],
   copy: [
     'These instances are copies from another registry. Drain or change them where they are registered.',
-    '这些实例是其他注册中心的副本，请到原注册中心摘流或修改。',
+    '这些实例是其他注册中心的副本，请到源注册中心摘流或修改。',
   ],
   'node-unreachable': [
     'The node {value} is down or cannot be reached. Start or reconnect it, and try again.',
@@ -190,8 +190,8 @@ export const errors: Record<string, Wording> = {
   'PATCH checks/settings invalid.port': '检查端口必须是 1 到 65535 之间的数字；MySQL 检查固定使用实例的端口。',
   'invalid.interval': '检查间隔必须在 500 毫秒到 10 分钟之间。',
   'invalid.timeout': '超时时间必须在 100 毫秒到 30 秒之间。',
-  'invalid.rise': '连续成功次数必须在 1 到 100 之间。',
-  'invalid.fall': '连续失败次数必须在 1 到 100 之间。',
+  'invalid.rise': '健康所需成功次数必须在 1 到 100 之间。',
+  'invalid.fall': '不健康所需失败次数必须在 1 到 100 之间。',
   'invalid.expectedCode': '期望的状态码必须在 100 到 599 之间，且只适用于 HTTP 检查。',
   'invalid.path': '路径必须是合法的 URL 路径（`%` 写作 `%25`），且只适用于 HTTP 检查。',
   'invalid.headers': '每个请求头的格式应为 `名称:值`，例如 `Accept:text/plain`。',
@@ -230,7 +230,7 @@ export const errors: Record<string, Wording> = {
   ],
   'POST configs/import format.body': [
     'The file is no zip or MySQL dump, or it is damaged or has a password. Export or pack it again.',
-    '该文件不是 zip 压缩包或 MySQL 导出文件，或者已损坏、设有密码。请重新导出或打包。',
+    '该文件不是 zip 压缩包或 MySQL 转储，或者已损坏、设有密码。请重新导出或打包。',
   ],
   'POST configs/import required.body': [
     'The file has no configuration. In a zip, each one is a file `GROUP/DATA_ID`.',

@@ -196,7 +196,7 @@ export const templates: Record<string, string> = {
   'weight.value': '{weight}',
   'health.details': '{health}[，最后一次心跳在 {lastHeartbeat}][；{probes}][；{doubt}]',
   'health.connection': '通过 gRPC 连接注册',
-  'health.copy': '在原注册中心{health:word}',
+  'health.copy': '在源注册中心{health:word}',
   'health.heartbeat': '心跳未超时',
   'health.no-heartbeat': '已有 {duration:duration}没有心跳',
   'health.no-heartbeat-known': '至少 {duration:duration}没有心跳',
