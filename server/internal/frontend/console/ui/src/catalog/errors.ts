@@ -228,6 +228,7 @@ export const errors: Record<string, Wording> = {
     'Write each label as `key=value`, without spaces.',
     '标签的格式为 `key=value`，键和值都不能为空，也不能包含空格。',
   ],
+  'conflict.as': ['A copy needs another Data ID, group or namespace than its original.', '副本的 Data ID、分组或命名空间须与源配置不同。'],
   'POST configs/import format.body': [
     'The file is no zip or MySQL dump, or it is damaged or has a password. Export or pack it again.',
     '该文件不是 zip 压缩包或 MySQL 转储，或者已损坏、设有密码。请重新导出或打包。',

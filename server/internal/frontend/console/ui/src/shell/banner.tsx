@@ -14,10 +14,10 @@ const t = messages({
   offline: ['No connection to the node. Trying again…', '与节点的连接已断开，正在重试…'],
   age: [(age: string) => `The data on this page is ${age} old.`, (age) => `本页数据是 ${age}前的。`],
   openOn: [(node: string) => `Open on ${node}`, (node) => `在 ${node} 上打开`],
-  noLeader: ['No quorum: changes cannot be saved', '无法形成多数派，变更无法保存'],
+  noLeader: ['No quorum: changes cannot be saved', '已失去多数派，变更无法保存'],
   effect: [
     'This node has no leader. Configurations, persistent instances and settings are read-only, and may be outdated. Clients are still served.',
-    '本节点当前没有 Leader。配置、持久化实例和设置只能读取，且可能不是最新的；客户端仍可正常访问。',
+    '本节点当前没有主节点。配置、持久化实例和设置只能读取，且可能不是最新的；客户端仍可正常访问。',
   ],
 })
 

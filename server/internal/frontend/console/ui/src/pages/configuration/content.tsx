@@ -4,6 +4,7 @@ import { Badge, Status, Text } from '../../kit/display'
 import { Select } from '../../kit/form'
 import { Icon } from '../../kit/icon'
 import { Card } from '../../kit/layout'
+import { Said } from '../../kit/message'
 import { NamespaceBadge } from '../../kit/namespace'
 import { Notice } from '../../kit/notice'
 import { toast } from '../../kit/toast'
@@ -215,7 +216,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
               {problem ? (
                 <>
                   <Status tone="bad">{syntaxText.at(problem.line ?? 1)}</Status>
-                  <Text>{problem.message}</Text>
+                  <Said text={problem.message} />
                   <Button small onClick={() => editor.current?.showProblem()}>
                     {t.show}
                   </Button>
@@ -223,7 +224,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
               ) : verdict?.warning ? (
                 <>
                   <Status tone="warn">{syntaxText.warning(verdict.line ?? 1)}</Status>
-                  <Text>{verdict.message}</Text>
+                  <Said text={verdict.message} />
                 </>
               ) : (
                 verdict?.format && <Status tone="good">{syntaxText.valid(verdict.format)}</Status>

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import { Text } from '../../kit/display'
 import { Checkbox, Chips, Field, Input } from '../../kit/form'
+import { Said } from '../../kit/message'
 import { Notice } from '../../kit/notice'
 import { messages } from '../../lib/i18n'
 import type { ConfigRule, SyntaxVerdict } from '../../lib/types.gen'
@@ -93,7 +93,7 @@ export function Review({ name, edited, before, after, releases, problem, note, o
             </Checkbox>
           }
         >
-          <Text>{problem.message}</Text>
+          <Said text={problem.message} />
         </Notice>
       )}
       <NoteField value={note} onChange={onNote} />

@@ -19,7 +19,7 @@ const t = messages({
   dismiss: ['Dismiss', '忽略'],
   dismisses: [
     'Do this only if the service is retired. Its callers still have no instance, but that is no longer reported.',
-    '仅在服务已下线时执行。其调用方仍然没有可用实例，但不再报告此问题。',
+    '仅在服务已停用时执行。其调用方仍然没有可用实例，但不再报告此问题。',
   ],
 })
 

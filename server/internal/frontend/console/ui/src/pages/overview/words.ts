@@ -44,7 +44,7 @@ export const advice = messages({
   'fix.list-causes': ['', ''],
   'fix.end-outage': [
     'Bring an instance back. If the service is retired, dismiss the problem.',
-    '请恢复实例；如果服务已下线，可忽略此问题。',
+    '请恢复实例；如果服务已停用，可忽略此问题。',
   ],
   'fix.repair-instances': ['Repair the instances.', '请修复这些实例。'],
   'fix.correct-check': ['Correct the check in the settings of the service.', '请在服务的设置中修正健康检查。'],
@@ -59,6 +59,6 @@ export const advice = messages({
   'fix.undrain-node': ['Finish the maintenance, or let the node accept clients again.', '请完成维护，或让该节点恢复接入客户端。'],
   'fix.reconnect-or-remove': [
     'Start or reconnect the node. If it is gone for good, remove it in the list of nodes.',
-    '请启动该节点或恢复其网络连接；如果它已永久下线，请在节点列表中将其移除。',
+    '请启动该节点或恢复其网络连接；如果它已无法恢复，请在节点列表中将其移除。',
   ],
 })

@@ -4,8 +4,9 @@ import { FormDialog } from '../../kit/dialog'
 import { Facts, Text, Time } from '../../kit/display'
 import { Checkbox, Field, FileInput, Input } from '../../kit/form'
 import { Card } from '../../kit/layout'
+import { FailureText } from '../../kit/message'
 import { FailureNotice, Notice } from '../../kit/notice'
-import { failureOf, request } from '../../lib/api'
+import { Failure, failureOf, request } from '../../lib/api'
 import { saveFile } from '../../lib/download'
 import { bytes, number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
@@ -84,14 +85,14 @@ export function Backup() {
 }
 
 function Save() {
-  const [saved, setSaved] = useState<Restored | string>()
+  const [saved, setSaved] = useState<Restored | Failure>()
   const { run, busy, failure } = useAction(async (stale: boolean) => {
     setSaved(undefined)
     const name = `rollcall-${new Date().toISOString().slice(0, 19).replaceAll(':', '')}Z.backup`
     const file = new File([await (await request('GET snapshot', { stale })).blob()], name)
     saveFile(file, name)
     // A download that the node has broken off looks like a whole one. Only its checksum tells.
-    setSaved(await restore({ file, withoutSealed: true }, true).catch((error) => failureOf(error).message))
+    setSaved(await restore({ file, withoutSealed: true }, true).catch(failureOf))
   })
   return (
     <Card title={t.saveTitle}>
@@ -106,9 +107,9 @@ function Save() {
         {failure?.body.code === 'unavailable' && <Button onClick={() => run(true)}>{t.stale}</Button>}
       </div>
       <FailureNotice of={failure} />
-      {typeof saved === 'string' ? (
+      {saved instanceof Failure ? (
         <Notice tone="warn" title={t.unverified}>
-          {saved}
+          <FailureText of={saved} />
         </Notice>
       ) : (
         saved && <Content title={t.saved} of={saved} />

@@ -58,7 +58,7 @@ const fields = messages({
   version: ['Version', '版本'],
   origin: ['From version', '来源版本'],
   release: ['Gray release', '灰度'],
-  note: ['Note', '备注'],
+  note: ['Note', '变更说明'],
   broken: ['Syntax error', '语法错误'],
   time: ['Time', '时间'],
   services: ['Services', '服务'],
