@@ -42,6 +42,10 @@ const accountName = (en: string, zh: string): Wording => [
   `${zh}须为 1 到 128 个字符，不能包含空格、冒号和斜杠，也不能是 \`.\` 或 \`..\`。`,
 ]
 const logInAgain: Wording = ['Your session has ended. Log in again.', '登录已失效，请重新登录。']
+const alone: Wording = [
+  'A standalone node cannot be drained: its clients have no other node.',
+  '单机节点无法摘流：没有其他节点可以接管其客户端。',
+]
 const changed: Wording = [
   'The configuration has changed in the meantime. Look at its present version, and repeat your change.',
   '配置已被他人修改。请查看最新版本后重新操作。',
@@ -228,7 +232,10 @@ export const errors: Record<string, Wording> = {
     'Write each label as `key=value`, without spaces.',
     '标签的格式为 `key=value`，键和值都不能为空，也不能包含空格。',
   ],
-  'conflict.as': ['A copy needs another Data ID, group or namespace than its original.', '副本的 Data ID、分组或命名空间须与源配置不同。'],
+  'conflict.as': [
+    'A copy needs another Data ID, group or namespace than its original.',
+    '副本的 Data ID、分组或命名空间须与源配置不同。',
+  ],
   'POST configs/import format.body': [
     'The file is no zip or MySQL dump, or it is damaged or has a password. Export or pack it again.',
     '该文件不是 zip 压缩包或 MySQL 转储，或者已损坏、设有密码。请重新导出或打包。',
@@ -294,6 +301,12 @@ export const errors: Record<string, Wording> = {
     '密钥无效，请提供生成该备份的集群的密钥文件。',
   ],
   'DELETE nodes/{node} invalid.node': '该节点仍在运行，移除后会被重新加入。请先停止它。',
+  'conflict.node': alone,
+  'POST drain conflict': alone,
+  'POST leave conflict': [
+    'This node is standalone, or the others would have no quorum without it. Start or remove dead nodes first.',
+    '该节点为单机运行，或退出后其余节点不足多数派。请先启动或移除已宕机的节点。',
+  ],
   'unknown.node': ['The node is no longer a member of the cluster.', '该节点已不是集群成员。'],
 }
 

@@ -99,8 +99,7 @@ export const phrases: Record<string, string> = {
   'it is metadata, but not that of this set': '是其他导出包的元数据',
   'it is in a directory within a group': '位于分组下的子目录中',
   'it is not in the directory of a group': '不在任何分组的目录中',
-  'it is a MySQL dump. To publish the configurations in it, name that file itself, unpacked':
-    '这是 MySQL 转储，请解压后单独导入',
+  'it is a MySQL dump. To publish the configurations in it, name that file itself, unpacked': '这是 MySQL 转储，请解压后单独导入',
   '%s has no item for it': '{1} 中没有对应的条目',
   '%s has an item for it, but there is no such file': '{1} 中有对应的条目，但文件不存在',
   '%s has the unknown key %s, which is ignored': '已忽略 {1} 中的未知字段 {2}',
