@@ -42,10 +42,6 @@ const accountName = (en: string, zh: string): Wording => [
   `${zh}须为 1 到 128 个字符，不能包含空格、冒号和斜杠，也不能是 \`.\` 或 \`..\`。`,
 ]
 const logInAgain: Wording = ['Your session has ended. Log in again.', '登录已失效，请重新登录。']
-const alone: Wording = [
-  'A standalone node cannot be drained: its clients have no other node.',
-  '单机节点无法摘流：没有其他节点可以接管其客户端。',
-]
 const changed: Wording = [
   'The configuration has changed in the meantime. Look at its present version, and repeat your change.',
   '配置已被他人修改。请查看最新版本后重新操作。',
@@ -301,8 +297,10 @@ export const errors: Record<string, Wording> = {
     '密钥无效，请提供生成该备份的集群的密钥文件。',
   ],
   'DELETE nodes/{node} invalid.node': '该节点仍在运行，移除后会被重新加入。请先停止它。',
-  'conflict.node': alone,
-  'POST drain conflict': alone,
+  'conflict.node': [
+    'A standalone node cannot be drained: its clients have no other node.',
+    '单机节点无法摘流：没有其他节点可以接管其客户端。',
+  ],
   'POST leave conflict': [
     'This node is standalone, or the others would have no quorum without it. Start or remove dead nodes first.',
     '该节点为单机运行，或退出后其余节点不足多数派。请先启动或移除已宕机的节点。',

@@ -54,7 +54,7 @@ export const templates: Record<string, string> = {
   'service.out-of-traffic': '[{disabled} 个已下线|{drained} 个已摘流|{unhealthy} 个不健康|{noWeight} 个权重为 0]',
   'service.protected': '已触发保护阈值，客户端也会拿到不健康的实例；{total} 个实例中 {healthy} 个健康',
   'service.unhealthy': '{total} 个实例中 {count} 个不健康',
-  'service.caused': '{problem}[：{causes:；}]',
+  'service.caused': '{problem}[。原因：{causes:；}]',
   'service.check-misconfigured': '按当前设置无法检查 {count} 个实例',
   'service.check-unreachable': '{count} 个实例从未被探测到，按注册时的状态列出',
   'service.check-disputed': '{count} 个实例只有部分节点能探测到，按健康列出',

@@ -24,19 +24,19 @@ const t = messages({
     (n) => `将摘流 ${number(n)} 个实例，所在命名空间：`,
   ],
   emptied: ['No instance will be left in traffic in:', '以下服务将没有实例接收流量：'],
-  leftOut: ['Instances that you may not change stay in traffic.', '您无权修改的实例仍会接收流量。'],
+  leftOut: ['Instances that you may not change stay in traffic.', '你无权修改的实例仍会接收流量。'],
   copies: [
     'Copies from another registry stay in traffic. Drain them there.',
     '其他注册中心的副本仍会接收流量，请在源注册中心摘流。',
   ],
-  hidden: ['This also drains instances of services that you may not read.', '您无权查看的服务中的实例也会被摘流。'],
+  hidden: ['This also drains instances of services that you may not read.', '你无权查看的服务中的实例也会被摘流。'],
   enabled: [
     (n: number) => `${plural(n, 'instance')} of this host ${n === 1 ? 'is' : 'are'} not drained.`,
     (n) => `该主机还有 ${number(n)} 个实例未摘流。`,
   ],
   readable: [
     'This covers only the services that you may read. The host may run others.',
-    '仅涵盖您有权查看的服务，该主机上可能还运行着其他服务。',
+    '仅涵盖你有权查看的服务，该主机上可能还运行着其他服务。',
   ],
 })
 

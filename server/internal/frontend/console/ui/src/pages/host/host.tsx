@@ -21,7 +21,7 @@ import { HostDrain, HostDrainButton } from './drain'
 import { None, placeColumns, useInstances } from './parts'
 
 const t = messages({
-  about: ['Host · all namespaces that you may read', '主机 · 您有权查看的全部命名空间'],
+  about: ['Host · all namespaces that you may read', '主机 · 你有权查看的全部命名空间'],
   none: ['No instance is registered at this address', '该地址没有已注册的实例'],
   unnamed: ['No address is given', '未指定地址'],
   how: ['Search for an IP address to see its host.', '搜索 IP 地址即可查看对应的主机。'],

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
-import { Facts, Status, Text } from '../../kit/display'
+import { Facts, Status } from '../../kit/display'
+import { Said } from '../../kit/message'
 import { FailureNotice } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { call } from '../../lib/api'
@@ -70,7 +71,7 @@ function Result({ of: { result = '', reason, tookMs } }: { of: { result?: string
       <Status tone={result === 'passed' ? 'good' : 'warn'}>{translate(results, result)}</Status>{' '}
       <span class="muted">{tookMs} ms</span>
       <p>
-        <Text whole>{reason}</Text>
+        <Said text={reason} />
       </p>
     </>
   )
