@@ -218,7 +218,11 @@ func strictRule(asked api.ConfigRule) (rule appconfig.Rule, err error) {
 	}
 	members := strings.Split(asked.Addresses, ",")
 	for n, member := range members {
-		if members[n], err = strictAddress(strings.TrimSpace(member)); err != nil {
+		member = strings.TrimSpace(member)
+		if members[n], err = strictAddress(member); err != nil {
+			if refusal, ok := errors.AsType[*api.Error](err); ok {
+				refusal.Value = naming.Clip(member)
+			}
 			return rule, err
 		}
 	}

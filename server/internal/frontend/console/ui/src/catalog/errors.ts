@@ -216,8 +216,8 @@ export const errors: Record<string, Wording> = {
   ],
   'required.rule': ['Name the addresses, the labels or the tag of the gray release.', '请填写灰度发布的地址或标签。'],
   'format.rule.addresses': [
-    'Write addresses as `10.0.0.7` and networks by their first address, as `10.0.0.0/24`, without ports and with ASCII commas between them.',
-    '地址的格式为 `10.0.0.7`，网段须写起始地址，如 `10.0.0.0/24`；不带端口，多个之间用英文逗号分隔。',
+    '[{value} cannot be used. ]Write addresses as `10.0.0.7` and networks by their first address, as `10.0.0.0/24`, without ports and with ASCII commas between them.',
+    '[无法使用{value}。]地址的格式为 `10.0.0.7`，网段须写起始地址，如 `10.0.0.0/24`；不带端口，多个之间用英文逗号分隔。',
   ],
   'format.rule.labels': ['Separate the labels with ASCII commas.', '多个标签之间请用英文逗号分隔。'],
   'conflict.rule.labels': [
