@@ -132,7 +132,7 @@ appName=b
 app=b&tag=b
 gray=true
 removed=true
-gray=false&q=EX&sort=changed&listeners=true
+q=EX&sort=changed&listeners=true
 field=app
 field=tag
 with=copy&state=onlyHere

@@ -28,7 +28,7 @@ func TestOpenAPI_RestrictedUser_LearnsNothingOfUnreadableData(t *testing.T) {
 	t.Cleanup(func() { requireServed(t, statuses) })
 	for name, user := range map[string]restricted{
 		"no rule":             {},
-		"reads one group":     {"r shop:OPEN:*"},
+		"reads one group":     {"r shop:OPEN:*", "r copy:SECRET:*"}, // of each namespace, so that it may compare them
 		"only writes":         {"w shop:*:*"},
 		"only services":       {"rw shop:OPEN:naming/*"},
 		"only configurations": {"rw shop:OPEN:config/*"},
