@@ -56,7 +56,12 @@ export const sections: Section[] = [
     name: 'configurations',
     key: 'c',
     allowed: (where) => may('configuration read', where),
-    pages: { configuration: ConfigurationPage, configurations: ConfigurationsPage, comparison: ComparisonPage, host: HostPage },
+    pages: {
+      configuration: ConfigurationPage,
+      configurations: ConfigurationsPage,
+      comparison: ComparisonPage,
+      host: HostPage,
+    },
   },
   {
     name: 'clients',

@@ -1,4 +1,5 @@
 import { Badge, Text, Time } from '../../kit/display'
+import { actorText } from '../../kit/text'
 import { messages } from '../../lib/i18n'
 import type { ConfigState } from '../../lib/types.gen'
 import { words } from './shared'
@@ -13,6 +14,8 @@ export const muted = (text: string | undefined) =>
       <Text>{text}</Text>
     </span>
   )
+
+export const author = (c: ConfigState) => muted(actorText(c.user || c.from))
 
 export const age = (c: ConfigState) => (
   <span class="muted">

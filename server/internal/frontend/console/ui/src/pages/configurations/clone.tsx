@@ -14,6 +14,10 @@ import { type Send, Transfer } from './transfer'
 
 const t = messages({
   clone: [(n: number) => `Clone ${plural(n, 'configuration')}`, (n) => `克隆 ${n} 个配置`],
+  across: [
+    (n: number, from: string) => `Clone ${plural(n, 'configuration')} from ${from} to`,
+    (n, from) => `将 ${from} 的 ${n} 个配置克隆到`,
+  ],
   to: ['Into the namespace', '目标命名空间'],
   original: [(namespace: string) => `Original in ${namespace}`, (namespace) => `${namespace} 中的源配置`],
   dataId: ['Data ID of the copy', '目标 Data ID'],
@@ -102,7 +106,7 @@ export function CloneDialog({ namespace, configs, replaceIn, onClose }: Props) {
   )
   return (
     <Transfer
-      title={t.clone(originals.length)}
+      title={to && to !== namespace ? t.across(originals.length, namespace) : t.clone(originals.length)}
       namespace={to}
       policy={replaceIn ? 'overwrite' : undefined}
       details={!replaceIn && details}

@@ -18,7 +18,7 @@ import { configLink, listLink } from '../../lib/links'
 import { useLoad, useQuery } from '../../lib/query'
 import { hrefWith, setParams, usePlace } from '../../lib/router'
 import { may } from '../../lib/session'
-import type { ComparedConfig, ConfigState, Update } from '../../lib/types.gen'
+import type { ComparedConfig, ConfigState } from '../../lib/types.gen'
 import { Changes } from '../configuration/diff'
 import type { Version } from '../configuration/model'
 import { age, muted } from './cells'
@@ -49,9 +49,9 @@ export function ComparisonPage() {
   const { namespace, params } = usePlace()
   const there = params.get('with') === namespace ? '' : (params.get('with') ?? '')
   const others = useAtom(namespaces)?.filter((n) => n.id !== namespace && may('configuration read', { namespace: n.id }))
-  const about = (
+  const choice = (
     <>
-      {t.with}
+      <span class="muted">{t.with}</span>
       <Select
         label={t.with}
         value={there}
@@ -65,7 +65,7 @@ export function ComparisonPage() {
     <Page
       title={t.title}
       namespace={namespace}
-      about={about}
+      actions={choice}
       parent={[words.title, listLink('configurations')]}
       commands={there ? [curl('configs/compare', { namespace, with: there })] : undefined}
     >
@@ -86,14 +86,17 @@ function Comparison({ here, there }: { here: string; there: string }) {
   const { params } = usePlace()
   const [q = '', state = '', open] = ['q', 'state', 'open'].map((name) => params.get(name) ?? '')
   const query = { namespace: here, with: there, q, state, ...usePaging() }
-  const when = (update: Update) => !!update.events?.some((e) => e.dataId && (e.namespace === here || e.namespace === there))
-  const list = useQuery('GET configs/compare', query, { ...live, when })
+  const list = useQuery('GET configs/compare', query, { ...live, every: 30_000 }) // the stream has only this namespace
   const selection = useSelection()
   const [clone, setClone] = useState<{ namespace: string; replaceIn: string; configs: string }>()
   const rows = list.data?.items ?? []
   const chosen = rows.filter((c) => selection.keys.includes(keyOf(c)))
   const opened = rows.find((c) => keyOf(c) === open)
   const close = () => setParams({ open: undefined })
+  const closeClone = () => {
+    setClone(undefined)
+    list.reload()
+  }
   const names: Record<string, string> = {
     different: t.different,
     onlyHere: t.only(here),
@@ -183,7 +186,7 @@ function Comparison({ here, there }: { here: string; there: string }) {
             <div class="row">
               <NamespaceBadge id={here} /> <Side of={opened.here} /> → <NamespaceBadge id={there} /> <Side of={opened.there} />
             </div>
-            <Difference of={opened} />
+            <Difference of={opened} names={[here, there]} />
             <div class="row end">
               {cloneButtons([opened])}
               <Button onClick={close}>{common.close}</Button>
@@ -191,7 +194,7 @@ function Comparison({ here, there }: { here: string; there: string }) {
           </div>
         </Dialog>
       )}
-      {clone && <CloneDialog {...clone} onClose={() => setClone(undefined)} />}
+      {clone && <CloneDialog {...clone} onClose={closeClone} />}
     </>
   )
 }
@@ -202,16 +205,17 @@ function Side({ of }: { of: ConfigState | null | undefined }) {
     <span>
       <a href={configLink(of)}>
         {words.version} {of.number}
-      </a>{' '}
+      </a>
+      <span class="muted"> · </span>
       {age(of)}
     </span>
   )
 }
 
 /** The diff of the two versions that the server has compared. */
-function Difference({ of: { here, there } }: { of: ComparedConfig }) {
+function Difference({ of: { here, there }, names }: { of: ComparedConfig; names: [string, string] }) {
   const read = async (c: ConfigState | null | undefined, signal: AbortSignal): Promise<Version> =>
     c ? call('GET config', { namespace: c.namespace, group: c.group, dataId: c.dataId, number: c.number }, undefined, signal) : {}
   const both = useLoad(JSON.stringify([here, there]), (signal) => Promise.all([read(here, signal), read(there, signal)]))
-  return <Await query={both}>{([before, after]) => <Changes before={before} after={after} />}</Await>
+  return <Await query={both}>{([before, after]) => <Changes before={before} after={after} names={names} />}</Await>
 }

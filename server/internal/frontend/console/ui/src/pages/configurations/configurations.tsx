@@ -135,6 +135,16 @@ export function ConfigurationsPage() {
       commands={[...commands, cli(['appconfig', 'export', 'configs.zip'], true)]}
     >
       <div class="row spread">
+        <Chips
+          label={common.state}
+          value={state}
+          onChange={(next) => setFilter({ gray: next === 'gray', removed: next === 'removed', contents: false })}
+          options={[
+            ['', common.all],
+            ['gray', t.gray],
+            ['removed', t.removed],
+          ]}
+        />
         <div class="row config-search">
           <Search
             label={inContents ? t.findText : words.findName}
@@ -160,18 +170,6 @@ export function ConfigurationsPage() {
             </>
           )}
         </div>
-        {!inContents && (
-          <Chips
-            label={common.state}
-            value={state}
-            onChange={(next) => setFilter({ gray: next === 'gray', removed: next === 'removed' })}
-            options={[
-              ['', common.all],
-              ['gray', t.gray],
-              ['removed', t.removed],
-            ]}
-          />
-        )}
       </div>
       {inContents && text ? (
         <Card flush>

@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { RowMenu } from '../../kit/actions'
 import { Button } from '../../kit/button'
+import { Icon } from '../../kit/icon'
 import { Card } from '../../kit/layout'
 import { Await } from '../../kit/notice'
 import { Pager, SelectionBar, setFilter, useSelection } from '../../kit/paging'
@@ -14,7 +15,7 @@ import { configLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { may } from '../../lib/session'
 import type { ConfigState } from '../../lib/types.gen'
-import { age, muted, Name } from './cells'
+import { age, author, muted, Name } from './cells'
 import { CloneDialog } from './clone'
 import { download } from './export'
 import { RemovalDialog } from './removal'
@@ -27,6 +28,7 @@ const t = messages({
   code: ['Client code', '示例代码'],
   compare: ['Compare', '对比'],
   export: ['Export', '导出'],
+  removeOne: [(name: string) => `Remove ${name}…`, (name) => `删除 ${name}…`],
   remove: ['Remove…', '删除…'],
 })
 
@@ -67,14 +69,21 @@ export function ConfigList({ query, empty }: ListProps) {
     )
   }
   const menu = (c: ConfigState) => (
-    <RowMenu of={keyOf(c)}>
-      <a href={configLink(c)}>{mayWrite(c) ? t.edit : t.view}</a>
-      <a href={configLink(c, { tab: 'history' })}>{words.history}</a>
-      <a href={configLink(c, { tab: 'listeners' })}>{words.listeners}</a>
-      <a href={configLink(c, { tab: 'compare' })}>{t.compare}</a>
-      <a href={configLink(c, { code: true })}>{t.code}</a>
-      {actions([c], true)}
-    </RowMenu>
+    <>
+      {mayWrite(c) && (
+        <Button writes kind="quiet" label={t.removeOne(keyOf(c))} onClick={() => setRemoved(keyOf(c))}>
+          <Icon name="trash" />
+        </Button>
+      )}
+      <RowMenu of={keyOf(c)}>
+        <a href={configLink(c)}>{mayWrite(c) ? t.edit : t.view}</a>
+        <a href={configLink(c, { tab: 'history' })}>{words.history}</a>
+        <a href={configLink(c, { tab: 'listeners' })}>{words.listeners}</a>
+        <a href={configLink(c, { tab: 'compare' })}>{t.compare}</a>
+        <a href={configLink(c, { code: true })}>{t.code}</a>
+        {actions([c], true)}
+      </RowMenu>
+    </>
   )
   return (
     <>
@@ -93,12 +102,12 @@ export function ConfigList({ query, empty }: ListProps) {
                 columns={[
                   { title: words.dataId, cell: (c) => <Name of={c} />, sort: sortBy('') },
                   { title: common.group, kind: 'fit', cell: (c) => muted(c.group) },
-                  { title: words.type, kind: 'fit', cell: (c) => muted(c.type) },
-                  rows.some((c) => c.app) && { title: words.app, kind: 'fit', cell: (c) => muted(c.app) },
+                  { title: words.type, kind: 'fit', cell: (c) => <span class="muted config-type">{c.type}</span> },
+                  rows.some((c) => c.app) && { title: words.app, cell: (c) => muted(c.app) },
                   { title: words.listeners, kind: 'number', cell: listeners },
                   { title: words.version, kind: 'number', cell: (c) => c.number, watch: (c) => c.number },
                   { title: t.changed, kind: 'fit', cell: age, sort: sortBy('changed') },
-                  { title: words.by, kind: 'fit', cell: (c) => muted(c.user || c.from) },
+                  { title: words.by, cell: author },
                   { title: common.actions, kind: 'actions', cell: menu },
                 ]}
               />
@@ -120,7 +129,8 @@ export function ConfigList({ query, empty }: ListProps) {
 
 /** Returns the cell with the number of listeners. All nodes must answer for it, so it is read after the rows. */
 function useListeners(query: ListProps['query'], rows: ConfigState[]) {
-  const { data, failure } = useQuery('GET configs', rows.length > 0 && { ...query, listeners: true }, { ...live, every: 15_000 })
+  const every = query.app || query.tag || query.type ? undefined : 15_000 // these filters decrypt every configuration
+  const { data, failure } = useQuery('GET configs', rows.length > 0 && { ...query, listeners: true }, { ...live, every })
   const counts = new Map(data?.items?.map((c) => [`${c.namespace}/${keyOf(c)}`, c.listenerCount]))
   const missing = data?.missing?.join(', ')
   return (c: ConfigState) => {

@@ -18,10 +18,7 @@ import { keyOf } from './shared'
 
 const t = messages({
   question: [(n: number) => `Remove ${plural(n, 'configuration')}?`, (n) => `删除 ${n} 个配置？`],
-  consequence: [
-    'Their gray releases end too. A restore brings back the main contents, but no gray release.',
-    '其灰度发布也会一并终止。恢复时仅还原正式内容，不含灰度发布。',
-  ],
+  consequence: ['Their gray releases end too, and cannot be restored.', '其灰度发布也会一并终止，且无法恢复。'],
   type: [(name: string) => `Type ${name} to confirm`, (name) => `请输入 ${name} 以确认`],
   remove: [(n: number) => `Remove ${plural(n, 'configuration')}`, (n) => `删除 ${n} 个配置`],
   removed: [(n: number) => `Removed ${plural(n, 'configuration')}`, (n) => `已删除 ${n} 个配置`],
@@ -29,7 +26,7 @@ const t = messages({
     (n: number) => `${plural(n, 'listener')} will lose the content at once.`,
     (n) => `${n} 个监听者将立即失去配置内容。`,
   ],
-  wayBack: ['Removed configurations can be restored under “Removed”.', '删除后可在“已删除”中恢复。'],
+  wayBack: ['You can restore the contents under “Removed”.', '删除后可在“已删除”中恢复。'],
   partly: [(n: number, all: number) => `Removed ${n} of ${all}`, (n, all) => `已删除 ${n} 个，共 ${all} 个`],
 })
 

@@ -13,7 +13,7 @@ import { messages } from '../../lib/i18n'
 import { configLink } from '../../lib/links'
 import { useAction, useQuery } from '../../lib/query'
 import type { ConfigState } from '../../lib/types.gen'
-import { age, muted, Name } from './cells'
+import { age, author, muted, Name } from './cells'
 import type { ListProps } from './list'
 import { restore } from './restore'
 import { keyOf, live, mayWrite, words } from './shared'
@@ -66,7 +66,7 @@ export function RemovedList({ query, empty }: ListProps) {
                   { title: common.group, kind: 'fit', cell: (c) => muted(c.group) },
                   rows.some((c) => c.note) && { title: t.note, cell: (c) => muted(c.note) },
                   { title: t.removed, kind: 'fit', cell: age },
-                  { title: words.by, kind: 'fit', cell: (c) => muted(c.user || c.from) },
+                  { title: words.by, cell: author },
                   {
                     title: common.actions,
                     kind: 'actions',

@@ -1,0 +1,148 @@
+package console
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/require"
+
+	"rollcall/integration"
+)
+
+func TestConfigurations_DailyTasks(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	n.RequireTool(t, "namespace", "create", "prod", "--production")
+	inProd := integration.Params{"tenant": "prod"}
+	storeConfig(t, n, "Orders.yaml", "pool: 5\n", integration.Params{"desc": "Pools of the order service", "appName": "orders"})
+	storeConfig(t, n, "common.yaml", "level: info\n", nil)
+	storeConfig(t, n, "mail.yaml", "host: test\n", nil)
+	storeConfig(t, n, "common.yaml", "level: info\n", inProd)
+	storeConfig(t, n, "mail.yaml", "host: live\n", inProd)
+	storeConfig(t, n, "legacy.yaml", "a: 1\n", inProd)
+	b := openAs(t, n, "writer", "services")
+	client := integration.Connect(t, n.GRPCAddr(), integration.WithLogin(n.OperatorToken()))
+	client.Call(t, "ConfigBatchListenRequest", integration.Fields{
+		"listen": true, "configListenContexts": []integration.Fields{{"dataId": "mail.yaml", "group": "SHOP", "md5": ""}},
+	}).OK(t)
+	b.visit("configurations")
+
+	// Read and narrow the list.
+	b.sees("Orders.yaml Pools of the order service", "mail.yaml SHOP text 1 1")
+	b.click("Changed")
+	b.until("the latest change is first", func() bool {
+		return eval[string](b, "document.querySelector('.row-link').innerText.trim()") == "mail.yaml"
+	})
+	b.click("Application")
+	b.until("the application is suggested", func() bool { return eval[bool](b, "document.activeElement.list.options[0]?.value === 'orders'") })
+	b.press(kb.Escape)
+	b.resize(768, 800)
+	b.shoot("configurations-768")
+	require.LessOrEqual(t, eval[int](b, "document.documentElement.scrollWidth"), 768, "all columns fit on a tablet")
+	b.resize(1280, 800)
+	b.fill("Find a Data ID", "ORDERS")
+	b.lacks("mail.yaml")
+	b.visit("configurations")
+
+	// Clone one within the namespace.
+	b.click("More actions: SHOP/Orders.yaml")
+	b.shoot("configurations-menu")
+	b.click("Clone…")
+	b.sees("give each copy another Data ID or group")
+	b.fill("Data ID of the copy: SHOP/Orders.yaml", "a,b")
+	b.sees("Use only A–Z")
+	b.fill("Data ID of the copy: SHOP/Orders.yaml", "billing.yaml")
+	b.sees("SHOP/billing.yaml To create")
+	b.click("Publish 1 configuration")
+	b.sees("SHOP/billing.yaml Created")
+	require.Equal(t, "pool: 5\n", storedConfig(t, n, "", "billing.yaml"))
+	b.click("Close")
+
+	// Clone several into another group.
+	b.click("Select SHOP/common.yaml")
+	b.click("Select SHOP/mail.yaml")
+	b.click("Clone…")
+	b.fill("Group of all copies", "EU")
+	b.sees("EU/common.yaml To create", "EU/mail.yaml To create")
+	b.check("configurations-clone")
+	b.click("Publish 2 configurations")
+	b.sees("EU/common.yaml Created", "EU/mail.yaml Created")
+	b.click("Close")
+
+	// A removal says how many listeners it affects.
+	b.click("Remove SHOP/mail.yaml…")
+	b.sees("Remove 1 configuration?", "1 listener will lose the content")
+	b.click("Cancel")
+
+	// Compare two namespaces, and clone the differences over.
+	b.click("Compare…")
+	b.choose("Compare with", "prod")
+	b.sees("common.yaml SHOP Equal", "mail.yaml SHOP Different", "legacy.yaml SHOP Only in prod", "Only in public 4")
+	b.check("configurations-comparison")
+	b.click("css=a[href*='open=SHOP%2Fmail.yaml']")
+	b.editorHas("host: test", "host: live")
+	b.shoot("configurations-comparison-diff")
+	b.click("Close")
+	b.click("Select SHOP/mail.yaml")
+	b.click("Select SHOP/Orders.yaml")
+	b.click("Clone to prod…")
+	b.sees("SHOP/mail.yaml To change", "-host: live +host: test", "SHOP/Orders.yaml To create")
+	storeConfig(t, n, "mail.yaml", "host: other\n", inProd)
+	b.click("Publish 2 configurations")
+	b.sees("Nothing was written", "-host: other +host: test")
+	b.shoot("configurations-comparison-clone")
+	require.Empty(t, storedConfig(t, n, "prod", "Orders.yaml"))
+	b.click("Publish 2 configurations")
+	b.sees("SHOP/mail.yaml Changed")
+	b.click("Close")
+	b.sees("Equal 3", "Different 0")
+
+	// Several are removed in production only after its id is typed.
+	b.visit("configurations?ns=prod&removed=true")
+	b.sees("No removed configurations")
+	b.click("All")
+	b.sees("legacy.yaml")
+	b.click("Select all rows")
+	b.click("Remove…")
+	b.sees("SHOP/legacy.yaml To remove", "Type prod to confirm")
+	require.False(t, b.offers("Remove 4 configurations"))
+	b.fill("Type prod to confirm", "prod")
+	b.shoot("configurations-removal-production")
+	b.click("Remove 4 configurations")
+	b.sees("Removed 4 configurations")
+
+	// Restore one, and then a selection. One that exists again is not replaced.
+	b.click("Removed")
+	b.sees("legacy.yaml SHOP", "writer")
+	b.check("configurations-removed")
+	b.fill("Find a Data ID", "legacy")
+	b.lacks("mail.yaml")
+	b.click("Restore…")
+	b.click("Restore 1 configuration")
+	b.sees("Restored 1 configuration")
+	require.Equal(t, "a: 1\n", storedConfig(t, n, "prod", "legacy.yaml"))
+	b.click("Clear filters")
+	b.sees("mail.yaml")
+	b.click("Select all rows")
+	b.click("css=.selection [data-writes]")
+	b.sees("Restore 3 configurations?")
+	storeConfig(t, n, "common.yaml", "level: new\n", inProd)
+	b.click("Restore 3 configurations")
+	b.sees("Restored 2 configurations", "Restore 1 configuration?", "SHOP/common.yaml Version 1 This conflicts")
+	b.shoot("configurations-restore")
+	require.Equal(t, "host: test\n", storedConfig(t, n, "prod", "mail.yaml"))
+	require.Equal(t, "level: new\n", storedConfig(t, n, "prod", "common.yaml"))
+	b.click("Cancel")
+
+	// Elsewhere the id is typed for more than ten.
+	for i := range 5 {
+		storeConfig(t, n, fmt.Sprint("more", i), "1", nil)
+	}
+	b.visit("configurations?ns=public")
+	b.sees("more4")
+	b.click("Select all rows")
+	b.click("Remove…")
+	b.sees("Type public to confirm")
+	require.False(t, b.offers("Remove 11 configurations"))
+}
