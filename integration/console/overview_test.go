@@ -87,14 +87,29 @@ func TestOverview_CausesSearchEventsAndClients(t *testing.T) {
 	b.press(kb.Home)
 	b.until("the key chooses the first sample", func() bool { return eval[bool](b, changes+".ariaValueNow == 1 && !!"+changes+".querySelector('.cursor')") })
 	first := eval[string](b, changes+".ariaValueText")
-	require.Regexp(t, `^[\d.]+, .*\d\d:\d\d:\d\d [A-Z]`, first)
+	require.Regexp(t, `^[\d.]+, .*\d\d:\d\d:\d\d [A-Z]\S*$`, first)
 	box := eval[[]float64](b, "(({x, y}) => [x, y])("+changes+".getBoundingClientRect())")
 	eval[bool](b, changes+".blur(), true")
 	b.until("the cursor goes", func() bool { return !b.offers("css=.cursor") })
 	b.do(chromedp.MouseEvent(input.DispatchMouseEventTypeMouseMoved, box[0]+5, box[1]+5))
 	b.until("the pointer chooses it", func() bool { return b.offers("css=.cursor") && eval[string](b, changes+".ariaValueText") == first })
 	b.shoot("overview-chart")
-	b.sees("Services 7 1 in public")
-	b.click("1 in public")
-	b.sees("All 1 ")
+
+	// An outage can be dismissed.
+	application(t, n, "reports", "2.5.1").Subscribe(t, integration.Service{Name: "db"}, "")
+	require.Equal(t, 200, n.Do(t, "DELETE", "/nacos/v1/ns/instance", integration.Params{
+		"serviceName": "db", "ip": "127.0.0.1", "port": "1", "ephemeral": "false",
+	}).Status)
+	b.sees("Callers have no instance", "the last instance was removed")
+	b.click("Dismiss…")
+	b.click("Dismiss")
+	b.lacks("Callers have no instance")
+
+	// The number of the namespace leads to its list.
+	storeConfig(t, n, "other.yaml", "a: 1", integration.Params{"tenant": "prod"})
+	b.sees("Configurations 2 1 in public")
+	b.click("css=.figure > a[href^='#/configurations']:not(.total)")
+	b.lacks("Latest events")
+	b.sees("app.yaml")
+	require.NotContains(t, b.text(), "other.yaml")
 }
