@@ -30,7 +30,8 @@ func TestHost_ShowsOneAddressAndDrainsAllOfIt(t *testing.T) {
 	late := integration.Connect(t, n.GRPCAddr(), integration.WithoutAck(), integration.WithClientIP("127.0.0.78"))
 	late.Subscribe(t, orders, "")
 
-	b := open(t, n, "service?name=orders&tab=callers")
+	b := open(t, n, "services?q=orders")
+	b.click("2") // its callers
 	b.click(ip)
 	b.sees("Instances 2", ip+":8080", ip+":8081", "Removed in the last hour 1", ip+":8082 Deregistered · by hand",
 		"Clients 2", "shop-app", "Configurations that it listens to 1", "cart.yaml")

@@ -87,19 +87,29 @@ func TestInstances_HealthIsSetAndProductionAsksForItsID(t *testing.T) {
 	created := n.Raw(t, "POST", "/rollcall/v1/namespaces", "namespace=prod", `{"production":true}`,
 		integration.WithHeader("Content-Type", "application/json"))
 	require.Equal(t, http.StatusOK, created.Status, created.Body)
-	for _, port := range []string{"1", "2"} {
+	for _, port := range []int{n.HTTPPort(), n.GRPCPort()} {
 		r := n.Do(t, "POST", "/nacos/v1/ns/instance",
-			integration.Params{"namespaceId": "prod", "serviceName": "db", "ip": "127.0.0.1", "port": port, "ephemeral": "false"})
+			integration.Params{"namespaceId": "prod", "serviceName": "db", "ip": "127.0.0.1", "port": fmt.Sprint(port), "ephemeral": "false"})
 		require.Equal(t, http.StatusOK, r.Status, r.Body)
 	}
 	n.RequireTool(t, "checks", "set", "db", "--namespace", "prod", "--type", "none")
-	n.RequireTool(t, "instance", "set", "db", "127.0.0.1:1", "127.0.0.1:2", "--namespace", "prod", "--healthy")
+	n.RequireTool(t, "instance", "set", "db", n.Addr(), n.GRPCAddr(), "--namespace", "prod", "--healthy")
 	b := open(t, n, "service?ns=prod&name=db")
-	b.click("More actions: 127.0.0.1:2")
+	b.click("More actions: " + n.Addr())
 	b.click("Mark as unhealthy")
 	b.sees("Unhealthy · set by hand", "1 of 2 in traffic")
 	b.click("Undo")
 	b.sees("2 of 2 in traffic")
+
+	n.RequireTool(t, "instance", "set", "db", n.Addr(), "--namespace", "prod", "--enabled=false")
+	b.sees("1 of 2 in traffic")
+	b.click("Enable")
+	b.sees("2 of 2 in traffic")
+
+	b.click("Edit protection and metadata")
+	b.fill("Protection threshold (%)", "100")
+	b.click("Save")
+	b.sees("Protection is active")
 
 	b.click("Select all rows")
 	b.click("Deregister…")

@@ -25,6 +25,7 @@ const t = messages({
   ],
   weightHint: ['Its share of the traffic. With 0 it gets none.', '所占的流量份额，0 表示不接收流量。'],
   withReason: ['Drain with a reason…', '摘流并填写原因…'],
+  enable: ['Enable', '上线'],
   healthy: ['Mark as healthy', '标记为健康'],
   unhealthy: ['Mark as unhealthy', '标记为不健康'],
   edit: [(address: string) => `Edit ${address}`, (address) => `编辑 ${address}`],
@@ -83,6 +84,11 @@ export function RowActions({ of: i, paused, atHost }: { of: Instance; paused?: b
           {mayDrain(i) && (
             <Button writes small disabled={paused} onClick={() => drainNow([i])}>
               {words.drain}
+            </Button>
+          )}
+          {!i.enabled && !i.override?.drain && (
+            <Button writes small disabled={paused} onClick={() => putBack([i]).catch(toastFailure)}>
+              {t.enable}
             </Button>
           )}
           <Opener small kind="quiet" disabled={paused} label={t.edit(keyOf(i))} dialog={<Edit of={[i]} />}>

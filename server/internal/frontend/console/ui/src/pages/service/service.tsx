@@ -15,7 +15,7 @@ import { EventList } from '../events/list'
 import { mayWrite, useLive } from './data'
 import { Dialogs } from './dialogs'
 import { Instances } from './instances'
-import { ServiceActions, Settings } from './settings'
+import { EditButton, ServiceActions, Settings } from './settings'
 import { tabTitles, words } from './text'
 import './service.css'
 
@@ -65,9 +65,12 @@ export function ServicePage() {
       }
       actions={
         mayWrite(service) && (
-          <Menu face={<Icon name="more" />} label={common.more}>
-            <ServiceActions of={service} facts={data} empty={data?.instances === 0} />
-          </Menu>
+          <>
+            {data && <EditButton of={data} />}
+            <Menu face={<Icon name="more" />} label={common.more}>
+              <ServiceActions of={service} kind={data?.kind} empty={data?.instances === 0} />
+            </Menu>
+          </>
         )
       }
       commands={[

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import { FormDialog } from '../../kit/dialog'
 import { Facts, Pairs, Text } from '../../kit/display'
 import { Field, Input } from '../../kit/form'
+import { Icon } from '../../kit/icon'
 import { Card } from '../../kit/layout'
 import { common } from '../../kit/text'
 import { toast } from '../../kit/toast'
@@ -20,7 +21,7 @@ import { words } from './text'
 
 const t = messages({
   edit: ['Edit…', '编辑…'],
-  editSettings: ['Edit protection and metadata…', '编辑保护阈值和元数据…'],
+  editSettings: ['Edit protection and metadata', '编辑保护阈值和元数据'],
   off: ['Off', '关闭'],
   none: ['None', '无'],
   protection: [
@@ -79,12 +80,19 @@ export function Settings({ of }: { of: Service }) {
   )
 }
 
-/** The entries of the menu of a service that change it. A row of the list has too few facts to edit the settings. */
-export function ServiceActions({ of, facts, empty }: { of: ServiceName; facts?: Service | null; empty: boolean }) {
+export function EditButton({ of }: { of: Service }) {
+  return (
+    <Opener label={t.editSettings} dialog={<Edit of={of} />}>
+      <Icon name="edit" />
+    </Opener>
+  )
+}
+
+/** The entries of the menu of a service that change it. */
+export function ServiceActions({ of, kind, empty }: { of: ServiceName; kind?: string; empty: boolean }) {
   return (
     <>
-      {facts && <Opener dialog={<Edit of={facts} />}>{t.editSettings}</Opener>}
-      <RegisterButton service={nameOf(of)} kind={facts?.kind} />
+      <RegisterButton service={nameOf(of)} kind={kind} />
       {empty && <Opener kind="danger" dialog={<Delete of={nameOf(of)} />}>{`${t.remove}…`}</Opener>}
     </>
   )

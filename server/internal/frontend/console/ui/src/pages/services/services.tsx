@@ -123,7 +123,8 @@ export function ServicesPage() {
                     {
                       title: t.callers,
                       kind: 'number',
-                      cell: (s) => number(s.subscribers),
+                      cell: (s) =>
+                        s.subscribers ? <a href={serviceLink(s, { tab: 'callers' })}>{number(s.subscribers)}</a> : '0',
                       watch: (s) => s.subscribers,
                       sort: sortBy('subscribers'),
                     },
