@@ -85,7 +85,9 @@ func TestOverview_CausesSearchEventsAndClients(t *testing.T) {
 	b.until("the chart has a sample", func() bool { return eval[bool](b, changes+".ariaValueMax > 0") })
 	eval[bool](b, changes+".focus(), true")
 	b.press(kb.Home)
-	b.until("the key chooses the first sample", func() bool { return eval[bool](b, changes+".ariaValueNow == 1 && !!"+changes+".querySelector('.cursor')") })
+	b.until("the key chooses the first sample", func() bool {
+		return eval[bool](b, changes+".ariaValueNow == 1 && !!"+changes+".querySelector('.cursor')")
+	})
 	first := eval[string](b, changes+".ariaValueText")
 	require.Regexp(t, `^[\d.]+, .*\d\d:\d\d:\d\d [A-Z]\S*$`, first)
 	box := eval[[]float64](b, "(({x, y}) => [x, y])("+changes+".getBoundingClientRect())")

@@ -29,6 +29,7 @@ func outOfRange(field string, limit int64, hint, format string, args ...any) err
 	return invalid(naming.RuleRange, field, limit, hint, format, args...)
 }
 
+//nolint:unparam // it takes its limit like the functions beside it
 func tooLong(field string, limit int64, hint, format string, args ...any) error {
 	return invalid(naming.RuleLength, field, limit, hint, format, args...)
 }
