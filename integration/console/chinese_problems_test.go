@@ -137,7 +137,7 @@ func TestChinese_EachProblemIsTranslated(t *testing.T) {
 	require.Empty(t, unseen)
 
 	b.visit("service?name=db&address=" + closed.Addr().String())
-	b.speaksChinese("连接被拒绝")
+	b.speaksChinese("健康检查失败 · 连接被拒绝")
 	b.shoot("chinese-explanation")
 
 	proxy.answer.Store(jsonResponse(t, brokenOverviews()[1]))

@@ -36,7 +36,8 @@ const t = messages({
 /** A step by its facts, which are shorter than its sentence. One that they would not tell keeps the sentence. */
 function Finding({ of: { step, cause, time, node, actor, text, textMessage } }: { of: Step }) {
   if (!cause || !/^(registered|enabled|weight|health)$/.test(step)) return <Said text={text} message={textMessage} />
-  const result = cause === 'health check failed' && textMessage?.parts?.health?.[0]?.params?.detail
+  const finding = textMessage?.parts?.finding?.[0] ?? textMessage // without time and node
+  const result = cause === 'health check failed' && finding?.parts?.health?.[0]?.params?.detail
   const facts = [
     cause === 'registered' && step !== 'registered' ? healthCauses.registered : translate(causes, cause),
     result && <Said text={result} />,
