@@ -3,6 +3,8 @@ package appconfig
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -57,4 +59,32 @@ func TestLists_ReadNoContents(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, len("content"), history[0].Bytes)
 	})
+}
+
+func TestLatest_Removed_OffersOnlyAContentThatIsKept(t *testing.T) {
+	for _, legacy := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRecords()
+			r.mixed.Store(legacy)
+			s := startWith(t, r, newKeys(r, "secret"), Limits{Bytes: 1 << 20, Age: time.Hour})
+			s.publish(t, id("a"), Write{}, "1", "2")
+			require.NoError(t, s.Remove(t.Context(), id("a"), Write{User: "anna"}))
+			removed := func() (out []string) {
+				synctest.Wait()
+				page, _, err := s.Latest(t.Context(), Filter{Removed: true}, Position{}, 10)
+				require.NoError(t, err)
+				for _, c := range page {
+					out = append(out, fmt.Sprintf("%s %d %q %d", c.Name, c.Number, c.User, c.Restorable))
+				}
+				return out
+			}
+			require.Equal(t, []string{`a 3 "anna" 2`}, removed())
+			if !legacy { // a legacy record keeps its versions
+				time.Sleep(time.Hour + 2*cleanInterval)
+				require.Equal(t, []string{`a 3 "" 0`}, removed())
+			}
+			time.Sleep(removalMemory + 2*cleanInterval)
+			require.Empty(t, removed())
+		})
+	}
 }

@@ -2,6 +2,7 @@ package adminapi
 
 import (
 	"fmt"
+	"runtime"
 	"testing"
 	"time"
 
@@ -28,7 +29,11 @@ func (c configCaller) listed(query string) (names []string) {
 }
 
 // nextMillisecond makes the time of the next change later than that of the last.
-func nextMillisecond() { time.Sleep(2 * time.Millisecond) }
+func nextMillisecond() {
+	for now := time.Now().UnixMilli(); time.Now().UnixMilli() == now; {
+		runtime.Gosched()
+	}
+}
 
 func TestConfigs_Search_IgnoresLetterCase(t *testing.T) {
 	c := startConfigs(t)
