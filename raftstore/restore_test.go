@@ -115,7 +115,7 @@ func TestRestore_LeaderDies_AllNodesAgree(t *testing.T) {
 	t.Parallel()
 	file, want := largeBackup(t)
 	parts := partsOf(t, file)
-	c := startCluster(t, 3, nil)
+	c := startCluster(t, 3, patient)
 	for _, written := range []int{1, len(parts) - 1, len(parts)} {
 		require.NoError(t, c.publish(c.leader(), publication(service(99), host(written))))
 		c.same()

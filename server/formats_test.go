@@ -116,8 +116,9 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 		require.NoError(t, json.Unmarshal([]byte(call("POST", "/nacos/v1/auth/login?username="+f.admin+"&password="+f.Password, 200)), &login))
 		token = login.Token
 	}
-	// After this write, the node has applied its whole log.
-	require.Equal(t, "true", call("POST", "/nacos/v1/console/namespaces?customNamespaceId=new&namespaceName=New", 200))
+	// After this write, the node has applied its whole log. It answers false if an attempt that timed out has succeeded.
+	call("POST", "/nacos/v1/console/namespaces?customNamespaceId=new&namespaceName=New", 200)
+	require.Contains(t, call("GET", "/nacos/v1/console/namespaces", 200), `"namespace":"new"`)
 	require.Equal(t, "true", call("DELETE", "/nacos/v1/console/namespaces?namespaceId=new", 200))
 	for target, want := range part.Answers {
 		body := call("GET", target, want.Status)
