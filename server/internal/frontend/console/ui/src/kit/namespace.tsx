@@ -25,6 +25,12 @@ export function useNamespace(id: string): { label: string; production: boolean }
   return { label: namespaceLabel(known ?? { id }), production: !!known?.production }
 }
 
+/** Reports whether a bulk removal must ask for the id of a namespace: unless it is known not to be production. */
+export function useGuarded(id: string): boolean {
+  const known = useAtom(namespaces)?.find((n) => n.id === id)
+  return !known || !!known.production
+}
+
 export function NamespaceBadge({ id }: { id: string }) {
   const { label, production } = useNamespace(id)
   const kind = production ? `${common.namespace} · ${t.production}` : common.namespace

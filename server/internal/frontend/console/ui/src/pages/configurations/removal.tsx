@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { Button } from '../../kit/button'
 import { Dialog } from '../../kit/dialog'
 import { Field, Input } from '../../kit/form'
-import { useNamespace } from '../../kit/namespace'
+import { useGuarded } from '../../kit/namespace'
 import { Await, FailureNotice, Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { toast } from '../../kit/toast'
@@ -46,7 +46,7 @@ export function RemovalDialog({ namespace, configs, onDone, onClose }: RemovalPr
     call('DELETE configs', { namespace, configs, ...step }, undefined, signal),
   )
   const planned = removedIn(preview.data?.result)
-  const { production } = useNamespace(namespace)
+  const guarded = useGuarded(namespace)
   const [typed, setTyped] = useState('')
   const [restorable, setRestorable] = useState<Restorable[]>([])
   const remove = useAction(async () => {
@@ -84,7 +84,7 @@ export function RemovalDialog({ namespace, configs, onDone, onClose }: RemovalPr
       </Dialog>
     )
   }
-  const mustType = planned.length > (production ? 1 : 10)
+  const mustType = planned.length > (guarded ? 1 : 10)
   const listeners = planned.reduce((sum, i) => sum + (i.listeners ?? 0), 0)
   return (
     <Dialog wide namespace={namespace} title={t.question(configs.split(',').length)} onClose={onClose}>

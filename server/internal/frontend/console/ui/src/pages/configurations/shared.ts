@@ -1,3 +1,4 @@
+import { namespaceLabel } from '../../kit/namespace'
 import { messages } from '../../lib/i18n'
 import type { Liveness } from '../../lib/query'
 import { may } from '../../lib/session'
@@ -25,7 +26,7 @@ export type ConfigName = Pick<ConfigState, 'namespace' | 'group' | 'dataId'>
 export const keyOf = (c: { group: string; dataId: string }) => `${c.group}/${c.dataId}`
 
 /** Returns a namespace as the option of a Select. */
-export const optionOf = ({ id, name }: Namespace): [string, string] => [id, name && name !== id ? `${name} (${id})` : id]
+export const optionOf = (n: Namespace): [string, string] => [n.id, namespaceLabel(n)]
 
 export const mayWrite = (c: ConfigName) => may('configuration write', { namespace: c.namespace, group: c.group, name: c.dataId })
 

@@ -4,7 +4,7 @@ import { Button } from '../../kit/button'
 import { FormDialog } from '../../kit/dialog'
 import { Field, Input } from '../../kit/form'
 import { Icon } from '../../kit/icon'
-import { useNamespace } from '../../kit/namespace'
+import { useGuarded } from '../../kit/namespace'
 import { common } from '../../kit/text'
 import { toastFailure } from '../../kit/toast'
 import { messages } from '../../lib/i18n'
@@ -145,14 +145,14 @@ function Edit({ of, only }: { of: Instance[]; only?: 'weight' | 'metadata' }) {
 
 function Deregister({ of }: { of: Instance[] }) {
   const { namespace = '', service } = of[0] ?? {}
-  const { production } = useNamespace(namespace)
+  const guarded = useGuarded(namespace)
   return (
     <FormDialog
       danger
       title={`${t.deregister} ${who(of)}`}
       namespace={namespace}
       action={t.deregister}
-      confirmBy={production && of.length > 1 ? namespace : of.length > 10 ? service : undefined}
+      confirmBy={guarded && of.length > 1 ? namespace : of.length > 10 ? service : undefined}
       onClose={closeDialog}
       onSubmit={() => deregister(of)}
     >
