@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'preact/hooks'
 import { useKey } from '../lib/keys'
 import { go } from '../lib/router'
 import { Button } from './button'
-import { Commands } from './commands'
+import { Commands, CopyButton } from './commands'
 import { Text } from './display'
 import { Icon } from './icon'
 import { NamespaceBadge, useNamespace } from './namespace'
@@ -44,6 +44,7 @@ export function Page({ title, namespace, about, parent, actions, commands, child
               <Text>{title}</Text>
             </h1>
             {namespace && <NamespaceBadge id={namespace} />}
+            {namespace && !parent && <CopyButton text={namespace} label={common.copyNamespace} />}
           </div>
           {about && <div class="row muted">{about}</div>}
         </div>

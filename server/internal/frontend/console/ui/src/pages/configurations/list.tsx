@@ -13,6 +13,7 @@ import { number } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { configLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
+import { go } from '../../lib/router'
 import { may } from '../../lib/session'
 import type { ConfigState } from '../../lib/types.gen'
 import { age, author, muted, Name } from './cells'
@@ -70,6 +71,9 @@ export function ConfigList({ query, empty }: ListProps) {
   }
   const menu = (c: ConfigState) => (
     <>
+      <Button kind="quiet" label={`${t.code}: ${keyOf(c)}`} onClick={() => go(configLink(c, { code: true }))}>
+        <Icon name="code" />
+      </Button>
       {mayWrite(c) && (
         <Button writes kind="quiet" label={t.removeOne(keyOf(c))} onClick={() => setRemoved(keyOf(c))}>
           <Icon name="trash" />
