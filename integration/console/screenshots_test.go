@@ -42,6 +42,13 @@ func startShop(t *testing.T) *integration.Node {
 	late.Answer(t, first, integration.Fields{"resultCode": 200, "success": true})
 	r := n.Do(t, "POST", "/nacos/v1/cs/configs", integration.Params{"dataId": "orders.yaml", "group": "DEFAULT_GROUP", "type": "yaml", "content": shopYAML})
 	require.Equal(t, http.StatusOK, r.Status, r.Body)
+	for id, contents := range map[string][2]string{
+		"billing.yaml": {"currency: EUR", "currency: EUR"}, "cart.yaml": {"items: 50", "items: 20"}, "mail.yaml": {"retries: 3", "retries: 3"},
+	} {
+		storeIn(t, n, "public", id, contents[0])
+		storeIn(t, n, "prod", id, contents[1])
+	}
+	storeIn(t, n, "prod", "alerts.yaml", "page: on-call")
 	return n
 }
 
@@ -87,4 +94,9 @@ func TestScreenshots(t *testing.T) {
 	b.until("the review is open", func() bool { return b.offers("Publish") })
 	b.editorHas("pool-size: 16")
 	save("review", "en", "light")
+	b.click("Cancel")
+
+	b.visit("comparison?with=prod")
+	b.sees("Only in prod")
+	save("compare", "en", "light")
 }
