@@ -67,7 +67,7 @@ func TestAuthReport_LegacyNodes_AsksEachNode(t *testing.T) {
 		return s.Listener.Addr().String()
 	}
 	nodes := api.Nodes{Nodes: []api.NodeState{
-		{Name: "n1", Self: true}, {Name: "n2", Address: serve(map[string]any{"refused": []api.Refused{{Agent: "two"}}})},
+		{Name: "n1", Self: true}, {Name: "n2", Alive: true, Address: serve(map[string]any{"refused": []api.Refused{{Agent: "two"}}})},
 	}}
 	old := map[string]any{"nodes": nodes, "refused": []api.Refused{{Agent: "one"}}}
 	mixed := map[string]any{"nodes": nodes, "refusals": json.RawMessage(`{"items":[{"node":"n1","agent":"one"}],"missing":["n2"]}`)}
