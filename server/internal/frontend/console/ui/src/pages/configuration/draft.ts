@@ -11,6 +11,9 @@ export type Draft = { base: Version; edits: Version; merged?: boolean; clashes?:
 /** Names the draft of a configuration, or of one of its gray releases. */
 export const slotOf = (name: Name, release = '') => `draft ${name.namespace} ${name.group} ${name.dataId} ${release}`
 
+/** Reports whether this browser has stored a draft of a configuration. */
+export const hasDraft = (name: Name) => !!userStorage.get(slotOf(name))
+
 // The drafts on show, and those that the browser has refused to store.
 const held = new Map<string, { draft?: Draft; stored: boolean; render?: () => void }>()
 visit.watch(() => held.clear())
