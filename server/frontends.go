@@ -60,7 +60,10 @@ func (n *Node) newBackend(u *useCases, op operator, transit *confirm.Transit, li
 		Registry: n.registry, Router: n.router, Instances: directory, Events: u.events, Callers: subscribers, Waiter: waiter, Checker: u.checker,
 	}
 	connected := callers.NewDirectory(u.fanout, subscribers, n.router, n.presence, clients, nacosAPI)
-	finder := &search.Finder{Registry: n.registry, Router: n.router, Configs: n.configs, Listeners: listeners, Clients: connected, Events: u.events}
+	finder := &search.Finder{
+		Registry: n.registry, Router: n.router, Configs: n.configs, Listeners: listeners, Clients: connected, Events: u.events,
+		Nodes: op.Nodes, Outages: reporter.Outages,
+	}
 	return &adminapi.Backend{
 		Audit:         audit.Reader{Store: n.persistent, SwitchDefault: n.registry.SwitchDefault},
 		Registry:      n.registry,

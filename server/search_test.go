@@ -14,7 +14,9 @@ import (
 
 func TestSearch_RanksHitsOfAllKindsAndNamespaces(t *testing.T) {
 	t.Parallel()
-	n := runNode(t, nodeConfig(t))
+	cfg := nodeConfig(t)
+	cfg.Node = "berlin-1"
+	n := runNode(t, cfg)
 	send := func(method, path, query string) {
 		t.Helper()
 		params, err := url.ParseQuery(query)
@@ -37,6 +39,8 @@ func TestSearch_RanksHitsOfAllKindsAndNamespaces(t *testing.T) {
 	}
 	send("POST", "cs/configs", "dataId=ORDERS.yaml&group=G&content=a")
 	connectRawCaller(t, n)
+	connectRawCaller(t, n)
+	send("POST", "ns/instance", "serviceName=stock&namespaceId=prod&ip=127.0.0.7&port=81")
 	find := func(query string) (hits []string, result api.SearchResult) {
 		result = askAboutCallers[api.SearchResult](t, n, "search?"+query)
 		for _, h := range result.Hits {
@@ -47,19 +51,20 @@ func TestSearch_RanksHitsOfAllKindsAndNamespaces(t *testing.T) {
 
 	for query, want := range map[string][]string{
 		"q=oRDers": {
-			"service Orders public", "configuration ORDERS.yaml public", "configuration orders-old.yaml public removed",
+			"service Orders public", "service orders prod", "configuration ORDERS.yaml public", "configuration orders-old.yaml public removed",
 			"service back-orders0 public", "service back-orders1 public", "service back-orders2 public", "service back-orders3 public",
-			"service orders prod",
 		},
 		"q=o*s.YAML":                 {"configuration ORDERS.yaml public"},
 		"q=127.0.0.7:80":             {"instance 127.0.0.7:80 public", "client 127.0.0.7"},
 		"q=127.0.0.9":                {"instance 127.0.0.9:80 public removed", "host 127.0.0.9"},
 		"q=0:0:0:0:0:0:0:1":          {"host ::1", "instance [::1]:80 public"},
 		"q=10.0.9.":                  {"host 10.0.9.9", "client 10.0.9.9"},
-		"q=zone=east&namespace=prod": {"service orders prod", "service Orders public", "service back public", "service back-orders0 public"},
+		"q=zone=east&namespace=prod": {"service orders prod", "service stock prod", "service Orders public", "service back public", "service back-orders0 public"},
 		"q=127.0.0.7": {
-			"host 127.0.0.7", "instance 127.0.0.7:80 public", "client 127.0.0.7", "host 127.0.0.70", "client 127.0.0.70", "instance 127.0.0.70:80 prod",
+			"host 127.0.0.7", "instance 127.0.0.7:80 public", "client 127.0.0.7", "instance 127.0.0.7:81 prod",
+			"host 127.0.0.70", "client 127.0.0.70", "instance 127.0.0.70:80 prod",
 		},
+		"q=Berlin": {"node berlin-1"},
 	} {
 		hits, _ := find(query)
 		require.Equal(t, want, hits, query)

@@ -13,7 +13,7 @@ import (
 func searchRoutes() []route {
 	return []route{
 		call("GET", "search", access.LoggedIn,
-			"The best matches among services, configurations, hosts, instances and clients that the caller may read, also removed ones", searchAll),
+			"The best matches among services, configurations, hosts, instances, clients and nodes that the caller may read, also removed ones", searchAll),
 	}
 }
 
@@ -21,7 +21,7 @@ func searchAll(q *request, asked api.SearchQuery, _ none) (out api.SearchResult,
 	query := search.Query{
 		Text: strings.TrimSpace(asked.Text), Namespace: cmp.Or(asked.Namespace, naming.DefaultNamespace),
 		Services: q.Visible(), Configs: q.Backend.Accounts.ListedConfigs(q.Caller(), ""),
-		Clients: q.Backend.Accounts.Observes() || q.Caller().May(access.ReadOperator, naming.ServiceKey{}),
+		Operator: q.Backend.Accounts.Observes() || q.Caller().May(access.ReadOperator, naming.ServiceKey{}),
 	}
 	switch {
 	case query.Text == "":

@@ -98,9 +98,9 @@ func compare(a, b ranked) int {
 		}
 		return 0
 	}
-	kinds := []string{api.HitService, api.HitConfiguration, api.HitHost, api.HitInstance, api.HitClient}
+	kinds := []string{api.HitService, api.HitConfiguration, api.HitNode, api.HitHost, api.HitInstance, api.HitClient}
 	return cmp.Or(
-		last(a.elsewhere)-last(b.elsewhere), int(b.fit-a.fit), last(a.Removed)-last(b.Removed),
+		last(a.fit != whole)-last(b.fit != whole), last(a.elsewhere)-last(b.elsewhere), int(b.fit-a.fit), last(a.Removed)-last(b.Removed),
 		slices.Index(kinds, a.Kind)-slices.Index(kinds, b.Kind), strings.Compare(a.Name, b.Name), strings.Compare(a.Namespace, b.Namespace),
 		strings.Compare(a.Service, b.Service), strings.Compare(a.Group, b.Group), strings.Compare(a.Client, b.Client),
 	)

@@ -1,4 +1,4 @@
-// Package search finds services, configurations, hosts, instances and clients in all namespaces.
+// Package search finds services, configurations, hosts, instances, clients and nodes in all namespaces.
 //
 // It keeps no index. A search makes one pass over the names of services and configurations, and one over the
 // instances if its text can be an address. It asks the other nodes for clients, listeners and removed instances,
@@ -31,13 +31,15 @@ type Finder struct {
 	Listeners *delivery.Directory
 	Clients   *callers.Directory
 	Events    *events.Log
+	Nodes     func() []api.NodeState
+	Outages   func() map[naming.ServiceKey]bool // returns a new map
 }
 
 // Query is a valid [api.SearchQuery], with what its caller may read.
 type Query struct {
 	Text, Namespace   string
 	Services, Configs func(naming.ServiceKey) bool // nil: all
-	Clients           bool
+	Operator          bool                         // clients and nodes
 }
 
 // Find returns the best hits.
@@ -49,7 +51,7 @@ func (f *Finder) Find(ctx context.Context, q Query) (out api.SearchResult, err e
 	var asking panics.WaitGroup
 	address, invalid := selection.ParseAddress(q.Text)
 	addressLike := strings.ContainsAny(q.Text, ".:")
-	if q.Clients {
+	if q.Operator {
 		asking.Go(func() { clients, _ = f.Clients.Clients(ctx, api.ClientsQuery{Text: q.Text}, "", api.DefaultPageSize) })
 	}
 	if addressLike && invalid == nil {
@@ -65,12 +67,15 @@ func (f *Finder) Find(ctx context.Context, q Query) (out api.SearchResult, err e
 	if addressLike {
 		f.addInstances(best, q)
 	}
+	if q.Operator {
+		f.addNodes(best)
+	}
 	asking.Wait()
 
-	for _, c := range clients.Items {
-		best.add(api.SearchHit{Kind: api.HitClient, Name: c.IP, Client: c.Client, App: c.App}, max(best.fit(c.IP), best.fit(c.App)))
-		if addressLike && best.fit(c.IP) >= beginning {
-			best.addHost(c.IP, best.fit(c.IP))
+	for _, c := range clientHits(clients.Items) {
+		best.add(c, max(best.fit(c.Name), best.fit(c.App)))
+		if addressLike && best.fit(c.Name) >= beginning {
+			best.addHost(c.Name, best.fit(c.Name))
 		}
 	}
 	if len(listened) > 0 {
@@ -82,14 +87,46 @@ func (f *Finder) Find(ctx context.Context, q Query) (out api.SearchResult, err e
 	return out, err
 }
 
+func (f *Finder) addNodes(best *ranking) {
+	for _, n := range f.Nodes() {
+		if best.fit(n.Name) > none {
+			best.add(api.SearchHit{Kind: api.HitNode, Name: n.Name}, best.fit(n.Name))
+		}
+	}
+}
+
+// clientHits returns one hit for each application of a host.
+func clientHits(clients []api.Client) (hits []api.SearchHit) {
+	for _, c := range clients {
+		if c.App == "unknown" { // SDKs send it for none
+			c.App = ""
+		}
+		if k := slices.IndexFunc(hits, func(h api.SearchHit) bool { return h.Name == c.IP && h.App == c.App }); k >= 0 {
+			hits[k].Client = ""
+			continue
+		}
+		hits = append(hits, api.SearchHit{Kind: api.HitClient, Name: c.IP, Client: c.Client, App: c.App})
+	}
+	return hits
+}
+
 // addServices returns the number of services that a list of the namespace shows for the text.
 func (f *Finder) addServices(best *ranking, q Query) int {
 	listed := registry.ServiceQuery{Namespace: q.Namespace, Search: q.Text, Visible: q.Services, Size: hitsHere}
 	here := f.Registry.Services(listed)
 	if !strings.Contains(q.Text, "=") {
+		expired := f.Outages()
 		for _, k := range f.Registry.Search(naming.Search{Visible: q.Services}) {
 			if best.fit(k.Grouped()) > none {
 				best.add(hitOf(api.HitService, k), best.fit(k.Name))
+				delete(expired, k)
+			}
+		}
+		for k := range expired {
+			if best.fit(k.Grouped()) > none && (q.Services == nil || q.Services(k)) {
+				hit := hitOf(api.HitService, k)
+				hit.Removed = true
+				best.add(hit, best.fit(k.Name))
 			}
 		}
 		return here.Total

@@ -20,6 +20,7 @@ const t = messages({
   host: ['Host', '主机'],
   instance: ['Instance', '实例'],
   client: ['Client', '客户端'],
+  node: ['Node', '节点'],
   removed: ['Removed', '已删除'],
   gone: ['Gone', '已移除'],
   services: ['All matching services', '全部匹配的服务'],
@@ -40,7 +41,8 @@ interface Hit {
 
 function linkOf({ kind, name, namespace = '', group = '', service = name, client = '', removed }: SearchHit): string {
   if (kind === 'host') return hostLink(name)
-  if (kind === 'client') return clientLink(client)
+  if (kind === 'client') return client ? clientLink(client) : hostLink(name)
+  if (kind === 'node') return href('nodes')
   if (kind === 'configuration') return configLink({ namespace, group, dataId: name }, { tab: removed && 'history' })
   return serviceLink({ namespace, group, service }, { address: kind === 'instance' && name })
 }
@@ -50,10 +52,10 @@ function useHits(q: string) {
   const { data, stale, failure } = useQuery('GET search', !!q && { namespace, q }, { keep: true })
   const found = (data?.hits ?? []).map((h) => ({
     name: h.name,
-    about: [translate(t, h.kind), h.service ?? h.group, h.app !== 'unknown' && h.app].filter(Boolean).join(' · '),
+    about: [translate(t, h.kind), h.service ?? h.group, h.app].filter(Boolean).join(' · '),
     link: linkOf(h),
     namespace: h.namespace,
-    mark: h.removed && (h.kind === 'instance' ? t.gone : t.removed),
+    mark: h.removed && (h.kind === 'configuration' ? t.removed : t.gone),
   }))
   const lists = (['services', 'configurations'] as const).flatMap((page) =>
     data?.[page] ? { name: t[page], about: number(data[page]), link: href(page, { q }), namespace, list: true } : [],
@@ -134,7 +136,7 @@ export function HeaderSearch() {
             {hits.map((hit, n) => (
               // biome-ignore lint/a11y: the field has the focus and takes the keys
               <div
-                key={hit.link}
+                key={[hit.link, hit.name, hit.about].join()}
                 id={`hit-${n}`}
                 role="option"
                 class={hit.list ? 'choice list' : 'choice'}
