@@ -27,6 +27,8 @@ var catalog = map[string]string{
 	"cluster.undecryptable":      "{nodes} cannot decrypt stored data",
 	"cluster.data-lost":          "the raft directory was lost: the previous users, configurations and persistent instances are missing",
 	"cluster.mixed-versions":     "the nodes run different versions: {versions:, }",
+	"cluster.older":              "an older version runs on {nodes}; {problem}",
+	"cluster.untracked":          "an older version runs on {nodes}, and does not report callers that have no instance",
 	"cluster.incomplete":         "no report from {nodes}: problems of the subscribers and health checks there are unknown",
 
 	// Problems of a node.

@@ -22,6 +22,22 @@ func incompleteProblems(missing []string, nodes []api.NodeState) []api.Problem {
 	return []api.Problem{p}
 }
 
+// markOlder adds the nodes that are known to be older to the problem of mixed versions. Versions such as "devel" have no order.
+func markOlder(problems []api.Problem, shares []fanout.Answer[share]) {
+	var older []string
+	for _, s := range shares {
+		if !s.Value.TracksOutages {
+			older = append(older, s.Node)
+		}
+	}
+	for k, p := range problems {
+		if p.Code == api.ProblemMixedVersions && len(older) > 0 {
+			text := message.New("cluster.older", "nodes", older, "problem", p.TextMessage.Decode())
+			problems[k] = message.Problem(p.Code, p.Severity, text, p.RemedyMessage.Decode())
+		}
+	}
+}
+
 func unreached(nodes []api.NodeState) (names []string) {
 	for _, n := range nodes {
 		if !n.Answers() {

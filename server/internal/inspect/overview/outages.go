@@ -47,12 +47,18 @@ func outageProblems(shares []fanout.Answer[share], visible func(naming.ServiceKe
 	return shorten(out, len(outages), message.New("more.outages"), message.New("fix.list-traffic"))
 }
 
-// untracked returns the nodes that have subscribers, and are too old to report their outages.
-func untracked(shares []fanout.Answer[share]) (nodes []string) {
+// untrackedProblems warns of the nodes that have subscribers, and are too old to report their outages.
+func untrackedProblems(shares []fanout.Answer[share]) []api.Problem {
+	var nodes []string
 	for _, s := range shares {
 		if !s.Value.TracksOutages && s.Value.Subscriptions > 0 {
 			nodes = append(nodes, s.Node)
 		}
 	}
-	return nodes
+	if len(nodes) == 0 {
+		return nil
+	}
+	p := warning(api.ProblemIncomplete, message.New("cluster.untracked", "nodes", nodes), message.New("fix.finish-upgrade"))
+	p.Count = len(nodes)
+	return []api.Problem{p}
 }

@@ -99,10 +99,11 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	}
 	o := verdict.Overview(nodes, slices.Concat(
 		linkProblems(gone), outageProblems(shares, visible),
-		incompleteProblems(slices.Concat(missing, untracked(shares)), nodes), stoppingSwitches(r.registry.SharedSwitches()),
+		incompleteProblems(missing, nodes), untrackedProblems(shares), stoppingSwitches(r.registry.SharedSwitches()),
 		limitProblems(r.nearLimits()), historyProblems(r.configs), r.healthProblems(visible), checkProblems(troubles, visible),
 		r.drainProblems(visible, time.Now()), dnsProblems(shares, visible), files, switchProblems(shares),
 	), reasons...)
+	markOlder(o.Problems, shares)
 	addNotices(&o, shares)
 	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)
 	for _, n := range namespaces {

@@ -22,6 +22,8 @@ export const templates: Record<string, string> = {
   'cluster.undecryptable': '{nodes} 无法解密已存数据',
   'cluster.data-lost': '`raft` 目录已丢失，原有的用户、配置和持久化实例均已不在',
   'cluster.mixed-versions': '各节点的版本不一致：{versions:、}',
+  'cluster.older': '{nodes} 运行的是旧版本；{problem}',
+  'cluster.untracked': '{nodes} 运行的是旧版本，不会报告没有可用实例的调用方',
   'cluster.incomplete': '未收到 {nodes} 的报告，无法得知其上的订阅者和健康检查是否有问题',
 
   'node.down': '{node} 已宕机',
