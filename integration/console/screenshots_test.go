@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
@@ -59,7 +60,8 @@ func TestScreenshots(t *testing.T) {
 		t.Skip("make console-screenshots runs it")
 	}
 	require.NoError(t, os.MkdirAll(folder, 0o750))
-	b := open(t, startShop(t), "overview")
+	n := startShop(t)
+	b := open(t, n, "overview")
 	save := func(name, language, theme string) {
 		b.show(look{language, theme, 1100})
 		b.resize(1100, 680)
@@ -69,6 +71,15 @@ func TestScreenshots(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(folder, "console-"+name+".png"), image, 0o600))
 	}
 	b.sees("billing")
+	// A node takes a sample every 15 s. Each one gets some changes.
+	for sample, changes := range []int{4, 12, 7, 18, 9, 14} {
+		for k := range changes {
+			register(t, n, "web", 8700, integration.Params{"weight": fmt.Sprint(1 + (changes-1-k)%3)})
+		}
+		require.Eventually(t, func() bool {
+			return eval[int](b, "Number(document.querySelector('.plot')?.ariaValueMax ?? 0)") > sample
+		}, time.Minute, time.Second)
+	}
 	save("overview", "en", "light")
 
 	b.visit("services")
@@ -84,10 +95,13 @@ func TestScreenshots(t *testing.T) {
 	b.click("Select 127.0.0.1:8001")
 	b.click("Drain")
 	b.sees("3 of 4 callers have the new list")
+	b.click("css=.toast .quiet")
+	b.click("Select 127.0.0.1:8001")
+	b.lacks("1 selected")
+	b.lacks("Undo")
 	save("drain", "en", "light")
 
 	b.visit("configuration?group=DEFAULT_GROUP&id=orders.yaml")
-	b.click("Close") // the toast of the drain
 	b.editorHas("pool-size")
 	b.typeAtLine(5, "6")
 	b.click("Review changes")
