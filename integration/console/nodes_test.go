@@ -1,6 +1,7 @@
 package console
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -61,6 +62,23 @@ func TestNodes_DrainSilenceAndRemoval(t *testing.T) {
 	c.Running()[1].Kill(t)
 	b.sees("Persistent writes have stopped", "No quorum", "1 node does not answer · writes have stopped")
 	b.shoot("nodes-no-quorum")
+
+	// The last ready node is drained only after a question.
+	b.click("Drain")
+	b.sees("No other node is ready")
+	b.shoot("nodes-last-drain")
+	require.True(t, own.Ready())
+	b.click("Drain anyway")
+	b.until("the last node drains", func() bool { return !own.Ready() })
+	b.click("Accept clients")
+
+	// A page says once which nodes its lists lack.
+	for place, last := range map[string]string{"overview": "Latest events", "host?ip=127.0.0.1": "Removed in the last hour"} {
+		b.visit(place)
+		b.sees(last, "No answer from")
+		b.lacks("Loading…")
+		require.Equal(t, 1, strings.Count(b.text(), "No answer from"), place)
+	}
 }
 
 func TestNodes_PartitionShowsOnBothSidesAndHeals(t *testing.T) {

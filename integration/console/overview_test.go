@@ -15,7 +15,7 @@ import (
 
 func TestOverview_CausesSearchEventsAndClients(t *testing.T) {
 	t.Parallel()
-	n := integration.StartNode(t)
+	n := integration.StartNode(t, integration.WithArgs("--node", "berlin-1", "--empty-service-expiry", "1s"))
 	const dubbo = "providers:org.example.shop.inventory.api.WarehouseReservationService:1.0.0:east"
 	app := application(t, n, "storefront", "2.5.1")
 	app.Register(t, integration.Service{Name: dubbo}, integration.Instance("127.0.0.8", 20880)).OK(t)
@@ -71,6 +71,14 @@ func TestOverview_CausesSearchEventsAndClients(t *testing.T) {
 	b.click("Host")
 	at(b, "host?ip=")
 
+	// A client goes by its address, and a node is found by its name.
+	integration.ListenUDP(t, true).Subscribe(t, n, integration.Params{"serviceName": "unused"})
+	b.visit("clients")
+	b.sees("UDP")
+	require.NotContains(t, b.text(), "#true")
+	b.press("/berlin" + kb.Enter)
+	at(b, "#/nodes")
+
 	// Problems of one kind share a card, and state their causes.
 	b.visit("overview?ns=public")
 	b.sees("orders-0 in namespace prod: 1 of 1 instances are unhealthy: registered as unhealthy", "7 problems", "Configurations 1 ")
@@ -95,14 +103,23 @@ func TestOverview_CausesSearchEventsAndClients(t *testing.T) {
 	b.until("the cursor goes", func() bool { return !b.offers("css=.cursor") })
 	b.do(chromedp.MouseEvent(input.DispatchMouseEventTypeMouseMoved, box[0]+5, box[1]+5))
 	b.until("the pointer chooses it", func() bool { return b.offers("css=.cursor") && eval[string](b, changes+".ariaValueText") == first })
+	require.Equal(t, "non-scaling-stroke", eval[string](b, "getComputedStyle(document.querySelector('.cursor')).vectorEffect"), "a line, not a bar")
 	b.shoot("overview-chart")
 
-	// An outage can be dismissed.
+	// A failing service is one problem. Its outage is found after the service has expired, and can be dismissed.
 	application(t, n, "reports", "2.5.1").Subscribe(t, integration.Service{Name: "db"}, "")
+	b.sees("Callers have no instance", "7 problems", "TCP check failed: connection refused")
+	b.shoot("overview-outage")
 	require.Equal(t, 200, n.Do(t, "DELETE", "/nacos/v1/ns/instance", integration.Params{
 		"serviceName": "db", "ip": "127.0.0.1", "port": "1", "ephemeral": "false",
 	}).Status)
 	b.sees("Callers have no instance", "the last instance was removed")
+	b.until("the search finds the expired service", func() bool {
+		return strings.Contains(n.Do(t, "GET", "/rollcall/v1/search", integration.Params{"q": "db"}).Body, `"removed":true`)
+	})
+	b.press("/db")
+	b.sees("db Gone Service")
+	b.press(kb.Escape)
 	b.click("Dismiss…")
 	b.click("Dismiss")
 	b.lacks("Callers have no instance")

@@ -6,7 +6,7 @@ import { Button, classes } from './button'
 import { Field, Input } from './form'
 import { Icon } from './icon'
 import { NamespaceBadge } from './namespace'
-import { FailureNotice } from './notice'
+import { FailureNotice, MissingNodes } from './notice'
 import { common } from './text'
 
 const t = messages({
@@ -48,7 +48,7 @@ export function Dialog({ title, namespace, onClose, wide, children }: DialogProp
           <Icon name="close" />
         </Button>
       </div>
-      {children}
+      <MissingNodes>{children}</MissingNodes>
     </dialog>
   )
 }

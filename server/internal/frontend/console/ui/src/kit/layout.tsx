@@ -7,6 +7,7 @@ import { Commands, CopyButton } from './commands'
 import { Text } from './display'
 import { Icon } from './icon'
 import { NamespaceBadge, useNamespace } from './namespace'
+import { MissingNodes } from './notice'
 import { common } from './text'
 
 interface PageProps {
@@ -53,7 +54,7 @@ export function Page({ title, namespace, about, parent, actions, commands, child
           {commands && <Commands of={commands} />}
         </div>
       </div>
-      {children}
+      <MissingNodes>{children}</MissingNodes>
     </div>
   )
 }

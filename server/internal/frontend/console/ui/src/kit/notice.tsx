@@ -1,4 +1,5 @@
-import type { ComponentChildren } from 'preact'
+import { type ComponentChildren, createContext } from 'preact'
+import { useContext, useLayoutEffect, useState } from 'preact/hooks'
 import type { Failure } from '../lib/api'
 import { translate } from '../lib/i18n'
 import type { Loaded } from '../lib/query'
@@ -43,14 +44,33 @@ export function FailureNotice({ of, retry }: { of: Failure | undefined; retry?: 
   )
 }
 
-/** Shows the data of a query once it is there, its failure, and the nodes that it lacks. */
+// Reports missing nodes, until the returned function is called.
+const ReportMissing = createContext<((nodes: string[]) => () => void) | undefined>(undefined)
+
+/** Says once, above its children, which nodes their queries lack. Each page and dialog has one. */
+export function MissingNodes({ children }: { children: ComponentChildren }) {
+  const [lists, setLists] = useState<string[][]>([])
+  const [report] = useState(() => (nodes: string[]) => {
+    setLists((all) => [...all, nodes])
+    return () => setLists((all) => all.filter((other) => other !== nodes))
+  })
+  return (
+    <ReportMissing.Provider value={report}>
+      {lists.length > 0 && <Notice tone="warn" title={common.missing([...new Set(lists.flat())].sort().join(', '))} />}
+      {children}
+    </ReportMissing.Provider>
+  )
+}
+
+/** Shows the data of a query once it is there, and its failure. It reports the nodes that it lacks to MissingNodes. */
 export function Await<T>({ query, children }: { query: Loaded<T>; children: (data: T) => ComponentChildren }) {
   const { data, failure, reload } = query
   const missing = (data as { missing?: string[] } | undefined)?.missing
+  const report = useContext(ReportMissing)
+  useLayoutEffect(() => (missing?.length ? report?.([...missing]) : undefined), [missing?.join()])
   return (
     <>
       {failure?.body.code !== 'offline' && <FailureNotice of={failure} retry={reload} />}
-      {!!missing?.length && <Notice tone="warn" title={common.missing(missing.join(', '))} />}
       {data !== undefined ? children(data) : !failure && <p class="loading">{common.loading}</p>}
     </>
   )

@@ -13,6 +13,7 @@ import { hostLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { hrefWith, usePlace } from '../../lib/router'
 import { Lag, Reported, Sdk, words } from '../callers/parts'
+import { addressOf } from './address'
 import { ClientPanel, eventsLink } from './panel'
 
 const t = messages({
@@ -82,7 +83,7 @@ export function ClientsPage() {
                     {
                       title: common.address,
                       kind: 'fit',
-                      cell: (c) => <Text mono>{c.transport === 'grpc' ? c.ip : c.client}</Text>,
+                      cell: (c) => <Text mono>{c.transport === 'grpc' ? c.ip : addressOf(c.client)}</Text>,
                     },
                     { title: words.application, cell: (c) => <Reported name={c.app} /> },
                     { title: words.sdk, cell: (c) => <Sdk of={c} /> },

@@ -10,6 +10,7 @@ import { href } from '../../lib/router'
 import { may } from '../../lib/session'
 import type { Event } from '../../lib/types.gen'
 import { Scope } from '../callers/parts'
+import { addressOf } from '../clients/address'
 import { causes, kinds, toneOf } from './words'
 
 const t = messages({
@@ -115,8 +116,8 @@ export function Details({ of: e }: { of: Event }) {
 
 /** Who has caused an event, unless that is its subject. A connection goes by its application, or else by its address. */
 export function Actor({ of: e }: { of: Event }) {
-  if (!e.actor || !(e.service || e.dataId) || e.actor === e.address) return null
+  if (!e.actor || !(e.service || e.dataId) || addressOf(e.actor) === e.address) return null
   const ip = /^\d+_(.+)_\d+$/.exec(e.actor)?.[1]
-  const name = <Text>{e.app ?? ip ?? actorText(e.actor)}</Text>
+  const name = <Text>{e.app ?? ip ?? actorText(addressOf(e.actor))}</Text>
   return ip && may('operator read') ? <a href={clientLink(e.actor)}>{name}</a> : <span class="muted">{name}</span>
 }

@@ -8,6 +8,7 @@ import { messages, translate } from '../../lib/i18n'
 import { clientLink, configLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { Lag, Reported, Sdk, words } from '../callers/parts'
+import { addressOf } from '../clients/address'
 import { states } from '../configuration/listeners'
 import { Counted } from '../service/cells'
 import { usePages } from '../service/pages'
@@ -44,7 +45,9 @@ export function Clients({ ip }: { ip: string }) {
                   title: words.application,
                   cell: (c) => (
                     <a href={clientLink(c.client)}>
-                      <Text>{c.app && c.app !== 'unknown' ? c.app : c.transport === 'grpc' ? t.unnamed : c.client}</Text>
+                      <Text>
+                        {c.app && c.app !== 'unknown' ? c.app : c.transport === 'grpc' ? t.unnamed : addressOf(c.client)}
+                      </Text>
                     </a>
                   ),
                 },

@@ -14,6 +14,12 @@ import { answers } from './agreement'
 
 const t = messages({
   drain: ['Drain', '摘流'],
+  anyway: ['Drain anyway', '仍然摘流'],
+  last: ['No other node is ready', '没有其他就绪的节点'],
+  lastDrains: [
+    'Its clients have no node to move to. New clients may fail to connect, and load balancers that check readiness stop sending requests to the cluster, until a node accepts clients again.',
+    '其客户端没有可迁往的节点。在有节点恢复接入之前，新客户端可能无法连接，检查就绪状态的负载均衡器也将停止向集群转发请求。',
+  ],
   undrain: ['Accept clients', '恢复接入'],
   draining: [(node: string) => `${node} is moving its clients to other nodes`, (node) => `${node} 正在把客户端迁往其他节点`],
   accepting: [(node: string) => `${node} accepts clients again`, (node) => `${node} 已恢复接入客户端`],
@@ -41,18 +47,22 @@ const t = messages({
 
 const setDrain = (node: string, on: boolean): Promise<void> =>
   call(on ? 'POST node/drain' : 'DELETE node/drain', { node }).then(() =>
-    toast(on ? t.draining(node) : t.accepting(node), () => setDrain(node, !on)),
+    // An undo of "Accept clients" could drain the last ready node without the question.
+    on ? toast(t.draining(node), () => setDrain(node, false)) : toast(t.accepting(node)),
   )
 
 export function NodeActions({ node, all }: { node: NodeState; all: NodeState[] }) {
   const [asking, setAsking] = useState(false)
+  const [askingDrain, setAskingDrain] = useState(false)
+  const last = !all.some((n) => n !== node && answers(n) && n.ready && !n.draining)
+  const toggle = () => (last && !node.draining ? setAskingDrain(true) : setDrain(node.name, !node.draining).catch(toastFailure))
   const changes = all.length > 1 && may('admin')
   const elsewhere = answers(node) && !node.self
   const close = () => setAsking(false)
   return (
     <div class="row">
       {changes && answers(node) && (
-        <Button small writes onClick={() => setDrain(node.name, !node.draining).catch(toastFailure)}>
+        <Button small writes onClick={toggle}>
           {node.draining ? t.undrain : t.drain}
         </Button>
       )}
@@ -65,6 +75,19 @@ export function NodeActions({ node, all }: { node: NodeState; all: NodeState[] }
           </Button>
         )}
       </RowMenu>
+      {askingDrain && (
+        <FormDialog
+          danger
+          title={`${t.drain}: ${node.name}`}
+          action={t.anyway}
+          onSubmit={() => setDrain(node.name, true)}
+          onClose={() => setAskingDrain(false)}
+        >
+          <Notice tone="warn" title={t.last}>
+            {t.lastDrains}
+          </Notice>
+        </FormDialog>
+      )}
       {asking && !elsewhere && <Departure node={node} all={all} onClose={close} />}
       {asking && elsewhere && (
         <Dialog title={`${t.leave}: ${node.name}`} onClose={close}>

@@ -13,7 +13,7 @@ import type { Overview } from '../../lib/types.gen'
 import { EventList } from '../events/list'
 import { NoServices } from '../services/services'
 import { Figures } from './figures'
-import { ProblemCards, toneOf } from './problems'
+import { bySubject, ProblemCards, toneOf } from './problems'
 
 const t = messages({
   title: ['Overview', '概览'],
@@ -67,7 +67,7 @@ function Problems({ of: report }: { of: Overview }) {
   const notices = report.notices ?? []
   const listed = [...problems, ...notices]
   const outdated = useOutdated()
-  const summary = problems.length ? t.problems(problems.length) : notices.length ? t.notices(notices.length) : t.fine
+  const summary = problems.length ? t.problems(bySubject(problems).length) : notices.length ? t.notices(notices.length) : t.fine
   return (
     <div class="stack problems">
       <p class="verdict" role="status">

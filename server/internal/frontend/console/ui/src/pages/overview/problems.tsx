@@ -43,8 +43,23 @@ export function toneOf({ code, severity }: Problem): Tone {
   return severity === 'warning' && code !== 'no-instances' ? 'warn' : 'bad'
 }
 
+/** The worst problem of a service, with its others. */
+type Joined = Problem & { others: Problem[] }
+
+/** Joins the problems of each service, so that it is listed and counted once. */
+export function bySubject(problems: Problem[]): Joined[] {
+  const joined: Joined[] = []
+  for (const p of problems) {
+    const worst = p.service && joined.find((o) => o.service === p.service && o.group === p.group && o.namespace === p.namespace)
+    if (worst) worst.others.push(p)
+    else joined.push({ ...p, others: [] })
+  }
+  return joined
+}
+
 /** One card for each kind of problem, in the order of the server. */
-export function ProblemCards({ of: problems }: { of: Problem[] }) {
+export function ProblemCards({ of }: { of: Problem[] }) {
+  const problems = bySubject(of)
   return (
     <>
       {[...new Set(problems.map((p) => p.code))].map((code) => (
@@ -54,7 +69,7 @@ export function ProblemCards({ of: problems }: { of: Problem[] }) {
   )
 }
 
-function ProblemCard({ of: all }: { of: Problem[] }) {
+function ProblemCard({ of: all }: { of: Joined[] }) {
   const [open, setOpen] = useState(false)
   const shown = open || all.length <= unfolded + 1 ? all : all.slice(0, unfolded)
   const own = ({ remedyMessage }: Problem) => {
@@ -62,7 +77,7 @@ function ProblemCard({ of: all }: { of: Problem[] }) {
     const text = translate(advice, code)
     return text === code ? undefined : text
   }
-  const fixes = new Map(shown.map((p) => [own(p) ?? p.remedy, p]))
+  const fixes = new Map(shown.flatMap((p) => [p, ...p.others]).map((p) => [own(p) ?? p.remedy, p]))
   fixes.delete('')
   const [first] = all
   if (!first) return null
@@ -87,7 +102,7 @@ function ProblemCard({ of: all }: { of: Problem[] }) {
   )
 }
 
-function Row({ of: problem }: { of: Problem }) {
+function Row({ of: problem }: { of: Joined }) {
   const { namespace = '', group = '', service, since } = problem
   const name = service ? { namespace, group, service } : undefined
   const place = placeOf(problem)
@@ -101,6 +116,11 @@ function Row({ of: problem }: { of: Problem }) {
             · <Time at={since} />
           </span>
         )}
+        {problem.others.map((p) => (
+          <div key={p.code}>
+            <Said text={p.text} message={p.textMessage} />
+          </div>
+        ))}
       </div>
       {name && problem.code === 'no-instances' && mayWrite(name) && <Dismiss of={name} />}
       {name && (

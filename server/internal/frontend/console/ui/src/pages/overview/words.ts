@@ -42,6 +42,7 @@ export const titles = messages({
 /** The fixes of the server that name a command for which the console has a page, by their codes. The links of a problem lead there. */
 export const advice = messages({
   'fix.list-causes': ['', ''],
+  'fix.reconnect-no-quorum': ['', ''], // the card of the lost quorum has it
   'fix.end-outage': [
     'Bring an instance back. If the service is retired, dismiss the problem.',
     '请恢复实例；如果服务已停用，可忽略此问题。',
