@@ -80,8 +80,8 @@ func (r *Registry) planEdit(svc naming.ServiceKey, k naming.InstanceKey, e Insta
 		return nil, nil, instanceError(naming.FaultInstanceUnknown, naming.RuleUnknown, "address", svc, k, "has no instance "+k.Address()+" in cluster "+k.Cluster)
 	}
 	i = published(&s, i)
-	if err := e.conflict(&s, i); err != "" {
-		return nil, nil, &naming.InvalidError{Fault: naming.FaultKind, Rule: naming.RuleConflict, Text: err}
+	if err := e.conflict(&s, i); err != nil {
+		return nil, nil, err
 	}
 	fields, err := e.fields(s.Overrides[k].Drain() != nil)
 	if err != nil {
@@ -94,8 +94,11 @@ func (r *Registry) planEdit(svc naming.ServiceKey, k naming.InstanceKey, e Insta
 	return i, fields, r.roomForRecord(u)
 }
 
-// conflict describes why an edit cannot take effect on a published instance, or returns "".
-func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) string {
+// conflict returns an error if an edit cannot take effect on a published instance.
+func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) error {
+	refuse := func(field, value, text string) error {
+		return &naming.InvalidError{Fault: naming.FaultKind, Rule: naming.RuleConflict, Field: field, Value: value, Text: text}
+	}
 	at, o := i.Key().Address(), s.Overrides[i.Key()]
 	if o == nil || e.Clear {
 		o = new(naming.Override)
@@ -103,11 +106,13 @@ func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) string {
 	expires := e.Until != nil && !e.Until.IsZero()
 	switch check := s.ClusterOf(i.Cluster).Checker.Type; {
 	case e.Healthy != nil && i.Ephemeral:
-		return "healthy cannot be set for " + at + ": it is ephemeral, so its client decides. Disable or drain it to take it out of traffic"
+		return refuse("healthy", "", "healthy cannot be set for "+at+": it is ephemeral, so its client decides. "+
+			"Disable or drain it to take it out of traffic")
 	case e.Healthy != nil && check != naming.CheckNone:
-		return "healthy cannot be set for " + at + ": a " + check + " check decides in cluster " + i.Cluster + ". Turn it off first with rollcall checks set --type none"
+		return refuse("healthy", "", "healthy cannot be set for "+at+": a "+check+" check decides in cluster "+i.Cluster+
+			". Turn it off first with rollcall checks set --type none")
 	case expires && e.Weight == nil && e.Enabled == nil && len(e.Metadata) == 0 && !o.HasValues():
-		return at + " has no override that could expire: set weight, enabled or metadata too"
+		return refuse("expiresInMs", "", at+" has no override that could expire: set weight, enabled or metadata too")
 	}
 	for _, key := range slices.Sorted(maps.Keys(e.Metadata)) {
 		_, isPublished := i.Metadata[key]
@@ -115,12 +120,14 @@ func (e InstanceEdit) conflict(s *naming.Service, i *naming.Instance) string {
 		switch {
 		case e.Metadata[key] != nil || !isPublished:
 		case i.Ephemeral && !overridden:
-			return "metadata " + naming.Clip(key) + " cannot be removed from " + at + ": its client publishes it. Set another value, or change the client"
+			return refuse("metadata", naming.Clip(key), "metadata "+naming.Clip(key)+" cannot be removed from "+at+
+				": its client publishes it. Set another value, or change the client")
 		case !i.Ephemeral && expires:
-			return "metadata " + naming.Clip(key) + " is part of the registration of " + at + ", so its removal cannot expire: remove it without an expiry"
+			return refuse("expiresInMs", naming.Clip(key), "metadata "+naming.Clip(key)+" is part of the registration of "+at+
+				", so its removal cannot expire: remove it without an expiry")
 		}
 	}
-	return ""
+	return nil
 }
 
 // fields returns the fields of an override that an edit sets.
