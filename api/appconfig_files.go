@@ -5,6 +5,13 @@ type ConfigSelection struct {
 	Namespace string `query:"namespace"` // empty: public
 	Group     string `query:"group"`
 	DataID    string `query:"dataId"` // a pattern, in which * stands for any text
+	// Search, App, Tag, Type and Gray are the filters of [ConfigsQuery]. Gray selects the main contents of
+	// configurations that have gray releases.
+	Search string `query:"q"`
+	App    string `query:"app"`
+	Tag    string `query:"tag"`
+	Type   string `query:"type"`
+	Gray   bool   `query:"gray"`
 	// Configs names single configurations as GROUP/DATAID, separated by commas. Each one must exist.
 	Configs string `query:"configs"`
 	// Partial leaves out what the caller may not read. Without it, the caller needs the right to read

@@ -72,7 +72,7 @@ func (q *request) selectConfigs(s api.ConfigSelection) ([]naming.ServiceKey, err
 	if err := q.Backend.Registry.AwaitConsistent(q.Context()); err != nil {
 		return nil, err
 	}
-	keys, err := q.Backend.Configs.Keys(q.Context(), appconfig.Filter{Namespace: scope.Namespace, Key: func(k naming.ServiceKey) bool {
+	keys, err := q.filteredKeys(s, appconfig.Filter{Namespace: scope.Namespace, Key: func(k naming.ServiceKey) bool {
 		if named != nil {
 			return named[k]
 		}
@@ -102,14 +102,35 @@ func (q *request) selectConfigs(s api.ConfigSelection) ([]naming.ServiceKey, err
 	return keys, nil
 }
 
+// filteredKeys returns the keys of the main contents that f and the filters of a selection both select.
+func (q *request) filteredKeys(s api.ConfigSelection, f appconfig.Filter) ([]naming.ServiceKey, error) {
+	f, err := withAttributes(f, api.ConfigsQuery{Search: s.Search, App: s.App, Tag: s.Tag, Type: s.Type})
+	if err != nil {
+		return nil, err
+	}
+	keys, err := q.Backend.Configs.Keys(q.Context(), f)
+	if err != nil || f.Version == nil && !s.Gray {
+		return keys, err
+	}
+	f.Released = s.Gray // this also lists releases without a main content, which keys lacks
+	listed := make(map[naming.ServiceKey]bool)
+	for c, err := range q.Backend.Configs.All(q.Context(), f, naming.ServiceKey{}) {
+		if err != nil {
+			return nil, err
+		}
+		listed[c.ServiceKey] = true
+	}
+	return slices.DeleteFunc(keys, func(k naming.ServiceKey) bool { return !listed[k] }), nil
+}
+
 // namedConfigs returns the configurations that a selection names one by one; nil if it names none.
 func (q *request) namedConfigs(namespace string, s api.ConfigSelection) (map[naming.ServiceKey]bool, error) {
 	if s.Configs == "" {
 		return nil, nil
 	}
-	if s.Group != "" || s.DataID != "" || s.Partial {
+	if s != (api.ConfigSelection{Namespace: s.Namespace, Configs: s.Configs}) {
 		return nil, conflictingValue("configs", "leave out configs, or the others",
-			"parameter configs cannot be combined with group, dataId or partial")
+			"parameter configs cannot be combined with group, dataId or partial, or with another filter")
 	}
 	keys, err := parseConfigNames("configs", namespace, s.Configs)
 	if err != nil {

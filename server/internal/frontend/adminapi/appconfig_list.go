@@ -93,9 +93,6 @@ func tagsOf(v *appconfig.Version) []string {
 
 // configFilter validates the filters of a query, and limits them to the configurations that the caller may read.
 func (q *request) configFilter(asked api.ConfigsQuery) (f appconfig.Filter, err error) {
-	if err := checkConfigType("parameter type", asked.Type); err != nil {
-		return f, err
-	}
 	if asked.Gray && asked.Removed {
 		return f, conflictingValue("removed", "leave out one of them", "parameter removed cannot be combined with gray")
 	}
@@ -104,6 +101,14 @@ func (q *request) configFilter(asked api.ConfigsQuery) (f appconfig.Filter, err 
 		return f, err
 	}
 	f.Released, f.Removed = asked.Gray, asked.Removed
+	return withAttributes(f, asked)
+}
+
+// withAttributes narrows a filter by the application, the tag, the type and the search of a query.
+func withAttributes(f appconfig.Filter, asked api.ConfigsQuery) (appconfig.Filter, error) {
+	if err := checkConfigType("parameter type", asked.Type); err != nil {
+		return f, err
+	}
 	if asked.App != "" || asked.Tag != "" || asked.Type != "" {
 		f.Version = func(v *appconfig.Version) bool {
 			tagged := asked.Tag == "" || slices.Contains(tagsOf(v), asked.Tag)

@@ -37,7 +37,7 @@ export interface Routes {
   'GET config/release/match': { query: { namespace?: string; group?: string; dataId: string; addresses?: string; tag?: string; labels?: string; replaces?: string }; body: undefined; result: ConfigRuleMatch }
   'GET configs': { query: { namespace?: string; group?: string; dataId?: string; app?: string; tag?: string; type?: string; gray?: boolean; q?: string; removed?: boolean; sort?: string; listeners?: boolean; size?: number; after?: string }; body: undefined; result: ListOfConfigState }
   'GET configs/compare': { query: { namespace?: string; with: string; q?: string; state?: string; size?: number; after?: string }; body: undefined; result: ConfigComparison }
-  'GET configs/export': { query: { namespace?: string; group?: string; dataId?: string; configs?: string; partial?: boolean }; body: undefined; result: Blob }
+  'GET configs/export': { query: { namespace?: string; group?: string; dataId?: string; q?: string; app?: string; tag?: string; type?: string; gray?: boolean; configs?: string; partial?: boolean }; body: undefined; result: Blob }
   'GET configs/listeners': { query: { address: string; namespace?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigListener }
   'GET configs/releases': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigRelease }
   'GET configs/values': { query: { namespace?: string; field: string; q?: string; size?: number; after?: string }; body: undefined; result: ListOfConfigValue }
@@ -74,7 +74,7 @@ export interface Routes {
   'POST checks/probe': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string }; body: undefined; result: ListOfProbe }
   'POST config/release/promote': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean }; body: undefined; result: ConfigReleaseChanged }
   'POST config/restore': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigRestore>; result: ConfigChanged }
-  'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; configs?: string; partial?: boolean; to: string; as?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean }; body: undefined; result: Imported }
+  'POST configs/clone': { query: { namespace?: string; group?: string; dataId?: string; q?: string; app?: string; tag?: string; type?: string; gray?: boolean; configs?: string; partial?: boolean; to: string; as?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean }; body: undefined; result: Imported }
   'POST configs/import': { query: { namespace?: string; group?: string; policy?: string; dryRun?: boolean; force?: boolean; note?: string; plan?: string; diff?: boolean; prune?: boolean; maxRemoved?: number; skipInvalid?: boolean }; body: Blob; result: Imported }
   'POST configs/key': { query: {  }; body: undefined; result: undefined }
   'POST configs/search': { query: { namespace?: string; group?: string; dataId?: string; size?: number; after?: string }; body: Partial<ConfigSearch>; result: ConfigMatches }
