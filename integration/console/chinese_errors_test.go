@@ -16,7 +16,7 @@ import (
 func TestChinese_UsualErrorsAreTranslated(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t, integration.WithArgs("--limit-services", "1"))
-	register(t, n, "orders", 8080, nil)
+	register(t, n, "orders", 8080, integration.Params{"metadata": "zone=a"})
 	b, proxy := openThrough(t, n, "services")
 	const instance = `"address":"127.0.0.1:9"`
 	reader := integration.WithHeader("Authorization", "Bearer "+n.AddApplication(t, "app", "reader"))
@@ -33,6 +33,7 @@ func TestChinese_UsualErrorsAreTranslated(t *testing.T) {
 		{"POST instances?service=orders", `{` + instance + `,"weight":10001}`, "权重必须是 0 到 10000 之间的数字"},
 		{"POST instances?service=orders", `{` + instance + `,"metadata":{"a":"` + strings.Repeat("x", 1024) + `"}}`, "合计不能超过 1,024 个字符"},
 		{"POST instances?service=orders", `{` + instance + `,"ephemeral":false}`, "不能同时包含临时实例和持久化实例"},
+		{"PATCH instances?service=orders&address=127.0.0.1:8080", `{"metadata":{"zone":null}}`, "元数据 zone由客户端发布"},
 		{"POST instances?service=mail", `{` + instance + `}`, "服务数已达上限"},
 		{"PATCH service?service=orders", `{"protectThreshold":2}`, "保护阈值必须是 0 到 1 之间的数字"},
 		{"GET service?service=none", "", "所请求的内容不存在"},
@@ -71,4 +72,22 @@ func TestChinese_UsualErrorsAreTranslated(t *testing.T) {
 	require.NoError(t, os.WriteFile(broken, []byte("PK\x03\x04 and no more"), 0o600))
 	b.do(chromedp.SetUploadFiles("input[type=file]", []string{broken}))
 	b.speaksChinese("请重新导出或打包")
+
+	b.chooseZip(map[string]string{"G/empty.yaml": "", "G/订单.yaml": "a: 1", "../outside.txt": "1"})
+	b.speaksChinese("配置内容不能为空", "只能包含英文字母", "路径指向压缩包之外")
+	b.chooseZip(map[string]string{"packed/a.yaml": "a: 1\n"})
+	b.speaksChinese("请在“分组”中填写", "packed/a.yaml 将新建")
+	require.False(t, eval[bool](b, "!!document.querySelector('dialog q')"), "no text is left untranslated")
+	b.shoot("chinese-import-group")
+	b.fill("分组", "SHOP")
+	b.sees("SHOP/a.yaml 将新建")
+	b.click("发布 1 个配置")
+	b.sees("SHOP/a.yaml 已新建")
+	require.Equal(t, "a: 1\n", storedConfig(t, n, "", "a.yaml"))
+
+	b.visit("settings?tab=tokens")
+	b.click("新建令牌")
+	b.fill("应用", "a b")
+	b.click("css=[type=submit]")
+	b.speaksChinese("应用名须为 1 到 128 个字符")
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -144,5 +145,10 @@ func TestChinese_EachProblemIsTranslated(t *testing.T) {
 	b.reopen("overview")
 	b.show(look{"en", "light", 1280})
 	b.sees("see the manual, page Back up and restore, section Recover from a lost majority")
+	b.sees("No quorum, 1 of 3", "n1 is down", "Start or reconnect")
+	require.Equal(t, 1, strings.Count(b.text(), "see the manual"))
 	b.shoot("manual-reference")
+	b.show(look{"zh", "light", 1280})
+	b.sees("手册")
+	require.Equal(t, 1, strings.Count(b.text(), "手册"))
 }

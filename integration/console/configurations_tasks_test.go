@@ -70,6 +70,14 @@ func TestConfigurations_DailyTasks(t *testing.T) {
 	b.sees("EU/common.yaml Created", "EU/mail.yaml Created")
 	b.click("Close")
 
+	// The list marks a configuration that has unpublished edits.
+	b.visit("configuration?group=SHOP&id=billing.yaml")
+	b.editorHas("pool: 5")
+	b.typeAtLine(1, "0")
+	b.until("the draft is stored", func() bool { return eval[bool](b, "Object.keys(localStorage).some((key) => key.includes('draft'))") })
+	b.visit("configurations")
+	b.sees("billing.yaml Draft")
+
 	// A removal says how many listeners it affects.
 	b.click("Remove SHOP/mail.yaml…")
 	b.sees("Remove 1 configuration?", "1 listener will lose the content")
@@ -129,11 +137,12 @@ func TestConfigurations_DailyTasks(t *testing.T) {
 	b.sees("Restore 3 configurations?")
 	storeConfig(t, n, "common.yaml", "level: new\n", inProd)
 	b.click("Restore 3 configurations")
-	b.sees("Restored 2 configurations", "Restore 1 configuration?", "SHOP/common.yaml Version 1 This conflicts")
+	b.sees("Restored 2 configurations", "Restored 2 of 3", "SHOP/common.yaml Version 1 It exists again")
+	require.False(t, b.offers("css=[data-writes]"), "another attempt would fail too")
 	b.shoot("configurations-restore")
 	require.Equal(t, "host: test\n", storedConfig(t, n, "prod", "mail.yaml"))
 	require.Equal(t, "level: new\n", storedConfig(t, n, "prod", "common.yaml"))
-	b.click("Cancel")
+	b.click("Close")
 
 	// Elsewhere the id is typed for more than ten.
 	for i := range 5 {
@@ -145,4 +154,50 @@ func TestConfigurations_DailyTasks(t *testing.T) {
 	b.click("Remove…")
 	b.sees("Type public to confirm")
 	require.False(t, b.offers("Remove 11 configurations"))
+}
+
+func TestConfigurations_AllThatMatchAreExportedAndCloned(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	n.RequireTool(t, "namespace", "create", "prod", "--name", "Production")
+	storeConfig(t, n, "other.yaml", "a: 1\n", nil)
+	files := map[string]string{}
+	for i := range 52 {
+		files[fmt.Sprintf("SHOP/app-%02d.yaml", i)] = "a: 1\n"
+	}
+	b := openAs(t, n, "writer", "configurations?q=APP")
+	b.click("Import…")
+	b.chooseZip(files)
+	b.click("Publish 52 configurations")
+	b.sees("Created 52")
+	b.click("Close")
+	b.sees("1–50 of 52")
+
+	b.click("Select all rows")
+	b.click("Select all 52 that match")
+	b.sees("52 selected")
+	require.False(t, b.offers("Remove…"))
+	b.click("Select SHOP/app-00.yaml")
+	b.sees("49 selected")
+	b.click("Select all rows")
+	b.click("Select all 52 that match")
+	b.shoot("configurations-all")
+	require.Equal(t, files, b.exportBy("Export"))
+	b.click("Clone…")
+	b.choose("Into the namespace", "Production (prod)")
+	b.click("Publish 52 configurations")
+	b.sees("Created 52")
+	require.NotEmpty(t, storedConfig(t, n, "prod", "app-51.yaml"))
+	require.Empty(t, storedConfig(t, n, "prod", "other.yaml"))
+
+	// A link with the name of a namespace leads to its id. One that was never created exists once it has data.
+	b.visit("configurations?ns=Production&q=51")
+	b.sees("The namespace Production does not exist")
+	b.shoot("namespace-unknown")
+	b.click("Go to Production (prod)")
+	b.sees("app-51.yaml")
+	b.visit("configurations?ns=implicit")
+	b.sees("The namespace implicit does not exist")
+	storeIn(t, n, "implicit", "app.txt", "text")
+	b.lacks("does not exist")
 }

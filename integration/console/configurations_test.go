@@ -47,7 +47,7 @@ func (b *tab) chooseZip(files map[string]string) {
 	require.NoError(b.t, w.Close())
 	path := filepath.Join(b.t.TempDir(), "configs.zip")
 	require.NoError(b.t, os.WriteFile(path, packed.Bytes(), 0o600))
-	b.sees("Zip file")
+	b.sees("MySQL")
 	b.do(chromedp.SetUploadFiles("input[type=file]", []string{path}))
 }
 
@@ -98,6 +98,7 @@ func TestConfigurations_ImportExportAndClone(t *testing.T) {
 	b.click("Publish 3 configurations")
 	b.sees("Nothing was written", "SHOP/old.yaml To change Changed since the last preview Diff against version 2", "-a: 5 +a: 2")
 	b.check("configurations-plan")
+	require.Greater(t, eval[int](b, "document.querySelector('.planned pre').clientWidth"), 850, "a diff has the width of the dialog")
 	require.Empty(t, storedConfig(t, n, "", "new.yaml"), "a preview and an outdated plan write nothing")
 	b.click("Publish 3 configurations")
 	b.sees("SHOP/old.yaml Changed", "Created 2")
@@ -166,6 +167,8 @@ func TestConfigurations_FindAndRemove(t *testing.T) {
 
 	b.click("Remove…")
 	b.sees("namespace public", "SHOP/orders.yaml To remove", "Listeners")
+	b.click("Diff against version 1")
+	b.sees("-name: orders")
 	b.click("Remove 1 configuration")
 	b.sees("Removed 1 configuration")
 	b.lacks("orders.yaml")

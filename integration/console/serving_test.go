@@ -80,7 +80,7 @@ func TestServing_RedirectedWrite_FailsAndShowsTheLocation(t *testing.T) {
 	b.click("New namespace")
 	b.fill("ID", "shop")
 	b.click("Create")
-	b.sees("the POST request was redirected to " + proxy.URL + "/rollcall/v1/services")
+	b.sees("The POST request was redirected to " + proxy.URL + "/rollcall/v1/services")
 	require.NotContains(t, n.RequireTool(t, "namespace", "list", "-o", "name"), "shop")
 }
 

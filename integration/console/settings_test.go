@@ -70,7 +70,7 @@ func TestSettings_AccountsThatAnAdministratorCreatesWork(t *testing.T) {
 	b.fill("Password", "short")
 	b.click("shop-team")
 	b.click("Create")
-	b.sees("10 characters or more")
+	b.sees("A password has at least 10 characters")
 	b.check("settings-new-user")
 	b.fill("Password", password)
 	b.click("Create")

@@ -58,6 +58,10 @@ func TestShell_SharedLink_NeverOpensAnotherNamespace_AndUserChangesOwnPassword(t
 	b.click("Configurations in staging")
 	b.sees("app.txt")
 
+	b.visit("password") // of the Nacos console
+	b.sees("Current password")
+	b.click("Cancel")
+	b.click("Configurations")
 	b.click("ben")
 	b.click("Change password")
 	b.fill("Current password", "not the password")

@@ -7,7 +7,7 @@ import { errors } from '../src/catalog/errors'
 import { explain } from '../src/catalog/failure'
 import { templates } from '../src/catalog/messages'
 import { phrases } from '../src/catalog/phrases'
-import { codeMark, english, manualPages, quoted } from '../src/catalog/template'
+import { capitalized, codeMark, english, manualPages, quoted, quoteMark, withoutReference } from '../src/catalog/template'
 import { Failure } from '../src/lib/api'
 import { clock } from '../src/lib/format'
 import { language } from '../src/lib/i18n'
@@ -15,7 +15,7 @@ import { language } from '../src/lib/i18n'
 const root = '../../../../../' // of the repository; the tests run in ui
 const read = (path: string) => readFileSync(root + path, 'utf8')
 const all = (text: string, pattern: RegExp) => [...new Set([...text.matchAll(pattern)].map((match) => match[1] ?? ''))].sort()
-const joinLiterals = (source: string) => source.replace(/" \+\s+"/g, '')
+const joinLiterals = (source: string) => source.replace(/" ?\+\s+"/g, '')
 
 const catalogSource = joinLiterals(read('internal/message/catalog.go'))
 const recovery = /const recovery = "(.*)"/.exec(catalogSource)?.[1]
@@ -84,7 +84,7 @@ test('what the catalog lacks keeps the text of the server', () => {
   assert.equal(phrase('tls: bad record'), quoted('tls: bad record'))
   const future = new Failure({ code: 'of-the-future', text: 'it is so', hint: 'use curl' }, { route: 'GET services' })
   language.set('zh')
-  assert.deepEqual(explain(future), { sentence: 'it is so' })
+  assert.deepEqual(explain(future), { sentence: 'It is so' })
 })
 
 test('only a failed change may have taken effect', () => {
@@ -92,4 +92,28 @@ test('only a failed change may have taken effect', () => {
   const body = { code: 'unavailable', reason: 'unknown-outcome', text: 'context deadline exceeded', hint: '' }
   assert.match(explain(new Failure(body, { route: 'PATCH config', changes: true })).sentence, /may still take effect/)
   assert.doesNotMatch(explain(new Failure(body, { route: 'POST holders/wait' })).sentence, /effect|change/)
+})
+
+test('a sentence begins with a capital letter, but a name keeps its spelling', () => {
+  const down = { code: 'node.down', params: { node: 'alpha' } }
+  assert.equal(capitalized('start alpha', { code: 'fix', params: { node: 'alpha' } }), 'Start alpha')
+  assert.equal(capitalized('alpha is down', { code: 'node.dead-voter', parts: { state: [down] } }), 'alpha is down')
+  assert.equal(capitalized('a, b cannot', { code: 'c', params: { nodes: 'a, b' } }), 'a, b cannot')
+  assert.equal(capitalized('no leader', { code: 'plain', params: { detail: 'no leader' } }), 'No leader')
+  assert.equal(capitalized('there is no namespace a'), 'There is no namespace a')
+  for (const text of ['orders has no instance', 'it.yaml is empty']) assert.equal(capitalized(text), text)
+})
+
+test('each fix can do without its reference', () => {
+  for (const [, code = '', source = ''] of catalog.filter(([line]) => line.includes('docs/'))) {
+    for (const text of [source, templates[code] ?? '']) assert.match(withoutReference(text), /^(?!.*docs\/).{6,}$/, code)
+  }
+})
+
+test('each warning of an import, and each reason for leaving out a file, is translated', () => {
+  const source = joinLiterals([...goFiles('internal/bundle'), ...goFiles('server/internal/config/transfer')].map(read).join('\n'))
+  const texts = all(source, /(?:(?:Warnings|Guesses), fmt\.Sprintf\(|Guesses, |\.unfit = |return key\{\}, )"([^"]+)"/g)
+  assert.ok(texts.length > 10)
+  for (const text of texts) assert.ok(!phrase(text.replace(/%[dqs]/g, '1')).includes(quoteMark), text)
+  assert.equal(phrase('content is blank: give it a value'), '配置内容不能为空')
 })

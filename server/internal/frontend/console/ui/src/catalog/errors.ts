@@ -5,6 +5,7 @@ export type Wording = string | [en: string, zh: string]
 export const fields: Record<string, [en: string, zh: string]> = {
   '': ['The value', '内容'],
   app: ['The application', '应用名'],
+  application: ['The application', '应用名'],
   address: ['The address', '地址'],
   cluster: ['The cluster', '集群名'],
   content: ['The content', '配置内容'],
@@ -173,8 +174,16 @@ export const errors: Record<string, Wording> = {
     '同一服务不能同时包含临时实例和持久化实例。请改用另一种类型，或注册到其他服务。',
   ],
   'conflict.healthy': [
-    'A health check decides on this instance. Turn the check off first.',
-    '该实例的健康状态由健康检查决定，请先关闭健康检查。',
+    'The health can be set only for a persistent instance without a health check. Turn the check off, or disable the instance.',
+    '只有未开启健康检查的持久化实例才能人工设置健康状态。请先关闭健康检查，或将实例下线。',
+  ],
+  'conflict.metadata': [
+    'The metadata key[ {value}] cannot be removed, because the client publishes it. Set another value, or change the client.',
+    '元数据[ {value}]由客户端发布，无法删除。请改为其他值，或修改客户端。',
+  ],
+  'conflict.expiresInMs': [
+    'This change cannot expire[, because it removes the registered metadata key {value}]. Make it without an end.',
+    '此修改不能设置有效期[：它会删除注册时的元数据 {value}]。请去掉有效期后重试。',
   ],
   'reserved.healthy': [
     'The client of an ephemeral instance decides on its health.',
@@ -237,8 +246,8 @@ export const errors: Record<string, Wording> = {
     '该文件不是 zip 压缩包或 MySQL 转储，或者已损坏、设有密码。请重新导出或打包。',
   ],
   'POST configs/import required.body': [
-    'The file has no configuration. In a zip, each one is a file `GROUP/DATA_ID`.',
-    '该文件中没有配置。压缩包中的每个配置应存放为 `分组/Data ID`。',
+    'The file has no configuration, or none in the chosen group or namespace. In a zip, each one is a file `GROUP/DATA_ID`.',
+    '该文件中没有配置，或没有属于所选分组、命名空间的配置。压缩包中的每个配置应存放为 `分组/Data ID`。',
   ],
   'POST configs/import syntax.body': [
     'The metadata of the zip is not valid. Correct it, or export again.',
@@ -255,6 +264,7 @@ export const errors: Record<string, Wording> = {
 
   // Users, roles and tokens.
   'invalid.username': accountName('The name of a user', '用户名'),
+  'invalid.application': accountName('The name of an application', '应用名'),
   'invalid.role': accountName('The name of a role', '角色名'),
   'DELETE roles/{role} invalid.role': ['A built-in role cannot be removed.', '内置角色不能删除。'],
   'DELETE users/{user}/roles/{role} invalid.role': ['The user no longer has this role.', '该用户已没有此角色。'],

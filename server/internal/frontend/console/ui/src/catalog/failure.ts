@@ -2,7 +2,7 @@ import type { Failure } from '../lib/api'
 import { number } from '../lib/format'
 import { language } from '../lib/i18n'
 import { errors, fields, outcomes, slowRead } from './errors'
-import { codeMark, english, fill, quoted } from './template'
+import { capitalized, codeMark, english, fill, quoted } from './template'
 
 function wordingOf({ body, origin: { route, changes } }: Failure) {
   const cause = body.reason ?? body.code
@@ -18,9 +18,9 @@ export function explain(failure: Failure): { sentence: string; original?: string
   const wording = wordingOf(failure)
   const index = language.get() === 'zh' ? 1 : 0
   const template = (typeof wording === 'string' ? ['', wording] : wording)?.[index]
-  if (!template) return { sentence: english(text) }
+  if (!template) return { sentence: english(capitalized(text)) }
   const values: Record<string, string | undefined> = {
-    text,
+    text: capitalized(text),
     name: fields[field]?.[index] ?? codeMark + field + codeMark,
     value: value && quoted(value),
     limit: limit ? number(limit) : undefined,

@@ -7,6 +7,17 @@ export const words = {
   misconfigured: '配置有误',
   unreachable: '不可达',
   disputed: '结果不一致',
+
+  // Fields of a configuration.
+  content: '配置内容',
+  dataId: 'Data ID ',
+  group: '分组',
+  appName: '应用名',
+  desc: '描述',
+  config_tags: '标签',
+  use: '用途',
+  effect: '影响',
+  schema: '约束',
 }
 
 /**
@@ -82,8 +93,10 @@ export const phrases: Record<string, string> = {
   'not valid %s: %s': '不是有效的 {1}：{2:quoted}',
   'it exists and is different. Choose the policy overwrite or skip': '已存在且内容不同，请选择覆盖或跳过',
   'it exists, and you may not read it. Choose the policy overwrite or skip': '已存在，但你没有读权限，请选择覆盖或跳过',
-  '%s is blank: give it a value': '`{1}` 不能为空',
-  '%s is %s: it must consist of ASCII letters, digits and the signs _ - . :': '名称 {2} 只能包含英文字母、数字和 `_ - . :`',
+  '%s is blank: give it a value': '{1:word}不能为空',
+  '%s is %s: it must consist of ASCII letters, digits and the signs _ - . :': '{1:word}只能包含英文字母、数字和 `_ - . :`',
+  '%s has %s: the limit is %s. Shorten it': '{1:word}超过上限 {3}，请缩减',
+  'content has %s: the limit is %s. Divide it into several configurations': '配置内容超过 {2} 字节的上限，请拆分为多个配置',
   '%s is not UTF-8: line %s has another encoding, %s': '{1} 的第 {2} 行不是 UTF-8 编码（可能是 GBK），请另存为 UTF-8',
   '%s is not UTF-8 text%s': '{1} 不是 UTF-8 文本文件',
   '%s has more than %s bytes, which is the limit. Divide it': '{1} 超过 {2} 字节的上限，请拆分',
@@ -94,6 +107,10 @@ export const phrases: Record<string, string> = {
   'no leader: persistent data takes no writes%s': '集群没有主节点，未写入',
   'outcome unknown: the write may still take effect%s': '结果未知，写入仍可能生效',
   'no role of this user allows the request: %s': '没有权限，请联系管理员',
+  'its path leaves the zip': '路径指向压缩包之外',
+  'it is a link or a device': '是链接或设备文件',
+  'it is a directory within a group': '是分组下的子目录',
+  'it is no regular file': '不是普通文件',
   'its name is ignored': '此类文件名会被忽略',
   'it is outside the directory that has the metadata': '不在元数据所在的目录中',
   'it is metadata, but not that of this set': '是其他导出包的元数据',
@@ -104,6 +121,15 @@ export const phrases: Record<string, string> = {
   '%s has an item for it, but there is no such file': '{1} 中有对应的条目，但文件不存在',
   '%s has the unknown key %s, which is ignored': '已忽略 {1} 中的未知字段 {2}',
   'files of other groups than %s are left out: %s': '已略过 {2} 个不属于分组 {1} 的文件',
+  'the zip has no metadata and only the directory %s, which would become a new group but may be just the directory that was packed%s':
+    '压缩包没有元数据，且只有目录 {1}，它将成为新的分组。如果它只是打包时的目录，请在“分组”中填写这些文件所属的分组',
+  'the dump was made with --where, so it may lack configurations': '该转储是用 `--where` 生成的，可能缺少部分配置',
+  'the column md5 does not match the content in %s of the rows, such as %s. The dump was edited%s':
+    '有 {1} 行的 `md5` 列与内容不符，例如 {2}。转储可能被修改过，或因字符集错误丢失了字符；内容将按原样导入',
+  "%s has two contents, in the namespaces '' and public: line %s is used, and line %s is not":
+    '{1} 在空命名空间和 public 中各有一份内容：采用第 {2} 行，忽略第 {3} 行',
+  'the other namespaces of the dump are left out: %s': '已略过转储中的其他命名空间：{1}',
+  'no answer from %s, so the listeners there are not counted': '节点 {1} 未应答，其监听者未计入',
   'the files of the directory %s are read as the group %s': '目录 {1} 中的文件将归入分组 {2}',
   'the directory %s of the zip is read as the parent of the groups, not as a group':
     '目录 {1} 被视为各分组的上级目录，而不是分组',

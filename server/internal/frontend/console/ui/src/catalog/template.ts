@@ -1,4 +1,5 @@
 import { clock } from '../lib/format'
+import type { Message } from '../lib/types.gen'
 
 /** Enclose a command or a flag, and a quotation, in a filled template. A backtick could be part of a name. */
 export const [codeMark, quoteMark] = ['\uE000', '\uE001']
@@ -38,7 +39,23 @@ export const english = (text: string) =>
     .map((part, n) => (n % 2 ? part : prose(part)))
     .join(codeMark)
 
-/** Makes times local, cites the manual by its titles, and marks flags. */
+/** Leaves out the last clause of a fix if it refers to the manual. */
+export const withoutReference = (text: string) => text.replace(/(; |, or |；|，或)[^;；]*docs\/[^;；]*$/, '')
+
+const namesIn = (m: Message | null): string[] => [
+  ...Object.entries(m?.params ?? {}).flatMap(([name, value]) => (/^(detail|reason)$/.test(name) ? [] : value.split(/[ ,]/))),
+  ...Object.values(m?.parts ?? {}).flatMap((parts) => (parts ?? []).flatMap(namesIn)),
+]
+
+/** Begins a sentence with a capital letter, unless its first word may be a name. Without a message, any unusual word may be one. */
+export function capitalized(text: string, message?: Message | null): string {
+  const word = /^[a-z]+(?=[,:;]?( |$))/.exec(text)?.[0]
+  const usual = /^(an?|the|this|that|there|its?|no|not|nothing|only|all|files|content|metadata|parameter|line|stopped|outcome)$/
+  const plain = word && (message ? !namesIn(message).includes(word) : usual.test(word))
+  return plain ? text.charAt(0).toUpperCase() + text.slice(1) : text
+}
+
+/** Makes times local, cites the manual by its titles, and marks flags and fields. */
 function prose(text: string): string {
   const today = new Date().toISOString().slice(0, 10)
   return text
@@ -48,5 +65,6 @@ function prose(text: string): string {
       const section = first && `, section ${quoted(first.toUpperCase() + rest.replaceAll('-', ' '))}`
       return title ? `the manual, page ${quoted(title)}${section}` : found
     })
+    .replace('the parameter group', `the field ${quoted('Group')}`)
     .replace(/(?<![\w-])--[a-z][\w-]*/g, `${codeMark}$&${codeMark}`)
 }

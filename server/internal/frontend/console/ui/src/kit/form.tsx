@@ -1,5 +1,6 @@
 import type { ComponentChildren, InputHTMLAttributes } from 'preact'
 import { Icon } from './icon'
+import { common } from './text'
 
 /** Names the one control within it. */
 export function Field({ label, hint, children }: { label: string; hint?: ComponentChildren; children: ComponentChildren }) {
@@ -46,12 +47,18 @@ export function TextArea({ value, onChange, placeholder }: Control<string> & { p
   )
 }
 
-/** Chooses one file. It becomes empty when its value does. */
+/** Chooses one file. It becomes empty when its value does. It covers the browser's control, which has the browser's language. */
 export function FileInput({ value, onChange, accept }: Control<File | undefined> & { accept?: string }) {
   const clear = (input: HTMLInputElement | null) => {
     if (input && !value) input.value = ''
   }
-  return <input ref={clear} type="file" class="file" accept={accept} onChange={(e) => onChange(e.currentTarget.files?.[0])} />
+  return (
+    <div class="file">
+      <input ref={clear} type="file" accept={accept} onChange={(e) => onChange(e.currentTarget.files?.[0])} />
+      <b aria-hidden="true">{common.chooseFile}</b>
+      <bdi aria-hidden="true">{value?.name}</bdi>
+    </div>
+  )
 }
 
 /** Outside a Field it needs a label. */

@@ -1,4 +1,4 @@
-import { codeMark, english, quoteMark } from '../catalog/template'
+import { capitalized, codeMark, english, quoteMark, withoutReference } from '../catalog/template'
 import type { Failure } from '../lib/api'
 import { atom, useAtom } from '../lib/atom'
 import { language } from '../lib/i18n'
@@ -26,13 +26,23 @@ function Marked({ text }: { text: string }) {
   return <bdi class="text">{text.split(codeMark).map((part, n) => (n % 2 ? <code key={part}>{part}</code> : quotes(part)))}</bdi>
 }
 
+interface SaidProps {
+  text: string | undefined
+  message?: Message | null
+  /** It is no part of a line, and so begins with a capital letter. A text with a message always does. */
+  alone?: boolean
+  /** The page has its reference to the manual already. */
+  cited?: boolean
+}
+
 /** A sentence of the server in the present language. Without a message, as for the result of a probe, its text is looked up. */
-export function Said({ text = '', message }: { text: string | undefined; message?: Message | null }) {
+export function Said({ text = '', message, alone = !!message, cited }: SaidProps) {
   const inChinese = useAtom(language) === 'zh'
   const chinese = useChinese(inChinese)
   if (!text || (inChinese && chinese === undefined)) return null
   const translated = inChinese && (message ? chinese?.sentence(message) : chinese?.phrase(text))
-  return <Marked text={translated || english(text)} />
+  const shortened = (sentence: string) => (cited ? withoutReference(sentence) : sentence)
+  return <Marked text={translated ? shortened(translated) : english(shortened(alone ? capitalized(text, message) : text))} />
 }
 
 /** The cause of a failure and the next step. It leaves out the server's hint, which is for a terminal. */

@@ -1,4 +1,4 @@
-import type { ComponentChildren } from 'preact'
+import { type ComponentChildren, Fragment } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { number } from '../lib/format'
 import { messages } from '../lib/i18n'
@@ -37,11 +37,24 @@ interface TableProps<T> {
   /** The key of the row whose details are open. */
   current?: string
   selection?: { keys: string[]; set: (keys: string[]) => void }
+  /** Content below a row, across all columns. */
+  below?: (row: T) => ComponentChildren
   empty: ComponentChildren
 }
 
 /** A live table. It takes the keys j, k, x and Enter. */
-export function Table<T>({ label, columns: all, rows: given, rowKey, view, link, current, selection, empty }: TableProps<T>) {
+export function Table<T>({
+  label,
+  columns: all,
+  rows: given,
+  rowKey,
+  view,
+  link,
+  current,
+  selection,
+  below,
+  empty,
+}: TableProps<T>) {
   const columns = all.filter((column) => !!column)
   const body = useRef<HTMLTableSectionElement>(null)
   const { rows, gone, fresh, hold, release } = useSteadyRows(given ?? [], rowKey, view)
@@ -96,30 +109,37 @@ export function Table<T>({ label, columns: all, rows: given, rowKey, view, link,
         <tbody ref={body}>
           {rows.map((row) => {
             const key = rowKey(row)
+            const more = below?.(row)
             return (
-              <tr
-                key={key}
-                tabIndex={-1}
-                class={classes(link && 'linked', gone.has(key) && 'gone', (chosen.has(key) || key === current) && 'chosen')}
-                onClick={(event) => open(row, event)}
-              >
-                {selection && (
-                  <td class="select">
-                    <input type="checkbox" aria-label={t.select(key)} checked={chosen.has(key)} onChange={() => toggle(key)} />
-                  </td>
+              <Fragment key={key}>
+                <tr
+                  tabIndex={-1}
+                  class={classes(link && 'linked', gone.has(key) && 'gone', (chosen.has(key) || key === current) && 'chosen')}
+                  onClick={(event) => open(row, event)}
+                >
+                  {selection && (
+                    <td class="select">
+                      <input type="checkbox" aria-label={t.select(key)} checked={chosen.has(key)} onChange={() => toggle(key)} />
+                    </td>
+                  )}
+                  {columns.map((column, n) => (
+                    <Cell key={column.title} column={column} first={n === 0} watched={column.watch?.(row)}>
+                      {n === 0 && link ? (
+                        <a class="row-link" href={link(row)}>
+                          {column.cell(row)}
+                        </a>
+                      ) : (
+                        column.cell(row)
+                      )}
+                    </Cell>
+                  ))}
+                </tr>
+                {more && (
+                  <tr class="below">
+                    <td colSpan={columns.length + (selection ? 1 : 0)}>{more}</td>
+                  </tr>
                 )}
-                {columns.map((column, n) => (
-                  <Cell key={column.title} column={column} first={n === 0} watched={column.watch?.(row)}>
-                    {n === 0 && link ? (
-                      <a class="row-link" href={link(row)}>
-                        {column.cell(row)}
-                      </a>
-                    ) : (
-                      column.cell(row)
-                    )}
-                  </Cell>
-                ))}
-              </tr>
+              </Fragment>
             )
           })}
         </tbody>

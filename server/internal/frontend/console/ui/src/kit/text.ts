@@ -10,6 +10,7 @@ export const common = messages({
   undo: ['Undo', '撤销'],
   copy: ['Copy', '复制'],
   copyNamespace: ['Copy the namespace ID', '复制命名空间 ID'],
+  chooseFile: ['Choose a file', '选择文件'],
   copied: ['Copied', '已复制'],
   details: ['Technical details', '技术详情'],
   uncertain: ['A change may or may not have been made.', '变更可能已生效，也可能未生效。'],

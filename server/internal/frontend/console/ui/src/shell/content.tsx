@@ -7,9 +7,11 @@ import { FailureNotice } from '../kit/notice'
 import { askForLogin, failureOf } from '../lib/api'
 import { useAtom } from '../lib/atom'
 import { messages } from '../lib/i18n'
+import { meantNamespace } from '../lib/nearest'
 import { href, hrefWith, usePlace } from '../lib/router'
 import { scopeOf, session } from '../lib/session'
 import { loginText } from './login'
+import { UnknownNamespace } from './namespaces'
 import { firstSection, type Section, sectionLink, sectionOf, titles } from './pages'
 
 const t = messages({
@@ -41,7 +43,13 @@ export function Content({ page }: { page: string }) {
   }
   shown.current ||= !!section?.allowed()
   if (error) return <FailureNotice of={failureOf(error)} retry={retry} />
-  if (Shown && shown.current) return <Shown />
+  if (Shown && shown.current)
+    return (
+      <>
+        {[...inNamespace, 'events'].includes(page) && section?.allowed({ namespace }) && <UnknownNamespace />}
+        <Shown />
+      </>
+    )
   const first = firstSection(namespace)
   if (page === 'overview' && first && first.name !== page) {
     location.replace(sectionLink(first))
@@ -62,11 +70,14 @@ const LogIn = () => (
 
 /** Offers the namespaces in which the user may read a section, or moves to the first one. */
 function Unreadable({ section, move }: { section: Section; move: boolean }) {
-  const { label } = useNamespace(usePlace().namespace)
+  const { namespace } = usePlace()
+  const { label } = useNamespace(namespace)
   const listed = useAtom(namespaces)
   // A namespace in a rule may be a pattern, or may not exist yet.
   const named = (session.get()?.rules ?? []).map((rule) => scopeOf(rule).namespace).filter((id) => !id.includes('*'))
-  const readable = [...new Set([...(listed ?? []).map((n) => n.id), ...named])].filter((id) => section.allowed({ namespace: id }))
+  const meant = !move && meantNamespace(namespace, listed ?? [])
+  const ids = [...(meant ? [meant] : []), ...(listed ?? [])].map((n) => n.id)
+  const readable = [...new Set([...ids, ...named])].filter((id) => section.allowed({ namespace: id }))
   if (move && (!listed || readable[0])) {
     if (listed) location.replace(hrefWith({ ns: readable[0] }))
     return null

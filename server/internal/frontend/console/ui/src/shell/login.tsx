@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { Button, Menu } from '../kit/button'
 import { Dialog } from '../kit/dialog'
 import { Field, Input } from '../kit/form'
@@ -10,6 +10,7 @@ import { askForLogin, loginRequest } from '../lib/api'
 import { useAtom } from '../lib/atom'
 import { messages } from '../lib/i18n'
 import { useAction } from '../lib/query'
+import { href, usePlace } from '../lib/router'
 import { isStranger, loadSession, logIn, loginEnded, logOut, operatorName, session } from '../lib/session'
 import { ChangePassword, passwordText } from './password'
 import { LinkCommand, offerAdministrator, startText } from './start'
@@ -114,6 +115,14 @@ export function EndedNotice() {
 export function UserMenu() {
   const present = useAtom(session)
   const [changing, setChanging] = useState(false)
+  // The bookmark #/password opens the dialog. A caller without a password gets the list of users.
+  const asked = usePlace().page === 'password' && !!present && !isStranger()
+  useLayoutEffect(() => {
+    if (!asked) return
+    const own = !!present?.user && present.user !== operatorName
+    setChanging(own)
+    location.replace(own ? href('overview') : href('settings', { tab: 'users' }))
+  }, [asked])
   if (!present || isStranger()) return null
   if (!present.user)
     return (

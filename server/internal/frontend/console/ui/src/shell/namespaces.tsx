@@ -4,18 +4,27 @@ import { Text } from '../kit/display'
 import { Search } from '../kit/form'
 import { Icon } from '../kit/icon'
 import { namespaceChanges, namespaceLabel, namespaces, ProductionBadge } from '../kit/namespace'
+import { Notice } from '../kit/notice'
 import { common } from '../kit/text'
 import { call } from '../lib/api'
+import { useAtom } from '../lib/atom'
 import { number, plural } from '../lib/format'
 import { messages } from '../lib/i18n'
+import { meantNamespace } from '../lib/nearest'
 import { useLoad } from '../lib/query'
-import { href, startNamespace, usePlace } from '../lib/router'
+import { href, hrefWith, startNamespace, usePlace } from '../lib/router'
 import type { Namespace } from '../lib/types.gen'
 import { firstSection, sectionOf } from './pages'
 
 const t = messages({
   find: ['Find a namespace', '搜索命名空间'],
   none: ['No namespace matches.', '没有匹配的命名空间。'],
+  unknown: [(id: string) => `The namespace ${id} does not exist`, (id) => `命名空间 ${id} 不存在`],
+  byId: [
+    'Links and clients use the ID of a namespace, not its name. Publishing or registering here would start a new namespace.',
+    '链接和客户端使用的是命名空间的 ID，而不是名称。在此发布配置或注册实例将产生一个新的命名空间。',
+  ],
+  goTo: [(label: string) => `Go to ${label}`, (label) => `前往 ${label}`],
   contents: [
     (n: Namespace) => `${plural(n.services, 'service')} · ${plural(n.configurations, 'configuration')}`,
     (n) => `${number(n.services)} 个服务 · ${number(n.configurations)} 个配置`,
@@ -67,5 +76,32 @@ export function NamespaceMenu() {
         {found?.length === 0 && <p class="choice muted">{t.none}</p>}
       </div>
     </Menu>
+  )
+}
+
+/** Says that the present namespace, which the user may read, was not created and has no data. */
+export function UnknownNamespace() {
+  const { namespace } = usePlace()
+  const has = (list: Namespace[]) => list.some((n) => n.id === namespace)
+  const listed = useAtom(namespaces)
+  // The list of the header may be outdated, or empty after a failure.
+  const { data, failure } = useLoad(listed && !has(listed) ? namespace : '', readAll, { topics: ['events'], every: 5000 })
+  const exists = data && has(data)
+  useEffect(() => {
+    if (exists) namespaceChanges.set(namespaceChanges.get() + 1)
+  }, [exists])
+  if (!data || failure || exists) return null
+  const meant = meantNamespace(namespace, data)
+  const link = meant && (
+    <a class="button primary" href={hrefWith({ ns: meant.id })}>
+      <Text>{t.goTo(namespaceLabel(meant))}</Text>
+    </a>
+  )
+  return (
+    <div class="unknown-namespace" role="status">
+      <Notice tone="warn" title={<Text>{t.unknown(namespace)}</Text>} actions={link}>
+        {t.byId}
+      </Notice>
+    </div>
   )
 }

@@ -2,9 +2,11 @@ import { Badge, Text, Time } from '../../kit/display'
 import { actorText } from '../../kit/text'
 import { messages } from '../../lib/i18n'
 import type { ConfigState } from '../../lib/types.gen'
+import { hasDraft } from '../configuration/draft'
 import { words } from './shared'
 
 const t = messages({
+  draft: ['Draft', '草稿'],
   broken: ['Syntax error', '语法错误'],
 })
 
@@ -27,7 +29,7 @@ export function Name({ of }: { of: ConfigState }) {
   return (
     <>
       <Text>{of.dataId}</Text> {!!(of.releaseCount || of.release) && <Badge tone="info">{words.gray}</Badge>}{' '}
-      {of.broken && <Badge tone="bad">{t.broken}</Badge>}
+      {of.broken && <Badge tone="bad">{t.broken}</Badge>} {hasDraft(of) && <Badge tone="warn">{t.draft}</Badge>}
       {of.description && (
         <span class="muted config-description">
           <Text>{of.description}</Text>

@@ -4,7 +4,7 @@ import { Text } from '../../kit/display'
 import { Field, Input, Select } from '../../kit/form'
 import { namespaces } from '../../kit/namespace'
 import { common } from '../../kit/text'
-import { call } from '../../lib/api'
+import { call, type Query } from '../../lib/api'
 import { useAtom } from '../../lib/atom'
 import { plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
@@ -50,7 +50,6 @@ const nameOf = (key: string) => {
 
 export function CloneDialog({ namespace, configs, replaceIn, onClose }: Props) {
   const originals = configs.split(',')
-  const targets = useAtom(namespaces)?.filter((n) => may('configuration write', { namespace: n.id })) ?? []
   const [to, setTo] = useState(replaceIn ?? (may('configuration write', { namespace }) ? namespace : ''))
   const [copies, setCopies] = useState(() => originals.map(nameOf))
   const [group, setGroup] = useState('')
@@ -114,20 +113,42 @@ export function CloneDialog({ namespace, configs, replaceIn, onClose }: Props) {
       send={send}
       onClose={onClose}
     >
-      {!replaceIn && (
-        <Field label={t.to}>
-          <Select
-            value={to}
-            onChange={setTo}
-            options={[...(to ? [] : [['', words.choose] as [string, string]]), ...targets.map(optionOf)]}
-          />
-        </Field>
-      )}
+      {!replaceIn && <Target value={to} onChange={setTo} />}
       {!replaceIn && originals.length > 1 && (
         <Field label={t.allGroups}>
           <Input placeholder={t.unchanged} maxLength={128} value={group} onChange={regroup} />
         </Field>
       )}
     </Transfer>
+  )
+}
+
+/** Clones all configurations that match some filters into another namespace, under the same names. */
+export function CloneAllDialog({ of, count, onClose }: { of: Query<'GET configs/export'>; count: number; onClose: () => void }) {
+  const [to, setTo] = useState('')
+  const send: Send = (options, signal) => call('POST configs/clone', { ...of, to, ...options }, undefined, signal)
+  return (
+    <Transfer
+      title={to ? t.across(count, of.namespace ?? '') : t.clone(count)}
+      namespace={to}
+      source={to}
+      send={send}
+      onClose={onClose}
+    >
+      <Target value={to} onChange={setTo} except={of.namespace} />
+    </Transfer>
+  )
+}
+
+function Target({ value, onChange, except }: { value: string; onChange: (id: string) => void; except?: string }) {
+  const targets = useAtom(namespaces)?.filter((n) => n.id !== except && may('configuration write', { namespace: n.id })) ?? []
+  return (
+    <Field label={t.to}>
+      <Select
+        value={value}
+        onChange={onChange}
+        options={[...(value ? [] : [['', words.choose] as [string, string]]), ...targets.map(optionOf)]}
+      />
+    </Field>
   )
 }

@@ -17,7 +17,7 @@ import { go } from '../../lib/router'
 import { may } from '../../lib/session'
 import type { ConfigState } from '../../lib/types.gen'
 import { age, author, muted, Name } from './cells'
-import { CloneDialog } from './clone'
+import { CloneAllDialog, CloneDialog } from './clone'
 import { download } from './export'
 import { RemovalDialog } from './removal'
 import { keyOf, live, mayWrite, words } from './shared'
@@ -28,6 +28,7 @@ const t = messages({
   view: ['View', '查看'],
   code: ['Client code', '示例代码'],
   compare: ['Compare', '对比'],
+  selectAll: [(n: string) => `Select all ${n} that match`, (n) => `选择全部 ${n} 个匹配项`],
   export: ['Export', '导出'],
   removeOne: [(name: string) => `Remove ${name}…`, (name) => `删除 ${name}…`],
   remove: ['Remove…', '删除…'],
@@ -44,24 +45,29 @@ export function ConfigList({ query, empty }: ListProps) {
   const list = useQuery('GET configs', query, live)
   const rows = list.data?.items ?? []
   const listeners = useListeners(query, list.stale ? [] : rows)
-  const selection = useSelection()
+  const { group, q, app, tag, type, gray } = query
+  const matching = { namespace, group, q, app, tag, type, gray, partial: true }
+  const total = list.data?.total ?? 0
+  const selection = useWideSelection(JSON.stringify(query), rows)
+  const [cloningAll, setCloningAll] = useState(false)
   const [cloned, setCloned] = useState<string>()
   const [removed, setRemoved] = useState<string>()
   const chosen = rows.filter((c) => selection.keys.includes(keyOf(c)))
   const unselectRemoved = () => selection.set(selection.keys.filter((key) => !removed?.split(',').includes(key)))
   const sortBy = (order: string) => ({ active: query.sort === order, descending: !!order, set: () => setFilter({ sort: order }) })
 
-  const actions = (of: ConfigState[], inMenu = false) => {
+  // A removal takes only rows that the user has seen.
+  const actions = (of: ConfigState[], inMenu: boolean, all = false) => {
     const configs = of.map(keyOf).join(',')
     return (
       <>
         {may('configuration write') && (
-          <Button writes onClick={() => setCloned(configs)}>
+          <Button writes onClick={() => (all ? setCloningAll(true) : setCloned(configs))}>
             {words.clone}
           </Button>
         )}
-        <Button onClick={() => download({ namespace, configs })}>{t.export}</Button>
-        {of.every(mayWrite) && (
+        <Button onClick={() => download(all ? matching : { namespace, configs })}>{t.export}</Button>
+        {!all && of.every(mayWrite) && (
           <Button writes kind={inMenu ? 'danger' : undefined} onClick={() => setRemoved(configs)}>
             {t.remove}
           </Button>
@@ -120,15 +126,35 @@ export function ConfigList({ query, empty }: ListProps) {
           )}
         </Await>
       </Card>
-      <SelectionBar count={chosen.length} onClear={() => selection.set([])}>
-        {actions(chosen)}
+      <SelectionBar count={selection.all ? total : chosen.length} onClear={() => selection.set([])}>
+        {!selection.all && chosen.length === rows.length && total > rows.length && (
+          <Button onClick={selection.widen}>{t.selectAll(number(total))}</Button>
+        )}
+        {actions(chosen, false, selection.all)}
       </SelectionBar>
+      {cloningAll && <CloneAllDialog of={matching} count={total} onClose={() => setCloningAll(false)} />}
       {cloned && <CloneDialog namespace={namespace} configs={cloned} onClose={() => setCloned(undefined)} />}
       {removed && (
         <RemovalDialog namespace={namespace} configs={removed} onDone={unselectRemoved} onClose={() => setRemoved(undefined)} />
       )}
     </>
   )
+}
+
+/** Is useSelection that can be widened to all pages of a query, until the query or the selection changes. */
+function useWideSelection(query: string, rows: ConfigState[]) {
+  const { keys, set } = useSelection()
+  const [widened, setWidened] = useState<string>()
+  const all = widened === query && keys.length > 0
+  return {
+    all,
+    keys: all ? rows.map(keyOf) : keys,
+    widen: () => setWidened(query),
+    set(next: string[]) {
+      setWidened(undefined)
+      set(next)
+    },
+  }
 }
 
 /** Returns the cell with the number of listeners. All nodes must answer for it, so it is read after the rows. */

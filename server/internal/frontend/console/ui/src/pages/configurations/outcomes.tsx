@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import { Badge, Status, Text, type Tone } from '../../kit/display'
 import { Card } from '../../kit/layout'
 import { Said } from '../../kit/message'
@@ -7,7 +8,7 @@ import { common } from '../../kit/text'
 import { number } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import type { Imported, ImportedConfig } from '../../lib/types.gen'
-import { PlannedDiff } from './planned'
+import { hasDiff, PlannedDiff, PlannedSummary } from './planned'
 import { keyOf, words } from './shared'
 
 const t = messages({
@@ -73,7 +74,7 @@ export function Result({ of, outdated }: { of: Imported; outdated?: Imported }) 
   return (
     <>
       {of.warnings?.map((warning) => (
-        <Notice key={warning} tone="warn" title={<Said text={warning} />} />
+        <Notice key={warning} tone="warn" title={<Said alone text={warning} />} />
       ))}
       {outcomes.length > 0 && <Outcomes of={outcomes} namespace={of.namespace} preview={of.dryRun} moved={moved} />}
     </>
@@ -86,6 +87,9 @@ function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace:
     (a, b) =>
       +moved.has(b.name) - +moved.has(a.name) || order.indexOf(a.action) - order.indexOf(b.action) || +!a.problem - +!b.problem,
   )
+  const [opened, setOpened] = useState(new Map<string, boolean>())
+  const isOpen = (o: Outcome) => opened.get(o.name) ?? o.action === 'changed'
+  const toggle = (o: Outcome) => setOpened(new Map(opened).set(o.name, !isOpen(o)))
   const word = (action: string) => translate(preview && translate(planned, action) !== action ? planned : done, action)
   const title = `${preview ? t.preview : t.result}${namespace === '*' ? '' : `: ${t.namespace(namespace)}`}`
   const counts = [...new Set(rows.map((o) => o.action))].map((action) => (
@@ -111,6 +115,7 @@ function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace:
           rowKey={(o) => o.key}
           view={`${preview} ${rows.length}`}
           empty={null}
+          below={(o) => hasDiff(o.diff) && isOpen(o) && <PlannedDiff of={o.diff} />}
           columns={[
             { title: common.name, cell: (o) => <Text>{o.name}</Text> },
             { title: t.result, kind: 'fit', cell: (o) => <Status tone={tones[o.action] ?? 'idle'}>{word(o.action)}</Status> },
@@ -122,10 +127,10 @@ function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace:
                   {!!o.line && <div>{t.at(o.line, o.column ?? 1)}</div>}
                   {o.problem && (
                     <span class="muted">
-                      <Said text={o.line ? o.problem.replace(/, line \d+, column \d+/, '') : o.problem} />
+                      <Said alone text={o.line ? o.problem.replace(/, line \d+, column \d+/, '') : o.problem} />
                     </span>
                   )}
-                  {o.diff && <PlannedDiff of={o.diff} seen={o.seen} releases={o.releases} open={o.action === 'changed'} />}
+                  {o.diff && <PlannedSummary of={o} open={isOpen(o)} onToggle={() => toggle(o)} />}
                 </>
               ),
             },

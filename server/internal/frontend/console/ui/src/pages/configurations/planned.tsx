@@ -1,7 +1,8 @@
 import { Text } from '../../kit/display'
+import { Icon } from '../../kit/icon'
 import { plural } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
-import type { ConfigDiff } from '../../lib/types.gen'
+import type { ConfigDiff, ImportedConfig } from '../../lib/types.gen'
 
 const t = messages({
   content: ['Content', '内容'],
@@ -22,32 +23,42 @@ const attributes = messages({
   schema: ['Schema', '约束'],
 })
 
-/** The change of one row of a plan. */
-export function PlannedDiff({ of, seen, releases, open }: { of: ConfigDiff; seen?: number; releases?: number; open: boolean }) {
+export const hasDiff = (of: ConfigDiff | undefined): of is ConfigDiff => !!(of?.content || of?.attributes || of?.truncated)
+
+/** Names the change of one row of a plan, and shows or hides its diff. */
+export function PlannedSummary({ of, open, onToggle }: { of: Partial<ImportedConfig>; open: boolean; onToggle: () => void }) {
+  return (
+    <>
+      {!!of.releases && <div>{t.releases(of.releases)}</div>}
+      {hasDiff(of.diff) && (
+        <button type="button" class="planned-toggle" aria-expanded={open} onClick={onToggle}>
+          <Icon name={open ? 'down' : 'right'} />
+          {of.seen ? t.version(of.seen) : t.content}
+        </button>
+      )}
+    </>
+  )
+}
+
+export function PlannedDiff({ of }: { of: ConfigDiff }) {
   // The first two lines name the files. Lines of one kind share an element, because a plan can have very many.
   const runs = (of.content ?? '').replace(/^(?:[^\n]*\n){2}/, '').match(/([^\n])[^\n]*\n(?:\1[^\n]*\n)*/g) ?? []
   return (
-    <>
-      {!!releases && <div>{t.releases(releases)}</div>}
-      {(of.content || of.attributes || of.truncated) && (
-        <details class="planned" open={open}>
-          <summary>{seen ? t.version(seen) : t.content}</summary>
-          {of.attributes?.map((a) => (
-            <div key={a.name}>
-              <Text>{`${translate(attributes, a.name)}: ${a.from || '–'} → ${a.to || '–'}`}</Text>
-            </div>
-          ))}
-          {runs.length > 0 && (
-            <pre>
-              {runs.map((run, n) => {
-                const Tag = run[0] === '+' ? 'ins' : run[0] === '-' ? 'del' : 'span'
-                return <Tag key={n}>{run.replaceAll('\r', '\\r').replaceAll('\ufeff', '\\ufeff')}</Tag>
-              })}
-            </pre>
-          )}
-          {of.truncated && <p class="muted">{t.truncated}</p>}
-        </details>
+    <div class="planned">
+      {of.attributes?.map((a) => (
+        <div key={a.name}>
+          <Text>{`${translate(attributes, a.name)}: ${a.from || '–'} → ${a.to || '–'}`}</Text>
+        </div>
+      ))}
+      {runs.length > 0 && (
+        <pre>
+          {runs.map((run, n) => {
+            const Tag = run[0] === '+' ? 'ins' : run[0] === '-' ? 'del' : 'span'
+            return <Tag key={n}>{run.replaceAll('\r', '\\r').replaceAll('\ufeff', '\\ufeff')}</Tag>
+          })}
+        </pre>
       )}
-    </>
+      {of.truncated && <p class="muted">{t.truncated}</p>}
+    </div>
   )
 }

@@ -3,7 +3,7 @@ import { Button } from '../../kit/button'
 import { Dialog } from '../../kit/dialog'
 import { Text } from '../../kit/display'
 import { Card } from '../../kit/layout'
-import { Await, FailureNotice } from '../../kit/notice'
+import { Await, FailureNotice, Notice } from '../../kit/notice'
 import { Pager, SelectionBar, useSelection } from '../../kit/paging'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
@@ -26,11 +26,16 @@ const t = messages({
   restore: ['Restore…', '恢复…'],
   question: [(n: number) => `Restore ${plural(n, 'configuration')}?`, (n) => `恢复 ${n} 个配置？`],
   confirm: [(n: number) => `Restore ${plural(n, 'configuration')}`, (n) => `恢复 ${n} 个配置`],
+  partly: [(n: number, all: number) => `Restored ${n} of ${all}`, (n, all) => `已恢复 ${n} 个，共 ${all} 个`],
+  exists: ['It exists again, and was not replaced', '该配置已被重新创建，未被覆盖'],
+  history: ['Open its history', '查看历史版本'],
   consequence: [
     'Clients get the last content again at once. Gray releases are not restored.',
     '客户端将立即重新获得删除前的内容，灰度发布不会恢复。',
   ],
 })
+
+const mayPass = ['unavailable', 'offline', 'internal', 'limit', 'unauthenticated']
 
 const canRestore = (c: ConfigState) => !!c.restorable && mayWrite(c)
 
@@ -87,15 +92,24 @@ export function RemovedList({ query, empty }: ListProps) {
   )
 }
 
-/** Asks before a restore. Those that fail stay in the dialog, each with its cause. */
+/** Asks before a restore. Those that fail stay in the dialog, each with its cause and, if that may pass, for another attempt. */
 function RestoreDialog({ namespace, configs, onClose }: { namespace: string; configs: ConfigState[]; onClose: () => void }) {
   const [failures, setFailures] = useState<Map<ConfigState, Failure>>()
   const left = failures ? [...failures.keys()] : configs
-  const action = useAction(() => restore(left).then((failed) => (failed.size ? setFailures(failed) : onClose())))
+  const final = [...(failures ?? [])].filter(([, failure]) => !mayPass.includes(failure.body.code))
+  const next = left.filter((c) => !final.some(([failed]) => failed === c))
+  const action = useAction(async () => {
+    const failed = new Map([...final, ...(await restore(next))])
+    return failed.size ? setFailures(failed) : onClose()
+  })
   return (
-    <Dialog title={t.question(left.length)} namespace={namespace} onClose={onClose}>
+    <Dialog
+      title={failures ? t.partly(configs.length - left.length, configs.length) : t.question(left.length)}
+      namespace={namespace}
+      onClose={onClose}
+    >
       <div class="stack">
-        <p>{t.consequence}</p>
+        {!failures && <p>{t.consequence}</p>}
         {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
         <ul class="outcomes restored" tabIndex={0}>
           {left.map((c) => (
@@ -104,15 +118,23 @@ function RestoreDialog({ namespace, configs, onClose }: { namespace: string; con
               <span class="muted">
                 {words.version} {c.restorable}
               </span>
-              <FailureNotice of={failures?.get(c)} />
+              {failures?.get(c)?.body.code === 'conflict' ? (
+                <Notice tone="warn" title={t.exists}>
+                  <a href={configLink(c, { tab: 'history' })}>{t.history}</a>
+                </Notice>
+              ) : (
+                <FailureNotice of={failures?.get(c)} />
+              )}
             </li>
           ))}
         </ul>
         <div class="row end">
-          <Button onClick={onClose}>{common.cancel}</Button>
-          <Button writes kind="primary" busy={action.busy} onClick={() => action.run()}>
-            {t.confirm(left.length)}
-          </Button>
+          <Button onClick={onClose}>{failures ? common.close : common.cancel}</Button>
+          {next.length > 0 && (
+            <Button writes kind="primary" busy={action.busy} onClick={() => action.run()}>
+              {failures ? common.retry : t.confirm(left.length)}
+            </Button>
+          )}
         </div>
       </div>
     </Dialog>

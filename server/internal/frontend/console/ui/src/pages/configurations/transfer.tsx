@@ -12,6 +12,7 @@ import { useAction } from '../../lib/query'
 import type { Imported } from '../../lib/types.gen'
 import { Result } from './outcomes'
 import { planWords, type Step, usePlan } from './plan'
+import { typingPause } from './shared'
 
 const t = messages({
   import: ['Import configurations', '导入配置'],
@@ -20,6 +21,8 @@ const t = messages({
   skipInvalid: ['Skip files that cannot be published', '跳过无法发布的文件'],
   file: ['Zip file or MySQL dump', 'zip 文件或 MySQL 转储'],
   fileHint: ['From Nacos or Rollcall. A preview comes first.', 'Nacos 或 Rollcall 导出的文件，写入前会先显示预览。'],
+  fromFile: ['As in the file', '以文件为准'],
+  groupHint: ['For files without a group. Other groups are left out.', '用于没有分组的文件，其他分组将被略过。'],
   policy: ['If one exists and differs', '已存在且内容不同时'],
   skip: ['Keep it', '跳过'],
   overwrite: ['Overwrite it', '覆盖'],
@@ -40,10 +43,17 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
   const [chosen, setChosen] = useState<{ file?: File; serial: number }>({ serial: 0 })
   const [all, setAll] = useState(true)
   const [skipInvalid, setSkipInvalid] = useState(false)
+  const [group, setGroup] = useState('')
+  const choose = (file?: File) => {
+    setChosen({ file, serial: chosen.serial + 1 })
+    setGroup('')
+  }
   const dump = /\.sql$/i.test(chosen.file?.name ?? '')
-  const query = { namespace: dump && all ? '*' : namespace, skipInvalid }
-  const send: Send = async (options, signal) =>
-    (await request('POST configs/import', { ...query, ...options }, { body: chosen.file, signal })).json()
+  const query = { namespace: dump && all ? '*' : namespace, group: group.trim(), skipInvalid }
+  const send: Send = async (options, signal) => {
+    if (options.dryRun && group) await typingPause()
+    return (await request('POST configs/import', { ...query, ...options }, { body: chosen.file, signal })).json()
+  }
   const options = (
     <>
       {dump && (
@@ -66,7 +76,10 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
       onClose={onClose}
     >
       <Field label={t.file} hint={t.fileHint}>
-        <FileInput accept=".zip,.sql" value={chosen.file} onChange={(file) => setChosen({ file, serial: chosen.serial + 1 })} />
+        <FileInput accept=".zip,.sql" value={chosen.file} onChange={choose} />
+      </Field>
+      <Field label={common.group} hint={t.groupHint}>
+        <Input placeholder={t.fromFile} maxLength={128} value={group} onChange={setGroup} />
       </Field>
     </Transfer>
   )

@@ -57,19 +57,25 @@ export function bySubject(problems: Problem[]): Joined[] {
   return joined
 }
 
-/** One card for each kind of problem, in the order of the server. */
+const referenceOf = (p: Problem) => p.remedy?.match(/docs\/\S+/)?.[0]
+
+/** One card for each kind of problem, in the order of the server. Only the first fix with a reference to the manual shows it. */
 export function ProblemCards({ of }: { of: Problem[] }) {
   const problems = bySubject(of)
+  const cited = (p: Problem) => {
+    const first = problems.find((o) => referenceOf(o) === referenceOf(p))
+    return first?.code !== p.code || first.remedy !== p.remedy
+  }
   return (
     <>
       {[...new Set(problems.map((p) => p.code))].map((code) => (
-        <ProblemCard key={code} of={problems.filter((p) => p.code === code)} />
+        <ProblemCard key={code} of={problems.filter((p) => p.code === code)} cited={cited} />
       ))}
     </>
   )
 }
 
-function ProblemCard({ of: all }: { of: Joined[] }) {
+function ProblemCard({ of: all, cited }: { of: Joined[]; cited: (p: Problem) => boolean }) {
   const [open, setOpen] = useState(false)
   const shown = open || all.length <= unfolded + 1 ? all : all.slice(0, unfolded)
   const own = ({ remedyMessage }: Problem) => {
@@ -95,7 +101,7 @@ function ProblemCard({ of: all }: { of: Joined[] }) {
       )}
       {[...fixes].map(([text, p]) => (
         <div key={text} class="muted">
-          {own(p) ?? <Said text={p.remedy} message={p.remedyMessage} />}
+          {own(p) ?? <Said text={p.remedy} message={p.remedyMessage} cited={cited(p)} />}
         </div>
       ))}
     </Notice>

@@ -10,6 +10,7 @@ import { Await, Empty, Notice } from '../../kit/notice'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { toast } from '../../kit/toast'
+import { Failure, failureOf } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import type { Secret } from '../../lib/types.gen'
 import { addUser, change, useAccounts } from './accounts'
@@ -105,6 +106,12 @@ export function Tokens() {
   )
 }
 
+/** Throws an error about a user's name as one about the field of this form. */
+function ofApplication(error: unknown): never {
+  const { body, origin } = failureOf(error)
+  throw new Failure(body.field === 'username' ? { ...body, field: 'application' } : body, origin)
+}
+
 function Add({ onMade, onClose }: Closable & { onMade: (made: Made) => void }) {
   const users = useAccounts('users').data
   const [name, setName] = useState('')
@@ -112,7 +119,7 @@ function Add({ onMade, onClose }: Closable & { onMade: (made: Made) => void }) {
   const [force, setForce] = useState(false)
   const known = users?.find((u) => u.name === name)
   const submit = async () => {
-    if (!known) await addUser(name, '', roles, force)
+    if (!known) await addUser(name, '', roles, force).catch(ofApplication)
     const { secret } = await (await change('POST secrets', { username: name })).json()
     onMade({ name, secret })
   }
