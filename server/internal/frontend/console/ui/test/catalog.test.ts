@@ -116,4 +116,5 @@ test('each warning of an import, and each reason for leaving out a file, is tran
   assert.ok(texts.length > 10)
   for (const text of texts) assert.ok(!phrase(text.replace(/%[dqs]/g, '1')).includes(quoteMark), text)
   assert.equal(phrase('content is blank: give it a value'), '配置内容不能为空')
+  assert.equal(phrase('not valid yaml: the key is already defined in line 1'), '不是有效的 yaml：该键已在第 1 行定义')
 })

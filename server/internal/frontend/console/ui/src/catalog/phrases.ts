@@ -89,8 +89,16 @@ export const phrases: Record<string, string> = {
   'this node cannot decrypt %s': '本节点缺少加密这些数据时使用的密钥：请修正密钥文件。详情：{1:quoted}',
   'the secrets stay as they were, but the node would not start again: %s': '仍在使用原密钥，但节点将无法再次启动：{1:quoted}',
 
+  // The usual syntax errors.
+  'the key is already defined in line %s': '该键已在第 {1} 行定义',
+  'the quote is not closed': '引号未闭合',
+  'YAML is indented with spaces, not tabs': 'YAML 须用空格缩进，不能用制表符',
+  'the string is not closed on its line': '字符串未在本行闭合',
+  'a comma cannot follow the last entry': '最后一项之后不能有逗号',
+  'JSON has no comments': 'JSON 不支持注释',
+
   // Rows and warnings of an import or a clone.
-  'not valid %s: %s': '不是有效的 {1}：{2:quoted}',
+  'not valid %s: %s': '不是有效的 {1}：{2:detail}',
   'it exists and is different. Choose the policy overwrite or skip': '已存在且内容不同，请选择覆盖或跳过',
   'it exists, and you may not read it. Choose the policy overwrite or skip': '已存在，但你没有读权限，请选择覆盖或跳过',
   '%s is blank: give it a value': '{1:word}不能为空',
