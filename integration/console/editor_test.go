@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
@@ -51,6 +52,37 @@ func TestEditor_DraftSurvivesUntilLogout(t *testing.T) {
 	b.sees("Version 3 is published")
 	require.Equal(t, "a: 12\nb: 1\nc: 3\n", appYAML(t, n).Content)
 
+	// Two tabs keep a draft each, also if the second has started from that of the first.
+	b.typeAtLine(2, "7")
+	second := b.sibling()
+	second.visit("configuration?id=app.yaml")
+	second.editorHas("b: 17")
+	second.typeAtLine(3, "8")
+	b.sees("Only this tab has the draft")
+	b.typeAtLine(1, "9")
+	second.sees("There is another draft")
+	second.do(chromedp.Reload())
+	second.editorHas("a: 12\n", "c: 38")
+	second.shoot("configuration-two-drafts")
+	second.click("Open that draft")
+	second.editorHas("a: 129", "c: 3\n")
+	second.click("Open that draft")
+	second.publishDraft(4)
+	require.Equal(t, "a: 12\nb: 17\nc: 38\n", appYAML(t, n).Content)
+	b.do(chromedp.Reload())
+	b.editorHas("a: 129")
+	b.sees("has published version 4 in the meantime")
+	b.lacks("There is another draft")
+
+	// Undo keeps what was typed after Discard.
+	b.click("Discard")
+	b.editorHas("c: 38")
+	b.typeAtLine(3, "0")
+	b.click("Undo")
+	b.editorHas("a: 129")
+	b.click("Open that draft")
+	b.editorHas("c: 380")
+
 	b.visit("configuration")
 	b.fill("Data ID", "new.yaml")
 	b.typeAtLine(1, "secret: 1")
@@ -59,7 +91,10 @@ func TestEditor_DraftSurvivesUntilLogout(t *testing.T) {
 	require.Equal(t, "new.yaml", eval[string](b, "probe.find('Data ID').value"))
 	b.click("anna")
 	b.click("Log out")
-	b.until("the login is shown", func() bool { return b.offers("Password") })
+	b.sees("unpublished drafts of 2 configurations")
+	b.shoot("configuration-logout")
+	b.click("Discard and log out")
+	b.sees("Welcome to Rollcall") // a refused request can open the login dialog before the logout is complete
 	require.NotContains(t, eval[string](b, "JSON.stringify(localStorage)"), "secret")
 }
 
@@ -67,10 +102,11 @@ func TestEditor_ComparesAndShowsClientCode(t *testing.T) {
 	t.Parallel()
 	n := integration.StartNode(t)
 	n.RequireTool(t, "namespace", "create", "prod", "--name", "Production")
+	n.RequireTool(t, "namespace", "create", "dev") // comes first, and lacks the file
 	rest := strings.Repeat("# same\n", 12)
 	storeConfig(t, n, "app.yaml", "pool: 5\n"+rest, nil)
 	storeConfig(t, n, "app.yaml", "pool: 50\n"+rest+strings.Repeat("# more\n", 500)+"last: 1", integration.Params{"tenant": "prod"})
-	storeConfig(t, n, "shared", "pool: 7\n"+rest, integration.Params{"tenant": "prod", "type": "yaml"})
+	storeConfig(t, n, "shared", "pool: 7\n"+rest+"last: 1", integration.Params{"tenant": "prod", "type": "yaml"})
 	b := openAs(t, n, "writer", "configuration?ns=public&group=SHOP&id=app.yaml")
 	sides := func(want int) {
 		b.until("the diff has its layout", func() bool { return eval[int](b, sidesOf+".length") == want })
@@ -111,10 +147,38 @@ func TestEditor_ComparesAndShowsClientCode(t *testing.T) {
 
 	b.click("Actions")
 	b.click("Clone…")
+	b.fill("Data ID of the copy: SHOP/shared", "copy")
+	b.sees("SHOP/copy To create")
+	b.click("Content")
+	b.show(look{"zh", "light", 1280})
+	b.sees(`+last: 1 \ 文件末尾没有换行符`)
+	b.show(look{"en", "light", 1280})
 	b.click("Cancel")
 	b.click("Actions")
 	b.click("Remove…")
 	b.sees("Remove shared from Production (prod), no listeners", "Group SHOP")
+	b.click("Cancel")
+
+	b.visit("configurations?ns=prod")
+	b.click("Client code: SHOP/shared")
+	b.sees(`getConfig("shared", "SHOP", 5000)`)
+	b.visit("configurations?ns=prod")
+	eval[bool](b, "(addEventListener('copy', () => addEventListener('copy', (e) => { window.copied = e.clipboardData.getData('text/plain') }), true), true)")
+	b.click("Copy the namespace ID")
+	b.until("the ID is copied", func() bool { return eval[bool](b, "window.copied === 'prod'") })
+
+	// A bulk removal asks for the ID unless the namespace is known not to be production.
+	b.click("Select all rows")
+	b.click("Remove…")
+	b.until("the removal needs no ID", func() bool { return b.offers("Remove 2 configurations") })
+	_, err := chromedp.Call(b.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
+		Source: `{ const real = fetch; fetch = (url, init) => String(url).includes('v1/namespaces') ? new Promise(() => {}) : real(url, init) }`,
+	})
+	require.NoError(t, err)
+	b.do(chromedp.Reload())
+	b.click("Remove…")
+	b.sees("Type prod to confirm")
+	require.False(t, b.offers("Remove 2 configurations"))
 }
 
 func TestEditor_WidensAndEditsAGrayRelease(t *testing.T) {
@@ -143,29 +207,57 @@ func TestEditor_WidensAndEditsAGrayRelease(t *testing.T) {
 	b.sees("Start a gray release of app.yaml in public, 1 listener", "Selects 1 of 2 listeners")
 	b.click("Start gray release")
 
+	// The main content reaches only the other listener.
+	b.sees("Promote…")
+	b.click("Content")
+	b.typeAtLine(1, "5")
+	b.click("Review changes")
+	b.sees("Publish app.yaml to public, 1 listener", "1 listener stays on a gray release")
+	b.shoot("configuration-gray-main-review")
+	b.click("Publish")
+	b.sees("Version 3 is published", "0 of 1 listener has it · 1 listener stays on a gray release")
+	b.click("css=.tabs a[href*=listeners]")
+	b.sees("shop-web Notified 1 → 2 label_tier=web,zone=a", "shop-batch Notified 1 → 3 –")
+	b.shoot("configuration-gray-main")
+	b.click("css=.tabs a[href*=gray]")
+
 	b.click("More actions: label_tier=web,zone=a")
 	b.click("Change the clients…")
 	b.sees("Selects 1 of 2 listeners")
 	require.Equal(t, "tier=web, zone=a", eval[string](b, "probe.find(%s).value", rule))
 	b.fill(rule, "zone=a")
-	b.sees("Update a gray release of app.yaml in public, 2 listeners")
+	b.sees("Update a gray release of app.yaml in public, 2 listeners", "The main content changed after this gray release started")
 	b.shoot("configuration-gray-widen")
 	b.click("Update gray release")
 
 	b.click("More actions: label_zone=a")
 	b.click("Edit the content")
 	b.editorHas("a: 10")
-	b.typeAtLine(1, "1")
+	b.do(chromedp.Reload())
+	b.editorHas("a: 10")
+	b.click("css=.stack:not([hidden]) .editor") // nothing covers it
+	b.press(kb.End + "1")
 	b.check("configuration-gray-edit")
 	b.click("Review changes")
 	b.click("Update gray release")
 	b.sees("Promote…")
 	var release configVersion
 	n.Query(t, "GET", "/rollcall/v1/config/release", integration.Params{"dataId": "app.yaml"}).JSON(t, &release) // the only one
-	require.Equal(t, []string{"a: 101", "a: 1"}, []string{release.Content, appYAML(t, n).Content})
+	require.Equal(t, []string{"a: 101", "a: 15"}, []string{release.Content, appYAML(t, n).Content})
 
 	b.visit("configuration?id=app.yaml&tab=listeners")
 	b.sees("shop-web", "shop-batch")
 	b.shoot("configuration-listeners")
 	require.Contains(t, eval[string](b, "probe.find('127.0.0.1').hash"), "#/host?ip=127.0.0.1")
+
+	// The draft of a gray release outlasts the release.
+	b.visit("configuration?id=app.yaml&tab=gray&release=label_zone%3Da")
+	b.editorHas("a: 101")
+	b.typeAtLine(1, "2")
+	b.click("All gray releases")
+	b.click("Stop…")
+	b.click("Stop")
+	b.sees("No gray release", "You have a draft of the gray release label_zone=a")
+	b.click("Open the draft")
+	b.editorHas("a: 1012")
 }

@@ -13,6 +13,13 @@ export const userStorage = {
     orNothing(() => localStorage.setItem(owner() + key, value))
     return userStorage.get(key) === value
   },
+  /** Returns the rest of each key that has a prefix. */
+  keys(prefix: string): string[] {
+    const start = owner() + prefix
+    return (orNothing(() => Object.keys(localStorage)) ?? []).flatMap((key) =>
+      key.startsWith(start) ? key.slice(start.length) : [],
+    )
+  },
   remove: (key: string) => orNothing(() => localStorage.removeItem(owner() + key)),
 }
 

@@ -1,6 +1,6 @@
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { Button, Menu } from '../kit/button'
-import { Dialog } from '../kit/dialog'
+import { Dialog, FormDialog } from '../kit/dialog'
 import { Field, Input } from '../kit/form'
 import { Icon } from '../kit/icon'
 import { Card, Page } from '../kit/layout'
@@ -8,16 +8,23 @@ import { FailureNotice, Notice } from '../kit/notice'
 import { toastFailure } from '../kit/toast'
 import { askForLogin, loginRequest } from '../lib/api'
 import { useAtom } from '../lib/atom'
+import { plural } from '../lib/format'
 import { messages } from '../lib/i18n'
 import { useAction } from '../lib/query'
 import { href, usePlace } from '../lib/router'
 import { isStranger, loadSession, logIn, loginEnded, logOut, operatorName, session } from '../lib/session'
+import { countDrafts } from '../pages/configuration/draft'
 import { ChangePassword, passwordText } from './password'
 import { LinkCommand, offerAdministrator, startText } from './start'
 
 export const loginText = messages({
   logIn: ['Log in', '登录'],
   logOut: ['Log out', '退出登录'],
+  drafts: [
+    (n: number) => `This browser has unpublished drafts of ${plural(n, 'configuration')}. Logging out discards them.`,
+    (n) => `此浏览器中有 ${n} 个配置的草稿尚未发布，退出登录将丢弃这些草稿。`,
+  ],
+  discard: ['Discard and log out', '丢弃并退出登录'],
   welcome: ['Welcome to Rollcall', '欢迎使用 Rollcall'],
   noUsers: ['There are no users yet.', '目前还没有任何用户。'],
   wrong: ['The user or the password is wrong', '用户名或密码错误'],
@@ -115,6 +122,7 @@ export function EndedNotice() {
 export function UserMenu() {
   const present = useAtom(session)
   const [changing, setChanging] = useState(false)
+  const [leaving, setLeaving] = useState(false)
   // The bookmark #/password opens the dialog. A caller without a password gets the list of users.
   const asked = usePlace().page === 'password' && !!present && !isStranger()
   useLayoutEffect(() => {
@@ -141,8 +149,13 @@ export function UserMenu() {
       <Menu quiet face={face}>
         {present.noUsers && <Button onClick={() => offerAdministrator.set(true)}>{startText.first}</Button>}
         {present.user !== operatorName && <Button onClick={() => setChanging(true)}>{passwordText.title}</Button>}
-        <Button onClick={leave}>{t.logOut}</Button>
+        <Button onClick={() => (countDrafts() ? setLeaving(true) : leave())}>{t.logOut}</Button>
       </Menu>
+      {leaving && (
+        <FormDialog danger title={t.logOut} action={t.discard} onSubmit={logOut} onClose={() => setLeaving(false)}>
+          <p>{t.drafts(countDrafts())}</p>
+        </FormDialog>
+      )}
       {changing && <ChangePassword onClose={() => setChanging(false)} />}
     </>
   )

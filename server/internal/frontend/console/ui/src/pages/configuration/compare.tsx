@@ -6,7 +6,7 @@ import { common } from '../../kit/text'
 import { useAtom } from '../../lib/atom'
 import { messages } from '../../lib/i18n'
 import { configLink } from '../../lib/links'
-import { useLoad } from '../../lib/query'
+import { useLoad, useQuery } from '../../lib/query'
 import { setParams, usePlace } from '../../lib/router'
 import { may } from '../../lib/session'
 import { Changes } from './diff'
@@ -20,13 +20,16 @@ const t = messages({
   open: [(id: string, ns: string) => `Open ${id} in ${ns}`, (id, ns) => `打开 ${ns} 中的 ${id}`],
 })
 
-/** Compares the published content with that of another configuration: by default, the same one in another namespace. */
+/** Compares the published content with that of another configuration: by default, the same one in another namespace that has it. */
 export function Compare({ name, live }: Subject) {
   const { params } = usePlace()
   const readable = (useAtom(namespaces) ?? []).filter((n) => may('configuration read', { namespace: n.id }))
   const typed = { group: params.get('withGroup') ?? '', dataId: params.get('withId') ?? '' }
+  const copies = useQuery('GET configs', !params.has('with') && { ...name, namespace: '*', size: 2 })
+  const searching = !params.has('with') && !copies.data && !copies.failure
+  const candidates = [...(copies.data?.items ?? []).map((c) => c.namespace), ...(searching ? [] : readable.map((n) => n.id))]
   const other = {
-    namespace: params.get('with') ?? readable.find((n) => n.id !== name.namespace)?.id ?? name.namespace,
+    namespace: params.get('with') ?? candidates.find((id) => id !== name.namespace) ?? name.namespace,
     group: typed.group.trim() || name.group,
     dataId: typed.dataId.trim() || name.dataId,
   }
@@ -36,6 +39,7 @@ export function Compare({ name, live }: Subject) {
   const options = new Map([...readable.map((n): [string, string] => [n.id, namespaceLabel(n)]), [other.namespace, there]])
   const describe = (n: Name, namespace: string, v: Version) =>
     [namespace, other.group !== name.group && n.group, n.dataId, v.number && words.numbered(v.number)].filter(Boolean).join(' · ')
+  if (searching) return <Await query={copies}>{() => null}</Await>
   return (
     <Card>
       <div class="columns">

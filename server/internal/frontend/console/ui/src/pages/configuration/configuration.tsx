@@ -9,6 +9,7 @@ import { listLink } from '../../lib/links'
 import { useLoad } from '../../lib/query'
 import { defaultGroup, href, setParams, usePlace } from '../../lib/router'
 import { may } from '../../lib/session'
+import { Absent } from './absent'
 import { Actions } from './actions'
 import { Compare } from './compare'
 import { Content } from './content'
@@ -25,9 +26,7 @@ const t = messages({
   parts: ['Parts of the configuration', '配置的各部分'],
   by: [(n: number, who: string) => `Version ${n} by ${who}`, (n, who) => `版本 ${n}，由 ${who} 发布`],
   noted: [(note: string) => `Note: ${note}`, (note) => `变更说明：${note}`],
-  absent: ['This configuration does not exist', '该配置不存在'],
   onlyGray: ['This configuration has only gray releases', '该配置只有灰度内容'],
-  back: ['If it was removed, its history can bring it back.', '如果已被删除，可从历史版本恢复。'],
 })
 
 const views = { history: History, listeners: Listeners, gray: Gray, compare: Compare }
@@ -67,7 +66,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
   const live = known ?? {}
   const [last, setLast] = useState<Published>()
   const published = last?.number === live.number ? last : undefined
-  const delivery = useDelivery(name, creating ? 0 : live.number, published)
+  const delivery = useDelivery(name, creating ? {} : live, published)
 
   const subject: Subject = {
     name,
@@ -116,7 +115,7 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       }
       actions={
         <>
-          {delivery && !published && <Reach of={delivery} gray={releases > 0} />}
+          {delivery && !published && <Reach of={delivery} />}
           {!creating && known && <Actions {...subject} />}
         </>
       }
@@ -145,12 +144,8 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
       ) : (
         <Await query={query}>{() => null}</Await>
       )}
-      {published && <Delivery number={published.number} of={delivery} gray={releases > 0} onClose={() => setLast(undefined)} />}
-      {!creating && known && !live.number && (
-        <Notice tone="idle" title={releases ? t.onlyGray : t.absent}>
-          {!releases && t.back}
-        </Notice>
-      )}
+      {published && <Delivery number={published.number} of={delivery} onClose={() => setLast(undefined)} />}
+      {!creating && known && !live.number && (releases ? <Notice tone="idle" title={t.onlyGray} /> : <Absent {...subject} />)}
       {/* The editor stays while another tab is shown, with its text and what can be undone. */}
       <Content
         {...subject}

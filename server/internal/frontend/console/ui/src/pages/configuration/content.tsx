@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Button, classes } from '../../kit/button'
-import { Badge, Status, Text } from '../../kit/display'
+import { Badge, Status, Text, Time } from '../../kit/display'
 import { Select } from '../../kit/form'
 import { Icon } from '../../kit/icon'
 import { Card } from '../../kit/layout'
@@ -15,7 +15,7 @@ import { Attributes } from './attributes'
 import { type Editor, Source } from './code'
 import { Conflict, conflictTitle } from './conflict'
 import { formOf } from './diff'
-import { type Draft, saveDraft, slotOf, useDraft } from './draft'
+import { type Draft, openDraft, saveDraft, slotOf, useDraft } from './draft'
 import { useEditorKeys } from './keys'
 import { differing, formatOf, readLive, type Subject, typeOfName, types, type Version, words } from './model'
 import { validName } from './name'
@@ -42,7 +42,10 @@ const t = messages({
   ],
   started: ['The gray release has started', '灰度已开始'],
   updated: ['The gray release is updated', '灰度已更新'],
-  unstored: ['This browser cannot store the draft', '浏览器无法保存草稿'],
+  unstored: ['Only this tab has the draft', '草稿仅存在于此标签页'],
+  another: ['There is another draft, such as from another tab', '另有一份草稿（例如来自其他标签页）'],
+  both: ['Each draft is kept until you publish or discard it. Last edit:', '每份草稿都会保留，直到发布或放弃。最后编辑：'],
+  open: ['Open that draft', '打开该草稿'],
   full: ['Full screen', '全屏'],
   exit: ['Exit full screen', '退出全屏'],
   save: ['Ctrl+S or ⌘S opens the review', '按 Ctrl+S 或 ⌘S 查看变更'],
@@ -55,14 +58,16 @@ interface Props extends Subject {
   settle?: () => void
   /** The gray release that is edited. Then live is its version. */
   release?: string
+  /** The main content beside that gray release. */
+  main?: Version
   hidden?: boolean
   /** Takes what the server has now, ahead of the stream. */
   onRead?: (live: Version) => void
 }
 
-export function Content({ name, live, writable, changed, creating, settle, release, hidden, onRead }: Props) {
+export function Content({ name, live, writable, changed, creating, settle, release, main, hidden, onRead }: Props) {
   const slot = slotOf(creating ? { ...name, group: '', dataId: '' } : name, release)
-  const { draft, stored } = useDraft(slot)
+  const { draft, stored, others } = useDraft(slot)
   const [note, setNote] = useState('')
   const [reviewing, setReviewing] = useState(!!release && place.get().params.has('rule'))
   const [sending, setSending] = useState(false) // its own publication may show up in live before the answer
@@ -93,7 +98,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
     const link = hrefWith({})
     saveDraft(slot, undefined)
     toast(t.discarded, async () => {
-      saveDraft(slot, draft)
+      if (draft) openDraft(slot, draft)
       go(link)
     })
   }
@@ -107,7 +112,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
       if (former) await call('DELETE config/release', { ...former, dryRun: true })
       await call('PUT config/release', name, { ...change, content: mine.content ?? '', dataKey: mine.dataKey, note, force })
       if (former) await call('DELETE config/release', former)
-      saveDraft(slot, undefined)
+      saveDraft(slot, undefined, draft)
       if (!release) keep({ base, edits: { ...draft?.edits, content: base.content } }, slotOf(name))
       settle?.()
       changed()
@@ -118,7 +123,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
     const edits = Object.fromEntries(differing(base, mine).map((field) => [field, mine[field] ?? '']))
     const result = await call('PATCH config', name, { ...edits, note, force, ifNumber: base.number ?? 0 })
     onRead?.(await readLive(name).catch(() => ({ ...mine, number: result.number })))
-    saveDraft(slot, undefined)
+    saveDraft(slot, undefined, draft)
     settle?.()
     setFull(false)
     if (result.changed) changed(result.number, startedAt)
@@ -139,6 +144,11 @@ export function Content({ name, live, writable, changed, creating, settle, relea
 
   return (
     <div class={classes('stack', full && !hidden && 'full-screen')} hidden={hidden}>
+      {others.map((other, n) => (
+        <Notice key={n} tone="warn" title={t.another} actions={<Button onClick={() => openDraft(slot, other)}>{t.open}</Button>}>
+          {t.both} <Time at={other.savedMs} as="clock" />
+        </Notice>
+      ))}
       {conflict && (
         <div role="status">
           <Notice
@@ -258,6 +268,7 @@ export function Content({ name, live, writable, changed, creating, settle, relea
           before={base}
           after={mine}
           releases={live.releases ?? []}
+          main={main}
           problem={problem}
           note={note}
           onNote={setNote}

@@ -5,36 +5,82 @@ import { userStorage } from '../../lib/storage'
 import type { Clashes } from './code'
 import type { Name, Version } from './model'
 
-/** Edits, and the version that they started from. A merge can leave clashes. */
-export type Draft = { base: Version; edits: Version; merged?: boolean; clashes?: Clashes }
+/** Edits, and the version that they started from. A merge can leave clashes. Each save gives it a new id. */
+export type Draft = { base: Version; edits: Version; merged?: boolean; clashes?: Clashes; id?: number; savedMs?: number }
 
-/** Names the draft of a configuration, or of one of its gray releases. */
+/** Names the drafts of a configuration, or of one of its gray releases. */
 export const slotOf = (name: Name, release = '') => `draft ${name.namespace} ${name.group} ${name.dataId} ${release}`
 
-/** Reports whether this browser has stored a draft of a configuration. */
-export const hasDraft = (name: Name) => !!userStorage.get(slotOf(name))
+/** Reports whether this browser has stored a draft of a configuration, or of one of its gray releases. */
+export const hasDraft = (name: Name) => userStorage.keys(slotOf(name)).length > 0
+
+/** Returns the gray releases that have a draft, also those that have ended. */
+export const draftedReleases = (name: Name) => userStorage.keys(slotOf(name)).filter(Boolean).sort()
+
+/** Counts the configurations that have a draft. */
+export const countDrafts = () => new Set(userStorage.keys('draft ').map((rest) => rest.split(' ', 3).join(' '))).size
+
+/** Returns the drafts that all tabs have stored in a slot, the newest first. */
+const read = (slot: string) => orNothing((): Draft[] => [JSON.parse(userStorage.get(slot) ?? '')].flat()) ?? []
+
+/** The draft of this tab, whether it will survive a reload, and the other drafts of its slot. */
+type Drafts = { draft?: Draft; stored: boolean; others: Draft[] }
+
+function draftsOf(all: Draft[], draft: Draft | undefined): Drafts {
+  const others = all.filter((d) => !draft || d.id !== draft.id)
+  return { draft, stored: others.length < all.length, others }
+}
 
 // The drafts on show, and those that the browser has refused to store.
-const held = new Map<string, { draft?: Draft; stored: boolean; render?: () => void }>()
-visit.watch(() => held.clear())
+const held = new Map<string, Drafts & { render?: () => void }>()
+visit.watch(() => {
+  held.clear()
+  orNothing(() => {
+    for (const key of Object.keys(sessionStorage)) if (key.startsWith('draft ')) sessionStorage.removeItem(key)
+  })
+})
 
-/** Replaces or removes a draft, also while its editor is closed. */
-export function saveDraft(slot: string, draft: Draft | undefined) {
-  const stored = !!draft && userStorage.set(slot, JSON.stringify(draft))
-  if (!stored) userStorage.remove(slot)
+function hold(slot: string, drafts: Drafts) {
+  const { draft, stored } = drafts
+  orNothing(() => (draft ? sessionStorage.setItem(slot, String(draft.id)) : sessionStorage.removeItem(slot)))
   const render = held.get(slot)?.render
-  if (render || (draft && !stored)) held.set(slot, { draft, stored, render })
+  if (render || (draft && !stored)) held.set(slot, { ...drafts, render })
   else held.delete(slot)
   render?.()
 }
 
-/** Returns a draft, and whether it will survive a reload. Edits in another tab do not change an open one. */
-export function useDraft(slot: string): { draft?: Draft; stored: boolean } {
+addEventListener('storage', () => {
+  for (const [slot, { draft }] of held) hold(slot, draftsOf(read(slot), draft))
+})
+
+/** Replaces or removes one draft, also while its editor is closed. What another tab has made of it stays. */
+export function saveDraft(slot: string, next: Draft | undefined, replaced = held.get(slot)?.draft) {
+  const draft = next && { ...next, id: Math.random(), savedMs: Date.now() }
+  const { others } = draftsOf(read(slot), replaced)
+  const stored = !!draft && userStorage.set(slot, JSON.stringify([draft, ...others]))
+  if (!stored && others.length) userStorage.set(slot, JSON.stringify(others))
+  else if (!stored) userStorage.remove(slot)
+  hold(slot, { draft, stored, others })
+}
+
+/** Makes a draft that of this tab. The present one joins the others; if there is no space for it, it stays on show. */
+export function openDraft(slot: string, draft: Draft) {
+  const present = held.get(slot)
+  if (present?.draft && !present.stored) saveDraft(slot, present.draft)
+  const { draft: left, stored } = held.get(slot) ?? {}
+  if (left && !stored) return
+  const opened = draftsOf(read(slot), draft)
+  if (opened.stored) hold(slot, opened)
+  else saveDraft(slot, draft, draft)
+}
+
+/** Starts with the draft that this tab has saved last, or else the newest. Edits in another tab do not change it. */
+export function useDraft(slot: string): Drafts {
   const [, render] = useReducer<number, void>((n) => n + 1, 0)
-  const first = useMemo(
-    () => held.get(slot) ?? { draft: orNothing((): Draft => JSON.parse(userStorage.get(slot) ?? '')), stored: true },
-    [slot],
-  )
+  const first = useMemo(() => {
+    const [all, own] = [read(slot), orNothing(() => sessionStorage.getItem(slot))]
+    return held.get(slot) ?? draftsOf(all, all.find((d) => String(d.id) === own) ?? all[0])
+  }, [slot])
   useLayoutEffect(() => {
     held.set(slot, { ...first, render })
     return () => void held.delete(slot)

@@ -12,6 +12,7 @@ import { useLoad, useQuery } from '../../lib/query'
 import { hrefWith, setParams, usePlace } from '../../lib/router'
 import type { ConfigRelease } from '../../lib/types.gen'
 import { Content } from './content'
+import { draftedReleases } from './draft'
 import { Comparison } from './history'
 import { listenerText, polling } from './listeners'
 import { changesOf, ifAbsent, type Subject, type Version, words } from './model'
@@ -33,6 +34,8 @@ const t = messages({
   compare: ['Compare with the main content', '与正式内容对比'],
   editing: [(name: string) => `You are editing the gray release ${name}`, (name) => `正在编辑灰度 ${name}`],
   ended: [(name: string) => `The gray release ${name} has ended`, (name) => `灰度 ${name} 已结束`],
+  drafted: [(name: string) => `You have a draft of the gray release ${name}`, (name) => `你有灰度 ${name} 的草稿`],
+  open: ['Open the draft', '打开草稿'],
   back: ['All gray releases', '全部灰度'],
   promoteTitle: [
     (id: string, ns: string, name: string) => `Promote the gray release ${name} of ${id} in ${ns}`,
@@ -53,7 +56,25 @@ const t = messages({
 
 export function Gray(subject: Subject) {
   const release = usePlace().params.get('release')
-  return release && subject.writable ? <Release key={release} {...subject} release={release} /> : <Releases {...subject} />
+  if (release && subject.writable) return <Release key={release} {...subject} release={release} />
+  return (
+    <>
+      {subject.writable &&
+        draftedReleases(subject.name).map((drafted) => (
+          <Notice
+            key={drafted}
+            tone="info"
+            title={<Text>{t.drafted(drafted)}</Text>}
+            actions={
+              <a class="button" href={hrefWith({ release: drafted })}>
+                {t.open}
+              </a>
+            }
+          />
+        ))}
+      <Releases {...subject} />
+    </>
+  )
 }
 
 /** The editor for a running gray release. With the parameter rule it starts at the review, which has the rule. */
@@ -81,7 +102,7 @@ function Release({ release, ...subject }: Subject & { release: string }) {
               </a>
             }
           />
-          <Content {...subject} live={{ ...version, releases: live.releases }} release={release} changed={changed} />
+          <Content {...subject} live={{ ...version, releases: live.releases }} release={release} main={live} changed={changed} />
         </>
       )}
     </Await>

@@ -4,13 +4,14 @@ import { Await, Empty } from '../../kit/notice'
 import { Pager, usePaging } from '../../kit/paging'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
+import { call } from '../../lib/api'
 import { number, plural } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import { hostLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { may } from '../../lib/session'
 import { Reported } from '../callers/parts'
-import { changesOf, type Subject, words } from './model'
+import { changesOf, type Name, type Subject, type Version, words } from './model'
 
 export const listenerText = messages({
   none: ['No listeners', '没有监听者'],
@@ -20,11 +21,19 @@ export const listenerText = messages({
     (n: number, of: number) => `${number(n)} of ${plural(of, 'listener')} ${of === 1 ? 'has' : 'have'} it`,
     (n, of) => `${number(of)} 个监听者中 ${number(n)} 个已收到`,
   ],
-  current: [
-    (n: number, of: number) => `${number(n)} of ${plural(of, 'listener')} up to date`,
-    (n, of) => `${number(of)} 个监听者中 ${number(n)} 个已是最新`,
+  stay: [
+    (n: number) => `${plural(n, 'listener stays', 'listeners stay')} on a gray release`,
+    (n) => `${number(n)} 个监听者仍使用灰度内容`,
   ],
 })
+
+/** Counts the listeners of some gray releases, and those of them that are up to date. */
+export async function countGray(name: Name, releases: Version[], signal: AbortSignal) {
+  const list = releases.length ? await call('GET configs/releases', name, undefined, signal) : undefined
+  const counted = list?.items?.filter((item) => releases.some((r) => r.release === item.release)) ?? []
+  const sum = (field: 'listeners' | 'current') => counted.reduce((n, r) => n + r[field], 0)
+  return { listeners: sum('listeners'), current: sum('current') }
+}
 
 export const states = messages({
   current: ['Up to date', '已是最新'],
@@ -73,7 +82,7 @@ export function Listeners({ name }: Subject) {
                   watch: (l) => l.number,
                   cell: (l) => `${l.number ?? '–'}${l.state !== 'current' && l.wantedNumber ? ` → ${l.wantedNumber}` : ''}`,
                 },
-                { title: words.gray, cell: (l) => l.release && <Text mono>{l.release}</Text> },
+                { title: words.gray, watch: (l) => l.release, cell: (l) => (l.release ? <Text mono>{l.release}</Text> : '–') },
                 {
                   title: listenerText.labels,
                   cell: (l) => <Pairs of={{ ...(l.tag && { tag: l.tag }), ...l.labels }} most={3} />,

@@ -4,7 +4,7 @@ import { useQuery } from '../../lib/query'
 import type { ConfigChanged } from '../../lib/types.gen'
 import { Changes } from './diff'
 import { type Subject, words } from './model'
-import { NoteField } from './review'
+import { NoteField, Overtaken } from './review'
 import { LastStep } from './step'
 
 interface Props {
@@ -28,8 +28,16 @@ export function Replace({ of: { name, live, changed }, number, children, write, 
     changed((await write({ note, ifNumber: before.number ?? 0 })).number, startedAt)
   }
   return (
-    <LastStep wide name={name} {...dialog} disabled={!version.data} onSubmit={submit}>
+    <LastStep
+      wide
+      name={name}
+      spares={live.releases?.filter((r) => r.number !== number)}
+      {...dialog}
+      disabled={!version.data}
+      onSubmit={submit}
+    >
       <p>{children}</p>
+      {version.data?.release && <Overtaken main={before} release={version.data} />}
       <Await query={version}>
         {(v) => <Changes before={before} after={v.release ? { ...before, content: v.content } : v} />}
       </Await>

@@ -1,11 +1,12 @@
 import { useState } from 'preact/hooks'
+import { Text } from '../../kit/display'
 import { Checkbox, Chips, Field, Input } from '../../kit/form'
 import { Said } from '../../kit/message'
 import { Notice } from '../../kit/notice'
 import { messages } from '../../lib/i18n'
 import type { ConfigRule, SyntaxVerdict } from '../../lib/types.gen'
 import { Changes } from './diff'
-import { differing, type Name, type Version, words } from './model'
+import { author, differing, type Name, type Version, words } from './model'
 import { RuleFields, replaces, ruleOf, typedOf, useMatch } from './rule'
 import { LastStep, reachOf } from './step'
 import { syntaxText } from './syntax'
@@ -29,7 +30,24 @@ const t = messages({
   ],
   replaces: [(name: string) => `This replaces the gray release ${name}`, (name) => `将替换现有灰度 ${name}`],
   shielded: ['Clients of a gray release keep its content.', '灰度中的客户端仍使用灰度内容。'],
+  overtaken: ['The main content changed after this gray release started', '该灰度开始后，正式内容已发生变更'],
+  undoes: [
+    (who: string, n: number) =>
+      `${who} published version ${n}. A promotion undoes those of its changes that the gray release lacks.`,
+    (who, n) => `${who} 发布了版本 ${n}。全量发布会撤销其中未包含在灰度内容里的修改。`,
+  ],
 })
+
+/** Warns if the main content is newer than the start of a gray release. An edit of the release keeps its start. */
+export function Overtaken({ main, release }: { main: Version; release: Version }) {
+  const newer = (main.number ?? 0) > (release.number ?? 0) || (main.modifiedMs ?? 0) > (release.createdMs ?? Infinity)
+  if (!main.number || !release.number || !newer || main.md5 === release.md5) return null
+  return (
+    <Notice tone="warn" title={t.overtaken}>
+      <Text>{t.undoes(author(main), main.number)}</Text>
+    </Notice>
+  )
+}
 
 export function NoteField(props: { value: string; onChange: (note: string) => void }) {
   return (
@@ -49,6 +67,8 @@ interface Props {
   before: Version
   after: Version
   releases: Version[]
+  /** The main content beside the edited gray release. */
+  main?: Version
   problem?: SyntaxVerdict
   note: string
   onNote: (note: string) => void
@@ -57,7 +77,7 @@ interface Props {
 }
 
 /** The only way from the editor to a publication. The server refuses a syntax error that the user has not accepted. */
-export function Review({ name, edited, before, after, releases, problem, note, onNote, onPublish, onClose }: Props) {
+export function Review({ name, edited, before, after, releases, main, problem, note, onNote, onPublish, onClose }: Props) {
   const [audience, setAudience] = useState<'all' | 'gray'>(edited ? 'gray' : 'all')
   const [typed, setTyped] = useState(typedOf(after.rule))
   const [force, setForce] = useState(false)
@@ -77,11 +97,13 @@ export function Review({ name, edited, before, after, releases, problem, note, o
       name={name}
       title={edited ? t.changeTitle : gray ? t.startTitle : t.title}
       reach={gray ? (match.data ? reachOf(match.data.selected, match.data.missing) : '') : undefined}
+      spares={releases}
       action={edited ? t.change : gray ? t.start : words.publish}
       disabled={(!!problem && !force) || (gray && !counted)}
       onClose={onClose}
       onSubmit={() => onPublish({ force, gray: gray ? release : undefined })}
     >
+      {main && <Overtaken main={main} release={before} />}
       <Changes before={before} after={gray ? { ...before, content: after.content } : after} />
       {problem && (
         <Notice

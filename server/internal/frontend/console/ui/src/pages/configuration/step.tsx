@@ -2,13 +2,14 @@ import type { ComponentProps } from 'preact'
 import { FormDialog } from '../../kit/dialog'
 import { Text } from '../../kit/display'
 import { NamespaceBadge, useNamespace } from '../../kit/namespace'
+import { Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { call } from '../../lib/api'
 import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
-import { polling } from './listeners'
-import { ifAbsent, type Name } from './model'
+import { countGray, listenerText, polling } from './listeners'
+import { ifAbsent, type Name, type Version } from './model'
 
 export const reachText = messages({
   title: [(step: string, reach: string) => `${step}, ${reach}`, (step, reach) => `${step}，${reach}`],
@@ -26,13 +27,21 @@ interface Props extends Omit<ComponentProps<typeof FormDialog>, 'title'> {
   title: (dataId: string, namespace: string) => string
   /** Replaces the number of all listeners, for a step that concerns only some. */
   reach?: string
+  /** The gray releases whose listeners the step does not reach. */
+  spares?: Version[]
 }
 
 /** The last step before a change. It says what changes, where, and for how many listeners. */
-export function LastStep({ name, title, reach, children, ...dialog }: Props) {
+export function LastStep({ name, title, reach, spares = [], children, ...dialog }: Props) {
   const { data, failure } = useLoad(
-    reach === undefined ? JSON.stringify(name) : '',
-    (signal) => call('GET config/listeners', { ...name, size: 1 }, undefined, signal).catch(ifAbsent({ total: 0, missing: [] })),
+    reach === undefined ? JSON.stringify([name, spares.map((r) => r.release)]) : '',
+    async (signal) => {
+      const [all, gray] = await Promise.all([
+        call('GET config/listeners', { ...name, size: 1 }, undefined, signal).catch(ifAbsent({ total: 0, missing: [] })),
+        countGray(name, spares, signal),
+      ])
+      return { total: Math.max(0, all.total - gray.listeners), missing: all.missing, spared: gray.listeners }
+    },
     { every: polling(5000) },
   )
   const step = title(name.dataId, useNamespace(name.namespace).label)
@@ -43,6 +52,7 @@ export function LastStep({ name, title, reach, children, ...dialog }: Props) {
         <NamespaceBadge id={name.namespace} />
         <span class="muted">{common.group}</span> <Text whole>{name.group}</Text>
       </p>
+      {!!data?.spared && <Notice tone="info" title={listenerText.stay(data.spared)} />}
       {children}
     </FormDialog>
   )

@@ -8,6 +8,7 @@ const t = messages({
   content: ['Content', '内容'],
   version: [(n: number) => `Diff against version ${n}`, (n) => `与版本 ${n} 的差异`],
   releases: [(n: number) => `Stops ${plural(n, 'gray release')}`, (n) => `终止 ${n} 个灰度发布`],
+  noNewline: ['No newline at end of file', '文件末尾没有换行符'],
   truncated: ['The diff is too large to be shown in full.', '差异过大，未完整显示。'],
 })
 
@@ -53,6 +54,7 @@ export function PlannedDiff({ of }: { of: ConfigDiff }) {
       {runs.length > 0 && (
         <pre>
           {runs.map((run, n) => {
+            if (run[0] === '\\') return <span key={n}>{`\\ ${t.noNewline}\n`}</span>
             const Tag = run[0] === '+' ? 'ins' : run[0] === '-' ? 'del' : 'span'
             return <Tag key={n}>{run.replaceAll('\r', '\\r').replaceAll('\ufeff', '\\ufeff')}</Tag>
           })}
