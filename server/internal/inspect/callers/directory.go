@@ -53,7 +53,7 @@ type Directory struct {
 	heartbeats Heartbeats
 	frontEnds  []FrontEnd
 
-	askClients fanout.Question[clientsQuestion, api.List[api.Client]]
+	askClients fanout.Question[clientsQuestion, clientsAnswer]
 	askClient  fanout.Question[string, *api.ClientDetails]
 	askAgents  fanout.Question[struct{}, map[string]int]
 	askCalls   fanout.Question[callsQuestion, []calls]
@@ -94,6 +94,14 @@ type clientsQuestion struct {
 	IP                string // release 8d5923b ignores it
 }
 
+type clientsAnswer struct {
+	api.List[api.Client]
+	FiltersIP bool // false in release 8d5923b
+}
+
+// maxUnfiltered is the number of clients that a node without the filter by IP address is asked for.
+const maxUnfiltered = 2000
+
 func (q clientsQuestion) hasIP(ip string) bool { return q.IP == "" || naming.SameHost(q.IP, ip) }
 
 // ClientKey is unique in the cluster, and gives the order of clients.
@@ -106,9 +114,12 @@ func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after strin
 	answers, missing := d.askClients.AskAll(ctx, fanout.Timeout, question)
 	list.Items, list.Missing = []api.Client{}, slices.DeleteFunc(missing, func(name string) bool { return q.Node != "" && name != q.Node })
 	for _, a := range answers {
-		if slices.ContainsFunc(a.Value.Items, func(c api.Client) bool { return !question.hasIP(c.IP) }) {
-			list.Missing = append(list.Missing, a.Node) // it is too old to answer this question
-			continue
+		if q.IP != "" && !a.Value.FiltersIP {
+			var complete bool
+			a.Value.List, complete = d.filterClientsOf(ctx, a.Node, question)
+			if !complete {
+				list.Missing = append(list.Missing, a.Node)
+			}
 		}
 		list.Items, list.Total = append(list.Items, a.Value.Items...), list.Total+a.Value.Total
 	}
@@ -119,7 +130,27 @@ func (d *Directory) Clients(ctx context.Context, q api.ClientsQuery, after strin
 	return list, more
 }
 
-func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list api.List[api.Client], _ error) {
+// filterClientsOf answers a question with an IP address for a node that can only search for a text.
+func (d *Directory) filterClientsOf(ctx context.Context, node string, q clientsQuestion) (list api.List[api.Client], complete bool) {
+	wider := clientsQuestion{Text: q.Text, Node: q.Node, Agent: q.Agent, Size: maxUnfiltered}
+	if q.Text == "" && !strings.Contains(q.IP, ":") { // an IPv6 address has several spellings
+		wider.Text = naming.CanonicalHost(q.IP)
+	}
+	all, err := d.askClients.Ask(ctx, fanout.Timeout, node, wider)
+	for _, c := range all.Items {
+		if !q.hasIP(c.IP) {
+			continue
+		}
+		list.Total++
+		if ClientKey(c.Caller) > string(q.After) {
+			list.Items = append(list.Items, c)
+		}
+	}
+	return list, err == nil && len(all.Items) == all.Total
+}
+
+func (d *Directory) localClients(_ context.Context, q clientsQuestion) (list clientsAnswer, _ error) {
+	list.FiltersIP = true
 	if q.Node != "" && q.Node != d.callers.node {
 		return list, nil
 	}
