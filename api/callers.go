@@ -71,6 +71,8 @@ type Holders struct {
 	// NoneInTraffic is set by GET holders if the service has no instance in traffic; see [DrainResult].Emptied.
 	// For a query without a service, it is set if that applies to one of the services that have callers.
 	NoneInTraffic bool `json:"noneInTraffic,omitempty"`
+	// Unserved lists those services for a query without a service. If a node is silent, they may have no callers.
+	Unserved []ServiceName `json:"unserved,omitempty"`
 }
 
 // SubscribersQuery selects a page of the subscribers of a service.

@@ -23,6 +23,8 @@ type DrainQuery struct {
 	Settle string `query:"settle"` // a further wait, for polling clients and caches
 	For    string `query:"for"`    // the drain ends after this time at the latest
 	Reason string `query:"reason"` // at most 200 bytes
+	// Keep leaves an earlier drain as it is, with its reason and end. Only services that the caller may read are then selected.
+	Keep bool `query:"keep"`
 }
 
 // InstanceName names an instance.
@@ -32,6 +34,8 @@ type InstanceName struct {
 	Cluster string `json:"cluster"`
 	// Gone is set by a drain that stored nothing, because the instance is no longer registered.
 	Gone bool `json:"gone,omitempty"`
+	// Kept is set by a drain with [DrainQuery].Keep if the instance was drained already.
+	Kept bool `json:"kept,omitempty"`
 	// Disabled is set at the end of a drain if an override or the client still disables the instance.
 	Disabled bool `json:"disabled,omitempty"`
 	// CopiedFrom has the addresses of the registry of a copy, if they are known.

@@ -28,6 +28,7 @@ const (
 	SortChanged     = "changed"
 	// SortFailing begins with the services that have no instance in traffic, then those with unhealthy instances.
 	// The others follow by name. An empty service fails only if it has lost its instances while it had callers.
+	// This order lists such a service also after it has expired, until its outage ends or is dismissed.
 	SortFailing = "failing"
 )
 

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/url"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -62,6 +63,7 @@ func TestHost_InstancesClientsAndWaitSpanItsServices(t *testing.T) {
 	require.False(t, holders().NoneInTraffic, "cart has no callers")
 	drain("127.0.0.22")
 	require.True(t, holders().NoneInTraffic)
+	require.Equal(t, []api.ServiceName{{Namespace: "public", Group: "DEFAULT_GROUP", Service: "orders"}}, holders().Unserved)
 	require.True(t, askAboutCallers[api.Holders](t, n, "holders?address=127.0.0.3").UnknownAddress)
 
 	removed := func(query string) []string {
@@ -98,4 +100,36 @@ func TestServices_FailingOrder_BeginsWithAnEmptiedServiceThatHasCallers(t *testi
 	wait(t, func() bool { return len(n.router.Records(naming.ServiceKey{}, "outages")) > 0 })
 	require.Equal(t, []string{"d-called", "c-unhealthy", "a-sound", "b-unused"},
 		listedAs(t, n, "services?sort=failing", func(s api.ServiceRow) string { return s.Service }))
+}
+
+func TestServices_FailingOrder_KeepsAnExpiredServiceUntilItsOutageIsDismissed(t *testing.T) {
+	t.Parallel()
+	cfg := nodeConfig(t)
+	cfg.EmptyServiceExpiry = time.Second
+	n := runNode(t, cfg)
+	require.True(t, connectRawCaller(t, n).succeeds(t, "SubscribeServiceRequest", `{"serviceName":"lost","groupName":"OLD","subscribe":true}`))
+	lost, i := naming.ServiceKey{Namespace: "public", Group: "OLD", Name: "lost"}, naming.NewInstance("127.0.0.1", 80)
+	require.NoError(t, n.registry.RegisterAddress(t.Context(), naming.ServiceKey{Namespace: "public", Group: "NEW", Name: "kept"}, new(i)))
+	require.NoError(t, n.registry.RegisterAddress(t.Context(), lost, new(i)))
+	require.NoError(t, n.registry.DeregisterAddress(t.Context(), lost, true, i.Key()))
+	names := func(query string) []string {
+		return listedAs(t, n, "services?"+query, func(s api.ServiceRow) string { return s.Service })
+	}
+	wait(t, func() bool {
+		return len(n.router.Records(naming.ServiceKey{}, "outages")) > 0 && len(names("sort=name")) == 1
+	})
+
+	require.Equal(t, []string{"lost", "kept"}, names("sort=failing"))
+	for _, filter := range []string{"state=empty", "q=los", "group=OLD"} {
+		require.Equal(t, []string{"lost"}, names("sort=failing&"+filter), filter)
+	}
+	require.Equal(t, []string{"kept"}, names("sort=failing&group=NEW"))
+	require.Empty(t, names("sort=failing&state=unhealthy"))
+	list := askAboutCallers[api.ServiceList](t, n, "services?sort=failing")
+	require.Equal(t, api.ServiceCounts{All: 2, Empty: 1}, list.Counts)
+	require.Equal(t, []string{"NEW", "OLD"}, list.Groups)
+	require.Equal(t, 1, list.Items[0].Subscribers)
+
+	require.NoError(t, adminOf(t, n).DismissOutage(t.Context(), api.ServiceNameOf(lost)))
+	require.Equal(t, []string{"kept"}, names("sort=failing"))
 }

@@ -83,6 +83,7 @@ const guesses = `
 address=127.0.0.7
 address=127.0.0.9
 address=127.0.0.7&dryRun=true
+address=127.0.0.7&dryRun=true&keep=true
 address=127.0.0.8:80&dryRun=true
 address=127.0.0.8:80&size=100
 address=&selector=zone=a

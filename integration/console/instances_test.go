@@ -59,6 +59,14 @@ func TestInstances_AreChangedFromTheirRows(t *testing.T) {
 	b.click("Save")
 	b.sees("Reason: thread dump")
 	require.NotZero(t, instancesOf(t, n)[2].Override.Drain.Until, "a new reason keeps the end")
+	n.RequireTool(t, "instance", "drain", "orders", "127.0.0.1:8081", "--reason", "new disk")
+	b.sees("Reason: new disk; thread dump")
+	b.click("Reason and end…")
+	b.sees("Drain to change")
+	b.fill("Reason", "new fan")
+	b.shoot("drain-change")
+	b.click("Save")
+	b.sees("Reason: new fan; thread dump")
 
 	// A failed wait is a read.
 	eval[bool](b, `window.realFetch = fetch,

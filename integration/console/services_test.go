@@ -39,4 +39,15 @@ func TestServices_ListIsLiveAndPaged(t *testing.T) {
 	b.fill("Name, ip:port or key=value", "127.0.0.1:8084")
 	b.sees("stock")
 	b.lacks("worker")
+
+	register(t, n, "providers:com.acme.shop.api.OrderQueryService:1.0.0:shop", 8084, nil)
+	b.sees("OrderQueryService")
+	b.shoot("services-dubbo")
+	require.Equal(t, 1, eval[int](b, `(() => {
+		const word = 'OrderQueryService', range = new Range()
+		const text = [...document.querySelector('.row-link bdi').childNodes].find((n) => n.data?.includes(word))
+		range.setStart(text, text.data.indexOf(word))
+		range.setEnd(text, text.data.indexOf(word) + word.length)
+		return range.getClientRects().length
+	})()`), "lines of one word")
 }

@@ -62,6 +62,10 @@ func (t *tally) add(s states, delta int) {
 // scope is a group; a namespace if the group is empty; or everything if both are.
 type scope struct{ namespace, group string }
 
+func (s scope) contains(k naming.ServiceKey) bool {
+	return (s.namespace == "" || s.namespace == k.Namespace) && (s.group == "" || s.group == k.Group)
+}
+
 // counted is a scope with the tally of its services. The scope is immutable.
 type counted struct {
 	scope

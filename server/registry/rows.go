@@ -22,7 +22,7 @@ type ServiceQuery struct {
 	Search, State, Sort string
 	Visible             func(naming.ServiceKey) bool // nil: all
 	Subscribers         map[naming.ServiceKey]int    // for api.SortSubscribers
-	Outages             map[naming.ServiceKey]bool   // for api.SortFailing: the services whose callers have lost all instances
+	Outages             map[naming.ServiceKey]bool   // for api.SortFailing: services whose callers have lost all instances, also expired ones
 	After               Position                     // zero: the first page
 	Size                int
 }
@@ -73,6 +73,17 @@ func (r *Registry) Services(q ServiceQuery) ServiceRows {
 		}
 		page = first.Sorted()
 	}
+	for k := range q.Outages {
+		expired := states(1<<stateListed | 1<<stateEmpty)
+		if !in.contains(k) || r.index.get(k).states.has(stateListed) || fits != nil && !fits(k) {
+			continue
+		}
+		t.add(expired, 1)
+		if p := (Position{math.MaxInt64, k}); expired.has(wanted) && q.follows(p) {
+			page = append(page, p)
+		}
+	}
+	slices.SortFunc(page, Position.compare)
 	out := ServiceRows{Rows: []api.ServiceRow{}, Total: t[wanted], Counts: api.ServiceCounts{
 		All: t[stateListed], Unhealthy: t[stateUnhealthy], Empty: t[stateEmpty], Protected: t[stateProtected], Overridden: t[stateOverridden],
 	}}

@@ -73,11 +73,22 @@ func (d *Drainer) Await(
 		return len(registered) > 0 || len(d.absentInstances(svc, f)) > 0
 	})
 	emptied := slices.DeleteFunc(services, func(svc naming.ServiceKey) bool { return !d.noneInTraffic(svc, nil) })
-	h.NoneInTraffic = len(emptied) > 0
-	if h.NoneInTraffic && within.Name == "" {
-		of := d.waiter.Holders(ctx, targetsIn(emptied)...)
-		h.NoneInTraffic = of.Acknowledged+of.Holding+of.Polling+len(of.SilentNodes) > 0
+	if within.Name != "" {
+		h.NoneInTraffic = len(emptied) > 0
+		return h, nil
 	}
+	silent := len(h.SilentNodes) > 0 // such a node may have callers of any service, and would delay each request
+	for n, svc := range emptied {
+		if !silent {
+			of := d.waiter.Holders(ctx, targetsIn(emptied[n:n+1])...)
+			silent = len(of.SilentNodes) > 0
+			if !silent && of.Acknowledged+of.Holding+of.Polling == 0 {
+				continue
+			}
+		}
+		h.Unserved = append(h.Unserved, api.ServiceNameOf(svc))
+	}
+	h.NoneInTraffic = len(h.Unserved) > 0
 	return h, nil
 }
 

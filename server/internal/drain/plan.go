@@ -47,6 +47,7 @@ type Options struct {
 	Wait   time.Duration // at most, until no subscriber has the instances
 	Settle time.Duration // afterwards, for requests in flight
 	DryRun bool          // neither write nor wait
+	Keep   bool          // an earlier drain stays as it is
 }
 
 // Drain takes the instances out of traffic, and waits for their subscribers. The end of ctx ends only the wait, with
@@ -56,9 +57,10 @@ func (p *Plan) Drain(ctx context.Context, o Options) (api.DrainResult, error) {
 	if err != nil {
 		return api.DrainResult{}, err
 	}
+	kept := func(i item) bool { return o.Keep && i.State == api.InstanceDrained }
 	if o.DryRun {
 		o.Wait, o.Settle = 0, 0
-	} else if err := p.write(ctx, p.items, func(ctx context.Context, i item) error {
+	} else if err := p.write(ctx, slices.DeleteFunc(slices.Clone(p.items), kept), func(ctx context.Context, i item) error {
 		// An instance that has just gone is not drained, but subscribers may still have it.
 		_, err := p.drainer.registry.Drain(ctx, i.service, i.key(), o.Until, o.Reason)
 		return err
@@ -66,7 +68,9 @@ func (p *Plan) Drain(ctx context.Context, o Options) (api.DrainResult, error) {
 		return api.DrainResult{}, err
 	}
 	var result api.DrainResult
-	result.DrainChange = p.describe(p.items, o.DryRun, func(i item, name *api.InstanceName) { name.Gone = i.absent && o.Until.IsZero() })
+	result.DrainChange = p.describe(p.items, o.DryRun, func(i item, name *api.InstanceName) {
+		name.Gone, name.Kept = i.absent && o.Until.IsZero(), kept(i)
+	})
 	result.Emptied = p.emptied()
 	result.Holders = p.await(ctx, o.Wait, o.Settle)
 	result.Copies, result.Complete = copies, result.Complete && len(copies) == 0 && !p.hiddenCopy

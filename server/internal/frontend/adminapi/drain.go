@@ -28,7 +28,7 @@ func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainR
 	if err != nil {
 		return result, err
 	}
-	plan, err := q.planDrain(query.DrainTarget)
+	plan, err := q.planDrain(query.DrainTarget, query.Keep)
 	if err != nil {
 		return result, err
 	}
@@ -40,7 +40,7 @@ func drainInstances(q *request, query api.DrainQuery, _ none) (result api.DrainR
 }
 
 func undrainInstances(q *request, query api.DrainTarget, _ none) (api.DrainChange, error) {
-	plan, err := q.planDrain(query)
+	plan, err := q.planDrain(query, false)
 	if err != nil {
 		return api.DrainChange{}, err
 	}
@@ -48,8 +48,8 @@ func undrainInstances(q *request, query api.DrainTarget, _ none) (api.DrainChang
 }
 
 // planDrain selects the instances of a request. Unless it is a dry run, the request then enters the audit log.
-func (q *request) planDrain(query api.DrainTarget) (*drain.Plan, error) {
-	s, err := q.drainSelection(query)
+func (q *request) planDrain(query api.DrainTarget, keep bool) (*drain.Plan, error) {
+	s, err := q.drainSelection(query, keep)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (q *request) planDrain(query api.DrainTarget) (*drain.Plan, error) {
 }
 
 // drainSelection reads the filter of a request, and checks the permissions that do not depend on its result.
-func (q *request) drainSelection(query api.DrainTarget) (s drain.Selection, err error) {
+func (q *request) drainSelection(query api.DrainTarget, keep bool) (s drain.Selection, err error) {
 	filter := query.InstanceFilter
 	s.Filter, err = selection.Parse(filter)
 	if err != nil {
@@ -74,7 +74,7 @@ func (q *request) drainSelection(query api.DrainTarget) (s drain.Selection, err 
 		return s, missingValue("address", "send address=IP:PORT or address=IP, or service and selector", "no instance is named")
 	}
 	s.Within = naming.ServiceKey{Namespace: filter.Namespace, Group: filter.Group}
-	s.HasPorts, s.Inspects = hasPorts(s.Filter), inspects(filter, query.DryRun)
+	s.HasPorts, s.Inspects = hasPorts(s.Filter), keep || inspects(filter, query.DryRun)
 	if filter.Service != "" {
 		s.Within, err = q.allowedService(filter.ServiceName)
 	}
@@ -104,6 +104,6 @@ func drainOptions(query api.DrainQuery) (o drain.Options, err error) {
 	if lasts := read("for", query.For, time.Second, longestDrain, 0); lasts > 0 {
 		o.Until = time.Now().Add(lasts)
 	}
-	o.Reason, o.DryRun = query.Reason, query.DryRun
+	o.Reason, o.DryRun, o.Keep = query.Reason, query.DryRun, query.Keep
 	return o, cmp.Or(err, naming.CheckReason(query.Reason))
 }

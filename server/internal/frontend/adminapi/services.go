@@ -52,7 +52,16 @@ func listServices(q *request, asked api.ServicesQuery, _ none) (out api.ServiceL
 	}
 	page := r.Services(query)
 	if out.Groups = []string{}; query.Namespace != "" {
-		out.Groups = r.Groups(query.Namespace, maxGroups, q.VisibleIn(query.Namespace, ""))
+		visible := q.VisibleIn(query.Namespace, "")
+		out.Groups = r.Groups(query.Namespace, maxGroups, visible)
+		for k := range query.Outages {
+			if k.Namespace == query.Namespace && (visible == nil || visible(k)) {
+				out.Groups = append(out.Groups, k.Group)
+			}
+		}
+		slices.Sort(out.Groups)
+		out.Groups = slices.Compact(out.Groups)
+		out.Groups = out.Groups[:min(len(out.Groups), maxGroups)]
 		if len(out.Groups) == 0 && !q.namespaceExists(query.Namespace) {
 			return out, q.noSuchNamespace(query.Namespace)
 		}

@@ -23,10 +23,13 @@ export function Text({ children, mono, whole }: { children: string | undefined; 
       class={classes('text', mono && 'mono', !whole && 'clamped')}
       title={!whole && (children?.length ?? 0) > 32 ? children : undefined}
     >
-      {children}
+      {children && children.length > 32 ? breakable(children) : children}
     </bdi>
   )
 }
+
+/** Lets a long name, such as that of a Java interface, wrap between its parts. */
+const breakable = (text: string) => text.split(/(?<=[.:])(?=[A-Za-z])/).flatMap((part, n) => (n ? [<wbr />, part] : part))
 
 /** Metadata or labels. It shows at most some, and counts the others. */
 export function Pairs({ of, most = Infinity }: { of: Record<string, string> | null | undefined; most?: number }) {

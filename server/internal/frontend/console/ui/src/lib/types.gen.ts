@@ -83,7 +83,7 @@ export interface Routes {
   'POST drain': { query: {  }; body: undefined; result: Blob }
   'POST holders/wait': { query: { namespace?: string; group?: string; service?: string; address: string; cluster?: string }; body: Partial<Wait>; result: HoldersProgress }
   'POST instances': { query: { namespace?: string; group?: string; service?: string }; body: Partial<Registration>; result: InstanceResult }
-  'POST instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string; settle?: string; for?: string; reason?: string }; body: undefined; result: DrainResult }
+  'POST instances/drain': { query: { namespace?: string; group?: string; service?: string; address?: string; cluster?: string; state?: string; selector?: string; dryRun?: boolean; wait?: string; settle?: string; for?: string; reason?: string; keep?: boolean }; body: undefined; result: DrainResult }
   'POST keys': { query: { now?: boolean }; body: undefined; result: Blob }
   'POST leave': { query: {  }; body: undefined; result: Blob }
   'POST namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
@@ -634,6 +634,7 @@ export interface DrainResult {
   pushOffNodes?: Array<string>
   unknownAddress?: boolean
   noneInTraffic?: boolean
+  unserved?: Array<ServiceName>
   emptied?: Array<ServiceName>
   tookMs: number
   copies?: Array<InstanceName>
@@ -750,6 +751,7 @@ export interface Holders {
   pushOffNodes?: Array<string>
   unknownAddress?: boolean
   noneInTraffic?: boolean
+  unserved?: Array<ServiceName>
 }
 
 export interface HoldersProgress {
@@ -767,6 +769,7 @@ export interface HoldersProgress {
   pushOffNodes?: Array<string>
   unknownAddress?: boolean
   noneInTraffic?: boolean
+  unserved?: Array<ServiceName>
   continue: string
 }
 
@@ -845,6 +848,7 @@ export interface InstanceName {
   address: string
   cluster: string
   gone?: boolean
+  kept?: boolean
   disabled?: boolean
   copiedFrom?: string
 }

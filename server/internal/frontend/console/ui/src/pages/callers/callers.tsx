@@ -38,7 +38,7 @@ export function Callers({ service: { namespace, group, service } }: { service: S
               rowKey={(s) => `${s.node} ${s.client} ${s.clusters}`}
               view={JSON.stringify(query)}
               link={(s) => hostLink(s.ip)}
-              empty={<Empty title={t.none}>{t.polling}</Empty>}
+              empty={<Empty title={page.missing?.length ? words.noneKnown : t.none}>{t.polling}</Empty>}
               columns={[
                 { title: common.address, kind: 'fit', cell: (s) => <Text mono>{s.ip}</Text> },
                 { title: words.application, cell: (s) => <Reported name={s.app} /> },

@@ -5,6 +5,7 @@ import { defaultGroup, place } from '../../lib/router'
 import './parts.css'
 
 export const words = messages({
+  noneKnown: ['None on the nodes that answered', '已应答的节点上没有记录'],
   application: ['Application', '应用'],
   sdk: ['SDK', 'SDK'],
   connected: ['Connected', '连接时间'],

@@ -39,7 +39,7 @@ export function Clients({ ip }: { ip: string }) {
               rows={found.items}
               rowKey={(c) => `${c.client} ${c.node}`}
               view={JSON.stringify([page, list.stale])}
-              empty={<None>{t.noClients}</None>}
+              empty={<None>{found.missing?.length ? words.noneKnown : t.noClients}</None>}
               columns={[
                 {
                   title: words.application,
@@ -85,7 +85,7 @@ export function Listened({ ip }: { ip: string }) {
               rows={found.items?.map((l, n) => ({ ...l, key: `${configLink(l)} ${l.client || n}` }))}
               rowKey={(l) => l.key}
               view={JSON.stringify([page, list.stale])}
-              empty={<None>{t.notListening}</None>}
+              empty={<None>{found.missing?.length ? words.noneKnown : t.notListening}</None>}
               columns={[
                 {
                   title: 'Data ID',

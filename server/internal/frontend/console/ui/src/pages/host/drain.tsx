@@ -1,19 +1,19 @@
-import { Button } from '../../kit/button'
 import { Text } from '../../kit/display'
 import { NamespaceBadge } from '../../kit/namespace'
 import { Await, Notice } from '../../kit/notice'
-import { toast, toastFailure } from '../../kit/toast'
+import { toast } from '../../kit/toast'
 import { call } from '../../lib/api'
 import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
 import { may } from '../../lib/session'
 import type { DrainResult, Instance } from '../../lib/types.gen'
-import { confirmations, type DrainOptions, drainAgain } from '../service/changes'
+import { confirmations, type DrainOptions } from '../service/changes'
 import { mayWrite, written } from '../service/data'
 import { Opener } from '../service/dialogs'
 import { Drain, DrainDialog, drainedSince } from '../service/drain'
 import { words } from '../service/text'
+import { BackButton } from '../service/together'
 import { useInstances } from './parts'
 
 const t = messages({
@@ -29,14 +29,14 @@ const t = messages({
     'Copies from another registry stay in traffic. Drain them there.',
     '其他注册中心的副本仍会接收流量，请在源注册中心摘流。',
   ],
-  hidden: ['This also drains instances of services that you may not read.', '你无权查看的服务中的实例也会被摘流。'],
+  kept: [
+    (n: number) =>
+      `${plural(n, 'instance')} ${n === 1 ? 'is' : 'are'} drained already. The reason and end of an earlier drain stay as they are.`,
+    (n) => `${number(n)} 个实例此前已摘流，其原因和结束时间保持不变。`,
+  ],
   enabled: [
     (n: number) => `${plural(n, 'instance')} of this host ${n === 1 ? 'is' : 'are'} not drained.`,
     (n) => `该主机还有 ${number(n)} 个实例未摘流。`,
-  ],
-  readable: [
-    'This covers only the services that you may read. The host may run others.',
-    '仅涵盖你有权查看的服务，该主机上可能还运行着其他服务。',
   ],
 })
 
@@ -45,9 +45,9 @@ export function HostDrainButton({ ip }: { ip: string }) {
 }
 
 function DrainAll({ ip }: { ip: string }) {
-  const plan = useLoad(ip, (signal) => call('POST instances/drain', { address: ip, dryRun: true }, undefined, signal))
+  const plan = useLoad(ip, (signal) => call('POST instances/drain', { address: ip, keep: true, dryRun: true }, undefined, signal))
   const drain = async (options: DrainOptions) => {
-    await written(call('POST instances/drain', { address: ip, ...options, wait: '0s' }))
+    await written(call('POST instances/drain', { address: ip, ...options, keep: true, wait: '0s' }))
     toast(confirmations.drained(ip))
   }
   return (
@@ -57,8 +57,9 @@ function DrainAll({ ip }: { ip: string }) {
   )
 }
 
-function Plan({ of: { items, emptied, leftOut, copies, redacted } }: { of: DrainResult }) {
-  const present = items?.filter((i) => !i.gone) ?? []
+function Plan({ of: { items, emptied, leftOut, copies } }: { of: DrainResult }) {
+  const present = items?.filter((i) => !i.gone && !i.kept) ?? []
+  const kept = items?.filter((i) => !i.gone && i.kept).length ?? 0
   return (
     <>
       <p class="row">
@@ -74,7 +75,7 @@ function Plan({ of: { items, emptied, leftOut, copies, redacted } }: { of: Drain
       )}
       {leftOut && <Notice tone="warn" title={t.leftOut} />}
       {copies && <Notice tone="warn" title={t.copies} />}
-      {redacted && <Notice tone="warn" title={t.hidden} />}
+      {kept > 0 && <Notice tone="info" title={t.kept(kept)} />}
     </>
   )
 }
@@ -84,28 +85,18 @@ export function HostDrain({ ip, instances }: { ip: string; instances: Instance[]
   const { data } = useInstances({ address: ip, state: 'drained', size: 500 })
   const drained = data?.items ?? []
   const enabled = instances.filter((i) => i.enabled).length
-  const putBack = async () => {
-    const { items } = await written(call('DELETE instances/drain', { address: ip }))
-    const out = items?.flatMap((i) => (i.disabled ? i.address : [])).join(', ')
-    toast(out ? confirmations.stillOut(out) : confirmations.back(ip), () => Promise.all(drained.filter(mayWrite).map(drainAgain)))
-  }
+  const partial = !may('service read', { namespace: '*', group: '*', name: '*' })
   return (
     <div class="drains" role="status">
       {drained.length > 0 && (
         <Drain
           key={drainedSince(drained)}
-          subject={enabled ? words.count(data?.total ?? 0) : ip}
+          subject={enabled || partial ? words.count(data?.total ?? 0) : ip}
           query={{ address: ip }}
           of={drained}
           obstacle={enabled > 0 && t.enabled(enabled)}
-          note={!may('service read', { namespace: '*', group: '*', name: '*' }) && t.readable}
-          actions={
-            drained.some(mayWrite) && (
-              <Button writes onClick={() => putBack().catch(toastFailure)}>
-                {words.back}
-              </Button>
-            )
-          }
+          partial={partial}
+          actions={drained.some(mayWrite) && <BackButton of={drained.filter(mayWrite)} />}
         />
       )}
     </div>

@@ -74,7 +74,7 @@ function Instances({ ip, list, view }: { ip: string; list: ReturnType<typeof use
   return (
     <>
       <HostDrain ip={ip} instances={list.data?.items ?? []} />
-      <Card flush title={<Counted title={words.instances} of={list.data} />}>
+      <Card flush title={<Counted title={words.instances} of={list.data && { total: list.data.total }} />}>
         <Await query={list}>
           {(page) => (
             <>
@@ -87,7 +87,15 @@ function Instances({ ip, list, view }: { ip: string; list: ReturnType<typeof use
                 empty={<None>{t.none}</None>}
                 columns={[
                   ...leading,
-                  { title: common.address, kind: 'fit', cell: (i) => <Address of={i} /> },
+                  {
+                    title: common.address,
+                    kind: 'fit',
+                    cell: (i) => (
+                      <a href={instanceLink(i)}>
+                        <Address of={i} />
+                      </a>
+                    ),
+                  },
                   { title: words.health, cell: (i) => <Health of={i} />, watch: (i) => i.health.healthy },
                   { title: words.inTraffic, cell: (i) => <Traffic of={i} />, watch: (i) => i.inTraffic },
                   { title: words.weight, kind: 'number', cell: weightOf, watch: weightOf },

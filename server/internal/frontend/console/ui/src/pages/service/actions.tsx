@@ -5,14 +5,16 @@ import { FormDialog } from '../../kit/dialog'
 import { Field, Input } from '../../kit/form'
 import { Icon } from '../../kit/icon'
 import { useGuarded } from '../../kit/namespace'
+import { Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
 import { toastFailure } from '../../kit/toast'
 import { messages } from '../../lib/i18n'
 import { hostLink } from '../../lib/links'
+import { useLoad } from '../../lib/query'
 import type { Instance } from '../../lib/types.gen'
-import { deregister, drain, edit, putBack, who } from './changes'
+import { deregister, drain, edit, leavesCallersWithout, putBack, who } from './changes'
 import { keyOf, mayWrite } from './data'
-import { closeDialog, Opener } from './dialogs'
+import { closeDialog, Opener, openDialog } from './dialogs'
 import { DrainDialog } from './drain'
 import { useMetadata } from './metadata'
 import { words } from './text'
@@ -25,6 +27,12 @@ const t = messages({
   ],
   weightHint: ['Its share of the traffic. With 0 it gets none.', '所占的流量份额，0 表示不接收流量。'],
   withReason: ['Drain with a reason…', '摘流并填写原因…'],
+  last: [
+    (service: string) => `This leaves the callers of ${service} without an instance.`,
+    (service) => `摘流后，${service} 的调用方将没有可用实例。`,
+  ],
+  startFirst: ['Their requests may fail. Start another instance first.', '调用方的请求可能失败，请先启动其他实例。'],
+  anyway: ['Drain anyway', '仍然摘流'],
   enable: ['Enable', '上线'],
   healthy: ['Mark as healthy', '标记为健康'],
   unhealthy: ['Mark as unhealthy', '标记为不健康'],
@@ -54,16 +62,7 @@ export function Actions({ of, small }: { of: Instance[]; small?: boolean }) {
   return (
     <>
       {drainable.length > 0 && button(words.drain, () => drainNow(of))}
-      {drainable.length > 0 &&
-        opener(
-          t.withReason,
-          <DrainDialog
-            title={`${words.drain} ${who(drainable)}`}
-            namespace={of[0]?.namespace}
-            action={words.drain}
-            onSubmit={(options) => drain(drainable, options)}
-          />,
-        )}
+      {drainable.length > 0 && opener(t.withReason, <DrainWithReason of={drainable} />)}
       {out.length > 0 && button(words.back, () => putBack(out).catch(toastFailure))}
       {opener(`${words.weight}…`, <Edit of={of} only="weight" />)}
       {opener(`${words.metadata}…`, <Edit of={of} only="metadata" />)}
@@ -109,8 +108,34 @@ export function RowActions({ of: i, paused, atHost }: { of: Instance; paused?: b
 /** Drains the instances that are not drained yet; the others keep their end time. */
 export function drainNow(list: Instance[]) {
   const fresh = list.filter((i) => !i.override?.drain)
+  const [own, copies] = [fresh.filter((i) => !i.copy), fresh.filter((i) => i.copy)]
   // The server refuses copies and says where to drain them, so they get a request of their own.
-  for (const part of [fresh.filter((i) => !i.copy), fresh.filter((i) => i.copy)]) if (part.length) drain(part).catch(toastFailure)
+  if (copies.length) drain(copies).catch(toastFailure)
+  if (own.length)
+    leavesCallersWithout(own)
+      .then((last) => (last ? openDialog(<DrainWithReason of={own} last />) : drain(own)))
+      .catch(toastFailure)
+}
+
+/** Warns if the instances are the last ones of their callers. It asks the server unless that is known. */
+function DrainWithReason({ of, last }: { of: Instance[]; last?: boolean }) {
+  const asked = useLoad(last ? '' : who(of), () => leavesCallersWithout(of))
+  const warns = last || asked.data
+  return (
+    <DrainDialog
+      title={`${words.drain} ${who(of)}`}
+      namespace={of[0]?.namespace}
+      action={warns ? t.anyway : words.drain}
+      disabled={warns === undefined && !asked.failure}
+      onSubmit={(options) => drain(of, options)}
+    >
+      {warns && (
+        <Notice tone="warn" title={t.last(of[0]?.service ?? '')}>
+          {t.startFirst}
+        </Notice>
+      )}
+    </DrainDialog>
+  )
 }
 
 /** Edits the weight and the metadata that all instances share, and sends only what the user has changed. */

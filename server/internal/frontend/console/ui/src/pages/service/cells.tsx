@@ -74,11 +74,14 @@ export function Traffic({ of: i }: { of: Instance }) {
   )
 }
 
+/** Returns a number to which the missing nodes may add. */
+export const atLeast = (n: number, missing?: string[]) => (!missing?.length ? number(n) : n ? `≥ ${number(n)}` : '?')
+
 /** The heading of a list with the number of its rows. */
-export function Counted({ title, of }: { title: string; of?: { total: number } }) {
+export function Counted({ title, of }: { title: string; of?: { total: number; missing?: string[] } }) {
   return (
     <>
-      {title} {of && <span class="count">{number(of.total)}</span>}
+      {title} {of && <span class="count">{atLeast(of.total, of.missing)}</span>}
     </>
   )
 }

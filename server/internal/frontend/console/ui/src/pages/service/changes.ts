@@ -2,7 +2,7 @@ import { toast } from '../../kit/toast'
 import { call, Failure } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import type { Instance, InstanceChange, ServiceName } from '../../lib/types.gen'
-import { nameOf, written } from './data'
+import { keyOf, nameOf, written } from './data'
 import { words } from './text'
 
 // Each change throws unless it has succeeded for all instances, and else confirms itself.
@@ -21,11 +21,15 @@ export const who = (list: Instance[]) => (list.length > 2 ? words.count(list.len
 
 type Target = ServiceName & { cluster: string; address: string }
 
-/** Makes one call for each cluster, because an address may be in several. */
+/** Makes one call for each cluster of each service, because an address may be in several. */
 function byCluster<T>(list: Instance[], send: (target: Target) => Promise<T>) {
-  const firsts = new Map(list.map((i) => [i.cluster, i]))
-  const addresses = (cluster: string) => list.flatMap((i) => (i.cluster === cluster ? i.address : [])).join()
-  return Promise.all([...firsts].map(([cluster, i]) => send({ ...nameOf(i), cluster, address: addresses(cluster) })))
+  const place = (i: Instance) => JSON.stringify([nameOf(i), i.cluster])
+  const targets = new Map<string, Target>()
+  for (const i of list) {
+    const others = targets.get(place(i))?.address
+    targets.set(place(i), { ...nameOf(i), cluster: i.cluster, address: others ? `${others},${i.address}` : i.address })
+  }
+  return Promise.all([...targets.values()].map(send))
 }
 
 async function forAll(list: Instance[], route: 'PATCH instances' | 'DELETE instances', change?: InstanceChange) {
@@ -50,6 +54,8 @@ export const timeLeft = (until: string) => `${Math.max(1000, Date.parse(until) -
 export interface DrainOptions {
   for?: string
   reason?: string
+  /** Leaves a drain as it is that someone has begun in the meantime. */
+  keep?: boolean
 }
 
 const startDrain = (list: Instance[], options?: DrainOptions) =>
@@ -64,10 +70,25 @@ export function drainAgain(i: Instance) {
 const isDrained = (i: Instance) => !!i.override?.drain
 
 export async function drain(list: Instance[], options?: DrainOptions) {
-  await startDrain(list, options)
-  toast(confirmations.drained(who(list)), () =>
-    Promise.all([undrain(list.filter((i) => !isDrained(i))), ...list.filter(isDrained).map(drainAgain)]),
-  )
+  const results = await startDrain(list, { ...options, keep: !list.some(isDrained) })
+  const kept = new Set(results.flatMap((r) => r.items?.filter((i) => i.kept).map(keyOf) ?? []))
+  const begun = list.filter((i) => !isDrained(i) && !kept.has(keyOf(i)))
+  toast(confirmations.drained(who(list)), () => Promise.all([undrain(begun), ...list.filter(isDrained).map(drainAgain)]))
+}
+
+/** Reports whether a drain of some instances of one service would take the last one in traffic from its callers. */
+export async function leavesCallersWithout(list: Instance[]) {
+  const serving = list.filter((i) => i.inTraffic && !i.copy)
+  const [first] = serving
+  if (!first) return false
+  const all = (part: 'address' | 'cluster') => [...new Set(serving.map((i) => i[part]))].join()
+  const plan = await call('POST instances/drain', {
+    ...nameOf(first),
+    address: all('address'),
+    cluster: all('cluster'),
+    dryRun: true,
+  })
+  return !!plan.emptied && plan.acknowledged + plan.holding + plan.polling + (plan.silentNodes?.length ?? 0) > 0
 }
 
 export async function putBack(list: Instance[]) {

@@ -6,6 +6,7 @@ import { atom, useAtom } from '../../lib/atom'
 // A dialog belongs to the page, so that it outlasts the menu and the row from which it was opened.
 const shown = atom<ComponentChild>(undefined)
 
+export const openDialog = (dialog: ComponentChild) => shown.set(dialog)
 export const closeDialog = () => shown.set(undefined)
 
 /** Shows the dialog that an Opener has opened. */

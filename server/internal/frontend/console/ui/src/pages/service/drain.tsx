@@ -1,23 +1,24 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
-import { Button } from '../../kit/button'
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { FormDialog } from '../../kit/dialog'
 import { Progress, Text } from '../../kit/display'
 import { Field, Input, Select } from '../../kit/form'
+import { NamespaceBadge } from '../../kit/namespace'
 import { FailureNotice, Notice } from '../../kit/notice'
 import { common } from '../../kit/text'
-import { toastFailure } from '../../kit/toast'
 import { call, offlineSince, type Query } from '../../lib/api'
 import { useAtom } from '../../lib/atom'
 import { clock, duration, number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
+import { serviceLink } from '../../lib/links'
 import { useWait } from '../../lib/query'
 import { serviceTopic } from '../../lib/stream'
 import type { Holders, Instance, InstanceDrain, ServiceName } from '../../lib/types.gen'
-import { type DrainOptions, drain, putBack, timeLeft, who } from './changes'
+import { type DrainOptions, drain, timeLeft, who } from './changes'
 import { mayWrite, orNull, useLive } from './data'
 import { closeDialog, Opener } from './dialogs'
 import { words } from './text'
+import { BackButton, byDrain, describeDrain } from './together'
 
 const t = messages({
   out: [(who: string) => `${who} out of traffic.`, (who) => `${who} 已摘流。`],
@@ -35,10 +36,20 @@ const t = messages({
     'No instance is left in traffic, and some SDKs ignore an empty list. Start another one first.',
     '已没有实例接收流量，而部分 SDK 会忽略空列表。请先启动其他实例。',
   ],
-  oneEmptied: [
-    'A service that has callers has no instance left in traffic, and some SDKs ignore an empty list. Start another one first.',
-    '某个仍有调用方的服务已没有实例接收流量，而部分 SDK 会忽略空列表。请先启动其他实例。',
+  unserved: [
+    'These services have callers but no instance in traffic, and some SDKs ignore an empty list. Start another one first.',
+    '以下服务仍有调用方，但已没有实例接收流量，而部分 SDK 会忽略空列表。请先启动其他实例。',
   ],
+  readableOut: ['The services that you may read no longer use this host.', '你有权查看的服务已不再使用该主机。'],
+  readable: [
+    'This covers only the services that you may read. Before you stop the host, ask someone who may read all of them.',
+    '仅涵盖你有权查看的服务。停止主机前，请向有权查看全部服务的人员确认。',
+  ],
+  caches: [
+    'A load balancer with its own cache keeps calling for a while: with the defaults of Spring Cloud, wait 40 s more.',
+    '自带缓存的负载均衡器仍会继续调用一段时间：使用 Spring Cloud 默认配置时，请再等待 40 秒。',
+  ],
+  toChange: ['Drain to change', '要修改的摘流'],
   unknown: [
     'The node does not answer, so it is not known which callers have the new list.',
     '节点无应答，无法确认哪些调用方已收到新列表。',
@@ -70,15 +81,6 @@ export function Drains({ service }: { service: ServiceName }) {
   const { data } = useLive('GET instances', { ...service, state: 'drained', size: 500 })
   const of = data?.items ?? []
   const cluster = of.every((i) => i.cluster === of[0]?.cluster) ? of[0]?.cluster : ''
-  const change = (
-    <DrainDialog
-      title={who(of)}
-      namespace={service.namespace}
-      action={common.save}
-      present={of[0]?.override?.drain}
-      onSubmit={(options) => drain(of, options)}
-    />
-  )
   return (
     <div class="drains" role="status">
       {of.length > 0 && (
@@ -91,16 +93,36 @@ export function Drains({ service }: { service: ServiceName }) {
           actions={
             mayWrite(service) && (
               <>
-                <Opener dialog={change}>{t.change}</Opener>
-                <Button writes onClick={() => putBack(of).catch(toastFailure)}>
-                  {words.back}
-                </Button>
+                <Opener dialog={<ChangeDrain of={of} />}>{t.change}</Opener>
+                <BackButton of={of} />
               </>
             )
           }
         />
       )}
     </div>
+  )
+}
+
+/** Changes the reason and the end of the instances that were drained together. */
+function ChangeDrain({ of }: { of: Instance[] }) {
+  const groups = byDrain(of)
+  const [chosen, setChosen] = useState('0')
+  const group = groups[Number(chosen)] ?? of
+  return (
+    <DrainDialog
+      title={who(group)}
+      namespace={of[0]?.namespace}
+      action={common.save}
+      present={group[0]?.override?.drain}
+      onSubmit={(options) => drain(group, options)}
+    >
+      {groups.length > 1 && (
+        <Field label={t.toChange}>
+          <Select value={chosen} onChange={setChosen} options={groups.map((g, n) => [String(n), describeDrain(g)])} />
+        </Field>
+      )}
+    </DrainDialog>
   )
 }
 
@@ -119,12 +141,13 @@ interface DrainProps {
   of: Instance[]
   /** A known reason not to stop. It takes the place of the wait. */
   obstacle?: string | false
-  note?: string | false
+  /** The user may not read all services, so the host may have further instances. */
+  partial?: boolean
   actions: ComponentChildren
 }
 
 /** Waits until no caller has some drained instances. Give it the key drainedSince. */
-export function Drain({ subject, query, topics, of, obstacle, note, actions }: DrainProps) {
+export function Drain({ subject, query, topics, of, obstacle, partial, actions }: DrainProps) {
   const [every, setEvery] = useState(500)
   const since = drainedSince(of)
   // The key stays while instances are put back, so that the wait still knows the callers that it has lost.
@@ -154,12 +177,9 @@ export function Drain({ subject, query, topics, of, obstacle, note, actions }: D
   const reasons = [...new Set(of.flatMap((i) => i.override?.drain?.reason ?? []))].join('; ')
   // The wait is a POST, but changes nothing.
   const unanswered = failure && ['offline', 'redirected'].includes(failure.body.code)
+  const title = `${t.out(subject)} ${safe ? t.safe : holders || failure || obstacle ? t.notYet : ''}`
   return (
-    <Notice
-      tone={safe ? 'good' : 'warn'}
-      title={`${t.out(subject)} ${safe ? t.safe : holders || failure || obstacle ? t.notYet : ''}`}
-      actions={actions}
-    >
+    <Notice tone={safe ? (partial ? 'info' : 'good') : 'warn'} title={safe && partial ? t.readableOut : title} actions={actions}>
       <div class="drain" aria-live="off">
         {reasons && <Text>{t.because(reasons)}</Text>}
         {all > 0 && <Progress done={done} of={all} label={t.progress(done, all)} />}
@@ -172,8 +192,18 @@ export function Drain({ subject, query, topics, of, obstacle, note, actions }: D
         {reconnecting.length > 0 && <p>{common.reconnecting(reconnecting.join(', '))}</p>}
         {denied > 0 && <p>{t.denied(denied)}</p>}
         {lost > 0 && <p>{t.lost(lost)}</p>}
-        {emptied && <p>{query.service ? t.emptied : t.oneEmptied}</p>}
-        {note && <p>{note}</p>}
+        {emptied && <p>{query.service ? t.emptied : t.unserved}</p>}
+        {emptied &&
+          holders.unserved?.map((s) => (
+            <p key={serviceLink(s)} class="row">
+              <a href={serviceLink(s)}>
+                <Text>{s.service}</Text>
+              </a>
+              <NamespaceBadge id={s.namespace} />
+            </p>
+          ))}
+        {safe && all > 0 && <p>{t.caches}</p>}
+        {partial && <p>{t.readable}</p>}
         {unanswered ? <p>{t.unknown}</p> : <FailureNotice of={failure} />}
       </div>
     </Notice>
@@ -196,6 +226,10 @@ export function DrainDialog({ present, onSubmit, children, ...dialog }: DialogPr
   const until = present?.until
   const [end, setEnd] = useState(until ?? '')
   const [reason, setReason] = useState(present?.reason ?? '')
+  useLayoutEffect(() => {
+    setEnd(until ?? '')
+    setReason(present?.reason ?? '')
+  }, [present])
   const ends: [string, string][] = [15, 60, 240, 1440, 10080].map((minutes) => [
     `${minutes}m`,
     t.after(duration(minutes * 60_000)),

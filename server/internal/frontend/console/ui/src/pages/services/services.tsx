@@ -15,6 +15,7 @@ import { hitLink, serviceLink } from '../../lib/links'
 import { useQuery } from '../../lib/query'
 import { defaultGroup, usePlace } from '../../lib/router'
 import type { ServiceRow } from '../../lib/types.gen'
+import { atLeast } from '../service/cells'
 import { mayWrite } from '../service/data'
 import { Dialogs } from '../service/dialogs'
 import { HowToRegister, RegisterButton } from '../service/register'
@@ -124,7 +125,11 @@ export function ServicesPage() {
                       title: t.callers,
                       kind: 'number',
                       cell: (s) =>
-                        s.subscribers ? <a href={serviceLink(s, { tab: 'callers' })}>{number(s.subscribers)}</a> : '0',
+                        s.subscribers ? (
+                          <a href={serviceLink(s, { tab: 'callers' })}>{atLeast(s.subscribers, page.missing)}</a>
+                        ) : (
+                          atLeast(0, page.missing)
+                        ),
                       watch: (s) => s.subscribers,
                       sort: sortBy('subscribers'),
                     },
