@@ -18,7 +18,7 @@ type NodeQuery struct {
 // NodeState is the state of one node, as the node that answers knows it.
 type NodeState struct {
 	Name         string `json:"name"`
-	Address      string `json:"address"` // of HTTP; empty: this node has not seen it since its own start
+	Address      string `json:"address"` // of HTTP
 	Self         bool   `json:"self"`    // the node that answers
 	Alive        bool   `json:"alive"`
 	Role         string `json:"role"` // leader, follower, candidate; unknown: the node does not respond
@@ -28,6 +28,8 @@ type NodeState struct {
 	AppliedIndex uint64 `json:"appliedIndex"`
 	Lag          uint64 `json:"lag"` // log entries that the leader has and this node has not applied
 
+	// LastAddress is the address that a dead node had, if the node that answers has seen it since its own start.
+	LastAddress string `json:"lastAddress,omitempty"`
 	// Stale reports that the node has had no leader since its start, so that its
 	// persistent data may be out of date.
 	Stale bool `json:"stale"`

@@ -32,7 +32,7 @@ func TestDrainNode_ReachesAnyNodeOrSaysWhyNot(t *testing.T) {
 	address := nodes[2].HTTPAddr()
 	require.NoError(t, nodes[2].Close())
 	wait(t, func() bool { return !askAboutCallers[api.Nodes](t, nodes[0], "nodes").Nodes[2].Alive })
-	require.Equal(t, address, askAboutCallers[api.Nodes](t, nodes[0], "nodes").Nodes[2].Address)
+	require.Equal(t, address, askAboutCallers[api.Nodes](t, nodes[0], "nodes").Nodes[2].LastAddress)
 	status, body = drain("POST", "n3")
 	require.Equal(t, http.StatusServiceUnavailable, status, body)
 	require.Contains(t, body, `"reason":"node-unreachable","field":"node","value":"n3"`)

@@ -117,7 +117,7 @@ func (n *Operator) nodesWith(own *peerpb.StateReply, stateOf func(node string) *
 		for k := range out {
 			out[k].Unreachable = unreachable[out[k].Name]
 			if m, seen := n.Cluster.members.Get(out[k].Name); seen && !out[k].Alive {
-				out[k].Address = hostPort(m.IP, m.HTTPPort)
+				out[k].LastAddress = hostPort(m.IP, m.HTTPPort)
 			}
 		}
 	}

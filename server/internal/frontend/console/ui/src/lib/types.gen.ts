@@ -1042,6 +1042,7 @@ export interface NodeState {
   lastIndex: number
   appliedIndex: number
   lag: number
+  lastAddress?: string
   stale: boolean
   readOnly: string
   noLeader?: string

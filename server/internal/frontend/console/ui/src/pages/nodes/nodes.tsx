@@ -87,7 +87,7 @@ export function NodesPage() {
               watch: (n) => `${answers(n)} ${n.ready}`,
             },
             { title: t.role, cell: known((n) => translate(t, n.role) + (n.voter ? '' : `, ${t.noVote}`)), watch: (n) => n.role },
-            { title: common.address, cell: (n) => <Text mono>{n.address || '–'}</Text> },
+            { title: common.address, cell: (n) => <Text mono>{n.address || n.lastAddress || '–'}</Text> },
             {
               title: t.clients,
               kind: 'number',
