@@ -117,6 +117,8 @@ type ImportedConfig struct {
 	// Listeners and Diff are set for a change of a configuration that the caller may read.
 	Listeners *int        `json:"listeners,omitempty"`
 	Diff      *ConfigDiff `json:"diff,omitempty"`
+	// GrayListeners is the part of Listeners that stays on a gray release, and so does not get the new content.
+	GrayListeners int `json:"grayListeners,omitempty"`
 }
 
 // ConfigDiff is a planned change of a configuration.

@@ -60,6 +60,7 @@ func TestConfigurations_DailyTasks(t *testing.T) {
 	b.click("Close")
 
 	// Clone several into another group.
+	b.sees("billing.yaml Pools") // the new row moves the others
 	b.click("Select SHOP/common.yaml")
 	b.click("Select SHOP/mail.yaml")
 	b.click("Clone…")
@@ -167,6 +168,9 @@ func TestConfigurations_AllThatMatchAreExportedAndCloned(t *testing.T) {
 	}
 	b := openAs(t, n, "writer", "configurations?q=APP")
 	b.click("Import…")
+	b.fill("css=input[placeholder='As in the file']", "SHOP")
+	b.chooseZip(map[string]string{"flat.yaml": "a: 1\n"})
+	b.sees("SHOP/flat.yaml To create")
 	b.chooseZip(files)
 	b.click("Publish 52 configurations")
 	b.sees("Created 52")
@@ -175,7 +179,7 @@ func TestConfigurations_AllThatMatchAreExportedAndCloned(t *testing.T) {
 
 	b.click("Select all rows")
 	b.click("Select all 52 that match")
-	b.sees("52 selected")
+	b.sees("52 selected", "Removal works on one page at a time.")
 	require.False(t, b.offers("Remove…"))
 	b.click("Select SHOP/app-00.yaml")
 	b.sees("49 selected")

@@ -60,13 +60,13 @@ func TestInstances_AreChangedFromTheirRows(t *testing.T) {
 	b.sees("Reason: thread dump")
 	require.NotZero(t, instancesOf(t, n)[2].Override.Drain.Until, "a new reason keeps the end")
 	n.RequireTool(t, "instance", "drain", "orders", "127.0.0.1:8081", "--reason", "new disk")
-	b.sees("Reason: new disk; thread dump")
+	b.sees("Reason: new disk (127.0.0.1:8081); thread dump (127.0.0.1:8082)", "1 of 2 drains ends at", "The rest end when the process starts again")
 	b.click("Reason and end…")
 	b.sees("Drain to change")
 	b.fill("Reason", "new fan")
 	b.shoot("drain-change")
 	b.click("Save")
-	b.sees("Reason: new fan; thread dump")
+	b.sees("Reason: new fan (127.0.0.1:8081); thread dump (127.0.0.1:8082)")
 
 	// A failed wait is a read.
 	eval[bool](b, `window.realFetch = fetch,

@@ -43,7 +43,7 @@ func TestService_NewcomerDrainsTheFirstInstance(t *testing.T) {
 	b.choose("End time", "After 1 h")
 	b.fill("Reason", hostile)
 	b.click("Save")
-	b.sees("A drain ends at", hostile)
+	b.sees("The drain ends at", hostile)
 	require.NotZero(t, instancesOf(t, n)[0].Override.Drain.Until)
 	b.check("service-drained")
 	b.click("Back into traffic")

@@ -40,14 +40,17 @@ func TestServices_ListIsLiveAndPaged(t *testing.T) {
 	b.sees("stock")
 	b.lacks("worker")
 
-	register(t, n, "providers:com.acme.shop.api.OrderQueryService:1.0.0:shop", 8084, nil)
-	b.sees("OrderQueryService")
-	b.shoot("services-dubbo")
-	require.Equal(t, 1, eval[int](b, `(() => {
-		const word = 'OrderQueryService', range = new Range()
-		const text = [...document.querySelector('.row-link bdi').childNodes].find((n) => n.data?.includes(word))
-		range.setStart(text, text.data.indexOf(word))
-		range.setEnd(text, text.data.indexOf(word) + word.length)
-		return range.getClientRects().length
-	})()`), "lines of one word")
+	const dubbo = "ReservationManagementFacadeService"
+	register(t, n, "providers:org.example.warehouse.inventory."+dubbo+":2.10.0:eastRegion", 8084, integration.Params{"ip": "127.0.0.5"})
+	b.show(look{"zh", "light", 1440})
+	for _, page := range []string{"services", "host"} {
+		b.visit(page + "?q=providers&ip=127.0.0.5")
+		b.sees(dubbo, map[string]string{"services": "最近变更", "host": "心跳正常"}[page])
+		b.shoot(page + "-dubbo")
+		require.Empty(t, eval[[]string](b, "probe.truncated('tbody')"), page)
+		require.Equal(t, 1, eval[int](b, "probe.lines(%s)", dubbo), page)
+	}
+	for _, word := range []string{"public", "DEFAULT_GROUP", "心跳正常"} {
+		require.Equal(t, 1, eval[int](b, "probe.lines(%s)", word), word)
+	}
 }

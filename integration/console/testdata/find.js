@@ -33,6 +33,19 @@ window.probe = {
 
   text: () => document.body.innerText.replace(/\s+/g, ' '),
 
+  // truncated returns the texts within a selector that are not shown in full.
+  truncated: (selector) =>
+    [...document.querySelectorAll(`${selector} .text`)].filter((e) => e.scrollHeight > e.clientHeight + 1).map((e) => e.textContent),
+
+  // lines returns the number of lines that the first occurrence of a word in a table takes.
+  lines(word) {
+    const texts = document.createTreeWalker(document.querySelector('tbody'), NodeFilter.SHOW_TEXT, (n) => n.data.includes(word) ? NodeFilter.FILTER_ACCEPT : NodeFilter.FILTER_SKIP)
+    const [text, range] = [texts.nextNode(), new Range()]
+    range.setStart(text, text.data.indexOf(word))
+    range.setEnd(text, text.data.indexOf(word) + word.length)
+    return range.getClientRects().length
+  },
+
   async speak(language) {
     if (!document.documentElement.lang.startsWith(language)) document.querySelector('[data-language] button').click()
     await new Promise((resume) => requestAnimationFrame(() => setTimeout(resume)))

@@ -44,6 +44,9 @@ func (c *Change) describe(ctx context.Context, plan *api.Imported, items []appco
 	for _, n := range changes {
 		item, sum := &plan.Items[n], found.Summaries[items[n].Key]
 		item.Listeners = new(sum.Current + sum.Pending)
+		if main := sum.Releases[""]; !items[n].Remove {
+			item.GrayListeners = *item.Listeners - main.Current - main.Pending
+		}
 		switch {
 		case !c.Options.Diff:
 		case size >= maxDiffs:

@@ -98,6 +98,9 @@ func plannedFacts(i api.ImportedConfig) string {
 	}
 	if i.Listeners != nil && (*i.Listeners > 0 || i.Action != api.ImportCreated) {
 		facts = append(facts, cli.Counted(*i.Listeners, "listener"))
+		if i.GrayListeners > 0 {
+			facts = append(facts, fmt.Sprintf("%d of them staying on a gray release", i.GrayListeners))
+		}
 	}
 	return strings.Join(facts, ", ")
 }

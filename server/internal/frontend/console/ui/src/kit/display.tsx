@@ -16,14 +16,15 @@ export function Badge({ tone, children }: { tone?: Tone; children: ComponentChil
   return <span class={classes('badge', tone)}>{children}</span>
 }
 
-/** Text of users: its direction stays within, and it wraps anywhere. It shows two lines unless it is whole. */
+/** Text of users: its direction stays within, and it wraps anywhere. It shows two lines unless it is whole or in a message. */
 export function Text({ children, mono, whole }: { children: string | undefined; mono?: boolean; whole?: boolean }) {
+  const length = children?.length ?? 0
   return (
     <bdi
-      class={classes('text', mono && 'mono', !whole && 'clamped')}
-      title={!whole && (children?.length ?? 0) > 32 ? children : undefined}
+      class={classes('text', mono && 'mono', !whole && 'clamped', length <= 16 && 'brief')}
+      title={!whole && length > 32 ? children : undefined}
     >
-      {children && children.length > 32 ? breakable(children) : children}
+      {children && length > 32 ? breakable(children) : children}
     </bdi>
   )
 }

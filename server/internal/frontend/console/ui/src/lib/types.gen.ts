@@ -795,6 +795,7 @@ export interface ImportedConfig {
   releases?: number
   listeners?: number
   diff?: ConfigDiff
+  grayListeners?: number
 }
 
 export interface Instance {

@@ -16,6 +16,7 @@ const t = messages({
   with: ['Compare with the namespace', '对比的命名空间'],
   absent: [(id: string, ns: string) => `${id} does not exist in ${ns}`, (id, ns) => `${ns} 中不存在 ${id}`],
   choose: ['Choose another namespace, group or data ID.', '请选择其他命名空间、分组或 Data ID。'],
+  alone: [(id: string) => `No other namespace that you may read has ${id}`, (id) => `你有权查看的其他命名空间中都没有 ${id}`],
   itself: ['This is the same configuration', '这是同一个配置'],
   open: [(id: string, ns: string) => `Open ${id} in ${ns}`, (id, ns) => `打开 ${ns} 中的 ${id}`],
 })
@@ -27,9 +28,9 @@ export function Compare({ name, live }: Subject) {
   const typed = { group: params.get('withGroup') ?? '', dataId: params.get('withId') ?? '' }
   const copies = useQuery('GET configs', !params.has('with') && { ...name, namespace: '*', size: 2 })
   const searching = !params.has('with') && !copies.data && !copies.failure
-  const candidates = [...(copies.data?.items ?? []).map((c) => c.namespace), ...(searching ? [] : readable.map((n) => n.id))]
+  const copy = copies.data?.items?.find((c) => c.namespace !== name.namespace)
   const other = {
-    namespace: params.get('with') ?? candidates.find((id) => id !== name.namespace) ?? name.namespace,
+    namespace: params.get('with') ?? copy?.namespace ?? name.namespace,
     group: typed.group.trim() || name.group,
     dataId: typed.dataId.trim() || name.dataId,
   }
@@ -54,7 +55,7 @@ export function Compare({ name, live }: Subject) {
         </Field>
       </div>
       {same ? (
-        <Empty title={t.itself}>{t.choose}</Empty>
+        <Empty title={copies.data && !params.has('with') ? t.alone(`${name.group}/${name.dataId}`) : t.itself}>{t.choose}</Empty>
       ) : (
         <Await query={query}>
           {(theirs) =>

@@ -106,8 +106,8 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
             <Text>{name.group}</Text>
             {live.number && (
               <>
-                · <Text>{t.by(live.number, author(live))}</Text> · <Time at={live.modifiedMs} />
-                {live.note && <Text>{t.noted(live.note)}</Text>}
+                · <Text whole>{t.by(live.number, author(live))}</Text> · <Time at={live.modifiedMs} />
+                {live.note && <Text whole>{t.noted(live.note)}</Text>}
               </>
             )}
           </>

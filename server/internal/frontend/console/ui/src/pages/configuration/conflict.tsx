@@ -45,7 +45,7 @@ export function Conflict({ namespace, base, mine, theirs, onMerge, onClose }: Pr
       {theirs.number && (
         <>
           <h3>
-            {t.theirs} · <Time at={theirs.modifiedMs} /> <Text>{theirs.note && `· ${theirs.note}`}</Text>
+            {t.theirs} · <Time at={theirs.modifiedMs} /> <Text whole>{theirs.note && `· ${theirs.note}`}</Text>
           </h3>
           <Changes before={base} after={theirs} />
         </>

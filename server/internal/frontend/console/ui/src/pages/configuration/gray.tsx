@@ -170,7 +170,7 @@ function Releases(subject: Subject) {
                 ),
               },
               { title: words.version, kind: 'number', cell: (r) => r.number },
-              { title: words.note, cell: (r) => r.note && <Text>{r.note}</Text> },
+              { title: words.note, cell: (r) => r.note && <Text whole>{r.note}</Text> },
               { title: common.time, kind: 'fit', cell: (r) => <Time at={r.modifiedMs} /> },
               {
                 title: common.actions,

@@ -97,7 +97,7 @@ export function History(subject: Subject) {
                     </span>
                   ),
                 },
-                { title: words.note, cell: (v) => v.note && <Text>{v.note}</Text> },
+                { title: words.note, cell: (v) => v.note && <Text whole>{v.note}</Text> },
                 { title: t.author, kind: 'fit', cell: (v) => <Text>{author(v)}</Text> },
                 { title: common.time, kind: 'fit', cell: (v) => <Time at={v.modifiedMs} as="clock" /> },
                 {

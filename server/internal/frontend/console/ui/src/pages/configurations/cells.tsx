@@ -28,7 +28,7 @@ export const age = (c: ConfigState) => (
 export function Name({ of }: { of: ConfigState }) {
   return (
     <>
-      <Text>{of.dataId}</Text> {!!(of.releaseCount || of.release) && <Badge tone="info">{words.gray}</Badge>}{' '}
+      <Text whole>{of.dataId}</Text> {!!(of.releaseCount || of.release) && <Badge tone="info">{words.gray}</Badge>}{' '}
       {of.broken && <Badge tone="bad">{t.broken}</Badge>} {hasDraft(of) && <Badge tone="warn">{t.draft}</Badge>}
       {of.description && (
         <span class="muted config-description">

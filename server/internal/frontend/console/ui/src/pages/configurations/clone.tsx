@@ -90,7 +90,7 @@ export function CloneDialog({ namespace, configs, replaceIn, onClose }: Props) {
         </div>
         {copies.map((copy, n) => (
           <div key={originals[n]}>
-            <Text>{originals[n]}</Text>
+            <Text whole>{originals[n]}</Text>
             {field(n, 'dataId', copy.dataId)}
             {field(n, 'group', copy.group)}
           </div>

@@ -160,7 +160,7 @@ function Comparison({ here, there }: { here: string; there: string }) {
                 selection={may('configuration write') ? selection : undefined}
                 empty={<Empty title={q || state ? words.noMatch : t.none} />}
                 columns={[
-                  { title: words.dataId, cell: (c) => <Text>{c.dataId}</Text> },
+                  { title: words.dataId, cell: (c) => <Text whole>{c.dataId}</Text> },
                   { title: common.group, cell: (c) => muted(c.group) },
                   {
                     title: common.state,

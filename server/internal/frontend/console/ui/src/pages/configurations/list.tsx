@@ -31,6 +31,7 @@ const t = messages({
   selectAll: [(n: string) => `Select all ${n} that match`, (n) => `选择全部 ${n} 个匹配项`],
   export: ['Export', '导出'],
   removeOne: [(name: string) => `Remove ${name}…`, (name) => `删除 ${name}…`],
+  byPage: ['Removal works on one page at a time.', '删除只能逐页进行。'],
   remove: ['Remove…', '删除…'],
 })
 
@@ -72,6 +73,7 @@ export function ConfigList({ query, empty }: ListProps) {
             {t.remove}
           </Button>
         )}
+        {all && of.every(mayWrite) && <span class="muted">{t.byPage}</span>}
       </>
     )
   }

@@ -58,7 +58,7 @@ export function Matches({ namespace, group, text }: { namespace: string; group: 
                 kind: 'fit',
                 cell: (m) => (
                   <>
-                    <Text>{m.dataId}</Text> {m.release && <Badge tone="info">{words.gray}</Badge>}
+                    <Text whole>{m.dataId}</Text> {m.release && <Badge tone="info">{words.gray}</Badge>}
                   </>
                 ),
               },

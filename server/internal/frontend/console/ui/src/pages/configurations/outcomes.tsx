@@ -117,7 +117,7 @@ function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace:
           empty={null}
           below={(o) => hasDiff(o.diff) && isOpen(o) && <PlannedDiff of={o.diff} />}
           columns={[
-            { title: common.name, cell: (o) => <Text>{o.name}</Text> },
+            { title: common.name, cell: (o) => <Text whole>{o.name}</Text> },
             { title: t.result, kind: 'fit', cell: (o) => <Status tone={tones[o.action] ?? 'idle'}>{word(o.action)}</Status> },
             rows.some((o) => o.problem || o.diff || moved.has(o.name)) && {
               title: t.details,
@@ -137,7 +137,7 @@ function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace:
             rows.some((o) => o.listeners != null) && {
               title: words.listeners,
               kind: 'number',
-              cell: (o) => o.listeners != null && number(o.listeners),
+              cell: (o) => o.listeners != null && number(o.listeners - (o.grayListeners ?? 0)),
             },
           ]}
         />

@@ -1,6 +1,6 @@
 import { Text } from '../../kit/display'
 import { Icon } from '../../kit/icon'
-import { plural } from '../../lib/format'
+import { number, plural } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import type { ConfigDiff, ImportedConfig } from '../../lib/types.gen'
 
@@ -8,6 +8,10 @@ const t = messages({
   content: ['Content', '内容'],
   version: [(n: number) => `Diff against version ${n}`, (n) => `与版本 ${n} 的差异`],
   releases: [(n: number) => `Stops ${plural(n, 'gray release')}`, (n) => `终止 ${n} 个灰度发布`],
+  gray: [
+    (n: number) => `${plural(n, 'listener stays', 'listeners stay')} on a gray release`,
+    (n) => `${number(n)} 个监听者仍使用灰度内容`,
+  ],
   noNewline: ['No newline at end of file', '文件末尾没有换行符'],
   truncated: ['The diff is too large to be shown in full.', '差异过大，未完整显示。'],
 })
@@ -31,6 +35,7 @@ export function PlannedSummary({ of, open, onToggle }: { of: Partial<ImportedCon
   return (
     <>
       {!!of.releases && <div>{t.releases(of.releases)}</div>}
+      {!!of.grayListeners && <div>{t.gray(of.grayListeners)}</div>}
       {hasDiff(of.diff) && (
         <button type="button" class="planned-toggle" aria-expanded={open} onClick={onToggle}>
           <Icon name={open ? 'down' : 'right'} />
@@ -48,7 +53,7 @@ export function PlannedDiff({ of }: { of: ConfigDiff }) {
     <div class="planned">
       {of.attributes?.map((a) => (
         <div key={a.name}>
-          <Text>{`${translate(attributes, a.name)}: ${a.from || '–'} → ${a.to || '–'}`}</Text>
+          <Text whole>{`${translate(attributes, a.name)}: ${a.from || '–'} → ${a.to || '–'}`}</Text>
         </div>
       ))}
       {runs.length > 0 && (

@@ -114,7 +114,7 @@ function RestoreDialog({ namespace, configs, onClose }: { namespace: string; con
         <ul class="outcomes restored" tabIndex={0}>
           {left.map((c) => (
             <li key={keyOf(c)}>
-              <Text>{keyOf(c)}</Text>
+              <Text whole>{keyOf(c)}</Text>
               <span class="muted">
                 {words.version} {c.restorable}
               </span>

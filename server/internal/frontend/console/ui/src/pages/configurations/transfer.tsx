@@ -44,10 +44,7 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
   const [all, setAll] = useState(true)
   const [skipInvalid, setSkipInvalid] = useState(false)
   const [group, setGroup] = useState('')
-  const choose = (file?: File) => {
-    setChosen({ file, serial: chosen.serial + 1 })
-    setGroup('')
-  }
+  const choose = (file?: File) => setChosen({ file, serial: chosen.serial + 1 })
   const dump = /\.sql$/i.test(chosen.file?.name ?? '')
   const query = { namespace: dump && all ? '*' : namespace, group: group.trim(), skipInvalid }
   const send: Send = async (options, signal) => {

@@ -91,7 +91,7 @@ export function Listened({ ip }: { ip: string }) {
                   title: 'Data ID',
                   cell: (l) => (
                     <a href={configLink(l)}>
-                      <Text>{l.dataId}</Text>
+                      <Text whole>{l.dataId}</Text>
                     </a>
                   ),
                 },

@@ -51,7 +51,12 @@ function DrainAll({ ip }: { ip: string }) {
     toast(confirmations.drained(ip))
   }
   return (
-    <DrainDialog title={t.title(ip)} action={words.drain} disabled={!plan.data} onSubmit={drain}>
+    <DrainDialog
+      title={t.title(ip)}
+      action={plan.data?.emptied ? words.drainAnyway : words.drain}
+      disabled={!plan.data}
+      onSubmit={drain}
+    >
       <Await query={plan}>{(result) => <Plan of={result} />}</Await>
     </DrainDialog>
   )

@@ -70,7 +70,7 @@ function Host({ ip }: { ip: string }) {
 function Instances({ ip, list, view }: { ip: string; list: ReturnType<typeof useInstances>; view: string }) {
   const removed = useRemoved({ address: ip }, { every: 10_000 })
   useEffect(removed.list.reload, [list.data?.total])
-  const leading = [{ title: common.service, cell: (s: ServiceName) => <Text>{s.service}</Text> }, ...placeColumns()]
+  const leading = [{ title: common.service, cell: (s: ServiceName) => <Text whole>{s.service}</Text> }, ...placeColumns()]
   return (
     <>
       <HostDrain ip={ip} instances={list.data?.items ?? []} />

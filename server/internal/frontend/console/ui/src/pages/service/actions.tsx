@@ -32,7 +32,6 @@ const t = messages({
     (service) => `摘流后，${service} 的调用方将没有可用实例。`,
   ],
   startFirst: ['Their requests may fail. Start another instance first.', '调用方的请求可能失败，请先启动其他实例。'],
-  anyway: ['Drain anyway', '仍然摘流'],
   enable: ['Enable', '上线'],
   healthy: ['Mark as healthy', '标记为健康'],
   unhealthy: ['Mark as unhealthy', '标记为不健康'],
@@ -125,7 +124,7 @@ function DrainWithReason({ of, last }: { of: Instance[]; last?: boolean }) {
     <DrainDialog
       title={`${words.drain} ${who(of)}`}
       namespace={of[0]?.namespace}
-      action={warns ? t.anyway : words.drain}
+      action={warns ? words.drainAnyway : words.drain}
       disabled={warns === undefined && !asked.failure}
       onSubmit={(options) => drain(of, options)}
     >

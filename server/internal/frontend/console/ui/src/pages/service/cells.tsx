@@ -40,7 +40,7 @@ export function Health({ of: { health, lastHeartbeat, copy } }: { of: Instance }
   return (
     <>
       <Status tone={health.healthy ? 'good' : 'warn'}>{health.healthy ? words.healthy : words.unhealthy}</Status>{' '}
-      <span class="muted">
+      <span class="muted health-cause">
         {'· '}{' '}
         {health.cause === 'no-heartbeat' && lastHeartbeat ? (
           <Silence since={lastHeartbeat} />

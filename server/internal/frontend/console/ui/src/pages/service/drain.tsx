@@ -63,7 +63,12 @@ const t = messages({
     (n) => `${n} 个调用方没有该服务的读权限，无法收到新列表。`,
   ],
   onRestart: ['The drain ends when the process starts again, or by hand.', '进程重新启动或手动上线后，摘流结束。'],
-  until: [(time: string) => `A drain ends at ${time} at the latest.`, (time) => `摘流最晚于 ${time} 结束。`],
+  until: [(time: string) => `The drain ends at ${time} at the latest.`, (time) => `摘流最晚于 ${time} 结束。`],
+  someUntil: [
+    (n: number, of: number, time: string) =>
+      `${n} of ${of} drains ${n === 1 ? 'ends' : 'end'} at ${time} at the latest. The rest end when the process starts again, or by hand.`,
+    (n, of, time) => `${of} 个摘流中有 ${n} 个最晚于 ${time} 结束，其余在进程重新启动或手动上线后结束。`,
+  ],
   because: [(reason: string) => `Reason: ${reason}`, (reason) => `原因：${reason}`],
   change: ['Reason and end…', '原因与结束时间…'],
   reasonHint: ['Optional. Others see it beside the instance and in the events.', '可选。其他人可在实例旁和事件中看到。'],
@@ -133,6 +138,24 @@ function latePollers({ pollers, polling, pollingMore }: Holders, since: number) 
   return (pollers ?? []).filter((p) => Date.parse(p.lastPoll) < since + 1000 + (unlisted ? interval(p) : 0))
 }
 
+/** Lists the first reasons of some drains. A reason that not all of them share is followed by its instances. */
+function reasonsOf(drained: Instance[]) {
+  const reasons = [...new Set(drained.flatMap((i) => i.override?.drain?.reason || []))]
+  const shown = reasons.slice(0, 5).map((reason) => {
+    const covered = drained.filter((i) => i.override?.drain?.reason === reason)
+    return covered.length < drained.length ? `${reason} (${who(covered)})` : reason
+  })
+  return shown.join('; ') + (reasons.length > shown.length ? '; …' : '')
+}
+
+/** Says when the last of some drains ends. */
+function endOf(drained: Instance[]) {
+  const ends = drained.flatMap((i) => i.override?.drain?.until ?? []).map(Date.parse)
+  if (!ends.length) return t.onRestart
+  const last = clock(Math.max(...ends))
+  return ends.length < drained.length ? t.someUntil(ends.length, drained.length, last) : t.until(last)
+}
+
 interface DrainProps {
   /** What is out of traffic, for the title. */
   subject: string
@@ -173,8 +196,7 @@ export function Drain({ subject, query, topics, of, obstacle, partial, actions }
     ...(holders?.pending ?? []).filter((s) => !s.disconnected).map(caller),
     ...late.map((p) => `${caller(p)} ${t.poll(duration(Date.parse(p.nextPoll) - Date.now() + 999))}`),
   ]
-  const [until] = of.flatMap((i) => i.override?.drain?.until ?? []).sort()
-  const reasons = [...new Set(of.flatMap((i) => i.override?.drain?.reason ?? []))].join('; ')
+  const reasons = reasonsOf(of)
   // The wait is a POST, but changes nothing.
   const unanswered = failure && ['offline', 'redirected'].includes(failure.body.code)
   const title = `${t.out(subject)} ${safe ? t.safe : holders || failure || obstacle ? t.notYet : ''}`
@@ -184,7 +206,7 @@ export function Drain({ subject, query, topics, of, obstacle, partial, actions }
         {reasons && <Text>{t.because(reasons)}</Text>}
         {all > 0 && <Progress done={done} of={all} label={t.progress(done, all)} />}
         <p>
-          {obstacle || (all > 0 ? t.progress(done, all) : safe && t.noCallers)} {until ? t.until(clock(until)) : t.onRestart}
+          {obstacle || (all > 0 ? t.progress(done, all) : safe && t.noCallers)} {endOf(of)}
         </p>
         {awaited.length > 0 && <Text>{t.waiting + awaited.slice(0, 5).join(', ') + (awaited.length > 5 ? ', …' : '')}</Text>}
         {!!holders?.silentNodes?.length && <p>{common.missing(holders.silentNodes.join(', '))}</p>}

@@ -58,7 +58,7 @@ export function ServicePage() {
       parent={[t.services, listLink('services')]}
       about={
         <>
-          <Text>{facts.filter(Boolean).join(' · ')}</Text>
+          <Text whole>{facts.filter(Boolean).join(' · ')}</Text>
           {data === null && <Badge>{t.unknown}</Badge>}
           {data?.protected && <Badge tone="warn">{t.protected}</Badge>}
         </>

@@ -28,6 +28,7 @@ export const words = messages({
   no: ['No', '否'],
   back: ['Back into traffic', '上线'],
   drain: ['Drain', '摘流'],
+  drainAnyway: ['Drain anyway', '仍然摘流'],
   noMatch: ['Nothing matches', '没有匹配项'],
   clearFilters: ['Clear filters', '清除筛选'],
   count: [(n: number) => plural(n, 'instance'), (n) => `${n} 个实例`],

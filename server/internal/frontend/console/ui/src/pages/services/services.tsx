@@ -106,7 +106,7 @@ export function ServicesPage() {
                   link={(s) => hitLink(s, q.trim())}
                   empty={empty}
                   columns={[
-                    { title: common.service, cell: (s) => <Text>{s.service}</Text>, sort: sortBy('name') },
+                    { title: common.service, cell: (s) => <Text whole>{s.service}</Text>, sort: sortBy('name') },
                     {
                       title: common.group,
                       cell: (s) => (
