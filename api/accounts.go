@@ -16,6 +16,8 @@ type Role struct {
 	Rules []Rule `json:"rules"`
 	// BuiltIn describes the rights that the role has without rules; empty for a role that was created.
 	BuiltIn string `json:"builtIn,omitempty"`
+	// Bindings give the role to identities of providers.
+	Bindings []Binding `json:"bindings,omitempty"`
 }
 
 // Rule allows reading (r), writing (w) or both (rw) to the services that match a resource:
@@ -59,9 +61,11 @@ type Session struct {
 	Permissions []string `json:"permissions"` // those of services and configurations hold where Rules say
 	Rules       []Rule   `json:"rules"`
 	Enforced    bool     `json:"enforced"`          // false: the node only reports refusals, and serves every request
-	NoUsers     bool     `json:"noUsers,omitempty"` // nobody can log in with a password yet
+	NoUsers     bool     `json:"noUsers,omitempty"` // there is no user and no provider, so nobody can log in yet
 	// NoLeader means that this node has no leader, so persistent writes fail. Only a caller with a permission is told.
 	NoLeader bool `json:"noLeader,omitempty"`
+	// Identity is set if a provider has vouched for the caller.
+	Identity *ProviderIdentity `json:"identity,omitempty"`
 }
 
 // Login is the body of a request that begins a session.
@@ -69,6 +73,11 @@ type Login struct {
 	User     string `json:"user"`
 	Password string `json:"password"`
 	Link     string `json:"link,omitempty"` // the token of a [ConsoleLink], instead of both
+	// Provider, Secret and Callback finish a [PendingLogin], instead of the fields above. Callback is the URL to which the
+	// provider has returned the browser, or its query. A test names the provider also for a password, or for a JWT in Password.
+	Provider string `json:"provider,omitempty"`
+	Secret   string `json:"secret,omitempty"`
+	Callback string `json:"callback,omitempty"`
 }
 
 // PasswordChange is the body of a request with which users change their own password.

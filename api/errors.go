@@ -16,6 +16,8 @@ type Error struct {
 	// The position of a syntax error in a configuration, from 1.
 	Line   int `json:"line,omitempty"`
 	Column int `json:"column,omitempty"`
+	// Identity is the caller, with [ReasonUnbound].
+	Identity *ProviderIdentity `json:"identity,omitempty"`
 }
 
 // The reasons of an [Error] besides the rules of package naming. Reasons are added, never removed or renamed.
@@ -24,6 +26,9 @@ const (
 	ReasonTokenInvalid     = "token-invalid"     // the token is malformed or revoked
 	ReasonTokenExpired     = "token-expired"     // its lifetime has ended
 	ReasonTokenForeign     = "token-foreign"     // this cluster has not signed it
+	ReasonUnbound          = "unbound"           // no binding gives a role to the caller, for whom a provider has vouched
+	ReasonProviderRefused  = "provider-refused"  // a provider's token or callback is not valid
+	ReasonProviderDown     = "provider-down"     // the identity provider is unavailable
 	ReasonUnexpected       = "unexpected"        // the endpoint does not accept Field, or not twice
 	ReasonSyntax           = "syntax"            // a configuration has a syntax error
 	ReasonAnonymousClients = "anonymous-clients" // the first user would lock out clients without credentials

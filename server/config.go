@@ -60,9 +60,10 @@ type Config struct {
 	InsecurePeers   bool   `koanf:"insecure-peers" doc:"run a cluster without a secret: any host that can connect to the ports between nodes can read, change and delete all data"`
 
 	Auth          string        `koanf:"auth" words:"enforce observe-clients observe" doc:"enforce; observe-clients: serve the calls of clients, and report those without credentials or permission; observe: the same for every request, also for administration"`
-	Anonymous     string        `koanf:"anonymous" words:"auto none read write" doc:"what callers without credentials may do with services and configurations of applications: none, read or write; auto: write until the first user exists, then none"`
+	Anonymous     string        `koanf:"anonymous" words:"auto none read write" doc:"what callers without credentials may do with services and configurations of applications: none, read or write; auto: write until the first user or provider exists, then none"`
 	AnonymousFrom string        `koanf:"anonymous-from" kind:"list" doc:"addresses of callers that anonymous applies to, separated by commas"`
 	TokenTTL      time.Duration `koanf:"token-ttl" doc:"lifetime of the token that a client gets for its login; clients renew it"`
+	ProvidersFile string        `koanf:"providers-file" kind:"path" doc:"YAML file with identity providers (OpenID Connect, LDAP, JWTs of workloads), equal on all nodes and read at the start; empty: only local users"`
 	AuditLog      string        `koanf:"audit-log" kind:"path" doc:"file for a log of logins, refused requests and what operators do, as lines of JSON; -: standard output; empty: none"`
 
 	TrustedProxies      string `koanf:"trusted-proxies" kind:"list" doc:"addresses and networks of proxies that may name the address of a client, in an HTTP header or by the PROXY protocol, separated by commas; empty: none"`

@@ -13,6 +13,7 @@ import (
 
 	"rollcall/consistency/peernet"
 	"rollcall/server/access"
+	"rollcall/server/internal/provider"
 )
 
 // Preflight returns what would keep a node from starting on this machine: the errors of Validate, or
@@ -43,6 +44,9 @@ func (c Config) Preflight() error {
 	}
 	if c.TLSCert != "" {
 		_, err := access.ReadKeyPair(c.TLSCert, c.TLSKey)
+		errs = append(errs, err)
+	}
+	if _, err := provider.ReadFile(c.ProvidersFile); err != nil {
 		errs = append(errs, err)
 	}
 	if err := c.canAudit(); err != nil {

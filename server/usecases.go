@@ -82,7 +82,13 @@ func (n *Node) newGuard(u *useCases) (err error) {
 	if err != nil {
 		return err
 	}
-	n.guard = access.New(n.cfg.access(token, u.auditLog, notes.Add), n.router, u.network, n.log, n.metrics)
+	settings := n.cfg.access(token, u.auditLog, notes.Add)
+	settings.Providers, err = n.newProviders()
+	if err != nil {
+		return err
+	}
+	n.add("providers", settings.Providers.Start, settings.Providers.Close)
+	n.guard = access.New(settings, n.router, u.network, n.log, n.metrics)
 	n.add("access", n.guard.Start, n.guard.Close)
 	u.tls, err = access.NewTLS(n.cfg.tls(), n.guard, n.metrics)
 	return err

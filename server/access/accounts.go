@@ -47,9 +47,11 @@ func (u userRecord) login() string {
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
-// roleRecord holds rules as "action resource", so that each is a field that can be set alone.
+// roleRecord holds rules as "action resource", so that each is a field that can be set alone. An older version
+// ignores the bindings, keeps them when it changes a rule, and deletes them with the role.
 type roleRecord struct {
-	Rules map[string]bool `json:"rules,omitempty"`
+	Rules    map[string]bool `json:"rules,omitempty"`
+	Bindings map[string]bool `json:"bindings,omitempty"` // see bindingField
 }
 
 func splitRule(text string) (resource, action string) {
@@ -345,7 +347,7 @@ func (a *Accounts) RemoveRule(ctx context.Context, role, resource, action string
 	return a.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{{Path: []string{"rules", action + " " + resource}}}})
 }
 
-// DeleteRole deletes the rules of a role and takes it from all users.
+// DeleteRole deletes the rules and the bindings of a role and takes it from all users.
 func (a *Accounts) DeleteRole(ctx context.Context, role string) error {
 	if err := a.router.WaitConsistent(ctx); err != nil {
 		return err
@@ -430,9 +432,11 @@ func (a *Accounts) Roles() []api.Role {
 			rules[role] = nil
 		}
 	}
+	bindings := make(map[string][]api.Binding)
 	for _, r := range a.records(collectionRoles) {
-		rules[r.Name] = nil
-		for text := range decode[roleRecord](r).Rules {
+		stored := decode[roleRecord](r)
+		rules[r.Name], bindings[r.Name] = nil, stored.bindings()
+		for text := range stored.Rules {
 			resource, action := splitRule(text)
 			rules[r.Name] = append(rules[r.Name], api.Rule{Resource: resource, Action: action})
 		}
@@ -441,7 +445,7 @@ func (a *Accounts) Roles() []api.Role {
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		list := append([]api.Rule{}, rules[name]...)
 		slices.SortFunc(list, func(a, b api.Rule) int { return strings.Compare(a.Resource+a.Action, b.Resource+b.Action) })
-		out = append(out, api.Role{Name: name, Rules: list, BuiltIn: BuiltIn(name)})
+		out = append(out, api.Role{Name: name, Rules: list, BuiltIn: BuiltIn(name), Bindings: bindings[name]})
 	}
 	return out
 }

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/naming"
 )
@@ -20,6 +21,8 @@ type Caller struct {
 	changes *atomic.Uint64
 	find    func() rights // reads the present rights
 	known   atomic.Pointer[rights]
+
+	identity func() api.ProviderIdentity // nil: no provider has vouched for it
 
 	observed bool // it makes the call of a client, whose refusal is only reported; see [Guard.asClient]
 }
@@ -76,7 +79,7 @@ type origin struct {
 func (g *Guard) anonymous(o origin) *Caller {
 	return &Caller{changes: &g.changes, find: func() rights {
 		mode, r := g.cfg.Anonymous, rights{why: errLogin}
-		r.unguarded = o.local && mode != AnonymousNone && len(g.records(collectionUsers)) == 0
+		r.unguarded = o.local && mode != AnonymousNone && !g.hasLogins()
 		if g.ServesAnonymous() {
 			if mode, r.why = AnonymousWrite, errNoUsers; o.trusted {
 				r.why = errLocal

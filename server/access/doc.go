@@ -10,6 +10,9 @@
 // that all nodes have. A caller reads its rights again after each change of them, so a change
 // counts for the next request and the next push everywhere.
 //
+// A caller may also be an identity for which a provider vouches. It is never stored: its token has its subject and its
+// groups, and the bindings of the roles decide about its rights.
+//
 // The package also has what the front ends use against strangers: a limit of connections for
 // each address, and a log of refusals that nobody can fill.
 //

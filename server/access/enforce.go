@@ -77,7 +77,7 @@ func (g *Guard) ObservesClients() bool { return g.cfg.Observe || g.cfg.ObserveCl
 // Secured reports whether clients are expected to log in.
 func (g *Guard) Secured() bool {
 	closed := g.cfg.Anonymous == AnonymousNone || g.cfg.Anonymous == AnonymousRead
-	return !g.cfg.Observe && (closed || len(g.records(collectionUsers)) > 0)
+	return !g.cfg.Observe && (closed || g.hasLogins())
 }
 
 // Visible returns which services a list may show to a caller; nil: all.

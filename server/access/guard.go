@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/naming"
+	"rollcall/server/internal/provider"
 )
 
 // Values of Config.Anonymous.
@@ -40,6 +42,8 @@ type Config struct {
 	Notes func(consistency.Author, consistency.Note)
 	// ObserveClients is Observe for the calls of clients only; see [Request.Client].
 	ObserveClients bool
+	// Providers vouch for callers that are no local users; nil: there are none.
+	Providers *provider.Set
 }
 
 // ParsePrefixes reads address ranges that are separated by commas.
@@ -96,6 +100,9 @@ type Guard struct {
 	log     *slog.Logger
 	changes atomic.Uint64 // of users, roles, secrets and keys
 
+	providers *provider.Set
+	bindings  atomic.Pointer[bindingIndex]
+
 	logins    *lru.Cache[string, *Caller] // by token
 	passwords *passwords
 	nameless  map[origin]*Caller // callers without a login
@@ -134,7 +141,7 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 	g.logins, _ = lru.New[string, *Caller](maxLogins) // fails only for a size of 0
 	g.links, _ = lru.New[digest, time.Time](maxLinks)
 	g.linkSessions, _ = lru.NewWithEvict(maxLinks, func(digest, *Caller) { g.changes.Add(1) })
-	g.passwords = newPasswords()
+	g.passwords, g.providers = newPasswords(), cmp.Or(cfg.Providers, new(provider.Set))
 	g.owner, g.nameless = g.operator(), make(map[origin]*Caller)
 	for _, o := range []origin{
 		{},
@@ -150,7 +157,7 @@ func New(cfg Config, router *consistency.Router, sealer Sealer, log *slog.Logger
 	}
 	router.Listen(func(c consistency.ServiceChanged) {
 		switch c.Collection {
-		case collectionUsers, collectionRoles, collectionSecrets, collectionKeys, collectionLogouts:
+		case collectionUsers, collectionRoles, collectionSecrets, collectionKeys, collectionLogouts, collectionIdentityLogouts, collectionLoginGroups:
 			g.changes.Add(1)
 		}
 		if c.Collection == collectionKeys {
@@ -179,12 +186,12 @@ func (g *Guard) Close() error {
 	return nil
 }
 
-// identify returns the caller of a request. It blocks only to check a new password. A caller
-// with a wrong login has no rights, even where one without a login has some.
+// identify returns the caller of a request. It blocks only to check a new password, or to fetch the keys of a provider.
+// A caller with a wrong login has no rights, even where one without a login has some.
 func (g *Guard) identify(ctx context.Context, c Credentials) *Caller {
 	var caller *Caller
 	if c.Token != "" {
-		caller = g.byToken(c.Token, c.From)
+		caller = g.byToken(ctx, c.Token, c.From)
 	}
 	switch {
 	case caller == g.owner && c.proxied(): // no proxy may stand for this machine
@@ -195,7 +202,7 @@ func (g *Guard) identify(ctx context.Context, c Credentials) *Caller {
 	case caller != nil && (!c.Fallback || c.Username == "" || caller.rights().why.Known):
 		return caller
 	case c.Username != "":
-		return g.byPassword(ctx, c.Username, c.Password, c.From)
+		return g.byPassword(ctx, c.Username, c.Password, c.From, false)
 	}
 	return g.nameless[g.originOf(c)]
 }
@@ -232,7 +239,7 @@ func (g *Guard) trusts(address netip.Addr, direct bool) bool {
 	})
 }
 
-func (g *Guard) byToken(token, from string) *Caller {
+func (g *Guard) byToken(ctx context.Context, token, from string) *Caller {
 	c, known := g.logins.Get(token)
 	if !known {
 		switch {
@@ -246,6 +253,8 @@ func (g *Guard) byToken(token, from string) *Caller {
 			c = g.byLinkSession(token)
 		case strings.HasPrefix(token, secretPrefix):
 			c = g.bySecret(token)
+		case g.providers.Recognizes(token):
+			c = g.byWorkloadToken(ctx, token)
 		default:
 			c = g.verify(token)
 		}
@@ -253,10 +262,13 @@ func (g *Guard) byToken(token, from string) *Caller {
 			g.logins.Add(token, c)
 		}
 	}
-	if c.expired() {
-		return g.refused(errExpired)
+	switch {
+	case !c.expired():
+		return c
+	case g.providers.Recognizes(token):
+		return g.refused(errWorkloadExpired)
 	}
-	return c
+	return g.refused(errExpired)
 }
 
 // forgetLogins drops expired tokens and removed secrets from the cache. Clients renew their tokens, so
@@ -269,14 +281,22 @@ func (g *Guard) forgetLogins() {
 	}
 }
 
-func (g *Guard) byPassword(ctx context.Context, name, password, from string) *Caller {
+// byPassword asks a directory only about a name that no local user has. With fresh, it asks even if it knows the password.
+func (g *Guard) byPassword(ctx context.Context, name, password, from string, fresh bool) *Caller {
+	if g.providers.Recognizes(password) { // the token has the name
+		return g.byToken(ctx, password, from)
+	}
 	if strings.HasPrefix(password, secretPrefix) {
-		if c := g.byToken(password, from); c.Name == name {
+		if c := g.byToken(ctx, password, from); c.Name == name {
 			return c
 		}
 		return g.refused(errLogin)
 	}
-	u := decode[userRecord](g.router.Record(userKey(name)))
+	record := g.router.Record(userKey(name))
+	if record.Version == 0 && g.providers.HasDirectory() {
+		return g.byDirectory(ctx, name, password, from, fresh)
+	}
+	u := decode[userRecord](record)
 	c, why := g.passwords.check(ctx, u, name, password, from, func() *Caller { return g.user(name, u.login()) })
 	if why != nil {
 		return g.refused(why)
@@ -284,10 +304,13 @@ func (g *Guard) byPassword(ctx context.Context, name, password, from string) *Ca
 	return c
 }
 
-// ServesAnonymous reports whether callers without a login have rights only as long as there is no user.
+// ServesAnonymous reports whether callers without a login have rights only as long as there is no user and no provider.
 func (g *Guard) ServesAnonymous() bool {
-	return g.cfg.Anonymous == AnonymousAuto && len(g.records(collectionUsers)) == 0
+	return g.cfg.Anonymous == AnonymousAuto && !g.hasLogins()
 }
+
+// hasLogins reports whether anybody can log in.
+func (g *Guard) hasLogins() bool { return !g.providers.Empty() || g.HasUsers() }
 
 // MayCreateAdmin reports whether a caller may create the first administrator. Without credentials it must be local.
 func (g *Guard) MayCreateAdmin(c *Caller) bool {

@@ -13,7 +13,7 @@ import (
 func TestLink_WorksOnceAndForAShortTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := guarded(t)
-		isAdmin := func(token string) bool { return g.byToken(token, elsewhere).May(Admin, naming.ServiceKey{}) }
+		isAdmin := func(token string) bool { return g.byToken(t.Context(), token, elsewhere).May(Admin, naming.ServiceKey{}) }
 		begin := func(link string) string {
 			token, _, _ := g.BeginLinkSession(link, elsewhere)
 			return token.Text
@@ -27,8 +27,8 @@ func TestLink_WorksOnceAndForAShortTime(t *testing.T) {
 		require.Empty(t, begin(first))
 		require.Empty(t, begin(""))
 		require.True(t, isAdmin(ended))
-		require.False(t, g.HasOperatorToken(g.byToken(ended, loopback)))
-		require.NoError(t, g.EndSession(t.Context(), g.byToken(ended, elsewhere)))
+		require.False(t, g.HasOperatorToken(g.byToken(t.Context(), ended, loopback)))
+		require.NoError(t, g.EndSession(t.Context(), g.byToken(t.Context(), ended, elsewhere)))
 		require.False(t, isAdmin(ended))
 
 		time.Sleep(linkTTL + time.Second)
@@ -52,8 +52,8 @@ func TestLink_SessionEndsWithAllLogins(t *testing.T) {
 		link, _ := g.NewLink()
 		token, _, err := g.BeginLinkSession(link, elsewhere)
 		require.NoError(t, err)
-		require.True(t, g.byToken(token.Text, elsewhere).May(Admin, naming.ServiceKey{}))
+		require.True(t, g.byToken(t.Context(), token.Text, elsewhere).May(Admin, naming.ServiceKey{}))
 		replace()
-		require.False(t, g.byToken(token.Text, elsewhere).May(Admin, naming.ServiceKey{}))
+		require.False(t, g.byToken(t.Context(), token.Text, elsewhere).May(Admin, naming.ServiceKey{}))
 	}
 }

@@ -22,11 +22,13 @@ import (
 type passwords struct {
 	key     []byte // of this process
 	right   *lru.Cache[[sha256.Size]byte, *Caller]
-	wrong   *lru.Cache[[sha256.Size]byte, struct{}]
+	wrong   *lru.Cache[[sha256.Size]byte, time.Time]
 	guesses *lru.Cache[netip.Prefix, *rate.Limiter]
 	running singleflight.Group // identical checks share the result
 	workCh  chan struct{}
 	unknown func() []byte // hash for users who do not exist, so that they take as long
+
+	directoryCh chan struct{} // like workCh, so that a directory that hangs delays no local user
 }
 
 // Limits of passwords. Those that were right before are never limited, so that nobody can keep
@@ -41,6 +43,7 @@ const (
 func newPasswords() *passwords {
 	p := &passwords{
 		key: make([]byte, sha256.Size), workCh: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
+		directoryCh: make(chan struct{}, directoryChecks),
 		unknown: sync.OnceValue(func() []byte {
 			hash, _ := bcrypt.GenerateFromPassword(nil, passwordCost) // fails only for long passwords
 			return hash
@@ -48,7 +51,7 @@ func newPasswords() *passwords {
 	}
 	_, _ = rand.Read(p.key) // never fails
 	p.right, _ = lru.New[[sha256.Size]byte, *Caller](rememberedPasswords)
-	p.wrong, _ = lru.New[[sha256.Size]byte, struct{}](rememberedPasswords)
+	p.wrong, _ = lru.New[[sha256.Size]byte, time.Time](rememberedPasswords)
 	p.guesses, _ = lru.New[netip.Prefix, *rate.Limiter](rememberedPasswords)
 	return p
 }
@@ -56,10 +59,7 @@ func newPasswords() *passwords {
 // check returns the caller with a name and a password. u is empty for an unknown user. accept makes the
 // caller after a right password. from is the address of the sender.
 func (p *passwords) check(ctx context.Context, u userRecord, name, password, from string, accept func() *Caller) (*Caller, *RefusedError) {
-	mac := hmac.New(sha256.New, p.key)
-	// With the stored password, so that a result ends with it. Names and logins have no line breaks.
-	_, _ = mac.Write([]byte(name + "\n" + u.login() + "\n" + password))
-	sum := [sha256.Size]byte(mac.Sum(nil))
+	sum := p.sum(name, u.login(), password) // with the stored password, so that a result ends with it
 	if c, ok := p.right.Get(sum); ok {
 		return c, nil
 	}
@@ -78,7 +78,7 @@ func (p *passwords) check(ctx context.Context, u userRecord, name, password, fro
 		}
 		if result.Err != nil {
 			guesses.Allow()
-			p.wrong.Add(sum, struct{}{})
+			p.wrong.Add(sum, time.Now())
 			return nil, errLogin
 		}
 		c := accept()
@@ -87,6 +87,13 @@ func (p *passwords) check(ctx context.Context, u userRecord, name, password, fro
 	case <-ctx.Done():
 		return nil, errBusy
 	}
+}
+
+// sum returns the key of a remembered result. Valid names and logins have no line breaks.
+func (p *passwords) sum(name, login, password string) [sha256.Size]byte {
+	mac := hmac.New(sha256.New, p.key)
+	_, _ = mac.Write([]byte(name + "\n" + login + "\n" + password))
+	return [sha256.Size]byte(mac.Sum(nil))
 }
 
 func (p *passwords) compare(hash, password string) error {

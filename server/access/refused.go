@@ -1,5 +1,7 @@
 package access
 
+import "rollcall/api"
+
 // Reason says why a request is refused.
 type Reason uint8
 
@@ -11,6 +13,8 @@ const (
 	ReasonSignature                   // token of another cluster
 	ReasonExpired                     // expired token
 	ReasonRights                      // missing permission
+	ReasonUnbound                     // an identity of a provider has no role
+	ReasonProvider                    // invalid token or callback of a provider; with Busy, the provider is unavailable
 )
 
 // RefusedError is returned for a caller that may not make a request.
@@ -19,6 +23,8 @@ type RefusedError struct {
 	Text   string // for people, with the next step
 	Known  bool   // the caller has logged in, and lacks the permission
 	Busy   bool   // the caller should try again
+
+	Identity *api.ProviderIdentity // with ReasonUnbound
 }
 
 func (e *RefusedError) Error() string { return e.Text }
@@ -45,4 +51,7 @@ var (
 	errUnidentified = &RefusedError{Reason: ReasonAddress, Text: "This connection comes from an address in --trusted-proxies, " +
 		"and names no client by the PROXY protocol, which --proxy-protocol requires: turn it on in the proxy, or connect from another address"}
 	errOperator = &RefusedError{Reason: ReasonAddress, Text: "The file operator-token is not valid through a proxy: call the node directly, or log in"}
+
+	errWorkloadExpired = &RefusedError{Reason: ReasonExpired, Text: "the token has expired: get a new one from its issuer"}
+	errProviderDown    = &RefusedError{Reason: ReasonProvider, Busy: true, Text: "the identity provider is unavailable: try again. The log of the node has the cause"}
 )

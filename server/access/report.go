@@ -77,7 +77,7 @@ func newAuditLimit() *rate.Limiter { return rate.NewLimiter(rate.Every(6*time.Se
 // refused or failed.
 func (g *Guard) audit(request, user, from string, about any, err error, more ...any) {
 	why, refused := Refused(err)
-	if g.cfg.Audit == nil || refused && !why.Known && !g.auditLimit.Allow() {
+	if g.cfg.Audit == nil || refused && (!why.Known || why.Reason == ReasonUnbound) && !g.auditLimit.Allow() {
 		return
 	}
 	result := "ok"

@@ -31,13 +31,13 @@ func (g *Guard) BeginSession(ctx context.Context, name, password, from string) (
 	if err != nil {
 		return t, api.Session{}, err
 	}
-	return t, g.Session(g.byToken(t.Text, from)), nil
+	return t, g.Session(g.byToken(ctx, t.Text, from)), nil
 }
 
 // ChangeOwnPassword is [Accounts.ChangePassword] for a user who knows the old password. It refuses and
 // slows a wrong one as [Guard.Login] does. The secret of an application does not count as a password.
 func (g *Guard) ChangeOwnPassword(ctx context.Context, name, old, password, from string) error {
-	if strings.HasPrefix(old, secretPrefix) {
+	if strings.HasPrefix(old, secretPrefix) || g.providers.Recognizes(old) { // a token proves nothing about this user
 		return errLogin
 	}
 	if _, err := g.Login(ctx, name, old, from); err != nil {
@@ -66,10 +66,14 @@ func (g *Guard) EndSession(ctx context.Context, c *Caller) error {
 // Session describes a caller and its present rights.
 func (g *Guard) Session(c *Caller) api.Session {
 	r := c.rights()
-	s := api.Session{User: c.Name, Roles: []string{}, Permissions: []string{}, Rules: []api.Rule{}, Enforced: !g.cfg.Observe, NoUsers: !g.HasUsers()}
-	if c == g.owner || c.link != nil {
+	s := api.Session{User: c.Name, Roles: []string{}, Permissions: []string{}, Rules: []api.Rule{}, Enforced: !g.cfg.Observe, NoUsers: !g.hasLogins()}
+	switch {
+	case c == g.owner || c.link != nil:
 		s.Roles = append(s.Roles, RoleAdmin)
-	} else if c.Name != "" {
+	case c.identity != nil:
+		s.Identity = new(c.identity())
+		s.Roles = g.boundRoles(*s.Identity)
+	case c.Name != "":
 		s.Roles = slices.AppendSeq(s.Roles, maps.Keys(decode[userRecord](g.router.Record(userKey(c.Name))).Roles))
 		slices.Sort(s.Roles)
 	}

@@ -2,6 +2,7 @@ package access
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,13 +10,16 @@ import (
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
+
+	"rollcall/api"
 )
 
 // claims are the content of a token. Login says with which password or secret its owner logged in,
 // so that the token ends with that.
 type claims struct {
 	jwt.RegisteredClaims
-	Login string `json:"ver"`
+	Login    string         `json:"ver"`
+	Identity *identityClaim `json:"idp,omitempty"` // nil: the subject is a local user
 }
 
 // renewalGrace is the time for which a token outlives its announced lifetime. The Java SDK checks every
@@ -33,26 +37,46 @@ type Token struct {
 	Admin bool
 }
 
-// Login checks a name and a password, or the secret of an application, and returns a token.
+// Login checks a name and a password, the secret of an application or the JWT of a workload, and returns a token.
 func (g *Guard) Login(ctx context.Context, name, password, from string) (Token, error) {
 	return g.logIn(ctx, name, password, from, "")
 }
 
 // logIn returns a token with an id, which may be empty.
 func (g *Guard) logIn(ctx context.Context, name, password, from, id string) (Token, error) {
-	c := g.byPassword(ctx, name, password, from)
-	r := c.rights()
-	if !r.why.Known {
-		g.refusals.Add("wrong user or password", from)
-		g.report.add("", "invalid login", Attempt{Permission: LoggedIn, From: from}, false) // some SDKs make no further request
-		g.audit("login", name, from, nil, r.why)
+	return g.admit(ctx, g.byPassword(ctx, name, password, from, true), name, from, id)
+}
+
+// admit audits a login, and returns its token. It refuses an identity without a role, so that SDKs log the cause.
+func (g *Guard) admit(ctx context.Context, c *Caller, name, from, id string) (Token, error) {
+	r, name := c.rights(), cmp.Or(c.Name, name)
+	var about any
+	if c.identity != nil {
+		about = map[string]string{"subject": c.identity().Subject}
+	}
+	if !r.why.Known || r.why.Reason == ReasonUnbound {
+		logged, user, reason := "wrong user or password", "", "invalid login"
+		switch {
+		case r.why.Known:
+			logged, user, reason = "identity without a binding", name, "no permission"
+		case r.why.Reason == ReasonProvider:
+			logged = "failed login at an identity provider"
+		}
+		g.refusals.Add(logged, from)
+		g.report.add(user, reason, Attempt{Permission: LoggedIn, From: from}, false) // some SDKs make no further request
+		g.audit("login", name, from, about, r.why)
 		select {
 		case <-time.After(time.Until(time.Now().Truncate(refusalInterval).Add(refusalInterval))):
 		case <-ctx.Done():
 		}
 		return Token{}, r.why
 	}
-	g.audit("login", name, from, nil, nil)
+	g.audit("login", name, from, about, nil)
+	return g.issue(ctx, c, id)
+}
+
+// issue signs a token. That of a workload ends with its JWT at the latest.
+func (g *Guard) issue(ctx context.Context, c *Caller, id string) (_ Token, err error) {
 	keys := g.keys()
 	if len(keys) == 0 {
 		if err := g.NewKey(ctx); err != nil {
@@ -65,12 +89,25 @@ func (g *Guard) logIn(ctx context.Context, name, password, from, id string) (Tok
 		return Token{}, errKeyOnItsWay
 	}
 	now := time.Now()
-	t := jwt.NewWithClaims(jwt.SigningMethodHS256, claims{jwt.RegisteredClaims{
-		ID: id, Subject: name, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(g.cfg.TokenTTL + renewalGrace)),
-	}, c.login})
+	content, expires := claims{Login: c.login}, now.Add(g.cfg.TokenTTL+renewalGrace)
+	if c.identity != nil {
+		identity := c.identity()
+		if g.providers.Type(identity.Provider) == api.ProviderJWT && c.expires.Before(expires) {
+			expires = c.expires
+		}
+		content.Login = g.loginOf(identity)
+		content.Identity, err = g.claimOf(ctx, identity, expires)
+		if err != nil {
+			return Token{}, err
+		}
+	}
+	content.RegisteredClaims = jwt.RegisteredClaims{
+		ID: id, Subject: c.Name, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(expires),
+	}
+	t := jwt.NewWithClaims(jwt.SigningMethodHS256, content)
 	t.Header["kid"] = strconv.Itoa(k.number)
 	text, err := t.SignedString(k.secret)
-	return Token{text, g.cfg.TokenTTL, r.admin}, err
+	return Token{text, min(g.cfg.TokenTTL, max(expires.Sub(now), time.Second)), c.rights().admin}, err
 }
 
 // verify returns the caller with a token.
@@ -89,6 +126,9 @@ func (g *Guard) verify(token string) *Caller {
 	switch {
 	case err == nil:
 		c := g.user(content.Subject, content.Login)
+		if content.Identity != nil {
+			c = g.claimed(content.Identity, content.Login)
+		}
 		c.expires, c.session = content.ExpiresAt.Time, content.ID
 		ofUser := c.find
 		c.find = func() rights {

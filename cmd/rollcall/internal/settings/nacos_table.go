@@ -27,7 +27,7 @@ func nacosSettings() []nacosSetting {
 		{"NACOS_AUTH_TOKEN_EXPIRE_SECONDS", "", "nacos.core.auth.plugin.nacos.token.expire.seconds", "`--token-ttl` is the lifetime of a token, at least 1m", translateSeconds},
 		{"NACOS_AUTH_IDENTITY_KEY NACOS_AUTH_IDENTITY_VALUE", "", "nacos.core.auth.server.identity.key nacos.core.auth.server.identity.value", "the nodes of a cluster share `--secret-file`, made by `rollcall secret new`; a standalone node needs none", nil},
 		{"NACOS_AUTH_CACHE_ENABLE", "", "nacos.core.auth.caching.enabled", "no setting is needed: each node has users and roles in memory", nil},
-		{"NACOS_AUTH_SYSTEM_TYPE", "", "nacos.core.auth.system.type", "there is no such setting: Rollcall has its own users, and no LDAP", nil},
+		{"NACOS_AUTH_SYSTEM_TYPE", "", "nacos.core.auth.system.type", "`--providers-file` has LDAP directories and OpenID Connect providers", nil},
 		{"NACOS_AUTH_USER_AGENT_AUTH_WHITE_ENABLE NACOS_SECURITY_IGNORE_URLS", "", "nacos.security.ignore.urls", "there is no such setting: each endpoint has a fixed permission, and health checks need no credentials", nil},
 		{
 			"SPRING_DATASOURCE_PLATFORM MYSQL_SERVICE_DB_NAME MYSQL_SERVICE_DB_PARAM MYSQL_SERVICE_USER MYSQL_SERVICE_PASSWORD MYSQL_DATABASE_NUM",

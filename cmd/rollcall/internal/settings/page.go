@@ -17,7 +17,7 @@ func settingsTopics() []settingsTopic {
 		{"Node", "node data-dir shutdown-timeout"},
 		{"Addresses and ports", "bind advertise port *-port console context-path trusted-proxies client-address-header proxy-protocol"},
 		{"Cluster", "join bootstrap-expect cluster secret-file insecure-peers leave-on-stop move-rate"},
-		{"Authentication and TLS", "auth anonymous* token-ttl tls*"},
+		{"Authentication and TLS", "auth anonymous* token-ttl providers-file tls*"},
 		{"Logs and profiles", "log-* audit-log pprof"},
 		{"Heartbeats and connections", "beat-interval linger move-linger grace idle detect setup-wait"},
 		{"Services and overrides", "empty-service-expiry override-expiry keep-overrides"},

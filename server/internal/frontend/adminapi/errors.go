@@ -59,7 +59,7 @@ func translate(err error) *api.Error {
 			out.Limit, _ = strconv.ParseInt(broken.Detail, 10, 64) // 0 if the core reports none
 		}
 	} else if why, refused := access.Refused(err); refused {
-		out.Reason = reasonOf(why)
+		out.Reason, out.Identity = reasonOf(why), why.Identity
 	} else {
 		out.Reason = whyUnavailable(err)
 	}
@@ -110,7 +110,11 @@ func ruleOf(e *naming.InvalidError) naming.Rule {
 
 // reasonOf returns why a caller is not authenticated; empty if the caller is.
 func reasonOf(why *access.RefusedError) string {
+	if why.Reason == access.ReasonProvider && why.Busy {
+		return api.ReasonProviderDown
+	}
 	return map[access.Reason]string{
+		access.ReasonUnbound: api.ReasonUnbound, access.ReasonProvider: api.ReasonProviderRefused,
 		access.ReasonLogin: api.ReasonCredentials, access.ReasonAddress: api.ReasonCredentials,
 		access.ReasonToken: api.ReasonTokenInvalid, access.ReasonExpired: api.ReasonTokenExpired, access.ReasonSignature: api.ReasonTokenForeign,
 	}[why.Reason]
@@ -136,6 +140,13 @@ func classify(err error) (code api.Code, hint string) {
 	switch {
 	case isUnknownOutcome(err):
 		code, hint = api.CodeUnavailable, "read the present state before you repeat a change"
+	case refused && why.Reason == access.ReasonProvider:
+		code, hint = api.CodeUnauthenticated, "log in again; an administrator can see each step with rollcall auth test"
+		if why.Busy {
+			code, hint = api.CodeUnavailable, "local users can still log in; an administrator can see each step with rollcall auth test"
+		}
+	case refused && why.Reason == access.ReasonUnbound:
+		code, hint = api.CodeForbidden, "rollcall role list shows the bindings to an administrator"
 	case refused && why.Busy,
 		is(access.ErrStarting, consistency.ErrNoLeader, consistency.ErrReadOnly, consistency.ErrNotReady, consistency.ErrClosed, consistency.ErrUnreachable):
 		code, hint = api.CodeUnavailable, "try again, or ask another node; rollcall node list shows their state"

@@ -14,7 +14,7 @@ import (
 func sessionRoutes() []route {
 	return []route{
 		call("GET", "session", access.Open, "The user, roles and permissions of the caller", session),
-		call("POST", "session", access.Open, "Log in with a name and a password, or with a link; the answer sets a cookie", beginSession),
+		call("POST", "session", access.Open, "Log in with a name and a password, a link, or the callback of a provider; the answer sets a cookie", beginSession),
 		call("DELETE", "session", access.Open, "End the session of the cookie", endSession),
 		call("PUT", "password", access.LoggedIn, "Change the caller's own password; the answer sets a new cookie", changeOwnPassword),
 	}
@@ -63,6 +63,9 @@ func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
 	if err := q.requireSameOrigin(); err != nil {
 		return api.Session{}, err
 	}
+	if login.Provider+login.Secret+login.Callback != "" {
+		return finishLogin(q, login)
+	}
 	if login.Link != "" {
 		if login.User+login.Password != "" {
 			return api.Session{}, conflictingValue("link", "send either a link, or a user and a password",
@@ -74,7 +77,7 @@ func beginSession(q *request, _ none, login api.Login) (api.Session, error) {
 		return api.Session{}, missingValue("password", "send both", "body.user or body.password is missing")
 	}
 	token, s, err := q.Backend.Accounts.BeginSession(q.Context(), login.User, login.Password, q.RemoteAddr)
-	if why, refused := access.Refused(err); refused && !why.Busy {
+	if why, refused := access.Refused(err); refused && !why.Busy && why.Reason != access.ReasonUnbound {
 		return s, &api.Error{
 			Code: api.CodeUnauthenticated, Reason: api.ReasonCredentials, Text: "the name or the password is wrong, or the user is disabled",
 			Hint: "check both; an administrator can set a password with rollcall user password",
@@ -92,6 +95,9 @@ func changeOwnPassword(q *request, _ none, c api.PasswordChange) (api.Session, e
 	name := q.Caller().Name
 	if name == "" || name == access.OperatorName {
 		return api.Session{}, &api.Error{Code: api.CodeForbidden, Text: "only a user has a password", Hint: "log in with a name and a password"}
+	}
+	if id := q.Backend.Accounts.Session(q.Caller()).Identity; id != nil {
+		return api.Session{}, &api.Error{Code: api.CodeForbidden, Text: "only a local user has a password here", Hint: "change it at " + id.Provider}
 	}
 	if c.OldPassword == "" {
 		return api.Session{}, missingValue("oldPassword", "send the current password", "body.oldPassword is missing")

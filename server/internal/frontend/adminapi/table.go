@@ -13,6 +13,7 @@ func table() []route {
 		checkStateRoutes(),
 		legacyConfigRoutes(),
 		sessionRoutes(),
+		providerRoutes(),
 		consoleRoutes(),
 		serviceListRoutes(),
 		namespaceRoutes(),

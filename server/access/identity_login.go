@@ -1,0 +1,126 @@
+package access
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"time"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/server/internal/provider"
+)
+
+// directoryChecks is the number of passwords that a node sends to directories at once.
+const directoryChecks = 16
+
+// directoryRetry is the time for which a password that a directory has refused is refused without a request. A client
+// that repeats it thus stays below the limit of its address.
+const directoryRetry = 2 * guessInterval
+
+// byDirectory returns the caller whose password a directory accepts. A fresh check ignores a remembered success.
+func (g *Guard) byDirectory(ctx context.Context, name, password, from string, fresh bool) *Caller {
+	p := g.passwords
+	sum := p.sum(name, "directory", password)
+	known, wasRight := p.right.Get(sum)
+	if wasRight && !fresh && !known.expired() && known.rights().why.Known {
+		return known
+	}
+	if at, ok := p.wrong.Peek(sum); password == "" || ok && time.Since(at) < directoryRetry {
+		return g.refused(errLogin)
+	}
+	ask := func() *Caller {
+		select {
+		case p.directoryCh <- struct{}{}:
+			defer func() { <-p.directoryCh }()
+		case <-time.After(passwordWait):
+			return g.refused(errBusy)
+		}
+		if !wasRight && p.of(from).Tokens() < 1 {
+			return g.refused(errGuesses)
+		}
+		id, err := g.providers.CheckPassword(g.ctx, name, password)
+		switch {
+		case errors.Is(err, provider.ErrUnavailable):
+			return g.refused(errProviderDown)
+		case err != nil:
+			p.of(from).Allow()
+			p.wrong.Add(sum, time.Now())
+			p.right.Remove(sum)
+			return g.refused(errLogin)
+		}
+		c := g.person(id)
+		p.right.Add(sum, c)
+		return c
+	}
+	select {
+	case result := <-p.running.DoChan(string(sum[:]), func() (any, error) { return ask(), nil }):
+		c, _ := result.Val.(*Caller)
+		return c
+	case <-ctx.Done():
+		return g.refused(errBusy)
+	}
+}
+
+// Providers returns the providers of this node. Only administrators see those of workloads.
+func (g *Guard) Providers(c *Caller) []api.Provider {
+	out := []api.Provider{}
+	for _, p := range g.providers.List() {
+		if p.Type != api.ProviderJWT || g.cfg.Observe || c.May(Admin, naming.ServiceKey{}) {
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+// StartLogin begins an OpenID Connect login, which [Guard.FinishLogin] finishes at any node.
+func (g *Guard) StartLogin(ctx context.Context, start api.LoginStart) (api.PendingLogin, error) {
+	if g.providers.Type(start.Provider) != api.ProviderOIDC {
+		return api.PendingLogin{}, errNoSuchLogin(start.Provider)
+	}
+	pending, err := g.providers.Begin(ctx, start)
+	if err != nil {
+		return pending, providerRefusal(err)
+	}
+	return pending, nil
+}
+
+// errNoSuchLogin lists no providers, because strangers get it.
+func errNoSuchLogin(name string) error {
+	return nameError(naming.RuleUnknown, "provider", name, "this node has no OpenID Connect provider with that name. "+
+		"A user of an LDAP directory logs in with a name and a password")
+}
+
+// FinishLogin is [Guard.BeginSession] for the callback of an OpenID Connect provider. Failures count as wrong passwords.
+func (g *Guard) FinishLogin(ctx context.Context, l api.Login, from string) (Token, api.Session, error) {
+	if g.providers.Type(l.Provider) != api.ProviderOIDC {
+		return Token{}, api.Session{}, errNoSuchLogin(l.Provider)
+	}
+	c := g.refused(errGuesses)
+	if guesses := g.passwords.of(from); guesses.Tokens() >= 1 {
+		id, err := g.providers.Finish(ctx, l)
+		if err == nil {
+			c = g.person(id)
+		} else {
+			guesses.Allow()
+			c = g.refused(providerRefusal(err))
+		}
+	}
+	t, err := g.admit(ctx, c, l.Provider+"/", from, rand.Text())
+	if err != nil {
+		return t, api.Session{}, err
+	}
+	return t, g.Session(g.byToken(ctx, t.Text, from)), nil
+}
+
+// TestLogin makes a login at a provider without beginning a session. It reveals settings, so only administrators may call it.
+func (g *Guard) TestLogin(ctx context.Context, l api.Login) (api.LoginTest, error) {
+	if err := g.providers.Require(l.Provider, ""); err != nil {
+		return api.LoginTest{}, err
+	}
+	id, steps, err := g.providers.Test(ctx, l)
+	if err != nil {
+		return api.LoginTest{Steps: steps, Failure: err.Error(), Roles: []string{}}, nil //nolint:nilerr // the failure is the result
+	}
+	return api.LoginTest{Steps: steps, Identity: &id, Roles: g.boundRoles(id)}, nil
+}

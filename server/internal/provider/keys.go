@@ -1,0 +1,83 @@
+package provider
+
+import (
+	"crypto"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-jose/go-jose/v4"
+
+	"rollcall/internal/textfile"
+)
+
+// keySet has the public keys of an issuer. A key from a PEM file has no id.
+type keySet []jose.JSONWebKey
+
+// has reports whether fetching the keys again would be of no use for a token with a key id, which may be empty.
+func (s keySet) has(id string) bool {
+	return slices.ContainsFunc(s, func(k jose.JSONWebKey) bool { return id == "" || k.KeyID == id })
+}
+
+func (s keySet) matching(id string) keySet {
+	return slices.DeleteFunc(slices.Clone(s), func(k jose.JSONWebKey) bool { return id != "" && k.KeyID != "" && k.KeyID != id })
+}
+
+func (s keySet) public() (out []crypto.PublicKey) {
+	for _, k := range s {
+		out = append(out, k.Key)
+	}
+	return out
+}
+
+// parseKeySet reads a JWKS, without the keys that cannot verify a signature. Its error continues the name of the source.
+func parseKeySet(content []byte) (keys keySet, _ error) {
+	var set struct{ Keys []json.RawMessage }
+	if json.Unmarshal(content, &set) != nil {
+		return nil, errors.New("is not a JSON Web Key Set")
+	}
+	for _, raw := range set.Keys {
+		var k jose.JSONWebKey
+		if k.UnmarshalJSON(raw) == nil && k.IsPublic() && k.Use != "enc" {
+			keys = append(keys, k)
+		}
+	}
+	if len(keys) == 0 {
+		return nil, errors.New("has no public key for signatures")
+	}
+	return keys, nil
+}
+
+// readKeysFile reads a JWKS, or public keys and certificates as PEM.
+func readKeysFile(path string) (keys keySet, _ error) {
+	text, err := textfile.ASCII(path)
+	if err != nil {
+		return nil, fmt.Errorf("keys-file: %w", err)
+	}
+	if !strings.Contains(text, "-----BEGIN") {
+		keys, err = parseKeySet([]byte(text))
+		if err != nil {
+			return nil, fmt.Errorf("keys-file: %s %w: name a JWKS, or a PEM file with public keys", path, err)
+		}
+		return keys, nil
+	}
+	rest, err := textfile.PEM(path)
+	if err != nil {
+		return nil, fmt.Errorf("keys-file: %w", err)
+	}
+	for block, rest := pem.Decode(rest); block != nil; block, rest = pem.Decode(rest) {
+		key, err := x509.ParsePKIXPublicKey(block.Bytes)
+		if certificate, other := x509.ParseCertificate(block.Bytes); other == nil {
+			key, err = certificate.PublicKey, nil
+		}
+		if err != nil {
+			return nil, fmt.Errorf("keys-file: %s has a block %q: it must have only public keys and certificates", path, block.Type)
+		}
+		keys = append(keys, jose.JSONWebKey{Key: key})
+	}
+	return keys, nil
+}

@@ -1,0 +1,162 @@
+package provider
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/golang-jwt/jwt/v5"
+
+	"rollcall/api"
+)
+
+// clockSkew is the time by which the clock of an issuer may be ahead. The library alone allows five minutes.
+const clockSkew = 30 * time.Second
+
+// Workload is the owner of a valid JWT.
+type Workload struct {
+	api.ProviderIdentity
+	Issued, Expires time.Time // Issued is zero if the token does not tell
+}
+
+// issuersOf returns the providers of workloads that a token names as its issuer.
+func (s *Set) issuersOf(token string) (out []*issuer) {
+	if len(s.issuers) == 0 {
+		return nil
+	}
+	var named jwt.RegisteredClaims
+	_, _, _ = jwt.NewParser().ParseUnverified(token, &named) // a malformed token names none
+	for _, i := range s.issuers {
+		if i.Type == api.ProviderJWT && i.Issuer == named.Issuer {
+			out = append(out, i)
+		}
+	}
+	return out
+}
+
+// Recognizes reports whether a text is a JWT that claims to come from a provider of workloads.
+func (s *Set) Recognizes(token string) bool { return len(s.issuersOf(token)) > 0 }
+
+// VerifyToken returns the owner of a JWT. Of several providers with its issuer, the first that accepts it applies.
+// It blocks only to fetch the keys for an unknown key id.
+func (s *Set) VerifyToken(ctx context.Context, token string) (Workload, error) {
+	var errs []error
+	for _, i := range s.issuersOf(token) {
+		w, err := i.workload(ctx, token, nil)
+		if err == nil {
+			return w, nil
+		}
+		errs = append(errs, err)
+	}
+	return Workload{}, cmp.Or(errors.Join(errs...), errors.New("no provider has the issuer of the token"))
+}
+
+func (i *issuer) workload(ctx context.Context, token string, t *trace) (Workload, error) {
+	verified, content, err := i.verify(ctx, token, i.Audience, t)
+	if err != nil {
+		return Workload{}, err
+	}
+	id, err := i.identity(verified.Subject, content, t)
+	return Workload{id, verified.IssuedAt, verified.Expiry}, err
+}
+
+// verify checks the algorithm, the signature, the issuer, the audience and the times of a JWT.
+func (i *issuer) verify(ctx context.Context, token, audience string, t *trace) (*oidc.IDToken, claims, error) {
+	algorithms := []string{oidc.RS256, oidc.RS384, oidc.RS512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.EdDSA}
+	var named jwt.RegisteredClaims
+	parsed, _, err := jwt.NewParser().ParseUnverified(token, &named)
+	switch {
+	case err != nil:
+		return nil, nil, fmt.Errorf("the token is not a JWT: %.200s", err.Error())
+	case !slices.Contains(algorithms, parsed.Method.Alg()):
+		return nil, nil, fmt.Errorf("the algorithm of the token is %s: it must be one of %s", parsed.Method.Alg(), strings.Join(algorithms, ", "))
+	case named.ExpiresAt == nil:
+		return nil, nil, errors.New("the token has no expiry")
+	case named.NotBefore != nil && time.Until(named.NotBefore.Time) > clockSkew:
+		return nil, nil, fmt.Errorf("the token is not valid before %s: check the clocks", named.NotBefore.UTC().Format(time.RFC3339))
+	}
+	t.step("the token has the issuer %q and the audience %q", named.Issuer, []string(named.Audience))
+	id, _ := parsed.Header["kid"].(string)
+	keys, err := i.keysFor(ctx, id, t)
+	if err != nil {
+		return nil, nil, err
+	}
+	config := &oidc.Config{ClientID: audience, SupportedSigningAlgs: algorithms}
+	verified, err := oidc.NewVerifier(i.Issuer, &oidc.StaticKeySet{PublicKeys: keys.public()}, config).Verify(ctx, token)
+	if expired, ok := errors.AsType[*oidc.TokenExpiredError](err); ok {
+		return nil, nil, fmt.Errorf("%w at %s", ErrExpired, expired.Expiry.UTC().Format(time.RFC3339))
+	}
+	var content claims
+	if err == nil {
+		err = verified.Claims(&content)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("%.300s", err.Error())
+	}
+	t.step("signature, issuer and audience are valid; the token expires at %s", verified.Expiry.UTC().Format(time.RFC3339))
+	return verified, content, nil
+}
+
+// identity reads the name and the groups.
+func (i *issuer) identity(subject string, content claims, t *trace) (api.ProviderIdentity, error) {
+	t.step("the claims are %s", strings.Join(slices.Sorted(maps.Keys(content)), ", "))
+	name := content.text(i.NameClaim)
+	if i.NameClaim == "" {
+		name = content.text("preferred_username")
+	}
+	if i.NameClaim == "" && i.Type == api.ProviderOIDC {
+		name = cmp.Or(name, content.text("email"))
+	}
+	if content.find(i.GroupsClaim) == nil {
+		t.step("there is no claim %s: set groups-claim, or add the claim at the provider", i.GroupsClaim)
+	}
+	id, err := newIdentity(i.Name, subject, cmp.Or(name, subject), content.texts(i.GroupsClaim))
+	id.GroupsOmitted = content.omits(i.GroupsClaim)
+	return id, err
+}
+
+// claims are the content of a token.
+type claims map[string]any
+
+// find returns a claim. Dots lead into nested objects, but may also be part of a name, as in kubernetes.io.namespace.
+func (c claims) find(path string) any {
+	if value, ok := c[path]; ok {
+		return value
+	}
+	for at, r := range path {
+		if inner, ok := c[path[:at]].(map[string]any); ok && r == '.' {
+			return claims(inner).find(path[at+1:])
+		}
+	}
+	return nil
+}
+
+func (c claims) text(path string) string {
+	text, _ := c.find(path).(string)
+	return text
+}
+
+// texts returns a list of strings, or a single one.
+func (c claims) texts(path string) (out []string) {
+	values, isList := c.find(path).([]any)
+	if !isList {
+		values = []any{c.find(path)}
+	}
+	for _, v := range values {
+		if text, _ := v.(string); text != "" {
+			out = append(out, text)
+		}
+	}
+	return out
+}
+
+// omits reports whether the issuer has left a claim out for its size, as Microsoft Entra ID does with many groups.
+func (c claims) omits(path string) bool {
+	return c.find(path) == nil && (c.find("_claim_names."+path) != nil || path == "groups" && c["hasgroups"] != nil)
+}
