@@ -35,13 +35,19 @@ type directory struct {
 	Config
 	log      *slog.Logger
 	warnings rate.Sometimes
-	key      []byte                        // of this process, for refused
-	refused  *lru.Cache[string, time.Time] // by the MAC of an entry and a password
+	key      []byte                      // of this process, for refused
+	refused  *lru.Cache[string, refusal] // by the MAC of an entry and a password
+}
+
+// refusal is a failed bind.
+type refusal struct {
+	at       time.Time
+	modified string // modifyTimestamp of the entry before it
 }
 
 func newDirectory(c Config, log *slog.Logger) *directory {
 	d := &directory{Config: c, log: log, warnings: rate.Sometimes{Interval: time.Minute}, key: []byte(rand.Text())}
-	d.refused, _ = lru.New[string, time.Time](10_000) // fails only for a size of 0
+	d.refused, _ = lru.New[string, refusal](10_000) // fails only for a size of 0
 	return d
 }
 
@@ -171,7 +177,7 @@ func fillFilter(filter, name, dn string) string {
 
 // accountState lists the attributes that change with a new password or the end of a lockout.
 func accountState() []string {
-	return []string{"modifyTimestamp", "pwdChangedTime", "pwdAccountLockedTime", "pwdLastSet", "lockoutTime"}
+	return []string{"pwdChangedTime", "pwdLastSet", "lockoutTime"}
 }
 
 func (d *directory) findUser(conn *ldap.Conn, name string, t *trace) (*ldap.Entry, error) {
@@ -179,7 +185,7 @@ func (d *directory) findUser(conn *ldap.Conn, name string, t *trace) (*ldap.Entr
 	t.step("searching %s for %s", d.UserBase, filter)
 	found, err := conn.Search(&ldap.SearchRequest{
 		BaseDN: d.UserBase, Scope: ldap.ScopeWholeSubtree, SizeLimit: 2, Filter: filter,
-		Attributes: append(accountState(), d.NameAttribute, "memberOf"),
+		Attributes: append(accountState(), d.NameAttribute, "memberOf", "modifyTimestamp", "pwdFailureTime", "pwdAccountLockedTime"),
 	})
 	switch {
 	case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded), err == nil && len(found.Entries) > 1:
@@ -231,14 +237,19 @@ func (d *directory) bindUser(conn *ldap.Conn, entry *ldap.Entry, password string
 		_, _ = fmt.Fprintf(mac, "%q", entry.GetEqualFoldAttributeValues(name))
 	}
 	sum := string(mac.Sum(nil))
-	if at, known := d.refused.Get(sum); known && time.Since(at) < lockoutWindow {
-		return fmt.Errorf("the directory refused this password at %s, and the entry has not changed", at.UTC().Format(time.RFC3339))
+	// OpenLDAP's password policy records each failure in the entry, which changes its timestamp. A new password clears the failures.
+	modified, failed := entry.GetEqualFoldAttributeValue("modifyTimestamp"), entry.GetEqualFoldAttributeValue("pwdFailureTime") != ""
+	if last, known := d.refused.Get(sum); known && time.Since(last.at) < lockoutWindow && (failed || last.modified == modified) {
+		return fmt.Errorf("the directory refused this password at %s, and the entry has not changed", last.at.UTC().Format(time.RFC3339))
 	}
 	err := conn.Bind(entry.DN, password)
 	switch {
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultInvalidCredentials, ldap.LDAPResultInappropriateAuthentication,
 		ldap.LDAPResultConstraintViolation, ldap.LDAPResultUnwillingToPerform):
-		d.refused.Add(sum, time.Now())
+		// A lockout also refuses the right password, and ends without a change of the entry.
+		if entry.GetEqualFoldAttributeValue("pwdAccountLockedTime") == "" {
+			d.refused.Add(sum, refusal{time.Now(), modified})
+		}
 		return fmt.Errorf("the directory refuses the password or the account: %w", err)
 	case err != nil:
 		return unavailable("bind as the user", err)
