@@ -43,6 +43,8 @@ type NodeState struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Secrets are the fingerprints of the node's secrets. The first one is in use.
 	Secrets []string `json:"secrets,omitempty"`
+	// Providers has NAME:HASH for each identity provider of the node. The hash covers its settings, but not its files.
+	Providers []string `json:"providers,omitempty"`
 	// DataLost reports that the persistent data was lost, and neither a leader nor a restore has replaced it.
 	DataLost bool `json:"dataLost,omitempty"`
 	// Removed reports that the cluster has automatically removed the node, which may still serve clients.

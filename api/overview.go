@@ -91,6 +91,7 @@ const (
 	ProblemNodeSecret      ProblemCode = "node-secret"
 
 	ProblemNodeRemoved        ProblemCode = "node-removed"
+	ProblemProvidersDiffer    ProblemCode = "providers-differ"
 	ProblemLinkGone           ProblemCode = "link-gone"
 	ProblemNoInstances        ProblemCode = "no-instances"
 	ProblemIncomplete         ProblemCode = "incomplete"

@@ -31,7 +31,7 @@ func (n *Node) newOperator(u *useCases, clients *grpcapi.Server, levels *logLeve
 	nodes := &peers.Operator{
 		Version: n.version, Address: n.cfg.address(), GRPCAddress: n.cfg.grpcAddress(),
 		Persistent: n.persistent, Ephemeral: u.ephemeral, Cluster: u.cluster, DrainState: &n.drain,
-		Registry: n.registry, Clients: clients, Checker: u.checker, Secrets: sealing{u.secrets, n.guard, n.configs},
+		Registry: n.registry, Clients: clients, Checker: u.checker, Secrets: sealing{u.secrets, n.guard, n.configs}, Providers: u.providers,
 	}
 	if u.service != nil {
 		balancer := peers.NewBalancer(clients, u.cluster, &n.drain, n.cfg.MoveRate)

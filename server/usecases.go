@@ -13,6 +13,7 @@ import (
 	"rollcall/server/internal/inspect/audit"
 	"rollcall/server/internal/inspect/events"
 	"rollcall/server/internal/inspect/live"
+	"rollcall/server/internal/provider"
 	"rollcall/server/internal/timers"
 	"rollcall/server/presence"
 	"rollcall/server/registry"
@@ -28,6 +29,8 @@ type useCases struct {
 	checker  *checks.Checker
 	viewers  *live.Hub
 	events   *events.Log
+
+	providers *provider.Set
 }
 
 // newUseCases makes the use cases, and subscribes each to the changes that it follows.
@@ -87,6 +90,7 @@ func (n *Node) newGuard(u *useCases) (err error) {
 	if err != nil {
 		return err
 	}
+	u.providers = settings.Providers
 	n.add("providers", settings.Providers.Start, settings.Providers.Close)
 	n.guard = access.New(settings, n.router, u.network, n.log, n.metrics)
 	n.add("access", n.guard.Start, n.guard.Close)

@@ -73,6 +73,7 @@ func brokenOverviews() []api.Overview {
 		verdict.Overview(faultyNodes(func(n *state) { n.Voter, n.Warnings = false, []string{fault.Error()} },
 			func(n *state) { n.Ready, n.NotReady = false, "not ready: local data is not complete" },
 			func(n *state) { n.Undecryptable = "this node cannot decrypt configurations" }), nil),
+		verdict.Overview(faultyNodes(func(n *state) { n.Providers = []string{"corp:1"} }, func(n *state) { n.Providers = []string{"corp:2"} }), nil),
 		verdict.Overview([]state{{Name: "n", Self: true, Alive: true, Voter: true, Role: "candidate", LastIndex: 9, NoLeader: "no leader"}}, nil),
 	}
 }
@@ -93,6 +94,7 @@ func TestChinese_EachProblemIsTranslated(t *testing.T) {
 		api.ProblemOldDrain: "由 本机运维人员 于", api.ProblemDNSName: "与 Orders 相同", api.ProblemDNSNamespace: "shop 自启动以来",
 		api.ProblemCertificate: "证书会被客户端拒绝", api.ProblemAuditLog: "审计日志正在丢失记录", api.ProblemLocalSwitch: "使用本地值 23456",
 		api.ProblemMixedVersions: "各节点的版本不一致", api.ProblemAuthObserve: "任何人都能通过客户端接口",
+		api.ProblemProvidersDiffer: "n 上缺少 corp；corp 在 n2 上的设置与 n1 不同",
 	}
 	source, err := os.ReadFile("../../api/overview.go")
 	require.NoError(t, err)

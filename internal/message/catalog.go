@@ -31,6 +31,11 @@ var catalog = map[string]string{
 	"cluster.untracked":          "an older version runs on {nodes}, and does not report callers that have no instance",
 	"cluster.incomplete":         "no report from {nodes}: problems of the subscribers and health checks there are unknown",
 
+	// Problems of identity providers.
+	"providers.differ":   "the nodes have different identity providers: {differences:; }",
+	"providers.missing":  "{provider} is missing on {nodes}",
+	"providers.settings": "{provider} has different settings on {nodes} than on {others}",
+
 	// Problems of a node.
 	"node.down":         "{node} is down",
 	"node.silent":       "{node} does not answer",
@@ -133,6 +138,7 @@ var catalog = map[string]string{
 	"fix.await-vote":        "wait: it gets one when it has caught up and has been healthy for 5 s",
 	"fix.undrain-node":      "finish its maintenance, or run `rollcall node undrain --server {address}`",
 	"fix.correct-secret":    "correct the secret file of {node} before the node restarts",
+	"fix.align-providers":   "restart these nodes with the same version and --providers-file; until then, a login may work on some nodes only",
 	"fix.renew-certificate": "renew the files of --tls-cert and --tls-key; no restart is needed",
 	"fix.free-audit-log":    "free space for the file of --audit-log; the next written entry ends this warning",
 	"fix.repeat-status":     "run `rollcall status` again; if this remains, check the load, the peer port and the version of these nodes",

@@ -127,7 +127,7 @@ func Of(nodes []api.NodeState, reasons ...Reason) Verdict {
 	case len(gone) > 0:
 		v.Why = "the cluster has a quorum, and all remaining nodes are ready"
 	}
-	v.Problems = slices.Concat(v.Problems, gone, mixedVersions(nodes))
+	v.Problems = slices.Concat(v.Problems, gone, differentProviders(nodes), mixedVersions(nodes))
 	return v
 }
 

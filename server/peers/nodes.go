@@ -28,8 +28,9 @@ type Operator struct {
 	Clients     Clients
 	Checker     *checks.Checker
 	Secrets     Secrets
-	Cluster     *Cluster  // nil on a standalone node
-	Balancer    *Balancer // the same
+	Providers   interface{ Fingerprints() []string } // the identity providers; nil: none
+	Cluster     *Cluster                             // nil on a standalone node
+	Balancer    *Balancer                            // the same
 }
 
 // Secrets describe the secrets of this node, and what they do not open.
@@ -51,13 +52,17 @@ func (n *Operator) State() *peerpb.StateReply {
 	}
 	load, _ := Machine()
 	notReady := n.Registry.AcceptsClients()
+	var providers []string
+	if n.Providers != nil {
+		providers = n.Providers.Fingerprints()
+	}
 	return &peerpb.StateReply{
 		Holdings: holdings, Ready: notReady == nil, NotReady: errorText(notReady), Connections: int32(n.Clients.Staying()),
 		Node: s.Node, RaftId: s.ID, Cluster: s.Cluster, Expect: int32(s.Expect), HasState: s.HasState, Format: s.Format,
 		Role: string(s.Role), Voter: s.Voter, Term: s.Term, LastIndex: s.LastIndex, AppliedIndex: s.AppliedIndex,
 		Leader: s.LeaderName, Version: n.Version, Stale: s.Stale, ReadOnly: errorText(s.ReadOnly),
 		NoLeader: n.noLeader(s), Undecryptable: errorText(n.Secrets.Undecryptable()), Warnings: n.Secrets.Warnings(), Secrets: n.Secrets.Fingerprints(),
-		DataLost: n.Persistent.DataLost(), Load: load, Cpu: min(load/float64(runtime.NumCPU()), 1),
+		DataLost: n.Persistent.DataLost(), Load: load, Cpu: min(load/float64(runtime.NumCPU()), 1), Providers: providers,
 	}
 }
 
@@ -161,7 +166,7 @@ func nodeState(s *peerpb.StateReply) api.NodeState {
 		Stale: s.GetStale(), ReadOnly: s.GetReadOnly(), NotReady: s.GetNotReady(),
 		NoLeader: s.GetNoLeader(), Undecryptable: s.GetUndecryptable(), Warnings: s.GetWarnings(), Secrets: s.GetSecrets(),
 		Leader: s.GetLeader(), Connections: int(s.GetConnections()), Load: s.GetLoad(), CPU: s.GetCpu(),
-		Format: s.GetFormat(), DataLost: s.GetDataLost(),
+		Format: s.GetFormat(), DataLost: s.GetDataLost(), Providers: s.GetProviders(),
 	}
 	for _, h := range s.GetHoldings() {
 		o.Instances += int(h.GetInstances())

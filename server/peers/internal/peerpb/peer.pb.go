@@ -461,6 +461,7 @@ type StateReply struct {
 	Warnings      []string               `protobuf:"bytes,26,rep,name=warnings,proto3" json:"warnings,omitempty"`                  // faults that do not affect clients yet
 	Secrets       []string               `protobuf:"bytes,27,rep,name=secrets,proto3" json:"secrets,omitempty"`                    // fingerprints; the first one is in use
 	DataLost      bool                   `protobuf:"varint,28,opt,name=data_lost,json=dataLost,proto3" json:"data_lost,omitempty"` // the persistent data was lost, and has not been replaced
+	Providers     []string               `protobuf:"bytes,29,rep,name=providers,proto3" json:"providers,omitempty"`                // NAME:HASH for each identity provider
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -675,6 +676,13 @@ func (x *StateReply) GetDataLost() bool {
 		return x.DataLost
 	}
 	return false
+}
+
+func (x *StateReply) GetProviders() []string {
+	if x != nil {
+		return x.Providers
+	}
+	return nil
 }
 
 // RebalanceRequest asks a node to move its surplus of gRPC clients to other nodes.
@@ -2209,7 +2217,7 @@ const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"last_index\x18\x02 \x01(\x04R\tlastIndex\x12\x1d\n" +
 	"\n" +
 	"contact_ms\x18\x03 \x01(\x12R\tcontactMs\"\x0e\n" +
-	"\fStateRequest\"\xcf\x05\n" +
+	"\fStateRequest\"\xed\x05\n" +
 	"\n" +
 	"StateReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x17\n" +
@@ -2239,7 +2247,8 @@ const file_server_peers_internal_peerpb_peer_proto_rawDesc = "" +
 	"\rundecryptable\x18\x19 \x01(\tR\rundecryptable\x12\x1a\n" +
 	"\bwarnings\x18\x1a \x03(\tR\bwarnings\x12\x18\n" +
 	"\asecrets\x18\x1b \x03(\tR\asecrets\x12\x1b\n" +
-	"\tdata_lost\x18\x1c \x01(\bR\bdataLost\"*\n" +
+	"\tdata_lost\x18\x1c \x01(\bR\bdataLost\x12\x1c\n" +
+	"\tproviders\x18\x1d \x03(\tR\tproviders\"*\n" +
 	"\x10RebalanceRequest\x12\x16\n" +
 	"\x06factor\x18\x01 \x01(\x01R\x06factor\"\x10\n" +
 	"\x0eRebalanceReply\"\x85\x01\n" +

@@ -2,6 +2,7 @@
 
 export interface Routes {
   'DELETE appconfig': { query: { dataId: string; group: string; namespaceId?: string; groupName?: string; tenant?: string }; body: undefined; result: Blob }
+  'DELETE binding': { query: { role: string; provider: string; group?: string; subject?: string }; body: undefined; result: undefined }
   'DELETE config': { query: { namespace?: string; group?: string; dataId: string; note?: string; ifNumber?: number; dryRun?: boolean }; body: undefined; result: ConfigChanged }
   'DELETE config/release': { query: { namespace?: string; group?: string; dataId: string; release?: string; note?: string; ifNumber?: number; dryRun?: boolean }; body: undefined; result: ConfigReleaseChanged }
   'DELETE configs': { query: { namespace?: string; configs: string; dryRun?: boolean; note?: string; plan?: string; diff?: boolean }; body: undefined; result: Imported }
@@ -16,6 +17,7 @@ export interface Routes {
   'DELETE secrets/{id}': { query: { id: string }; body: undefined; result: Blob }
   'DELETE service': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: undefined }
   'DELETE session': { query: {  }; body: undefined; result: undefined }
+  'DELETE sessions': { query: { identity: string }; body: undefined; result: undefined }
   'DELETE switches': { query: { name: string; local?: boolean }; body: undefined; result: Switch }
   'DELETE users/{user}': { query: { user: string }; body: undefined; result: Blob }
   'DELETE users/{user}/roles/{role}': { query: { user: string; role: string }; body: undefined; result: Blob }
@@ -51,6 +53,7 @@ export interface Routes {
   'GET overrides': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: ListOfAddressOverride }
   'GET overview': { query: {  }; body: undefined; result: Overview }
   'GET proof': { query: { nonce: string }; body: undefined; result: Proof }
+  'GET providers': { query: {  }; body: undefined; result: ListOfProvider }
   'GET refusals': { query: {  }; body: undefined; result: ListOfRefusal }
   'GET refused': { query: { consistent?: boolean }; body: undefined; result: Array<Refused> | null }
   'GET roles': { query: { consistent?: boolean }; body: undefined; result: Array<Role> | null }
@@ -88,12 +91,15 @@ export interface Routes {
   'POST leave': { query: {  }; body: undefined; result: Blob }
   'POST namespaces': { query: { namespace: string }; body: Partial<NamespaceChange>; result: Namespace }
   'POST node/drain': { query: { node: string }; body: undefined; result: undefined }
+  'POST providers/test': { query: {  }; body: Partial<Login>; result: LoginTest }
   'POST secrets': { query: { username: string }; body: undefined; result: NewSecret }
   'POST service/dismiss': { query: { namespace?: string; group?: string; service?: string }; body: undefined; result: undefined }
   'POST session': { query: {  }; body: Partial<Login>; result: Session }
+  'POST session/start': { query: {  }; body: Partial<LoginStart>; result: PendingLogin }
   'POST snapshot': { query: { dryRun?: boolean; withoutSealed?: boolean }; body: Blob; result: Restored }
   'POST users': { query: { username: string; password?: string; hash?: string; roles?: string; force?: boolean }; body: undefined; result: Blob }
   'PUT appconfig/syntax': { query: { namespace?: string }; body: Partial<SyntaxChange>; result: SyntaxSetting }
+  'PUT binding': { query: { role: string; provider: string; group?: string; subject?: string }; body: undefined; result: undefined }
   'PUT config/release': { query: { namespace?: string; group?: string; dataId: string }; body: Partial<ConfigReleaseChange>; result: ConfigReleaseChanged }
   'PUT overrides': { query: { namespace?: string; group?: string; service?: string }; body: Partial<AddressOverride>; result: undefined }
   'PUT password': { query: {  }; body: Partial<PasswordChange>; result: Session }
@@ -183,6 +189,12 @@ export interface BackupChange {
   removed: number
   altered: number
   unchanged: number
+}
+
+export interface Binding {
+  provider: string
+  group?: string
+  subject?: string
 }
 
 export interface CheckChange {
@@ -650,6 +662,7 @@ export interface Error {
   limit?: number
   line?: number
   column?: number
+  identity?: ProviderIdentity
 }
 
 export interface Event {
@@ -958,6 +971,13 @@ export interface ListOfProbe {
   missing?: Array<string>
 }
 
+export interface ListOfProvider {
+  items: Array<Provider> | null
+  total: number
+  next?: string
+  missing?: Array<string>
+}
+
 export interface ListOfRefusal {
   items: Array<Refusal> | null
   total: number
@@ -988,6 +1008,21 @@ export interface Login {
   user: string
   password: string
   link?: string
+  provider?: string
+  secret?: string
+  callback?: string
+}
+
+export interface LoginStart {
+  provider: string
+  terminal?: boolean
+}
+
+export interface LoginTest {
+  steps: Array<string> | null
+  failure?: string
+  identity?: ProviderIdentity
+  roles: Array<string> | null
 }
 
 export interface Message {
@@ -1050,6 +1085,7 @@ export interface NodeState {
   undecryptable?: string
   warnings?: Array<string>
   secrets?: Array<string>
+  providers?: Array<string>
   dataLost?: boolean
   removed?: boolean
   format?: number
@@ -1106,6 +1142,11 @@ export interface PasswordChange {
   password: string
 }
 
+export interface PendingLogin {
+  url: string
+  secret: string
+}
+
 export interface Poller {
   client: string
   ip: string
@@ -1150,6 +1191,20 @@ export interface Proof {
   key?: string
   signature?: string
   operator?: string
+}
+
+export interface Provider {
+  name: string
+  type: string
+  consoleUrl?: string
+}
+
+export interface ProviderIdentity {
+  provider: string
+  subject: string
+  name: string
+  groups: Array<string> | null
+  groupsOmitted?: boolean
 }
 
 export interface Publication {
@@ -1214,6 +1269,7 @@ export interface Role {
   name: string
   rules: Array<Rule> | null
   builtIn?: string
+  bindings?: Array<Binding>
 }
 
 export interface Rule {
@@ -1335,6 +1391,7 @@ export interface Session {
   enforced: boolean
   noUsers?: boolean
   noLeader?: boolean
+  identity?: ProviderIdentity
 }
 
 export interface Step {

@@ -1,0 +1,39 @@
+package integration
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// textFile returns the path of a new file.
+func textFile(t *testing.T, content string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+func TestStatus_ListsTheNodesWhoseProvidersDiffer(t *testing.T) {
+	t.Parallel()
+	// Each node has its own paths. No node connects to a directory before a login.
+	providers := func(base string) Option {
+		return func(n *Node) {
+			WithArgs("--providers-file", textFile(t, "dir: {type: ldap, servers: ldaps://127.0.0.1, bind-dn: cn=rollcall, user-base: "+base+
+				", bind-password-file: "+textFile(t, "secret")+"}"))(n)
+		}
+	}
+	c := StartCluster(t, 2, providers("ou=people"))
+	require.Empty(t, statusReportOf(t, c.Nodes[0], 0, "--wait", "1m").codes())
+
+	other := c.Join(t, providers("ou=staff"))
+	out := other.RequireTool(t, "status", "--wait", "1m")
+	require.Contains(t, out, "dir has different settings on n3 than on n1, n2")
+
+	other.Kill(t)
+	codes := statusReportOf(t, c.Nodes[0], 1).codes()
+	require.Contains(t, codes, "dead-voter")
+	require.NotContains(t, codes, "providers-differ")
+}
