@@ -31,6 +31,21 @@ secret:
 # A change restarts the pods, one at a time.
 settings: {}
 
+# Identity providers, as in --providers-file. A change restarts the pods, one at a time. For example:
+#   corp:
+#     type: oidc
+#     issuer: https://sso.example.com/realms/corp
+#     client-id: rollcall # quote one that looks like a number
+#     client-secret-file: /providers/client-secret
+#     console-url: https://rollcall.example.com/console/
+providers: {}
+# Their secrets and CA files: the sources of a projected volume at /providers. Each file needs a name of its own.
+# New content in a Secret or a ConfigMap needs no restart. For example:
+#   - secret: {name: rollcall-sso}
+#   - configMap: {name: corp-ca, items: [{key: ca.crt, path: corp-ca.crt}]}
+#   - serviceAccountToken: {path: token}
+providerFiles: []
+
 # Kubernetes does not allow a change of these after the installation.
 storage:
   size: 1Gi

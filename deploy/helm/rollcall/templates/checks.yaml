@@ -44,6 +44,17 @@
 {{- fail "settings.tls is require, so the nodes refuse a scrape in plain text: set serviceMonitor.tlsConfig" }}
 {{- end }}
 
+{{- range $provider, $keys := .Values.providers }}
+{{- if hasKey $.Values.settings "providers-file" }}
+{{- fail "both providers and settings.providers-file are set: remove one of them" }}
+{{- end }}
+{{- range $key, $value := $keys }}
+{{- if and (hasPrefix "/providers/" (toString $value)) (not $.Values.providerFiles) }}
+{{- fail (printf "providers.%s.%s is %s, but providerFiles is empty: add the source of that file, such as [{secret: {name: rollcall-sso}}]" $provider $key $value) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- if $link.enabled }}
 {{- if not $link.other }}
 {{- fail "link.other is empty: name the nodes of the other side, such as [nacos-0.nacos-hs.old:8848]" }}

@@ -28,9 +28,11 @@ spec:
 {{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term))) }}
 {{- end }}
 {{- end }}
+{{- $annotations := dict "rollcall/settings" (include "rollcall.settings" .) }}
+{{- with .Values.providers }}{{ $_ := set $annotations "rollcall/providers" (toYaml .) }}{{ end }}
     metadata:
       labels: {{- merge (dict) $selector .Values.podLabels | toYaml | nindent 8 }}
-      annotations: {{- merge (dict "rollcall/settings" (include "rollcall.settings" .)) .Values.podAnnotations | toYaml | nindent 8 }}
+      annotations: {{- merge $annotations .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
       # Service links would be variables such as ROLLCALL_PORT, which the node reads as settings.
       enableServiceLinks: false
@@ -77,6 +79,9 @@ spec:
             - {name: ROLLCALL_DNS_NAMESPACES, value: {{ join "," .Values.dns.namespaces | quote }}}
             - {name: ROLLCALL_DNS_TTL, value: {{ .Values.dns.ttl }}}
             {{- end }}
+            {{- if .Values.providers }}
+            - {name: ROLLCALL_PROVIDERS_FILE, value: /config/providers.yaml}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -120,6 +125,9 @@ spec:
             - {name: data, mountPath: /data}
             - {name: secret, mountPath: /secret, readOnly: true}
             - {name: rollcall-settings, mountPath: /config, readOnly: true}
+            {{- if .Values.providerFiles }}
+            - {name: rollcall-providers, mountPath: /providers, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -135,6 +143,15 @@ spec:
           downwardAPI:
             items:
               - {path: settings.yaml, fieldRef: {fieldPath: "metadata.annotations['rollcall/settings']"}}
+              {{- if .Values.providers }}
+              - {path: providers.yaml, fieldRef: {fieldPath: "metadata.annotations['rollcall/providers']"}}
+              {{- end }}
+        {{- with .Values.providerFiles }}
+        - name: rollcall-providers
+          projected:
+            defaultMode: 0440
+            sources: {{- toYaml . | nindent 14 }}
+        {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
