@@ -37,6 +37,7 @@
 //	ROLLCALL_TEST_CHAOS     duration of TestChaos (10m)
 //	ROLLCALL_TEST_OUTAGES   number of outages in TestChecks_MassOutage (2)
 //	ROLLCALL_TEST_ETCD      client addresses of three etcd members for BenchmarkPersistent_BesideEtcd
+//	ROLLCALL_TEST_SLAPD     path of Debian's slapd for TestOpenLDAP, which also needs ldapmodify
 //	ROLLCALL_TEST_SEED      repeats the choices of a TestChaos or TestClaims
 //
 // Goroutines: one per process that waits for its exit, and one per [Conn] that reads its
