@@ -18,7 +18,7 @@ export const titles = messages({
   'node-not-ready': ['A node is not ready', '节点未就绪'],
   'node-no-vote': ['A node has no vote yet', '节点尚无投票权'],
   'node-secret': ['A secret is faulty', '密钥有误'],
-  'providers-differ': ['Identity providers differ between nodes', '各节点的身份提供方不一致'],
+  'providers-differ': ['Logins depend on the node', '登录结果因节点而异'],
   'link-gone': ['A link to another registry has gone', '与其他注册中心的同步已中断'],
   'no-instances': ['Callers have no instance', '调用方没有可用实例'],
   incomplete: ['The state of a node is unknown', '节点状态未知'],
