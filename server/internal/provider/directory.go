@@ -109,7 +109,7 @@ func (d *directory) ask(ctx context.Context, server, name, password string, t *t
 	if err != nil {
 		return id, unavailable("connect", err)
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	t.step("connected to %s", server)
 	secret, err := textfile.Line(d.BindPasswordFile)
 	if err == nil {
