@@ -80,6 +80,18 @@ export const errors: Record<string, Wording> = {
   'token-invalid': logInAgain,
   'token-expired': logInAgain,
   'token-foreign': logInAgain,
+  unbound: [
+    'No binding gives you a role. Ask an administrator to bind one to your group or your subject.',
+    '没有任何绑定授予你角色。请联系管理员为你的用户组或主体标识绑定角色。',
+  ],
+  'provider-refused': [
+    'The identity provider has refused the login, or its reply is not valid. Try again; an administrator can see each step with `rollcall auth test`.',
+    '身份提供方拒绝了登录，或其应答无效。请重试；管理员可通过 `rollcall auth test` 查看每个步骤。',
+  ],
+  'provider-down': [
+    'The identity provider is unavailable. Try again later, or log in as a local user. The log of the node has the cause.',
+    '身份提供方暂时不可用。请稍后重试，或使用本地用户登录。具体原因见节点日志。',
+  ],
   unexpected: [
     'This node does not know a part of the request. It may run another version: reload the page.',
     '该节点无法识别请求中的部分内容，其版本可能不同。请刷新页面。',
@@ -285,6 +297,29 @@ export const errors: Record<string, Wording> = {
     '资源的格式为 `命名空间:分组:naming/服务名`，`*` 表示任意文本，例如 `shop:*:*`。',
   ],
   'DELETE secrets/{id} invalid.id': ['The token no longer exists.', '该令牌已不存在。'],
+
+  // Providers and bindings.
+  'unknown.provider': [
+    'This node has no such identity provider[: {value}]. Check the name, and `--providers-file` on each node.',
+    '本节点未配置身份提供方{value}。请检查名称，以及各节点的 `--providers-file`。',
+  ],
+  'PUT binding invalid.group': [
+    'A group has at most 512 bytes, no spaces around it, no control characters and no `*`. Bind each group.',
+    '用户组最多 512 字节，前后不能有空格，也不能包含控制字符或 `*`。请逐个绑定用户组。',
+  ],
+  'invalid.subject': [
+    'A subject has at most 512 bytes, no spaces around it and no control characters.',
+    '主体标识最多 512 字节，前后不能有空格，也不能包含控制字符。',
+  ],
+  'PUT binding invalid.role': [
+    'The role has as many bindings as it may. Bind a group, or subjects with `*`.',
+    '该角色的绑定数已达上限。请改为绑定用户组，或用 `*` 匹配多个主体。',
+  ],
+  'unknown.binding': ['The role no longer has this binding.', '该角色已没有此绑定。'],
+  'invalid.identity': [
+    'Write the identity as `PROVIDER/NAME` or `PROVIDER/SUBJECT`, without `*`.',
+    '外部身份的格式为 `提供方/名称` 或 `提供方/主体标识`，不能包含 `*`。',
+  ],
 
   // Switches, backups and nodes.
   'range.pushCacheMillis': '该值不能小于 10000 毫秒。',

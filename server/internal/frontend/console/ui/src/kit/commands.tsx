@@ -32,8 +32,8 @@ export function cli(words: (Word | Word[])[], inNamespace = false): string {
 
 /** Returns the curl command that reads a path below /rollcall/v1. */
 export function curl(path: string, query?: Params): string {
-  const { user, noUsers } = session.get() ?? {}
-  const login = !noUsers && (user === operatorName ? 'USER' : user) // the operator has no password
+  const { user, noUsers, identity } = session.get() ?? {}
+  const login = !noUsers && (user === operatorName || identity ? 'USER' : user) // their names are no logins
   return shell('curl', '-s', login && '-u', login, url(path, query))
 }
 

@@ -110,7 +110,7 @@ export async function send<R extends Route>(route: R, parameters: Query<R>, { fo
     if (error.name !== 'TimeoutError') init.signal?.throwIfAborted()
   })
   const writing = method !== 'GET'
-  const origin = { route, changes: writing && !values.dryRun && !/(^session|\/(wait|search|check|probe))$/.test(path) }
+  const origin = { route, changes: writing && !values.dryRun && !/(^session(\/start)?|\/(wait|search|check|probe))$/.test(path) }
   // After 301, 302 or 303 a browser can repeat a write as GET, and it does not tell which redirect it has followed.
   if (writing && response?.redirected) {
     const text = `the ${method} request was redirected to ${response.url.split('?')[0]}`

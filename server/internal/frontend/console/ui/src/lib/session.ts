@@ -25,6 +25,9 @@ let logins = 0 // an answer from before a login or logout is outdated
 /** Reports whether a caller has neither a login nor a right. */
 export const isStranger = (s = session.get()) => !!s?.enforced && !s.user && !s.permissions?.length
 
+/** Returns the identity of a login to which no binding gives a role. */
+export const unboundIdentity = (s = session.get()) => (s?.enforced && !s.roles?.length ? s.identity : undefined)
+
 function accept({ noLeader: leaderless, ...next }: Session) {
   noLeader.set(!!leaderless)
   const former = session.get()
@@ -62,14 +65,20 @@ export async function logOut() {
 
 const answerTimeout = 5000
 
-/** A cookie that is no longer valid is removed. A node that takes too long counts as unreachable. */
+/**
+ * A cookie that is no longer valid is removed. One without a binding stays, as a session without rights.
+ * A node that takes too long counts as unreachable.
+ */
 async function readSession(): Promise<Session> {
   const known = renewal
   if (known) await known
   try {
     return await call('GET session', {}, undefined, session.get() && AbortSignal.timeout(answerTimeout))
   } catch (error) {
-    if (failureOf(error).body.code !== 'unauthenticated') throw error
+    const { code, identity } = failureOf(error).body
+    if (identity)
+      return { user: `${identity.provider}/${identity.name}`, identity, roles: [], permissions: [], rules: [], enforced: true }
+    if (code !== 'unauthenticated') throw error
     if (known !== renewal) return readSession()
     await call('DELETE session', {}).catch(() => undefined) // it removes the cookie in any case
     return call('GET session', {})

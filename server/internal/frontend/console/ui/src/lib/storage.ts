@@ -3,7 +3,11 @@ import { session, visit } from './session'
 
 // A proxy can serve several clusters below one origin.
 const cluster = `rollcall.user ${location.pathname} `
-const owner = () => `${cluster}${JSON.stringify(session.get()?.user ?? '')} `
+
+function owner() {
+  const { user = '', identity } = session.get() ?? {}
+  return `${cluster}${JSON.stringify(identity ? `${identity.provider}/${identity.subject}` : user)} ` // a name can change hands
+}
 
 /** Texts of the present user, shared by all tabs. They survive a reload, and go on logout and when the user changes. */
 export const userStorage = {

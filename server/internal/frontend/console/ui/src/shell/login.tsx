@@ -4,13 +4,15 @@ import { Dialog, FormDialog } from '../kit/dialog'
 import { Field, Input } from '../kit/form'
 import { Icon } from '../kit/icon'
 import { Card, Page } from '../kit/layout'
+import { lazy } from '../kit/lazy'
 import { FailureNotice, Notice } from '../kit/notice'
 import { toastFailure } from '../kit/toast'
 import { askForLogin, loginRequest } from '../lib/api'
 import { useAtom } from '../lib/atom'
 import { plural } from '../lib/format'
 import { messages } from '../lib/i18n'
-import { useAction } from '../lib/query'
+import { logInWith } from '../lib/oidc'
+import { useAction, useQuery } from '../lib/query'
 import { href, usePlace } from '../lib/router'
 import { isStranger, loadSession, logIn, loginEnded, logOut, operatorName, session } from '../lib/session'
 import { countDrafts } from '../pages/configuration/draft'
@@ -19,6 +21,8 @@ import { LinkCommand, offerAdministrator, startText } from './start'
 
 export const loginText = messages({
   logIn: ['Log in', '登录'],
+  logInWith: [(provider: string) => `Log in with ${provider}`, (provider) => `通过 ${provider} 登录`],
+  or: ['or', '或'],
   logOut: ['Log out', '退出登录'],
   drafts: [
     (n: number) => `This browser has unpublished drafts of ${plural(n, 'configuration')}. Logging out discards them.`,
@@ -38,11 +42,32 @@ export const loginText = messages({
 })
 const t = loginText
 
-const leave = () => logOut().catch(toastFailure)
+const Unbound = lazy(() => import('./unbound').then((m) => m.Unbound))
+
+/** Reports whether the user is a local one, whose password this cluster has. */
+const isLocal = (s = session.get()) => !!s?.user && s.user !== operatorName && !s.identity
+
+/** A node of an older release has no list of providers, so its failure is not shown. */
+function ProviderButtons() {
+  const providers = useQuery('GET providers', {}).data?.items?.filter((p) => p.type === 'oidc')
+  const { run, busy, failure } = useAction(logInWith)
+  if (!providers?.length) return null
+  return (
+    <>
+      <p class="login-or muted">{t.or}</p>
+      {providers.map((provider) => (
+        <Button key={provider.name} busy={busy} onClick={() => run(provider)}>
+          {t.logInWith(provider.name)}
+        </Button>
+      ))}
+      <FailureNotice of={failure} />
+    </>
+  )
+}
 
 function LoginForm() {
   const present = useAtom(session)
-  const [user, setUser] = useState(present?.user === operatorName ? '' : (present?.user ?? ''))
+  const [user, setUser] = useState((isLocal() && present?.user) || '')
   const [password, setPassword] = useState('')
   const { run, busy, failure } = useAction(() => logIn({ user, password }))
   const submit = (event: Event) => {
@@ -68,12 +93,15 @@ function LoginForm() {
         <Notice tone="bad" title={t.wrong}>
           {t.forgotten}
         </Notice>
+      ) : failure?.body.identity ? (
+        <Unbound of={failure.body.identity} />
       ) : (
         <FailureNotice of={failure} />
       )}
       <Button submit kind="primary" busy={busy}>
         {t.logIn}
       </Button>
+      <ProviderButtons />
     </form>
   )
 }
@@ -119,15 +147,26 @@ export function EndedNotice() {
   )
 }
 
+/** Returns the question before drafts are discarded, and the handler of a button that logs out. */
+export function useLogOut() {
+  const [asking, setAsking] = useState(false)
+  const question = asking && (
+    <FormDialog danger title={t.logOut} action={t.discard} onSubmit={logOut} onClose={() => setAsking(false)}>
+      <p>{t.drafts(countDrafts())}</p>
+    </FormDialog>
+  )
+  return [question, () => (countDrafts() ? setAsking(true) : logOut().catch(toastFailure))] as const
+}
+
 export function UserMenu() {
   const present = useAtom(session)
   const [changing, setChanging] = useState(false)
-  const [leaving, setLeaving] = useState(false)
+  const [question, leave] = useLogOut()
   // The bookmark #/password opens the dialog. A caller without a password gets the list of users.
   const asked = usePlace().page === 'password' && !!present && !isStranger()
   useLayoutEffect(() => {
     if (!asked) return
-    const own = !!present?.user && present.user !== operatorName
+    const own = isLocal()
     setChanging(own)
     location.replace(own ? href('overview') : href('settings', { tab: 'users' }))
   }, [asked])
@@ -148,14 +187,10 @@ export function UserMenu() {
     <>
       <Menu quiet face={face}>
         {present.noUsers && <Button onClick={() => offerAdministrator.set(true)}>{startText.first}</Button>}
-        {present.user !== operatorName && <Button onClick={() => setChanging(true)}>{passwordText.title}</Button>}
-        <Button onClick={() => (countDrafts() ? setLeaving(true) : leave())}>{t.logOut}</Button>
+        {isLocal() && <Button onClick={() => setChanging(true)}>{passwordText.title}</Button>}
+        <Button onClick={leave}>{t.logOut}</Button>
       </Menu>
-      {leaving && (
-        <FormDialog danger title={t.logOut} action={t.discard} onSubmit={logOut} onClose={() => setLeaving(false)}>
-          <p>{t.drafts(countDrafts())}</p>
-        </FormDialog>
-      )}
+      {question}
       {changing && <ChangePassword onClose={() => setChanging(false)} />}
     </>
   )

@@ -1,7 +1,8 @@
 import { useEffect } from 'preact/hooks'
 import { call, type Query, type Result, type Route, request } from '../../lib/api'
 import { atom } from '../../lib/atom'
-import { useLoad } from '../../lib/query'
+import { useLoad, useQuery } from '../../lib/query'
+import type { Binding } from '../../lib/types.gen'
 import { polled } from './parts'
 
 export const adminRole = 'ROLE_ADMIN'
@@ -10,6 +11,7 @@ export const adminRole = 'ROLE_ADMIN'
 export const roleName = (role: string) => (role === adminRole ? 'admin' : role)
 
 const changes = atom(0)
+const changed = () => changes.set(changes.get() + 1)
 
 /** Reads a list, and again after each change of this page. */
 export function useAccounts<K extends 'users' | 'roles' | 'secrets'>(path: K) {
@@ -19,14 +21,20 @@ export function useAccounts<K extends 'users' | 'roles' | 'secrets'>(path: K) {
   return list
 }
 
+/** Returns the identity providers of this node; undefined while they are unknown. */
+export const useProviders = () => useQuery('GET providers', {}, polled).data?.items ?? undefined
+
 type Change = Extract<Route, `${'POST' | 'PUT' | 'DELETE'} ${'users' | 'roles' | 'secrets'}${string}`>
 
 /** Changes an account. The parameters go into the body; only DELETE has none. */
 export const change = <R extends Change>(route: R, parameters: Query<R>) =>
-  request(route, parameters, { form: !route.startsWith('DELETE') }).finally(() => changes.set(changes.get() + 1))
+  request(route, parameters, { form: !route.startsWith('DELETE') }).finally(changed)
 
 export const grant = (user: string, role: string, on: boolean) =>
   change(`${on ? 'PUT' : 'DELETE'} users/{user}/roles/{role}`, { user, role })
+
+export const bind = (role: string, binding: Binding, on: boolean) =>
+  request(`${on ? 'PUT' : 'DELETE'} binding`, { role, ...binding }).finally(changed)
 
 /** Creates a user, or an application if the password is empty. */
 export async function addUser(username: string, password: string, roles: string[], force: boolean) {

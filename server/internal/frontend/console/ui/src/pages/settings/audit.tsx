@@ -13,6 +13,7 @@ import { messages, translate } from '../../lib/i18n'
 import { useQuery } from '../../lib/query'
 import { defaultGroup, usePlace } from '../../lib/router'
 import type { AuditLine } from '../../lib/types.gen'
+import { roleName } from './accounts'
 import { Described, polled, words } from './parts'
 import { Values } from './values'
 
@@ -131,7 +132,7 @@ export function Audit() {
                   {
                     title: t.change,
                     cell: (l) => (
-                      <Described by={subject(l)}>{t.did(translate(kinds, l.kind), translate(actions, l.action))}</Described>
+                      <Described by={subject(l)}>{t.did(translate(kinds, l.kind), translate(actions, actionOf(l)))}</Described>
                     ),
                   },
                   { title: t.values, cell: (l) => <Values of={l} /> },
@@ -157,10 +158,14 @@ export function Audit() {
   )
 }
 
+/** The first binding of a built-in role creates its record, but not the role. */
+const actionOf = (l: AuditLine) =>
+  l.kind === 'role' && l.action === 'created' && Object.keys(l.after ?? {}).join() === 'bindings' ? 'changed' : l.action
+
 /** Names the changed thing, without the parts that have their defaults. */
 const subject = (l: AuditLine) =>
   [
-    l.name,
+    l.kind === 'role' ? roleName(l.name ?? '') : l.name,
     l.service,
     l.cluster !== 'DEFAULT' && l.cluster,
     l.group !== defaultGroup && l.group,

@@ -2,6 +2,7 @@ import { Text } from '../../kit/display'
 import { Checkbox } from '../../kit/form'
 import { Await, Notice } from '../../kit/notice'
 import { messages, translate } from '../../lib/i18n'
+import { session } from '../../lib/session'
 import type { Role } from '../../lib/types.gen'
 import { roleName, useAccounts } from './accounts'
 import { words } from './parts'
@@ -49,6 +50,7 @@ export function RolesField({ value, onChange }: { value: string[]; onChange: (ro
 
 /** Warns before the first user, which the server refuses without force while clients have no login. */
 export function FirstUser({ value, onChange }: { value: boolean; onChange: (force: boolean) => void }) {
+  if (!session.get()?.noUsers) return null // a provider has ended anonymous access already
   return (
     <Notice tone="warn" title={t.first}>
       <Checkbox value={value} onChange={onChange}>

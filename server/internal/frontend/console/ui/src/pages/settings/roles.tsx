@@ -14,7 +14,8 @@ import { messages, translate } from '../../lib/i18n'
 import { place } from '../../lib/router'
 import { scopeOf } from '../../lib/session'
 import type { Role, Rule } from '../../lib/types.gen'
-import { adminRole, change, roleName, useAccounts } from './accounts'
+import { adminRole, change, roleName, useAccounts, useProviders } from './accounts'
+import { AddBinding, BindingLine, bindingText, describeBinding } from './bindings'
 import { explain } from './fields'
 import { AddButton, type Closable, Confirm, Intro, useDialog, words } from './parts'
 
@@ -41,6 +42,10 @@ const t = messages({
     'Its rules are deleted, and all users lose the role. This cannot be undone.',
     '其规则将被删除，所有用户都将失去该角色，此操作无法撤销。',
   ],
+  withBindings: [
+    (list: string[]) => ` Its bindings are removed too: ${list.join('; ')}.`,
+    (list) => `其绑定也将一并移除：${list.join('；')}。`,
+  ],
 })
 
 const kindName = (kind: string) => (kind ? (kind === 'naming' ? words.services : words.configurations) : t.both)
@@ -49,22 +54,30 @@ const allow = (role: string, rule: Rule, on: boolean) => change(`${on ? 'PUT' : 
 export function Roles() {
   const list = useAccounts('roles')
   const users = useAccounts('users').data
+  const providers = useProviders()
   const [dialog, show] = useDialog()
-  const actions = ({ name, builtIn }: Role) => {
+  const actions = ({ name, builtIn, bindings }: Role) => {
     const remove = () => change('DELETE roles/{role}', { role: name }).then(() => toast(words.deleted(name)))
     return (
-      name !== adminRole && (
-        <RowMenu of={name}>
-          <Button writes onClick={show((p) => <AddRule {...p} to={name} />)}>
-            {t.addRule}
-          </Button>
+      (name !== adminRole || !!providers?.length) && (
+        <RowMenu of={roleName(name)}>
+          {name !== adminRole && (
+            <Button writes onClick={show((p) => <AddRule {...p} to={name} />)}>
+              {t.addRule}
+            </Button>
+          )}
+          {!!providers?.length && (
+            <Button writes onClick={show((p) => <AddBinding {...p} role={name} providers={providers} />)}>
+              {bindingText.add}
+            </Button>
+          )}
           {!builtIn && (
             <Button
               writes
               kind="danger"
               onClick={show((p) => (
                 <Confirm {...p} action={words.delete} name={name} onSubmit={remove}>
-                  {t.deletion}
+                  {t.deletion + (bindings?.length ? t.withBindings(bindings.map(describeBinding)) : '')}
                 </Confirm>
               ))}
             >
@@ -108,6 +121,16 @@ export function Roles() {
                       {r.rules?.map((rule) => (
                         <RuleLine key={rule.action + rule.resource} role={r} rule={rule} />
                       ))}
+                    </div>
+                  ),
+                },
+                (!!providers?.length || roles.some((r) => r.bindings)) && {
+                  title: bindingText.bindings,
+                  cell: (r) => (
+                    <div class="settings-lines">
+                      {r.bindings?.map((b) => (
+                        <BindingLine key={JSON.stringify(b)} role={r.name} of={b} providers={providers} />
+                      )) ?? '–'}
                     </div>
                   ),
                 },

@@ -9,11 +9,11 @@ import { Await, Empty, Notice } from '../../kit/notice'
 import { Table } from '../../kit/table'
 import { common } from '../../kit/text'
 import { toast, toastFailure } from '../../kit/toast'
-import type { Query } from '../../lib/api'
+import { call, type Query } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { loadSession, session } from '../../lib/session'
 import type { User } from '../../lib/types.gen'
-import { addUser, adminRole, change, grant, useAccounts } from './accounts'
+import { addUser, adminRole, change, grant, useAccounts, useProviders } from './accounts'
 import { FirstUser, RoleNames, RolesField } from './fields'
 import { AddButton, type Closable, Confirm, Intro, useDialog, words } from './parts'
 
@@ -37,6 +37,16 @@ const t = messages({
     '当前使用密码的登录将全部结束，令牌仍然有效。',
   ],
   loggedOut: [(name: string) => `Ended the sessions of ${name}`, (name) => `已结束 ${name} 的登录`],
+  logOutIdentity: ['End sessions of an identity', '结束外部身份的会话'],
+  identity: ['Identity', '外部身份'],
+  identityHint: [
+    'PROVIDER/NAME as in the audit log, or PROVIDER/SUBJECT. Check the spelling: Rollcall has no list of identities.',
+    '格式为“提供方/名称”（与审计日志一致）或“提供方/主体标识”。Rollcall 不保存外部身份列表，请仔细核对拼写。',
+  ],
+  identityEffect: [
+    'Its sessions end, and the tokens that the provider has issued so far are refused. It can log in again unless you disable it at the provider or remove its bindings.',
+    '其会话将全部结束，身份提供方此前签发的令牌也将被拒绝。如需阻止其再次登录，请在身份提供方禁用该身份，或移除其绑定。',
+  ],
   deletion: [
     'The user and all its tokens stop working. This cannot be undone.',
     '该用户及其所有令牌将立即失效，此操作无法撤销。',
@@ -54,6 +64,7 @@ async function toggle(user: User) {
 
 export function Users() {
   const list = useAccounts('users')
+  const provider = useProviders()?.[0]?.name
   const [dialog, show] = useDialog()
   const actions = (user: User) => {
     const { name } = user
@@ -103,6 +114,11 @@ export function Users() {
   return (
     <>
       <Intro text={t.about}>
+        {provider && (
+          <Button writes onClick={show((p) => <LogOutIdentity {...p} example={`${provider}/anna`} />)}>
+            {t.logOutIdentity}
+          </Button>
+        )}
         <AddButton onClick={show((p) => <Add {...p} first={list.data?.length === 0} />)}>{t.add}</AddButton>
       </Intro>
       <Card flush>
@@ -139,6 +155,19 @@ export function Users() {
       </Card>
       {dialog}
     </>
+  )
+}
+
+function LogOutIdentity({ example, onClose }: Closable & { example: string }) {
+  const [identity, setIdentity] = useState('')
+  const submit = () => call('DELETE sessions', { identity }).then(() => toast(t.loggedOut(identity)))
+  return (
+    <FormDialog danger title={t.logOutIdentity} action={t.logOut} onSubmit={submit} onClose={onClose}>
+      <Field label={t.identity} hint={t.identityHint}>
+        <Input required mono placeholder={example} value={identity} onChange={setIdentity} />
+      </Field>
+      <p>{t.identityEffect}</p>
+    </FormDialog>
   )
 }
 

@@ -3,6 +3,7 @@ import { clock, duration } from '../../lib/format'
 import { messages, translate } from '../../lib/i18n'
 import type { AuditLine } from '../../lib/types.gen'
 import { roleName } from './accounts'
+import { describeBinding } from './bindings'
 import { describeRule } from './roles'
 
 const t = messages({
@@ -25,6 +26,8 @@ const fields = messages({
   password: ['Password', '密码'],
   disabled: ['Disabled', '已禁用'],
   logins: ['Sessions', '会话'],
+  sessions: ['Sessions', '会话'],
+  bindings: ['Binding', '绑定'],
   roles: ['Role', '角色'],
   rules: ['Rule', '规则'],
   cluster: ['Cluster', '集群'],
@@ -86,18 +89,23 @@ function readable(path: string, value: string): string {
   return value
 }
 
+/** Words a role of a user, or a rule or a binding of a role, as the server stores it. */
+function describeKey(map: string, key: string): string {
+  if (map === 'roles') return roleName(key)
+  const [first = '', ...rest] = key.split(' ')
+  if (map === 'rules') return describeRule({ action: first, resource: rest.join(' ') })
+  const [kind = '', ...name] = rest
+  return describeBinding({ provider: first, [kind]: name.join(' ') })
+}
+
 /** Returns the name of a field, and its value before and after. */
 function describe(path: string, before: string | undefined, after: string | undefined): (string | undefined)[] {
-  const [, map = '', key = ''] = /^(metadata|roles|rules)\.(.*)$/s.exec(path) ?? []
+  const [, map = '', key = ''] = /^(metadata|roles|rules|bindings)\.(.*)$/s.exec(path) ?? []
   if (map === 'metadata') return [`${fields.metadata} ${key}`, before, after === '' ? '""' : (after ?? t.removed)]
-  if (map) {
-    const [, action = '', resource = ''] = /^(\w*) (.*)$/s.exec(key) ?? []
-    const name = map === 'roles' ? roleName(key) : describeRule({ action, resource })
-    return [`${translate(fields, map)} ${after ? t.added : t.removed}`, undefined, name]
-  }
+  if (map) return [`${translate(fields, map)} ${after ? t.added : t.removed}`, undefined, describeKey(map, key)]
   const name = [path, path.split('.').at(-1) ?? ''].find((name) => translate(fields, name) !== name)
   const label = name ? translate(fields, name) : path
-  if (path === 'logins') return [label, undefined, t.ended]
+  if (path === 'logins' || path === 'sessions') return [label, undefined, t.ended]
   return after === '***' ? [label, undefined, t.hidden] : [label, before, after || t.removed]
 }
 
