@@ -150,8 +150,11 @@ func (t *trace) step(format string, args ...any) {
 	}
 }
 
-// maxSubject is the length limit of a subject in bytes. With it, a token fits into a cookie.
-const maxSubject = 512
+// Length limits in bytes.
+const (
+	maxSubject = 512 // so that a token fits into a cookie
+	maxName    = 200 // so that PROVIDER/NAME is a valid author of a configuration
+)
 
 // newIdentity makes a name fit for logs, and sorts the groups.
 func newIdentity(provider, subject, name string, groups []string) (api.ProviderIdentity, error) {
@@ -161,6 +164,6 @@ func newIdentity(provider, subject, name string, groups []string) (api.ProviderI
 	groups = append([]string{}, groups...)
 	slices.Sort(groups)
 	return api.ProviderIdentity{
-		Provider: provider, Subject: subject, Name: printable.Clip(printable.Text(name), maxSubject/2), Groups: slices.Compact(groups),
+		Provider: provider, Subject: subject, Name: printable.Clip(printable.Text(name), maxName), Groups: slices.Compact(groups),
 	}, nil
 }
