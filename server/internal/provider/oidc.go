@@ -103,15 +103,15 @@ func (i *issuer) code(l api.Login) (string, error) {
 }
 
 func (i *issuer) finish(ctx context.Context, l api.Login, t *trace) (id api.ProviderIdentity, _ error) {
+	config, p, err := i.oauth(ctx) // first, so that a test without a callback shows why no login can begin
+	if err != nil {
+		return id, err
+	}
 	code, err := i.code(l)
 	if err != nil {
 		return id, err
 	}
 	t.step("the callback has the state of this login, and a code")
-	config, p, err := i.oauth(ctx)
-	if err != nil {
-		return id, err
-	}
 	ctx = oidc.ClientContext(ctx, i.client)
 	tokens, err := config.Exchange(ctx, code, oauth2.VerifierOption(i.derive("verifier", l.Secret)))
 	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.ErrorCode != "" {
