@@ -30,7 +30,8 @@ type Admin struct {
 	http       *http.Client
 	agent      string
 	token      string
-	consistent bool // see Consistent
+	file       *tokenFile // replaces token; nil: none
+	consistent bool       // see Consistent
 }
 
 // NewAdmin returns an Admin for a server, given as in [Config.Servers]. For a URL without a port it
@@ -82,8 +83,27 @@ func (c *Admin) Consistent() *Admin {
 // WithToken returns an Admin with another token.
 func (c *Admin) WithToken(token string) *Admin {
 	other := *c
-	other.token = token
+	other.token, other.file = token, nil
 	return &other
+}
+
+// WithTokenFile returns an Admin that reads its token from a file for each request; see [Config.TokenFile].
+// It fails if the file has no token now.
+func (c *Admin) WithTokenFile(path string) (*Admin, error) {
+	file, err := openTokenFile(path)
+	if err != nil {
+		return nil, err
+	}
+	other := *c
+	other.token, other.file = "", file
+	return &other, nil
+}
+
+func (c *Admin) currentToken() string {
+	if c.file != nil {
+		return c.file.token(0)
+	}
+	return c.token
 }
 
 // apiTimeout limits a call of [callAPI] whose context has no deadline.
@@ -189,7 +209,7 @@ func everyPage[T any](ctx context.Context, c *Admin, path string, query func(api
 	return all, nil
 }
 
-// bulkTimeout limits a call that writes or probes many instances.
+// bulkTimeout limits a call that writes or probes many instances, or waits for an identity provider.
 const bulkTimeout = time.Minute
 
 func callBulk[R any](ctx context.Context, c *Admin, method, path string, query, body any) (R, error) {

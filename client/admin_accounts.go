@@ -32,7 +32,7 @@ func (c *Admin) Login(ctx context.Context, name, password string) (token string,
 	}
 	form := url.Values{"username": {name}, "password": {password}}
 	err = c.call(ctx, http.MethodPost, "/nacos/v1/auth/users/login", form, &answer)
-	if v1, ok := errors.AsType[*refusedError](err); ok && !wrongLogin(v1) { // 3.x without the old paths
+	if v1, ok := errors.AsType[*refusedError](err); ok && !wrongLogin(v1) && v1.status != http.StatusServiceUnavailable { // 3.x without the old paths
 		v3 := c.call(ctx, http.MethodPost, "/nacos/v3/auth/user/login", form, &answer)
 		if v3 == nil || v1.status == http.StatusNotFound || v1.status == http.StatusGone || v1.status == http.StatusNotImplemented {
 			err = v3
@@ -172,7 +172,7 @@ func (c *Admin) Identify(ctx context.Context) (Identity, error) {
 		}
 	}})
 	i := Identity{nonce: rand.Text()}
-	answer, err := exchange(ctx, c.http, c.agent, c.token, http.MethodGet, *c.url("/rollcall/v1/proof"), url.Values{"nonce": {i.nonce}})
+	answer, err := exchange(ctx, c.http, c.agent, c.currentToken(), http.MethodGet, *c.url("/rollcall/v1/proof"), url.Values{"nonce": {i.nonce}})
 	if err != nil || answer.status != http.StatusOK || json.Unmarshal(answer.body, &i.proof) != nil {
 		return Identity{}, err
 	}

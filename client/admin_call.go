@@ -39,7 +39,7 @@ func (c *Admin) call(ctx context.Context, method, path string, q url.Values, int
 	if c.consistent && method == http.MethodGet && q != nil {
 		q.Set("consistent", "true")
 	}
-	answer, err := exchange(ctx, c.http, c.agent, c.token, method, *c.url(path), q, headers...)
+	answer, err := exchange(ctx, c.http, c.agent, c.currentToken(), method, *c.url(path), q, headers...)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (c *Admin) stream(ctx context.Context, method, path string, q url.Values, h
 	}
 	maps.Copy(r.Header, header)
 	r.Header.Set("User-Agent", c.agent)
-	authorize(r, c.token)
+	authorize(r, c.currentToken())
 	if body != nil && r.Header.Get("Content-Type") == "" {
 		r.Header.Set("Content-Type", "application/octet-stream")
 	}

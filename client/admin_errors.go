@@ -52,7 +52,7 @@ const loginAdvice = " Log in with `rollcall login USER`"
 func (c *Admin) refusal(status int, header http.Header, text []byte) error {
 	if own := new(api.Error); json.Unmarshal(text, own) == nil && own.Code != "" && own.Text != "" {
 		e := &refusedError{status: status, text: printable.Text(own.Error()), cause: own, body: text}
-		if own.Code == api.CodeUnauthenticated { // the hint of the server is for curl
+		if own.Code == api.CodeUnauthenticated && own.Reason != api.ReasonProviderRefused { // the hint of the server is for curl
 			e.text, e.advice = printable.Text(own.Text)+".", loginAdvice
 			own.Reason = cmp.Or(own.Reason, authenticationReason(own.Text), api.ReasonCredentials)
 		}

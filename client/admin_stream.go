@@ -36,7 +36,8 @@ const (
 //
 // After a lost connection it yields one error that is [ErrInterrupted], and reconnects. Each topic then
 // begins again with an update that has Reset set. Any other error is the last value: a refusal, the
-// failure of the first connection, or the error of the context.
+// failure of the first connection, or the error of the context. If the token expires and the file of
+// [Admin.WithTokenFile] has a new one, the topics begin again without an error.
 func (c *Admin) Stream(ctx context.Context, topics ...string) iter.Seq2[api.Update, error] {
 	return c.StreamOf(ctx, api.StreamQuery{Topics: strings.Join(topics, ",")})
 }
@@ -46,7 +47,8 @@ func (c *Admin) StreamOf(ctx context.Context, query api.StreamQuery) iter.Seq2[a
 	return func(yield func(api.Update, error) bool) {
 		connected, reported, delay := false, false, streamFirstRetry
 		for {
-			err := c.readStream(ctx, query, func(u api.Update) bool {
+			token := c.currentToken()
+			err := c.WithToken(token).readStream(ctx, query, func(u api.Update) bool {
 				connected, reported, delay = true, false, streamFirstRetry
 				return yield(u, nil)
 			})
@@ -56,6 +58,8 @@ func (c *Admin) StreamOf(ctx context.Context, query api.StreamQuery) iter.Seq2[a
 			case ctx.Err() != nil:
 				yield(api.Update{}, ctx.Err())
 				return
+			case unauthenticated(err) && c.currentToken() != token:
+				continue
 			case !streamMayRecover(err, connected):
 				yield(api.Update{}, err)
 				return
@@ -69,6 +73,11 @@ func (c *Admin) StreamOf(ctx context.Context, query api.StreamQuery) iter.Seq2[a
 			reported, delay = true, min(2*delay, streamLastRetry)
 		}
 	}
+}
+
+func unauthenticated(err error) bool {
+	refusal, ok := errors.AsType[*api.Error](err)
+	return ok && refusal.Code == api.CodeUnauthenticated
 }
 
 // streamMayRecover reports whether another attempt may succeed.

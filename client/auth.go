@@ -16,6 +16,7 @@ import (
 type auth struct {
 	client  *Client
 	loginCh chan struct{} // capacity 1: full during a login
+	file    *tokenFile    // replaces token; nil: none
 
 	mu        sync.Mutex
 	token     string
@@ -27,12 +28,18 @@ type auth struct {
 // loginInterval is the shortest time between two logins that refused tokens cause.
 const loginInterval = 5 * time.Second
 
+// tokenFileInterval is the time for which calls use a file's token without reading it again, unless it is refused.
+const tokenFileInterval = time.Second
+
 func newAuth(c *Client) *auth {
 	return &auth{client: c, token: c.cfg.Token, loginCh: make(chan struct{}, 1)}
 }
 
 // current returns the token, empty if there is none.
 func (a *auth) current() string {
+	if a.file != nil {
+		return a.file.token(tokenFileInterval)
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.token
@@ -56,6 +63,9 @@ func (a *auth) renewIfDue(ctx context.Context, s server) error {
 // renewed replaces the used token if err is the refusal of a call for lack of permission. It
 // reports whether the call is worth repeating.
 func (a *auth) renewed(ctx context.Context, s server, used string, err error) bool {
+	if a.file != nil {
+		return hasCode(err, codeForbidden) && a.file.token(0) != used
+	}
 	if !hasCode(err, codeForbidden) || a.client.cfg.Username == "" {
 		return false
 	}

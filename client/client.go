@@ -65,12 +65,18 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	log := cfg.logger()
 	cfg.Labels = maps.Clone(cfg.Labels)
 	c := &Client{cfg: cfg, log: log, metrics: newMetrics(), notifier: work.NewQueue(), copies: configCopies{cfg.CacheDir, log}}
+	c.auth = newAuth(c)
+	if cfg.TokenFile != "" {
+		c.auth.file, err = openTokenFile(cfg.TokenFile)
+		if err != nil {
+			return nil, fmt.Errorf("configuration: TokenFile: %w", err)
+		}
+	}
 	hooks := clienthook.From(ctx)
 	c.hooks, hooks.Client = *hooks, hooked{c}
 	c.closing, c.end = context.WithCancel(context.Background())
 	c.close = sync.OnceValue(c.shutdown)
 	c.http = newHTTPClient(c)
-	c.auth = newAuth(c)
 	if other, ok := hooks.TokenOf.(hooked); ok {
 		c.auth = other.client.auth
 	}

@@ -48,6 +48,10 @@ type Config struct {
 	Username, Password string
 	// Token is an access token, used instead of a login; empty: none.
 	Token string
+	// TokenFile is a file with the token as its only line, used instead of Token; empty: none. The client
+	// reads it again when it changes, as the projected token of a Kubernetes service account does. It keeps
+	// the last token while the file is missing or empty.
+	TokenFile string
 	// TLS configures TLS for gRPC, and for HTTP with https servers; nil: plain text for
 	// gRPC, the system's certificates for https.
 	TLS *tls.Config
@@ -174,6 +178,9 @@ func (c Config) Validate() error {
 	}
 	if c.Username != "" && c.Token != "" {
 		bad("Token and Username are both set: set only one")
+	}
+	if c.TokenFile != "" && c.Token+c.Username != "" {
+		bad("TokenFile is set together with Token or Username: set only one")
 	}
 	if c.GRPCOffset < -65535 || c.GRPCOffset > 65535 {
 		bad("GRPCOffset is %d: it must be the difference between two ports, such as 1000", c.GRPCOffset)

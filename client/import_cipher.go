@@ -40,7 +40,7 @@ func (r *NacosReader) cipherText(ctx context.Context, k naming.ServiceKey) (Naco
 func (r *NacosReader) queryGRPC(ctx context.Context, at string, k naming.ServiceKey) (out NacosConfig, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	token := r.admin.token
+	token := r.admin.currentToken()
 	if l, ok := r.admin.http.Transport.(*nacosLogin); ok {
 		if token, err = l.token(ctx, ""); err != nil {
 			return out, err

@@ -1,0 +1,68 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	"rollcall/api"
+)
+
+// sessionCookie has the token of a session.
+const sessionCookie = "rollcall_session"
+
+// Providers returns the identity providers of the node. Only administrators see those of workloads.
+func (c *Admin) Providers(ctx context.Context) ([]api.Provider, error) {
+	list, err := callAPI[api.List[api.Provider]](ctx, c, http.MethodGet, "providers", nil, nil)
+	return list.Items, err
+}
+
+// StartLogin begins an OpenID Connect login, which [Admin.FinishLogin] or [Admin.TestLogin] finishes.
+func (c *Admin) StartLogin(ctx context.Context, start api.LoginStart) (api.PendingLogin, error) {
+	return callBulk[api.PendingLogin](ctx, c, http.MethodPost, "session/start", nil, start)
+}
+
+// FinishLogin returns a token for the callback of an OpenID Connect provider, and its lifetime in seconds.
+func (c *Admin) FinishLogin(ctx context.Context, login api.Login) (token string, ttl int64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, bulkTimeout)
+	defer cancel()
+	body, _ := json.Marshal(login) //nolint:gosec // the request is meant to have the secret; strings always encode
+	header := http.Header{"Content-Type": {"application/json"}}
+	answer, err := c.stream(ctx, http.MethodPost, "/rollcall/v1/session", nil, header, bytes.NewReader(body))
+	if err != nil {
+		return "", 0, err
+	}
+	defer answer.Body.Close()
+	for _, cookie := range answer.Cookies() {
+		if cookie.Name == sessionCookie && cookie.MaxAge > 0 {
+			return cookie.Value, int64(cookie.MaxAge), nil
+		}
+	}
+	return "", 0, fmt.Errorf("the response of %s has no cookie %s: let the proxy pass on the header Set-Cookie", c.base.Host, sessionCookie)
+}
+
+// TestLogin makes a login at a provider without beginning a session. A failed login is a result, and no error.
+func (c *Admin) TestLogin(ctx context.Context, login api.Login) (api.LoginTest, error) {
+	return callBulk[api.LoginTest](ctx, c, http.MethodPost, "providers/test", nil, login)
+}
+
+// Bind gives a role to a group or to subjects of a provider.
+func (c *Admin) Bind(ctx context.Context, role string, b api.Binding) error {
+	_, err := callAPI[struct{}](ctx, c, http.MethodPut, "binding", api.BindingQuery{Role: role, Binding: b}, nil)
+	return err
+}
+
+// Unbind removes a binding. It fails if the role does not have it.
+func (c *Admin) Unbind(ctx context.Context, role string, b api.Binding) error {
+	_, err := callAPI[struct{}](ctx, c, http.MethodDelete, "binding", api.BindingQuery{Role: role, Binding: b}, nil)
+	return err
+}
+
+// LogoutIdentity ends all sessions of PROVIDER/NAME or PROVIDER/SUBJECT. Identities are not stored, so it also
+// succeeds for a name that nobody has.
+func (c *Admin) LogoutIdentity(ctx context.Context, identity string) error {
+	_, err := callAPI[struct{}](ctx, c, http.MethodDelete, "sessions", api.SessionsQuery{Identity: identity}, nil)
+	return err
+}
