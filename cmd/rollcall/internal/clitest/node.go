@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/internal/providertest"
 	"rollcall/server"
 	"rollcall/server/access"
 )
@@ -70,4 +71,10 @@ func StoppedServer() string {
 	s := httptest.NewServer(http.NotFoundHandler())
 	s.Close()
 	return s.Listener.Addr().String()
+}
+
+// WithProviders is an edit for [Start] that adds identity providers, with the settings of package providertest.
+func WithProviders(t *testing.T, settings ...string) func(*server.Config) {
+	t.Helper()
+	return func(cfg *server.Config) { cfg.ProvidersFile = providertest.File(t, settings...) }
 }

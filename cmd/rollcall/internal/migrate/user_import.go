@@ -27,7 +27,10 @@ type userImport struct {
 	to     *client.Admin
 	note   func(format string, args ...any)
 	users  []api.User // here, before the import
+	roles  []api.Role // the same
 	result UserResult
+
+	directories []string // the names of the LDAP providers here
 
 	dryRun bool
 	rules  struct{ missing, present int } // here, before the import
@@ -60,6 +63,14 @@ func (i *userImport) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	i.roles, err = i.to.Roles(ctx)
+	if err != nil {
+		return err
+	}
+	i.directories, err = findDirectories(ctx, i.to)
+	if err != nil {
+		return err
+	}
 	roles, err := i.copyRoles(ctx)
 	if err != nil {
 		return err
@@ -81,7 +92,7 @@ func (i *userImport) run(ctx context.Context) (err error) {
 }
 
 func (i *userImport) copyUser(ctx context.Context, name, hash string, own []importedRole) {
-	why := unusablePassword(name, hash)
+	why := unusablePassword(hash)
 	if why != "" {
 		hash = ""
 	}
@@ -92,7 +103,12 @@ func (i *userImport) copyUser(ctx context.Context, name, hash string, own []impo
 			withRules = append(withRules, r.name)
 		}
 	}
-	if at := slices.IndexFunc(i.users, func(u api.User) bool { return u.Name == name }); at >= 0 {
+	at := slices.IndexFunc(i.users, func(u api.User) bool { return u.Name == name })
+	if strings.HasPrefix(name, ldapPrefix) && (at < 0 || !i.users[at].Password) {
+		i.replaceLDAPUser(name, withRules)
+		return
+	}
+	if at >= 0 {
 		missing := slices.DeleteFunc(withRules, func(r string) bool { return slices.Contains(i.users[at].Roles, r) })
 		if len(missing) > 0 {
 			i.leaveOut("user %s exists here and stays as it is, without the roles %s: see `rollcall user grant`", name, strings.Join(missing, ", "))
@@ -129,11 +145,9 @@ func (i *userImport) noPassword(name, why string) {
 }
 
 // unusablePassword returns why the password of a user must not be copied, or nothing.
-func unusablePassword(name, hash string) string {
+func unusablePassword(hash string) string {
 	const slowest = 14 // Nacos uses the cost 10; each step doubles the time of a login
 	switch cost, err := bcrypt.Cost([]byte(hash)); {
-	case strings.HasPrefix(name, "LDAP_"): // Nacos stores the same placeholder for all of them
-		return "it logs in through LDAP, which Rollcall does not have"
 	case err != nil || cost > slowest:
 		return "Nacos gives no usable hash of it"
 	case bcrypt.CompareHashAndPassword([]byte(hash), []byte("nacos")) == nil:

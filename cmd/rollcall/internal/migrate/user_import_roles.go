@@ -28,11 +28,7 @@ type importedRole struct {
 
 // copyRoles copies the rules of all roles, and returns the roles by their names at Nacos.
 func (i *userImport) copyRoles(ctx context.Context) (map[string]importedRole, error) {
-	here, err := i.to.Roles(ctx)
-	if err != nil {
-		return nil, err
-	}
-	rules := i.nacosRules()
+	here, rules := i.roles, i.nacosRules()
 	out := map[string]importedRole{access.RoleAdmin: {name: access.RoleAdmin}}
 	given := make(map[string]bool)
 	for _, role := range slices.Sorted(maps.Keys(rules)) {
@@ -114,7 +110,7 @@ func (i *userImport) fits(name string, rules []api.Rule, here []api.Role) bool {
 	if at < 0 {
 		return true
 	}
-	held := slices.ContainsFunc(i.users, func(u api.User) bool { return slices.Contains(u.Roles, name) })
+	held := len(here[at].Bindings) > 0 || slices.ContainsFunc(i.users, func(u api.User) bool { return slices.Contains(u.Roles, name) })
 	return hasRules(rules, here[at].Rules) && (!held || hasRules(here[at].Rules, rules))
 }
 

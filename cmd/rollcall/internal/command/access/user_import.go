@@ -22,8 +22,10 @@ func newUserImport(t *cli.Tool) *cobra.Command {
 not read. What exists here already stays as it is, and nobody gains a permission: a role whose name has
 another meaning here gets the prefix nacos-.
 
-Users keep their passwords, except users of LDAP and those with the default Nacos password. The
-command lists what it leaves out, and then exits with 1.`,
+Users keep their passwords, except the default Nacos password. Users of LDAP, whose names begin with
+LDAP_, are not copied: the command prints the bindings that replace them.
+
+The command lists what it leaves out, and then exits with 1.`,
 		Example: `  rollcall user import nacos1:8848 --username nacos
   rollcall user import nacos1:8848 --username nacos --password-file password`,
 		ReadsNacos: true,

@@ -253,7 +253,7 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 		{"hank", "own", "held", "dev:*:*", "nacos-held", ""},
 		{"paul", "own", "public", "public:*:*", "public", "it would cover the namespace public"},
 		{"rex", "own", "regex", "dev|test:*:*", "regex", "regular expression"},
-		{"LDAP_eve", "placeholder", "team", "dev:*:*", "team", "user LDAP_eve has no password here"},
+		{"LDAP_eve", "placeholder", "team", "dev:*:*", "team", "`rollcall role bind team --provider PROVIDER --subject eve`"},
 		{"dora", "nacos", "team", "dev:*:*", "team", "user dora has no password here"},
 	}
 	m := &mockNacos{accounts: map[string][]map[string]string{}}
@@ -277,7 +277,7 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 
 	out, err := runImport(to.shell, "secret", args...)
 	require.ErrorContains(t, err, "left out: 4", out)
-	require.Contains(t, out, "copied 12 of 12 users")
+	require.Contains(t, out, "copied 11 of 12 users")
 	users, err := to.Users(ctx)
 	require.NoError(t, err)
 	roles, err := to.Roles(ctx)
@@ -285,7 +285,11 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	require.Contains(t, roles, api.Role{Name: "held", Rules: []api.Rule{own}})
 	for _, c := range cases {
 		require.Contains(t, out, c.wantLine)
-		require.Contains(t, users, api.User{Name: c.user, Roles: []string{c.wantRole}, Password: c.password == "own"})
+		if c.user == "LDAP_eve" {
+			require.NotRegexp(t, `(?i)eve\b`, cli.NamesOf(users, func(u api.User) string { return u.Name }))
+		} else {
+			require.Contains(t, users, api.User{Name: c.user, Roles: []string{c.wantRole}, Password: c.password == "own"})
+		}
 		want := api.Role{Name: c.wantRole, Rules: []api.Rule{}}
 		if !strings.Contains(out, c.resource+" of role "+c.role+" is left out") {
 			want.Rules = append(want.Rules, api.Rule{Resource: c.resource, Action: "r"})
@@ -296,7 +300,7 @@ func TestUserImport_GivesNobodyMoreThanNacosDid(t *testing.T) {
 	out, err = runImport(to.shell, "secret", args...)
 	require.ErrorContains(t, err, "left out: 4", out)
 	require.Contains(t, out, "user dora has no password here")
-	require.Contains(t, out, "copied 0 of 12 users; here already with their roles: 12")
+	require.Contains(t, out, "copied 0 of 12 users; here already with their roles: 11")
 	again, err := to.Roles(ctx)
 	require.NoError(t, err)
 	require.Equal(t, roles, again)
