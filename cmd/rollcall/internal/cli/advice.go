@@ -83,13 +83,13 @@ func (t *Tool) tokenAdvice(err error) string {
 		api.ReasonTokenInvalid: "is not valid", api.ReasonTokenExpired: "has expired",
 		api.ReasonTokenForeign: "belongs to another cluster, or its key was rotated",
 	}[refusalReason(err)]
-	switch {
+	switch file, origin := t.TokenFile(); {
 	case !refused:
 		return ""
 	case t.Variables["ROLLCALL_TOKEN"] != "":
 		return "the token in ROLLCALL_TOKEN " + cause + ": replace it, or unset it and use `rollcall login USER`"
-	case t.usesTokenFile():
-		return fmt.Sprintf("the token in %s, the token file of the context %s, %s: replace it", t.Profile.TokenFile, t.ContextName, cause)
+	case file != "":
+		return fmt.Sprintf("the token in %s, %s, %s: replace it", file, origin, cause)
 	}
 	return "the saved token " + cause + ": log in again with `rollcall login USER`, or forget it with `rollcall logout`"
 }

@@ -10,25 +10,57 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/input"
 	"rollcall/cmd/rollcall/internal/profile"
 	"rollcall/internal/address"
-	"rollcall/internal/textfile"
 	"rollcall/server"
 )
 
-// Token returns the caller's token: the variable ROLLCALL_TOKEN, the token file of the context, the login for
-// the server's cluster, or on the server's machine the operator's token. It may be empty. cl must have no token.
-func (t *Tool) Token(ctx context.Context, cl *client.Admin) (string, error) {
+// Token returns the caller's token, or else the file that has it: the variable ROLLCALL_TOKEN, the file of
+// [Tool.TokenFile], the login for the server's cluster, or on the server's machine the operator's token.
+// Both may be empty. cl must have no token.
+func (t *Tool) Token(ctx context.Context, cl *client.Admin) (token, file string, err error) {
 	if token := strings.TrimSpace(t.Variables["ROLLCALL_TOKEN"]); token != "" {
-		return token, nil
+		return token, "", nil
 	}
-	if t.usesTokenFile() {
-		token, err := textfile.Line(t.Profile.TokenFile)
-		if err != nil {
-			return "", fmt.Errorf("token-file of the context %s: %w", t.ContextName, err)
+	if file, _ := t.TokenFile(); file != "" {
+		return "", file, nil
+	}
+	token, err = t.savedToken(ctx, cl)
+	return token, "", err
+}
+
+// TokenFile returns the file of ROLLCALL_TOKEN_FILE or else that of the context, and which it is; empty: none.
+func (t *Tool) TokenFile() (path, origin string) {
+	switch variable := strings.TrimSpace(t.Variables["ROLLCALL_TOKEN_FILE"]); {
+	case t.AsOperator:
+	case variable != "":
+		path, err := input.ExpandHome(variable)
+		if err != nil { // the path then fails to open
+			path = variable
 		}
-		return strings.TrimSpace(token), nil
+		return path, "the file of ROLLCALL_TOKEN_FILE"
+	case t.Profile != nil && t.Profile.TokenFile != "" && slices.Contains(t.Servers, t.Server):
+		return t.Profile.TokenFile, "the token file of the context " + t.ContextName
 	}
+	return "", ""
+}
+
+// WithToken returns a client with a result of [Tool.Token].
+func (t *Tool) WithToken(cl *client.Admin, token, file string) (*client.Admin, error) {
+	if file == "" {
+		return cl.WithToken(token), nil
+	}
+	cl, err := cl.WithTokenFile(file)
+	if err != nil {
+		_, origin := t.TokenFile()
+		return nil, fmt.Errorf("%s: %w", origin, err)
+	}
+	return cl, nil
+}
+
+// savedToken returns the token of a login or of the operator, if the server may see it.
+func (t *Tool) savedToken(ctx context.Context, cl *client.Admin) (string, error) {
 	at, err := address.Parse(t.Server)
 	if err != nil {
 		return "", err
@@ -56,10 +88,6 @@ func (t *Tool) Token(ctx context.Context, cl *client.Admin) (string, error) {
 		return operator, nil
 	}
 	return "", nil
-}
-
-func (t *Tool) usesTokenFile() bool {
-	return !t.AsOperator && t.Profile != nil && t.Profile.TokenFile != "" && slices.Contains(t.Servers, t.Server)
 }
 
 // loginFor returns the key of the login for a server: that of the context, or else the newest. With the servers

@@ -38,7 +38,7 @@ func (t *Tool) printUsage(c *cobra.Command) error {
 	err := new(cobra.Command).UsageFunc()(c)
 	if online {
 		Printf(c.OutOrStderr(), "\nA flag overrides a variable, and a variable overrides the context.\n")
-		Printf(c.OutOrStderr(), "ROLLCALL_TOKEN, if set, is sent instead of credentials.\n")
+		Printf(c.OutOrStderr(), "ROLLCALL_TOKEN or the token in ROLLCALL_TOKEN_FILE, if set, is sent instead of credentials.\n")
 	}
 	return err
 }

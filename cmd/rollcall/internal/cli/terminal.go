@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 )
 
 // OnTerminal reports whether a person reads the output: neither it nor standard error is a pipe or a file.
@@ -59,19 +61,51 @@ func (t *Tool) ConfirmOnTerminal(c *cobra.Command, consequence string) error {
 		return nil
 	}
 	Printf(c.ErrOrStderr(), "%s. Continue? [y/N] ", strings.TrimSuffix(consequence, "."))
-	answers := make(chan string, 1)
-	go func(in io.Reader) { // a read cannot be interrupted; the process ends after Ctrl-C
-		line, _ := bufio.NewReader(in).ReadString('\n')
-		answers <- strings.ToLower(strings.TrimSpace(line))
-	}(c.InOrStdin())
+	answer, err := awaitLine(c, plainLine(c.InOrStdin()))
+	if err == nil && !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
+		return errors.New("not confirmed: nothing was changed")
+	}
+	return err
+}
+
+// ReadLine asks for a line that may be long, and returns it without the spaces around it. It is empty at the end of the input.
+func (e *Env) ReadLine(c *cobra.Command, prompt string) (string, error) {
+	if e.In != os.Stdin || !e.Terminals.In {
+		c.PrintErrln(strings.TrimSpace(prompt))
+		return awaitLine(c, plainLine(c.InOrStdin()))
+	}
+	// In its usual mode, a terminal of macOS takes only 1,024 bytes in a line.
+	previous, err := term.MakeRaw(int(os.Stdin.Fd()))
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = term.Restore(int(os.Stdin.Fd()), previous) }() // it fails only if the terminal is gone
+	line, err := awaitLine(c, term.NewTerminal(struct {
+		io.Reader
+		io.Writer
+	}{os.Stdin, c.ErrOrStderr()}, prompt).ReadLine)
+	if line == "" {
+		c.PrintErr("\r\n")
+	}
+	return line, err
+}
+
+func plainLine(in io.Reader) func() (string, error) {
+	return func() (string, error) { return bufio.NewReader(in).ReadString('\n') }
+}
+
+// awaitLine returns the trimmed result of read. Its only error is that of the command's context.
+func awaitLine(c *cobra.Command, read func() (string, error)) (string, error) {
+	lines := make(chan string, 1)
+	go func() { // a read cannot be interrupted; the process ends after Ctrl-C
+		line, _ := read()
+		lines <- strings.TrimSpace(line)
+	}()
 	select {
 	case <-c.Context().Done():
 		c.PrintErrln()
-		return c.Context().Err()
-	case answer := <-answers:
-		if answer != "y" && answer != "yes" {
-			return errors.New("not confirmed: nothing was changed")
-		}
-		return nil
+		return "", c.Context().Err()
+	case line := <-lines:
+		return line, nil
 	}
 }

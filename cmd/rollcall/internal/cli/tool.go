@@ -143,8 +143,11 @@ func (t *Tool) clientWithin(ctx context.Context) (*client.Admin, error) {
 	if err != nil {
 		return nil, err
 	}
-	token, err := t.Token(ctx, cl)
-	return cl.WithToken(token), err
+	token, file, err := t.Token(ctx, cl)
+	if err != nil {
+		return nil, err
+	}
+	return t.WithToken(cl, token, file)
 }
 
 // Trusted returns which certificates of servers are trusted: those of --ca, or else of the system.

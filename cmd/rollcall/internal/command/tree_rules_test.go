@@ -74,7 +74,8 @@ func TestCommandTree_HelpHasExamplesAndOnlyOptionsWithAnEffect(t *testing.T) {
 			require.True(t, lists("namespace") && lists("group"), "--namespace and --group in %s", path)
 		}
 		if slices.Contains([]string{"node", "snapshot", "role", "token", "switch", "login", "whoami", "healthcheck"}, path[0]) {
-			require.False(t, lists("namespace") || lists("group"), "--namespace or --group in %s", path)
+			ofProvider := lists("subject") // a binding has a --group of its own
+			require.False(t, lists("namespace") || lists("group") != ofProvider, "--namespace or --group in %s", path)
 		}
 		if irreversible := slices.Contains([]string{"remove", "leave"}, c.Name()); irreversible && path[0] != "context" && path[0] != "appconfig" {
 			require.True(t, lists("yes"), "--yes in %s", path)

@@ -98,6 +98,9 @@ func nothingThere(t *testing.T, c *cobra.Command, path []string, nacos string) [
 			path = append(path, "--"+flag, value)
 		}
 	}
+	if c.Flags().Lookup("subject") != nil {
+		path = append(path, "--provider", "nosuch", "--subject", "nosuch")
+	}
 	if c.Name() == "migrate" {
 		path = append(path, "--from", nacos)
 	}

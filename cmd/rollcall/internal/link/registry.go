@@ -17,10 +17,11 @@ import (
 type Registry struct {
 	Servers []string
 	TLS     *tls.Config // nil: none
-	// A link authenticates with Username and Password, or with Token.
-	Username, Password, Token string
-	Nacos                     bool // it is no Rollcall cluster
-	Legacy                    bool // it is Nacos 1.x, which has no gRPC
+	// A link authenticates with Username and Password, with Token, or with TokenFile.
+	Username, Password string
+	Token, TokenFile   string
+	Nacos              bool // it is no Rollcall cluster
+	Legacy             bool // it is Nacos 1.x, which has no gRPC
 }
 
 // String returns the addresses.
@@ -48,7 +49,8 @@ type connection struct {
 // connect returns a client of a side. It connects in the background.
 func (l *link) connect(ctx context.Context, side Side, namespace string) (*connection, error) {
 	r, cfg, c := l.cfg.Sides[side], client.DefaultConfig(), new(connection)
-	cfg.Servers, cfg.TLS, cfg.Username, cfg.Password, cfg.Token = r.Servers, r.TLS, r.Username, r.Password, r.Token
+	cfg.Servers, cfg.TLS, cfg.Username, cfg.Password = r.Servers, r.TLS, r.Username, r.Password
+	cfg.Token, cfg.TokenFile = r.Token, r.TokenFile
 	cfg.Namespace, cfg.GracePeriod, cfg.ConnectWait = namespace, gracePeriod, 0
 	// A busy server must not be taken for a failed one: the copies of a connection go with it.
 	cfg.CallTimeout, cfg.ConnectTimeout, cfg.HealthTimeout = 10*time.Second, 5*time.Second, 5*time.Second

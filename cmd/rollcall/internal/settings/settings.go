@@ -155,7 +155,8 @@ func mergeSettings(environment input.Variables, file, variables, flags givenValu
 // rollcall, such as ROLLCALL_PORT=tcp://10.0.0.1:8848.
 func foreign(name, value string) bool {
 	switch name {
-	case "ROLLCALL_SERVER", "ROLLCALL_TOKEN", "ROLLCALL_CA", "ROLLCALL_CONTEXT", "ROLLCALL_NAMESPACE", "ROLLCALL_CONFIG", "ROLLCALL_SERVICE_HOST":
+	case "ROLLCALL_SERVER", "ROLLCALL_TOKEN", "ROLLCALL_TOKEN_FILE", "ROLLCALL_CA", "ROLLCALL_CONTEXT", "ROLLCALL_NAMESPACE",
+		"ROLLCALL_CONFIG", "ROLLCALL_SERVICE_HOST":
 		return true
 	}
 	return strings.HasPrefix(name, "ROLLCALL_SERVICE_PORT") || strings.HasPrefix(name, "ROLLCALL_PORT_") ||

@@ -19,9 +19,9 @@ func Auth(env *cli.Env) *cobra.Command {
 	t := cli.NewTool(env)
 	return t.Top(cli.Spec{
 		Name:     "auth",
-		Short:    "List refused callers, and replace the key that signs tokens",
+		Short:    "List refused callers, test a login at a provider, and replace the key that signs tokens",
 		Options:  cli.Output,
-		Commands: []*cobra.Command{newAuthReport(t), newAuthRotate(t)},
+		Commands: []*cobra.Command{newAuthReport(t), newAuthTest(t), newAuthRotate(t)},
 	})
 }
 

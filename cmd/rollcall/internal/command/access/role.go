@@ -30,16 +30,17 @@ a resource, in which * stands for any text:
 		Example: `  rollcall role allow shop-team rw 'shop:*:*'
   rollcall role allow shop-team r 'public:DEFAULT_GROUP:naming/payments'
   rollcall role allow shop-team r 'public:DEFAULT_GROUP:config/shop-*.yaml'
-  rollcall user grant anna shop-team`,
+  rollcall user grant anna shop-team
+  rollcall role bind shop-team --provider corp --group team-shop`,
 		Options:  cli.Output,
-		Commands: []*cobra.Command{newRoleList(t), newRoleAllow(t), newRoleRevoke(t), newRoleRemove(t)},
+		Commands: []*cobra.Command{newRoleList(t), newRoleAllow(t), newRoleRevoke(t), newRoleBind(t), newRoleUnbind(t), newRoleRemove(t)},
 	})
 }
 
 func newRoleList(t *cli.Tool) *cobra.Command {
 	c := t.Command(cli.Spec{
 		Name:  "list",
-		Short: "List all roles with their rules",
+		Short: "List all roles with their rules and bindings",
 		Example: `  rollcall role list
   rollcall role list -o yaml`,
 		Call: func(c *cobra.Command, cl *client.Admin, _ []string) error {
@@ -47,7 +48,10 @@ func newRoleList(t *cli.Tool) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return t.Print(c.OutOrStdout(), roles, func(w io.Writer) { writeRoles(w, roles) })
+			return t.Print(c.OutOrStdout(), roles, func(w io.Writer) {
+				writeRoles(w, roles)
+				writeBindings(w, roles)
+			})
 		},
 	})
 	t.Watchable(c)

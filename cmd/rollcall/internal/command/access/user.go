@@ -29,8 +29,7 @@ others. From the first user on, all need credentials, unless --anonymous says ot
 			newUserList(t), newUserAdd(t), newUserPassword(t),
 			newUserChange(t, "disable", "Refuse a user until it is enabled", "disabled", url.Values{"disabled": {"true"}}),
 			newUserChange(t, "enable", "Accept a disabled user again", "enabled", url.Values{"disabled": {"false"}}),
-			newUserChange(t, "logout", "End all sessions of a user with its password", "ended the sessions of", url.Values{"logout": {"true"}}),
-			newUserGrant(t), newUserRevoke(t), newUserRemove(t), newUserImport(t),
+			newUserLogout(t), newUserGrant(t), newUserRevoke(t), newUserRemove(t), newUserImport(t),
 		},
 	})
 }
@@ -122,6 +121,32 @@ func newUserChange(t *cli.Tool, name, short, done string, change url.Values) *co
 		Example: fmt.Sprintf("  rollcall user %s ben\n  rollcall user %[1]s ben --context prod", name),
 		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
 			return printChange(t, c, done+" "+args[0], cl.ChangeUser(c.Context(), args[0], change))
+		},
+	})
+}
+
+func newUserLogout(t *cli.Tool) *cobra.Command {
+	return t.Command(cli.Spec{
+		Name:  "logout",
+		Args:  []cli.Arg{{Name: "NAME"}},
+		Short: "End all sessions of a user, or of an identity of a provider",
+		Long: `End all sessions that a user has begun with its password.
+
+PROVIDER/NAME or PROVIDER/SUBJECT ends those of an identity of a provider, and revokes the JWTs that it has
+now. Identities are not stored, so a misspelled name is no error and ends nothing. The identity can log
+in again as long as the provider accepts it and it has a binding.`,
+		Example: `  rollcall user logout ben
+  rollcall user logout corp/anna`,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			done := "ended the sessions of " + args[0]
+			if !strings.Contains(args[0], "/") {
+				return printChange(t, c, done, cl.ChangeUser(c.Context(), args[0], url.Values{"logout": {"true"}}))
+			}
+			if err := printChange(t, c, done, cl.LogoutIdentity(c.Context(), args[0])); err != nil {
+				return err
+			}
+			c.PrintErrln("note: identities are not stored, so a misspelled name ends nothing: `rollcall audit` shows the names")
+			return nil
 		},
 	})
 }

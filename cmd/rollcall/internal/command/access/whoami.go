@@ -44,7 +44,12 @@ type identity struct {
 }
 
 func (i identity) write(w io.Writer) {
-	cli.Printf(w, "user:\t%s\nserver:\t%s\nlogin:\t%s\n", cmp.Or(i.User, "(anonymous)"), i.Server, i.Login)
+	cli.Printf(w, "user:\t%s\n", cmp.Or(i.User, "(anonymous)"))
+	if i.Identity != nil {
+		cli.Printf(w, "provider:\t%s\n", i.Identity.Provider)
+		writeIdentity(w, i.Identity)
+	}
+	cli.Printf(w, "server:\t%s\nlogin:\t%s\n", i.Server, i.Login)
 	cli.Printf(w, "roles:\t%s\n", cmp.Or(strings.Join(i.Roles, ", "), "none"))
 	cli.Printf(w, "permissions:\t%s\n", cmp.Or(strings.Join(i.Permissions, ", "), "none"))
 	for _, r := range i.Rules {
@@ -61,11 +66,11 @@ func hasTokenVariable(t *cli.Tool) bool {
 
 // loginSource names the origin of the token that [cli.Tool.Token] has chosen.
 func loginSource(t *cli.Tool, s api.Session) string {
-	switch {
+	switch file, origin := t.TokenFile(); {
 	case hasTokenVariable(t):
 		return "the variable ROLLCALL_TOKEN"
-	case t.Profile != nil && t.Profile.TokenFile != "":
-		return "the token file of the context " + t.ContextName
+	case file != "":
+		return origin
 	case s.User == access.OperatorName:
 		return "the operator's token in the data directory of the node"
 	case s.User != "":

@@ -76,7 +76,8 @@ func watchSubscription(t *cli.Tool, c *cobra.Command, svc naming.ServiceKey, clu
 	}
 	cfg := client.DefaultConfig()
 	cfg.Servers, cfg.Namespace = []string{t.Server}, svc.Namespace
-	if cfg.Token, err = t.Token(c.Context(), admin); err != nil {
+	cfg.Token, cfg.TokenFile, err = t.Token(c.Context(), admin)
+	if err != nil {
 		return err
 	}
 	if at, _ := address.Parse(t.Server); at.Scheme == "https" {

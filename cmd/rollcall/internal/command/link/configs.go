@@ -41,7 +41,7 @@ func (o *command) reach(ctx context.Context, r link.Registry) (admin *client.Adm
 			continue
 		}
 		if r.Username == "" {
-			return admin.WithToken(r.Token), nil
+			return o.tool.WithToken(admin, r.Token, r.TokenFile)
 		}
 		return admin.WithNacosLogin(ctx, r.Username, r.Password)
 	}

@@ -34,10 +34,14 @@ func (o *command) connect(c *cobra.Command) (admins [2]*client.Admin, err error)
 		return admins, err
 	}
 	here.Servers = t.Servers
-	if here.Token, err = t.Token(ctx, anonymous); err != nil {
+	here.Token, here.TokenFile, err = t.Token(ctx, anonymous)
+	if err != nil {
 		return admins, err
 	}
-	admins[link.Here] = anonymous.WithToken(here.Token)
+	admins[link.Here], err = t.WithToken(anonymous, here.Token, here.TokenFile)
+	if err != nil {
+		return admins, err
+	}
 	if ids[link.Here], err = admins[link.Here].Identify(ctx); err != nil {
 		return admins, err
 	}

@@ -40,8 +40,8 @@ every instance to both sides, so that none is missing while its client reconnect
 With --check, the command only compares both sides. It exits with 1 if a difference lasts for 3 seconds.
 
 --username is a user of the other side. A session here expires, so give a link that runs for long a token
-from rollcall token add in ROLLCALL_TOKEN. Both need permission to read and write the services and
-configurations. The file of --ca may have the CAs of both sides.`
+from rollcall token add in ROLLCALL_TOKEN, or that of its workload in ROLLCALL_TOKEN_FILE. Both sides need
+permission to read and write the services and configurations. The file of --ca may have the CAs of both sides.`
 
 // command has the options of link.
 type command struct {

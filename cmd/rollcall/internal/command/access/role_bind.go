@@ -1,0 +1,83 @@
+package access
+
+import (
+	"cmp"
+	"errors"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"rollcall/api"
+	"rollcall/client"
+	"rollcall/cmd/rollcall/internal/cli"
+)
+
+func newRoleBind(t *cli.Tool) *cobra.Command {
+	var b api.Binding
+	return bindingCommand(t, &b, cli.Spec{
+		Name:  "bind",
+		Short: "Give a role to a group or to subjects of an identity provider",
+		Long: `Give a role to a group or to subjects of an identity provider. Without a binding, an identity has no
+permission. The change applies at once, also to present sessions. "rollcall auth test" shows the
+subject and the groups of a login.`,
+		Example: `  rollcall role bind shop-team --provider corp --group team-shop
+  rollcall role bind writer --provider kubernetes --subject 'system:serviceaccount:shop:*'`,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			return printChange(t, c, "changed "+args[0], cl.Bind(c.Context(), roleName(args[0]), b))
+		},
+	})
+}
+
+func newRoleUnbind(t *cli.Tool) *cobra.Command {
+	var b api.Binding
+	return bindingCommand(t, &b, cli.Spec{
+		Name:  "unbind",
+		Short: "Remove a binding from a role",
+		Long: `Remove a binding from a role, given as "role list" shows it. The change applies at once, also to present
+sessions. An identity keeps the role if another binding gives it.`,
+		Example: `  rollcall role unbind shop-team --provider corp --group team-shop
+  rollcall role unbind writer --provider kubernetes --subject 'system:serviceaccount:shop:*'`,
+		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
+			return printChange(t, c, "changed "+args[0], cl.Unbind(c.Context(), roleName(args[0]), b))
+		},
+	})
+}
+
+// bindingCommand adds the argument and the flags of a binding. Its --group hides the common option.
+func bindingCommand(t *cli.Tool, b *api.Binding, s cli.Spec) *cobra.Command {
+	s.Args, s.RequiredFlags = []cli.Arg{{Name: "ROLE"}}, "--provider NAME"
+	s.Check = func(c *cobra.Command, _ []string) error {
+		switch {
+		case b.Provider == "":
+			return cli.WithUsage(c, errors.New("--provider is missing"))
+		case (b.Group == "") == (b.Subject == ""):
+			return cli.WithUsage(c, errors.New("a binding has either --group or --subject: give one of them"))
+		}
+		return nil
+	}
+	c := t.Command(s)
+	c.Flags().StringVar(&b.Provider, "provider", "", "name of the identity provider")
+	c.Flags().StringVar(&b.Group, "group", "", "group at the provider")
+	c.Flags().StringVar(&b.Subject, "subject", "", "subject at the provider, in which * stands for any text")
+	return c
+}
+
+// writeBindings writes a further table if a role has bindings.
+func writeBindings(w io.Writer, roles []api.Role) {
+	var rows []api.BindingQuery
+	for _, r := range roles {
+		for _, b := range r.Bindings {
+			rows = append(rows, api.BindingQuery{Role: r.Name, Binding: b})
+		}
+	}
+	if len(rows) == 0 {
+		return
+	}
+	cli.Printf(w, "\n")
+	cli.Table[api.BindingQuery]{
+		{Header: "ROLE", Cell: func(r api.BindingQuery) any { return r.Role }},
+		{Header: "PROVIDER", Cell: func(r api.BindingQuery) any { return r.Provider }},
+		{Header: "GROUP", Cell: func(r api.BindingQuery) any { return cmp.Or(r.Group, "-") }},
+		{Header: "SUBJECT", Cell: func(r api.BindingQuery) any { return cmp.Or(r.Subject, "-") }},
+	}.Write(w, false, rows)
+}
