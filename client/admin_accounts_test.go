@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -54,4 +55,18 @@ func TestAdmin_ReadsTheAccountsOfNacos(t *testing.T) {
 		require.Equal(t, []string{"team", "anna"}, []string{got.Roles[0].Name, got.Roles[0].User})
 		require.Equal(t, api.Rule{Resource: "shop:*:*", Action: "rw"}, got.Permissions[0].Rule)
 	}
+}
+
+func TestAdmin_Providers_OfAnEarlierRelease_AreNone(t *testing.T) {
+	t.Parallel()
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusNotFound)
+		_ = json.NewEncoder(w).Encode(api.Error{Code: api.CodeNotFound, Text: "there is no route"})
+	}))
+	defer node.Close()
+	admin, err := client.NewAdmin(node.URL, "", "test")
+	require.NoError(t, err)
+	providers, err := admin.Providers(t.Context())
+	require.NoError(t, err)
+	require.Empty(t, providers)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 
@@ -16,6 +17,9 @@ const sessionCookie = "rollcall_session"
 // Providers returns the identity providers of the node. Only administrators see those of workloads.
 func (c *Admin) Providers(ctx context.Context) ([]api.Provider, error) {
 	list, err := callAPI[api.List[api.Provider]](ctx, c, http.MethodGet, "providers", nil, nil)
+	if e, ok := errors.AsType[*api.Error](err); ok && e.Code == api.CodeNotFound { // an earlier release has none
+		return nil, nil
+	}
 	return list.Items, err
 }
 

@@ -24,7 +24,7 @@ func findProvider(ctx context.Context, cl *client.Admin, name string) (api.Provi
 	if n := slices.IndexFunc(all, func(p api.Provider) bool { return p.Name == name }); n >= 0 {
 		return all[n], nil
 	}
-	next := "Start the nodes with --providers-file"
+	next := "Start the nodes with --providers-file; an older release needs an upgrade first"
 	if len(all) > 0 {
 		next = "Choose one of " + strings.Join(cli.NamesOf(all, func(p api.Provider) string { return p.Name }), ", ")
 	}
