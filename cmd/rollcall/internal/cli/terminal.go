@@ -83,9 +83,9 @@ func (e *Env) ReadLine(c *cobra.Command, prompt string) (string, error) {
 	line, err := awaitLine(c, term.NewTerminal(struct {
 		io.Reader
 		io.Writer
-	}{os.Stdin, c.ErrOrStderr()}, prompt).ReadLine)
+	}{os.Stdin, e.Err}, prompt).ReadLine) // the command's writer would escape the movements of the cursor
 	if line == "" {
-		c.PrintErr("\r\n")
+		_, _ = io.WriteString(e.Err, "\r\n")
 	}
 	return line, err
 }
