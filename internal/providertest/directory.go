@@ -64,7 +64,7 @@ func (d *Directory) Settings(name string, before ...string) string {
 }
 
 func (d *Directory) serve(conn net.Conn) {
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	for message, err := ber.ReadPacket(conn); err == nil; message, err = ber.ReadPacket(conn) {
 		for _, response := range d.answer(message.Children[1]) {
 			_, _ = conn.Write(sequence(ber.TagSequence, message.Children[0], response).Bytes()) // the next read fails too

@@ -13,7 +13,9 @@ import (
 func TestLink_WorksOnceAndForAShortTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := guarded(t)
-		isAdmin := func(token string) bool { return g.byToken(t.Context(), token, elsewhere).May(Admin, naming.ServiceKey{}) }
+		isAdmin := func(token string) bool {
+			return g.byToken(t.Context(), token, elsewhere).May(Admin, naming.ServiceKey{})
+		}
 		begin := func(link string) string {
 			token, _, _ := g.BeginLinkSession(link, elsewhere)
 			return token.Text
