@@ -92,6 +92,7 @@ const (
 
 	ProblemNodeRemoved        ProblemCode = "node-removed"
 	ProblemProvidersDiffer    ProblemCode = "providers-differ"
+	ProblemProviderDown       ProblemCode = "provider-down"
 	ProblemLinkGone           ProblemCode = "link-gone"
 	ProblemNoInstances        ProblemCode = "no-instances"
 	ProblemIncomplete         ProblemCode = "incomplete"

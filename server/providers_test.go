@@ -71,6 +71,12 @@ func logInAtIssuer(t *testing.T, n *Node, issuer *providertest.Issuer) (response
 	return callWith(t, n, "", "POST /rollcall/v1/session", api.Login{Provider: "corp", Secret: pending.Secret, Callback: issuer.Callback(pending.URL)})
 }
 
+func testLogin(t *testing.T, n *Node, login api.Login) string {
+	t.Helper()
+	response, _ := callWith(t, n, OperatorToken(n.cfg.DataDir, n.HTTPAddr()), "POST /rollcall/v1/providers/test", login)
+	return response
+}
+
 // nacosLogin returns the token of a login call, or else the response.
 func nacosLogin(t *testing.T, n *Node, name, password string) (token string, ttl int) {
 	t.Helper()
@@ -123,7 +129,7 @@ func TestProviders_BindingsDecide_AlsoForPresentLogins(t *testing.T) {
 	requireResponse(t, n, cookie, "GET /rollcall/v1/namespaces", `^403 .*"unbound"`)
 	administer(t, n, "PUT binding?role=shop&provider=corp&subject=u*", "^204")
 	requireResponse(t, n, cookie, publishInShop, "^200")
-	for _, name := range []string{"corp/anna", "corp/u1"} {
+	for _, name := range []string{"corp/Anna", "corp/u1"} {
 		administer(t, n, "DELETE sessions?identity="+name, "^204")
 		requireResponse(t, n, cookie, getSession, "^401")
 		_, cookie = logInAtIssuer(t, n, issuer)
@@ -159,11 +165,12 @@ func TestProviders_ManyGroups_FitIntoTheCookie_AndEachCanBeBoundLater(t *testing
 func TestProviders_WorkloadAndLocalUser_WorkAfterARestartWithoutTheIssuer(t *testing.T) {
 	t.Parallel()
 	issuer := providertest.NewIssuer(t)
-	cfg := providersConfig(t, issuer.Workloads("ci"))
+	cfg := providersConfig(t, issuer.Workloads("ci"), issuer.Workloads("shadowed"))
 	n := runNode(t, cfg)
 	administer(t, n, "PUT binding?role=writer&provider=ci&subject=job", "^204")
 	require.NoError(t, n.guard.AddUser(t.Context(), "ben", "password of ben", access.RoleWriter))
-	wait(t, func() bool { return exists(providerKeys(cfg.DataDir + "/provider-keys").path("ci")) })
+	keys := providerKeys(cfg.DataDir + "/provider-keys")
+	wait(t, func() bool { return exists(keys.path("ci")) && exists(keys.path("shadowed")) })
 	issuer.Close()
 	require.NoError(t, n.Close())
 
@@ -172,6 +179,7 @@ func TestProviders_WorkloadAndLocalUser_WorkAfterARestartWithoutTheIssuer(t *tes
 	exchanged, ttl := nacosLogin(t, n, "ben", jwt)
 	require.InDelta(t, 3300, ttl, 300, "it ends with the JWT")
 	requireResponse(t, n, exchanged, getSession, `"user":"ci/job"`)
+	require.Contains(t, testLogin(t, n, api.Login{Provider: "shadowed", Password: jwt}), "the provider ci accepts the token first")
 	local, _ := nacosLogin(t, n, "ben", "password of ben")
 	for _, token := range []string{jwt, exchanged, local} {
 		requireResponse(t, n, token, publishInShop, "^200")
@@ -182,10 +190,19 @@ func TestProviders_WorkloadAndLocalUser_WorkAfterARestartWithoutTheIssuer(t *tes
 	requireResponse(t, n, issuer.Token(providertest.Claims{"aud": "other"}), getSession, `^401 .*audience.*"provider-refused"`)
 	requireResponse(t, n, issuer.Token(providertest.Claims{"exp": 1}), getSession, `^401 .*"token-expired"`)
 
+	requireResponse(t, n, issuer.Token(providertest.Claims{"iss": issuer.URL + "/"}), getSession, `^401 .*no provider has the issuer`)
+	wait(t, func() bool {
+		response, _ := callWith(t, n, OperatorToken(n.cfg.DataDir, n.HTTPAddr()), "GET /rollcall/v1/overview", nil)
+		return strings.Contains(response, `"code":"provider-down"`)
+	})
+
+	early := issuer.Token(providertest.Claims{"iat": time.Now().Unix() + 20}) // by an issuer whose clock is ahead
 	administer(t, n, "DELETE sessions?identity=ci/job", "^204")
+	requireResponse(t, n, early, getSession, "^401")
+	require.Contains(t, testLogin(t, n, api.Login{Provider: "ci", Password: jwt}), "has ended the sessions of ci/job")
 	requireResponse(t, n, jwt, getSession, "^401")
 	requireResponse(t, n, exchanged, getSession, "^401")
-	requireResponse(t, n, issuer.Token(providertest.Claims{"iat": time.Now().Unix() + 1}), getSession, "^200")
+	requireResponse(t, n, issuer.Token(providertest.Claims{"iat": time.Now().Unix() + 31}), getSession, "^200")
 }
 
 func TestProviders_Directory_WorksWhereverAPasswordDoes(t *testing.T) {
@@ -220,8 +237,7 @@ func TestProviders_Directory_WorksWhereverAPasswordDoes(t *testing.T) {
 	requireResponse(t, n, token, getSession, "^401")
 	requireResponse(t, n, "", publishInShop+"&username=anna&password=right", "^403")
 
-	response, _ := callWith(t, n, OperatorToken(n.cfg.DataDir, n.HTTPAddr()), "POST /rollcall/v1/providers/test",
-		api.Login{Provider: "dir", User: "anna", Password: "changed"})
+	response := testLogin(t, n, api.Login{Provider: "dir", User: "anna", Password: "changed"})
 	require.Regexp(t, `bound as uid=Anna.*"groups":\["Team-Shop"\].*"roles":\["writer"\]`, response)
 
 	before = d.UserBinds.Load()
@@ -230,4 +246,7 @@ func TestProviders_Directory_WorksWhereverAPasswordDoes(t *testing.T) {
 	}
 	require.Less(t, d.UserBinds.Load()-before, int64(20), "the limit of the address applies before the bind")
 	administer(t, n, "DELETE binding?role=writer&provider=dir&group=team-SHOP", "^204")
+	administer(t, n, "GET audit?kind=role", `(?s)"action":"changed".*"action":"changed"`)
+	administer(t, n, "PUT binding?role=writer&provider=dir&subject=dir/anna", "^400 .*without dir/")
+	administer(t, n, "PUT binding?role=writer&provider=dir&group=cn=a,dc=example", "^400 .*first value of a DN")
 }

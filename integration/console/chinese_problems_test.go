@@ -57,6 +57,7 @@ func brokenOverviews() []api.Overview {
 		warning(api.ProblemDNSName, message.New("service.dns-name", "other", "Orders"), message.New("fix.rename-service", "command", command)),
 		warning(api.ProblemDNSNamespace, message.New("dns.unused", "namespace", "shop"), message.New("fix.correct-dns")),
 		warning(api.ProblemCertificate, message.New("node.certificate", "node", "n", "detail", fault), message.New("fix.renew-certificate")),
+		warning(api.ProblemProviderDown, message.New("providers.down", "node", "n", "provider", "corp"), message.New("fix.test-provider", "provider", "corp")),
 		warning(api.ProblemAuditLog, message.New("node.audit-log", "node", "n", "detail", fault), message.New("fix.free-audit-log")),
 	}
 	lost := faultyNodes()
@@ -94,6 +95,7 @@ func TestChinese_EachProblemIsTranslated(t *testing.T) {
 		api.ProblemOldDrain: "由 本机运维人员 于", api.ProblemDNSName: "与 Orders 相同", api.ProblemDNSNamespace: "shop 自启动以来",
 		api.ProblemCertificate: "证书会被客户端拒绝", api.ProblemAuditLog: "审计日志正在丢失记录", api.ProblemLocalSwitch: "使用本地值 23456",
 		api.ProblemMixedVersions: "各节点的版本不一致", api.ProblemAuthObserve: "任何人都能通过客户端接口",
+		api.ProblemProviderDown:    "未能使用身份提供方 corp",
 		api.ProblemProvidersDiffer: "n 上缺少 corp；corp 在 n2 上的设置与 n1 不同",
 	}
 	source, err := os.ReadFile("../../api/overview.go")

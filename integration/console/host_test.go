@@ -46,7 +46,7 @@ func TestHost_ShowsOneAddressAndDrainsAllOfIt(t *testing.T) {
 	b.fill("Reason", "kernel update")
 	b.shoot("host-drain")
 	b.click("Drain anyway")
-	b.sees("Reason: heap dump ("+ip+":8080); kernel update ("+ip+":8081)")
+	b.sees("Reason: heap dump (" + ip + ":8080); kernel update (" + ip + ":8081)")
 	b.sees(ip+" out of traffic. Do not stop yet.", "Drained · kernel update", "Waiting for integration 127.0.0.78")
 	b.check("host")
 	require.Equal(t, earlier, instancesOf(t, n)[0].Override.Drain)

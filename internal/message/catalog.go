@@ -33,6 +33,7 @@ var catalog = map[string]string{
 
 	// Problems of identity providers.
 	"providers.differ":   "the nodes have different identity providers: {differences:; }",
+	"providers.down":     "the last contact of {node} with the identity provider {provider} has failed",
 	"providers.missing":  "{provider} is missing on {nodes}",
 	"providers.settings": "{provider} has different settings on {nodes} than on {others}",
 
@@ -138,6 +139,7 @@ var catalog = map[string]string{
 	"fix.await-vote":        "wait: it gets one when it has caught up and has been healthy for 5 s",
 	"fix.undrain-node":      "finish its maintenance, or run `rollcall node undrain --server {address}`",
 	"fix.correct-secret":    "correct the secret file of {node} before the node restarts",
+	"fix.test-provider":     "run `rollcall auth test {provider}` at that node to see the cause",
 	"fix.align-providers":   "restart these nodes with the same version and --providers-file; until then, a login may work on some nodes only",
 	"fix.renew-certificate": "renew the files of --tls-cert and --tls-key; no restart is needed",
 	"fix.free-audit-log":    "free space for the file of --audit-log; the next written entry ends this warning",

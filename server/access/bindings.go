@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -57,12 +58,32 @@ func checkBinding(b api.Binding) error {
 	return nil
 }
 
+var distinguishedName = regexp.MustCompile(`^\w+=.+, *\w+=`)
+
+// checkMatchable refuses a binding that would match nobody because of a usual mistake.
+func (g *Guard) checkMatchable(b api.Binding) error {
+	directory := g.providers.Type(b.Provider) == api.ProviderLDAP
+	switch {
+	case directory && distinguishedName.MatchString(b.Group):
+		return invalid("group", fmt.Sprintf("group is %q: give only the first value of a DN, such as admins for cn=admins,dc=example", naming.Clip(b.Group)))
+	case directory && strings.HasPrefix(b.Subject, b.Provider+"/"):
+		return invalid("subject", fmt.Sprintf("subject is %q: give it without %s/", naming.Clip(b.Subject), b.Provider))
+	}
+	return g.providers.Require(b.Provider, "")
+}
+
+// bindingNote returns a change of a role for the audit. The record of a built-in role begins and ends with its bindings,
+// but the role does not.
+func bindingNote(role string, before, after any) *consistency.Note {
+	return &consistency.Note{Key: roleKey(role), Action: "changed", Before: before, After: after}
+}
+
 // Bind gives a role to a group or to subjects of one of this node's providers. It applies to present logins too.
 func (g *Guard) Bind(ctx context.Context, role string, b api.Binding) error {
 	if err := checkBinding(b); err != nil {
 		return err
 	}
-	if err := g.providers.Require(b.Provider, ""); err != nil {
+	if err := g.checkMatchable(b); err != nil {
 		return err
 	}
 	if err := g.router.WaitConsistent(ctx); err != nil {
@@ -74,7 +95,10 @@ func (g *Guard) Bind(ctx context.Context, role string, b api.Binding) error {
 	if all := decode[roleRecord](g.router.Record(roleKey(role))).Bindings; len(all) >= maxBindings && !all[bindingField(b)] {
 		return invalid("role", fmt.Sprintf("role %s has %d bindings, which is the limit: bind a group, or subjects with *", role, len(all)))
 	}
-	return g.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: []consistency.Field{field(true, "bindings", bindingField(b))}})
+	return g.router.Update(ctx, consistency.Update{
+		RecordKey: roleKey(role), Set: []consistency.Field{field(true, "bindings", bindingField(b))},
+		Note: bindingNote(role, nil, roleRecord{Bindings: map[string]bool{bindingField(b): true}}),
+	})
 }
 
 // Unbind removes a binding, in each spelling that its provider takes for the same. One that does not exist is an
@@ -87,16 +111,18 @@ func (g *Guard) Unbind(ctx context.Context, role string, b api.Binding) error {
 		return err
 	}
 	var fields []consistency.Field
+	removed := roleRecord{Bindings: make(map[string]bool)}
 	for text := range decode[roleRecord](g.router.Record(roleKey(role))).Bindings {
 		if g.fold(b.Provider, text) == g.fold(b.Provider, bindingField(b)) {
 			fields = append(fields, consistency.Field{Path: []string{"bindings", text}})
+			removed.Bindings[text] = true
 		}
 	}
 	if len(fields) == 0 {
 		text := fmt.Sprintf("role %q has no binding %q, so nothing changed: see `rollcall role list`", naming.Clip(role), bindingField(b))
 		return &naming.InvalidError{Fault: naming.FaultAccount, Rule: naming.RuleUnknown, Field: "binding", Text: text}
 	}
-	return g.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: fields})
+	return g.router.Update(ctx, consistency.Update{RecordKey: roleKey(role), Set: fields, Note: bindingNote(role, removed, nil)})
 }
 
 // fold returns a name as it is compared at a provider: directories ignore letter case.

@@ -23,14 +23,15 @@ type identityLogoutRecord struct {
 	AtMs int64 `json:"atMs"`
 }
 
-func (g *Guard) identityLogoutKey(provider, name string) consistency.RecordKey {
-	return consistency.RecordKey{Collection: collectionIdentityLogouts, Name: provider + "/" + g.fold(provider, name)}
+// identityLogoutKey ignores letter case at every provider: ending a login too many does no harm.
+func identityLogoutKey(provider, name string) consistency.RecordKey {
+	return consistency.RecordKey{Collection: collectionIdentityLogouts, Name: provider + "/" + strings.ToLower(name)}
 }
 
 // logoutsOf returns the times at which the logins of an identity were ended, by its name and by its subject.
 func (g *Guard) logoutsOf(id api.ProviderIdentity) (ms [2]int64) {
 	for n, name := range []string{id.Name, id.Subject} {
-		ms[n] = decode[identityLogoutRecord](g.router.Record(g.identityLogoutKey(id.Provider, name))).AtMs
+		ms[n] = decode[identityLogoutRecord](g.router.Record(identityLogoutKey(id.Provider, name))).AtMs
 	}
 	return ms
 }
@@ -41,7 +42,7 @@ func (g *Guard) loginOf(id api.ProviderIdentity) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
-// LogoutIdentity ends all logins of PROVIDER/NAME or PROVIDER/SUBJECT, and refuses the JWTs that were issued before.
+// LogoutIdentity ends all logins of PROVIDER/NAME or PROVIDER/SUBJECT, and refuses the JWTs that may have been issued before.
 // No identity is stored, so it cannot tell whether one has the name.
 func (g *Guard) LogoutIdentity(ctx context.Context, identity string) error {
 	from, name, _ := strings.Cut(identity, "/")
@@ -52,7 +53,7 @@ func (g *Guard) LogoutIdentity(ctx context.Context, identity string) error {
 		return err
 	}
 	return g.router.Update(ctx, consistency.Update{
-		RecordKey: g.identityLogoutKey(from, name), Set: []consistency.Field{field(time.Now().UnixMilli(), "atMs")},
+		RecordKey: identityLogoutKey(from, name), Set: []consistency.Field{field(time.Now().UnixMilli(), "atMs")},
 		Note: &consistency.Note{Key: userKey(identity), Action: "changed", After: map[string]string{"sessions": "ended"}},
 	})
 }
@@ -98,7 +99,7 @@ func (g *Guard) byWorkloadToken(ctx context.Context, token string) *Caller {
 	c := g.identified(func() api.ProviderIdentity { return w.ProviderIdentity }, func() bool {
 		ms := g.logoutsOf(w.ProviderIdentity)
 		last := max(ms[0], ms[1])
-		return last != 0 && !w.Issued.After(time.UnixMilli(last))
+		return last != 0 && !w.Issued.After(time.UnixMilli(last).Add(provider.ClockSkew))
 	})
 	c.expires = w.Expires
 	return c

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"time"
 
 	"rollcall/api"
@@ -119,8 +120,25 @@ func (g *Guard) TestLogin(ctx context.Context, l api.Login) (api.LoginTest, erro
 		return api.LoginTest{}, err
 	}
 	id, steps, err := g.providers.Test(ctx, l)
+	if err == nil && g.providers.Type(l.Provider) == api.ProviderJWT {
+		err = g.checkAsRequest(ctx, l)
+	}
 	if err != nil {
 		return api.LoginTest{Steps: steps, Failure: err.Error(), Roles: []string{}}, nil //nolint:nilerr // the failure is the result
 	}
 	return api.LoginTest{Steps: steps, Identity: &id, Roles: g.boundRoles(id)}, nil
+}
+
+// checkAsRequest returns why a request with a JWT that is valid at a provider would not count as that provider's.
+func (g *Guard) checkAsRequest(ctx context.Context, l api.Login) error {
+	switch c := g.byWorkloadToken(ctx, l.Password); {
+	case c.identity == nil:
+		return c.rights().why
+	case c.identity().Provider != l.Provider:
+		return fmt.Errorf("the provider %s accepts the token first: give each provider its own audience", c.identity().Provider)
+	case !c.rights().why.Known:
+		const text = "an administrator has ended the sessions of %s: it needs a token whose claim iat is more than %v later"
+		return fmt.Errorf(text, c.Name, provider.ClockSkew)
+	}
+	return nil
 }

@@ -18,7 +18,6 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 	lru "github.com/hashicorp/golang-lru/v2"
-	"golang.org/x/time/rate"
 
 	"rollcall/api"
 	"rollcall/internal/textfile"
@@ -33,10 +32,9 @@ var errNoEntry = errors.New("the directory has no such user")
 // directory is an LDAP provider. Each login has a connection of its own.
 type directory struct {
 	Config
-	log      *slog.Logger
-	warnings rate.Sometimes
-	key      []byte                      // of this process, for refused
-	refused  *lru.Cache[string, refusal] // by the MAC of an entry and a password
+	health  *health
+	key     []byte                      // of this process, for refused
+	refused *lru.Cache[string, refusal] // by the MAC of an entry and a password
 }
 
 // refusal is a failed bind.
@@ -46,7 +44,7 @@ type refusal struct {
 }
 
 func newDirectory(c Config, log *slog.Logger) *directory {
-	d := &directory{Config: c, log: log, warnings: rate.Sometimes{Interval: time.Minute}, key: []byte(rand.Text())}
+	d := &directory{Config: c, health: newHealth(log), key: []byte(rand.Text())}
 	d.refused, _ = lru.New[string, refusal](10_000) // fails only for a size of 0
 	return d
 }
@@ -84,11 +82,13 @@ func (d *directory) check(ctx context.Context, name, password string, t *trace) 
 	for _, server := range d.Servers {
 		id, err = d.ask(ctx, server, name, password, t)
 		if !errors.Is(err, ErrUnavailable) {
-			break
+			d.health.record(nil)
+			return id, err
 		}
 		t.step("%s: %v", server, err)
-		d.warnings.Do(func() { d.log.Warn("cannot use an LDAP server", "server", server, "err", err) })
+		d.health.warn("cannot use an LDAP server", fmt.Errorf("%s: %w", server, err))
 	}
+	d.health.record(err)
 	return id, err
 }
 

@@ -69,4 +69,5 @@ func TestCheckPassword_ServerThatHangs_GivesWayToTheNext(t *testing.T) {
 	_, err := s.CheckPassword(t.Context(), "anna", "right")
 	require.ErrorIs(t, err, ErrUnavailable)
 	require.Equal(t, binds, d.UserBinds.Load())
+	require.Equal(t, []string{"dir"}, s.Unavailable())
 }

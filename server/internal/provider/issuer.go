@@ -34,7 +34,7 @@ const (
 type issuer struct {
 	Config
 	store  KeyStore
-	log    *slog.Logger
+	health *health
 	client *http.Client
 
 	discovered atomic.Pointer[oidc.Provider]
@@ -51,7 +51,7 @@ type storedKeys struct {
 }
 
 func newIssuer(c Config, store KeyStore, log *slog.Logger) *issuer {
-	i := &issuer{Config: c, store: store, log: log, unknownIDs: rate.NewLimiter(rate.Every(fetchInterval), 1)}
+	i := &issuer{Config: c, store: store, health: newHealth(log), unknownIDs: rate.NewLimiter(rate.Every(fetchInterval), 1)}
 	i.client = &http.Client{
 		Transport: transport{c}, Timeout: c.Timeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // requests have credentials
@@ -93,24 +93,17 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func (i *issuer) maintain(ctx context.Context) {
-	for failed := false; ; {
-		_, err, _ := i.fetching.Do("", func() (any, error) { return nil, i.fetch(ctx) })
-		pause := keysLifetime
-		switch {
-		case ctx.Err() != nil:
-			return
-		case err != nil && !failed:
-			i.log.Warn("cannot get the keys of an identity provider", "err", err, "knownKeys", len(*i.keys.Load()))
-		case err == nil && failed:
-			i.log.Info("got the keys of an identity provider")
-		}
-		if failed = err != nil; failed {
-			pause = fetchInterval
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
+	for {
+		_, _, _ = i.fetching.Do("", func() (any, error) { return nil, i.fetch(ctx) }) // health has the error
+		for range keysLifetime / fetchInterval {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(fetchInterval):
+			}
+			if i.health.down.Load() {
+				break
+			}
 		}
 	}
 }
@@ -143,7 +136,12 @@ func (i *issuer) keysFor(ctx context.Context, id string, t *trace) (keySet, erro
 }
 
 // fetch replaces the keys, also on disk. After an error the last keys stay.
-func (i *issuer) fetch(ctx context.Context) error {
+func (i *issuer) fetch(ctx context.Context) (err error) {
+	defer func() {
+		if ctx.Err() == nil {
+			i.health.record(err)
+		}
+	}()
 	if i.KeysFile != "" {
 		keys, err := readKeysFile(i.KeysFile)
 		if err == nil {
@@ -165,7 +163,7 @@ func (i *issuer) fetch(ctx context.Context) error {
 		return nil
 	}
 	if err := i.store.Write(i.Name, encoded); err != nil {
-		i.log.Warn("cannot store the keys of an identity provider", "err", err)
+		i.health.warn("cannot store the keys of an identity provider", err)
 	}
 	return nil
 }

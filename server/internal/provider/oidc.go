@@ -30,6 +30,9 @@ func (s *Set) Begin(ctx context.Context, start api.LoginStart) (api.PendingLogin
 	i, secret := s.issuer(start.Provider), rand.Text()
 	config, _, err := i.oauth(ctx)
 	if err != nil {
+		if ctx.Err() == nil {
+			i.health.record(err)
+		}
 		return api.PendingLogin{}, err
 	}
 	state := i.derive("state", secret)
@@ -47,8 +50,12 @@ func (s *Set) Finish(ctx context.Context, l api.Login) (api.ProviderIdentity, er
 	}
 	i := s.issuer(l.Provider)
 	id, err := i.finish(ctx, l, nil)
-	if errors.Is(err, ErrUnavailable) {
-		i.log.Warn("cannot finish a login", "err", err)
+	switch {
+	case ctx.Err() != nil:
+	case err == nil || errors.Is(err, ErrUnavailable):
+		i.health.record(err)
+	default:
+		i.health.warn("a login at an identity provider has failed", err)
 	}
 	return id, err
 }

@@ -16,8 +16,8 @@ import (
 	"rollcall/api"
 )
 
-// clockSkew is the time by which the clock of an issuer may be ahead. The library alone allows five minutes.
-const clockSkew = 30 * time.Second
+// ClockSkew is the time by which the clock of an issuer may be ahead. The library alone allows five minutes.
+const ClockSkew = 30 * time.Second
 
 // Workload is the owner of a valid JWT.
 type Workload struct {
@@ -25,36 +25,34 @@ type Workload struct {
 	Issued, Expires time.Time // Issued is zero if the token does not tell
 }
 
-// issuersOf returns the providers of workloads that a token names as its issuer.
-func (s *Set) issuersOf(token string) (out []*issuer) {
-	if len(s.issuers) == 0 {
-		return nil
-	}
+// issuerOf returns the issuer that a token names; empty for any other text, and for the tokens of Rollcall and Nacos.
+func issuerOf(token string) string {
 	var named jwt.RegisteredClaims
 	_, _, _ = jwt.NewParser().ParseUnverified(token, &named) // a malformed token names none
-	for _, i := range s.issuers {
-		if i.Type == api.ProviderJWT && i.Issuer == named.Issuer {
-			out = append(out, i)
-		}
-	}
-	return out
+	return named.Issuer
 }
 
-// Recognizes reports whether a text is a JWT that claims to come from a provider of workloads.
-func (s *Set) Recognizes(token string) bool { return len(s.issuersOf(token)) > 0 }
+// Recognizes reports whether a text is the JWT of an issuer, and this node has providers of workloads.
+func (s *Set) Recognizes(token string) bool {
+	return slices.ContainsFunc(s.issuers, func(i *issuer) bool { return i.Type == api.ProviderJWT }) && issuerOf(token) != ""
+}
 
 // VerifyToken returns the owner of a JWT. Of several providers with its issuer, the first that accepts it applies.
 // It blocks only to fetch the keys for an unknown key id.
 func (s *Set) VerifyToken(ctx context.Context, token string) (Workload, error) {
 	var errs []error
-	for _, i := range s.issuersOf(token) {
+	named := issuerOf(token)
+	for _, i := range s.issuers {
+		if i.Type != api.ProviderJWT || i.Issuer != named {
+			continue
+		}
 		w, err := i.workload(ctx, token, nil)
 		if err == nil {
 			return w, nil
 		}
 		errs = append(errs, err)
 	}
-	return Workload{}, cmp.Or(errors.Join(errs...), errors.New("no provider has the issuer of the token"))
+	return Workload{}, cmp.Or(errors.Join(errs...), fmt.Errorf("no provider has the issuer of the token, %.200q", named))
 }
 
 func (i *issuer) workload(ctx context.Context, token string, t *trace) (Workload, error) {
@@ -78,7 +76,7 @@ func (i *issuer) verify(ctx context.Context, token, audience string, t *trace) (
 		return nil, nil, fmt.Errorf("the algorithm of the token is %s: it must be one of %s", parsed.Method.Alg(), strings.Join(algorithms, ", "))
 	case named.ExpiresAt == nil:
 		return nil, nil, errors.New("the token has no expiry")
-	case named.NotBefore != nil && time.Until(named.NotBefore.Time) > clockSkew:
+	case named.NotBefore != nil && time.Until(named.NotBefore.Time) > ClockSkew:
 		return nil, nil, fmt.Errorf("the token is not valid before %s: check the clocks", named.NotBefore.UTC().Format(time.RFC3339))
 	}
 	t.step("the token has the issuer %q and the audience %q", named.Issuer, []string(named.Audience))

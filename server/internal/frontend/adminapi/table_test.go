@@ -42,6 +42,7 @@ func TestTable_DeniesByDefault(t *testing.T) {
 	require.ElementsMatch(t, []string{
 		"GET /livez", "GET /readyz", "GET /openapi.yaml", "GET /rollcall/v1/ca", "GET /rollcall/v1/proof",
 		"GET /rollcall/v1/session", "POST /rollcall/v1/session", "DELETE /rollcall/v1/session",
+		"GET /rollcall/v1/providers", "POST /rollcall/v1/session/start",
 	}, public)
 }
 

@@ -61,7 +61,7 @@ type share struct {
 	TracksOutages bool          // false in release 8d5923b
 	Unreached     []string      // the nodes that do not answer it
 	Auth          string        // its --auth; empty in release 8d5923b
-	Files         []api.Problem // of its certificate and its audit log
+	Files         []api.Problem // of its certificate, its audit log and its identity providers
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.

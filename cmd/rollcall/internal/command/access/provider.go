@@ -51,7 +51,7 @@ func askForCallback(t *cli.Tool, c *cobra.Command, cl *client.Admin, provider st
 		return api.Login{}, err
 	}
 	cli.Printf(c.ErrOrStderr(), "Open this address in a browser, on any machine:\n\n  %s\n\nAfter the login, the console shows a text.\n", pending.URL)
-	callback, err := t.ReadLine(c, "Paste it, or the address of that page: ")
+	callback, err := t.ReadLine(c, "Paste it here: ")
 	if err == nil && callback == "" {
 		err = errors.New("nothing was pasted: run the command again")
 	}

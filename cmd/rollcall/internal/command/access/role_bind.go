@@ -2,6 +2,7 @@ package access
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io"
 
@@ -13,8 +14,7 @@ import (
 )
 
 func newRoleBind(t *cli.Tool) *cobra.Command {
-	var b api.Binding
-	return bindingCommand(t, &b, cli.Spec{
+	return bindingCommand(t, (*client.Admin).Bind, cli.Spec{
 		Name:  "bind",
 		Short: "Give a role to a group or to subjects of an identity provider",
 		Long: `Give a role to a group or to subjects of an identity provider. Without a binding, an identity has no
@@ -22,43 +22,56 @@ permission. The change applies at once, also to present sessions. "rollcall auth
 subject and the groups of a login.`,
 		Example: `  rollcall role bind shop-team --provider corp --group team-shop
   rollcall role bind writer --provider kubernetes --subject 'system:serviceaccount:shop:*'`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
-			return printChange(t, c, "changed "+args[0], cl.Bind(c.Context(), roleName(args[0]), b))
-		},
 	})
 }
 
 func newRoleUnbind(t *cli.Tool) *cobra.Command {
-	var b api.Binding
-	return bindingCommand(t, &b, cli.Spec{
+	return bindingCommand(t, (*client.Admin).Unbind, cli.Spec{
 		Name:  "unbind",
 		Short: "Remove a binding from a role",
 		Long: `Remove a binding from a role, given as "role list" shows it. The change applies at once, also to present
 sessions. An identity keeps the role if another binding gives it.`,
 		Example: `  rollcall role unbind shop-team --provider corp --group team-shop
   rollcall role unbind writer --provider kubernetes --subject 'system:serviceaccount:shop:*'`,
-		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
-			return printChange(t, c, "changed "+args[0], cl.Unbind(c.Context(), roleName(args[0]), b))
-		},
 	})
 }
 
-// bindingCommand adds the argument and the flags of a binding. Its --group hides the common option.
-func bindingCommand(t *cli.Tool, b *api.Binding, s cli.Spec) *cobra.Command {
+// bindingCommand completes a command that applies change to each binding of its flags. Its --group hides
+// the common option.
+func bindingCommand(t *cli.Tool, change func(*client.Admin, context.Context, string, api.Binding) error, s cli.Spec) *cobra.Command {
+	var (
+		provider         string
+		groups, subjects []string
+	)
 	s.Args, s.RequiredFlags = []cli.Arg{{Name: "ROLE"}}, "--provider NAME"
 	s.Check = func(c *cobra.Command, _ []string) error {
 		switch {
-		case b.Provider == "":
+		case provider == "":
 			return cli.WithUsage(c, errors.New("--provider is missing"))
-		case (b.Group == "") == (b.Subject == ""):
+		case (len(groups) == 0) == (len(subjects) == 0):
 			return cli.WithUsage(c, errors.New("a binding has either --group or --subject: give one of them"))
 		}
 		return nil
 	}
+	s.Call = func(c *cobra.Command, cl *client.Admin, args []string) error {
+		var bindings []api.Binding
+		for _, group := range groups {
+			bindings = append(bindings, api.Binding{Provider: provider, Group: group})
+		}
+		for _, subject := range subjects {
+			bindings = append(bindings, api.Binding{Provider: provider, Subject: subject})
+		}
+		for _, b := range bindings {
+			if err := change(cl, c.Context(), roleName(args[0]), b); err != nil {
+				return err
+			}
+		}
+		return t.Confirm(c, "changed "+args[0], nil)
+	}
 	c := t.Command(s)
-	c.Flags().StringVar(&b.Provider, "provider", "", "name of the identity provider")
-	c.Flags().StringVar(&b.Group, "group", "", "group at the provider")
-	c.Flags().StringVar(&b.Subject, "subject", "", "subject at the provider, in which * stands for any text")
+	c.Flags().StringVar(&provider, "provider", "", "name of the identity provider")
+	c.Flags().StringArrayVar(&groups, "group", nil, "group at the provider; repeat it for several")
+	c.Flags().StringArrayVar(&subjects, "subject", nil, "subject at the provider, in which * stands for any text; repeat it for several")
 	return c
 }
 

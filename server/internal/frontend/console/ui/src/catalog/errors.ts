@@ -304,12 +304,12 @@ export const errors: Record<string, Wording> = {
     '本节点未配置身份提供方{value}。请检查名称，以及各节点的 `--providers-file`。',
   ],
   'PUT binding invalid.group': [
-    'A group has at most 512 bytes, no spaces around it, no control characters and no `*`. Bind each group.',
-    '用户组最多 512 字节，前后不能有空格，也不能包含控制字符或 `*`。请逐个绑定用户组。',
+    'A group has at most 512 bytes, no spaces around it, no control characters and no `*`, and is not a whole DN. Bind each group.',
+    '用户组最多 512 字节，前后不能有空格，不能包含控制字符或 `*`，也不能是完整的 DN。请逐个绑定用户组。',
   ],
   'invalid.subject': [
-    'A subject has at most 512 bytes, no spaces around it and no control characters.',
-    '主体标识最多 512 字节，前后不能有空格，也不能包含控制字符。',
+    'A subject has at most 512 bytes, no spaces around it, no control characters, and no provider as its prefix.',
+    '主体标识最多 512 字节，前后不能有空格，不能包含控制字符，也不能带提供方前缀。',
   ],
   'PUT binding invalid.role': [
     'The role has as many bindings as it may. Bind a group, or subjects with `*`.',

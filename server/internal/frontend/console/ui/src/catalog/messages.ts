@@ -27,6 +27,7 @@ export const templates: Record<string, string> = {
   'cluster.incomplete': '未收到 {nodes} 的报告，无法得知其上的订阅者和健康检查是否有问题',
 
   'providers.differ': '各节点的身份提供方不一致：{differences:；}',
+  'providers.down': '{node} 上次未能使用身份提供方 {provider}',
   'providers.missing': '{nodes} 上缺少 {provider}',
   'providers.settings': '{provider} 在 {nodes} 上的设置与 {others} 不同',
 
@@ -124,6 +125,7 @@ export const templates: Record<string, string> = {
   'fix.await-start': `若节点刚启动，请稍候；其他原因参见${failures}`,
   'fix.await-vote': '请稍候：追上主节点并保持健康 5 秒后即可获得投票权',
   'fix.undrain-node': '完成该节点的维护，或执行 `rollcall node undrain --server {address}`',
+  'fix.test-provider': '在该节点上执行 `rollcall auth test {provider}` 查看原因',
   'fix.align-providers': '使用相同的版本和 `--providers-file` 重启这些节点；在此之前，登录可能只在部分节点上有效',
   'fix.correct-secret': '在 {node} 重启之前修正其密钥文件',
   'fix.renew-certificate': '更新 `--tls-cert` 和 `--tls-key` 指向的文件，无需重启',

@@ -36,7 +36,7 @@ export function FailureNotice({ of, retry }: { of: Failure | undefined; retry?: 
   return (
     <Notice
       tone="bad"
-      title={translate(failures, code)}
+      title={of.body.reason === 'provider-down' ? common.providerDown : translate(failures, code)}
       actions={mayPass && retry && <Button onClick={retry}>{common.retry}</Button>}
     >
       <FailureText of={of} />

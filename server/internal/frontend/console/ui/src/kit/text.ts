@@ -10,6 +10,7 @@ export const common = messages({
   undo: ['Undo', '撤销'],
   copy: ['Copy', '复制'],
   copyNamespace: ['Copy the namespace ID', '复制命名空间 ID'],
+  providerDown: ['Login is not possible now', '暂时无法登录'],
   chooseFile: ['Choose a file', '选择文件'],
   copied: ['Copied', '已复制'],
   details: ['Technical details', '技术详情'],

@@ -18,6 +18,7 @@ export const titles = messages({
   'node-not-ready': ['A node is not ready', '节点未就绪'],
   'node-no-vote': ['A node has no vote yet', '节点尚无投票权'],
   'node-secret': ['A secret is faulty', '密钥有误'],
+  'provider-down': ['An identity provider is unavailable', '身份提供方不可用'],
   'providers-differ': ['Logins depend on the node', '登录结果因节点而异'],
   'link-gone': ['A link to another registry has gone', '与其他注册中心的同步已中断'],
   'no-instances': ['Callers have no instance', '调用方没有可用实例'],

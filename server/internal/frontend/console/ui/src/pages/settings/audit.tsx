@@ -132,7 +132,7 @@ export function Audit() {
                   {
                     title: t.change,
                     cell: (l) => (
-                      <Described by={subject(l)}>{t.did(translate(kinds, l.kind), translate(actions, actionOf(l)))}</Described>
+                      <Described by={subject(l)}>{t.did(translate(kinds, l.kind), translate(actions, l.action))}</Described>
                     ),
                   },
                   { title: t.values, cell: (l) => <Values of={l} /> },
@@ -157,10 +157,6 @@ export function Audit() {
     </>
   )
 }
-
-/** The first binding of a built-in role creates its record, but not the role. */
-const actionOf = (l: AuditLine) =>
-  l.kind === 'role' && l.action === 'created' && Object.keys(l.after ?? {}).join() === 'bindings' ? 'changed' : l.action
 
 /** Names the changed thing, without the parts that have their defaults. */
 const subject = (l: AuditLine) =>
