@@ -190,7 +190,7 @@ func TestProviders_WorkloadAndLocalUser_WorkAfterARestartWithoutTheIssuer(t *tes
 	requireResponse(t, n, issuer.Token(providertest.Claims{"aud": "other"}), getSession, `^401 .*audience.*"provider-refused"`)
 	requireResponse(t, n, issuer.Token(providertest.Claims{"exp": 1}), getSession, `^401 .*"token-expired"`)
 
-	requireResponse(t, n, issuer.Token(providertest.Claims{"iss": issuer.URL + "/"}), getSession, `^401 .*no provider has the issuer`)
+	requireResponse(t, n, issuer.Token(providertest.Claims{"iss": issuer.URL + "/"}), getSession, `^401 .*no provider of type jwt has the issuer`)
 	wait(t, func() bool {
 		response, _ := callWith(t, n, OperatorToken(n.cfg.DataDir, n.HTTPAddr()), "GET /rollcall/v1/overview", nil)
 		return strings.Contains(response, `"code":"provider-down"`)
@@ -249,4 +249,7 @@ func TestProviders_Directory_WorksWhereverAPasswordDoes(t *testing.T) {
 	administer(t, n, "GET audit?kind=role", `(?s)"action":"changed".*"action":"changed"`)
 	administer(t, n, "PUT binding?role=writer&provider=dir&subject=dir/anna", "^400 .*without dir/")
 	administer(t, n, "PUT binding?role=writer&provider=dir&group=cn=a,dc=example", "^400 .*first value of a DN")
+	administer(t, n, "PUT binding?role=writer&provider=dir&group=CN=a", "^400 .*first value of a DN")
+	administer(t, n, "PUT binding?role=writer&provider=dir&subject=uid=a,dc=example", "^400 .*not a DN")
+	administer(t, n, "PUT binding?role=writer&provider=dir&subject=DIR/a", "^400 .*without dir/")
 }

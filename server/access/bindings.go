@@ -58,7 +58,7 @@ func checkBinding(b api.Binding) error {
 	return nil
 }
 
-var distinguishedName = regexp.MustCompile(`^\w+=.+, *\w+=`)
+var distinguishedName = regexp.MustCompile(`(?i)^(cn|uid|ou)=|^\w+=.+, *\w+=`)
 
 // checkMatchable refuses a binding that would match nobody because of a usual mistake.
 func (g *Guard) checkMatchable(b api.Binding) error {
@@ -66,7 +66,9 @@ func (g *Guard) checkMatchable(b api.Binding) error {
 	switch {
 	case directory && distinguishedName.MatchString(b.Group):
 		return invalid("group", fmt.Sprintf("group is %q: give only the first value of a DN, such as admins for cn=admins,dc=example", naming.Clip(b.Group)))
-	case directory && strings.HasPrefix(b.Subject, b.Provider+"/"):
+	case directory && distinguishedName.MatchString(b.Subject):
+		return invalid("subject", fmt.Sprintf("subject is %q: give the name with which the user logs in, not a DN", naming.Clip(b.Subject)))
+	case directory && strings.HasPrefix(strings.ToLower(b.Subject), strings.ToLower(b.Provider)+"/"):
 		return invalid("subject", fmt.Sprintf("subject is %q: give it without %s/", naming.Clip(b.Subject), b.Provider))
 	}
 	return g.providers.Require(b.Provider, "")

@@ -52,7 +52,7 @@ func (s *Set) VerifyToken(ctx context.Context, token string) (Workload, error) {
 		}
 		errs = append(errs, err)
 	}
-	return Workload{}, cmp.Or(errors.Join(errs...), fmt.Errorf("no provider has the issuer of the token, %.200q", named))
+	return Workload{}, cmp.Or(errors.Join(errs...), fmt.Errorf("no provider of type jwt has the issuer of the token, %.200q", named))
 }
 
 func (i *issuer) workload(ctx context.Context, token string, t *trace) (Workload, error) {

@@ -59,8 +59,8 @@ func TestVerifyToken_RefusesEachInvalidToken(t *testing.T) {
 	for name, c := range map[string]struct{ token, want string }{
 		"wrong audience":     {with("aud", "other"), "expected audience"},
 		"no audience":        {with("aud", nil), "expected audience"},
-		"wrong issuer":       {with("iss", issuer.URL+"/"), "no provider has the issuer"},
-		"ID token":           {other.Token(nil), "no provider has the issuer"},
+		"wrong issuer":       {with("iss", issuer.URL+"/"), "no provider of type jwt has the issuer"},
+		"ID token":           {other.Token(nil), "no provider of type jwt has the issuer"},
 		"wrong signature":    {changed[:strings.LastIndex(changed, ".")] + valid[strings.LastIndex(valid, "."):], "failed to verify signature"},
 		"key of another":     {other.Token(providertest.Claims{"iss": issuer.URL}), "no key with the id"},
 		"public key as HMAC": {forged(jwt.SigningMethodHS256, public), "the algorithm of the token is HS256"},

@@ -54,8 +54,8 @@ func TestLogin_OpenIDConnect_NeedsABinding_AndEndsWithIt(t *testing.T) {
 	admin.Expect("role bind"+binding+" --subject u1", 2, "either --group or --subject")
 	admin.Expect("role bind typo --provider corp --group a", 1, "no such role")
 	require.NotContains(t, admin.OK("role", "list"), "PROVIDER")
-	admin.Expect("role bind"+binding+" --group b", 0, "changed admin")
-	admin.Expect("role unbind admin --provider corp --group b", 0, "changed admin")
+	admin.Expect("role bind"+binding, 0, "changed admin")
+	admin.Expect("role unbind"+binding+" --group b", 2, "one command for each binding")
 	require.Regexp(t, `\n\nROLE +PROVIDER +GROUP +SUBJECT\nROLE_ADMIN +corp +team-shop +-\n$`, admin.OK("role", "list"))
 
 	require.NoError(t, withBrowser(t, anna, login, issuer.Callback).Err)

@@ -36,12 +36,12 @@ sessions. An identity keeps the role if another binding gives it.`,
 	})
 }
 
-// bindingCommand completes a command that applies change to each binding of its flags. Its --group hides
+// bindingCommand completes a command that applies change to the binding of its flags. Its --group hides
 // the common option.
 func bindingCommand(t *cli.Tool, change func(*client.Admin, context.Context, string, api.Binding) error, s cli.Spec) *cobra.Command {
 	var (
 		provider         string
-		groups, subjects []string
+		groups, subjects []string // lists, so that a second value does not silently replace the first
 	)
 	s.Args, s.RequiredFlags = []cli.Arg{{Name: "ROLE"}}, "--provider NAME"
 	s.Check = func(c *cobra.Command, _ []string) error {
@@ -50,28 +50,19 @@ func bindingCommand(t *cli.Tool, change func(*client.Admin, context.Context, str
 			return cli.WithUsage(c, errors.New("--provider is missing"))
 		case (len(groups) == 0) == (len(subjects) == 0):
 			return cli.WithUsage(c, errors.New("a binding has either --group or --subject: give one of them"))
+		case len(groups)+len(subjects) > 1:
+			return cli.WithUsage(c, errors.New("--group or --subject is repeated: run one command for each binding"))
 		}
 		return nil
 	}
 	s.Call = func(c *cobra.Command, cl *client.Admin, args []string) error {
-		var bindings []api.Binding
-		for _, group := range groups {
-			bindings = append(bindings, api.Binding{Provider: provider, Group: group})
-		}
-		for _, subject := range subjects {
-			bindings = append(bindings, api.Binding{Provider: provider, Subject: subject})
-		}
-		for _, b := range bindings {
-			if err := change(cl, c.Context(), roleName(args[0]), b); err != nil {
-				return err
-			}
-		}
-		return t.Confirm(c, "changed "+args[0], nil)
+		b := api.Binding{Provider: provider, Group: cmp.Or(groups...), Subject: cmp.Or(subjects...)}
+		return printChange(t, c, "changed "+args[0], change(cl, c.Context(), roleName(args[0]), b))
 	}
 	c := t.Command(s)
 	c.Flags().StringVar(&provider, "provider", "", "name of the identity provider")
-	c.Flags().StringArrayVar(&groups, "group", nil, "group at the provider; repeat it for several")
-	c.Flags().StringArrayVar(&subjects, "subject", nil, "subject at the provider, in which * stands for any text; repeat it for several")
+	c.Flags().StringArrayVar(&groups, "group", nil, "`name` of a group at the provider")
+	c.Flags().StringArrayVar(&subjects, "subject", nil, "`subject` at the provider, in place of --group; * stands for any text")
 	return c
 }
 
