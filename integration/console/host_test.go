@@ -42,7 +42,7 @@ func TestHost_ShowsOneAddressAndDrainsAllOfIt(t *testing.T) {
 	earlier := instancesOf(t, n)[0].Override.Drain
 	b.sees("1 instance out of traffic. Do not stop yet.", "1 instance of this host is not drained.")
 	b.click("Drain all…")
-	b.sees("This takes 1 instance out of traffic", "No instance will be left in traffic in: cart", "1 instance is drained already")
+	b.sees("This takes 1 instance out of traffic", "No instance will be left in traffic in:", "cart (DEFAULT_GROUP)", "1 instance is drained already")
 	b.fill("Reason", "kernel update")
 	b.shoot("host-drain")
 	b.click("Drain anyway")

@@ -75,7 +75,12 @@ function Plan({ of: { items, emptied, leftOut, copies } }: { of: DrainResult }) 
       </p>
       {emptied && (
         <Notice tone="warn" title={t.emptied}>
-          <Text whole>{emptied.map((s) => s.service).join(', ')}</Text>
+          {emptied.map((s) => (
+            <p key={[s.namespace, s.group, s.service].join('/')} class="row">
+              <Text whole>{`${s.service} (${s.group})`}</Text>
+              <NamespaceBadge id={s.namespace} />
+            </p>
+          ))}
         </Notice>
       )}
       {leftOut && <Notice tone="warn" title={t.leftOut} />}
