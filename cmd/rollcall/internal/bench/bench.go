@@ -27,7 +27,7 @@ type Config struct {
 	Connections int      // over gRPC, or workers over HTTP
 	Workers     int      // concurrent calls on one gRPC connection
 	Instances   int      // of the service; scenario fill: in total
-	Subscribers int      // scenarios fanout and rollout; scenario fill: subscriptions
+	Subscribers int      // scenarios fanout, rollout and config-notify; scenario fill: subscriptions
 	Slow        int      // scenario fanout: additional subscribers that read nothing
 	Rate        int      // calls per second of all workers; 0: unlimited; scenario propagation: one change at a time
 	Duration    time.Duration
@@ -114,9 +114,7 @@ type Scenario struct {
 // Scenarios returns all scenarios in the order of the help text.
 func Scenarios() []Scenario {
 	calls := func(name, does string, make preparation) Scenario {
-		return Scenario{Name: name, Does: does, limit: true, run: func(ctx context.Context, cfg Config) (*Result, error) {
-			return measureCalls(ctx, cfg, make)
-		}}
+		return Scenario{Name: name, Does: does, limit: true, run: inTurns(make)}
 	}
 	return []Scenario{
 		calls("register", "gRPC registrations that change the instance", registerLoad(true)),
@@ -129,9 +127,7 @@ func Scenarios() []Scenario {
 		calls("grpc-persistent", "gRPC registrations of persistent instances", persistentLoad),
 		calls("list", "HTTP queries of a service", listLoad),
 		calls("beat", "HTTP heartbeats", beatLoad),
-		{Name: "mixed", Does: "all of these except persistent ones at once; use it with --rate", run: func(ctx context.Context, cfg Config) (*Result, error) {
-			return measureCalls(ctx, cfg, mixedLoad)
-		}},
+		{Name: "mixed", Does: "all of these except persistent ones at once; use it with --rate", run: inTurns(mixedLoad)},
 		{Name: "fanout", Does: "repeated changes of one service with many subscribers", limit: true, unpaced: true, run: oneByOne(fanout)},
 		{Name: "rollout", Does: "replace the --instances of a service one by one, --rate (20) per second, and measure how late --subscribers know", run: oneByOne(rollout)},
 		{Name: "propagation", Does: "time from a registration at the first server to a subscriber of the last one, one at a time or at a --rate", run: func(ctx context.Context, cfg Config) (*Result, error) {
@@ -141,6 +137,10 @@ func Scenarios() []Scenario {
 			return oneByOne(propagation)(ctx, cfg)
 		}},
 		{Name: scenarioFill, Does: "register --instances, ten per service, and --subscribers, and measure the idle usage of --pid", unpaced: true, run: oneByOne(fill)},
+		calls("config-publish", "gRPC publications of 4 KB of YAML, a configuration for each connection", publishLoad),
+		calls("config-read", "gRPC reads of 20 such configurations", readLoad),
+		{Name: "config-notify", Does: "changes of one configuration, until all --subscribers have read it", run: inTurns(notifyLoad)},
+		{Name: "config-start", Does: "--connections clients start at once: each reads 20 configurations and listens to them", unpaced: true, run: oneByOne(startClients)},
 	}
 }
 
@@ -221,17 +221,22 @@ type load struct {
 	onDisk    bool   // the server syncs each write to disk
 	answer    []byte // answer to one call, for the bare server
 	workers   []worker
-	parts     []*load // closed with the load
+	audience  int     // clients that each call notifies
+	cleanUp   func()  // runs before the connections are closed; may be nil
+	parts     []*load // closed after the connections
 	conns     []*conn
 	web       *http.Client // nil: none
 	listeners sync.WaitGroup
 }
 
 func (l *load) close() {
+	if l.cleanUp != nil {
+		l.cleanUp()
+	}
+	closeAll(l.conns)
 	for _, part := range l.parts {
 		part.close()
 	}
-	closeAll(l.conns)
 	if l.web != nil {
 		l.web.CloseIdleConnections()
 	}
@@ -259,6 +264,17 @@ type contender struct {
 	cfg   Config
 	load  *load
 	tally *tally
+}
+
+func (c *contender) result() *Result {
+	r := c.tally.result(c.cfg)
+	r.Pushes = r.Calls * int64(c.load.audience)
+	return r
+}
+
+// inTurns returns a scenario that measures a load.
+func inTurns(prepare preparation) func(context.Context, Config) (*Result, error) {
+	return func(ctx context.Context, cfg Config) (*Result, error) { return measureCalls(ctx, cfg, prepare) }
 }
 
 // measureCalls measures a load, in turns with the servers beside and the bare limit.
@@ -309,9 +325,9 @@ func measureCalls(ctx context.Context, cfg Config, prepare preparation) (*Result
 			}
 		}
 	}
-	r := all[0].tally.result(cfg)
+	r := all[0].result()
 	for n, c := range all[1:] {
-		other := c.tally.result(c.cfg)
+		other := c.result()
 		if n < len(cfg.Beside) {
 			other.Ratio = ratio(r.Rate, other.Rate)
 			r.Beside = append(r.Beside, other)
@@ -372,6 +388,17 @@ type tally struct {
 
 func newTally() *tally { return &tally{times: make(map[string]*hdrhistogram.Histogram)} }
 
+// count counts a call, and reports whether it has succeeded.
+func (t *tally) count(err error) bool {
+	if err != nil {
+		t.failed.Add(1)
+		t.failure.CompareAndSwap(nil, &err)
+		return false
+	}
+	t.calls.Add(1)
+	return true
+}
+
 // drive runs the workers for the warm-up and the duration.
 func (t *tally) drive(ctx context.Context, cfg Config, l *load) error {
 	began, callsBefore := time.Now(), t.calls.Load()
@@ -399,13 +426,9 @@ func (t *tally) drive(ctx context.Context, cfg Config, l *load) error {
 				if now := time.Now(); !now.Before(until) || now.Before(from) {
 					continue
 				}
-				if err != nil {
-					t.failed.Add(1)
-					t.failure.CompareAndSwap(nil, &err)
-					continue
+				if t.count(err) {
+					record(h, time.Since(at))
 				}
-				t.calls.Add(1)
-				record(h, time.Since(at))
 			}
 			t.mu.Lock()
 			defer t.mu.Unlock()

@@ -71,11 +71,7 @@ func callAll(ctx context.Context, cfg Config, conns []*conn, what string, n int,
 			h := histogram()
 			for call := k; call < n && ctx.Err() == nil; call += len(conns) {
 				at := time.Now()
-				answer, err := c.call(ctx, request(call))
-				if err == nil {
-					err = quickRefusal(answer)
-				}
-				if err != nil {
+				if err := c.must(ctx, request(call)); err != nil {
 					cancel(err)
 					return
 				}

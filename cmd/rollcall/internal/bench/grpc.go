@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -94,8 +95,15 @@ func dial(server string, offset int) (*conn, error) {
 	return c, err
 }
 
-// connect connects like an SDK: server check, stream, setup.
+// connect connects as a client of the registry.
 func connect(ctx context.Context, server string) (*conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, setupTime)
+	defer cancel()
+	return connectAs(ctx, server, "naming")
+}
+
+// connectAs connects like the SDK of a module: server check, stream, setup.
+func connectAs(ctx context.Context, server, module string) (*conn, error) {
 	c, err := dial(server, portOffset)
 	if err != nil {
 		return nil, err
@@ -103,7 +111,7 @@ func connect(ctx context.Context, server string) (*conn, error) {
 	if token, _ := splitToken(server); token != "" {
 		c.login = []wire.Header{{Name: "accessToken", Value: token}}
 	}
-	if err := c.setUp(ctx); err != nil {
+	if err := c.setUp(ctx, module); err != nil {
 		c.close()
 		if errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded {
 			err = fmt.Errorf("%w; a proxy that forwards single gRPC calls causes this: it must forward the port as TCP, see docs/operate/proxy.md", err)
@@ -113,9 +121,7 @@ func connect(ctx context.Context, server string) (*conn, error) {
 	return c, nil
 }
 
-func (c *conn) setUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, setupTime)
-	defer cancel()
+func (c *conn) setUp(ctx context.Context, module string) error {
 	if _, err := c.call(ctx, payload("ServerCheckRequest", `{"headers":{},"module":"internal"}`)); err != nil {
 		return err
 	}
@@ -125,7 +131,8 @@ func (c *conn) setUp(ctx context.Context) error {
 	if c.stream, err = c.cc.NewStream(streamCtx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, streamMethod); err != nil {
 		return err
 	}
-	setup := `{"headers":{},"clientVersion":"Nacos-Java-Client:v2.2.0","labels":{"source":"sdk","module":"naming","AppName":"bench"},"module":"internal"}`
+	setup := `{"headers":{},"clientVersion":"Nacos-Java-Client:v2.2.0",` +
+		`"labels":{"source":"sdk","module":"` + module + `","AppName":"bench"},"module":"internal"}`
 	if err := c.stream.SendMsg(payload("ConnectionSetupRequest", setup)); err != nil {
 		return err
 	}
@@ -154,13 +161,34 @@ func (c *conn) call(ctx context.Context, request *wire.Payload) (*wire.Payload, 
 	return answer, c.cc.Invoke(ctx, unaryMethod, request, answer)
 }
 
-// must makes a call and returns an error if the server refuses it.
-func (c *conn) must(ctx context.Context, request *wire.Payload) error {
+// ask makes a call and returns the JSON of its answer, or an error if the server refuses it.
+func (c *conn) ask(ctx context.Context, request *wire.Payload) ([]byte, error) {
 	answer, err := c.call(ctx, request)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return refusal(answer)
+	return answer.JSON(), refusal(answer)
+}
+
+// must is ask without the answer.
+func (c *conn) must(ctx context.Context, request *wire.Payload) error {
+	_, err := c.ask(ctx, request)
+	return err
+}
+
+// await repeats a call until its answer contains a text.
+func (c *conn) await(ctx context.Context, request *wire.Payload, text string) error {
+	ctx, cancel := context.WithTimeout(ctx, pushTime)
+	defer cancel()
+	for {
+		answer, err := c.ask(ctx, request)
+		if err == nil && bytes.Contains(answer, []byte(text)) {
+			return nil
+		}
+		if !pause(ctx, 5*time.Millisecond) {
+			return errors.Join(err, ctx.Err())
+		}
+	}
 }
 
 // listen acknowledges the messages of the server until the stream ends, and passes each push to
@@ -171,15 +199,12 @@ func (c *conn) listen(pushed func(body []byte)) {
 		if err := c.stream.RecvMsg(p); err != nil {
 			return
 		}
-		if p.Type == "NotifySubscriberRequest" {
+		if p.Type == wire.TypeNotifySubscriber || p.Type == wire.TypeConfigNotify {
 			pushed(p.JSON())
 		}
 		// Decoding whole pushes would take longer than the server needs to send them.
 		if id := gjson.GetBytes(p.JSON(), "requestId").Str; id != "" {
-			typ := "ClientDetectionResponse"
-			if p.Type == "NotifySubscriberRequest" {
-				typ = "NotifySubscriberResponse"
-			}
+			typ := strings.TrimSuffix(p.Type, "Request") + "Response"
 			_ = c.stream.SendMsg(payload(typ, `{"resultCode":200,"errorCode":0,"success":true,"requestId":"`+id+`"}`))
 		}
 	}
@@ -191,6 +216,9 @@ func payload(typ, body string) *wire.Payload {
 
 // refusal returns the error in an answer, nil if it is a success.
 func refusal(p *wire.Payload) error {
+	if gjson.GetBytes(p.JSON(), "resultCode").Num == 200 { // decoding all of it would take longer than the server does
+		return nil
+	}
 	var answer struct {
 		ResultCode int    `json:"resultCode"`
 		ErrorCode  int    `json:"errorCode"`
@@ -199,10 +227,7 @@ func refusal(p *wire.Payload) error {
 	if err := json.Unmarshal(p.JSON(), &answer); err != nil {
 		return fmt.Errorf("answer %.100q: %w", p.JSON(), err)
 	}
-	if answer.ResultCode != 200 {
-		return fmt.Errorf("%s: result %d, error %d: %s", p.Type, answer.ResultCode, answer.ErrorCode, answer.Message)
-	}
-	return nil
+	return fmt.Errorf("%s: result %d, error %d: %s", p.Type, answer.ResultCode, answer.ErrorCode, answer.Message)
 }
 
 // connectAll opens connections, distributed over the servers, 32 at a time.
@@ -304,31 +329,13 @@ func grpcLoad(ctx context.Context, cfg Config, next func(c int) func(n int) *wir
 				request := requests(n)
 				n++
 				mu.Unlock()
-				answer, err := c.call(ctx, request)
-				if err != nil {
-					return err
-				}
-				return quickRefusal(answer)
+				return c.must(ctx, request)
 			})
 		}
 	}
-	answer, err := conns[0].call(ctx, next(0)(0))
-	if err == nil {
-		err = refusal(answer)
-	}
-	if err != nil {
+	if l.answer, err = conns[0].ask(ctx, next(0)(0)); err != nil {
 		l.close()
 		return nil, err
 	}
-	l.answer = answer.JSON()
 	return l, nil
-}
-
-// quickRefusal is like refusal, but does not decode successful answers, which start with their code.
-func quickRefusal(p *wire.Payload) error {
-	const ok = `"resultCode":200`
-	if b := p.JSON(); len(b) > len(ok)+1 && string(b[1:1+len(ok)]) == ok {
-		return nil
-	}
-	return refusal(p)
 }

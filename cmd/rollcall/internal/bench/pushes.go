@@ -15,7 +15,7 @@ import (
 // pushTime is the time limit for a push.
 const pushTime = 30 * time.Second
 
-// arrivals records the times at which subscribers receive a version of the list.
+// arrivals records the times at which subscribers receive a version of a list or of a configuration.
 type arrivals struct {
 	mu    sync.Mutex
 	mark  []byte // text of the expected version
@@ -25,10 +25,10 @@ type arrivals struct {
 	allCh chan struct{}
 }
 
-func (a *arrivals) expect(version, want int) {
+func (a *arrivals) expect(mark string, want int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.mark = fmt.Appendf(nil, `"weight":%d.0`, weightOf(version))
+	a.mark = []byte(mark)
 	a.have, a.want, a.allCh = make(map[int]time.Time), want, make(chan struct{})
 }
 
@@ -110,7 +110,7 @@ func (w *watched) close() {
 // change publishes a version of the instances, and returns the time until each of n subscribers
 // received it.
 func (w *watched) change(ctx context.Context, instances, version, n int) ([]time.Duration, error) {
-	w.arrivals.expect(version, n)
+	w.arrivals.expect(fmt.Sprintf(`"weight":%d.0`, weightOf(version)), n)
 	request := batchRequest(w.service, 0, instances, version)
 	if instances == 1 {
 		request = instanceRequest("registerInstance", w.service, 0, version)
@@ -186,22 +186,22 @@ func changesLoad(ctx context.Context, cfg Config) (*load, error) {
 		return nil, err
 	}
 	name := func(n int) string { return watchedService + "-" + strconv.Itoa(n) }
-	received := make(map[string]chan string, cfg.Rate) // newest version by service
+	received := make(map[string]chan int, cfg.Rate) // newest weight by service
 	for n := range cfg.Rate {
-		received[name(n)] = make(chan string, 1)
+		received[name(n)] = make(chan int, 1)
 	}
 	l := &load{conns: []*conn{publisher, subscriber}}
 	l.listeners.Go(func() { publisher.listen(func([]byte) {}) })
 	l.listeners.Go(func() {
 		subscriber.listen(func(body []byte) {
-			info := gjson.GetManyBytes(body, "serviceInfo.name", "serviceInfo.hosts.0.metadata.v")
+			info := gjson.GetManyBytes(body, "serviceInfo.name", "serviceInfo.hosts.0.weight")
 			ch := received[info[0].Str]
 			select {
 			case <-ch: // an earlier version that no worker received
 			default:
 			}
 			if ch != nil {
-				ch <- info[1].Str
+				ch <- int(info[1].Num)
 			}
 		})
 	})
@@ -216,7 +216,7 @@ func changesLoad(ctx context.Context, cfg Config) (*load, error) {
 		l.workers = append(l.workers, worker{"call to push", func(ctx context.Context) error {
 			version++
 			err := publisher.must(ctx, instanceRequest("registerInstance", service, 0, version))
-			for want := strconv.Itoa(version); err == nil; {
+			for want := weightOf(version); err == nil; {
 				select {
 				case v := <-received[service]:
 					if v == want {

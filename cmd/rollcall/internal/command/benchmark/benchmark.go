@@ -20,7 +20,9 @@ func Command(env *cli.Env) *cobra.Command {
 		Name:  "bench",
 		Args:  []cli.Arg{cli.WordArg("SCENARIO", cli.NamesOf(bench.Scenarios(), func(s bench.Scenario) string { return s.Name })...)},
 		Short: "Measure a server under load",
-		Long:  "Measure a server under load. It can be any server with the Nacos protocols.\n\n" + scenarios(),
+		Long: "Measure a server under load. It can be any server with the Nacos protocols.\n" +
+			"Use a test server: persistent instances remain, and so does the history of the configurations in the\n" +
+			"group ROLLCALL_BENCH, which counts against the server's limits.\n\n" + scenarios(),
 		Example: `  rollcall bench register
   rollcall bench fanout --instances 50 --server n1:8848`,
 		Run: func(c *cobra.Command, args []string) error {
@@ -53,7 +55,7 @@ func Command(env *cli.Env) *cobra.Command {
 	f.IntVar(&cfg.Connections, "connections", cfg.Connections, "connections, distributed over the servers")
 	f.IntVar(&cfg.Workers, "workers", cfg.Workers, "concurrent calls on each gRPC connection")
 	f.IntVar(&cfg.Instances, "instances", cfg.Instances, "instances of the service; scenario fill: instances in total")
-	f.IntVar(&cfg.Subscribers, "subscribers", cfg.Subscribers, "subscribers (scenarios fanout and rollout) or subscriptions (scenario fill)")
+	f.IntVar(&cfg.Subscribers, "subscribers", cfg.Subscribers, "subscribers (scenarios fanout, rollout and config-notify) or subscriptions (scenario fill)")
 	f.IntVar(&cfg.Slow, "slow", cfg.Slow, "additional subscribers of scenario fanout that read nothing")
 	f.IntVar(&cfg.Rate, "rate", cfg.Rate, "calls per second in total; 0: unlimited")
 	f.DurationVar(&cfg.Duration, "duration", cfg.Duration, "duration of the measurement")
@@ -84,7 +86,7 @@ func scenarios() string {
 	var text strings.Builder
 	text.WriteString("Scenarios:\n")
 	for _, s := range bench.Scenarios() {
-		_, _ = fmt.Fprintf(&text, "  %-14s %s\n", s.Name, s.Does)
+		_, _ = fmt.Fprintf(&text, "  %-15s %s\n", s.Name, s.Does)
 	}
 	return text.String()
 }
@@ -156,6 +158,8 @@ func printResult(w io.Writer, r *bench.Result) {
 		count, unit := x.Calls, "call"
 		if x.Pushes > 0 {
 			count, unit = x.Pushes, "push"
+		}
+		if x.PushBytes > 0 {
 			row("%s sent\t%d pushes of %d bytes, %d on the network", name(x), x.Pushes, x.PushBytes, x.WireBytes)
 		}
 		if x.RSS > 0 && count > 0 {
