@@ -113,6 +113,9 @@ func (limitReached) Read([]byte) (int, error) { return 0, errLimit }
 // allows several merge keys, keys that replace merged ones, and repetitions in
 // a node that is merged.
 func duplicateYAMLKey(node *yaml.Node, merged bool) *Error {
+	if len(node.Content) == 0 {
+		return nil
+	}
 	type key struct{ tag, value string }
 	lines, isMapping := map[key]int{}, node.Kind == yaml.MappingNode
 	for i, child := range node.Content {

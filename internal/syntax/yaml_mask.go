@@ -6,31 +6,34 @@ import (
 	"unicode/utf8"
 )
 
+var yamlMasks = strings.NewReplacer( //nolint:gochecknoglobals // it is constant
+	// Escapes of surrogates become escapes of private characters.
+	`\uD`, `\uE`, `\ud`, `\ue`, `\U0000D`, `\U0000E`, `\U0000d`, `\U0000e`,
+	// SnakeYAML reads a lone dash in a flow collection as text.
+	"-,", "－,", "-]", "－]", "-}", "－}",
+	// Only YAML 1.1 ends a line at these, and no editor does.
+	"\u0085", "\uE085", "\u2028", "\uE028", "\u2029", "\uE029",
+)
+
 // maskYAML replaces what is valid but unknown to the parser. Every visible
 // character keeps its line and column, and different keys stay different.
 func maskYAML(text string) string {
 	var out strings.Builder
 	out.Grow(len(text))
-	for line := range strings.Lines(maskYAMLAnchors(maskYAMLDirectives(text))) {
-		out.WriteString(maskYAMLTabs(line))
+	for line := range strings.Lines(maskYAMLDirectives(text)) {
+		out.WriteString(maskYAMLTabs(maskYAMLAnchors(line)))
 	}
-	return strings.NewReplacer(
-		// Escapes of surrogates become escapes of private characters.
-		`\uD`, `\uE`, `\ud`, `\ue`, `\U0000D`, `\U0000E`, `\U0000d`, `\U0000e`,
-		// SnakeYAML reads a lone dash in a flow collection as text.
-		"-,", "－,", "-]", "－]", "-}", "－}",
-		// Only YAML 1.1 ends a line at these, and no editor does.
-		"\u0085", "\uE085", "\u2028", "\uE028", "\u2029", "\uE029",
-	).Replace(out.String())
+	return yamlMasks.Replace(out.String())
 }
 
 // maskYAMLTabs replaces the tabs of a line that do not indent.
 func maskYAMLTabs(line string) string {
+	if !strings.Contains(line, "\t") {
+		return line
+	}
 	rest := strings.TrimLeft(line, " \t")
 	indent := line[:len(line)-len(rest)]
 	switch {
-	case !strings.Contains(line, "\t"):
-		return line
 	case rest == "" || rest == "\n":
 		return rest
 	case rest[0] == '#':
@@ -57,7 +60,10 @@ func maskYAMLDirectives(text string) string {
 }
 
 // maskYAMLAnchors spells the names of anchors and aliases in ASCII.
-func maskYAMLAnchors(text string) string {
+func maskYAMLAnchors(line string) string {
+	if !strings.Contains(line, "&") && !strings.Contains(line, "*") {
+		return line
+	}
 	inName, previous := false, ' '
 	return strings.Map(func(r rune) rune {
 		const separators = blanks + ",[]{}"
@@ -66,7 +72,7 @@ func maskYAMLAnchors(text string) string {
 			return 'a' + r%26
 		}
 		return r
-	}, text)
+	}, line)
 }
 
 // spaceYAML adds the spaces that the parser needs and SnakeYAML does not: before

@@ -120,7 +120,7 @@ func (s *yamlSource) plain(value string, inFlow bool) *Error {
 	}
 	left, indenting := 0, false
 	for _, r := range value {
-		if !strings.ContainsRune(blanks, r) {
+		if r != ' ' && r != '\t' && r != '\n' {
 			left++
 		}
 	}

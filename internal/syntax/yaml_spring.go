@@ -36,7 +36,10 @@ func springWarning(source *yamlSource, node *yaml.Node, parents []*yaml.Node) *E
 	if message := springTag(node); message != "" {
 		return warningAt(node, message)
 	}
-	keys, parents := map[any]int{}, append(parents, node)
+	if len(node.Content) == 0 {
+		return nil
+	}
+	keys, parents := map[scalar]int{}, append(parents, node)
 	for i, child := range node.Content {
 		var warning *Error
 		switch isKey := node.Kind == yaml.MappingNode && i%2 == 0; {
@@ -95,7 +98,7 @@ func springTag(node *yaml.Node) string {
 }
 
 // springKey adds a key to the lines of its mapping's keys.
-func springKey(key *yaml.Node, lines map[any]int, parents []*yaml.Node) *Error {
+func springKey(key *yaml.Node, lines map[scalar]int, parents []*yaml.Node) *Error {
 	isScalar, isList := key.Kind == yaml.ScalarNode, func(n *yaml.Node) bool { return n.Kind == yaml.SequenceNode }
 	switch {
 	case key.Kind == yaml.AliasNode:
@@ -115,35 +118,45 @@ func springKey(key *yaml.Node, lines map[any]int, parents []*yaml.Node) *Error {
 	return nil
 }
 
+// scalar is a string, or the usual spelling of a boolean or an integer.
+type scalar struct {
+	text     string
+	isString bool
+}
+
 // springValue returns a scalar as a boolean or an integer of YAML 1.1, or else as a string.
-func springValue(node *yaml.Node) any {
+func springValue(node *yaml.Node) scalar {
 	if node.Style != 0 {
-		return node.Value
+		return scalar{node.Value, true}
 	}
 	switch node.Value {
 	case "true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON":
-		return true
+		return scalar{text: "true"}
 	case "false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF":
-		return false
+		return scalar{text: "false"}
 	}
 	if node.Tag == "!!int" {
 		if number, err := strconv.ParseInt(node.Value, 0, 64); err == nil {
-			return number
+			return scalar{text: strconv.FormatInt(number, 10)}
 		}
 	}
-	return node.Value
+	return scalar{node.Value, true}
 }
 
 // isSpringString reports whether a scalar is neither a boolean nor a number of YAML 1.1, such as 1.5 or 12:30.
 func isSpringString(node *yaml.Node) bool {
-	if _, ok := springValue(node).(string); !ok || node.Style != 0 {
+	if ok := springValue(node).isString; !ok || node.Style != 0 {
 		return ok
 	}
-	return (node.Tag != "!!float" || !strings.Contains(node.Value, ".")) && !sexagesimal.MatchString(node.Value)
+	isFloat := node.Tag == "!!float" && strings.Contains(node.Value, ".")
+	return !isFloat && (!strings.Contains(node.Value, ":") || !sexagesimal.MatchString(node.Value))
 }
 
 // springCharacter returns a warning for an invisible character that YAML 1.1 treats differently.
 func springCharacter(text string) *Error {
+	if !slices.ContainsFunc([]byte{0x7F, 0xC2, 0xE2}, func(first byte) bool { return strings.IndexByte(text, first) >= 0 }) {
+		return nil // all of them begin with one of these bytes
+	}
 	if i := strings.IndexFunc(text, func(r rune) bool { return r >= 0x7F && r <= 0x9F && r != 0x85 }); i >= 0 {
 		return warningAtOffset(text, i, "the text has an invisible control character; remove it")
 	}
