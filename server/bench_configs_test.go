@@ -132,7 +132,6 @@ func TestConfigLists_LargeFiles_NeedLittleMemory(t *testing.T) {
 
 	requireAtMost(t, uint64(files)*20_000, "allocated for the list", func() uint64 {
 		var before, after runtime.MemStats
-		runtime.GC() // empties the cache of contents
 		runtime.ReadMemStats(&before)
 		listed := 0
 		for next, more := "", true; more; more = next != "" {

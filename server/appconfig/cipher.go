@@ -12,6 +12,8 @@ import (
 	"slices"
 	"sync"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"rollcall/consistency"
 )
 
@@ -36,7 +38,15 @@ var (
 	}}
 )
 
+// smallText is the size in bytes below which the code tables of DEFLATE cost more time than the saved bytes are worth.
+const smallText = 512
+
+// compress returns a DEFLATE stream.
 func compress(text []byte) []byte {
+	if size := uint16(len(text)); len(text) < smallText { //nolint:gosec // it is small
+		block := append(make([]byte, 0, 5+len(text)), 1) // the last block, uncompressed (RFC 1951, 3.2.4)
+		return append(binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(block, size), ^size), text...)
+	}
 	w := compressors.Get().(*flate.Writer)
 	defer compressors.Put(w)
 	var out bytes.Buffer
@@ -66,10 +76,14 @@ type keyring struct {
 	secret  []byte // the keys, one after the other
 	version uint64 // of their record; 0: there is none
 	ciphers []cipher.AEAD
+	// heads has the heads that were sealed or decoded last, by name. The writer, the event log and the
+	// index all need the head of a publication.
+	heads *lru.Cache[string, head]
 }
 
 func newKeyring(secret []byte, version uint64) (*keyring, error) {
 	ring := &keyring{secret: secret, version: version}
+	ring.heads, _ = lru.New[string, head](writers) // the size is valid
 	for key := range slices.Chunk(secret, keySize) {
 		c, err := newCipher(key)
 		if err != nil {
@@ -151,7 +165,11 @@ func (s *Store) open(r consistency.Record, n int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	part, _, err := ring.unseal(r, n)
+	return ring.open(r, n)
+}
+
+func (k *keyring) open(r consistency.Record, n int) ([]byte, error) {
+	part, _, err := k.unseal(r, n)
 	if err != nil {
 		return nil, err
 	}

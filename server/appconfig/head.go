@@ -1,6 +1,7 @@
 package appconfig
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"slices"
@@ -36,12 +37,32 @@ func (s *Store) decodeHead(r consistency.Record) (*head, error) {
 	if isLegacy(r.Value) {
 		return s.legacyHead(r)
 	}
-	text, err := s.open(r, 0)
+	ring, err := s.keyring()
+	if err != nil {
+		return nil, err
+	}
+	if known, ok := ring.heads.Get(r.Name); ok && bytes.Equal(known.source, r.Value) {
+		known.source = r.Value // the index needs no second copy
+		return &known, nil
+	}
+	text, err := ring.open(r, 0)
 	if err != nil {
 		return nil, err
 	}
 	h := &head{source: r.Value}
-	return h, json.Unmarshal(text, h)
+	if err = json.Unmarshal(text, h); err == nil {
+		ring.heads.Add(r.Name, *h)
+	}
+	return h, err
+}
+
+// sealHead returns the update that stores a head.
+func (k *keyring) sealHead(key consistency.RecordKey, h *head) consistency.Update {
+	u := k.seal(key, h.pack())
+	known := *h
+	known.source = u.Value
+	k.heads.Add(key.Name, known)
+	return u
 }
 
 func (h *head) pack() []byte {

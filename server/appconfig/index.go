@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"weak"
 
 	"rollcall/consistency"
 	"rollcall/naming"
@@ -17,9 +16,6 @@ import (
 type entry struct {
 	key  naming.ServiceKey
 	head *head
-	// decoded serves a fleet that reads one record at the same time. It lasts until the next garbage
-	// collection, so it needs no size limit.
-	decoded weak.Pointer[decoded]
 }
 
 func (e *entry) compare(k naming.ServiceKey) int { return e.key.Compare(k) }
@@ -200,6 +196,7 @@ func (s *Store) setHeadLocked(k naming.ServiceKey, h *head) {
 	if s.entries[e.key] = e; h == nil {
 		delete(s.entries, k)
 	}
+	s.cache.forget(k, e.head)
 	allBefore, liveBefore := e.head.sizes()
 	all, live := h.sizes()
 	s.protected += h.protectedBytes() - e.head.protectedBytes()

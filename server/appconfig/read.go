@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"time"
-	"weak"
 
 	"rollcall/consistency"
 	"rollcall/naming"
@@ -27,12 +26,7 @@ type snapshot struct {
 	record consistency.Record
 	inline []*Version // of a legacy record, the oldest first; they are shared
 	lost   bool       // the record cannot be decrypted, and counts as empty
-}
-
-// decoded holds the versions in a record.
-type decoded struct {
-	source   []byte
-	versions []*Version
+	hot    bool       // live contents go into the cache; a search would displace those that clients read
 }
 
 func (s *Store) load(k naming.ServiceKey) (*snapshot, error) {
@@ -48,7 +42,7 @@ func (s *Store) snapshotOf(k naming.ServiceKey, r consistency.Record) (*snapshot
 	}
 	h, err := s.indexedHead(k, r)
 	if err == nil && h.legacy {
-		if c.inline, err = s.cached(k, r, s.decodeLegacy); err == nil {
+		if c.inline, err = s.cached(cacheKey{k, 0}, r, h, s.decodeLegacy); err == nil {
 			h = headOf(c.inline, h)
 		}
 	}
@@ -85,27 +79,6 @@ func headOf(versions []*Version, short *head) *head {
 	return h
 }
 
-// cached decodes a record of a configuration, unless it was the last one. The versions are shared.
-func (s *Store) cached(k naming.ServiceKey, r consistency.Record, decode func(consistency.Record) ([]*Version, error)) ([]*Version, error) {
-	var last *decoded
-	s.mu.Lock()
-	e := s.entries[k]
-	if e != nil {
-		last = e.decoded.Value()
-	}
-	s.mu.Unlock()
-	if last != nil && bytes.Equal(last.source, r.Value) {
-		return last.versions, nil
-	}
-	versions, err := decode(r)
-	if err == nil && e != nil {
-		s.mu.Lock()
-		e.decoded = weak.Make(&decoded{r.Value, versions})
-		s.mu.Unlock()
-	}
-	return versions, err
-}
-
 // version returns the caller's copy of a version that the head lists; nil for the number 0.
 func (c *snapshot) version(number int64, content bool) (*Version, error) {
 	if number == 0 {
@@ -120,7 +93,7 @@ func (c *snapshot) version(number int64, content bool) (*Version, error) {
 	}
 	out := *v
 	if out.Live = c.isLive(number); !content {
-		out.Content = ""
+		out.Content, out.encoded = "", nil
 	}
 	return &out, nil
 }
@@ -133,7 +106,11 @@ func (c *snapshot) stored(number int64, content bool) (*Version, error) {
 	case !content:
 		return c.store.decodeVersion(r, false)
 	}
-	one, err := c.store.cached(c.key, r, func(r consistency.Record) ([]*Version, error) {
+	var keepFor *head
+	if c.hot && c.isLive(number) {
+		keepFor = c.head
+	}
+	one, err := c.store.cached(cacheKey{c.key, number}, r, keepFor, func(r consistency.Record) ([]*Version, error) {
 		v, err := c.store.decodeVersion(r, true)
 		return []*Version{v}, err
 	})
@@ -183,16 +160,18 @@ func (s *Store) certain(ctx context.Context) error {
 // Get returns the main content of a configuration; nil if it does not exist. If this node cannot be sure
 // of that, it returns an error.
 func (s *Store) Get(ctx context.Context, k naming.ServiceKey) (*Version, error) {
-	return s.GetFor(ctx, k, Client{})
+	return s.find(ctx, k, func(c *snapshot) (*Version, error) { return c.served(c.Live.Choose(new(Client)), true) })
 }
 
 // GetFor is [Store.Get] for a client, which a gray release may match. A release has the type of the main content.
+// The content stays in the cache for further clients.
 func (s *Store) GetFor(ctx context.Context, k naming.ServiceKey, client Client) (*Version, error) {
 	return s.find(ctx, k, func(c *snapshot) (*Version, error) {
 		l := c.Live.Choose(&client)
 		if l.Rule == (Rule{}) && client.Strict {
 			return nil, nil
 		}
+		c.hot = true
 		return c.served(l, true)
 	})
 }

@@ -75,7 +75,7 @@ type Store struct {
 	wg     sync.WaitGroup
 	wakeCh chan struct{} // of capacity 1, wakes maintain
 
-	turns    [256]turn // of writers, by the hash of the head's name
+	turns    [writers]turn // of writers, by the hash of the head's name
 	trimming turn
 
 	importing *semaphore.Weighted // counts Item.Bytes
@@ -86,6 +86,7 @@ type Store struct {
 	mu         sync.Mutex
 	closed     bool
 	entries    map[naming.ServiceKey]*entry
+	cache      *cache
 	listed     []*entry         // that have a main content, sorted by key
 	released   []*entry         // that have gray releases, sorted by key
 	removed    []*entry         // that have no live version, sorted by key
@@ -106,7 +107,7 @@ func New(records Records, keys Keys, limits Limits, log *slog.Logger, reg promet
 		warnings: rate.NewLimiter(rate.Every(time.Second), 20),
 		wakeCh:   make(chan struct{}, 1), trimming: make(turn, 1), importing: semaphore.NewWeighted(importBytes),
 		entries: make(map[naming.ServiceKey]*entry), joins: make(map[naming.ServiceKey]*joining), sealed: make(map[string]error),
-		counts: make(map[string]int), logged: make(map[string]bool),
+		counts: make(map[string]int), logged: make(map[string]bool), cache: newCache(),
 		broken: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "rollcall_appconfig_syntax_warnings_total", Help: "Configurations that were published in spite of a syntax error.",
 		}),
@@ -171,6 +172,9 @@ func (t turn) run(ctx context.Context, fn func() error) error {
 		return ctx.Err()
 	}
 }
+
+// writers is the number of configurations that a node writes at once.
+const writers = 256
 
 // concurrency is the number of writes that work on many records has under way.
 const concurrency = 64

@@ -82,14 +82,30 @@ func formatOf(k naming.ServiceKey, c, before *Config, w Write) string {
 	return cmp.Or(format, syntax.FormatOf(*w.unknownType, ""), syntax.FormatOf(before.Type, ""))
 }
 
+// errUnchecked ends an attempt to write, so that its content is parsed without delaying other writers.
+var errUnchecked = errors.New("the syntax has not been checked")
+
+// check is a content in a format, and the result of parsing it.
+type check struct {
+	format, content string
+	fault           *syntax.Error
+}
+
+func (c *check) run() { c.fault = syntax.Check(c.format, c.content) }
+
 // checkSyntax returns the fault of a content, or a [*SyntaxError] if the mode refuses it. No mode refuses a
-// warning. A content that its client has encrypted has no syntax.
-func (s *Store) checkSyntax(k naming.ServiceKey, c *Config, format string, asked SyntaxMode) (*syntax.Error, error) {
+// warning. A content that its client has encrypted has no syntax. Unless last is the check of this content, it
+// prepares last for that, and fails with errUnchecked.
+func (s *Store) checkSyntax(k naming.ServiceKey, c *Config, format string, asked SyntaxMode, last *check) (*syntax.Error, error) {
 	mode := cmp.Or(asked, s.SyntaxMode(k.Namespace))
-	if mode == SyntaxOff || c.DataKey != "" || strings.HasPrefix(k.Name, "cipher-") {
+	if mode == SyntaxOff || format == "" || c.DataKey != "" || strings.HasPrefix(k.Name, "cipher-") {
 		return nil, nil
 	}
-	fault := syntax.Check(format, c.Content)
+	if last.format != format || last.content != c.Content {
+		*last = check{format: format, content: c.Content}
+		return nil, errUnchecked
+	}
+	fault := last.fault
 	if fault == nil || fault.Warning || mode != SyntaxRefuse {
 		return fault, nil
 	}

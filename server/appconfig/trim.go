@@ -221,7 +221,7 @@ func (s *Store) dropFrom(ctx context.Context, c *snapshot, chosen cut) error {
 	if err != nil {
 		return err
 	}
-	u := ring.seal(c.record.RecordKey, h.pack())
+	u := ring.sealHead(c.record.RecordKey, h)
 	u.With = append(deletions(c.key, dropped), ring.unchanged())
 	return s.update(ctx, c, u)
 }

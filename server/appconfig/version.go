@@ -37,6 +37,8 @@ type Version struct {
 	Checksum string `json:"md5,omitempty"`    // of the content
 	Broken   bool   `json:"broken,omitempty"` // the check found a syntax error
 	Live     bool   `json:"-"`                // clients get it
+
+	encoded *encoded // nil unless it is from the cache
 }
 
 // HasContent is false for the marks of a removal and of the end of a gray release.

@@ -72,6 +72,7 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next f
 		if w.IfNumber != nil && *w.IfNumber != l.Number || w.IfMD5 != "" && l.Number != 0 && w.IfMD5 != l.Sum.String() {
 			return ErrChanged
 		}
+		c.hot = true // the write may be repeated, and many processes publish what is there already
 		present, err := c.version(l.Number, true)
 		if err != nil {
 			return err
@@ -139,7 +140,7 @@ func (s *Store) commit(ctx context.Context, c *snapshot, v, present *Version, dr
 	case c.legacy:
 		return growth{}, cmp.Or(s.convert(ctx, c, ring), consistency.ErrConflict) // and start again
 	}
-	u := ring.seal(c.record.RecordKey, h.pack())
+	u := ring.sealHead(c.record.RecordKey, h)
 	u.Note, u.With = note, append(deletions(c.key, dropped), ring.unchanged(), ring.seal(versionKey(c.key, v.Number), parts...))
 	if over := writeSize(u) + 2*len(v.Note) - maxWrite; over > 0 {
 		return growth{}, tooLarge(len(parts[partContent]), len(parts[partContent])-over)

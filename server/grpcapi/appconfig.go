@@ -54,9 +54,9 @@ func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Pa
 	}
 	c.servedConfig(k, client, config.MD5())
 	return wire.ConfigContent{
-		Content: config.Content, Type: config.Type, MD5: config.MD5(), DataKey: config.DataKey, ModifiedMs: config.ModifiedMs,
+		Type: config.Type, MD5: config.MD5(), DataKey: config.DataKey, ModifiedMs: config.ModifiedMs,
 		Beta: config.Rule.Name() == gray.BetaName,
-	}.Answer()
+	}.AnswerWith(config.EncodedContent(wire.AppendString))
 }
 
 // servedConfig tells the watcher what the client has read, unless the query named a release by its tag.

@@ -55,7 +55,9 @@ func (c *call) audit(name, about string, outcome error) {
 // describe returns the request for reports and the audit log.
 func (c *call) describe() access.Description {
 	var named wire.AnyRequest
-	_ = wire.Unmarshal(c.payload.JSON(), &named) // an unreadable request names no service
+	if c.permission != access.WriteConfig { // which names no service, and can be large
+		_ = wire.Unmarshal(c.payload.JSON(), &named) // an unreadable request names no service
+	}
 	return access.Description{Name: cmp.Or(c.name, c.payload.Type), Agent: c.agent(), Service: named.Key(), About: c.about}
 }
 

@@ -85,13 +85,21 @@ type ConfigContent struct {
 }
 
 // Answer returns the answer to a query.
-func (c ConfigContent) Answer() *Payload {
-	return answer(TypeConfigQueryAnswer, append(c.Append([]byte(`{"resultCode":200,"errorCode":0,`)), `,"success":true}`...))
+func (c ConfigContent) Answer() *Payload { return c.AnswerWith(AppendString(nil, c.Content)) }
+
+// AnswerWith is [ConfigContent.Answer] for a content that is a JSON string already. It is not copied.
+func (c ConfigContent) AnswerWith(content []byte) *Payload {
+	const head = `{"resultCode":200,"errorCode":0,"content":`
+	b := append(c.appendAttributes(append(make([]byte, 0, 256), head...)), `,"success":true}`...)
+	return &Payload{Type: TypeConfigQueryAnswer, Body: [][]byte{b[:len(head)], content, b[len(head):]}}
 }
 
 // Append appends the fields of the configuration. There is no tag: some clients cannot read it as text.
 func (c ConfigContent) Append(b []byte) []byte {
-	b = AppendString(append(b, `"content":`...), c.Content)
+	return c.appendAttributes(AppendString(append(b, `"content":`...), c.Content))
+}
+
+func (c ConfigContent) appendAttributes(b []byte) []byte {
 	b = AppendString(append(b, `,"encryptedDataKey":`...), c.DataKey)
 	b = AppendString(append(b, `,"contentType":`...), c.Type)
 	b = AppendString(append(b, `,"md5":`...), c.MD5)

@@ -275,3 +275,38 @@ func (q *ConfigPublishRequest) quick(name string, v gjson.Result) bool {
 	}
 	return unlike(name, "content", "casMd5", "additionMap") && q.field(name, v)
 }
+
+func (q *ConfigQueryRequest) quick(name string, v gjson.Result) bool {
+	if name == "tag" {
+		return q.Tag.quick(v)
+	}
+	return unlike(name, "tag") && q.field(name, v)
+}
+
+func (k *ConfigKnown) quick(name string, v gjson.Result) bool {
+	if name == "md5" {
+		return quickText(&k.MD5, v)
+	}
+	return unlike(name, "md5") && k.field(name, v)
+}
+
+func (q *ConfigListenRequest) quick(name string, v gjson.Result) bool {
+	switch name {
+	case "listen":
+		return q.Listen.quick(v)
+	case "configListenContexts":
+		if !v.IsArray() || q.Contexts != nil {
+			return false
+		}
+		q.Contexts = []ConfigKnown{}
+		ok := true
+		v.ForEach(func(_, v gjson.Result) bool {
+			var known ConfigKnown
+			ok = each(v, known.quick)
+			q.Contexts = append(q.Contexts, known)
+			return ok
+		})
+		return ok
+	}
+	return unlike(name, "listen", "configListenContexts")
+}

@@ -13,7 +13,7 @@ import (
 func quickly() []quick {
 	return []quick{
 		new(AnyRequest), new(InstanceRequest), new(BatchInstanceRequest), new(ServiceQueryRequest), new(SubscribeServiceRequest), new(Ack), new(Beat),
-		new(ConfigPublishRequest),
+		new(ConfigPublishRequest), new(ConfigQueryRequest), new(ConfigListenRequest),
 	}
 }
 
@@ -26,6 +26,8 @@ func plainRequests() []string {
 		`{"resultCode":200,"errorCode":0,"success":true,"requestId":"17"}`,
 		`{"ip":"10.0.0.1","port":80,"cluster":"c","scheduled":true,"weight":0.5,"metadata":null}`,
 		`{"tenant":"","group":"g","dataId":"a\\","content":"{\"a\":\"\u003c\/\"}\n","casMd5":null,"additionMap":{"t\u0079pe":"json"}}`,
+		`{"headers":{},"tenant":null,"group":"g","dataId":"a","tag":"t","module":"config"}`,
+		`{"listen":true,"configListenContexts":[{"group":"g","dataId":"a","md5":"","tenant":""},{"md5":null},{}]}`,
 	}
 }
 
@@ -68,6 +70,8 @@ func TestUnmarshal_AgreesWithTheLibrary(t *testing.T) {
 		`{"instances":null}`, `{"instances":[[]]}`, `{"instances":[],"instances":[{}]}`, `{"instances":[{"ip":"a"}],"instances":[]}`,
 		`{"serviceName":"a\u0062"}`, "{\"serviceName\":\"\xff\"}", `{"serviceName":"😀"}`, `{"serviceName":7}`, `{"clusters":null}`, `{"ſerviceName":"a"}`, `{"Kind":1}`, `{"resultCode":"200"}`,
 		`{"ip":"\ud83d\ude00"}`, `{"ip":"\uD83D\u0041"}`, `{"\u0069p":"\u0000"}`, `{"ip":"\x"}`, `{"ip":"\`, `{"x":["\\","\"]"],"ip":"\\\""}`,
+		`{"configListenContexts":null}`, `{"configListenContexts":[]}`, `{"configListenContexts":[null]}`, `{"configListenContexts":{}}`, `{"Tag":"a"}`,
+		`{"configListenContexts":[{"MD5":"a"}]}`, `{"configListenContexts":[{"md5":"a"}],"configListenContexts":[{}]}`, `{"listen":"false"}`,
 		strings.Repeat("[", 1<<20), strings.Repeat(`{"instance":`, 1<<18), `{"ip":"a","x":` + strings.Repeat("[", 20) + strings.Repeat("]", 20) + `}`,
 		`{"ip":"[","x":` + strings.Repeat(`["}",`, 9000) + "1" + strings.Repeat("]", 9000) + `}`,
 	} {

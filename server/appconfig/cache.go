@@ -1,0 +1,110 @@
+package appconfig
+
+import (
+	"bytes"
+	"math"
+	"sync"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+
+	"rollcall/consistency"
+	"rollcall/naming"
+)
+
+// cacheBytes bounds the decrypted contents that a node keeps for its readers.
+const cacheBytes = 32 << 20
+
+// cacheKey names a live version, or with the number 0 a legacy record.
+type cacheKey struct {
+	config naming.ServiceKey
+	number int64
+}
+
+// decoded holds the versions in a record.
+type decoded struct {
+	source   []byte
+	versions []*Version
+}
+
+// size estimates the memory of the versions. Each content is there twice, as text and in its encoding.
+func (d *decoded) size() (bytes int) {
+	const attributes = 1 << 10
+	for _, v := range d.versions {
+		bytes += attributes + 2*len(v.Content)
+	}
+	return bytes
+}
+
+// cache has the records that were read most recently. [Store.mu] guards it.
+type cache struct {
+	records *simplelru.LRU[cacheKey, *decoded]
+	bytes   int
+}
+
+func newCache() *cache {
+	c := new(cache)
+	c.records, _ = simplelru.NewLRU(math.MaxInt, func(_ cacheKey, d *decoded) { c.bytes -= d.size() }) // the size is valid
+	return c
+}
+
+func (c *cache) add(k cacheKey, d *decoded) {
+	c.records.Remove(k)
+	c.records.Add(k, d)
+	c.bytes += d.size()
+	for c.bytes > cacheBytes {
+		c.records.RemoveOldest()
+	}
+}
+
+// forget removes the versions of a head that is being replaced. The head may be nil.
+func (c *cache) forget(k naming.ServiceKey, h *head) {
+	if h == nil {
+		return
+	}
+	c.records.Remove(cacheKey{k, 0})
+	for _, l := range h.Live {
+		c.records.Remove(cacheKey{k, l.Number})
+	}
+}
+
+// cached decodes a record, unless the cache has it. The versions are shared. They stay in the cache as long as
+// the index has the head keepFor; nil keeps nothing.
+func (s *Store) cached(k cacheKey, r consistency.Record, keepFor *head, decode func(consistency.Record) ([]*Version, error)) ([]*Version, error) {
+	s.mu.Lock()
+	d, ok := s.cache.records.Get(k)
+	s.mu.Unlock()
+	if ok && bytes.Equal(d.source, r.Value) {
+		return d.versions, nil
+	}
+	versions, err := decode(r)
+	if err != nil {
+		return versions, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e := s.entries[k.config]; e != nil && e.head == keepFor {
+		for _, v := range versions {
+			v.encoded = &encoded{content: v.Content}
+		}
+		s.cache.add(k, &decoded{r.Value, versions})
+	}
+	return versions, nil
+}
+
+// encoded is the encoding of a content, which the copies of a version share.
+type encoded struct {
+	content string
+	once    sync.Once
+	bytes   []byte
+}
+
+// EncodedContent returns what encode appends for the content. The result is kept while the version is in the cache,
+// so all callers must pass the same function, and must not modify the result.
+func (v *Version) EncodedContent(encode func(b []byte, content string) []byte) []byte {
+	e := v.encoded
+	if e == nil || e.content != v.Content {
+		e = &encoded{content: v.Content}
+	}
+	e.once.Do(func() { e.bytes = encode(make([]byte, 0, len(e.content)+len(e.content)/8), e.content) })
+	return e.bytes
+}

@@ -1,0 +1,90 @@
+package appconfig
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/naming"
+)
+
+// served returns the encoded content of a configuration, and counts how often it was encoded.
+func (s *Store) served(t *testing.T, k naming.ServiceKey, encodings *int) string {
+	t.Helper()
+	v, err := s.GetFor(t.Context(), k, Client{})
+	require.NoError(t, err)
+	return string(v.EncodedContent(func(b []byte, content string) []byte {
+		*encodings++
+		return append(b, strings.ToUpper(content)...)
+	}))
+}
+
+func (s *Store) cachedBytes() int {
+	s.catchUp()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.cache.bytes
+}
+
+func TestGetFor_EncodesOnceForEachVersion(t *testing.T) {
+	bubble(t, func(t *testing.T, s *Store, _ *records) {
+		encodings := 0
+		for n, content := range []string{"one", "two"} {
+			s.publish(t, id("a"), Write{}, content)
+			for range 3 {
+				require.Equal(t, strings.ToUpper(content), s.served(t, id("a"), &encodings))
+				runtime.GC()
+			}
+			require.Equal(t, n+1, encodings)
+		}
+		require.NoError(t, s.Remove(t.Context(), id("a"), Write{}))
+		require.Zero(t, s.cachedBytes(), "replaced and removed contents")
+	})
+}
+
+func TestCache_HasOnlyWhatClientsRead_WithinItsBound(t *testing.T) {
+	bubble(t, func(t *testing.T, s *Store, _ *records) {
+		const count = cacheBytes>>21 + 1
+		content, encodings := strings.Repeat("X", 1<<20), 0
+		for n := range count {
+			s.publish(t, id(fmt.Sprint(n)), Write{}, content)
+			require.Len(t, s.content(t, id(fmt.Sprint(n))), len(content))
+		}
+		require.Zero(t, s.cachedBytes())
+		for n := range count {
+			s.served(t, id(fmt.Sprint(n)), &encodings)
+			s.served(t, id("0"), &encodings)
+		}
+		require.Equal(t, count, encodings, "the one that is read often has stayed")
+		require.Positive(t, s.cachedBytes())
+		require.LessOrEqual(t, s.cachedBytes(), cacheBytes)
+	})
+}
+
+// The second attempt has another content than the first, which was checked.
+func TestEdit_ChecksTheContentThatItWrites(t *testing.T) {
+	bubble(t, func(t *testing.T, s *Store, r *records) {
+		attempts := 0
+		_, err := s.Edit(t.Context(), id("a.json"), Write{Syntax: SyntaxRefuse}, func(c *Config) error {
+			attempts++
+			c.Content = map[bool]string{true: "{}", false: "{"}[attempts == 1]
+			return nil
+		})
+		require.ErrorAs(t, err, new(*SyntaxError))
+		require.Zero(t, r.writes.Load())
+	})
+}
+
+func TestCompress_AnySize_IsReadBack(t *testing.T) {
+	for _, size := range []int{0, 1, smallText - 1, smallText, 1<<16 + 1} {
+		text := strings.Repeat("a", size)
+		packed := compress([]byte(text))
+		require.Equal(t, size >= smallText, len(packed) < size, size)
+		back, err := decompress(packed)
+		require.NoError(t, err)
+		require.Equal(t, text, string(back))
+	}
+}
