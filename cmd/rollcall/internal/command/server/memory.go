@@ -10,6 +10,7 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"strconv"
+	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
@@ -53,29 +54,50 @@ func operatorSetsGOGC() bool {
 	return err == nil || value == "off"
 }
 
-// Between two collections the heap may grow by the larger of these. With the default of Go, 100 %, a
-// small node under load collects several times a second, and a large one takes twice its data.
+// Between two collections the heap may grow by half of the data, or by what the node allocates in a second if that
+// is more. A small node under load would otherwise collect many times a second.
 const (
-	minGarbageBytes   = 64 << 20
 	minGarbagePercent = 50
+	maxGarbageBytes   = 64 << 20         // that the load can claim
+	loadMemory        = 10 * time.Second // over which the load is averaged, so that a burst leaves no large heap
 )
 
 // goMinHeapBytes is the heap below which Go does not collect at 100 %. It grows with the percentage.
 const goMinHeapBytes = 4 << 20
 
+// allocation is the rate at which a process allocates memory.
+type allocation struct {
+	at             time.Time
+	total          uint64
+	bytesPerSecond float64 // exponential moving average
+}
+
+// observe adds the bytes that the process has allocated since its start.
+func (a *allocation) observe(now time.Time, total uint64) {
+	elapsed := max(now.Sub(a.at), time.Microsecond).Seconds()
+	weight := 1 - math.Exp(-elapsed/loadMemory.Seconds())
+	a.bytesPerSecond += weight * (float64(total-a.total)/elapsed - a.bytesPerSecond)
+	a.at, a.total = now, total
+}
+
 // gcPercent returns the value of GOGC for the bytes that a collection has scanned.
-func gcPercent(liveBytes uint64) int {
-	return max(minGarbagePercent, int(100*minGarbageBytes/max(liveBytes, goMinHeapBytes))) //nolint:gosec // at most 1600
+func (a *allocation) gcPercent(liveBytes uint64) int {
+	return max(minGarbagePercent, int(100*min(a.bytesPerSecond, maxGarbageBytes)/float64(max(liveBytes, goMinHeapBytes))))
 }
 
 // paceCollector sets GOGC after each collection until ctx ends, unless the operator has set it. The memory
 // limit takes precedence over it.
 func paceCollector(ctx context.Context) {
-	if operatorSetsGOGC() || ctx.Err() != nil {
-		return
+	var pace func(*allocation)
+	pace = func(a *allocation) {
+		if operatorSetsGOGC() || ctx.Err() != nil {
+			return
+		}
+		samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}
+		metrics.Read(samples)
+		a.observe(time.Now(), samples[0].Value.Uint64())
+		debug.SetGCPercent(a.gcPercent(samples[1].Value.Uint64() + samples[2].Value.Uint64()))
+		runtime.AddCleanup(new(*byte), pace, a) // the next collection frees the object
 	}
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}
-	metrics.Read(live)
-	debug.SetGCPercent(gcPercent(live[0].Value.Uint64() + live[1].Value.Uint64()))
-	runtime.AddCleanup(new(*byte), paceCollector, ctx) // the next collection frees the object
+	pace(new(allocation))
 }

@@ -13,10 +13,24 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestGCPercent_AllowsTheLargerGarbage(t *testing.T) {
-	for liveMB, want := range map[uint64]int{0: 1600, 4: 1600, 16: 400, 64: 100, 128: 50, 4096: 50} {
-		require.Equal(t, want, gcPercent(liveMB<<20), "%d MB", liveMB)
+func TestGCPercent_FollowsDataAndLoad(t *testing.T) {
+	a := allocation{at: time.Now()}
+	allocate := func(mbPerSecond uint64, d time.Duration) {
+		for range d / (time.Second / 8) {
+			a.observe(a.at.Add(time.Second/8), a.total+mbPerSecond<<20/8)
+		}
 	}
+	require.Equal(t, 50, a.gcPercent(0), "idle")
+	allocate(80, time.Second)
+	require.Equal(t, 50, a.gcPercent(16<<20), "after a burst")
+	allocate(32, time.Minute)
+	require.InDelta(t, 200, a.gcPercent(16<<20), 2, "one collection each second")
+	allocate(500, time.Minute)
+	for liveMB, want := range map[uint64]int{0: 1600, 4: 1600, 16: 400, 64: 100, 128: 50, 4096: 50} {
+		require.Equal(t, want, a.gcPercent(liveMB<<20), "%d MB under full load", liveMB)
+	}
+	a.observe(a.at.Add(2*time.Minute), a.total)
+	require.Equal(t, 50, a.gcPercent(0), "idle again")
 }
 
 func currentGCPercent() uint64 {
@@ -32,7 +46,7 @@ func TestPaceCollector_SetsThePercentageAfterEachCollection(t *testing.T) {
 	defer stop()
 	paceCollector(ctx)
 
-	data := make([]byte, 4*minGarbageBytes) // earlier tests leave an unknown amount, so only a large heap is certain
+	data := make([]byte, 4*maxGarbageBytes) // earlier tests leave an unknown amount, so only a large heap is certain
 	for range 3 {
 		debug.SetGCPercent(100)
 		require.Eventually(t, func() bool {
