@@ -14,8 +14,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/integration"
+	"rollcall/internal/providertest"
 	"rollcall/naming"
 )
 
@@ -41,6 +43,8 @@ type cluster struct {
 	secret   string           // of application
 	password string           // of person
 	target   *httptest.Server // of the checks of persistent instances
+	issuer   *providertest.Issuer
+	site     *client.Client // of the node at the other end of the link
 	serial   atomic.Int64
 }
 
@@ -51,10 +55,11 @@ func dnsAddr(n *integration.Node) string     { return "127.0.0.1:" + strconv.Ito
 // startCluster starts three nodes that require logins.
 func startCluster(t *testing.T) *cluster {
 	t.Helper()
-	c := &cluster{target: httptest.NewServer(http.NotFoundHandler())}
+	c := &cluster{target: httptest.NewServer(http.NotFoundHandler()), issuer: providertest.NewIssuer(t)}
 	t.Cleanup(c.target.Close)
 	started := integration.StartCluster(t, 3,
 		integration.WithArgs("--anonymous", "none", "--token-ttl", "1m", "--appconfig-limit", "1", "--dns-namespaces", naming.DefaultNamespace),
+		integration.WithArgs("--providers-file", providertest.File(t, c.issuer.Workloads(workloads))),
 		integration.WithEnv("GODEBUG=memprofilerate=32768"), // the default is too coarse to explain a megabyte
 		func(n *integration.Node) { integration.WithArgs("--pprof", profileAddr(n), "--dns", dnsAddr(n))(n) })
 	first := started.Nodes[0]
@@ -75,6 +80,8 @@ func startCluster(t *testing.T) *cluster {
 		t.Cleanup(func() { _ = n.resident.Close() })
 		c.nodes = append(c.nodes, n)
 	}
+	require.NoError(t, c.nodes[0].admin.Bind(ctx, "writer", api.Binding{Provider: workloads, Subject: "job-*"}))
+	c.site = c.startLink(t, token)
 	return c
 }
 

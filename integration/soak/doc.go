@@ -7,6 +7,7 @@
 //
 // Each part of the mix begins a round at a fixed rate. A round creates data under unique names, verifies
 // it, and deletes it, so the amount of stored data stays constant.
+// A link joins n1 to a node of another site, and copies the instances of all parts.
 // Node n3 is restarted now and then, by turns with SIGTERM and SIGKILL.
 //
 // Some stores are bounded but would grow for hours at that rate: events, audit, history of configurations,

@@ -39,6 +39,8 @@ func (c *cluster) mix() []*part {
 		{name: "persistent instances", interval: 5 * time.Second, round: c.persist, audited: true},
 		{name: "health checks", interval: 10 * time.Second, round: c.check, audited: true},
 		{name: "drains", interval: 10 * time.Second, round: c.drain, audited: true},
+		{name: "link", interval: 5 * time.Second, round: c.crossLink},
+		{name: "workloads", interval: 4 * time.Second, round: c.runWorkload},
 		{name: "DNS", interval: 2 * time.Second, round: c.resolve},
 		{name: "listeners over gRPC", interval: 10 * time.Second, round: c.listen(client.ModeGRPC), audited: true},
 		{name: "listeners over HTTP", interval: 10 * time.Second, round: c.listen(client.ModeHTTP), audited: true},
