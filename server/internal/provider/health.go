@@ -30,7 +30,7 @@ func (h *health) record(err error) {
 }
 
 func (h *health) warn(message string, err error) {
-	h.warnings.Do(func() { h.log.Warn(message, "err", err) })
+	h.warnings.Do(func() { h.log.Warn(message, "err", err) }) //nolint:sloglint // each caller passes a constant
 }
 
 // Unavailable returns the providers whose last contact with this node has failed. A directory has one only for a login.
