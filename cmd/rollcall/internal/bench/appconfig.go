@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"sync/atomic"
+	"time"
 
 	"rollcall/server/wire"
 )
@@ -88,10 +89,8 @@ func (s *configSet) create(ctx context.Context, cfg Config, count int) (*load, e
 	if err != nil {
 		return nil, err
 	}
-	l := &load{conns: conns, cleanUp: func() { s.remove(ctx, conns[0], count) }}
-	for _, c := range conns {
-		l.listeners.Go(func() { c.listen(func([]byte) {}) })
-	}
+	defer closeAll(conns) // they would count against a server's limit for one address
+	l := &load{cleanUp: func() { s.remove(ctx, cfg.Servers[0], count) }}
 	marks := make([]string, count)
 	for n := 0; n < count && err == nil; n++ {
 		var request *wire.Payload
@@ -109,9 +108,17 @@ func (s *configSet) create(ctx context.Context, cfg Config, count int) (*load, e
 }
 
 // remove removes the first configurations, also after the end of ctx. The next run replaces those that it leaves.
-func (s *configSet) remove(ctx context.Context, c *conn, count int) {
+func (s *configSet) remove(ctx context.Context, server string, count int) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), setupTime)
 	defer cancel()
+	c, err := connect(ctx, server)
+	if err != nil && pause(ctx, time.Second) { // the server may still count the connections of the load
+		c, err = connect(ctx, server)
+	}
+	if err != nil {
+		return
+	}
+	defer c.close()
 	for n := range count {
 		_ = c.must(ctx, payload(wire.TypeConfigRemove, `{"headers":{},`+s.name(n)+`,"module":"config"}`))
 	}
