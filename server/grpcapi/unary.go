@@ -80,6 +80,19 @@ func (s *Server) requestTypes() map[string]requestType {
 	}
 }
 
+// growStack gives the goroutine the 16 KB of stack that most calls need. The streams of a few hundred clients occupy all
+// workers, so each call starts on a new goroutine. Its stack would otherwise be copied several times, with many more frames.
+// The argument is 0; it keeps the compiler from removing the frame.
+//
+//go:noinline
+func growStack(index int) byte {
+	if index == 0 {
+		return 0
+	}
+	var frame [8 << 10]byte
+	return frame[index]
+}
+
 // unary serves Request/request. It makes the checks of the connection in the protocol's
 // order (grpc.md 2.7), then calls the handler.
 //
@@ -91,6 +104,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 			out, err = wire.ErrorAnswer(500, 500, access.ErrPanic.Error()), nil
 		}
 	}()
+	growStack(0)
 	p := new(wire.Payload)
 	if err := decode(p); err != nil {
 		return nil, err
