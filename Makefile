@@ -57,6 +57,9 @@ COMPOSE := $(shell if docker compose version >/dev/null 2>&1; then echo docker c
 # A client without the buildx plugin can only use the engine's own builder.
 DOCKER_ENV = $(shell docker buildx version >/dev/null 2>&1 || echo DOCKER_BUILDKIT=0)
 
+# $(call home,path) expands the ~ that a shell may leave in NAME=~/file.
+home = $(1:~/%=$(HOME)/%)
+
 # $(call each-module,command) runs the command in each module, also after a failure.
 each-module = @rc=0; for m in $(MODULES); do echo "== module $$m"; (cd "$$m" && $(1)) || rc=1; done; exit $$rc
 
@@ -267,12 +270,19 @@ bench: $(BENCHSTAT) ## benchmarks (BENCH=regexp, BENCHTIME=1s or 1x), compared w
 	@echo; echo 'Ratios, allocations and memory beside docs/reference/benchmarks/baseline.txt:'
 	@$(BENCHSTAT) -filter '$(STEADY)' $(wildcard docs/reference/benchmarks/baseline.txt) bin/bench.txt
 
+# A peer's file is relative to this directory, so the program does not run through `go run -C`.
+.PHONY: bench-tables
+bench-tables: build ## measure this build beside RNACOS and NACOS (files or addresses), and write the tables of the docs
+	$(GO) build -C integration -o ../bin/benchtables ./benchtables
+	exec bin/benchtables -rollcall bin/rollcall -runs '$(or $(RUNS),5)' \
+	  -rnacos '$(call home,$(RNACOS))' -nacos '$(call home,$(NACOS))' -nacos-no-delay '$(NACOS_NO_DELAY)'
+
 .PHONY: bench-baseline
 bench-baseline: ## save the results of the last `make bench` for comparisons
 	cp bin/bench.txt docs/reference/benchmarks/baseline.txt
 
 .PHONY: bench-growth
-bench-growth: ## cost of an operation by number of instances, drawn in docs/benchmarks
+bench-growth: ## cost of an operation by number of instances, drawn for docs/operate/sizing.md
 	$(GO) test ./server -run '^$$' -bench Growth -benchtime $(BENCHTIME) -timeout 30m | tee bin/growth.txt
 	cd integration && $(GO) run ./benchplot -json ../docs/reference/benchmarks/growth.json < ../bin/growth.txt && \
 	  $(GO) run ./benchplot -svg ../docs/reference/benchmarks/growth.svg < ../docs/reference/benchmarks/growth.json

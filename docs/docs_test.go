@@ -108,7 +108,7 @@ func codeLines(page string) (lines []string) {
 	return lines
 }
 
-// Users know releases by their versions. The benchmarks name the commits that were measured.
+// Users know releases by their versions. The benchmarks name the commit that was measured.
 func TestPages_HaveCommitsOfReleasesOnlyInUpgrade(t *testing.T) {
 	upgrade := read(t, "operate/upgrade.md")["operate/upgrade.md"]
 	var commits []string

@@ -69,7 +69,7 @@ func TestNode(t *testing.T) { clienttest.Start(t) }`
 	runIn(t, app, "go", "test", ".")
 }
 
-// The programs of the folder minimal work. The test logs their sizes for docs/reference/benchmarks.md.
+// The programs of the folder minimal work. The test logs their sizes.
 func TestClientComparison_Programs(t *testing.T) {
 	long(t)
 	t.Parallel()
