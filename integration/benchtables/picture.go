@@ -4,14 +4,17 @@ package main
 
 import (
 	"errors"
+	"image/color"
 	"os"
 	"slices"
+	"strings"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/plotutil"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
+	"gonum.org/v1/plot/vg/vgsvg"
 )
 
 // ratio is a row of the picture: the median of Rollcall divided by that of each peer.
@@ -56,7 +59,7 @@ func writePicture(path string, r *results) error {
 	p := plot.New()
 	p.X.Label.Text = "Rollcall relative to the peer: left of 1, Rollcall takes less"
 	p.X.Scale, p.X.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
-	p.Legend.Top, p.Legend.Left = true, true
+	p.Legend.Left, p.Legend.YOffs, p.Legend.Padding = true, 5*vg.Millimeter, 2*vg.Millimeter
 	var labels []string
 	for _, row := range rows {
 		labels = append(labels, row.label)
@@ -87,5 +90,19 @@ func writePicture(path string, r *results) error {
 		p.Legend.Add(peer, dots)
 	}
 	p.X.Min, p.X.Max = min(p.X.Min/2, 0.01), max(p.X.Max*1.5, 10)
-	return p.Save(22*vg.Centimeter, vg.Length(len(rows)+4)*6*vg.Millimeter, path)
+	return save(p, vg.Length(len(rows)+4)*6*vg.Millimeter, path)
+}
+
+func save(p *plot.Plot, height vg.Length, path string) error {
+	const margin = 4 * vg.Millimeter
+	canvas := vgsvg.New(24*vg.Centimeter, height)
+	page := draw.New(canvas)
+	page.FillPolygon(color.White, []vg.Point{page.Min, {X: page.Max.X}, page.Max, {Y: page.Max.Y}})
+	p.Draw(draw.Crop(page, margin, -margin, margin, -margin))
+	var svg strings.Builder
+	if _, err := canvas.WriteTo(&svg); err != nil {
+		return err
+	}
+	// Texts are placed by their width in the first font. The others have the same widths.
+	return os.WriteFile(path, []byte(strings.ReplaceAll(svg.String(), "Liberation Serif", "Liberation Serif,Times New Roman,Times")), 0o644)
 }
