@@ -86,7 +86,7 @@ func chinese(s string) string {
 		"registration, gRPC: CPU time":        "一次注册的 CPU 时间，gRPC",
 		"configuration read: CPU time":        "一次配置读取的 CPU 时间",
 		"configuration publication: CPU time": "一次配置发布的 CPU 时间",
-		"start of 5,000 clients":              "5,000 个客户端同时启动",
+		"start of 5,000 clients":              "同时启动 5,000 个客户端",
 		"memory with 20,000 instances":        "内存，20,000 个实例",
 		failedRuns:                            "（%d/%d 次失败）",
 	}[s]
