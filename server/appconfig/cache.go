@@ -24,16 +24,11 @@ type cacheKey struct {
 type decoded struct {
 	source   []byte
 	versions []*Version
+	bytes    int // that the cache has counted for it
 }
 
-// size estimates the memory of the versions. Each content is there twice, as text and in its encoding.
-func (d *decoded) size() (bytes int) {
-	const attributes = 1 << 10
-	for _, v := range d.versions {
-		bytes += attributes + 2*len(v.Content)
-	}
-	return bytes
-}
+// attributeBytes estimates the memory of a version without its content.
+const attributeBytes = 1 << 10
 
 // cache has the records that were read most recently. [Store.mu] guards it.
 type cache struct {
@@ -43,14 +38,25 @@ type cache struct {
 
 func newCache() *cache {
 	c := new(cache)
-	c.records, _ = simplelru.NewLRU(math.MaxInt, func(_ cacheKey, d *decoded) { c.bytes -= d.size() }) // the size is valid
+	c.records, _ = simplelru.NewLRU(math.MaxInt, func(_ cacheKey, d *decoded) { c.bytes -= d.bytes }) // the size is valid
 	return c
 }
 
 func (c *cache) add(k cacheKey, d *decoded) {
 	c.records.Remove(k)
 	c.records.Add(k, d)
-	c.bytes += d.size()
+	for _, v := range d.versions {
+		c.count(k, d, attributeBytes+len(v.Content))
+	}
+}
+
+// count adds to the size of a record, if the cache still has it.
+func (c *cache) count(k cacheKey, d *decoded, bytes int) {
+	if have, _ := c.records.Peek(k); have != d {
+		return
+	}
+	d.bytes += bytes
+	c.bytes += bytes
 	for c.bytes > cacheBytes {
 		c.records.RemoveOldest()
 	}
@@ -83,10 +89,16 @@ func (s *Store) cached(k cacheKey, r consistency.Record, keepFor *head, decode f
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e := s.entries[k.config]; e != nil && e.head == keepFor {
-		for _, v := range versions {
-			v.encoded = &encoded{content: v.Content}
+		d := &decoded{source: r.Value, versions: versions}
+		count := func(bytes int) {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.cache.count(k, d, bytes)
 		}
-		s.cache.add(k, &decoded{r.Value, versions})
+		for _, v := range versions {
+			v.encoded = &encoded{content: v.Content, count: count}
+		}
+		s.cache.add(k, d)
 	}
 	return versions, nil
 }
@@ -94,6 +106,7 @@ func (s *Store) cached(k cacheKey, r consistency.Record, keepFor *head, decode f
 // encoded is the encoding of a content, which the copies of a version share.
 type encoded struct {
 	content string
+	count   func(bytes int) // adds the encoding to the size of the cache
 	once    sync.Once
 	bytes   []byte
 }
@@ -101,10 +114,14 @@ type encoded struct {
 // EncodedContent returns what encode appends for the content. The result is kept while the version is in the cache,
 // so all callers must pass the same function, and must not modify the result.
 func (v *Version) EncodedContent(encode func(b []byte, content string) []byte) []byte {
+	encodeNow := func() []byte { return encode(make([]byte, 0, len(v.Content)+len(v.Content)/8), v.Content) }
 	e := v.encoded
 	if e == nil || e.content != v.Content {
-		e = &encoded{content: v.Content}
+		return encodeNow()
 	}
-	e.once.Do(func() { e.bytes = encode(make([]byte, 0, len(e.content)+len(e.content)/8), e.content) })
+	e.once.Do(func() {
+		e.bytes = encodeNow()
+		e.count(cap(e.bytes))
+	})
 	return e.bytes
 }

@@ -64,6 +64,33 @@ func TestCache_HasOnlyWhatClientsRead_WithinItsBound(t *testing.T) {
 	})
 }
 
+func TestCache_CountsTheRealSizeOfEncodings(t *testing.T) {
+	bubble(t, func(t *testing.T, s *Store, _ *records) {
+		const growth = 6 // of a control character in JSON
+		content, encodings := strings.Repeat("X", 1<<20), 0
+		read := func(n int) {
+			v, err := s.GetFor(t.Context(), id(fmt.Sprint(n)), Client{})
+			require.NoError(t, err)
+			v.EncodedContent(func(b []byte, content string) []byte {
+				encodings++
+				return append(b, strings.Repeat(content, growth)...)
+			})
+		}
+		const count = cacheBytes/(growth<<20) + 1
+		for n := range count {
+			s.publish(t, id(fmt.Sprint(n)), Write{}, content)
+			read(n)
+		}
+		read(0)
+		require.Equal(t, count+1, encodings, "the first one had to go")
+		require.LessOrEqual(t, s.cachedBytes(), cacheBytes)
+		for n := range count {
+			require.NoError(t, s.Remove(t.Context(), id(fmt.Sprint(n)), Write{}))
+		}
+		require.Zero(t, s.cachedBytes())
+	})
+}
+
 // The second attempt has another content than the first, which was checked.
 func TestEdit_ChecksTheContentThatItWrites(t *testing.T) {
 	bubble(t, func(t *testing.T, s *Store, r *records) {
