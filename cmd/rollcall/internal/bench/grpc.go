@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -114,7 +115,7 @@ func connectAs(ctx context.Context, server, module string) (*conn, error) {
 	if err := c.setUp(ctx, module); err != nil {
 		c.close()
 		if errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded {
-			err = fmt.Errorf("%w; a proxy that forwards single gRPC calls causes this: it must forward the port as TCP, see docs/operate/proxy.md", err)
+			err = fmt.Errorf("%w; the server is overloaded, or a proxy forwards single gRPC calls instead of TCP: see docs/operate/proxy.md", err)
 		}
 		return nil, fmt.Errorf("connect to %s: %w", shown(server)[0], err)
 	}
@@ -136,12 +137,15 @@ func (c *conn) setUp(ctx context.Context, module string) error {
 	if err := c.stream.SendMsg(payload("ConnectionSetupRequest", setup)); err != nil {
 		return err
 	}
-	for { // the server processes the setup asynchronously
+	ctx, cancel := context.WithTimeout(ctx, setupTime)
+	defer cancel()
+	// The server processes the setup asynchronously. Thousands of clients that ask often would slow it down.
+	for wait := 5 * time.Millisecond; ; wait *= 2 {
 		p, err := c.call(ctx, payload("HealthCheckRequest", `{"headers":{},"module":"internal"}`))
 		if err == nil && refusal(p) == nil {
 			return nil
 		}
-		if !pause(ctx, 5*time.Millisecond) {
+		if !pause(ctx, wait) {
 			return errors.Join(err, ctx.Err())
 		}
 	}
@@ -226,6 +230,9 @@ func refusal(p *wire.Payload) error {
 	}
 	if err := json.Unmarshal(p.JSON(), &answer); err != nil {
 		return fmt.Errorf("answer %.100q: %w", p.JSON(), err)
+	}
+	if answer.ErrorCode == http.StatusForbidden {
+		answer.Message += " (give a token with the permission as TOKEN@ADDRESS)"
 	}
 	return fmt.Errorf("%s: result %d, error %d: %s", p.Type, answer.ResultCode, answer.ErrorCode, answer.Message)
 }

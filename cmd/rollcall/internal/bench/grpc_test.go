@@ -56,6 +56,11 @@ func TestBench_ShowsNoCredential(t *testing.T) {
 	}
 }
 
+func TestRefusal_WithoutPermission_NamesTheToken(t *testing.T) {
+	require.ErrorContains(t, refusal(payload("ErrorResponse", `{"resultCode":500,"errorCode":403}`)), "TOKEN@")
+	require.NotContains(t, refusal(payload("ErrorResponse", `{"resultCode":500,"errorCode":301}`)).Error(), "TOKEN@")
+}
+
 func TestConnect_SetupTimesOut_NamesTheProxy(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)

@@ -31,7 +31,7 @@ func Scenarios() []Scenario {
 		calls("grpc-persistent", "gRPC registrations of persistent instances", persistentLoad),
 		calls("list", "HTTP queries of a service", listLoad),
 		calls("beat", "HTTP heartbeats", beatLoad),
-		{Name: "mixed", Does: "all of these except persistent ones at once; use it with --rate", run: inTurns(mixedLoad)},
+		{Name: "mixed", Does: "all scenarios above except the persistent ones, at once; use it with --rate", run: inTurns(mixedLoad)},
 		{Name: "fanout", Does: "repeated changes of one service with many subscribers", limit: true, unpaced: true, run: oneByOne(fanout)},
 		{Name: "rollout", Does: "replace the --instances of a service one by one, --rate (20) per second, and measure how late --subscribers know", run: oneByOne(rollout)},
 		{Name: "propagation", Does: "time from a registration at the first server to a subscriber of the last one, one at a time or at a --rate", run: func(ctx context.Context, cfg Config) (*Result, error) {
@@ -44,7 +44,7 @@ func Scenarios() []Scenario {
 		calls("config-publish", "gRPC publications of 4 KB of YAML, a configuration for each connection", publishLoad),
 		calls("config-read", "gRPC reads of 20 such configurations", readLoad),
 		{Name: "config-notify", Does: "changes of one configuration, until all --subscribers have read it", run: inTurns(notifyLoad)},
-		{Name: "config-start", Does: "--connections clients start at once: each reads 20 configurations and listens to them", unpaced: true, run: oneByOne(startClients)},
+		{Name: "config-start", Does: "--connections clients start at once: each reads 20 configurations and listens to them; MAX is the total time, whatever --duration", unpaced: true, run: oneByOne(startClients)},
 	}
 }
 

@@ -22,7 +22,7 @@ func Command(env *cli.Env) *cobra.Command {
 		Short: "Measure a server under load",
 		Long: "Measure a server under load. It can be any server with the Nacos protocols.\n" +
 			"Use a test server: persistent instances remain, and so does the history of the configurations in the\n" +
-			"group ROLLCALL_BENCH, which counts against the server's limits.\n\n" + scenarios(),
+			"group ROLLCALL_BENCH, which counts against the server's limits. A failed run may leave those configurations too.\n\n" + scenarios(),
 		Example: `  rollcall bench register
   rollcall bench fanout --instances 50 --server n1:8848`,
 		Run: func(c *cobra.Command, args []string) error {
@@ -152,7 +152,7 @@ func printResult(w io.Writer, r *bench.Result) {
 		row("CPU time relative to the bare server\ttoo small to measure: raise --duration")
 	}
 	if r.Syncs > 0 {
-		row("4 KB made safe on this disk\t%.0f per second", r.Syncs)
+		row("syncs of 4 KB on this disk\t%.0f per second", r.Syncs)
 	}
 	for _, x := range all {
 		count, unit := x.Calls, "call"
@@ -164,6 +164,9 @@ func printResult(w io.Writer, r *bench.Result) {
 		}
 		if x.RSS > 0 && count > 0 {
 			row("%s used\t%.2f cores, %.1f µs per %s, %d MB", name(x), x.CPU, x.CPU*x.Seconds*1e6/float64(count), unit, x.RSS>>20)
+		}
+		if x.Calls+x.Errors == 0 {
+			row("nothing measured at %s\tno call ended in time: raise --duration", name(x))
 		}
 		if x.Error != "" {
 			row("an error of %s\t%s", name(x), x.Error)
