@@ -62,7 +62,7 @@ func TestRatios_AreOfCostsOnly(t *testing.T) {
 	r := &results{Values: map[string]map[string][]float64{
 		"configuration publication: CPU time":   {rollcall: {900, 800, 700}, unchecked: {200}, rnacos: {400}, nacos: {}},
 		"configuration publication: per second": {rollcall: {1}, rnacos: {2}},
-		"start of 5,000 clients":                {rollcall: {1}},
+		"memory with 1 instance":                {rollcall: {1}},
 	}}
 	require.Equal(t, []ratio{
 		{"configuration publication: CPU time", map[string]float64{rnacos: 2}},
@@ -97,7 +97,7 @@ func TestServers_AreFilesOrAddresses(t *testing.T) {
 	}
 }
 
-func TestInTurns_EndsAtAFailureOfRollcallOnly(t *testing.T) {
+func TestInTurns_OutlastsFailedCallsOfAPeerOnly(t *testing.T) {
 	failing := filepath.Join(t.TempDir(), "rollcall")
 	require.NoError(t, os.WriteFile(failing, []byte("#!/bin/sh\necho 7 calls failed >&2; exit 1\n"), 0o700))
 	b := bench{binary: failing, results: &results{Runs: 2, Values: make(map[string]map[string][]float64)}, progress: io.Discard}
@@ -105,4 +105,8 @@ func TestInTurns_EndsAtAFailureOfRollcallOnly(t *testing.T) {
 	require.NoError(t, b.inTurns(t.Context(), m, []*server{{name: rnacos}}))
 	require.Equal(t, "(2 of 2 runs failed)", cell(b.results.Values["rate"][rnacos], "", 2, english))
 	require.ErrorContains(t, b.inTurns(t.Context(), m, []*server{{name: rollcall}}), "query at Rollcall: exit status 1: 7 calls failed")
+
+	dead := &server{name: rnacos, exited: make(chan struct{})}
+	close(dead.exited)
+	require.ErrorIs(t, b.inTurns(t.Context(), m, []*server{dead}), errExited)
 }

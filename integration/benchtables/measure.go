@@ -27,7 +27,8 @@ const (
 	jvmWarmUp = 15 * time.Second
 )
 
-// measure runs the whole plan. A failed call at Rollcall is an error; at a peer it only loses that run.
+// measure runs the whole plan. A failed call at Rollcall and a process that exits are errors. A failed call at a peer
+// only loses that run.
 func measure(ctx context.Context, o options, progress io.Writer) (_ *results, err error) {
 	if o.runs < 1 {
 		return nil, fmt.Errorf("runs is %d: it must be at least 1", o.runs)
@@ -55,6 +56,11 @@ func measure(ctx context.Context, o options, progress io.Writer) (_ *results, er
 		r.Versions[s.name] = s.version(ctx)
 	}
 	b := bench{binary: o.rollcall, results: r, progress: progress}
+	for _, s := range all { // a server can be ready, and yet store no configuration
+		if _, err := b.run(ctx, measurement{args: "config-start --connections 1"}, s); err != nil {
+			return nil, fmt.Errorf("%w%s", err, s.output())
+		}
+	}
 	for _, m := range plan() {
 		if err := b.inTurns(ctx, m, m.participants(all)); err != nil {
 			return nil, err
@@ -92,8 +98,11 @@ func (b bench) inTurns(ctx context.Context, m measurement, servers []*server) er
 				}
 			}
 			r, err := b.run(ctx, m, s)
+			if s.hasExited() {
+				return fmt.Errorf("%s at %s: %w%s", m.args, s.name, errExited, s.output())
+			}
 			if err != nil && (s.name == rollcall || s.name == unchecked || ctx.Err() != nil) {
-				return err
+				return fmt.Errorf("%w%s", err, s.output())
 			}
 			if err != nil {
 				_, _ = fmt.Fprintln(b.progress, err)
@@ -173,5 +182,5 @@ func machine() string {
 	if model := regexp.MustCompile(`model name\s*: (.*)`).FindSubmatch(info); model != nil {
 		cpu = string(model[1])
 	}
-	return fmt.Sprintf("%d cores (%s)", runtime.NumCPU(), cpu)
+	return fmt.Sprintf("%d × %s", runtime.NumCPU(), cpu)
 }

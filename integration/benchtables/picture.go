@@ -23,6 +23,9 @@ type ratio struct {
 	to    map[string]float64
 }
 
+// legendWidth is the space for the legend, right of the plot, where its marks do not look like results.
+const legendWidth = 3 * vg.Centimeter
+
 func peers() []string { return []string{rnacos, nacos, nacosNoDelay} }
 
 // ratios returns the rows of all figures for which less is better.
@@ -57,9 +60,9 @@ func writePicture(path string, r *results) error {
 	}
 	slices.Reverse(rows) // the axis points up
 	p := plot.New()
-	p.X.Label.Text = "Rollcall relative to the peer: left of 1, Rollcall takes less"
+	p.X.Label.Text = "time or memory of Rollcall, relative to the peer"
 	p.X.Scale, p.X.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
-	p.Legend.Left, p.Legend.YOffs, p.Legend.Padding = true, 5*vg.Millimeter, 2*vg.Millimeter
+	p.Legend.Top, p.Legend.XOffs, p.Legend.Padding = true, legendWidth, 2*vg.Millimeter
 	var labels []string
 	for _, row := range rows {
 		labels = append(labels, row.label)
@@ -95,10 +98,10 @@ func writePicture(path string, r *results) error {
 
 func save(p *plot.Plot, height vg.Length, path string) error {
 	const margin = 4 * vg.Millimeter
-	canvas := vgsvg.New(24*vg.Centimeter, height)
+	canvas := vgsvg.New(27*vg.Centimeter, height)
 	page := draw.New(canvas)
 	page.FillPolygon(color.White, []vg.Point{page.Min, {X: page.Max.X}, page.Max, {Y: page.Max.Y}})
-	p.Draw(draw.Crop(page, margin, -margin, margin, -margin))
+	p.Draw(draw.Crop(page, margin, -margin-legendWidth, margin, -margin))
 	var svg strings.Builder
 	if _, err := canvas.WriteTo(&svg); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -119,20 +120,24 @@ func (s *server) start(ctx context.Context) (err error) {
 		return nil
 	}
 	s.stop()
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", s.addr)
-	if err != nil {
-		return fmt.Errorf("%s needs the address %s: %w", s.name, s.addr, err)
+	port := int(netip.MustParseAddrPort(s.addr).Port())
+	for _, addr := range []string{s.addr, loopback(port + 1000)} { // HTTP and gRPC
+		l, err := new(net.ListenConfig).Listen(ctx, "tcp", addr)
+		if err != nil {
+			return fmt.Errorf("%s needs the address %s: %w", s.name, addr, err)
+		}
+		_ = l.Close()
 	}
-	_ = l.Close()
 	if s.dir, err = os.MkdirTemp("", "benchtables-"); err != nil {
 		return err
 	}
-	if err = s.launch(ctx); errors.Is(err, errExited) && s.name == rnacos { // its first start in a directory may panic
+	err = s.launch(ctx)
+	if s.name == rnacos && strings.Contains(s.output(), "panicked") { // its first start in a directory may lose a thread
+		s.kill()
 		err = s.launch(ctx)
 	}
 	if err != nil {
-		log, _ := os.ReadFile(filepath.Join(s.dir, "output"))
-		return fmt.Errorf("start %s: %w\n%s", s.name, err, log[max(0, len(log)-2000):])
+		return fmt.Errorf("start %s: %w%s", s.name, err, s.output())
 	}
 	if s.setUp != nil {
 		if out, err := s.command(ctx, s.setUp).CombinedOutput(); err != nil {
@@ -143,6 +148,24 @@ func (s *server) start(ctx context.Context) (err error) {
 }
 
 var errExited = errors.New("the process has exited")
+
+// output returns the end of what the process has printed, for an error.
+func (s *server) output() string {
+	if s.cmd == nil {
+		return ""
+	}
+	out, _ := os.ReadFile(filepath.Join(s.dir, "output"))
+	return "\nThe output of " + s.name + " ends with:\n" + string(out[max(0, len(out)-2000):])
+}
+
+func (s *server) hasExited() bool {
+	select {
+	case <-s.exited:
+		return true
+	default:
+		return false
+	}
+}
 
 // command returns the server's program without the user's settings, which could change what is measured.
 func (s *server) command(ctx context.Context, args []string) *exec.Cmd {
@@ -182,12 +205,16 @@ func (s *server) launch(ctx context.Context) error {
 	}
 }
 
-// stop kills the process and removes its data.
-func (s *server) stop() {
+func (s *server) kill() {
 	if s.cmd != nil {
 		_ = s.cmd.Process.Kill()
 		<-s.exited
 	}
+}
+
+// stop kills the process and removes its data.
+func (s *server) stop() {
+	s.kill()
 	if s.dir != "" {
 		_ = os.RemoveAll(s.dir)
 	}
