@@ -49,7 +49,7 @@ func measure(ctx context.Context, o options, progress io.Writer) (_ *results, er
 	}
 	for _, s := range all {
 		defer s.stop()
-		_, _ = fmt.Fprintf(progress, "%s at %s\n", s.name, s.addr)
+		_, _ = fmt.Fprintf(progress, "waiting up to %v for %s at %s\n", startTime, s.name, s.addr)
 		if err := s.start(ctx); err != nil {
 			return nil, err
 		}
@@ -182,5 +182,5 @@ func machine() string {
 	if model := regexp.MustCompile(`model name\s*: (.*)`).FindSubmatch(info); model != nil {
 		cpu = string(model[1])
 	}
-	return fmt.Sprintf("%d × %s", runtime.NumCPU(), cpu)
+	return fmt.Sprintf("%d cores of %s", runtime.NumCPU(), cpu)
 }

@@ -60,7 +60,7 @@ func writePicture(path string, r *results) error {
 	}
 	slices.Reverse(rows) // the axis points up
 	p := plot.New()
-	p.X.Label.Text = "time or memory of Rollcall, relative to the peer"
+	p.X.Label.Text = "time or memory of Rollcall, relative to the other server"
 	p.X.Scale, p.X.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
 	p.Legend.Top, p.Legend.XOffs, p.Legend.Padding = true, legendWidth, 2*vg.Millimeter
 	var labels []string

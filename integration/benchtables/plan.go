@@ -37,7 +37,7 @@ func p99(r result) float64        { return r.Times[0].P99 }
 func seconds(r result) float64    { return r.Seconds }
 func megabytes(r result) float64  { return r.RSS / (1 << 20) }
 
-// plan returns all measurements, in the order of the page.
+// plan returns all measurements, in the order in which they run.
 func plan() []measurement {
 	const turn = " --warm-up 1s --duration 2s"
 	calls := func(table, scenario, what, variant string) measurement {
@@ -54,7 +54,6 @@ func plan() []measurement {
 		return measurement{table: "memory", args: args + " --warm-up 2s --duration 1s", fresh: true, figures: []figure{{what, memorySize, megabytes}}}
 	}
 	return []measurement{
-		calls("requests", "register", "registration, gRPC", ""),
 		calls("requests", "query", "query, gRPC", ""),
 		calls("requests", "http-register", "registration, HTTP", ""),
 		calls("requests", "list", "query, HTTP", ""),
@@ -67,7 +66,11 @@ func plan() []measurement {
 		{table: "configurations", args: "config-notify --subscribers 500" + turn, figures: []figure{
 			{"change to 500 listeners: CPU time for each", cpuTime, cpuPerPush}, {"change to 500 listeners: until all have read it", "ms", p50},
 		}},
-		{table: "configurations", args: "config-start --connections 5000", figures: []figure{{"start of 5,000 clients with 20 configurations", "s", seconds}}},
+		{table: "configurations", args: "config-start --connections 5000", figures: []figure{
+			{"start of 5,000 clients at once, with 20 configurations each", "s", seconds},
+		}},
+		// r-nacos stays busy for half a minute after these, so only new processes follow.
+		calls("requests", "register", "registration, gRPC", ""),
 		memory("fill --instances 1 --subscribers 1 --connections 1", "memory with 1 instance"),
 		memory("fill --instances 20000 --subscribers 500 --connections 200", "memory with 20,000 instances"),
 	}

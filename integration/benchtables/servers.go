@@ -180,15 +180,17 @@ func (s *server) launch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = output.Close() }()
 	cmd, exited := s.command(ctx, s.args), make(chan struct{})
 	cmd.Stdout, cmd.Stderr = output, output
 	if err := cmd.Start(); err != nil {
-		return err
+		return errors.Join(err, output.Close())
 	}
 	s.cmd, s.exited = cmd, exited
 	go func() {
-		_ = cmd.Wait()
+		if err := cmd.Wait(); err != nil {
+			_, _ = fmt.Fprintln(output, err) // the exit status
+		}
+		_ = output.Close()
 		close(exited)
 	}()
 	for limit := time.After(startTime); ; {

@@ -49,16 +49,16 @@ func build(r *results) string {
 			names = append(names, strings.TrimSpace(s+" "+version))
 		}
 	}
-	return fmt.Sprintf("| | |\n|---|---|\n| servers | %s |\n| CPUs | %s |\n| date | %s |\n| runs of each measurement | %d |\n",
+	return fmt.Sprintf("| | |\n|---|---|\n| servers | %s |\n| machine | %s |\n| date | %s |\n| runs of each measurement | %d |\n",
 		strings.Join(names, ", "), r.Machine, r.Date, r.Runs)
 }
 
 func picture(r *results) string {
 	if len(ratios(r)) == 0 {
-		return "No peer was measured.\n"
+		return "No other server was measured.\n"
 	}
-	return "![Rollcall's cost relative to each peer](benchmarks/ratios.svg)\n\n" +
-		"Each mark is a time or a size of Rollcall divided by that of a peer. Left of the line, Rollcall is ahead.\n"
+	return "![Rollcall's cost relative to the other servers](benchmarks/ratios.svg)\n\n" +
+		"Each mark is a time or a size of Rollcall divided by that of another server. Left of the line, Rollcall is ahead.\n"
 }
 
 // table returns the figures of a table, and the commands that have measured them.
@@ -82,21 +82,21 @@ func english(s string) string { return s }
 func chinese(s string) string {
 	return map[string]string{
 		rollcall: rollcall, rnacos: rnacos, nacos: nacos, nacosNoDelay: "Nacos（推送延迟为 0）",
-		"push to 1 subscriber: p50":                     "一次变更推送给 1 个订阅者，p50",
-		"push in a rolling deployment: p50":             "滚动发布中的推送，p50",
-		"registration, gRPC: CPU time":                  "一次注册的 CPU 时间，gRPC",
-		"configuration read: CPU time":                  "一次配置读取的 CPU 时间",
-		"configuration publication: CPU time":           "一次配置发布的 CPU 时间",
-		"start of 5,000 clients with 20 configurations": "同时启动 5,000 个客户端，各读取 20 个配置",
-		"memory with 20,000 instances":                  "内存，20,000 个实例",
-		method:                                          "各服务端单节点轮流测量 %d 次的中位数；服务端与压测工具共用 CPU：%s。“–”表示未测量。",
-		failedRuns:                                      "（%d/%d 次失败）",
+		"push to 1 subscriber: p50":                                   "一次变更推送给 1 个订阅者，p50",
+		"push in a rolling deployment: p50":                           "滚动发布中的推送，p50",
+		"registration, gRPC: CPU time":                                "一次注册的 CPU 时间，gRPC",
+		"configuration read: CPU time":                                "一次配置读取的 CPU 时间",
+		"configuration publication: CPU time":                         "一次配置发布的 CPU 时间",
+		"start of 5,000 clients at once, with 20 configurations each": "同时启动 5,000 个客户端，各读取 20 个配置",
+		"memory with 20,000 instances":                                "内存，20,000 个实例",
+		method:                                                        "各服务端单节点测量 %d 次的中位数；服务端与压测工具共用 CPU（%s）。“–”表示未测量。",
+		failedRuns:                                                    "（%d/%d 次失败）",
 	}[s]
 }
 
 const (
 	failedRuns = "(%d of %d runs failed)"
-	method     = "Medians of %d runs in turns, with one node of each server; servers and load shared CPUs: %s. A dash means not measured."
+	method     = "Medians (n = %d) for one node of each server, on %s, shared with the load generator. A dash means not measured."
 )
 
 // headlines returns the table of the README, which has the figures with a translation.

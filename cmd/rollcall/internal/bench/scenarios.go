@@ -44,7 +44,7 @@ func Scenarios() []Scenario {
 		calls("config-publish", "gRPC publications of 4 KB of YAML, a configuration for each connection", publishLoad),
 		calls("config-read", "gRPC reads of 20 such configurations", readLoad),
 		{Name: "config-notify", Does: "changes of one configuration, until all --subscribers have read it", run: inTurns(notifyLoad)},
-		{Name: "config-start", Does: "--connections clients start at once: each reads 20 configurations and listens to them; MAX is the total time, whatever --duration", unpaced: true, run: oneByOne(startClients)},
+		{Name: "config-start", Does: "--connections clients start at once: each reads 20 configurations and listens to them; ignores --duration", unpaced: true, run: oneByOne(startClients)},
 	}
 }
 
