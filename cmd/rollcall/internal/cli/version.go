@@ -11,7 +11,7 @@ import (
 //go:embed next-release.txt
 var nextRelease string
 
-// sourceVersion returns the version of a build that make has not named, such as 0.4.0-dev+1a2b3c4.
+// sourceVersion returns the version of a build that make has not named, such as 0.5.0-dev+1a2b3c4.
 func sourceVersion() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
