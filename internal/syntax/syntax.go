@@ -3,8 +3,9 @@
 //
 // A text passes if its format's specification or the usual reader in Java
 // accepts it. Valid YAML that Spring Boot cannot load gets a warning.
-// Placeholders such as ${x} and @x@ pass where a value can stand, except in
-// YAML, which Spring parses before it replaces them.
+// Placeholders such as ${x} and @x@ pass where a value can stand. In YAML they
+// get a warning where they break the text, because Spring parses it before it
+// replaces them.
 //
 // The package expands no alias or entity, reads nothing but its argument, and
 // starts no goroutine. Time and memory grow in proportion to the text.
@@ -35,7 +36,7 @@ type Error struct {
 	Format       string
 	Line, Column int
 	Message      string
-	Warning      bool // the text is valid YAML that Spring Boot cannot load: no reason to refuse it
+	Warning      bool // Spring Boot cannot load the YAML, but other programs may: no reason to refuse it
 }
 
 func (e *Error) Error() string { return e.Place() + ": " + e.Message }

@@ -11,7 +11,26 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
+// checkYAML only warns of a text that is valid once its placeholders are replaced, as a tool of the user may do.
 func checkYAML(text string) *Error {
+	err := checkLiteralYAML(text)
+	if err == nil || err.Warning {
+		return err
+	}
+	masked := maskYAMLPlaceholders(text)
+	if masked == text {
+		return err
+	}
+	switch other := checkLiteralYAML(masked); {
+	case other == nil || other.Warning:
+		err.Warning = true
+	case other.Line > err.Line || other.Line == err.Line && other.Column > err.Column:
+		return other // the placeholder is not the reason for a refusal
+	}
+	return err
+}
+
+func checkLiteralYAML(text string) *Error {
 	masked := maskYAML(text)
 	err, warning := parseYAML(masked, text)
 	if err == nil {

@@ -26,6 +26,25 @@ func maskYAML(text string) string {
 	return yamlMasks.Replace(out.String())
 }
 
+// maskYAMLPlaceholders gives the indicators in placeholders their full-width
+// forms. ": " and " #" keep their meaning.
+func maskYAMLPlaceholders(text string) string {
+	if !strings.ContainsAny(text, "$@") {
+		return text
+	}
+	ends, end := placeholders(text), 0
+	var out strings.Builder
+	out.Grow(len(text))
+	for i, r := range text {
+		end = max(end, int(ends[i]))
+		if i < end && (strings.ContainsRune("@{}[],?", r) || r == ':' && text[i+1] != ' ') {
+			r += '！' - '!'
+		}
+		out.WriteRune(r)
+	}
+	return out.String()
+}
+
 // maskYAMLTabs replaces the tabs of a line that do not indent.
 func maskYAMLTabs(line string) string {
 	if !strings.Contains(line, "\t") {
