@@ -47,7 +47,10 @@ func (w *Watcher) close(paused bool) {
 	for _, x := range w.kept {
 		denied := x.state == withheld
 		w.end(x)
-		if x.reading = !x.current(); denied {
+		// The answer to a recent read may be lost with the connection.
+		recent := x.read && time.Since(time.UnixMilli(x.toldAt)) < ackTime
+		x.reading, x.read = recent || !x.proven() || x.sum != x.wanted(), false
+		if denied {
 			x.state = withheld
 		}
 	}
@@ -97,7 +100,7 @@ type Listener struct {
 	Serial      uint64 // identifies its watcher on this node
 	Since, Left int64  // Unix nanoseconds; Left is 0 while it listens
 	Paused      bool   // see [Watcher.Pause]
-	Told        bool   // it was notified after its last report, or has left with an outdated content
+	Told        bool   // it was notified after its last report or read, or has left with an outdated content
 	Denied      bool   // its notice is withheld
 
 	has    gray.Sum
@@ -107,7 +110,7 @@ type Listener struct {
 // Current reports whether the client has confirmed the content that it would get.
 func (l *Listener) Current() bool { return !l.Told && l.has == l.wanted.Sum }
 
-// MD5 returns the checksum that the client has reported last; empty: it has no content, or sent no checksum.
+// MD5 returns the checksum that the client has reported or read last; empty: it has no content, or sent no checksum.
 func (l *Listener) MD5() string { return l.has.Shown() }
 
 // Wanted returns the version that the client would get; the number 0 if there is none.
@@ -133,7 +136,7 @@ func (t *Table) Listeners(k naming.ServiceKey, live gray.Set, visit func(*Listen
 		for _, x := range part {
 			if w := x.watcher; x.place >= 0 {
 				batch = append(batch, Listener{
-					Client: w.client, Serial: w.serial, Since: w.since, Left: w.left, Paused: w.paused, Told: x.reading, Denied: x.state == withheld, has: x.sum,
+					Client: w.client, Serial: w.serial, Since: w.since, Left: w.left, Paused: w.paused, Told: !x.proven(), Denied: x.state == withheld, has: x.sum,
 				})
 			}
 		}

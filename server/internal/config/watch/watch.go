@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"rollcall/naming"
@@ -34,7 +35,7 @@ type watch struct {
 	entry   *entry
 	seq     uint64   // of the notice that is not acknowledged
 	place   int32    // in the entry's watches; -1: it has left them
-	sum     gray.Sum // that the client has reported
+	sum     gray.Sum // that the client has reported or read last
 	toldAt  int64    // in milliseconds
 	public  bool     // the client calls the default namespace by its name
 	choice  int8     // position of its version in the entry's live versions; -1: there is none
@@ -42,11 +43,22 @@ type watch struct {
 	dirty   bool // it has changed again since the client was told
 	again   bool // the client was told twice
 	reading bool // the client was told after its last report, so it may have any content
+	read    bool // sum is that of a read after the last notice and report
 	asked   bool // Served has caused a notice since the last change
 }
 
-// current reports whether the client has the content that it would get.
+// current reports whether the client needs no notice. A read does not spare it one: the application may have
+// read beside the listener.
 func (x *watch) current() bool { return !x.reading && x.sum == x.wanted() }
+
+// proven reports whether sum counts as the content that the client has. Some clients, such as nginx, read after a
+// notice and do not listen again. Our SDK reports a checksum once it has applied the content, so only that counts.
+func (x *watch) proven() bool {
+	return !x.reading || x.read && !strings.HasPrefix(x.watcher.client.Agent, ownSDK)
+}
+
+// ownSDK begins the agent of package client.
+const ownSDK = "Rollcall-Go-Client"
 
 // wanted returns the checksum of the content that the client would get.
 func (x *watch) wanted() gray.Sum { return x.entry.live.At(int(x.choice)).Sum }
@@ -171,7 +183,8 @@ func (w *Watcher) add(e *entry, k Known) *watch {
 		w.table.watches++
 	}
 	delete(w.table.withheld, x)
-	x.sum, x.public, x.state, x.dirty, x.again, x.reading = gray.ParseSum(k.MD5), k.Public, silent, false, false, false
+	x.sum, x.public, x.state, x.dirty, x.again = gray.ParseSum(k.MD5), k.Public, silent, false, false
+	x.reading, x.read = false, false
 	return x
 }
 
@@ -235,7 +248,7 @@ func (w *Watcher) Next(seq func() uint64) (k Known, n uint64, ok bool) {
 		delete(w.inFlight, x.seq)
 		n = seq()
 		x.state, x.toldAt, x.seq = told, time.Now().UnixMilli(), n
-		x.reading = true
+		x.reading, x.read = true, false
 		w.inFlight[n] = x
 		w.table.told = append(w.table.told, x)
 		w.table.remindLater()
@@ -259,20 +272,23 @@ func (w *Watcher) Ack(seq uint64) bool {
 	return true
 }
 
-// Served records that the client has read a content; md5 is empty if there is none. If it does not report
-// that checksum soon, it gets one more notice: the SDK 3.2 for Python would report it only after five minutes.
+// Served records that the client has read a content; md5 is empty if there is none. If a change has overtaken the
+// read, the client gets one more notice, after the time to store what it has read.
 func (w *Watcher) Served(k naming.ServiceKey, md5 string) {
 	t := w.table
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	x := w.watches[t.entries[k]]
-	if x == nil || x.asked || x.state == withheld || !x.entry.stored || x.sum == gray.ParseSum(md5) {
+	x, sum := w.watches[t.entries[k]], gray.ParseSum(md5)
+	if x == nil || x.state == withheld || !x.entry.stored || x.sum == sum && (x.read || !x.reading) {
 		return
 	}
 	if x.state == silent {
 		x.state = acked
 	}
-	x.asked, x.reading, x.dirty, x.toldAt = true, true, true, time.Now().UnixMilli()
+	if sum != x.wanted() && !x.asked {
+		x.asked, x.dirty = true, true
+	}
+	x.sum, x.reading, x.read, x.toldAt = sum, true, true, time.Now().UnixMilli()
 	t.told = append(t.told, x)
 	t.remindLater()
 }

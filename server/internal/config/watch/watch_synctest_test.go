@@ -127,41 +127,88 @@ func TestSkip_LogNamesEachSkippedListenerOnceAMinute(t *testing.T) {
 	})
 }
 
-// The SDK 3.2 for Python listens with its old checksum, reads the content, and then is silent for minutes.
-func TestWatcher_AsksAClientThatHasReadToListenAgain(t *testing.T) {
+// confirmed reports whether the only listener of a configuration is current.
+func (n *node) confirmed(k naming.ServiceKey) (current bool) {
+	live, _ := n.Live(k)
+	n.Listeners(k, live, func(l *Listener) { current = l.Current() })
+	return current
+}
+
+// nginx reads after a notice, and never listens again. The SDK 3.2 for Python first listens with its old checksum.
+func TestServed_ConfirmsWithoutAFurtherNotice(t *testing.T) {
 	bubble(t, func(t *testing.T, s *node) {
-		l := s.listener()
-		noticesAfterReading := func(k naming.ServiceKey, content string) int {
+		l, k := s.listener(), id("a")
+		s.set(k, "1")
+		require.False(t, l.has(t, k, "1"))
+		for n, content := range []string{"2", "1", "3"} {
+			s.set(k, content)
+			require.Equal(t, 1, l.told())
+			require.True(t, l.Ack(l.seq))
+			if n == 2 {
+				require.True(t, l.has(t, k, "1"))
+			}
+			require.False(t, s.confirmed(k))
 			l.Served(k, gray.SumOf(content).String())
+			require.True(t, s.confirmed(k))
+			time.Sleep(2 * ackTime)
+			require.Zero(t, l.told())
+		}
+		l.Close()
+		require.True(t, s.confirmed(k), "it has left long after the read")
+	})
+}
+
+func TestServed_ProvesNoMoreThanWasRead(t *testing.T) {
+	one, two := gray.SumOf("1").String(), gray.SumOf("2").String()
+	k := id("a")
+	for name, run := range map[string]func(*testing.T, *node, *listener){
+		"a read beside the listener keeps its notice": func(t *testing.T, _ *node, l *listener) {
+			l.Served(k, two)
+			require.Equal(t, 1, l.told())
+		},
+		"a content that was taken back": func(t *testing.T, s *node, l *listener) {
+			require.True(t, l.has(t, k, "1"))
+			s.set(k, "1")
+			l.Served(k, two)
 			require.Zero(t, l.told(), "the client is still storing the content")
 			time.Sleep(2 * tellInterval)
-			return l.told()
-		}
-		s.set(id("a"), "1")
-		require.False(t, l.has(t, id("a"), "1"))
-		require.Zero(t, noticesAfterReading(id("a"), "1"), "it has reported this content")
+			require.Equal(t, 1, l.told())
+		},
+		"the previous content": func(t *testing.T, _ *node, l *listener) {
+			require.Equal(t, 1, l.told())
+			l.Served(k, one)
+		},
+		"a connection that ends with the answer": func(t *testing.T, _ *node, l *listener) {
+			require.Equal(t, 1, l.told())
+			l.Served(k, two)
+			l.Close()
+		},
+		"our SDK before it reports": func(t *testing.T, _ *node, l *listener) {
+			l.Identify(gray.Client{Agent: "Rollcall-Go-Client:v1.0.0"})
+			require.Equal(t, 1, l.told())
+			l.Served(k, two)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, s *node) {
+				l := s.listener()
+				s.set(k, "1")
+				require.False(t, l.has(t, k, "1"))
+				s.set(k, "2")
+				run(t, s, l)
+				require.False(t, s.confirmed(k))
+			})
+		})
+	}
+}
 
-		s.set(id("a"), "2")
-		require.Equal(t, 1, l.told())
-		require.True(t, l.has(t, id("a"), "1"))
-		require.Equal(t, 1, noticesAfterReading(id("a"), "2"))
-		require.True(t, l.has(t, id("a"), "1"))
-		require.Zero(t, noticesAfterReading(id("a"), "2"), "once for each change")
-
-		s.set(id("a"), "3")
-		require.True(t, l.has(t, id("a"), "2"))
-		s.set(id("a"), "2")
-		require.Equal(t, 1, noticesAfterReading(id("a"), "3"), "it has read a content that was taken back")
-
-		s.set(id("a"), "4")
-		require.True(t, l.has(t, id("a"), "2"))
-		l.Served(id("a"), gray.SumOf("4").String())
-		require.False(t, l.has(t, id("a"), "4"))
-		time.Sleep(2 * ackTime)
-		require.Zero(t, l.told(), "it has listened again by itself")
-
+func TestServed_OfAConfigurationThatWasNeverHereCausesNoNotice(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		l := s.listener()
 		require.False(t, l.has(t, id("never here"), "own"))
-		require.Zero(t, noticesAfterReading(id("never here"), ""))
+		l.Served(id("never here"), "")
+		time.Sleep(2 * tellInterval)
+		require.Zero(t, l.told())
 	})
 }
 
