@@ -178,6 +178,8 @@ type ConfigChanged struct {
 	MD5 string `json:"md5,omitempty"`
 	// Warning is the syntax error of a content that was accepted in spite of it.
 	Warning *ConfigWarning `json:"warning,omitempty"`
+	// Gray has the gray releases that the change has not named; nil: there are none.
+	Gray *GrayReleases `json:"gray,omitempty"`
 }
 
 // ConfigWarning is a syntax error. Line and Column count from 1.

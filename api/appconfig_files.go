@@ -109,6 +109,10 @@ type ImportedConfig struct {
 	Column  int    `json:"column,omitempty"`
 	// Namespace is set if that of the result is [AllNamespaces].
 	Namespace string `json:"namespace,omitempty"`
+	// MD5 is the checksum of the version Number, if the caller may read it.
+	MD5 string `json:"md5,omitempty"`
+	// Gray has the gray releases of the configuration, also if it is unchanged; nil: there are none.
+	Gray *GrayReleases `json:"gray,omitempty"`
 
 	// The other fields are set only in a plan.
 

@@ -60,3 +60,10 @@ type ConfigReleaseChanged struct {
 	ConfigChanged
 	Release string `json:"release"`
 }
+
+// GrayReleases are the gray releases that a change has found live. Unless it has ended them, their clients do not get it.
+type GrayReleases struct {
+	Count int      `json:"count"`
+	Names []string `json:"names,omitempty"` // by precedence; absent if the caller may not read the configuration
+	Ended bool     `json:"ended,omitempty"` // by a removal
+}

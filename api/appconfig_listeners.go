@@ -7,9 +7,9 @@ type ListenerState string
 
 // The states.
 const (
-	ListenerCurrent      ListenerState = "current"      // it has reported the checksum that it should have
+	ListenerCurrent      ListenerState = "current"      // it has reported or read the content that it should have
 	ListenerOutdated     ListenerState = "outdated"     // it has reported another one
-	ListenerNotified     ListenerState = "notified"     // it got a notice, and has not reported since
+	ListenerNotified     ListenerState = "notified"     // it got a notice, and has neither reported nor read since
 	ListenerDenied       ListenerState = "denied"       // it may not read the configuration
 	ListenerAway         ListenerState = "away"         // its long poll was answered, and it has not polled again
 	ListenerDisconnected ListenerState = "disconnected" // its connection has ended before it confirmed
@@ -64,7 +64,7 @@ type ConfigListener struct {
 	Labels    map[string]string `json:"labels,omitempty"`
 
 	State ListenerState `json:"state"`
-	// MD5 is the checksum that it has reported last, and Number a version with that checksum, if one is kept.
+	// MD5 is the checksum that it has reported or read last, and Number a version with that checksum, if one is kept.
 	MD5    string `json:"md5,omitempty"`
 	Number int64  `json:"number,omitempty"`
 	// The version that it should have, and its gray release. They are absent if there is no content for it.

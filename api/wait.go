@@ -44,6 +44,9 @@ type ConfigWait struct {
 type ConfigVersion struct {
 	ConfigName
 	Number int64 `json:"number,omitempty"` // 0: the present one
+	// MD5 is the checksum that the version must have, or empty if it must have no content; nil: any. Send it, because
+	// numbers are used again after the restore of a snapshot. Nodes up to 0.4.0 refuse it.
+	MD5 *string `json:"md5,omitempty"`
 }
 
 // ConfigProgress is the answer of POST /rollcall/v1/configs/wait.
@@ -63,11 +66,22 @@ type ConfigDelivery struct {
 	Current       int              `json:"current"`
 	Pending       int              `json:"pending"`
 	Listeners     []ConfigListener `json:"listeners,omitempty"` // the first 20 pending ones
+	// Own and Others divide Current and Pending. Own are the listeners that get the version. Others get another gray
+	// release or the main content, so they confirm nothing of it. Nodes up to 0.4.0 send neither.
+	Own    *ConfigAudience  `json:"own,omitempty"`
+	Others []ConfigAudience `json:"others,omitempty"`
+}
+
+// ConfigAudience counts the listeners that get the main content, or one gray release.
+type ConfigAudience struct {
+	Release string `json:"release,omitempty"` // empty: the main content
+	Current int    `json:"current"`
+	Pending int    `json:"pending"`
 }
 
 // The states of a [ConfigDelivery]. Only a pending one is waited for.
 const (
-	DeliveryConfirmed = "confirmed" // by every listener on every node
+	DeliveryConfirmed = "confirmed" // every listener on every node has the content that it should have
 	DeliveryPending   = "pending"
 	DeliveryReplaced  = "replaced"  // a later change has undone the version
 	DeliveryNotFound  = "not-found" // there is no such version, or no configuration and no listener

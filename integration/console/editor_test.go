@@ -217,7 +217,8 @@ func TestEditor_WidensAndEditsAGrayRelease(t *testing.T) {
 	b.click("Content")
 	b.typeAtLine(1, "5")
 	b.click("Review changes")
-	b.sees("Publish app.yaml to public, 1 listener", "1 listener stays on a gray release")
+	b.sees("Publish app.yaml to public, 1 listener", "1 listener stays on a gray release",
+		"Clients of the gray release label_tier=web,zone=a keep their content.")
 	b.shoot("configuration-gray-main-review")
 	b.click("Publish")
 	b.sees("Version 3 is published", "0 of 1 listener has it · 1 listener stays on a gray release")
@@ -228,7 +229,7 @@ func TestEditor_WidensAndEditsAGrayRelease(t *testing.T) {
 	b.click("Import…")
 	b.chooseZip(map[string]string{"DEFAULT_GROUP/app.yaml": "a: 7"})
 	b.choose("If one exists and differs", "Overwrite it")
-	b.sees("1 listener stays on a gray release Diff against version 3 1 ")
+	b.sees("Gray releases that stay: label_tier=web,zone=a", "1 listener stays on a gray release Diff against version 3 1 ")
 	b.shoot("configuration-gray-import")
 	b.click("Cancel")
 	b.visit("configuration?id=app.yaml")

@@ -1,6 +1,7 @@
 package appconfig
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,6 +15,17 @@ import (
 // ones, those of gray releases, and the marks of removals. It is empty if there is none.
 func (s *Store) History(k naming.ServiceKey) ([]*Version, error) {
 	return view(s, k, (*snapshot).history)
+}
+
+// NewestHistory is [Store.History] with every acknowledged write, as long as the leader answers. Without the
+// leader it returns what this node has, and fails if that is nothing.
+func (s *Store) NewestHistory(ctx context.Context, k naming.ServiceKey) ([]*Version, error) {
+	uncertain := s.certain(ctx)
+	history, err := s.History(k)
+	if len(history) == 0 {
+		return nil, cmp.Or(err, uncertain)
+	}
+	return history, nil
 }
 
 func (c *snapshot) history() ([]*Version, error) {

@@ -193,7 +193,7 @@ func (s *Store) importItem(ctx context.Context, item Item, w Write, expected *Se
 func (s *Store) removeItem(ctx context.Context, k naming.ServiceKey, w Write, expected *Seen) Outcome {
 	o := Outcome{Effect: EffectUnchanged}
 	w.IfNumber = nil // a policy applies only to contents
-	_, err := s.change(ctx, k, w, func(c *snapshot, main *Version) (*Version, error) {
+	result, err := s.change(ctx, k, w, func(c *snapshot, main *Version) (*Version, error) {
 		if len(c.Live) == 0 {
 			return nil, nil
 		}
@@ -213,6 +213,7 @@ func (s *Store) removeItem(ctx context.Context, k naming.ServiceKey, w Write, ex
 	if err != nil {
 		return Outcome{Effect: EffectFailed, Err: err}
 	}
+	o.releases = result.releases
 	return o
 }
 

@@ -40,3 +40,9 @@ func (s *Store) Listeners(k naming.ServiceKey, visit func(*watch.Listener)) (Bas
 	}
 	return Basis{c.Last, s.notices.Listeners(k, c.Live, visit)}, nil
 }
+
+// Live returns the live versions of a configuration on this node, and the highest number of a version. It decrypts none.
+func (s *Store) Live(k naming.ServiceKey) (live gray.Set, last int64, err error) {
+	c, err := s.load(k)
+	return c.Live, c.Last, err
+}

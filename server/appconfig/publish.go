@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"rollcall/internal/quirks"
 	"rollcall/internal/syntax"
@@ -34,6 +35,14 @@ type Result struct {
 	Changed bool          // false: nothing had to be written
 	Warning *syntax.Error // the error or warning of a content that was published in spite of it
 	growth  growth
+	// releases has a name on each line. A slice would make Result incomparable.
+	releases string
+}
+
+// Releases returns the gray releases that were live before the change, but for the one that it has named.
+// A removal has ended them. Otherwise their clients do not get the change.
+func (r Result) Releases() []string {
+	return strings.FieldsFunc(r.releases, func(c rune) bool { return c == '\n' })
 }
 
 // Set publishes a configuration as Nacos does: it replaces all fields but empty tags.

@@ -71,6 +71,17 @@ func (c *snapshot) fitRelease(v *Version) error {
 	return err
 }
 
+// otherReleases returns the value behind [Result.Releases] for a write with a rule. v is nil if nothing changes.
+func (c *snapshot) otherReleases(written Rule, v *Version) (lines string) {
+	for _, l := range c.releases() {
+		promoted := v != nil && v.Action == Promoted && v.Origin == l.Number
+		if name := l.Rule.Name(); name != written.Name() && !promoted {
+			lines += name + "\n"
+		}
+	}
+	return lines
+}
+
 // Releases returns the gray releases of a configuration by precedence, without their contents.
 func (s *Store) Releases(k naming.ServiceKey) ([]*Version, error) {
 	return view(s, k, func(c *snapshot) (out []*Version, err error) {

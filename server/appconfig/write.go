@@ -78,11 +78,12 @@ func (s *Store) change(ctx context.Context, k naming.ServiceKey, w Write, next f
 			return err
 		}
 		v, err := next(c, present)
-		if result = (Result{Version: present}); v == nil || err != nil {
+		result = Result{Version: present, releases: c.otherReleases(w.Rule, v)}
+		if v == nil || err != nil {
 			return err
 		}
 		v.stamp(c.Last+1, present, w)
-		result = Result{Version: v, Changed: true}
+		result.Version, result.Changed = v, true
 		result.growth, err = s.commit(ctx, c, v, present, w.DryRun)
 		return err
 	})

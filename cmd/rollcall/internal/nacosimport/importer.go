@@ -242,10 +242,20 @@ func (i *Importer) attempt(ctx context.Context, k naming.ServiceKey, was importe
 		if changed && from.Content == "" {
 			i.note("removed %s", configText(k))
 		} else if changed && i.verbose {
-			i.note("copied %s", configText(k))
+			i.note("copied %s%s", configText(k), releasesHere(history))
 		}
 	}
 	return now, err
+}
+
+// releasesHere continues a sentence about a copy with the gray releases that it does not reach.
+func releasesHere(history []api.ConfigState) (text string) {
+	for _, s := range history {
+		if s.Live && s.Release != "" {
+			text += "; the clients of the gray release " + s.Release + " keep their content"
+		}
+	}
+	return text
 }
 
 // Result counts the configurations of an import.

@@ -8,7 +8,6 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
-	"rollcall/server/appconfig"
 	"rollcall/server/internal/cluster/confirm"
 )
 
@@ -27,7 +26,8 @@ type Wait struct {
 // Version is a version that listeners have to confirm.
 type Version struct {
 	Key    naming.ServiceKey
-	Number int64 // 0: the present one
+	Number int64   // 0: the present one
+	MD5    *string // see [api.ConfigVersion]
 }
 
 func identityOf(l *api.ConfigListener) confirm.Identity {
@@ -57,8 +57,10 @@ func (d *Directory) Await(ctx context.Context, w *Wait, versions []Version, time
 		}
 		for _, n := range open {
 			v := versions[n]
-			p.Items[n] = w.observe(&f, v.Key, pending[api.ConfigNameOf(v.Key)])
-			p.Items[n].State = d.stateOf(v, &p.Items[n], len(f.Unknown) == 0 && !f.Summaries[v.Key].uncertain)
+			sum := f.Summaries[v.Key]
+			named := w.observe(&f, &sum, v.Key, pending[api.ConfigNameOf(v.Key)])
+			p.Items[n] = d.judge(v, &sum, len(f.Unknown) == 0 && !sum.uncertain)
+			p.Items[n].Listeners = named
 		}
 		p.UnknownNodes, p.Uncertain = f.Unknown, f.Uncertain
 		open = slices.DeleteFunc(open, func(n int) bool { return p.Items[n].State != api.DeliveryPending })
@@ -68,56 +70,21 @@ func (d *Directory) Await(ctx context.Context, w *Wait, versions []Version, time
 	return p
 }
 
-// observe records the pending listeners of a configuration in a round, and returns them with the lost ones.
-func (w *Wait) observe(f *Found, k naming.ServiceKey, pending []confirm.Client[api.ConfigListener]) api.ConfigDelivery {
-	sum, roster := f.Summaries[k], w.Listeners[k.String()]
+// observe records the pending listeners of a configuration in a round, and adds the lost ones to its summary.
+// It returns the first of both.
+func (w *Wait) observe(f *Found, sum *Summary, k naming.ServiceKey, pending []confirm.Client[api.ConfigListener]) (named []api.ConfigListener) {
+	roster := w.Listeners[k.String()]
 	roster.Update(f.Round, pending, sum.connected, func(api.ConfigListener) bool { return false }) // nodes report departures
 	w.Listeners[k.String()] = roster
-	out := api.ConfigDelivery{
-		ConfigVersion: api.ConfigVersion{ConfigName: api.ConfigNameOf(k), Number: sum.Last}, Current: sum.Current, Pending: sum.Pending + len(roster.Lost),
+	for _, lost := range roster.Lost {
+		sum.add(lost.Row.Release, Count{Pending: 1})
 	}
 	for _, lost := range roster.Lost[:min(len(roster.Lost), namedListeners)] {
 		lost.Row.State = api.ListenerDisconnected
-		out.Listeners = append(out.Listeners, lost.Row)
+		named = append(named, lost.Row)
 	}
-	for _, c := range pending[:min(len(pending), namedListeners-len(out.Listeners))] {
-		out.Listeners = append(out.Listeners, c.Row)
+	for _, c := range pending[:min(len(pending), namedListeners-len(named))] {
+		named = append(named, c.Row)
 	}
-	return out
-}
-
-// stateOf returns the state of a delivery. certain means that the clients of all nodes are counted.
-func (d *Directory) stateOf(v Version, of *api.ConfigDelivery, certain bool) string {
-	if v.Number > 0 && of.Number > v.Number {
-		history, err := d.store.History(v.Key)
-		switch {
-		case err != nil || len(history) == 0 || history[0].Number < of.Number: // the next round knows more
-			return api.DeliveryPending
-		case !served(history, v.Number):
-			return api.DeliveryReplaced
-		}
-	}
-	switch {
-	case !certain || of.Pending > 0:
-		return api.DeliveryPending
-	case of.Number < v.Number, of.Number == 0 && of.Current == 0:
-		return api.DeliveryNotFound
-	}
-	return api.DeliveryConfirmed
-}
-
-// served reports whether the clients of a version still get its content, or none if it is the mark of a removal.
-func served(history []*appconfig.Version, number int64) bool {
-	n := slices.IndexFunc(history, func(v *appconfig.Version) bool { return v.Number == number })
-	if n < 0 {
-		return false
-	}
-	own := history[n]
-	n = slices.IndexFunc(history, func(v *appconfig.Version) bool {
-		return v.Live && (v.Rule.Name() == own.Rule.Name() || own.HasContent() && v.Action == appconfig.Promoted && v.Origin == number)
-	})
-	if n < 0 {
-		return !own.HasContent()
-	}
-	return history[n].MD5() == own.MD5()
+	return named
 }

@@ -9,6 +9,8 @@ import (
 	"rollcall/api"
 	"rollcall/naming"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/gray"
+	"rollcall/server/internal/config/watch"
 )
 
 func TestAwait_AListenerOfANodeThatRestartsStaysPendingUntilItIsBack(t *testing.T) {
@@ -16,7 +18,7 @@ func TestAwait_AListenerOfANodeThatRestartsStaysPendingUntilItIsBack(t *testing.
 		client := appconfig.Client{Address: "127.0.0.2", Agent: "sdk"}
 		b.listen(t, client)
 		twin := b.listen(t, client)
-		w, second := &Wait{Began: time.Now()}, []Version{{shop(), 2}}
+		w, second := &Wait{Began: time.Now()}, []Version{{Key: shop(), Number: 2}}
 		publish(t, "two", a, b)
 		b.report(t, twin)
 		require.Equal(t, 1, a.Await(t.Context(), w, second, time.Second).Items[0].Pending)
@@ -46,13 +48,54 @@ func TestAwait_EndsForAVersionThatCannotBeConfirmed(t *testing.T) {
 		publish(t, "two", a, b)
 		absent, began := naming.ServiceKey{Namespace: "public", Group: "g", Name: "absent"}, time.Now()
 		for v, want := range map[Version]string{
-			{shop(), 0}: api.DeliveryConfirmed, {shop(), 1}: api.DeliveryReplaced, {shop(), 2}: api.DeliveryConfirmed,
-			{shop(), 3}: api.DeliveryNotFound, {absent, 0}: api.DeliveryNotFound,
+			{shop(), 0, nil}: api.DeliveryConfirmed, {shop(), 1, nil}: api.DeliveryReplaced, {shop(), 2, nil}: api.DeliveryConfirmed,
+			{shop(), 3, nil}: api.DeliveryNotFound, {absent, 0, nil}: api.DeliveryNotFound,
+			// After the restore of a snapshot, a number can stand for another content.
+			{shop(), 2, sumOf("two")}: api.DeliveryConfirmed, {shop(), 2, sumOf("lost")}: api.DeliveryReplaced,
+			{shop(), 0, sumOf("two")}: api.DeliveryConfirmed, {shop(), 0, sumOf("lost")}: api.DeliveryReplaced,
+			{shop(), 2, new("")}: api.DeliveryReplaced, {shop(), 0, new("")}: api.DeliveryReplaced,
 		} {
 			p := a.Await(t.Context(), &Wait{Began: began}, []Version{v}, time.Minute)
 			require.Equal(t, want, p.Items[0].State, v)
 			require.Equal(t, want == api.DeliveryConfirmed, p.Complete, v)
 		}
 		require.Zero(t, time.Since(began))
+	})
+}
+
+func sumOf(content string) *string { return new(gray.SumOf(content).String()) }
+
+func TestAwait_CountsTheListenersOfOtherReleasesApart(t *testing.T) {
+	pair(t, func(t *testing.T, a, b *node) {
+		blue := appconfig.Write{Rule: appconfig.Rule{Tag: "blue"}}
+		for _, n := range []*node{a, b} {
+			_, err := n.store.Set(t.Context(), shop(), appconfig.Config{Content: "canary"}, blue)
+			require.NoError(t, err)
+		}
+		canary := b.store.Notices().Watch(func() {}, nil)
+		canary.Identify(appconfig.Client{Tag: "blue"})
+		require.Empty(t, canary.Listen(t.Context(), []watch.Known{{Key: shop(), MD5: *sumOf("canary")}}))
+		await := func(number int64, content string) api.ConfigDelivery {
+			return a.Await(t.Context(), &Wait{Began: time.Now()}, []Version{{shop(), number, sumOf(content)}}, 0).Items[0]
+		}
+		publish(t, "three", a, b)
+		d := await(3, "three")
+		require.Equal(t, api.DeliveryConfirmed, d.State)
+		require.Equal(t, &api.ConfigAudience{}, d.Own, "nobody has version 3")
+		require.Equal(t, []api.ConfigAudience{{Release: "tag_blue", Current: 1}}, d.Others)
+
+		a.listen(t, appconfig.Client{})
+		d = await(2, "canary")
+		require.Equal(t, &api.ConfigAudience{Release: "tag_blue", Current: 1}, d.Own)
+		require.Equal(t, []api.ConfigAudience{{Current: 1}}, d.Others)
+
+		for _, n := range []*node{a, b} {
+			_, err := n.store.Promote(t.Context(), shop(), "tag_blue", appconfig.Write{})
+			require.NoError(t, err)
+		}
+		d = await(2, "canary")
+		require.Equal(t, &api.ConfigAudience{Current: 1, Pending: 1}, d.Own, "the main content has taken it over")
+		require.Empty(t, d.Others)
+		require.Equal(t, api.DeliveryReplaced, await(2, "lost").State)
 	})
 }

@@ -92,14 +92,20 @@ func (c *Change) run(ctx context.Context, result api.Imported, items []appconfig
 	result.DryRun = w.DryRun || errors.Is(err, outdated)
 	result.Items = make([]api.ImportedConfig, len(items))
 	for n, o := range outcomes {
-		if o.Effect == appconfig.EffectUnchanged && (result.DryRun || err != nil) && !c.MayRead(items[n].Key) {
+		readable := c.MayRead(items[n].Key)
+		if o.Effect == appconfig.EffectUnchanged && (result.DryRun || err != nil) && !readable {
 			// Without a write, the effect would test a guess of the content.
 			o.Effect, o.Version = appconfig.EffectChanged, nil
 			if err != nil && !errors.Is(err, outdated) {
-				o.Effect = appconfig.EffectUnwritten
+				o.Effect, o.Result = appconfig.EffectUnwritten, appconfig.Result{}
 			}
 		}
-		result.Items[n] = reported(&result, items[n].Key, o)
+		item := reported(&result, items[n].Key, o)
+		item.Gray = GrayReleases(o.Result, items[n].Remove, readable)
+		if item.Number != 0 && readable {
+			item.MD5 = o.Version.MD5()
+		}
+		result.Items[n] = item
 	}
 	if result.DryRun && (err == nil || errors.Is(err, outdated)) {
 		result.Plan = c.planID(items, outcomes)

@@ -21,6 +21,19 @@ const (
 	maxDiffs = 2 << 20  // no further diff is made beyond it
 )
 
+// GrayReleases describes the other gray releases that a write has found. Only a reader gets their names.
+func GrayReleases(of appconfig.Result, removal, readable bool) *api.GrayReleases {
+	names := of.Releases()
+	if len(names) == 0 {
+		return nil
+	}
+	out := &api.GrayReleases{Count: len(names), Ended: removal}
+	if readable {
+		out.Names = names
+	}
+	return out
+}
+
 // describe adds listeners and diffs to the changes of a plan, as far as the caller may read their configurations.
 func (c *Change) describe(ctx context.Context, plan *api.Imported, items []appconfig.Item, outcomes []appconfig.Outcome) error {
 	var changes []int

@@ -14,6 +14,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/config/transfer"
 )
 
 // configWrite returns a write of the caller with its options.
@@ -139,6 +140,7 @@ func (q *request) configAfter(k naming.ServiceKey, w appconfig.Write, result app
 			out.MD5 = v.MD5()
 		}
 	}
+	out.Gray = transfer.GrayReleases(result, result.Version != nil && result.Version.Action == appconfig.Removed, q.showsConfig(k))
 	if w.DryRun && !q.showsConfig(k) { // it would test a guess of the content
 		out.Changed, out.Number, out.Origin = true, 0, 0
 	}

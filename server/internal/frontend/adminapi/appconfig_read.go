@@ -100,12 +100,7 @@ func configHistory(q *request, asked api.ConfigHistoryQuery, _ none) (out api.Li
 	if err != nil {
 		return out, err
 	}
-	history, err := q.Backend.Configs.History(k)
-	if err == nil && len(history) == 0 {
-		if _, err = q.Backend.Configs.Get(q.Context(), k); err == nil { // this node may lag; Get waits for the leader
-			history, err = q.Backend.Configs.History(k)
-		}
-	}
+	history, err := q.Backend.Configs.NewestHistory(q.Context(), k) // a rollback chooses its target from it
 	switch {
 	case err != nil:
 		return out, err

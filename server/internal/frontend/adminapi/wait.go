@@ -10,6 +10,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/config/delivery"
+	"rollcall/server/internal/config/gray"
 	"rollcall/server/internal/drain"
 	"rollcall/server/internal/frontend/web"
 )
@@ -62,10 +63,13 @@ func (q *request) allowedVersions(asked []api.ConfigVersion) ([]delivery.Version
 		case v.Number < 0:
 			return nil, badValue("configs", "leave it out for the present version",
 				"body.configs.%d.number is %d: it must be above 0", n, v.Number)
+		case v.MD5 != nil && gray.ParseSum(*v.MD5).Shown() != *v.MD5:
+			return nil, badValue("configs", "send the md5 of the answer to the change, or leave it out",
+				"body.configs.%d.md5 is %q: it must be 32 hexadecimal digits in lower case, or empty", n, web.Printable(*v.MD5))
 		case seen[k]:
 			return nil, conflictingValue("configs", "name each configuration once", "body.configs.%d repeats %s", n, k.Name)
 		}
-		versions[n], seen[k] = delivery.Version{Key: k, Number: v.Number}, true
+		versions[n], seen[k] = delivery.Version{Key: k, Number: v.Number, MD5: v.MD5}, true
 	}
 	return versions, nil
 }

@@ -141,8 +141,8 @@ func (a *applyCommand) planAndApply() error {
 		return a.report(plan, err)
 	}
 	var keys []naming.ServiceKey
-	for _, change := range changesOf(plan) {
-		keys = append(keys, change.ConfigKey())
+	for _, v := range versionsOf(plan) {
+		keys = append(keys, v.ConfigKey())
 	}
 	var removed []bundle.Name
 	for _, i := range plan.Items {
@@ -187,7 +187,7 @@ func (a *applyCommand) planAndApply() error {
 	if err := a.report(result, err); err != nil {
 		return err
 	}
-	return a.wait.end(c, a.server, changesOf(result)...)
+	return a.wait.end(c, a.server, versionsOf(result)...)
 }
 
 // plan makes a dry run, with diffs if it is going to be shown.
@@ -229,7 +229,11 @@ func (a *applyCommand) report(result api.Imported, err error) error {
 		return err
 	}
 	a.warnOf(result)
-	return errors.Join(printImported(a.Tool, a.command, result), err)
+	err = errors.Join(printImported(a.Tool, a.command, result), err)
+	for _, i := range result.Items {
+		mentionReleases(a.command, itemName(result, i).ConfigKey(), i.Gray)
+	}
+	return err
 }
 
 func (a *applyCommand) warnOf(result api.Imported) {
@@ -253,13 +257,20 @@ func (a *applyCommand) confirmPrune(plan api.Imported, removals int) error {
 	return a.ConfirmFirst(a.command, fmt.Sprintf("This removes %s from the namespace %s", countConfigs(removals), plan.Namespace))
 }
 
-// changesOf returns the configurations of a result that were not skipped.
-func changesOf(result api.Imported) (changes []api.ConfigChanged) {
+// versionsOf returns the versions of the configurations of a result that were not skipped.
+func versionsOf(result api.Imported) (versions []api.ConfigVersion) {
 	for _, i := range result.Items {
+		v := api.ConfigVersion{ConfigName: itemName(result, i), Number: i.Number}
+		if i.MD5 != "" || i.Action == api.ImportRemoved { // a node up to 0.4.0 sends no checksum
+			v.MD5 = &i.MD5
+		}
 		if i.Action != api.ImportSkipped {
-			name := api.ConfigName{Namespace: cmp.Or(i.Namespace, result.Namespace), Group: i.Group, DataID: i.DataID}
-			changes = append(changes, api.ConfigChanged{ConfigName: name, Number: i.Number, DryRun: result.DryRun})
+			versions = append(versions, v)
 		}
 	}
-	return changes
+	return versions
+}
+
+func itemName(result api.Imported, i api.ImportedConfig) api.ConfigName {
+	return api.ConfigName{Namespace: cmp.Or(i.Namespace, result.Namespace), Group: i.Group, DataID: i.DataID}
 }

@@ -51,5 +51,7 @@ func (w *writeOptions) report(c *cobra.Command, done string, k naming.ServiceKey
 		Result string `json:"result"`
 		api.ConfigChanged
 	}{done, r}
-	return w.tool.Print(c.OutOrStdout(), fields, func(w io.Writer) { cli.Printf(w, "%s\n", text) })
+	err := w.tool.Print(c.OutOrStdout(), fields, func(w io.Writer) { cli.Printf(w, "%s\n", text) })
+	mentionReleases(c, k, r.Gray)
+	return err
 }

@@ -15,7 +15,9 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/bundle"
+	"rollcall/internal/hint"
 	"rollcall/internal/printable"
+	"rollcall/naming"
 )
 
 // diffCommand has the options of appconfig diff.
@@ -48,6 +50,8 @@ func newDiff(t *cli.Tool) *cobra.Command {
   DATAID FILE                   a configuration with a file, or with - standard input
   DATAID --from-number N        a previous version with the live one, or with --to-number
   [DATAID] --to-namespace ID    the namespace, or one configuration, with another namespace
+
+Gray releases are not compared; a warning names each configuration that has some.
 
 The exit code is 0 without differences, 3 with differences, and 1 if the comparison has failed.`,
 		Example: `  rollcall appconfig diff ./configs
@@ -115,6 +119,7 @@ type diffSide struct {
 	md5        string
 	attributes bundle.Attributes
 	content    func() (string, error)
+	stored     *api.ConfigState // nil for a file
 }
 
 // diffPair is a configuration on both sides.
@@ -171,6 +176,7 @@ func (d *diffCommand) show(pairs []diffPair) error {
 		if err != nil {
 			return err
 		}
+		d.noteReleases(p)
 		if difference == nil {
 			continue
 		}
@@ -192,6 +198,17 @@ func (d *diffCommand) show(pairs []diffPair) error {
 	}
 	d.Progress(d.command, "no differences in %s", countConfigs(len(pairs)))
 	return nil
+}
+
+// noteReleases names the live sides of a pair that some clients do not get.
+func (d *diffCommand) noteReleases(p diffPair) {
+	for _, s := range []*api.ConfigState{p.from.stored, p.to.stored} {
+		if s != nil && s.Live && s.Release == "" && s.ReleaseCount > 0 {
+			k := naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.DataID}
+			cli.Printf(d.command.ErrOrStderr(), "warning: %s has %s, and only its main content is compared: see %s\n",
+				s.DataID, cli.Counted(s.ReleaseCount, "gray release"), hint.Config("gray list", k))
+		}
+	}
 }
 
 func (d *diffCommand) write(difference *diffItem) {

@@ -17,7 +17,7 @@ import (
 // listedSide returns the side of a configuration in a list, which has only the common attributes.
 func (d *diffCommand) listedSide(s api.ConfigState) diffSide {
 	return diffSide{
-		label: s.Namespace + "/" + s.Group + "/" + s.DataID, md5: s.MD5, attributes: onlyListed(attribute.Of(&s)),
+		label: s.Namespace + "/" + s.Group + "/" + s.DataID, md5: s.MD5, attributes: onlyListed(attribute.Of(&s)), stored: &s,
 		content: func() (string, error) {
 			c, err := d.server.ReadConfig(d.command.Context(), naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.DataID})
 			return c.Content, err

@@ -160,7 +160,8 @@ func changeRelease(
 	if err != nil {
 		return err
 	}
-	return wait.end(c, cl, result.ConfigChanged)
+	mentionReleases(c, k, result.Gray)
+	return wait.end(c, cl, versionOf(result.ConfigChanged)...)
 }
 
 func newGrayGet(t *cli.Tool) *cobra.Command {

@@ -4,13 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/nacosimport"
+	"rollcall/naming"
 )
 
 // importCommand has the options of appconfig import.
@@ -99,10 +102,22 @@ func (o *importCommand) run(c *cobra.Command, cl *client.Admin, args []string) e
 	if err := errors.Join(failed, t.Print(c.OutOrStdout(), result, result.Write)); err != nil {
 		return fmt.Errorf("the import is incomplete: %w", err)
 	}
+	warnOfReleasesHere(c, cl, t.Namespace, keys)
 	if o.follow {
 		if err := i.Follow(c.Context()); err != nil {
 			return fmt.Errorf("changes are no longer copied: %w", err)
 		}
 	}
 	return i.Result(all).Incomplete()
+}
+
+// warnOfReleasesHere mentions the gray releases that the imported configurations have at the target. It prints
+// nothing if the target cannot list them.
+func warnOfReleasesHere(c *cobra.Command, cl *client.Admin, namespace string, imported []naming.ServiceKey) {
+	released, _ := cl.FindConfigs(c.Context(), api.ConfigsQuery{Namespace: namespace, Gray: true})
+	for _, s := range released {
+		if slices.ContainsFunc(imported, func(k naming.ServiceKey) bool { return k.Group == s.Group && k.Name == s.DataID }) {
+			mentionReleases(c, naming.ServiceKey{Namespace: s.Namespace, Group: s.Group, Name: s.DataID}, &api.GrayReleases{Count: s.ReleaseCount})
+		}
+	}
 }

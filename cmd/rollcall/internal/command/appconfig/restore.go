@@ -27,7 +27,7 @@ func newRestore(t *cli.Tool) *cobra.Command {
 		Long: `Publish a previous version again, with all its attributes. Prefer rollcall appconfig rollback.
 
 --number takes the version. POSITION is not a version: it counts the rows of rollcall appconfig history from the
-top, so 1 undoes the last change, and all positions shift with each change.`,
+top, so 1 is the previous main content, and all positions shift with each change.`,
 		Example: `  rollcall appconfig restore shop.yaml 1
   rollcall appconfig restore shop.yaml --number 12 -n test`,
 		Hidden:  true,
@@ -78,5 +78,5 @@ func (r *restoreCommand) run(c *cobra.Command, cl *client.Admin, args []string) 
 	if err := r.report(c, "restored", k, result); err != nil {
 		return err
 	}
-	return r.wait.end(c, cl, result)
+	return r.wait.end(c, cl, versionOf(result)...)
 }

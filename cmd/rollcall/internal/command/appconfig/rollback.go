@@ -1,6 +1,7 @@
 package appconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/internal/hint"
+	"rollcall/naming"
 )
 
 // rollbackCommand has the options of appconfig rollback.
@@ -31,6 +33,9 @@ lists the versions.
 
 Without --to, the command goes one step back. Repeating it goes further back, and never returns to the version
 that was rolled back. A removed configuration gets its last content again. Gray releases stay as they are.
+
+The command needs --to where one step back is unclear: if the newest change has published or stopped a gray
+release, or has created the configuration. To undo a gray release, use rollcall appconfig gray stop.
 
 The command changes nothing and fails if somebody else publishes in the meantime.`,
 		Example: `  rollcall appconfig rollback shop.yaml --wait
@@ -59,15 +64,16 @@ func (r *rollbackCommand) run(c *cobra.Command, cl *client.Admin, args []string)
 	if n := slices.IndexFunc(history, func(s api.ConfigState) bool { return s.Live && s.Release == "" }); n >= 0 {
 		live = history[n]
 	}
+	var unclear error
 	if !c.Flags().Changed("to") {
-		r.to = previousVersion(history, live)
+		r.to, unclear = stepBack(k, history, live)
 	}
 	see := "see " + hint.Config("history --all", k)
 	switch {
 	case c.Flags().Changed("if-number") && r.ifNumber != live.Number:
 		return fmt.Errorf("%s is not at version %d: %s", configText(k), r.ifNumber, see)
-	case r.to == 0 && !c.Flags().Changed("to"):
-		return fmt.Errorf("%s has no previous version to roll back to: %s, and name a version with --to", configText(k), see)
+	case unclear != nil:
+		return unclear
 	case versionIn(history, r.to).Release != "":
 		return fmt.Errorf("version %d of %s belongs to a gray release, and was never the main content: %s", r.to, configText(k), see)
 	}
@@ -77,6 +83,9 @@ func (r *rollbackCommand) run(c *cobra.Command, cl *client.Admin, args []string)
 		return err
 	}
 	result, err := cl.RestoreConfigVersion(c.Context(), k, request)
+	if e, refused := errors.AsType[*api.Error](err); err != nil && (!refused || e.Code == api.CodeUnavailable) { // it may be stored
+		return fmt.Errorf("%w\nTo repeat the rollback without going a further step back, add --to %d", err, r.to)
+	}
 	if err != nil {
 		return err
 	}
@@ -87,28 +96,55 @@ func (r *rollbackCommand) run(c *cobra.Command, cl *client.Admin, args []string)
 	if live.Number != r.to && live.MD5 != "" && versionIn(history, r.to).MD5 == live.MD5 {
 		cli.Printf(c.ErrOrStderr(), "warning: the content stays the same, because version %d has it too: %s\n", r.to, see)
 	}
-	return r.wait.end(c, cl, result)
+	if err := r.wait.end(c, cl, versionOf(result)...); err != nil {
+		return fmt.Errorf("%w\nTo wait again, use %s. Repeating a rollback without --to goes a further step back",
+			err, hint.Config("listeners --wait", k))
+	}
+	return nil
 }
 
-// previousVersion returns the version of the main content one step before the live one; 0: none is kept. A version
-// that was published by a rollback stands for its origin, so that repeated rollbacks do not alternate.
-func previousVersion(history []api.ConfigState, live api.ConfigState) int64 {
-	for live.Action == "restored" {
-		origin := versionIn(history, live.Origin)
+// stepBack returns the version that undoes the newest change. It fails if that is no previous main content, because
+// the rollback would then take a change from all clients that nobody has asked to undo.
+func stepBack(k naming.ServiceKey, history []api.ConfigState, live api.ConfigState) (int64, error) {
+	const refused = "nothing was changed, because the newest change of %s, version %d, %s. To roll the main content back, " +
+		"name a version with --to: see %s"
+	newest, all := api.ConfigState{}, hint.Config("history --all", k)
+	if len(history) > 0 {
+		newest = history[0]
+	}
+	switch {
+	case newest.Release != "" && newest.Live:
+		what := fmt.Sprintf("is the gray release %s. To end it, use %s %[1]s", newest.Release, hint.Config("gray stop", k))
+		return 0, fmt.Errorf(refused, k.Name, newest.Number, what, all)
+	case newest.Release != "":
+		return 0, fmt.Errorf(refused, k.Name, newest.Number, "has stopped the gray release "+newest.Release, all)
+	case live.Number == 0 && newest.Bytes > 0: // the mark of its removal is no longer kept
+		return newest.Number, nil
+	}
+	if number := previousVersion(history, cmp.Or(live, newest)); number != 0 {
+		return number, nil
+	}
+	return 0, fmt.Errorf("%s has no previous version to roll back to: see %s, and name a version with --to", configText(k), all)
+}
+
+// previousVersion returns the main content that a version has replaced or removed; 0: there was none, or it is not
+// kept. A version that was published by a rollback stands for its origin, so that repeated rollbacks do not alternate.
+func previousVersion(history []api.ConfigState, v api.ConfigState) int64 {
+	for v.Action == "restored" {
+		origin := versionIn(history, v.Origin)
 		if origin.Number == 0 {
 			return 0
 		}
 		if origin.Release != "" {
 			break
 		}
-		live = origin
+		v = origin
 	}
-	for _, s := range history {
-		if s.Release == "" && s.Bytes > 0 && (live.Number == 0 || s.Number < live.Number) {
-			return s.Number
-		}
+	n := slices.IndexFunc(history, func(s api.ConfigState) bool { return s.Release == "" && s.Number < v.Number })
+	if n < 0 || history[n].Bytes == 0 || v.Action == "created" {
+		return 0
 	}
-	return 0
+	return history[n].Number
 }
 
 // versionIn returns a version of a history, or the zero value.

@@ -1,6 +1,7 @@
 package appconfig_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -58,4 +59,43 @@ func TestAppConfig_Rollback(t *testing.T) {
 	requireSet(t, sh, "v1", "same")
 	expect(sh, "appconfig set same --keep-content --description d", 0, "")
 	require.Contains(t, sh.Run("appconfig", "rollback", "same").Notes, "the content stays the same")
+}
+
+func TestAppConfig_Rollback_NeverGuesses(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	for _, c := range []struct{ id, steps, refusal, content string }{
+		{"live", "set;set;gray set --tag x", "use rollcall appconfig gray stop live -n public tag_x", "2"},
+		{"changed", "set;set;gray set --tag x;gray set --tag x", "version 4, is the gray release tag_x", "2"},
+		{"stopped", "set;set;gray set --tag x;gray stop", "has stopped the gray release tag_x", "2"},
+		{"anew", "set;remove;set", "no previous version", "3"},
+		{"promotedAnew", "set;remove;gray set --tag x;gray promote", "no previous version", "3"},
+		{"removedGray", "set;remove;gray set --tag x;remove", "no previous version", ""},
+		{"promoted", "set;gray set --tag x;set;gray set --tag x;gray promote", "", "3"},
+		{"removed", "set;set;gray set --tag x;remove", "", "2"},
+	} {
+		for n, step := range strings.Split(c.steps, ";") {
+			outputOf(sh, fmt.Sprint(n+1), step+" "+c.id)
+		}
+		r := runLine(sh, "", "rollback "+c.id)
+		require.Equal(t, c.content, runLine(sh, "", "get "+c.id).Out, c.id)
+		if c.refusal == "" {
+			require.NoError(t, r.Err, c.id)
+			continue
+		}
+		require.ErrorContains(t, r.Err, c.refusal, c.id)
+		require.ErrorContains(t, r.Err, "--to", c.id)
+		outputOf(sh, "", "rollback --to 1 "+c.id)
+		require.Equal(t, "1", outputOf(sh, "", "get "+c.id), c.id)
+	}
+}
+
+func TestAppConfig_Rollback_AFailedWaitSaysHowToWaitAgain(t *testing.T) {
+	t.Parallel()
+	sh, node := clitest.Start(t)
+	outputOf(sh, "1", "set a")
+	outputOf(sh, "2", "set a")
+	_, report := connectListener(t, node, "a")
+	report("2")
+	require.ErrorContains(t, runLine(sh, "", "rollback a --wait=1ms").Err, "use rollcall appconfig listeners --wait a -n public")
 }

@@ -115,7 +115,7 @@ func (p *setCommand) run(c *cobra.Command, cl *client.Admin, args []string) erro
 	if err := p.report(c, "published", k, result); err != nil {
 		return err
 	}
-	return p.wait.end(c, cl, result)
+	return p.wait.end(c, cl, versionOf(result)...)
 }
 
 func unknownType(word string) error {

@@ -76,14 +76,16 @@ func (w *listenerWait) begin(c *cobra.Command, cl *client.Admin, keys ...naming.
 	return nil
 }
 
-// end waits for the listeners of the changes, which are stored.
-func (w *listenerWait) end(c *cobra.Command, cl *client.Admin, changes ...api.ConfigChanged) error {
-	var versions []api.ConfigVersion
-	for _, change := range changes {
-		if !change.DryRun {
-			versions = append(versions, api.ConfigVersion{ConfigName: change.ConfigName, Number: change.Number})
-		}
+// versionOf returns the version that a change has stored; none after a dry run.
+func versionOf(change api.ConfigChanged) []api.ConfigVersion {
+	if change.DryRun {
+		return nil
 	}
+	return []api.ConfigVersion{{ConfigName: change.ConfigName, Number: change.Number, MD5: &change.MD5}}
+}
+
+// end waits for the listeners of versions that are stored.
+func (w *listenerWait) end(c *cobra.Command, cl *client.Admin, versions ...api.ConfigVersion) error {
 	if *w.limit == 0 || len(versions) == 0 {
 		return nil
 	}
@@ -99,10 +101,10 @@ func (w *listenerWait) await(c *cobra.Command, cl *client.Admin, versions ...api
 	var failures []error
 	var last api.ConfigProgress // with the items that are pending
 	var shown string
-	listeners := 0
+	var confirmed []api.ConfigDelivery
 	for len(request.Configs) > 0 {
 		request.SinceMs = time.Since(w.began).Milliseconds()
-		p, err := cl.WaitForListeners(c.Context(), request)
+		p, err := askForProgress(c, cl, request)
 		refusal, refused := errors.AsType[*api.Error](err)
 		var text string
 		switch {
@@ -114,8 +116,8 @@ func (w *listenerWait) await(c *cobra.Command, cl *client.Admin, versions ...api
 			text, cl = err.Error(), w.tool.Reselect(c.Context(), cl)
 			cli.PauseFor(c.Context(), cli.PollInterval)
 		default:
-			confirmed, ended := w.record(c, &request, &p)
-			listeners, failures, last, text = listeners+confirmed, append(failures, ended...), p, pendingSummary(&p)
+			done, ended := w.record(c, &request, &p)
+			confirmed, failures, last, text = append(confirmed, done...), append(failures, ended...), p, pendingSummary(&p)
 		}
 		switch {
 		case len(request.Configs) == 0:
@@ -132,11 +134,24 @@ func (w *listenerWait) await(c *cobra.Command, cl *client.Admin, versions ...api
 	if len(failures) > 0 {
 		return errors.Join(failures...)
 	}
-	cli.Printf(c.ErrOrStderr(), "%s\n", confirmedSummary(versions, listeners))
+	cli.Printf(c.ErrOrStderr(), "%s\n", confirmedSummary(confirmed))
 	for _, v := range versions {
 		warnOfDeparted(c, cl, v.ConfigName)
 	}
 	return nil
+}
+
+// askForProgress makes one request of a wait. It repeats it without checksums for a node up to 0.4.0, which refuses them.
+func askForProgress(c *cobra.Command, cl *client.Admin, request api.ConfigWait) (api.ConfigProgress, error) {
+	p, err := cl.WaitForListeners(c.Context(), request)
+	if e, ok := errors.AsType[*api.Error](err); !ok || e.Code != api.CodeInvalid {
+		return p, err
+	}
+	request.Configs = slices.Clone(request.Configs)
+	for n := range request.Configs {
+		request.Configs[n].MD5 = nil
+	}
+	return cl.WaitForListeners(c.Context(), request)
 }
 
 // passingRefusals can end at another node, or with the token that a restarted node has written.
@@ -145,8 +160,8 @@ func passingRefusals() []api.Code {
 }
 
 // record removes the configurations whose wait has ended from an answer and from the next request. It returns the
-// number of listeners that have confirmed them, and an error for each that cannot be confirmed.
-func (w *listenerWait) record(c *cobra.Command, next *api.ConfigWait, p *api.ConfigProgress) (listeners int, failures []error) {
+// confirmed ones, and an error for each that cannot be confirmed.
+func (w *listenerWait) record(c *cobra.Command, next *api.ConfigWait, p *api.ConfigProgress) (done []api.ConfigDelivery, failures []error) {
 	asked, answered := next.Configs, p.Items
 	next.Continue, next.Configs, p.Items = p.Continue, nil, nil
 	for n, v := range asked {
@@ -161,19 +176,25 @@ func (w *listenerWait) record(c *cobra.Command, next *api.ConfigWait, p *api.Con
 		}
 		switch item.State {
 		case api.DeliveryConfirmed:
-			listeners += item.Current
+			done = append(done, item)
 		case api.DeliveryReplaced:
-			const text = "a later change has replaced version %d of %s before all listeners had confirmed it: see %s"
-			k := v.ConfigKey()
-			failures = append(failures, fmt.Errorf(text, v.Number, v.DataID, hint.Config("history --all", k)))
+			what := fmt.Sprint("version ", v.Number)
+			if v.Number == 0 {
+				what = "the removal"
+			}
+			const text = "a later change has replaced %s of %s before all listeners had confirmed it: see %s"
+			failures = append(failures, fmt.Errorf(text, what, v.DataID, hint.Config("history --all", v.ConfigKey())))
 		case api.DeliveryNotFound:
 			text := fmt.Sprintf("there is no configuration %s in group %s of namespace %s", item.DataID, item.Group, item.Namespace)
+			if v.Number > 0 {
+				text = fmt.Sprintf("%s no longer has version %d, as after the restore of a snapshot", v.DataID, v.Number)
+			}
 			failures = append(failures, &api.Error{Code: api.CodeNotFound, Text: text, Hint: "see " + hint.Configs(item.Namespace)})
 		default:
 			next.Configs, p.Items = append(next.Configs, v), append(p.Items, item)
 		}
 	}
-	return listeners, failures
+	return done, failures
 }
 
 // warnOfDeparted names the listeners that had left before the wait began, and that it has therefore not
@@ -198,80 +219,4 @@ func warnOfDeparted(c *cobra.Command, cl *client.Admin, name api.ConfigName) {
 			cli.Printf(c.ErrOrStderr(), "%s\n", line)
 		}
 	}
-}
-
-// subjectOf begins a sentence about some configurations.
-func subjectOf(versions []api.ConfigVersion) string {
-	if len(versions) == 1 {
-		return versions[0].DataID + " is"
-	}
-	return countConfigs(len(versions)) + " are"
-}
-
-func confirmedSummary(versions []api.ConfigVersion, listeners int) string {
-	switch {
-	case listeners > 0:
-		return fmt.Sprintf("%s confirmed by %d of %[2]d listeners", subjectOf(versions), listeners)
-	case len(versions) == 1:
-		return fmt.Sprintf("note: %s has no listeners on any node, so no client has confirmed it", versions[0].DataID)
-	}
-	return "note: these configurations have no listeners on any node, so no client has confirmed them"
-}
-
-// pendingSummary says why a wait is not complete.
-func pendingSummary(p *api.ConfigProgress) string {
-	var parts []string
-	pending, current := 0, 0
-	for _, item := range p.Items {
-		pending, current = pending+item.Pending, current+item.Current
-	}
-	if pending > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %d listeners have not confirmed", pending, pending+current))
-	}
-	var silent []string
-	for _, n := range p.UnknownNodes {
-		if n.Reason == api.UnknownSilent {
-			silent = append(silent, n.Node)
-		} else {
-			parts = append(parts, n.Text)
-		}
-	}
-	if err := listenersUnknown(silent, p.Uncertain, p.UnknownNodes); err != nil {
-		parts = append(parts, err.Error())
-	}
-	if len(parts) == 0 {
-		return "the node has not read the newest change yet"
-	}
-	return strings.Join(parts, "; ")
-}
-
-// pendingLines names the first pending listeners, each on a new line.
-func pendingLines(items ...api.ConfigDelivery) string {
-	reasons := map[api.ListenerState]string{
-		api.ListenerOutdated: "it reports another content", api.ListenerNotified: "it has not listened again since its notice",
-		api.ListenerDenied: "it may not read the configuration", api.ListenerAway: "it has not polled again",
-		api.ListenerDisconnected: "its connection has ended",
-	}
-	var text strings.Builder
-	var cut naming.ServiceKey // a configuration with listeners that are not named
-	named, pending := 0, 0
-	for _, item := range items {
-		prefix := ""
-		if len(items) > 1 {
-			prefix = item.Group + "/" + item.DataID + ": "
-		}
-		shown := item.Listeners[:min(len(item.Listeners), namedListeners-named)]
-		for _, l := range shown {
-			cli.Printf(&text, "\n  %s%s at node %s (%s), %s: %s",
-				prefix, l.Address, l.Node, strings.TrimSpace(l.Transport+" "+l.Agent), l.State, reasons[l.State])
-		}
-		if item.Pending > len(shown) {
-			cut = item.ConfigKey()
-		}
-		named, pending = named+len(shown), pending+item.Pending
-	}
-	if pending > named {
-		cli.Printf(&text, "\n  and %d more: see %s", pending-named, hint.Config("listeners --pending", cut))
-	}
-	return text.String()
 }

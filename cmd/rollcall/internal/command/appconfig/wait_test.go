@@ -144,17 +144,17 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 		startPoller(t, "polled", "", always, nodes[2], nodes[1])
 		startPoller(t, "polled", "blue", always, nodes[1], nodes[0])
 		awaitOutput(t, sh, "listeners polled --jq .current", "3")
-		for _, step := range [][3]string{
-			{"2", "set polled", "[2,2,2]"},
-			{"3", "gray set polled --tag blue", "[2,2,3]"},
-			{"", "gray stop polled", "[2,2,2]"},
-			{"4", "gray set polled --tag blue", "[2,2,5]"},
-			{"", "gray promote polled", "[6,6,6]"},
-			{"", "restore polled --number 1", "[7,7,7]"},
+		for _, step := range [][4]string{
+			{"2", "set polled", "[2,2,2]", "3 of 3"},
+			{"3", "gray set polled --tag blue", "[2,2,3]", "1 of 1 listeners; 2 listeners stay on the main content"},
+			{"", "gray stop polled", "[2,2,2]", "3 of 3"},
+			{"4", "gray set polled --tag blue", "[2,2,5]", "1 of 1"},
+			{"", "gray promote polled", "[6,6,6]", "3 of 3"},
+			{"", "restore polled --number 1", "[7,7,7]", "3 of 3"},
 		} {
 			s := runLine(sh, step[0], step[1]+" --wait")
 			require.NoError(t, s.Err, step[1])
-			require.Contains(t, s.Notes, "confirmed by 3 of 3", step[1])
+			require.Contains(t, s.Notes, "confirmed by "+step[3], step[1])
 			require.NotContains(t, s.Notes, "warning", step[1])
 			require.JSONEq(t, step[2], outputOf(sh, "", "listeners polled --jq [.items[].number]|sort"), step[1])
 		}

@@ -342,6 +342,12 @@ export interface Config {
   releases: Array<ConfigState> | null
 }
 
+export interface ConfigAudience {
+  release?: string
+  current: number
+  pending: number
+}
+
 export interface ConfigChange {
   content?: string
   type?: string
@@ -369,6 +375,7 @@ export interface ConfigChanged {
   origin?: number
   md5?: string
   warning?: ConfigWarning
+  gray?: GrayReleases
 }
 
 export interface ConfigComparison {
@@ -385,10 +392,13 @@ export interface ConfigDelivery {
   group: string
   dataId: string
   number?: number
+  md5?: string
   state: string
   current: number
   pending: number
   listeners?: Array<ConfigListener>
+  own?: ConfigAudience
+  others?: Array<ConfigAudience>
 }
 
 export interface ConfigDiff {
@@ -513,6 +523,7 @@ export interface ConfigReleaseChanged {
   origin?: number
   md5?: string
   warning?: ConfigWarning
+  gray?: GrayReleases
   release: string
 }
 
@@ -584,6 +595,7 @@ export interface ConfigVersion {
   group: string
   dataId: string
   number?: number
+  md5?: string
 }
 
 export interface ConfigWait {
@@ -739,6 +751,12 @@ export interface Graph {
   missing?: Array<string>
 }
 
+export interface GrayReleases {
+  count: number
+  names?: Array<string>
+  ended?: boolean
+}
+
 export interface Health {
   healthy: boolean
   cause: string
@@ -804,6 +822,8 @@ export interface ImportedConfig {
   line?: number
   column?: number
   namespace?: string
+  md5?: string
+  gray?: GrayReleases
   seen?: number
   releases?: number
   listeners?: number

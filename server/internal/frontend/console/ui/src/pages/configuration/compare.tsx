@@ -13,6 +13,7 @@ import { Changes } from './diff'
 import { changesOf, type Name, readLive, type Subject, type Version, words } from './model'
 
 const t = messages({
+  onlyMain: ['Gray releases are not compared.', '不对比灰度发布。'],
   with: ['Compare with the namespace', '对比的命名空间'],
   absent: [(id: string, ns: string) => `${id} does not exist in ${ns}`, (id, ns) => `${ns} 中不存在 ${id}`],
   choose: ['Choose another namespace, group or data ID.', '请选择其他命名空间、分组或 Data ID。'],
@@ -62,6 +63,7 @@ export function Compare({ name, live }: Subject) {
             theirs.number ? (
               <div class="stack comparison">
                 <Changes before={live} after={theirs} names={[describe(name, here, live), describe(other, there, theirs)]} />
+                {!!(live.releaseCount || theirs.releaseCount) && <p class="muted">{t.onlyMain}</p>}
                 <p>
                   <a href={configLink(other)}>{t.open(other.dataId, there)}</a>
                 </p>

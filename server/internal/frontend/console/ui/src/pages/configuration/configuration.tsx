@@ -65,16 +65,16 @@ function Configuration({ given, settle }: { given: Name; settle: (name: Name) =>
   const known = read && read.over === query.data ? read.version : query.data
   const live = known ?? {}
   const [last, setLast] = useState<Published>()
-  const published = last?.number === live.number ? last : undefined
+  const published = last?.number === live.number && last?.md5 === live.md5 ? last : undefined
   const delivery = useDelivery(name, creating ? {} : live, published)
 
   const subject: Subject = {
     name,
     live,
     writable: may('configuration write', creating ? { namespace: name.namespace } : { ...name, name: name.dataId }),
-    changed(number, startedAt = Date.now()) {
+    changed({ number, md5 } = {}, startedAt = Date.now()) {
       query.reload()
-      if (number) setLast({ number, startedAt })
+      if (number) setLast({ number, md5, startedAt })
     },
   }
   const tab = (['history', 'listeners', 'gray', 'compare'] as const).find((view) => !creating && view === params.get('tab'))

@@ -122,11 +122,11 @@ export function Content({ name, live, writable, changed, creating, settle, relea
     }
     const edits = Object.fromEntries(differing(base, mine).map((field) => [field, mine[field] ?? '']))
     const result = await call('PATCH config', name, { ...edits, note, force, ifNumber: base.number ?? 0 })
-    onRead?.(await readLive(name).catch(() => ({ ...mine, number: result.number })))
+    onRead?.(await readLive(name).catch(() => ({ ...mine, number: result.number, md5: result.md5 })))
     saveDraft(slot, undefined, draft)
     settle?.()
     setFull(false)
-    if (result.changed) changed(result.number, startedAt)
+    if (result.changed) changed(result, startedAt)
     else toast(t.unchanged)
   }
   const publish = async (publication: Publication) => {

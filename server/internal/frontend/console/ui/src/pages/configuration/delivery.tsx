@@ -6,8 +6,8 @@ import { common } from '../../kit/text'
 import { call } from '../../lib/api'
 import { messages } from '../../lib/i18n'
 import { useWait } from '../../lib/query'
-import type { ConfigListeners } from '../../lib/types.gen'
-import { countGray, listenerText, polling } from './listeners'
+import type { ConfigDelivery, ConfigProgress } from '../../lib/types.gen'
+import { listenerText, polling } from './listeners'
 import { changesOf, type Name, type Version } from './model'
 
 const t = messages({
@@ -15,45 +15,36 @@ const t = messages({
   unconfirmed: ['Not confirmed by all nodes', '尚未得到所有节点确认'],
 })
 
-export type Published = { number: number; startedAt: number }
+export type Published = { number: number; md5?: string; startedAt: number }
 
 const longestLookback = 600_000
 
-type Delivered = Pick<ConfigListeners, 'complete' | 'current' | 'pending' | 'unknownNodes' | 'uncertain'> & {
-  /** Those of the listeners that a gray release applies to. */
-  gray: { listeners: number; current: number }
-}
+type Delivered = ConfigProgress & ConfigDelivery
 
 /** Counts the listeners. After a publication it waits for all that were there, also if they leave. */
-export function useDelivery(name: Name, { number, releases }: Version, published: Published | undefined): Delivered | undefined {
-  const ask = async (state: string | undefined, signal: AbortSignal) => {
+export function useDelivery(name: Name, { number, md5 }: Version, published: Published | undefined): Delivered | undefined {
+  const ask = (state: string | undefined, signal: AbortSignal) => {
     const sinceMs = published && Math.min(Math.max(0, Date.now() - published.startedAt), longestLookback)
-    const [progress, gray] = await Promise.all([
-      call('POST configs/wait', {}, { configs: [name], sinceMs, continue: published && state }, signal),
-      countGray(name, releases ?? [], signal),
-    ])
-    return { ...progress, gray }
+    return call('POST configs/wait', {}, { configs: [{ ...name, md5 }], sinceMs, continue: published && state }, signal)
   }
-  const { data, failure } = useWait(number ? JSON.stringify([name, number, published]) : '', ask, {
+  const { data, failure } = useWait(number ? JSON.stringify([name, number, md5, published]) : '', ask, {
     ...changesOf(name),
     every: polling(published ? 1000 : 5000),
   })
   const [item] = data?.items ?? []
-  return !failure && data && item && (item.number ?? 0) >= (number ?? 0) ? { ...data, ...item } : undefined
+  const shown = item && item.state !== 'replaced' && (item.number ?? 0) >= (number ?? 0)
+  return !failure && data && shown ? { ...data, ...item } : undefined
 }
 
-/** Counts the listeners of the main content. The two reads behind it can be a moment apart. */
-function mainOf({ current, pending, gray }: Delivered) {
-  const all = Math.max(0, current + pending - gray.listeners)
-  return { all, current: Math.min(all, Math.max(0, current - gray.current)) }
-}
+/** Counts the listeners of the main content. */
+const mainOf = ({ own }: Delivered) => ({ all: own ? own.current + own.pending : 0, current: own?.current ?? 0 })
 
 export function Reach({ of }: { of: Delivered }) {
   const { all, current } = mainOf(of)
-  const gray = of.gray.listeners
+  const gray = of.current + of.pending - all
   const doubt = of.unknownNodes?.length || of.uncertain?.length || (!of.complete && !of.pending)
   return (
-    <Status tone={!of.complete ? 'warn' : all + gray ? 'good' : 'idle'}>
+    <Status tone={!of.complete ? 'warn' : all ? 'good' : 'idle'}>
       {[
         all ? listenerText.have(current, all) : !gray && listenerText.none,
         gray && listenerText.stay(gray),

@@ -25,14 +25,18 @@ export const listenerText = messages({
     (n: number) => `${plural(n, 'listener stays', 'listeners stay')} on a gray release`,
     (n) => `${number(n)} 个监听者仍使用灰度内容`,
   ],
+  keep: [
+    (names: string[]) =>
+      `Clients of the gray ${names.length === 1 ? 'release' : 'releases'} ${names.join(' and ')} keep their content.`,
+    (names) => `灰度发布 ${names.join('、')} 的客户端仍使用灰度内容。`,
+  ],
 })
 
-/** Counts the listeners of some gray releases, and those of them that are up to date. */
+/** Counts the listeners of some gray releases. */
 export async function countGray(name: Name, releases: Version[], signal: AbortSignal) {
   const list = releases.length ? await call('GET configs/releases', name, undefined, signal) : undefined
   const counted = list?.items?.filter((item) => releases.some((r) => r.release === item.release)) ?? []
-  const sum = (field: 'listeners' | 'current') => counted.reduce((n, r) => n + r[field], 0)
-  return { listeners: sum('listeners'), current: sum('current') }
+  return counted.reduce((n, r) => n + r.listeners, 0)
 }
 
 export const states = messages({

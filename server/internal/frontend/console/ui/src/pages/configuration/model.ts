@@ -17,8 +17,8 @@ export interface Subject {
   name: Name
   live: Version
   writable: boolean
-  /** Reports a change. With the number of a new main content, the page shows the listeners receiving it. */
-  changed: (number?: number, startedAt?: number) => void
+  /** Reports a change. With a new main content, the page shows the listeners receiving it. */
+  changed: (published?: Pick<Version, 'number' | 'md5'>, startedAt?: number) => void
 }
 
 export const words = messages({

@@ -25,7 +25,7 @@ export function Replace({ of: { name, live, changed }, number, children, write, 
   const version = useQuery('GET config', { ...name, number })
   const submit = async () => {
     const startedAt = Date.now()
-    changed((await write({ note, ifNumber: before.number ?? 0 })).number, startedAt)
+    changed(await write({ note, ifNumber: before.number ?? 0 }), startedAt)
   }
   return (
     <LastStep

@@ -29,7 +29,6 @@ const t = messages({
     '灰度只包含内容，属性的修改不会发布。',
   ],
   replaces: [(name: string) => `This replaces the gray release ${name}`, (name) => `将替换现有灰度 ${name}`],
-  shielded: ['Clients of a gray release keep its content.', '灰度中的客户端仍使用灰度内容。'],
   overtaken: ['The main content changed after this gray release started', '该灰度开始后，正式内容已发生变更'],
   undoes: [
     (who: string, n: number) =>
@@ -134,7 +133,6 @@ export function Review({ name, edited, before, after, releases, main, problem, n
       {gray && replaced && replaced.number !== before.number && <Notice tone="warn" title={t.replaces(replaced.release ?? '')} />}
       {ends && <p class="muted">{t.ends(ends)}</p>}
       {gray && before.number && differing(before, after).some((f) => f !== 'content') && <p class="muted">{t.onlyContent}</p>}
-      {!gray && releases.length > 0 && <p class="muted">{t.shielded}</p>}
     </LastStep>
   )
 }

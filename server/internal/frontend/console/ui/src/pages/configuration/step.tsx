@@ -9,7 +9,7 @@ import { number, plural } from '../../lib/format'
 import { messages } from '../../lib/i18n'
 import { useLoad } from '../../lib/query'
 import { countGray, listenerText, polling } from './listeners'
-import { ifAbsent, type Name, type Version } from './model'
+import { ifAbsent, type Name, type Version, words } from './model'
 
 export const reachText = messages({
   title: [(step: string, reach: string) => `${step}, ${reach}`, (step, reach) => `${step}，${reach}`],
@@ -40,7 +40,7 @@ export function LastStep({ name, title, reach, spares = [], children, ...dialog 
         call('GET config/listeners', { ...name, size: 1 }, undefined, signal).catch(ifAbsent({ total: 0, missing: [] })),
         countGray(name, spares, signal),
       ])
-      return { total: Math.max(0, all.total - gray.listeners), missing: all.missing, spared: gray.listeners }
+      return { total: Math.max(0, all.total - gray), missing: all.missing, spared: gray }
     },
     { every: polling(5000) },
   )
@@ -52,7 +52,11 @@ export function LastStep({ name, title, reach, spares = [], children, ...dialog 
         <NamespaceBadge id={name.namespace} />
         <span class="muted">{common.group}</span> <Text whole>{name.group}</Text>
       </p>
-      {!!data?.spared && <Notice tone="info" title={listenerText.stay(data.spared)} />}
+      {reach === undefined && spares.length > 0 && (
+        <Notice tone="info" title={data?.spared ? listenerText.stay(data.spared) : words.gray}>
+          <Text whole>{listenerText.keep(spares.map((r) => r.release ?? ''))}</Text>
+        </Notice>
+      )}
       {children}
     </FormDialog>
   )

@@ -18,6 +18,7 @@ const t = messages({
   namespace: [(id: string) => `namespace ${id}`, (id) => `命名空间 ${id}`],
   moved: ['Changed since the last preview', '自上次预览后已变化'],
   at: [(line: number, column: number) => `Line ${line}, column ${column}`, (line, column) => `第 ${line} 行，第 ${column} 列`],
+  gray: [(which: string) => `Gray releases that stay: ${which}`, (which) => `仍然生效的灰度发布：${which}`],
   further: [(n: string) => `and ${n} more`, (n) => `另有 ${n} 项`],
 })
 
@@ -119,7 +120,7 @@ function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace:
           columns={[
             { title: common.name, cell: (o) => <Text whole>{o.name}</Text> },
             { title: t.result, kind: 'fit', cell: (o) => <Status tone={tones[o.action] ?? 'idle'}>{word(o.action)}</Status> },
-            rows.some((o) => o.problem || o.diff || moved.has(o.name)) && {
+            rows.some((o) => o.problem || o.diff || o.gray || moved.has(o.name)) && {
               title: t.details,
               cell: (o) => (
                 <>
@@ -130,6 +131,7 @@ function Outcomes({ of, namespace, preview, moved }: { of: Outcome[]; namespace:
                       <Said alone text={o.line ? o.problem.replace(/, line \d+, column \d+/, '') : o.problem} />
                     </span>
                   )}
+                  {o.gray && !o.gray.ended && <div>{t.gray(o.gray.names?.join(', ') ?? number(o.gray.count))}</div>}
                   {o.diff && <PlannedSummary of={o} open={isOpen(o)} onToggle={() => toggle(o)} />}
                 </>
               ),

@@ -1,0 +1,126 @@
+package appconfig
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rollcall/api"
+	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/hint"
+	"rollcall/naming"
+)
+
+// subjectOf begins a sentence about some configurations.
+func subjectOf(versions []api.ConfigVersion) string {
+	if len(versions) == 1 {
+		return versions[0].DataID + " is"
+	}
+	return countConfigs(len(versions)) + " are"
+}
+
+// confirmedSummary counts the listeners that have confirmed some versions, and those that get another content.
+func confirmedSummary(items []api.ConfigDelivery) string {
+	var versions []api.ConfigVersion
+	own, others, older := 0, make(map[string]int), false
+	for _, item := range items {
+		versions, own, older = append(versions, item.ConfigVersion), own+item.Current, older || item.Own == nil
+		for _, a := range item.Others {
+			own -= a.Current
+			others[a.Release] += a.Current
+		}
+	}
+	name := "these configurations"
+	if len(items) == 1 {
+		name = items[0].DataID
+	}
+	var text string
+	switch {
+	case own > 0 && older:
+		return fmt.Sprintf("%d of %[1]d listeners of %s have the content that they should have\nwarning: the node is too old "+
+			"to count those on a gray release apart, and to compare checksums: upgrade it", own, name)
+	case own > 0:
+		text = fmt.Sprintf("%s confirmed by %d of %[2]d listeners", subjectOf(versions), own)
+	case len(others) > 0:
+		text = fmt.Sprintf("note: no listener gets this content of %s, so no client has confirmed it", name)
+	case len(items) == 1:
+		text = fmt.Sprintf("note: %s has no listeners on any node, so no client has confirmed it", name)
+	default:
+		text = "note: these configurations have no listeners on any node, so no client has confirmed them"
+	}
+	for _, release := range slices.Sorted(maps.Keys(others)) {
+		text += "; " + stayingText(others[release], release)
+	}
+	return text
+}
+
+// stayingText describes listeners that a change does not reach. An empty release is the main content.
+func stayingText(listeners int, release string) string {
+	verb, content := "stay", "the gray release "+release
+	if listeners == 1 {
+		verb = "stays"
+	}
+	if release == "" {
+		content = "the main content"
+	}
+	return fmt.Sprintf("%s %s on %s", cli.Counted(listeners, "listener"), verb, content)
+}
+
+// pendingSummary says why a wait is not complete.
+func pendingSummary(p *api.ConfigProgress) string {
+	var parts []string
+	pending, current := 0, 0
+	for _, item := range p.Items {
+		pending, current = pending+item.Pending, current+item.Current
+	}
+	if pending > 0 {
+		parts = append(parts, fmt.Sprintf("%d of %d listeners have not confirmed", pending, pending+current))
+	}
+	var silent []string
+	for _, n := range p.UnknownNodes {
+		if n.Reason == api.UnknownSilent {
+			silent = append(silent, n.Node)
+		} else {
+			parts = append(parts, n.Text)
+		}
+	}
+	if err := listenersUnknown(silent, p.Uncertain, p.UnknownNodes); err != nil {
+		parts = append(parts, err.Error())
+	}
+	if len(parts) == 0 {
+		return "the node has not read the newest change yet"
+	}
+	return strings.Join(parts, "; ")
+}
+
+// pendingLines names the first pending listeners, each on a new line.
+func pendingLines(items ...api.ConfigDelivery) string {
+	reasons := map[api.ListenerState]string{
+		api.ListenerOutdated: "it reports another content", api.ListenerNotified: "it has not confirmed since its notice",
+		api.ListenerDenied: "it may not read the configuration", api.ListenerAway: "it has not polled again",
+		api.ListenerDisconnected: "its connection has ended",
+	}
+	var text strings.Builder
+	var cut naming.ServiceKey // a configuration with listeners that are not named
+	named, pending := 0, 0
+	for _, item := range items {
+		prefix := ""
+		if len(items) > 1 {
+			prefix = item.Group + "/" + item.DataID + ": "
+		}
+		shown := item.Listeners[:min(len(item.Listeners), namedListeners-named)]
+		for _, l := range shown {
+			cli.Printf(&text, "\n  %s%s at node %s (%s), %s: %s",
+				prefix, l.Address, l.Node, strings.TrimSpace(l.Transport+" "+l.Agent), l.State, reasons[l.State])
+		}
+		if item.Pending > len(shown) {
+			cut = item.ConfigKey()
+		}
+		named, pending = named+len(shown), pending+item.Pending
+	}
+	if pending > named {
+		cli.Printf(&text, "\n  and %d more: see %s", pending-named, hint.Config("listeners --pending", cut))
+	}
+	return text.String()
+}
