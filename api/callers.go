@@ -73,6 +73,10 @@ type Holders struct {
 	NoneInTraffic bool `json:"noneInTraffic,omitempty"`
 	// Unserved lists those services for a query without a service. If a node is silent, they may have no callers.
 	Unserved []ServiceName `json:"unserved,omitempty"`
+	// Caching is set by a complete answer of GET holders and POST holders/wait. It counts the callers that are known to
+	// use Spring Cloud, and got their list so recently that their load balancer may still have the previous one.
+	Caching   int   `json:"caching,omitempty"`
+	CachingMs int64 `json:"cachingMs,omitempty"` // until the last of those caches expires, with the default settings
 }
 
 // SubscribersQuery selects a page of the subscribers of a service.

@@ -58,6 +58,9 @@ type replacedPush struct {
 // confirmLocked records that the client has a list. Clients ignore a list that is older than their own.
 func (s *Subscriber) confirmLocked(x *subscription, c *content) {
 	s.lastAck = time.Now()
+	if x.acked == nil || c.ms() > x.acked.ms() {
+		x.updated = s.lastAck.Sub(s.engine.started)
+	}
 	if c.ms() >= x.acked.ms() {
 		x.acked = c
 	}
@@ -85,6 +88,7 @@ type Progress struct {
 	Transport string
 	Since     time.Time     // creation of the subscriber
 	LastAck   time.Time     // of the subscriber, for any service; zero: none
+	Updated   time.Time     // when the client first acknowledged the list that it has; zero: it has none
 	Refusals  int           // pushes that the subscriber refused, for any service
 	Current   bool          // the client has acknowledged the newest list
 	Behind    time.Duration // since the oldest change that it has not acknowledged
@@ -231,6 +235,9 @@ func (in inspection) progress(x *subscription) Progress {
 		Subscription: Subscription{s.client, v.filter.Clusters}, Service: v.topic.key, Transport: s.policy.Transport,
 		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: x.acked.ms() >= newest.ms(),
 		Dropped: x.dropped, Denied: x.denied,
+	}
+	if x.acked != nil {
+		p.Updated = in.engine.started.Add(x.updated)
 	}
 	acked, unsubscribed, unknown := x.acked, x.finished && !x.dropped, x.unknown || x.acked == nil
 	possible := []*content{acked, newest, x.sent}

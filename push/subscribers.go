@@ -72,6 +72,7 @@ type subscription struct {
 	sent     *content      // of the last push; nil: none
 	acked    *content      // newest that the client has; nil: none
 	sentAt   time.Duration // since the engine was created
+	updated  time.Duration // when acked last became a newer list, like sentAt
 	changed  time.Duration // oldest change that waits for a push, like sentAt; 0: none
 	seq      uint64        // push that is in flight or will be repeated; 0: none
 	failed   uint64        // push that will be repeated; 0: none

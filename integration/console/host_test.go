@@ -56,7 +56,7 @@ func TestHost_ShowsOneAddressAndDrainsAllOfIt(t *testing.T) {
 		late.Answer(t, m, integration.Fields{"resultCode": 200, "success": true})
 		return len(m.Info(t).Hosts) == 1
 	})
-	b.sees(ip+" out of traffic. Safe to stop.", "with the defaults of Spring Cloud, wait 40 s")
+	b.sees(ip+" out of traffic. Safe to stop.", "but not for other caches")
 	b.shoot("host-safe")
 
 	b.click("Back into traffic")

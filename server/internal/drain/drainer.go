@@ -18,6 +18,8 @@ type Registry interface {
 	AwaitConsistent(ctx context.Context) error
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
 	InstancesOfHost(namespace, ip string, port int, visible func(naming.ServiceKey) bool) []consistency.Datum
+	Search(q naming.Search) []naming.ServiceKey
+	Publishers(svc naming.ServiceKey) []naming.Published
 	AbsentInstances(within naming.ServiceKey) []registry.AbsentInstance
 	DisabledWithoutDrain(svc naming.ServiceKey, k naming.InstanceKey) bool
 	Drain(ctx context.Context, svc naming.ServiceKey, k naming.InstanceKey, until time.Time, reason string) (bool, error)
@@ -68,6 +70,9 @@ func (d *Drainer) Await(
 		return named
 	}
 	h := d.waiter.Await(ctx, w, targetsIn(services), timeout)
+	if h.Complete {
+		h.Caching, h.CachingMs = d.springCaches(w.recent)
+	}
 	h.UnknownAddress = h.Complete && !slices.ContainsFunc(services, func(svc naming.ServiceKey) bool {
 		registered, _ := d.instances.Select(svc, f)
 		return len(registered) > 0 || len(d.absentInstances(svc, f)) > 0

@@ -56,6 +56,7 @@ type holdersAnswer struct {
 	Connected map[confirm.Identity]int // by clientIdentity
 	Known     []confirm.Identity       // those of holdersRequest.Pending that the node had when it was asked
 	Linked    bool                     // a link subscribes
+	Recent    []recentCaller           // empty in release 0.4.0
 }
 
 // subscriptionID identifies a subscription at a node.
@@ -136,6 +137,7 @@ func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions [
 		}
 	}
 	polls, more := wr.engine.Polls(svc)
+	a.Recent = append(a.Recent, recentCallers(svc, subscriptions, polls)...)
 	a.Polling += len(polls)
 	a.PollingMore = a.PollingMore || more
 	for _, p := range polls {

@@ -60,6 +60,8 @@ type Wait struct {
 	Acknowledged time.Time `json:",omitzero"`
 	// Once is set for a single question, which no call continues. It does not wait for links.
 	Once bool `json:"-"`
+
+	recent []recentCaller // of the last round
 }
 
 // Holders returns the clients of all nodes that have one of the instances now.
@@ -113,7 +115,9 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 	var pending []confirm.Client[api.Subscriber]
 	var known []confirm.Identity
 	disconnected := make(map[confirm.Identity]confirm.Client[api.Subscriber])
+	w.recent = nil
 	for _, a := range answers {
+		w.recent = append(w.recent, a.Value.Recent...)
 		statuses[a.Node], known = a.Value.Status, append(known, a.Value.Known...)
 		for identity, n := range a.Value.Connected {
 			connected[identity] += n

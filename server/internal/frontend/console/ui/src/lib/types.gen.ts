@@ -659,6 +659,8 @@ export interface DrainResult {
   unknownAddress?: boolean
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
+  caching?: number
+  cachingMs?: number
   emptied?: Array<ServiceName>
   tookMs: number
   copies?: Array<InstanceName>
@@ -783,6 +785,8 @@ export interface Holders {
   unknownAddress?: boolean
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
+  caching?: number
+  cachingMs?: number
 }
 
 export interface HoldersProgress {
@@ -801,6 +805,8 @@ export interface HoldersProgress {
   unknownAddress?: boolean
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
+  caching?: number
+  cachingMs?: number
   continue: string
 }
 

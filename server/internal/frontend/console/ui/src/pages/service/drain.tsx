@@ -14,6 +14,7 @@ import { serviceLink } from '../../lib/links'
 import { useWait } from '../../lib/query'
 import { serviceTopic } from '../../lib/stream'
 import type { Holders, Instance, InstanceDrain, ServiceName } from '../../lib/types.gen'
+import { Countdown, useCacheTime } from './caches'
 import { type DrainOptions, drain, timeLeft, who } from './changes'
 import { mayWrite, orNull, useLive } from './data'
 import { closeDialog, Opener } from './dialogs'
@@ -46,8 +47,8 @@ const t = messages({
     '仅涵盖你有权查看的服务。停止主机前，请向有权查看全部服务的人员确认。',
   ],
   caches: [
-    'A load balancer with its own cache keeps calling for a while: with the defaults of Spring Cloud, wait 40 s more.',
-    '自带缓存的负载均衡器仍会继续调用一段时间：使用 Spring Cloud 默认配置时，请再等待 40 秒。',
+    'This allows for the default cache of callers that have registered with Spring Cloud, but not for other caches.',
+    '已计入通过 Spring Cloud 注册的调用方的默认缓存时间，但未计入其他缓存。',
   ],
   toChange: ['Drain to change', '要修改的摘流'],
   unknown: [
@@ -174,8 +175,9 @@ export function Drain({ subject, query, topics, of, obstacle, partial, actions }
   const [every, setEvery] = useState(500)
   const since = drainedSince(of)
   // The key stays while instances are put back, so that the wait still knows the callers that it has lost.
+  const key = JSON.stringify([query.namespace, query.group, query.service ?? query.address, since])
   const { data, failure } = useWait(
-    obstacle ? '' : JSON.stringify([query.namespace, query.group, query.service ?? query.address, since]),
+    obstacle ? '' : key,
     (state, signal) => orNull(call('POST holders/wait', query, { continue: state }, signal)),
     { topics, every },
   )
@@ -187,8 +189,10 @@ export function Drain({ subject, query, topics, of, obstacle, partial, actions }
   const all = holders ? holders.acknowledged + holders.holding + holders.polling : 0
   const done = all - (holders?.holding ?? 0) - late.length
   const emptied = holders?.noneInTraffic && all > 0
-  const safe = !!holders?.complete && done === all && !emptied
-  useEffect(() => setEvery(safe || emptied ? 5000 : 500), [safe, emptied])
+  const delivered = !!holders?.complete && done === all && !emptied
+  const cacheTime = useCacheTime(key, delivered ? holders : undefined, !!obstacle || (!!holders && !delivered))
+  const safe = delivered && !cacheTime
+  useEffect(() => setEvery(delivered || emptied ? 5000 : 500), [delivered, emptied])
 
   const caller = (c: { app?: string; ip: string }) => (c.app && c.app !== 'unknown' ? `${c.app} ${c.ip}` : c.ip)
   const awaited = [
@@ -204,7 +208,8 @@ export function Drain({ subject, query, topics, of, obstacle, partial, actions }
     <Notice tone={safe ? (partial ? 'info' : 'good') : 'warn'} title={safe && partial ? t.readableOut : title} actions={actions}>
       <div class="drain" aria-live="off">
         {reasons && <Text>{t.because(reasons)}</Text>}
-        {all > 0 && <Progress done={done} of={all} label={t.progress(done, all)} />}
+        {cacheTime > 0 && <Countdown ms={cacheTime} />}
+        {all > 0 && !cacheTime && <Progress done={done} of={all} label={t.progress(done, all)} />}
         <p>
           {obstacle || (all > 0 ? t.progress(done, all) : safe && t.noCallers)} {endOf(of)}
         </p>

@@ -1,0 +1,82 @@
+package drain
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/naming"
+	"rollcall/push"
+)
+
+// springMachine has a Spring Cloud instance at 10.0.0.1, of the connection "spring", and another instance at 10.0.0.2.
+type springMachine struct{ machine }
+
+func (*springMachine) Search(naming.Search) []naming.ServiceKey {
+	return []naming.ServiceKey{serviceKey("shop")}
+}
+
+func (*springMachine) Publishers(naming.ServiceKey) []naming.Published {
+	mark := map[string]string{"preserved.register.source": "SPRING_CLOUD"}
+	return []naming.Published{
+		{Client: "spring", Instance: &naming.Instance{IP: "10.0.0.1", Metadata: mark}},
+		{Client: "plain", Instance: &naming.Instance{IP: "10.0.0.2"}},
+	}
+}
+
+// caches returns what a new wait says about the caches of callers.
+func (d *duo) caches() (count int, left time.Duration) {
+	d.t.Helper()
+	m := new(springMachine)
+	h, err := New(m, m, d.n1.Waiter).Await(d.t.Context(), new(Wait), db(), api.HoldersQuery{Address: "::1"}, nil, 0)
+	require.NoError(d.t, err)
+	return h.Caching, time.Duration(h.CachingMs) * time.Millisecond
+}
+
+func TestCaches_CountsOnlyCallersOfSpringCloud(t *testing.T) {
+	const java = "Nacos-Java-Client:v2.5.1"
+	for name, c := range map[string]struct {
+		client push.Client
+		want   int
+	}{
+		"its connection":             {push.Client{ID: "spring", IP: "172.17.0.2", Agent: java}, 1},
+		"Java at its host":           {push.Client{ID: "1", IP: "10.0.0.1", Agent: java}, 1},
+		"Go at its host":             {push.Client{ID: "1", IP: "10.0.0.1", Agent: "Nacos-Go-Client:v2.3.0"}, 0},
+		"Java with another instance": {push.Client{ID: "plain", IP: "10.0.0.2", Agent: java}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDuo(t, func(t *testing.T, d *duo) {
+				s := d.n2.engine.NewSubscriber(c.client, d.n2.engine.GRPC(), func() {})
+				s.Subscribe(db(), naming.Filter{})
+				d.confirm(s)
+				count, _ := d.caches()
+				require.Equal(t, c.want, count, "as a subscriber")
+
+				s.Close()
+				d.n2.engine.Polled(c.client, api.TransportHTTP, &naming.ServiceInfo{Key: db(), CacheMs: 10000})
+				count, _ = d.caches()
+				require.Equal(t, c.want, count, "as a polling client")
+			})
+		})
+	}
+}
+
+func TestCaches_TimeRunsFromTheAcknowledgementOfTheNewList(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		s := d.n2.engine.NewSubscriber(push.Client{ID: "spring"}, d.n2.engine.GRPC(), func() {})
+		s.Subscribe(db(), naming.Filter{})
+		d.n1.listed.Store(true)
+		d.confirm(s)
+		d.n1.listed.Store(false)
+		time.Sleep(time.Minute)
+		for _, want := range []time.Duration{40 * time.Second, 20 * time.Second, 0, 0} {
+			d.confirm(s) // a query for the same list renews nothing
+			count, left := d.caches()
+			require.Equal(t, want, left)
+			require.Equal(t, want > 0, count == 1)
+			time.Sleep(20 * time.Second)
+		}
+	})
+}
