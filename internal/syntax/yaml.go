@@ -5,19 +5,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
 )
 
-// checkYAML only warns of a text that is valid once its placeholders are replaced, as a tool of the user may do.
+// checkYAML only warns of a text that is valid once its placeholders are replaced and its blank lines trimmed, as a
+// tool of the user may do. Release 0.3.0 accepts such texts, so its exports have them.
 func checkYAML(text string) *Error {
 	err := checkLiteralYAML(text)
 	if err == nil || err.Warning {
 		return err
 	}
-	masked := maskYAMLPlaceholders(text)
+	masked := maskYAMLPlaceholders(regexp.MustCompile(`(?m)^ +$`).ReplaceAllString(text, ""))
 	if masked == text {
 		return err
 	}
@@ -25,7 +27,7 @@ func checkYAML(text string) *Error {
 	case other == nil || other.Warning:
 		err.Warning = true
 	case other.Line > err.Line || other.Line == err.Line && other.Column > err.Column:
-		return other // the placeholder is not the reason for a refusal
+		return other // it is the reason for the refusal
 	}
 	return err
 }

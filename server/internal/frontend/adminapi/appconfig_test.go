@@ -223,6 +223,20 @@ func TestConfig_WriteOnlyUser_LearnsNothingOfTheContent(t *testing.T) {
 	require.Empty(t, askConfigs[api.ConfigChanged](writer, "POST config/restore?dataId=a", `{"number":1}`).MD5)
 }
 
+func TestConfig_Write_NamesLiveReleasesOnlyToAReader(t *testing.T) {
+	c := startConfigs(t)
+	c.patch("b", `{"content":"1"}`)
+	c.patch("b&namespace=shop", `{"content":"2"}`)
+	c.release("b", "canary")
+	require.Equal(t, &api.GrayReleases{Count: 1}, c.as("pipeline", "public:*:*", "w").patch("b", `{"content":"3"}`).Gray)
+	cloned := askConfigs[api.Imported](c, "POST configs/clone?namespace=shop&to=public&policy=overwrite", "").Items[0]
+	require.Equal(t, &api.GrayReleases{Count: 1, Names: []string{"tag_eu"}}, cloned.Gray)
+	require.Equal(t, c.read("b").MD5, cloned.MD5)
+	removed := askConfigs[api.Imported](c, "DELETE configs?configs=DEFAULT_GROUP/b", "").Items[0]
+	require.Equal(t, &api.GrayReleases{Count: 1, Names: []string{"tag_eu"}, Ended: true}, removed.Gray)
+	c.ask("POST configs/wait", `{"configs":[{"dataId":"b","md5":"x"}]}`).requireError(t, 400, api.CodeInvalid, "body.configs.0.md5")
+}
+
 func TestConfigs_Search(t *testing.T) {
 	c := startConfigs(t)
 	c.patch("a", `{"content":"x\r\nİİ Host=db1\r\nhost=DB1"}`)

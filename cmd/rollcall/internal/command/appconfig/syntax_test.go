@@ -68,3 +68,13 @@ func TestAppConfigSyntax_DecidesAboutBrokenFiles(t *testing.T) {
 	require.Contains(t, exits(t, sh, 0, "apply", dir, "-n", "prod").Out, warning)
 	require.NotContains(t, exits(t, sh, 0, "list", "-n", "prod", "-o", "json").Out, "broken")
 }
+
+// Release 0.3.0 stores and exports these contents, also from a namespace that refuses syntax errors.
+func TestAppConfig_Apply_OnlyWarnsOfYAMLPlaceholders(t *testing.T) {
+	t.Parallel()
+	sh, _ := clitest.Start(t)
+	outputOf(sh, "", "syntax refuse")
+	out := outputOf(sh, "", "apply "+configDir(t, "a.yaml", "version: @project.version@\n", "b.yaml", "hosts: [${a}, ${b}]\n"))
+	require.Contains(t, out, "a.yaml: not valid yaml for Spring Boot, line 1, column 10")
+	require.Contains(t, out, "2 created")
+}
