@@ -102,7 +102,7 @@ func TestConfigWait_ClaimsWhatWasChecked(t *testing.T) {
 		return true
 	})
 	said := notes("5", "set a --wait"+older)
-	require.Contains(t, said, "the node is too old to count those on a gray release apart")
+	require.Contains(t, said, "to compare checksums: upgrade it\n2 of 2 listeners of a have the content that they should have\n")
 	require.NotContains(t, said, "confirmed by")
 }
 

@@ -134,7 +134,7 @@ func (w *listenerWait) await(c *cobra.Command, cl *client.Admin, versions ...api
 	if len(failures) > 0 {
 		return errors.Join(failures...)
 	}
-	cli.Printf(c.ErrOrStderr(), "%s\n", confirmedSummary(confirmed))
+	printConfirmed(c.ErrOrStderr(), confirmed)
 	for _, v := range versions {
 		warnOfDeparted(c, cl, v.ConfigName)
 	}

@@ -2,6 +2,7 @@ package appconfig
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -20,14 +21,18 @@ func subjectOf(versions []api.ConfigVersion) string {
 	return countConfigs(len(versions)) + " are"
 }
 
-// confirmedSummary counts the listeners that have confirmed some versions, and those that get another content.
-func confirmedSummary(items []api.ConfigDelivery) string {
+// printConfirmed counts the listeners that have confirmed some versions, and those that get another content.
+func printConfirmed(w io.Writer, items []api.ConfigDelivery) {
 	var versions []api.ConfigVersion
 	own, others, older := 0, make(map[string]int), false
 	for _, item := range items {
-		versions, own, older = append(versions, item.ConfigVersion), own+item.Current, older || item.Own == nil
+		versions = append(versions, item.ConfigVersion)
+		if item.Own == nil {
+			own, older = own+item.Current, true
+			continue
+		}
+		own += item.Own.Current
 		for _, a := range item.Others {
-			own -= a.Current
 			others[a.Release] += a.Current
 		}
 	}
@@ -35,24 +40,23 @@ func confirmedSummary(items []api.ConfigDelivery) string {
 	if len(items) == 1 {
 		name = items[0].DataID
 	}
-	var text string
 	switch {
 	case own > 0 && older:
-		return fmt.Sprintf("%d of %[1]d listeners of %s have the content that they should have\nwarning: the node is too old "+
-			"to count those on a gray release apart, and to compare checksums: upgrade it", own, name)
+		cli.Printf(w, "warning: the node is too old to count listeners on a gray release apart, and to compare checksums: upgrade it\n")
+		cli.Printf(w, "%d of %[1]d listeners of %s have the content that they should have", own, name)
 	case own > 0:
-		text = fmt.Sprintf("%s confirmed by %d of %[2]d listeners", subjectOf(versions), own)
+		cli.Printf(w, "%s confirmed by %d of %[2]d listeners", subjectOf(versions), own)
 	case len(others) > 0:
-		text = fmt.Sprintf("note: no listener gets this content of %s, so no client has confirmed it", name)
+		cli.Printf(w, "note: no listener gets this content of %s, so no client has confirmed it", name)
 	case len(items) == 1:
-		text = fmt.Sprintf("note: %s has no listeners on any node, so no client has confirmed it", name)
+		cli.Printf(w, "note: %s has no listeners on any node, so no client has confirmed it", name)
 	default:
-		text = "note: these configurations have no listeners on any node, so no client has confirmed them"
+		cli.Printf(w, "note: these configurations have no listeners on any node, so no client has confirmed them")
 	}
 	for _, release := range slices.Sorted(maps.Keys(others)) {
-		text += "; " + stayingText(others[release], release)
+		cli.Printf(w, "; %s", stayingText(others[release], release))
 	}
-	return text
+	cli.Printf(w, "\n")
 }
 
 // stayingText describes listeners that a change does not reach. An empty release is the main content.
