@@ -185,6 +185,10 @@ func (w *witness) storeList(ctx context.Context, list witnessedList) {
 
 func versionedContent(version int) string { return fmt.Sprintf("version: %d\n", version) }
 
+func versionedChecksum(version int) string {
+	return fmt.Sprintf("%x", md5.Sum([]byte(versionedContent(version)))) //nolint:gosec // the protocol's checksum
+}
+
 func (w *witness) storeContent(ctx context.Context, content string) error {
 	var version int
 	if _, err := fmt.Sscanf(content, "version: %d", &version); err != nil {
@@ -199,7 +203,7 @@ func (w *witness) checksum() string {
 	if held == nil {
 		return ""
 	}
-	return fmt.Sprintf("%x", md5.Sum([]byte(versionedContent(held[0])))) //nolint:gosec // the protocol's checksum
+	return versionedChecksum(held[0])
 }
 
 func (w *witness) other(node *Node) *Node {

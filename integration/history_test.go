@@ -1,45 +1,41 @@
 package integration
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"net/http"
-	"strconv"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 )
 
-// act is one operation of a client on one service, which has at most one persistent
-// instance. The instance's metadata holds the value; 0 means no instance.
-type act struct {
-	service string
-	read    bool
-	value   int // to be written
-}
-
-// history records the operations of clients on a cluster, and their results.
+// history records the operations of clients on the persistent instances and the configurations of a cluster.
 type history struct {
-	began  time.Time
-	values atomic.Int64
+	began   time.Time
+	values  atomic.Int64
+	checked sync.Once
 
-	mu  sync.Mutex
-	all []porcupine.Operation
+	mu        sync.Mutex
+	all       map[string][]porcupine.Operation // by subject
+	known     map[string]cell                  // the last acknowledged write to each subject
+	instances int                              // operations
+	configs   int
 }
 
 // clients start two clients on each node, which write and read until stop is closed. At
-// each turn they continue with new services, so that unknown results do not accumulate.
+// each turn they continue with new subjects, so that unknown results do not accumulate.
+// The history is checked also if the test ends early.
 func (h *history) clients(t *testing.T, c *Cluster, turn *atomic.Int64, stop <-chan struct{}) (wait func()) {
 	t.Helper()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testSeed(t)
+	h.all, h.known = make(map[string][]porcupine.Operation), make(map[string]cell)
 	var wg sync.WaitGroup
 	for client := range 2 * len(c.Nodes) {
 		wg.Go(func() {
@@ -49,134 +45,120 @@ func (h *history) clients(t *testing.T, c *Cluster, turn *atomic.Int64, stop <-c
 				select {
 				case <-stop:
 					return
+				case <-t.Context().Done():
+					return
 				case <-time.After(time.Duration(random.IntN(20)) * time.Millisecond):
 				}
-				a := act{service: fmt.Sprintf("history-%d-%d", turn.Load(), random.IntN(4)), read: random.IntN(2) == 0}
-				if !a.read && random.IntN(4) > 0 { // every fourth write is a deregistration
-					a.value = int(h.values.Add(1))
-				}
-				h.do(client, node, a)
+				h.do(client, node, h.choose(random, turn.Load()))
 			}
 		})
 	}
+	t.Cleanup(func() {
+		wg.Wait()
+		h.check(t)
+	})
 	return wg.Wait
 }
 
-// goesOn waits for so many further operations.
+func (h *history) choose(random *rand.Rand, turn int64) act {
+	a := act{config: random.IntN(2) == 0, read: random.IntN(2) == 0}
+	if !a.read && random.IntN(4) > 0 { // every fourth write is a removal
+		a.value = int(h.values.Add(1))
+	}
+	if !a.config {
+		a.subject = fmt.Sprintf("history-%d-%d", turn, random.IntN(4))
+		return a
+	}
+	a.subject = fmt.Sprintf("history-%d-%d.yaml", turn, random.IntN(2)) // few, so that writers compete
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch choice := random.IntN(3); {
+	case a.read:
+		a.local = choice == 0
+	case choice == 0:
+		a.condition, a.expected = ifNumber, h.known[a.subject].live()
+	case choice == 1 && a.value != 0:
+		a.condition, a.expected = ifChecksum, h.known[a.subject].value
+	}
+	return a
+}
+
+// goesOn waits for so many further operations on instances, and on configurations.
 func (h *history) goesOn(t *testing.T, operations int) {
 	t.Helper()
-	count := func() int {
+	count := func() (instances, configs int) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		return len(h.all)
+		return h.instances, h.configs
 	}
-	until := count() + operations
+	instancesBefore, configsBefore := count()
 	eventually(t, secs(30), func() error {
-		if n := count(); n < until {
-			return fmt.Errorf("%d of %d operations", n, until)
+		instances, configs := count()
+		if n := min(instances-instancesBefore, configs-configsBefore); n < operations {
+			return fmt.Errorf("%d of %d operations", n, operations)
 		}
 		return nil
 	})
 }
 
-// do makes one operation and records it, unless it certainly had no effect.
+// do makes one operation and records it, unless it says nothing about the state.
 func (h *history) do(client int, n *Node, a act) {
-	query, method := "serviceName="+a.service, http.MethodGet
-	path := v1List
-	if a.read {
-		query += "&consistent=true"
-	} else {
-		path, method = v1Instance, http.MethodPost
-		if a.value == 0 {
-			method = http.MethodDelete
-		}
-		query += "&ip=10.0.0.1&port=80&ephemeral=false&metadata=value%3D" + strconv.Itoa(a.value)
-	}
 	call := time.Since(h.began)
-	r, err := n.TryRaw(method, path, query, "")
-	o := porcupine.Operation{ClientId: client, Input: a, Call: int64(call), Return: int64(time.Since(h.began))}
-	switch {
-	case err == nil && r.Status == http.StatusOK && a.read:
-		o.Output = valueOf(r.Body)
-	case err == nil && r.Status == http.StatusOK:
-	case a.read, errors.Is(err, syscall.ECONNREFUSED), err == nil && !strings.Contains(r.Body, "outcome unknown"):
+	got, ok := a.interpret(a.send(n))
+	if !ok {
 		return
-	default: // it may take effect at any time, or never
+	}
+	o := porcupine.Operation{ClientId: client, Input: a, Output: got, Call: int64(call), Return: int64(time.Since(h.began))}
+	if got.unknown {
 		o.Return = math.MaxInt64
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.all = append(h.all, o)
+	h.all[a.subject] = append(h.all[a.subject], o)
+	if !a.config {
+		h.instances++
+		return
+	}
+	h.configs++
+	if got.number != 0 {
+		h.known[a.subject] = cell{a.value, got.number}
+	}
 }
 
-// valueOf reads the value from a list.
-func valueOf(body string) int {
-	_, rest, ok := strings.Cut(body, `"metadata":{"value":"`)
-	if !ok {
-		return 0
-	}
-	text, _, _ := strings.Cut(rest, `"`)
-	value, err := strconv.Atoi(text)
-	if err != nil {
-		return -1
-	}
-	return value
-}
-
-// check requires that the history could have happened in one order, each operation at
-// one moment between its call and its return.
+// check requires that the operations on each subject could have happened in one order, each at
+// one moment between its call and its return. Further calls do nothing.
 func (h *history) check(t *testing.T) {
 	t.Helper()
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	unknown := 0
-	for _, o := range h.all {
-		if o.Return == math.MaxInt64 {
-			unknown++
+	h.checked.Do(func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		results := make(map[string]int)
+		for subject, operations := range h.all {
+			if result := porcupine.CheckOperationsTimeout(cellModel(), operations, 2*time.Minute); result != porcupine.Ok {
+				t.Errorf("the history of %s is not linearizable (%s):\n%s", subject, result, describeHistory(operations))
+			}
+			for _, o := range operations {
+				if a, got := o.Input.(act), o.Output.(actResult); !a.read {
+					results[strings.TrimSpace(string(a.condition)+" "+got.kind())]++
+				}
+			}
 		}
-	}
-	began := time.Now()
-	result, info := porcupine.CheckOperationsVerbose(registers(), h.all, 2*time.Minute)
-	t.Logf("%d operations, %d of unknown outcome: %s, checked in %v", len(h.all), unknown, result, time.Since(began))
-	if result != porcupine.Ok {
-		path := t.TempDir() + "-history.html"
-		if err := porcupine.VisualizePath(registers(), info, path); err == nil {
-			t.Logf("the history is drawn in %s", path)
-		}
-		t.Errorf("the history is not linearizable: %s", result)
-	}
+		t.Logf("%d operations on instances and %d on configurations; writes: %v", h.instances, h.configs, results)
+	})
 }
 
-// registers is one register for each service.
-func registers() porcupine.Model {
-	return porcupine.Model{
-		Partition: func(all []porcupine.Operation) [][]porcupine.Operation {
-			parts := make(map[string][]porcupine.Operation)
-			for _, o := range all {
-				a, _ := o.Input.(act)
-				parts[a.service] = append(parts[a.service], o)
-			}
-			var out [][]porcupine.Operation
-			for _, part := range parts {
-				out = append(out, part)
-			}
-			return out
-		},
-		Init: func() any { return 0 },
-		Step: func(state, input, output any) (bool, any) {
-			a, _ := input.(act)
-			if a.read {
-				return state == output, state
-			}
-			return true, a.value
-		},
-		DescribeOperation: func(input, output any) string {
-			if a, _ := input.(act); !a.read {
-				return fmt.Sprint("write ", a.value)
-			}
-			return fmt.Sprint("read ", output)
-		},
+// describeHistory lists operations in the order of their calls.
+func describeHistory(operations []porcupine.Operation) string {
+	var text strings.Builder
+	byCall := func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) }
+	for _, o := range slices.SortedFunc(slices.Values(operations), byCall) {
+		end := time.Duration(o.Return).String()
+		if o.Return == math.MaxInt64 {
+			end = "any time"
+		}
+		fmt.Fprintf(&text, "client %d, %v to %s: %+v: %+v\n", o.ClientId, time.Duration(o.Call), end, o.Input, o.Output)
 	}
+	return text.String()
 }
 
 // A partitioned leader, also one that still receives but cannot send, must not acknowledge
