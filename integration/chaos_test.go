@@ -115,7 +115,7 @@ func faults() []fault {
 			filler := fill(t, filepath.Dir(node.DataDir()))
 			c.wait(20 * time.Second)
 			require.NoError(t, os.Remove(filler))
-			require.Eventually(t, func() bool { return state(t, node, "").ReadOnly == "" }, 60*time.Second, 50*time.Millisecond)
+			mustBecome(t, time.Minute, "the node accepts writes again", func() string { return state(t, node, "").ReadOnly })
 		}},
 		{"other clock", 1, ofClocks, func(t *testing.T, c *chaos, node *Node) {
 			t.Helper()
@@ -127,8 +127,11 @@ func faults() []fault {
 	}
 }
 
-// wait keeps a fault for a random time.
+// wait keeps a fault for a random time, which is shorter in a short run.
 func (c *chaos) wait(most time.Duration) {
+	if !fullSize() {
+		most /= 2
+	}
 	c.fleet.pause(time.Duration(c.random.Int64N(int64(most))))
 }
 
@@ -170,8 +173,10 @@ func (c *chaos) equip(t *testing.T) (options []Option) {
 			n.dataDir = filepath.Join(smallDisk(t, 256), "data")
 		})
 	}
-	c.skewed = SkewedBuild(t)
-	c.can |= ofClocks
+	if fullSize() { // it takes another build
+		c.skewed = SkewedBuild(t)
+		c.can |= ofClocks
+	}
 	return options
 }
 
@@ -184,30 +189,50 @@ func testSeed(t *testing.T) uint64 {
 	return seed
 }
 
+// mustBecome polls until wrong returns nothing. Unlike [eventually] it reports a violation: a test that fails
+// here is not run again.
+func mustBecome(t *testing.T, limit time.Duration, promise string, wrong func() string) {
+	t.Helper()
+	for end := time.Now().Add(limit); ; pause(t, 50*time.Millisecond) {
+		evidence := wrong()
+		if evidence == "" {
+			return
+		}
+		if time.Now().After(end) {
+			t.Fatalf("not true after %v: %s: %s", limit, promise, evidence)
+		}
+	}
+}
+
 // TestChaos makes faults for ROLLCALL_TEST_CHAOS. ROLLCALL_TEST_SEED repeats the choices
 // of a run, but not their exact timing.
 func TestChaos(t *testing.T) {
-	long(t)
-	d, err := time.ParseDuration(cmp.Or(os.Getenv("ROLLCALL_TEST_CHAOS"), "10m"))
+	length, n, afterwards := "10m", fleetSize(), 40*time.Second // longer than the grace period
+	if !fullSize() {
+		t.Parallel()
+		length, n, afterwards = "20s", 30, 3*time.Second
+	}
+	d, err := time.ParseDuration(cmp.Or(os.Getenv("ROLLCALL_TEST_CHAOS"), length))
 	require.NoError(t, err)
 	seed := testSeed(t)
 	c := &chaos{random: rand.New(rand.NewPCG(seed, 1)), started: make(map[string]int)}
 	c.Cluster = StartCluster(t, 3, c.equip(t)...)
 	w := c.startWriters(t)
-	n := fleetSize()
 	c.fleet = watchedFleet(t, c.Cluster, n, n/2, max(15, n/10))
+	t.Cleanup(func() { c.fleet.Unharmed(t) }) // also after a missed deadline
 	for began, round := time.Now(), 1; time.Since(began) < d; round++ {
 		f, node := c.next(), c.Nodes[c.random.IntN(3)]
 		t.Logf("%s round %d: %s %s", time.Now().Format(time.TimeOnly), round, f.name, node.name)
 		f.run(t, c, node)
 		c.started[f.name]++
-		c.fleet.Complete(t, 40*time.Second, c.Nodes...)
+		mustBecome(t, time.Minute, "the nodes list what is registered", func() string { return c.fleet.wrong(c.Nodes) })
 		c.fleet.Unharmed(t)
 		c.wait(4 * time.Second)
 	}
-	c.fleet.Holds(t, 40*time.Second, c.Nodes...) // longer than the grace
+	c.fleet.Holds(t, afterwards, c.Nodes...)
 	w.stop()
+	mustBecome(t, time.Minute, "the subscribers have the newest lists", c.fleet.outdated)
+	mustBecome(t, time.Minute, "the nodes agree", func() string { return differing(c.Nodes) })
 	c.Check(t, c.fleet, w.all...)
-	c.fleet.Unharmed(t)
 	t.Logf("seed %d: %v", seed, c.started)
 }

@@ -29,7 +29,10 @@ func (c *Cluster) startConfigWriters(t *testing.T) *configWriters {
 	for _, node := range c.Nodes {
 		w.wg.Go(func() { w.run(ctx, node) })
 	}
-	t.Cleanup(w.stop)
+	t.Cleanup(func() {
+		w.stop()
+		c.checkAfterFailure(t, func(node *Node) bool { return w.tryCheck(t, node) == nil })
+	})
 	return w
 }
 
@@ -74,13 +77,28 @@ func (w *configWriters) goOn(t *testing.T) {
 // check requires that the nodes have every acknowledged configuration.
 func (w *configWriters) check(t *testing.T, nodes ...*Node) {
 	t.Helper()
+	for _, node := range nodes {
+		require.NoError(t, w.tryCheck(t, node))
+	}
 	for _, writer := range w.nodes {
-		for _, id := range w.through(writer) {
-			for _, node := range nodes {
-				r := node.Do(t, http.MethodGet, "/nacos/v1/cs/configs", Params{"dataId": id, "group": configGroup})
-				require.Equal(t, "name: "+id, r.Body, "%s was acknowledged and %s does not have it", id, node.name)
-			}
-		}
 		t.Logf("%d configurations were published through %s", len(w.through(writer)), writer.name)
 	}
+}
+
+// tryCheck is check for one node. It returns an error if the node cannot say whether it has a configuration.
+func (w *configWriters) tryCheck(t *testing.T, node *Node) error {
+	t.Helper()
+	for _, writer := range w.nodes {
+		for _, id := range w.through(writer) {
+			r, err := node.TryRaw(http.MethodGet, v1Configs, Params{"dataId": id, "group": configGroup}.encode(), "")
+			if err != nil {
+				return err
+			}
+			if r.Status == http.StatusServiceUnavailable {
+				return fmt.Errorf("read %s at %s: %s", id, node.name, r.Body)
+			}
+			require.Equal(t, "name: "+id, r.Body, "%s was acknowledged and %s does not have it", id, node.name)
+		}
+	}
+	return nil
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"strconv"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -32,8 +32,22 @@ func (c *Cluster) startWriters(t *testing.T) *writers {
 		w.all = append(w.all, one)
 		w.wg.Go(func() { one.run(w.stopCh) })
 	}
-	t.Cleanup(w.stop)
+	t.Cleanup(func() {
+		w.stop()
+		c.checkAfterFailure(t, func(node *Node) bool {
+			return !slices.ContainsFunc(w.all, func(one *writer) bool { return !one.tryCheck(t, node) })
+		})
+	})
 	return w
+}
+
+// checkAfterFailure checks acknowledged writes at the first node that can answer consistent reads. A missed deadline
+// ends a test before its own checks, and must not hide a lost write.
+func (c *Cluster) checkAfterFailure(t *testing.T, check func(*Node) (answered bool)) {
+	t.Helper()
+	if (t.Failed() || t.Skipped()) && !slices.ContainsFunc(c.Running(), check) {
+		t.Log("no node can say whether it has the acknowledged writes")
+	}
 }
 
 func (w *writers) stop() {
@@ -127,9 +141,27 @@ func (w *writer) goesOn(t *testing.T, writes int) {
 // check compares a node's list with the acknowledged writes.
 func (w *writer) check(t *testing.T, node *Node) {
 	t.Helper()
+	w.compare(t, node, list(t, node, Params{"serviceName": w.service}))
+}
+
+// tryCheck is check with a consistent read. It returns false if the node does not answer that.
+func (w *writer) tryCheck(t *testing.T, node *Node) bool {
+	t.Helper()
+	r, err := node.TryRaw(http.MethodGet, v1List, consistent(Params{"serviceName": w.service}).encode(), "")
+	if err != nil || r.Status != http.StatusOK {
+		return false
+	}
+	var info ServiceInfo
+	r.JSON(t, &info)
+	w.compare(t, node, info)
+	return true
+}
+
+func (w *writer) compare(t *testing.T, node *Node, info ServiceInfo) {
+	t.Helper()
 	listed := make(map[string]bool)
-	for _, h := range list(t, node, Params{"serviceName": w.service}).Hosts {
-		listed[h.IP+":"+strconv.Itoa(h.Port)] = true
+	for _, h := range info.Hosts {
+		listed[h.Addr()] = true
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
