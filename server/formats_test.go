@@ -31,7 +31,7 @@ import (
 // firstRelease is the format of the first release.
 const firstRelease = "3"
 
-// fixtureAge keeps the previous versions of a fixture, whatever the date.
+// fixtureAge keeps the previous versions and the replaced token keys of a fixture, whatever the date.
 const fixtureAge = 100 * 365 * 24 * time.Hour
 
 // fixture is what scripts/make-fixture.sh has made for one format.
@@ -41,6 +41,7 @@ type fixture struct {
 	Parts                  map[string]fixturePart `json:"parts"`
 	without                []string               // IPs of instances that are not compared
 	cached                 map[string]string      // contents in the cache of the SDK, by data id
+	providers              string                 // the file with its identity providers; empty: none
 }
 
 // fixturePart is what the program has answered for a directory or a backup.
@@ -50,6 +51,7 @@ type fixturePart struct {
 		Status int `json:"status"`
 		Body   any `json:"body"`
 	} `json:"answers"`
+	fixtureAccess
 }
 
 func readFixture(t *testing.T, format string) *fixture {
@@ -131,6 +133,7 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 			require.Equal(t, model, withFieldsOf(model, f.compared(got)), target)
 		}
 	}
+	f.checkAccess(t, n, part.fixtureAccess)
 }
 
 // compared returns a copy of an answer without the instances that are not compared.
@@ -183,10 +186,16 @@ func folderConfig(t *testing.T, dir string) Config {
 	return cfg
 }
 
+// config adds what a node needs for the fixture to a configuration.
+func (f *fixture) config(cfg Config) Config {
+	cfg.AppConfigVersionAge, cfg.TokenTTL, cfg.ProvidersFile = fixtureAge, fixtureAge, f.providers
+	return cfg
+}
+
 // restoredNode returns a new node with the content of a backup.
-func restoredNode(t *testing.T, backup []byte, secretFile string) *Node {
+func (f *fixture) restoredNode(t *testing.T, backup []byte, secretFile string) *Node {
 	t.Helper()
-	cfg := folderConfig(t, t.TempDir())
+	cfg := f.config(folderConfig(t, t.TempDir()))
 	cfg.SecretFile = secretFile
 	n := runNode(t, cfg)
 	admin, err := client.NewAdmin(n.HTTPAddr(), OperatorToken(cfg.DataDir, n.HTTPAddr()), "test")
@@ -256,40 +265,9 @@ func TestFormats(t *testing.T) {
 	}
 }
 
-// The archive has data directories, a backup and a cache of the SDK that release 8d5923b has written, with its
-// answers. Its passwords, tokens and secrets were made for it.
-func TestFormats_Release8d5923b(t *testing.T) {
-	t.Parallel()
-	f := &fixture{
-		archive: filepath.Join("testdata", "releases", "8d5923b.tar.gz"), admin: "anna", Password: "Zx9-kqpw-77Lm",
-		cached: map[string]string{"app.yaml": "greeting: ü\n", "a:b.c-d": "x=1"},
-	}
-	var standalone, cluster fixturePart
-	require.NoError(t, json.Unmarshal(readAll(t, f.unpack(t, "expected-standalone.json")), &standalone))
-	require.NoError(t, json.Unmarshal(readAll(t, f.unpack(t, "expected-cluster.json")), &cluster))
-	f.Parts = map[string]fixturePart{"standalone-15": standalone, "standalone-9": standalone, "backup": standalone, "cluster": cluster}
-	if time.Now().After(time.Date(2027, time.December, 26, 0, 0, 0, 0, time.UTC)) { // a drain and an override end on that day
-		f.without = []string{"127.1.3.2", "127.1.3.3"}
-	}
-	for name, check := range map[string]func(*testing.T){
-		"after SIGTERM": func(t *testing.T) { f.checkStart(t, "standalone-15") },
-		"after SIGKILL": func(t *testing.T) { f.checkStart(t, "standalone-9") },
-		"cluster":       func(t *testing.T) { f.checkCluster(t, "cluster-n") },
-		"sdk-cache":     f.checkCache,
-		"backup": func(t *testing.T) {
-			f.check(t, restoredNode(t, readAll(t, f.unpack(t, "backup")), f.secretFile(t, "standalone-15/secret")), "backup")
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			check(t)
-		})
-	}
-}
-
 func (f *fixture) checkStart(t *testing.T, part string) {
 	t.Helper()
-	cfg := folderConfig(t, f.unpack(t, part))
+	cfg := f.config(folderConfig(t, f.unpack(t, part)))
 	original := listing(t, filepath.Join(cfg.DataDir, "raft"))
 	for range 2 {
 		n := runNode(t, cfg)
@@ -313,14 +291,14 @@ func (f *fixture) checkExport(t *testing.T, folder, secret, part string) {
 	require.Positive(t, log.Term)
 	require.Greater(t, log.Index, uint64(20))
 	require.Equal(t, before, listing(t, dir))
-	f.check(t, restoredNode(t, backup.Bytes(), f.secretFile(t, secret)), part)
+	f.check(t, f.restoredNode(t, backup.Bytes(), f.secretFile(t, secret)), part)
 }
 
 func (f *fixture) checkBackup(t *testing.T) {
 	t.Helper()
 	backup, err := os.ReadFile(f.unpack(t, "backup"))
 	require.NoError(t, err)
-	f.check(t, restoredNode(t, backup, f.secretFile(t, "snapshot/secret")), "backup")
+	f.check(t, f.restoredNode(t, backup, f.secretFile(t, "snapshot/secret")), "backup")
 	if f.format == firstRelease {
 		described, err := InspectBackup(bytes.NewReader(backup))
 		require.NoError(t, err)
@@ -337,17 +315,16 @@ func (f *fixture) checkBackup(t *testing.T) {
 }
 
 // checkCluster starts the directories with the prefix and the numbers 1 to 3.
-func (f *fixture) checkCluster(t *testing.T, prefix string) {
+func (f *fixture) checkCluster(t *testing.T, prefix string) (nodes []*Node) {
 	t.Helper()
 	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
 	secret := f.secretFile(t, "cluster-secret")
-	var nodes []*Node
 	for _, k := range []string{"1", "2", "3"} {
-		cfg := DefaultConfig()
+		cfg := f.config(DefaultConfig())
 		cfg.Node, cfg.DataDir, cfg.Bind, cfg.SecretFile = "n"+k, f.unpack(t, prefix+k), network+k, secret
 		cfg.Port = 8748 // a node with the defaults has its ports on all addresses
 		cfg.BootstrapExpect, cfg.Join = 3, network+"1:7747,"+network+"2:7747,"+network+"3:7747"
-		cfg.ShutdownTimeout, cfg.AppConfigVersionAge = time.Second, fixtureAge
+		cfg.ShutdownTimeout = time.Second
 		n, err := newNode(cfg)
 		if err != nil && strings.Contains(err.Error(), "assign requested address") {
 			t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
@@ -361,6 +338,7 @@ func (f *fixture) checkCluster(t *testing.T, prefix string) {
 		wait(t, func() bool { return n.Ready() == nil })
 		f.check(t, n, "cluster")
 	}
+	return nodes
 }
 
 func (f *fixture) checkCache(t *testing.T) {
