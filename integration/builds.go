@@ -15,16 +15,21 @@ import (
 )
 
 // LastRelease is the commit that upgrade tests start from, and that package gate compares with.
-const LastRelease = "8d5923b"
+const LastRelease = "5a62944"
+
+// ThirdRelease is 0.3.0. Only make test-long builds it.
+const ThirdRelease = "8d5923b"
 
 // SecondRelease is the oldest release whose nodes can be upgraded one by one. It has neither drains nor format 6.
 const SecondRelease = "7ef36c7"
 
-// PreviousBuild builds the server of [LastRelease], and returns the path and the revision.
-// ROLLCALL_TEST_PREVIOUS names another revision.
+// previousRevision returns [LastRelease], unless ROLLCALL_TEST_PREVIOUS names another revision.
+func previousRevision() string { return cmp.Or(os.Getenv("ROLLCALL_TEST_PREVIOUS"), LastRelease) }
+
+// PreviousBuild builds the server that upgrade tests start from, and returns the path and the revision.
 func PreviousBuild(tb testing.TB) (path, revision string) {
 	tb.Helper()
-	revision = cmp.Or(os.Getenv("ROLLCALL_TEST_PREVIOUS"), LastRelease)
+	revision = previousRevision()
 	_, path = BuildRevision(tb, revision)
 	return path, revision
 }
@@ -160,9 +165,10 @@ func overlaid(tb testing.TB, files map[string]string) (path string) {
 	return path
 }
 
+// compile builds a server. With -trimpath the build cache serves every package that another directory has compiled.
 func compile(tb testing.TB, source, path string, flags ...string) {
 	tb.Helper()
-	cmd := exec.CommandContext(context.Background(), "go", append(append([]string{"build", "-o", path}, flags...), "./cmd/rollcall")...)
+	cmd := exec.CommandContext(context.Background(), "go", append(append([]string{"build", "-trimpath", "-o", path}, flags...), "./cmd/rollcall")...)
 	cmd.Dir = source
 	cmd.Env = append(cleanEnv(), "CGO_ENABLED=0")
 	out, err := cmd.CombinedOutput()

@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"cmp"
 	"crypto/tls"
 	"fmt"
 	"io"
@@ -203,12 +202,12 @@ func (r chartRelease) restart(t *testing.T, k int) (string, error) {
 	}.validate(t)
 }
 
-// lastChart returns the directory of the chart of the last release.
-func lastChart(t *testing.T) string {
+// chartOf returns the directory of the chart of a revision.
+func chartOf(t *testing.T, revision string) string {
 	t.Helper()
 	dir := t.TempDir()
 	archive := filepath.Join(dir, "deploy.tar")
-	require.NoError(t, run("git", "-C", "..", "archive", "--output", archive, cmp.Or(os.Getenv("ROLLCALL_TEST_PREVIOUS"), LastRelease), "deploy"))
+	require.NoError(t, run("git", "-C", "..", "archive", "--output", archive, revision, "deploy"))
 	require.NoError(t, run("tar", "-xf", archive, "-C", dir))
 	return filepath.Join(dir, "deploy/helm/rollcall")
 }
@@ -217,7 +216,8 @@ func TestHelm_WithController(t *testing.T) {
 	long(t)
 	p := startControlPlane(t)
 
-	for name, chart := range map[string]string{"present": chartDir, "last": lastChart(t)} {
+	third := chartOf(t, ThirdRelease) // its pods share one file of settings, and it cannot choose node ports
+	for name, chart := range map[string]string{"present": chartDir, "last": chartOf(t, previousRevision()), "third": third} {
 		t.Run("an unready pod, from the "+name+" chart", func(t *testing.T) {
 			r := p.install(t, "unready-"+name, chart)
 			r.setReady(t, 0, "False")
@@ -274,7 +274,7 @@ func TestHelm_WithController(t *testing.T) {
 	})
 
 	t.Run("node ports", func(t *testing.T) {
-		r := p.install(t, "ports", lastChart(t), "--set", "service.type=NodePort")
+		r := p.install(t, "ports", third, "--set", "service.type=NodePort")
 		ports := func() string {
 			return r.must(t, http.MethodGet, r.object("services"), "").Get("spec.ports.#.nodePort").Raw
 		}

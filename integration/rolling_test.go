@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"os"
@@ -45,23 +44,33 @@ func TestRolling_Restart(t *testing.T) {
 
 // The nodes of a release are replaced one after the other by those of the present build, with the
 // same data, under writes of instances and configurations. Logins of either build are valid on both.
+// At full size, the nodes of the last release then return in the same way.
 func TestRolling_Upgrade(t *testing.T) {
 	t.Parallel()
-	for _, revision := range []string{SecondRelease, cmp.Or(os.Getenv("ROLLCALL_TEST_PREVIOUS"), LastRelease)} {
+	revisions := []string{SecondRelease, previousRevision()}
+	if fullSize() {
+		revisions = append(revisions, ThirdRelease)
+	}
+	for _, revision := range revisions {
 		t.Run("from "+revision, func(t *testing.T) {
 			t.Parallel()
 			_, previous := BuildRevision(t, revision)
-			t.Run("with a secret", func(t *testing.T) { upgrade(t, WithProgram(previous)) })
+			programs := []string{previous, ""}
+			if fullSize() && revision == LastRelease {
+				programs = append(programs, previous)
+			}
+			t.Run("with a secret", func(t *testing.T) { upgrade(t, programs) })
 			if fullSize() {
-				t.Run("without a secret", func(t *testing.T) { upgrade(t, WithProgram(previous), WithoutSecret()) })
+				t.Run("without a secret", func(t *testing.T) { upgrade(t, programs, WithoutSecret()) })
 			}
 		})
 	}
 }
 
-func upgrade(t *testing.T, options ...Option) {
+// upgrade starts a cluster of the first program, and rolls out each further one. The empty one is the present build.
+func upgrade(t *testing.T, programs []string, options ...Option) {
 	t.Helper()
-	c := StartCluster(t, 3, append(options, WithArgs("--anonymous", "write"))...) // the fleet has no login
+	c := StartCluster(t, 3, append(options, WithProgram(programs[0]), WithArgs("--anonymous", "write"))...) // the fleet has no login
 	first := c.Nodes[0]
 	password := first.AddUser(t, "anna", "ROLE_ADMIN")
 	tokens := []string{first.AddApplication(t, "deploy", "ROLE_ADMIN")}
@@ -78,17 +87,19 @@ func upgrade(t *testing.T, options ...Option) {
 	logIn()
 	w, configs := c.startWriters(t), c.startConfigWriters(t)
 	f := watchedFleet(t, c, 60, 30, 15)
-	for _, node := range c.Nodes {
-		node.Stop(t)
-		node.program = ""
-		require.NoError(t, node.Start())
-		f.Complete(t, 30*time.Second, c.Nodes...)
-		f.Holds(t, 3*time.Second, c.Nodes...)
-		logIn()
-		for _, one := range w.all {
-			one.goesOn(t, 10)
+	for _, program := range programs[1:] {
+		for _, node := range c.Nodes {
+			node.Stop(t)
+			node.program = program
+			require.NoError(t, node.Start())
+			f.Complete(t, 30*time.Second, c.Nodes...)
+			f.Holds(t, 3*time.Second, c.Nodes...)
+			logIn()
+			for _, one := range w.all {
+				one.goesOn(t, 10)
+			}
+			configs.goOn(t)
 		}
-		configs.goOn(t)
 	}
 	w.stop()
 	configs.stop()

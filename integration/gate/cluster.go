@@ -22,7 +22,8 @@ import (
 type cluster struct {
 	*integration.Cluster
 	program
-	backup string // a file
+	backup   string // a file
+	instance string // an address in the service
 }
 
 const (
@@ -48,12 +49,13 @@ func startCluster(tb testing.TB, p program, source string, seen entries) *cluste
 	}
 
 	// A subscriber that acknowledges pushes and one that does not, an instance that is up and one that goes down.
-	integration.Connect(tb, n.GRPCAddr(), integration.WithLogin(n.OperatorToken())).
-		Subscribe(tb, integration.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: service}, "")
+	caller := integration.Connect(tb, n.GRPCAddr(), integration.WithLogin(n.OperatorToken()))
+	caller.Subscribe(tb, integration.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: service}, "")
 	integration.ListenUDP(tb, false).Subscribe(tb, n, integration.Params{"serviceName": service})
 	target := httptest.NewServer(http.NotFoundHandler())
 	tb.Cleanup(target.Close)
-	ip, port, err := net.SplitHostPort(target.Listener.Addr().String())
+	c.instance = target.Listener.Addr().String()
+	ip, port, err := net.SplitHostPort(c.instance)
 	require.NoError(tb, err)
 	for _, name := range []string{"up", "down"} {
 		do("POST", "/nacos/v1/ns/instance", integration.Params{
@@ -64,6 +66,17 @@ func startCluster(tb testing.TB, p program, source string, seen entries) *cluste
 		"serviceName": service, "clusterName": "down", "checkPort": "80", "useInstancePort4Check": "true",
 		"healthChecker": `{"type":"HTTP","path":"/","interval":"500ms","fall":1}`,
 	})
+
+	do("PUT", "/nacos/v1/ns/instance", integration.Params{ // an override
+		"serviceName": service, "clusterName": "up", "ip": ip, "port": port, "ephemeral": "false", "weight": "2",
+	})
+
+	// A service that has a caller and has lost its instance.
+	const retired = "retired"
+	last := integration.Params{"serviceName": retired, "ip": ip, "port": port}
+	do("POST", "/nacos/v1/ns/instance", last)
+	caller.Subscribe(tb, integration.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: retired}, "")
+	do("DELETE", "/nacos/v1/ns/instance", last)
 
 	n.AddUser(tb, "anna", "writer")
 	do("PUT", "/rollcall/v1/roles/team", integration.Params{"resource": "public:*:*", "action": "r"})
@@ -116,12 +129,19 @@ func (c *cluster) addVariables(tb testing.TB, seen entries) {
 	tb.Helper()
 	n, absent := c.Nodes[0], filepath.Join(c.home, "absent")
 	users := []string{"user", "list", "--server", n.Addr()}
-	for name, value := range map[string]string{"ROLLCALL_TOKEN": n.OperatorToken(), "ROLLCALL_DATA_DIR": n.DataDir()} {
+	token := filepath.Join(c.home, "token")
+	require.NoError(tb, os.WriteFile(token, []byte(n.OperatorToken()), 0o600))
+	for name, value := range map[string]string{
+		"ROLLCALL_TOKEN": n.OperatorToken(), "ROLLCALL_TOKEN_FILE": token, "ROLLCALL_DATA_DIR": n.DataDir(),
+	} {
 		if _, _, ok := c.run(tb, []string{name + "=" + value}, users...); ok {
 			seen.add("variable", name)
 		}
 	}
-	for name, args := range map[string][]string{"ROLLCALL_CA": users, "ROLLCALL_CONFIG": {"config", "validate"}} {
+	for name, args := range map[string][]string{
+		"ROLLCALL_CA": users, "ROLLCALL_CONTEXT": users, "ROLLCALL_CONFIG": {"config", "validate"},
+		"ROLLCALL_NAMESPACE": {"service", "list", "--server", n.Addr(), "--data-dir", n.DataDir()},
+	} {
 		if _, stderr, ok := c.run(tb, []string{name + "=" + absent}, args...); !ok && strings.Contains(stderr, absent) {
 			seen.add("variable", name)
 		}

@@ -8,25 +8,14 @@ import (
 )
 
 // movedPackages returns the present path of each internal package that had another one in the last release. No other
-// module can name such a package, but it can use the fields and methods of its types.
+// module can name such a package, but it can use the fields and methods of its types. Empty both tables after a release.
 func movedPackages() map[string]string {
-	const internal = "rollcall/server/internal/"
-	return map[string]string{
-		"rollcall/server/checks/internal/probe": internal + "probe",
-
-		internal + "callers":   internal + "inspect/callers",
-		internal + "drain":     "rollcall/server/presence",
-		internal + "fanout":    internal + "cluster/fanout",
-		internal + "listeners": internal + "config/delivery",
-		internal + "notices":   internal + "config/watch",
-		internal + "release":   internal + "config/gray",
-		internal + "web":       internal + "frontend/web",
-	}
+	return map[string]string{}
 }
 
 // releasedNames returns the name that a renamed type had in the last release, by its present path and name.
 func releasedNames() map[string]string {
-	return map[string]string{"rollcall/server/presence.DrainState": "State"}
+	return map[string]string{}
 }
 
 // followMoves imports a moved package as if it had left an alias for each of its types and constants.

@@ -45,17 +45,24 @@ func (c *cluster) addAnswers(tb testing.TB, seen entries) {
 	tb.Helper()
 	n := c.Nodes[0]
 	parameters := map[string]integration.Params{ // of the routes that need some
-		"appconfig/versions": {"dataId": dataID, "group": "DEFAULT_GROUP"},
-		"checks/settings":    {"service": service},
-		"config":             {"dataId": dataID},
-		"config/history":     {"dataId": dataID},
-		"config/listeners":   {"dataId": dataID},
-		"config/release":     {"dataId": dataID, "release": "tag_blue"},
-		"explain":            {"service": service},
-		"graph":              {"service": service},
-		"instances":          {"service": service},
-		"service":            {"service": service},
-		"subscribers":        {"service": service},
+		"appconfig/versions":   {"dataId": dataID, "group": "DEFAULT_GROUP"},
+		"checks/settings":      {"service": service},
+		"config":               {"dataId": dataID},
+		"config/history":       {"dataId": dataID},
+		"config/listeners":     {"dataId": dataID},
+		"config/release":       {"dataId": dataID, "release": "tag_blue"},
+		"config/release/match": {"dataId": dataID, "tag": "green"},
+		"configs/compare":      {"with": "other"},
+		"configs/listeners":    {"address": "127.0.0.1"},
+		"configs/values":       {"field": "group"},
+		"holders":              {"service": service, "address": c.instance},
+		"overrides":            {"service": service},
+		"search":               {"q": service},
+		"explain":              {"service": service},
+		"graph":                {"service": service},
+		"instances":            {"service": service},
+		"service":              {"service": service},
+		"subscribers":          {"service": service},
 	}
 	for _, entry := range seen.sorted() {
 		if path, ok := strings.CutPrefix(entry, "route GET "); ok && strings.HasPrefix(path, "/rollcall/v1/") && !strings.Contains(path, "{") {
@@ -115,7 +122,10 @@ func (e entries) addJSON(source, text string) {
 		switch value := value.(type) {
 		case map[string]any:
 			for name, field := range value {
-				visit(path+"."+name, field)
+				// The parameters of a message depend on its code, and so on the moment. Entries "encodes" cover its form.
+				if !strings.HasSuffix(path, "Message") || name == "code" {
+					visit(path+"."+name, field)
+				}
 			}
 		case []any:
 			for _, element := range value {

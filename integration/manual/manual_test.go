@@ -61,7 +61,7 @@ func pages(t *testing.T, root string) map[string]string {
 		case dir == root:
 		case strings.HasSuffix(name, ".zh.md"): // package docs requires the commands of the English page
 			continue
-		case filepath.Base(dir) == "protocol": // a part of the last release's manual, without shell blocks
+		case filepath.Base(dir) == "protocol": // notes without shell blocks
 			continue
 		case name == "README.md":
 			name = "index.md"

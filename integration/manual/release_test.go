@@ -1,6 +1,7 @@
 package manual
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -64,29 +65,7 @@ func TestGate(t *testing.T) {
 
 // successor returns the present name of a page of the last release. Empty its table after a release.
 func successor(released string) string {
-	for name, merged := range map[string][]string{
-		"cluster.md":             {"operations.md", "switches.md", "secret.md"},
-		"commands.md":            {"cli.md"},
-		"configuration-files.md": {"appconfig-files.md", "appconfig-dumps.md", "appconfig-import.md"},
-		"configurations.md":      {"appconfig.md", "appconfig-gray.md", "appconfig-syntax.md"},
-		"connect.md":             {"appconfig-clients.md"},
-		"development.md":         {"console-development.md"},
-		"drain.md":               {"waits.md"},
-		"go-sdk.md":              {"client.md", "client-config.md", "client-operations.md"},
-		"http-api.md":            {"api.md", "stream.md"},
-		"install.md":             {"containers.md"},
-		"nacos.md":               {"compatibility.md", "differences.md", "nacos-settings.md"},
-		"security.md":            {"permissions.md", "tls.md"},
-		"services.md":            {"instances.md", "service-settings.md", "namespaces.md"},
-		"settings.md":            {"configuration.md"},
-		"troubleshooting.md":     {"status.md", "explain.md", "events.md", "audit.md", "callers.md"},
-		"upgrade.md":             {"data-formats.md"},
-	} {
-		if slices.Contains(merged, released) {
-			return name
-		}
-	}
-	return released
+	return cmp.Or(map[string]string{}[released], released)
 }
 
 // script is a page in one of the setups of the package comment.
