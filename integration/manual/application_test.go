@@ -25,7 +25,7 @@ const applicationName = "sdk-application"
 
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) != applicationName {
-		_ = flag.Set("test.parallel", "6") // pages wait most of the time; the command line may say otherwise
+		_ = flag.Set("test.parallel", "12") // pages wait most of the time; the command line may say otherwise
 		m.Run()
 		return
 	}

@@ -72,10 +72,14 @@ func successor(released string) string {
 type script struct{ setup, page string }
 
 // splitProgram returns a program that is one binary for command server, and another one for all other commands.
+// Both keep the name rollcall, by which pages find their processes.
 func splitProgram(t *testing.T, server, client string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "rollcall")
-	text := fmt.Sprintf("#!/bin/sh\n[ \"$1\" != server ] || exec %q \"$@\"\nexec %q \"$@\"\n", server, client)
+	text := fmt.Sprintf(`#!/bin/bash
+[ "$1" != server ] || exec -a rollcall %q "$@"
+exec -a rollcall %q "$@"
+`, server, client)
 	require.NoError(t, os.WriteFile(path, []byte(text), 0o700))
 	return path
 }
