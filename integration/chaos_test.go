@@ -115,7 +115,7 @@ func faults() []fault {
 			filler := fill(t, filepath.Dir(node.DataDir()))
 			c.wait(20 * time.Second)
 			require.NoError(t, os.Remove(filler))
-			mustBecome(t, time.Minute, "the node accepts writes again", func() string { return state(t, node, "").ReadOnly })
+			mustBecome(t, "the node accepts writes again", func() string { return state(t, node, "").ReadOnly })
 		}},
 		{"other clock", 1, ofClocks, func(t *testing.T, c *chaos, node *Node) {
 			t.Helper()
@@ -191,8 +191,9 @@ func testSeed(t *testing.T) uint64 {
 
 // mustBecome polls until wrong returns nothing. Unlike [eventually] it reports a violation: a test that fails
 // here is not run again.
-func mustBecome(t *testing.T, limit time.Duration, promise string, wrong func() string) {
+func mustBecome(t *testing.T, promise string, wrong func() string) {
 	t.Helper()
+	const limit = time.Minute
 	for end := time.Now().Add(limit); ; pause(t, 50*time.Millisecond) {
 		evidence := wrong()
 		if evidence == "" {
@@ -225,14 +226,14 @@ func TestChaos(t *testing.T) {
 		t.Logf("%s round %d: %s %s", time.Now().Format(time.TimeOnly), round, f.name, node.name)
 		f.run(t, c, node)
 		c.started[f.name]++
-		mustBecome(t, time.Minute, "the nodes list what is registered", func() string { return c.fleet.wrong(c.Nodes) })
+		mustBecome(t, "the nodes list what is registered", func() string { return c.fleet.wrong(c.Nodes) })
 		c.fleet.Unharmed(t)
 		c.wait(4 * time.Second)
 	}
 	c.fleet.Holds(t, afterwards, c.Nodes...)
 	w.stop()
-	mustBecome(t, time.Minute, "the subscribers have the newest lists", c.fleet.outdated)
-	mustBecome(t, time.Minute, "the nodes agree", func() string { return differing(c.Nodes) })
+	mustBecome(t, "the subscribers have the newest lists", c.fleet.outdated)
+	mustBecome(t, "the nodes agree", func() string { return differing(c.Nodes) })
 	c.Check(t, c.fleet, w.all...)
 	t.Logf("seed %d: %v", seed, c.started)
 }
