@@ -51,14 +51,18 @@ type watch struct {
 // read beside the listener.
 func (x *watch) current() bool { return !x.reading && x.sum == x.wanted() }
 
-// proven reports whether sum counts as the content that the client has. Some clients, such as nginx, read after a
-// notice and do not listen again. Our SDK reports a checksum once it has applied the content, so only that counts.
-func (x *watch) proven() bool {
-	return !x.reading || x.read && !strings.HasPrefix(x.watcher.client.Agent, ownSDK)
-}
+// proven reports whether sum counts as the content that the client has. The answer to a read may never be stored,
+// so a read counts only for a client that may give no better evidence: nginx does not listen again.
+func (x *watch) proven() bool { return !x.reading || x.read && !x.watcher.reports() }
 
-// ownSDK begins the agent of package client.
-const ownSDK = "Rollcall-Go-Client"
+// reports is true for the SDKs that are known to answer a notice with the checksum of their stored content.
+func (w *Watcher) reports() bool {
+	switch sdk, _, _ := strings.Cut(w.client.Agent, ":"); sdk {
+	case "Nacos-Java-Client", "Nacos-Go-Client", "Nacos-Python-Client", "Rollcall-Go-Client":
+		return true
+	}
+	return false
+}
 
 // wanted returns the checksum of the content that the client would get.
 func (x *watch) wanted() gray.Sum { return x.entry.live.At(int(x.choice)).Sum }
@@ -272,8 +276,8 @@ func (w *Watcher) Ack(seq uint64) bool {
 	return true
 }
 
-// Served records that the client has read a content; md5 is empty if there is none. If a change has overtaken the
-// read, the client gets one more notice, after the time to store what it has read.
+// Served records that the client has read a content; md5 is empty if there is none. Unless that confirms the present
+// content, or the client reports soon, it gets one more notice: the SDK 3.2 for Python would wait for five minutes.
 func (w *Watcher) Served(k naming.ServiceKey, md5 string) {
 	t := w.table
 	t.mu.Lock()
@@ -285,7 +289,7 @@ func (w *Watcher) Served(k naming.ServiceKey, md5 string) {
 	if x.state == silent {
 		x.state = acked
 	}
-	if sum != x.wanted() && !x.asked {
+	if (sum != x.wanted() || w.reports()) && !x.asked {
 		x.asked, x.dirty = true, true
 	}
 	x.sum, x.reading, x.read, x.toldAt = sum, true, true, time.Now().UnixMilli()

@@ -134,7 +134,7 @@ func (n *node) confirmed(k naming.ServiceKey) (current bool) {
 	return current
 }
 
-// nginx reads after a notice, and never listens again. The SDK 3.2 for Python first listens with its old checksum.
+// nginx reads after a notice, and never listens again.
 func TestServed_ConfirmsWithoutAFurtherNotice(t *testing.T) {
 	bubble(t, func(t *testing.T, s *node) {
 		l, k := s.listener(), id("a")
@@ -156,6 +156,37 @@ func TestServed_ConfirmsWithoutAFurtherNotice(t *testing.T) {
 		l.Close()
 		require.True(t, s.confirmed(k), "it has left long after the read")
 	})
+}
+
+// The client may be frozen, or have given up the read, when the answer arrives.
+func TestServed_DoesNotConfirmForAnSDKThatReports(t *testing.T) {
+	for _, agent := range []string{
+		"Nacos-Java-Client:v2.2.0", "Nacos-Go-Client:v2.3.5", "Nacos-Python-Client:v3.2.0", "Rollcall-Go-Client:v1.0.0",
+	} {
+		t.Run(agent, func(t *testing.T) {
+			bubble(t, func(t *testing.T, s *node) {
+				l, k := s.listener(), id("a")
+				l.Identify(gray.Client{Agent: agent})
+				s.set(k, "2")
+				for _, notices := range []int{1, 0} {
+					require.True(t, l.has(t, k, "1"))
+					l.Served(k, gray.SumOf("2").String())
+					require.False(t, s.confirmed(k))
+					time.Sleep(2 * tellInterval)
+					require.Equal(t, notices, l.told(), "it is asked to report, once for each change")
+				}
+				require.False(t, l.has(t, k, "2"))
+				require.True(t, s.confirmed(k))
+
+				s.set(k, "3")
+				require.True(t, l.has(t, k, "2"))
+				l.Served(k, gray.SumOf("3").String())
+				require.False(t, l.has(t, k, "3"))
+				time.Sleep(2 * ackTime)
+				require.Zero(t, l.told(), "it has reported by itself")
+			})
+		})
+	}
 }
 
 func TestServed_ProvesNoMoreThanWasRead(t *testing.T) {
@@ -182,11 +213,6 @@ func TestServed_ProvesNoMoreThanWasRead(t *testing.T) {
 			require.Equal(t, 1, l.told())
 			l.Served(k, two)
 			l.Close()
-		},
-		"our SDK before it reports": func(t *testing.T, _ *node, l *listener) {
-			l.Identify(gray.Client{Agent: "Rollcall-Go-Client:v1.0.0"})
-			require.Equal(t, 1, l.told())
-			l.Served(k, two)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
