@@ -20,6 +20,7 @@ type cache struct {
 	cfg      Config
 	log      *slog.Logger
 	notifier *work.Queue
+	reporter *work.Queue                    // apart from the notifier, so that a slow callback delays no other service
 	disk     *diskCache                     // nil: none
 	stored   map[naming.ServiceKey]*Service // lists of the disk cache at the start; read only
 	redo     refresher
@@ -29,13 +30,17 @@ type cache struct {
 	failover map[naming.ServiceKey]*Service // shown in place of other lists; nil: failover is off
 }
 
-// refresher asks the server for a service's list again. It does not block.
-type refresher interface{ refresh(svc naming.ServiceKey) }
+// refresher connects the cache to the server.
+type refresher interface {
+	refresh(svc naming.ServiceKey) // asks for a list again; does not block
+	sendReport(e *entry)
+}
 
 // entry holds the list of one service. The application sees shown, which comes from the
 // server, the disk cache or the failover files.
 type entry struct {
 	job           work.Job
+	reportJob     work.Job
 	logged        []*naming.Instance // list of the last log line; used by logChange only
 	cache         *cache
 	key           naming.ServiceKey
@@ -48,6 +53,12 @@ type entry struct {
 	revision uint64    // number of lists accepted from servers
 	session  uint64    // connection that the last one came over; 0: none
 	received time.Time // of the last one
+
+	// For reports to the server.
+	listed   *Service // see usage
+	users    []*Subscription
+	passedOn []*naming.Instance // see clienthook.Client.PassedOn
+	reported usage
 
 	// During the grace period after a reconnect, live also has the instances that are
 	// missing at the server.
@@ -66,7 +77,7 @@ type snapshot struct {
 }
 
 func newCache(cfg Config, n *work.Queue) *cache {
-	return &cache{cfg: cfg, log: cfg.logger(), notifier: n, entries: make(map[naming.ServiceKey]*entry)}
+	return &cache{cfg: cfg, log: cfg.logger(), notifier: n, reporter: work.NewQueue(), entries: make(map[naming.ServiceKey]*entry)}
 }
 
 // find returns a service's entry, nil if there is none.
@@ -84,6 +95,7 @@ func (c *cache) get(key naming.ServiceKey) *entry {
 	if e == nil {
 		e = &entry{cache: c, key: key, live: c.stored[key], failover: c.failover[key]}
 		e.job.Run = e.logChange
+		e.reportJob.Run = func() { c.redo.sendReport(e) }
 		e.showLocked()
 		c.entries[key] = e
 	}
@@ -222,7 +234,7 @@ func (e *entry) timeLocked() int64 {
 func (e *entry) acceptLocked(s *Service, session uint64) {
 	reconnected := e.session != 0 && session > e.session
 	e.revision++
-	e.session, e.received = session, time.Now()
+	e.session, e.received, e.listed = session, time.Now(), s
 	if e.live != nil && e.cache.cfg.EmptyProtection && !slices.ContainsFunc(s.Instances, selectable) && len(e.live.Instances) > 0 {
 		kept := *s
 		kept.Instances, kept.ReachedProtection = e.live.Instances, e.live.ReachedProtection
@@ -241,6 +253,9 @@ func (e *entry) acceptLocked(s *Service, session uint64) {
 		s = &merged
 	}
 	e.setLocked(s)
+	if s == e.listed {
+		e.listed = e.live // equal, and may share the memory of the previous list
+	}
 }
 
 // setLocked replaces the live list. An unchanged list keeps its memory.
@@ -304,6 +319,7 @@ func (e *entry) showLocked() {
 	if s == nil {
 		return
 	}
+	e.cache.reporter.Add(&e.reportJob)
 	if old := e.shown.Load(); old != nil && sameList(&old.service, s) {
 		return
 	}

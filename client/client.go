@@ -122,6 +122,7 @@ func (c *Client) start() {
 		c.failover.start()
 	}
 	c.notifier.Start(c.cfg.Callbacks)
+	c.cache.reporter.Start(1)
 	c.redo.start()
 	c.connector.start()
 }
@@ -154,6 +155,7 @@ func (c *Client) shutdown() error {
 			c.failover.close()
 			c.disk.close()
 		}
+		c.cache.reporter.Close()
 		c.notifier.Close()
 		c.http.CloseIdleConnections()
 		c.metrics.unregister()

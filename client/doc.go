@@ -43,6 +43,8 @@
 //     newer than all lists before the query, whatever its time. After a push that is older
 //     than the current list, the client queries the server.
 //   - Published lists and instances are immutable, so readers share them without a lock.
+//   - The client acknowledges each push at once. It also reports to Rollcall which instances the application
+//     can still get beyond the server's list, and a drain of those waits.
 //
 // # Invalid and failed answers
 //
@@ -72,6 +74,7 @@
 //   - UDP reader ([ModeHTTP] with [Config.UDPPushes]).
 //   - disk writer, and a schedule with one worker for the failover switch and files ([Config.CacheDir]).
 //   - notifier workers ([Config.Callbacks]): call the callbacks and log changed lists.
+//   - reporter: tells the server what the application has applied.
 //
 // [New] starts them and [Client.Close] waits for them, with one more goroutine for its time
 // limit. Pauses and grace periods use timers of the runtime.

@@ -96,6 +96,8 @@ type drainWait struct {
 	held      error     // why the wait goes on
 }
 
+var errOwnList = errors.New("the list of this client keeps an instance: see EmptyProtection, GracePeriod and the failover files")
+
 // done asks the server once, and reports whether nobody is left to wait for.
 func (w *drainWait) done(ctx context.Context) bool {
 	c := w.client
@@ -114,8 +116,8 @@ func (w *drainWait) done(ctx context.Context) bool {
 		w.held = nil
 	}
 	drained := func(i *naming.Instance) bool { return slices.Contains(w.addresses, hostPort(i)) }
-	if own := c.local(w.svc, false); w.held == nil && own != nil && slices.ContainsFunc(own.Instances, drained) {
-		w.held = errors.New("the list of this client keeps an instance: see EmptyProtection, GracePeriod and the failover files")
+	if own := c.local(w.svc, false); own != nil && slices.ContainsFunc(own.Instances, drained) && !errors.Is(w.held, errOwnList) {
+		w.held = errors.Join(w.held, errOwnList)
 	}
 	if w.held == nil && h.NoneInTraffic && h.Acknowledged > 0 {
 		c.log.Warn("drained the last instance; callers that ignore an empty list keep it", "service", w.svc.Grouped())

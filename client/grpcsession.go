@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"rollcall/internal/applied"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -49,6 +50,7 @@ type grpcSession struct {
 	abilities map[string]bool
 	ackedCh   chan struct{}  // closed when abilities are set
 	wg        sync.WaitGroup // the stream's reader
+	sending   sync.Mutex     // the stream allows one sender at a time
 }
 
 // openGRPC connects to a server and blocks until the connection is set up.
@@ -100,7 +102,7 @@ func (s *grpcSession) open(ctx context.Context) error {
 	for name, value := range s.client.cfg.Labels {
 		labels["app_"+name] = value
 	}
-	abilities := map[string]bool{abilityFuzzyWatch: true, naming.MetaStart: true}
+	abilities := map[string]bool{abilityFuzzyWatch: true, naming.MetaStart: true, applied.Name: true}
 	maps.Copy(abilities, s.client.hooks.Abilities)
 	if err := s.send(wire.TypeConnectionSetup, request{
 		"clientVersion": grpcAgent, "tenant": s.client.cfg.Namespace, "module": "internal", "labels": labels,
@@ -249,13 +251,18 @@ func (s *grpcSession) headers(typ string) []wire.Header {
 	return h
 }
 
-// send sends a message on the stream. Only one goroutine may call it: the reader, once it
-// has started.
+// send sends a message on the stream.
 func (s *grpcSession) send(typ string, body request) error {
 	b, err := json.Marshal(body)
 	if err != nil {
 		return fmt.Errorf("encode %s: %w", typ, err)
 	}
+	return s.sendJSON(typ, b)
+}
+
+func (s *grpcSession) sendJSON(typ string, b []byte) error {
+	s.sending.Lock()
+	defer s.sending.Unlock()
 	return s.stream.SendMsg(&wire.Payload{Type: typ, ClientIP: s.ip, Body: [][]byte{b}})
 }
 

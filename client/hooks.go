@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+
+	"rollcall/naming"
 )
 
 // hooked implements clienthook.Client.
@@ -39,6 +41,12 @@ func (h hooked) Expire() {
 		e.endGraceLocked()
 		e.setLocked(&Service{Key: e.key, LastRefTimeMs: e.live.LastRefTimeMs})
 	})
+}
+
+func (h hooked) PassedOn(svc naming.ServiceKey, list []*naming.Instance) {
+	if e := h.client.cache.find(svc); e != nil {
+		e.use(func() { e.passedOn = list })
+	}
 }
 
 // eachOutdated calls a function for the entries whose list is from a previous connection, each with its lock held.

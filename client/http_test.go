@@ -189,7 +189,8 @@ func TestHTTP_DatagramsOfEveryKind(t *testing.T) {
 		_, err := s.socket.WriteTo(broken, to)
 		require.NoError(t, err)
 	}
-	require.Equal(t, map[string]string{"type": "push-ack", "lastRefTime": "7", "data": ""}, answer(whole))
+	const report = `{"Service":{"Namespace":"public","Group":"DEFAULT_GROUP","Name":"s"},"ListMs":10}`
+	require.Equal(t, map[string]string{"type": "push-ack", "lastRefTime": "7", "data": report}, answer(whole))
 	w.await(at(1))
 	require.Equal(t, "9007199254740991", answer(push("service", s.hosts(11, 1, 2), 1<<53-1))["lastRefTime"])
 	w.await(at(1), at(2))

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"rollcall/client/internal/work"
+	"rollcall/internal/applied"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -276,11 +277,12 @@ func (s *httpSession) pollInterval(e *entry) time.Duration {
 }
 
 func (s *httpSession) poll(ctx context.Context, e *entry) error {
-	udpPort := 0
+	q, udpPort := listQuery(e.key, naming.Filter{}), 0
 	if s.client.udp != nil {
 		udpPort = s.client.udp.port()
+		q.Set(applied.Name, string(e.report(s.number)))
 	}
-	return e.update(s.number, func() (*Service, error) { return s.list(ctx, e.key, naming.Filter{}, udpPort) })
+	return e.update(s.number, func() (*Service, error) { return s.list(ctx, e.key, q, udpPort) })
 }
 
 // unsubscribe ends the polls, after which the subscription at the server expires.
@@ -295,12 +297,11 @@ func (s *httpSession) unsubscribe(_ context.Context, svc naming.ServiceKey) erro
 }
 
 func (s *httpSession) query(ctx context.Context, svc naming.ServiceKey, f naming.Filter) (*Service, error) {
-	return s.list(ctx, svc, f, 0)
+	return s.list(ctx, svc, listQuery(svc, f), 0)
 }
 
 // list queries a list, and subscribes to pushes over UDP if udpPort is not 0.
-func (s *httpSession) list(ctx context.Context, svc naming.ServiceKey, f naming.Filter, udpPort int) (*Service, error) {
-	q := listQuery(svc, f)
+func (s *httpSession) list(ctx context.Context, svc naming.ServiceKey, q url.Values, udpPort int) (*Service, error) {
 	q.Set("udpPort", strconv.Itoa(udpPort))
 	q.Set("clientIP", s.ip)
 	q.Set("app", s.client.cfg.App)

@@ -66,7 +66,7 @@ type redoItem struct {
 	pattern      *pattern     // of a watch, else nil
 	compareTimer *time.Timer  // of a watch or configuration: the next full sync
 	config       *configEntry // of a watched configuration, else nil
-	noticed      bool         // the configuration has changed during the call in progress
+	noticed      bool         // the configuration or report has changed during the call in progress
 
 	// Of a registration: the instances that the application wants, those of the call in
 	// progress, and those that a server accepted last.

@@ -116,7 +116,7 @@ type serviceResolver struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
-	// Used by run only.
+	// Used by update only.
 	weights map[string]*weight
 	changes atomic.Uint64
 }
@@ -131,25 +131,15 @@ func (r *serviceResolver) Close() {
 }
 
 func (r *serviceResolver) run() {
-	sub, err := r.client.SubscribeChan(r.ctx, r.svc, r.filter)
+	sub, err := r.client.Subscribe(r.ctx, r.svc, r.filter, func(c Change) { r.update(c.Service) })
 	if err != nil {
 		if r.ctx.Err() == nil {
 			r.conn.ReportError(err)
 		}
 		return
 	}
-	defer sub.Close()
-	for {
-		select {
-		case <-r.ctx.Done():
-			return
-		case change, open := <-sub.Changes():
-			if !open {
-				return
-			}
-			r.update(change.Service)
-		}
-	}
+	<-r.ctx.Done()
+	sub.Close()
 }
 
 func (r *serviceResolver) update(s Service) {

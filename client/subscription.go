@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"rollcall/client/internal/work"
@@ -19,6 +20,9 @@ type Subscription struct {
 	fn     func(Change)
 	ch     chan Change // nil with fn
 
+	// The unfiltered lists of the last notification that has ended, and of the running one. The entry's mutex guards them.
+	delivered, delivering []*naming.Instance
+
 	mu       sync.Mutex
 	notified bool
 	last     []*naming.Instance // of the last change
@@ -34,7 +38,7 @@ type Subscription struct {
 //
 // Calls of fn for one subscription do not overlap. Each reports the differences from the
 // previous call, and may combine several changes. fn must not block for long, see
-// [Config.Callbacks], and must not call Client.Close.
+// [Config.Callbacks], and must not call Client.Close. A drain waits until fn has returned.
 //
 // On an error there is no subscription. Errors are [ErrClosed], the end of ctx, a
 // [*ServerError], or an invalid name.
@@ -46,7 +50,7 @@ func (c *Client) Subscribe(ctx context.Context, svc naming.ServiceKey, f naming.
 }
 
 // SubscribeChan is Subscribe with a channel instead of a callback, see
-// [Subscription.Changes].
+// [Subscription.Changes]. A drain waits only until the change is in the channel.
 func (c *Client) SubscribeChan(ctx context.Context, svc naming.ServiceKey, f naming.Filter) (*Subscription, error) {
 	return c.subscribe(ctx, svc, f, &Subscription{ch: make(chan Change, 1)})
 }
@@ -70,6 +74,8 @@ func (s *Subscription) Close() {
 	}
 	s.mu.Unlock()
 	s.client.notifier.Leave(&s.item.entry.subscriptions, &s.job)
+	e := s.item.entry
+	e.use(func() { e.users = slices.DeleteFunc(e.users, func(o *Subscription) bool { return o == s }) })
 	s.client.redo.release(s.item)
 }
 
@@ -85,17 +91,23 @@ func (c *Client) subscribe(ctx context.Context, svc naming.ServiceKey, f naming.
 	if err != nil {
 		return nil, fmt.Errorf("subscribe to %s: %w", key.Grouped(), err)
 	}
-	c.notifier.Join(&s.item.entry.subscriptions, &s.job)
+	e := s.item.entry
+	e.use(func() { e.users = append(e.users, s) })
+	c.notifier.Join(&e.subscriptions, &s.job)
 	return s, nil
 }
 
 // notify reports the current list if it differs from the last one.
 func (s *Subscription) notify() {
-	now := s.item.entry.shown.Load()
-	if now == nil {
+	e := s.item.entry
+	if e.shown.Load() == nil {
 		return
 	}
-	service := now.service
+	e.mu.Lock()
+	service := e.shown.Load().service
+	s.delivering = service.Instances
+	e.mu.Unlock()
+	defer e.use(func() { s.delivered, s.delivering = s.delivering, nil })
 	service.Instances = filter(s.filter, service.Instances)
 	s.mu.Lock()
 	before := s.last

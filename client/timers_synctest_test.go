@@ -21,6 +21,8 @@ type refreshes struct{ atomic.Int32 }
 
 func (r *refreshes) refresh(naming.ServiceKey) { r.Add(1) }
 
+func (*refreshes) sendReport(*entry) {}
+
 func TestEntry_GracePeriodAfterReconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEntry(func(c *Config) { c.GracePeriod = time.Second })

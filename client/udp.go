@@ -102,6 +102,7 @@ func (u *udpReceiver) datagram(b []byte) (answer []byte, err error) {
 		}
 		if conn := u.client.connector.current(); conn != nil {
 			u.client.update(conn.state().number, list)
+			ack["data"] = string(u.client.reportOf(list, conn.state().number))
 		}
 		ack["type"] = "push-ack"
 	case "dump":

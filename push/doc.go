@@ -27,6 +27,9 @@
 // present one. If a push in between has timed out, the client counts as a holder until its next
 // acknowledgement. Clients without a subscription are remembered by [Engine.Polled].
 //
+// The Go SDK also reports which list it has applied, and which other instances it keeps ([Subscriber.Report]).
+// The search then includes those. Reports have no effect on pushes.
+//
 // # Guarantees
 //
 //   - A subscription is recorded before its first answer is read, so no change is lost

@@ -64,6 +64,9 @@ func (s *Subscriber) confirmLocked(x *subscription, c *content) {
 	if c.ms() >= x.acked.ms() {
 		x.acked = c
 	}
+	if s.reports {
+		x.usageLocked().acknowledged(c)
+	}
 	if c.ms() >= x.sent.ms() {
 		x.unknown, x.denied = false, false
 	}
@@ -98,6 +101,8 @@ type Progress struct {
 	Dropped bool
 	// Denied is set while pushes are withheld; see [Subscriber.Deny].
 	Denied bool
+	// Reports is set if Holds also covers what the client keeps beyond its list; see [Subscriber.ExpectReports].
+	Reports bool
 }
 
 // Progress returns the subscriptions to a service on this node, in no particular order. match selects
@@ -234,7 +239,7 @@ func (in inspection) progress(x *subscription) Progress {
 	p := Progress{
 		Subscription: Subscription{s.client, v.filter.Clusters}, Service: v.topic.key, Transport: s.policy.Transport,
 		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: x.acked.ms() >= newest.ms(),
-		Dropped: x.dropped, Denied: x.denied,
+		Dropped: x.dropped, Denied: x.denied, Reports: s.reports,
 	}
 	if x.acked != nil {
 		p.Updated = in.engine.started.Add(x.updated)
@@ -246,13 +251,18 @@ func (in inspection) progress(x *subscription) Progress {
 			possible = append(possible, r.content)
 		}
 	}
+	used, known := x.usage.contents()
 	s.mu.Unlock()
 	if !p.Current && acked != nil && acked.outdated.Load() != 0 {
 		p.Behind = max(0, now-time.Duration(acked.outdated.Load()))
 	}
-	p.Holds = in.match != nil && !unsubscribed && (unknown || slices.ContainsFunc(possible, func(c *content) bool {
+	if in.match == nil || unsubscribed {
+		return p
+	}
+	keeps := p.Reports && (!known || slices.ContainsFunc(used, in.has))
+	p.Holds = unknown || keeps || slices.ContainsFunc(possible, func(c *content) bool {
 		return c.ms() >= acked.ms() && in.has(c)
-	}))
+	})
 	return p
 }
 

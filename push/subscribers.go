@@ -57,6 +57,7 @@ type Subscriber struct {
 	lastSeq       uint64                  // with Policy.SharedSeq
 	lastAck       time.Time
 	refusals      int
+	reports       bool // see ExpectReports
 	closed        bool
 }
 
@@ -71,6 +72,7 @@ type subscription struct {
 	denied   bool          // the last push was withheld
 	sent     *content      // of the last push; nil: none
 	acked    *content      // newest that the client has; nil: none
+	usage    *usage        // nil unless the client sends reports
 	sentAt   time.Duration // since the engine was created
 	updated  time.Duration // when acked last became a newer list, like sentAt
 	changed  time.Duration // oldest change that waits for a push, like sentAt; 0: none

@@ -6,6 +6,8 @@ import (
 	"context"
 	"net/url"
 	"time"
+
+	"rollcall/naming"
 )
 
 // Hooks connects one client to its owner.
@@ -33,6 +35,9 @@ type Client interface {
 	Outdated() error
 	// Expire empties the lists that were not received over the current connection, and notifies their subscriptions.
 	Expire()
+	// PassedOn sets the instances of a subscribed service that others may still get from the owner, sorted by key.
+	// A drain of one of them waits. It does not block.
+	PassedOn(svc naming.ServiceKey, list []*naming.Instance)
 }
 
 type key struct{}

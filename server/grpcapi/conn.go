@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"rollcall/internal/applied"
 	"rollcall/internal/copies"
 	"rollcall/internal/panics"
 	"rollcall/naming"
@@ -109,6 +110,7 @@ func (c *conn) register(setup *wire.ConnectionSetupRequest, client push.Client) 
 	module, named := setup.Labels["module"]
 	if c.naming = !named || module == wire.ModuleNaming; c.naming {
 		c.subscriber = c.server.engine.NewSubscriber(client, c.server.engine.GRPC(), c.wake)
+		c.subscriber.ExpectReports(setup.AbilityTable[applied.Name].Value)
 		c.services = make(map[naming.ServiceKey]int)
 	}
 	c.silence.Reset(c.server.aligned(c.server.cfg.Idle))
@@ -436,6 +438,12 @@ func (c *conn) read(ss grpc.ServerStream, began time.Time) {
 			continue
 		}
 		c.server.separation.streamAnswered(c, began)
+		if p.Type == applied.Name {
+			if subscriber, err := c.subscribed(); err == nil {
+				subscriber.Report(p.JSON())
+			}
+			continue
+		}
 		if err := wire.Unmarshal(p.JSON(), &ack); err != nil {
 			c.server.log.Debug("unreadable message on the stream", "conn", c.id, "type", p.Type, "err", err)
 			continue
@@ -486,8 +494,10 @@ func (c *conn) handleSetup(p *wire.Payload) {
 	c.register(&setup, push.Client{ID: c.id, IP: ip, Agent: string(setup.ClientVersion), App: string(setup.Labels["AppName"])})
 	if setup.AbilityTable != nil {
 		var further []string
-		if setup.AbilityTable[naming.MetaStart].Value {
-			further = append(further, naming.MetaStart)
+		for _, name := range []string{naming.MetaStart, applied.Name} {
+			if setup.AbilityTable[name].Value {
+				further = append(further, name)
+			}
 		}
 		if support := c.server.cfg.Copies; setup.AbilityTable[copies.Ability].Value && support != nil && support.Supported() {
 			further = append(further, copies.Ability)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/applied"
 	"rollcall/naming"
 	"rollcall/push"
 	"rollcall/server/internal/frontend/nacos"
@@ -389,6 +390,9 @@ func (s *Server) listFor(q *request, svc naming.ServiceKey, f naming.Filter, sub
 		return nil, err
 	}
 	if subscriber != nil {
+		report := q.params[applied.Name]
+		subscriber.ExpectReports(report != "")
+		subscriber.Report([]byte(report))
 		subscriber.Answered(svc, f, list)
 	} else if agent := web.Agent(q.Request); !strings.HasPrefix(agent, "Rollcall:") { // the command line calls no instance
 		ip, _, _ := net.SplitHostPort(q.RemoteAddr)

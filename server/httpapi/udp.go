@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tidwall/gjson"
 	"golang.org/x/time/rate"
 
 	"rollcall/api"
@@ -319,6 +320,7 @@ func (u *udp) read() {
 		case challenged != nil:
 			u.wake(challenged)
 		case c != nil && push:
+			c.subscriber.Report([]byte(gjson.GetBytes(buffer[:n], "data").Str))
 			c.subscriber.Ack(seq, true)
 		}
 	}

@@ -1,0 +1,100 @@
+package client
+
+import (
+	"slices"
+
+	"rollcall/internal/applied"
+	"rollcall/naming"
+)
+
+// usage describes the instances of a service that the application can get; see package applied.
+type usage struct {
+	listed *Service             // the newest list as the server sent it; nil: none
+	kept   []naming.InstanceKey // sorted
+}
+
+// usageLocked compares the server's list with all that the application has. It therefore need not know why
+// an instance is kept.
+func (e *entry) usageLocked() usage {
+	u := usage{listed: e.listed}
+	if e.listed == nil {
+		return u
+	}
+	add := func(list []*naming.Instance) {
+		for _, i := range missingIn(e.listed.Instances, list) {
+			u.kept = append(u.kept, i.Key())
+		}
+	}
+	add(e.shown.Load().service.Instances)
+	add(e.passedOn)
+	for _, s := range e.users {
+		add(s.delivered)
+		add(s.delivering)
+	}
+	slices.SortFunc(u.kept, naming.InstanceKey.Compare)
+	u.kept = slices.Compact(u.kept)
+	return u
+}
+
+// missingIn returns those of some instances whose keys a list lacks. Both are sorted.
+func missingIn(list, some []*naming.Instance) []*naming.Instance {
+	_, missing, _ := diffSorted(some, list, byKey, func(_, _ *naming.Instance) bool { return true })
+	return missing
+}
+
+// report returns the encoded report for a connection, and counts it as sent.
+func (e *entry) report(session uint64) []byte {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	r := applied.Report{Service: e.key}
+	if e.listed != nil && e.session == session {
+		e.reported = e.usageLocked()
+		r.ListMs, r.Kept = e.listed.LastRefTimeMs, e.reported.kept
+	}
+	return r.Encode()
+}
+
+// use changes what the application has, with the lock held.
+func (e *entry) use(locked func()) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	locked()
+	e.cache.reporter.Add(&e.reportJob)
+}
+
+// sendReport tells the server about a change since the last report. The reporter calls it.
+func (r *redoService) sendReport(e *entry) {
+	r.mu.Lock()
+	conn := r.conn
+	r.mu.Unlock()
+	e.mu.Lock()
+	last, now := e.reported, e.usageLocked()
+	e.mu.Unlock()
+	sameKept := slices.Equal(last.kept, now.kept)
+	if sameKept && last.listed == now.listed || r.cache.find(e.key) != e {
+		return
+	}
+	switch s := conn.(type) {
+	case *grpcSession:
+		if s.abilities[applied.Name] {
+			_ = s.sendJSON(applied.Name, e.report(s.number)) // the reader notices a broken stream
+		}
+	case *httpSession: // a report costs a poll, so one that no drain waits for goes with the next regular one
+		shrunk := last.listed != nil && len(missingIn(now.listed.Instances, last.listed.Instances)) > 0
+		if s.client.udp != nil && (shrunk || !sameKept) {
+			r.event(kindSubscription, e.key, func(x *redoItem) step {
+				x.noticed = x.call != 0
+				return x.resync()
+			})
+		}
+	}
+}
+
+// reportOf returns the report that goes with the acknowledgement of a datagram.
+func (c *Client) reportOf(pushed *Service, session uint64) []byte {
+	if e := c.cache.find(pushed.Key); e != nil {
+		return e.report(session)
+	}
+	// The server goes on pushing after the end of a subscription.
+	return applied.Report{Service: pushed.Key, ListMs: pushed.LastRefTimeMs}.Encode()
+}

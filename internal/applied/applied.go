@@ -1,0 +1,44 @@
+// Package applied has the report by which the Go SDK tells a node which instances its application can still get.
+//
+// The acknowledgement of a push cannot say that: a server repeats a push whose acknowledgement is late, and the answer
+// to a query has none. So the SDK acknowledges at once, and a drain also waits for its report.
+package applied
+
+import (
+	"encoding/json"
+
+	"rollcall/naming"
+)
+
+// Name is the ability of both ends of a gRPC connection, the type of a report on its stream, and the parameter of
+// a poll over HTTP. The acknowledgement of a datagram has the report in its field data.
+const Name = "rollcall.applied"
+
+// maxBytes lets a report fit into a URL that Nacos accepts.
+const maxBytes = 2000
+
+// Report says that an application gets no instances of a service but those of one list, and the kept ones.
+type Report struct {
+	Service naming.ServiceKey
+	ListMs  int64                // lastRefTime of the list; 0: the application may get any instance
+	Kept    []naming.InstanceKey `json:",omitempty"`
+}
+
+// Encode returns the report as JSON. With too many kept instances, it says that the application may get any.
+func (r Report) Encode() []byte {
+	b, _ := json.Marshal(r) // strings and integers have no error
+	if len(b) > maxBytes && len(r.Kept) > 0 {
+		return Report{Service: r.Service}.Encode()
+	}
+	return b
+}
+
+// Decode returns the report in b, and false if there is none.
+func Decode(b []byte) (Report, bool) {
+	if len(b) == 0 || len(b) > maxBytes {
+		return Report{}, false
+	}
+	var r Report
+	err := json.Unmarshal(b, &r)
+	return r, err == nil
+}

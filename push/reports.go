@@ -1,0 +1,80 @@
+package push
+
+import (
+	"slices"
+
+	"rollcall/internal/applied"
+	"rollcall/naming"
+)
+
+// usage is what the application behind a subscription can still get, if its client sends reports.
+type usage struct {
+	listMs int64      // of the last report
+	kept   *content   // of the last report; nil: none
+	lists  []*content // the reported list and those acknowledged after it, oldest first; at most window
+}
+
+// ExpectReports sets whether the client reports what it has applied. If so, an acknowledged list ends
+// [Progress].Holds only with its report. Call it before [Subscriber.Answered].
+func (s *Subscriber) ExpectReports(on bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.reports = on
+}
+
+// Report records a report of the Go SDK, which subscribes without a filter. It ignores an invalid one.
+func (s *Subscriber) Report(encoded []byte) {
+	r, ok := applied.Decode(encoded)
+	if !ok {
+		return
+	}
+	v := s.engine.find(r.Service, naming.Filter{})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	x := s.subscriptions[v]
+	if x == nil {
+		return
+	}
+	u := x.usageLocked()
+	u.listMs, u.kept = r.ListMs, nil
+	if len(r.Kept) > 0 {
+		u.kept = new(content)
+	}
+	for _, k := range r.Kept {
+		u.kept.hosts = append(u.kept.hosts, &naming.Instance{Cluster: k.Cluster, IP: k.IP, Port: k.Port})
+	}
+	u.trim()
+	v.topic.progressed()
+}
+
+func (x *subscription) usageLocked() *usage {
+	if x.usage == nil {
+		x.usage = new(usage)
+	}
+	return x.usage
+}
+
+func (u *usage) acknowledged(c *content) {
+	if len(u.lists) == 0 || c.ms() > u.lists[len(u.lists)-1].ms() {
+		u.lists = append(u.lists, c)
+		u.trim()
+	}
+}
+
+func (u *usage) trim() {
+	for len(u.lists) > window || len(u.lists) > 1 && u.lists[1].ms() <= u.listMs {
+		u.lists = slices.Delete(u.lists, 0, 1)
+	}
+}
+
+// contents returns the instances that the application can get. known is false if it may get others too.
+func (u *usage) contents() (all []*content, known bool) {
+	if u == nil || len(u.lists) == 0 || u.listMs < u.lists[0].ms() {
+		return nil, false
+	}
+	all = slices.Clone(u.lists)
+	if u.kept != nil {
+		all = append(all, u.kept)
+	}
+	return all, true
+}
