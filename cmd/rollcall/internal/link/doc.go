@@ -12,6 +12,7 @@
 //     are known. Lists are what consumers see, so the overrides of the side where an instance is registered apply at both.
 //   - The copies of a service are one batch. An instance that a side refuses is left out of it.
 //   - While a side does not answer, its last lists are valid for [Config.Keep]. Then they count as empty.
+//   - A drain at one side waits until the other side has accepted a batch without the copy, and no longer lists it.
 //   - Every 15 intervals the link sends a batch again if a list lacks one of its copies, or an instance was refused.
 //
 // # Goroutines

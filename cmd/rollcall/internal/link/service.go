@@ -50,6 +50,7 @@ type serviceSide struct {
 	prepared instances // the copies that the task has seen
 	sent     instances // the batch that the side accepted last
 	resend   bool      // the side may have another batch than sent
+	exposed  instances // the copies that consumers at the side may get, now or by a call under way
 	refused  map[naming.InstanceKey]refusal
 
 	working   bool               // its goroutine runs; always while a call is due, unless err is set
@@ -71,7 +72,7 @@ func (d *serviceSide) due() bool { return d.subscription == nil || d.resend || !
 func (s *service) closeIfUnused() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	used := func(d serviceSide) bool { return len(d.wanted)+len(d.sent)+len(d.refused) > 0 || d.working || d.resend }
+	used := func(d serviceSide) bool { return len(d.exposed) > 0 || d.working || d.resend }
 	if slices.ContainsFunc(s.sides[:], used) {
 		return false
 	}
@@ -111,6 +112,7 @@ func (s *service) planLocked() {
 			return i == nil || !i.Equal(r.instance)
 		})
 		wanted := planned.where(func(i *naming.Instance) bool { return d.refused[i.Key()].instance == nil })
+		s.exposeLocked(side, d.working)
 		if wanted.equal(d.wanted) {
 			continue
 		}
@@ -131,6 +133,18 @@ func (s *service) planLocked() {
 			s.planLocked()
 		})
 	}
+}
+
+// exposeLocked updates the exposed copies of a side, so that a drain at the other side waits for them. A copy
+// counts until the side has accepted a batch without it, and no longer lists it: the batch of a previous
+// connection can outlast a reconnect.
+func (s *service) exposeLocked(side Side, calling bool) {
+	d := &s.sides[side]
+	if !calling && !d.resend {
+		d.exposed = d.exposed.within(d.list.where((*naming.Instance).IsCopy)).with(d.sent)
+	}
+	d.exposed = d.exposed.with(s.plan.copies[side])
+	s.shard[side.Other()].hooks.PassedOn(s.key, d.exposed)
 }
 
 // retry repeats the calls that have failed, when their pause has ended. With repair it also sends a batch again
@@ -166,6 +180,7 @@ func (s *service) startLocked(side Side) {
 func (s *service) step(side Side) bool {
 	s.mu.Lock()
 	d := &s.sides[side]
+	s.exposeLocked(side, false)
 	if !d.due() || s.ctx.Err() != nil {
 		d.working, d.err = false, nil
 		s.mu.Unlock()
