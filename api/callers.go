@@ -66,6 +66,8 @@ type Holders struct {
 	UnknownNodes []UnknownNode `json:"unknownNodes,omitempty"`
 	// PushOffNodes have pending subscribers and send no pushes, because the switch pushEnabled is off.
 	PushOffNodes []string `json:"pushOffNodes,omitempty"`
+	// ViaLink is set if a link subscribes. The callers at its other registry are not asked.
+	ViaLink bool `json:"viaLink,omitempty"`
 	// UnknownAddress is set by GET holders if no address is registered, overridden, recently lost or held.
 	UnknownAddress bool `json:"unknownAddress,omitempty"`
 	// NoneInTraffic is set by GET holders if the service has no instance in traffic; see [DrainResult].Emptied.

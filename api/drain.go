@@ -52,6 +52,9 @@ type DrainChange struct {
 	// Redacted is set if the caller may write, but not read, the service of a selected instance. Items then has such an
 	// instance only if the request names its service, IP address and port, and the counts of [Holders] are 0.
 	Redacted bool `json:"redacted,omitempty"`
+	// OtherNamespaces were left out by a request with a namespace and no service, though the address has instances
+	// there that the caller may read.
+	OtherNamespaces []string `json:"otherNamespaces,omitempty"`
 }
 
 // DrainResult is the answer to a drain. The instances are drained also if it is not complete.

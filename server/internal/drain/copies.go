@@ -10,8 +10,7 @@ import (
 	"rollcall/api"
 )
 
-// linkDelay is how long a change takes through a link. A link acknowledges a list before the callers at its other
-// registry have it.
+// linkDelay is the time allowed for a link that does not report its copies, because it or its node is of release 0.4.0.
 const linkDelay = 2 * time.Second
 
 // awaitLinks reports whether linkDelay has passed since all subscribers have acknowledged. It waits for that if it may.

@@ -55,7 +55,7 @@ type holdersAnswer struct {
 	confirm.Status
 	Connected map[confirm.Identity]int // by clientIdentity
 	Known     []confirm.Identity       // those of holdersRequest.Pending that the node had when it was asked
-	Linked    bool                     // a link subscribes
+	Linked    bool                     // a link subscribes that needs linkDelay
 	Recent    []recentCaller           // empty in release 0.4.0
 }
 
@@ -125,7 +125,9 @@ func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions [
 	for _, p := range subscriptions {
 		s := callers.SubscriberOf(wr.node, p)
 		s.Disconnected = p.Dropped
-		a.Linked = a.Linked || s.App == copies.App
+		if s.App == copies.App {
+			a.ViaLink, a.Linked = true, a.Linked || !p.Reports
+		}
 		if !p.Dropped {
 			a.Connected[clientIdentity(s)]++
 		}

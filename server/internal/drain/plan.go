@@ -24,7 +24,8 @@ type Plan struct {
 	items   []item // ordered by service
 	leftOut bool   // a further instance is in a service that the caller may only read
 
-	hiddenCopy bool // a copy was left out that the caller may not know of
+	hiddenCopy      bool     // a copy was left out that the caller may not know of
+	otherNamespaces []string // see api.DrainChange
 }
 
 // item is an instance of a plan.
@@ -149,7 +150,7 @@ func (p *Plan) await(ctx context.Context, wait, settle time.Duration) api.Holder
 // describe lists the items that the caller may read or has named. complete sets the further fields of each.
 func (p *Plan) describe(items []item, dryRun bool, complete func(item, *api.InstanceName)) api.DrainChange {
 	change := api.DrainChange{
-		Items: []api.InstanceName{}, LeftOut: p.leftOut, DryRun: dryRun,
+		Items: []api.InstanceName{}, LeftOut: p.leftOut, DryRun: dryRun, OtherNamespaces: p.otherNamespaces,
 		Redacted: p.hiddenCopy || slices.ContainsFunc(p.items, func(i item) bool { return i.hidden }),
 	}
 	for _, i := range items {

@@ -189,3 +189,14 @@ func TestDrain_DoesNotRevealACopyInAHiddenService(t *testing.T) {
 		require.ErrorContains(t, err, "the selected instances are copies from another registry")
 	})
 }
+
+func TestOtherNamespaces_OnlyThoseThatTheCallerMayRead(t *testing.T) {
+	t.Parallel()
+	m := &machine{services: []string{"db", "web"}}
+	d, s := New(m, m, nil), Selection{Within: naming.ServiceKey{Namespace: "shop"}}
+	s.Filter.Addresses = []selection.Address{{IP: "::1"}}
+	require.Equal(t, []string{"public"}, d.otherNamespaces(role{reads: m.services}, s))
+	require.Empty(t, d.otherNamespaces(role{writes: m.services}, s))
+	s.Within.Namespace = "public"
+	require.Empty(t, d.otherNamespaces(role{reads: m.services}, s))
+}

@@ -43,7 +43,7 @@ func (d *Drainer) Select(ctx context.Context, caller Permissions, s Selection) (
 		return nil, err
 	}
 	services, absent := d.candidates(s)
-	p := &Plan{drainer: d, caller: caller}
+	p := &Plan{drainer: d, caller: caller, otherNamespaces: d.otherNamespaces(caller, s)}
 	var allowed []api.Instance
 	var refusal error // for a service that the caller may read
 	for _, svc := range services {
@@ -105,6 +105,20 @@ func (d *Drainer) servicesOf(s Selection) (services []naming.ServiceKey) {
 		}
 	}
 	return services
+}
+
+// otherNamespaces returns the sorted namespaces outside a selection of whole addresses in which the caller can see them.
+func (d *Drainer) otherNamespaces(caller Permissions, s Selection) (others []string) {
+	if s.Within.Name != "" || s.Within.Namespace == "" {
+		return nil
+	}
+	for _, svc := range d.servicesOf(Selection{Filter: s.Filter}) {
+		if svc.Namespace != s.Within.Namespace && mayRead(caller, svc) {
+			others = append(others, svc.Namespace)
+		}
+	}
+	slices.Sort(others)
+	return slices.Compact(others)
 }
 
 // absentInstances returns the instances that pass a filter and are not registered, but were lost recently or

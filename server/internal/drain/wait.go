@@ -56,9 +56,9 @@ func NewWaiter(nodes *fanout.Nodes, engine *push.Engine, registry Lists, log Log
 type Wait struct {
 	Nodes       confirm.Nodes
 	Subscribers confirm.Roster[api.Subscriber]
-	// Acknowledged is the time since which no subscriber has had the instances, if a link subscribes.
+	// Acknowledged is the time since which no subscriber has had the instances, if a link needs linkDelay.
 	Acknowledged time.Time `json:",omitzero"`
-	// Once is set for a single question, which no call continues. It does not wait for links.
+	// Once is set for a single question, which no call continues. It does not wait for linkDelay.
 	Once bool `json:"-"`
 
 	recent []recentCaller // of the last round
@@ -72,7 +72,7 @@ func (wr *Waiter) Holders(ctx context.Context, instances ...Target) api.Holders 
 // Await waits until no node lists the instances and every subscriber has acknowledged a list without them; see
 // package confirm. After the timeout it returns those that have not, and another call continues w. Each node first
 // applies the persistent changes that this node has applied. Await does not wait for polling clients.
-// If a link subscribes, the wait is complete only linkDelay later, which may exceed the timeout.
+// If a link of release 0.4.0 subscribes, the wait is complete only linkDelay later, which may exceed the timeout.
 func (wr *Waiter) Await(ctx context.Context, w *Wait, instances []Target, timeout time.Duration) api.Holders {
 	h, index, first := merge(nil), wr.log.AppliedIndex(), true
 	linked := false
@@ -167,6 +167,7 @@ func merge(answers []fanout.Answer[holdersAnswer]) api.Holders {
 		h.Acknowledged += part.Acknowledged
 		h.Holding += part.Holding
 		h.Polling += part.Polling
+		h.ViaLink = h.ViaLink || part.ViaLink || part.Linked
 		h.PollingMore = h.PollingMore || part.PollingMore
 		h.Pollers = appendHolders(h.Pollers, part.Pollers...)
 		h.ListingNodes = append(h.ListingNodes, part.ListingNodes...)

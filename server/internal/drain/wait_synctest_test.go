@@ -3,6 +3,7 @@ package drain
 import (
 	"context"
 	"fmt"
+	"math"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/applied"
 	"rollcall/internal/copies"
 	"rollcall/naming"
 	"rollcall/push"
@@ -202,7 +204,7 @@ func TestTargets_Match(t *testing.T) {
 	}
 }
 
-func TestAwait_WaitsLongerIfALinkSubscribes(t *testing.T) {
+func TestAwait_WaitsLongerForALinkWithoutReports(t *testing.T) {
 	withDuo(t, func(t *testing.T, d *duo) {
 		link := d.n2.engine.NewSubscriber(push.Client{ID: "link", App: copies.App}, d.n2.engine.GRPC(), func() {})
 		link.Subscribe(db(), naming.Filter{})
@@ -217,5 +219,14 @@ func TestAwait_WaitsLongerIfALinkSubscribes(t *testing.T) {
 		require.False(t, d.await(0).Complete)
 		time.Sleep(linkDelay)
 		require.True(t, d.await(0).Complete, "the console asks again and again")
+
+		d.state, began = "", time.Now()
+		link.ExpectReports(true)
+		d.confirm(link)
+		link.Report(applied.Report{Service: db(), ListMs: math.MaxInt64}.Encode())
+		h := d.await(time.Second)
+		require.True(t, h.Complete)
+		require.True(t, h.ViaLink)
+		require.Less(t, time.Since(began), linkDelay)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
 	"rollcall/cmd/rollcall/internal/selector"
+	"rollcall/internal/copies"
 	"rollcall/internal/selection"
 	"rollcall/naming"
 )
@@ -29,16 +31,16 @@ func newDrain(t *cli.Tool) *cobra.Command {
 		Short: "Take instances out of traffic, and wait until no caller has them",
 		Long: `Take instances out of all lists, and wait until every subscriber has acknowledged that.
 
-Without SERVICE it drains all services of the address, in all namespaces unless --namespace is given.
-Without PORT it drains all ports.
+Without SERVICE it drains all services of the address, in all namespaces unless --namespace, ROLLCALL_NAMESPACE
+or the context selects one. Without PORT it drains all ports.
 
 A drain ends with undrain, a deregistration, or a registration with a new value of the metadata rollcall.start.
 With --for it otherwise lasts until that time. Without --for it also ends when the instance returns after an
 absence of 10s or more; a process without rollcall.start that restarts faster stays drained.
 
 A copy that rollcall link has made cannot be drained here: drain or disable the instance where it is registered.
-The other selected instances are drained, and the exit status is 1. If a link subscribes to the service, the wait
-takes 2s longer, so that the callers at the other registry get the change.
+The other selected instances are drained, and the exit status is 1. If a link subscribes to the service, the drain
+waits until its copy has left the other registry. The callers there are not asked; --settle gives them time.
 
 The exit status is also 1 if a subscriber may still have an instance; the instances are drained then too.`,
 		Example: `  rollcall instance drain orders 10.0.0.7:8080 --for 1h --reason "heap dump"
@@ -228,6 +230,9 @@ func writeDrain(w io.Writer, r api.DrainResult) {
 	if !r.Redacted {
 		cli.Printf(w, "%d of %d subscribers%s have acknowledged\n", r.Acknowledged, r.Acknowledged+r.Holding, known)
 	}
+	if r.Complete && r.ViaLink {
+		cli.Printf(w, "callers at the other side of a link were not asked; --settle gives them time\n")
+	}
 	if len(r.Pending) > 0 {
 		cli.Printf(w, "\n")
 		pendingTable().Write(w, false, r.Pending)
@@ -262,6 +267,9 @@ func warnOfDrain(w io.Writer, r api.DrainResult) {
 	if r.LeftOut {
 		cli.Printf(w, "warning: the address also has instances in services that you may not change; they were left out\n")
 	}
+	for _, id := range r.OtherNamespaces {
+		cli.Printf(w, "warning: left out namespace %s, where the address also has instances; repeat the command with -n %[1]s\n", id)
+	}
 	for _, s := range r.Emptied {
 		cli.Printf(w, "warning: this leaves %s without an instance in traffic; %s\n", drainedServiceText(s), cli.EmptyListRisk)
 	}
@@ -291,12 +299,15 @@ func drainObstacles(h api.DrainResult) (causes, advice string) {
 		}
 	}
 	disconnected, denied := 0, 0
+	var links []string
 	for _, s := range h.Pending {
 		switch {
 		case s.Disconnected:
 			disconnected++
 		case s.Denied:
 			denied++
+		case s.App == copies.App:
+			links = append(links, s.IP)
 		}
 	}
 	note(len(h.Copies) > 0, fmt.Sprintf("copies from another registry were left out (%d)", len(h.Copies)), drainAtOrigin)
@@ -312,7 +323,10 @@ func drainObstacles(h api.DrainResult) (causes, advice string) {
 		"check that those clients have stopped or reconnected, because a repeated drain does not count them")
 	note(denied > 0, fmt.Sprintf("subscribers may not read the service, so they get no new list (%d)", denied),
 		"give them the permission, or stop them: see rollcall auth report")
-	slow := h.Holding - disconnected - denied
+	slow := h.Holding - disconnected - denied - len(links)
+	slices.Sort(links)
+	note(len(links) > 0, "the link at "+strings.Join(slices.Compact(links), ", ")+" may still have a copy at its other registry",
+		"see the output of that link, or wait for its --hold, and repeat the command")
 	note(slow > 0 && len(h.PushOffNodes) == 0, fmt.Sprintf("subscribers have not acknowledged (%d)", slow), repeat)
 	note(len(all) == 0 && h.Redacted, "subscribers have not acknowledged", repeat)
 	note(len(all) == 0, "the node shut down during the wait", repeat)

@@ -636,6 +636,7 @@ export interface DrainChange {
   leftOut: boolean
   dryRun?: boolean
   redacted?: boolean
+  otherNamespaces?: Array<string>
 }
 
 export interface DrainResult {
@@ -644,6 +645,7 @@ export interface DrainResult {
   leftOut: boolean
   dryRun?: boolean
   redacted?: boolean
+  otherNamespaces?: Array<string>
   complete: boolean
   acknowledged: number
   holding: number
@@ -656,6 +658,7 @@ export interface DrainResult {
   silentNodes: Array<string> | null
   unknownNodes?: Array<UnknownNode>
   pushOffNodes?: Array<string>
+  viaLink?: boolean
   unknownAddress?: boolean
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
@@ -782,6 +785,7 @@ export interface Holders {
   silentNodes: Array<string> | null
   unknownNodes?: Array<UnknownNode>
   pushOffNodes?: Array<string>
+  viaLink?: boolean
   unknownAddress?: boolean
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>
@@ -802,6 +806,7 @@ export interface HoldersProgress {
   silentNodes: Array<string> | null
   unknownNodes?: Array<UnknownNode>
   pushOffNodes?: Array<string>
+  viaLink?: boolean
   unknownAddress?: boolean
   noneInTraffic?: boolean
   unserved?: Array<ServiceName>

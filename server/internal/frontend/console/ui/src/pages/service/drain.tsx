@@ -50,6 +50,10 @@ const t = messages({
     'This allows for the default cache of callers that have registered with Spring Cloud, but not for other caches.',
     '已计入通过 Spring Cloud 注册的调用方的默认缓存时间，但未计入其他缓存。',
   ],
+  viaLink: [
+    'Callers at the other side of a link were not asked. Allow them time to get the new list.',
+    '未向同步对端注册中心的调用方确认，请为其留出接收新列表的时间。',
+  ],
   toChange: ['Drain to change', '要修改的摘流'],
   unknown: [
     'The node does not answer, so it is not known which callers have the new list.',
@@ -230,6 +234,7 @@ export function Drain({ subject, query, topics, of, obstacle, partial, actions }
             </p>
           ))}
         {safe && all > 0 && <p>{t.caches}</p>}
+        {delivered && holders?.viaLink && <p>{t.viaLink}</p>}
         {partial && <p>{t.readable}</p>}
         {unanswered ? <p>{t.unknown}</p> : <FailureNotice of={failure} />}
       </div>

@@ -1,0 +1,30 @@
+package push
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestUsage_KeepsTheListsSinceTheReportedOne(t *testing.T) {
+	t.Parallel()
+	u := new(usage)
+	u.acknowledged(&content{changedMs: 10})
+	_, known := u.contents()
+	require.False(t, known, "no report yet")
+
+	u.listMs = 25
+	for ms := int64(20); ms <= 30; ms += 10 {
+		u.acknowledged(&content{changedMs: ms})
+	}
+	all, known := u.contents()
+	require.True(t, known)
+	require.Equal(t, []*content{{changedMs: 20}, {changedMs: 30}}, all)
+
+	for n := range int64(window) {
+		u.acknowledged(&content{changedMs: 40 + n})
+	}
+	_, known = u.contents()
+	require.False(t, known, "the reported list is forgotten")
+	require.Len(t, u.lists, window)
+}
