@@ -87,7 +87,7 @@
 //   - watch follows the membership and the leader, and sets Raft's timeouts, until Close.
 //   - manage creates the cluster together with the expected nodes, until Close. On the
 //     leader it writes the cluster id, adds peers and runs the autopilot, which has two
-//     goroutines of its own.
+//     goroutines of its own, and a third while it removes a dead server or the record of one.
 //   - run (rounds) serves consistent reads until Close: one confirms this node's leadership,
 //     another asks the leader.
 //   - run (batcher) writes log entries and returns the results to the callers, until Close

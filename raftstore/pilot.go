@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	autopilot "github.com/hashicorp/raft-autopilot"
+	"golang.org/x/sync/errgroup"
 )
 
 const (
@@ -25,6 +26,9 @@ type pilot struct {
 	s       *Store
 	auto    *autopilot.Autopilot // nil on a node without a cluster
 	running bool
+	// writer runs one write for the library's callbacks, which must not block. A write that finds it busy is
+	// dropped: the library calls again after Interval.
+	writer errgroup.Group
 }
 
 // configuration is Raft's configuration with the index of its log entry. The library's
@@ -74,6 +78,7 @@ func (refused) Index() uint64  { return 0 }
 
 func newPilot(s *Store) *pilot {
 	p := &pilot{s: s}
+	p.writer.SetLimit(1)
 	if s.peers != nil {
 		p.auto = autopilot.New(memberRaft{s.raft, s.appliedConfiguration}, p,
 			autopilot.WithPromoter(p),
@@ -100,6 +105,7 @@ func (p *pilot) stop() {
 		p.s.health.Store(nil)
 		p.s.lags.reset()
 	}
+	_ = p.writer.Wait() // the writes log their errors
 }
 
 // AutopilotConfig implements autopilot.ApplicationIntegration.
@@ -170,8 +176,17 @@ func (p *pilot) FetchServerStats(ctx context.Context, servers map[raft.ServerID]
 }
 
 // RemoveFailedServer implements autopilot.ApplicationIntegration. The library calls it
-// for servers that passed FilterFailedServerRemovals.
+// for servers that passed FilterFailedServerRemovals. It returns at once.
 func (p *pilot) RemoveFailedServer(server *autopilot.Server) {
+	p.writer.TryGo(func() error { p.remove(server); return nil })
+}
+
+func (p *pilot) remove(server *autopilot.Server) {
+	// The library may have counted the servers before the previous removal was complete.
+	servers := p.s.servers()
+	if len(servers) <= minVoters || !slices.ContainsFunc(servers, func(o raft.Server) bool { return o.ID == server.ID }) {
+		return
+	}
 	p.s.log.Info("removing a dead node from raft", "peer", server.Name, "id", string(server.ID))
 	if err := p.s.removeDead(server.ID, server.Name); err != nil {
 		p.s.log.Warn("dead node was not removed from raft", "peer", server.Name, "id", string(server.ID), "err", err)
@@ -257,7 +272,9 @@ func (p *pilot) CalculatePromotionsAndDemotions(c *autopilot.Config, state *auto
 // also returns a dead one: without it, a smaller majority is needed, and another node may fail.
 // That is so after another node has taken its place, whatever its name.
 func (p *pilot) FilterFailedServerRemovals(_ *autopilot.Config, state *autopilot.State, failed *autopilot.FailedServers) *autopilot.FailedServers {
-	p.s.forgetReturned() // the library calls this once per Interval, on the goroutine of RemoveFailedServer
+	if len(p.s.returned()) > 0 { // the library calls this once per Interval
+		p.writer.TryGo(func() error { p.s.forgetReturned(); return nil })
+	}
 	view := p.s.view()
 	healthy := func(id string) bool {
 		s, ok := state.Servers[raft.ServerID(id)]

@@ -122,14 +122,21 @@ func (s *Store) isBack(name string) bool {
 	})
 }
 
+// returned lists the nodes that are recorded as removed, but are back.
+func (s *Store) returned() (names []string) {
+	for _, r := range s.Records(naming.ServiceKey{}, collectionRemoved) {
+		if s.isBack(r.Name) {
+			names = append(names, r.Name)
+		}
+	}
+	return names
+}
+
 // forgetReturned deletes the records of nodes that are back. It must not run during removeDead.
 func (s *Store) forgetReturned() {
-	for _, r := range s.Records(naming.ServiceKey{}, collectionRemoved) {
-		if !s.isBack(r.Name) {
-			continue
-		}
-		if err := s.forget(r.Name); err != nil {
-			s.log.Debug("record of a removed node was not deleted", "peer", r.Name, "err", err)
+	for _, name := range s.returned() {
+		if err := s.forget(name); err != nil {
+			s.log.Debug("record of a removed node was not deleted", "peer", name, "err", err)
 		}
 	}
 }
