@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"path/filepath"
 
 	"rollcall/api"
@@ -20,7 +21,25 @@ func (n *Node) newOverview(u *useCases, nodes overview.Nodes, clients callers.Fr
 	n.add("links", linked.Start, linked.Close)
 	own := n.ownProblems(u)
 	directory := instances.New(n.registry, n.router, n.presence, u.checker, linked, u.fanout)
-	return overview.New(n.registry, n.configs, nodes, u.checker, directory, n.dnsTroubles, own, outages, linked, n.cfg.Auth, u.fanout), directory
+	return overview.New(n.registry, n.configs, nodes, n.raftHandshake(u), u.checker, directory,
+		n.dnsTroubles, own, outages, linked, n.cfg.Auth, u.fanout), directory
+}
+
+// raftHandshake connects as Raft does, but sends no request. No release logs such a connection.
+func (n *Node) raftHandshake(u *useCases) overview.Handshake {
+	return func(ctx context.Context, peer api.NodeState) error {
+		id := "" // any node of the cluster, while Raft has not noticed the peer's start
+		for _, server := range n.persistent.State().Servers {
+			if server.Alive && server.Name == peer.Name {
+				id = server.ID
+			}
+		}
+		conn, err := u.network.Dial(ctx, peer.RaftAddress, id)
+		if err == nil {
+			_ = conn.Close()
+		}
+		return err
+	}
 }
 
 // ownProblems returns a function that lists the faults of this node's certificate, audit log and identity providers.

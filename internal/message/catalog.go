@@ -29,6 +29,7 @@ var catalog = map[string]string{
 	"cluster.mixed-versions":     "the nodes run different versions: {versions:, }",
 	"cluster.older":              "an older version runs on {nodes}; {problem}",
 	"cluster.untracked":          "an older version runs on {nodes}, and does not report callers that have no instance",
+	"cluster.raft-untested":      "an older version runs on {nodes}, and cannot test whether it reaches the Raft ports of the other voters",
 	"cluster.incomplete":         "no report from {nodes}: problems of the subscribers and health checks there are unknown",
 
 	// Problems of identity providers.
@@ -42,6 +43,8 @@ var catalog = map[string]string{
 	"node.silent":       "{node} does not answer",
 	"node.unreachable":  "{node} {reason}",
 	"node.some-peers":   "does not answer {peers} at its gossip port or its peer port",
+	"node.raft-port":    "does not answer {peers} at its Raft port {address}, so an election may fail",
+	"node.untested":     "it has not confirmed that it reaches the Raft port of {peers}",
 	"node.dead-voter":   "{state} and still counts for the quorum",
 	"node.former-voter": "a former member {node} still counts for the quorum",
 	"node.ahead":        "{node} has log index {index}, above the {leaderIndex} of the leader {leader}: its persistent data may differ",

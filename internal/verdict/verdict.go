@@ -64,6 +64,9 @@ func (t tally) stuck() bool {
 	return t.quorumLost() || t.leaderless && t.leader.Name == "" && t.voters > 0 && len(t.empty) > 0
 }
 
+// Follows reports whether a voter that answers can use its log, and is in contact with the leader.
+func Follows(n api.NodeState) bool { return n.ReadOnly == "" && n.NoLeader == "" && !n.Stale }
+
 func count(nodes []api.NodeState) (t tally) {
 	for _, n := range nodes {
 		t.voters += len(n.FormerVoters)
@@ -87,9 +90,9 @@ func count(nodes []api.NodeState) (t tally) {
 		t.answering++
 		if n.ReadOnly == "" {
 			t.writable++
-			if n.NoLeader == "" && !n.Stale {
-				t.following++
-			}
+		}
+		if Follows(n) {
+			t.following++
 		}
 	}
 	t.leaderless = t.leaderless || t.quorumLost() // Raft notices the loss only after a timeout

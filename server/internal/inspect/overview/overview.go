@@ -2,6 +2,7 @@
 //
 // A report needs no quorum: it reads this node's replicas, and asks the other nodes directly. Package
 // verdict judges the nodes. This package adds the problems of applications, which are only warnings.
+// For each report the voters test each other's Raft ports, so a result is never older than one handshake.
 //
 // The package stores nothing; package outage remembers the services that have lost their instances.
 // A report runs a few goroutines until it returns.
@@ -46,6 +47,7 @@ type Reporter struct {
 	links    *links.Tracker
 	shares   fanout.Question[struct{}, share]
 	switches fanout.Question[struct{}, map[string]string]
+	ports    fanout.Question[[]string, reached]
 	self     string
 }
 
@@ -62,20 +64,21 @@ type share struct {
 	Unreached     []string      // the nodes that do not answer it
 	Auth          string        // its --auth; empty in release 8d5923b
 	Files         []api.Problem // of its certificate, its audit log and its identity providers
+	TestsRaft     bool          // it can test Raft ports; false up to release 0.4.0
 }
 
 // New returns a reporter, and registers its questions. Call it before the node starts.
-func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, checker *checks.Checker, health *instances.Directory,
+func New(r *registry.Registry, configs *appconfig.Store, nodes Nodes, handshake Handshake, checker *checks.Checker, health *instances.Directory,
 	dns func() DNSTroubles, files func() []api.Problem, outages *outage.Tracker, links *links.Tracker, auth string, questions *fanout.Nodes,
 ) *Reporter {
 	return &Reporter{r, configs, nodes, health, outages, links, fanout.Register(questions, "overview", func(context.Context, struct{}) (share, error) {
 		return share{
 			r.Counts().Subscriptions, checker.Troubles(), r.ListsReady() != nil, localSwitches(r), dns(), outages.Reports(), auth == "observe", true,
-			unreached(nodes.Nodes()), auth, files(),
+			unreached(nodes.Nodes()), auth, files(), true,
 		}, nil
 	}), fanout.Register(questions, "switches", func(context.Context, struct{}) (map[string]string, error) {
 		return localSwitches(r), nil
-	}), questions.Self()}
+	}), fanout.Register(questions, "raft-ports", portTester(nodes, handshake)), questions.Self()}
 }
 
 // Report returns the overview. It names and counts only visible services; nil: all.
@@ -85,10 +88,14 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	var survey panics.WaitGroup
 	survey.Go(func() { nodes = r.nodes.Survey(ctx) })
 	survey.Go(func() { gone = r.links.Gone(ctx, visible) })
-	shares, missing := r.shares.AskAll(ctx, fanout.Timeout, struct{}{})
+	shares, failures := r.shares.Gather(ctx, fanout.Timeout, struct{}{})
+	missing := fanout.Names(failures)
 	survey.Wait()
 	reasons := markUnreachable(nodes, shares)
 	reasons = append(reasons, markRecovering(nodes, shares)...)
+	ports := r.testRaftPorts(ctx, nodes, shares, failures) // after the survey, so that no node is tested before it listens
+	gaps := ports.gaps(nodes)
+	reasons = append(reasons, markGaps(nodes, gaps)...)
 
 	var troubles []checks.Trouble
 	var files []api.Problem
@@ -99,10 +106,11 @@ func (r *Reporter) Report(ctx context.Context, visible func(naming.ServiceKey) b
 	}
 	o := verdict.Overview(nodes, slices.Concat(
 		linkProblems(gone), outageProblems(shares, visible),
-		incompleteProblems(missing, nodes), untrackedProblems(shares), stoppingSwitches(r.registry.SharedSwitches()),
+		incompleteProblems(missing, nodes), untrackedProblems(shares), ports.warnings(), stoppingSwitches(r.registry.SharedSwitches()),
 		limitProblems(r.nearLimits()), historyProblems(r.configs), r.healthProblems(visible), checkProblems(troubles, visible),
 		r.drainProblems(visible, time.Now()), dnsProblems(shares, visible), files, switchProblems(shares),
 	), reasons...)
+	o.MayFail = max(o.MayFail-lostTolerance(gaps), 0)
 	markOlder(o.Problems, shares)
 	addNotices(&o, shares)
 	namespaces := r.registry.LargestNamespaces(math.MaxInt, visible)

@@ -36,9 +36,9 @@ the nodes, how many failures they can tolerate, and the namespaces and services 
 The command needs no quorum. The exit code is 1 if there is a problem; a notice leaves it at 0.
 
 With --wait it returns as soon as the cluster is safe: every member is up, ready, up to date and has
-its vote. Then the exit code is 0, also with warnings such as unhealthy instances or mixed versions.
-Run it between the steps of a restart, an upgrade or a replacement. It keeps asking while the server
-restarts.`,
+its vote, and the voters reach each other's Raft ports. Then the exit code is 0, also with warnings
+such as unhealthy instances or mixed versions. Run it between the steps of a restart, an upgrade or
+a replacement. It keeps asking while the server restarts.`,
 		Example: `  rollcall status
   systemctl restart rollcall && rollcall status --wait 2m`,
 		Options: cli.Output,

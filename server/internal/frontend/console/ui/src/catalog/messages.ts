@@ -24,6 +24,7 @@ export const templates: Record<string, string> = {
   'cluster.mixed-versions': '各节点的版本不一致：{versions:、}',
   'cluster.older': '{nodes} 运行的是旧版本；{problem}',
   'cluster.untracked': '{nodes} 运行的是旧版本，不会报告没有可用实例的调用方',
+  'cluster.raft-untested': '{nodes} 运行的是旧版本，无法检测能否连接其他投票节点的 Raft 端口',
   'cluster.incomplete': '未收到 {nodes} 的报告，无法得知其上的订阅者和健康检查是否有问题',
 
   'providers.differ': '各节点的身份提供方不一致：{differences:；}',
@@ -35,6 +36,8 @@ export const templates: Record<string, string> = {
   'node.silent': '{node} 无应答',
   'node.unreachable': '{node} {reason}',
   'node.some-peers': '的 gossip 端口或节点间通信端口不响应 {peers}',
+  'node.raft-port': '的 Raft 端口 {address} 不响应 {peers}，选举可能失败',
+  'node.untested': '尚未确认能连接 {peers} 的 Raft 端口',
   'node.dead-voter': '{state}，但计算多数派时仍计入该节点',
   'node.former-voter': '计算多数派时仍计入原成员 {node}',
   'node.ahead': '{node} 的日志索引为 {index}，大于主节点 {leader} 的 {leaderIndex}，其持久化数据可能不一致',

@@ -1,0 +1,162 @@
+package overview
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/singleflight"
+
+	"rollcall/api"
+	"rollcall/internal/message"
+	"rollcall/internal/panics"
+	"rollcall/internal/verdict"
+	"rollcall/server/internal/cluster/fanout"
+)
+
+const (
+	handshakeTimeout = 3 * fanout.Timeout / 2 // TCP repeats a lost first packet after one second
+	portTestTimeout  = 2 * fanout.Timeout
+)
+
+// Handshake opens a new connection to the Raft port of a node, and closes it.
+type Handshake func(ctx context.Context, node api.NodeState) error
+
+// reached tells by name whether one node could connect to the Raft ports of others. An untested port has no entry.
+type reached map[string]bool
+
+// portTester returns a function that tests the Raft ports of the named peers from this node.
+func portTester(nodes Nodes, handshake Handshake) func(context.Context, []string) (reached, error) {
+	var running singleflight.Group // a node accepts only a limited number of handshakes at once
+	return func(ctx context.Context, names []string) (reached, error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), handshakeTimeout) // other reports may share the result
+		defer cancel()
+		out := make(reached)
+		var mu sync.Mutex
+		var tests panics.WaitGroup
+		for _, n := range nodes.Nodes() {
+			if n.Self || n.RaftAddress == "" || !slices.Contains(names, n.Name) {
+				continue
+			}
+			tests.Go(func() {
+				_, err, _ := running.Do(n.Name, func() (any, error) { return nil, handshake(ctx, n) })
+				mu.Lock()
+				defer mu.Unlock()
+				out[n.Name] = err == nil
+			})
+		}
+		tests.Wait()
+		return out, nil
+	}
+}
+
+// raftPorts is the result of a test between all voters that answer.
+type raftPorts struct {
+	from  map[string]reached // by the node that has tested
+	older []string           // voters whose release has no such test
+}
+
+// testRaftPorts makes the voters connect to each other. Followers do that by themselves only in an election.
+func (r *Reporter) testRaftPorts(ctx context.Context, nodes []api.NodeState, shares []fanout.Answer[share], failures []fanout.Failure) raftPorts {
+	older := make(map[string]bool)
+	for _, s := range shares {
+		older[s.Node] = !s.Value.TestsRaft
+	}
+	for _, f := range failures {
+		older[f.Node] = errors.Is(f.Err, fanout.ErrOutdated)
+	}
+	ports := raftPorts{from: make(map[string]reached)}
+	var voters, others []string
+	for _, n := range nodes {
+		if !votes(n) {
+			others = append(others, n.Name)
+			continue
+		}
+		voters = append(voters, n.Name)
+		if older[n.Name] {
+			ports.older = append(ports.older, n.Name)
+		}
+	}
+	answers, _ := r.ports.AskExcept(ctx, portTestTimeout, voters, slices.Concat(others, ports.older))
+	for _, a := range answers {
+		ports.from[a.Node] = a.Value
+	}
+	return ports
+}
+
+func votes(n api.NodeState) bool { return n.Voter && n.Answers() }
+
+// gap is a connection between two voters that has failed or is untested.
+type gap struct {
+	from, to api.NodeState
+	failed   bool
+}
+
+// gaps leaves out the connections from older nodes, which would block every upgrade.
+func (p raftPorts) gaps(nodes []api.NodeState) (out []gap) {
+	for _, from := range nodes {
+		for _, to := range nodes {
+			works, tested := p.from[from.Name][to.Name]
+			if works || from.Name == to.Name || !votes(from) || !votes(to) || slices.Contains(p.older, from.Name) {
+				continue
+			}
+			// A node without an answer may have just stopped. Its own connections are gaps.
+			if p.from[to.Name] != nil || slices.Contains(p.older, to.Name) || !tested {
+				out = append(out, gap{from, to, tested})
+			}
+		}
+	}
+	return out
+}
+
+// warnings lists the voters that could not test their connections.
+func (p raftPorts) warnings() []api.Problem {
+	if len(p.older) == 0 {
+		return nil
+	}
+	w := warning(api.ProblemIncomplete, message.New("cluster.raft-untested", "nodes", p.older), message.New("fix.finish-upgrade"))
+	w.Count = len(p.older)
+	return []api.Problem{w}
+}
+
+// markGaps marks a node as unreachable if a connection to it has failed, and as not ready if one from it is untested.
+// It skips nodes that are starting or stopping: the cluster is not safe then anyway.
+func markGaps(nodes []api.NodeState, gaps []gap) (reasons []verdict.Reason) {
+	callers, untested := make(map[string][]string), make(map[string][]string)
+	for _, g := range gaps {
+		switch {
+		case !g.from.Ready || g.from.Draining || !g.to.Ready || g.to.Draining:
+		case g.failed:
+			callers[g.to.Name] = append(callers[g.to.Name], g.from.Name)
+		default:
+			untested[g.from.Name] = append(untested[g.from.Name], g.to.Name)
+		}
+	}
+	for k, n := range nodes {
+		if from := callers[n.Name]; len(from) > 0 && n.Unreachable == "" {
+			why := message.New("node.raft-port", "peers", from, "address", n.RaftAddress)
+			nodes[k].Unreachable = message.Text(why)
+			reasons = append(reasons, verdict.Reason{Node: n.Name, Code: api.ProblemNodeUnreachable, Message: why})
+		}
+		if to := untested[n.Name]; len(to) > 0 {
+			why := message.New("node.untested", "peers", to)
+			nodes[k].Ready, nodes[k].NotReady = false, message.Text(why)
+			reasons = append(reasons, verdict.Reason{Node: n.Name, Code: api.ProblemNodeNotReady, Message: why})
+		}
+	}
+	return reasons
+}
+
+// lostTolerance returns the fewest working voters without which the rest have no gap. One direction is not enough
+// for an election, because the node that cannot connect may have the longest log.
+func lostTolerance(gaps []gap) int {
+	k := slices.IndexFunc(gaps, func(g gap) bool { return verdict.Follows(g.from) && verdict.Follows(g.to) })
+	if k < 0 {
+		return 0
+	}
+	without := func(name string) int {
+		return lostTolerance(slices.DeleteFunc(slices.Clone(gaps), func(g gap) bool { return g.from.Name == name || g.to.Name == name }))
+	}
+	return 1 + min(without(gaps[k].from.Name), without(gaps[k].to.Name))
+}
