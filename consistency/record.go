@@ -27,6 +27,9 @@ const CollectionDataKey = "data-key"
 // DataKeyRecord names the only record of [CollectionDataKey].
 func DataKeyRecord() RecordKey { return RecordKey{Collection: CollectionDataKey, Name: "appconfig"} }
 
+// AwaitRestoreRecord names the record that exists while a cluster that has lost its data waits for a restore.
+func AwaitRestoreRecord() RecordKey { return RecordKey{Collection: "lost-data", Name: "await-restore"} }
+
 // RecordKey names a record. It is comparable.
 type RecordKey struct {
 	Collection string

@@ -30,6 +30,11 @@ type Source interface {
 	Idle(svc naming.ServiceKey)
 }
 
+// withholder is a [Source] with lists that must not be pushed yet. The engine asks again after [Config.Retry].
+type withholder interface {
+	Withholds(list *naming.ServiceInfo) bool
+}
+
 // Engine is the push engine of one node. Use [New].
 type Engine struct {
 	cfg     Config

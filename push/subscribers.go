@@ -263,6 +263,11 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 			s.mu.Unlock()
 			continue
 		}
+		if w, ok := s.engine.source.(withholder); ok && w.Withholds(info) {
+			s.mu.Unlock()
+			s.engine.schedule.after(s.engine.cfg.Retry, x, 0)
+			continue
+		}
 		seq, content := x.seq, x.view.contentOf(info, now)
 		if x.repeat && seq != 0 && s.policy.SameSeq && info.ChangedMs == x.sent.ms() {
 			x.sends++

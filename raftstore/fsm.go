@@ -24,6 +24,9 @@ type fsm struct {
 	cluster atomic.Pointer[string]
 	format  atomic.Uint32                 // the newest one among the operations that were applied
 	staged  atomic.Pointer[stagedRestore] // nil unless the last operation was a part of an incomplete restore
+
+	endingLoss atomic.Bool // listeners are being told of data that replaces lost data; see [Store.AwaitsRestore]
+
 	servers atomic.Pointer[configuration] // the last one that was applied since the start, or nil
 
 	// mu is held while an entry or a snapshot is applied, including the listeners of the table,
@@ -224,7 +227,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.table.Replace(i.datums, i.records)
+	f.replace(i)
 	f.trail.replace(i.lines)
 	f.staged.Store(nil)
 	f.requests.replace(i.requests)

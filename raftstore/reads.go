@@ -158,6 +158,7 @@ func (s *Store) awaitReady() {
 			services, instances := s.table.Counts()
 			s.log.Info("raft is ready", "index", s.fsm.index.load(), "services", services, "instances", instances)
 			return
+		case s.lostWithoutCluster(): // it has no data from before the start
 		case l.id == "" && s.hasState() && staleIn <= 0 && s.ready.Swap(readyStale) != readyStale:
 			s.log.Warn("no raft leader, serving persistent data from before the start", "index", s.fsm.index.load())
 		}

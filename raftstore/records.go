@@ -20,7 +20,8 @@ const (
 	// collectionRemoved has the nodes that the leader has removed automatically, by name. The value
 	// is the server id.
 	collectionRemoved = "removed-nodes"
-	// collectionLost has one record if the cluster was created by a node that had lost its data.
+	// collectionLost has a record without a name if the cluster was created by a node that had lost its data,
+	// and [consistency.AwaitRestoreRecord] unless release 0.4.0 created it.
 	collectionLost = "lost-data"
 )
 
@@ -175,6 +176,26 @@ func (s *Store) DataLost() bool {
 	return err == nil
 }
 
+// AwaitsRestore is [Store.DataLost], except in a cluster that release 0.4.0 has created: that one has gone on
+// serving, and its data may be all that its users want. It is true until all listeners have seen the restore.
+func (s *Store) AwaitsRestore() bool {
+	return s.lostWithoutCluster() || s.fsm.awaitsRestore() || s.fsm.endingLoss.Load()
+}
+
+// lostWithoutCluster reports whether this node has lost its data, and no record tells yet whether others have it.
+func (s *Store) lostWithoutCluster() bool { return *s.fsm.cluster.Load() == "" && s.DataLost() }
+
+func (f *fsm) awaitsRestore() bool {
+	return f.table.Record(consistency.AwaitRestoreRecord()).Version != 0
+}
+
+// replace makes an image the content of the table.
+func (f *fsm) replace(i *image) {
+	f.endingLoss.Store(f.awaitsRestore())
+	f.table.Replace(i.datums, i.records)
+	f.endingLoss.Store(false)
+}
+
 // recordLoss records in a new cluster that one of its nodes had data before. Call it before the
 // cluster id is written.
 func (s *Store) recordLoss() error {
@@ -182,5 +203,10 @@ func (s *Store) recordLoss() error {
 	if *s.fsm.cluster.Load() != "" || !lost {
 		return nil
 	}
-	return s.submitUpdate(consistency.Update{RecordKey: consistency.RecordKey{Collection: collectionLost}, Value: []byte(s.clusterID())})
+	for _, k := range []consistency.RecordKey{{Collection: collectionLost}, consistency.AwaitRestoreRecord()} {
+		if err := s.submitUpdate(consistency.Update{RecordKey: k, Value: []byte(s.clusterID())}); err != nil {
+			return err
+		}
+	}
+	return nil
 }

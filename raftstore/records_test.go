@@ -105,6 +105,7 @@ func TestDataLost_OnlyIfNoLeaderHasTheData(t *testing.T) {
 		for _, n := range c.running() {
 			c.eventually(func() bool { return n.WaitConsistent(t.Context()) == nil }, n.name)
 			require.Equal(t, want, n.DataLost(), n.name)
+			require.Equal(t, want, n.AwaitsRestore(), n.name)
 		}
 	}
 	requireLost(false)

@@ -198,7 +198,7 @@ func (f *fsm) restore(part *restorePart, v consistency.Version) error {
 		return nil
 	}
 	faultPoint("replacing")
-	f.table.Replace(staged.content.datums, staged.content.records)
+	f.replace(&staged.content)
 	f.restoreAudit(staged.content.lines, v)
 	faultPoint("replaced")
 	return nil

@@ -37,6 +37,8 @@ type Config struct {
 	Node    string `koanf:"node" kind:"text" doc:"name of this node, unique in the cluster; empty: the host name"`
 	DataDir string `koanf:"data-dir" kind:"path" doc:"directory for persistent data, created if it does not exist"`
 
+	AwaitRestore bool `koanf:"await-restore" doc:"treat an empty data directory as lost data: a new cluster serves no logins, configurations or empty lists until rollcall snapshot restore; no effect if this node or its cluster has data"`
+
 	Bind      string `koanf:"bind" kind:"text" doc:"IP address to listen on"`
 	Advertise string `koanf:"advertise" kind:"text" doc:"IP address of this node for clients and other nodes; empty: bind, or the first address of the host"`
 	Port      int    `koanf:"port" doc:"port for HTTP and UDP; the defaults of the other ports depend on it"`

@@ -33,13 +33,14 @@ func convertFolder(cfg Config, log *slog.Logger) error {
 }
 
 // markLostData marks the store and logs a warning if a node has run on the data folder, and its persistent
-// data is gone. That is the repair of a damaged log, or a volume that is not mounted.
+// data is gone. That is the repair of a damaged log, or a volume that is not mounted. Only the operator can tell
+// the loss of the whole folder from a first start.
 func markLostData(cfg Config, log *slog.Logger) error {
 	dir := filepath.Join(cfg.DataDir, "raft")
-	if entries, _ := os.ReadDir(dir); len(entries) > 0 || !exists(cfg.bootFile()) {
+	if entries, _ := os.ReadDir(dir); len(entries) > 0 || !exists(cfg.bootFile()) && !cfg.AwaitRestore {
 		return nil
 	}
-	next := "the node starts empty and without users: restore a backup with `rollcall snapshot restore`, or stop it and put the directory back"
+	next := "clients get 503: restore a backup with `rollcall snapshot restore`, or stop the node and put the directory back"
 	if cfg.clustered() {
 		next = "the leader sends the data. If a majority of the nodes has lost it, see docs/operate/backup.md#recover-from-a-lost-majority"
 	}

@@ -86,6 +86,7 @@ func (n *Node) newGuard(u *useCases) (err error) {
 		return err
 	}
 	settings := n.cfg.access(token, u.auditLog, notes.Add)
+	settings.AwaitsRestore = n.persistent.AwaitsRestore
 	settings.Providers, err = n.newProviders()
 	if err != nil {
 		return err

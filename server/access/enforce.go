@@ -27,6 +27,9 @@ func (a Attempt) about() string {
 // observes: then the request must be served.
 func (g *Guard) Refuse(c *Caller, a Attempt) error {
 	why := c.rights().why
+	if g.AwaitsRestore() {
+		why = errLost
+	}
 	reason := "no permission"
 	if !why.Known {
 		reason = "no login"

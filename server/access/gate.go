@@ -111,6 +111,9 @@ func (g *Gate[B]) Serve(ctx context.Context, r Request, handler func(context.Con
 			return err
 		}
 	}
+	if (r.Permission == ReadConfig || r.Permission == WriteConfig) && g.guard.AwaitsRestore() {
+		return errLost
+	}
 	if r.Permission == ReadService && !r.WithoutLists {
 		if err := p.RequireLists(); err != nil {
 			return err
@@ -181,7 +184,15 @@ func (p *Pass[B]) Require(permission Permission, k naming.ServiceKey) error {
 
 // RequireLists returns an error that is [ErrStarting] while lists are incomplete. The gate calls it for
 // ReadService; a handler with another permission calls it before it shows instances.
-func (p *Pass[B]) RequireLists() error { return starting(p.node.ListsReady()) }
+// While the node awaits a restore, it refuses a request unless that names a service with instances.
+func (p *Pass[B]) RequireLists() error {
+	if p.guard.AwaitsRestore() {
+		if st, _ := p.guard.router.Stat(p.request.Describe().Service); st.Instances == 0 {
+			return errLost
+		}
+	}
+	return starting(p.node.ListsReady())
+}
 
 // Visible returns the filter for the services that a list may show to the caller; nil: all.
 func (p *Pass[B]) Visible() func(naming.ServiceKey) bool { return p.guard.Visible(p.Caller()) }

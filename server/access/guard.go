@@ -44,6 +44,8 @@ type Config struct {
 	ObserveClients bool
 	// Providers vouch for callers that are no local users; nil: there are none.
 	Providers *provider.Set
+	// AwaitsRestore reports whether the persistent data is lost; nil: never. See [Guard.AwaitsRestore].
+	AwaitsRestore func() bool
 }
 
 // ParsePrefixes reads address ranges that are separated by commas.
@@ -204,8 +206,19 @@ func (g *Guard) identify(ctx context.Context, c Credentials) *Caller {
 	case c.Username != "":
 		return g.byPassword(ctx, c.Username, c.Password, c.From, false)
 	}
-	return g.nameless[g.originOf(c)]
+	o := g.originOf(c)
+	if g.AwaitsRestore() { // there may have been users
+		if g.cfg.Anonymous == AnonymousAuto {
+			return g.refused(errLost)
+		}
+		o.local = false
+	}
+	return g.nameless[o]
 }
+
+// AwaitsRestore reports whether users and roles are unknown, because the persistent data is lost. Nobody can
+// log in then, no permission follows from the absence of users, and every refusal has [ReasonLost].
+func (g *Guard) AwaitsRestore() bool { return g.cfg.AwaitsRestore != nil && g.cfg.AwaitsRestore() }
 
 // proxied reports whether a request has certainly passed a proxy.
 func (c Credentials) proxied() bool { return c.Proxied || c.Via == Forwarded || c.Via == Disputed }
@@ -283,6 +296,9 @@ func (g *Guard) forgetLogins() {
 
 // byPassword asks a directory only about a name that no local user has. With fresh, it asks even if it knows the password.
 func (g *Guard) byPassword(ctx context.Context, name, password, from string, fresh bool) *Caller {
+	if g.AwaitsRestore() { // the attempt must not count as a guess
+		return g.refused(errLost)
+	}
 	if g.providers.Recognizes(password) { // the token has the name
 		return g.byToken(ctx, password, from)
 	}

@@ -15,6 +15,7 @@ const (
 	ReasonRights                      // missing permission
 	ReasonUnbound                     // an identity of a provider has no role
 	ReasonProvider                    // invalid token or callback of a provider; with Busy, the provider is unavailable
+	ReasonLost                        // the answer depends on data that is lost; always with Busy
 )
 
 // RefusedError is returned for a caller that may not make a request.
@@ -51,6 +52,9 @@ var (
 	errUnidentified = &RefusedError{Reason: ReasonAddress, Text: "This connection comes from an address in --trusted-proxies, " +
 		"and names no client by the PROXY protocol, which --proxy-protocol requires: turn it on in the proxy, or connect from another address"}
 	errOperator = &RefusedError{Reason: ReasonAddress, Text: "The file operator-token is not valid through a proxy: call the node directly, or log in"}
+
+	errLost = &RefusedError{Reason: ReasonLost, Busy: true, Text: "this node has lost its data and waits for a restore: " +
+		"run `rollcall status --data-dir DIR` on its machine, or see docs/operate/failures.md#lost-data"}
 
 	errWorkloadExpired = &RefusedError{Reason: ReasonExpired, Text: "the token has expired: get a new one from its issuer"}
 	errProviderDown    = &RefusedError{Reason: ReasonProvider, Busy: true, Text: "the identity provider is unavailable: try again. The log of the node has the cause"}

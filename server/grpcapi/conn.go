@@ -43,6 +43,8 @@ type conn struct {
 	stranger  stranger
 	reader    atomic.Pointer[access.Caller] // who subscribes
 
+	refusedByLoss sync.Once // see resetAfterRestore
+
 	inspect    sync.Once // sets showsProxy; see [conn.proxied]
 	showsProxy bool
 

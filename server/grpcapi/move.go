@@ -62,6 +62,21 @@ func (s *Server) Move(n int, to func() (ip string, port int)) int {
 	return asked
 }
 
+// resetAfterRestore asks the client to reconnect once the node has its data again. Some SDKs repeat a refused
+// registration or subscription only on a new connection.
+func (c *conn) resetAfterRestore() {
+	c.mu.Lock()
+	closed := c.closed
+	c.mu.Unlock()
+	switch {
+	case closed:
+	case c.server.guard.AwaitsRestore():
+		time.AfterFunc(time.Second, c.resetAfterRestore)
+	default:
+		c.reset("", 0, true)
+	}
+}
+
 // Expel closes the connections of clients that were asked to move at least that long ago
 // and are still connected, since some SDKs ignore the request. It returns their number.
 func (s *Server) Expel(ago time.Duration) int {

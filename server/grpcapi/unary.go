@@ -192,7 +192,15 @@ func (c *call) deny(svc naming.ServiceKey) *wire.Payload {
 	return nil
 }
 
-func (c *call) denied(err error) *wire.Payload { return wire.Denied(c.answer, nacos.Text(err)) }
+func (c *call) denied(err error) *wire.Payload {
+	if why, _ := access.Refused(err); why == nil || why.Reason != access.ReasonLost {
+		return wire.Denied(c.answer, nacos.Text(err))
+	}
+	if c.permission == access.Publish || c.payload.Type == wire.TypeSubscribeService {
+		c.refusedByLoss.Do(c.resetAfterRestore)
+	}
+	return wire.Starting(wire.TypeError, nil)
+}
 
 // attempt describes a refused push.
 func (c *conn) attempt(p access.Permission, svc naming.ServiceKey) access.Attempt {

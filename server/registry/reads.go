@@ -20,7 +20,11 @@ func (r *Registry) List(svc naming.ServiceKey, f naming.Filter, age time.Duratio
 	if err := r.ListsReady(); err != nil {
 		return nil, err
 	}
-	return r.views.get(svc, f, age), nil
+	list := r.views.get(svc, f, age)
+	if r.Withholds(list) {
+		return nil, errListUnknown
+	}
+	return list, nil
 }
 
 // Service returns a service with everything that is stored about it.

@@ -70,6 +70,7 @@ type Registry struct {
 	verdicts    recentVerdicts
 	started     time.Time
 	returning   atomic.Bool               // see ListsReady
+	withholdFor atomic.Int64              // nanoseconds after started; see Withholds
 	readyAt     time.Time                 // Ready returned nil; only awaitClients uses it
 	ids         atomic.Uint64             // of the snowflake generator
 	timesWarned atomic.Pointer[time.Time] // see warnOfTimes
@@ -139,8 +140,11 @@ func (r *Registry) Listen(fn func(naming.ServiceKey)) { r.listeners = append(r.l
 // changed is called by the stores after each change.
 func (r *Registry) changed(c consistency.ServiceChanged) {
 	if c.Service == (naming.ServiceKey{}) {
-		if c.Collection == CollectionSwitches {
+		switch c.Collection {
+		case CollectionSwitches:
 			r.loadSwitches()
+		case consistency.AwaitRestoreRecord().Collection:
+			r.lossChanged()
 		}
 		return
 	}

@@ -14,3 +14,10 @@ lose_majority() {
   stop n3 KILL
   rm -r data-2 data-3
 }
+
+# new_cluster: starts n1 to n3, which wait for a restore.
+new_cluster() {
+  local n
+  for n in 1 2 3; do member $n --bootstrap-expect 3 --await-restore; done
+  ready 127.0.0.{1,2,3}
+}

@@ -13,7 +13,8 @@ import (
 
 func instanceRoutes() []route {
 	return []route{
-		call("GET", "instances", access.ReadService, "The instances of a service, or of an address in all services, with their overrides and the causes of their health", listInstances),
+		call("GET", "instances", access.ReadService, "The instances of a service, or of an address in all services, with their overrides and the causes of their health",
+			listInstances, withoutLists),
 		call("POST", "instances", access.Publish, "Register an instance; the answer shows an override that hides its values", registerInstance),
 		call("PATCH", "instances", access.WriteService, "Change weight, enabled, single metadata keys, expiry or health of instances", changeInstances),
 		call("DELETE", "instances", access.WriteService, "Deregister instances of any kind; a living client may register them again", deregisterInstances),
@@ -24,6 +25,9 @@ func instanceRoutes() []route {
 }
 
 func listInstances(q *request, query api.InstanceQuery, _ none) (list api.List[api.Instance], err error) {
+	if err := q.RequireLists(); err != nil { // only now is the service known
+		return list, err
+	}
 	svc, err := q.serviceScope(query.ServiceName, query.Address)
 	if err != nil {
 		return list, err

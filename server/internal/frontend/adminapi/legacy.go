@@ -172,8 +172,11 @@ func serviceKeyOf(namespace, group, service string) naming.ServiceKey {
 	return k
 }
 
-// serviceKey returns the service that the gate reports for a refused request.
+// serviceKey returns the service that the parameters name, for the gate.
 func (q *request) serviceKey() naming.ServiceKey {
+	if name := q.Params["service"]; name != "" && q.Params["serviceName"] == "" {
+		return serviceKeyOf(q.Params["namespace"], q.Params["group"], name)
+	}
 	return serviceKeyOf(q.Params["namespaceId"], q.Params["groupName"], q.Params["serviceName"])
 }
 

@@ -32,6 +32,9 @@ func readyz(q *request, _ none) (plainText, error) {
 	if q.Backend.Registry.ListsReady() != nil {
 		_, _ = text.WriteString("warning: lists are not shown until clients had time to register again after a crash\n")
 	}
+	if q.Backend.Accounts.AwaitsRestore() {
+		_, _ = text.WriteString("warning: the data is lost: logins, configurations and empty lists are refused until a restore\n")
+	}
 	for _, n := range q.Backend.Operator.Nodes() {
 		if n.Self {
 			for _, fault := range n.Faults() {

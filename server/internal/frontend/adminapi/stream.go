@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"net/http"
 	"net/url"
 	"reflect"
@@ -129,7 +130,8 @@ func topicService(key, namespace string) (naming.ServiceKey, error) {
 // check returns an error unless the caller may read all topics now.
 func (s *stream) check() (err error) {
 	for svc := range s.Named {
-		err = cmp.Or(err, s.Require(access.ReadService, svc), s.RequireLists())
+		_, unknown := s.Backend.Registry.List(svc, s.filter, math.MaxInt64)
+		err = cmp.Or(err, s.Require(access.ReadService, svc), unknown)
 	}
 	if s.Services {
 		err = cmp.Or(err, s.Require(access.ReadService, naming.ServiceKey{Namespace: s.Namespace}))

@@ -113,12 +113,18 @@ func (s *Server) answerForService(m *dns.Msg, path string, size int) {
 	if len(services) > 1 {
 		services = slices.DeleteFunc(services, func(k naming.ServiceKey) bool { return !s.registry.Populated(k) })
 	}
+	list := new(naming.ServiceInfo)
+	if len(services) == 1 {
+		list = s.registry.ServiceInfo(services[0], naming.Filter{})
+	}
 	switch {
 	case len(services) > 1:
 		fail(m, dns.ExtendedErrorCodeOther, "several services have this name: see the log of the node")
+	case len(services) == 0 && exists:
+	case s.registry.Withholds(list):
+		fail(m, dns.ExtendedErrorCodeNotReady, "this node has lost its data and may lack services")
 	case len(services) == 1:
-		s.addInstances(m, s.registry.ServiceInfo(services[0], naming.Filter{}), size)
-	case exists:
+		s.addInstances(m, list, size)
 	case !s.hasLeader():
 		fail(m, dns.ExtendedErrorCodeNotReady, "this node has no leader and may lack services")
 	default:

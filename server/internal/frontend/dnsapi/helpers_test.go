@@ -55,6 +55,8 @@ func (f *fixture) ListsReady() error {
 	return f.returning
 }
 
+func (*fixture) Withholds(*naming.ServiceInfo) bool { return false }
+
 func (f *fixture) setReadiness(starting, returning error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

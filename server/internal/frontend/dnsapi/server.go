@@ -35,6 +35,7 @@ type Registry interface {
 	Populated(svc naming.ServiceKey) bool
 	Service(svc naming.ServiceKey) (naming.Service, bool)
 	ServiceInfo(svc naming.ServiceKey, f naming.Filter) *naming.ServiceInfo
+	Withholds(list *naming.ServiceInfo) bool
 }
 
 // Server answers DNS questions over UDP and TCP. Use [New].
