@@ -28,11 +28,15 @@ const (
 	sdkPollPenalty   = 2 * time.Second // after a failed long poll, at most
 )
 
-// observationLag is how much later than a node the test may notice that a connection began or ended.
-const observationLag = time.Second
+// How long a node certainly remembers a client.
+const (
+	connectionLease = 24 * time.Hour           // longer than the test
+	queryLease      = sdkQueryInterval * 6 / 5 // after a query
+	pollLease       = sdkPollTime / 2          // after it has answered a long poll with a change
+)
 
 // witness is a client of one service or configuration. It behaves like an SDK, and records what it holds
-// and when it had no connection.
+// and when a node certainly knew it.
 type witness struct {
 	kind, ip, subject string
 	nodes             []*Node
@@ -48,32 +52,24 @@ type testimony struct {
 	held   []int // the ports of the instances in traffic, or the version of the content
 	since  time.Time
 	node   *Node
-	leaves absence // begins with the end of its connection or UDP subscription; zero while that is open-ended
-	left   absence // the previous one, which has ended
+	visits []visit
 	log    []string
 }
 
-// absence is a time in which a client has no connection.
-type absence struct {
-	node     *Node // that it has left
+// visit is a time in which a node knows a client, unless the node fails.
+type visit struct {
+	node     *Node
+	asked    time.Time // when the client sent the request whose answer began it
 	from, to time.Time
 	timedOut bool // the client has given up a call
-}
-
-// absenceAt returns the absence that may have lasted until a command ended.
-func (s *testimony) absenceAt(ended time.Time) absence {
-	if ended.Sub(s.left.to) < observationLag { // it returned while the command was exiting
-		return s.left
-	}
-	a := s.leaves
-	a.to = ended
-	return a
 }
 
 func (w *witness) testify() testimony {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.state
+	s := w.state
+	s.visits = slices.Clone(s.visits)
+	return s
 }
 
 func (w *witness) noteLocked(format string, args ...any) {
@@ -82,31 +78,26 @@ func (w *witness) noteLocked(format string, args ...any) {
 	w.state.log = append(slices.Clone(w.state.log[max(0, len(w.state.log)-kept):]), line)
 }
 
-// connected records a connection to a node. A lease of 0 has no end.
-func (w *witness) connected(node *Node, lease time.Duration) {
+// connected records that a node has answered a request, and knows the client for the time of a lease.
+func (w *witness) connected(node *Node, asked time.Time, lease time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s, now := &w.state, time.Now()
-	if !s.leaves.from.IsZero() && now.Sub(s.leaves.from) > observationLag {
-		s.left = s.leaves
-		s.left.to = now
-	}
-	s.node, s.leaves = node, absence{}
-	if lease > 0 {
-		s.leaves = absence{node: node, from: now.Add(lease)}
-	}
+	s.node, s.visits = node, append(s.visits, visit{node: node, asked: asked, from: now, to: now.Add(lease)})
 	w.noteLocked("is at %s", node.name)
 }
 
-// disconnected records that the client has no connection to a node any more, if it had one.
-func (w *witness) disconnected(node *Node, cause any) {
+// disconnected ends the visits to a node. Call it before closing a connection.
+func (w *witness) disconnected(node *Node, cause error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if s, now := &w.state, time.Now(); s.node == node && (s.leaves.from.IsZero() || s.leaves.from.After(now)) {
-		err, _ := cause.(error)
-		s.leaves = absence{node: node, from: now, timedOut: status.Code(err) == codes.DeadlineExceeded}
-		w.noteLocked("left %s: %v", node.name, cause)
+	now := time.Now()
+	for k := range w.state.visits {
+		if v := &w.state.visits[k]; v.node == node && v.to.After(now) {
+			v.to, v.timedOut = now, status.Code(cause) == codes.DeadlineExceeded
+		}
 	}
+	w.noteLocked("left %s: %v", node.name, cause)
 }
 
 // freeze stops the client like SIGSTOP: its sockets stay open, and it stores and answers nothing.
@@ -147,8 +138,9 @@ func sleepUnlessDone(ctx context.Context, d time.Duration) {
 }
 
 // store replaces what the client holds. Like the SDKs it ignores a list that is older than its own.
+// It is slow, which exposes a node that takes its own answer for a confirmation.
 func (w *witness) store(ctx context.Context, held []int, refTime int64) {
-	w.sleep(ctx, 0)
+	w.sleep(ctx, rand.N(300*time.Millisecond))
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if refTime < w.refTime {
@@ -218,6 +210,7 @@ func (w *witness) subscribeOverGRPC(ctx context.Context, node *Node) {
 	}
 	subscribe := func(c *Conn, node *Node) error {
 		var a answer
+		asked := time.Now()
 		err := c.ask("SubscribeServiceRequest", Service{Name: w.subject}.fields().With(Fields{"clusters": "", "subscribe": true}), &a)
 		if err != nil {
 			return err
@@ -225,7 +218,7 @@ func (w *witness) subscribeOverGRPC(ctx context.Context, node *Node) {
 		if a.ServiceInfo == nil {
 			return fmt.Errorf("subscribe: error code %d", a.ErrorCode)
 		}
-		w.connected(node, 0)
+		w.connected(node, asked, connectionLease)
 		w.storeList(ctx, *a.ServiceInfo)
 		return nil
 	}
@@ -249,6 +242,7 @@ func (w *witness) listenOverGRPC(ctx context.Context, node *Node) {
 				ChangedConfigs []Fields
 				Content        string
 			}
+			asked := time.Now()
 			request := Fields{"listen": true, "configListenContexts": []Fields{name.With(Fields{"md5": w.checksum()})}}
 			if err := c.ask("ConfigBatchListenRequest", request, &a); err != nil {
 				return err
@@ -256,7 +250,7 @@ func (w *witness) listenOverGRPC(ctx context.Context, node *Node) {
 			if a.ErrorCode != 0 {
 				return fmt.Errorf("listen: error code %d", a.ErrorCode)
 			}
-			w.connected(node, 0)
+			w.connected(node, asked, connectionLease)
 			if len(a.ChangedConfigs) == 0 {
 				break
 			}
@@ -343,12 +337,13 @@ func (w *witness) subscribeOverUDP(ctx context.Context, node *Node, socket *net.
 	query := Params{"serviceName": w.subject, "clientIP": w.ip, "udpPort": port}
 	for delay := time.Duration(0); w.sleep(ctx, delay); node = w.nodes[rand.IntN(len(w.nodes))] {
 		var list witnessedList
+		asked := time.Now()
 		body, err := w.request(ctx, sdkCall, http.MethodGet, node, v1List, query)
 		if err != nil || json.Unmarshal([]byte(body), &list) != nil {
 			delay = 50 * time.Millisecond
 			continue
 		}
-		w.connected(node, sdkQueryInterval)
+		w.connected(node, asked, queryLease-time.Since(asked))
 		w.storeList(ctx, list)
 		delay = sdkQueryInterval
 	}
@@ -383,10 +378,11 @@ func (w *witness) receive(ctx context.Context, socket *net.UDPConn) {
 func (w *witness) longPoll(ctx context.Context, node *Node) {
 	for delay := time.Duration(0); w.sleep(ctx, delay); {
 		poll := Params{"Listening-Configs": w.subject + "\x02DEFAULT_GROUP\x02" + w.checksum() + "\x01"}
-		w.connected(node, 0)
+		asked := time.Now()
 		changed, err := w.request(ctx, sdkPollTime*3/2, http.MethodPost, node, "/nacos/v1/cs/configs/listener", poll)
-		w.disconnected(node, fmt.Sprintf("answer %q, error %v", changed, err))
-		if err == nil && strings.TrimSpace(changed) != "" && w.sleep(ctx, 0) {
+		if err == nil && strings.TrimSpace(changed) != "" {
+			w.connected(node, asked, pollLease)
+			w.sleep(ctx, 0)
 			var content string
 			name := Params{"dataId": w.subject, "group": "DEFAULT_GROUP"}
 			if content, err = w.request(ctx, sdkCall, http.MethodGet, node, "/nacos/v1/cs/configs", name); err == nil {
@@ -395,6 +391,7 @@ func (w *witness) longPoll(ctx context.Context, node *Node) {
 		}
 		delay = 0
 		if err != nil {
+			w.disconnected(node, err)
 			node, delay = w.other(node), rand.N(sdkPollPenalty)
 		}
 	}

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -22,13 +23,19 @@ const (
 	claimClock = "15:04:05.000"
 	// claimedIP is the address of all instances. Claim number n of a service drains port n.
 	claimedIP = "127.1.0.1"
-	// drainable is the number of instances that a service has for its claims.
-	drainable = 150
 )
+
+// drainable returns the number of instances that a service has for its claims.
+func drainable() int {
+	if fullSize() {
+		return 150
+	}
+	return 40
+}
 
 // claimSubject is a service or a configuration, with its clients. Its claims are numbered, and made one at a time.
 type claimSubject struct {
-	command   string // drain, set, apply or status
+	command   string // drain, set, apply, gray or status
 	name      string
 	dir       string // has the file of a configuration
 	witnesses []*witness
@@ -38,7 +45,7 @@ type claimSubject struct {
 	last      atomic.Value // the text of the last claim
 }
 
-func (s *claimSubject) isConfig() bool { return s.command == "set" || s.command == "apply" }
+func (s *claimSubject) isConfig() bool { return s.command != "drain" && s.command != "status" }
 
 // outdated reports whether a client holds what the present claim says that nobody holds.
 func (s *claimSubject) outdated(held []int) bool {
@@ -52,6 +59,14 @@ func (s *claimSubject) instance(port int) Params {
 	return Service{Name: s.name}.at(claimedIP, port).With(Params{"ephemeral": "false"})
 }
 
+func writeInstance(node *Node, method string, p Params) error {
+	r, err := node.TryRaw(method, v1Instance, p.encode(), "")
+	if err == nil && r.Status != http.StatusOK {
+		err = fmt.Errorf("%s %v: status %d", method, p, r.Status)
+	}
+	return err
+}
+
 // addSubject creates a subject with two clients at each node, and waits until they hold it.
 func (c *claimChecker) addSubject(t *testing.T, command string) *claimSubject {
 	t.Helper()
@@ -61,16 +76,16 @@ func (c *claimChecker) addSubject(t *testing.T, command string) *claimSubject {
 	want := []int{0}
 	if s.isConfig() {
 		s.name += ".yaml"
-		c.Nodes[0].RequireTool(t, "appconfig", "set", s.name, s.writeFile(t))
+		prepareClaims(t, c.Nodes[0], "appconfig", "set", s.name, s.writeFile(t))
 	} else {
-		want = []int{drainable + 1} // is never drained by a claim
-		for port := drainable; port > 0 && command == "drain"; port-- {
+		want = []int{drainable() + 1} // is never drained by a claim
+		for port := drainable(); port > 0 && command == "drain"; port-- {
 			want = slices.Insert(want, 0, port)
 		}
-		createService(t, c.Nodes[0], Service{Name: s.name}, Params{"ephemeral": "false"})
-		c.Nodes[0].RequireTool(t, "checks", "set", s.name, "--type", "none")
+		prepareClaims(t, c.Nodes[0], "service", "set", s.name, "--create", "--kind", "persistent")
+		prepareClaims(t, c.Nodes[0], "checks", "set", s.name, "--type", "none")
 		for _, port := range want {
-			register(t, c.Nodes[0], s.instance(port))
+			awaitClaims(t, func() error { return writeInstance(c.Nodes[0], http.MethodPost, s.instance(port)) })
 		}
 	}
 	for _, node := range c.Nodes {
@@ -85,7 +100,7 @@ func (c *claimChecker) addSubject(t *testing.T, command string) *claimSubject {
 		c.clients.Go(func() { overGRPC.subscribeOverGRPC(t.Context(), node) })
 		c.clients.Go(func() { overHTTP.subscribeOverUDP(t.Context(), node, socket) })
 	}
-	eventually(t, claimPatience, func() error {
+	awaitClaims(t, func() error {
 		for _, w := range s.witnesses {
 			if got := w.testify(); !slices.Equal(got.held, want) {
 				return fmt.Errorf("%s client of %s holds %v: %q", w.kind, s.name, got.held, got.log)
@@ -118,21 +133,38 @@ func (s *claimSubject) writeFile(t *testing.T) string {
 type claim struct {
 	began, ended time.Time
 	code         int
+	output       string
 	text         string // for a report: command, times and output
 }
 
-// ask runs a command at any running node, also a frozen or partitioned one.
-func (c *claimChecker) ask(t *testing.T, s *claimSubject, args ...string) claim {
-	t.Helper()
+func (c claim) err() error {
+	if c.code != 0 {
+		return errors.New(c.text)
+	}
+	return nil
+}
+
+// anyNode returns a running node, which may be frozen or partitioned.
+func (c *claimChecker) anyNode(s *claimSubject) *Node {
 	running := c.Running()
-	node := running[int(s.random.Uint32())%len(running)]
+	return running[int(s.random.Uint32())%len(running)]
+}
+
+func (s *claimSubject) ask(t *testing.T, node *Node, args ...string) claim {
+	t.Helper()
+	result := runClaim(t, node, args...)
+	s.last.Store(result.text)
+	return result
+}
+
+func runClaim(t *testing.T, node *Node, args ...string) claim {
+	t.Helper()
 	began := time.Now()
 	stdout, stderr, code := node.Tool(t, args...)
 	ended := time.Now()
 	text := fmt.Sprintf("`%s` at %s, from %s to %s, exit code %d:\n%s%s",
 		strings.Join(args, " "), node.name, began.Format(claimClock), ended.Format(claimClock), code, stdout, stderr)
-	s.last.Store(text)
-	return claim{began, ended, code, text}
+	return claim{began, ended, code, stdout + stderr, text}
 }
 
 // claimChange makes the present change of a subject with --wait, and verifies a success against its clients.
@@ -142,10 +174,12 @@ func (c *claimChecker) claimChange(t *testing.T, s *claimSubject, wait time.Dura
 	switch s.command {
 	case "set":
 		args = []string{"appconfig", "set", s.name, s.writeFile(t)}
+	case "gray":
+		args = []string{"appconfig", "gray", "set", s.name, s.writeFile(t), "--address", c.network.address(0) + "/24"}
 	case "apply":
 		args = []string{"appconfig", "apply", filepath.Dir(s.writeFile(t))}
 	}
-	result := c.ask(t, s, append(args, "--wait="+wait.String())...)
+	result := s.ask(t, c.anyNode(s), append(args, "--wait="+wait.String())...)
 	if result.code != 0 {
 		c.count(s.command + " incomplete")
 		return result
@@ -155,7 +189,7 @@ func (c *claimChecker) claimChange(t *testing.T, s *claimSubject, wait time.Dura
 		got := w.testify()
 		switch {
 		case !s.outdated(got.held):
-		case c.excused(got.absenceAt(result.ended), result.began):
+		case !c.covers(result, got.visits):
 			excused = true
 		default:
 			evidence += fmt.Sprintf("%s client %s has held the outdated state since %s:\n  %s\n",
@@ -163,7 +197,7 @@ func (c *claimChecker) claimChange(t *testing.T, s *claimSubject, wait time.Dura
 		}
 	}
 	if excused && evidence == "" {
-		c.count("excused: a client was without a connection")
+		c.count("excused: a client may have had no connection")
 	}
 	c.judge(t, s, result, evidence)
 	return result
@@ -171,10 +205,10 @@ func (c *claimChecker) claimChange(t *testing.T, s *claimSubject, wait time.Dura
 
 // claimStatus runs status, and verifies a success against the partitions. During an outage of the
 // subject it also verifies it against the clients.
-func (c *claimChecker) claimStatus(t *testing.T, s *claimSubject, outage bool) claim {
+func (c *claimChecker) claimStatus(t *testing.T, s *claimSubject, node *Node, outage bool) claim {
 	t.Helper()
 	partitioned, empty := c.partitioned.Load(), outage && s.allEmpty()
-	result := c.ask(t, s, "status")
+	result := s.ask(t, node, "status")
 	evidence := ""
 	if partitioned != nil && partitioned == c.partitioned.Load() {
 		c.count("status during a partition")
@@ -222,19 +256,19 @@ func outageCauses() []outageCause {
 // for the clients to learn that.
 func (c *claimChecker) claimOutage(t *testing.T, s *claimSubject, cause outageCause, wait time.Duration) {
 	t.Helper()
-	write := func(method string, p Params) bool {
-		running := c.Running()
-		r, err := running[rand.IntN(len(running))].TryRaw(method, v1Instance, s.instance(drainable+1).With(p).encode(), "")
-		return err == nil && r.Status == http.StatusOK
+	write := func(node *Node, method string, p Params) bool {
+		return writeInstance(node, method, s.instance(drainable()+1).With(p)) == nil
 	}
-	if write(cause.method, cause.params) {
+	node := c.anyNode(s) // another one may not have the write yet
+	if write(node, cause.method, cause.params) {
 		for end := time.Now().Add(wait); !s.allEmpty() && time.Now().Before(end); {
 			pause(t, 20*time.Millisecond)
 		}
-		c.claimStatus(t, s, true)
+		c.claimStatus(t, s, node, true)
 	}
 	for end := time.Now().Add(claimPatience); t.Context().Err() == nil && time.Now().Before(end); pause(t, 200*time.Millisecond) {
-		if write(http.MethodPost, nil) && write(http.MethodPut, Params{"enabled": "true", "weight": "1"}) {
+		node = c.anyNode(s)
+		if write(node, http.MethodPost, nil) && write(node, http.MethodPut, Params{"enabled": "true", "weight": "1"}) {
 			return
 		}
 	}
@@ -249,41 +283,36 @@ func (c *claimChecker) keepClaiming(ctx context.Context, t *testing.T, s *claimS
 		switch {
 		case s.command != "status":
 			if !failed || !repeat {
-				s.number = min(s.number+1, drainable)
+				s.number = min(s.number+1, drainable())
 			}
 			failed = c.claimChange(t, s, waits[choice]).code != 0
 		case choice == 0:
 			causes := outageCauses()
 			c.claimOutage(t, s, causes[s.random.IntN(len(causes))], time.Second)
 		default:
-			c.claimStatus(t, s, false)
+			c.claimStatus(t, s, c.anyNode(s), false)
 		}
 	}
 }
 
-// requireSuccess makes the claims of a cluster without faults, and reports whether they succeeded.
-func (c *claimChecker) requireSuccess(t *testing.T, s *claimSubject) bool {
+// claimWithoutFault makes the claims of a cluster without faults, and returns the last one that must succeed.
+func (c *claimChecker) claimWithoutFault(t *testing.T, s *claimSubject) (result claim) {
 	t.Helper()
-	var result claim
-	if s.command == "status" {
-		for _, cause := range outageCauses() {
-			result = c.awaitStatus(t, s) // so that the outage is the only problem
-			c.claimOutage(t, s, cause, claimPatience)
-		}
-	} else {
-		s.number = min(s.number+1, drainable)
-		result = c.claimChange(t, s, claimPatience)
+	if s.command != "status" {
+		s.number = min(s.number+1, drainable())
+		return c.claimChange(t, s, claimPatience)
 	}
-	if result.code != 0 {
-		t.Errorf("failure without a fault, with seed %d: %s", c.seed, result.text)
+	for _, cause := range outageCauses() {
+		result = c.awaitStatus(t, s) // so that the outage is the only problem
+		c.claimOutage(t, s, cause, claimPatience)
 	}
-	return result.code == 0
+	return result
 }
 
 func (c *claimChecker) awaitStatus(t *testing.T, s *claimSubject) claim {
 	t.Helper()
 	for end := time.Now().Add(claimPatience); ; pause(t, 500*time.Millisecond) {
-		if result := c.claimStatus(t, s, false); result.code == 0 || time.Now().After(end) {
+		if result := c.claimStatus(t, s, c.anyNode(s), false); result.code == 0 || time.Now().After(end) {
 			return result
 		}
 	}

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -10,8 +11,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/stretchr/testify/require"
 )
 
 // claimPatience bounds what must happen in a cluster without faults.
@@ -40,7 +39,8 @@ type claimChecker struct {
 type clientLoss struct {
 	node     *Node
 	from, to time.Time // to is zero while it lasts
-	grace    time.Duration
+	graceEnd time.Time
+	forgets  bool // the process ends
 }
 
 // The times of docs/use/drain.md.
@@ -50,10 +50,10 @@ const (
 )
 
 // loseClients records the beginning of such a fault.
-func (c *claimChecker) loseClients(node *Node, grace time.Duration) (end func()) {
+func (c *claimChecker) loseClients(node *Node, grace time.Duration, forgets bool) (end func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	l := &clientLoss{node: node, from: time.Now(), grace: grace}
+	l := &clientLoss{node: node, from: time.Now(), graceEnd: time.Now().Add(grace), forgets: forgets}
 	c.losses = append(c.losses, l)
 	return func() {
 		c.mu.Lock()
@@ -62,22 +62,40 @@ func (c *claimChecker) loseClients(node *Node, grace time.Duration) (end func())
 	}
 }
 
-// excused reports whether a documented limit applies: the client had no connection when the wait began, and it has
-// had the time to reconnect if its node is to blame.
-func (c *claimChecker) excused(a absence, began time.Time) bool {
+// firstRound is the time after which the long run assumes that a command has asked all nodes.
+const firstRound = 3 * time.Second
+
+// covers reports whether a claim includes a client. On a busy machine the wait may have begun and ended at any time
+// during the command. So at each moment of it, a node must have known the client, or owed it the time to reconnect.
+// The long run, which needs an idle machine, also includes a client that has left after the first round.
+func (c *claimChecker) covers(result claim, visits []visit) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if a.from.IsZero() || a.from.After(a.to) {
-		return false
-	}
-	before := a.from.Before(began.Add(observationLag))
-	for _, l := range c.losses {
-		if l.node == a.node && !a.from.Before(l.from) && (l.to.IsZero() || a.from.Before(l.to)) {
-			// A node that stops before it has answered has not told the wait about its clients.
-			return (before || l.from.Before(began.Add(observationLag))) && a.to.Sub(a.from) > l.grace-observationLag
+	covered := result.began
+	for _, v := range visits {
+		known, expected := c.endsLocked(v)
+		if fullSize() && !v.timedOut && v.from.Before(result.began) && known.Sub(result.began) > firstRound {
+			return true
+		}
+		if v.from.Before(covered) && expected.After(covered) {
+			covered = expected
 		}
 	}
-	return before || a.timedOut // without a fault, only a busy machine causes a timeout
+	return covered.After(result.ended)
+}
+
+// endsLocked returns until when the node of a visit has known the client, and until when waits had to expect it.
+func (c *claimChecker) endsLocked(v visit) (known, expected time.Time) {
+	for _, l := range c.losses {
+		switch {
+		case l.node != v.node || l.from.After(v.to) || !l.to.IsZero() && l.to.Before(v.asked):
+		case l.from.Before(v.from): // the answer may be from the process that has ended
+			return v.from, v.from
+		case l.forgets || l.graceEnd.After(v.to):
+			return l.from, l.graceEnd
+		}
+	}
+	return v.to, v.to
 }
 
 // claimFault is a fault of one node. A majority of the nodes remains.
@@ -93,10 +111,14 @@ func TestClaims(t *testing.T) {
 	seed := testSeed(t)
 	faults := []claimFault{
 		{"partition", (*claimChecker).partition, 0},
-		{"restart and kill", (*claimChecker).restartAndKill, 20 * time.Second},
+		{"restart and kill", (*claimChecker).restartAndKill, restartGrace},
 	}
+	runClaimScenes(t, seed)
 	if !fullSize() {
-		checkClaims(t, seed, 4, faults, 0)
+		t.Run("4 nodes", func(t *testing.T) {
+			t.Parallel()
+			checkClaims(t, seed, 4, faults, 0)
+		})
 		return
 	}
 	faults = append(faults, []claimFault{
@@ -128,12 +150,12 @@ func checkClaims(t *testing.T, seed uint64, nodes int, faults []claimFault, enou
 			t.Logf("%4d %s", c.counts[what], what)
 		}
 	})
-	c.Nodes[0].RequireTool(t, "status", "--wait", claimPatience.String())
+	prepareClaims(t, c.Nodes[0], "status", "--wait", claimPatience.String())
 	var subjects []*claimSubject
-	for _, command := range []string{"drain", "drain", "drain", "set", "set", "apply", "apply", "status"} {
+	for _, command := range []string{"drain", "drain", "drain", "set", "set", "apply", "gray", "status"} {
 		subjects = append(subjects, c.addSubject(t, command))
 	}
-	subjects = c.allSucceed(t, subjects)
+	c.allSucceed(t, subjects)
 
 	ctx, cancel := context.WithCancel(t.Context())
 	var claimants sync.WaitGroup
@@ -152,24 +174,45 @@ func checkClaims(t *testing.T, seed uint64, nodes int, faults []claimFault, enou
 	}
 	cancel()
 	claimants.Wait()
-	c.Nodes[0].RequireTool(t, "status", "--wait", claimPatience.String())
+	prepareClaims(t, c.Nodes[0], "status", "--wait", claimPatience.String())
 	c.allSucceed(t, subjects)
 }
 
-// allSucceed requires a successful claim about each subject, and returns those that had one.
-func (c *claimChecker) allSucceed(t *testing.T, subjects []*claimSubject) []*claimSubject {
+// awaitClaims waits for a condition. After a violation it ends the test instead.
+func awaitClaims(t *testing.T, check func() error) {
 	t.Helper()
-	succeeded := make([]*claimSubject, len(subjects))
-	var wg sync.WaitGroup
-	for k, s := range subjects {
-		wg.Go(func() {
-			if c.requireSuccess(t, s) {
-				succeeded[k] = s
-			}
-		})
-	}
-	wg.Wait()
-	return slices.DeleteFunc(succeeded, func(s *claimSubject) bool { return s == nil })
+	eventually(t, claimPatience, func() error {
+		err := check()
+		if t.Failed() {
+			t.FailNow()
+		}
+		return err
+	})
+}
+
+// prepareClaims repeats a command until it succeeds, and returns its output.
+func prepareClaims(t *testing.T, node *Node, args ...string) string {
+	t.Helper()
+	var result claim
+	awaitClaims(t, func() error {
+		result = runClaim(t, node, args...)
+		return result.err()
+	})
+	return result.output
+}
+
+// allSucceed waits for a successful claim about each subject.
+func (c *claimChecker) allSucceed(t *testing.T, subjects []*claimSubject) {
+	t.Helper()
+	awaitClaims(t, func() error {
+		failures := make([]error, len(subjects))
+		var wg sync.WaitGroup
+		for k, s := range subjects {
+			wg.Go(func() { failures[k] = c.claimWithoutFault(t, s).err() })
+		}
+		wg.Wait()
+		return errors.Join(failures...)
+	})
 }
 
 // inject makes a fault, heals it, and waits until claims succeed again.
@@ -195,7 +238,7 @@ func (c *claimChecker) inject(t *testing.T, f claimFault, subjects []*claimSubje
 		thaw()
 	}
 	healed := time.Now()
-	eventually(t, claimPatience, func() error {
+	awaitClaims(t, func() error {
 		for _, s := range subjects {
 			if s.proved.Load() < healed.UnixNano() {
 				return fmt.Errorf("no claim about %s has succeeded since the faults were healed; the last was %s", s.name, s.last.Load())
@@ -224,22 +267,27 @@ func (*claimChecker) noFault(t *testing.T, _ *Node) { t.Helper() }
 
 func (c *claimChecker) freeze(t *testing.T, node *Node) {
 	t.Helper()
-	defer c.loseClients(node, pauseGrace)()
+	length := time.Second + time.Duration(c.random.Int64N(int64(19*time.Second)))
+	grace := length
+	if length > pauseGrace { // the node may not notice a shorter one
+		grace += pauseGrace
+	}
+	defer c.loseClients(node, grace, false)()
 	node.Pause(t)
 	defer node.Resume(t)
-	c.hold(t, time.Second, 20*time.Second)
+	pause(t, length)
 }
 
 func (c *claimChecker) kill(t *testing.T, node *Node) {
 	t.Helper()
-	defer c.loseClients(node, restartGrace)()
+	defer c.loseClients(node, restartGrace, true)()
 	node.Kill(t)
 	c.startAgain(t, node, 8*time.Second)
 }
 
 func (c *claimChecker) restart(t *testing.T, node *Node) {
 	t.Helper()
-	defer c.loseClients(node, restartGrace)()
+	defer c.loseClients(node, restartGrace, true)()
 	node.Stop(t)
 	c.startAgain(t, node, 0)
 }
@@ -249,7 +297,7 @@ func (c *claimChecker) restartAndKill(t *testing.T, node *Node) {
 	c.restart(t, node)
 	next := c.Nodes[(slices.Index(c.Nodes, node)+1)%len(c.Nodes)]
 	t.Logf("%s %s: kill", time.Now().Format(claimClock), next.name)
-	defer c.loseClients(next, restartGrace)()
+	defer c.loseClients(next, restartGrace, true)()
 	next.Kill(t)
 	c.startAgain(t, next, 0)
 }
@@ -257,11 +305,8 @@ func (c *claimChecker) restartAndKill(t *testing.T, node *Node) {
 // startAgain starts a node that has just ended, after a random time.
 func (c *claimChecker) startAgain(t *testing.T, node *Node, most time.Duration) {
 	t.Helper()
-	for _, w := range c.witnesses {
-		w.disconnected(node, "the node has ended") // a UDP subscriber cannot notice that
-	}
 	c.hold(t, 0, most)
-	require.NoError(t, node.Start())
+	node.Restart(t)
 }
 
 // count counts an outcome for the report, and returns how often it has occurred.
