@@ -2,8 +2,6 @@
 //
 //	benchplot -json FILE < OUTPUT    keeps the results of BenchmarkGrowth
 //	benchplot -svg FILE < JSON       draws what was kept
-//
-// It stands here, with a module of its own, because of the library that draws.
 package main
 
 import (
@@ -20,12 +18,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gonum.org/v1/plot"
-	"gonum.org/v1/plot/plotter"
-	"gonum.org/v1/plot/plotutil"
-	"gonum.org/v1/plot/vg"
-	"gonum.org/v1/plot/vg/draw"
-	"gonum.org/v1/plot/vg/vgsvg"
+	"rollcall/integration/internal/chart"
 )
 
 // result is one line of a benchmark: the dimension that grew, its size, and the cost of one operation.
@@ -124,7 +117,7 @@ func median(runs []map[string]float64) map[string]float64 {
 	return out
 }
 
-// panels are the drawings, side by side.
+// panels are the drawings.
 func panels() []struct{ growing, title, x string } {
 	return []struct{ growing, title, x string }{
 		{"instances", "Ten instances in a service", "instances on the node"},
@@ -132,49 +125,31 @@ func panels() []struct{ growing, title, x string } {
 	}
 }
 
-// drawable returns the smallest number of points that a line has.
-func drawable(lines map[string]plotter.XYs) int {
-	fewest := math.MaxInt
-	for _, points := range lines {
-		fewest = min(fewest, len(points))
-	}
-	return fewest
-}
-
 func write(w io.Writer, results []result) error {
-	const width, height = 22 * vg.Centimeter, 9 * vg.Centimeter
-	canvas := vgsvg.New(width, height)
-	tiles := draw.Tiles{Rows: 1, Cols: len(panels()), PadX: vg.Centimeter, PadTop: vg.Millimeter * 3, PadBottom: vg.Millimeter * 3, PadLeft: vg.Millimeter * 3, PadRight: vg.Millimeter * 3}
-	for k, p := range panels() {
-		drawing := plot.New()
-		drawing.Title.Text, drawing.X.Label.Text, drawing.Y.Label.Text = p.title, p.x, "ns of one operation"
-		drawing.X.Scale, drawing.Y.Scale = plot.LogScale{}, plot.LogScale{}
-		drawing.X.Tick.Marker, drawing.Y.Tick.Marker = plot.LogTicks{Prec: -1}, plot.LogTicks{Prec: -1}
-		drawing.Legend.Top, drawing.Legend.Left = true, true
-		lines := make(map[string]plotter.XYs)
-		var operations []string
+	var drawings []chart.Panel
+	for _, p := range panels() {
+		var lines []chart.Series
+		smallest, largest, slowest := math.Inf(1), 0.0, 100_000.0
 		for _, r := range results {
 			if r.Growing != p.growing {
 				continue
 			}
-			if lines[r.Operation] == nil {
-				operations = append(operations, r.Operation)
+			n := slices.IndexFunc(lines, func(s chart.Series) bool { return s.Name == r.Operation })
+			if n < 0 {
+				n = len(lines)
+				lines = append(lines, chart.Series{Name: r.Operation})
 			}
-			lines[r.Operation] = append(lines[r.Operation], plotter.XY{X: r.Size, Y: r.Costs["ns/op"]})
+			lines[n].Points = append(lines[n].Points, chart.Point{X: r.Size, Y: r.Costs["ns/op"]})
+			smallest, largest, slowest = min(smallest, r.Size), max(largest, r.Size), max(slowest, r.Costs["ns/op"])
 		}
-		if len(operations) == 0 || drawable(lines) < 2 {
+		if len(lines) == 0 || slices.ContainsFunc(lines, func(s chart.Series) bool { return len(s.Points) < 2 }) {
 			return fmt.Errorf("results of growing %s are missing: two sizes are needed", p.growing)
 		}
-		var all []any
-		for _, operation := range operations {
-			all = append(all, operation, lines[operation])
-		}
-		if err := plotutil.AddLinePoints(drawing, all...); err != nil {
-			return err
-		}
-		drawing.Y.Min, drawing.Y.Max = 10, max(drawing.Y.Max, 100_000)
-		drawing.Draw(tiles.At(draw.New(canvas), k, 0))
+		drawings = append(drawings, chart.Panel{
+			Title: p.title, Height: 200, Series: lines,
+			X: chart.Log(p.x, smallest, largest), Y: chart.Log("ns of one operation", 10, slowest),
+		})
 	}
-	_, err := canvas.WriteTo(w)
+	_, err := w.Write(chart.SVG(drawings...))
 	return err
 }
