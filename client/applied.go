@@ -43,7 +43,7 @@ func missingIn(list, some []*naming.Instance) []*naming.Instance {
 }
 
 // report returns the encoded report for a connection, and counts it as sent.
-func (e *entry) report(session uint64) []byte {
+func (e *entry) report(session uint64, maxBytes int) []byte {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	r := applied.Report{Service: e.key}
@@ -51,7 +51,7 @@ func (e *entry) report(session uint64) []byte {
 		e.reported = e.usageLocked()
 		r.ListMs, r.Kept = e.listed.LastRefTimeMs, e.reported.kept
 	}
-	return r.Encode()
+	return r.Encode(maxBytes)
 }
 
 // use changes what the application has, with the lock held.
@@ -77,7 +77,7 @@ func (r *redoService) sendReport(e *entry) {
 	switch s := conn.(type) {
 	case *grpcSession:
 		if s.abilities[applied.Name] {
-			_ = s.sendJSON(applied.Name, e.report(s.number)) // the reader notices a broken stream
+			_ = s.sendJSON(applied.Name, e.report(s.number, applied.StreamBytes)) // the reader notices a broken stream
 		}
 	case *httpSession: // a report costs a poll, so one that no drain waits for goes with the next regular one
 		shrunk := last.listed != nil && len(missingIn(now.listed.Instances, last.listed.Instances)) > 0
@@ -93,8 +93,8 @@ func (r *redoService) sendReport(e *entry) {
 // reportOf returns the report that goes with the acknowledgement of a datagram.
 func (c *Client) reportOf(pushed *Service, session uint64) []byte {
 	if e := c.cache.find(pushed.Key); e != nil {
-		return e.report(session)
+		return e.report(session, applied.URLBytes)
 	}
 	// The server goes on pushing after the end of a subscription.
-	return applied.Report{Service: pushed.Key, ListMs: pushed.LastRefTimeMs}.Encode()
+	return applied.Report{Service: pushed.Key, ListMs: pushed.LastRefTimeMs}.Encode(applied.URLBytes)
 }

@@ -280,7 +280,7 @@ func (s *httpSession) poll(ctx context.Context, e *entry) error {
 	q, udpPort := listQuery(e.key, naming.Filter{}), 0
 	if s.client.udp != nil {
 		udpPort = s.client.udp.port()
-		q.Set(applied.Name, string(e.report(s.number)))
+		q.Set(applied.Name, string(e.report(s.number, applied.URLBytes)))
 	}
 	return e.update(s.number, func() (*Service, error) { return s.list(ctx, e.key, q, udpPort) })
 }

@@ -14,8 +14,12 @@ import (
 // a poll over HTTP. The acknowledgement of a datagram has the report in its field data.
 const Name = "rollcall.applied"
 
-// maxBytes lets a report fit into a URL that Nacos accepts.
-const maxBytes = 2000
+// Limits of a report.
+const (
+	StreamBytes = 64 << 10
+	URLBytes    = 2000 // fits into a datagram, and into a URL that Nacos accepts
+	maxKept     = 1000 // a node stores them for each subscription
+)
 
 // Report says that an application gets no instances of a service but those of one list, and the kept ones.
 type Report struct {
@@ -25,20 +29,20 @@ type Report struct {
 }
 
 // Encode returns the report as JSON. With too many kept instances, it says that the application may get any.
-func (r Report) Encode() []byte {
+func (r Report) Encode(maxBytes int) []byte {
 	b, _ := json.Marshal(r) // strings and integers have no error
-	if len(b) > maxBytes && len(r.Kept) > 0 {
-		return Report{Service: r.Service}.Encode()
+	if len(r.Kept) > maxKept || len(b) > maxBytes && len(r.Kept) > 0 {
+		return Report{Service: r.Service}.Encode(maxBytes)
 	}
 	return b
 }
 
 // Decode returns the report in b, and false if there is none.
 func Decode(b []byte) (Report, bool) {
-	if len(b) == 0 || len(b) > maxBytes {
+	if len(b) == 0 || len(b) > StreamBytes {
 		return Report{}, false
 	}
 	var r Report
 	err := json.Unmarshal(b, &r)
-	return r, err == nil
+	return r, err == nil && len(r.Kept) <= maxKept
 }

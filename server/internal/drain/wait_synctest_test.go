@@ -223,7 +223,7 @@ func TestAwait_WaitsLongerForALinkWithoutReports(t *testing.T) {
 		d.state, began = "", time.Now()
 		link.ExpectReports(true)
 		d.confirm(link)
-		link.Report(applied.Report{Service: db(), ListMs: math.MaxInt64}.Encode())
+		link.Report(applied.Report{Service: db(), ListMs: math.MaxInt64}.Encode(applied.StreamBytes))
 		h := d.await(time.Second)
 		require.True(t, h.Complete)
 		require.True(t, h.ViaLink)

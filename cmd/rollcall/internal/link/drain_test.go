@@ -1,8 +1,10 @@
 package link_test
 
 import (
+	"fmt"
 	"math"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/link"
 	"rollcall/internal/copies"
+	"rollcall/naming"
 	"rollcall/server/wire"
 )
 
@@ -75,5 +78,30 @@ func TestRun_OneWay_DrainWaitsOnlyWhereCopiesAreMadeFrom(t *testing.T) {
 	here.set(t, "orders", 1)
 	there.Freeze()
 	defer there.Thaw()
+	require.True(t, here.drain(t, "1m").Complete)
+}
+
+// A restarted link finds the copies of its predecessor, among those of a third site.
+func TestRun_DrainWaitsForACopyThatAnotherLinkHasLeft(t *testing.T) {
+	t.Parallel()
+	sites, cfg := twoSites(t)
+	here, there := sites[link.Here], sites[link.There]
+	here.set(t, "orders", 1, 2)
+	here.drain(t, "1m")
+	var left []naming.Instance
+	for port := 1; port < 200; port += 2 {
+		i := naming.NewInstance("127.0.0.1", port)
+		i.ID = fmt.Sprint(port, "#copy")
+		left = append(left, i)
+	}
+	require.NoError(t, there.app.RegisterBatch(t.Context(), named("orders"), left))
+	start(t, cfg)
+	eventually(t, func() bool { return strings.HasPrefix(there.shows("orders"), "1' 2' 3'") })
+	eventually(t, func() bool {
+		pending := here.drain(t, "1ms").Pending
+		return len(pending) == 1 && pending[0].Current
+	})
+	require.False(t, here.drain(t, "300ms").Complete)
+	require.NoError(t, there.app.RegisterBatch(t.Context(), named("orders"), left[1:]))
 	require.True(t, here.drain(t, "1m").Complete)
 }

@@ -137,13 +137,16 @@ func (s *service) planLocked() {
 
 // exposeLocked updates the exposed copies of a side, so that a drain at the other side waits for them. A copy
 // counts until the side has accepted a batch without it, and no longer lists it: the batch of a previous
-// connection can outlast a reconnect.
+// connection or link can outlast it.
 func (s *service) exposeLocked(side Side, calling bool) {
+	if s.link.readOnly {
+		return
+	}
 	d := &s.sides[side]
 	if !calling && !d.resend {
-		d.exposed = d.exposed.within(d.list.where((*naming.Instance).IsCopy)).with(d.sent)
+		d.exposed = d.sent
 	}
-	d.exposed = d.exposed.with(s.plan.copies[side])
+	d.exposed = d.exposed.with(slices.Concat(d.list.where((*naming.Instance).IsCopy), s.plan.copies[side]))
 	s.shard[side.Other()].hooks.PassedOn(s.key, d.exposed)
 }
 
