@@ -123,8 +123,7 @@ var catalog = map[string]string{
 	"fix.free-disks":          "free disk space on the read-only nodes, or repair their disks",
 	"fix.free-disk":           "free disk space on {node}; for a damaged log, see docs/operate/failures.md",
 	"fix.restore": "restore a backup with `rollcall snapshot restore FILE`; " +
-		"to continue without the data, restore the file of `rollcall snapshot save FILE`; " +
-		"to put the directory back, see docs/operate/failures.md#lost-data",
+		"to put the directory back or to continue without the data, see docs/operate/failures.md#lost-data",
 	"fix.start-others":       "start the other nodes; if none has the data, see docs/operate/failures.md#lost-data",
 	"fix.finish-upgrade":     "finish the upgrade, with `rollcall status --wait` after each node",
 	"fix.check-peer-port":    "check that {node} runs, and that its peer port is open",

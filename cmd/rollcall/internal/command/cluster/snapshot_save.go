@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -34,7 +35,14 @@ verified and synced to disk. The name - is standard output.`,
 			return nil
 		},
 		Call: func(c *cobra.Command, cl *client.Admin, args []string) error {
-			b, err := saveSnapshot(c, args[0], force, func(w io.Writer) error { return cl.SaveSnapshot(c.Context(), w, stale) })
+			fetch := func(w io.Writer) error { return cl.SaveSnapshot(c.Context(), w, stale) }
+			nodes, _ := cl.Nodes(c.Context()) // fetch reports a node that does not answer
+			if slices.ContainsFunc(nodes, func(n api.NodeState) bool { return n.Self && n.DataLost }) {
+				cli.Printf(c.ErrOrStderr(), "warning: this node has lost its data, so the snapshot lacks the previous users, "+
+					"configurations and persistent instances; see docs/operate/failures.md#lost-data\n")
+				fetch = sparingBackup(args[0], fetch)
+			}
+			b, err := saveSnapshot(c, args[0], force, fetch)
 			if err != nil {
 				return err
 			}
@@ -44,6 +52,24 @@ verified and synced to disk. The name - is standard output.`,
 	c.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
 	c.Flags().BoolVar(&stale, "stale", false, "save the data of this node, without a leader; the newest writes may be missing")
 	return c
+}
+
+// sparingBackup returns a fetch that fails if an empty state would replace a file, which may be the last backup.
+func sparingBackup(path string, fetch func(io.Writer) error) func(io.Writer) error {
+	if _, err := os.Stat(path); err != nil || path == "-" {
+		return fetch
+	}
+	return func(w io.Writer) error {
+		var content bytes.Buffer
+		if err := fetch(io.MultiWriter(w, &content)); err != nil {
+			return err
+		}
+		b, err := server.InspectBackup(&content)
+		if err == nil && b.Configurations+b.Instances == 0 {
+			return fmt.Errorf("%s may be a backup of the lost data, and was not replaced: restore it, or choose another name", path)
+		}
+		return err
+	}
 }
 
 // saveSnapshot is saveFile, or with the path - writes the verified backup to standard output. The

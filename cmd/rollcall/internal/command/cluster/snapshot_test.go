@@ -14,6 +14,7 @@ import (
 	"rollcall/cmd/rollcall/internal/clitest"
 
 	"rollcall/api"
+	"rollcall/server"
 )
 
 // registerPersistent registers an instance of the service a that passes its health checks, and returns its address.
@@ -123,4 +124,16 @@ func TestSnapshotRestore_ShowsItsTarget(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "backup")
 	require.NotContains(t, sh.Expect("snapshot save "+file, 0, "checksum verified"), "\nnamespaces", "it has no services")
 	sh.Expect("snapshot restore "+file+" --dry-run", 0, "the cluster of "+n.HTTPAddr())
+}
+
+func TestSnapshot_SaveAfterALoss_WarnsAndKeepsTheBackup(t *testing.T) {
+	t.Parallel()
+	node := clitest.StartWithoutUsers(t, func(c *server.Config) { c.AwaitRestore = true })
+	sh, path := clitest.New(t).With("ROLLCALL_DATA_DIR", node.DataDir), filepath.Join(t.TempDir(), "backup")
+	sh.Expect("snapshot save "+path, 0, "warning: this node has lost its data")
+	require.NoError(t, os.WriteFile(path, []byte("previous"), 0o600))
+	sh.Expect("snapshot save --force "+path, 1, "was not replaced")
+	kept, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, "previous", string(kept))
 }

@@ -111,7 +111,7 @@ export const templates: Record<string, string> = {
   'fix.await-election': '等待选举完成；若一直如此，检查各节点的 Raft 端口和磁盘',
   'fix.free-disks': '清理只读节点的磁盘空间，或修复其磁盘',
   'fix.free-disk': `清理 {node} 的磁盘空间；若日志已损坏，参见${failures}`,
-  'fix.restore': `用 \`rollcall snapshot restore FILE\` 恢复备份；如需放弃这些数据，请恢复 \`rollcall snapshot save FILE\` 保存的文件；如需放回原目录，参见${lostData}`,
+  'fix.restore': `用 \`rollcall snapshot restore FILE\` 恢复备份；如需放回原目录或放弃这些数据，参见${lostData}`,
   'fix.start-others': `启动其他节点；若所有节点都没有数据，参见${lostData}`,
   'fix.finish-upgrade': '完成升级，每升级一个节点后执行 `rollcall status --wait`',
   'fix.check-peer-port': '确认 {node} 正在运行，且节点间通信端口已开放',
