@@ -9,6 +9,8 @@ MAKEFLAGS += --no-builtin-rules
 # same flags, so that they share its build cache.
 export CGO_ENABLED := 0
 export GOFLAGS += -trimpath
+# Compiler and linker need less CPU time with fewer garbage collections. Tests keep the default.
+GOFLAGS += '-toolexec=env GOGC=400'
 
 GO ?= go
 VERSION ?= $(shell packaging/version.sh)
@@ -17,6 +19,8 @@ IMAGE ?= rollcall:dev
 GOTESTFLAGS ?=
 # The tests of integration that a target runs.
 RUN ?= .
+# The directory in which the targets of CI store the time of each test.
+export TEST_TIMES := $(CURDIR)/bin/test-times
 BENCHTIME ?= 1s
 BENCH ?= .
 FUZZTIME ?= 1m
@@ -35,9 +39,24 @@ PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 win
 RACE := CGO_ENABLED=1 $(GO)
 # With instrumented Blowfish, each check of a stored bcrypt hash takes seconds.
 RACE_FLAGS := -race -gcflags=golang.org/x/crypto/blowfish=-race=false
-RACE_PACKAGES := ./client ./cmd/rollcall/... ./consistency ./consistency/peernet ./distro ./client/internal/work ./push ./raftstore ./server/...
-# Tests without concurrency, which the race detector leaves out.
-RACE_SKIP := BadInput|Encoding|Fuzz|LargeFiles|LargestContent|Model|OpenAPI|Simulate|^Test(Limit|Page|Publication)_|InSteps
+# A test binary would wait for a second before it exits.
+export GORACE ?= atexit_sleep_ms=0
+# The race detector runs everything but these packages and tests, which are slow with it and have no concurrency.
+# A test is named in full, or by its subject.
+RACE_SKIP_PACKAGES := deploy distro/replica docs examples internal/bundle internal/syntax naming
+RACE_SKIP_TESTS := TestBadInput_.* TestOpenAPI_.* TestLimit_.* \
+  TestCache_CountsTheRealSizeOfEncodings TestConfig_LargestContent_PassesFullyEscaped \
+  TestConfigLists_LargeFiles_NeedLittleMemory TestDataStore_AgreesWithTheModel TestJudge_Simulate \
+  TestLargestContent_IsAcceptedOrRefusedWithItsReason TestLegacy_RecordAboveTheSizeOfAWriteIsConvertedInSteps \
+  TestPage_FiltersAndCounts TestPublication_ReplicatesOneVersion
+RACE_SKIP := ^($(subst $() ,|,$(RACE_SKIP_TESTS)))$$
+RACE_PACKAGES = $(filter-out $(RACE_SKIP_PACKAGES:%=rollcall/%),$(SLOWEST) $(shell $(GO) list ./...))
+
+# Most tests wait for timers, so more packages than CPUs run at once, the slowest first. `make lint` includes vet.
+UNIT_FLAGS := -vet=off -p $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
+SLOWEST := rollcall/server rollcall/client rollcall/raftstore
+# The packages of integration that have fast tests. The others need the Nacos SDKs or a browser driver to compile.
+FAST_INTEGRATION = $(filter-out ./console/,$(sort $(dir $(patsubst integration/%,./%,$(wildcard integration/*/*_test.go)))))
 
 UI := server/internal/frontend/console/ui
 
@@ -163,8 +182,9 @@ lint: $(GOLANGCI) ## run the linters over all modules
 	$(call each-module,$(GOLANGCI) run --allow-parallel-runners --config $(CURDIR)/.golangci.yml ./...)
 
 .PHONY: test
-test: ## the fast tests of all modules
-	$(call each-module,$(GO) test $(GOTESTFLAGS) ./...)
+test: ## the fast tests
+	$(GO) test $(UNIT_FLAGS) $(GOTESTFLAGS) $(SLOWEST) ./...
+	$(GO) test -C integration $(UNIT_FLAGS) $(GOTESTFLAGS) $(FAST_INTEGRATION)
 
 .PHONY: gate
 gate: export ROLLCALL_TEST_GATE := gate
@@ -178,32 +198,24 @@ gate-lists: ## after a release: write the lists of the gate from LastRelease in 
 
 .PHONY: race
 race: ## the packages with goroutines under the race detector
-	$(RACE) test $(RACE_FLAGS) -vet=off -skip '$(RACE_SKIP)' $(GOTESTFLAGS) $(RACE_PACKAGES)
+	@$(RACE) test $(RACE_FLAGS) $(UNIT_FLAGS) -skip '$(RACE_SKIP)' $(GOTESTFLAGS) $(RACE_PACKAGES)
 
-# `make lint` includes vet, and `make test-cluster` the fast tests of integration.
+# `make test-cluster` includes the fast tests of integration.
 .PHONY: test-split
 test-split: $(GOTESTSUM) ## test and race for CI: each test runs once, with the race detector or without
-	cd $(UI) && $(GO) test -vet=off $(GOTESTFLAGS) ./...
-	GOTESTSUM='$(GOTESTSUM)' RACE_FLAGS='$(RACE_FLAGS)' RACE_PACKAGES='$(RACE_PACKAGES)' RACE_SKIP='$(RACE_SKIP)' \
-	  scripts/test-split.sh -vet=off $(GOTESTFLAGS)
+	@GOTESTSUM='$(GOTESTSUM)' RACE_FLAGS='$(RACE_FLAGS)' RACE_PACKAGES='$(RACE_PACKAGES)' RACE_SKIP='$(RACE_SKIP)' \
+	  scripts/test-split.sh $(UNIT_FLAGS) $(GOTESTFLAGS)
 
 .PHONY: compile-tests
 compile-tests: ## fill the build cache for `make test` and `make race`
 	$(GO) list -test -export ./... >/dev/null
-	$(RACE) list $(RACE_FLAGS) -test -export $(RACE_PACKAGES) >/dev/null
+	@$(RACE) list $(RACE_FLAGS) -test -export $(RACE_PACKAGES) >/dev/null
 
-# $(call twice,packages) runs tests of integration. One that passes only in its second run is listed as
-# FLAKY. More than three failures are not repeated.
-define twice
-@rm -f bin/flaky-$@.txt
-cd integration && rc=0; ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GOTESTSUM) --format standard-quiet --packages $(1) \
-  --rerun-fails=1 --rerun-fails-max-failures=3 --rerun-fails-report $(CURDIR)/bin/flaky-$@.txt \
-  -- -count=1 -timeout 20m -run '$(RUN)' $(GOTESTFLAGS) || rc=$$?; \
-  touch ../bin/flaky-$@.txt; sed -i -n 's|^[^.]*\.\([^/]*\): .* runs, 1 failures$$|FLAKY \1|p' ../bin/flaky-$@.txt; cat ../bin/flaky-$@.txt; exit $$rc
-endef
+# $(call twice,packages) runs tests of integration, and repeats those whose setup or deadline has failed.
+twice = ROLLCALL_BINARY=$(CURDIR)/bin/rollcall GOTESTSUM='$(GOTESTSUM)' scripts/test-twice.sh $@ '$(RUN)' $(1) $(GOTESTFLAGS)
 
 .PHONY: test-cluster
-test-cluster: build $(GOTESTSUM) ## real processes and whole clusters (RUN=regexp); failed tests run a second time
+test-cluster: build $(GOTESTSUM) ## real processes and whole clusters (RUN=regexp)
 	$(call twice,./...)
 
 .PHONY: test-manual
@@ -219,7 +231,7 @@ test-console: build $(GOTESTSUM) $(UI)/node_modules ## the web console in Chromi
 # The images are those of docs/use/console.md.
 .PHONY: console-screenshots
 console-screenshots: ## write the screenshots of the console into docs/images
-	ROLLCALL_TEST_IMAGES=$(CURDIR)/docs/images $(MAKE) test-console RUN=TestScreenshots
+	ROLLCALL_TEST_IMAGES=$(CURDIR)/docs/images $(MAKE) test-console RUN='^TestScreenshots\b'
 
 # The last command runs the tests of one node on a build with the race detector.
 .PHONY: test-long

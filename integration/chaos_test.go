@@ -220,7 +220,6 @@ func TestChaos(t *testing.T) {
 	c.Cluster = StartCluster(t, 3, c.equip(t)...)
 	w := c.startWriters(t)
 	c.fleet = watchedFleet(t, c.Cluster, n, n/2, max(15, n/10))
-	t.Cleanup(func() { c.fleet.Unharmed(t) }) // also after a missed deadline
 	for began, round := time.Now(), 1; time.Since(began) < d; round++ {
 		f, node := c.next(), c.Nodes[c.random.IntN(3)]
 		t.Logf("%s round %d: %s %s", time.Now().Format(time.TimeOnly), round, f.name, node.name)

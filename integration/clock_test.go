@@ -30,7 +30,8 @@ func clockAhead(t *testing.T, by time.Duration) Option {
 		}
 	}
 	return func(n *Node) {
-		require.NoError(t, os.MkdirAll(n.dataDir, 0o750))
+		// With an empty directory raft, the node would wait for a restore.
+		require.NoError(t, os.MkdirAll(filepath.Join(n.dataDir, "raft", "snapshots"), 0o750))
 		require.NoError(t, os.WriteFile(filepath.Join(n.dataDir, "boot"), fmt.Appendln(nil, 0, by.Milliseconds()), 0o600))
 	}
 }

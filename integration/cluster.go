@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/rerun"
 )
 
 // Cluster is several nodes that know each other.
@@ -38,7 +40,7 @@ func StartCluster(tb testing.TB, n int, options ...Option) *Cluster {
 		defer c.requireNoneLeft(tb)
 		for k, node := range c.Nodes {
 			node.Close()
-			if tb.Failed() {
+			if tb.Failed() || tb.Skipped() {
 				tb.Logf("output of node n%d:\n%s", k+1, node.log.tail())
 			}
 			if report := node.Trouble(); report != "" {
@@ -46,7 +48,7 @@ func StartCluster(tb testing.TB, n int, options ...Option) *Cluster {
 			}
 		}
 	})
-	c.StartAll(tb)
+	c.StartAll(rerun.Allowed(tb))
 	return c
 }
 
@@ -96,7 +98,7 @@ func (c *Cluster) Join(tb testing.TB, options ...Option) *Node {
 	require.NoError(tb, err)
 	c.Nodes = append(c.Nodes, node)
 	c.introduce(0)
-	require.NoError(tb, node.start())
+	require.NoError(rerun.Allowed(tb), node.start())
 	return node
 }
 

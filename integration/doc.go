@@ -12,7 +12,7 @@
 // The tests start processes and wait in real time, so `go test` runs them only when -run
 // names them.
 //
-//	make test          the fast tests: only package compat's own, none of this package
+//	make test          the fast tests of the packages below; this one has none
 //	make test-cluster  all tests but the long ones, at every change (CI)
 //	make test-long     all tests at full size, before a release
 //	make test-deploy   the Helm chart, a part of make test-long (needs helm)
@@ -32,7 +32,7 @@
 //	ROLLCALL_BINARY         the server to test, instead of building one
 //	ROLLCALL_RACE=1         builds it with the race detector; a data race fails the test
 //	ROLLCALL_LONG=1         runs long tests, and others at full size
-//	ROLLCALL_TEST_FLEET     number of clients of each kind in large tests (300)
+//	ROLLCALL_TEST_FLEET     number of clients of each kind in large tests (90; at full size 300)
 //	ROLLCALL_TEST_PREVIOUS  revision to upgrade from (LastRelease)
 //	ROLLCALL_TEST_CHAOS     duration of TestChaos (10m)
 //	ROLLCALL_TEST_OUTAGES   number of outages in TestChecks_MassOutage (2)

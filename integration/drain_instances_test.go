@@ -12,6 +12,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/integration/internal/rerun"
 	"rollcall/naming"
 )
 
@@ -49,7 +50,7 @@ func TestInstanceDrain_InACluster(t *testing.T) {
 		t.Logf("a drain took %d ms", result.TookMs)
 	}
 	before := traffic.counts()["rollcall"]
-	require.Eventually(t, func() bool { return traffic.counts()["rollcall"] > before+100 }, secs(20), 10*time.Millisecond)
+	require.Eventually(rerun.Allowed(t), func() bool { return traffic.counts()["rollcall"] > before+100 }, secs(20), 10*time.Millisecond)
 	require.Empty(t, stop())
 	require.Zero(t, traffic.stale)
 

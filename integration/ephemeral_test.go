@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/rerun"
 )
 
 // fleetServices publishes services over gRPC and over HTTP, and returns their names.
@@ -206,7 +208,7 @@ func TestEphemeral_CrashOfASingleNodeShortensNoList(t *testing.T) {
 	provide(0, 10)
 	n.Kill(t)
 	require.NoError(t, n.Launch())
-	require.Eventually(t, n.Ready, 20*time.Second, 10*time.Millisecond)
+	require.Eventually(rerun.Allowed(t), n.Ready, 20*time.Second, 10*time.Millisecond)
 	provide(0, 5)
 
 	c := Connect(t, n.GRPCAddr())

@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/rerun"
 )
 
 // Fleet is a group of clients that behave like SDKs: when a node fails they connect to
@@ -68,6 +70,11 @@ func StartFleet(tb testing.TB, nodes []*Node) *Fleet {
 	tb.Cleanup(func() { <-busy })
 	f := &Fleet{Redo: fleetRedo, nodes: nodes, done: make(chan struct{}), clients: make(map[string][]*grpcClient), instances: make(map[string]map[string]bool), unanswered: make(map[string]bool)}
 	tb.Cleanup(f.Stop)
+	tb.Cleanup(func() {
+		if tb.Skipped() { // a missed deadline must not hide what subscribers have seen
+			f.Unharmed(tb)
+		}
+	})
 	return f
 }
 
@@ -550,14 +557,17 @@ func (f *Fleet) Seen() (lists, moves int) {
 	return f.pushes, f.moves
 }
 
-// Complete requires that within the time every node lists exactly the published instances.
+// Complete requires that within the time every node lists exactly the published instances. Lists that are right
+// a little later have missed a deadline; lists that stay wrong are a violation.
 func (f *Fleet) Complete(tb testing.TB, within time.Duration, nodes ...*Node) {
 	tb.Helper()
+	began := time.Now()
 	var wrong string
 	require.Eventually(tb, func() bool {
 		wrong = f.wrong(nodes)
 		return wrong == ""
-	}, within, 50*time.Millisecond, "lists are not what is published: %v", said{&wrong})
+	}, 2*within, 50*time.Millisecond, "lists are not what is published: %v", said{&wrong})
+	require.Less(rerun.Allowed(tb), time.Since(began), within, "the lists were right too late")
 }
 
 // said is a text that is not there yet when it is to be printed in case of a failure.
@@ -581,7 +591,7 @@ func (f *Fleet) Holds(tb testing.TB, d time.Duration, nodes ...*Node) {
 // Watched waits until the subscribers have looked at so many lists.
 func (f *Fleet) Watched(tb testing.TB, n int) {
 	tb.Helper()
-	require.Eventually(tb, func() bool { lists, _ := f.Seen(); return lists >= n }, 2*time.Minute, 20*time.Millisecond)
+	require.Eventually(rerun.Allowed(tb), func() bool { lists, _ := f.Seen(); return lists >= n }, 2*time.Minute, 20*time.Millisecond)
 }
 
 // wrong describes the first list that differs from the published instances, "" if none

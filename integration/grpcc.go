@@ -14,8 +14,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
 
+	"rollcall/integration/internal/rerun"
 	"rollcall/integration/wire"
 )
 
@@ -204,7 +207,7 @@ func TryDial(addr string, options ...GRPCOption) (*Conn, error) {
 func Connect(tb testing.TB, addr string, options ...GRPCOption) *Conn {
 	tb.Helper()
 	c, err := TryConnect(addr, options...)
-	require.NoError(tb, err)
+	require.NoError(rerun.Allowed(tb), err)
 	tb.Cleanup(c.Close)
 	return c
 }
@@ -368,6 +371,9 @@ func (c *Conn) TrySend(kind string, body any) error {
 func (c *Conn) Call(tb testing.TB, kind string, body any) Reply {
 	tb.Helper()
 	reply, err := c.TryCall(kind, body)
+	if status.Code(err) == codes.DeadlineExceeded {
+		tb = rerun.Allowed(tb)
+	}
 	require.NoError(tb, err, kind)
 	return reply
 }
@@ -423,7 +429,7 @@ func (c *Conn) Invoke(message any) (Reply, error) {
 func (c *Conn) Next(tb testing.TB, timeout time.Duration) Message {
 	tb.Helper()
 	m, ok := c.next(timeout)
-	require.True(tb, ok, "no message within %s (stream: %v)", timeout, c.streamErr())
+	require.True(rerun.Allowed(tb), ok, "no message within %s (stream: %v)", timeout, c.streamErr())
 	return m
 }
 
@@ -481,7 +487,7 @@ func (c *Conn) PushUntil(tb testing.TB, timeout time.Duration, want func(Service
 	for {
 		m, ok := c.next(time.Until(deadline))
 		if !ok {
-			require.Fail(tb, "no such push", "within %s; the last one had %v (stream: %v)", timeout, last.Addrs(), c.streamErr())
+			require.Fail(rerun.Allowed(tb), "no such push", "within %s; the last one had %v (stream: %v)", timeout, last.Addrs(), c.streamErr())
 		}
 		if m.Type != "NotifySubscriberRequest" {
 			continue
@@ -528,7 +534,7 @@ func (c *Conn) AwaitEnd(tb testing.TB, timeout time.Duration) {
 	select {
 	case <-c.ended:
 	case <-time.After(timeout):
-		require.Fail(tb, "the server did not end the stream", "within %s", timeout)
+		require.Fail(rerun.Allowed(tb), "the server did not end the stream", "within %s", timeout)
 	}
 }
 

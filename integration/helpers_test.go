@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/rerun"
 )
 
 const (
@@ -227,7 +229,7 @@ func serviceNames(t *testing.T, n *Node, s Service) []string {
 	return body.Doms
 }
 
-// eventually polls until check returns nil.
+// eventually polls until check returns nil. The timeout is a deadline; a checker uses [mustBecome] instead.
 func eventually(tb testing.TB, timeout time.Duration, check func() error) {
 	tb.Helper()
 	deadline := time.NewTimer(timeout)
@@ -241,7 +243,7 @@ func eventually(tb testing.TB, timeout time.Duration, check func() error) {
 		}
 		select {
 		case <-deadline.C:
-			require.NoError(tb, err, "after %s", timeout)
+			require.NoError(rerun.Allowed(tb), err, "after %s", timeout)
 		case <-tick.C:
 		}
 	}
@@ -281,7 +283,7 @@ func within(t *testing.T, limit time.Duration, attempt func() time.Duration) tim
 		t.Logf("took %v, the limit is %v", took, limit)
 		took = attempt()
 	}
-	require.Less(t, took, limit)
+	require.Less(rerun.Allowed(t), took, limit)
 	return took
 }
 

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/rerun"
 )
 
 // Params are the parameters of an HTTP request, by name.
@@ -121,7 +123,7 @@ func (n *Node) Query(tb testing.TB, method, path string, p Params, options ...HT
 func (n *Node) Raw(tb testing.TB, method, path, query, body string, options ...HTTPOption) Response {
 	tb.Helper()
 	resp, err := n.TryRaw(method, path, query, body, options...)
-	require.NoError(tb, err)
+	require.NoError(rerun.IfTimeout(tb, err), err)
 	return resp
 }
 

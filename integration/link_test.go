@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/integration/internal/rerun"
 	"rollcall/naming"
 )
 
@@ -42,7 +43,7 @@ func startLinkProcess(tb testing.TB, here *Node, password string, args ...string
 
 func (p *linkProcess) await(tb testing.TB, text string) {
 	tb.Helper()
-	require.Eventually(tb, func() bool { return strings.Contains(p.out.String(), text) }, 2*time.Minute, 20*time.Millisecond, text)
+	require.Eventually(rerun.Allowed(tb), func() bool { return strings.Contains(p.out.String(), text) }, 2*time.Minute, 20*time.Millisecond, text)
 }
 
 // idleCPU returns the percentage of one core that the link uses in the next period.

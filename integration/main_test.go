@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"testing"
 )
@@ -24,6 +25,11 @@ func TestMain(m *testing.M) {
 	if flag.Lookup("test.run").Value.String() == "" {
 		fmt.Println("SKIP: make test-cluster runs these tests, and go test -run NAME some of them") //nolint:forbidigo // for the caller
 		os.Exit(0)
+	}
+	if flag.Lookup("test.bench").Value.String() == "" {
+		// This process has the clients of all tests, and competes with dozens of nodes. With one thread for each
+		// CPU it gets too small a share, and its clients miss their grace periods.
+		runtime.GOMAXPROCS(max(runtime.NumCPU(), 8))
 	}
 	code := m.Run()
 	err := theShared.close()

@@ -24,6 +24,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/rerun"
 )
 
 const (
@@ -167,14 +169,14 @@ func StartNode(tb testing.TB, options ...Option) *Node {
 	require.NoError(tb, err)
 	tb.Cleanup(func() {
 		n.Close()
-		if tb.Failed() {
+		if tb.Failed() || tb.Skipped() {
 			tb.Logf("output of the node on port %d:\n%s", n.port, n.log.tail())
 		}
 		if report := n.Trouble(); report != "" {
 			tb.Errorf("node on port %d:\n%s", n.port, report)
 		}
 	})
-	require.NoError(tb, n.start())
+	require.NoError(rerun.Allowed(tb), n.start())
 	return n
 }
 

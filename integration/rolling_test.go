@@ -17,7 +17,10 @@ func fleetSize() int {
 	if n, err := strconv.Atoi(os.Getenv("ROLLCALL_TEST_FLEET")); err == nil {
 		return n
 	}
-	return 300
+	if fullSize() {
+		return 300
+	}
+	return 90
 }
 
 // All nodes are restarted one after the other, as asked, under many clients. Nobody sees
@@ -136,8 +139,8 @@ func (n *Node) admits(token string) error {
 // A later version with a newer log format replaces the nodes one by one, under writes. It
 // must not write what the nodes that are not upgraded yet cannot read.
 func TestRolling_UpgradeToANewerFormat(t *testing.T) {
+	next := NextBuild(t) // before the parallel tests begin, which would miss their deadlines
 	t.Parallel()
-	next := NextBuild(t)
 	sizes := []int{3}
 	if fullSize() {
 		sizes = append(sizes, 5)

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/rerun"
 )
 
 func TestSIGHUP_FromStartToShutdown_EndsNothing(t *testing.T) {
@@ -24,7 +26,7 @@ func TestSIGHUP_FromStartToShutdown_EndsNothing(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(n.Close)
 	awaitReloads := func(count int) {
-		require.Eventually(t, func() bool {
+		require.Eventually(rerun.Allowed(t), func() bool {
 			return strings.Count(n.Logs(), "other settings are read only at the start") == count
 		}, readyTimeout, 10*time.Millisecond)
 	}
@@ -49,7 +51,7 @@ func TestSIGHUP_FromStartToShutdown_EndsNothing(t *testing.T) {
 	cmd, _, err := n.process()
 	require.NoError(t, err)
 	n.signal(t, syscall.SIGTERM)
-	require.Eventually(t, func() bool {
+	require.Eventually(rerun.Allowed(t), func() bool {
 		_ = cmd.Process.Signal(syscall.SIGHUP) // fails after the exit
 		return !n.Running()
 	}, stopTimeout, time.Millisecond)
@@ -76,7 +78,7 @@ func TestClosedPipe_EndsCommandsButNoNode(t *testing.T) {
 	n.dataDir = t.TempDir()
 	node := command("server", "--bind", n.host, "--port", strconv.Itoa(port), "--data-dir", n.dataDir, "--audit-log", "-")
 	require.NoError(t, node.Start())
-	require.Eventually(t, n.Ready, readyTimeout, 10*time.Millisecond)
+	require.Eventually(rerun.Allowed(t), n.Ready, readyTimeout, 10*time.Millisecond)
 	n.RequireTool(t, "switch", "set", "pushCacheMillis", "20000") // writes to the audit log
 
 	var complaint strings.Builder

@@ -32,8 +32,8 @@ func TestStatus_BlockedRaftPortBetweenFollowersIsNotSafe(t *testing.T) {
 }
 
 func TestStatus_NodeThatCannotTestRaftPortsOnlyWarns(t *testing.T) {
+	_, release := BuildRevision(t, "5a62944") // 0.4.0; built before the parallel tests begin
 	t.Parallel()
-	_, release := BuildRevision(t, "5a62944") // 0.4.0
 	c := StartCluster(t, 2)
 	older := c.Join(t, WithProgram(release))
 	statusReportOf(t, older, 0, "--wait", "1m")

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/rerun"
 )
 
 // configWriters publish configurations through each node, and record the acknowledged ones.
@@ -70,7 +72,7 @@ func (w *configWriters) goOn(t *testing.T) {
 	t.Helper()
 	for _, node := range w.nodes {
 		before := len(w.through(node))
-		require.Eventually(t, func() bool { return len(w.through(node)) > before }, secs(30), writePause, "%s accepts no configuration", node.name)
+		require.Eventually(rerun.Allowed(t), func() bool { return len(w.through(node)) > before }, secs(30), writePause, "%s accepts no configuration", node.name)
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/rerun"
 )
 
 // writers write persistent instances, one through each node.
@@ -179,7 +181,7 @@ func (w *writer) compare(t *testing.T, node *Node, info ServiceInfo) {
 // await returns the leader once there is one.
 func (c *Cluster) await(t *testing.T) (leader *Node) {
 	t.Helper()
-	require.Eventually(t, func() bool {
+	require.Eventually(rerun.Allowed(t), func() bool {
 		leader = c.Leader()
 		return leader != nil
 	}, 30*time.Second, 20*time.Millisecond, "no leader")

@@ -2,7 +2,7 @@
 # Runs each test of `make test` once: with the race detector if `make race` has it, and otherwise
 # without. Fails if a test of the root module has run in neither part.
 #
-# Usage: test-split.sh [FLAG of go test]...; make sets GOTESTSUM, RACE_FLAGS, RACE_PACKAGES and RACE_SKIP.
+# Usage: test-split.sh [FLAG of go test]...; make sets GOTESTSUM, TEST_TIMES, RACE_FLAGS, RACE_PACKAGES and RACE_SKIP.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -31,6 +31,7 @@ rc=0
 part whole "$@" $whole || rc=1
 part partly -run "$RACE_SKIP" "$@" $partly || rc=1
 CGO_ENABLED=1 part race $RACE_FLAGS -skip "$RACE_SKIP" "$@" $raced || rc=1
+scripts/test-times.sh test-split "$events"/*.json
 
 ran=$(jq -r 'select(.Action == "run") | "\(.Package) \(.Test)"' "$events"/*.json | sort -u)
 missing=$(comm -23 <(echo "$tests") <(echo "$ran"))

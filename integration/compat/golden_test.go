@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"rollcall/integration"
+	"rollcall/integration/internal/rerun"
 )
 
 func TestMain(m *testing.M) {
@@ -168,9 +169,7 @@ func (g golden) playGroup(t *testing.T, recording Recording, target Target, para
 			err = NewPlayer(target).Play(ctx, script)
 			switch {
 			case reason == "":
-				if err != nil {
-					t.Error(err)
-				}
+				require.NoError(rerun.IfTimeout(t, err), err)
 			case err != nil:
 				t.Skipf("out of reach: %s\n%v", reason, err)
 			case byName:

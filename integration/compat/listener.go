@@ -104,7 +104,7 @@ func (p *Player) probe(ctx context.Context, step Step) error {
 	patience := max(p.patience(step), time.Duration(30*p.pace*float64(time.Second)))
 	timer := time.NewTimer(patience)
 	defer timer.Stop()
-	last := errors.New("no probe came")
+	last := fmt.Errorf("no probe came: %w", context.DeadlineExceeded)
 	for {
 		select {
 		case r := <-l.requests:

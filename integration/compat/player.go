@@ -257,6 +257,9 @@ func (p *Player) exchange(ctx context.Context, step Step, expected []Expected, f
 		}
 		if !step.Retry || time.Now().After(deadline) {
 			failure.Attempts = describeAttempts(v)
+			if step.Retry {
+				failure.Err = context.DeadlineExceeded
+			}
 			return failure
 		}
 		if err := p.wait(ctx, pause); err != nil {

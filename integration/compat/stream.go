@@ -70,7 +70,7 @@ func (p *Player) push(ctx context.Context, step Step, expected []Expected, failu
 			if optional {
 				return nil
 			}
-			return fmt.Errorf("no message within %v", patience)
+			return fmt.Errorf("no message within %v: %w", patience, context.DeadlineExceeded)
 		}
 		got, err := payloadAnswer(message)
 		if err != nil {

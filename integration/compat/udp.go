@@ -152,7 +152,7 @@ func (p *Player) datagram(ctx context.Context, step Step, expected []Expected, f
 			return err
 		}
 		if d == nil {
-			return fmt.Errorf("no datagram within %v", p.patience(step))
+			return fmt.Errorf("no datagram within %v: %w", p.patience(step), context.DeadlineExceeded)
 		}
 		got, err := d.read()
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration"
+	"rollcall/integration/internal/rerun"
 )
 
 // behindBasicAuth returns the address of nginx before a node. It wants the user ops with the password gate.
@@ -37,7 +38,7 @@ func behindBasicAuth(t *testing.T, n *integration.Node) string {
 	nginx.Stderr = t.Output()
 	require.NoError(t, nginx.Start())
 	t.Cleanup(func() { _ = nginx.Wait() }) // reports the signal
-	require.Eventually(t, func() bool {
+	require.Eventually(rerun.Allowed(t), func() bool {
 		c, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 		return err == nil && c.Close() == nil
 	}, patience, 25*time.Millisecond)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration"
+	"rollcall/integration/internal/rerun"
 )
 
 //nolint:gochecknoglobals // one Chromium for all tests of the process
@@ -56,7 +57,7 @@ func browser(t testing.TB) context.Context {
 		chromium.ctx, chromium.stop = ctx, func() { end(); endAllocator() }
 		chromium.err = chromedp.Do(ctx)
 	})
-	require.NoError(t, chromium.err, "install chromium and fonts-noto-cjk")
+	require.NoError(rerun.Allowed(t), chromium.err, "install chromium and fonts-noto-cjk")
 	return chromium.ctx
 }
 

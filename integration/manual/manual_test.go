@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/rerun"
 )
 
 // patience returns the end of the time for one step, on a busy machine as well.
@@ -161,7 +163,7 @@ func (sh *shell) do(t *testing.T, s step) {
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-deadline:
-			require.FailNow(t, report)
+			require.FailNow(rerun.Allowed(t), report)
 		}
 		if s.mode == "eventually" {
 			status, path = sh.run(t, s, patience())
@@ -187,6 +189,6 @@ func (sh *shell) run(t *testing.T, s step, deadline <-chan time.Time) (status, p
 	case <-deadline:
 	}
 	got, _ := os.ReadFile(path)
-	require.NotEmpty(t, status, "line %d: %s\nhas not ended, or has ended the shell; output:\n%s", s.line, s.command, got)
+	require.NotEmpty(rerun.Allowed(t), status, "line %d: %s\nhas not ended, or has ended the shell; output:\n%s", s.line, s.command, got)
 	return status, path
 }
