@@ -10,15 +10,9 @@ import (
 
 // openPorts opens the ports of clients, of the console and of the profiles.
 func (n *Node) openPorts() (err error) {
-	n.http, err = n.listen(listenTCP, n.cfg.Port, "port")
-	if err != nil {
+	if err := n.openMainPort(); err != nil {
 		return err
 	}
-	n.udp, err = new(net.ListenConfig).ListenPacket(context.Background(), "udp", n.http.Addr().String())
-	if err != nil {
-		return fmt.Errorf("listen for UDP acknowledgements: %w; choose another --port", err)
-	}
-	n.add("UDP socket", nil, func() error { return ignoreClosed(n.udp.Close()) })
 	n.grpc, err = n.listen(listenTCP, n.cfg.GRPCPort, "grpc-port")
 	if err != nil {
 		return err
@@ -34,6 +28,27 @@ func (n *Node) openPorts() (err error) {
 		n.add("profiles", p.start, p.close)
 	}
 	return nil
+}
+
+// openMainPort opens one port for HTTP and UDP. For port 0 the system chooses a free TCP port, which may be
+// taken for UDP, so it chooses again.
+func (n *Node) openMainPort() (err error) {
+	for range 10 {
+		n.http, err = n.listen(listenTCP, n.cfg.Port, "port")
+		if err != nil {
+			return err
+		}
+		n.udp, err = new(net.ListenConfig).ListenPacket(context.Background(), "udp", n.http.Addr().String())
+		if err == nil {
+			n.add("UDP socket", nil, func() error { return ignoreClosed(n.udp.Close()) })
+			return nil
+		}
+		if n.cfg.Port != 0 {
+			break
+		}
+		_ = n.http.Close()
+	}
+	return fmt.Errorf("listen for UDP acknowledgements: %w; choose another --port", err)
 }
 
 // listenTCP listens for clients.
