@@ -50,10 +50,10 @@ RACE_SKIP_TESTS := TestBadInput_.* TestOpenAPI_.* TestLimit_.* \
   TestLargestContent_IsAcceptedOrRefusedWithItsReason TestLegacy_RecordAboveTheSizeOfAWriteIsConvertedInSteps \
   TestPage_FiltersAndCounts TestPublication_ReplicatesOneVersion
 RACE_SKIP := ^($(subst $() ,|,$(RACE_SKIP_TESTS)))$$
-RACE_PACKAGES = $(filter-out $(RACE_SKIP_PACKAGES:%=rollcall/%),$(SLOWEST) $(shell $(GO) list ./...))
+RACE_PACKAGES = $(filter-out $(RACE_SKIP_PACKAGES:%=rollcall/%),$(shell $(GO) list ./...))
 
 # Most tests wait for timers, so more packages than CPUs run at once, the slowest first. `make lint` includes vet.
-UNIT_FLAGS := -vet=off -p $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
+UNIT_FLAGS := -vet=off -p $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 1)))
 SLOWEST := rollcall/server rollcall/client rollcall/raftstore
 # The packages of integration that have fast tests. The others need the Nacos SDKs or a browser driver to compile.
 FAST_INTEGRATION = $(filter-out ./console/,$(sort $(dir $(patsubst integration/%,./%,$(wildcard integration/*/*_test.go)))))

@@ -9,7 +9,6 @@ import (
 )
 
 func TestBadInput_HTTP_ContentCountsWithoutItsEscapes(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	content := strings.Repeat("中", 2<<20/3)
 	a := n.form(t, "POST", "/nacos/v1/cs/configs", "", badConfig+"&content="+url.QueryEscape(content))

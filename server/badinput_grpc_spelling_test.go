@@ -7,7 +7,6 @@ import (
 )
 
 func TestBadInput_GRPC_DeregistersUnderAnotherSpelling(t *testing.T) {
-	t.Parallel()
 	c := startBadNode(t).connect(t)
 	const batch, lasting = `{"namespace":"odd","groupName":"G1","serviceName":"batch"`, `{"namespace":"odd","groupName":"G1","serviceName":"lasting"`
 	for _, call := range [][2]string{

@@ -343,7 +343,6 @@ func badWith(t *testing.T, body string, path []string, raw string) string {
 
 // Every field of every request with every bad value of its kind.
 func TestBadInput_GRPC_EveryField(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	c := n.connect(t)
 	a := c.call(t, "InstanceRequest", `{"namespace":"fixtures","serviceName":"grpc","groupName":"G1","type":"registerInstance","instance":{"ip":"10.0.0.1","port":80}}`)
@@ -384,7 +383,6 @@ func TestBadInput_GRPC_EveryField(t *testing.T) {
 
 // Bodies that are no request, for every type.
 func TestBadInput_GRPC_Bodies(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	c := n.connect(t)
 	before := n.stored(t)
@@ -453,7 +451,6 @@ func TestBadInput_GRPC_Bodies(t *testing.T) {
 
 // Messages that are no payload, and ones that are too large.
 func TestBadInput_GRPC_Messages(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	c := n.connect(t)
 	before := n.stored(t)
@@ -505,7 +502,6 @@ func TestBadInput_GRPC_Messages(t *testing.T) {
 // A setup that cannot be read leaves the connection unregistered, and the next one
 // counts.
 func TestBadInput_GRPC_Setup(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	for _, s := range []struct{ name, typ, body string }{
 		{"empty", "ConnectionSetupRequest", ""},
@@ -560,7 +556,6 @@ func TestBadInput_GRPC_Setup(t *testing.T) {
 // Messages on the stream that are no acknowledgement do not stop the one that is;
 // one that is no payload ends the stream, and the next stream serves.
 func TestBadInput_GRPC_Stream(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	c := n.connect(t)
 	require.True(t, c.call(t, "SubscribeServiceRequest", `{"namespace":"fixtures","serviceName":"ephemeral","groupName":"DEFAULT_GROUP","subscribe":true,"clusters":""}`).Success)
@@ -631,7 +626,6 @@ func TestBadInput_GRPC_Stream(t *testing.T) {
 
 // What looks odd and is accepted is stored byte for byte, and read back so.
 func TestBadInput_GRPC_Accepted(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	c := n.connect(t)
 	for k, o := range []struct{ name, instance, stored string }{
@@ -697,7 +691,6 @@ func TestBadInput_GRPC_Accepted(t *testing.T) {
 
 // Large requests within the limit are read whole.
 func TestBadInput_GRPC_Large(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	c := n.connect(t)
 	before := n.stored(t)

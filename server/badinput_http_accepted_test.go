@@ -15,7 +15,6 @@ import (
 
 // What looks odd and is accepted: it is stored byte for byte, whichever way it came.
 func TestBadInput_HTTP_Accepted(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	for k, c := range []struct {
 		name, form string
@@ -77,7 +76,6 @@ func TestBadInput_HTTP_Accepted(t *testing.T) {
 
 // Bodies that look odd and are read all the same.
 func TestBadInput_HTTP_AcceptedBodies(t *testing.T) {
-	t.Parallel()
 	const urlencoded = "application/x-www-form-urlencoded"
 	form, formType := badMultipart(t, "namespaceId", "odd", "serviceName", "parts", "ip", "10.0.0.1", "port", "80", "metadata", "a=1")
 	n := startBadNode(t)
@@ -115,7 +113,6 @@ func TestBadInput_HTTP_AcceptedBodies(t *testing.T) {
 
 // Heartbeats that look odd and are taken.
 func TestBadInput_HTTP_AcceptedBeats(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	for k, c := range []struct{ name, beat, stored string }{
 		{"numbers as texts", `{"ip":"10.0.0.9","port":"80","weight":"2.5"}`, `"ip":"10.0.0.9","port":80,"weight":2.5,`},
@@ -152,7 +149,6 @@ func TestBadInput_HTTP_AcceptedBeats(t *testing.T) {
 
 // Changes add up: no number of small ones makes what a large one may not.
 func TestBadInput_HTTP_ChangesAddUp(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	of := "namespaceId=fixtures&serviceName=ephemeral&metadata="
 	for _, path := range []string{"/nacos/v1/ns/instance/metadata/batch", "/nacos/v2/ns/instance/metadata/batch"} {
@@ -184,7 +180,6 @@ func TestBadInput_HTTP_ChangesAddUp(t *testing.T) {
 
 // Names and addresses at the edge of what is legal.
 func TestBadInput_HTTP_AcceptedNames(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	for _, c := range []struct{ name, namespace, group, service, cluster, ip, port string }{
 		{"the longest", badRepeat("n", 64), badRepeat("g", 128), badRepeat("s", 512), badRepeat("c", 64), badRepeat("h", 128), "65535"},
@@ -224,7 +219,6 @@ func TestBadInput_HTTP_AcceptedNames(t *testing.T) {
 
 // Numbers that are read leniently never take a reader out of its list.
 func TestBadInput_HTTP_Pages(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	const all, none = `"doms":["empty","ephemeral","persistent"]`, `"doms":[]`
 	for _, c := range []struct{ no, size, want string }{
@@ -281,7 +275,6 @@ func TestBadInput_HTTP_Pages(t *testing.T) {
 
 // A subscriber that cannot be pushed to gets its list all the same, and no push.
 func TestBadInput_HTTP_SubscriberAddress(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	before := n.stored(t)
 	for _, c := range []struct{ name, ip, port, agent string }{

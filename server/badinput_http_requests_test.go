@@ -29,7 +29,6 @@ func badMultipart(t *testing.T, pairs ...string) (body, contentType string) {
 
 // Bodies and queries that are not what they should be.
 func TestBadInput_HTTP_Requests(t *testing.T) {
-	t.Parallel()
 	const (
 		register = "/nacos/v1/ns/instance"
 		urlencoded, jsonType,
@@ -98,7 +97,6 @@ func TestBadInput_HTTP_Requests(t *testing.T) {
 }
 
 func TestBadInput_HTTP_TooLarge(t *testing.T) {
-	t.Parallel()
 	const urlencoded, good = "application/x-www-form-urlencoded", "namespaceId=bad&serviceName=new&ip=10.0.0.1&port=80"
 	form, formType := badMultipart(t, "namespaceId", "bad", "serviceName", "new", "ip", "10.0.0.1", "port", "80", "x", badRepeat("a", 3_000_000))
 	n := startBadNode(t)
@@ -120,7 +118,6 @@ func TestBadInput_HTTP_TooLarge(t *testing.T) {
 
 // Requests that no HTTP library writes.
 func TestBadInput_HTTP_Lines(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	before := n.stored(t)
 	const list = "/nacos/v1/ns/instance/list?namespaceId=fixtures&serviceName=ephemeral"

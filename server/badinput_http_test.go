@@ -344,7 +344,6 @@ func badClip(s string) string {
 // Every parameter of every endpoint with every bad value of its kind, in the query
 // and, for methods with a body, in a form.
 func TestBadInput_HTTP_EveryParameter(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	before := n.stored(t)
 	cases := 0
@@ -382,7 +381,6 @@ func TestBadInput_HTTP_EveryParameter(t *testing.T) {
 
 // A required parameter that is missing, empty or blank.
 func TestBadInput_HTTP_Missing(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	before := n.stored(t)
 	types := map[string]string{"port": "Integer", "weight": "Double", "enabled": "Boolean", "checkPort": "Integer", "useInstancePort4Check": "Boolean"}
@@ -421,7 +419,6 @@ func TestBadInput_HTTP_Missing(t *testing.T) {
 // An optional parameter that is blank counts as missing: the reading endpoints
 // answer the same with it and without.
 func TestBadInput_HTTP_BlankIsDefault(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	times := regexp.MustCompile(`"last(?:Ref|Refresh)Time":\d+`)
 	for _, e := range badEndpoints() {
@@ -450,7 +447,6 @@ func TestBadInput_HTTP_BlankIsDefault(t *testing.T) {
 // The table above is complete: it has every path of the front end, and every
 // method that a path allows.
 func TestBadInput_HTTP_TableIsComplete(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	routed := map[string]bool{}
 	for line := range strings.SplitSeq(n.do(t, "GET", "/openapi.yaml", "", "", nil).body, "\n") {

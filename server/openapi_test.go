@@ -89,7 +89,6 @@ func sample(name string) string {
 // Each operation of the description is served. Its required parameters are required, and the others are
 // optional.
 func TestOpenAPI_IsWhatIsServed(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	operations := n.description(t)
 	require.Greater(t, len(operations), 180)
@@ -146,7 +145,6 @@ func oddValues() []string {
 // Random requests over the description are answered, and never with a 5xx.
 // ROLLCALL_FUZZ_TIME makes it go on for longer than a moment.
 func TestOpenAPI_RandomRequests(t *testing.T) {
-	t.Parallel()
 	during := 2 * time.Second
 	if text := os.Getenv("ROLLCALL_FUZZ_TIME"); text != "" {
 		var err error
@@ -192,7 +190,6 @@ var imitated = regexp.MustCompile(`^(/nacos)?/(v[123]/|prometheus|serverlist|act
 
 // The tables of docs/contribute/protocol/paths.md have the paths that are served, with their methods.
 func TestOpenAPI_IsInCompatibilityTable(t *testing.T) {
-	t.Parallel()
 	n := startBadNode(t)
 	served := make(map[string][]string)
 	for _, o := range n.description(t) {
