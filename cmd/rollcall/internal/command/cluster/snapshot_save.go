@@ -66,7 +66,7 @@ func sparingBackup(path string, fetch func(io.Writer) error) func(io.Writer) err
 		}
 		b, err := server.InspectBackup(&content)
 		if err == nil && b.Configurations+b.Instances == 0 {
-			return fmt.Errorf("%s may be a backup of the lost data, and was not replaced: restore it, or choose another name", path)
+			return errors.New("the existing file may be a backup of the lost data: restore it, or choose another name")
 		}
 		return err
 	}

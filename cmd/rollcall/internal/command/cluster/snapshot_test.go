@@ -132,7 +132,7 @@ func TestSnapshot_SaveAfterALoss_WarnsAndKeepsTheBackup(t *testing.T) {
 	sh, path := clitest.New(t).With("ROLLCALL_DATA_DIR", node.DataDir), filepath.Join(t.TempDir(), "backup")
 	sh.Expect("snapshot save "+path, 0, "warning: this node has lost its data")
 	require.NoError(t, os.WriteFile(path, []byte("previous"), 0o600))
-	sh.Expect("snapshot save --force "+path, 1, "was not replaced")
+	sh.Expect("snapshot save --force "+path, 1, "may be a backup of the lost data")
 	kept, err := os.ReadFile(path)
 	require.NoError(t, err)
 	require.Equal(t, "previous", string(kept))
