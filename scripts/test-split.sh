@@ -15,10 +15,9 @@ part() { # NAME ARGUMENT...
 
 # Prints "package test" for each test in the sources.
 declared() {
-  local file='{{$.ImportPath}} {{$.Dir}}/{{.}}{{"\n"}}{{end}}' package path
-  go list -f "{{range .TestGoFiles}}$file{{range .XTestGoFiles}}$file" ./... | while read -r package path; do
-    sed -nE "s#^func ((Test|Fuzz)[[:alnum:]_]*)\(.* \*testing\.[TF]\).*#$package \1#p" "$path"
-  done | sort -u
+  local file='package={{$.ImportPath}}{{"\n"}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}' operands
+  mapfile -t operands < <(go list -f "{{range .TestGoFiles}}$file{{range .XTestGoFiles}}$file" ./...)
+  awk -F '[ (]' '/^func (Test|Fuzz)[A-Za-z0-9_]*\(.* \*testing\.[TF]\)/ {print package, $2}' "${operands[@]}" | sort -u
 }
 
 tests=$(declared)

@@ -63,13 +63,16 @@ func readFixture(t *testing.T, format string) *fixture {
 	return f
 }
 
-// unpack returns the path of a new copy of a file or folder of the fixture. It is missing if
-// the fixture has none of this name.
+// unpack returns the path of a new copy of a file or folder of the fixture; "." is all of it.
 func (f *fixture) unpack(t *testing.T, name string) string {
 	t.Helper()
 	dir := t.TempDir()
 	// Package archive/tar would fill the holes of each raft.db with 16 MB of zeros.
-	out, err := exec.CommandContext(t.Context(), "tar", "-xzmof", f.archive, "-C", dir).CombinedOutput()
+	tar := exec.CommandContext(t.Context(), "tar", "-xzmof", f.archive, "-C", dir)
+	if name != "." {
+		tar.Args = append(tar.Args, name)
+	}
+	out, err := tar.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return filepath.Join(dir, name)
 }
@@ -77,11 +80,12 @@ func (f *fixture) unpack(t *testing.T, name string) string {
 // secretFile returns the path of a secret of the fixture; empty if the program had none.
 func (f *fixture) secretFile(t *testing.T, name string) string {
 	t.Helper()
-	path := f.unpack(t, name)
-	if _, err := os.Stat(path); err != nil {
+	names, err := exec.CommandContext(t.Context(), "tar", "-tzf", f.archive).Output()
+	require.NoError(t, err)
+	if !slices.Contains(strings.Split(string(names), "\n"), name) {
 		return ""
 	}
-	return path
+	return f.unpack(t, name)
 }
 
 // check writes to a node, and compares its answers with those of a part. They may have gained
