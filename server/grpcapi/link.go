@@ -13,6 +13,7 @@ import (
 	"rollcall/internal/clienthook"
 	"rollcall/internal/copies"
 	"rollcall/naming"
+	"rollcall/server/access"
 	"rollcall/server/internal/monitor/links"
 	"rollcall/server/wire"
 )
@@ -75,6 +76,10 @@ func (s *Server) linkCoverage(ctx context.Context, c *call, body []byte) *wire.P
 	}
 	if refusal := c.deny(naming.ServiceKey{Namespace: coverage.Namespace}); refusal != nil {
 		return refusal
+	}
+	// The services are hashes, so their permissions cannot be checked one by one.
+	if !c.pass.Caller().May(access.Publish, naming.ServiceKey{Namespace: coverage.Namespace, Group: "*", Name: "*"}) {
+		coverage.Others, coverage.Current = slices.AppendSeq(coverage.Others, maps.Keys(coverage.Current)), nil
 	}
 	answer := struct {
 		ResultCode int `json:"resultCode"`

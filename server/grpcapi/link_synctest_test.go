@@ -13,6 +13,7 @@ import (
 	"rollcall/internal/copies"
 	"rollcall/internal/problem/problemtest"
 	"rollcall/server/access"
+	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/links"
 	"rollcall/server/wire"
 )
@@ -82,6 +83,25 @@ func TestLinkReport_IsCheckedAndKeptWithItsConnection(t *testing.T) {
 		require.NoError(t, c.Close())
 		synctest.Wait()
 		require.Empty(t, links.Conditions(n.log, n.Sessions()))
+	})
+}
+
+// Coverage makes other links withdraw copies, and identifies its services only by hashes.
+func TestLinkCoverage_IsPassedOnOnlyWithPermissionForTheWholeNamespace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startLinkNode(t)
+		n.cfg.Links = links.NewBoard(fanout.New("n1", nil))
+		require.NoError(t, n.guard.AddRule(t.Context(), "cart", "shop:*:naming/cart", "rw"))
+		require.NoError(t, n.guard.AddUser(t.Context(), "cart", "", "cart"))
+		token, err := n.guard.AddSecret(t.Context(), "cart")
+		require.NoError(t, err)
+		passedOn := func(login map[string]string) []copies.Coverage {
+			code, _ := n.join(t).with(t, login, copies.CoverageRequest, `{"namespace":"shop","current":{"1":2}}`)
+			require.Zero(t, code)
+			return n.cfg.Links.Exchange(t.Context(), "other", copies.Coverage{Namespace: "shop", Others: []uint64{1}}).By
+		}
+		require.Empty(t, passedOn(map[string]string{"accessToken": token}))
+		require.Len(t, passedOn(n.login), 1)
 	})
 }
 
