@@ -11,6 +11,8 @@ import (
 	"io"
 	"maps"
 	"net"
+	"slices"
+	"syscall"
 	"time"
 )
 
@@ -101,6 +103,12 @@ func (c *conn) clientHandshake(own greeting) error {
 	return nil
 }
 
+// disconnected reports whether a handshake ended because one side gave up. A wrong secret ends it with a TLS alert.
+func disconnected(err error) bool {
+	return slices.ContainsFunc([]error{io.EOF, io.ErrUnexpectedEOF, io.ErrClosedPipe, net.ErrClosed, syscall.ECONNRESET, syscall.EPIPE},
+		func(end error) bool { return errors.Is(err, end) })
+}
+
 // serverHandshake is the handshake of an accepted connection.
 func (c *conn) serverHandshake() error {
 	timer := time.AfterFunc(handshakeTimeout, func() { _ = c.Conn.Close() })
@@ -119,7 +127,9 @@ func (c *conn) serverHandshake() error {
 	in := io.MultiReader(bytes.NewReader(first), c.Conn)
 	if first[0] == tlsHandshake && credentials.tls != nil {
 		if err := c.encrypt(tls.Server(peekedConn{c.Conn, in}, credentials.tls)); err != nil {
-			c.network.logRefusal(c.RemoteAddr(), ErrSecret.Error())
+			if !disconnected(err) {
+				c.network.logRefusal(c.RemoteAddr(), ErrSecret.Error())
+			}
 			return err
 		}
 		in = c.stream()

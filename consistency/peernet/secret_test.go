@@ -1,8 +1,10 @@
 package peernet
 
 import (
+	"bytes"
 	"crypto/tls"
 	"io"
+	"log/slog"
 	"net"
 	"strings"
 	"testing"
@@ -152,4 +154,24 @@ func TestNetwork_RemovedSecretEndsConnections(t *testing.T) {
 	use(next)
 	_, err = in.Write([]byte{3})
 	require.ErrorIs(t, err, errChanged)
+}
+
+// A node that is overloaded or stops gives up in the middle of a handshake.
+func TestNetwork_AbandonedHandshake_DoesNotBlameTheSecret(t *testing.T) {
+	var log bytes.Buffer
+	n := with(t, here, NewSecret())
+	n.log = slog.New(slog.NewTextHandler(&log, nil))
+	for _, end := range []func(out, in net.Conn) error{
+		func(out, _ net.Conn) error { return out.Close() },
+		func(_, in net.Conn) error { return in.Close() }, // as the handshake's timeout does
+	} {
+		out, in := net.Pipe()
+		go func() {
+			_, _ = out.Write([]byte{tlsHandshake})
+			_ = end(out, in)
+		}()
+		_, err := n.Accept(in).Read(make([]byte, 1))
+		require.Error(t, err)
+	}
+	require.Empty(t, log.String())
 }
