@@ -190,11 +190,13 @@ func deleteNamespace(q *request, at api.NamespaceQuery, _ none) (none, error) {
 			Hint: "reject them first: see rollcall proposal list -n " + id,
 		}
 	}
-	if _, err := r.Namespace(id); err != nil {
+	// Approval is stored apart, and ends last. A deletion that failed in between can be repeated.
+	if _, err := r.Namespace(id); err == nil {
+		if err := r.DeleteNamespace(q.Context(), id); err != nil {
+			return none{}, err
+		}
+	} else if q.Backend.Proposals.Setting(id).Approvers == "" {
 		return none{}, q.notCreated(id)
-	}
-	if err := r.DeleteNamespace(q.Context(), id); err != nil {
-		return none{}, err
 	}
 	return none{}, q.Backend.Proposals.Configure(q.Context(), id, api.NamespaceChange{Approvers: new("")})
 }

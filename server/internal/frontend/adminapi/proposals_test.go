@@ -76,6 +76,12 @@ func TestApprovalSetting_RefusesMistakesAndChangesNothing(t *testing.T) {
 	n.as(t, "admin", "POST proposal/reject?id="+id, "{}")
 	n.as(t, "admin", "DELETE namespaces?namespace=prod", "")
 	require.Equal(t, []string{"shop"}, n.backend.Proposals.Namespaces())
+
+	// The node failed between the two writes of a deletion.
+	n.as(t, "admin", "POST namespaces?namespace=prod", `{"approvers":"ops"}`)
+	require.NoError(t, n.backend.Registry.DeleteNamespace(t.Context(), "prod"))
+	n.as(t, "admin", "DELETE namespaces?namespace=prod", "")
+	require.Equal(t, []string{"shop"}, n.backend.Proposals.Namespaces())
 }
 
 func TestProposal_NeedsAnotherAccountWithTheRole(t *testing.T) {
