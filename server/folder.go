@@ -8,9 +8,8 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 
+	"rollcall/internal/hint"
 	"rollcall/internal/problem"
 	"rollcall/raftstore"
 )
@@ -25,7 +24,7 @@ func convertFolder(cfg Config, log *slog.Logger) error {
 			"    rollcall snapshot export rollcall.backup --data-dir %s\n\n"+
 			"start the nodes with new, empty data directories, and run\n\n"+
 			"    rollcall snapshot restore rollcall.backup\n\n"+
-			"See docs/reference/old-upgrades.md", cfg.DataDir, err, shellWord(cfg.DataDir))
+			"See docs/reference/old-upgrades.md", cfg.DataDir, err, hint.Quote(cfg.DataDir))
 	}
 	if err != nil {
 		return fmt.Errorf("raftstore: %w", err)
@@ -55,14 +54,6 @@ func markLostData(cfg Config, log *slog.Logger) error {
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
-}
-
-// shellWord quotes a text for a shell if necessary.
-func shellWord(s string) string {
-	if regexp.MustCompile(`^[\w./:@+-]+$`).MatchString(s) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
 // ExportedLog describes the log that [ExportBackup] has read.

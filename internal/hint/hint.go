@@ -1,15 +1,16 @@
-// Package hint builds the command lines that errors suggest as the next step.
+// Package hint builds the command lines that errors suggest as the next step. They name even the default namespace,
+// because the reader's context may select another one.
 package hint
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"rollcall/naming"
 )
 
-// Config returns an appconfig command, such as "history", for one configuration. It names even the default
-// namespace, because the reader's context may select another one.
+// Config returns an appconfig command, such as "history", for one configuration.
 func Config(command string, k naming.ServiceKey) string {
 	line := "rollcall appconfig " + command + " " + k.Name + " -n " + cmp.Or(k.Namespace, naming.DefaultNamespace)
 	if k.Group != "" && k.Group != naming.DefaultGroup {
@@ -33,15 +34,12 @@ func Service(verb string, k naming.ServiceKey, more ...string) string {
 	if k.Group != naming.DefaultGroup {
 		words = append(words, "--group", Quote(k.Group))
 	}
-	if k.Namespace != naming.DefaultNamespace {
-		words = append(words, "-n", Quote(k.Namespace))
-	}
-	return strings.Join(append(words, more...), " ")
+	return strings.Join(slices.Concat(words, []string{"-n", Quote(k.Namespace)}, more), " ")
 }
 
 // Quote returns a word in a form that a shell does not change.
 func Quote(word string) string {
-	if word != "" && strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:@") == "" {
+	if word != "" && strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:@/+") == "" {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"

@@ -6,8 +6,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
+
+	"rollcall/internal/hint"
 )
 
 // scriptName is the file in the demo's directory that runs the command line against the demo's cluster.
@@ -20,7 +21,7 @@ func writeScript(ctx context.Context, s *supervisor, server string) error {
 exec env -i PATH="$PATH" TERM="$TERM" NO_COLOR="$NO_COLOR" EDITOR="$EDITOR" VISUAL="$VISUAL" \
   HOME=%[1]s TMPDIR=%[1]s ROLLCALL_DATA_DIR=%[1]s/%s ROLLCALL_SERVER=%s \
   %s "$@"
-`, quote(s.dir), nodeName(0), server, quote(s.program))
+`, hint.Quote(s.dir), nodeName(0), server, hint.Quote(s.program))
 	if err := os.WriteFile(path, []byte(script), 0o700); err != nil {
 		return err
 	}
@@ -30,18 +31,10 @@ exec env -i PATH="$PATH" TERM="$TERM" NO_COLOR="$NO_COLOR" EDITOR="$EDITOR" VISU
 	return nil
 }
 
-// quote returns a path as one word of a shell.
-func quote(path string) string {
-	if regexp.MustCompile(`^[\w/.-]+$`).MatchString(path) {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
-}
-
 // suggestions returns the text that the visitor sees when the demo is ready.
 func suggestions(dir, link string, shop map[string]rollout) string {
 	return strings.NewReplacer(
-		"{link}", link, "{rollcall}", quote(filepath.Join(dir, scriptName)), "{pid}", quote(pidFile(dir, nodeName(nodeCount-1))),
+		"{link}", link, "{rollcall}", hint.Quote(filepath.Join(dir, scriptName)), "{pid}", hint.Quote(pidFile(dir, nodeName(nodeCount-1))),
 		"{delay}", nodeRestartDelay.String(), "{config}", configID,
 		"{running}", shop[inventory].running, "{gone}", shop[orders].replaced,
 	).Replace(`The shop is open: storefront calls orders, and orders calls inventory. Each has three instances.

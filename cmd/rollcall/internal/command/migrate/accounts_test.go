@@ -16,7 +16,7 @@ import (
 func (s side) align(from string, want ...string) {
 	s.t.Helper()
 	s.migrate(1, "--from", from)
-	report, text := s.migrate(1, "--from", from) // a run does not forget an obstacle
+	report, text := s.migrate(1, "--from", from, "--server", s.HTTPAddr()) // a run does not forget an obstacle
 	different, _ := report.Obstacles()
 	require.Len(s.t, want, different, text)
 	for _, part := range want {
@@ -26,6 +26,7 @@ func (s side) align(from string, want ...string) {
 		for _, line := range strings.Split(f.Fix, "rollcall ")[1:] {
 			if f.Result == migrate.ResultDifferent {
 				line = strings.NewReplacer("'", "", ";", "", "password ", "password --password-file - ").Replace(line)
+				require.Contains(s.t, line, " --server "+s.HTTPAddr(), "the reader's context may select another cluster")
 				args := strings.Fields(line)
 				r := s.Input("red-lantern-52").Run(args...)
 				require.True(s.t, r.Code == 0 || args[0] == "migrate", "%s: %v", line, r.Err)

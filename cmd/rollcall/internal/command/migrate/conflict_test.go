@@ -24,7 +24,7 @@ func TestMigrate_Back_RefusesAConflictUntilASideIsChosen(t *testing.T) {
 	report, text := here.migrate(1, "--to", other.url)
 	require.Zero(t, copied(report))
 	require.Contains(t, text, "rolled back there; to keep that content, save it and run `rollcall appconfig set undone")
-	require.Contains(t, text, "`rollcall migrate --to '"+other.url+"' -n public --replace-config 'DEFAULT_GROUP/both'`")
+	require.Contains(t, text, "`rollcall migrate --to "+other.url+" -n public --replace-config DEFAULT_GROUP/both`")
 	_, text = here.migrate(1, "--to", other.url, "--server", here.HTTPAddr())
 	require.Contains(t, text, "--server "+here.HTTPAddr()+" -n public --replace-config")
 	here.migrate(1, "--to", other.url, "-n", "public", "--replace-config", "DEFAULT_GROUP/both")

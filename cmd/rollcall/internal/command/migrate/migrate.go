@@ -116,7 +116,7 @@ func (o *options) run(c *cobra.Command, cl *client.Admin, _ []string) error {
 		Nacos: nacos, NacosAddress: address, Rollcall: cl, RollcallAddress: t.Server,
 		Back: o.to != "", MetadataKeys: o.metadataKeys, DryRun: o.dryRun,
 		ReplaceUsers: o.users, ReplaceServices: o.services, ReplaceConfigs: o.configs,
-		Command: commandLine(c) + t.GivenServer(),
+		Command: commandLine(c) + t.GivenServer(), ServerFlags: t.GivenServer(),
 		Progress: func(format string, args ...any) {
 			mu.Lock()
 			defer mu.Unlock()

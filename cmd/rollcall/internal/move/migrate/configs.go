@@ -139,7 +139,8 @@ func (r *run) returnConfigs(ctx context.Context, namespace string) {
 	}
 	for _, release := range releases.Items {
 		k := naming.ServiceKey{Namespace: namespace, Group: release.Group, Name: release.DataID}
-		r.find(configSubject(k), ResultDifferent, "the gray release "+release.Release+" is left out", "promote it, or run "+hint.Config("gray stop", k))
+		r.find(configSubject(k), ResultDifferent, "the gray release "+release.Release+" is left out",
+			"promote it, or run "+hint.Config("gray stop", k)+r.ServerFlags)
 	}
 }
 

@@ -29,7 +29,7 @@ func (r *run) mayReplace(ctx context.Context, to *client.NacosReader, k naming.S
 		}
 		if reason != "" {
 			r.find(s, ResultDifferent, "it stays as it is at the Nacos server, because "+reason,
-				"to keep that content, save it and run `"+hint.Config("set", k)+" FILE`; to replace it, run `"+
+				"to keep that content, save it and run `"+hint.Config("set", k)+r.ServerFlags+" FILE`; to replace it, run `"+
 					r.Command+" -n "+k.Namespace+" --replace-config "+hint.Quote(name)+"`")
 			return false, nil
 		}

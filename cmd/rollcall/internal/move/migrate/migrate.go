@@ -39,6 +39,7 @@ type Migration struct {
 	ReplaceServices               []string // patterns; changes of these services at Rollcall are undone
 	ReplaceConfigs                []string // patterns of GROUP/DATAID; these lose their changes at Nacos
 	Command                       string   // the command line with the flags that select both servers, for fixes
+	ServerFlags                   string   // those of them that select Rollcall, for the end of other commands
 	DryRun                        bool
 	Progress                      func(format string, args ...any) // prints a line; several goroutines call it
 }

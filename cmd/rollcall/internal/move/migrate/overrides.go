@@ -108,7 +108,7 @@ func (r *run) importOverride(ctx context.Context, svc naming.ServiceKey, have se
 			"set that value with rollcall instance set, or with PUT /rollcall/v1/overrides while Rollcall does not list it")
 	case hidden != "":
 		r.find(s, ResultNotice, "an operator's override in Rollcall stays: "+hidden,
-			"if it is obsolete: "+hint.Service("instance set", svc, hint.Quote(address), "--clear"))
+			"if it is obsolete: "+hint.Service("instance set", svc, hint.Quote(address), "--clear")+r.ServerFlags)
 	default:
 		r.count(kindOverrides, func(c *Count) { c.Equal++ })
 	}

@@ -25,12 +25,12 @@ func userSubject(name string) Subject { return Subject{Kind: kindUsers, Name: "u
 func roleSubject(name string) Subject { return Subject{Kind: kindUsers, Name: "role " + name} }
 
 // command returns a command line that the user may paste.
-func command(verb string, args ...string) string {
+func (r *run) command(verb string, args ...string) string {
 	words := []string{"rollcall", verb}
 	for _, arg := range args {
 		words = append(words, hint.Quote(arg))
 	}
-	return strings.Join(words, " ")
+	return strings.Join(words, " ") + r.ServerFlags
 }
 
 // compareUsers reports how the users of both sides differ, apart from those that an import creates.
@@ -43,7 +43,7 @@ func (a *accountSync) compareUsers(roles map[string]importedRole) {
 	}
 	for _, u := range a.users {
 		_, there := a.hashes[u.Name]
-		s, remove := userSubject(u.Name), command("user remove", u.Name, "--yes")
+		s, remove := userSubject(u.Name), a.command("user remove", u.Name, "--yes")
 		switch shared := a.base.shared(there, itemUser, u.Name); {
 		case there:
 			grants, password := a.compareGrants(u, roles), a.comparePassword(u.Name)
@@ -67,7 +67,7 @@ func (a *accountSync) compareGrants(u api.User, roles map[string]importedRole) b
 	for _, name := range a.grants[u.Name] {
 		role := roles[name]
 		want[role.name] = true
-		has, fix := slices.Contains(u.Roles, role.name), command("user grant", u.Name, role.name)
+		has, fix := slices.Contains(u.Roles, role.name), a.command("user grant", u.Name, role.name)
 		if a.base.shared(has, itemGrant, u.Name, role.name) {
 			fix = alignOr(fix)
 		}
@@ -80,7 +80,7 @@ func (a *accountSync) compareGrants(u api.User, roles map[string]importedRole) b
 		switch {
 		case want[role]:
 		case a.base.shared(false, itemGrant, u.Name, role):
-			a.find(s, ResultDifferent, "its role "+role+" "+removedAtSource, command("user revoke", u.Name, role))
+			a.find(s, ResultDifferent, "its role "+role+" "+removedAtSource, a.command("user revoke", u.Name, role))
 			equal = false
 		default:
 			a.find(s, ResultNotice, "it has the role "+role+" only in Rollcall", "")
@@ -115,7 +115,7 @@ func (a *accountSync) compareRules(role importedRole, have []api.Rule) {
 	var texts, commands []string
 	differs := func(rule api.Rule, text, verb string) {
 		texts = append(texts, "its rule "+rule.Action+" "+rule.Resource+" "+text)
-		commands = append(commands, command(verb, role.name, rule.Action, rule.Resource))
+		commands = append(commands, a.command(verb, role.name, rule.Action, rule.Resource))
 	}
 	for _, rule := range have {
 		wanted := hasRules(role.rules, []api.Rule{rule})
@@ -158,7 +158,7 @@ func (a *accountSync) compareBindings(role api.Role, roles map[string]importedRo
 		}
 		if a.base.shared(wanted, itemBinding, role.Name, b.Provider, b.Subject) && !wanted {
 			a.find(userSubject(ldapPrefix+b.Subject), ResultDifferent, "its role "+role.Name+" "+removedAtSource,
-				command("role unbind", role.Name, "--provider", b.Provider, "--subject", b.Subject))
+				a.command("role unbind", role.Name, "--provider", b.Provider, "--subject", b.Subject))
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (a *accountSync) comparePassword(name string) bool {
 	lastThere, lastHere, known := strings.Cut(a.base.get(itemPassword, name), " ")
 	changedThere, changedHere := known && lastThere != digest(there), known && lastHere != digest(here)
 	why := unusablePassword(a.hashes[name])
-	copyable, fix := why == "" && !a.Back, command("user password", name)
+	copyable, fix := why == "" && !a.Back, a.command("user password", name)
 	if copyable {
 		fix = a.replaceUser(name)
 	} else if a.Back {
@@ -100,7 +100,7 @@ func (a *accountSync) replacePasswords(ctx context.Context) error {
 			role := a.ownOperatorRole(name)
 			a.find(userSubject(name), ResultDifferent,
 				"its password stays: it has the role "+role+" only in Rollcall, and may be another person",
-				"give the user another name at the source, or run "+command("user revoke", name, role))
+				"give the user another name at the source, or run "+a.command("user revoke", name, role))
 		case here && a.writing && a.passwordsHere[name] != a.passwordsThere[name] && unusablePassword(hash) == "":
 			if err := a.Rollcall.ChangeUser(ctx, name, url.Values{"hash": {hash}}); err != nil {
 				return err
