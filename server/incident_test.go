@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -166,6 +167,31 @@ func TestIncident_ListsTheLiveVersionBeforeThoseThatMoreInstancesGot(t *testing.
 		return p.ChangedBefore != nil && len(p.ChangedBefore.Items) == 3 && p.ChangedBefore.Items[2].Lost.Sent == 2 &&
 			strings.Contains(p.Remedy, "--to 4 --if-number 5`")
 	}, secondLook+nodeWait, 50*time.Millisecond)
+}
+
+func TestIncident_AfterARestore_DoesNotSuggestUndoingTheRestoredVersion(t *testing.T) {
+	t.Parallel()
+	n := runNode(t, nodeConfig(t))
+	connectAndCall(t, n, wire.TypeSubscribeService, subscribeToOrders)
+	process := connectAndCall(t, n, wire.TypeInstance, registration("orders", 1))
+	var backup bytes.Buffer
+	for _, content := range []string{"pool: 5", "pool: 6", "pool: 0"} {
+		backup.Reset()
+		require.NoError(t, adminOf(t, n).SaveSnapshot(t.Context(), &backup, false))
+		publishOrdersYAML(t, n, content, appconfig.Rule{})
+		process.mustCall(t, n, wire.TypeConfigQuery, readOrdersYAML)
+	}
+	require.NoError(t, process.conn.Close())
+	require.Eventually(t, func() bool {
+		p := problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances)
+		return p.ChangedBefore != nil && len(p.ChangedBefore.Items) == 2
+	}, secondLook+nodeWait, 50*time.Millisecond)
+
+	_, err := adminOf(t, n).RestoreSnapshot(t.Context(), &backup, false)
+	require.NoError(t, err)
+	p := awaitChange(t, n, api.ProblemNoInstances)
+	require.NotContains(t, p.Remedy, "rollback")
+	require.EqualValues(t, 3, p.ChangedBefore.Items[0].Version)
 }
 
 func TestIncident_NamesTheBatchOfAChange(t *testing.T) {

@@ -256,6 +256,42 @@ func TestChangedBefore_LeavesOutAnIncidentThatWasOver(t *testing.T) {
 	})
 }
 
+func TestChangedBefore_ListsAPublicationDuringACrashLoopAfterTheFirstOne(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		n1 := f.start("n1")
+		loop := func(times int) {
+			for range times {
+				f.crash(1)
+				f.register(1)
+				pass(time.Minute)
+			}
+		}
+		leads := func() (out [][2]int64) {
+			for _, c := range n1.ChangedBefore(orders(), nil) {
+				out = append(out, [2]int64{c.Version, c.LeadMs})
+			}
+			return out
+		}
+		f.register(1)
+		send(n1, 2, 1)
+		pass(time.Second)
+		loop(restartCount)
+
+		rollback := Version{named("orders.yaml"), 3}
+		n1.Published(api.Event{
+			Kind: api.EventConfigRestored, Namespace: "public", Group: "g", DataID: "orders.yaml", Version: 3, Time: time.Now(),
+		})
+		n1.Received(rollback, orders(), at(1).Key(), ByConnection)
+		loop(1) // the rollback came too late for this process
+		send(n1, 4, 1)
+		require.Equal(t, [][2]int64{{2, 1000}}, leads())
+
+		pass(3 * time.Second)
+		loop(30)
+		require.Equal(t, [][2]int64{{2, 1000}, {4, 3000}}, leads())
+	})
+}
+
 func TestChangedBefore_CountsOrderlyExitsOnceNoInstanceIsLeft(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")

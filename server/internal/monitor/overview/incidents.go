@@ -114,10 +114,11 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 		changes := slices.DeleteFunc(r.from.History.ChangedBefore(svc, reader.Services), func(c api.PrecedingChange) bool {
 			return reader.Configs != nil && !reader.Configs(c.ConfigKey())
 		})
+		changes = r.liveFirst(changes)
 		if len(changes) == 0 {
 			continue
 		}
-		p.ChangedBefore = &api.ChangedBefore{Items: r.liveFirst(changes)[:min(len(changes), maxChanges)]}
+		p.ChangedBefore = &api.ChangedBefore{Items: changes[:min(len(changes), maxChanges)]}
 		var fix *api.Message
 		for k := range p.ChangedBefore.Items {
 			c := &p.ChangedBefore.Items[k]
@@ -135,7 +136,8 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 	return problems
 }
 
-// liveFirst sets the state of some changes, and returns them with those first that are still in effect.
+// liveFirst sets the state of some changes, and returns them with those first that are still in effect. If a restore has
+// removed a change, it leaves out the earlier versions, which the restore has brought back as the repair.
 func (r *Reporter) liveFirst(changes []api.PrecedingChange) []api.PrecedingChange {
 	var live, replaced []api.PrecedingChange
 	histories := make(map[api.ConfigName][]*appconfig.Version)
@@ -144,6 +146,12 @@ func (r *Reporter) liveFirst(changes []api.PrecedingChange) []api.PrecedingChang
 			histories[c.ConfigName], _ = r.from.Configs.History(c.ConfigKey()) // the problem undecryptable reports an error
 		}
 		versions := histories[c.ConfigName]
+		removed := func(o api.PrecedingChange) bool {
+			return o.ConfigName == c.ConfigName && len(versions) > 0 && o.Version > versions[0].Number
+		}
+		if !removed(c) && slices.ContainsFunc(changes, removed) {
+			continue
+		}
 		setState(&c, versions)
 		newest := len(versions) > 0 && versions[0].Number == c.Version // the stop of a gray release is never live
 		if c.Live || c.Promoted != nil || newest {
