@@ -37,6 +37,9 @@ func (b *backups) preview(ctx context.Context, f *raftstore.BackupFile, keys ope
 		switch cmp.Or(before.Collection, after.Collection) {
 		case appconfig.CollectionVersions: // they are part of their configuration
 		case appconfig.CollectionProposed, proposal.CollectionProgress: // they are part of their proposal
+		case consistency.CollectionApproval, proposal.Collection:
+			proposal.DescribeRestore(&d, before, after)
+			listed = true
 		case appconfig.Collection:
 			var err error
 			if listed, err = describeConfig(&d, before, after); err != nil {
