@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rollcall/api"
+	"rollcall/internal/hint"
 	"rollcall/internal/nearest"
 	"rollcall/naming"
 	"rollcall/server/access"
@@ -102,7 +103,20 @@ func (q *request) noSuchNamespace(id string) *api.Error {
 func createNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {
 	n := naming.Namespace{ID: at.Namespace, Name: *cmp.Or(c.Name, &at.Namespace), Description: *cmp.Or(c.Description, new(""))}
 	n.Production = c.Production != nil && *c.Production
-	return q.withApproval(n.ID, c, func() error { return q.Backend.Registry.CreateNamespace(q.Context(), n) })
+	created := false
+	out, err := q.withApproval(n.ID, c, func() error {
+		err := q.Backend.Registry.CreateNamespace(q.Context(), n)
+		created = err == nil
+		return err
+	})
+	if err != nil && created && c.Approvers != nil {
+		e := translate(err)
+		return out, &api.Error{
+			Code: e.Code, Reason: e.Reason, Text: "namespace " + n.ID + " was created, but turning on approval failed: " + e.Text,
+			Hint: "repeat that part with rollcall namespace set " + n.ID + " --approvers " + hint.Quote(*c.Approvers),
+		}
+	}
+	return out, err
 }
 
 func changeNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (api.Namespace, error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/consistency"
 	"rollcall/server/internal/frontend/web"
 )
 
@@ -82,6 +83,14 @@ func TestApprovalSetting_RefusesMistakesAndChangesNothing(t *testing.T) {
 	require.NoError(t, n.backend.Registry.DeleteNamespace(t.Context(), "prod"))
 	n.as(t, "admin", "DELETE namespaces?namespace=prod", "")
 	require.Equal(t, []string{"shop"}, n.backend.Proposals.Namespaces())
+}
+
+func TestApprovalSetting_FailsAfterTheNamespaceIsCreated_SaysSo(t *testing.T) {
+	n := newTeam(t)
+	header := n.login(t, "admin")
+	n.persistent.Interrupt(func() { n.persistent.Interrupt(func() { n.persistent.Fail(consistency.ErrNotReady) }) })
+	n.send(t, "POST "+prefix+"namespaces?namespace=prod", header, web.JSON, `{"approvers":"ops"}`).
+		requireError(t, http.StatusServiceUnavailable, api.CodeUnavailable, "namespace prod was created, but turning on approval failed")
 }
 
 func TestProposal_NeedsAnotherAccountWithTheRole(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/netip"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -183,4 +184,24 @@ func TestSDK_UnderApproval_GetsTheReasonOfTheRefusal(t *testing.T) {
 		require.ErrorContains(t, c.PublishConfig(t.Context(), client.AppConfig{Key: key, Content: "a: 4\n"}), "need approval")
 		require.ErrorContains(t, c.RemoveConfig(t.Context(), key), "need approval")
 	}
+}
+
+func TestProposal_IsInTheAuditOfOperatorsWhoMayReadItsNamespace(t *testing.T) {
+	t.Parallel()
+	tm := startTeam(t)
+	id := propose(tm.dev, "a: 4\n", "set a.yaml")
+	monitor := tm.admin.With("ROLLCALL_TOKEN", strings.TrimSpace(tm.admin.OK("token", "add", "watcher", "--role", "monitor")))
+	require.Contains(t, monitor.OK("audit", "--kind", "proposal"), id)
+}
+
+func TestProposal_RestorePreviewShowsWhatBecomesUnprotected(t *testing.T) {
+	t.Parallel()
+	tm := startTeam(t)
+	file := filepath.Join(t.TempDir(), "backup")
+	id := propose(tm.dev, "a: 4\n", "set a.yaml")
+	tm.admin.OK("snapshot", "save", file)
+	tm.lead.OK("proposal", "reject", id, "--note", "dangerous")
+	tm.admin.OK("namespace", "add", "pay", "--approvers", "ops")
+	out := tm.admin.Expect("snapshot restore "+file+" --dry-run", 0, "proposal "+id+"; brings back the open proposal\n")
+	require.Contains(t, out, "namespace pay; changes approval; brings back changes without approval\n")
 }
