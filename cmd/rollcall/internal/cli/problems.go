@@ -2,13 +2,15 @@ package cli
 
 import (
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"rollcall/api"
 )
 
 // PrintProblems prints problems in columns. Successive ones that share a fix show it once.
-func PrintProblems(w io.Writer, all []api.Problem) {
+func (t *Tool) PrintProblems(w io.Writer, all []api.Problem) {
 	for n, p := range all {
 		if !p.MutedUntil.IsZero() {
 			p.Text += " (muted until " + p.MutedUntil.Format(time.RFC3339) + ")"
@@ -22,5 +24,10 @@ func PrintProblems(w io.Writer, all []api.Problem) {
 		if n+1 == len(all) || all[n+1].Code != p.Code || all[n+1].Remedy != p.Remedy {
 			Printf(w, "\t\t-> %s\n", p.Remedy)
 		}
+	}
+	// The nodes write the fixes. Pasted without these flags, a command would go to the current context.
+	hasCommand := func(p api.Problem) bool { return strings.Contains(p.Remedy, "`rollcall ") }
+	if flags := t.GivenServer(); flags != "" && slices.ContainsFunc(all, hasCommand) {
+		Printf(w, "\nTo run these commands against this cluster, add%s\n", flags)
 	}
 }

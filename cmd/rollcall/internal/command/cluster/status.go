@@ -139,7 +139,7 @@ func printStatus(t *cli.Tool, c *cobra.Command, s status) error {
 		if len(listed) > 0 {
 			cli.Printf(w, "\n")
 		}
-		cli.PrintProblems(w, listed)
+		t.PrintProblems(w, listed)
 		statusNodes(t, w, s.Overview)
 		if !s.complete {
 			cli.Printf(w, "\nThe server runs an older release, which reports only on nodes.\n")

@@ -120,7 +120,7 @@ func explainMeanings(t *cli.Tool, c *cobra.Command, args []string, q api.Explain
 func explanationLines(t *cli.Tool, w io.Writer, all api.Explanations) {
 	chains := len(all.Items) <= maxChains || t.Wide()
 	if len(all.Problems) > 0 {
-		cli.PrintProblems(w, all.Problems)
+		t.PrintProblems(w, all.Problems)
 		cli.Printf(w, "\n")
 	}
 	if len(all.Items) != 1 || all.Items[0].Summary != all.Summary {
