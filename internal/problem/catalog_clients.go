@@ -159,8 +159,8 @@ var (
 	ApproversMissing = define(Kind{
 		Name: "approvers-missing", Code: "approvers-missing", Delay: 10 * time.Second, // a node may be catching up
 		Log:  "nobody can approve the changes of a namespace",
-		Text: "nobody can approve changes in {namespace}: the role {subject} has no member, or was removed",
-		Fix:  "give that role a member, or choose another one with `rollcall namespace set {namespace} --approvers ROLE`",
+		Text: "nobody can approve changes in {namespace}: the role {subject} has no member who may write there, or was removed",
+		Fix:  "give that role such a member, or choose another one with `rollcall namespace set {namespace} --approvers ROLE`",
 	})
 	ConfigsUnmaintained = define(Kind{
 		Name: "configs-unmaintained", Code: "write-failed", Delay: 5 * time.Minute,

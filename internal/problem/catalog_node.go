@@ -168,7 +168,7 @@ var (
 	})
 )
 
-const fixTestProvider = "run `rollcall auth test {provider}` at that node to see the cause"
+const fixTestProvider = "run `rollcall auth test {provider}` at that node to see the cause; for LDAP, add the name of a user"
 
 // Identity providers. Their errors can quote a response, so only the log has them.
 var (

@@ -27,16 +27,20 @@ func (s *Store) reportIncomplete() {
 // approversProbe returns a function that reports the namespaces in which nobody can approve. It reads the accounts
 // again only after they have changed.
 func (s *Store) approversProbe() func() {
-	var staffed map[string]bool
+	staffed := make(map[problem.Subject]bool)
 	var changes uint64
 	return func() {
+		if now := s.accounts.Changes(); now != changes {
+			changes = now
+			clear(staffed)
+		}
 		var missing []problem.Subject
 		for _, namespace := range s.Namespaces() {
-			if now := s.accounts.Changes(); staffed == nil || now != changes {
-				staffed, changes = s.rolesWithMembers(), now
+			about := problem.Subject{Name: s.Setting(namespace).Approvers, Key: naming.ServiceKey{Namespace: namespace}}
+			if _, known := staffed[about]; !known {
+				staffed[about] = s.hasApprover(about.Name, namespace)
 			}
-			if role := s.Setting(namespace).Approvers; !staffed[role] {
-				about := problem.Subject{Name: role, Key: naming.ServiceKey{Namespace: namespace}}
+			if !staffed[about] {
 				missing = append(missing, about)
 				problem.ApproversMissing.Raise(s.log, about, "namespace", namespace)
 			}
@@ -45,16 +49,12 @@ func (s *Store) approversProbe() func() {
 	}
 }
 
-// rolesWithMembers returns the roles that have an enabled user, or a binding to an identity provider.
-func (s *Store) rolesWithMembers() map[string]bool {
-	staffed := make(map[string]bool)
-	for _, r := range s.accounts.Roles() {
-		staffed[r.Name] = len(r.Bindings) > 0
+// hasApprover reports whether a role has a user who may write in a namespace, or a binding to an identity provider,
+// whose people are unknown until they log in.
+func (s *Store) hasApprover(role, namespace string) bool {
+	bound := func(r api.Role) bool { return r.Name == role && len(r.Bindings) > 0 }
+	approves := func(u api.User) bool {
+		return slices.Contains(u.Roles, role) && s.accounts.UserMayWrite(u.Name)(naming.ServiceKey{Namespace: namespace})
 	}
-	for _, u := range s.accounts.Users() {
-		for _, role := range u.Roles {
-			staffed[role] = staffed[role] || !u.Disabled
-		}
-	}
-	return staffed
+	return slices.ContainsFunc(s.accounts.Roles(), bound) || slices.ContainsFunc(s.accounts.Users(), approves)
 }

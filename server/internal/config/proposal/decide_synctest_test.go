@@ -173,6 +173,13 @@ func TestStore_ReportsARoleWithoutMembers(t *testing.T) {
 		require.Contains(t, problemtest.Await(t, n.status, "approvers-missing").Text, "in prod: the role ops")
 		require.NoError(t, n.guard.Grant(t.Context(), "dev", "ops"))
 		problemtest.AwaitEnd(t, n.status, "approvers-missing")
+
+		require.NoError(t, n.guard.AddRule(t.Context(), "reviewers", "test:*:*", "rw"))
+		require.NoError(t, n.guard.AddUser(t.Context(), "rita", "", "reviewers"))
+		n.approvers(t, "reviewers")
+		require.Contains(t, problemtest.Await(t, n.status, "approvers-missing").Text, "reviewers has no member who may write there")
+		require.NoError(t, n.guard.AddRule(t.Context(), "reviewers", "prod:g:*", "rw"))
+		problemtest.AwaitEnd(t, n.status, "approvers-missing")
 	})
 }
 

@@ -57,9 +57,9 @@ export const clients: Record<string, string> = {
   'fix.condition.override-unended': checkWrites,
   'condition.expired-undeleted': '{nodes} 未能删除过期的服务或覆盖设置：{detail:detail}',
   'fix.condition.expired-undeleted': checkWrites,
-  'condition.approvers-missing': '没有人能批准 {namespace} 中的变更：角色 {subject} 没有成员或已被删除',
+  'condition.approvers-missing': '没有人能批准 {namespace} 中的变更：角色 {subject} 没有可在其中写入的成员，或已被删除',
   'fix.condition.approvers-missing':
-    '为该角色添加成员，或运行 `rollcall namespace set {namespace} --approvers ROLE` 改用其他角色',
+    '为该角色添加这样的成员，或运行 `rollcall namespace set {namespace} --approvers ROLE` 改用其他角色',
   'condition.proposal-incomplete': '{namespace} 中的变更申请 {subject} 已批准，但 {size} 项变更中只发布了 {written} 项',
   'fix.condition.proposal-incomplete':
     '运行 `rollcall proposal approve {subject}` 发布其余变更，或运行 `rollcall proposal reject {subject}`',

@@ -65,7 +65,7 @@ export const node: Record<string, string> = {
   'fix.condition.record-write': '检查主节点的磁盘，以及 {nodes} 到主节点的连接',
 
   'providers.down': '{node} 上次未能使用身份提供方 {provider}',
-  'fix.test-provider': '在该节点上执行 `rollcall auth test {provider}` 查看原因',
+  'fix.test-provider': '在该节点上执行 `rollcall auth test {provider}` 查看原因；如果是 LDAP，请再加上一个用户名',
   'node.certificate': '{node} 的证书会被客户端拒绝：{detail:detail}',
   'fix.renew-certificate': '更新 `--tls-cert` 和 `--tls-key` 指向的文件，无需重启',
   'node.audit-log': '{node} 的审计日志正在丢失记录：{detail:detail}',

@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-QEGG75BH.js";import"./chunk-5FZSNNFM.js";import"./chunk-S2AIMZ6Q.js";import"./chunk-35N5VURV.js";import"./chunk-33AI2JRG.js";import"./chunk-P2ZRTVVO.js";import"./chunk-ZV5ZA527.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
