@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -46,6 +47,9 @@ type cluster struct {
 	issuer   *providertest.Issuer
 	site     *client.Client // of the node at the other end of the link
 	serial   atomic.Int64
+
+	reviewing sync.Mutex   // held by the round with the open proposal
+	decided   seen[string] // the last decision that the webhook has got
 }
 
 // The harness gives out only ports that end in 0, 1, 4, 5, 6 or 9.
@@ -60,6 +64,7 @@ func startCluster(t *testing.T) *cluster {
 	started := integration.StartCluster(t, 3,
 		integration.WithArgs("--anonymous", "none", "--token-ttl", "1m", "--appconfig-limit", "1", "--dns-namespaces", naming.DefaultNamespace),
 		integration.WithArgs("--providers-file", providertest.File(t, c.issuer.Workloads(workloads))),
+		integration.WithArgs("--webhooks-file", c.webhooksFile(t), "--backup-dir", t.TempDir()),
 		integration.WithEnv("GODEBUG=memprofilerate=32768"), // the default is too coarse to explain a megabyte
 		func(n *integration.Node) { integration.WithArgs("--pprof", profileAddr(n), "--dns", dnsAddr(n))(n) })
 	first := started.Nodes[0]
@@ -81,6 +86,7 @@ func startCluster(t *testing.T) *cluster {
 		c.nodes = append(c.nodes, n)
 	}
 	require.NoError(t, c.nodes[0].admin.Bind(ctx, "writer", api.Binding{Provider: workloads, Subject: "job-*"}))
+	require.NoError(t, errorOf(c.nodes[0].admin.CreateNamespace(ctx, reviewed, api.NamespaceChange{Approvers: new("writer")})))
 	c.site = c.startLink(t, token)
 	return c
 }

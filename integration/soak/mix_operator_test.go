@@ -93,6 +93,7 @@ func (c *cluster) browse(ctx context.Context) error {
 		for route, query := range map[string]url.Values{
 			"overview": nil, "activity": nil, "nodes": nil, "namespaces": nil, "services": nil, "clients": nil, "clients/agents": nil,
 			"events": nil, "audit": nil, "switches": nil, "users": nil, "refusals": nil, "configs": nil, "configs/releases": nil,
+			"proposals": nil, "webhooks": nil, "map": nil, "service/timeline": service, "service/configs": service,
 			"instances": service, "subscribers": service, "graph": service, "explain": service, "checks/settings": service,
 			"config": config, "config/history": config, "config/listeners": config,
 		} {

@@ -46,6 +46,8 @@ func (c *cluster) mix() []*part {
 		{name: "listeners over HTTP", interval: 10 * time.Second, round: c.listen(client.ModeHTTP), audited: true},
 		{name: "small configurations", interval: 3 * time.Second, round: c.publishSmall, audited: true},
 		{name: "large configurations", interval: 2 * time.Second, round: c.publishLarge, audited: true},
+		{name: "proposals", interval: 15 * time.Second, round: c.review, audited: true},
+		{name: "crashes", interval: 20 * time.Second, round: c.crash},
 		{name: "settings", interval: 4 * time.Second, round: c.changeSettings, audited: true},
 		{name: "sessions", interval: 15 * time.Second, round: c.logIn}, // rare: the nodes keep each ended one for an hour
 		{name: "users", interval: 20 * time.Second, round: c.addUser, audited: true},
