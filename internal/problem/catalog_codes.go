@@ -76,7 +76,7 @@ var codes = []Code{
 	{api.ProblemLimit, warning, "80% of a [limit](limits.md) or of the configuration quota is used"},
 	{api.ProblemHistoryQuota, warning, "previous versions that are always kept exceed `--appconfig-limit`"},
 	{"proposal-incomplete", warning, "an [approval](../use/approval.md) was interrupted, and has published only a part"},
-	{"approvers-missing", warning, "the role that approves the changes of a namespace has no member"},
+	{"approvers-missing", warning, "the role that approves the changes of a namespace has neither a user who may write there nor a binding"},
 	{"overloaded", warning, "a node cannot keep up with health checks; late pushes are a notice"},
 	{api.ProblemProtected, warning, "the protection threshold gives unhealthy instances to clients"},
 	{api.ProblemUnhealthy, warning, "a service has unhealthy instances"},

@@ -2,7 +2,6 @@ package overview
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -114,18 +113,18 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 		changes := slices.DeleteFunc(r.from.History.ChangedBefore(svc, reader.Services), func(c api.PrecedingChange) bool {
 			return reader.Configs != nil && !reader.Configs(c.ConfigKey())
 		})
-		changes = r.liveFirst(changes)
 		if len(changes) == 0 {
 			continue
 		}
-		p.ChangedBefore = &api.ChangedBefore{Items: changes[:min(len(changes), maxChanges)]}
+		p.ChangedBefore = new(api.ChangedBefore)
 		var fix *api.Message
-		for k := range p.ChangedBefore.Items {
-			c := &p.ChangedBefore.Items[k]
-			text := changeText(c, svc)
+		suspects := suspectsOf(changes, r.versionsOf(changes))
+		for _, c := range suspects[:min(len(suspects), maxChanges)] {
+			text := changeText(&c.PrecedingChange, svc)
 			c.Text, c.TextMessage = message.Text(text), text.Encode()
-			if undo := undoCommand(c); undo != "" && fix == nil {
-				fix = message.New("fix.undo-change", "version", c.Version, "config", c.DataID, "command", undo,
+			p.ChangedBefore.Items = append(p.ChangedBefore.Items, c.PrecedingChange)
+			if c.undo != "" && fix == nil {
+				fix = message.New("fix.undo-change", "version", c.Version, "config", c.DataID, "command", c.undo,
 					"batch", batchFix(c.Batch), "otherwise", p.RemedyMessage.Decode())
 			}
 		}
@@ -136,75 +135,15 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 	return problems
 }
 
-// liveFirst sets the state of some changes, and returns them with those first that are still in effect. If a restore has
-// removed a change, it leaves out the earlier versions, which the restore has brought back as the repair.
-func (r *Reporter) liveFirst(changes []api.PrecedingChange) []api.PrecedingChange {
-	var live, replaced []api.PrecedingChange
+// versionsOf returns the histories of the configurations of some changes.
+func (r *Reporter) versionsOf(changes []api.PrecedingChange) map[api.ConfigName][]*appconfig.Version {
 	histories := make(map[api.ConfigName][]*appconfig.Version)
 	for _, c := range changes {
 		if _, read := histories[c.ConfigName]; !read {
 			histories[c.ConfigName], _ = r.from.Configs.History(c.ConfigKey()) // the problem undecryptable reports an error
 		}
-		versions := histories[c.ConfigName]
-		removed := func(o api.PrecedingChange) bool {
-			return o.ConfigName == c.ConfigName && len(versions) > 0 && o.Version > versions[0].Number
-		}
-		if !removed(c) && slices.ContainsFunc(changes, removed) {
-			continue
-		}
-		setState(&c, versions)
-		newest := len(versions) > 0 && versions[0].Number == c.Version // the stop of a gray release is never live
-		if c.Live || c.Promoted != nil || newest {
-			live = append(live, c)
-		} else {
-			replaced = append(replaced, c)
-		}
 	}
-	return append(live, replaced...)
-}
-
-// setState sets what the history of a configuration says about a change now. The newest version is first.
-func setState(c *api.PrecedingChange, versions []*appconfig.Version) {
-	n := slices.IndexFunc(versions, func(v *appconfig.Version) bool { return v.Number == c.Version })
-	if n < 0 {
-		return
-	}
-	c.Live = versions[n].Live || versions[n].Action == appconfig.Removed && n == 0
-	if versions[n].Batch.Size > 1 {
-		c.Batch = versions[n].Batch
-	}
-	for _, v := range versions[:n] {
-		if v.Live && v.Action == appconfig.Promoted && v.Origin == c.Version {
-			c.Promoted = &api.Promotion{Version: v.Number, Replaces: v.Replaces}
-		}
-	}
-	for _, v := range versions[n+1:] {
-		// The clients of a new gray release had the main content.
-		main := c.Release != "" && versions[n].Replaces == 0 && v.Rule == appconfig.Rule{}
-		if v.HasContent() && (v.Number == versions[n].Replaces || main) {
-			c.Replaces = v.Number
-			return
-		}
-	}
-}
-
-// undoCommand returns the command that undoes a change, and nothing that has happened since; empty if there is none.
-func undoCommand(c *api.PrecedingChange) string {
-	live, previous := c.Version, c.Replaces
-	switch {
-	case c.Promoted != nil:
-		live, previous = c.Promoted.Version, c.Promoted.Replaces
-	case !c.Live:
-		return ""
-	case c.Release != "":
-		return hint.Config("gray stop", c.ConfigKey()) + " " + hint.Quote(c.Release)
-	case c.Removed:
-		live = 0
-	}
-	if previous == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%s --to %d --if-number %d", hint.Config("rollback", c.ConfigKey()), previous, live)
+	return histories
 }
 
 func batchFix(b api.Batch) *api.Message {

@@ -1,0 +1,125 @@
+package overview
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"rollcall/api"
+	"rollcall/internal/hint"
+	"rollcall/server/appconfig"
+)
+
+// suspect is a change that has preceded an incident.
+type suspect struct {
+	api.PrecedingChange
+	undo string // the command that the fix may suggest; empty: none
+}
+
+// suspectsOf sets the state of some changes, the likeliest of which is first. It returns those first that are in effect.
+// Each history has its newest version first.
+//
+// A problem outlasts its repair. So once somebody has replaced the likeliest change, only the changes since then get an
+// undo: the others would be suggested one after the other, although the service has recovered.
+func suspectsOf(changes []api.PrecedingChange, histories map[api.ConfigName][]*appconfig.Version) []suspect {
+	for n := range changes {
+		setState(&changes[n], histories[changes[n].ConfigName])
+	}
+	first := changes[0]
+	repaired := repairTime(first, histories[first.ConfigName])
+	listed := func(name api.ConfigName, test func(version int64) bool) bool {
+		return slices.ContainsFunc(changes, func(c api.PrecedingChange) bool { return c.ConfigName == name && test(c.Version) })
+	}
+	var open, cleared, replaced []suspect
+	for _, c := range changes {
+		versions := histories[c.ConfigName]
+		removed := func(version int64) bool { return len(versions) > 0 && version > versions[0].Number }
+		successor := c.ConfigName == first.ConfigName && c.Version > first.Version && !repaired.IsZero()
+		target := func(previous int64) int64 { // a failed repair is not rolled back to the version that it has replaced
+			if successor && first.Release == "" && first.Replaces != 0 && listed(c.ConfigName, func(v int64) bool { return v == previous }) {
+				return first.Replaces
+			}
+			return previous
+		}
+		switch {
+		case !removed(c.Version) && listed(c.ConfigName, removed): // a restore has brought it back as the repair
+		case !inEffect(c, versions):
+			replaced = append(replaced, suspect{PrecedingChange: c})
+		case c.Time.Before(repaired) && !successor:
+			cleared = append(cleared, suspect{PrecedingChange: c})
+		default:
+			open = append(open, suspect{c, undoCommand(&c, target)})
+		}
+	}
+	if !repaired.IsZero() {
+		return slices.Concat(open, replaced, cleared)
+	}
+	return append(open, replaced...)
+}
+
+func inEffect(c api.PrecedingChange, versions []*appconfig.Version) bool {
+	newest := len(versions) > 0 && versions[0].Number == c.Version // the stop of a gray release is never live
+	return c.Live || c.Promoted != nil || newest
+}
+
+// repairTime returns when a change was replaced, if that was after the first end of an instance that got it; otherwise zero.
+func repairTime(c api.PrecedingChange, versions []*appconfig.Version) time.Time {
+	ended := c.Time.Add(time.Duration(c.LeadMs) * time.Millisecond)
+	if len(versions) == 0 || inEffect(c, versions) {
+		return time.Time{}
+	}
+	for _, v := range slices.Backward(versions) {
+		if at := time.UnixMilli(v.ModifiedMs); v.Number > c.Version && !at.Before(ended.Truncate(time.Millisecond)) {
+			return at
+		}
+	}
+	if c.Version > versions[0].Number { // a restore has removed it, at an unknown time
+		return ended
+	}
+	return time.Time{}
+}
+
+// setState sets what the history of a configuration says about a change now. The newest version is first.
+func setState(c *api.PrecedingChange, versions []*appconfig.Version) {
+	n := slices.IndexFunc(versions, func(v *appconfig.Version) bool { return v.Number == c.Version })
+	if n < 0 {
+		return
+	}
+	c.Live = versions[n].Live || versions[n].Action == appconfig.Removed && n == 0
+	if versions[n].Batch.Size > 1 {
+		c.Batch = versions[n].Batch
+	}
+	for _, v := range versions[:n] {
+		if v.Live && v.Action == appconfig.Promoted && v.Origin == c.Version {
+			c.Promoted = &api.Promotion{Version: v.Number, Replaces: v.Replaces}
+		}
+	}
+	for _, v := range versions[n+1:] {
+		// The clients of a new gray release had the main content.
+		main := c.Release != "" && versions[n].Replaces == 0 && v.Rule == appconfig.Rule{}
+		if v.HasContent() && (v.Number == versions[n].Replaces || main) {
+			c.Replaces = v.Number
+			return
+		}
+	}
+}
+
+// undoCommand returns the command that undoes a change, and nothing that has happened since; empty if there is none.
+// target returns the version to roll back to in place of the previous one.
+func undoCommand(c *api.PrecedingChange, target func(previous int64) int64) string {
+	live, previous := c.Version, c.Replaces
+	switch {
+	case c.Promoted != nil:
+		live, previous = c.Promoted.Version, c.Promoted.Replaces
+	case !c.Live:
+		return ""
+	case c.Release != "":
+		return hint.Config("gray stop", c.ConfigKey()) + " " + hint.Quote(c.Release)
+	case c.Removed:
+		live = 0
+	}
+	if previous == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s --to %d --if-number %d", hint.Config("rollback", c.ConfigKey()), target(previous), live)
+}

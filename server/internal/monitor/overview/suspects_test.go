@@ -1,0 +1,61 @@
+package overview
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/server/appconfig"
+)
+
+func TestSuspectsOf_SuggestsOnlyAnUndoThatMayStillHelp(t *testing.T) {
+	t.Parallel()
+	// Publications are ten seconds apart, and each is named after its configuration and its number. The first end
+	// follows the first listed one by a second. A publication that begins with - was removed by a restore.
+	for name, c := range map[string]struct{ published, listed, want string }{
+		"the likeliest is live":          {"log1 app1 log2 app2", "app2 log2", "app2>1 log2>1"},
+		"it was rolled back":             {"log1 app1 log2 app2 app3", "app2 log2", "app2 log2"},
+		"after a change during the loop": {"log1 app1 app2 log2 app3", "app2 log2", "app2 log2"},
+		"a restore has removed it":       {"log1 app1 log2 app2 -app3", "app3 app2 log2", "app3 log2"},
+		"a second bad version":           {"log1 app1 log2 app2 app3 app4", "app2 log2 app4", "app4>3 app2 log2"},
+		"a second bad change of another": {"log1 app1 app2 app3 log2", "app2 log2", "log2>1 app2"},
+		"a repair that has failed":       {"app1 app2 app3", "app2 app3", "app3>1 app2"},
+		"two repairs that have failed":   {"app1 app2 app3 app4", "app2 app4 app3", "app4>1 app2 app3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			histories, all := make(map[api.ConfigName][]*appconfig.Version), make(map[string]api.PrecedingChange)
+			for n, word := range strings.Fields(c.published) {
+				id, removed := strings.CutPrefix(word, "-")
+				at, config, number := time.Unix(int64(1000+10*n), 0), api.ConfigName{DataID: id[:3]}, int64(id[3]-'0')
+				all[id] = api.PrecedingChange{ConfigName: config, Version: number, Time: at, LeadMs: 1000}
+				if removed {
+					continue
+				}
+				for _, v := range histories[config] {
+					v.Live = false
+				}
+				v := &appconfig.Version{Number: number, Replaces: number - 1, Live: true, Action: appconfig.Changed, Bytes: 1}
+				v.ModifiedMs = at.UnixMilli()
+				histories[config] = append([]*appconfig.Version{v}, histories[config]...)
+			}
+			var changes []api.PrecedingChange
+			for id := range strings.FieldsSeq(c.listed) {
+				changes = append(changes, all[id])
+			}
+			var got []string
+			for _, s := range suspectsOf(changes, histories) {
+				text := fmt.Sprint(s.DataID, s.Version)
+				if _, to, found := strings.Cut(s.undo, "--to "); found {
+					text += ">" + to[:1]
+				}
+				got = append(got, text)
+			}
+			require.Equal(t, c.want, strings.Join(got, " "))
+		})
+	}
+}
