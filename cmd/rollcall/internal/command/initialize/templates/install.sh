@@ -99,15 +99,18 @@ remote() {
   }
 }
 
+# set_line 'KEY: VALUE' replaces a line of $settings, because a node refuses a repeated key.
+set_line() { settings=$(printf '%s\n' "$settings" | sed "/^${1%%:*}:/d" && echo "$1"); }
+
 dir=$(dirname "$0")
 settings=$(cat "$dir/rollcall.yaml")
 check= await=$await_cluster
 case ${1-} in
 --new) await=$await_cluster$guard_data ;;
---restore) check=$check_unused await=$await_leader settings=$(printf '%s\nawait-restore: true' "$settings") ;;
+--restore) check=$check_unused await=$await_leader && set_line 'await-restore: true' ;;
 esac
 if [ "${1-}" = --new ] || [ "${1-}" = --restore ]; then
-  settings=$(printf '%s\nbootstrap-expect: {{len .Hosts}}' "$settings")
+  set_line 'bootstrap-expect: {{len .Hosts}}'
   shift
 fi
 [ $# -gt 0 ] || usage 'HOST is missing'
