@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"rollcall/api"
-	"rollcall/internal/hint"
 	"rollcall/internal/nearest"
 	"rollcall/naming"
 	"rollcall/server/access"
@@ -113,7 +112,7 @@ func createNamespace(q *request, at api.NamespaceQuery, c api.NamespaceChange) (
 		e := translate(err)
 		return out, &api.Error{
 			Code: e.Code, Reason: e.Reason, Text: "namespace " + n.ID + " was created, but turning on approval failed: " + e.Text,
-			Hint: "repeat that part with rollcall namespace set " + n.ID + " --approvers " + hint.Quote(*c.Approvers),
+			Hint: "repeat the flags for approval with rollcall namespace set " + n.ID,
 		}
 	}
 	return out, err

@@ -201,7 +201,9 @@ func TestProposal_RestorePreviewShowsWhatBecomesUnprotected(t *testing.T) {
 	id := propose(tm.dev, "a: 4\n", "set a.yaml")
 	tm.admin.OK("snapshot", "save", file)
 	tm.lead.OK("proposal", "reject", id, "--note", "dangerous")
+	tm.admin.OK("namespace", "set", "prod", "--approvers", "operator", "--approval-except", "OTHER")
 	tm.admin.OK("namespace", "add", "pay", "--approvers", "ops")
 	out := tm.admin.Expect("snapshot restore "+file+" --dry-run", 0, "proposal "+id+"; brings back the open proposal\n")
 	require.Contains(t, out, "namespace pay; changes approval; brings back changes without approval\n")
+	require.Contains(t, out, "namespace prod; changes approval; brings back approval by ops, changes without approval in FREE\n")
 }
