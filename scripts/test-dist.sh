@@ -63,6 +63,25 @@ serves() {
   prints 'msg=stopped$' tail -n 1 node.log
 }
 
+# runs_demo BINARY starts the demo, waits until its shop works, and stops it as Ctrl-C does.
+runs_demo() {
+  local log
+  log=$(mktemp)
+  ip link set lo up
+  set -m
+  "$1" demo >"$log" 2>&1 &
+  local job=$!
+  set +m
+  eventually grep '^Ctrl-C' "$log"
+  local dir
+  dir=$(sed -n 's/^Starting three nodes and a shop in //p' "$log")
+  prints 'orders.* 3/3' "$dir/rollcall" service list
+  kill -INT -- -$job
+  wait $job || fail "the demo has ended with $?:"$'\n'"$(<"$log")"
+  refuses '' ls "$dir"
+  rm "$log"
+}
+
 # boot becomes the systemd of the throw-away machine. Of this machine's units and generators none runs.
 boot() {
   local layers=$1/layers root=$1/layers/root
@@ -109,6 +128,9 @@ administer() {
   prints '__start_rollcall' bash -c 'source /usr/share/bash-completion/completions/rollcall && complete -p rollcall'
   prints 'Migrate from Nacos' cat /usr/share/doc/rollcall/docs/start/migration.md
   links_work /usr/share/doc/rollcall
+
+  step 'deb: the demo, beside the node'
+  runs_demo rollcall
 
   step 'deb: the first commands, with and without the right to read the data folder'
   prints '' as nobody rollcall status
@@ -291,6 +313,7 @@ main() {
     refuses 'not a dynamic executable' ldd rollcall
     [[ $(./rollcall version) == "$("$scratch/clone/packaging/version.sh" binary "$first")" ]] || fail "the binary does not have the version $first"
     "${alone[@]}" serves ./rollcall ./rollcall server --config rollcall.yaml
+    "${alone[@]}" runs_demo ./rollcall
   )
 
   step 'rpm: contents and scripts'

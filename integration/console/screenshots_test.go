@@ -96,6 +96,7 @@ func shootTasks(t *testing.T, folder string) {
 
 	b.visit("service?name=billing&address=127.0.0.1:8100")
 	b.sees("As registered")
+	b.until("the timeline has the instances", func() bool { return eval[bool](b, "document.querySelector('.present')?.innerText == 2") })
 	save("dark-chinese", "zh", "dark")
 	b.show(look{"en", "light", 1100})
 
