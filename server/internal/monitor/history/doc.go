@@ -36,5 +36,7 @@
 //     application. Without this rule the checker finds a false warning in nearly 3% of their histories.
 //   - A publication precedes a loss if an instance got it and ended within [Window]. The first end of the loss is no
 //     good anchor: the oldest vacancy may be left from a deployment an hour ago.
+//   - The end that counts is an instance's first since it has recovered. Later ends of a crash loop would blame whatever
+//     is published during it, and the loop's very first end would hide a second bad change after a repair.
 //   - Publications are not merged on the timeline. The rollback would hide the version that it has undone.
 package history

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"math/bits"
 	"slices"
 	"time"
@@ -14,6 +15,13 @@ const (
 	restartCount = 3                // ends and returns that make an address a restarting one
 	restartSpan  = 20 * time.Minute // within which they must happen; Kubernetes delays each by up to five minutes
 	restartQuiet = 10 * time.Minute // without an end, after which the address no longer counts as restarting
+)
+
+// An address has recovered if it stays recoveryFactor times as long as before its previous end, within these bounds.
+const (
+	recoveryFactor = 3
+	leastRecovery  = 10 * time.Second
+	mostRecovery   = restartQuiet / 2
 )
 
 // The number of deregistrations after which an application is known to deregister when it stops.
@@ -50,6 +58,10 @@ type address struct {
 	Vacant     bool        // and no other instance has arrived in its place
 	Returns    []time.Time // the last ends from which it has returned, the oldest first
 	Restarting time.Time   // the first end of its crash loop; zero: it has none
+
+	Relapse time.Time     // its first end since it has last recovered
+	Arrived time.Time     // its last return
+	Stayed  time.Duration // from the return before its last end to that end
 }
 
 // ends follows how the instances of one service end. It has no clock.
@@ -78,9 +90,15 @@ func (e *ends) vanish(k naming.InstanceKey, now time.Time) {
 		if e.Addresses == nil {
 			e.Addresses = make(map[naming.InstanceKey]*address)
 		}
-		a = new(address)
+		a = &address{Arrived: now}
 		e.Addresses[k] = a
 	}
+	stayed := now.Sub(a.Arrived)
+	needed := cmp.Or(recoveryFactor*a.Stayed, lossDelay) // the stay before the first end is not known
+	if stayed >= min(max(needed, leastRecovery), mostRecovery) {
+		a.Relapse = now
+	}
+	a.Stayed = stayed
 	if !a.Vacant {
 		e.Vacancies++
 	}
@@ -95,10 +113,10 @@ func (e *ends) vanish(k naming.InstanceKey, now time.Time) {
 func (e *ends) isAway(k naming.InstanceKey) bool { return e.Addresses[k] != nil && e.Addresses[k].Away }
 
 // arrive records an instance at an address that was not listed.
-func (e *ends) arrive(k naming.InstanceKey) {
+func (e *ends) arrive(k naming.InstanceKey, now time.Time) {
 	a := e.Addresses[k]
 	if e.isAway(k) {
-		a.Away, a.Returns = false, appendUpTo(restartCount, a.Returns, a.Last)
+		a.Away, a.Arrived, a.Returns = false, now, appendUpTo(restartCount, a.Returns, a.Last)
 		if len(a.Returns) == restartCount && a.Last.Sub(a.Returns[0]) <= restartSpan && a.Restarting.IsZero() {
 			a.Restarting = a.Returns[0]
 		}
@@ -166,10 +184,13 @@ func (e *ends) loss() (since time.Time, deregisters bool) {
 	return oldest.Last, oldest.Before.deregisters(needed)
 }
 
-// ended returns when the present loss or crash loop of an address began; zero: it has neither.
+// ended returns when the present loss or crash loop of an address began, or began anew; zero: it has neither.
 func (a *address) ended() time.Time {
-	if a.Vacant && a.Restarting.IsZero() {
+	switch {
+	case a.Vacant && a.Restarting.IsZero():
 		return a.Last
+	case !a.Restarting.IsZero() && a.Relapse.After(a.Restarting):
+		return a.Relapse
 	}
 	return a.Restarting
 }

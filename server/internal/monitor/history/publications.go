@@ -44,7 +44,6 @@ type publication struct {
 	Author  string
 	Release string
 	Removed bool
-	Undoes  bool // it is a rollback, or the stop of a gray release
 	Sent    map[naming.ServiceKey]*receipts
 }
 
@@ -52,7 +51,6 @@ type publication struct {
 type receipts struct {
 	Instances map[uint64]Receipt // by hashOf
 	Certain   bool               // one of them is better than Unsure
-	Relapse   time.Time          // the first later end of a recipient that was already restarting
 }
 
 func hashOf(k naming.InstanceKey) uint64 {
@@ -73,7 +71,6 @@ func (t *Tracker) Published(e api.Event) {
 		t.publications[v] = &publication{
 			Version: v, Time: e.Time, Author: e.Actor, Release: e.Release,
 			Removed: e.Kind == api.EventConfigRemoved || e.Kind == api.EventGrayStopped,
-			Undoes:  e.Kind == api.EventConfigRestored || e.Kind == api.EventGrayStopped,
 		}
 	}
 }
@@ -136,32 +133,6 @@ func (p *publication) precedes(end time.Time) bool {
 	return !end.Before(p.Time) && end.Sub(p.Time) <= Window
 }
 
-// noteRelapse keeps the first end that has followed a publication during a crash loop, which lasts for a while after a
-// repair. The repair itself has no relapse, because it comes too late for a process that is already failing.
-func (p *publication) noteRelapse(r *receipts, s *service) {
-	if s == nil || p.Undoes || !r.Relapse.IsZero() {
-		return
-	}
-	for k, a := range s.Ends.Addresses {
-		if a.Restarting.IsZero() || !a.Restarting.Before(p.Time) || r.Instances[hashOf(k)] <= Unsure {
-			continue
-		}
-		for _, end := range append(slices.Clip(a.Returns), a.Last) {
-			if p.precedes(end) && (r.Relapse.IsZero() || end.Before(r.Relapse)) {
-				r.Relapse = end
-			}
-		}
-	}
-}
-
-// endOf returns the end of an address that the recipients of a publication are compared with; zero: it has none.
-func (r *receipts) endOf(a *address) time.Time {
-	if !a.Restarting.IsZero() && a.Restarting.Before(r.Relapse) && !a.Last.Before(r.Relapse) {
-		return r.Relapse
-	}
-	return a.ended()
-}
-
 // expirePublicationsLocked keeps an old publication while an end that it precedes is remembered.
 func (t *Tracker) expirePublicationsLocked(now time.Time) {
 	t.receipts = 0
@@ -169,8 +140,7 @@ func (t *Tracker) expirePublicationsLocked(now time.Time) {
 		needed, size := now.Sub(p.Time) < Window, 0
 		for k, r := range p.Sent {
 			size += len(r.Instances)
-			p.noteRelapse(r, t.services[k])
-			needed = needed || r.Certain && t.services[k].endedAfter(p, r)
+			needed = needed || r.Certain && t.services[k].endedAfter(p)
 		}
 		if needed {
 			t.receipts += size
@@ -179,80 +149,58 @@ func (t *Tracker) expirePublicationsLocked(now time.Time) {
 	})
 }
 
-func (s *service) endedAfter(p *publication, r *receipts) bool {
-	return s != nil && (p.precedes(s.Emptied) || s.hasAddress(func(a *address) bool { return p.precedes(r.endOf(a)) }))
-}
-
-// beganAfter reports whether a loss or a crash loop has begun after a publication.
-func (s *service) beganAfter(p *publication) bool {
-	return s.hasAddress(func(a *address) bool { return p.precedes(a.ended()) })
-}
-
-func (s *service) hasAddress(test func(*address) bool) bool {
+func (s *service) endedAfter(p *publication) bool {
+	if s == nil {
+		return false
+	}
 	for _, a := range s.Ends.Addresses {
-		if test(a) {
+		if p.precedes(a.ended()) {
 			return true
 		}
 	}
-	return false
-}
-
-// preceding is a publication that has preceded the end of some instances.
-type preceding struct {
-	api.PrecedingChange
-	relapse bool                // their crash loop had begun before it
-	healthy []naming.ServiceKey // the other services that got it
+	return p.precedes(s.Emptied)
 }
 
 // ChangedBefore returns the publications that the lost or restarting instances of a service were sent before their
-// end, without their texts and their present state. Those that most of them got are first, and then the newest; those
-// that came during a crash loop are last. It counts the healthy services that visible accepts; nil: all.
+// end, without their texts and their present state. Those that most of them got are first, and then the newest.
+// It counts the healthy services that visible accepts; nil: all.
 func (t *Tracker) ChangedBefore(k naming.ServiceKey, visible func(naming.ServiceKey) bool) (out []api.PrecedingChange) {
 	now, _ := t.router.Service(k)
-	changes := t.changedBefore(&now)
-	slices.SortFunc(changes, func(a, b preceding) int {
-		switch {
-		case a.relapse == b.relapse:
-			return cmp.Or(b.Lost.Sent-a.Lost.Sent, b.Time.Compare(a.Time))
-		case a.relapse:
-			return 1
-		}
-		return -1
-	})
-	for _, c := range changes {
+	changes, healthy := t.changedBefore(&now)
+	for n, c := range changes {
 		// Beside a later version, the first one is only the content that the processes have started with.
-		replaces := func(o preceding) bool { return o.ConfigName == c.ConfigName && o.Version > 1 }
+		replaces := func(o api.PrecedingChange) bool { return o.ConfigName == c.ConfigName && o.Version > 1 }
 		if c.Version == 1 && slices.ContainsFunc(changes, replaces) {
 			continue
 		}
-		for _, other := range c.healthy {
+		for _, other := range healthy[n] {
 			if visible == nil || visible(other) {
 				c.HealthyServices++
 			}
 		}
-		out = append(out, c.PrecedingChange)
+		out = append(out, c)
 	}
+	slices.SortFunc(out, func(a, b api.PrecedingChange) int {
+		return cmp.Or(b.Lost.Sent-a.Lost.Sent, b.Time.Compare(a.Time))
+	})
 	return out
 }
 
-func (t *Tracker) changedBefore(now *naming.Service) (out []preceding) {
+// changedBefore also returns the healthy services that got each change.
+func (t *Tracker) changedBefore(now *naming.Service) (out []api.PrecedingChange, healthy [][]naming.ServiceKey) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := t.services[now.Key]
 	for _, p := range t.publications {
 		r := p.Sent[now.Key]
-		if r == nil || !r.Certain {
-			continue
-		}
-		p.noteRelapse(r, s)
-		if !s.endedAfter(p, r) {
+		if r == nil || !r.Certain || !s.endedAfter(p) {
 			continue
 		}
 		if c := p.describe(r, s.lost(r, now), inTraffic(now)); c.Lost.Sent > 0 {
-			out = append(out, preceding{c, !r.Relapse.IsZero() && !s.beganAfter(p), t.healthyLocked(p)})
+			out, healthy = append(out, c), append(healthy, t.healthyLocked(p))
 		}
 	}
-	return out
+	return out, healthy
 }
 
 // lost returns the ends of the lost and restarting instances, by hashOf. Once a service has no instance in traffic,
@@ -268,7 +216,7 @@ func (s *service) lost(r *receipts, now *naming.Service) map[uint64]time.Time {
 		}
 	}
 	for k, a := range s.Ends.Addresses {
-		if end := r.endOf(a); !end.IsZero() {
+		if end := a.ended(); !end.IsZero() {
 			lost[hashOf(k)] = end
 		} else if a.Away && s.Emptied.Sub(a.Last) > 2*interval { // it was replaced before the service became empty
 			delete(lost, hashOf(k))
@@ -311,7 +259,7 @@ func (p *publication) describe(r *receipts, lost map[uint64]time.Time, present [
 // healthyLocked returns the services that got a publication, have instances in traffic, and have lost none since.
 func (t *Tracker) healthyLocked(p *publication) (keys []naming.ServiceKey) {
 	for k, r := range p.Sent {
-		if s := t.services[k]; r.Certain && s != nil && s.Timeline.InTraffic > 0 && !s.endedAfter(p, r) {
+		if s := t.services[k]; r.Certain && s != nil && s.Timeline.InTraffic > 0 && !s.endedAfter(p) {
 			keys = append(keys, k)
 		}
 	}

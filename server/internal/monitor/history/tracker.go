@@ -166,10 +166,10 @@ func (t *Tracker) arrivedLocked(s *service, c *consistency.Change) {
 	switch {
 	case s.Ends.isAway(c.Instance):
 		s.restarts++
-		s.Ends.arrive(c.Instance)
+		s.Ends.arrive(c.Instance, time.Now())
 	case s.Ends.Vacancies == 0 || moved || c.Source == consistency.SourceDisk:
 	case len(t.router.Store(true).AtAddress(c.Service, c.Instance.IP, c.Instance.Port)) == 1:
-		s.Ends.arrive(c.Instance)
+		s.Ends.arrive(c.Instance, time.Now())
 	}
 }
 

@@ -200,7 +200,7 @@ func (t *Tracker) install(p *page) {
 		}
 		for _, i := range now.Instances {
 			if s.Ends.isAway(i.Key()) {
-				s.Ends.arrive(i.Key())
+				s.Ends.arrive(i.Key(), time.Now())
 			}
 		}
 	}

@@ -256,14 +256,14 @@ func TestChangedBefore_LeavesOutAnIncidentThatWasOver(t *testing.T) {
 	})
 }
 
-func TestChangedBefore_ListsAPublicationDuringACrashLoopAfterTheFirstOne(t *testing.T) {
+func TestChangedBefore_ACrashLoopBeginsAgainAfterARecovery(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")
 		loop := func(times int) {
 			for range times {
 				f.crash(1)
-				f.register(1)
 				pass(time.Minute)
+				f.register(1)
 			}
 		}
 		leads := func() (out [][2]int64) {
@@ -275,20 +275,16 @@ func TestChangedBefore_ListsAPublicationDuringACrashLoopAfterTheFirstOne(t *test
 		f.register(1)
 		send(n1, 2, 1)
 		pass(time.Second)
-		loop(restartCount)
+		loop(10)
+		send(n1, 3, 1)
+		loop(10)
+		require.Equal(t, [][2]int64{{2, 1000}}, leads(), "a publication during the loop has not begun it")
 
-		rollback := Version{named("orders.yaml"), 3}
-		n1.Published(api.Event{
-			Kind: api.EventConfigRestored, Namespace: "public", Group: "g", DataID: "orders.yaml", Version: 3, Time: time.Now(),
-		})
-		n1.Received(rollback, orders(), at(1).Key(), ByConnection)
-		loop(1) // the rollback came too late for this process
+		pass(time.Minute)
 		send(n1, 4, 1)
-		require.Equal(t, [][2]int64{{2, 1000}}, leads())
-
 		pass(3 * time.Second)
 		loop(30)
-		require.Equal(t, [][2]int64{{2, 1000}, {4, 3000}}, leads())
+		require.Equal(t, [2]int64{4, 3000}, leads()[0])
 	})
 }
 

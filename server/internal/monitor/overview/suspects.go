@@ -27,34 +27,23 @@ func suspectsOf(changes []api.PrecedingChange, histories map[api.ConfigName][]*a
 	}
 	first := changes[0]
 	repaired := repairTime(first, histories[first.ConfigName])
-	listed := func(name api.ConfigName, test func(version int64) bool) bool {
-		return slices.ContainsFunc(changes, func(c api.PrecedingChange) bool { return c.ConfigName == name && test(c.Version) })
-	}
 	var open, cleared, replaced []suspect
 	for _, c := range changes {
 		versions := histories[c.ConfigName]
-		removed := func(version int64) bool { return len(versions) > 0 && version > versions[0].Number }
-		successor := c.ConfigName == first.ConfigName && c.Version > first.Version && !repaired.IsZero()
-		target := func(previous int64) int64 { // a failed repair is not rolled back to the version that it has replaced
-			if successor && first.Release == "" && first.Replaces != 0 && listed(c.ConfigName, func(v int64) bool { return v == previous }) {
-				return first.Replaces
-			}
-			return previous
+		removed := func(o api.PrecedingChange) bool {
+			return o.ConfigName == c.ConfigName && len(versions) > 0 && o.Version > versions[0].Number
 		}
 		switch {
-		case !removed(c.Version) && listed(c.ConfigName, removed): // a restore has brought it back as the repair
+		case !removed(c) && slices.ContainsFunc(changes, removed): // a restore has brought it back as the repair
 		case !inEffect(c, versions):
 			replaced = append(replaced, suspect{PrecedingChange: c})
-		case c.Time.Before(repaired) && !successor:
+		case c.Time.Before(repaired):
 			cleared = append(cleared, suspect{PrecedingChange: c})
 		default:
-			open = append(open, suspect{c, undoCommand(&c, target)})
+			open = append(open, suspect{c, undoCommand(&c)})
 		}
 	}
-	if !repaired.IsZero() {
-		return slices.Concat(open, replaced, cleared)
-	}
-	return append(open, replaced...)
+	return slices.Concat(open, replaced, cleared)
 }
 
 func inEffect(c api.PrecedingChange, versions []*appconfig.Version) bool {
@@ -105,8 +94,7 @@ func setState(c *api.PrecedingChange, versions []*appconfig.Version) {
 }
 
 // undoCommand returns the command that undoes a change, and nothing that has happened since; empty if there is none.
-// target returns the version to roll back to in place of the previous one.
-func undoCommand(c *api.PrecedingChange, target func(previous int64) int64) string {
+func undoCommand(c *api.PrecedingChange) string {
 	live, previous := c.Version, c.Replaces
 	switch {
 	case c.Promoted != nil:
@@ -121,5 +109,5 @@ func undoCommand(c *api.PrecedingChange, target func(previous int64) int64) stri
 	if previous == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s --to %d --if-number %d", hint.Config("rollback", c.ConfigKey()), target(previous), live)
+	return fmt.Sprintf("%s --to %d --if-number %d", hint.Config("rollback", c.ConfigKey()), previous, live)
 }

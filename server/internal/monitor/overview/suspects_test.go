@@ -17,14 +17,12 @@ func TestSuspectsOf_SuggestsOnlyAnUndoThatMayStillHelp(t *testing.T) {
 	// Publications are ten seconds apart, and each is named after its configuration and its number. The first end
 	// follows the first listed one by a second. A publication that begins with - was removed by a restore.
 	for name, c := range map[string]struct{ published, listed, want string }{
-		"the likeliest is live":          {"log1 app1 log2 app2", "app2 log2", "app2>1 log2>1"},
-		"it was rolled back":             {"log1 app1 log2 app2 app3", "app2 log2", "app2 log2"},
-		"after a change during the loop": {"log1 app1 app2 log2 app3", "app2 log2", "app2 log2"},
-		"a restore has removed it":       {"log1 app1 log2 app2 -app3", "app3 app2 log2", "app3 log2"},
-		"a second bad version":           {"log1 app1 log2 app2 app3 app4", "app2 log2 app4", "app4>3 app2 log2"},
-		"a second bad change of another": {"log1 app1 app2 app3 log2", "app2 log2", "log2>1 app2"},
-		"a repair that has failed":       {"app1 app2 app3", "app2 app3", "app3>1 app2"},
-		"two repairs that have failed":   {"app1 app2 app3 app4", "app2 app4 app3", "app4>1 app2 app3"},
+		"the likeliest is live":         {"log1 app1 log2 app2", "app2 log2", "app2>1 log2>1"},
+		"it was rolled back":            {"log1 app1 log2 app2 app3", "app2 log2", "app2 log2"},
+		"a restore has removed it":      {"log1 app1 log2 app2 -app3", "app3 app2 log2", "app3 log2"},
+		"a second bad version":          {"log1 app1 log2 app2 app3 app4", "app4 app3 app2 log2", "app4>3 log2>1 app3 app2"},
+		"that was rolled back too":      {"log1 app1 app2 app3 log2 app4 app5", "app4 log2 app3 app2", "app4 app3 app2 log2"},
+		"a later one has reached fewer": {"log1 app1 app2 app3 log2", "app2 log2", "log2>1 app2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
