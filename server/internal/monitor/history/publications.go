@@ -197,10 +197,24 @@ func (t *Tracker) changedBefore(now *naming.Service) (out []api.PrecedingChange,
 			continue
 		}
 		if c := p.describe(r, s.lost(r, now), inTraffic(now)); c.Lost.Sent > 0 {
+			c.LeadMs = min(c.LeadMs, s.leadOfReturned(p, r).Milliseconds())
 			out, healthy = append(out, c), append(healthy, t.healthyLocked(p))
 		}
 	}
 	return out, healthy
+}
+
+// leadOfReturned returns the time from a publication to the first end from which a recipient has returned, at most [Window].
+func (s *service) leadOfReturned(p *publication, r *receipts) time.Duration {
+	lead := Window
+	for k, a := range s.Ends.Addresses {
+		for _, end := range append(slices.Clip(a.Returns), a.Restarting) {
+			if p.precedes(end) && r.Instances[hashOf(k)] > Unsure {
+				lead = min(lead, end.Sub(p.Time))
+			}
+		}
+	}
+	return lead
 }
 
 // lost returns the ends of the lost and restarting instances, by hashOf. Once a service has no instance in traffic,

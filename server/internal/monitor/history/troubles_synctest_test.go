@@ -288,6 +288,23 @@ func TestChangedBefore_ACrashLoopBeginsAgainAfterARecovery(t *testing.T) {
 	})
 }
 
+func TestChangedBefore_MeasuresTheLeadToTheFirstEnd(t *testing.T) {
+	run(t, func(t *testing.T, f *fixture) {
+		n1 := f.start("n1")
+		f.register(1)
+		send(n1, 2, 1)
+		pass(time.Second)
+		for range 2 * restartCount {
+			f.crash(1)
+			require.EqualValues(t, 1000, n1.ChangedBefore(orders(), nil)[0].LeadMs)
+			f.register(1)
+		}
+		pass(time.Minute)
+		f.crash(1)
+		require.EqualValues(t, 1000, n1.ChangedBefore(orders(), nil)[0].LeadMs)
+	})
+}
+
 func TestChangedBefore_CountsOrderlyExitsOnceNoInstanceIsLeft(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")

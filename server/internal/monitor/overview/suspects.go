@@ -16,34 +16,49 @@ type suspect struct {
 	undo string // the command that the fix may suggest; empty: none
 }
 
-// suspectsOf sets the state of some changes, the likeliest of which is first. It returns those first that are in effect.
-// Each history has its newest version first.
+// suspectsOf sets the state of some changes, the likeliest of which is first. It moves those that are no longer in
+// effect to the end. Each history has its newest version first.
 //
 // A problem outlasts its repair. So once somebody has replaced the likeliest change, only the changes since then get an
-// undo: the others would be suggested one after the other, although the service has recovered.
+// undo: the others would be suggested one after the other, although the service has recovered. If the likeliest change
+// is itself a repair, none gets one, because a single further crash would suggest publishing the fault again.
 func suspectsOf(changes []api.PrecedingChange, histories map[api.ConfigName][]*appconfig.Version) []suspect {
 	for n := range changes {
 		setState(&changes[n], histories[changes[n].ConfigName])
 	}
 	first := changes[0]
-	repaired := repairTime(first, histories[first.ConfigName])
-	var open, cleared, replaced []suspect
-	for _, c := range changes {
+	repaired, doubtful := repairTime(first, histories[first.ConfigName]), isRepair(first, changes, histories[first.ConfigName])
+	var leading, replaced []suspect
+	for n, c := range changes {
 		versions := histories[c.ConfigName]
 		removed := func(o api.PrecedingChange) bool {
 			return o.ConfigName == c.ConfigName && len(versions) > 0 && o.Version > versions[0].Number
 		}
 		switch {
 		case !removed(c) && slices.ContainsFunc(changes, removed): // a restore has brought it back as the repair
-		case !inEffect(c, versions):
+		case !inEffect(c, versions) && (n > 0 || repaired.IsZero()):
 			replaced = append(replaced, suspect{PrecedingChange: c})
-		case c.Time.Before(repaired):
-			cleared = append(cleared, suspect{PrecedingChange: c})
+		case doubtful || c.Time.Before(repaired):
+			leading = append(leading, suspect{PrecedingChange: c})
 		default:
-			open = append(open, suspect{c, undoCommand(&c)})
+			leading = append(leading, suspect{c, undoCommand(&c)})
 		}
 	}
-	return slices.Concat(open, replaced, cleared)
+	return append(leading, replaced...)
+}
+
+// firstEnd returns when the first instance ended that had got a change.
+func firstEnd(c api.PrecedingChange) time.Time {
+	return c.Time.Add(time.Duration(c.LeadMs) * time.Millisecond)
+}
+
+// isRepair reports whether a change is a rollback, or has replaced a listed version after an instance had ended with that.
+func isRepair(c api.PrecedingChange, changes []api.PrecedingChange, versions []*appconfig.Version) bool {
+	rollback := func(v *appconfig.Version) bool { return v.Number == c.Version && v.Action == appconfig.Restored }
+	failed := func(o api.PrecedingChange) bool {
+		return o.ConfigName == c.ConfigName && o.Version == c.Replaces && firstEnd(o).Before(c.Time)
+	}
+	return slices.ContainsFunc(versions, rollback) || slices.ContainsFunc(changes, failed)
 }
 
 func inEffect(c api.PrecedingChange, versions []*appconfig.Version) bool {
@@ -53,7 +68,7 @@ func inEffect(c api.PrecedingChange, versions []*appconfig.Version) bool {
 
 // repairTime returns when a change was replaced, if that was after the first end of an instance that got it; otherwise zero.
 func repairTime(c api.PrecedingChange, versions []*appconfig.Version) time.Time {
-	ended := c.Time.Add(time.Duration(c.LeadMs) * time.Millisecond)
+	ended := firstEnd(c)
 	if len(versions) == 0 || inEffect(c, versions) {
 		return time.Time{}
 	}
