@@ -20,20 +20,24 @@ type suspect struct {
 // effect to the end. Each history has its newest version first.
 //
 // A problem outlasts its repair. So once somebody has replaced the likeliest change, only the changes since then get an
-// undo: the others would be suggested one after the other, although the service has recovered. If the likeliest change
-// is itself a repair, none gets one, because a single further crash would suggest publishing the fault again.
+// undo: the others would be suggested one after the other, although the service has recovered. A repair gets no undo,
+// because a single further crash would suggest publishing the fault again. Nor do its batch and the less likely changes.
 func suspectsOf(changes []api.PrecedingChange, histories map[api.ConfigName][]*appconfig.Version) []suspect {
 	for n := range changes {
 		setState(&changes[n], histories[changes[n].ConfigName])
 	}
-	first := changes[0]
-	repaired, doubtful := repairTime(first, histories[first.ConfigName]), isRepair(first, changes, histories[first.ConfigName])
+	repaired, doubtful := repairTime(changes[0], histories[changes[0].ConfigName]), false
 	var leading, replaced []suspect
 	for n, c := range changes {
 		versions := histories[c.ConfigName]
 		removed := func(o api.PrecedingChange) bool {
 			return o.ConfigName == c.ConfigName && len(versions) > 0 && o.Version > versions[0].Number
 		}
+		repairs := func(o api.PrecedingChange) bool {
+			together := o.ConfigName == c.ConfigName && o.Version == c.Version || c.Batch.ID != "" && o.Batch.ID == c.Batch.ID
+			return together && isRepair(o, changes, histories[o.ConfigName])
+		}
+		doubtful = doubtful || inEffect(c, versions) && slices.ContainsFunc(changes, repairs)
 		switch {
 		case !removed(c) && slices.ContainsFunc(changes, removed): // a restore has brought it back as the repair
 		case !inEffect(c, versions) && (n > 0 || repaired.IsZero()):
