@@ -3,6 +3,7 @@ package integration
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -82,7 +83,7 @@ func WithoutLogin() HTTPOption {
 // AddUser creates a user and returns its password.
 func (n *Node) AddUser(tb testing.TB, name string, roles ...string) string {
 	tb.Helper()
-	password := "correct horse of " + strconv.Itoa(n.port)
+	password := fmt.Sprintf("correct horse %d of %d", n.port/100, n.port%100) // a node refuses a password with 12345
 	n.addUser(tb, name, password, roles)
 	return password
 }
