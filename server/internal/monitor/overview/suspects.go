@@ -27,17 +27,19 @@ func suspectsOf(changes []api.PrecedingChange, histories map[api.ConfigName][]*a
 		setState(&changes[n], histories[changes[n].ConfigName])
 	}
 	repaired, doubtful := repairTime(changes[0], histories[changes[0].ConfigName]), false
+	repairs := slices.DeleteFunc(slices.Clone(changes), func(c api.PrecedingChange) bool {
+		return !isRepair(c, changes, histories[c.ConfigName])
+	})
 	var leading, replaced []suspect
 	for n, c := range changes {
 		versions := histories[c.ConfigName]
 		removed := func(o api.PrecedingChange) bool {
 			return o.ConfigName == c.ConfigName && len(versions) > 0 && o.Version > versions[0].Number
 		}
-		repairs := func(o api.PrecedingChange) bool {
-			together := o.ConfigName == c.ConfigName && o.Version == c.Version || c.Batch.ID != "" && o.Batch.ID == c.Batch.ID
-			return together && isRepair(o, changes, histories[o.ConfigName])
+		together := func(o api.PrecedingChange) bool {
+			return o.ConfigName == c.ConfigName && o.Version == c.Version || c.Batch.ID != "" && o.Batch.ID == c.Batch.ID
 		}
-		doubtful = doubtful || inEffect(c, versions) && slices.ContainsFunc(changes, repairs)
+		doubtful = doubtful || inEffect(c, versions) && slices.ContainsFunc(repairs, together)
 		switch {
 		case !removed(c) && slices.ContainsFunc(changes, removed): // a restore has brought it back as the repair
 		case !inEffect(c, versions) && (n > 0 || repaired.IsZero()):
