@@ -21,7 +21,7 @@ type suspect struct {
 //
 // A problem outlasts its repair. So once somebody has replaced the likeliest change, only the changes since then get an
 // undo: the others would be suggested one after the other, although the service has recovered. A repair gets no undo,
-// because a single further crash would suggest publishing the fault again. Nor do its batch and the less likely changes.
+// because it would publish the fault again. The same applies to its batch, and to the less likely changes.
 func suspectsOf(changes []api.PrecedingChange, histories map[api.ConfigName][]*appconfig.Version) []suspect {
 	for n := range changes {
 		setState(&changes[n], histories[changes[n].ConfigName])
