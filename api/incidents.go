@@ -18,6 +18,9 @@ type PrecedingChange struct {
 	Release  string `json:"release,omitempty"`  // the name of a gray release; empty: the main content
 	Removed  bool   `json:"removed,omitempty"`  // the version removes the configuration, or stops Release
 	Live     bool   `json:"live"`               // no later change has replaced it, so it can be undone
+	// Suspect is set if undoing the change may end the incident. It is not set for a repair, whose undo would
+	// publish a fault again.
+	Suspect bool `json:"suspect,omitempty"`
 	// Batch has written the version together with other configurations.
 	Batch Batch `json:"batch,omitzero"`
 	// Promoted is the promotion of Release, if that is the live main content.

@@ -212,6 +212,47 @@ func TestIncident_NamesTheBatchOfAChange(t *testing.T) {
 	require.Contains(t, p.Remedy, "--if-number 2`; to undo all 50 configurations of its batch, run `rollcall appconfig undo "+batch.ID+"`. ")
 }
 
+func TestIncident_DoesNotSuggestUndoingTheRepairOfAnotherService(t *testing.T) {
+	t.Parallel()
+	for name, repaired := range map[string]string{"a shared configuration": "orders.yaml", "a batch": "billing.yaml"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n := runNode(t, nodeConfig(t))
+			publish := func(dataID, content string, batch api.Batch) {
+				key := ordersYAML()
+				key.Name = dataID
+				_, err := n.configs.Set(t.Context(), key, appconfig.Config{Content: content}, appconfig.Write{Batch: batch})
+				require.NoError(t, err)
+			}
+			crash := func(service, dataID string) (p api.Problem) {
+				caller := connectAndCall(t, n, wire.TypeSubscribeService, strings.Replace(subscribeToOrders, "orders", service, 1))
+				process := connectAndCall(t, n, wire.TypeInstance, registration(service, 1))
+				process.mustCall(t, n, wire.TypeConfigQuery, strings.Replace(readOrdersYAML, "orders.yaml", dataID, 1))
+				require.NoError(t, process.conn.Close())
+				require.Eventually(t, func() bool {
+					all := statusOf(t, n)().Problems
+					at := slices.IndexFunc(all, func(p api.Problem) bool { return p.Service == service && p.ChangedBefore != nil })
+					if at >= 0 {
+						p = all[at]
+					}
+					return at >= 0
+				}, secondLook+nodeWait, 50*time.Millisecond)
+				require.NoError(t, caller.conn.Close())
+				return p
+			}
+			publish("orders.yaml", "pool: 5", api.Batch{})
+			publish(repaired, "pool: 6", api.Batch{})
+			publish(repaired, "pool: 0", api.Batch{})
+			require.Contains(t, crash("billing", repaired).Remedy, "rollback "+repaired)
+
+			batch := api.Batch{ID: "20300101-100000-abcdef", Kind: api.BatchClone, Size: 2}
+			publish("billing.yaml", "pool: 7", batch)
+			publish("orders.yaml", "pool: 7", batch)
+			require.NotContains(t, crash("orders", "orders.yaml").Remedy, "rollcall appconfig")
+		})
+	}
+}
+
 func TestIncident_SuggestsTheUndoOfEachKindOfChange(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*testing.T, *Node){

@@ -93,6 +93,23 @@ func TestIncident_Batch_IsUndoneWhole(t *testing.T) {
 	require.Equal(t, "pool: 16", storedConfig(t, n, "", "stock.yaml"))
 }
 
+func TestIncident_Repair_IsNotOfferedForUndo(t *testing.T) {
+	t.Parallel()
+	n := integration.StartNode(t)
+	apps := shop{node: n}
+	storeConfig(t, n, "orders.yaml", "pool: 16", nil)
+	storeConfig(t, n, "orders.yaml", "pool: 0", nil)
+	n.RequireTool(t, "appconfig", "rollback", "orders.yaml", "--group", "SHOP", "--to", "1")
+	caller, p := apps.provide(t, "checkout", "orders"), apps.startOrders(t, 1)
+	p.readConfig(t)
+	crash(t, caller, 0, p)
+
+	b := open(t, n, "overview")
+	b.sees("Changed before: orders.yaml version 3")
+	require.True(t, b.offers("Diff"))
+	require.False(t, b.offers("Roll back…"))
+}
+
 // crashOnGrayRelease returns a node whose only instance of orders has ended after a gray release.
 func crashOnGrayRelease(t *testing.T) *integration.Node {
 	t.Helper()

@@ -204,6 +204,29 @@ func (t *Tracker) changedBefore(now *naming.Service) (out []api.PrecedingChange,
 	return out, healthy
 }
 
+// FirstEnds returns the versions that a lost or restarting instance of any service was sent, each with the first end of
+// such an instance. It leaves out first versions, which every process starts with.
+func (t *Tracker) FirstEnds() map[Version]time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	first := make(map[Version]time.Time)
+	for v, p := range t.publications {
+		for k, r := range p.Sent {
+			s := t.services[k]
+			if s == nil || v.Number == 1 {
+				continue
+			}
+			for instance, a := range s.Ends.Addresses {
+				end := a.ended()
+				if p.precedes(end) && r.Instances[hashOf(instance)] > Unsure && (first[v].IsZero() || end.Before(first[v])) {
+					first[v] = end
+				}
+			}
+		}
+	}
+	return first
+}
+
 // leadOfReturned returns the time from a publication to the first end from which a recipient has returned, at most [Window].
 func (s *service) leadOfReturned(p *publication, r *receipts) time.Duration {
 	lead := Window

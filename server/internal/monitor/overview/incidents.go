@@ -3,6 +3,7 @@ package overview
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"time"
 
 	"rollcall/api"
@@ -104,6 +105,7 @@ func IsIncident(code api.ProblemCode) bool {
 // addChanges gives each incident the publications that preceded it, as far as the reader may see them. If one of them
 // can be undone, its command leads the fix.
 func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Problem {
+	histories, ends := r.histories(), sync.OnceValue(r.from.History.FirstEnds)
 	for n := range problems {
 		p := &problems[n]
 		if !IsIncident(p.Code) || p.Service == "" {
@@ -118,13 +120,13 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 		}
 		p.ChangedBefore = new(api.ChangedBefore)
 		var fix *api.Message
-		suspects := suspectsOf(changes, r.versionsOf(changes))
+		suspects := suspectsOf(changes, histories, ends())
 		for _, c := range suspects[:min(len(suspects), maxChanges)] {
-			text := changeText(&c.PrecedingChange, svc)
+			text := changeText(&c, svc)
 			c.Text, c.TextMessage = message.Text(text), text.Encode()
-			p.ChangedBefore.Items = append(p.ChangedBefore.Items, c.PrecedingChange)
-			if c.undo != "" && fix == nil {
-				fix = message.New("fix.undo-change", "version", c.Version, "config", c.DataID, "command", c.undo,
+			p.ChangedBefore.Items = append(p.ChangedBefore.Items, c)
+			if undo := undoCommand(&c); undo != "" && fix == nil {
+				fix = message.New("fix.undo-change", "version", c.Version, "config", c.DataID, "command", undo,
 					"batch", batchFix(c.Batch), "otherwise", p.RemedyMessage.Decode())
 			}
 		}
@@ -135,15 +137,15 @@ func (r *Reporter) addChanges(problems []api.Problem, reader Reader) []api.Probl
 	return problems
 }
 
-// versionsOf returns the histories of the configurations of some changes.
-func (r *Reporter) versionsOf(changes []api.PrecedingChange) map[api.ConfigName][]*appconfig.Version {
-	histories := make(map[api.ConfigName][]*appconfig.Version)
-	for _, c := range changes {
-		if _, read := histories[c.ConfigName]; !read {
-			histories[c.ConfigName], _ = r.from.Configs.History(c.ConfigKey()) // the problem undecryptable reports an error
+// histories returns a function that reads the history of each configuration once.
+func (r *Reporter) histories() versionsOf {
+	read := make(map[api.ConfigName][]*appconfig.Version)
+	return func(name api.ConfigName) []*appconfig.Version {
+		if _, found := read[name]; !found {
+			read[name], _ = r.from.Configs.History(name.ConfigKey()) // the problem undecryptable reports an error
 		}
+		return read[name]
 	}
-	return histories
 }
 
 func batchFix(b api.Batch) *api.Message {

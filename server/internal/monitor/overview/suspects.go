@@ -8,31 +8,30 @@ import (
 	"rollcall/api"
 	"rollcall/internal/hint"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/monitor/history"
 )
 
-// suspect is a change that has preceded an incident.
-type suspect struct {
-	api.PrecedingChange
-	undo string // the command that the fix may suggest; empty: none
-}
+// versionsOf returns the history of a configuration, with its newest version first.
+type versionsOf func(api.ConfigName) []*appconfig.Version
 
 // suspectsOf sets the state of some changes, the likeliest of which is first. It moves those that are no longer in
-// effect to the end. Each history has its newest version first.
+// effect to the end. ends has the first end of an instance with a version, in any service.
 //
-// A problem outlasts its repair. So once somebody has replaced the likeliest change, only the changes since then get an
-// undo: the others would be suggested one after the other, although the service has recovered. A repair gets no undo,
-// because it would publish the fault again. The same applies to its batch, and to the less likely changes.
-func suspectsOf(changes []api.PrecedingChange, histories map[api.ConfigName][]*appconfig.Version) []suspect {
+// A problem outlasts its repair. So once somebody has replaced the likeliest change, only the changes since then are
+// suspects: the others would be undone one after the other, although the service has recovered. A repair is no suspect,
+// because its undo would publish the fault again. The same applies to its batch, and to the less likely changes.
+func suspectsOf(changes []api.PrecedingChange, histories versionsOf, ends map[history.Version]time.Time) []api.PrecedingChange {
 	for n := range changes {
-		setState(&changes[n], histories[changes[n].ConfigName])
+		setState(&changes[n], histories(changes[n].ConfigName))
 	}
-	repaired, doubtful := repairTime(changes[0], histories[changes[0].ConfigName]), false
+	repaired, doubtful := repairTime(changes[0], histories(changes[0].ConfigName)), false
 	repairs := slices.DeleteFunc(slices.Clone(changes), func(c api.PrecedingChange) bool {
-		return !isRepair(c, changes, histories[c.ConfigName])
+		return !isRepair(c, changes, histories(c.ConfigName))
 	})
-	var leading, replaced []suspect
+	repairs = append(repairs, repairsBefore(changes, histories, ends)...)
+	var leading, replaced []api.PrecedingChange
 	for n, c := range changes {
-		versions := histories[c.ConfigName]
+		versions := histories(c.ConfigName)
 		removed := func(o api.PrecedingChange) bool {
 			return o.ConfigName == c.ConfigName && len(versions) > 0 && o.Version > versions[0].Number
 		}
@@ -43,11 +42,10 @@ func suspectsOf(changes []api.PrecedingChange, histories map[api.ConfigName][]*a
 		switch {
 		case !removed(c) && slices.ContainsFunc(changes, removed): // a restore has brought it back as the repair
 		case !inEffect(c, versions) && (n > 0 || repaired.IsZero()):
-			replaced = append(replaced, suspect{PrecedingChange: c})
-		case doubtful || c.Time.Before(repaired):
-			leading = append(leading, suspect{PrecedingChange: c})
+			replaced = append(replaced, c)
 		default:
-			leading = append(leading, suspect{c, undoCommand(&c)})
+			c.Suspect = inEffect(c, versions) && !doubtful && !c.Time.Before(repaired)
+			leading = append(leading, c)
 		}
 	}
 	return append(leading, replaced...)
@@ -65,6 +63,23 @@ func isRepair(c api.PrecedingChange, changes []api.PrecedingChange, versions []*
 		return o.ConfigName == c.ConfigName && o.Version == c.Replaces && firstEnd(o).Before(c.Time)
 	}
 	return slices.ContainsFunc(versions, rollback) || slices.ContainsFunc(changes, failed)
+}
+
+// repairsBefore returns the versions that have replaced one with which an instance had already ended, before one of some
+// changes. Only their names, numbers and batches are set.
+func repairsBefore(changes []api.PrecedingChange, histories versionsOf, ends map[history.Version]time.Time) (repairs []api.PrecedingChange) {
+	for failed, end := range ends {
+		if !slices.ContainsFunc(changes, func(c api.PrecedingChange) bool { return end.Before(c.Time) }) {
+			continue
+		}
+		name := api.ConfigNameOf(failed.Config)
+		for _, v := range histories(name) {
+			if v.Replaces == failed.Number && end.UnixMilli() <= v.ModifiedMs {
+				repairs = append(repairs, api.PrecedingChange{ConfigName: name, Version: v.Number, Batch: v.Batch})
+			}
+		}
+	}
+	return repairs
 }
 
 func inEffect(c api.PrecedingChange, versions []*appconfig.Version) bool {
@@ -114,10 +129,12 @@ func setState(c *api.PrecedingChange, versions []*appconfig.Version) {
 	}
 }
 
-// undoCommand returns the command that undoes a change, and nothing that has happened since; empty if there is none.
+// undoCommand returns the command that undoes a suspect, and nothing that has happened since; empty if there is none.
 func undoCommand(c *api.PrecedingChange) string {
 	live, previous := c.Version, c.Replaces
 	switch {
+	case !c.Suspect:
+		return ""
 	case c.Promoted != nil:
 		live, previous = c.Promoted.Version, c.Promoted.Replaces
 	case !c.Live:

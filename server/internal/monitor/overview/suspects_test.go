@@ -64,9 +64,9 @@ func TestSuspectsOf_SuggestsOnlyAnUndoThatMayStillHelp(t *testing.T) {
 				}
 			}
 			var got []string
-			for _, s := range suspectsOf(changes, histories) {
+			for _, s := range suspectsOf(changes, func(name api.ConfigName) []*appconfig.Version { return histories[name] }, nil) {
 				text := fmt.Sprint(s.DataID, s.Version)
-				if _, to, found := strings.Cut(s.undo, "--to "); found {
+				if _, to, found := strings.Cut(undoCommand(&s), "--to "); found {
 					text += ">" + to[:1]
 				}
 				got = append(got, text)

@@ -1410,6 +1410,7 @@ export interface PrecedingChange {
   release?: string
   removed?: boolean
   live: boolean
+  suspect?: boolean
   batch?: Batch
   promoted?: Promotion
   author?: string

@@ -62,9 +62,9 @@ function Change({ of: c }: { of: PrecedingChange }) {
     unknown && t.unknown(number(unknown)),
     c.healthyServices && t.healthy(c.healthyServices),
   ]
-  const writable = may('configuration write', { ...c, name: c.dataId })
-  const undo = writable ? undoOf(c) : undefined
-  const batch = writable && c.live && c.batch
+  const offered = c.suspect && may('configuration write', { ...c, name: c.dataId })
+  const undo = offered ? undoOf(c) : undefined
+  const batch = offered && c.live && c.batch
   const stopped = c.removed && c.release // its clients went back to the main content
   const after = stopped ? 'live' : c.removed ? 0 : c.version
   return (

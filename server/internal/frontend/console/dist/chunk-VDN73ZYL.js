@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-FQQRPL5F.js";import"./chunk-4QHUFNDI.js";import"./chunk-O3TY7DXG.js";import"./chunk-LZYBYOL7.js";import"./chunk-UKHZYPRQ.js";import"./chunk-KJMCQO6W.js";import"./chunk-WAYBCQZX.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
