@@ -2,8 +2,6 @@ package cli
 
 import (
 	"io"
-	"slices"
-	"strings"
 	"time"
 
 	"rollcall/api"
@@ -26,8 +24,7 @@ func (t *Tool) PrintProblems(w io.Writer, all []api.Problem) {
 		}
 	}
 	// The nodes write the fixes. Pasted without these flags, a command would go to the current context.
-	hasCommand := func(p api.Problem) bool { return strings.Contains(p.Remedy, "`rollcall ") }
-	if flags := t.GivenServer(); flags != "" && slices.ContainsFunc(all, hasCommand) {
-		Printf(w, "\nTo run these commands against this cluster, add%s\n", flags)
+	if flags := t.GivenServer(); flags != "" && len(all) > 0 {
+		Printf(w, "\nTo run a fix against this cluster, add%s\n", flags)
 	}
 }

@@ -32,8 +32,8 @@ func TestStatus_OutageFailsUntilDismissed_AndANoticeDoesNot(t *testing.T) {
 	}
 	poll()
 	sh.Expect("status", 1, "1 problem, the worst is no-instances")
-	sh.Expect("status --server "+n.HTTPAddr(), 1, "To run these commands against this cluster, add --server "+n.HTTPAddr()+"\n")
-	require.NotContains(t, sh.Expect("status --wait 1m", 0, ""), "To run these commands")
+	sh.Expect("status --server "+n.HTTPAddr(), 1, "To run a fix against this cluster, add --server "+n.HTTPAddr()+"\n")
+	require.NotContains(t, sh.Expect("status --wait 1m", 0, ""), "To run a fix")
 	sh.Expect("service dismiss orders", 0, "dismissed")
 	poll()
 	sh.Expect("status", 0, "There are no problems, but --auth observe is set on")
