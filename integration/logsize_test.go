@@ -73,7 +73,8 @@ func TestLogSize_AFullDiskRecovers(t *testing.T) {
 func TestLogSize_AFollowerBehindASlowLinkCatchesUp(t *testing.T) {
 	long(t)
 	network := StartNetwork(t)
-	c := StartCluster(t, 3, network.On())
+	// By default a burst may leave 64 MB of garbage, which would hide what the nodes hold.
+	c := StartCluster(t, 3, network.On(), WithEnv("GOGC=50"))
 	leader, slow := c.await(t), c.followers(t)[0]
 	publishConfig(t, leader, "large", randomText(0, largeConfig))
 	slow.Restart(t)
