@@ -72,6 +72,8 @@ func TestCheck_BrokenText_NamesPlaceAndCause(t *testing.T) {
 		{"yaml", "名字: \"x\nb: 1\n", "1:5", "not closed"},
 		{"yaml", "a: 1\nb:2\nc: 3\n", "2:1", "expected ':'"},
 		{"yaml", "a: [名字, }\n", "1:9", "expected node"},
+		{"yaml", "[#0", "1:4", "expected node"},
+		{"yaml", "a: [\"x\"#c\n, 名字, }\n", "2:7", "expected node"},
 		{"yaml", "a: [${名字}, @x@, }\n", "1:17", "expected node"},
 		{"yaml", "a: @x@\nb: 1\nb: 2\n", "3:1", "defined in line 2"},
 		{"yaml", "a:\t!x 1\n---\nb: *\n", "3:5", "put the value in quotes"},

@@ -50,6 +50,7 @@ func checkLiteralYAML(ctx context.Context, text string) *Error {
 			}
 			if next.Line > err.Line || next.Line == err.Line && next.Message != err.Message {
 				err = next
+				err.Column = unspacedColumn(text, spaced, err.Line, err.Column)
 			}
 		}
 	}

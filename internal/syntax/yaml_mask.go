@@ -138,3 +138,16 @@ func spaceYAML(text string, comments bool) string {
 	}
 	return text
 }
+
+// unspacedColumn returns the column in text of a position in the result of [spaceYAML].
+func unspacedColumn(text, spaced string, line, column int) int {
+	start, _ := offsetOf(spaced, line, 1)
+	end, _ := offsetOf(spaced, line, column)
+	offset, _ := offsetOf(text, line, 1)
+	for _, c := range []byte(spaced[start:end]) {
+		if offset < len(text) && text[offset] == c {
+			offset++
+		}
+	}
+	return errorAt(text, offset, "").Column
+}
