@@ -169,7 +169,9 @@ func (t *Tracker) ChangedBefore(k naming.ServiceKey, visible func(naming.Service
 	changes, healthy := t.changedBefore(&now)
 	for n, c := range changes {
 		// Beside a later version, the first one is only the content that the processes have started with.
-		replaces := func(o api.PrecedingChange) bool { return o.ConfigName == c.ConfigName && o.Version > 1 }
+		replaces := func(o api.PrecedingChange) bool {
+			return o.ConfigName == c.ConfigName && o.Version > 1 && !o.Time.Before(c.Time) // a restore can start the numbers anew
+		}
 		if c.Version == 1 && slices.ContainsFunc(changes, replaces) {
 			continue
 		}

@@ -32,15 +32,15 @@ func suspectsOf(changes []api.PrecedingChange, histories versionsOf, ends map[hi
 	var leading, replaced []api.PrecedingChange
 	for n, c := range changes {
 		versions := histories(c.ConfigName)
-		removed := func(o api.PrecedingChange) bool {
-			return o.ConfigName == c.ConfigName && len(versions) > 0 && o.Version > versions[0].Number
+		broughtBack := func(o api.PrecedingChange) bool { // a restore has removed its successor
+			return o.ConfigName == c.ConfigName && isGone(o, versions) && !isGone(c, versions) && !o.Time.Before(c.Time)
 		}
 		together := func(o api.PrecedingChange) bool {
 			return o.ConfigName == c.ConfigName && o.Version == c.Version || c.Batch.ID != "" && o.Batch.ID == c.Batch.ID
 		}
 		doubtful = doubtful || inEffect(c, versions) && slices.ContainsFunc(repairs, together)
 		switch {
-		case !removed(c) && slices.ContainsFunc(changes, removed): // a restore has brought it back as the repair
+		case slices.ContainsFunc(changes, broughtBack): // it is the repair
 		case !inEffect(c, versions) && (n > 0 || repaired.IsZero()):
 			replaced = append(replaced, c)
 		default:
@@ -82,6 +82,11 @@ func repairsBefore(changes []api.PrecedingChange, histories versionsOf, ends map
 	return repairs
 }
 
+// isGone reports whether a restore has removed a change. Later publications then have lower numbers.
+func isGone(c api.PrecedingChange, versions []*appconfig.Version) bool {
+	return len(versions) > 0 && c.Version > versions[0].Number
+}
+
 func inEffect(c api.PrecedingChange, versions []*appconfig.Version) bool {
 	newest := len(versions) > 0 && versions[0].Number == c.Version // the stop of a gray release is never live
 	return c.Live || c.Promoted != nil || newest
@@ -98,7 +103,11 @@ func repairTime(c api.PrecedingChange, versions []*appconfig.Version) time.Time 
 			return at
 		}
 	}
-	if c.Version > versions[0].Number { // a restore has removed it, at an unknown time
+	// The time of a restore is unknown, but it precedes the next publication.
+	between := func(v *appconfig.Version) bool {
+		return v.ModifiedMs > c.Time.UnixMilli() && v.ModifiedMs < ended.UnixMilli()
+	}
+	if isGone(c, versions) && !slices.ContainsFunc(versions, between) {
 		return ended
 	}
 	return time.Time{}

@@ -16,11 +16,13 @@ func TestSuspectsOf_SuggestsOnlyAnUndoThatMayStillHelp(t *testing.T) {
 	t.Parallel()
 	// Publications are ten seconds apart, and each is named after its configuration and its number. A prefix marks a
 	// rollback (<), or a publication that a restore has removed (-). Those that end in + are one batch. An instance has
-	// ended a second after the first listed one, and after those that begin with !.
+	// ended a second after those that begin with !, and after the first listed one unless that begins with ~.
 	for name, c := range map[string]struct{ published, listed, want string }{
 		"the likeliest is live":               {"log1 app1 log2 app2", "app2 log2", "app2>1 log2>1"},
 		"it was rolled back":                  {"log1 app1 log2 app2 app3 <app4", "app3 app2 log2", "app3 log2 app2"},
 		"a restore has removed it":            {"log1 app1 log2 app2 -app3", "app3 app2 log2", "app3 log2"},
+		"a bad version after a restore":       {"app1 -app3 app2", "app2 app3", "app2>1 app3"},
+		"that has reached fewer":              {"app1 -app3 app2", "~app3 app2", "app2>1 app3"},
 		"a second bad version":                {"log1 app1 log2 app2 <app3 app4", "app4 app3 !app2 log2", "app4>3 log2>1 app3 app2"},
 		"that was rolled back too":            {"log1 app1 app2 <app3 log2 app4 <app5", "app4 log2 app3 !app2", "app4 log2 app3 app2"},
 		"a later one has reached fewer":       {"log1 app1 app2 <app3 log2", "app2 log2", "app2 log2>1"},
@@ -58,8 +60,9 @@ func TestSuspectsOf_SuggestsOnlyAnUndoThatMayStillHelp(t *testing.T) {
 			var changes []api.PrecedingChange
 			for n, word := range strings.Fields(c.listed) {
 				id, ended := strings.CutPrefix(word, "!")
+				id, late := strings.CutPrefix(id, "~")
 				changes = append(changes, all[id])
-				if ended || n == 0 {
+				if ended || n == 0 && !late {
 					changes[n].LeadMs = 1000
 				}
 			}
