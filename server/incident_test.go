@@ -194,6 +194,31 @@ func TestIncident_AfterARestore_DoesNotSuggestUndoingTheRestoredVersion(t *testi
 	require.EqualValues(t, 3, p.ChangedBefore.Items[0].Version)
 }
 
+func TestIncident_AfterARestore_TheNextPublicationIsNoRepair(t *testing.T) {
+	t.Parallel()
+	n := runNode(t, nodeConfig(t))
+	connectAndCall(t, n, wire.TypeSubscribeService, subscribeToOrders)
+	publishOrdersYAML(t, n, "pool: 5", appconfig.Rule{})
+	publishOrdersYAML(t, n, "pool: 6", appconfig.Rule{})
+	var backup bytes.Buffer
+	require.NoError(t, adminOf(t, n).SaveSnapshot(t.Context(), &backup, false))
+	crash := func() {
+		process := connectAndCall(t, n, wire.TypeInstance, registration("orders", 1))
+		problemtest.AwaitEnd(t, statusOf(t, n), api.ProblemNoInstances)
+		process.mustCall(t, n, wire.TypeConfigQuery, readOrdersYAML)
+		publishOrdersYAML(t, n, "pool: 0", appconfig.Rule{})
+		process.mustCall(t, n, wire.TypeConfigQuery, readOrdersYAML)
+		require.NoError(t, process.conn.Close())
+		require.Eventually(t, func() bool {
+			return strings.Contains(problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances).Remedy, "--to 2 --if-number 3`")
+		}, secondLook+nodeWait, 50*time.Millisecond)
+	}
+	crash()
+	_, err := adminOf(t, n).RestoreSnapshot(t.Context(), &backup, false)
+	require.NoError(t, err)
+	crash()
+}
+
 func TestIncident_NamesTheBatchOfAChange(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nodeConfig(t))
