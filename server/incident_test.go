@@ -194,29 +194,30 @@ func TestIncident_AfterARestore_DoesNotSuggestUndoingTheRestoredVersion(t *testi
 	require.EqualValues(t, 3, p.ChangedBefore.Items[0].Version)
 }
 
-func TestIncident_AfterARestore_TheNextPublicationIsNoRepair(t *testing.T) {
+func TestIncident_AfterARestoreOfTheBadVersion_DoesNotSuggestUndoingItsRepair(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nodeConfig(t))
 	connectAndCall(t, n, wire.TypeSubscribeService, subscribeToOrders)
-	publishOrdersYAML(t, n, "pool: 5", appconfig.Rule{})
-	publishOrdersYAML(t, n, "pool: 6", appconfig.Rule{})
-	var backup bytes.Buffer
-	require.NoError(t, adminOf(t, n).SaveSnapshot(t.Context(), &backup, false))
-	crash := func() {
+	crashWith := func(content string, listed int) (p api.Problem) {
 		process := connectAndCall(t, n, wire.TypeInstance, registration("orders", 1))
 		problemtest.AwaitEnd(t, statusOf(t, n), api.ProblemNoInstances)
-		process.mustCall(t, n, wire.TypeConfigQuery, readOrdersYAML)
-		publishOrdersYAML(t, n, "pool: 0", appconfig.Rule{})
+		publishOrdersYAML(t, n, content, appconfig.Rule{})
 		process.mustCall(t, n, wire.TypeConfigQuery, readOrdersYAML)
 		require.NoError(t, process.conn.Close())
 		require.Eventually(t, func() bool {
-			return strings.Contains(problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances).Remedy, "--to 2 --if-number 3`")
+			p = problemtest.Await(t, statusOf(t, n), api.ProblemNoInstances)
+			return p.ChangedBefore != nil && len(p.ChangedBefore.Items) == listed
 		}, secondLook+nodeWait, 50*time.Millisecond)
+		return p
 	}
-	crash()
+	publishOrdersYAML(t, n, "pool: 5", appconfig.Rule{})
+	require.Contains(t, crashWith("pool: 0", 1).Remedy, "rollback")
+	var backup bytes.Buffer
+	require.NoError(t, adminOf(t, n).SaveSnapshot(t.Context(), &backup, false))
+	publishOrdersYAML(t, n, "pool: 6", appconfig.Rule{})
 	_, err := adminOf(t, n).RestoreSnapshot(t.Context(), &backup, false)
 	require.NoError(t, err)
-	crash()
+	require.NotContains(t, crashWith("pool: 6", 2).Remedy, "rollback")
 }
 
 func TestIncident_NamesTheBatchOfAChange(t *testing.T) {

@@ -40,7 +40,6 @@ const (
 // publication is a recent version with its recipients. Its exported fields are saved.
 type publication struct {
 	Version Version
-	Event   string // the id of its event
 	Time    time.Time
 	Author  string
 	Release string
@@ -68,13 +67,9 @@ func (t *Tracker) Published(e api.Event) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	// A number is used again after a restore. The earlier publications are then no predecessors of this one.
-	if old := t.publications[v]; old != nil && old.Event != e.ID {
-		maps.DeleteFunc(t.publications, func(o Version, _ *publication) bool { return o.Config == v.Config })
-	}
 	if len(t.publications) < maxPublications {
 		t.publications[v] = &publication{
-			Version: v, Event: e.ID, Time: e.Time, Author: e.Actor, Release: e.Release,
+			Version: v, Time: e.Time, Author: e.Actor, Release: e.Release,
 			Removed: e.Kind == api.EventConfigRemoved || e.Kind == api.EventGrayStopped,
 		}
 	}
