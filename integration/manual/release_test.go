@@ -35,6 +35,9 @@ func TestGate(t *testing.T) {
 	present, scripts := pages(t, root), make(map[script][]step)
 	for name, path := range pages(t, source) {
 		steps := readSteps(t, path)
+		for n := range steps {
+			steps[n].command = withoutMistakes(steps[n].command)
+		}
 		var rewritten []step
 		if now := present[successor(name)]; now != "" {
 			rewritten = readSteps(t, now)
@@ -66,6 +69,13 @@ func TestGate(t *testing.T) {
 // successor returns the present name of a page of the last release. Empty its table after a release.
 func successor(released string) string {
 	return cmp.Or(map[string]string{}[released], released)
+}
+
+// withoutMistakes corrects a command of the last release that fails by chance, with any server. Empty its list after a release.
+func withoutMistakes(command string) string {
+	return strings.NewReplacer(
+		"xargs -I ID", "xargs -I {}", "connectionId=ID", "connectionId={}", // xargs replaces ID in a token too
+	).Replace(command)
 }
 
 // script is a page in one of the setups of the package comment.
