@@ -73,8 +73,7 @@ func TestLogSize_AFullDiskRecovers(t *testing.T) {
 func TestLogSize_AFollowerBehindASlowLinkCatchesUp(t *testing.T) {
 	long(t)
 	network := StartNetwork(t)
-	// By default a burst may leave 64 MB of garbage, which would hide what the nodes hold.
-	c := StartCluster(t, 3, network.On(), WithEnv("GOGC=50"))
+	c := StartCluster(t, 3, network.On())
 	leader, slow := c.await(t), c.followers(t)[0]
 	publishConfig(t, leader, "large", randomText(0, largeConfig))
 	slow.Restart(t)
