@@ -38,5 +38,7 @@
 //     good anchor: the oldest vacancy may be left from a deployment an hour ago.
 //   - The end that counts is an instance's first since it has recovered. Later ends of a crash loop would blame whatever
 //     is published during it, and the loop's very first end would hide a second bad change after a repair.
+//   - A restore does not discard earlier publications. It may bring back a bad version, and the next publication must
+//     then count as its repair.
 //   - Publications are not merged on the timeline. The rollback would hide the version that it has undone.
 package history
