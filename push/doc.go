@@ -25,7 +25,8 @@
 // A subscription keeps a pointer to the instances of the newest list that its client has acknowledged.
 // [Engine.Progress] and [Engine.Await] search that list, every later one that was sent, and the
 // present one. If a push in between has timed out, the client counts as a holder until its next
-// acknowledgement. Clients without a subscription are remembered by [Engine.Polled].
+// acknowledgement. So does a client that has a list only from the answer to its request ([Subscriber.Answered]).
+// Clients without a subscription are remembered by [Engine.Polled].
 //
 // The Go SDK also reports which list it has applied, and which other instances it keeps ([Subscriber.Report]).
 // The search then includes those. Reports have no effect on pushes.

@@ -292,12 +292,16 @@ func (e *Engine) remove(x *subscription) {
 }
 
 // timeout handles the end of a subscription's delay: a first or postponed push is due (seq is 0),
-// push seq was not acknowledged in time, or it failed and is due again.
+// push seq was not acknowledged in time, it failed and is due again, or an answer counts (storedSeq).
 func (e *Engine) timeout(x *subscription, seq uint64) {
 	s := x.subscriber
 	s.mu.Lock()
 	s.forgetLocked(seq, false)
 	switch {
+	case seq == storedSeq:
+		s.storedLocked(x)
+		s.mu.Unlock()
+		return
 	case seq == 0 && !s.behindLocked(x):
 		x.fresh = false
 	case s.inFlight[seq] == x:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -62,7 +63,7 @@ func (s *Subscriber) confirmLocked(x *subscription, c *content) {
 		x.updated = s.lastAck.Sub(s.engine.started)
 	}
 	if c.ms() >= x.acked.ms() {
-		x.acked = c
+		x.acked, x.assumed = c, false
 	}
 	if s.reports {
 		x.usageLocked().acknowledged(c)
@@ -73,14 +74,41 @@ func (s *Subscriber) confirmLocked(x *subscription, c *content) {
 	x.view.topic.progressed()
 }
 
-// Answered records that the client gets a list as the answer to its own request. The answer counts
-// as acknowledged.
+const (
+	// storeTime is how long a client is given to store an answer, if it cannot acknowledge pushes.
+	storeTime = time.Second
+	// storedSeq takes the place of a sequence number in the timer of storeTime.
+	storedSeq = math.MaxUint64
+)
+
+// Answered records that the client gets a list as the answer to its own request. The client is current from then on,
+// but may not have stored a new list yet. So [Progress].Holds stays true until it acknowledges the push of that list or
+// asks again. If datagrams do not reach the client, the answer counts after a second.
 func (s *Subscriber) Answered(svc naming.ServiceKey, f naming.Filter, info *naming.ServiceInfo) {
 	v := s.engine.find(svc, f)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if x := s.subscriptions[v]; x != nil {
-		s.confirmLocked(x, v.contentOf(info, time.Since(s.engine.started)))
+	x := s.subscriptions[v]
+	if x == nil {
+		return
+	}
+	c := v.contentOf(info, time.Since(s.engine.started))
+	isNew := x.acked == nil || c.ms() > x.acked.ms()
+	s.confirmLocked(x, c)
+	if !isNew {
+		return
+	}
+	x.assumed = true
+	if s.policy.Sends != 0 && !s.reached {
+		s.engine.schedule.after(storeTime, x, storedSeq)
+	}
+}
+
+// storedLocked ends the storeTime of an answer, unless a newer one has followed.
+func (s *Subscriber) storedLocked(x *subscription) {
+	if time.Since(s.engine.started)-x.updated >= storeTime {
+		x.assumed = false
+		x.view.topic.progressed()
 	}
 }
 
@@ -244,7 +272,7 @@ func (in inspection) progress(x *subscription) Progress {
 	if x.acked != nil {
 		p.Updated = in.engine.started.Add(x.updated)
 	}
-	acked, unsubscribed, unknown := x.acked, x.finished && !x.dropped, x.unknown || x.acked == nil
+	acked, unsubscribed, unknown := x.acked, x.finished && !x.dropped, x.unknown || x.assumed || x.acked == nil
 	possible := []*content{acked, newest, x.sent}
 	for _, r := range s.replaced {
 		if r.x == x {

@@ -133,30 +133,92 @@ func TestProgress_HoldsUntilAListWithoutTheInstanceIsAcknowledged(t *testing.T) 
 	}
 }
 
-func TestProgress_OtherClusterAndLaterSubscriptionDoNotHold(t *testing.T) {
+func TestProgress_OtherClusterDoesNotHold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLeaving(t, (*Engine).GRPC, clusters("b"))
-		require.False(t, l.progress().Holds)
-		l.removeA()
-		late := connect(t, l.engine, l.engine.GRPC(), nil)
-		late.Subscribe(l.svc, naming.Filter{})
-		require.True(t, l.engine.Progress(l.svc, inClusterA)[1].Holds, "its answer may be older")
-		late.Answered(l.svc, naming.Filter{}, l.registry.ServiceInfo(l.svc, naming.Filter{}))
-		time.Sleep(time.Minute) // it acknowledges nothing
-		require.NoError(t, l.engine.Await(t.Context(), l.svc, inClusterA))
+		require.False(t, newLeaving(t, (*Engine).GRPC, clusters("b")).progress().Holds)
 	})
 }
 
-func TestProgress_LostDatagramsHoldUntilTheNextQuery(t *testing.T) {
+func (l *leaving) query() {
+	l.Answered(l.svc, naming.Filter{}, l.registry.ServiceInfo(l.svc, naming.Filter{}))
+}
+
+// reconnect replaces the subscriber by one that has only received the answer to its subscription.
+func (l *leaving) reconnect(t *testing.T) {
+	t.Helper()
+	l.Close()
+	l.client = connect(t, l.engine, l.policy, nil)
+	l.Subscribe(l.svc, naming.Filter{})
+	l.query()
+}
+
+func (l *leaving) await(t *testing.T, timeout time.Duration) error {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	defer cancel()
+	return l.engine.Await(ctx, l.svc, inClusterA)
+}
+
+func TestProgress_AnAnswerIsNoAcknowledgement(t *testing.T) {
+	for name, policy := range map[string]func(*Engine) Policy{"gRPC": (*Engine).GRPC, "UDP": (*Engine).UDP} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLeaving(t, policy, naming.Filter{})
+				l.change("b")
+				with := l.next(t)
+				l.removeA()
+				l.query()
+				require.True(t, l.progress().Current)
+				l.Ack(with.Seq, true)
+				without := l.next(t)
+				require.ErrorIs(t, l.await(t, 4*time.Second), context.DeadlineExceeded, "the client may have frozen before it stored the answer")
+				l.Ack(without.Seq, true)
+				require.False(t, l.progress().Holds)
+				l.query()
+				require.False(t, l.progress().Holds, "it has acknowledged that list")
+
+				l.reconnect(t)
+				first := l.next(t)
+				require.True(t, l.progress().Holds, "it may still have a list of another node")
+				l.Ack(first.Seq, true)
+				require.False(t, l.progress().Holds)
+			})
+		})
+	}
+}
+
+func TestProgress_TheNextQueryConfirmsAnAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLeaving(t, (*Engine).UDP, naming.Filter{})
 		l.removeA()
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		require.ErrorIs(t, l.engine.Await(ctx, l.svc, inClusterA), context.DeadlineExceeded)
-		l.Answered(l.svc, naming.Filter{}, l.registry.ServiceInfo(l.svc, naming.Filter{}))
+		l.query()
+		require.Error(t, l.await(t, 5*time.Second))
+		l.query()
 		require.False(t, l.progress().Holds)
-		require.True(t, l.progress().Current)
+	})
+}
+
+func TestProgress_WithoutDatagramsAnAnswerCountsOnceItCanBeStored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeaving(t, (*Engine).UDP, naming.Filter{})
+		l.removeA()
+		require.ErrorIs(t, l.await(t, time.Minute), context.DeadlineExceeded)
+		for _, ask := range []func(){l.query, func() { l.reconnect(t) }} {
+			ask()
+			began := time.Now()
+			require.True(t, l.progress().Current)
+			require.NoError(t, l.await(t, time.Minute))
+			require.InEpsilon(t, time.Second, time.Since(began), 0.02)
+		}
+	})
+}
+
+func TestProgress_AFrozenConnectionNeverConfirmsItsAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeaving(t, (*Engine).GRPC, naming.Filter{})
+		l.removeA()
+		l.reconnect(t)
+		require.ErrorIs(t, l.await(t, time.Minute), context.DeadlineExceeded)
 	})
 }
 

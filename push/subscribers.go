@@ -59,6 +59,7 @@ type Subscriber struct {
 	lastAck       time.Time
 	refusals      int
 	reports       bool // see ExpectReports
+	reached       bool // it has acknowledged a push, and none has been given up since
 	closed        bool
 }
 
@@ -71,6 +72,7 @@ type subscription struct {
 
 	sends    int16         // number of times that sent was sent
 	denied   bool          // the last push was withheld
+	assumed  bool          // acked was only sent in an answer; see Subscriber.Answered
 	sent     *content      // of the last push; nil: none
 	acked    *content      // newest that the client has; nil: none
 	usage    *usage        // nil unless the client sends reports
@@ -230,6 +232,8 @@ func (s *Subscriber) failLocked(x *subscription, seq uint64) (repeat bool) {
 	repeat = s.policy.Sends == 0 || int(x.sends) < s.policy.Sends
 	if repeat {
 		x.failed = seq
+	} else {
+		s.reached = false
 	}
 	if !repeat || !s.policy.SameSeq {
 		x.seq = 0
@@ -368,7 +372,7 @@ func (s *Subscriber) Ack(seq uint64, ok bool) {
 		return
 	}
 	delete(s.inFlight, seq)
-	x.seq, x.unacked = 0, 0
+	x.seq, x.unacked, s.reached = 0, 0, true
 	s.confirmLocked(x, x.sent)
 	took, waiting := time.Since(s.engine.started)-x.sentAt, x.changed != 0
 	s.mu.Unlock()

@@ -58,8 +58,11 @@ func (d *duo) subscribe(at *replica) *push.Subscriber {
 	return s
 }
 
+// confirm lets a client ask twice. The second request shows that it has the first answer.
 func (d *duo) confirm(s *push.Subscriber) {
-	s.Answered(db(), naming.Filter{}, d.n1.ServiceInfo(db(), naming.Filter{}))
+	for range 2 {
+		s.Answered(db(), naming.Filter{}, d.n1.ServiceInfo(db(), naming.Filter{}))
+	}
 }
 
 func (d *duo) restart() {
