@@ -69,6 +69,14 @@ func gcPercent(liveBytes, allocatedBytes uint64, elapsed time.Duration) int {
 	return max(minGarbagePercent, int(100*min(garbage, maxGarbageBytes)/float64(max(liveBytes, goMinHeapBytes))))
 }
 
+// limitGarbage sets GOGC for the start of a node, unless the operator has set it. Loading data and catching up allocate
+// as fast as a burst of requests, but must not claim its space: a restart would need more memory than the node's work.
+func limitGarbage() {
+	if !operatorSetsGOGC() {
+		debug.SetGCPercent(minGarbagePercent)
+	}
+}
+
 // collection is the end of a collection, with the bytes that the process has allocated until then.
 type collection struct {
 	at        time.Time

@@ -96,6 +96,7 @@ func TestMemoryWarnings(t *testing.T) {
 func TestPaceCollector_KeepsTheValueOfTheOperator(t *testing.T) {
 	t.Setenv("GOGC", "7777")
 	defer debug.SetGCPercent(debug.SetGCPercent(7777))
+	limitGarbage()
 	paceCollector(t.Context())
 	require.EqualValues(t, 7777, currentGCPercent())
 }

@@ -55,7 +55,7 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 	log = problem.Attach(log)
 	limitMemory(log)
 	reportSettings(log, cfg, warnings, env.Variables.Get)
-	paceCollector(c.Context())
+	limitGarbage()
 	node, err := server.New(cfg, env.Version, log)
 	if err != nil {
 		return err
@@ -68,7 +68,10 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 	if err := notifySystemd(c.Context()); err != nil {
 		problem.Passing(log, "systemd was not told of the start", "err", err)
 	}
-	stopAnnouncing := announceFirstStart(env, c, node)
+	stopWaiting := whenReady(node, func() {
+		paceCollector(c.Context())
+		announceFirstStart(env, c, node)
+	})
 	var failure error
 	limit := cfg.ShutdownTimeout
 	select {
@@ -77,7 +80,7 @@ func serve(env *cli.Env, c *cobra.Command, cfg server.Config, warnings settings.
 		limit += server.LeaveTimeout
 	case failure = <-node.Failed():
 	}
-	stopAnnouncing()
+	stopWaiting()
 	log.Info("stopping", "within", limit)
 	closeCh := make(chan error, 1)
 	go func() { closeCh <- node.Close() }()
@@ -110,12 +113,8 @@ func reportSettings(log *slog.Logger, cfg server.Config, warnings settings.Warni
 	}
 }
 
-// announceFirstStart prints a link to the console on a terminal, once the node knows that it has no users. The
-// returned function ends the wait.
-func announceFirstStart(env *cli.Env, c *cobra.Command, node *server.Node) (stop func()) {
-	if !env.OnTerminal() {
-		return func() {}
-	}
+// whenReady calls a function once the node is ready. The returned function ends the wait.
+func whenReady(node *server.Node, then func()) (stop func()) {
 	stopCh, doneCh := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(doneCh)
@@ -126,9 +125,17 @@ func announceFirstStart(env *cli.Env, c *cobra.Command, node *server.Node) (stop
 				return
 			}
 		}
-		if link := node.FirstStartLink(); link != "" {
-			env.Progress(c, "\nOpen the console as the operator:\n\n    %s\n\n%s\n\"rollcall console\" prints a new one.\n", link, cli.LinkAdvice)
-		}
+		then()
 	}()
 	return func() { close(stopCh); <-doneCh }
+}
+
+// announceFirstStart prints a link to the console on a terminal, if the node has no users.
+func announceFirstStart(env *cli.Env, c *cobra.Command, node *server.Node) {
+	if !env.OnTerminal() {
+		return
+	}
+	if link := node.FirstStartLink(); link != "" {
+		env.Progress(c, "\nOpen the console as the operator:\n\n    %s\n\n%s\n\"rollcall console\" prints a new one.\n", link, cli.LinkAdvice)
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
@@ -21,13 +20,16 @@ func TestFirstStart_PrintsTheLinkOnlyOnATerminal(t *testing.T) {
 	n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	whenReady(n, func() { t.Error("the node has not started") })()
 	require.NoError(t, n.Start())
-	require.Eventually(t, func() bool { return n.Ready() == nil }, 20*time.Second, 5*time.Millisecond)
+	ready := make(chan error)
+	defer whenReady(n, func() { ready <- n.Ready() })()
+	require.NoError(t, <-ready)
 	for streams, want := range map[cli.Terminals]bool{{}: false, {Out: true}: false, {Out: true, Err: true}: true} {
 		var printed strings.Builder
 		c := new(cobra.Command)
 		c.SetErr(&printed)
-		announceFirstStart(&cli.Env{Terminals: streams}, c, n)()
+		announceFirstStart(&cli.Env{Terminals: streams}, c, n)
 		require.Equal(t, want, strings.Contains(printed.String(), n.ConsoleURL()+"#/?login="), streams)
 	}
 }
