@@ -256,6 +256,31 @@ func TestChangedBefore_LeavesOutAnIncidentThatWasOver(t *testing.T) {
 	})
 }
 
+func TestChangedBefore_ListsAFirstVersionUnlessALaterOneFollows(t *testing.T) {
+	for name, c := range map[string]struct{ published, listed []int64 }{
+		"alone":           {[]int64{1}, []int64{1}},
+		"replaced":        {[]int64{1, 2}, []int64{2}},
+		"after a restore": {[]int64{2, 1}, []int64{1, 2}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(t *testing.T, f *fixture) {
+				n1 := f.start("n1")
+				f.register(1)
+				for _, number := range c.published {
+					send(n1, number, 1)
+					pass(time.Second)
+				}
+				f.crash(1)
+				var listed []int64
+				for _, change := range n1.ChangedBefore(orders(), nil) {
+					listed = append(listed, change.Version)
+				}
+				require.Equal(t, c.listed, listed)
+			})
+		})
+	}
+}
+
 func TestChangedBefore_ACrashLoopBeginsAgainAfterARecovery(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		n1 := f.start("n1")

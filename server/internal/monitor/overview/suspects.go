@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -25,10 +26,7 @@ func suspectsOf(changes []api.PrecedingChange, histories versionsOf, ends map[hi
 		setState(&changes[n], histories(changes[n].ConfigName))
 	}
 	repaired, doubtful := repairTime(changes[0], histories(changes[0].ConfigName)), false
-	repairs := slices.DeleteFunc(slices.Clone(changes), func(c api.PrecedingChange) bool {
-		return !isRepair(c, changes, histories(c.ConfigName))
-	})
-	repairs = append(repairs, repairsBefore(changes, histories, ends)...)
+	repairs := repairsOf(changes, histories, ends)
 	var leading, replaced []api.PrecedingChange
 	for n, c := range changes {
 		versions := histories(c.ConfigName)
@@ -56,27 +54,28 @@ func firstEnd(c api.PrecedingChange) time.Time {
 	return c.Time.Add(time.Duration(c.LeadMs) * time.Millisecond)
 }
 
-// isRepair reports whether a change is a rollback, or has replaced a listed version after an instance had ended with that.
-func isRepair(c api.PrecedingChange, changes []api.PrecedingChange, versions []*appconfig.Version) bool {
-	rollback := func(v *appconfig.Version) bool { return v.Number == c.Version && v.Action == appconfig.Restored }
-	failed := func(o api.PrecedingChange) bool {
-		return o.ConfigName == c.ConfigName && o.Version == c.Replaces && firstEnd(o).Before(c.Time)
-	}
-	return slices.ContainsFunc(versions, rollback) || slices.ContainsFunc(changes, failed)
-}
-
-// repairsBefore returns the versions that have replaced one with which an instance had already ended, before one of some
-// changes. Only their names, numbers and batches are set.
-func repairsBefore(changes []api.PrecedingChange, histories versionsOf, ends map[history.Version]time.Time) (repairs []api.PrecedingChange) {
-	for failed, end := range ends {
+// repairsOf returns the rollbacks among some changes, and the versions that have replaced one with which an instance had
+// already ended, before one of the changes. Only their names, numbers and batches are certain to be set.
+func repairsOf(changes []api.PrecedingChange, histories versionsOf, ends map[history.Version]time.Time) (repairs []api.PrecedingChange) {
+	addSuccessors := func(name api.ConfigName, failed int64, end time.Time) {
 		if !slices.ContainsFunc(changes, func(c api.PrecedingChange) bool { return end.Before(c.Time) }) {
-			continue
+			return
 		}
-		name := api.ConfigNameOf(failed.Config)
-		for _, v := range histories(name) {
-			if v.Replaces == failed.Number && end.UnixMilli() <= v.ModifiedMs {
+		versions := histories(name)
+		for n, v := range versions {
+			if cmp.Or(v.Replaces, replacedContent(versions, n)) == failed && end.UnixMilli() <= v.ModifiedMs {
 				repairs = append(repairs, api.PrecedingChange{ConfigName: name, Version: v.Number, Batch: v.Batch})
 			}
+		}
+	}
+	for failed, end := range ends {
+		addSuccessors(api.ConfigNameOf(failed.Config), failed.Number, end)
+	}
+	for _, c := range changes {
+		addSuccessors(c.ConfigName, c.Version, firstEnd(c)) // it also counts instances that have returned or deregistered
+		rollback := func(v *appconfig.Version) bool { return v.Number == c.Version && v.Action == appconfig.Restored }
+		if slices.ContainsFunc(histories(c.ConfigName), rollback) {
+			repairs = append(repairs, c)
 		}
 	}
 	return repairs
@@ -128,14 +127,18 @@ func setState(c *api.PrecedingChange, versions []*appconfig.Version) {
 			c.Promoted = &api.Promotion{Version: v.Number, Replaces: v.Replaces}
 		}
 	}
+	c.Replaces = replacedContent(versions, n)
+}
+
+// replacedContent returns the number of the content that the clients of versions[n] had before it; 0: none is kept.
+func replacedContent(versions []*appconfig.Version, n int) int64 {
+	newGray := versions[n].Rule != appconfig.Rule{} && versions[n].Replaces == 0 // its clients had the main content
 	for _, v := range versions[n+1:] {
-		// The clients of a new gray release had the main content.
-		main := c.Release != "" && versions[n].Replaces == 0 && v.Rule == appconfig.Rule{}
-		if v.HasContent() && (v.Number == versions[n].Replaces || main) {
-			c.Replaces = v.Number
-			return
+		if v.HasContent() && (v.Number == versions[n].Replaces || newGray && v.Rule == appconfig.Rule{}) {
+			return v.Number
 		}
 	}
+	return 0
 }
 
 // undoCommand returns the command that undoes a suspect, and nothing that has happened since; empty if there is none.
