@@ -80,6 +80,7 @@ func TestCheck_BrokenText_NamesPlaceAndCause(t *testing.T) {
 		{"yaml", `a: "C:\dir"`, "1:7", "use single quotes"},
 		{"yaml", "a: [1, 2\n", "1:9", "expected ','"},
 		{"yaml", "a: *none\n", "1:4", "unknown anchor"},
+		{"yaml", "名: &有 1\n字: [*有, *默认, 2]\n", "2:9", "unknown anchor '默认'"},
 		{"yaml", "a: @x\n", "1:4", "cannot start with @; put it in quotes"},
 		{"yaml", "a: ${x: y}\n", "1:7", "mapping values"},
 		{"yaml", "a: 1\n名: \x01\n", "2:4", "control"},

@@ -85,12 +85,22 @@ func parseYAML(ctx context.Context, text, unmasked string) (fault, warning *Erro
 		}
 	}
 	if loadErr, ok := errors.AsType[*yaml.LoadError](err); ok && !errors.Is(err, errLimit) {
+		if loadErr.Stage == yaml.ComposerStage {
+			loadErr.Message = strings.Replace(loadErr.Message, quotedAlias(text, loadErr.Mark), quotedAlias(unmasked, loadErr.Mark), 1)
+		}
 		return yamlError(text, loadErr), nil
 	}
 	if warning == nil && errors.Is(err, io.EOF) {
 		warning = source.between(len(unmasked))
 	}
 	return nil, warning
+}
+
+// quotedAlias returns the name of the alias at a position, as the parser quotes it in an error.
+func quotedAlias(text string, at yaml.Mark) string {
+	offset, _ := offsetOf(text, at.Line, at.Column)
+	name := strings.TrimPrefix(text[offset:], "*")
+	return "'" + name[:lengthBefore(name, blanks+",[]{}")] + "'"
 }
 
 var errLimit = errors.New("the rest is not checked")
