@@ -217,7 +217,10 @@ func (b *tab) click(name string) {
 // fill replaces the text of a field.
 func (b *tab) fill(name, text string) {
 	b.t.Helper()
-	b.click(name)
+	b.until(name+" has the focus", func() bool { // a panel that scrolls into view can make a click miss
+		b.click(name)
+		return eval[bool](b, "!!probe.find(%s)?.contains(document.activeElement)", name)
+	})
 	eval[bool](b, "document.execCommand('selectAll')")
 	_, err := chromedp.Call(b.ctx, input.InsertText, input.InsertTextParams{Text: text})
 	require.NoError(b.t, err)
