@@ -100,7 +100,7 @@ func parseYAML(ctx context.Context, text, unmasked string) (fault, warning *Erro
 func quotedAlias(text string, at yaml.Mark) string {
 	offset, _ := offsetOf(text, at.Line, at.Column)
 	name := strings.TrimPrefix(text[offset:], "*")
-	return "'" + name[:lengthBefore(name, blanks+",[]{}")] + "'"
+	return "'" + name[:lengthBefore(name, anchorSeparators)] + "'"
 }
 
 var errLimit = errors.New("the rest is not checked")

@@ -1,6 +1,7 @@
 package syntax
 
 import (
+	"iter"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -20,8 +21,8 @@ var yamlMasks = strings.NewReplacer( //nolint:gochecknoglobals // it is constant
 func maskYAML(text string) string {
 	var out strings.Builder
 	out.Grow(len(text))
-	for line := range strings.Lines(maskYAMLDirectives(text)) {
-		out.WriteString(maskYAMLTabs(maskYAMLAnchors(line)))
+	for line := range strings.Lines(maskYAMLAnchors(maskYAMLDirectives(text))) {
+		out.WriteString(maskYAMLTabs(line))
 	}
 	return yamlMasks.Replace(out.String())
 }
@@ -78,21 +79,54 @@ func maskYAMLDirectives(text string) string {
 	})
 }
 
-// maskYAMLAnchors spells the names of anchors and aliases in ASCII.
-func maskYAMLAnchors(line string) string {
-	if !strings.Contains(line, "&") && !strings.Contains(line, "*") {
-		return line
+// maskYAMLAnchors spells the names of anchors and aliases in ASCII. It looks for a spelling that no other name has.
+func maskYAMLAnchors(text string) string {
+	const letters = 26
+	owners := make(map[string]string) // by spelling
+	for _, word := range anchorWords(text) {
+		owners[anchorName(word)] = anchorName(word)
 	}
-	inName, previous := false, ' '
-	return strings.Map(func(r rune) rune {
-		const separators = blanks + ",[]{}"
-		inName = !strings.ContainsRune(separators, r) && (inName || (r == '&' || r == '*') && strings.ContainsRune(separators, previous))
-		if previous = r; inName && r >= utf8.RuneSelf {
-			return 'a' + r%26
+	var out strings.Builder
+	copied := 0
+	for start, word := range anchorWords(text) {
+		spelled := word
+		for shift := range rune(letters) {
+			spelled = strings.Map(func(r rune) rune {
+				if r < utf8.RuneSelf {
+					return r
+				}
+				return 'a' + (r+shift)%letters
+			}, word)
+			if owner, taken := owners[anchorName(spelled)]; !taken || owner == anchorName(word) {
+				owners[anchorName(spelled)] = anchorName(word)
+				break
+			}
 		}
-		return r
-	}, line)
+		out.WriteString(text[copied:start])
+		out.WriteString(spelled)
+		copied = start + len(word)
+	}
+	return out.String() + text[copied:]
 }
+
+// anchorSeparators end the name of an anchor or alias.
+const anchorSeparators = blanks + ",[]{}"
+
+// anchorWords yields the words that begin with & or *, without that character, and their offsets.
+func anchorWords(text string) iter.Seq2[int, string] {
+	return func(yield func(int, string) bool) {
+		for start := 0; start < len(text); {
+			end := start + lengthBefore(text[start:], anchorSeparators)
+			if (text[start] == '&' || text[start] == '*') && !yield(start+1, text[start+1:end]) {
+				return
+			}
+			start = end + 1
+		}
+	}
+}
+
+// anchorName leaves out the colon of a key that follows a name.
+func anchorName(word string) string { return word[:lengthBefore(word, ":")] }
 
 // spaceYAML adds the spaces that the parser needs and SnakeYAML does not: before
 // a colon that ends an anchor, after a colon and as indentation in a flow
