@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -186,6 +187,12 @@ func (o *command) compare(c *cobra.Command, configs linkconfig.Config, there *cl
 			cli.Printf(w, "left out: %s\n", text)
 		}
 		r.Clients.write(w)
+		if !o.all {
+			cli.Printf(w, "compared only the namespace %s; --all-namespaces compares the others too\n", o.cfg.Namespace)
+		}
+		if len(o.cfg.Services) > 0 {
+			cli.Printf(w, "compared only the services that match %s\n", strings.Join(o.cfg.Services, " or "))
+		}
 		cli.Printf(w, "equal: %s of %s services; registered there: %s, here: %s\n",
 			link.Number(r.Equal), link.Number(r.Services), link.Number(r.RegisteredThere), link.Number(r.RegisteredHere))
 	})

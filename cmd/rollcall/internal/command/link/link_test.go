@@ -160,8 +160,10 @@ func TestLink_Check_NamesEachDifference(t *testing.T) {
 	here.Expect(linkTo(there.address, "-n shop --check"), 1, `orders 127.0.0.1:80: weight is 5 there, 1 here
 stock 127.0.0.1:81: registered there, missing here
 G@@db 127.0.0.1:1: persistent there, missing here; copy it with rollcall migrate
+compared only the namespace shop; --all-namespaces compares the others too
 equal: 0 of 3 services; registered there: 2, here: 1
 `)
+	here.Expect(linkTo(there.address, "-n shop --check --service none*"), 1, "compared only the services that match none*\nequal: 0 of 0")
 	var result link.Comparison
 	require.NoError(t, json.Unmarshal([]byte(asJSON.Wait().Out), &result))
 	require.Len(t, result.Differences, 1)
