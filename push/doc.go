@@ -25,7 +25,7 @@
 // A subscription keeps a pointer to the instances of the newest list that its client has acknowledged.
 // [Engine.Progress] and [Engine.Await] search that list, every later one that was sent, and the
 // present one. If a push in between has timed out, the client counts as a holder until its next
-// acknowledgement. So does a client that has a list only from the answer to its request ([Subscriber.Answered]).
+// acknowledgement. The answer to a client's own request is no acknowledgement ([Subscriber.Answered]).
 // Clients without a subscription are remembered by [Engine.Polled].
 //
 // The Go SDK also reports which list it has applied, and which other instances it keeps ([Subscriber.Report]).
@@ -40,7 +40,8 @@
 //   - A subscriber never receives an older state after a newer one. Retries carry the
 //     newest state.
 //   - An unchanged view is not sent again, except once after a new subscription: clients
-//     that start from a cache wait for that push, and get no other before it.
+//     that start from a cache wait for that push, and get no other before it. A push that closely
+//     follows an older answer is also repeated, because SDKs may store the two in either order.
 //
 // # Goroutines
 //

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -63,7 +62,7 @@ func (s *Subscriber) confirmLocked(x *subscription, c *content) {
 		x.updated = s.lastAck.Sub(s.engine.started)
 	}
 	if c.ms() >= x.acked.ms() {
-		x.acked, x.assumed = c, false
+		x.acked = c
 	}
 	if s.reports {
 		x.usageLocked().acknowledged(c)
@@ -72,44 +71,6 @@ func (s *Subscriber) confirmLocked(x *subscription, c *content) {
 		x.unknown, x.denied = false, false
 	}
 	x.view.topic.progressed()
-}
-
-const (
-	// storeTime is how long a client is given to store an answer, if it cannot acknowledge pushes.
-	storeTime = time.Second
-	// storedSeq takes the place of a sequence number in the timer of storeTime.
-	storedSeq = math.MaxUint64
-)
-
-// Answered records that the client gets a list as the answer to its own request. The client is current from then on,
-// but may not have stored a new list yet. So [Progress].Holds stays true until it acknowledges the push of that list or
-// asks again. If datagrams do not reach the client, the answer counts after a second.
-func (s *Subscriber) Answered(svc naming.ServiceKey, f naming.Filter, info *naming.ServiceInfo) {
-	v := s.engine.find(svc, f)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	x := s.subscriptions[v]
-	if x == nil {
-		return
-	}
-	c := v.contentOf(info, time.Since(s.engine.started))
-	isNew := x.acked == nil || c.ms() > x.acked.ms()
-	s.confirmLocked(x, c)
-	if !isNew {
-		return
-	}
-	x.assumed = true
-	if s.policy.Sends != 0 && !s.reached {
-		s.engine.schedule.after(storeTime, x, storedSeq)
-	}
-}
-
-// storedLocked ends the storeTime of an answer, unless a newer one has followed.
-func (s *Subscriber) storedLocked(x *subscription) {
-	if time.Since(s.engine.started)-x.updated >= storeTime {
-		x.assumed = false
-		x.view.topic.progressed()
-	}
 }
 
 // Progress is how far a subscription has followed its service.
@@ -125,6 +86,8 @@ type Progress struct {
 	Behind    time.Duration // since the oldest change that it has not acknowledged
 	// Holds is set if the client has a matching instance in its list, or may still receive one.
 	Holds bool
+	// Arriving is set until the client is known to have its first list. It may still have one from another node.
+	Arriving bool
 	// Dropped is set if the subscriber was closed while it had the subscription. Its client keeps its list.
 	Dropped bool
 	// Denied is set while pushes are withheld; see [Subscriber.Deny].
@@ -162,7 +125,7 @@ func (s *Subscriber) Progress() []Progress {
 }
 
 // Follow is like [Engine.Progress], but inspects the subscriptions when the returned function is called.
-// The result also has the subscriptions that exist now and are dropped until then while they hold an instance.
+// The result also has the subscriptions that exist now and are dropped until then while they hold an instance or are arriving.
 func (e *Engine) Follow(svc naming.ServiceKey, match func(*naming.Instance) bool) func() []Progress {
 	_, before := e.subscriptionsTo(svc)
 	return func() (out []Progress) {
@@ -175,7 +138,7 @@ func (e *Engine) Follow(svc naming.ServiceKey, match func(*naming.Instance) bool
 			if seen[x] {
 				continue
 			}
-			if p := in.progress(x); p.Holds {
+			if p := in.progress(x); p.Holds || p.Dropped && p.Arriving {
 				out = append(out, p)
 			}
 		}
@@ -272,12 +235,16 @@ func (in inspection) progress(x *subscription) Progress {
 	if x.acked != nil {
 		p.Updated = in.engine.started.Add(x.updated)
 	}
-	acked, unsubscribed, unknown := x.acked, x.finished && !x.dropped, x.unknown || x.assumed || x.acked == nil
+	acked, unsubscribed, unknown := x.acked, x.finished && !x.dropped, x.unknown || x.acked == nil
 	possible := []*content{acked, newest, x.sent}
 	for _, r := range s.replaced {
 		if r.x == x {
 			possible = append(possible, r.content)
 		}
+	}
+	var older []*content
+	if a := x.answer; a != nil {
+		older, p.Arriving = []*content{a.list, cmp.Or(a.before, a.list)}, a.before == nil
 	}
 	used, known := x.usage.contents()
 	s.mu.Unlock()
@@ -288,7 +255,7 @@ func (in inspection) progress(x *subscription) Progress {
 		return p
 	}
 	keeps := p.Reports && (!known || slices.ContainsFunc(used, in.has))
-	p.Holds = unknown || keeps || slices.ContainsFunc(possible, func(c *content) bool {
+	p.Holds = unknown || keeps || slices.ContainsFunc(older, in.has) || slices.ContainsFunc(possible, func(c *content) bool {
 		return c.ms() >= acked.ms() && in.has(c)
 	})
 	return p

@@ -72,9 +72,9 @@ type subscription struct {
 
 	sends    int16         // number of times that sent was sent
 	denied   bool          // the last push was withheld
-	assumed  bool          // acked was only sent in an answer; see Subscriber.Answered
 	sent     *content      // of the last push; nil: none
 	acked    *content      // newest that the client has; nil: none
+	answer   *answer       // nil once a push has settled which list the client has
 	usage    *usage        // nil unless the client sends reports
 	sentAt   time.Duration // since the engine was created
 	updated  time.Duration // when acked last became a newer list, like sentAt
@@ -346,6 +346,7 @@ func (s *Subscriber) forgetLocked(seq uint64, acknowledged bool) {
 	}
 	if acknowledged {
 		r.x.unknown = false // pushes time out in order, so this one is newer than the forgotten ones
+		s.settleLocked(r.x, r.content)
 		s.confirmLocked(r.x, r.content)
 	} else if r.content.ms() > r.x.acked.ms() {
 		r.x.unknown = true
@@ -373,6 +374,7 @@ func (s *Subscriber) Ack(seq uint64, ok bool) {
 	}
 	delete(s.inFlight, seq)
 	x.seq, x.unacked, s.reached = 0, 0, true
+	s.settleLocked(x, x.sent)
 	s.confirmLocked(x, x.sent)
 	took, waiting := time.Since(s.engine.started)-x.sentAt, x.changed != 0
 	s.mu.Unlock()

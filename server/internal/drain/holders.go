@@ -55,6 +55,7 @@ type holdersAnswer struct {
 	confirm.Status
 	Connected map[confirm.Identity]int // by clientIdentity
 	Known     []confirm.Identity       // those of holdersRequest.Pending that the node had when it was asked
+	Arriving  []api.Subscriber         // were not sent the instances, but have confirmed no list; empty in release 0.4.0
 	Linked    bool                     // a link subscribes that needs linkDelay
 	Recent    []recentCaller           // empty in release 0.4.0
 }
@@ -134,8 +135,11 @@ func (wr *Waiter) count(a *holdersAnswer, svc naming.ServiceKey, subscriptions [
 		if p.Holds {
 			a.Holding++
 			a.Pending = append(a.Pending, s)
-		} else {
+		} else if !p.Dropped {
 			a.Acknowledged++
+		}
+		if p.Arriving && !p.Holds {
+			a.Arriving = append(a.Arriving, s)
 		}
 	}
 	polls, more := wr.engine.Polls(svc)

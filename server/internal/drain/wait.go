@@ -116,6 +116,7 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 	var known []confirm.Identity
 	disconnected := make(map[confirm.Identity]confirm.Client[api.Subscriber])
 	w.recent = nil
+	w.holdReturning(answers)
 	for _, a := range answers {
 		w.recent = append(w.recent, a.Value.Recent...)
 		statuses[a.Node], known = a.Value.Status, append(known, a.Value.Known...)
@@ -157,6 +158,23 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 	})
 	h.Complete = h.Holding+len(h.ListingNodes)+len(h.UnknownNodes) == 0
 	return h
+}
+
+// holdReturning makes those arriving subscribers pending that may be one which the wait expects back. They may still
+// have their previous list. Other newcomers must not count, or a steady stream of them would keep a wait open.
+func (w *Wait) holdReturning(answers []fanout.Answer[holdersAnswer]) {
+	wasPending := setOf(w.pendingIDs())
+	for n := range answers {
+		a := &answers[n].Value
+		for _, s := range a.Arriving {
+			switch {
+			case s.Disconnected && wasPending[subscriptionID(s)]:
+				a.Holding, a.Pending = a.Holding+1, append(a.Pending, s)
+			case !s.Disconnected && w.Subscribers.Most[clientIdentity(s)] > 0:
+				a.Holding, a.Pending, a.Acknowledged = a.Holding+1, append(a.Pending, s), a.Acknowledged-1
+			}
+		}
+	}
 }
 
 // merge adds up the answers, without their pending subscribers.

@@ -58,11 +58,14 @@ func (d *duo) subscribe(at *replica) *push.Subscriber {
 	return s
 }
 
+func (d *duo) answer(s *push.Subscriber) {
+	s.Answered(db(), naming.Filter{}, d.n1.ServiceInfo(db(), naming.Filter{}))
+}
+
 // confirm lets a client ask twice. The second request shows that it has the first answer.
 func (d *duo) confirm(s *push.Subscriber) {
-	for range 2 {
-		s.Answered(db(), naming.Filter{}, d.n1.ServiceInfo(db(), naming.Filter{}))
-	}
+	d.answer(s)
+	d.answer(s)
 }
 
 func (d *duo) restart() {
@@ -112,6 +115,8 @@ func TestAwait_ASubscriberThatItsNodeForgetsStaysPendingUntilItIsBack(t *testing
 
 				back := d.subscribe(d.n1)
 				require.False(t, d.await(time.Second).Complete)
+				d.answer(back)
+				require.False(t, d.await(time.Second).Complete, "it may not have stored the answer")
 				d.confirm(back)
 				h = d.await(0)
 				require.True(t, h.Complete)
@@ -126,6 +131,32 @@ func TestAwait_ASubscriberThatLeavesInTheFirstRoundIsPending(t *testing.T) {
 		d.n2.appliesAt = time.Now().Add(200 * time.Millisecond)
 		time.AfterFunc(100*time.Millisecond, d.subscribe(d.n2).Close)
 		require.Equal(t, 1, d.await(time.Minute).Holding)
+	})
+}
+
+func TestAwait_ANewSubscriberWithoutTheInstanceDelaysNothing(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		d.answer(d.subscribe(d.n1))
+		require.True(t, d.await(0).Complete)
+	})
+}
+
+func TestAwait_ASubscriberThatMovesAndLeavesAgainHasNotConfirmed(t *testing.T) {
+	withDuo(t, func(t *testing.T, d *duo) {
+		first := d.subscribe(d.n1)
+		require.False(t, d.await(0).Complete)
+		first.Close()
+		second := d.subscribe(d.n2)
+		d.answer(second)
+		h := d.await(time.Second)
+		require.Equal(t, []int{1, 0}, []int{h.Holding, h.Acknowledged})
+
+		d.n2.appliesAt = time.Now().Add(200 * time.Millisecond)
+		time.AfterFunc(100*time.Millisecond, second.Close)
+		h = d.await(time.Minute)
+		require.Equal(t, []int{1, 0}, []int{h.Holding, h.Acknowledged})
+		d.confirm(d.subscribe(d.n1))
+		require.True(t, d.await(0).Complete)
 	})
 }
 
