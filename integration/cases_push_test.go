@@ -134,11 +134,18 @@ func TestC119_OldPushMustNotOverwriteNew(t *testing.T) {
 		slow := Connect(t, n.GRPCAddr(), WithoutAck())
 		first := slow.Subscribe(t, s, "")
 		done := flip(t, s)
-		ref, weight := first.LastRefTime-1, 0.0 // the first push may repeat the answer
+		ref, weight, repeats := first.LastRefTime-1, 0.0, 0 // the first push may repeat the answer
+		goesUp := func(next int64) {
+			require.GreaterOrEqual(t, next, ref)
+			if next == ref {
+				repeats++
+			}
+			require.LessOrEqual(t, repeats, 1, "only a push that may have overtaken the answer is repeated")
+			ref = next
+		}
 		for weight != last {
 			info, m := slow.NextPushMessage(t, secs(20))
-			require.Greater(t, info.LastRefTime, ref, "lastRefTime goes up")
-			ref = info.LastRefTime
+			goesUp(info.LastRefTime)
 			if len(info.Hosts) > 0 {
 				require.GreaterOrEqual(t, info.Hosts[0].Weight, weight, "data goes forward")
 				weight = info.Hosts[0].Weight
@@ -148,7 +155,7 @@ func TestC119_OldPushMustNotOverwriteNew(t *testing.T) {
 		}
 		require.NoError(t, <-done)
 		for _, info := range slow.Collect(t, secs(3)) {
-			require.Greater(t, info.LastRefTime, ref)
+			goesUp(info.LastRefTime)
 			require.InDelta(t, last, onlyHost(t, info).Weight, 0)
 		}
 		require.Greater(t, slow.List(t, s, "", false).LastRefTime, first.LastRefTime)

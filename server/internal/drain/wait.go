@@ -116,7 +116,7 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 	var known []confirm.Identity
 	disconnected := make(map[confirm.Identity]confirm.Client[api.Subscriber])
 	w.recent = nil
-	w.holdReturning(answers)
+	w.holdArriving(answers)
 	for _, a := range answers {
 		w.recent = append(w.recent, a.Value.Recent...)
 		statuses[a.Node], known = a.Value.Status, append(known, a.Value.Known...)
@@ -160,17 +160,18 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 	return h
 }
 
-// holdReturning makes those arriving subscribers pending that may be one which the wait expects back. They may still
-// have their previous list. Other newcomers must not count, or a steady stream of them would keep a wait open.
-func (w *Wait) holdReturning(answers []fanout.Answer[holdersAnswer]) {
+// holdArriving makes those arriving subscribers pending that were there when the wait began, or that may be one which it
+// expects back. They may still have an earlier list. Later ones do not count, or a steady stream would keep a wait open.
+func (w *Wait) holdArriving(answers []fanout.Answer[holdersAnswer]) {
 	wasPending := setOf(w.pendingIDs())
 	for n := range answers {
 		a := &answers[n].Value
+		_, asked := w.Nodes.Runs[answers[n].Node]
 		for _, s := range a.Arriving {
 			switch {
 			case s.Disconnected && wasPending[subscriptionID(s)]:
 				a.Holding, a.Pending = a.Holding+1, append(a.Pending, s)
-			case !s.Disconnected && w.Subscribers.Most[clientIdentity(s)] > 0:
+			case !s.Disconnected && (!asked || w.Subscribers.Most[clientIdentity(s)] > 0):
 				a.Holding, a.Pending, a.Acknowledged = a.Holding+1, append(a.Pending, s), a.Acknowledged-1
 			}
 		}

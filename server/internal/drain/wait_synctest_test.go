@@ -134,9 +134,16 @@ func TestAwait_ASubscriberThatLeavesInTheFirstRoundIsPending(t *testing.T) {
 	})
 }
 
-func TestAwait_ANewSubscriberWithoutTheInstanceDelaysNothing(t *testing.T) {
+func TestAwait_AnArrivingSubscriberCountsOnlyIfItPrecedesTheWait(t *testing.T) {
 	withDuo(t, func(t *testing.T, d *duo) {
-		d.answer(d.subscribe(d.n1))
+		early := d.subscribe(d.n2)
+		d.answer(early)
+		require.Equal(t, 1, d.await(time.Minute).Holding, "it may have reconnected with an old list")
+
+		late := d.n1.engine.NewSubscriber(push.Client{ID: "late", IP: "127.0.0.2"}, d.n1.engine.GRPC(), func() {})
+		late.Subscribe(db(), naming.Filter{})
+		d.answer(late)
+		d.confirm(early)
 		require.True(t, d.await(0).Complete)
 	})
 }
