@@ -84,13 +84,15 @@ func TestAnswered_IsConfirmedByTheNextQuery(t *testing.T) {
 }
 
 func TestAnswered_APushThatMayHaveOvertakenItIsRepeatedOnce(t *testing.T) {
-	for name, ask := range map[string]func(*leaving, *testing.T){
-		"query": func(l *leaving, _ *testing.T) { l.query() }, "subscription": (*leaving).reconnect,
-	} {
-		t.Run(name, func(t *testing.T) {
+	for _, request := range []string{"query", "subscription"} {
+		t.Run(request, func(t *testing.T) {
 			overBothTransports(t, func(t *testing.T, l *leaving) {
 				t.Helper()
-				ask(l, t)
+				if request == "query" {
+					l.query()
+				} else {
+					l.reconnect(t)
+				}
 				l.removeA()
 				time.Sleep(headStart)
 				overtaking := l.next(t)
