@@ -10,9 +10,6 @@ import (
 const (
 	// storeTime is how long a client may take to store an answer.
 	storeTime = time.Second
-	// headStart is how long newer lists wait behind the first answer, unless the client acknowledges a push. A JVM that
-	// has just started needs that time, or it calls its listeners in the wrong order. Nacos delays every push as long.
-	headStart = 500 * time.Millisecond
 	// storedSeq takes the place of a sequence number in the timer of storeTime.
 	storedSeq = math.MaxUint64
 )
@@ -46,12 +43,6 @@ func (s *Subscriber) Answered(svc naming.ServiceKey, f naming.Filter, info *nami
 	if x.answer.before != x.answer.list && s.policy.Sends != 0 && !s.reached {
 		s.engine.schedule.after(storeTime, x, storedSeq)
 	}
-}
-
-// tooEarlyLocked reports whether a list must wait; see headStart.
-func (s *Subscriber) tooEarlyLocked(x *subscription, next *naming.ServiceInfo, now time.Duration) bool {
-	a := x.answer
-	return a != nil && a.before == nil && next.ChangedMs > a.list.ms() && now-a.at < headStart && !s.reports
 }
 
 // storedLocked assumes that the client has stored its answer, if that is older than storeTime.

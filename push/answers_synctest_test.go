@@ -94,7 +94,6 @@ func TestAnswered_APushThatMayHaveOvertakenItIsRepeatedOnce(t *testing.T) {
 					l.reconnect(t)
 				}
 				l.removeA()
-				time.Sleep(headStart)
 				overtaking := l.next(t)
 				time.Sleep(2 * time.Second) // the client is frozen
 				l.Ack(overtaking.Seq, true)
@@ -145,7 +144,6 @@ func TestAnswered_APushThatFollowsOneOfTheSameListIsNotRepeated(t *testing.T) {
 		t.Helper()
 		l.reconnect(t)
 		first := l.next(t)
-		time.Sleep(headStart)
 		l.removeA()
 		second := l.next(t)
 		l.Ack(first.Seq, true)
@@ -153,24 +151,5 @@ func TestAnswered_APushThatFollowsOneOfTheSameListIsNotRepeated(t *testing.T) {
 		require.False(t, l.progress().Holds)
 		time.Sleep(time.Minute)
 		require.Empty(t, l.take())
-	})
-}
-
-func TestAnswered_TheFirstOneHasAHeadStartOverNewerLists(t *testing.T) {
-	overBothTransports(t, func(t *testing.T, l *leaving) {
-		t.Helper()
-		l.reconnect(t)
-		l.removeA()
-		time.Sleep(headStart - 10*time.Millisecond)
-		require.Empty(t, l.take())
-		require.Len(t, l.next(t).Info.Hosts, 1)
-
-		l.reconnect(t)
-		first := l.next(t)
-		l.change("a")
-		time.Sleep(100 * time.Millisecond)
-		require.Empty(t, l.take())
-		l.Ack(first.Seq, true)
-		require.Len(t, l.next(t).Info.Hosts, 2, "an acknowledgement ends it")
 	})
 }

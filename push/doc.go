@@ -60,7 +60,8 @@
 //     are a queue in order of time instead of a heap or one timer each. They may be 1 % late.
 //   - Over gRPC the subscribers of a list share the sequence number of a push, and so its bytes.
 //     Clients only return the number, and it is looked up for each subscriber.
-//   - A change is not pushed at once to a subscription that is too new to have acknowledged a push; see headStart.
+//   - A change just after a subscription waits only for [Config].First. Holding it back for 500 ms, as Nacos does, would keep
+//     the listeners of a JVM that has just started in order, but programs rely on the immediate push.
 //   - A client may subscribe to one service several times with different filters. Nacos
 //     keeps only the last of these subscriptions, and the others receive nothing.
 package push

@@ -273,12 +273,6 @@ func (s *Subscriber) Next() (p Push, ok bool) {
 			s.engine.schedule.after(s.engine.cfg.Retry, x, 0)
 			continue
 		}
-		if s.tooEarlyLocked(x, info, now) {
-			x.changed = changed
-			s.mu.Unlock()
-			s.engine.schedule.after(headStart, x, 0) // unless Ack queues it sooner
-			continue
-		}
 		seq, content := x.seq, x.view.contentOf(info, now)
 		if x.repeat && seq != 0 && s.policy.SameSeq && info.ChangedMs == x.sent.ms() {
 			x.sends++
