@@ -117,7 +117,7 @@ func TestPages_HaveCommitsOfReleasesOnlyInUpgrade(t *testing.T) {
 			commits = append(commits, word)
 		}
 	}
-	require.Subset(t, commits, []string{"6b4a145", "7ef36c7", "8d5923b", "5a62944"})
+	require.Subset(t, commits, []string{"6b4a145", "7ef36c7", "8d5923b", "5a62944", "1b8ec5e"})
 	anyCommit := regexp.MustCompile(strings.Join(commits, "|"))
 	for name, text := range markdownPages(t, os.DirFS("..")) {
 		if name != "docs/operate/upgrade.md" && name != "docs/reference/benchmarks.md" {
