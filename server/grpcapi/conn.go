@@ -126,7 +126,7 @@ func (c *conn) register(setup *wire.ConnectionSetupRequest, client push.Client) 
 		c.subscriber.ExpectReports(setup.AbilityTable[applied.Name].Value)
 		c.services = make(map[naming.ServiceKey]int)
 	}
-	c.tested.Store(agent.Tested(client.Agent))
+	c.tested.Store(agent.Of(client.Agent).Tested)
 	idle, _ := c.timeouts()
 	c.silence.Reset(c.server.aligned(idle))
 	close(c.ready)

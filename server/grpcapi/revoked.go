@@ -63,7 +63,7 @@ func (c *conn) askForToken() {
 	if !c.tested.Load() || c.setup.AbilityTable[clienthook.TokenRequest].Value { // setup is constant by now
 		return
 	}
-	if agent.NeedsOtherServer(c.agent()) {
+	if agent.Of(c.agent()).NeedsOtherServer {
 		c.expel(reviewInterval) // if the last review has asked it in vain
 	}
 	c.reset("", 0, false)

@@ -1,25 +1,17 @@
 package httpapi
 
 import (
-	"strings"
-
 	"rollcall/naming"
+	"rollcall/server/internal/agent"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
-
-// oldDNS reports whether a client is a DNS server that reads names as a list: Nacos-DNS up to
-// version 1.0.1.
-func oldDNS(agent string) bool {
-	version, ok := strings.CutPrefix(agent, "Nacos-DNS:v")
-	return ok && !atLeast(version, "1.0.2")
-}
 
 // domNames lists the names of services by namespace.
 func (s *Server) domNames(q *request) (any, error) {
 	keys := q.registry.Search(naming.Search{Visible: q.pass.Visible()})
 	name := func(k naming.ServiceKey) string { return k.Name }
-	if !oldDNS(web.Agent(q.Request)) {
+	if !agent.Of(web.Agent(q.Request)).NamesAsList {
 		return object("count", len(keys), "doms", byNamespace(keys, name)), nil
 	}
 	names := []string{}

@@ -355,7 +355,7 @@ func (s *Server) list(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if acceptsGzip(q.Header.Get("Accept-Encoding")) && agent.Tested(web.Agent(q.Request)) {
+	if acceptsGzip(q.Header.Get("Accept-Encoding")) && agent.Of(web.Agent(q.Request)).Tested {
 		head, tail := "", ""
 		if q.results == envelope {
 			head, tail = `{"code":0,"message":"success","data":`, "}"
@@ -396,7 +396,7 @@ func (s *Server) view(q *request, svc naming.ServiceKey) (*naming.ServiceInfo, e
 		return nil, err
 	}
 	var subscriber *push.Subscriber
-	if now := q.registry.Switches(); to > 0 && now.PushEnabled && pushable(web.Agent(q.Request), now) {
+	if now := q.registry.Switches(); to > 0 && now.PushEnabled && agent.AcceptsUDP(web.Agent(q.Request), now) {
 		subscriber = s.udp.subscribe(svc, f, q.Text(ip, ""), to, q.RemoteAddr, web.Agent(q.Request), q.Text("app", ""), q.pass.Caller())
 	}
 	return s.listFor(q, svc, f, subscriber)

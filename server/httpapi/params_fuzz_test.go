@@ -18,6 +18,7 @@ import (
 	"rollcall/consistency/storetest"
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/internal/agent"
 	"rollcall/server/internal/frontend/web"
 	"rollcall/server/wire"
 )
@@ -106,7 +107,7 @@ func FuzzReaders(f *testing.F) {
 			_, err = p.Boolean(name, true)
 			own(err)
 		}
-		pushable(query, naming.DefaultSwitches())
+		agent.AcceptsUDP(query, naming.DefaultSwitches())
 	})
 }
 

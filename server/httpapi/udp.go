@@ -7,8 +7,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -90,54 +88,6 @@ func (u *udp) close() {
 	for _, c := range clients {
 		c.subscriber.Close()
 	}
-}
-
-// pushable reports whether a client with that name and version understands pushes (http.md
-// 7.1).
-func pushable(agent string, now naming.Switches) bool {
-	name, version, ok := strings.Cut(agent, ":v")
-	if !ok {
-		return false
-	}
-	lowest := ""
-	switch name {
-	case "Nacos-Java-Client":
-		lowest = now.PushJava
-	case "Nacos-DNS":
-		lowest = now.PushDNS
-	case "Nacos-C-Client", "vip-client4cpp":
-		lowest = now.PushC
-	case "Nacos-Go-Client":
-		lowest = now.PushGo
-	case "Nacos-CSharp-Client":
-		lowest = now.PushCSharp
-	default:
-		return false
-	}
-	return atLeast(version, lowest)
-}
-
-// atLeast compares dotted versions by their numbers. It ignores text after a number, as in
-// 1.4.2-SNAPSHOT.
-func atLeast(version, lowest string) bool {
-	for lowest != "" {
-		var a, b string
-		a, version, _ = strings.Cut(version, ".")
-		b, lowest, _ = strings.Cut(lowest, ".")
-		if n, m := leadingNumber(a), leadingNumber(b); n != m {
-			return n > m
-		}
-	}
-	return true
-}
-
-func leadingNumber(s string) int {
-	end := 0
-	for end < len(s) && s[end] >= '0' && s[end] <= '9' {
-		end++
-	}
-	n, _ := strconv.Atoi(s[:end])
-	return n
 }
 
 // subscribe subscribes ip:port, or renews its lease. from is the address that the request came
@@ -270,7 +220,7 @@ func (u *udp) mayRead(c *udpClient, svc naming.ServiceKey) bool {
 
 func (u *udp) send(c *udpClient, p push.Push) {
 	encode := wire.FullDatagram
-	if agent.Tested(c.subscriber.Client().Agent) {
+	if agent.Of(c.subscriber.Client().Agent).Tested {
 		encode = wire.Datagram
 	}
 	payload := encode(p.Seq, p.Info)

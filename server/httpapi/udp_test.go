@@ -20,42 +20,6 @@ import (
 	"rollcall/push"
 )
 
-func TestPushable(t *testing.T) {
-	for agent, want := range map[string]bool{
-		"Nacos-Java-Client:v1.4.2":                  true,
-		"Nacos-Java-Client:v0.1.0":                  true,
-		"Nacos-Java-Client:v0.0.9":                  false,
-		"Nacos-Java-Client:v0.1":                    true, // missing numbers are 0
-		"Nacos-Java-Client:v1":                      true,
-		"Nacos-Java-Client:v1.4.2-SNAPSHOT":         true,
-		"Nacos-Java-Client:v10.0.0":                 true,
-		"Nacos-Java-Client":                         false,
-		"Nacos-Java-Client:1.4.2":                   false,
-		"Nacos-Java-Client:v":                       false,
-		"Nacos-Java-Client:vX":                      false,
-		"nacos-java-client:v1.4.2":                  false,
-		"Nacos-DNS:v0.4.3":                          true,
-		"Nacos-DNS:v0.4.2":                          false,
-		"Nacos-DNS:v0.10.0":                         true, // by numbers, not as text
-		"Nacos-C-Client:v1.0.12":                    true,
-		"Nacos-C-Client:v1.0.11":                    false,
-		"Nacos-C-Client:v1.0.9":                     false,
-		"vip-client4cpp:v1.0.12":                    true,
-		"vip-client4cpp:v1.0.1":                     false,
-		"Nacos-Go-Client:v1.1.4":                    true,
-		"Nacos-Go-Client:v0.0.1":                    false,
-		"Nacos-CSharp-Client:v0.9.0":                true,
-		"Nacos-CSharp-Client:v0.8.9":                false,
-		"Nacos-Python-Client:v1.0.0":                false,
-		"Go-http-client/1.1":                        false,
-		"":                                          false,
-		":v1.0.0":                                   false,
-		"Nacos-Java-Client:v99999999999999999999.0": true,
-	} {
-		require.Equal(t, want, pushable(agent, naming.DefaultSwitches()), agent)
-	}
-}
-
 // listener is a client's socket.
 type listener struct {
 	*net.UDPConn

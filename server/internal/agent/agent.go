@@ -1,39 +1,101 @@
 package agent
 
 import (
-	"slices"
 	"strings"
+	"time"
 )
 
-type sdk struct {
-	versions []string // prefixes
-	reports  bool     // see ReportsChecksum
+// SDK is the behavior of one version of an SDK.
+type SDK struct {
+	Tested          bool // it reads the short and the compressed form of messages
+	UnescapedForms  bool // it does not escape the parameters of some HTTP requests
+	NamesAsList     bool // it reads the names of all services as one list, and not by namespace
+	MaxMessageBytes int  // the largest gRPC message that it accepts by default
+	FirstList       FirstList
+	// ReportsChecksum is set if it answers the notice of a changed configuration with the checksum of its content.
+	ReportsChecksum bool
+
+	Move Move
+	// Rebalanced is set if a move is harmless enough to be made without an operator's request.
+	Rebalanced bool
+	// NeedsOtherServer is set if it ignores a request to reconnect while it knows only one server.
+	NeedsOtherServer bool
+
+	// After its connection has closed, it has a new one, has registered and subscribed again, and listens to its
+	// configurations again within these times.
+	ConnectsWithin, SubscribesWithin, ListensWithin time.Duration
+	// ForgetsListeners is set if ListensWithin applies only to configurations of which it was notified just before
+	// the connection closed. It listens to the others within [FullSyncInterval].
+	ForgetsListeners bool
 }
 
-// tested has the SDKs by their name. Add one only together with its test in integration/clients.
-//
-//nolint:gochecknoglobals // it is immutable
-var tested = map[string]sdk{
-	"Nacos-Java-Client":   {versions: []string{"v1.", "v2.", "v3."}, reports: true}, // Node.js reports v1.0.0
-	"Nacos-Go-Client":     {versions: []string{"v1.", "v2."}, reports: true},        // also our SDK over HTTP
-	"Nacos-Python-Client": {versions: []string{"v0.", "v2.", "v3."}, reports: true},
-	"Nacos-Rust-Client":   {versions: []string{"0.8."}},
-	"Rollcall-Go-Client":  {versions: []string{"v"}, reports: true},
-	"Rollcall":            {versions: []string{"v"}}, // the command line
-}
+// FullSyncInterval is the longest time between two requests in which an SDK lists all its listeners.
+const FullSyncInterval = 5*time.Minute + 10*time.Second
 
-// Tested reports whether an agent, such as Nacos-Java-Client:v2.5.1, is a tested version of an SDK.
-func Tested(agent string) bool {
-	name, version, _ := strings.Cut(agent, ":")
-	return slices.ContainsFunc(tested[name].versions, func(v string) bool { return strings.HasPrefix(version, v) })
-}
+// Move is the way to send a client to another node.
+type Move uint8
 
-// ReportsChecksum reports whether an SDK answers the notice of a changed configuration with the checksum of its
-// stored content. It ignores the version, so that a new one is not confirmed on weaker evidence.
-func ReportsChecksum(agent string) bool {
-	name, _, _ := strings.Cut(agent, ":")
-	return tested[name].reports
-}
+// The ways to move a client.
+const (
+	ByRequest         Move = iota // a ConnectResetRequest, after which the client takes its next address
+	ByTargetedRequest             // the same with a target, which the client tries once
+	ByClosing                     // the client ignores the request, or would try its target for ever
+)
 
-// NeedsOtherServer reports whether an SDK ignores a request to reconnect if it knows only one server.
-func NeedsOtherServer(agent string) bool { return strings.HasPrefix(agent, "Rollcall-Go-Client:") }
+// FirstList is the way in which a new subscriber gets its first list. SDKs store the response and the pushes on
+// different threads, so an older response can replace a newer push.
+type FirstList uint8
+
+// The ways to deliver a first list.
+const (
+	InResponse       FirstList = iota // as Nacos does
+	NamelessResponse                  // by a push; the client does not store a response that names no service
+	ResponseAfterAck                  // by a push; the client drops the response that follows, since it is not newer
+)
+
+// Of returns the behavior of an agent, such as Nacos-Java-Client:v2.5.1. An unknown one gets cautious values.
+func Of(agent string) SDK {
+	const s, mib = time.Second, 1 << 20
+	name, text, _ := strings.Cut(agent, ":")
+	v := parseVersion(text)
+	switch name {
+	case "Nacos-Java-Client": // Node.js reports v1.0.0
+		sdk := SDK{
+			Tested: v.in(version{1}, version{4}), ReportsChecksum: true, MaxMessageBytes: 10 * mib,
+			ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 5 * s,
+		}
+		// These values rely on details of the SDK, so they end with the newest tested minor versions.
+		if v.in(version{2, 0, 4}, version{2, 6}) || v.in(version{3}, version{3, 3}) {
+			sdk.FirstList, sdk.Move, sdk.Rebalanced = NamelessResponse, ByTargetedRequest, true
+		}
+		return sdk
+	case "Nacos-Go-Client": // also our SDK over HTTP
+		return SDK{
+			Tested: v.in(version{1}, version{3}), ReportsChecksum: true, MaxMessageBytes: 10 * mib, UnescapedForms: true,
+			FirstList: ResponseAfterAck, Move: ByClosing, ForgetsListeners: v.before(version{2, 3, 3}),
+			ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 6 * s,
+		}
+	case "Nacos-Python-Client":
+		return SDK{
+			Tested:          v.in(version{0, 1}, version{1}) || v.in(version{2}, version{4}),
+			ReportsChecksum: true, MaxMessageBytes: 4 * mib, FirstList: ResponseAfterAck, Move: ByClosing,
+			ConnectsWithin: 15 * s, SubscribesWithin: 45 * s, ListensWithin: 15 * s,
+		}
+	case "Nacos-Rust-Client":
+		return SDK{
+			Tested: v.in(version{0, 8}, version{0, 9}), MaxMessageBytes: 4 * mib, Move: ByClosing,
+			ConnectsWithin: 25 * s, SubscribesWithin: 25 * s, ListensWithin: 70 * s,
+		}
+	case "Rollcall-Go-Client":
+		return SDK{
+			Tested: true, ReportsChecksum: true, MaxMessageBytes: 256 * mib,
+			Move: ByTargetedRequest, Rebalanced: true, NeedsOtherServer: true,
+			ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 5 * s,
+		}
+	default: // including C#, and our command line
+		return SDK{
+			Tested: name == "Rollcall", NamesAsList: strings.HasPrefix(agent, "Nacos-DNS:v") && v.before(version{1, 0, 2}),
+			MaxMessageBytes: 4 * mib, ConnectsWithin: 15 * s, SubscribesWithin: 15 * s, ListensWithin: 15 * s,
+		}
+	}
+}

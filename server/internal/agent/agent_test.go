@@ -4,19 +4,71 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/naming"
 )
 
-func TestTested_NeedsTheNameAndTheVersion(t *testing.T) {
+func TestOf_TestedNeedsTheNameAndTheVersion(t *testing.T) {
 	for _, agent := range []string{
 		"Nacos-Java-Client:v1.4.7", "Nacos-Java-Client:v3.2.1", "Nacos-Go-Client:v2.2.7", "Nacos-Python-Client:v2.0.0",
 		"Nacos-Rust-Client:0.8.3", "Rollcall-Go-Client:v1.0.0", "Nacos-Go-Client:v2.0.0", "Rollcall:v0.4.0",
 	} {
-		require.True(t, Tested(agent), agent)
+		require.True(t, Of(agent).Tested, agent)
 	}
 	for _, agent := range []string{
 		"", "Nacos-Hyperf-Client:v3.1", "Nacos-CSharp-Client:v1.3.5", "Nacos-Java-Client", "Nacos-Java-Client:v20.0.0",
 		"Nacos-Java-Client-Fork:v2.5.1", "Nacos-Rust-Client:0.2.0", "curl/7.88.1",
 	} {
-		require.False(t, Tested(agent), agent)
+		require.False(t, Of(agent).Tested, agent)
+	}
+}
+
+func TestOf_UntestedJavaVersionsKeepOnlyTheTimers(t *testing.T) {
+	for version, tested := range map[string]bool{
+		"v2.0.3": false, "v2.0.4": true, "v2.2.0.1": true, "v2.5.9-SNAPSHOT": true, "v2.6.0": false, "v2.10.0": false,
+		"v3.2.7": true, "v3.3.0": false, "v4.0.0": false, "": false, "v99999999999999999999": false,
+	} {
+		sdk := Of("Nacos-Java-Client:" + version)
+		require.Equal(t, tested, sdk.Move == ByTargetedRequest, version)
+		require.Equal(t, tested, sdk.Rebalanced, version)
+		require.Equal(t, tested, sdk.FirstList == NamelessResponse, version)
+		require.Equal(t, Of("Nacos-Java-Client:v2.5.1").SubscribesWithin, sdk.SubscribesWithin, version)
+		require.True(t, sdk.ReportsChecksum, version)
+	}
+}
+
+func TestAcceptsUDP(t *testing.T) {
+	for agent, want := range map[string]bool{
+		"Nacos-Java-Client:v1.4.2":                  true,
+		"Nacos-Java-Client:v0.1.0":                  true,
+		"Nacos-Java-Client:v0.0.9":                  false,
+		"Nacos-Java-Client:v0.1":                    true, // missing numbers are 0
+		"Nacos-Java-Client:v1":                      true,
+		"Nacos-Java-Client:v1.4.2-SNAPSHOT":         true,
+		"Nacos-Java-Client:v10.0.0":                 true,
+		"Nacos-Java-Client":                         false,
+		"Nacos-Java-Client:1.4.2":                   false,
+		"Nacos-Java-Client:v":                       false,
+		"Nacos-Java-Client:vX":                      false,
+		"nacos-java-client:v1.4.2":                  false,
+		"Nacos-DNS:v0.4.3":                          true,
+		"Nacos-DNS:v0.4.2":                          false,
+		"Nacos-DNS:v0.10.0":                         true, // by numbers, not as text
+		"Nacos-C-Client:v1.0.12":                    true,
+		"Nacos-C-Client:v1.0.11":                    false,
+		"Nacos-C-Client:v1.0.9":                     false,
+		"vip-client4cpp:v1.0.12":                    true,
+		"vip-client4cpp:v1.0.1":                     false,
+		"Nacos-Go-Client:v1.1.4":                    true,
+		"Nacos-Go-Client:v0.0.1":                    false,
+		"Nacos-CSharp-Client:v0.9.0":                true,
+		"Nacos-CSharp-Client:v0.8.9":                false,
+		"Nacos-Python-Client:v1.0.0":                false,
+		"Go-http-client/1.1":                        false,
+		"":                                          false,
+		":v1.0.0":                                   false,
+		"Nacos-Java-Client:v99999999999999999999.0": true,
+	} {
+		require.Equal(t, want, AcceptsUDP(agent, naming.DefaultSwitches()), agent)
 	}
 }

@@ -57,7 +57,7 @@ func (x *watch) current() bool { return !x.reading && x.sum == x.wanted() }
 // read, so a read is evidence only if the client reports no checksums: nginx does not listen again.
 func (x *watch) proven() bool { return !x.reading || x.read && !x.watcher.reports() }
 
-func (w *Watcher) reports() bool { return agent.ReportsChecksum(w.client.Agent) }
+func (w *Watcher) reports() bool { return agent.Of(w.client.Agent).ReportsChecksum }
 
 // wanted returns the checksum of the content that the client would get.
 func (x *watch) wanted() gray.Sum { return x.entry.live.At(int(x.choice)).Sum }

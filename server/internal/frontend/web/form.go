@@ -16,6 +16,7 @@ import (
 
 	"rollcall/naming"
 	"rollcall/server/access"
+	"rollcall/server/internal/agent"
 )
 
 // Sizes of a form in bytes.
@@ -40,7 +41,7 @@ const (
 func Parse(r *http.Request, larger func(Params) bool) (Params, error) {
 	p := make(Params, 8)
 	// The Go SDK of Nacos escapes neither the bodies of PUT nor, in version 1, queries (protocol/http.md 1.2).
-	unescaped := strings.HasPrefix(Agent(r), "Nacos-Go-Client:")
+	unescaped := agent.Of(Agent(r)).UnescapedForms
 	if err := p.add(r.URL.RawQuery, unescaped); err != nil {
 		return nil, err
 	}
