@@ -20,12 +20,25 @@
 // [Engine.Watch] reports which services exist, for Nacos's fuzzy watch, consoles and other
 // lists of all services.
 //
+// # Delivery
+//
+// Each subscription has a state machine that decides when it needs a push (delivery.go):
+//
+//	from                     event                               to
+//	starting                 the first push is due               due
+//	due, retrying            the list is sent                    inFlight
+//	inFlight, idle, backoff  a changed list is sent              inFlight
+//	inFlight                 acknowledged, or given up over UDP  idle
+//	inFlight                 refused, timed out or denied        backoff
+//	backoff                  the retry is due                    retrying
+//	idle                     the push overtook an answer         due
+//	any                      Unsubscribe, Close                  canceled, dropped
+//
 // # Which client has which list
 //
-// A subscription keeps a pointer to the instances of the newest list that its client has acknowledged.
-// [Engine.Progress] and [Engine.Await] search that list, every later one that was sent, and the
-// present one. If a push in between has timed out, the client counts as a holder until its next
-// acknowledgement. The answer to a client's own request is no acknowledgement ([Subscriber.Answered]).
+// Apart from that, a subscription keeps evidence (evidence.go): the newest list that its client has confirmed, and
+// every later one that it was sent. [Engine.Progress] and [Engine.Await] search those and the present list. A refusal
+// or timeout proves nothing, and the answer to a client's own request is no acknowledgement.
 // Clients without a subscription are remembered by [Engine.Polled].
 //
 // The Go SDK also reports which list it has applied, and which other instances it keeps ([Subscriber.Report]).

@@ -87,7 +87,7 @@ func (v *view) read(e *Engine) *naming.ServiceInfo {
 	for {
 		before := v.list.Load()
 		if info := e.source.ServiceInfo(v.topic.key, v.filter); v.list.CompareAndSwap(before, info) {
-			v.contentOf(info, time.Since(e.started))
+			v.contentOf(info, e.now())
 			return info
 		}
 	}
@@ -127,6 +127,9 @@ func (e *Engine) Close() error {
 	e.wg.Wait()
 	return nil
 }
+
+// now returns the time since the engine was created, which takes a third of the memory of a [time.Time].
+func (e *Engine) now() time.Duration { return time.Since(e.started) }
 
 // GRPC returns the policy of subscribers over gRPC.
 func (e *Engine) GRPC() Policy {
@@ -288,47 +291,5 @@ func (e *Engine) remove(x *subscription) {
 	t.progressed()
 	if idle {
 		e.source.Idle(t.key)
-	}
-}
-
-// timeout handles the end of a subscription's delay: a first or postponed push is due (seq is 0),
-// push seq was not acknowledged in time, it failed and is due again, or an answer counts (storedSeq).
-func (e *Engine) timeout(x *subscription, seq uint64) {
-	s := x.subscriber
-	s.mu.Lock()
-	s.forgetLocked(seq, false)
-	switch {
-	case seq == storedSeq:
-		s.storedLocked(x)
-		s.mu.Unlock()
-		return
-	case seq == 0 && !s.behindLocked(x):
-		x.fresh = false
-	case s.inFlight[seq] == x:
-		repeat := s.failLocked(x, seq)
-		s.mu.Unlock()
-		s.debug("push not acknowledged in time", seq, x)
-		e.failed(x, seq, repeat)
-		return
-	case seq != 0 && x.failed == seq:
-		x.force, x.repeat = true, true
-	default: // the client has answered, or a newer push was sent
-		s.mu.Unlock()
-		return
-	}
-	s.mu.Unlock()
-	s.enqueue(x)
-}
-
-// failed counts a push that was refused or not acknowledged, and schedules its repeat.
-func (e *Engine) failed(x *subscription, seq uint64, repeat bool) {
-	policy := x.subscriber.policy
-	if !repeat || policy.Sends == 0 {
-		e.metrics.failed.WithLabelValues(policy.Transport).Inc()
-		e.counts.note(false, 0)
-		e.report(x, Failure{})
-	}
-	if repeat {
-		e.schedule.after(policy.Retry, x, seq)
 	}
 }

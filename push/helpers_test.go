@@ -264,9 +264,15 @@ func queued(s *Subscriber) int {
 	return len(s.queue)
 }
 
-// awaited returns the number of pushes that wait for an acknowledgement.
+// awaited returns the number of pushes that wait for an acknowledgement and were not replaced.
 func awaited(s *Subscriber) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.inFlight)
+	n := 0
+	for seq, p := range s.sent {
+		if p.x.delivery.seq == seq {
+			n++
+		}
+	}
+	return n
 }

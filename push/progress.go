@@ -5,73 +5,10 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"rollcall/naming"
 )
-
-// content is the part of a list that subscriptions keep after a push. The list itself would keep
-// its encodings, and each new connection gets a list of its own.
-type content struct {
-	changedMs int64
-	hosts     []*naming.Instance
-	seq       atomic.Uint64 // of its last push with Policy.SharedSeq; 0: none
-	outdated  atomic.Int64  // when the view got a newer content, since the engine was created; 0: not yet
-}
-
-// ms returns ChangedMs of the list; 0 for nil.
-func (c *content) ms() int64 {
-	if c == nil {
-		return 0
-	}
-	return c.changedMs
-}
-
-// contentOf returns the content of a list of the view. Subscriptions share the newest one.
-func (v *view) contentOf(info *naming.ServiceInfo, now time.Duration) *content {
-	for {
-		newest := v.content.Load()
-		if newest != nil && newest.changedMs == info.ChangedMs {
-			return newest
-		}
-		c := &content{changedMs: info.ChangedMs, hosts: info.Hosts}
-		if newest.ms() > c.changedMs {
-			c.outdated.Store(int64(now))
-			return c
-		}
-		if v.content.CompareAndSwap(newest, c) {
-			if newest != nil {
-				newest.outdated.Store(int64(now))
-			}
-			return c
-		}
-	}
-}
-
-// replacedPush is a push that a newer one followed before its acknowledgement.
-type replacedPush struct {
-	x       *subscription
-	content *content
-}
-
-// confirmLocked records that the client has a list. Clients ignore a list that is older than their own.
-func (s *Subscriber) confirmLocked(x *subscription, c *content) {
-	s.lastAck = time.Now()
-	if x.acked == nil || c.ms() > x.acked.ms() {
-		x.updated = s.lastAck.Sub(s.engine.started)
-	}
-	if c.ms() >= x.acked.ms() {
-		x.acked = c
-	}
-	if s.reports {
-		x.usageLocked().acknowledged(c)
-	}
-	if c.ms() >= x.sent.ms() {
-		x.unknown, x.denied = false, false
-	}
-	x.view.topic.progressed()
-}
 
 // Progress is how far a subscription has followed its service.
 type Progress struct {
@@ -219,7 +156,7 @@ func (e *Engine) inspect(match func(*naming.Instance) bool) inspection {
 }
 
 func (in inspection) progress(x *subscription) Progress {
-	s, v, now := x.subscriber, x.view, time.Since(in.engine.started)
+	s, v, now := x.subscriber, x.view, in.engine.now()
 	newest := in.newest[v]
 	if newest == nil {
 		// The list of the view is replaced too, so that no later push has an older one.
@@ -227,37 +164,25 @@ func (in inspection) progress(x *subscription) Progress {
 		in.newest[v] = newest
 	}
 	s.mu.Lock()
+	latest := x.evidence.latest()
 	p := Progress{
 		Subscription: Subscription{s.client, v.filter.Clusters}, Service: v.topic.key, Transport: s.policy.Transport,
-		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: x.acked.ms() >= newest.ms(),
-		Dropped: x.dropped, Denied: x.denied, Reports: s.reports,
+		Since: s.created, LastAck: s.lastAck, Refusals: s.refusals, Current: latest.ms() >= newest.ms(),
+		Arriving: x.evidence.arriving(), Dropped: x.delivery.state == dropped, Denied: x.delivery.denied, Reports: s.reports,
 	}
-	if x.acked != nil {
-		p.Updated = in.engine.started.Add(x.updated)
+	if latest != nil {
+		p.Updated = in.engine.started.Add(x.evidence.updated)
 	}
-	acked, unsubscribed, unknown := x.acked, x.finished && !x.dropped, x.unknown || x.acked == nil
-	possible := []*content{acked, newest, x.sent}
-	for _, r := range s.replaced {
-		if r.x == x {
-			possible = append(possible, r.content)
-		}
+	if !p.Current {
+		p.Behind = x.evidence.behind(now)
 	}
-	var older []*content
-	if a := x.answer; a != nil {
-		older, p.Arriving = []*content{a.list, cmp.Or(a.before, a.list)}, a.before == nil
-	}
-	used, known := x.usage.contents()
-	s.mu.Unlock()
-	if !p.Current && acked != nil && acked.outdated.Load() != 0 {
-		p.Behind = max(0, now-time.Duration(acked.outdated.Load()))
-	}
-	if in.match == nil || unsubscribed {
+	if in.match == nil || x.delivery.state == canceled {
+		s.mu.Unlock()
 		return p
 	}
-	keeps := p.Reports && (!known || slices.ContainsFunc(used, in.has))
-	p.Holds = unknown || keeps || slices.ContainsFunc(older, in.has) || slices.ContainsFunc(possible, func(c *content) bool {
-		return c.ms() >= acked.ms() && in.has(c)
-	})
+	held, known := x.evidence.held(s.reports)
+	s.mu.Unlock()
+	p.Holds = !known || slices.ContainsFunc(held, in.has) || !p.Current && in.has(newest)
 	return p
 }
 

@@ -36,7 +36,7 @@ func (s *Subscriber) Report(encoded []byte) {
 	if x == nil {
 		return
 	}
-	u := x.usageLocked()
+	u := x.evidence.reported()
 	u.listMs, u.kept = r.ListMs, nil
 	if len(r.Kept) > 0 {
 		u.kept = new(content)
@@ -48,11 +48,12 @@ func (s *Subscriber) Report(encoded []byte) {
 	v.topic.progressed()
 }
 
-func (x *subscription) usageLocked() *usage {
-	if x.usage == nil {
-		x.usage = new(usage)
+// reported returns the usage, and creates it if necessary.
+func (e *evidence) reported() *usage {
+	if e.usage == nil {
+		e.usage = new(usage)
 	}
-	return x.usage
+	return e.usage
 }
 
 func (u *usage) acknowledged(c *content) {

@@ -65,15 +65,15 @@ func (s *schedule) check(svc naming.ServiceKey) {
 	s.wake()
 }
 
-// after schedules a timeout of a subscription, see Engine.timeout.
-func (s *schedule) after(delay time.Duration, x *subscription, seq uint64) {
+// after schedules a timer.
+func (s *schedule) after(delay time.Duration, t timer) {
 	s.mu.Lock()
 	q := s.timeouts[delay]
 	if q == nil {
 		q = new(fifo)
 		s.timeouts[delay] = q
 	}
-	first := q.push(entry{time.Now().Add(delay), x, seq})
+	first := q.push(entry{time.Now().Add(delay), t})
 	s.mu.Unlock()
 	if first {
 		s.wake()
@@ -127,8 +127,8 @@ func (s *schedule) take(now time.Time) (w tasks) {
 
 // dispatch is the dispatcher goroutine: it runs the tasks that are due.
 func (e *Engine) dispatch() {
-	timer := time.NewTimer(time.Hour)
-	defer timer.Stop()
+	alarm := time.NewTimer(time.Hour)
+	defer alarm.Stop()
 	var (
 		running []*fanOut     // in the order of their next turns
 		queued  time.Duration // cost since the last yield
@@ -142,7 +142,7 @@ func (e *Engine) dispatch() {
 			e.checkWatches(svc)
 		}
 		for _, t := range w.timeouts {
-			e.timeout(t.x, t.seq)
+			t.expire()
 		}
 		if len(running) > 0 && !node.next().After(now) {
 			f := running[0]
@@ -169,21 +169,20 @@ func (e *Engine) dispatch() {
 		if len(running) > 0 {
 			wait = min(wait, time.Until(node.next()))
 		}
-		timer.Reset(wait)
+		alarm.Reset(wait)
 		select {
 		case <-e.done:
 			return
 		case <-e.schedule.signal:
-		case <-timer.C:
+		case <-alarm.C:
 		}
 	}
 }
 
-// entry is a timeout of a subscription.
+// entry is a timer with its expiry.
 type entry struct {
-	at  time.Time
-	x   *subscription
-	seq uint64
+	at time.Time
+	timer
 }
 
 // fifo holds entries with the same delay, and so in order of time.

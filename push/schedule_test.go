@@ -35,7 +35,7 @@ func TestFifo_AgreesWithASlice(t *testing.T) {
 		for _, step := range steps {
 			for range step % 700 {
 				seq++
-				if first := q.push(entry{at: now.Add(10 * time.Millisecond), seq: seq}); first != (len(plain) == 0) {
+				if first := q.push(entry{at: now.Add(10 * time.Millisecond), timer: timer{seq: seq}}); first != (len(plain) == 0) {
 					return false
 				}
 				plain = append(plain, seq)
