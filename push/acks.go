@@ -20,6 +20,7 @@ func (s *Subscriber) Ack(seq uint64, ok bool) {
 	if x != nil {
 		x.evidence.acknowledged(p.list, now, s.reports)
 		s.lastAck = e.started.Add(now)
+		s.releaseLocked(x)
 		x.view.topic.progressed()
 	}
 	if !last {
@@ -98,6 +99,7 @@ func (s *Subscriber) Deny(seq uint64) {
 		return
 	}
 	first := p.x.delivery.deny()
+	s.releaseLocked(p.x)
 	s.mu.Unlock()
 	if first {
 		s.engine.report(p.x, Failure{Denied: true})

@@ -9,9 +9,9 @@ import (
 type Config struct {
 	// CPU is the share of the node's processors for pushing changes, in percent.
 	CPU int `koanf:"cpu" doc:"percentage of the node's CPUs that pushing changes may use; beyond it, more changes are merged into one push"`
-	// First is the delay of the first push of a new subscription. An earlier push could
-	// overtake the answer within the client, since one SDK runs callbacks in either order.
-	First time.Duration `koanf:"first" doc:"delay of the first push after a new subscription"`
+	// First is the delay of the first push of a new subscription, which lets the client store its answer first.
+	// It does not apply to [Subscriber.PushFirst].
+	First time.Duration `koanf:"first" doc:"delay of the first push after a new subscription, except for the tested Nacos SDKs for Java, Go and Python over gRPC"`
 	// Ack is the acknowledgement timeout over gRPC.
 	Ack time.Duration `koanf:"ack" doc:"a push over gRPC has failed if the client does not acknowledge it within this time"`
 	// Retry is the delay before a failed push over gRPC is repeated with the newest state.

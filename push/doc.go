@@ -54,7 +54,7 @@
 //     newest state.
 //   - An unchanged view is not sent again, except once after a new subscription: clients
 //     that start from a cache wait for that push, and get no other before it. A push that closely
-//     follows an older answer is also repeated, because SDKs may store the two in either order.
+//     follows an older answer ([Subscriber.Answered]) is also repeated, because SDKs may store the two in either order.
 //
 // # Goroutines
 //
@@ -73,8 +73,9 @@
 //     are a queue in order of time instead of a heap or one timer each. They may be 1 % late.
 //   - Over gRPC the subscribers of a list share the sequence number of a push, and so its bytes.
 //     Clients only return the number, and it is looked up for each subscriber.
-//   - A change just after a subscription waits only for [Config].First. Holding it back for 500 ms, as Nacos does, would keep
-//     the listeners of a JVM that has just started in order, but programs rely on the immediate push.
+//   - SDKs store an answer on the calling thread and pushes on another, and no message says that the calling thread
+//     has finished. A delay only makes the wrong order rarer, and a repeat cannot correct the order of callbacks. So
+//     pushes are the only writer for every SDK that allows it ([Subscriber.PushFirst]).
 //   - A client may subscribe to one service several times with different filters. Nacos
 //     keeps only the last of these subscriptions, and the others receive nothing.
 package push

@@ -142,6 +142,15 @@ func (e *evidence) answered(c *content, now time.Duration, reports bool) {
 	*e.answer, e.served = answer{list: c, at: now}, true
 }
 
+// shown records an answer that the application may use, but that does not replace a push. It reports whether the
+// client has no other list from this subscription.
+func (e *evidence) shown(c *content) (first bool) {
+	first = !e.served && e.confirmed == nil
+	e.served = true
+	e.sent(c)
+	return first
+}
+
 // assumeStored confirms the answer if it is older than storeTime.
 func (e *evidence) assumeStored(now time.Duration) {
 	if e.answer != nil && now-e.answer.at >= storeTime {

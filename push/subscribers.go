@@ -51,9 +51,10 @@ type Subscriber struct {
 	mu            sync.Mutex
 	subscriptions map[*view]*subscription
 	queue         []*subscription
-	single        [1]*subscription    // memory for a queue of one
-	sent          map[uint64]sentPush // by sequence number, until their result or timeout
-	lastSeq       uint64              // with Policy.SharedSeq
+	single        [1]*subscription                // memory for a queue of one
+	sent          map[uint64]sentPush             // by sequence number, until their result or timeout
+	answers       map[*subscription]chan struct{} // that wait in PushFirst; may be nil
+	lastSeq       uint64                          // with Policy.SharedSeq
 	lastAck       time.Time
 	refusals      int
 	reports       bool // see ExpectReports
@@ -104,7 +105,7 @@ func (e *Engine) NewSubscriber(client Client, policy Policy, wake func()) *Subsc
 }
 
 // Subscribe adds a subscription unless it exists. The caller must read the service for
-// its answer afterwards, not before, and pass it to [Subscriber.Answered].
+// its answer afterwards, not before, and pass it to [Subscriber.Answered] or [Subscriber.PushFirst].
 func (s *Subscriber) Subscribe(svc naming.ServiceKey, f naming.Filter) {
 	e := s.engine
 	if s.has(e.find(svc, f)) {
@@ -199,6 +200,7 @@ func (s *Subscriber) Close() {
 func (s *Subscriber) endLocked(x *subscription, final state) {
 	x.delivery.state = final
 	delete(s.sent, x.delivery.seq)
+	s.releaseLocked(x)
 	if n := slices.Index(s.queue, x); n >= 0 {
 		s.queue = slices.Delete(s.queue, n, n+1)
 	}

@@ -39,6 +39,9 @@
 // and yet stores what it asked for meets neither. Words without a reading, and
 // readings of words that are no more, fail TestReadings_CoverAllWords.
 //
+// One rule applies to all recordings: the list that answers a subscription of the Java SDK
+// must have no name, group or clusters (withoutName).
+//
 // A plain refusal (a status or a code without a body) must carry a text; a 405
 // must carry Allow.
 //

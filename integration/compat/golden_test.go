@@ -179,6 +179,7 @@ func (g golden) playGroup(t *testing.T, recording Recording, target Target, para
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 			defer cancel()
 			player := NewPlayer(target)
+			player.nameless = true
 			player.unknown, player.happened["unknown client"] = g.unknown, g.unknown
 			err = player.Play(ctx, script)
 			switch {

@@ -31,6 +31,7 @@ type conn struct {
 	cc     *grpc.ClientConn
 	cancel context.CancelFunc
 	ctx    context.Context // what close cancels
+	java   bool            // its setup names the Java SDK
 
 	stream   grpc.ClientStream
 	messages chan *wire.Payload
@@ -239,6 +240,7 @@ func (p *Player) sendMessage(name, kind, ip string, body any) error {
 	if p.unknown {
 		text = bytes.Replace(text, []byte(`"clientVersion":"`), []byte(`"clientVersion":"Unknown-`), 1)
 	}
+	c.java = c.java || bytes.Contains(text, []byte(`"clientVersion":"Nacos-Java-Client:`))
 	return c.stream.SendMsg(&wire.Payload{Type: kind, ClientIP: ip, Body: text})
 }
 

@@ -245,7 +245,9 @@ func (p *Player) grpcDifferences(step Step, e Expected, got answer) []Difference
 	if !got.hasJSON {
 		return []Difference{{"", show(e.JSON), "no JSON"}}
 	}
-	return Matcher{Names: p.names, Partial: step.Partial, Exact: p.unknown, Lean: true, Twin: e.Twin}.JSON(e.JSON, got.json)
+	want, found := p.withoutName(step, e.JSON, got.json)
+	matcher := Matcher{Names: p.names, Partial: step.Partial, Exact: p.unknown, Lean: true, Twin: e.Twin}
+	return append(found, matcher.JSON(want, got.json)...)
 }
 
 func orNone(code string) string {

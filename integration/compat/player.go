@@ -44,6 +44,8 @@ type Player struct {
 	pace float64
 	// unknown: the client is none of the tested SDKs, so lists must have exactly the recorded keys.
 	unknown bool
+	// nameless: the server is Rollcall; see withoutName.
+	nameless bool
 	// before is called with each step as it begins.
 	before func(i int, step Step)
 

@@ -376,7 +376,7 @@ func TestConn_ClosedWithoutAnAnswer(t *testing.T) {
 		c := n.join(t)
 		c.call(t, "InstanceRequest", named("a")+registerA)
 		c.call(t, "SubscribeServiceRequest", named("b")+`,"subscribe":true}`)
-		pass(10*time.Second - ms)
+		pass(10*time.Second - firstAckWait - ms)
 		require.NoError(t, c.ended())
 		pass(ms)
 		require.Equal(t, codes.Unavailable, status.Code(c.ended()), "the stream ends with an error")

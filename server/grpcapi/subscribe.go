@@ -2,9 +2,11 @@ package grpcapi
 
 import (
 	"context"
+	"time"
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/server/internal/agent"
 	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/wire"
 )
@@ -56,7 +58,7 @@ func (c *call) noServices() []byte {
 	return wire.NoServices()
 }
 
-func (s *Server) subscribeService(_ context.Context, c *call, body []byte) *wire.Payload {
+func (s *Server) subscribeService(ctx context.Context, c *call, body []byte) *wire.Payload {
 	var q wire.SubscribeServiceRequest
 	if answer := s.decode(c, body, &q); answer != nil {
 		return answer
@@ -92,9 +94,30 @@ func (s *Server) subscribeService(_ context.Context, c *call, body []byte) *wire
 		// only once after a reconnect. They ignore a list without a time.
 		return wire.Starting(wire.TypeSubscribeAnswer, wire.WithServiceInfo(&naming.ServiceInfo{Key: svc, Clusters: filter.Clusters}))
 	}
-	subscriber.Answered(svc, filter, list)
+	if !q.Subscribe.Value {
+		return wire.SubscribeAnswer(list)
+	}
+	first := agent.InResponse
+	if c.tested.Load() && c.streaming.Load() && !s.engine.Paused() {
+		first = agent.Of(c.agent()).FirstList
+	}
+	switch first {
+	case agent.NamelessResponse:
+		// No wait: Java 2.2.3 does not call a new listener for a list that it already has.
+		subscriber.PushFirst(ctx, svc, filter, list, 0)
+		return wire.NamelessSubscribeAnswer(list)
+	case agent.ResponseAfterAck:
+		// The push reads its list after this one, so the SDK drops the answer as not newer.
+		subscriber.PushFirst(ctx, svc, filter, list, firstAckWait)
+	case agent.InResponse:
+		subscriber.Answered(svc, filter, list)
+	}
 	return wire.SubscribeAnswer(list)
 }
+
+// firstAckWait limits the wait for the acknowledgement of a first push. None arrives while a callback that subscribes
+// blocks the stream of its SDK.
+const firstAckWait = 500 * time.Millisecond
 
 func (s *Server) serviceList(_ context.Context, c *call, body []byte) *wire.Payload {
 	var q wire.ServiceListRequest

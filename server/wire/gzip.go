@@ -88,10 +88,11 @@ func (g *Gzipped) marshal() mem.Buffer {
 	if !p.HasLargeList() {
 		return mem.SliceBuffer(appendGzip(nil, head, nil, nil, p.JSON()))
 	}
-	head = append(head, p.Body[0]...)
-	blocks, pool := deflated(p.list, formatGRPC, p.Body[1]), mem.DefaultBufferPool()
+	name, list := cutName(p.Body[1]) // so that a nameless answer shares the blocks
+	head = append(append(head, p.Body[0]...), name...)
+	blocks, pool := deflated(p.list, formatGRPC, list), mem.DefaultBufferPool()
 	b := pool.Get(len(head) + len(blocks) + len(p.Body[2]) + gzipFraming)
-	*b = appendGzip((*b)[:0], head, p.Body[1], blocks, p.Body[2])
+	*b = appendGzip((*b)[:0], head, list, blocks, p.Body[2])
 	return mem.NewBuffer(b, pool)
 }
 

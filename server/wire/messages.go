@@ -272,6 +272,16 @@ func SubscribeAnswer(info *naming.ServiceInfo) *Payload {
 	return withList(TypeSubscribeAnswer, []byte(`{"resultCode":200,"errorCode":0,"message":"success","serviceInfo":`), info, `,"success":true}`)
 }
 
+// NamelessSubscribeAnswer is [SubscribeAnswer] without the name, group and clusters of the list. The Java SDK returns
+// its hosts to the caller, but does not store them. All three must be absent: a group without a name makes the SDK
+// throw, and old versions make a key from the clusters. The payload has no [Payload.Full] form.
+func NamelessSubscribeAnswer(info *naming.ServiceInfo) *Payload {
+	p := SubscribeAnswer(info)
+	p.Body[0] = append(p.Body[0], '{')
+	_, p.Body[1] = cutName(p.Body[1])
+	return p
+}
+
 // WithServiceInfo returns the extra fields of a refused query or subscription. Some clients
 // cannot read an answer without a service.
 func WithServiceInfo(info *naming.ServiceInfo) []byte {

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 	"strconv"
@@ -26,6 +27,13 @@ const (
 // the group. The caller must not change it.
 func ServiceInfoGRPC(s *naming.ServiceInfo) []byte {
 	return naming.Encoded(s, formatGRPC, func(s *naming.ServiceInfo) []byte { return encodeServiceInfo(s, formatGRPC) })
+}
+
+// cutName splits an encoded list after its name, group and clusters. Those cannot contain the separator, because
+// their quotes are escaped.
+func cutName(list []byte) (name, rest []byte) {
+	n := bytes.Index(list, []byte(`"cacheMillis":`))
+	return list[:n], list[n:]
 }
 
 // ServiceInfoHTTP returns the JSON of lists over HTTP, with the grouped name, the group, and all

@@ -91,9 +91,16 @@ func queryLoad(ctx context.Context, cfg Config) (*load, error) {
 
 func subscribeLoad(ctx context.Context, cfg Config) (*load, error) {
 	return filled(ctx, cfg, func(service string) (*load, error) {
-		return grpcLoad(ctx, cfg, func(int) func(int) *wire.Payload {
+		l, err := grpcLoad(ctx, cfg, func(int) func(int) *wire.Payload {
 			return func(n int) *wire.Payload { return subscribeRequest(service, n%2 == 0) }
 		})
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range l.conns { // a node closes a connection that does not read its pushes
+			l.listeners.Go(func() { c.listen(func([]byte) {}) })
+		}
+		return l, nil
 	})
 }
 
