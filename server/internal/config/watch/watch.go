@@ -2,8 +2,6 @@ package watch
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"time"
 
 	"rollcall/internal/problem"
@@ -22,6 +20,9 @@ type Watcher struct {
 	watches  map[*entry]*watch
 	queue    []*watch
 	inFlight map[uint64]*watch
+	reports  bool  // see [agent.SDK.ReportsChecksum]
+	syncedAt int64 // of the last Listen without a difference, in milliseconds
+	leaving  bool  // after Dismiss
 	closed   bool
 	paused   bool     // it was closed with the answer to a long poll
 	serial   uint64   // 0: it has not listened yet
@@ -42,11 +43,11 @@ type watch struct {
 	public  bool     // the client calls the default namespace by its name
 	choice  int8     // position of its version in the entry's live versions; -1: there is none
 	state   state
-	dirty   bool // it has changed again since the client was told
-	again   bool // the client was told twice
-	reading bool // the client was told after its last report, so it may have any content
-	read    bool // sum is that of a read after the last notice and report
-	asked   bool // Served has caused a notice since the last change
+	dirty   bool  // it has changed again since the client was told
+	repeats uint8 // of the notice, since the last change or confirmation
+	pending bool  // it is in Table.told
+	reading bool  // the client was told after its last report, so it may have any content
+	read    bool  // sum is that of a read after the last notice and report
 }
 
 // current reports whether the client needs no notice. A read does not make it current, because the application may have
@@ -55,9 +56,7 @@ func (x *watch) current() bool { return !x.reading && x.sum == x.wanted() }
 
 // proven reports whether sum is evidence of the content that the client has. A client may fail to store what it has
 // read, so a read is evidence only if the client reports no checksums: nginx does not listen again.
-func (x *watch) proven() bool { return !x.reading || x.read && !x.watcher.reports() }
-
-func (w *Watcher) reports() bool { return agent.Of(w.client.Agent).ReportsChecksum }
+func (x *watch) proven() bool { return !x.reading || x.read && !x.watcher.reports }
 
 // wanted returns the checksum of the content that the client would get.
 func (x *watch) wanted() gray.Sum { return x.entry.live.At(int(x.choice)).Sum }
@@ -75,12 +74,6 @@ const (
 	told           // and the client has not listened again
 	acked          // the same, but it has the notice
 	withheld       // until the client may read the configuration
-)
-
-const (
-	tellInterval   = time.Second      // between two notices, unless the client listens again
-	ackTime        = 3 * time.Second  // after which a notice is repeated once
-	remindInterval = tellInterval / 4 // between two looks at what was told
 )
 
 // Known is a configuration as a client has it.
@@ -102,7 +95,7 @@ func (t *Table) Watch(wake func(), may func(naming.ServiceKey) bool) *Watcher {
 func (w *Watcher) Identify(c gray.Client) {
 	w.table.mu.Lock()
 	defer w.table.mu.Unlock()
-	w.client = &c
+	w.client, w.reports = &c, agent.Of(c.Agent).ReportsChecksum
 	for _, x := range w.watches {
 		x.choose()
 	}
@@ -134,10 +127,12 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 			differ, at[x] = append(differ, x), k
 		}
 	}
-	t.mu.Unlock()
 	if len(differ) == 0 {
+		w.syncedAt = time.Now().UnixMilli()
+		t.mu.Unlock()
 		return nil
 	}
+	t.mu.Unlock()
 	err := t.source.Certain(ctx)
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -155,6 +150,10 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 			continue
 		}
 		changed = append(changed, k)
+		if w.reports && x.state == silent && w.watches[x.entry] == x { // the response is a notice
+			x.state = acked
+			t.follow(x)
+		}
 	}
 	return changed
 }
@@ -181,8 +180,11 @@ func (w *Watcher) add(e *entry, k Known) *watch {
 		w.table.watches++
 	}
 	delete(w.table.withheld, x)
-	x.sum, x.public, x.state, x.dirty, x.again = gray.ParseSum(k.MD5), k.Public, silent, false, false
+	x.sum, x.public, x.state, x.dirty = gray.ParseSum(k.MD5), k.Public, silent, false
 	x.reading, x.read = false, false
+	if x.current() {
+		x.repeats = 0
+	}
 	x.allowed = x.allowed || !k.Denied
 	return x
 }
@@ -240,17 +242,16 @@ func (w *Watcher) Next(seq func() uint64) (k Known, n uint64, ok bool) {
 		if x.state != queued || w.watches[x.entry] != x {
 			continue
 		}
-		if x.current() { // it was changed back
+		if x.current() && !w.leaving { // it was changed back
 			x.state = silent
 			continue
 		}
 		delete(w.inFlight, x.seq)
 		n = seq()
-		x.state, x.toldAt, x.seq = told, time.Now().UnixMilli(), n
-		x.reading, x.read = true, false
+		x.state, x.seq = told, n
+		x.reading, x.read = !x.current(), false
 		w.inFlight[n] = x
-		w.table.told = append(w.table.told, x)
-		w.table.remindLater()
+		w.table.follow(x)
 		return Known{Key: x.entry.key, Public: x.public}, n, true
 	}
 	return k, 0, false
@@ -272,7 +273,7 @@ func (w *Watcher) Ack(seq uint64) bool {
 }
 
 // Served records that the client has read a content; md5 is empty if there is none. Unless that confirms the present
-// content, or the client reports soon, it gets one more notice: the SDK 3.2 for Python would wait for five minutes.
+// content, or the client reports soon, it gets another notice: the SDK 3.2 for Python would wait for five minutes.
 func (w *Watcher) Served(k naming.ServiceKey, md5 string) {
 	t := w.table
 	t.mu.Lock()
@@ -284,12 +285,8 @@ func (w *Watcher) Served(k naming.ServiceKey, md5 string) {
 	if x.state == silent {
 		x.state = acked
 	}
-	if (sum != x.wanted() || w.reports()) && !x.asked {
-		x.asked, x.dirty = true, true
-	}
-	x.sum, x.reading, x.read, x.toldAt = sum, true, true, time.Now().UnixMilli()
-	t.told = append(t.told, x)
-	t.remindLater()
+	x.sum, x.reading, x.read = sum, true, true
+	t.follow(x)
 }
 
 // tell queues a notice, unless the client has one already and has not looked yet.
@@ -301,65 +298,11 @@ func (t *Table) tell(x *watch, now time.Time) {
 		x.dirty = true
 		return
 	}
+	x.enqueue()
+}
+
+func (x *watch) enqueue() {
 	x.state, x.dirty = queued, false
 	x.watcher.queue = append(x.watcher.queue, x)
 	x.watcher.wake()
-}
-
-// remindLater starts remind after a while, unless it will run already.
-func (t *Table) remindLater() {
-	if !t.timing {
-		t.timing = true
-		t.background(func() {
-			select {
-			case <-time.After(remindInterval):
-				t.remind()
-			case <-t.ctx.Done():
-			}
-		})
-	}
-}
-
-// remind repeats notices, and compares the unverified watches again once there is a leader.
-func (t *Table) remind() {
-	t.release()
-	for t.sweep() {
-	}
-	t.mu.Lock()
-	unverified := slices.Collect(maps.Keys(t.unverified))
-	t.mu.Unlock()
-	if len(unverified) > 0 && t.source.Certain(t.ctx) != nil {
-		unverified = nil
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	now := time.Now()
-	for _, x := range unverified {
-		if _, open := t.unverified[x]; open && !x.current() && !t.missing(x) {
-			t.tell(x, now)
-		}
-		delete(t.unverified, x)
-	}
-	t.told = slices.DeleteFunc(t.told, func(x *watch) bool {
-		since := now.Sub(time.UnixMilli(x.toldAt))
-		switch {
-		case x.state != told && x.state != acked:
-			return true
-		case x.dirty && since >= tellInterval:
-			t.tell(x, now)
-			return true
-		case since < ackTime:
-			return false
-		case x.state == told && !x.again:
-			x.again = true
-			t.tell(x, now)
-		}
-		return true
-	})
-	t.timing = false
-	if len(t.told)+len(t.unverified)+len(t.withheld)+len(t.departed.fresh) > 0 {
-		t.remindLater()
-	} else if kept := t.departed.kept; len(kept) > 0 {
-		t.expiry.Reset(time.Unix(0, kept[0].left).Add(Remembered).Sub(now))
-	}
 }

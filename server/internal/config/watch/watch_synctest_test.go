@@ -174,12 +174,12 @@ func TestServed_DoesNotConfirmForAnSDKThatReports(t *testing.T) {
 				l, k := s.listener(), id("a")
 				l.Identify(gray.Client{Agent: agent})
 				s.set(k, "2")
-				for _, notices := range []int{1, 0} {
+				for range 2 {
 					require.True(t, l.has(t, k, "1"))
 					l.Served(k, gray.SumOf("2").String())
 					require.False(t, s.confirmed(k))
-					time.Sleep(2 * tellInterval)
-					require.Equal(t, notices, l.told(), "it is asked to report, once for each change")
+					time.Sleep(3 * tellInterval)
+					require.Equal(t, 1, l.told(), "it is asked until it reports the checksum")
 				}
 				require.False(t, l.has(t, k, "2"))
 				require.True(t, s.confirmed(k))
