@@ -31,8 +31,8 @@ type Config struct {
 	// File keeps the instances of this node between a shutdown and the next start. Empty: none.
 	File  string
 	Grace time.Duration // see [replica.Config]
-	// SilentGrace: see [replica.Config].
-	SilentGrace time.Duration
+	// SilentGrace and StoppedGrace: see [replica.Config].
+	SilentGrace, StoppedGrace time.Duration
 	// Contact reports whether this node is in contact with a Raft leader; see
 	// [replica.Config]. Nil: always.
 	Contact func() bool
@@ -129,7 +129,7 @@ func New(cfg Config) (*Store, error) {
 	if cfg.Grace > 0 {
 		core.Grace = cfg.Grace
 	}
-	core.SilentGrace = cfg.SilentGrace
+	core.SilentGrace, core.StoppedGrace = cfg.SilentGrace, cfg.StoppedGrace
 	s.share()
 	s.core = replica.New(core, s.data, s.now())
 	s.ahead.Store(int64(s.core.Ahead()))

@@ -90,8 +90,8 @@ type Config struct {
 	BeatInterval        time.Duration `koanf:"beat-interval" doc:"heartbeat interval for HTTP clients, unless the instance's metadata sets another one"`
 	CacheTime           time.Duration `koanf:"cache-time" doc:"time for which clients may cache a list (cacheMillis)"`
 	Linger              time.Duration `koanf:"linger" doc:"grace period after the loss of a gRPC connection: the client's instances stay listed, so that it can reconnect"`
-	MoveLinger          time.Duration `koanf:"move-linger" doc:"grace period for clients that this node asked to reconnect elsewhere; some need several seconds"`
-	Grace               time.Duration `koanf:"grace" doc:"grace period after a node has stopped or died: the instances of its gRPC clients stay listed, so that the clients can reconnect; six times as long for a node that only does not answer, because it may be partitioned"`
+	MoveLinger          time.Duration `koanf:"move-linger" doc:"grace period for clients that this node has moved or disconnected for another reason than a timeout; the Python SDK needs up to 43s"`
+	Grace               time.Duration `koanf:"grace" doc:"grace period after a node has stopped or died: the instances of its gRPC clients stay listed, so that the clients can reconnect; a node that only does not answer may be partitioned, and gets 3m, or six times this value if it is set"`
 	Idle                time.Duration `koanf:"idle" doc:"idle time of a gRPC connection after which this node sends a health check; unless it is set, 20s for clients other than the tested SDKs"`
 	Detect              time.Duration `koanf:"detect" doc:"timeout of the health check, after which the gRPC connection is closed; six times as long if the host of the client still answers"`
 	SetupWait           time.Duration `koanf:"setup-wait" doc:"time for which a gRPC call waits for the setup of its connection"`
@@ -119,6 +119,8 @@ type Config struct {
 
 	// IdleSet applies Idle to all clients even if it has its default value. It is not a setting.
 	IdleSet bool `koanf:"-"`
+	// GraceSet derives the longer grace periods from Grace even if it has its default value. It is not a setting.
+	GraceSet bool `koanf:"-"`
 
 	Limit Limits `koanf:"limit"`
 
@@ -158,6 +160,9 @@ const maxMetadataLimit = 256 << 10
 // nodes begins with.
 const maxClusterName = 64
 
+// defaultGrace is the time in which the slowest SDK of package agent registers again after its connection has closed.
+const defaultGrace = 45 * time.Second
+
 // DefaultConfig returns the configuration of a standalone node with the ports of Nacos.
 func DefaultConfig() Config {
 	return Config{
@@ -168,7 +173,7 @@ func DefaultConfig() Config {
 		Auth:    authEnforce, Anonymous: access.AnonymousAuto, AnonymousFrom: "127.0.0.0/8,::1", TokenTTL: 5 * time.Hour, TLS: access.TLSOptional,
 		LogLevel: "info", LogFormat: "text",
 		BeatInterval: naming.DefaultBeatInterval, CacheTime: 10 * time.Second,
-		Linger: 500 * time.Millisecond, MoveLinger: 10 * time.Second, Grace: 30 * time.Second, Idle: 6 * time.Second, Detect: 3 * time.Second,
+		Linger: 500 * time.Millisecond, MoveLinger: defaultGrace, Grace: defaultGrace, Idle: 6 * time.Second, Detect: 3 * time.Second,
 		SetupWait:          100 * time.Millisecond,
 		EmptyServiceExpiry: time.Minute, OverrideExpiry: time.Minute,
 		MetadataLimit: naming.DefaultMetadataLimit,

@@ -28,8 +28,8 @@ func (c Config) validateDeprecated() (errs []error) {
 	if _, err := c.gossipSecrets(); err != nil {
 		errs = append(errs, err)
 	}
-	if c.GraceSilent != 0 && (c.GraceSilent < c.Grace || c.GraceSilent > maxGraceSilent) {
-		errs = append(errs, fmt.Errorf("grace-silent is %v: it must be from grace (%v) to %v; without it, it is six times grace", c.GraceSilent, c.Grace, maxGraceSilent))
+	if c.GraceSilent != 0 && (c.GraceSilent < c.graceUnit() || c.GraceSilent > maxGraceSilent) {
+		errs = append(errs, fmt.Errorf("grace-silent is %v: it must be from grace (%v) to %v; without it, it is six times grace", c.GraceSilent, c.graceUnit(), maxGraceSilent))
 	}
 	if quiet, most := c.Push.Quiet, c.Push.Max; quiet < 0 || most < 0 {
 		errs = append(errs, fmt.Errorf("push.quiet is %v and push.max is %v: they must not be negative; remove them and set push.cpu", quiet, most))

@@ -11,12 +11,14 @@ import (
 	"slices"
 	"strconv"
 	"syscall"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"rollcall/consistency"
 	"rollcall/consistency/peernet"
 	"rollcall/distro"
+	"rollcall/distro/replica"
 	"rollcall/internal/neterr"
 	"rollcall/internal/printable"
 	"rollcall/raftstore"
@@ -86,7 +88,8 @@ func (c Config) members(network *peernet.Network, raftID, version string, boot u
 
 func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Members, persistent *raftstore.Store, log *slog.Logger, metrics prometheus.Registerer) distro.Config {
 	return distro.Config{
-		Node: c.Node, Boot: boot, Members: members, BootFile: c.bootFile(), File: filepath.Join(c.DataDir, "instances"), Grace: c.Grace, SilentGrace: c.GraceSilent,
+		Node: c.Node, Boot: boot, Members: members, BootFile: c.bootFile(), File: filepath.Join(c.DataDir, "instances"),
+		Grace: c.graceUnit(), StoppedGrace: c.Grace, SilentGrace: c.GraceSilent,
 		Contact: func() bool { return peers.HasLeader(persistent) },
 		Refused: func(ctx context.Context, m distro.Member) bool {
 			conn, err := network.Dial(ctx, net.JoinHostPort(m.IP, strconv.Itoa(m.PeerPort)), m.ID)
@@ -98,6 +101,14 @@ func (c Config) distro(network *peernet.Network, boot uint64, members *distro.Me
 		},
 		Logger: log, Metrics: metrics,
 	}
+}
+
+// graceUnit returns the time of which the grace periods during a partition are multiples.
+func (c Config) graceUnit() time.Duration {
+	if c.GraceSet || c.Grace != defaultGrace {
+		return c.Grace
+	}
+	return replica.DefaultConfig().Grace
 }
 
 func (c Config) membersFile() string { return filepath.Join(c.DataDir, "members.json") }
@@ -160,9 +171,12 @@ func (c Config) registry() registry.Config {
 	}
 }
 
+// moveTime is the time after which a client that is still connected has ignored a request to move.
+const moveTime = 10 * time.Second
+
 func (c Config) grpc(tls *access.TLS) grpcapi.Config {
 	return grpcapi.Config{
-		IP: c.ip(), Idle: c.Idle, Detect: c.Detect, SetupWait: c.SetupWait, MoveTime: c.MoveLinger,
+		IP: c.ip(), Idle: c.Idle, Detect: c.Detect, SetupWait: c.SetupWait, MoveTime: min(c.MoveLinger, moveTime),
 		TLS:     tls,
 		Proxies: c.proxies(), RequireProxyProtocol: c.requiresProxyProtocol(),
 		MaxConnections: c.MaxConnections, MaxConnectionsPerIP: c.MaxConnectionsPerIP,

@@ -29,6 +29,8 @@ type Config struct {
 	Grace time.Duration
 	// SilentGrace, unless it is 0, is the grace period of a node that only does not answer.
 	SilentGrace time.Duration
+	// StoppedGrace, unless it is 0, is that of a node that was shut down, restarted, or is proven dead.
+	StoppedGrace time.Duration
 
 	// Adopt says that this node now keeps the heartbeat timer of an HTTP client. It must not call
 	// the core.
@@ -277,7 +279,7 @@ func (c *Core) died(o Origin, why Death) {
 	}
 	if why > max(l.why, Silent) {
 		l.why = why
-		if end := c.now.Add(c.cfg.Grace); end.Before(l.deadline) {
+		if end := c.now.Add(cmp.Or(c.cfg.StoppedGrace, c.cfg.Grace)); end.Before(l.deadline) {
 			l.deadline = end
 		}
 	}

@@ -148,6 +148,7 @@ func mergeSettings(environment input.Variables, file, variables, flags givenValu
 		}
 	}
 	cfg.IdleSet = slices.ContainsFunc(sources, func(source givenValues) bool { return source["idle"] != nil })
+	cfg.GraceSet = slices.ContainsFunc(sources, func(source givenValues) bool { return source["grace"] != nil })
 	warnings.Deprecated = applyDeprecated(&cfg, func(key string) bool { return given[key] })
 	warnings.Doubtful = append(warnings.Doubtful, doubtfulSettings(cfg)...)
 	_, errLog := NewLogger(io.Discard, cfg.LogLevel, cfg.LogFormat)

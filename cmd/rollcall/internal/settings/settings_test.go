@@ -152,7 +152,7 @@ func TestSettings_ReadTheirOwnDefaults(t *testing.T) {
 	cfg, err := load(t, "", args...)
 	require.NoError(t, err)
 	want := server.DefaultConfig()
-	want.IdleSet = true
+	want.IdleSet, want.GraceSet = true, true
 	require.Equal(t, want, cfg)
 }
 
