@@ -63,7 +63,8 @@ type NodeState struct {
 	Connections int    `json:"connections"` // of gRPC clients
 	Instances   int    `json:"instances"`   // ephemeral ones
 
-	// Moving is the number of further gRPC connections, which were asked to move. Only the node that answers has it.
+	// Moving is the number of further gRPC connections, which were asked to move. On a draining node it includes
+	// those that were just closed, since their clients may come back. Only the node that answers has it.
 	Moving int `json:"moving,omitempty"`
 
 	// Differs is the number of nodes whose ephemeral instances this node has received

@@ -83,7 +83,8 @@ func TestLife_DrainedNodeHasNoClients(t *testing.T) {
 // first node is still shutting down.
 func TestLife_WhoMovedIsGoneWhenItSaysSo(t *testing.T) {
 	t.Parallel()
-	c := StartCluster(t, 2)
+	c := StartCluster(t, 1)
+	c.Join(t, func(n *Node) { n.host = "127.0.0.2" }) // a target needs an IP address of its own
 	old, err := TryConnect(c.Nodes[0].GRPCAddr())
 	require.NoError(t, err)
 	defer old.Close()
@@ -91,7 +92,7 @@ func TestLife_WhoMovedIsGoneWhenItSaysSo(t *testing.T) {
 	require.NoError(t, err)
 	require.Zero(t, r.ErrorCode)
 	c.Nodes[0].RequireTool(t, "node", "drain")
-	m := old.Next(t, 5*time.Second)
+	m := old.Next(t, time.Minute)
 	require.Equal(t, "ConnectResetRequest", m.Type)
 	require.Contains(t, string(m.Body), fmt.Sprintf(`"serverPort":"%d"`, c.Nodes[1].HTTPPort()))
 

@@ -81,7 +81,6 @@ func TestOwnCertificates_NodesAreReachedWithoutIPAddresses(t *testing.T) {
 	trust := ca.Trust()
 	trust.ServerName = "localhost"
 	encrypted := Connect(t, first.GRPCAddr(), func(c *Conn) { c.transport = credentials.NewTLS(trust) })
-	plain := Connect(t, first.GRPCAddr())
 	token := strings.TrimSpace(first.RequireTool(t, "token", "add", "ops", "--role", "admin", "--force"))
 	second.RequireTool(t, "service", "list", "--consistent") // it has the token afterwards
 	node := func(args ...string) string {
@@ -102,8 +101,7 @@ func TestOwnCertificates_NodesAreReachedWithoutIPAddresses(t *testing.T) {
 			}
 		}
 	}
-	require.NotContains(t, redirect(encrypted), "serverIp")
-	require.Contains(t, redirect(plain), "serverIp")
+	require.NotContains(t, redirect(encrypted), "serverIp", "both nodes have the same IP address")
 	node("undrain", first.name)
 	node("drain", second.name)
 	require.Equal(t, second.name+" takes clients\n", node("undrain", second.name))

@@ -33,9 +33,6 @@ func (n *Node) newGRPC(u *useCases) *grpcapi.Server {
 	gate := access.NewGate(n.guard, n.registry, grpcapi.Backend{Registry: n.registry, Configs: n.configs})
 	cfg := n.cfg.grpc(u.tls)
 	cfg.Copies, cfg.Links = copySupport{u.members, n.persistent}, links.NewBoard(u.fanout)
-	if u.cluster != nil {
-		cfg.NeedsName = u.cluster.NeedsName
-	}
 	cfg.Published, cfg.Closed = n.router.Store(true).Published, u.recipients.Closed
 	return grpcapi.New(cfg, n.grpc, gate, n.registry, u.push, n.guard, n.log, n.metrics)
 }

@@ -1,11 +1,12 @@
 package server
 
 import (
-	"strings"
+	"iter"
 	"time"
 
 	"rollcall/distro"
 	"rollcall/server/grpcapi"
+	"rollcall/server/internal/agent"
 	"rollcall/server/internal/cluster/confirm"
 	"rollcall/server/internal/timers"
 )
@@ -16,34 +17,43 @@ func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpc
 	interval := func() time.Duration { return time.Duration(n.registry.Switches().PushCacheMs) * time.Millisecond }
 	transit := confirm.NewTransit(confirm.Node{
 		Name: n.cfg.Node, QueryInterval: interval, Moved: clients.LastMove, Resumed: wheel.Resumed,
-		SlowConnected: func() time.Time { return newestPythonClient(clients) },
+		Connections: connectionsOf(clients),
+		Reconnected: func() time.Time {
+			_, by := clients.Reconnecting()
+			return by
+		},
 	})
 	if members != nil {
 		members.Listen(func(e distro.Event) {
+			// A node of another release may not prepare its clients for its shutdown.
+			abrupt := e.Kind != distro.Left || e.Member.Version != n.version
 			switch {
 			case e.Kind == distro.Died, e.Kind == distro.Left:
-				transit.Stopped(e.Member.Name)
+				transit.Stopped(e.Member.Name, abrupt)
 			case e.Before.Name != "" && e.Member.Boot != e.Before.Boot:
-				transit.Restarted(e.Member.Name)
+				transit.Restarted(e.Member.Name, e.Before.Alive && !e.Before.Leaving)
 			}
 		})
 	}
 	n.add("transit", func() error {
 		if ranBefore {
-			transit.Restarted(n.cfg.Node)
+			transit.Restarted(n.cfg.Node, n.presence.LostState(agent.FullSyncInterval))
 		}
 		return nil
 	}, func() error { return nil })
 	return transit
 }
 
-// newestPythonClient returns when a client with the Python SDK last connected. That SDK reconnects at once, but
-// repeats its subscriptions only every 30 s.
-func newestPythonClient(clients *grpcapi.Server) (newest time.Time) {
-	for s := range clients.Sessions() {
-		if strings.HasPrefix(s.Agent, "Nacos-Python-") && s.Since.After(newest) {
-			newest = s.Since
+func connectionsOf(clients *grpcapi.Server) iter.Seq[confirm.Connection] {
+	return func(yield func(confirm.Connection) bool) {
+		for s := range clients.Sessions() {
+			c := confirm.Connection{IP: s.IP, App: s.App, Agent: s.Agent, Since: s.Since, Restored: s.Restored}
+			if s.Subscriber == nil {
+				c.Audience = confirm.Listeners
+			}
+			if !yield(c) {
+				return
+			}
 		}
 	}
-	return newest
 }

@@ -158,6 +158,9 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 		w.Forget(known)
 		return wire.ConfigChanged(nil)
 	}
+	if c.continueDismissal(known) {
+		return wire.ConfigRefused(c.answer, http.StatusServiceUnavailable, reasonMove)
+	}
 	if n := w.LenWith(known); n > maxListeners {
 		return wire.ConfigRefused(c.answer, http.StatusBadRequest,
 			fmt.Sprintf("this connection would listen to %d configurations: the limit of listeners is %d. Remove some, or open another connection", n, maxListeners))

@@ -56,7 +56,7 @@ func (s *Server) Sessions() iter.Seq[callers.Session] {
 func (c *conn) sessionLocked() callers.Session {
 	session := callers.Session{
 		Client: c.client, Transport: api.TransportGRPC, Since: c.opened, Active: c.lastActive(),
-		Subscriber: c.subscriber, Publishes: c.published, Listens: c.listens,
+		Subscriber: c.subscriber, Publishes: c.published, Listens: c.listens, Restored: c.restoredAt,
 	}
 	if c.client.App == copies.App {
 		session.CopiesFrom, session.Reporter = c.copiesFromLocked(), c.reporterLocked()

@@ -40,10 +40,11 @@ type conn struct {
 	via       access.Via // how from is known
 	opened    time.Time
 	active    atomic.Int64  // last message of the client, in nanoseconds since the server's start
+	changed   atomic.Int64  // its last registration, subscription or listen request, in the same unit
 	streaming atomic.Bool   // while a stream is open
 	checks    atomic.Int32  // server checks
 	called    atomic.Bool   // after another call beside a stream
-	tested    atomic.Bool   // after the setup of a client that [agent.Tested] lists
+	tested    atomic.Bool   // after the setup of a client with [agent.SDK.Tested]
 	ready     chan struct{} // closed after the setup
 	stranger  stranger
 	grants
@@ -72,7 +73,10 @@ type conn struct {
 	identity   *appconfig.Client            // nil until the first request about a configuration
 	admitted   string                       // address that the connection counts for; empty: none
 	isServer   bool                         // the connection belongs to a server of another product
-	resetAt    time.Time                    // last ConnectResetRequest; zero: none
+	resetAt    time.Time                    // when the client was last sent away; zero: never
+	restoredAt time.Time                    // its first subscription or listen request; zero: none
+	dismissed  chan struct{}                // see dismissLocked; nil: not called
+	evicted    bool                         // the server closes the connection of a client that is probably alive
 	closed     bool
 	reason     string // why the server closes the connection; empty: it does not
 	silence    *time.Timer
@@ -94,10 +98,6 @@ const streamWait = time.Second
 
 // setupTimeout is the time between accepting a transport and its setup.
 const setupTimeout = 10 * time.Second
-
-// closeGrace is the delay between closing the stream and its transport, so that the client
-// reads the end of the stream first.
-const closeGrace = 100 * time.Millisecond
 
 var errGone = errors.New("connection gone")
 
@@ -194,10 +194,10 @@ func (c *conn) change(svc naming.ServiceKey, call func() error) error {
 	if c.services[svc]--; c.services[svc] == 0 && !c.server.clients.Publishes(c.id, svc) {
 		delete(c.services, svc)
 	}
-	closed := c.closed
+	closed, moved := c.closed, c.expectedBackLocked()
 	c.mu.Unlock()
 	if err == nil && closed {
-		c.server.clients.ConnectionLost(c.id, []naming.ServiceKey{svc}, false)
+		c.server.clients.ConnectionLost(c.id, []naming.ServiceKey{svc}, moved)
 		return errGone
 	}
 	return err
@@ -216,23 +216,11 @@ func (c *conn) subscribed() (*push.Subscriber, error) {
 // sendLocked queues a message for the stream.
 func (c *conn) sendLocked(p *wire.Payload) {
 	if len(c.out) == outQueue {
-		c.closeLocked("the client does not read its stream")
+		c.evictLocked("the client does not read its stream")
 		return
 	}
 	c.out = append(c.out, p)
 	c.wake()
-}
-
-// closeLocked closes the stream, and then the transport.
-func (c *conn) closeLocked(reason string) {
-	if c.reason != "" {
-		return
-	}
-	c.reason = reason
-	c.server.log.Info("connection closed by the server", "conn", c.id, "reason", reason)
-	c.server.ejected.Inc()
-	c.wake()
-	time.AfterFunc(closeGrace, func() { _ = c.raw.Close() })
 }
 
 // cleanUp removes the connection after its transport closed.
@@ -245,7 +233,7 @@ func (c *conn) cleanUp() {
 	c.closed = true
 	c.silence.Stop()
 	c.allow()
-	subscriber, fuzzy, configs, moved, admitted := c.subscriber, c.fuzzy, c.configs, c.movingLocked(), c.admitted
+	subscriber, fuzzy, configs, moved, admitted := c.subscriber, c.fuzzy, c.configs, c.expectedBackLocked(), c.admitted
 	services := make([]naming.ServiceKey, 0, len(c.services))
 	for svc := range c.services {
 		services = append(services, svc)
@@ -281,7 +269,7 @@ func (s *Server) stream(_ any, ss grpc.ServerStream) error {
 		s.separation.secondStream(c)
 		return nil // a transport has one stream
 	}
-	defer c.streaming.Store(false)
+	defer c.streamEnded()
 	began := time.Now()
 	c.called.Store(false)
 	defer s.separation.streamEnded(c, began)
@@ -408,7 +396,7 @@ func (c *conn) write(ss grpc.ServerStream, message any) error {
 func (c *conn) closeStalled() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.closeLocked(fmt.Sprintf("the client has not read its stream for %v", writeStall))
+	c.evictLocked(fmt.Sprintf("the client has not read its stream for %v", writeStall))
 }
 
 // read handles the client's messages until the stream ends.

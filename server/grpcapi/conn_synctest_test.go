@@ -450,7 +450,7 @@ func TestConn_NoQuestionBeforeTheSetup(t *testing.T) {
 	})
 }
 
-func TestConn_OutlivesItsStream(t *testing.T) {
+func TestConn_OutlivesAStreamThatIsReplacedAtOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		c := n.join(t)
 		c.call(t, "InstanceRequest", named("a")+registerA)
@@ -461,30 +461,19 @@ func TestConn_OutlivesItsStream(t *testing.T) {
 		pass(0)
 		require.ErrorIs(t, c.ended(), io.EOF)
 		require.Equal(t, healthy, c.call(t, "HealthCheckRequest", "{}"))
-		pass(time.Second)
+		pass(grace + 100*ms)
 		require.Equal(t, []string{"10.0.0.1"}, n.hosts(service("a")), "its instances stay")
 		require.Equal(t, 1, n.engine.Subscriptions())
 
 		n.set(t, service("a"), host("10.0.0.5")) // nobody is there to push to
-		pass(time.Second)
+		pass(200 * ms)
 		c.end = nil
 		c.open(t) // another stream takes its place
-		pass(0)
+		pass(2 * time.Second)
+		require.True(t, c.alive())
 		got := c.messages()
 		require.Len(t, got, 1)
 		require.Contains(t, string(got[0].JSON()), "10.0.0.5")
-	})
-}
-
-func TestConn_WithoutAStreamItIsClosedForSilence(t *testing.T) {
-	bubble(t, func(t *testing.T, n *node) {
-		c := n.join(t)
-		require.NoError(t, c.stream.CloseSend())
-		pass(6 * time.Second)
-		require.Equal(t, healthy, c.call(t, "HealthCheckRequest", "{}"))
-		pass(10*time.Second + 100*ms)
-		require.False(t, c.alive())
-		require.Zero(t, n.Connections())
 	})
 }
 

@@ -14,10 +14,10 @@
 // process may be paused. The server always closes the transport, because some clients take an
 // error answer for a sign of health.
 //
-// To move a client to another node, the server sends a ConnectResetRequest. The client
-// connects there, closes this connection, then registers again. This takes the Java client
-// up to 3 s. The Go client moves only if the request names a server. The Python and Rust
-// clients ignore the request, so their transport is closed later.
+// A client moves to another node in the way that package agent gives for its SDK. Some get a ConnectResetRequest:
+// they connect elsewhere, close this connection, and register again. For the others the server closes the connection
+// (close.go). It also closes one whose stream has ended. Unless a client may be dead, its instances then get the long
+// grace period of a move.
 //
 // If there are too many connections, the server closes the transport of a new one, and the
 // client tries the next server.

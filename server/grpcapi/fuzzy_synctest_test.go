@@ -217,7 +217,7 @@ func TestFuzzy_Refused(t *testing.T) {
 
 func TestReset(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
-		c := n.join(t)
+		c := n.joinWith(t, javaSDK, "naming")
 		id := c.id(t)
 		require.False(t, n.Reset("other", "10.0.0.5", 8848))
 		require.True(t, n.Reset(id, "10.0.0.5", 8848))

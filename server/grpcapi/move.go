@@ -1,10 +1,10 @@
 package grpcapi
 
 import (
-	"slices"
 	"strconv"
 	"time"
 
+	"rollcall/server/internal/agent"
 	"rollcall/server/wire"
 )
 
@@ -28,47 +28,84 @@ func (s *Server) count(is func(*conn) bool) int {
 	return n
 }
 
-// Reset asks the client of a connection to move to the server at ip and main port, or to
-// any other server if ip is empty. It repeats the request if the client was asked before,
-// and returns false if there is no such client. The client's instances stay registered
-// while it moves, see Registry.ConnectionLost.
+// Reset sends the client of a connection to another server, in the way that its SDK needs. An SDK that can use a target
+// gets the server at ip and main port, unless ip is empty. Reset repeats the request if the client was asked before,
+// and returns false if there is no such client. The client's instances stay registered while it moves, see
+// Registry.ConnectionLost.
 func (s *Server) Reset(id, ip string, port int) bool {
 	for _, c := range s.all() {
 		if c.id == id {
-			return c.reset(ip, port, true)
+			return c.sendAway(ip, port)
 		}
 	}
 	return false
 }
 
-// Move asks up to n clients to move, each to the server that the next call of to returns.
+// Move is [Server.Reset] for up to n clients, each with the server that the next call of to returns.
 // It skips clients that were asked before, does not block, and returns the number of
 // clients that it asked.
-func (s *Server) Move(n int, to func() (ip string, port int)) int { return move(s.all(), n, to) }
-
-// MoveTested is [Server.Move] for tested SDKs only. Use it for a move that no operator has asked for: Nacos
-// makes none, so other clients may fail on the request.
-func (s *Server) MoveTested(n int, to func() (ip string, port int)) int {
-	return move(slices.DeleteFunc(s.all(), func(c *conn) bool { return !c.tested.Load() }), n, to)
+func (s *Server) Move(n int, to func() (ip string, port int)) int {
+	return s.move(n, to, func(*conn) bool { return true })
 }
 
-func move(conns []*conn, n int, to func() (ip string, port int)) int {
+// MoveRecovered is [Server.Move] for clients that have had the time to register, subscribe and listen on their
+// connection. Use it for repeated moves, because a client may come straight back.
+func (s *Server) MoveRecovered(n int, to func() (ip string, port int)) int {
+	return s.move(n, to, (*conn).recoveredLocked)
+}
+
+// MoveTested is [Server.Move] for the clients to which a move is known to be harmless. Use it for a move that no
+// operator has asked for.
+func (s *Server) MoveTested(n int, to func() (ip string, port int)) int {
+	return s.move(n, to, (*conn).mayRebalanceLocked)
+}
+
+func (s *Server) move(n int, to func() (ip string, port int), eligibleLocked func(*conn) bool) int {
 	asked := 0
-	for _, c := range conns {
+	for _, c := range s.all() {
 		if asked >= n {
 			break
 		}
 		c.mu.Lock()
-		unasked := c.presentLocked() && c.resetAt.IsZero()
+		eligible := c.presentLocked() && c.resetAt.IsZero() && eligibleLocked(c)
 		c.mu.Unlock()
-		if !unasked {
-			continue
-		}
-		if ip, port := to(); c.reset(ip, port, false) {
+		if eligible && c.sendAway(to()) {
 			asked++
 		}
 	}
 	return asked
+}
+
+func (c *conn) sdkLocked() agent.SDK { return agent.Of(c.client.Agent) }
+
+func (c *conn) recoveredLocked() bool {
+	if c.naming {
+		return c.age() >= c.sdkLocked().SubscribesWithin
+	}
+	return c.age() >= c.sdkLocked().ListensWithin
+}
+
+// mayRebalanceLocked requires that the client has changed nothing lately. The Java SDK can mark a request on its old
+// connection as done after the switch, and would then not repeat it.
+func (c *conn) mayRebalanceLocked() bool {
+	sdk, quiet := c.sdkLocked(), time.Since(c.server.started)-time.Duration(c.changed.Load())
+	return sdk.Rebalanced && quiet >= sdk.SubscribesWithin
+}
+
+// noteRequest records the time of a request that the client would have to repeat on another connection.
+func (c *conn) noteRequest(typ string) {
+	subscribes := typ == wire.TypeSubscribeService || typ == wire.TypeConfigListen
+	if subscribes || typ == wire.TypeFuzzyWatch || changesInstances(typ) {
+		c.changed.Store(c.active.Load())
+	}
+	if !subscribes {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.restoredAt.IsZero() {
+		c.restoredAt = time.Now()
+	}
 }
 
 // resetAfterRestore asks the client to reconnect once the node has its data again. Some SDKs repeat a refused
@@ -79,7 +116,7 @@ func (c *conn) resetAfterRestore() {
 	case c.server.guard.AwaitsRestore():
 		time.AfterFunc(time.Second, c.resetAfterRestore)
 	default:
-		c.reset("", 0, true)
+		c.askToReconnect(true)
 	}
 }
 
@@ -98,11 +135,10 @@ func (s *Server) Expel(ago time.Duration) int {
 func (c *conn) expel(ago time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.resetAt.IsZero() || time.Since(c.resetAt) < ago || c.closed || c.reason != "" {
+	if c.resetAt.IsZero() || time.Since(c.resetAt) < ago || !c.presentLocked() || c.dismissed != nil {
 		return false
 	}
-	c.movesLocked() // the client moves when the connection closes
-	c.closeLocked("the client was asked to move to another node and is still connected")
+	c.dismissLocked()
 	return true
 }
 
@@ -143,22 +179,37 @@ func (c *conn) movingLocked() bool {
 	return !c.resetAt.IsZero() && time.Since(c.resetAt) < c.server.cfg.MoveTime
 }
 
-// reset asks the client to move. It returns false if the client is disconnected, or was
-// asked recently and again is false.
-func (c *conn) reset(ip string, port int, again bool) bool {
+// sendAway makes the client leave this node. It returns false if the client is disconnected.
+func (c *conn) sendAway(ip string, port int) bool {
 	if needsName := c.server.cfg.NeedsName; c.encrypted && needsName != nil && needsName(ip, port) {
-		ip = "" // the client chooses among the names that it was given
-	}
-	text := ""
-	if ip != "" {
-		text = strconv.Itoa(port)
+		ip = ""
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.presentLocked() || c.movingLocked() && !again {
+	if !c.presentLocked() {
 		return false
 	}
-	c.movesLocked()
-	c.sendLocked(wire.ConnectReset(c.server.cfg.IP, c.server.seq.Add(1), c.id, ip, text))
+	switch how := c.sdkLocked().Move; {
+	case how == agent.ByClosing:
+		c.dismissLocked()
+	case how == agent.ByTargetedRequest && ip != "":
+		c.requestResetLocked(ip, strconv.Itoa(port))
+	default:
+		c.requestResetLocked("", "")
+	}
 	return true
+}
+
+// askToReconnect asks the client for a new connection to any node, unless it was asked recently and again is false.
+func (c *conn) askToReconnect(again bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.presentLocked() && (again || !c.movingLocked()) {
+		c.requestResetLocked("", "")
+	}
+}
+
+func (c *conn) requestResetLocked(ip, port string) {
+	c.movesLocked()
+	c.sendLocked(wire.ConnectReset(c.server.cfg.IP, c.server.seq.Add(1), c.id, ip, port))
 }

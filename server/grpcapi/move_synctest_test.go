@@ -1,11 +1,33 @@
 package grpcapi
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/server/wire"
 )
+
+const (
+	javaSDK   = "Nacos-Java-Client:v2.5.1"
+	goSDK     = "Nacos-Go-Client:v2.2.7"
+	pythonSDK = "Nacos-Python-Client:v3.2.0"
+	rustSDK   = "Nacos-Rust-Client:0.8.3"
+	csharpSDK = "Nacos-CSharp-Client:v1.3.10"
+)
+
+func (n *node) joinWith(t *testing.T, sdk, module string) *client {
+	t.Helper()
+	c := n.dial(t)
+	c.open(t)
+	c.say(t, wire.TypeConnectionSetup, fmt.Sprintf(`{"clientVersion":%q,"labels":{"module":%q}}`, sdk, module))
+	pass(0)
+	return c
+}
+
+func neverIdle(c *Config) { c.Idle = time.Hour }
 
 func moveTime(c *Config) { c.MoveTime = 10 * time.Second }
 
@@ -13,7 +35,7 @@ func to(ip string) func() (string, int) { return func() (string, int) { return i
 
 func TestMove_ClientIsAskedOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
-		c := n.join(t)
+		c := n.joinWith(t, javaSDK, "naming")
 		id := c.id(t)
 		c.call(t, "InstanceRequest", named("a")+registerA)
 		require.Equal(t, 1, n.Present())
@@ -51,7 +73,7 @@ func TestMove_ClientIsAskedOnce(t *testing.T) {
 
 func TestMove_CloseLongAfterTheRequestIsNoMove(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
-		c := n.join(t)
+		c := n.joinWith(t, javaSDK, "naming")
 		c.call(t, "InstanceRequest", named("a")+registerA)
 		require.Equal(t, 1, n.Move(1, to("10.0.0.2")))
 		for range 3 { // it stays
@@ -68,7 +90,7 @@ func TestMove_CloseLongAfterTheRequestIsNoMove(t *testing.T) {
 func TestMove_SomeOfMany(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		for range 5 {
-			n.join(t)
+			n.joinWith(t, javaSDK, "naming")
 		}
 		n.dial(t).call(t, "ServerCheckRequest", "{}") // not set up
 		server := n.dial(t)
@@ -84,7 +106,7 @@ func TestMove_SomeOfMany(t *testing.T) {
 
 func TestExpel_ClosesClientsThatIgnoreTheRequest(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
-		c := n.join(t)
+		c := n.joinWith(t, javaSDK, "naming")
 		c.call(t, "InstanceRequest", named("a")+registerA)
 		require.Zero(t, n.Expel(0), "it was not asked")
 		n.Move(1, to("10.0.0.2"))
@@ -99,5 +121,155 @@ func TestExpel_ClosesClientsThatIgnoreTheRequest(t *testing.T) {
 		require.NotEmpty(t, n.hosts(service("a")), "it may need some time")
 		pass(time.Second)
 		require.Empty(t, n.hosts(service("a")))
+	}, moveTime)
+}
+
+func TestMove_SendsEachSDKAwayInItsOwnWay(t *testing.T) {
+	for sdk, want := range map[string]string{
+		javaSDK: "target", "Rollcall-Go-Client:v1.0.0": "target", "Nacos-Java-Client:v3.9.0": "request",
+		csharpSDK: "request", goSDK: "closed", pythonSDK: "closed", rustSDK: "closed",
+	} {
+		for _, byID := range []bool{false, true} {
+			bubble(t, func(t *testing.T, n *node) {
+				c := n.joinWith(t, sdk, "naming")
+				c.call(t, "InstanceRequest", named("a")+registerA)
+				if byID {
+					require.True(t, n.Reset(c.id(t), "10.0.0.2", 8848))
+				} else {
+					require.Equal(t, 1, n.Move(1, to("10.0.0.2")))
+				}
+				pass(2 * time.Second)
+				require.NotEmpty(t, n.hosts(service("a")), sdk)
+				got := c.messages()
+				switch want {
+				case "target":
+					require.Contains(t, string(got[0].JSON()), "10.0.0.2", sdk)
+				case "request":
+					require.NotContains(t, string(got[0].JSON()), "10.0.0.2", sdk)
+				default:
+					require.Empty(t, got, sdk)
+				}
+				require.Equal(t, want == "closed", !c.alive(), sdk)
+			}, moveTime)
+		}
+	}
+}
+
+func TestMoveTested_MovesOnlyQuietClientsThatLoseNothing(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		for _, sdk := range []string{goSDK, pythonSDK, rustSDK, csharpSDK, "Nacos-Java-Client:v3.9.0"} {
+			n.joinWith(t, sdk, "naming")
+		}
+		c := n.joinWith(t, javaSDK, "naming")
+		require.Zero(t, n.MoveTested(9, to("10.0.0.2")), "it has just connected")
+		for typ, body := range map[string]string{
+			wire.TypeInstance:         named("a") + registerA,
+			wire.TypeSubscribeService: named("a") + `,"subscribe":true}`,
+			wire.TypeConfigListen:     listenTo("a"),
+		} {
+			pass(time.Minute)
+			c.call(t, typ, body)
+			pass(4 * time.Second)
+			require.Zero(t, n.MoveTested(9, to("10.0.0.2")), typ)
+		}
+		pass(time.Second)
+		require.Equal(t, 1, n.MoveTested(9, to("10.0.0.2")))
+	}, moveTime, neverIdle)
+}
+
+func TestMove_GoSDKIsClosedWhenItWouldListenToAllConfigurationsAgain(t *testing.T) {
+	for name, leave := range map[string]func(*node){
+		"move":                          func(n *node) { n.Move(1, to("10.0.0.2")) },
+		"shutdown without another node": func(n *node) { go func() { _ = n.Close() }() },
+	} {
+		bubble(t, func(t *testing.T, n *node) {
+			c := n.joinWith(t, goSDK, "config")
+			c.call(t, wire.TypeConfigListen, listenTo("a", "b"))
+			leave(n)
+			pass(0)
+			notices := c.messages()
+			require.Len(t, notices, 2, name)
+			for _, p := range notices {
+				require.Equal(t, wire.TypeConfigNotify, p.Type)
+				c.say(t, "NotifySubscriberResponse", string(p.JSON()))
+			}
+			pass(0)
+
+			// The SDK would repeat this request at the next node after an ErrorResponse, and then forget b.
+			refusal := c.call(t, wire.TypeConfigListen, listenTo("a"))
+			require.Regexp(t, `^ConfigChangeBatchListenResponse .*"success":false`, refusal)
+			pass(0)
+			require.NoError(t, c.ended())
+			require.Contains(t, string(c.messages()[0].JSON()), `"b"`)
+
+			all := &wire.Payload{Type: wire.TypeConfigListen, Body: [][]byte{[]byte(listenTo("a", "b"))}}
+			_ = c.Invoke(t.Context(), "/Request/request", all, new(wire.Payload)) // the connection may close first
+			pass(0)
+			require.Error(t, c.ended())
+		}, moveTime)
+	}
+}
+
+func TestMove_GoSDKThatDoesNotListenIsClosedAnyway(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		c := n.joinWith(t, goSDK, "config")
+		c.call(t, wire.TypeConfigListen, listenTo("a"))
+		n.Move(1, to("10.0.0.2"))
+		pass(time.Second)
+		require.Error(t, c.ended())
+	}, moveTime)
+}
+
+func TestStream_EndClosesTheTransport(t *testing.T) {
+	for _, living := range []bool{true, false} { // a proxy keeps the transport of a killed application open
+		bubble(t, func(t *testing.T, n *node) {
+			c := n.joinWith(t, pythonSDK, "naming")
+			c.call(t, "InstanceRequest", named("a")+registerA)
+			require.NoError(t, c.stream.CloseSend())
+			pass(500 * ms)
+			if living {
+				c.call(t, "HealthCheckRequest", "{}")
+			}
+			pass(2 * time.Second)
+			require.Zero(t, n.Connections())
+			require.Equal(t, living, len(n.hosts(service("a"))) == 1)
+			pass(moveGrace)
+			require.Empty(t, n.hosts(service("a")))
+		}, moveTime)
+	}
+}
+
+func TestMoveRecovered_WaitsUntilTheSDKHasRestoredItsState(t *testing.T) {
+	for _, c := range []struct {
+		sdk, module string
+		age         time.Duration
+	}{
+		{javaSDK, "naming", 5 * time.Second},
+		{pythonSDK, "naming", 45 * time.Second},
+		{pythonSDK, "config", 15 * time.Second},
+		{rustSDK, "config", 70 * time.Second},
+	} {
+		bubble(t, func(t *testing.T, n *node) {
+			n.joinWith(t, c.sdk, c.module)
+			pass(c.age - ms)
+			require.Zero(t, n.MoveRecovered(1, to("10.0.0.2")), c)
+			pass(ms)
+			require.Equal(t, 1, n.MoveRecovered(1, to("10.0.0.2")), c)
+		}, moveTime, neverIdle)
+	}
+}
+
+func TestReconnecting_CountsAClosedClientUntilItCanBeBack(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		n.joinWith(t, pythonSDK, "naming")
+		n.joinWith(t, goSDK, "naming")
+		n.Move(2, to("10.0.0.2"))
+		last := time.Now().Add(15 * time.Second)
+		for _, want := range []int{2, 1, 0} {
+			clients, by := n.Reconnecting()
+			require.Equal(t, want, clients)
+			require.Equal(t, last, by)
+			pass(10 * time.Second)
+		}
 	}, moveTime)
 }

@@ -66,7 +66,7 @@ func (c *conn) askForToken() {
 	if agent.Of(c.agent()).NeedsOtherServer {
 		c.expel(reviewInterval) // if the last review has asked it in vain
 	}
-	c.reset("", 0, false)
+	c.askToReconnect(false)
 }
 
 // review raises the conditions of a connection. It reads the subscriptions only after a change of permissions.

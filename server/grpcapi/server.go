@@ -71,6 +71,8 @@ type Config struct {
 	Links     *links.Board   // nil: links do not learn of each other
 
 	// NeedsName reports whether the certificate of the node with an address and main port lacks that address. Optional.
+	//
+	// Deprecated: It is not needed. An SDK that gets a target uses only the addresses of its own list.
 	NeedsName func(ip string, port int) bool
 	// Published returns the ephemeral instances of a connection; nil: those of revoked publishers are not reported.
 	Published func(svc naming.ServiceKey, connection string) []*naming.Instance
@@ -124,6 +126,7 @@ type Server struct {
 	admits   map[string]int // admitted connections by the client's address
 	admitted int
 	closed   closedApplications
+	returns  []time.Time // by which evicted clients have a new connection, sorted
 	closing  bool
 }
 
@@ -196,6 +199,7 @@ func (s *Server) Close() error {
 		s.mu.Lock()
 		s.closing = true
 		s.mu.Unlock()
+		s.dismissListeners()
 		s.cancel()
 		s.grpc.Stop()
 		_ = s.listener.Close()
@@ -227,6 +231,7 @@ func (s *Server) accept(raw net.Conn, from string, via access.Via) (*conn, error
 	}
 	c.stall.stalled = c.closeStalled
 	c.touch()
+	c.changed.Store(c.active.Load())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing {

@@ -146,6 +146,7 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 	}
 	q := &call{conn: c, requestType: typ, payload: p, outcome: errNotStored}
 	answer := s.answer(ctx, q)
+	c.noteRequest(p.Type)
 	if changesInstances(p.Type) && (!q.accepted || c.hadRefusal.Load()) {
 		q.reportRegistration(answer)
 	}

@@ -79,20 +79,6 @@ func TestUnknownClient_KeepsAnExplicitIdleTime(t *testing.T) {
 	}
 }
 
-func TestUnknownClient_IsMovedButNotRebalanced(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n := start(t)
-		unknown, _ := n.connectAs(t, unknownAgent), n.connectAs(t, testedAgent)
-		to := func() (string, int) { return "10.0.0.2", 8848 }
-		require.Equal(t, 1, n.MoveTested(2, to))
-		synctest.Wait()
-		require.Empty(t, unknown.messages())
-		require.Equal(t, 1, n.Move(2, to))
-		synctest.Wait()
-		require.Len(t, unknown.messages(), 1)
-	})
-}
-
 // Subscribers of one service share the encoding of a push.
 func TestUnknownClient_GetsItsOwnFormBesideATestedOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -49,19 +49,24 @@ type Clients interface {
 	Expel(ago time.Duration) int
 }
 
-// testedClients are Clients of which only some may be rebalanced automatically. Clients is a released interface,
-// so it cannot get the method.
-type testedClients interface {
+// sdkClients are Clients that know what each SDK tolerates. Clients is a released interface, so it cannot get
+// these methods.
+type sdkClients interface {
 	MoveTested(n int, to func() (ip string, port int)) int
+	MoveRecovered(n int, to func() (ip string, port int)) int
+	Reconnecting() (clients int, by time.Time)
 }
+
+// mover is [Clients.Move], or one of its variants in [sdkClients].
+type mover func(n int, to func() (ip string, port int)) int
 
 // targets returns the nodes that clients may move to.
 type targets interface{ Targets() []Target }
 
 // Target is a node that clients may move to.
 type Target struct {
-	IP      string
-	Port    int // of HTTP, by which clients know the node
+	IP      string // empty if another node has the same, because SDKs find a target by its IP address alone
+	Port    int    // of HTTP, by which clients know the node
 	Clients int
 }
 
@@ -106,9 +111,9 @@ func (b *Balancer) Close() error {
 }
 
 func (b *Balancer) run() {
-	move := b.clients.Move
-	if c, ok := b.clients.(testedClients); ok {
-		move = c.MoveTested
+	rebalance, drain := b.clients.Move, b.clients.Move
+	if c, ok := b.clients.(sdkClients); ok {
+		rebalance, drain = c.MoveTested, c.MoveRecovered
 	}
 	timer := time.NewTimer(balanceInterval)
 	defer timer.Stop()
@@ -119,13 +124,13 @@ func (b *Balancer) run() {
 		case <-timer.C:
 		}
 		if b.state.Draining() {
-			b.drain(max(b.rate, minDrainRate) / int(time.Second/drainInterval))
+			b.drain(drain, max(b.rate, minDrainRate)/int(time.Second/drainInterval))
 			timer.Reset(drainInterval)
 			continue
 		}
 		if b.rate > 0 {
 			targets := b.cluster.Targets()
-			b.last.asked += move(b.surplus(targets, time.Now()), toFewest(targets))
+			b.last.asked += rebalance(b.surplus(targets, time.Now()), toFewest(targets))
 		}
 		timer.Reset(balanceInterval)
 	}
@@ -200,12 +205,12 @@ func (n *Operator) Rebalance(ctx context.Context, factor float64) error {
 
 // drain asks up to n clients to move and disconnects those that were asked and are still
 // connected. It reports whether no client is left or no node could take them.
-func (b *Balancer) drain(n int) (done bool) {
+func (b *Balancer) drain(move mover, n int) (done bool) {
 	targets := b.cluster.Targets()
 	if len(targets) == 0 {
 		return true
 	}
-	b.clients.Move(n, toFewest(targets))
+	move(n, toFewest(targets))
 	b.clients.Expel(reconnectTime)
 	return b.clients.Present() == 0
 }
@@ -216,7 +221,7 @@ func (b *Balancer) moveAll(ctx context.Context, within time.Duration) {
 	batch := max(minDrainRate/10, b.clients.Present()/max(1, int(within/drainInterval)))
 	ticker := time.NewTicker(drainInterval)
 	defer ticker.Stop()
-	for !b.drain(batch) {
+	for !b.drain(b.clients.Move, batch) {
 		select {
 		case <-ctx.Done():
 			return
@@ -226,6 +231,8 @@ func (b *Balancer) moveAll(ctx context.Context, within time.Duration) {
 }
 
 // NeedsName reports whether the certificate of the peer with an IP address and main port lacks that address.
+//
+// Deprecated: Read CertificateName in the state of the peer.
 func (c *Cluster) NeedsName(ip string, port int) bool {
 	return slices.ContainsFunc(c.list(c.states.Last), func(n api.NodeState) bool {
 		return n.Address == hostPort(ip, port) && n.CertificateName != ""

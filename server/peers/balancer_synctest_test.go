@@ -103,7 +103,7 @@ func TestBalancer_MovesUnknownClientsOnlyInADrain(t *testing.T) {
 		time.Sleep(time.Minute)
 		require.NoError(t, b.Close())
 		require.Empty(t, c.moved)
-		require.True(t, b.drain(300))
+		require.True(t, b.drain(b.clients.Move, 300))
 	})
 }
 

@@ -103,6 +103,10 @@ func (n *Operator) nodesWith(own *peerpb.StateReply, stateOf func(node string) *
 	self.Address, self.GRPCAddress, self.RaftAddress = n.Address, n.GRPCAddress, s.Addr
 	self.Self, self.Alive, self.Draining = true, true, n.DrainState.Draining()
 	self.Moving = max(0, n.Clients.Present()-self.Connections)
+	if clients, ok := n.Clients.(sdkClients); ok && self.Draining {
+		mayReturn, _ := clients.Reconnecting()
+		self.Moving += mayReturn
+	}
 	out := []api.NodeState{self}
 	if n.Cluster != nil {
 		out = append(out, n.Cluster.list(stateOf)...)
@@ -215,10 +219,17 @@ func addReplicas(nodes []api.NodeState, states []*peerpb.StateReply) {
 
 // Targets returns the nodes that clients may move to.
 func (c *Cluster) Targets() []Target {
+	nodesAt := make(map[string]int)
+	for _, m := range c.members.Alive() {
+		nodesAt[m.IP]++
+	}
 	var out []Target
 	for _, m := range c.members.Alive() {
 		if m.Name == c.members.Self().Name || m.Draining || m.Leaving {
 			continue
+		}
+		if nodesAt[m.IP] > 1 {
+			m.IP = ""
 		}
 		if state := c.states.Fresh(m.Name); state.GetReady() {
 			out = append(out, Target{m.IP, m.HTTPPort, int(state.GetConnections())})

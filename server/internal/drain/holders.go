@@ -76,7 +76,7 @@ func clientIdentity(s api.Subscriber) confirm.Identity {
 
 // localHolders waits until this node does not list the instances and none of its subscribers has them.
 func (wr *Waiter) localHolders(ctx context.Context, q holdersRequest) (holdersAnswer, error) {
-	a := holdersAnswer{Status: wr.transit.SubscriberStatus(), Connected: make(map[confirm.Identity]int)}
+	a := holdersAnswer{Status: wr.transit.Status(confirm.Subscribers), Connected: make(map[confirm.Identity]int)}
 	services := byService(q.Targets)
 	progress := make(map[naming.ServiceKey]func() []push.Progress)
 	for svc, ts := range services {

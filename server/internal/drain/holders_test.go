@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -26,7 +27,7 @@ type replica struct {
 	appliesAt time.Time
 	movedAt   time.Time
 	resumedAt time.Time
-	slowAt    time.Time
+	conns     []confirm.Connection
 	listed    atomic.Bool
 	down      atomic.Bool
 }
@@ -38,7 +39,7 @@ func newReplica(t *testing.T, name string, peers fanout.Peers) *replica {
 	r := &replica{nodes: fanout.New(name, peers)}
 	node := confirm.Undisturbed(name)
 	node.Moved, node.Resumed = func() time.Time { return r.movedAt }, func() time.Time { return r.resumedAt }
-	node.SlowConnected = func() time.Time { return r.slowAt }
+	node.Connections = func(yield func(confirm.Connection) bool) { slices.Values(r.conns)(yield) }
 	r.Waiter = NewWaiter(r.nodes, engine, r, r, confirm.NewTransit(node))
 	require.NoError(t, engine.Start(r))
 	t.Cleanup(func() { require.NoError(t, engine.Close()) })

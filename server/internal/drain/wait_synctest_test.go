@@ -70,7 +70,7 @@ func (d *duo) confirm(s *push.Subscriber) {
 
 func (d *duo) restart() {
 	d.n2 = newReplica(d.t, "n2", nil)
-	d.n2.transit.Restarted("n2")
+	d.n2.transit.Restarted("n2", true)
 }
 
 // await continues the wait as another request would.
@@ -184,7 +184,7 @@ func TestAwait_GivesTheClientsOfANodeTheTimeToReconnect(t *testing.T) {
 		want time.Duration
 	}{
 		"restarted":             {(*duo).restart, 15 * time.Second},
-		"stopped":               {func(d *duo) { d.n1.transit.Stopped("n2"); d.removed = true }, 15 * time.Second},
+		"stopped":               {func(d *duo) { d.n1.transit.Stopped("n2", true); d.removed = true }, 15 * time.Second},
 		"been paused":           {func(d *duo) { d.n2.resumedAt = time.Now() }, 5 * time.Second},
 		"asked clients to move": {func(d *duo) { d.n2.movedAt = time.Now() }, 5 * time.Second},
 	} {
@@ -206,13 +206,13 @@ func TestAwait_GivesTheClientsOfANodeTheTimeToReconnect(t *testing.T) {
 
 func TestAwait_WaitsForASlowSDKThatHasReconnected(t *testing.T) {
 	withDuo(t, func(t *testing.T, d *duo) {
-		d.n1.slowAt = time.Now()
+		d.n1.conns = []confirm.Connection{{Agent: "Nacos-Python-Client:v3.2.0", Since: time.Now()}}
 		require.True(t, d.await(0).Complete, "no node has lost clients")
-		d.n1.transit.Stopped("n2")
+		d.n1.transit.Stopped("n2", true)
 		require.False(t, d.await(10*time.Second).Complete)
-		d.n1.slowAt = time.Now()
+		d.n1.conns[0].Since = time.Now()
 		require.True(t, d.await(time.Minute).Complete)
-		require.InDelta(t, 32*time.Second, time.Since(d.n1.slowAt), float64(time.Second/4))
+		require.InDelta(t, 45*time.Second, time.Since(d.n1.conns[0].Since), float64(time.Second/4))
 	})
 }
 

@@ -6,6 +6,7 @@
 //   - Every node has answered. A node that was removed automatically still has to ([Nodes]).
 //   - No client is between two nodes: those of a node that has stopped, restarted, paused or asked them to
 //     move have had the time to reconnect ([Transit]).
+//   - Each connection from that time has subscribed or listened, or is older than its SDK needs for that ([Newcomer]).
 //   - No node reports a client that has not confirmed.
 //   - Every such client that an earlier round has seen has confirmed or is back ([Roster]).
 //

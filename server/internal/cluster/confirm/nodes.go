@@ -17,6 +17,9 @@ type Nodes struct {
 	// Answered is set if all nodes have answered the last round. The wait then knows the clients that move
 	// later, so a long rebalancing does not prolong it.
 	Answered bool
+	// MovedBy is the latest time in Returns, and AbruptBy that of an abrupt event. A connection that is much newer
+	// belongs to an application that has just started, and that has no earlier state.
+	MovedBy, AbruptBy time.Time `json:",omitzero"`
 }
 
 // unknownRun differs from every run. A legacy node cannot tell whether it has restarted while it was silent.
@@ -58,20 +61,51 @@ func (n *Nodes) Observe(answers map[string]Status, failures []fanout.Failure) Ro
 	now := time.Now()
 	for _, s := range answers {
 		for _, c := range s.Reconnecting {
-			if by := now.Add(c.Left); (!c.Brief || !n.Answered) && by.After(n.Returns[c.Node].By) {
-				n.Returns[c.Node] = Return{c.Event, by}
+			if !c.Brief || !n.Answered {
+				n.expect(c, now.Add(c.Left))
 			}
 		}
 	}
 	n.Answered = len(failures) == 0
-	for node, back := range n.Returns {
-		if left := back.By.Sub(now); left > 0 && !r.silent[node] {
-			text := fmt.Sprintf("node %s has %s, and its clients may need another %s to reconnect", node, back.Event, (left + time.Second - 1).Truncate(time.Second))
+	for node, text := range n.unrecovered(answers, now) {
+		if !r.silent[node] {
 			r.Unknown = append(r.Unknown, api.UnknownNode{Node: node, Reason: api.UnknownReconnecting, Text: text})
 		}
 	}
 	slices.SortFunc(r.Unknown, func(a, b api.UnknownNode) int { return strings.Compare(a.Node, b.Node) })
 	return r
+}
+
+// expect records the time by which the clients of an event have a new connection.
+func (n *Nodes) expect(c Reconnecting, by time.Time) {
+	if by.After(n.Returns[c.Node].By) {
+		n.Returns[c.Node] = Return{c.Event, by}
+	}
+	if by.After(n.MovedBy) {
+		n.MovedBy = by
+	}
+	if c.Abrupt && by.After(n.AbruptBy) {
+		n.AbruptBy = by
+	}
+}
+
+// unrecovered describes, by node, the clients that no node may know as subscribers or listeners yet.
+func (n *Nodes) unrecovered(answers map[string]Status, now time.Time) map[string]string {
+	roundUp := func(d time.Duration) time.Duration { return (d + time.Second - 1).Truncate(time.Second) }
+	texts := make(map[string]string)
+	for node, s := range answers {
+		if client, left := n.slowest(s.Newcomers, now); left > 0 {
+			texts[node] = fmt.Sprintf("the client %s is new at node %s, and may need another %s to subscribe or listen again",
+				client, node, roundUp(left))
+		}
+	}
+	for node, back := range n.Returns {
+		if left := back.By.Sub(now); left > 0 {
+			texts[node] = fmt.Sprintf("node %s has %s, and its clients may need another %s to reconnect",
+				node, back.Event, roundUp(left))
+		}
+	}
+	return texts
 }
 
 // Interrupted describes the node whose shutdown ends a wait.

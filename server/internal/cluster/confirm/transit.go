@@ -1,10 +1,13 @@
 package confirm
 
 import (
+	"iter"
 	"maps"
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"rollcall/server/internal/agent"
 )
 
 const (
@@ -13,8 +16,6 @@ const (
 	reconnectTime = 5 * time.Second
 	// queryInterval is the default time between two queries of a UDP subscriber, which notices no lost node.
 	queryInterval = 10 * time.Second
-	// slowRedo is how long a slow SDK can be connected before it subscribes again.
-	slowRedo = 32 * time.Second
 )
 
 // Node tells a [Transit] about its node.
@@ -23,7 +24,8 @@ type Node struct {
 	QueryInterval func() time.Duration // between two queries of a UDP subscriber
 	Moved         func() time.Time     // when it last asked a client to move
 	Resumed       func() time.Time     // when it last continued after a pause
-	SlowConnected func() time.Time     // when the newest of its clients with a slow SDK connected
+	Reconnected   func() time.Time     // by when the clients whose connections it has closed have new ones
+	Connections   iter.Seq[Connection]
 }
 
 // Transit knows when clients may be between two nodes, so that no node reports them. Safe for concurrent use.
@@ -32,35 +34,37 @@ type Transit struct {
 	run  uint64
 
 	mu     sync.Mutex
-	losses map[string]loss // by node
+	losses map[loss]time.Time
 }
 
+// loss is an event by which a node has lost all its clients.
 type loss struct {
-	at    time.Time
-	event string
+	node, event string
+	abrupt      bool
 }
 
 // NewTransit returns the Transit of a node.
 func NewTransit(node Node) *Transit {
-	return &Transit{node: node, run: rand.Uint64() | 1, losses: make(map[string]loss)}
+	return &Transit{node: node, run: rand.Uint64() | 1, losses: make(map[loss]time.Time)}
 }
 
-// Restarted records that a node has restarted, and has forgotten its clients.
-func (t *Transit) Restarted(node string) { t.record(node, "restarted") }
+// Restarted records that a node has restarted, and has forgotten its clients. See [Reconnecting] for abrupt.
+func (t *Transit) Restarted(node string, abrupt bool) { t.record(loss{node, "restarted", abrupt}) }
 
 // Stopped records that another node has shut down or stopped answering.
-func (t *Transit) Stopped(node string) { t.record(node, "stopped") }
+func (t *Transit) Stopped(node string, abrupt bool) { t.record(loss{node, "stopped", abrupt}) }
 
-func (t *Transit) record(node, event string) {
+func (t *Transit) record(l loss) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.losses[node] = loss{time.Now(), event}
+	t.losses[l] = time.Now()
 }
 
 // Status is the part of a node's answer that is the same for all waits.
 type Status struct {
 	Run          uint64         `json:",omitempty"` // differs after a restart
 	Reconnecting []Reconnecting `json:",omitempty"`
+	Newcomers    []Newcomer     `json:",omitempty"` // empty before release 0.6.0
 }
 
 // Legacy reports whether the answer is from release 8d5923b, which sends no status.
@@ -70,37 +74,34 @@ func (s Status) Legacy() bool { return s.Run == 0 }
 type Reconnecting struct {
 	Node  string
 	Event string        // what the node has done, in the past tense
-	Left  time.Duration // until they can be back
+	Left  time.Duration // until they have a new connection; negative after that time
 	// Brief is set for an event that can repeat for a long time. It delays only a wait that may not know those clients.
 	Brief bool
+	// Abrupt is set if the node has not prepared its clients; see [agent.SDK.ForgetsListeners].
+	Abrupt bool `json:",omitempty"`
 }
 
-// ListenerStatus returns the status of this node for a wait for listeners. Call it before reading them.
-func (t *Transit) ListenerStatus() Status { return t.status(func() time.Time { return time.Time{} }) }
-
-// SubscriberStatus is ListenerStatus for subscribers, which some SDKs restore long after they have reconnected.
-func (t *Transit) SubscriberStatus() Status { return t.status(t.node.SlowConnected) }
-
-func (t *Transit) status(slowConnected func() time.Time) Status {
-	s := Status{Run: t.run}
-	for _, l := range []loss{{t.node.Moved(), "asked clients to move"}, {t.node.Resumed(), "been paused"}} {
-		if left := reconnectTime - time.Since(l.at); left > 0 {
-			s.Reconnecting = append(s.Reconnecting, Reconnecting{t.node.Name, l.event, left, true})
+// Status returns the status of this node for a wait. Call it before reading the subscribers or listeners.
+func (t *Transit) Status(of Audience) Status {
+	s, self := Status{Run: t.run, Newcomers: newcomers(t.node.Connections, of)}, t.node.Name
+	// An event is reported for as long as one of its clients can be a newcomer.
+	expired := func(by time.Time) bool { return time.Since(by) > lateness+agent.FullSyncInterval }
+	report := func(r Reconnecting, by time.Time) {
+		if !expired(by) {
+			r.Left = time.Until(by)
+			s.Reconnecting = append(s.Reconnecting, r)
 		}
 	}
+	report(Reconnecting{Node: self, Event: "asked clients to move", Brief: true}, t.node.Moved().Add(reconnectTime))
+	report(Reconnecting{Node: self, Event: "closed connections", Brief: true}, t.node.Reconnected())
+	report(Reconnecting{Node: self, Event: "been paused", Brief: true, Abrupt: true}, t.node.Resumed().Add(reconnectTime))
+
 	returnTime := max(t.node.QueryInterval(), queryInterval) + reconnectTime
 	t.mu.Lock()
-	maps.DeleteFunc(t.losses, func(_ string, l loss) bool { return time.Since(l.at) > returnTime+slowRedo })
-	losses := maps.Clone(t.losses)
-	t.mu.Unlock()
-	if len(losses) == 0 {
-		return s
-	}
-	slow := slowRedo - time.Since(slowConnected())
-	for node, l := range losses {
-		if left := max(returnTime-time.Since(l.at), slow); left > 0 {
-			s.Reconnecting = append(s.Reconnecting, Reconnecting{node, l.event, left, false})
-		}
+	defer t.mu.Unlock()
+	maps.DeleteFunc(t.losses, func(_ loss, at time.Time) bool { return expired(at.Add(returnTime)) })
+	for l, at := range t.losses {
+		report(Reconnecting{Node: l.node, Event: l.event, Abrupt: l.abrupt}, at.Add(returnTime))
 	}
 	return s
 }
@@ -108,5 +109,8 @@ func (t *Transit) status(slowConnected func() time.Time) Status {
 // Undisturbed returns a node that never loses clients by itself, for tests.
 func Undisturbed(name string) Node {
 	never := func() time.Time { return time.Time{} }
-	return Node{Name: name, QueryInterval: func() time.Duration { return queryInterval }, Moved: never, Resumed: never, SlowConnected: never}
+	return Node{
+		Name: name, QueryInterval: func() time.Duration { return queryInterval },
+		Moved: never, Resumed: never, Reconnected: never, Connections: func(func(Connection) bool) {},
+	}
 }

@@ -25,7 +25,7 @@ func TestAwait_AListenerOfANodeThatRestartsStaysPendingUntilItIsBack(t *testing.
 
 		b = startNode(t, "b")
 		a.peer, b.peer = b, a
-		b.transit.Restarted("b")
+		b.transit.Restarted("b", true)
 		publish(t, "one", b)
 		publish(t, "two", b)
 		require.Equal(t, api.UnknownReconnecting, a.find(t, Selection{}).Unknown[0].Reason)

@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/cmd/rollcall/internal/cli"
+	"rollcall/internal/printable"
 )
 
 const whichNode = `
@@ -27,23 +28,42 @@ func newNodeDrain(t *cli.Tool) *cobra.Command {
 	c := nodeAction(t, cli.Spec{
 		Name:  "drain",
 		Short: "Move the clients of a node to other nodes",
-		Long: `Move the clients of a node to other nodes. The node accepts no new clients until it is undrained
-or restarted, but keeps serving the remaining ones. --wait returns when it has no gRPC connection.` + whichNode,
+		Long: `Move the clients of a node to other nodes. Until it is undrained or restarted, the node is not
+ready, but serves each client until its SDK can move safely: up to 70s after it has connected.
+--wait returns when no gRPC client is left or about to come back. It lists those that stay.` + whichNode,
 		Example: "  rollcall node drain n2\n  rollcall node drain --server n2:8848 --wait 2m",
 	}, func(c *cobra.Command, cl *client.Admin) (string, error) {
 		if err := cl.Drain(c.Context(), true); err != nil || *wait == 0 {
 			return "draining", err
 		}
+		lastSeen := "" // a client that keeps coming back is not connected all the time
 		return "drained", t.Await(c, *wait, func(ctx context.Context) (string, error) {
 			n, err := fetchNode(ctx, t, cl, nil)
 			if err != nil || n.Connections+n.Moving == 0 {
 				return "", err
 			}
-			return fmt.Sprintf("%s still has %d gRPC connections", n.Name, n.Connections+n.Moving), nil
+			if names := connectedClients(ctx, cl, n.Name); names != "" {
+				lastSeen = "; last seen: " + names + ". A client stays if it has no other node's address"
+			}
+			return fmt.Sprintf("%s still has %d gRPC connections%s", n.Name, n.Connections+n.Moving, lastSeen), nil
 		})
 	})
-	wait = cli.TerminalWaitFlag(c, time.Minute)
+	wait = cli.TerminalWaitFlag(c, 2*time.Minute)
 	return c
+}
+
+// connectedClients lists the first gRPC clients of a node, or none if the caller may not read them.
+func connectedClients(ctx context.Context, cl *client.Admin, node string) string {
+	const shown = 3
+	page, _ := cl.Clients(ctx, api.ClientsQuery{Node: node})
+	var names []string
+	for _, c := range page.Items {
+		name := printable.Text(strings.TrimPrefix(fmt.Sprintf("%s at %s (%s)", c.App, c.IP, c.Agent), " at "))
+		if c.Transport == api.TransportGRPC && len(names) < shown && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 func newNodeUndrain(t *cli.Tool) *cobra.Command {
