@@ -56,6 +56,10 @@
 //     that start from a cache wait for that push, and get no other before it. A push that closely
 //     follows an older answer ([Subscriber.Answered]) is also repeated, because SDKs may store the two in either order.
 //
+// TestSimulate checks delivery and evidence against models of the SDKs, with lost, late and duplicate messages:
+//
+//	ROLLCALL_SIM_SEEDS=10000 go test ./push -run TestSimulate
+//
 // # Goroutines
 //
 //   - The dispatcher, started by [Engine.Start] and stopped by [Engine.Close], merges
