@@ -109,6 +109,13 @@ var (
 		Text: "a push from {nodes} was more than a second late",
 		Fix:  "search the log for `push is late`; if the client is not slow, raise `push.cpu` or add CPUs",
 	})
+	// The code limit would not do: its alerts cover only quotas, and it hides RegistrationOverLimit.
+	ListTooLarge = define(Kind{
+		Name: "list-too-large", Code: "list-too-large", Log: "a list is near or above the message limit of a subscriber",
+		Text: "its list has {size}, and a subscriber[ ({agent})] accepts {limit} by default; " +
+			"a larger list breaks its connection",
+		Fix: "shorten the metadata, split the service, or raise the limit of the SDK; see docs/reference/limits.md",
+	})
 	ChecksLate = define(Kind{
 		Name: "checks-late", Code: "overloaded", Delay: 10 * time.Minute, // a node also checks for a peer that restarts
 		Log:  "health checks run less often than configured: raise check-rate or add nodes",

@@ -74,6 +74,8 @@ var codes = []Code{
 	{api.ProblemSwitch, warning, "`pushEnabled` or `check` is off, `overriddenServerStatus` is not `UP`, or " +
 		"`limitedUrlMap` blocks paths"},
 	{api.ProblemLimit, warning, "80% of a [limit](limits.md) or of the configuration quota is used"},
+	{"list-too-large", warning, "the list of a service has reached 80% of the [message limit](limits.md#size-of-a-list) " +
+		"of a subscriber"},
 	{api.ProblemHistoryQuota, warning, "previous versions that are always kept exceed `--appconfig-limit`"},
 	{"proposal-incomplete", warning, "an [approval](../use/approval.md) was interrupted, and has published only a part"},
 	{"approvers-missing", warning, "the role that approves the changes of a namespace has neither a user who may write there nor a binding"},

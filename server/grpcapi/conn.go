@@ -345,6 +345,7 @@ func (c *conn) writePushes(ss grpc.ServerStream, subscriber *push.Subscriber) er
 			}
 			continue
 		}
+		c.noteSize(p.Info)
 		message, err := c.pushMessage(ss, p)
 		if err == nil {
 			err = c.write(ss, message)

@@ -115,6 +115,7 @@ type Server struct {
 	refusals   *access.Refusals
 	separation *separation
 	pushes     encodedPushes
+	large      largeLists
 	strangers  atomic.Int64    // bytes of all connections; see stranger
 	ctx        context.Context // ends with Close
 	cancel     context.CancelFunc
@@ -144,6 +145,7 @@ func New(cfg Config, l net.Listener, gate *access.Gate[Backend], clients Clients
 	s.requests, s.refusals = s.requestTypes(), access.NewRefusals(s.log)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.separation = newSeparation(s.log)
+	problem.TableOf(log).Watch(s.reportLargeLists)
 	if reg != nil {
 		reg.MustRegister(s.ejected, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "rollcall_connections", Help: "Open gRPC connections of clients at this node.",

@@ -97,6 +97,7 @@ func (s *Server) subscribeService(ctx context.Context, c *call, body []byte) *wi
 	if !q.Subscribe.Value {
 		return wire.SubscribeAnswer(list)
 	}
+	c.noteSize(list)
 	first := agent.InResponse
 	if c.tested.Load() && c.streaming.Load() && !s.engine.Paused() {
 		first = agent.Of(c.agent()).FirstList

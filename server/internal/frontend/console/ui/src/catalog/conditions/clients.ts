@@ -37,6 +37,8 @@ export const clients: Record<string, string> = {
   'fix.condition.push-late': '在日志中搜索 `push is late`；若不是客户端慢，请调高 `push.cpu` 或增加 CPU',
   'condition.checks-late': '{nodes} 的健康检查频率低于设定值：共 {targets} 个目标，每 {interval} 检查一次',
   'fix.condition.checks-late': '调高 `--check-rate`，或增加节点',
+  'condition.list-too-large': '实例列表有 {size}，订阅者[（{agent}）]默认最多接收 {limit}；超出后其连接会中断',
+  'fix.condition.list-too-large': '缩短元数据、拆分服务，或调高 SDK 的上限；参见 `docs/reference/limits.md`',
   'condition.check-harmful': '对 {instance} 的 TCP 检查可能导致 MySQL 封禁各节点',
   'fix.condition.check-harmful': '改用 `mysql` 检查类型；参见 `docs/use/health-checks.md`',
 

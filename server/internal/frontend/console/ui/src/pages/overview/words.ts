@@ -55,6 +55,7 @@ export const titles = messages({
   'link-incomplete': ['A link leaves something out', '同步不完整'],
   'registration-refused': ['Registrations are refused', '注册被拒绝'],
   'access-lost': ['A client has lost access', '客户端已失去访问权限'],
+  'list-too-large': ['A list is too large for its subscribers', '实例列表对订阅者过大'],
   overloaded: ['A node is overloaded', '节点过载'],
   'check-harmful': ['A health check can harm its target', '健康检查可能影响目标'],
   setting: ['A setting needs a review', '设置需要检查'],

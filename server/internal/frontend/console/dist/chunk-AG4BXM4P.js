@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-LFJKNJAU.js";import"./chunk-56FVJY26.js";import"./chunk-XCOTW6UK.js";import"./chunk-EUP6GYIE.js";import"./chunk-VYSAQ5C3.js";import"./chunk-767CD5NU.js";import"./chunk-MVOTVJPV.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
