@@ -23,7 +23,7 @@ func TestInstanceDrain_NamesASubscriberThatDisconnects(t *testing.T) {
 		out, stderr, code = n.Tool(t, "instance", "drain", "127.0.0.7", "--wait=15s", "--settle=10ms") //nolint:testifylint // a failure also closes done
 	}()
 	eventually(t, secs(30), func() error { // a second after the write, the drain is waiting
-		if shown := n.RequireTool(t, "subscribers", svc.Name); !regexp.MustCompile(`behind \d+s`).MatchString(shown) {
+		if shown := n.RequireTool(t, "subscribers", svc.Name); !regexp.MustCompile(`behind [1-9]\d*s`).MatchString(shown) {
 			return errors.New(shown)
 		}
 		return nil
