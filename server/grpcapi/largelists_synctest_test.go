@@ -25,8 +25,6 @@ func (n *node) growTo(t *testing.T, instances int) {
 	pass(time.Second)
 }
 
-func neverIdle(c *Config) { c.Idle = time.Hour }
-
 func TestLargeList_IsAProblemUntilItShrinks(t *testing.T) {
 	// The full form of an unknown client is larger.
 	for agent, instances := range map[string]int{rustAgent: 2900, unknownAgent: 2650} {
