@@ -29,31 +29,35 @@ func (s *Subscriber) Answered(svc naming.ServiceKey, f naming.Filter, info *nami
 	}
 }
 
-// PushFirst replaces [Subscriber.Answered] for a client that must get its lists from pushes alone. It sends the first
-// push without the delay of [Config].First. [Progress].Holds covers the list of the answer, which the application may
-// use, but only an acknowledgement makes the client current.
+// PushFirst replaces [Subscriber.Subscribe] and [Subscriber.Answered] for a client that must get its lists from pushes
+// alone. It subscribes, calls read for the answer, and sends the first push without the delay of [Config].First.
+// [Progress].Holds covers the answer, which the application may use, but only an acknowledgement makes the client
+// current. If read fails, the subscription stays and gets the usual first push.
 //
-// The call blocks until the first acknowledgement, the end of the subscription or of ctx, or until wait has passed
-// since the first call for the subscription.
+// The first answer of a subscription, and any concurrent one, is returned after the first acknowledgement. That wait
+// also ends with the subscription or ctx, and after maxWait.
 func (s *Subscriber) PushFirst(
-	ctx context.Context, svc naming.ServiceKey, f naming.Filter, answer *naming.ServiceInfo, wait time.Duration,
-) {
+	ctx context.Context, svc naming.ServiceKey, f naming.Filter, maxWait time.Duration,
+	read func() (*naming.ServiceInfo, error),
+) (*naming.ServiceInfo, error) {
 	e := s.engine
-	v := e.find(svc, f)
-	s.mu.Lock()
-	x := s.subscriptions[v]
+	x, _ := s.add(svc, f)
+	answer, err := read()
 	if x == nil {
-		s.mu.Unlock()
-		return
+		return answer, err
 	}
-	first := x.evidence.shown(v.contentOf(answer, e.now()))
-	v.topic.progressed()
-	if first && wait > 0 {
+	if err != nil {
+		e.schedule.after(e.cfg.First, timer{kind: firstDue, x: x})
+		return nil, err
+	}
+	s.mu.Lock()
+	first := x.evidence.shown(x.view.contentOf(answer, e.now()))
+	x.view.topic.progressed()
+	if first && maxWait > 0 && !x.delivery.ended() {
 		if s.answers == nil {
 			s.answers = make(map[*subscription]chan struct{})
 		}
 		s.answers[x] = make(chan struct{})
-		e.schedule.after(wait, timer{kind: answerDue, x: x})
 	}
 	started, released := x.delivery.start(), s.answers[x]
 	s.mu.Unlock()
@@ -61,11 +65,24 @@ func (s *Subscriber) PushFirst(
 		s.enqueue(x)
 	}
 	if released != nil {
-		select {
-		case <-released:
-		case <-ctx.Done():
-		}
+		s.awaitRelease(ctx, x, released, maxWait)
 	}
+	return answer, nil
+}
+
+// awaitRelease has its own timer, because one of the schedule would wake the dispatcher even after the release.
+func (s *Subscriber) awaitRelease(ctx context.Context, x *subscription, released <-chan struct{}, limit time.Duration) {
+	timeout := time.NewTimer(limit)
+	defer timeout.Stop()
+	select {
+	case <-released:
+		return
+	case <-timeout.C:
+	case <-ctx.Done():
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.releaseLocked(x)
 }
 
 // releaseLocked ends the wait of [Subscriber.PushFirst], if there is one.

@@ -3,6 +3,7 @@ package push
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -94,21 +95,23 @@ func (c *simClient) subscribe(k subscriptionKey, withList bool) {
 		return
 	}
 	c.storeAnswer(x)
-	c.Subscribe(k.service, k.filter)
-	if !withList {
-		return
+	read := func() (*naming.ServiceInfo, error) {
+		if !withList {
+			return nil, errors.New("starting")
+		}
+		return c.engine.source.ServiceInfo(k.service, k.filter), nil
 	}
-	list := c.engine.source.ServiceInfo(k.service, k.filter)
-	x.answer, x.answeredAt = list, time.Now()
-	switch c.sdk {
-	case javaSDK:
-		c.PushFirst(c.t.Context(), k.service, k.filter, list, 0)
-	case goSDK:
+	x.answeredAt = time.Now()
+	if c.pushedFirst() {
 		ended, cancel := context.WithCancel(c.t.Context())
 		cancel() // the simulation decides when the answer arrives
-		c.PushFirst(ended, k.service, k.filter, list, time.Second)
-	default:
-		c.Answered(k.service, k.filter, list)
+		x.answer, _ = c.PushFirst(ended, k.service, k.filter, time.Second, read)
+		return
+	}
+	c.Subscribe(k.service, k.filter)
+	x.answer, _ = read()
+	if withList {
+		c.Answered(k.service, k.filter, x.answer)
 	}
 }
 

@@ -105,41 +105,43 @@ func (e *Engine) NewSubscriber(client Client, policy Policy, wake func()) *Subsc
 }
 
 // Subscribe adds a subscription unless it exists. The caller must read the service for
-// its answer afterwards, not before, and pass it to [Subscriber.Answered] or [Subscriber.PushFirst].
+// its answer afterwards, not before, and pass it to [Subscriber.Answered].
 func (s *Subscriber) Subscribe(svc naming.ServiceKey, f naming.Filter) {
-	e := s.engine
-	if s.has(e.find(svc, f)) {
-		return
-	}
-	e.mu.Lock()
-	s.mu.Lock()
-	if s.closed {
-		s.mu.Unlock()
-		e.mu.Unlock()
-		return
-	}
-	v := e.viewLocked(svc, f)
-	x := s.subscriptions[v]
-	added := x == nil
-	if added {
-		x = &subscription{subscriber: s, view: v, index: int32(len(v.topic.subscriptions))}
-		s.subscriptions[v] = x
-		v.topic.subscriptions = append(v.topic.subscriptions, x)
-		v.subscriptions++
-		e.byTransport[s.policy.Transport]++
-	}
-	s.mu.Unlock()
-	e.mu.Unlock()
-	if added {
-		e.schedule.after(e.cfg.First, timer{kind: firstDue, x: x})
+	if x, added := s.add(svc, f); added {
+		s.engine.schedule.after(s.engine.cfg.First, timer{kind: firstDue, x: x})
 	}
 }
 
-// has reports whether the subscriber has a subscription to a view, which may be nil.
-func (s *Subscriber) has(v *view) bool {
+// add returns a subscription, and creates it if necessary. It returns nil after Close.
+func (s *Subscriber) add(svc naming.ServiceKey, f naming.Filter) (x *subscription, added bool) {
+	e := s.engine
+	if x = s.subscriptionTo(e.find(svc, f)); x != nil {
+		return x, false
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.subscriptions[v] != nil
+	if s.closed {
+		return nil, false
+	}
+	v := e.viewLocked(svc, f)
+	if x = s.subscriptions[v]; x != nil {
+		return x, false
+	}
+	x = &subscription{subscriber: s, view: v, index: int32(len(v.topic.subscriptions))}
+	s.subscriptions[v] = x
+	v.topic.subscriptions = append(v.topic.subscriptions, x)
+	v.subscriptions++
+	e.byTransport[s.policy.Transport]++
+	return x, true
+}
+
+// subscriptionTo returns the subscription to a view. Both may be nil.
+func (s *Subscriber) subscriptionTo(v *view) *subscription {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.subscriptions[v]
 }
 
 // Subscriptions returns the number of subscriptions.

@@ -9,7 +9,6 @@ const (
 	windowOpen                    // a change no longer waits for a slow client
 	ackTimeout                    // the client had its time to acknowledge a push
 	retryDue                      // the backoff of a push has passed
-	answerDue                     // an answer no longer waits for the acknowledgement of the first push
 	answerStored                  // a client that datagrams do not reach had its time to store an answer
 )
 
@@ -38,8 +37,6 @@ func (t timer) expire() {
 		send = !x.delivery.windowFull(s.engine.now())
 	case retryDue:
 		send = x.delivery.retry(t.seq)
-	case answerDue:
-		s.releaseLocked(x)
 	case answerStored:
 		x.evidence.assumeStored(s.engine.now())
 		x.view.topic.progressed()

@@ -6,6 +6,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/naming"
+	"rollcall/push"
 	"rollcall/server/internal/agent"
 	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/wire"
@@ -79,13 +80,15 @@ func (s *Server) subscribeService(ctx context.Context, c *call, body []byte) *wi
 	if q.Subscribe.Value && subscriber.Subscriptions() >= maxServices {
 		return s.refuse(c, wire.TypeSubscribeAnswer, errServices, c.noInstances(svc))
 	}
+	var list *naming.ServiceInfo
+	first := agent.InResponse
 	if q.Subscribe.Value {
-		c.reader.Store(c.pass.Caller())
-		subscriber.Subscribe(svc, filter) // before reading the answer, so that no change is lost
+		first = c.firstList()
+		list, err = c.subscribe(ctx, subscriber, svc, filter, first)
 	} else {
 		subscriber.Unsubscribe(svc, filter)
+		list, err = c.registry.List(svc, filter, c.age())
 	}
-	list, err := c.registry.List(svc, filter, c.age())
 	if err != nil && !c.tested.Load() {
 		return wire.Starting(wire.TypeError, nil)
 	}
@@ -94,26 +97,47 @@ func (s *Server) subscribeService(ctx context.Context, c *call, body []byte) *wi
 		// only once after a reconnect. They ignore a list without a time.
 		return wire.Starting(wire.TypeSubscribeAnswer, wire.WithServiceInfo(&naming.ServiceInfo{Key: svc, Clusters: filter.Clusters}))
 	}
-	if !q.Subscribe.Value {
-		return wire.SubscribeAnswer(list)
+	if first == agent.NamelessResponse {
+		return wire.NamelessSubscribeAnswer(list)
 	}
-	c.noteSize(list)
-	first := agent.InResponse
-	if c.tested.Load() && c.streaming.Load() && !s.engine.Paused() {
-		first = agent.Of(c.agent()).FirstList
+	return wire.SubscribeAnswer(list)
+}
+
+// firstList returns how the client gets the first list of a subscription. Without pushes it needs the response.
+func (c *conn) firstList() agent.FirstList {
+	if !c.tested.Load() || !c.streaming.Load() || c.server.engine.Paused() {
+		return agent.InResponse
+	}
+	return agent.Of(c.agent()).FirstList
+}
+
+// subscribe adds a subscription, and returns the list for its response when that is due.
+func (c *call) subscribe(
+	ctx context.Context, subscriber *push.Subscriber, svc naming.ServiceKey, f naming.Filter, first agent.FirstList,
+) (*naming.ServiceInfo, error) {
+	c.reader.Store(c.pass.Caller())
+	read := func() (*naming.ServiceInfo, error) {
+		list, err := c.registry.List(svc, f, c.age())
+		if err == nil {
+			c.noteSize(list)
+		}
+		return list, err
 	}
 	switch first {
 	case agent.NamelessResponse:
 		// No wait: Java 2.2.3 does not call a new listener for a list that it already has.
-		subscriber.PushFirst(ctx, svc, filter, list, 0)
-		return wire.NamelessSubscribeAnswer(list)
+		return subscriber.PushFirst(ctx, svc, f, 0, read)
 	case agent.ResponseAfterAck:
-		// The push reads its list after this one, so the SDK drops the answer as not newer.
-		subscriber.PushFirst(ctx, svc, filter, list, firstAckWait)
-	case agent.InResponse:
-		subscriber.Answered(svc, filter, list)
+		// The push reads its list after the response, so the SDK drops the response as not newer.
+		return subscriber.PushFirst(ctx, svc, f, firstAckWait, read)
+	default:
+		subscriber.Subscribe(svc, f) // before reading, so that no change is lost
+		list, err := read()
+		if err == nil {
+			subscriber.Answered(svc, f, list)
+		}
+		return list, err
 	}
-	return wire.SubscribeAnswer(list)
 }
 
 // firstAckWait limits the wait for the acknowledgement of a first push. None arrives while a callback that subscribes
