@@ -261,6 +261,17 @@ soak: build ## three nodes under a steady mix for SOAK (60m); fails on growth, a
 test-clients: build ## the part of test-long with unmodified clients in their own runtimes
 	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -v -timeout 2h -run '^TestRuntimes' .
 
+# With ROLLCALL_TEST_NACOS, the fleet runs against that server instead.
+.PHONY: test-fleet
+test-fleet: $(if $(ROLLCALL_BINARY)$(ROLLCALL_TEST_NACOS),,build) ## before a release: all real SDKs under all events (RUN=regexp, SDKS=regexp)
+	cd integration && ROLLCALL_TEST_FLEET_DIR=$(CURDIR)/bin/fleet ROLLCALL_TEST_SDKS='$(SDKS)' \
+	  ROLLCALL_BINARY='$(abspath $(call home,$(or $(ROLLCALL_BINARY),bin/rollcall)))' \
+	  $(GO) test -vet=off -count=1 -v -timeout 2h -run '^Test$(if $(ROLLCALL_TEST_NACOS),Nacos,Fleet)$$/($(value RUN))' $(GOTESTFLAGS) ./fleet
+
+.PHONY: test-fleet-short
+test-fleet-short: ## the part of test-fleet with Java, Go and Python under a batch, a node drain and a graceful stop
+	$(MAKE) test-fleet RUN='batch|drain-one-ip|stop-one-ip' SDKS='java-2.5.1|go-v2|python-3'
+
 .PHONY: test-deploy
 test-deploy: export ROLLCALL_LONG := 1
 test-deploy: build ## the part of test-long with the Helm chart, the alert rules and the dashboard (needs helm and promtool)

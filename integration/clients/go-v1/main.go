@@ -14,22 +14,32 @@ import (
 	"rollcall/integration/clients/internal/story"
 )
 
-func main() { story.Main("go-v1", dial) }
+func main() {
+	if len(os.Args) == 1 {
+		story.Main("go-v1", dial)
+	} else {
+		runApplication()
+	}
+}
 
 type client struct{ naming_client.INamingClient }
 
-func dial(servers []story.Server, dir string) (story.Client, error) {
+func settings(servers []story.Server, dir string) vo.NacosClientParam {
 	var configs []constant.ServerConfig
 	for _, s := range servers {
 		configs = append(configs, constant.ServerConfig{IpAddr: s.Host, Port: s.Port, ContextPath: "/nacos"})
 	}
-	c, err := clients.NewNamingClient(vo.NacosClientParam{
+	return vo.NacosClientParam{
 		ClientConfig: &constant.ClientConfig{
 			TimeoutMs: 5000, NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, LogDir: dir, CacheDir: dir, LogLevel: "warn",
 			Username: os.Getenv("LOGIN_USER"), Password: os.Getenv("LOGIN_PASSWORD"),
 		},
 		ServerConfigs: configs,
-	})
+	}
+}
+
+func dial(servers []story.Server, dir string) (story.Client, error) {
+	c, err := clients.NewNamingClient(settings(servers, dir))
 	return client{c}, err
 }
 

@@ -18,6 +18,8 @@ import (
 func main() {
 	if len(os.Args) == 1 {
 		story.Main("go-v2", dial)
+	} else if os.Args[1] == "application" {
+		runApplication()
 	} else if err := runConfig(); err != nil {
 		log.Fatal(err)
 	}

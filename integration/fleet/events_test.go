@@ -1,0 +1,222 @@
+package fleet
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"rollcall/integration"
+)
+
+// layout is how applications reach the nodes.
+type layout int
+
+const (
+	ownIPs layout = iota
+	oneIP
+	balancer
+)
+
+// TestFleet has the longest events first.
+func TestFleet(t *testing.T) {
+	// With rebalancing, a connection could move to a node that has had its turn, and so escape an event.
+	fixed := integration.WithArgs("--move-rate=0")
+	runEvents(t, []event{
+		{"kill", on(ownIPs, kill, fixed)},
+		{"pause", on(ownIPs, pause, fixed)},
+		{"all-down", on(ownIPs, killAll)},
+		{"drain-balancer", on(balancer, drain, fixed)},
+		{"drain-one-ip", on(oneIP, drain, fixed)},
+		{"drain", on(ownIPs, drain, fixed)},
+		{"drain-and-kill", on(ownIPs, drainAndKill, fixed)},
+		{"stop-balancer", on(balancer, stop, fixed)},
+		{"stop-one-ip", on(oneIP, stop, fixed)},
+		{"stop", on(ownIPs, stop, fixed)},
+		{"restart", on(ownIPs, restart)},
+		{"upgrade", upgrade},
+		{"rebalance-balancer", on(balancer, rebalance)},
+		{"rebalance-one-ip", on(oneIP, rebalance)},
+		{"rebalance", on(ownIPs, rebalance)},
+		{"start", on(ownIPs, start, fixed)},
+		{"batch", on(oneIP, batch, fixed)},
+	})
+}
+
+// on plays an event on a new cluster.
+func on(l layout, play func(*scene), options ...integration.Option) func(*scene) {
+	return func(s *scene) {
+		if l != oneIP {
+			options = append(options, integration.WithOwnAddresses())
+		}
+		s.cluster = integration.StartCluster(s.t, 3, options...)
+		for _, n := range s.cluster.Nodes {
+			s.servers = append(s.servers, n.Addr())
+			s.t.Cleanup(func() {
+				require.NoError(s.t, os.WriteFile(filepath.Join(s.dir, s.cluster.Name(n)+".log"), []byte(n.Logs()), 0o600))
+			})
+		}
+		if l == balancer {
+			s.servers = []string{startProxy(s.t, s.cluster.Nodes...).front.Addr()}
+		}
+		s.use(s.t, s.cluster.Nodes[0])
+		play(s)
+	}
+}
+
+// start starts each application during changes, of which the last follows its subscription at once.
+func start(s *scene) {
+	for _, kind := range s.sdks {
+		s.changeDuring(func() { s.launch(kind) })
+		s.change(s.t)
+		s.stayQuiet(returned)
+	}
+	s.requireWhole()
+	s.check(calm)
+}
+
+func batch(s *scene) {
+	s.launchAll()
+	for range 5 {
+		s.change(s.t)
+		s.stayQuiet(calm)
+	}
+	s.check(calm)
+}
+
+func stop(s *scene) {
+	s.inTurn(moved, func(n *integration.Node) { n.Stop(s.t) }, s.startNode)
+}
+
+func kill(s *scene) {
+	s.inTurn(crashed, func(n *integration.Node) { n.Kill(s.t) }, s.startNode)
+}
+
+func pause(s *scene) {
+	s.inTurn(paused, func(n *integration.Node) { n.Pause(s.t) }, func(n *integration.Node) { n.Resume(s.t) })
+	<-time.After(graceOver) // a node notices closed connections only when it continues
+}
+
+func drain(s *scene) {
+	s.inTurn(moved, s.drainNode, func(n *integration.Node) { n.RequireTool(s.t, "node", "undrain") })
+}
+
+// drainAndKill has the bounds of a drain, because the kill must have no effect.
+func drainAndKill(s *scene) {
+	s.inTurn(moved, func(n *integration.Node) {
+		s.drainNode(n)
+		n.Kill(s.t)
+	}, s.startNode)
+}
+
+// restart replaces each node with the build under test at once, so that waits can succeed while clients recover.
+func restart(s *scene) {
+	s.inTurn(moved, func(n *integration.Node) {
+		integration.WithProgram("")(n)
+		n.Restart(s.t)
+	}, func(*integration.Node) {})
+}
+
+func upgrade(s *scene) {
+	release, _ := integration.PreviousBuild(s.t)
+	on(ownIPs, restart, integration.WithProgram(release))(s)
+}
+
+// rebalance crowds each node with connections that it cannot move, so that it moves all that it can.
+func rebalance(s *scene) {
+	s.launchAll()
+	s.keepQuerying()
+	for k, n := range s.cluster.Nodes {
+		s.use(s.t, s.cluster.Nodes[(k+1)%3])
+		s.logf("crowding %s", s.cluster.Name(n))
+		before := s.connections(n)
+		maps.DeleteFunc(before, func(_, version string) bool { return !strings.HasPrefix(version, "Nacos-Java-Client") })
+		s.changeDuring(func() {
+			for range 60 {
+				defer connect(s.t, n).Close()
+			}
+			<-time.After(seconds(8)) // a node tolerates an imbalance for 5 s
+			s.requireGone(n, before)
+		})
+		s.check(moved)
+	}
+	s.check(calm)
+}
+
+func killAll(s *scene) {
+	s.outage(func() {
+		for _, n := range s.cluster.Nodes {
+			n.Kill(s.t)
+		}
+	}, func() { s.cluster.StartAll(s.t) })
+}
+
+// outage leaves the fleet without a server for 20 s.
+func (s *scene) outage(begin, end func()) {
+	s.launchAll()
+	from := time.Now()
+	s.changeDuring(begin)
+	<-time.After(seconds(20))
+	end()
+	s.logf("the servers are back")
+	for _, a := range s.apps {
+		a.outage = period{from, time.Now().Add(a.bound(listKey, allDown))}
+	}
+	s.use(s.t, s.node)
+	s.check(allDown)
+	s.requireWhole()
+	s.check(returned)
+}
+
+// inTurn hits and repairs each node. It begins with the last: most SDKs go to the next address, and would otherwise
+// all be on one node.
+func (s *scene) inTurn(after condition, hit, repair func(*integration.Node)) {
+	s.launchAll()
+	if len(s.servers) == 1 {
+		s.keepQuerying()
+	}
+	for k, n := range slices.Backward(s.cluster.Nodes) {
+		s.use(s.t, s.cluster.Nodes[(k+1)%3])
+		before := s.connections(n)
+		s.logf("hitting %s with %v", s.cluster.Name(n), slices.Sorted(maps.Values(before)))
+		s.changeDuring(func() { hit(n) })
+		s.check(after)
+		s.logf("repairing %s", s.cluster.Name(n))
+		repair(n)
+		s.check(returned)
+		s.requireGone(n, before)
+	}
+}
+
+func (s *scene) startNode(n *integration.Node) { require.NoError(s.t, n.Start()) }
+
+func (s *scene) drainNode(n *integration.Node) { n.RequireTool(s.t, "node", "drain", "--wait=5m") }
+
+// connections returns the client versions of a node's gRPC connections by their IDs.
+func (s *scene) connections(n *integration.Node) map[string]string {
+	var all map[string]struct{ MetaInfo struct{ Version string } }
+	n.Do(s.t, "GET", "/nacos/v2/core/loader/current", nil).JSON(s.t, &all)
+	versions := make(map[string]string)
+	for id, c := range all {
+		require.NotEmpty(s.t, c.MetaInfo.Version)
+		versions[id] = c.MetaInfo.Version
+	}
+	return versions
+}
+
+// requireGone fails the test if the event has missed one of these connections.
+func (s *scene) requireGone(n *integration.Node, connections map[string]string) {
+	gone := await(time.Minute, func() bool {
+		now := s.connections(n)
+		maps.DeleteFunc(connections, func(id, _ string) bool { return now[id] == "" })
+		return len(connections) == 0
+	})
+	if !gone {
+		s.t.Errorf("these connections of %s were never hit: %v", s.cluster.Name(n), connections)
+	}
+}

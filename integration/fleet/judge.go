@@ -1,0 +1,140 @@
+package fleet
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	listKey = "list"
+	// Applications register ports below firstMarker. The instances from there on show the version of a list.
+	firstMarker = 10000
+	clock       = "15:04:05.000"
+)
+
+// line is a line that an application has printed. The key of a callback is listKey or a data ID.
+type line struct {
+	at         time.Time
+	key, value string
+}
+
+// ports returns the sorted ports of a list.
+func (l line) ports() (providers, markers []int) {
+	var all []int
+	for word := range strings.FieldsSeq(l.value) {
+		port, _ := strconv.Atoi(word)
+		all = append(all, port)
+	}
+	slices.Sort(all)
+	split, _ := slices.BinarySearch(all, firstMarker)
+	return all[:split], all[split:]
+}
+
+// state returns the content of a configuration, or the markers of a list.
+func (l line) state() string {
+	if l.key != listKey {
+		return l.value
+	}
+	_, markers := l.ports()
+	return fmt.Sprint(markers)
+}
+
+// period includes its start and excludes its end.
+type period struct{ from, until time.Time }
+
+// claim says that a listener has a state, at most bound after the start of the period and then up to its end.
+type claim struct {
+	period
+	invariant  int
+	key, state string
+	bound      time.Duration
+	excused    time.Duration // the bound of a known fault, or zero
+}
+
+// delay returns how long after the start of the claim the listener got its state for good, if it did.
+func (c claim) delay(lines []line) (d time.Duration, current bool) {
+	for _, l := range lines {
+		if l.key != c.key || !l.at.Before(c.until) {
+			continue
+		}
+		if l.state() != c.state {
+			current = false
+		} else if !current {
+			d, current = max(0, l.at.Sub(c.from)), true
+		}
+	}
+	return d, current
+}
+
+// record is what an application has printed, and what it had to print.
+type record struct {
+	name   string
+	port   int
+	lines  []line
+	claims []claim
+	outage period // from the end of the last node until the application must have recovered
+}
+
+// violation is a broken invariant. For invariant 1, it belongs to the missing provider.
+type violation struct {
+	sdk       string
+	invariant int
+	key       string
+	known     bool // within the bound of a known fault
+	text      string
+}
+
+// judge returns the violations in the records of a fleet whose applications were all alive until end.
+func judge(records []record, end time.Time) (found []violation) {
+	for _, r := range records {
+		for _, subscriber := range records {
+			for _, gap := range gaps(subscriber.lines, r.port, end) {
+				if r.outage.covers(gap) || subscriber.outage.covers(gap) {
+					continue
+				}
+				text := fmt.Sprintf("missing at %s from %s for %.1f s",
+					subscriber.name, gap.from.Format(clock), gap.until.Sub(gap.from).Seconds())
+				found = append(found, violation{r.name, 1, listKey, false, text})
+			}
+		}
+		for _, c := range r.claims {
+			delay, current := c.delay(r.lines)
+			if current && delay <= c.bound {
+				continue
+			}
+			outcome := fmt.Sprintf("took %.1f s", delay.Seconds())
+			if !current {
+				outcome = fmt.Sprintf("was missing after %.1f s", c.until.Sub(c.from).Seconds())
+			}
+			text := fmt.Sprintf("%s = %s of %s %s; the bound is %s", c.key, c.state, c.from.Format(clock), outcome, c.bound)
+			found = append(found, violation{r.name, c.invariant, c.key, current && delay <= c.excused, text})
+		}
+	}
+	return found
+}
+
+func (p period) covers(inner period) bool {
+	return !inner.from.Before(p.from) && !inner.until.After(p.until)
+}
+
+// gaps returns the periods in which the last list lacked a provider that an earlier one had.
+func gaps(lines []line, port int, end time.Time) (found []period) {
+	wasListed := false
+	for _, l := range lines {
+		if l.key != listKey {
+			continue
+		}
+		providers, _ := l.ports()
+		listed := slices.Contains(providers, port)
+		if wasListed && !listed {
+			found = append(found, period{l.at, end})
+		} else if listed && !wasListed && len(found) > 0 {
+			found[len(found)-1].until = l.at
+		}
+		wasListed = listed
+	}
+	return found
+}
