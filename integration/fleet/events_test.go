@@ -136,13 +136,15 @@ func rebalance(s *scene) {
 		s.logf("crowding %s", s.cluster.Name(n))
 		before := s.connections(n)
 		maps.DeleteFunc(before, func(_, version string) bool { return !strings.HasPrefix(version, "Nacos-Java-Client") })
-		s.changeDuring(func() {
-			for range 60 {
-				defer connect(s.t, n).Close()
-			}
-			<-time.After(seconds(8)) // a node tolerates an imbalance for 5 s
-			s.requireGone(n, before)
-		})
+		var crowd []*integration.Conn
+		for range 60 {
+			crowd = append(crowd, connect(s.t, n))
+		}
+		s.changeDuring(func() { <-time.After(seconds(7)) }) // a node tolerates an imbalance for 5 s
+		s.requireGone(n, before)                            // listeners are moved only when they are idle
+		for _, conn := range crowd {
+			conn.Close()
+		}
 		s.check(moved)
 	}
 	s.check(calm)

@@ -45,6 +45,7 @@ func connect(t *testing.T, n *integration.Node) *integration.Conn {
 func (w *writer) use(t *testing.T, n *integration.Node) {
 	t.Helper()
 	if w.conn != nil {
+		_ = w.register() // or the markers would get the grace period of a node that stops now
 		w.conn.Close()
 	}
 	w.node, w.conn = n, connect(t, n)
@@ -61,16 +62,20 @@ func (w *writer) tryChange() error {
 	for k := range w.dataIDs {
 		all.Go(func() { errs[k] = w.publish(k) })
 	}
-	err := w.register()
+	err := w.register(w.markers()...)
 	all.Wait()
 	return errors.Join(append(errs, err)...)
 }
 
-func (w *writer) register() error {
-	ports := w.markers()
+// register replaces the writer's instances.
+func (w *writer) register(ports ...int) error {
+	instances := []any{}
+	for _, port := range ports {
+		instances = append(instances, integration.Instance("127.0.0.1", port))
+	}
 	reply, err := w.conn.TryCall("BatchInstanceRequest", integration.Fields{
 		"namespace": "public", "groupName": "DEFAULT_GROUP", "serviceName": w.service, "type": "batchRegisterInstance",
-		"instances": []any{integration.Instance("127.0.0.1", ports[0]), integration.Instance("127.0.0.1", ports[1])},
+		"instances": instances,
 	})
 	if err == nil && reply.ErrorCode != 0 {
 		return fmt.Errorf("register: %s", reply.Body)
