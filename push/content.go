@@ -1,6 +1,8 @@
 package push
 
 import (
+	"cmp"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +25,15 @@ func (c *content) ms() int64 {
 		return 0
 	}
 	return c.changedMs
+}
+
+// withContent inserts c into lists, which are sorted from old to new, unless they have it.
+func withContent(lists []*content, c *content) []*content {
+	n, found := slices.BinarySearchFunc(lists, c, func(a, b *content) int { return cmp.Compare(a.ms(), b.ms()) })
+	if found {
+		return lists
+	}
+	return slices.Insert(lists, n, c)
 }
 
 // contentOf returns the content of a list of the view. Subscriptions share the newest one.

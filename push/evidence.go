@@ -1,7 +1,6 @@
 package push
 
 import (
-	"cmp"
 	"slices"
 	"time"
 )
@@ -69,17 +68,16 @@ func (e *evidence) held(reports bool) (lists []*content, known bool) {
 	if e.answer != nil {
 		lists = append(lists, e.answer.list)
 	}
-	forgotten := len(e.unconfirmed) > 0 && e.unconfirmed[0].forgotten
-	return append(lists, e.unconfirmed...), known && !forgotten
+	lists = append(lists, e.unconfirmed...)
+	return lists, known && !slices.ContainsFunc(lists, func(c *content) bool { return c.forgotten })
 }
 
 // sent records that a list is on its way to the client.
 func (e *evidence) sent(c *content) {
-	n, found := slices.BinarySearchFunc(e.unconfirmed, c, func(a, b *content) int { return cmp.Compare(a.ms(), b.ms()) })
-	if found || c.ms() <= e.confirmed.ms() {
+	if c.ms() <= e.confirmed.ms() {
 		return
 	}
-	e.unconfirmed = slices.Insert(e.unconfirmed, n, c)
+	e.unconfirmed = withContent(e.unconfirmed, c)
 	if len(e.unconfirmed) > maxUnconfirmed {
 		gap := &content{changedMs: e.unconfirmed[1].ms(), forgotten: true}
 		gap.outdated.Store(e.unconfirmed[0].outdated.Load())
@@ -101,9 +99,15 @@ func (e *evidence) received(c *content, now time.Duration, reports bool) {
 	if c.ms() > e.latest().ms() {
 		e.updated = now
 	}
-	if reports {
-		e.reported().acknowledged(c)
+	if !reports {
+		return
 	}
+	for _, earlier := range e.unconfirmed { // the application may have one whose acknowledgement came too late
+		if earlier.ms() <= c.ms() {
+			e.reported().acknowledged(earlier)
+		}
+	}
+	e.reported().acknowledged(c)
 }
 
 // acknowledged records that the client has accepted a push.

@@ -12,7 +12,7 @@ import (
 type usage struct {
 	listMs int64      // of the last report
 	kept   *content   // of the last report; nil: none
-	lists  []*content // the reported list and those acknowledged after it, oldest first; at most window
+	lists  []*content // the reported list and later ones up to the last acknowledged, oldest first; at most window
 }
 
 // ExpectReports sets whether the client reports the lists that it has applied. If so, [Progress].Holds stays true after
@@ -57,10 +57,8 @@ func (e *evidence) reported() *usage {
 }
 
 func (u *usage) acknowledged(c *content) {
-	if len(u.lists) == 0 || c.ms() > u.lists[len(u.lists)-1].ms() {
-		u.lists = append(u.lists, c)
-		u.trim()
-	}
+	u.lists = withContent(u.lists, c)
+	u.trim()
 }
 
 func (u *usage) trim() {

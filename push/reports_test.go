@@ -28,3 +28,18 @@ func TestUsage_KeepsTheListsSinceTheReportedOne(t *testing.T) {
 	require.False(t, known, "the reported list is forgotten")
 	require.Len(t, u.lists, window)
 }
+
+func TestEvidence_KeepsAReportedListWhoseAcknowledgementWasLost(t *testing.T) {
+	t.Parallel()
+	var e evidence
+	first, lost, last := &content{changedMs: 10}, &content{changedMs: 20}, &content{changedMs: 30}
+	e.acknowledged(first, 0, true)
+	e.sent(lost)
+	e.reported().listMs = lost.ms()
+	e.sent(last)
+	e.acknowledged(last, 0, true)
+	held, known := e.held(true)
+	require.True(t, known)
+	require.Contains(t, held, lost)
+	require.NotContains(t, held, first)
+}
