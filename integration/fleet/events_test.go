@@ -71,6 +71,7 @@ func on(l layout, play func(*scene), options ...integration.Option) func(*scene)
 
 // start starts each application during changes, of which the last follows its subscription at once.
 func start(s *scene) {
+	s.started()
 	for _, kind := range s.sdks {
 		s.changeDuring(func() { s.launch(kind) })
 		s.change(s.t)

@@ -30,7 +30,8 @@ type result struct {
 	violations       []violation
 }
 
-// runEvents runs each event as a subtest, and writes the table. Unlike t.Parallel, it starts them in their order.
+// runEvents runs each event as a subtest, and writes the table. They overlap, but their fleets start one after the
+// other, because that takes most of a run's CPU time.
 func runEvents(t *testing.T, events []event) {
 	t.Helper()
 	dir := os.Getenv("ROLLCALL_TEST_FLEET_DIR")
@@ -47,22 +48,19 @@ func runEvents(t *testing.T, events []event) {
 	}
 	results, slots := make([]result, len(events)), make(chan struct{}, parallelEvents)
 	var running sync.WaitGroup
-	var starting sync.Mutex
 	for k, e := range events {
 		slots <- struct{}{}
-		ended := make(chan struct{})
+		next := make(chan struct{})
+		started := sync.OnceFunc(func() { close(next) })
 		running.Go(func() {
-			defer close(ended)
+			defer started()
 			defer func() { <-slots }()
 			results[k].passed = t.Run(e.name, func(t *testing.T) {
-				s := &scene{writer: newWriter(), t: t, dir: filepath.Join(dir, e.name), sdks: sdks, starting: &starting}
+				s := &scene{writer: newWriter(), t: t, dir: filepath.Join(dir, e.name), sdks: sdks, started: started}
 				s.run(e, &results[k])
 			})
 		})
-		select {
-		case <-ended:
-		case <-time.After(seconds(3)): // its cluster has started, so its fleet is next
-		}
+		<-next
 	}
 	running.Wait()
 	results = slices.DeleteFunc(results, func(r result) bool { return r.event == "" })

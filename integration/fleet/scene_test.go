@@ -3,7 +3,6 @@ package fleet
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -20,13 +19,13 @@ const graceOver = 50 * time.Second
 // scene is the fleet of one event.
 type scene struct {
 	*writer
-	t        *testing.T
-	dir      string
-	sdks     []sdk
-	starting *sync.Mutex          // held while a fleet starts, which takes most of a run's CPU time
-	cluster  *integration.Cluster // nil with Nacos
-	servers  []string             // the addresses that applications get
-	apps     []*application
+	t       *testing.T
+	dir     string
+	sdks    []sdk
+	started func()               // lets the next event start
+	cluster *integration.Cluster // nil with Nacos
+	servers []string             // the addresses that applications get
+	apps    []*application
 }
 
 func (s *scene) logf(format string, args ...any) {
@@ -48,18 +47,14 @@ func (s *scene) launch(kind sdk) {
 
 // launchAll starts the fleet, and waits until each application has all providers and configurations.
 func (s *scene) launchAll() {
-	s.starting.Lock()
-	defer s.starting.Unlock()
 	s.change(s.t)
 	for _, kind := range s.sdks {
 		s.launch(kind)
 	}
+	s.started()
 	s.requireWhole()
-	for _, a := range s.apps {
-		require.True(s.t, await(time.Minute, func() bool {
-			return !slices.ContainsFunc(s.configs, func(c claim) bool { return !a.has(c) })
-		}), "%s has not printed all configurations", a.name())
-	}
+	s.change(s.t) // some SDKs do not report the first content
+	s.stayQuiet(returned)
 	s.logf("the fleet is ready")
 }
 

@@ -38,6 +38,11 @@ func connect(t *testing.T, n *integration.Node) *integration.Conn {
 	t.Helper()
 	conn := integration.Connect(t, n.GRPCAddr(), integration.WithSetup(integration.Fields{"clientVersion": "fleet"}))
 	conn.Subscribe(t, integration.Service{Name: "other"}, "")
+	go func() { // Nacos closes an idle connection
+		for ; conn.Alive(); <-time.After(seconds(5)) {
+			_, _ = conn.TryCall("HealthCheckRequest", integration.Fields{})
+		}
+	}()
 	return conn
 }
 

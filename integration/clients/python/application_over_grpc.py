@@ -22,7 +22,8 @@ async def main():
     configs = await NacosConfigService.create_config_service(ClientConfigBuilder().server_address(servers).build())
     for data_id in environ["DATA_IDS"].split(","):
         await configs.add_listener(data_id=data_id, group="DEFAULT_GROUP", listener=changed)
-    naming = await NacosNamingService.create_naming_service(ClientConfigBuilder().server_address(servers).build())
+    naming = await NacosNamingService.create_naming_service(
+        ClientConfigBuilder().server_address(servers).namespace_id("public").build())
     await naming.register_instance(RegisterInstanceParam(service_name=service, ip="127.0.0.1", port=port))
     await naming.subscribe(SubscribeServiceParam(service_name=service, subscribe_callback=listed))
     print("ready", flush=True)
