@@ -1,1 +1,0 @@
-import{b as o,c as r}from"./chunk-M7CNHKST.js";import"./chunk-7TW26ZS4.js";import"./chunk-GBTUAD7Y.js";import"./chunk-56G5ACOZ.js";import"./chunk-KQHYTGRM.js";import"./chunk-LHBA4IQ2.js";import"./chunk-UKK7FCRM.js";import"./app.js";export{r as CloneAllDialog,o as CloneDialog};
