@@ -114,19 +114,19 @@ func (w *writer) change(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// changeDuring makes a change every two seconds while action runs.
+// changeDuring makes changes while action runs. The pauses grow, because a change costs a fleet a second of CPU time.
 func (w *writer) changeDuring(action func()) {
 	done := make(chan struct{})
 	var changes sync.WaitGroup
 	defer changes.Wait()
 	defer close(done)
 	changes.Go(func() {
-		for {
+		for pause := seconds(3); ; pause *= 2 {
 			_ = w.tryChange() // the cluster may have no leader
 			select {
 			case <-done:
 				return
-			case <-time.After(2 * time.Second):
+			case <-time.After(pause):
 			}
 		}
 	})
