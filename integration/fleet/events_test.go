@@ -191,9 +191,11 @@ func (s *scene) inTurn(after condition, hit, repair func(*integration.Node)) {
 		s.check(after)
 		s.logf("repairing %s", s.cluster.Name(n))
 		repair(n)
-		s.check(returned)
+		s.change(s.t)
+		s.stayQuiet(returned)
 		s.requireGone(n, before)
 	}
+	s.check(returned)
 }
 
 func (s *scene) startNode(n *integration.Node) { require.NoError(s.t, n.Start()) }

@@ -15,8 +15,8 @@ import (
 	"rollcall/integration"
 )
 
-// parallelEvents is limited by memory: a whole fleet needs about 1.5 GB.
-const parallelEvents = 9
+// parallelEvents suits two CPUs: a cluster with its fleet needs a fifth of one, and 1 GB.
+const parallelEvents = 6
 
 type event struct {
 	name string
