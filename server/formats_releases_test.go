@@ -50,18 +50,29 @@ func readRelease(t *testing.T, commit string) *fixture {
 			delete(part.Answers, "/rollcall/v1/overrides?service=web")
 		}
 	}
-	if text, err := os.ReadFile(filepath.Join(dir, "providers.yaml")); err == nil {
-		f.providers = filepath.Join(dir, "providers.yaml") // its paths are relative to the working directory
-		absolute := strings.ReplaceAll(string(text), "-file: ", "-file: "+dir+string(filepath.Separator))
-		require.NoError(t, os.WriteFile(f.providers, []byte(absolute), 0o600))
+	f.providers, f.webhooks = withAbsolutePaths(t, dir, "providers.yaml"), withAbsolutePaths(t, dir, "webhooks.yaml")
+	if f.webhooks != "" {
+		refuseDeliveries(t, dir)
 	}
 	return f
+}
+
+// withAbsolutePaths rewrites a file whose paths are relative to its directory. It returns its path; empty: it is absent.
+func withAbsolutePaths(t *testing.T, dir, name string) string {
+	t.Helper()
+	path := filepath.Join(dir, name)
+	if _, err := os.Stat(path); err != nil {
+		return ""
+	}
+	absolute := strings.ReplaceAll(string(readAll(t, path)), "-file: ", "-file: "+dir+string(filepath.Separator))
+	require.NoError(t, os.WriteFile(path, []byte(absolute), 0o600))
+	return path
 }
 
 func TestFormats_Releases(t *testing.T) {
 	t.Parallel()
 	var running sync.WaitGroup // the tests wait most of the time, so more run at once than t.Parallel allows
-	for version, commit := range map[string]string{"0.3.0": "8d5923b", "0.4.0": "5a62944"} {
+	for version, commit := range map[string]string{"0.3.0": "8d5923b", "0.4.0": "5a62944", "0.5.0": "1b8ec5e"} {
 		f := readRelease(t, commit)
 		for name, check := range map[string]func(*testing.T){
 			"after SIGTERM": func(t *testing.T) { f.checkStart(t, "standalone-15") },
@@ -72,7 +83,7 @@ func TestFormats_Releases(t *testing.T) {
 			},
 			"cluster": func(t *testing.T) {
 				nodes := f.checkCluster(t, "cluster-n")
-				if version != "0.3.0" { // a fourth node was removed automatically
+				if version == "0.4.0" { // a fourth node was removed automatically
 					awaitProblem(t, nodes[0], api.ProblemNodeRemoved)
 				}
 			},
@@ -106,6 +117,45 @@ func TestFormats_LostDataOfRelease040_OnlyWarns(t *testing.T) {
 	}
 }
 
+func TestFormats_LostDataOfRelease050_IsStillRefused(t *testing.T) {
+	t.Parallel()
+	f := readRelease(t, "1b8ec5e")
+	n := runNode(t, folderConfig(t, f.unpack(t, "lost")))
+	awaitProblem(t, n, api.ProblemDataLost)
+	status, body := request(t, n, "GET", "/nacos/v1/cs/configs", url.Values{"dataId": {"app.yaml"}, "group": {"DEFAULT_GROUP"}})
+	require.Equal(t, 503, status, body)
+}
+
+func TestFormats_EventsOfRelease050_AreKept(t *testing.T) {
+	t.Parallel()
+	admin := operatorOf(t, runNode(t, folderConfig(t, readRelease(t, "1b8ec5e").unpack(t, "standalone-15"))))
+	wait(t, func() bool {
+		events, err := admin.Events(t.Context(), api.EventQuery{Address: "127.1.0.1:5432", Kind: "registered"})
+		return err == nil && slices.ContainsFunc(events.Items, func(e api.Event) bool { return e.ID == "7eb101e14a5d0c1b" })
+	})
+}
+
+func TestFormats_ProposalsInADailyBackup_CanBeApproved(t *testing.T) {
+	t.Parallel()
+	f := readRelease(t, "1b8ec5e")
+	daily := readAll(t, f.unpack(t, "daily/rollcall-2c3ce924-2026-12-30.snapshot"))
+	n, part := f.restoredNode(t, daily, f.secretFile(t, "standalone-15/secret")), f.Parts["backup"]
+	f.check(t, n, "backup")
+	for name, want := range map[string]int{
+		"open": 200, "incomplete": 200, "outdated": 409, "rejected": 409, "withdrawn": 409,
+	} {
+		status, _, body := auditCall(t, n, "POST /rollcall/v1/proposal/approve?id="+part.Proposals[name], "{}",
+			"Authorization", "Bearer "+part.Approver, "Content-Type", "application/json")
+		require.Equal(t, want, status, "%s: %s", name, body)
+		if want == 200 {
+			var approved api.Proposal
+			require.NoError(t, json.Unmarshal([]byte(body), &approved))
+			require.Positive(t, approved.Written, name)
+			require.Equal(t, approved.Size, approved.Written, name)
+		}
+	}
+}
+
 func operatorOf(t *testing.T, n *Node) *client.Admin {
 	t.Helper()
 	admin, err := client.NewAdmin(n.HTTPAddr(), OperatorToken(n.cfg.DataDir, n.HTTPAddr()), "test")
@@ -134,8 +184,7 @@ func (f *fixture) checkAccess(t *testing.T, n *Node, want fixtureAccess) {
 	for name, identity := range want.Identities {
 		var claims jwt.RegisteredClaims
 		_, _, err := jwt.NewParser().ParseUnverified(identity.Token, &claims)
-		require.NoError(t, err, name)
-		if time.Until(claims.ExpiresAt.Time) > time.Hour {
+		if err != nil || time.Until(claims.ExpiresAt.Time) > time.Hour { // the token of an application is no JWT
 			got, _, body := auditCall(t, n, "GET /nacos/v1/cs/configs?tenant=shop&group=G1&dataId=shop.json", "",
 				"Authorization", "Bearer "+identity.Token)
 			require.Equal(t, identity.Status, got, "%s: %s", name, body)

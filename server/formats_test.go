@@ -42,6 +42,7 @@ type fixture struct {
 	without                []string               // IPs of instances that are not compared
 	cached                 map[string]string      // contents in the cache of the SDK, by data id
 	providers              string                 // the file with its identity providers; empty: none
+	webhooks               string                 // the file with its webhooks; empty: none
 }
 
 // fixturePart is what the program has answered for a directory or a backup.
@@ -52,6 +53,7 @@ type fixturePart struct {
 		Body   any `json:"body"`
 	} `json:"answers"`
 	fixtureAccess
+	fixtureOperation
 }
 
 func readFixture(t *testing.T, format string) *fixture {
@@ -70,7 +72,7 @@ func (f *fixture) unpack(t *testing.T, name string) string {
 	// Package archive/tar would fill the holes of each raft.db with 16 MB of zeros.
 	tar := exec.CommandContext(t.Context(), "tar", "-xzmof", f.archive, "-C", dir)
 	if name != "." {
-		tar.Args = append(tar.Args, name)
+		tar.Args = slices.Compact(append(tar.Args, "backup", name)) // snapshots may be hard links to the backup
 	}
 	out, err := tar.CombinedOutput()
 	require.NoError(t, err, "%s", out)
@@ -143,6 +145,11 @@ func (f *fixture) check(t *testing.T, n *Node, name string) {
 		}
 	}
 	f.checkAccess(t, n, part.fixtureAccess)
+	part.checkApprovers(t, n)
+	part.checkMutes(t, n)
+	if name != "backup" { // a restore does not bring back the state of deliveries
+		part.checkWebhooks(t, n)
+	}
 }
 
 // compared returns a copy of an answer without the instances that are not compared.
@@ -198,6 +205,7 @@ func folderConfig(t *testing.T, dir string) Config {
 // config adds what a node needs for the fixture to a configuration.
 func (f *fixture) config(cfg Config) Config {
 	cfg.AppConfigVersionAge, cfg.TokenTTL, cfg.ProvidersFile = fixtureAge, fixtureAge, f.providers
+	cfg.WebhooksFile = f.webhooks
 	return cfg
 }
 
