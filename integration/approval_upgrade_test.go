@@ -12,9 +12,6 @@ import (
 	"rollcall/naming"
 )
 
-// beforeApproval is 0.4.0, the last release without format 7.
-const beforeApproval = "5a62944"
-
 // adminWith returns a client of the node's own API.
 func (n *Node) adminWith(t *testing.T, token string) *client.Admin {
 	t.Helper()
@@ -31,7 +28,7 @@ func (n *Node) setApprovers(t *testing.T, role string) error {
 }
 
 func TestApproval_NeedsAllNodesOnThisRelease(t *testing.T) {
-	_, release := BuildRevision(t, beforeApproval) // before the parallel tests begin
+	_, release := BuildRevision(t, FourthRelease) // before the parallel tests begin
 	t.Parallel()
 	c := StartCluster(t, 2)
 	c.settle(t)
@@ -65,7 +62,7 @@ func TestApproval_NeedsAllNodesOnThisRelease(t *testing.T) {
 
 // Release 0.4.0 stops at an operation above format 6. So its start proves that the log has none.
 func TestApproval_NeverTurnedOn_LeavesTheDirectoryToRelease040(t *testing.T) {
-	_, release := BuildRevision(t, beforeApproval) // before the parallel tests begin
+	_, release := BuildRevision(t, FourthRelease) // before the parallel tests begin
 	t.Parallel()
 	n := StartNode(t)
 	n.AddApplication(t, "lead", "ROLE_ADMIN")
@@ -91,7 +88,7 @@ func TestApproval_NeverTurnedOn_LeavesTheDirectoryToRelease040(t *testing.T) {
 
 // This is the way back that docs/operate/upgrade.md describes.
 func TestApproval_TurnedOff_GivesABackupForRelease040(t *testing.T) {
-	_, release := BuildRevision(t, beforeApproval) // before the parallel tests begin
+	_, release := BuildRevision(t, FourthRelease) // before the parallel tests begin
 	t.Parallel()
 	n, with, without := StartNode(t), filepath.Join(t.TempDir(), "with"), filepath.Join(t.TempDir(), "without")
 	author, approver := n.adminWith(t, n.AddApplication(t, "dev", "writer")), n.AddApplication(t, "lead", "ROLE_ADMIN")

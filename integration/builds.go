@@ -15,7 +15,10 @@ import (
 )
 
 // LastRelease is the commit that upgrade tests start from, and that package gate compares with.
-const LastRelease = "5a62944"
+const LastRelease = "1b8ec5e"
+
+// FourthRelease is 0.4.0. It lacks format 7, the rotation of the CA and the test of Raft ports.
+const FourthRelease = "5a62944"
 
 // ThirdRelease is 0.3.0. Only make test-long builds it.
 const ThirdRelease = "8d5923b"

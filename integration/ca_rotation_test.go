@@ -79,7 +79,7 @@ func TestCARotation_FailsNoCall(t *testing.T) {
 }
 
 func TestCARotation_NeedsAllNodesOnThisRelease(t *testing.T) {
-	_, release := BuildRevision(t, "5a62944") // 0.4.0; built before the parallel tests begin
+	_, release := BuildRevision(t, FourthRelease) // before the parallel tests begin
 	t.Parallel()
 	c := StartCluster(t, 2)
 	c.settle(t)

@@ -217,7 +217,9 @@ func TestHelm_WithController(t *testing.T) {
 	p := startControlPlane(t)
 
 	third := chartOf(t, ThirdRelease) // its pods share one file of settings, and it cannot choose node ports
-	for name, chart := range map[string]string{"present": chartDir, "last": chartOf(t, previousRevision()), "third": third} {
+	for name, chart := range map[string]string{
+		"present": chartDir, "last": chartOf(t, previousRevision()), "fourth": chartOf(t, FourthRelease), "third": third,
+	} {
 		t.Run("an unready pod, from the "+name+" chart", func(t *testing.T) {
 			r := p.install(t, "unready-"+name, chart)
 			r.setReady(t, 0, "False")

@@ -47,19 +47,19 @@ func TestRolling_Restart(t *testing.T) {
 
 // The nodes of a release are replaced one after the other by those of the present build, with the
 // same data, under writes of instances and configurations. Logins of either build are valid on both.
-// At full size, the nodes of the last release then return in the same way.
+// At full size, the nodes of 0.4.0 and of the last release then return in the same way.
 func TestRolling_Upgrade(t *testing.T) {
 	t.Parallel()
 	revisions := []string{SecondRelease, previousRevision()}
 	if fullSize() {
-		revisions = append(revisions, ThirdRelease)
+		revisions = append(revisions, ThirdRelease, FourthRelease)
 	}
 	for _, revision := range revisions {
 		t.Run("from "+revision, func(t *testing.T) {
 			t.Parallel()
 			_, previous := BuildRevision(t, revision)
 			programs := []string{previous, ""}
-			if fullSize() && revision == LastRelease {
+			if fullSize() && (revision == LastRelease || revision == FourthRelease) {
 				programs = append(programs, previous)
 			}
 			t.Run("with a secret", func(t *testing.T) { upgrade(t, programs) })

@@ -71,7 +71,7 @@ func TestStatus_BlockedPortsAreNotSafe(t *testing.T) {
 }
 
 func TestStatus_NodeThatCannotTestRaftPortsOnlyWarns(t *testing.T) {
-	_, release := BuildRevision(t, "5a62944") // 0.4.0; built before the parallel tests begin
+	_, release := BuildRevision(t, FourthRelease) // before the parallel tests begin
 	t.Parallel()
 	c := StartCluster(t, 2)
 	older := c.Join(t, WithProgram(release))

@@ -9,12 +9,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"rollcall/api"
+	"rollcall/client"
 	"rollcall/integration"
+	"rollcall/naming"
 )
 
 // cluster is a running cluster with something of every kind in it, so that each list has an element
@@ -24,6 +28,7 @@ type cluster struct {
 	program
 	backup   string // a file
 	instance string // an address in the service
+	proposal string // its ID
 }
 
 const (
@@ -38,6 +43,7 @@ func startCluster(tb testing.TB, p program, source string, seen entries) *cluste
 	c := &cluster{
 		Cluster: integration.StartCluster(tb, 3, integration.WithProgram(p.path), integration.WithArgs(
 			"--tls-cert", cert, "--tls-key", key, "--push-udp-ack", "100ms",
+			"--backup-dir", tb.TempDir(), "--webhooks-file", writeWebhooks(tb),
 			"--limit-namespaces", "1", "--dns", "127.0.0.1:0", "--dns-namespaces", "public")),
 		program: p, backup: filepath.Join(tb.TempDir(), "backup"),
 	}
@@ -88,10 +94,36 @@ func startCluster(tb testing.TB, p program, source string, seen entries) *cluste
 	n.Do(tb, "GET", "/nacos/v1/ns/instance/list", integration.Params{"serviceName": service}, integration.WithoutLogin()) // is refused
 
 	seen.addMetrics(tb, sdkMetrics(tb, source, n))
+	c.proposal = propose(tb, n)
 	seen.addRoutes(tb, do("GET", "/openapi.yaml", nil))
 	c.addOutput(tb, seen, "snapshot save", c.backup)
 	c.addVariables(tb, seen)
 	return c
+}
+
+// writeWebhooks starts a receiver, and returns a file with its webhook.
+func writeWebhooks(tb testing.TB) string {
+	tb.Helper()
+	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write([]byte("ok"))
+	}))
+	tb.Cleanup(receiver.Close)
+	address, file := filepath.Join(tb.TempDir(), "url"), filepath.Join(tb.TempDir(), "webhooks.yaml")
+	require.NoError(tb, os.WriteFile(address, []byte(receiver.URL), 0o600))
+	require.NoError(tb, os.WriteFile(file, []byte("chat:\n  type: slack\n  url-file: "+address+"\n"), 0o600))
+	return file
+}
+
+// propose turns approval on, and returns the ID of an open proposal.
+func propose(tb testing.TB, n *integration.Node) string {
+	tb.Helper()
+	n.RequireTool(tb, "namespace", "set", "public", "--approvers", "ROLE_ADMIN")
+	author, err := client.NewAdmin(n.Addr(), n.AddApplication(tb, "author", "writer"), "gate")
+	require.NoError(tb, err)
+	change := api.ConfigChange{Content: new("a: 3"), ConfigWrite: api.ConfigWrite{Propose: true, Note: "tuning"}}
+	changed, err := author.ChangeConfig(tb.Context(), naming.ServiceKey{Group: naming.DefaultGroup, Name: dataID}, change)
+	require.NoError(tb, err)
+	return changed.Proposal
 }
 
 // writeCertificate saves the certificate of package httptest.
@@ -129,6 +161,7 @@ func (c *cluster) addVariables(tb testing.TB, seen entries) {
 	tb.Helper()
 	n, absent := c.Nodes[0], filepath.Join(c.home, "absent")
 	users := []string{"user", "list", "--server", n.Addr()}
+	cert, _ := writeCertificate(tb)
 	token := filepath.Join(c.home, "token")
 	require.NoError(tb, os.WriteFile(token, []byte(n.OperatorToken()), 0o600))
 	for name, value := range map[string]string{
@@ -140,6 +173,7 @@ func (c *cluster) addVariables(tb testing.TB, seen entries) {
 	}
 	for name, args := range map[string][]string{
 		"ROLLCALL_CA": users, "ROLLCALL_CONTEXT": users, "ROLLCALL_CONFIG": {"config", "validate"},
+		"ROLLCALL_CLIENT_CERT": users, "ROLLCALL_CLIENT_KEY": slices.Concat(users, []string{"--client-cert", cert}),
 		"ROLLCALL_NAMESPACE": {"service", "list", "--server", n.Addr(), "--data-dir", n.DataDir()},
 	} {
 		if _, stderr, ok := c.run(tb, []string{name + "=" + absent}, args...); !ok && strings.Contains(stderr, absent) {

@@ -10,7 +10,7 @@ import (
 // movedPackages returns the present path of each internal package that had another one in the last release. No other
 // module can name such a package, but it can use the fields and methods of its types. Empty both tables after a release.
 func movedPackages() map[string]string {
-	return map[string]string{"rollcall/server/internal/inspect/callers": "rollcall/server/internal/monitor/callers"}
+	return map[string]string{}
 }
 
 // releasedNames returns the name that a renamed type had in the last release, by its present path and name.

@@ -50,16 +50,19 @@ func (c *cluster) addAnswers(tb testing.TB, seen entries) {
 		"config":               {"dataId": dataID},
 		"config/history":       {"dataId": dataID},
 		"config/listeners":     {"dataId": dataID},
+		"config/problems":      {"dataId": dataID},
 		"config/release":       {"dataId": dataID, "release": "tag_blue"},
 		"config/release/match": {"dataId": dataID, "tag": "green"},
 		"configs/compare":      {"with": "other"},
 		"configs/compare/keys": {"with": "other", "dataId": dataID},
 		"service/configs":      {"service": service},
+		"service/problems":     {"service": service},
 		"service/timeline":     {"service": service},
 		"configs/listeners":    {"address": "127.0.0.1"},
 		"configs/values":       {"field": "group"},
 		"holders":              {"service": service, "address": c.instance},
 		"overrides":            {"service": service},
+		"proposal":             {"id": c.proposal},
 		"search":               {"q": service},
 		"explain":              {"service": service},
 		"graph":                {"service": service},
@@ -90,6 +93,7 @@ func (c *cluster) addOutputs(tb testing.TB, seen entries) {
 		"appconfig gray list": nil, "appconfig listeners": {dataID}, "audit": nil, "checks get": {service}, "clients": nil,
 		"events": nil, "explain": {service}, "graph": {service}, "namespace list": nil, "node compare": nil, "service get": {service},
 		"status": nil, "subscribers": {service}, "switch list": nil, "whoami": nil,
+		"proposal list": nil, "webhook list": nil,
 	} {
 		c.addOutput(tb, seen, command, args...)
 	}

@@ -73,9 +73,7 @@ func successor(released string) string {
 
 // withoutMistakes corrects a command of the last release that fails by chance, with any server. Empty its list after a release.
 func withoutMistakes(command string) string {
-	return strings.NewReplacer(
-		"xargs -I ID", "xargs -I {}", "connectionId=ID", "connectionId={}", // xargs replaces ID in a token too
-	).Replace(command)
+	return strings.NewReplacer().Replace(command)
 }
 
 // script is a page in one of the setups of the package comment.
