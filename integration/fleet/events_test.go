@@ -176,14 +176,15 @@ func (s *scene) outage(begin, end func()) {
 	s.check(returned)
 }
 
-// inTurn hits and repairs each node. It begins with the last: most SDKs go to the next address, and would otherwise
-// all be on one node.
+// inTurn hits and repairs each node. It goes backwards, because most SDKs take the next address and would be hit
+// each time. The first address comes first: as the oldest node it would be the leader, whose slower stop hides races.
 func (s *scene) inTurn(after condition, hit, repair func(*integration.Node)) {
 	s.launchAll()
 	if len(s.servers) == 1 {
 		s.keepQuerying()
 	}
-	for k, n := range slices.Backward(s.cluster.Nodes) {
+	for _, k := range []int{0, 2, 1} {
+		n := s.cluster.Nodes[k]
 		s.use(s.t, s.cluster.Nodes[(k+1)%3])
 		before := s.connections(n)
 		s.logf("hitting %s with %v", s.cluster.Name(n), slices.Sorted(maps.Values(before)))
@@ -193,7 +194,9 @@ func (s *scene) inTurn(after condition, hit, repair func(*integration.Node)) {
 		repair(n)
 		s.change(s.t)
 		s.stayQuiet(returned)
-		s.requireGone(n, before)
+		if after != paused { // a pause hits every connection, and Rust leaves an abandoned one open
+			s.requireGone(n, before)
+		}
 	}
 	s.check(returned)
 }

@@ -21,7 +21,12 @@ func knownFaults() []fault {
 		sdk: "go-v2-2.2.7", after: []condition{crashed, paused, allDown}, bound: seconds(310),
 		cause: "On a new connection it listens again only at its full check every five minutes " +
 			"(`executeConfigListen` in config_client.go)",
-		nacos: "not run",
+		nacos: "296 s after a kill, 292 s after a pause, 274 s after an outage",
+	}, {
+		sdk: "java-1.4.7", after: []condition{paused}, bound: untilRepair,
+		cause: "A long poll that times out has used the time for all servers, and the next one begins at the same server " +
+			"(`ServerHttpAgent.httpPost`)",
+		nacos: "no change arrived during a pause of 50 s",
 	}}
 }
 

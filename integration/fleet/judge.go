@@ -45,6 +45,9 @@ func (l line) state() string {
 // period includes its start and excludes its end.
 type period struct{ from, until time.Time }
 
+// untilRepair is the bound of a known fault that lasts as long as the event.
+const untilRepair time.Duration = -1
+
 // claim says that a listener has a state, at most bound after the start of the period and then up to its end.
 type claim struct {
 	period
@@ -110,7 +113,8 @@ func judge(records []record, end time.Time) (found []violation) {
 				outcome = fmt.Sprintf("was missing after %.1f s", c.until.Sub(c.from).Seconds())
 			}
 			text := fmt.Sprintf("%s = %s of %s %s; the bound is %s", c.key, c.state, c.from.Format(clock), outcome, c.bound)
-			found = append(found, violation{r.name, c.invariant, c.key, current && delay <= c.excused, text})
+			known := c.excused == untilRepair || current && delay <= c.excused
+			found = append(found, violation{r.name, c.invariant, c.key, known, text})
 		}
 	}
 	return found

@@ -13,6 +13,7 @@ func TestJudge(t *testing.T) {
 	at := func(second int) time.Time { return time.Unix(int64(second), 0) }
 	content := []claim{{period{at(0), at(4)}, 2, "a", "new", time.Second, 2 * time.Second}}
 	drained := []claim{{period{at(0), at(4)}, 3, listKey, "[10001]", time.Second, 0}}
+	stuck := []claim{{period{at(0), at(4)}, 2, "a", "new", time.Second, untilRepair}}
 	outage := period{at(1), at(2)}
 	for name, c := range map[string]struct {
 		printed string // a line each second
@@ -24,6 +25,7 @@ func TestJudge(t *testing.T) {
 		"silent":                    {printed: "b new", claims: content, want: "subscriber 2"},
 		"late":                      {printed: ",,,a new", claims: content, want: "subscriber 2"},
 		"late by a known fault":     {printed: ",,a new", claims: content, want: "subscriber 2 known"},
+		"silent by a known fault":   {printed: "a old", claims: stuck, want: "subscriber 2 known"},
 		"old last call":             {printed: "a new,a old", claims: content, want: "subscriber 2"},
 		"old call in between":       {printed: "a new,,a old,a new", claims: content, want: "subscriber 2"},
 		"drained":                   {printed: "list 10001 7", claims: drained},

@@ -67,8 +67,12 @@ func faultNotes(results []result) string {
 				events = append(events, r.event)
 			}
 		}
-		fmt.Fprintf(&b, "\n- %s, up to %s (%s). %s. Nacos 2.5.1: %s.",
-			f.sdk, f.bound, cmp.Or(strings.Join(events, ", "), "not seen in this run"), f.cause, f.nacos)
+		bound := fmt.Sprint("up to ", f.bound)
+		if f.bound == untilRepair {
+			bound = "until the node is back"
+		}
+		fmt.Fprintf(&b, "\n- %s, %s (%s). %s. Nacos 2.5.1: %s.",
+			f.sdk, bound, cmp.Or(strings.Join(events, ", "), "not seen in this run"), f.cause, f.nacos)
 	}
 	return b.String() + "\n"
 }
