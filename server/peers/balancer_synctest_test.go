@@ -95,6 +95,10 @@ type unknownCrowd struct{ *crowd }
 
 func (unknownCrowd) MoveTested(int, func() (string, int)) int { return 0 }
 
+func (c unknownCrowd) MoveRecovered(n int, to func() (string, int)) int { return c.Move(n, to) }
+
+func (unknownCrowd) Reconnecting() (int, time.Time) { return 0, time.Time{} }
+
 func TestBalancer_MovesUnknownClientsOnlyInADrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &crowd{present: 300, moved: make(map[string]int)}

@@ -17,6 +17,11 @@ const (
 // follow notes that the client has just learned of a change, so that remind can repeat the notice.
 func (t *Table) follow(x *watch) {
 	x.toldAt = time.Now().UnixMilli()
+	t.remindOf(x)
+}
+
+// remindOf makes remind look at a watch until it needs no further notice.
+func (t *Table) remindOf(x *watch) {
 	if !x.pending {
 		x.pending = true
 		t.told = append(t.told, x)

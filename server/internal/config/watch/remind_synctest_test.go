@@ -45,3 +45,17 @@ func TestRemind_RepeatsAnAcknowledgedNoticeUntilTheClientReportsTheChecksum(t *t
 		require.Empty(t, s.told)
 	})
 }
+
+func TestRemind_NotifiesOfAChangeThatCloselyFollowsARead(t *testing.T) {
+	bubble(t, func(t *testing.T, s *node) {
+		l := s.listener()
+		require.False(t, l.has(t, id("a"), ""))
+		s.set(id("a"), "1")
+		require.Equal(t, 1, l.told())
+		l.Ack(l.seq)
+		l.Served(id("a"), gray.SumOf("1").String())
+		time.Sleep(tellInterval / 2)
+		s.set(id("a"), "2")
+		require.Equal(t, []int{0}, l.noticeTimes(10))
+	})
+}

@@ -296,6 +296,7 @@ func (t *Table) tell(x *watch, now time.Time) {
 		return
 	case x.state != silent && now.Sub(time.UnixMilli(x.toldAt)) < tellInterval:
 		x.dirty = true
+		t.remindOf(x)
 		return
 	}
 	x.enqueue()
