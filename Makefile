@@ -321,8 +321,8 @@ bench-cluster: build ## benchmarks of three real processes (BENCH=regexp)
 	cd integration && ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -run '^$$' -bench '$(BENCH)' -benchtime 1x -timeout 30m .
 
 .PHONY: simulate
-simulate: ## simulate the protocol of ephemeral data with SEEDS (10000) seeds, from FIRST (1)
-	ROLLCALL_SIM_SEEDS=$(or $(SEEDS),10000) ROLLCALL_SIM_FIRST=$(or $(FIRST),1) $(GO) test -count=1 -timeout 0 -v -run '^TestSimulate$$' ./distro/replica
+simulate: ## simulate the replication of ephemeral data and pushes with SEEDS (10000) seeds, from FIRST (1)
+	ROLLCALL_SIM_SEEDS=$(or $(SEEDS),10000) ROLLCALL_SIM_FIRST=$(or $(FIRST),1) $(GO) test -count=1 -timeout 0 -v -run '^TestSimulate$$' ./distro/replica ./push
 
 .PHONY: fuzz
 fuzz: ## each fuzz target for FUZZTIME (1m)

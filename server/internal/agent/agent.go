@@ -14,6 +14,8 @@ type SDK struct {
 	FirstList       FirstList
 	// ReportsChecksum is set if it answers the notice of a changed configuration with the checksum of its content.
 	ReportsChecksum bool
+	// KeepsNotices is set if it is known to act on every notice that it has acknowledged.
+	KeepsNotices bool
 
 	Move Move
 	// Rebalanced is set if a move is harmless enough to be made without an operator's request.
@@ -61,7 +63,7 @@ func Of(agent string) SDK {
 	switch name {
 	case "Nacos-Java-Client": // Node.js reports v1.0.0
 		sdk := SDK{
-			Tested: v.in(version{1}, version{4}), ReportsChecksum: true, MaxMessageBytes: 10 * mib,
+			Tested: v.in(version{1}, version{4}), ReportsChecksum: true, KeepsNotices: true, MaxMessageBytes: 10 * mib,
 			ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 5 * s,
 		}
 		// These values rely on details of the SDK, so they end with the newest tested minor versions.

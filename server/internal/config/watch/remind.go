@@ -34,15 +34,16 @@ func (t *Table) remindOf(x *watch) {
 // An acknowledgement proves nothing: after each listen request, the Go SDK forgets the notices that it has
 // acknowledged meanwhile. So a client that reports checksums is notified until it reports the current one. The
 // interval grows, because some never do, for example after their listener was removed. Other clients may have no
-// way to confirm, and get one repetition.
+// way to confirm, and get one repetition. So does an SDK that keeps its notices, until it has read the content.
 func (x *watch) nextNotice() (after time.Duration, ok bool) {
 	w := x.watcher
+	awaitsReport := w.reports && (!w.keepsNotices || x.read)
 	switch {
 	case x.state != told && x.state != acked, x.current():
 		return 0, false
-	case x.dirty, w.reports && w.syncedAt > x.toldAt:
+	case x.dirty, awaitsReport && w.syncedAt > x.toldAt:
 		return tellInterval, true
-	case w.reports:
+	case awaitsReport:
 		return min(tellInterval<<x.repeats, longestInterval), true
 	case x.read && x.sum != x.wanted():
 		return tellInterval, x.repeats == 0

@@ -6,7 +6,7 @@
 //   - A notice has no content. The client compares checksums, so that a lost or repeated notice does no harm.
 //   - A client is told that its content differs only after the leader has confirmed that this node is up
 //     to date, or when a change arrives.
-//   - A client that reports checksums is notified until it reports the current one.
+//   - A client that reports checksums and may forget a notice is notified until it reports the current one.
 //   - A client may listen to what it may not read. Its notices are withheld until it gets the permission.
 //   - A client may listen to a configuration that was never stored in this cluster, because it has not been
 //     imported yet. The client gets no notice and keeps its copy.

@@ -16,19 +16,20 @@ type Watcher struct {
 	wake  func()
 	may   func(naming.ServiceKey) bool
 	// The mutex of the table guards the rest.
-	client   *gray.Client // is replaced, never modified
-	watches  map[*entry]*watch
-	queue    []*watch
-	inFlight map[uint64]*watch
-	reports  bool  // see [agent.SDK.ReportsChecksum]
-	syncedAt int64 // of the last Listen without a difference, in milliseconds
-	leaving  bool  // after Dismiss
-	closed   bool
-	paused   bool     // it was closed with the answer to a long poll
-	serial   uint64   // 0: it has not listened yet
-	since    int64    // of the first Listen, in Unix nanoseconds
-	left     int64    // of Close
-	kept     []*watch // after Close
+	client       *gray.Client // is replaced, never modified
+	watches      map[*entry]*watch
+	queue        []*watch
+	inFlight     map[uint64]*watch
+	reports      bool  // see [agent.SDK.ReportsChecksum]
+	keepsNotices bool  // see [agent.SDK.KeepsNotices]
+	syncedAt     int64 // of the last Listen without a difference, in milliseconds
+	leaving      bool  // after Dismiss
+	closed       bool
+	paused       bool     // it was closed with the answer to a long poll
+	serial       uint64   // 0: it has not listened yet
+	since        int64    // of the first Listen, in Unix nanoseconds
+	left         int64    // of Close
+	kept         []*watch // after Close
 }
 
 // watch is a configuration that a client listens to. There can be a million on a node.
@@ -95,7 +96,8 @@ func (t *Table) Watch(wake func(), may func(naming.ServiceKey) bool) *Watcher {
 func (w *Watcher) Identify(c gray.Client) {
 	w.table.mu.Lock()
 	defer w.table.mu.Unlock()
-	w.client, w.reports = &c, agent.Of(c.Agent).ReportsChecksum
+	sdk := agent.Of(c.Agent)
+	w.client, w.reports, w.keepsNotices = &c, sdk.ReportsChecksum, sdk.KeepsNotices
 	for _, x := range w.watches {
 		x.choose()
 	}
