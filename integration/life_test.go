@@ -56,7 +56,7 @@ func (c *Cluster) awaitVoters(t *testing.T, names ...string) {
 
 func TestLife_DrainedNodeHasNoClients(t *testing.T) {
 	t.Parallel()
-	c := StartCluster(t, 3)
+	c := StartCluster(t, 3, WithOwnAddresses())
 	f := StartFleet(t, c.Nodes)
 	services := fleetServices(f, 150, 60, c.Nodes...)
 	f.Complete(t, 20*time.Second, c.Nodes...)
@@ -83,8 +83,7 @@ func TestLife_DrainedNodeHasNoClients(t *testing.T) {
 // first node is still shutting down.
 func TestLife_WhoMovedIsGoneWhenItSaysSo(t *testing.T) {
 	t.Parallel()
-	c := StartCluster(t, 1)
-	c.Join(t, func(n *Node) { n.host = "127.0.0.2" }) // a target needs an IP address of its own
+	c := StartCluster(t, 2, WithOwnAddresses()) // a target needs an IP address of its own
 	old, err := TryConnect(c.Nodes[0].GRPCAddr())
 	require.NoError(t, err)
 	defer old.Close()
@@ -159,7 +158,8 @@ func TestLife_RefusesToLeaveWithoutAMajority(t *testing.T) {
 
 func TestLife_GrowsToFiveAndShrinks(t *testing.T) {
 	t.Parallel()
-	c := StartCluster(t, 3)
+	addresses := WithOwnAddresses() // so that rebalancing can name its targets
+	c := StartCluster(t, 3, addresses)
 	w := c.startWriters(t)
 	f := StartFleet(t, slices.Clone(c.Nodes))
 	services := fleetServices(f, 150, 30, c.Nodes...)
@@ -167,8 +167,8 @@ func TestLife_GrowsToFiveAndShrinks(t *testing.T) {
 	f.Subscribe(15, services, c.Nodes...)
 	f.Watched(t, 15*len(services))
 
-	c.Join(t)
-	c.Join(t)
+	c.Join(t, addresses)
+	c.Join(t, addresses)
 	f.Knows(c.Nodes...)
 	c.awaitVoters(t, "n1", "n2", "n3", "n4", "n5")
 	for _, node := range c.Nodes[3:] {

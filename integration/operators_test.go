@@ -85,7 +85,7 @@ func TestOperators_WhatOneNodeIsToldAllHave(t *testing.T) {
 // Any node has another one, which has more clients than its share, send some away.
 func TestOperators_ClientsAreSpread(t *testing.T) {
 	t.Parallel()
-	c := StartCluster(t, 3, WithArgs("--move-rate", "0"))
+	c := StartCluster(t, 3, WithArgs("--move-rate", "0"), WithOwnAddresses())
 	crowded, asked := c.Nodes[0], c.Nodes[2]
 	conns := make([]*Conn, 30)
 	for k := range conns {

@@ -41,18 +41,17 @@ func TestL1_LostConnectionLosesEverything(t *testing.T) {
 	requireHosts(t, n, two, "10.0.0.9:9")
 }
 
-func TestL1_EndOfTheStreamAloneLosesNothing(t *testing.T) {
+// Nacos keeps such a connection, although it can never push again.
+func TestL1_EndOfTheStreamClosesTheConnection(t *testing.T) {
 	t.Parallel()
 	n := sharedNode(t)
 	s := newService(t)
 	c := Connect(t, n.GRPCAddr())
 	c.Register(t, s, Instance("10.0.0.1", 1)).OK(t)
 	require.NoError(t, c.stream.CloseSend())
-	always(t, secs(2), hostsAre(t, n, s, "10.0.0.1:1"))
-	c.Call(t, "HealthCheckRequest", Fields{}).OK(t)
-	require.Len(t, c.List(t, s, "", false).Hosts, 1)
-	c.Abort(t)
-	eventually(t, soon, hostsAre(t, n, s))
+	eventually(t, secs(20), hostsAre(t, n, s))
+	reply, err := c.TryCall("HealthCheckRequest", Fields{})
+	require.True(t, err != nil || reply.ErrorCode != 0, "the client learns that it has to connect again")
 }
 
 func TestL2_SilentConnection(t *testing.T) {

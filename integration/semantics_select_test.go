@@ -18,7 +18,8 @@ func lists(t *testing.T, n *Node, s Service, clusters string, healthyOnly bool) 
 	if healthyOnly {
 		only["healthyOnly"] = "true"
 	}
-	c := Connect(t, n.GRPCAddr())
+	// The response to a subscription of Java would have no name and clusters.
+	c := Connect(t, n.GRPCAddr(), WithSetup(Fields{"clientVersion": "Nacos-Go-Client:v2.2.7"}))
 	all := []ServiceInfo{
 		list(t, n, s.Params().With(Params{"clusters": clusters}).With(only)),
 		listV2(t, n, s.Params().With(Params{"clusterName": clusters}).With(only)),
