@@ -91,12 +91,17 @@ func TestCallers_EveryNodeKnowsTheClientsOfAllNodes(t *testing.T) {
 
 	for _, n := range nodes {
 		wait(t, func() bool { return n.hosts("web") == 2 })
+		var graph api.Graph
+		wait(t, func() bool { // a busy node may answer too late
+			graph = askAboutCallers[api.Graph](t, n, "graph?service=orders")
+			return len(graph.Missing) == 0
+		})
 		of := api.ServiceName{Namespace: "public", Group: "DEFAULT_GROUP", Service: "orders"}
 		require.Equal(t, []api.Neighbor{
 			{Kind: api.NeighborService, Name: "web", Namespace: "public", Group: "DEFAULT_GROUP", Instances: 2, Healthy: 2, Clients: 2, Depth: 1, Of: of},
 			{Kind: api.NeighborAddress, Name: "10.0.9.9", Clients: 1, Depth: 1, Of: of},
 			{Kind: api.NeighborApplication, Name: "reports", Clients: 1, Depth: 1, Of: of},
-		}, askAboutCallers[api.Graph](t, n, "graph?service=orders").Callers)
+		}, graph.Callers)
 	}
 	first := askAboutCallers[api.List[api.Client]](t, nodes[0], "clients?size=3")
 	second := askAboutCallers[api.List[api.Client]](t, nodes[1], "clients?size=3&after="+first.Next)
