@@ -239,7 +239,9 @@ func requirePauses(t *testing.T, node *clienttest.Node, began time.Time, cfg cli
 func TestClient_BusyAndStartingServers(t *testing.T) {
 	t.Parallel()
 	node := clienttest.Start(t)
-	c := dial(t, config(t, node))
+	cfg := config(t, node)
+	cfg.ConnectTimeout = time.Hour // -401 ends a connection that is older
+	c := dial(t, cfg)
 	for _, code := range []int{300, 503, -401, 500} {
 		node.Answer(wire.TypeInstance, 3, code)
 		require.NoError(t, c.Register(bounded(t), svc(fmt.Sprintf("s%d", code)), host(1)), "%d is retried", code)

@@ -37,7 +37,7 @@ const badWait = 20 * time.Second
 type badNode struct {
 	http, grpc string
 	client     *http.Client
-	dials      atomic.Int64 // connections that client made
+	ended      atomic.Int64 // connections that the server has ended
 	closed     int          // answers after which the server ends the connection
 	also       []string     // further lists that stored looks at
 }
@@ -61,8 +61,11 @@ func startBadNode(t *testing.T) *badNode {
 
 	n := &badNode{http: node.HTTPAddr(), grpc: node.GRPCAddr()}
 	transport := &http.Transport{DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
-		n.dials.Add(1)
-		return new(net.Dialer).DialContext(ctx, network, addr)
+		conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		return endCounter{conn, &n.ended}, nil
 	}}
 	t.Cleanup(transport.CloseIdleConnections)
 	n.client = &http.Client{Transport: transport, Timeout: badWait}
@@ -141,8 +144,21 @@ func (n *badNode) do(t *testing.T, method, path, query, contentType string, body
 func (n *badNode) requireUsable(t *testing.T) {
 	t.Helper()
 	require.Zero(t, n.closed, "answers that say that the connection ends")
-	// The client gives one up when its own side was not done within 50 ms: a busy machine.
-	require.Less(t, n.dials.Load(), int64(10), "connections")
+	require.Zero(t, n.ended.Load(), "connections that the server has ended")
+}
+
+// endCounter counts the connections that the server ends. On a busy machine, the client gives some up by itself.
+type endCounter struct {
+	net.Conn
+	ended *atomic.Int64
+}
+
+func (c endCounter) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if err != nil && !errors.Is(err, net.ErrClosed) {
+		c.ended.Add(1)
+	}
+	return n, err
 }
 
 // form sends a form; without one there is no body.
@@ -376,7 +392,7 @@ func TestBadInput_HTTP_EveryParameter(t *testing.T) {
 		})
 	}
 	n.requireUsable(t)
-	t.Logf("%d bad requests over %d connections", cases, n.dials.Load())
+	t.Logf("%d bad requests", cases)
 }
 
 // A required parameter that is missing, empty or blank.

@@ -60,6 +60,9 @@ func (*replica) Idle(naming.ServiceKey) {}
 func (*replica) AppliedIndex() uint64 { return 1 }
 
 func (r *replica) WaitApplied(ctx context.Context, _ uint64) error {
+	if !r.appliesAt.After(time.Now()) {
+		return nil
+	}
 	select {
 	case <-time.After(time.Until(r.appliesAt)):
 		return nil
