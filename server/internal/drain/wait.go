@@ -124,7 +124,9 @@ func (w *Wait) observe(answers []fanout.Answer[holdersAnswer], failures []fanout
 			connected[identity] += n
 		}
 		for _, s := range a.Value.Pending {
-			if c := (confirm.Client[api.Subscriber]{Node: a.Node, Identity: clientIdentity(s), Row: s}); s.Disconnected {
+			c := confirm.Client[api.Subscriber]{Node: a.Node, Identity: clientIdentity(s), Row: s}
+			c.Unique = s.Transport == api.TransportUDP // it subscribes at each node that it queries
+			if s.Disconnected {
 				disconnected[subscriptionID(s)] = c
 			} else {
 				pending = append(pending, c)

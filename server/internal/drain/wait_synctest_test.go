@@ -271,3 +271,20 @@ func TestAwait_WaitsLongerForALinkWithoutReports(t *testing.T) {
 		require.Less(t, time.Since(began), linkDelay)
 	})
 }
+
+func TestWait_AUDPSubscriberOfSeveralNodesConfirmsAtOne(t *testing.T) {
+	s := api.Subscriber{Caller: api.Caller{Node: "n1", Client: "127.0.0.1:5000", Transport: api.TransportUDP}}
+	absent := holdersAnswer{Status: confirm.Status{Run: 1}}
+	confirmed := absent
+	confirmed.Connected = map[confirm.Identity]int{clientIdentity(s): 1}
+	holding := confirmed
+	holding.Holding, holding.Pending = 1, []api.Subscriber{s}
+
+	var w Wait
+	complete := func(n1, n2 holdersAnswer) bool {
+		return w.observe([]fanout.Answer[holdersAnswer]{{Node: "n1", Value: n1}, {Node: "n2", Value: n2}}, nil).Complete
+	}
+	require.False(t, complete(holding, confirmed))
+	require.False(t, complete(absent, absent))
+	require.True(t, complete(absent, confirmed))
+}

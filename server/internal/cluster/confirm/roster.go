@@ -19,6 +19,8 @@ type Client[R any] struct {
 	Node     string
 	Identity Identity
 	Row      R
+	// Unique is set if no other client has this identity, although several nodes may count it as connected.
+	Unique bool `json:",omitempty"`
 }
 
 // Roster remembers the clients that have to confirm, also when their nodes forget them. The zero value is empty.
@@ -59,7 +61,11 @@ func (r *Roster[R]) Update(round Round, pending []Client[R], connected map[Ident
 	var lost []Client[R]
 	absent := make(map[Identity]int)
 	for _, c := range r.Lost {
-		if connected[c.Identity]+absent[c.Identity] < r.Most[c.Identity] {
+		expected := r.Most[c.Identity]
+		if c.Unique {
+			expected = 1
+		}
+		if connected[c.Identity]+absent[c.Identity] < expected {
 			absent[c.Identity]++
 			lost, most[c.Identity] = append(lost, c), max(most[c.Identity], r.Most[c.Identity])
 		}
