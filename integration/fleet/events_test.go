@@ -30,6 +30,7 @@ func TestFleet(t *testing.T) {
 	runEvents(t, []event{
 		{"kill", on(ownIPs, kill, fixed)},
 		{"pause", on(ownIPs, pause, fixed)},
+		{"upgrade", upgrade},
 		{"all-down", on(ownIPs, killAll)},
 		{"drain-balancer", on(balancer, drain, fixed)},
 		{"drain-one-ip", on(oneIP, drain, fixed)},
@@ -39,7 +40,6 @@ func TestFleet(t *testing.T) {
 		{"stop-one-ip", on(oneIP, stop, fixed)},
 		{"stop", on(ownIPs, stop, fixed)},
 		{"restart", on(ownIPs, restart)},
-		{"upgrade", upgrade},
 		{"rebalance-balancer", on(balancer, rebalance)},
 		{"rebalance-one-ip", on(oneIP, rebalance)},
 		{"rebalance", on(ownIPs, rebalance)},
@@ -125,7 +125,16 @@ func restart(s *scene) {
 
 func upgrade(s *scene) {
 	release, _ := integration.PreviousBuild(s.t)
+	s.upgrading = true
 	on(ownIPs, restart, integration.WithProgram(release))(s)
+	await(fullCheck, func() bool { return !slices.ContainsFunc(s.apps, s.lacksAConfiguration) })
+	s.upgrading = false
+	s.change(s.t)
+	s.stayQuiet(returned)
+}
+
+func (s *scene) lacksAConfiguration(a *application) bool {
+	return slices.ContainsFunc(s.configs, func(c claim) bool { return !a.has(c) })
 }
 
 // rebalance crowds each node with connections that it cannot move, so that it moves all that it can.

@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// fullCheck is the longest time between two requests in which an SDK lists all its listeners.
+const fullCheck = 310 * time.Second
+
 // fault is a fault of an SDK that no server can prevent. It relaxes one bound of invariant 2, and is allowed only if
 // TestNacos shows it too.
 type fault struct {
@@ -18,7 +21,7 @@ type fault struct {
 
 func knownFaults() []fault {
 	return []fault{{
-		sdk: "go-v2-2.2.7", after: []condition{crashed, paused, allDown}, bound: seconds(310),
+		sdk: "go-v2-2.2.7", after: []condition{crashed, paused, allDown}, bound: fullCheck,
 		cause: "On a new connection it listens again only at its full check every five minutes " +
 			"(`executeConfigListen` in config_client.go)",
 		nacos: "296 s after a kill, 292 s after a pause, 274 s after an outage",
@@ -40,4 +43,10 @@ func excused(sdk, key string, after condition) time.Duration {
 		}
 	}
 	return 0
+}
+
+// suffersFromPreviousRelease reports whether a node of release 0.5.0 can delay a listener until the SDK's full check.
+// It does not repeat notices, and moves clients while they read.
+func (s sdk) suffersFromPreviousRelease(key string) bool {
+	return key != listKey && !s.http && s.client != "rollcall"
 }

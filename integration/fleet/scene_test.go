@@ -19,13 +19,14 @@ const graceOver = 50 * time.Second
 // scene is the fleet of one event.
 type scene struct {
 	*writer
-	t       *testing.T
-	dir     string
-	sdks    []sdk
-	started func()               // lets the next event start
-	cluster *integration.Cluster // nil with Nacos
-	servers []string             // the addresses that applications get
-	apps    []*application
+	t         *testing.T
+	dir       string
+	sdks      []sdk
+	started   func()               // lets the next event start
+	cluster   *integration.Cluster // nil with Nacos
+	servers   []string             // the addresses that applications get
+	apps      []*application
+	upgrading bool // nodes of the previous release have served the fleet, and it has not recovered from that
 }
 
 func (s *scene) logf(format string, args ...any) {
@@ -132,6 +133,9 @@ func (s *scene) stayQuiet(after condition, confirmed ...claim) {
 	claims := make(map[*application][]claim)
 	for _, a := range s.apps {
 		for _, c := range append([]claim{s.list}, s.configs...) {
+			if s.upgrading && a.suffersFromPreviousRelease(c.key) {
+				continue
+			}
 			c.invariant, c.bound, c.excused = 2, a.bound(c.key, after), excused(a.name(), c.key, after)
 			claims[a] = append(claims[a], c)
 		}
@@ -162,6 +166,6 @@ func (s *scene) check(after condition) {
 		s.stayQuiet(after)
 		return
 	}
-	allUp := after <= moved && len(s.cluster.Running()) == len(s.cluster.Nodes)
+	allUp := after <= moved && !s.upgrading && len(s.cluster.Running()) == len(s.cluster.Nodes)
 	s.stayQuiet(after, s.confirm(allUp)...)
 }

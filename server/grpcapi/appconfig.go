@@ -69,6 +69,9 @@ func (s *Server) configQuery(ctx context.Context, c *call, body []byte) *wire.Pa
 func (c *conn) servedConfig(k naming.ServiceKey, client appconfig.Client, md5 string) {
 	c.mu.Lock()
 	w := c.configs
+	if w == nil {
+		c.noteEarlyReadLocked(k)
+	}
 	c.mu.Unlock()
 	if w != nil && !client.Strict {
 		w.Served(k, md5)
@@ -227,8 +230,13 @@ func (c *conn) configWatcher(store *appconfig.Store, tag string) (*watch.Watcher
 // writeConfigNotices tells the client which configurations have changed.
 func (c *conn) writeConfigNotices(ss grpc.ServerStream) error {
 	c.mu.Lock()
-	w := c.configs
+	w, early := c.configs, c.early.take()
 	c.mu.Unlock()
+	for _, k := range early {
+		if err := c.write(ss, wire.NotifyConfig(c.server.cfg.IP, c.server.seq.Add(1), k)); err != nil {
+			return err
+		}
+	}
 	if w == nil {
 		return nil
 	}

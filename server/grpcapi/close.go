@@ -5,15 +5,12 @@ import (
 	"time"
 
 	"rollcall/internal/copies"
-	"rollcall/server/internal/config/watch"
 )
 
 const (
 	// closeGrace is the delay between closing the stream and its transport, so that the client
 	// reads the end of the stream first.
 	closeGrace = 100 * time.Millisecond
-	// dismissTimeout is how long a client may take to react to the notices of dismissLocked.
-	dismissTimeout = time.Second
 
 	reasonMove = "the client has to move to another node"
 )
@@ -86,65 +83,4 @@ func (c *conn) streamEnded() {
 			c.closeLocked(reason)
 		}
 	})
-}
-
-// dismissLocked closes the connection so that its client moves.
-//
-// An SDK that forgets its listeners is first notified of all its configurations, and its listen requests are refused.
-// It then repeats them every 5 s, and so at its next node. The connection closes when one request has listed all
-// configurations: the SDK would resend an interrupted request as it was, and take the other ones for current.
-func (c *conn) dismissLocked() {
-	c.movesLocked()
-	switch {
-	case c.dismissed != nil:
-	case c.forgetsListenersLocked() && !c.configs.Dismiss(nil):
-		c.dismissed = make(chan struct{})
-		time.AfterFunc(dismissTimeout, c.finishDismissal)
-	default:
-		c.evictLocked(reasonMove)
-	}
-}
-
-func (c *conn) forgetsListenersLocked() bool {
-	return c.configs != nil && c.sdkLocked().ForgetsListeners
-}
-
-// continueDismissal handles a listen request if the connection is being dismissed, and reports whether it is.
-func (c *conn) continueDismissal(named []watch.Known) bool {
-	c.mu.Lock()
-	dismissed, w := c.dismissed != nil, c.configs
-	c.mu.Unlock()
-	if dismissed && w.Dismiss(named) {
-		c.finishDismissal()
-	}
-	return dismissed
-}
-
-func (c *conn) finishDismissal() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	select {
-	case <-c.dismissed:
-	default:
-		c.evictLocked(reasonMove)
-		close(c.dismissed)
-	}
-}
-
-// dismissListeners dismisses the clients that would forget their listeners, and waits for at most dismissTimeout.
-func (s *Server) dismissListeners() {
-	var pending []chan struct{}
-	for _, c := range s.all() {
-		c.mu.Lock()
-		if c.presentLocked() && c.forgetsListenersLocked() {
-			c.dismissLocked()
-		}
-		if c.dismissed != nil {
-			pending = append(pending, c.dismissed)
-		}
-		c.mu.Unlock()
-	}
-	for _, done := range pending {
-		<-done
-	}
 }

@@ -75,7 +75,8 @@ type conn struct {
 	isServer   bool                         // the connection belongs to a server of another product
 	resetAt    time.Time                    // when the client was last sent away; zero: never
 	restoredAt time.Time                    // its first subscription or listen request; zero: none
-	dismissed  chan struct{}                // see dismissLocked; nil: not called
+	dismissal  *dismissal                   // the latest one; nil: none
+	early      *earlyReads                  // nil: none
 	evicted    bool                         // the server closes the connection of a client that is probably alive
 	closed     bool
 	reason     string // why the server closes the connection; empty: it does not

@@ -135,10 +135,10 @@ func (s *Server) Expel(ago time.Duration) int {
 func (c *conn) expel(ago time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.resetAt.IsZero() || time.Since(c.resetAt) < ago || !c.presentLocked() || c.dismissed != nil {
+	if c.resetAt.IsZero() || time.Since(c.resetAt) < ago || !c.presentLocked() || c.dismissal.pending() {
 		return false
 	}
-	c.dismissLocked()
+	c.dismissLocked(c.closeForMoveLocked)
 	return true
 }
 
@@ -191,11 +191,11 @@ func (c *conn) sendAway(ip string, port int) bool {
 	}
 	switch how := c.sdkLocked().Move; {
 	case how == agent.ByClosing:
-		c.dismissLocked()
+		c.dismissLocked(c.closeForMoveLocked)
 	case how == agent.ByTargetedRequest && ip != "":
-		c.requestResetLocked(ip, strconv.Itoa(port))
+		c.dismissLocked(func() { c.requestResetLocked(ip, strconv.Itoa(port)) })
 	default:
-		c.requestResetLocked("", "")
+		c.dismissLocked(func() { c.requestResetLocked("", "") })
 	}
 	return true
 }

@@ -273,3 +273,36 @@ func TestReconnecting_CountsAClosedClientUntilItCanBeBack(t *testing.T) {
 		}
 	}, moveTime)
 }
+
+func TestMove_JavaSDKIsAskedOnlyBetweenTwoListenRequests(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		c := n.joinWith(t, javaSDK, "config")
+		c.call(t, wire.TypeConfigListen, listenTo("a"))
+		n.Move(1, to("10.0.0.2"))
+		pass(0)
+		require.Equal(t, wire.TypeConfigNotify, c.messages()[0].Type)
+		for range 2 {
+			require.Contains(t, c.call(t, wire.TypeConfigListen, listenTo("a")), `"success":false`)
+		}
+		pass(0)
+		require.Equal(t, "ConnectResetRequest", c.messages()[0].Type)
+		pass(10 * time.Second)
+		require.Contains(t, c.call(t, wire.TypeConfigListen, listenTo("a")), `"success":true`, "it has stayed")
+	}, moveTime, neverIdle)
+}
+
+func TestConfigQuery_PythonSDKIsNotifiedOfWhatItReadsBeforeItListens(t *testing.T) {
+	for sdk, notices := range map[string]int{pythonSDK: 1, javaSDK: 0} {
+		bubble(t, func(t *testing.T, n *node) {
+			c := n.joinWith(t, sdk, "config")
+			for range 2 {
+				c.call(t, wire.TypeConfigQuery, `{"dataId":"a","group":"g"}`)
+			}
+			pass(time.Second)
+			require.Len(t, c.messages(), notices, sdk)
+			c.call(t, wire.TypeConfigListen, listenTo("a"))
+			pass(time.Minute)
+			require.Empty(t, c.messages(), sdk)
+		}, neverIdle)
+	}
+}

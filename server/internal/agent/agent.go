@@ -16,8 +16,14 @@ type SDK struct {
 	ReportsChecksum bool
 	// KeepsNotices is set if it is known to act on every notice that it has acknowledged.
 	KeepsNotices bool
+	// ErasesNotices is set if it forgets the notices of all configurations that a listen response does not list.
+	ErasesNotices bool
+	// TrustsReads is set if it does not listen again to a changed configuration after it has read it.
+	TrustsReads bool
 
 	Move Move
+	// NeedsDismissal is set if it can lose listeners in a move, unless it was notified of all of them just before.
+	NeedsDismissal bool
 	// Rebalanced is set if a move is harmless enough to be made without an operator's request.
 	Rebalanced bool
 	// NeedsOtherServer is set if it ignores a request to reconnect while it knows only one server.
@@ -64,7 +70,7 @@ func Of(agent string) SDK {
 	case "Nacos-Java-Client": // Node.js reports v1.0.0
 		sdk := SDK{
 			Tested: v.in(version{1}, version{4}), ReportsChecksum: true, KeepsNotices: true, MaxMessageBytes: 10 * mib,
-			ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 5 * s,
+			NeedsDismissal: true, ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 5 * s,
 		}
 		// These values rely on details of the SDK, so they end with the newest tested minor versions.
 		if v.in(version{2, 0, 4}, version{2, 6}) || v.in(version{3}, version{3, 3}) {
@@ -75,12 +81,14 @@ func Of(agent string) SDK {
 		return SDK{
 			Tested: v.in(version{1}, version{3}), ReportsChecksum: true, MaxMessageBytes: 10 * mib, UnescapedForms: true,
 			FirstList: ResponseAfterAck, Move: ByClosing, ForgetsListeners: v.before(version{2, 3, 3}),
+			ErasesNotices: true, NeedsDismissal: true,
 			ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 6 * s,
 		}
 	case "Nacos-Python-Client":
 		return SDK{
 			Tested:          v.in(version{0, 1}, version{1}) || v.in(version{2}, version{4}),
 			ReportsChecksum: true, MaxMessageBytes: 4 * mib, FirstList: ResponseAfterAck, Move: ByClosing,
+			TrustsReads: true, NeedsDismissal: true,
 			ConnectsWithin: 15 * s, SubscribesWithin: 45 * s, ListensWithin: 15 * s,
 		}
 	case "Nacos-Rust-Client":

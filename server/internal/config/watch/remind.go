@@ -51,6 +51,25 @@ func (x *watch) nextNotice() (after time.Duration, ok bool) {
 	return ackTime, x.state == told && x.repeats == 0
 }
 
+// erasable reports whether the client would forget a notice on which it has not acted, unless a response lists it.
+func (x *watch) erasable() bool {
+	notified := x.state == told || x.state == acked
+	return x.watcher.erasesNotices && notified && !x.current()
+}
+
+// erasable returns the configurations that a listen response must list, although its request has not.
+func (w *Watcher) erasable() (known []Known) {
+	if !w.erasesNotices {
+		return nil
+	}
+	for _, x := range w.watches {
+		if x.erasable() {
+			known = append(known, Known{Key: x.entry.key, Public: x.public})
+		}
+	}
+	return known
+}
+
 // repeatNotices queues the notices that are due, and keeps the watches in t.told that may need one later.
 func (t *Table) repeatNotices(now time.Time) {
 	for _, x := range t.told {

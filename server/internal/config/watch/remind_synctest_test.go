@@ -31,8 +31,8 @@ func TestRemind_RepeatsAnAcknowledgedNoticeUntilTheClientReportsTheChecksum(t *t
 		s.set(id("a"), "1")
 		require.Equal(t, []int{0, 1, 3, 7, 15, 31, 61, 91}, l.noticeTimes(100))
 
-		require.False(t, l.has(t, id("other"), ""))
-		require.Equal(t, []int{0}, l.noticeTimes(5), "that request has made the SDK forget the notice")
+		require.Equal(t, []Known{{Key: id("a")}}, l.Listen(t.Context(), []Known{{Key: id("other")}}))
+		require.Equal(t, []int{0}, l.noticeTimes(5), "the SDK is active, but has not reported a")
 
 		s.set(id("a"), "2")
 		require.Equal(t, []int{0, 1}, l.noticeTimes(2), "a change ends the back-off")

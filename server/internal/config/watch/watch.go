@@ -16,20 +16,21 @@ type Watcher struct {
 	wake  func()
 	may   func(naming.ServiceKey) bool
 	// The mutex of the table guards the rest.
-	client       *gray.Client // is replaced, never modified
-	watches      map[*entry]*watch
-	queue        []*watch
-	inFlight     map[uint64]*watch
-	reports      bool  // see [agent.SDK.ReportsChecksum]
-	keepsNotices bool  // see [agent.SDK.KeepsNotices]
-	syncedAt     int64 // of the last Listen without a difference, in milliseconds
-	leaving      bool  // after Dismiss
-	closed       bool
-	paused       bool     // it was closed with the answer to a long poll
-	serial       uint64   // 0: it has not listened yet
-	since        int64    // of the first Listen, in Unix nanoseconds
-	left         int64    // of Close
-	kept         []*watch // after Close
+	client        *gray.Client // is replaced, never modified
+	watches       map[*entry]*watch
+	queue         []*watch
+	inFlight      map[uint64]*watch
+	reports       bool  // see [agent.SDK.ReportsChecksum]
+	keepsNotices  bool  // see [agent.SDK.KeepsNotices]
+	erasesNotices bool  // see [agent.SDK.ErasesNotices]
+	syncedAt      int64 // of the last Listen without a difference, in milliseconds
+	leaving       bool  // after Dismiss
+	closed        bool
+	paused        bool     // it was closed with the answer to a long poll
+	serial        uint64   // 0: it has not listened yet
+	since         int64    // of the first Listen, in Unix nanoseconds
+	left          int64    // of Close
+	kept          []*watch // after Close
 }
 
 // watch is a configuration that a client listens to. There can be a million on a node.
@@ -97,7 +98,7 @@ func (w *Watcher) Identify(c gray.Client) {
 	w.table.mu.Lock()
 	defer w.table.mu.Unlock()
 	sdk := agent.Of(c.Agent)
-	w.client, w.reports, w.keepsNotices = &c, sdk.ReportsChecksum, sdk.KeepsNotices
+	w.client, w.reports, w.keepsNotices, w.erasesNotices = &c, sdk.ReportsChecksum, sdk.KeepsNotices, sdk.ErasesNotices
 	for _, x := range w.watches {
 		x.choose()
 	}
@@ -131,16 +132,20 @@ func (w *Watcher) Listen(ctx context.Context, known []Known) []Known {
 	}
 	if len(differ) == 0 {
 		w.syncedAt = time.Now().UnixMilli()
+		changed = w.erasable()
 		t.mu.Unlock()
-		return nil
+		return changed
 	}
 	t.mu.Unlock()
 	err := t.source.Certain(ctx)
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	changed = w.erasable()
 	for _, x := range differ {
 		k := at[x]
 		switch {
+		case x.erasable(): // listed already
+			continue
 		case k.Unsure && err == nil:
 		case x.current() || w.watches[x.entry] != x: // equal by now, or ended
 			continue
@@ -189,6 +194,13 @@ func (w *Watcher) add(e *entry, k Known) *watch {
 	}
 	x.allowed = x.allowed || !k.Denied
 	return x
+}
+
+// Watches reports whether the client listens to a configuration.
+func (w *Watcher) Watches(k naming.ServiceKey) bool {
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
+	return w.watches[w.table.entries[k]] != nil
 }
 
 // LenWith returns the number of configurations that would be watched after Listen.
