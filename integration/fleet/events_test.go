@@ -100,7 +100,6 @@ func kill(s *scene) {
 
 func pause(s *scene) {
 	s.inTurn(paused, func(n *integration.Node) { n.Pause(s.t) }, func(n *integration.Node) { n.Resume(s.t) })
-	<-time.After(graceOver) // a node notices closed connections only when it continues
 }
 
 func drain(s *scene) {
@@ -206,6 +205,9 @@ func (s *scene) inTurn(after condition, hit, repair func(*integration.Node)) {
 		if after != paused { // a pause hits every connection, and Rust leaves an abandoned one open
 			s.requireGone(n, before)
 		}
+	}
+	if after == paused { // the node takes its former clients for listeners until they fail to listen again
+		<-time.After(seconds(85))
 	}
 	s.check(returned)
 }

@@ -15,8 +15,8 @@ import (
 	"rollcall/integration"
 )
 
-// parallelEvents suits two CPUs: a cluster with its fleet needs a fifth of one, and 1 GB.
-const parallelEvents = 6
+// parallelEvents suits two CPUs: a cluster with its fleet needs a third of one, and 1 GB.
+const parallelEvents = 4
 
 type event struct {
 	name string

@@ -306,3 +306,22 @@ func TestConfigQuery_PythonSDKIsNotifiedOfWhatItReadsBeforeItListens(t *testing.
 		}, neverIdle)
 	}
 }
+
+func TestSilence_EndsTheListenersOfAConnectionThatRustHasAbandoned(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		c := n.joinWith(t, rustSDK, "config")
+		listensAfter := func(d time.Duration) bool {
+			c.call(t, wire.TypeConfigListen, listenTo("a"))
+			for range d / time.Second {
+				pass(time.Second)
+				require.Equal(t, healthy, c.call(t, "HealthCheckRequest", "{}"))
+			}
+			conn := n.all()[0]
+			conn.mu.Lock()
+			defer conn.mu.Unlock()
+			return conn.configs != nil
+		}
+		require.False(t, listensAfter(2*time.Minute))
+		require.True(t, listensAfter(65*time.Second))
+	})
+}

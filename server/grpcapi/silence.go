@@ -48,6 +48,19 @@ func (c *conn) hostFailedLocked() bool {
 	return !unwritten && !acked(c.raw, c.server.started.Add(c.askedAt))
 }
 
+// expireListenersLocked ends the listeners that an SDK has stopped renewing. When the Rust SDK leaves a paused node,
+// it keeps answering on the old connection, whose listeners would make every wait fail. The connection stays open,
+// because its end would make the SDK give up its new one too.
+func (c *conn) expireListenersLocked(now time.Duration) {
+	if c.configs == nil {
+		return
+	}
+	if sdk := c.sdkLocked(); sdk.RenewsListeners && now-time.Duration(c.changed.Load()) > sdk.ListensWithin {
+		c.configs.Close()
+		c.configs = nil
+	}
+}
+
 // checkSilence runs on the connection's timer.
 func (c *conn) checkSilence() {
 	c.mu.Lock()
@@ -61,6 +74,7 @@ func (c *conn) checkSilence() {
 		return
 	}
 	now := time.Since(c.server.started)
+	c.expireListenersLocked(now)
 	active := time.Duration(c.active.Load())
 	silent := now - active
 	idle, detect := c.timeouts()

@@ -20,6 +20,8 @@ type SDK struct {
 	ErasesNotices bool
 	// TrustsReads is set if it does not listen again to a changed configuration after it has read it.
 	TrustsReads bool
+	// RenewsListeners is set if it lists all its listeners again within every ListensWithin.
+	RenewsListeners bool
 
 	Move Move
 	// NeedsDismissal is set if it can lose listeners in a move, unless it was notified of all of them just before.
@@ -93,7 +95,7 @@ func Of(agent string) SDK {
 		}
 	case "Nacos-Rust-Client":
 		return SDK{
-			Tested: v.in(version{0, 8}, version{0, 9}), MaxMessageBytes: 4 * mib, Move: ByClosing,
+			Tested: v.in(version{0, 8}, version{0, 9}), MaxMessageBytes: 4 * mib, Move: ByClosing, RenewsListeners: true,
 			ConnectsWithin: 25 * s, SubscribesWithin: 25 * s, ListensWithin: 70 * s,
 		}
 	case "Rollcall-Go-Client":
