@@ -20,6 +20,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/address"
+	"rollcall/internal/socket"
 )
 
 // Admin makes single calls to one server over HTTP, for the command line. Most calls need a Rollcall node that has
@@ -55,7 +56,7 @@ func (c *Admin) WithTLS(cfg *tls.Config) *Admin {
 	other.tls = cfg
 	other.http = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: cfg, IdleConnTimeout: idleTimeout, ExpectContinueTimeout: 5 * time.Second,
-		DialContext: dialServer(c.at, (&net.Dialer{Timeout: 4 * time.Second}).DialContext),
+		DialContext: dialServer(c.at, (&socket.Dialer{Dialer: net.Dialer{Timeout: 4 * time.Second}}).DialContext),
 	}}
 	return &other
 }

@@ -22,6 +22,7 @@ import (
 
 	"rollcall/internal/applied"
 	"rollcall/internal/clienthook"
+	"rollcall/internal/socket"
 	"rollcall/naming"
 	"rollcall/server/wire"
 )
@@ -84,7 +85,7 @@ func (s *grpcSession) open(ctx context.Context) error {
 			if dialled.Swap(true) {
 				return nil, errors.New("the session has lost its transport")
 			}
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
+			return socket.Dial(ctx, "tcp", address)
 		}),
 		grpc.WithNoProxy(), grpc.WithDisableServiceConfig(), grpc.WithDisableRetry(), grpc.WithDisableHealthCheck(),
 		grpc.WithIdleTimeout(0),

@@ -16,6 +16,7 @@ import (
 
 	"rollcall/internal/neterr"
 	"rollcall/internal/redirect"
+	"rollcall/internal/socket"
 	"rollcall/server/wire"
 )
 
@@ -28,7 +29,7 @@ const httpAgent = "Nacos-Go-Client:v2.0.0"
 const idleTimeout = 10 * time.Second
 
 func newHTTPClient(c *Client) *http.Client {
-	dialer := &net.Dialer{Timeout: c.cfg.ConnectTimeout}
+	dialer := &socket.Dialer{Dialer: net.Dialer{Timeout: c.cfg.ConnectTimeout}}
 	t := &http.Transport{
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dialer.DialContext(ctx, network, address)

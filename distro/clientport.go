@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/netip"
+
+	"rollcall/internal/socket"
 )
 
 // errClientPort means that an address to join serves clients, as those in the cluster.conf of Nacos do.
@@ -23,7 +24,7 @@ const (
 func (m *Members) clientPort(addr string) error {
 	ctx, cancel := context.WithTimeout(m.ctx, m.cfg.DialTimeout)
 	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+	conn, err := socket.Dial(ctx, "tcp", addr)
 	if err != nil {
 		return nil // nothing answers there
 	}

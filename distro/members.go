@@ -147,7 +147,7 @@ func NewMembers(cfg MembersConfig) (*Members, error) {
 func (m *Members) advertised() (ip string, port int, err error) {
 	host := m.cfg.Self.IP
 	if m.streams != nil {
-		host, port = cmp.Or(host, m.cfg.Bind), m.streams.GetAutoBindPort()
+		host, port = cmp.Or(host, m.cfg.Bind), m.streams.port()
 	}
 	addr, port, err := m.transport.FinalAdvertiseAddr(host, port)
 	if err != nil {

@@ -227,7 +227,7 @@ func TestMembers_JoinsByHostName(t *testing.T) {
 	t.Parallel()
 	first := start(t, fast("n1", 1))
 	cfg := fast("n2", 2)
-	cfg.Join = []string{fmt.Sprintf("localhost:%d", first.streams.GetAutoBindPort())}
+	cfg.Join = []string{fmt.Sprintf("localhost:%d", first.streams.port())}
 	agree(t, soon, first, start(t, cfg))
 }
 

@@ -28,10 +28,11 @@ const (
 	closeTimeout = time.Minute
 )
 
-// streams is the library's transport with one TCP connection per peer. Each connection
+// streams is a transport for the library with one TCP connection per peer. Each connection
 // that the library dials is a yamux stream. Only nodes of the cluster can make its UDP packets.
 type streams struct {
-	*memberlist.NetTransport
+	tcp         net.Listener
+	udp         net.PacketConn
 	network     *peernet.Network
 	dialTimeout time.Duration
 	log         *log.Logger
@@ -55,34 +56,23 @@ type dial struct {
 	err     error
 }
 
-// listenStreams binds the address for TCP and UDP. Port 0 selects a port that is free for
-// both.
+// listenStreams opens the sockets, and starts to serve them.
 func listenStreams(network *peernet.Network, bind string, port int, dialTimeout time.Duration, logger *log.Logger) (*streams, error) {
-	cfg := &memberlist.NetTransportConfig{BindAddrs: []string{bind}, BindPort: port, Logger: logger}
-	attempts := 1
-	if port == 0 {
-		attempts = 10 // a free TCP port can be in use for UDP
-	}
-	var packets *memberlist.NetTransport
-	var err error
-	for range attempts {
-		if packets, err = memberlist.NewNetTransport(cfg); err == nil {
-			break
-		}
-	}
+	tcp, udp, err := listenGossip(bind, port)
 	if err != nil {
-		return nil, fmt.Errorf("listen for gossip: %w", err)
+		return nil, err
 	}
 	t := &streams{
-		NetTransport: packets,
-		network:      network,
-		dialTimeout:  dialTimeout,
-		log:          logger,
-		streamCh:     make(chan net.Conn),
-		packetCh:     make(chan *memberlist.Packet),
-		dialed:       make(map[string]*yamux.Session),
-		dials:        make(map[string]*dial),
-		accepted:     make(map[*yamux.Session]struct{}),
+		tcp:         tcp,
+		udp:         udp,
+		network:     network,
+		dialTimeout: dialTimeout,
+		log:         logger,
+		streamCh:    make(chan net.Conn),
+		packetCh:    make(chan *memberlist.Packet),
+		dialed:      make(map[string]*yamux.Session),
+		dials:       make(map[string]*dial),
+		accepted:    make(map[*yamux.Session]struct{}),
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.wg.Go(t.accept)
@@ -100,41 +90,6 @@ func (t *streams) settings() *yamux.Config {
 		StreamOpenTimeout:      2 * writeTimeout,
 		StreamCloseTimeout:     closeTimeout,
 		Logger:                 t.log,
-	}
-}
-
-// PacketCh returns the channel of incoming packets from nodes of this cluster.
-func (t *streams) PacketCh() <-chan *memberlist.Packet { return t.packetCh }
-
-// WriteTo sends a packet to the address.
-func (t *streams) WriteTo(b []byte, addr string) (time.Time, error) {
-	return t.WriteToAddress(b, memberlist.Address{Addr: addr})
-}
-
-// WriteToAddress sends a packet to the address.
-func (t *streams) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error) {
-	return t.NetTransport.WriteToAddress(t.network.Seal(b), to)
-}
-
-// receive forwards the packets from nodes of this cluster to the library. Others come from
-// nodes that remember another node at this address.
-func (t *streams) receive() {
-	for {
-		select {
-		case p := <-t.NetTransport.PacketCh():
-			b, ok := t.network.Unseal(p.Buf)
-			if !ok {
-				continue
-			}
-			p.Buf = b
-			select {
-			case t.packetCh <- p:
-			case <-t.ctx.Done():
-				return
-			}
-		case <-t.ctx.Done():
-			return
-		}
 	}
 }
 
@@ -249,18 +204,6 @@ func (t *streams) drop(addr string) {
 	}
 }
 
-// accept serves incoming connections.
-func (t *streams) accept() {
-	for {
-		select {
-		case conn := <-t.NetTransport.StreamCh():
-			t.serve(conn)
-		case <-t.ctx.Done():
-			return
-		}
-	}
-}
-
 // serve starts a goroutine for the streams of an incoming connection.
 func (t *streams) serve(conn net.Conn) {
 	session, err := yamux.Server(t.network.Accept(conn), t.settings())
@@ -327,21 +270,7 @@ func (t *streams) Shutdown() error {
 	for _, s := range sessions {
 		errs = append(errs, s.Close())
 	}
-	// The library's goroutines block until their last connection or packet is received.
-	done := make(chan struct{})
-	t.wg.Go(func() {
-		defer close(done)
-		errs = append(errs, t.NetTransport.Shutdown())
-	})
-	for waiting := true; waiting; {
-		select {
-		case conn := <-t.NetTransport.StreamCh():
-			_ = conn.Close()
-		case <-t.NetTransport.PacketCh():
-		case <-done:
-			waiting = false
-		}
-	}
+	errs = append(errs, t.tcp.Close(), t.udp.Close())
 	t.cancel()
 	t.wg.Wait()
 	return errors.Join(errs...)

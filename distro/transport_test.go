@@ -170,6 +170,6 @@ func TestStreams_ShutdownEndsWhatWaits(t *testing.T) {
 func TestListenStreams_PortTaken(t *testing.T) {
 	t.Parallel()
 	a := listening(t)
-	_, err := listenStreams(peernet.New("", nil), "127.0.0.1", a.GetAutoBindPort(), time.Second, log.New(io.Discard, "", 0))
+	_, err := listenStreams(peernet.New("", nil), "127.0.0.1", a.port(), time.Second, log.New(io.Discard, "", 0))
 	require.ErrorContains(t, err, "address already in use")
 }

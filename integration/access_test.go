@@ -277,7 +277,7 @@ func TestAccess_SecretsStaySecret(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(written), `"request":"login","caller":"anna"`)
 	require.Contains(t, string(written), `"caller":"operator of this machine"`)
-	all := said.String() + n.cmd.String() + string(written) + n.Logs()
+	all := said.String() + n.last.cmd.String() + string(written) + n.Logs()
 	for _, secret := range secrets {
 		require.NotEmpty(t, secret)
 		require.NotContains(t, all, secret)
@@ -334,7 +334,7 @@ func TestAccess_WrongPasswordsCostLittle(t *testing.T) {
 // processorTime returns what the process of the node has used.
 func (n *Node) processorTime(t *testing.T) time.Duration {
 	t.Helper()
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.cmd.Process.Pid))
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.last.cmd.Process.Pid))
 	require.NoError(t, err)
 	_, rest, _ := strings.Cut(string(stat), ") ")
 	fields := strings.Fields(rest)

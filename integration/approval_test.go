@@ -32,53 +32,54 @@ func requireNoFileHas(t *testing.T, dir, text string) {
 }
 
 func TestApproval_OpenProposalsSurviveAndStayEncrypted(t *testing.T) {
-	t.Parallel()
-	const marker = "needle"
-	kept := t.TempDir()
-	backup, oldSecret := filepath.Join(kept, "backup"), filepath.Join(t.TempDir(), "secret")
-	start := func(name, secret string) *Node {
-		return StartNode(t, WithSecret(secret), WithArgs("--log-level", "debug", "--audit-log", filepath.Join(kept, name)))
-	}
-	secret := newSecret(t)
-	require.NoError(t, os.WriteFile(oldSecret, []byte(secret), 0o600))
-	from, to := start("from.log", secret), start("to.log", newSecret(t))
-	team := addColleagues(t, from, 1, "ann", "ben")
-	approver, author := team[0], team[1]
-	require.NoError(t, colleague{node: from}.setApprovers("ops"))
-	proposals := map[string]string{} // by data ID
-	contentOf := func(dataID string) string { return "password: " + marker + "-" + dataID }
-	for _, dataID := range []string{"restarted.yaml", "restored.yaml"} {
-		result, err := author.apply(map[string]string{dataID: contentOf(dataID)}, Params{"propose": "true", "note": "a test"})
-		require.NoError(t, err)
-		proposals[dataID] = result.Proposal
-	}
-	requireApprovable := func(n *Node, dataID string) {
-		t.Helper()
-		_, err := author.at(n).apply(map[string]string{dataID: contentOf("direct")}, nil)
-		require.Equal(t, api.CodeApprovalRequired, codeOf(err), err)
-		_, err = approver.at(n).approve(proposals[dataID], "")
-		require.NoError(t, err)
-		var got api.Config
-		require.NoError(t, author.at(n).call("GET config", Params{"dataId": dataID}, nil, &got))
-		require.Equal(t, contentOf(dataID), got.Content)
-		require.Equal(t, api.Approval{Proposal: proposals[dataID], Approver: "ann"}, got.Approval)
+	Simulate(t, func(t *testing.T) {
+		const marker = "needle"
+		kept := t.TempDir()
+		backup, oldSecret := filepath.Join(kept, "backup"), filepath.Join(t.TempDir(), "secret")
+		start := func(name, secret string) *Node {
+			return StartNode(t, WithSecret(secret), WithArgs("--log-level", "debug", "--audit-log", filepath.Join(kept, name)))
+		}
+		secret := newSecret(t)
+		require.NoError(t, os.WriteFile(oldSecret, []byte(secret), 0o600))
+		from, to := start("from.log", secret), start("to.log", newSecret(t))
+		team := addColleagues(t, from, 1, "ann", "ben")
+		approver, author := team[0], team[1]
+		require.NoError(t, colleague{node: from}.setApprovers("ops"))
+		proposals := map[string]string{} // by data ID
+		contentOf := func(dataID string) string { return "password: " + marker + "-" + dataID }
+		for _, dataID := range []string{"restarted.yaml", "restored.yaml"} {
+			result, err := author.apply(map[string]string{dataID: contentOf(dataID)}, Params{"propose": "true", "note": "a test"})
+			require.NoError(t, err)
+			proposals[dataID] = result.Proposal
+		}
+		requireApprovable := func(n *Node, dataID string) {
+			t.Helper()
+			_, err := author.at(n).apply(map[string]string{dataID: contentOf("direct")}, nil)
+			require.Equal(t, api.CodeApprovalRequired, codeOf(err), err)
+			_, err = approver.at(n).approve(proposals[dataID], "")
+			require.NoError(t, err)
+			var got api.Config
+			require.NoError(t, author.at(n).call("GET config", Params{"dataId": dataID}, nil, &got))
+			require.Equal(t, contentOf(dataID), got.Content)
+			require.Equal(t, api.Approval{Proposal: proposals[dataID], Approver: "ann"}, got.Approval)
 
-		audit := n.Do(t, http.MethodGet, "/rollcall/v1/audit", nil).Body
-		require.Contains(t, audit, proposals[dataID])
-		require.NotContains(t, audit, marker)
-		n.Stop(t)
-		require.NotContains(t, n.Logs(), marker)
-		requireNoFileHas(t, n.DataDir(), marker)
-	}
+			audit := n.Do(t, http.MethodGet, "/rollcall/v1/audit", nil).Body
+			require.Contains(t, audit, proposals[dataID])
+			require.NotContains(t, audit, marker)
+			n.Stop(t)
+			require.NotContains(t, n.Logs(), marker)
+			requireNoFileHas(t, n.DataDir(), marker)
+		}
 
-	from.RequireTool(t, "appconfig", "rotate-key")
-	from.Restart(t)
-	from.RequireTool(t, "snapshot", "save", backup)
-	requireApprovable(from, "restarted.yaml")
+		from.RequireTool(t, "appconfig", "rotate-key")
+		from.Restart(t)
+		from.RequireTool(t, "snapshot", "save", backup)
+		requireApprovable(from, "restarted.yaml")
 
-	to.RequireTool(t, "snapshot", "restore", backup, "--secret-file", oldSecret, "--yes")
-	requireApprovable(to, "restored.yaml")
-	requireNoFileHas(t, kept, marker)
+		to.RequireTool(t, "snapshot", "restore", backup, "--secret-file", oldSecret, "--yes")
+		requireApprovable(to, "restored.yaml")
+		requireNoFileHas(t, kept, marker)
+	})
 }
 
 func TestApproval_NodeIsKilledInTheMiddle(t *testing.T) {

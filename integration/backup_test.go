@@ -129,26 +129,27 @@ func TestBackup_AllDisksAreLost(t *testing.T) {
 }
 
 func TestNodeList_LostQuorumIsReported(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	c.settle(t)
-	survivor := c.Nodes[0]
-	says := func(verdict string, wantCode int, readyz, log string) {
-		t.Helper()
-		eventually(t, secs(30), func() error {
-			out, _, code := survivor.Tool(t, "node", "list")
-			ready := survivor.Do(t, http.MethodGet, "/readyz", nil)
-			if !strings.Contains(out, "\n"+verdict) || code != wantCode || ready.Status != http.StatusOK ||
-				!strings.Contains(ready.Body, readyz) || !strings.Contains(survivor.Logs(), log) {
-				return fmt.Errorf("exit code %d\n%s/readyz: %d %s", code, out, ready.Status, ready.Body)
-			}
-			return nil
-		})
-	}
-	says("ok: ", 0, "ok", "")
-	c.Nodes[1].Kill(t)
-	c.Nodes[2].Kill(t)
-	says("failing: no quorum, 1 of 3", 1, "warning: no quorum: 1 of 3 voting nodes are reachable and 2 are needed", "this node has no leader")
-	require.NoError(t, c.Nodes[1].Launch())
-	says("degraded: ", 0, "ok", "this node has a leader again")
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		c.settle(t)
+		survivor := c.Nodes[0]
+		says := func(verdict string, wantCode int, readyz, log string) {
+			t.Helper()
+			eventually(t, secs(30), func() error {
+				out, _, code := survivor.Tool(t, "node", "list")
+				ready := survivor.Do(t, http.MethodGet, "/readyz", nil)
+				if !strings.Contains(out, "\n"+verdict) || code != wantCode || ready.Status != http.StatusOK ||
+					!strings.Contains(ready.Body, readyz) || !strings.Contains(survivor.Logs(), log) {
+					return fmt.Errorf("exit code %d\n%s/readyz: %d %s", code, out, ready.Status, ready.Body)
+				}
+				return nil
+			})
+		}
+		says("ok: ", 0, "ok", "")
+		c.Nodes[1].Kill(t)
+		c.Nodes[2].Kill(t)
+		says("failing: no quorum, 1 of 3", 1, "warning: no quorum: 1 of 3 voting nodes are reachable and 2 are needed", "this node has no leader")
+		require.NoError(t, c.Nodes[1].Launch())
+		says("degraded: ", 0, "ok", "this node has a leader again")
+	})
 }

@@ -154,9 +154,9 @@ func usage(tb testing.TB, nodes []*Node) []used {
 	tb.Helper()
 	out := make([]used, len(nodes))
 	for k, node := range nodes {
-		cmd, _, err := node.process()
+		p, err := node.process()
 		require.NoError(tb, err)
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", cmd.Process.Pid))
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
 		require.NoError(tb, err)
 		fields := strings.Fields(string(stat)[strings.LastIndexByte(string(stat), ')')+1:])
 		number := func(n int) int {
@@ -166,7 +166,7 @@ func usage(tb testing.TB, nodes []*Node) []used {
 		}
 		out[k].cpu = time.Duration(number(14)+number(15)) * 10 * time.Millisecond // ticks of 1/100 s
 		out[k].rss = number(24) * os.Getpagesize()
-		dev, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/dev", cmd.Process.Pid)) // of its own namespace
+		dev, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/dev", p.cmd.Process.Pid)) // of its own namespace
 		require.NoError(tb, err)
 		for line := range strings.Lines(string(dev)) {
 			if name, counts, ok := strings.Cut(strings.TrimSpace(line), ":"); ok && name == "eth0" {

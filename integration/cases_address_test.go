@@ -257,24 +257,25 @@ func TestC037_WeightNaN(t *testing.T) {
 }
 
 func TestC039_BeatThatRecreatesWithoutWeight(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	register(t, n, s.at("10.0.0.1", 8080).With(Params{"weight": "5", "metadata": beatTimes(t, secs(1), secs(1), secs(2))}))
-	require.InDelta(t, 5, onlyHost(t, list(t, n, s.Params())).Weight, 0)
-	eventually(t, secs(20), hostsAre(t, n, s))
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		register(t, n, s.at("10.0.0.1", 8080).With(Params{"weight": "5", "metadata": beatTimes(t, secs(1), secs(1), secs(2))}))
+		require.InDelta(t, 5, onlyHost(t, list(t, n, s.Params())).Weight, 0)
+		eventually(t, secs(20), hostsAre(t, n, s))
 
-	text := fullBeat(t, Fields{"ip": "10.0.0.1", "port": 8080, "serviceName": "DEFAULT_GROUP@@" + s.Name})
-	require.Equal(t, 10200, beat(t, n, s.Params().With(Params{"beat": text})).Code)
-	h := onlyHost(t, readEverywhere(t, n, s))
-	require.InDelta(t, 1, h.Weight, 0)
-	require.True(t, h.Healthy)
-	require.True(t, h.Enabled)
-	require.True(t, h.Ephemeral)
+		text := fullBeat(t, Fields{"ip": "10.0.0.1", "port": 8080, "serviceName": "DEFAULT_GROUP@@" + s.Name})
+		require.Equal(t, 10200, beat(t, n, s.Params().With(Params{"beat": text})).Code)
+		h := onlyHost(t, readEverywhere(t, n, s))
+		require.InDelta(t, 1, h.Weight, 0)
+		require.True(t, h.Healthy)
+		require.True(t, h.Enabled)
+		require.True(t, h.Ephemeral)
 
-	// A weight that is given counts, zero too.
-	other := newService(t)
-	text = fullBeat(t, Fields{"ip": "10.0.0.1", "port": 8080, "weight": 0})
-	require.Equal(t, 10200, beat(t, n, other.Params().With(Params{"beat": text})).Code)
-	require.InDelta(t, 0, onlyHost(t, list(t, n, other.Params())).Weight, 0)
+		// A weight that is given counts, zero too.
+		other := newService(t)
+		text = fullBeat(t, Fields{"ip": "10.0.0.1", "port": 8080, "weight": 0})
+		require.Equal(t, 10200, beat(t, n, other.Params().With(Params{"beat": text})).Code)
+		require.InDelta(t, 0, onlyHost(t, list(t, n, other.Params())).Weight, 0)
+	})
 }

@@ -127,61 +127,64 @@ func TestC015_GroupSearchAndLiteralTexts(t *testing.T) {
 }
 
 func TestC017_NamespacePublic(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t) // namespaces are listed as a whole
-	for _, create := range []struct{ path, id string }{
-		{"/nacos/v1/console/namespaces", "customNamespaceId"},
-		{"/nacos/v2/console/namespace", "namespaceId"},
-		{"/nacos/v3/admin/core/namespace", "namespaceId"},
-		{"/v3/console/core/namespace", "customNamespaceId"},
-	} {
-		resp := n.Do(t, http.MethodPost, create.path, Params{create.id: "public", "namespaceName": "second"})
-		if create.path == "/nacos/v1/console/namespaces" {
-			require.Equal(t, "false", resp.Body)
-		} else {
-			require.Equal(t, http.StatusBadRequest, resp.Status, resp.Body)
-			require.Equal(t, 22002, resp.Result(t).Code)
-		}
-		for _, path := range []string{"/nacos/v1/console/namespaces", "/nacos/v2/console/namespace/list", "/nacos/v3/admin/core/namespace/list"} {
-			var all struct {
-				Data []struct{ NamespaceShowName string }
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t) // namespaces are listed as a whole
+		for _, create := range []struct{ path, id string }{
+			{"/nacos/v1/console/namespaces", "customNamespaceId"},
+			{"/nacos/v2/console/namespace", "namespaceId"},
+			{"/nacos/v3/admin/core/namespace", "namespaceId"},
+			{"/v3/console/core/namespace", "customNamespaceId"},
+		} {
+			resp := n.Do(t, http.MethodPost, create.path, Params{create.id: "public", "namespaceName": "second"})
+			if create.path == "/nacos/v1/console/namespaces" {
+				require.Equal(t, "false", resp.Body)
+			} else {
+				require.Equal(t, http.StatusBadRequest, resp.Status, resp.Body)
+				require.Equal(t, 22002, resp.Result(t).Code)
 			}
-			n.Do(t, http.MethodGet, path, nil).JSON(t, &all)
-			require.Len(t, all.Data, 1, path)
-			require.Equal(t, "public", all.Data[0].NamespaceShowName)
+			for _, path := range []string{"/nacos/v1/console/namespaces", "/nacos/v2/console/namespace/list", "/nacos/v3/admin/core/namespace/list"} {
+				var all struct {
+					Data []struct{ NamespaceShowName string }
+				}
+				n.Do(t, http.MethodGet, path, nil).JSON(t, &all)
+				require.Len(t, all.Data, 1, path)
+				require.Equal(t, "public", all.Data[0].NamespaceShowName)
+			}
 		}
-	}
-	for _, path := range []string{"/nacos/v1/console/namespaces", "/nacos/v2/console/namespace", "/nacos/v3/admin/core/namespace"} {
-		require.Equal(t, http.StatusOK, n.Do(t, http.MethodDelete, path, Params{"namespaceId": "public"}).Status)
-		require.Equal(t, http.StatusOK, n.Do(t, http.MethodGet, "/nacos/v3/admin/core/namespace", Params{"namespaceId": "public"}).Status, "it stays")
-	}
+		for _, path := range []string{"/nacos/v1/console/namespaces", "/nacos/v2/console/namespace", "/nacos/v3/admin/core/namespace"} {
+			require.Equal(t, http.StatusOK, n.Do(t, http.MethodDelete, path, Params{"namespaceId": "public"}).Status)
+			require.Equal(t, http.StatusOK, n.Do(t, http.MethodGet, "/nacos/v3/admin/core/namespace", Params{"namespaceId": "public"}).Status, "it stays")
+		}
+	})
 }
 
 func TestC019_NamespaceIDsWithBlanks(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	for _, id := range []string{"dev ", " dev", "d v", "dev\t", "d.v", repeated(65)} {
-		for path, name := range map[string]string{
-			"/nacos/v1/console/namespaces":   "customNamespaceId",
-			"/nacos/v2/console/namespace":    "namespaceId",
-			"/nacos/v3/admin/core/namespace": "namespaceId",
-			"/v3/console/core/namespace":     "customNamespaceId",
-		} {
-			resp := n.Do(t, http.MethodPost, path, Params{name: id, "namespaceName": "n"})
-			require.Equal(t, http.StatusBadRequest, resp.Status, "%s %q: %s", path, id, resp.Body)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		for _, id := range []string{"dev ", " dev", "d v", "dev\t", "d.v", repeated(65)} {
+			for path, name := range map[string]string{
+				"/nacos/v1/console/namespaces":   "customNamespaceId",
+				"/nacos/v2/console/namespace":    "namespaceId",
+				"/nacos/v3/admin/core/namespace": "namespaceId",
+				"/v3/console/core/namespace":     "customNamespaceId",
+			} {
+				resp := n.Do(t, http.MethodPost, path, Params{name: id, "namespaceName": "n"})
+				require.Equal(t, http.StatusBadRequest, resp.Status, "%s %q: %s", path, id, resp.Body)
+			}
+			require.NotContains(t, n.Do(t, http.MethodGet, "/nacos/v2/console/namespace/list", nil).Body, `"`+id+`"`)
 		}
-		require.NotContains(t, n.Do(t, http.MethodGet, "/nacos/v2/console/namespace/list", nil).Body, `"`+id+`"`)
-	}
+	})
 }
 
 func TestNamespaces_SurviveARestart(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t)
-	requireResultTrue(t, n.Do(t, http.MethodPost, "/nacos/v2/console/namespace", Params{"namespaceId": "dev", "namespaceName": "Dev", "namespaceDesc": "d"}))
-	n.Kill(t)
-	n.Restart(t)
-	resp := n.Do(t, http.MethodGet, "/nacos/v3/admin/core/namespace", Params{"namespaceId": "dev"})
-	require.Contains(t, resp.Body, `"namespaceShowName":"Dev","namespaceDesc":"d"`)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		requireResultTrue(t, n.Do(t, http.MethodPost, "/nacos/v2/console/namespace", Params{"namespaceId": "dev", "namespaceName": "Dev", "namespaceDesc": "d"}))
+		n.Kill(t)
+		n.Restart(t)
+		resp := n.Do(t, http.MethodGet, "/nacos/v3/admin/core/namespace", Params{"namespaceId": "dev"})
+		require.Contains(t, resp.Body, `"namespaceShowName":"Dev","namespaceDesc":"d"`)
+	})
 }
 
 func requireResultTrue(t *testing.T, r Response) {
@@ -191,62 +194,64 @@ func requireResultTrue(t *testing.T, r Response) {
 }
 
 func TestC045_ThresholdWithASelector(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	// Without a CMDB a selector selects every host, so both counts include all.
-	createService(t, n, s, Params{"protectThreshold": "0.7", "selector": `{"type":"label","expression":"CONSUMER.label.zone = PROVIDER.label.zone"}`})
-	for port, healthy := range map[string]string{"1": "true", "2": "false"} {
-		register(t, n, s.at("10.0.0.1", port).With(Params{"healthy": healthy}))
-	}
-	info := list(t, n, s.Params().With(Params{"clientIP": "10.9.9.9"}))
-	requireHealth(t, info, true, "10.0.0.1:1", "10.0.0.1:2")
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		// Without a CMDB a selector selects every host, so both counts include all.
+		createService(t, n, s, Params{"protectThreshold": "0.7", "selector": `{"type":"label","expression":"CONSUMER.label.zone = PROVIDER.label.zone"}`})
+		for port, healthy := range map[string]string{"1": "true", "2": "false"} {
+			register(t, n, s.at("10.0.0.1", port).With(Params{"healthy": healthy}))
+		}
+		info := list(t, n, s.Params().With(Params{"clientIP": "10.9.9.9"}))
+		requireHealth(t, info, true, "10.0.0.1:1", "10.0.0.1:2")
+	})
 }
 
 func TestC051_OperatorsFindDisabledInstances(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	for port := 1; port <= 3; port++ {
-		register(t, n, s.at("10.0.0.1", port))
-	}
-	update(t, n, s.at("10.0.0.1", 2).With(Params{"enabled": "false"}))
-	page := Params{"clusterName": "DEFAULT", "pageNo": "1", "pageSize": "10"}
-	lists := map[string]func(Response) []Host{
-		"/nacos/v1/ns/catalog/instances": func(r Response) (hosts []Host) {
-			var got struct{ List []Host }
-			r.JSON(t, &got)
-			return got.List
-		},
-		"/nacos/v2/ns/catalog/instances": func(r Response) []Host {
-			var got struct{ Instances []Host }
-			require.NoError(t, json.Unmarshal(r.Result(t).Data, &got))
-			return got.Instances
-		},
-		"/nacos/v3/admin/ns/instance/list": func(r Response) (hosts []Host) {
-			require.NoError(t, json.Unmarshal(r.Result(t).Data, &hosts))
-			return hosts
-		},
-		"/v3/console/ns/instance/list": func(r Response) []Host {
-			var got struct{ PageItems []Host }
-			require.NoError(t, json.Unmarshal(r.Result(t).Data, &got))
-			return got.PageItems
-		},
-	}
-	disabled := func(want int) {
-		t.Helper()
-		for path, hosts := range lists {
-			resp := n.Do(t, http.MethodGet, path, s.Params().With(page))
-			require.Equal(t, http.StatusOK, resp.Status, "%s: %s", path, resp.Body)
-			all := hosts(resp)
-			require.Len(t, all, 3, path)
-			require.Len(t, slices.DeleteFunc(all, func(h Host) bool { return h.Enabled }), want, path)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		for port := 1; port <= 3; port++ {
+			register(t, n, s.at("10.0.0.1", port))
 		}
-	}
-	disabled(1)
-	update(t, n, s.at("10.0.0.1", 2).With(Params{"enabled": "true"}))
-	disabled(0)
-	require.Len(t, list(t, n, s.Params()).Hosts, 3)
+		update(t, n, s.at("10.0.0.1", 2).With(Params{"enabled": "false"}))
+		page := Params{"clusterName": "DEFAULT", "pageNo": "1", "pageSize": "10"}
+		lists := map[string]func(Response) []Host{
+			"/nacos/v1/ns/catalog/instances": func(r Response) (hosts []Host) {
+				var got struct{ List []Host }
+				r.JSON(t, &got)
+				return got.List
+			},
+			"/nacos/v2/ns/catalog/instances": func(r Response) []Host {
+				var got struct{ Instances []Host }
+				require.NoError(t, json.Unmarshal(r.Result(t).Data, &got))
+				return got.Instances
+			},
+			"/nacos/v3/admin/ns/instance/list": func(r Response) (hosts []Host) {
+				require.NoError(t, json.Unmarshal(r.Result(t).Data, &hosts))
+				return hosts
+			},
+			"/v3/console/ns/instance/list": func(r Response) []Host {
+				var got struct{ PageItems []Host }
+				require.NoError(t, json.Unmarshal(r.Result(t).Data, &got))
+				return got.PageItems
+			},
+		}
+		disabled := func(want int) {
+			t.Helper()
+			for path, hosts := range lists {
+				resp := n.Do(t, http.MethodGet, path, s.Params().With(page))
+				require.Equal(t, http.StatusOK, resp.Status, "%s: %s", path, resp.Body)
+				all := hosts(resp)
+				require.Len(t, all, 3, path)
+				require.Len(t, slices.DeleteFunc(all, func(h Host) bool { return h.Enabled }), want, path)
+			}
+		}
+		disabled(1)
+		update(t, n, s.at("10.0.0.1", 2).With(Params{"enabled": "true"}))
+		disabled(0)
+		require.Len(t, list(t, n, s.Params()).Hosts, 3)
+	})
 }
 
 func TestC055To059_Pages(t *testing.T) {
@@ -285,35 +290,36 @@ func TestC055To059_Pages(t *testing.T) {
 }
 
 func TestC061_SubscribersOfTheExactService(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	longer := s
-	longer.Name += "1"
-	Connect(t, n.GRPCAddr()).Subscribe(t, s, "")
-	Connect(t, n.GRPCAddr()).Subscribe(t, longer, "")
-	Connect(t, n.GRPCAddr()).Subscribe(t, longer, "")
-	count := func(path string, s Service) int {
-		t.Helper()
-		resp := n.Do(t, http.MethodGet, path, s.Params())
-		require.Equal(t, http.StatusOK, resp.Status, resp.Body)
-		if path == "/nacos/v2/ns/client/service/subscriber/list" || path == "/nacos/v3/admin/ns/client/service/subscriber/list" {
-			var clients []struct{ ClientID string }
-			require.NoError(t, json.Unmarshal(resp.Result(t).Data, &clients))
-			return len(clients)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		longer := s
+		longer.Name += "1"
+		Connect(t, n.GRPCAddr()).Subscribe(t, s, "")
+		Connect(t, n.GRPCAddr()).Subscribe(t, longer, "")
+		Connect(t, n.GRPCAddr()).Subscribe(t, longer, "")
+		count := func(path string, s Service) int {
+			t.Helper()
+			resp := n.Do(t, http.MethodGet, path, s.Params())
+			require.Equal(t, http.StatusOK, resp.Status, resp.Body)
+			if path == "/nacos/v2/ns/client/service/subscriber/list" || path == "/nacos/v3/admin/ns/client/service/subscriber/list" {
+				var clients []struct{ ClientID string }
+				require.NoError(t, json.Unmarshal(resp.Result(t).Data, &clients))
+				return len(clients)
+			}
+			var got struct {
+				Count, TotalCount int
+			}
+			if path == "/nacos/v1/ns/service/subscribers" {
+				resp.JSON(t, &got)
+			} else {
+				require.NoError(t, json.Unmarshal(resp.Result(t).Data, &got))
+			}
+			return got.Count + got.TotalCount
 		}
-		var got struct {
-			Count, TotalCount int
+		for _, path := range []string{"/nacos/v1/ns/service/subscribers", "/nacos/v3/admin/ns/service/subscribers", "/nacos/v2/ns/client/service/subscriber/list", "/nacos/v3/admin/ns/client/service/subscriber/list"} {
+			require.Equal(t, 1, count(path, s), path)
 		}
-		if path == "/nacos/v1/ns/service/subscribers" {
-			resp.JSON(t, &got)
-		} else {
-			require.NoError(t, json.Unmarshal(resp.Result(t).Data, &got))
-		}
-		return got.Count + got.TotalCount
-	}
-	for _, path := range []string{"/nacos/v1/ns/service/subscribers", "/nacos/v3/admin/ns/service/subscribers", "/nacos/v2/ns/client/service/subscriber/list", "/nacos/v3/admin/ns/client/service/subscriber/list"} {
-		require.Equal(t, 1, count(path, s), path)
-	}
-	require.Equal(t, 2, count("/nacos/v2/ns/client/service/subscriber/list", longer), "two clients of one address are two")
+		require.Equal(t, 2, count("/nacos/v2/ns/client/service/subscriber/list", longer), "two clients of one address are two")
+	})
 }

@@ -141,49 +141,50 @@ func (p *provider) registerAll(c *Conn) error {
 }
 
 func TestC131_EveryoneComesBackAfterARestart(t *testing.T) {
-	t.Parallel()
-	const connections, servicesEach = 20, 100
-	n := StartNode(t)
-	services := make([]Service, servicesEach)
-	for i := range services {
-		services[i] = Service{Name: "svc-" + strconv.Itoa(i)}
-	}
-	for i := range connections {
-		startProvider(t, n.GRPCAddr(), services, 1000+i)
-	}
-	complete := func() error {
-		total := 0
-		for _, s := range services {
-			info := list(t, n, s.Params())
-			seen := map[string]bool{}
-			for _, h := range info.Hosts {
-				if seen[h.Addr()] {
-					return fmt.Errorf("%s twice in %s", h.Addr(), s.Name)
+	Simulate(t, func(t *testing.T) {
+		const connections, servicesEach = 20, 100
+		n := StartNode(t)
+		services := make([]Service, servicesEach)
+		for i := range services {
+			services[i] = Service{Name: "svc-" + strconv.Itoa(i)}
+		}
+		for i := range connections {
+			startProvider(t, n.GRPCAddr(), services, 1000+i)
+		}
+		complete := func() error {
+			total := 0
+			for _, s := range services {
+				info := list(t, n, s.Params())
+				seen := map[string]bool{}
+				for _, h := range info.Hosts {
+					if seen[h.Addr()] {
+						return fmt.Errorf("%s twice in %s", h.Addr(), s.Name)
+					}
+					seen[h.Addr()] = true
 				}
-				seen[h.Addr()] = true
+				total += len(info.Hosts)
 			}
-			total += len(info.Hosts)
+			if total != connections*servicesEach {
+				return fmt.Errorf("%d instances", total)
+			}
+			return nil
 		}
-		if total != connections*servicesEach {
-			return fmt.Errorf("%d instances", total)
+		eventually(t, secs(30), complete)
+		seed := rand.Uint64()
+		t.Logf("seed %d", seed)
+		random := rand.New(rand.NewPCG(seed, 0))
+		for round := range 3 {
+			pause(t, time.Duration(random.IntN(1500))*time.Millisecond)
+			if random.IntN(2) == 0 || round == 2 {
+				n.Kill(t)
+			} else {
+				n.Stop(t)
+			}
+			n.Restart(t)
 		}
-		return nil
-	}
-	eventually(t, secs(30), complete)
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
-	for round := range 3 {
-		pause(t, time.Duration(random.IntN(1500))*time.Millisecond)
-		if random.IntN(2) == 0 || round == 2 {
-			n.Kill(t)
-		} else {
-			n.Stop(t)
-		}
-		n.Restart(t)
-	}
-	eventually(t, secs(15), complete)
-	always(t, secs(3), complete)
+		eventually(t, secs(15), complete)
+		always(t, secs(3), complete)
+	})
 }
 
 func TestC135_GarbageOnTheGRPCPort(t *testing.T) {

@@ -347,21 +347,22 @@ func TestC021_MetadataSizeLimitConfigured(t *testing.T) {
 // A parameter given twice, in the query and in the body: the query wins, also for
 // texts that only one of the two encodes.
 func TestC001_QueryAndBodyTogether(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	query := s.at("127.0.0.1", 8080).With(Params{"metadata": metadataJSON(t, "k", "1+,2")})
-	body := s.at("127.0.0.9", 9999).With(Params{"metadata": metadataJSON(t, "k", "body"), "weight": "3"})
-	requireOK(t, n.Raw(t, http.MethodPost, v1Instance, query.encode(), body.encode()))
-	h := onlyHost(t, list(t, n, s.Params()))
-	require.Equal(t, "127.0.0.1:8080", h.Addr())
-	require.Equal(t, "1+,2", h.Metadata["k"])
-	require.InDelta(t, 3, h.Weight, 0, "what stands only in the body counts, too")
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		query := s.at("127.0.0.1", 8080).With(Params{"metadata": metadataJSON(t, "k", "1+,2")})
+		body := s.at("127.0.0.9", 9999).With(Params{"metadata": metadataJSON(t, "k", "body"), "weight": "3"})
+		requireOK(t, n.Raw(t, http.MethodPost, v1Instance, query.encode(), body.encode()))
+		h := onlyHost(t, list(t, n, s.Params()))
+		require.Equal(t, "127.0.0.1:8080", h.Addr())
+		require.Equal(t, "1+,2", h.Metadata["k"])
+		require.InDelta(t, 3, h.Weight, 0, "what stands only in the body counts, too")
 
-	// Unencoded, as Go 1.x puts values into queries: + means a blank there.
-	raw := "serviceName=" + s.Name + "&ip=127.0.0.2&port=8080&metadata=" + url.QueryEscape(metadataJSON(t, "k", "a b"))
-	requireOK(t, n.Raw(t, http.MethodPost, v1Instance, strings.ReplaceAll(raw, "%20", "+"), ""))
-	h, ok := list(t, n, s.Params()).Host("127.0.0.2:8080")
-	require.True(t, ok)
-	require.Equal(t, "a b", h.Metadata["k"])
+		// Unencoded, as Go 1.x puts values into queries: + means a blank there.
+		raw := "serviceName=" + s.Name + "&ip=127.0.0.2&port=8080&metadata=" + url.QueryEscape(metadataJSON(t, "k", "a b"))
+		requireOK(t, n.Raw(t, http.MethodPost, v1Instance, strings.ReplaceAll(raw, "%20", "+"), ""))
+		h, ok := list(t, n, s.Params()).Host("127.0.0.2:8080")
+		require.True(t, ok)
+		require.Equal(t, "a b", h.Metadata["k"])
+	})
 }

@@ -43,21 +43,22 @@ func manyWrites(t *testing.T, n *Node, count int, method string, form func(k int
 }
 
 func TestC159_ServerAddressChanged(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t, WithArgs("--advertise", "10.1.2.3"))
-	s := newService(t)
-	register(t, n, persistent(s.at("10.0.0.1", 80)))
-	moves := 0
-	within(t, secs(5), func() time.Duration {
-		n.Stop(t)
-		moves++
-		n.args = []string{"--advertise", fmt.Sprint("10.9.8.", moves)}
-		began := time.Now()
-		require.NoError(t, n.Start())
-		register(t, n, persistent(s.at("10.0.0.2", 80)))
-		return time.Since(began)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t, WithArgs("--advertise", "10.1.2.3"))
+		s := newService(t)
+		register(t, n, persistent(s.at("10.0.0.1", 80)))
+		moves := 0
+		within(t, secs(5), func() time.Duration {
+			n.Stop(t)
+			moves++
+			n.args = []string{"--advertise", fmt.Sprint("10.9.8.", moves)}
+			began := time.Now()
+			require.NoError(t, n.Start())
+			register(t, n, persistent(s.at("10.0.0.2", 80)))
+			return time.Since(began)
+		})
+		requireHosts(t, n, s, "10.0.0.1:80", "10.0.0.2:80")
 	})
-	requireHosts(t, n, s, "10.0.0.1:80", "10.0.0.2:80")
 }
 
 func TestC161_TwoOfThreeKilledAtOnce(t *testing.T) {
@@ -96,67 +97,70 @@ func TestC161_TwoOfThreeKilledAtOnce(t *testing.T) {
 }
 
 func TestC163_FollowerThatLostItsDisk(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	s := newService(t)
-	for n := range 10 {
-		register(t, c.Nodes[0], persistent(s.at(fmt.Sprintf("10.0.0.%d", n), 80)))
-	}
-	wiped := c.followers(t)[0]
-	wiped.Kill(t)
-	require.NoError(t, os.RemoveAll(wiped.DataDir()))
-	require.NoError(t, wiped.Start()) // returns once it is ready
-	require.Len(t, list(t, wiped, s.Params()).Hosts, 10)
-	// Without its old identity it joins as a new node, which replaces the old one.
-	eventually(t, secs(20), func() error {
-		if st := state(t, wiped, ""); !st.Voter {
-			return errors.New("it has no vote yet")
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		s := newService(t)
+		for n := range 10 {
+			register(t, c.Nodes[0], persistent(s.at(fmt.Sprintf("10.0.0.%d", n), 80)))
 		}
-		return nil
+		wiped := c.followers(t)[0]
+		wiped.Kill(t)
+		require.NoError(t, os.RemoveAll(wiped.DataDir()))
+		require.NoError(t, wiped.Start()) // returns once it is ready
+		require.Len(t, list(t, wiped, s.Params()).Hosts, 10)
+		// Without its old identity it joins as a new node, which replaces the old one.
+		eventually(t, secs(20), func() error {
+			if st := state(t, wiped, ""); !st.Voter {
+				return errors.New("it has no vote yet")
+			}
+			return nil
+		})
 	})
 }
 
 func TestC165_StaleNodeMustNotPushThePast(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	s := newService(t)
-	register(t, c.Nodes[0], persistent(s.at("10.0.0.1", 80)))
-	register(t, c.Nodes[0], persistent(s.at("10.0.0.2", 80)))
-	c.settle(t)
-	third := c.followers(t)[0]
-	third.RequireTool(t, "snapshot", "save", filepath.Join(t.TempDir(), "saved")) // takes a snapshot on that node
-	third.Stop(t)
-	other := c.followers(t)[0]
-	deregister(t, other, persistent(s.at("10.0.0.1", 80)))
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		s := newService(t)
+		register(t, c.Nodes[0], persistent(s.at("10.0.0.1", 80)))
+		register(t, c.Nodes[0], persistent(s.at("10.0.0.2", 80)))
+		c.settle(t)
+		third := c.followers(t)[0]
+		third.RequireTool(t, "snapshot", "save", filepath.Join(t.TempDir(), "saved")) // takes a snapshot on that node
+		third.Stop(t)
+		other := c.followers(t)[0]
+		deregister(t, other, persistent(s.at("10.0.0.1", 80)))
 
-	require.NoError(t, third.Launch())
-	seen := func(info ServiceInfo) {
-		_, past := info.Host("10.0.0.1:80")
-		require.False(t, past, "the past: %v", info.Addrs())
-	}
-	var sub *Conn
-	for deadline := time.Now().Add(secs(20)); sub == nil; {
-		require.True(t, time.Now().Before(deadline), "no connection")
-		if r, err := third.TryRaw(http.MethodGet, v1List, s.Params().encode(), ""); err == nil && r.Status == http.StatusOK {
-			var info ServiceInfo
-			r.JSON(t, &info)
+		require.NoError(t, third.Launch())
+		seen := func(info ServiceInfo) {
+			_, past := info.Host("10.0.0.1:80")
+			require.False(t, past, "the past: %v", info.Addrs())
+		}
+		var sub *Conn
+		for deadline := time.Now().Add(secs(20)); sub == nil; {
+			require.True(t, time.Now().Before(deadline), "no connection")
+			if r, err := third.TryRaw(http.MethodGet, v1List, s.Params().encode(), ""); err == nil && r.Status == http.StatusOK {
+				var info ServiceInfo
+				r.JSON(t, &info)
+				seen(info)
+			}
+			if c, err := TryConnect(third.GRPCAddr()); err == nil {
+				sub = c
+			}
+		}
+		defer sub.Close()
+		seen(sub.Subscribe(t, s, ""))
+		for _, info := range sub.Collect(t, secs(3)) {
 			seen(info)
 		}
-		if c, err := TryConnect(third.GRPCAddr()); err == nil {
-			sub = c
-		}
-	}
-	defer sub.Close()
-	seen(sub.Subscribe(t, s, ""))
-	for _, info := range sub.Collect(t, secs(3)) {
-		seen(info)
-	}
-	requireHosts(t, third, s, "10.0.0.2:80")
+		requireHosts(t, third, s, "10.0.0.2:80")
+	})
 }
 
 func TestC167_NoQuorum(t *testing.T) {
-	t.Parallel()
-	within(t, secs(5), func() time.Duration { return refusalsWithoutQuorum(t) }) // twice the time that a write waits for a leader
+	Simulate(t, func(t *testing.T) {
+		within(t, secs(5), func() time.Duration { return refusalsWithoutQuorum(t) }) // twice the time that a write waits for a leader
+	})
 }
 
 // refusalsWithoutQuorum kills two nodes of a new cluster, and returns the duration of the slowest refusal.
@@ -203,35 +207,36 @@ func refusalsWithoutQuorum(t *testing.T) (slowest time.Duration) {
 }
 
 func TestC169_RemovedVoterCallsNoElections(t *testing.T) {
-	t.Parallel()
-	network := StartNetwork(t)
-	c := StartCluster(t, 3, network.On())
-	removed := c.followers(t)[0]
-	name := state(t, removed, "").Name
-	network.Isolate(t, removed, c.Nodes...)
-	others := slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return n == removed })
-	eventually(t, secs(20), func() error {
-		if _, stderr, code := others[0].Tool(t, "node", "remove", name); code != 0 {
-			return errors.New(stderr)
-		}
-		return nil
-	})
-	c.await(t)
-	// On a busy machine the other nodes may elect, too. A node that disturbs them would
-	// call an election every second.
-	limit := state(t, others[0], "").Term + 10
-	calm := func() error {
-		for _, node := range c.Nodes {
-			if st := state(t, node, ""); st.Term > limit {
-				return fmt.Errorf("%s is %s in term %d", st.Name, st.Role, st.Term)
+	Simulate(t, func(t *testing.T) {
+		network := StartNetwork(t)
+		c := StartCluster(t, 3, network.On())
+		removed := c.followers(t)[0]
+		name := state(t, removed, "").Name
+		network.Isolate(t, removed, c.Nodes...)
+		others := slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return n == removed })
+		eventually(t, secs(20), func() error {
+			if _, stderr, code := others[0].Tool(t, "node", "remove", name); code != 0 {
+				return errors.New(stderr)
 			}
+			return nil
+		})
+		c.await(t)
+		// On a busy machine the other nodes may elect, too. A node that disturbs them would
+		// call an election every second.
+		limit := state(t, others[0], "").Term + 10
+		calm := func() error {
+			for _, node := range c.Nodes {
+				if st := state(t, node, ""); st.Term > limit {
+					return fmt.Errorf("%s is %s in term %d", st.Name, st.Role, st.Term)
+				}
+			}
+			return nil
 		}
-		return nil
-	}
-	always(t, secs(10), calm) // while it is partitioned
-	network.Heal(t)
-	always(t, secs(40), calm)
-	register(t, others[0], persistent(newService(t).at("10.0.0.1", 80)))
+		always(t, secs(10), calm) // while it is partitioned
+		network.Heal(t)
+		always(t, secs(40), calm)
+		register(t, others[0], persistent(newService(t).at("10.0.0.1", 80)))
+	})
 }
 
 func TestC171_TruncatedSnapshot(t *testing.T) {
@@ -350,37 +355,38 @@ func sizeOf(t *testing.T, dir string) (size int64) {
 }
 
 func TestC179_FollowerFarBehind(t *testing.T) {
-	t.Parallel()
-	writes := 600
-	if fullSize() {
-		writes = 6000
-	}
-	c := StartCluster(t, 3, WithArgs("--metadata-limit", strconv.Itoa(2*largeMetadata)))
-	s := newService(t)
-	register(t, c.Nodes[0], persistent(s.at("10.0.0.1", 80)))
-	leader := c.await(t)
-	behind := c.followers(t)[0]
-	behind.Stop(t)
-	before, done := state(t, leader, "").LastIndex, 0
-	for done < writes || len(snapshotsOf(t, leader)) < 2 { // till then the log has it all
-		manyWrites(t, leader, writes/3, http.MethodPost, func(k int) Params {
-			k += done
-			return persistent(s.at(fmt.Sprintf("10.0.0.%d", k%100), 80)).With(Params{"metadata": fmt.Sprint("k=", k, strings.Repeat("x", largeMetadata))})
-		})
-		done += writes / 3
-	}
-	entries := state(t, leader, "").LastIndex - before
-	began := time.Now()
-	require.NoError(t, behind.Start())
-	eventually(t, secs(20), func() error {
-		if has, wants := state(t, behind, "").AppliedIndex, state(t, leader, "").LastIndex; has < wants {
-			return fmt.Errorf("it has applied %d of %d", has, wants)
+	Simulate(t, func(t *testing.T) {
+		writes := 600
+		if fullSize() {
+			writes = 6000
 		}
-		return nil
+		c := StartCluster(t, 3, WithArgs("--metadata-limit", strconv.Itoa(2*largeMetadata)))
+		s := newService(t)
+		register(t, c.Nodes[0], persistent(s.at("10.0.0.1", 80)))
+		leader := c.await(t)
+		behind := c.followers(t)[0]
+		behind.Stop(t)
+		before, done := state(t, leader, "").LastIndex, 0
+		for done < writes || len(snapshotsOf(t, leader)) < 2 { // till then the log has it all
+			manyWrites(t, leader, writes/3, http.MethodPost, func(k int) Params {
+				k += done
+				return persistent(s.at(fmt.Sprintf("10.0.0.%d", k%100), 80)).With(Params{"metadata": fmt.Sprint("k=", k, strings.Repeat("x", largeMetadata))})
+			})
+			done += writes / 3
+		}
+		entries := state(t, leader, "").LastIndex - before
+		began := time.Now()
+		require.NoError(t, behind.Start())
+		eventually(t, secs(20), func() error {
+			if has, wants := state(t, behind, "").AppliedIndex, state(t, leader, "").LastIndex; has < wants {
+				return fmt.Errorf("it has applied %d of %d", has, wants)
+			}
+			return nil
+		})
+		t.Logf("%d writes, %d log entries, caught up %v after its start", done, entries, time.Since(began))
+		require.Len(t, list(t, behind, s.Params()).Hosts, 100)
+		require.NotEmpty(t, snapshotsOf(t, behind), "it was sent a snapshot")
 	})
-	t.Logf("%d writes, %d log entries, caught up %v after its start", done, entries, time.Since(began))
-	require.Len(t, list(t, behind, s.Params()).Hosts, 100)
-	require.NotEmpty(t, snapshotsOf(t, behind), "it was sent a snapshot")
 }
 
 // A follower that missed thousands of writes pushes only the changed service.
@@ -411,76 +417,78 @@ func TestPersistent_FrozenFollowerPushesOnlyWhatChanged(t *testing.T) {
 }
 
 func TestC105_OverrideSurvivesAReconnectToAnotherNode(t *testing.T) {
-	t.Parallel()
-	const expiry = 3 * time.Second
-	c := StartCluster(t, 3, WithEnv("ROLLCALL_OVERRIDE_EXPIRY="+expiry.String()))
-	s := newService(t)
-	one := Instance("10.0.0.1", 8080)
-	detailOf := func() error { // as operators see it, on every node
-		for k, node := range c.Nodes {
-			r, err := node.TryRaw(http.MethodGet, v2Instance, s.at("10.0.0.1", 8080).encode(), "")
-			switch {
-			case err != nil:
-				return err
-			case r.Status == http.StatusOK && !strings.Contains(r.Body, `"enabled":false`) && strings.Contains(r.Body, `"enabled"`):
-				return fmt.Errorf("n%d shows it as enabled: %s", k+1, r.Body)
+	Simulate(t, func(t *testing.T) {
+		const expiry = 3 * time.Second
+		c := StartCluster(t, 3, WithEnv("ROLLCALL_OVERRIDE_EXPIRY="+expiry.String()))
+		s := newService(t)
+		one := Instance("10.0.0.1", 8080)
+		detailOf := func() error { // as operators see it, on every node
+			for k, node := range c.Nodes {
+				r, err := node.TryRaw(http.MethodGet, v2Instance, s.at("10.0.0.1", 8080).encode(), "")
+				switch {
+				case err != nil:
+					return err
+				case r.Status == http.StatusOK && !strings.Contains(r.Body, `"enabled":false`) && strings.Contains(r.Body, `"enabled"`):
+					return fmt.Errorf("n%d shows it as enabled: %s", k+1, r.Body)
+				}
+				if addrs := list(t, node, s.Params()).Addrs(); len(addrs) > 0 {
+					return fmt.Errorf("n%d lists it: %v", k+1, addrs)
+				}
 			}
-			if addrs := list(t, node, s.Params()).Addrs(); len(addrs) > 0 {
-				return fmt.Errorf("n%d lists it: %v", k+1, addrs)
-			}
+			return nil
 		}
-		return nil
-	}
-	conn := Connect(t, c.Nodes[0].GRPCAddr())
-	conn.Register(t, s, one).OK(t)
-	for _, node := range c.Nodes {
-		eventually(t, soon, hostsAre(t, node, s, "10.0.0.1:8080"))
-	}
-	update(t, c.Nodes[1], s.at("10.0.0.1", 8080).With(Params{"enabled": "false"}))
-	for _, node := range c.Nodes {
-		eventually(t, soon, hostsAre(t, node, s))
-	}
-	for _, next := range c.Nodes[1:] {
-		conn.Close()
-		conn = Connect(t, next.GRPCAddr())
+		conn := Connect(t, c.Nodes[0].GRPCAddr())
 		conn.Register(t, s, one).OK(t)
-		always(t, 2*expiry, detailOf)
-	}
+		for _, node := range c.Nodes {
+			eventually(t, soon, hostsAre(t, node, s, "10.0.0.1:8080"))
+		}
+		update(t, c.Nodes[1], s.at("10.0.0.1", 8080).With(Params{"enabled": "false"}))
+		for _, node := range c.Nodes {
+			eventually(t, soon, hostsAre(t, node, s))
+		}
+		for _, next := range c.Nodes[1:] {
+			conn.Close()
+			conn = Connect(t, next.GRPCAddr())
+			conn.Register(t, s, one).OK(t)
+			always(t, 2*expiry, detailOf)
+		}
+	})
 }
 
 func TestC107_DisabledHTTPInstanceAndARestart(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	s := newService(t)
-	address := s.at("10.0.0.1", 8080)
-	register(t, c.Nodes[0], address)
-	beating(t, c.Nodes[0], time.Second, address)
-	for _, node := range c.Nodes {
-		eventually(t, soon, hostsAre(t, node, s, "10.0.0.1:8080"))
-	}
-	update(t, c.Nodes[1], address.With(Params{"enabled": "false"}))
-	for _, node := range c.Nodes {
-		eventually(t, soon, hostsAre(t, node, s))
-	}
-	third := c.Nodes[2]
-	third.Stop(t)
-	require.NoError(t, third.Launch())
-	always(t, secs(10), func() error {
-		for k, node := range c.Nodes {
-			r, err := node.TryRaw(http.MethodGet, v1List, s.Params().encode(), "")
-			if err != nil || r.Status != http.StatusOK { // it is starting
-				if node == third {
-					continue
-				}
-				return fmt.Errorf("n%d: %d %w", k+1, r.Status, err)
-			}
-			var info ServiceInfo
-			r.JSON(t, &info)
-			if len(info.Hosts) > 0 {
-				return fmt.Errorf("n%d lists %v", k+1, info.Addrs())
-			}
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		s := newService(t)
+		address := s.at("10.0.0.1", 8080)
+		register(t, c.Nodes[0], address)
+		beating(t, c.Nodes[0], time.Second, address)
+		for _, node := range c.Nodes {
+			eventually(t, soon, hostsAre(t, node, s, "10.0.0.1:8080"))
 		}
-		return nil
+		update(t, c.Nodes[1], address.With(Params{"enabled": "false"}))
+		for _, node := range c.Nodes {
+			eventually(t, soon, hostsAre(t, node, s))
+		}
+		third := c.Nodes[2]
+		third.Stop(t)
+		require.NoError(t, third.Launch())
+		always(t, secs(10), func() error {
+			for k, node := range c.Nodes {
+				r, err := node.TryRaw(http.MethodGet, v1List, s.Params().encode(), "")
+				if err != nil || r.Status != http.StatusOK { // it is starting
+					if node == third {
+						continue
+					}
+					return fmt.Errorf("n%d: %d %w", k+1, r.Status, err)
+				}
+				var info ServiceInfo
+				r.JSON(t, &info)
+				if len(info.Hosts) > 0 {
+					return fmt.Errorf("n%d lists %v", k+1, info.Addrs())
+				}
+			}
+			return nil
+		})
+		require.Equal(t, http.StatusOK, third.Do(t, http.MethodGet, "/readyz", nil).Status)
 	})
-	require.Equal(t, http.StatusOK, third.Do(t, http.MethodGet, "/readyz", nil).Status)
 }

@@ -16,10 +16,8 @@ import (
 
 func TestC111_SubscribeBeforeTheServiceExists(t *testing.T) {
 	t.Parallel()
-	n := sharedNode(t)
 	for _, w := range ways() {
-		t.Run(w.name, func(t *testing.T) {
-			t.Parallel()
+		t.Run(w.name, onNode(func(t *testing.T, n *Node) {
 			within(t, secs(1), func() time.Duration {
 				s := newNamespace(t)
 				a := Connect(t, n.GRPCAddr())
@@ -40,72 +38,74 @@ func TestC111_SubscribeBeforeTheServiceExists(t *testing.T) {
 				socket.Until(t, soon, has("127.0.0.1:8080"))
 				return time.Since(began)
 			})
-		})
+		}))
 	}
 }
 
 func TestC113_FirstAnswerIsNotDelayed(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	best := time.Hour
-	for range 20 { // the best of several: the machine is shared
-		s := newService(t)
-		register(t, n, s.at("10.0.0.1", 8080))
-		c := Connect(t, n.GRPCAddr())
-		began := time.Now()
-		require.Equal(t, []string{"10.0.0.1:8080"}, c.Subscribe(t, s, "").Addrs())
-		best = min(best, time.Since(began))
-	}
-	require.Less(rerun.Allowed(t), best, 50*time.Millisecond)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		best := time.Hour
+		for range 20 { // the best of several: the machine is shared
+			s := newService(t)
+			register(t, n, s.at("10.0.0.1", 8080))
+			c := Connect(t, n.GRPCAddr())
+			began := time.Now()
+			require.Equal(t, []string{"10.0.0.1:8080"}, c.Subscribe(t, s, "").Addrs())
+			best = min(best, time.Since(began))
+		}
+		require.Less(rerun.Allowed(t), best, 50*time.Millisecond)
+	})
 }
 
 func TestC117_TwoClusterFiltersOnOneConnection(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	c := Connect(t, n.GRPCAddr())
-	of := func(clusters string) func(ServiceInfo) bool {
-		return func(i ServiceInfo) bool { return i.Clusters == clusters }
-	}
-	c.Subscribe(t, s, "c1")
-	c.PushUntil(t, soon, of("c1"))
-
-	// A plain query alters no subscription.
-	require.Equal(t, "c2", c.List(t, s, "c2", false).Clusters)
-	register(t, n, s.at("10.0.0.1", 1).With(Params{"clusterName": "c1"}))
-	pushed := c.NextPush(t, secs(1))
-	require.Equal(t, "c1", pushed.Clusters)
-	require.Equal(t, []string{"10.0.0.1:1"}, pushed.Addrs())
-
-	// A second subscription does not end the first; both get pushes.
-	c.Subscribe(t, s, "c2")
-	c.PushUntil(t, soon, of("c2"))
-	c.Subscribe(t, s, "")
-	c.PushUntil(t, soon, of(""))
-	register(t, n, s.at("10.0.0.1", 2).With(Params{"clusterName": "c2"}))
-	register(t, n, s.at("10.0.0.1", 3).With(Params{"clusterName": "c1"}))
-	want := map[string]func(ServiceInfo) bool{
-		"c1": has("10.0.0.1:1", "10.0.0.1:3"),
-		"c2": has("10.0.0.1:2"),
-		"":   has("10.0.0.1:1", "10.0.0.1:2", "10.0.0.1:3"),
-	}
-	deadline := time.Now().Add(soon)
-	for len(want) > 0 {
-		info := c.NextPush(t, time.Until(deadline))
-		if ok, pending := want[info.Clusters]; pending && ok(info) {
-			delete(want, info.Clusters)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		c := Connect(t, n.GRPCAddr())
+		of := func(clusters string) func(ServiceInfo) bool {
+			return func(i ServiceInfo) bool { return i.Clusters == clusters }
 		}
-	}
+		c.Subscribe(t, s, "c1")
+		c.PushUntil(t, soon, of("c1"))
 
-	// Ending one leaves the others.
-	c.Collect(t, secs(0.7))
-	c.Unsubscribe(t, s, "c2")
-	register(t, n, s.at("10.0.0.1", 4).With(Params{"clusterName": "c1"}))
-	seen := map[string]bool{}
-	for _, info := range c.Collect(t, secs(1.5)) {
-		seen[info.Clusters] = true
-	}
-	require.Equal(t, map[string]bool{"c1": true, "": true}, seen)
+		// A plain query alters no subscription.
+		require.Equal(t, "c2", c.List(t, s, "c2", false).Clusters)
+		register(t, n, s.at("10.0.0.1", 1).With(Params{"clusterName": "c1"}))
+		pushed := c.NextPush(t, secs(1))
+		require.Equal(t, "c1", pushed.Clusters)
+		require.Equal(t, []string{"10.0.0.1:1"}, pushed.Addrs())
+
+		// A second subscription does not end the first; both get pushes.
+		c.Subscribe(t, s, "c2")
+		c.PushUntil(t, soon, of("c2"))
+		c.Subscribe(t, s, "")
+		c.PushUntil(t, soon, of(""))
+		register(t, n, s.at("10.0.0.1", 2).With(Params{"clusterName": "c2"}))
+		register(t, n, s.at("10.0.0.1", 3).With(Params{"clusterName": "c1"}))
+		want := map[string]func(ServiceInfo) bool{
+			"c1": has("10.0.0.1:1", "10.0.0.1:3"),
+			"c2": has("10.0.0.1:2"),
+			"":   has("10.0.0.1:1", "10.0.0.1:2", "10.0.0.1:3"),
+		}
+		deadline := time.Now().Add(soon)
+		for len(want) > 0 {
+			info := c.NextPush(t, time.Until(deadline))
+			if ok, pending := want[info.Clusters]; pending && ok(info) {
+				delete(want, info.Clusters)
+			}
+		}
+
+		// Ending one leaves the others.
+		c.Collect(t, secs(0.7))
+		c.Unsubscribe(t, s, "c2")
+		register(t, n, s.at("10.0.0.1", 4).With(Params{"clusterName": "c1"}))
+		seen := map[string]bool{}
+		for _, info := range c.Collect(t, secs(1.5)) {
+			seen[info.Clusters] = true
+		}
+		require.Equal(t, map[string]bool{"c1": true, "": true}, seen)
+	})
 }
 
 func TestC119_OldPushMustNotOverwriteNew(t *testing.T) {
@@ -191,74 +191,76 @@ func TestC119_OldPushMustNotOverwriteNew(t *testing.T) {
 }
 
 func TestC121_UDPSubscriberLivesByPolling(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s, polled := newService(t), newService(t)
-	socket := ListenUDP(t, true)
-	socket.Subscribe(t, n, s.Params())
-	socket.Next(t, soon)
-	pause(t, secs(5))
-	lasting := Params{"metadata": beatTimes(t, secs(5), time.Hour, time.Hour)}
-	register(t, n, s.at("10.0.0.1", 1).With(lasting))
-	socket.Until(t, soon, has("10.0.0.1:1"))
-
-	// Silent for 80 s: forgotten, while another service is polled all the time.
-	other := ListenUDP(t, true)
-	other.Subscribe(t, n, polled.Params())
-	other.Next(t, soon)
-	for range 16 {
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s, polled := newService(t), newService(t)
+		socket := ListenUDP(t, true)
+		socket.Subscribe(t, n, s.Params())
+		socket.Next(t, soon)
 		pause(t, secs(5))
-		other.Subscribe(t, n, polled.Params())
-	}
-	register(t, n, s.at("10.0.0.1", 2).With(lasting))
-	socket.Quiet(t, secs(3))
-	register(t, n, polled.at("10.0.0.1", 3))
-	other.Until(t, soon, has("10.0.0.1:3"))
+		lasting := Params{"metadata": beatTimes(t, secs(5), time.Hour, time.Hour)}
+		register(t, n, s.at("10.0.0.1", 1).With(lasting))
+		socket.Until(t, soon, has("10.0.0.1:1"))
 
-	// Back with the next poll.
-	require.Equal(t, []string{"10.0.0.1:1", "10.0.0.1:2"}, socket.Subscribe(t, n, s.Params()).Addrs())
-	register(t, n, s.at("10.0.0.1", 4).With(lasting))
-	socket.Until(t, soon, has("10.0.0.1:1", "10.0.0.1:2", "10.0.0.1:4"))
+		// Silent for 80 s: forgotten, while another service is polled all the time.
+		other := ListenUDP(t, true)
+		other.Subscribe(t, n, polled.Params())
+		other.Next(t, soon)
+		for range 16 {
+			pause(t, secs(5))
+			other.Subscribe(t, n, polled.Params())
+		}
+		register(t, n, s.at("10.0.0.1", 2).With(lasting))
+		socket.Quiet(t, secs(3))
+		register(t, n, polled.at("10.0.0.1", 3))
+		other.Until(t, soon, has("10.0.0.1:3"))
+
+		// Back with the next poll.
+		require.Equal(t, []string{"10.0.0.1:1", "10.0.0.1:2"}, socket.Subscribe(t, n, s.Params()).Addrs())
+		register(t, n, s.at("10.0.0.1", 4).With(lasting))
+		socket.Until(t, soon, has("10.0.0.1:1", "10.0.0.1:2", "10.0.0.1:4"))
+	})
 }
 
 func TestC123_SubscriberAddressThatCannotBeUsed(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t, WithArgs("--anonymous", "write", "--anonymous-from", "0.0.0.0/0")) // the headers below show a proxy
-	s := newService(t)
-	register(t, n, s.at("10.0.0.1", 8080))
-	socket := ListenUDP(t, true)
-	agent := WithHeader("User-Agent", PushAgent)
-	for name, c := range map[string]struct {
-		params  Params
-		options []HTTPOption
-	}{
-		"host name":         {Params{"clientIP": "not-a-host"}, nil},
-		"empty":             {Params{"clientIP": ""}, nil},
-		"blank":             {Params{"clientIP": " "}, nil},
-		"broken quad":       {Params{"clientIP": "10.0.0.999"}, nil},
-		"port -1":           {Params{"udpPort": "-1", "clientIP": "127.0.0.1"}, nil},
-		"port 70000":        {Params{"udpPort": "70000", "clientIP": "127.0.0.1"}, nil},
-		"forwarded garbage": {Params{"clientIP": "not-a-host"}, []HTTPOption{WithHeader("X-Forwarded-For", "garbage, more; <x>")}},
-		"real garbage":      {Params{"clientIP": ""}, []HTTPOption{WithHeader("X-Real-IP", "not an address")}},
-	} {
-		p := s.Params().With(Params{"udpPort": socket.Port()}).With(c.params)
-		resp := n.Do(t, http.MethodGet, v1List, p, append(c.options, agent, WithoutLogin())...)
-		require.Equal(t, http.StatusOK, resp.Status, "%s: %s", name, resp.Body)
-		var info ServiceInfo
-		resp.JSON(t, &info)
-		require.Equal(t, []string{"10.0.0.1:8080"}, info.Addrs(), name)
-	}
-	for _, sub := range subscribersOf(t, n, s) {
-		require.NotContains(t, sub, "not-a-host")
-		require.NotContains(t, sub, "garbage")
-		require.NotContains(t, sub, "999")
-		require.NotContains(t, sub, ":70000")
-		require.NotContains(t, sub, ":-1")
-	}
-	// The node still pushes to reachable subscribers.
-	socket.Subscribe(t, n, s.Params())
-	register(t, n, s.at("10.0.0.1", 8081))
-	socket.Until(t, soon, has("10.0.0.1:8080", "10.0.0.1:8081"))
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t, WithArgs("--anonymous", "write", "--anonymous-from", "0.0.0.0/0")) // the headers below show a proxy
+		s := newService(t)
+		register(t, n, s.at("10.0.0.1", 8080))
+		socket := ListenUDP(t, true)
+		agent := WithHeader("User-Agent", PushAgent)
+		for name, c := range map[string]struct {
+			params  Params
+			options []HTTPOption
+		}{
+			"host name":         {Params{"clientIP": "not-a-host"}, nil},
+			"empty":             {Params{"clientIP": ""}, nil},
+			"blank":             {Params{"clientIP": " "}, nil},
+			"broken quad":       {Params{"clientIP": "10.0.0.999"}, nil},
+			"port -1":           {Params{"udpPort": "-1", "clientIP": "127.0.0.1"}, nil},
+			"port 70000":        {Params{"udpPort": "70000", "clientIP": "127.0.0.1"}, nil},
+			"forwarded garbage": {Params{"clientIP": "not-a-host"}, []HTTPOption{WithHeader("X-Forwarded-For", "garbage, more; <x>")}},
+			"real garbage":      {Params{"clientIP": ""}, []HTTPOption{WithHeader("X-Real-IP", "not an address")}},
+		} {
+			p := s.Params().With(Params{"udpPort": socket.Port()}).With(c.params)
+			resp := n.Do(t, http.MethodGet, v1List, p, append(c.options, agent, WithoutLogin())...)
+			require.Equal(t, http.StatusOK, resp.Status, "%s: %s", name, resp.Body)
+			var info ServiceInfo
+			resp.JSON(t, &info)
+			require.Equal(t, []string{"10.0.0.1:8080"}, info.Addrs(), name)
+		}
+		for _, sub := range subscribersOf(t, n, s) {
+			require.NotContains(t, sub, "not-a-host")
+			require.NotContains(t, sub, "garbage")
+			require.NotContains(t, sub, "999")
+			require.NotContains(t, sub, ":70000")
+			require.NotContains(t, sub, ":-1")
+		}
+		// The node still pushes to reachable subscribers.
+		socket.Subscribe(t, n, s.Params())
+		register(t, n, s.at("10.0.0.1", 8081))
+		socket.Until(t, soon, has("10.0.0.1:8080", "10.0.0.1:8081"))
+	})
 }
 
 // subscribersOf lists the addresses of a service's subscribers.
@@ -280,26 +282,27 @@ func subscribersOf(t *testing.T, n *Node, s Service) []string {
 }
 
 func TestC127_SubscribeResponseCarriesEverything(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	for port := 1; port <= 3; port++ {
-		register(t, n, s.at("10.0.0.1", port))
-	}
-	addrs := []string{"10.0.0.1:1", "10.0.0.1:2", "10.0.0.1:3"}
-	// The same client asks repeatedly; nothing has changed since its cache was filled.
-	for range 3 {
-		c := Connect(t, n.GRPCAddr(), WithClientIP("10.0.9.9"))
-		info := c.Subscribe(t, s, "")
-		require.Equal(t, addrs, info.Addrs())
-		pushed := c.NextPush(t, secs(1))
-		require.Equal(t, addrs, pushed.Addrs())
-		require.GreaterOrEqual(t, pushed.LastRefTime, info.LastRefTime)
-		again := c.Subscribe(t, s, "")
-		require.Equal(t, addrs, again.Addrs(), "a repeated subscription is answered in full, too")
-		c.Unsubscribe(t, s, "")
-		require.Equal(t, addrs, c.Subscribe(t, s, "").Addrs())
-		require.Equal(t, addrs, c.NextPush(t, secs(1)).Addrs())
-		c.Close()
-	}
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		for port := 1; port <= 3; port++ {
+			register(t, n, s.at("10.0.0.1", port))
+		}
+		addrs := []string{"10.0.0.1:1", "10.0.0.1:2", "10.0.0.1:3"}
+		// The same client asks repeatedly; nothing has changed since its cache was filled.
+		for range 3 {
+			c := Connect(t, n.GRPCAddr(), WithClientIP("10.0.9.9"))
+			info := c.Subscribe(t, s, "")
+			require.Equal(t, addrs, info.Addrs())
+			pushed := c.NextPush(t, secs(1))
+			require.Equal(t, addrs, pushed.Addrs())
+			require.GreaterOrEqual(t, pushed.LastRefTime, info.LastRefTime)
+			again := c.Subscribe(t, s, "")
+			require.Equal(t, addrs, again.Addrs(), "a repeated subscription is answered in full, too")
+			c.Unsubscribe(t, s, "")
+			require.Equal(t, addrs, c.Subscribe(t, s, "").Addrs())
+			require.Equal(t, addrs, c.NextPush(t, secs(1)).Addrs())
+			c.Close()
+		}
+	})
 }

@@ -15,49 +15,51 @@ import (
 // Register, deregister and update. Cases with several nodes are in cases_persistent_test.go.
 
 func TestC063_SecondRegistrationFromTheSameConnection(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s, other := newService(t), newService(t)
-	sub := subscriber(t, n, s, "")
-	c := Connect(t, n.GRPCAddr())
-	c.Register(t, s, Instance("10.0.0.1", 8080)).OK(t)
-	sub.PushUntil(t, soon, has("10.0.0.1:8080"))
-	c.Register(t, s, Instance("10.0.0.2", 8080)).OK(t)
-	require.Equal(t, []string{"10.0.0.2:8080"}, readEverywhere(t, n, s).Addrs())
-	pushed := sub.NextPush(t, soon)
-	require.Equal(t, []string{"10.0.0.2:8080"}, pushed.Addrs(), "one push, that never shows both or none")
-	sub.Quiet(t, secs(1))
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s, other := newService(t), newService(t)
+		sub := subscriber(t, n, s, "")
+		c := Connect(t, n.GRPCAddr())
+		c.Register(t, s, Instance("10.0.0.1", 8080)).OK(t)
+		sub.PushUntil(t, soon, has("10.0.0.1:8080"))
+		c.Register(t, s, Instance("10.0.0.2", 8080)).OK(t)
+		require.Equal(t, []string{"10.0.0.2:8080"}, readEverywhere(t, n, s).Addrs())
+		pushed := sub.NextPush(t, soon)
+		require.Equal(t, []string{"10.0.0.2:8080"}, pushed.Addrs(), "one push, that never shows both or none")
+		sub.Quiet(t, secs(1))
 
-	// In another service and from another connection nothing is replaced.
-	c.Register(t, other, Instance("10.0.0.3", 8080)).OK(t)
-	Connect(t, n.GRPCAddr()).Register(t, s, Instance("10.0.0.4", 8080)).OK(t)
-	requireHosts(t, n, other, "10.0.0.3:8080")
-	requireHosts(t, n, s, "10.0.0.2:8080", "10.0.0.4:8080")
+		// In another service and from another connection nothing is replaced.
+		c.Register(t, other, Instance("10.0.0.3", 8080)).OK(t)
+		Connect(t, n.GRPCAddr()).Register(t, s, Instance("10.0.0.4", 8080)).OK(t)
+		requireHosts(t, n, other, "10.0.0.3:8080")
+		requireHosts(t, n, s, "10.0.0.2:8080", "10.0.0.4:8080")
+	})
 }
 
 func TestC065_BatchRegisterReplacesTheSet(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	sub := subscriber(t, n, s, "")
-	c := Connect(t, n.GRPCAddr())
-	a, b, d := Instance("10.0.0.1", 1), Instance("10.0.0.1", 2), Instance("10.0.0.1", 3)
-	c.Batch(t, s, a, b).OK(t)
-	require.ElementsMatch(t, []string{"10.0.0.1:1", "10.0.0.1:2"}, readEverywhere(t, n, s).Addrs())
-	sub.PushUntil(t, soon, has("10.0.0.1:1", "10.0.0.1:2"))
-	c.Batch(t, s, d).OK(t)
-	require.Equal(t, []string{"10.0.0.1:3"}, readEverywhere(t, n, s).Addrs())
-	require.Equal(t, []string{"10.0.0.1:3"}, sub.NextPush(t, soon).Addrs())
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		sub := subscriber(t, n, s, "")
+		c := Connect(t, n.GRPCAddr())
+		a, b, d := Instance("10.0.0.1", 1), Instance("10.0.0.1", 2), Instance("10.0.0.1", 3)
+		c.Batch(t, s, a, b).OK(t)
+		require.ElementsMatch(t, []string{"10.0.0.1:1", "10.0.0.1:2"}, readEverywhere(t, n, s).Addrs())
+		sub.PushUntil(t, soon, has("10.0.0.1:1", "10.0.0.1:2"))
+		c.Batch(t, s, d).OK(t)
+		require.Equal(t, []string{"10.0.0.1:3"}, readEverywhere(t, n, s).Addrs())
+		require.Equal(t, []string{"10.0.0.1:3"}, sub.NextPush(t, soon).Addrs())
 
-	// Instances that are in both sets are listed all the time.
-	c.Batch(t, s, a, b, d).OK(t)
-	sub.PushUntil(t, soon, has("10.0.0.1:1", "10.0.0.1:2", "10.0.0.1:3"))
-	c.Batch(t, s, b, Instance("10.0.0.1", 4)).OK(t)
-	pushed := sub.NextPush(t, soon)
-	require.Equal(t, []string{"10.0.0.1:2", "10.0.0.1:4"}, pushed.Addrs())
-	c.Batch(t, s).OK(t)
-	require.Empty(t, readEverywhere(t, n, s).Hosts)
-	require.Empty(t, sub.NextPush(t, soon).Hosts)
+		// Instances that are in both sets are listed all the time.
+		c.Batch(t, s, a, b, d).OK(t)
+		sub.PushUntil(t, soon, has("10.0.0.1:1", "10.0.0.1:2", "10.0.0.1:3"))
+		c.Batch(t, s, b, Instance("10.0.0.1", 4)).OK(t)
+		pushed := sub.NextPush(t, soon)
+		require.Equal(t, []string{"10.0.0.1:2", "10.0.0.1:4"}, pushed.Addrs())
+		c.Batch(t, s).OK(t)
+		require.Empty(t, readEverywhere(t, n, s).Hosts)
+		require.Empty(t, sub.NextPush(t, soon).Hosts)
+	})
 }
 
 func TestC067_DeregisterOneMemberOfABatch(t *testing.T) {
@@ -103,9 +105,7 @@ func TestC067_DeregisterOneMemberOfABatch(t *testing.T) {
 
 func TestC069_SameAddressFromTwoConnections(t *testing.T) {
 	t.Parallel()
-	n := sharedNode(t)
-	t.Run("gRPC twice", func(t *testing.T) {
-		t.Parallel()
+	t.Run("gRPC twice", onNode(func(t *testing.T, n *Node) {
 		s := newService(t)
 		sub := subscriber(t, n, s, "")
 		a, b := Connect(t, n.GRPCAddr()), Connect(t, n.GRPCAddr())
@@ -120,9 +120,8 @@ func TestC069_SameAddressFromTwoConnections(t *testing.T) {
 		b.Close()
 		eventually(t, soon, hostsAre(t, n, s))
 		sub.PushUntil(t, soon, has())
-	})
-	t.Run("the newer one goes first", func(t *testing.T) {
-		t.Parallel()
+	}))
+	t.Run("the newer one goes first", onNode(func(t *testing.T, n *Node) {
 		s := newService(t)
 		a, b := Connect(t, n.GRPCAddr()), Connect(t, n.GRPCAddr())
 		a.Register(t, s, Instance("10.0.0.1", 8080, Fields{"weight": 1})).OK(t)
@@ -137,9 +136,8 @@ func TestC069_SameAddressFromTwoConnections(t *testing.T) {
 		})
 		a.Register(t, s, Instance("10.0.0.1", 8080, Fields{"weight": 3})).OK(t)
 		require.InDelta(t, 3, onlyHost(t, readEverywhere(t, n, s)).Weight, 0)
-	})
-	t.Run("gRPC and HTTP", func(t *testing.T) {
-		t.Parallel()
+	}))
+	t.Run("gRPC and HTTP", onNode(func(t *testing.T, n *Node) {
 		s := newService(t)
 		a := Connect(t, n.GRPCAddr())
 		a.Register(t, s, Instance("10.0.0.1", 8080, Fields{"weight": 1})).OK(t)
@@ -152,9 +150,8 @@ func TestC069_SameAddressFromTwoConnections(t *testing.T) {
 		require.InDelta(t, 7, onlyHost(t, readEverywhere(t, n, s)).Weight, 0)
 		deregister(t, n, s.at("10.0.0.1", 8080))
 		requireHosts(t, n, s)
-	})
-	t.Run("in a batch and alone", func(t *testing.T) {
-		t.Parallel()
+	}))
+	t.Run("in a batch and alone", onNode(func(t *testing.T, n *Node) {
 		s := newService(t)
 		a, b := Connect(t, n.GRPCAddr()), Connect(t, n.GRPCAddr())
 		a.Batch(t, s, Instance("10.0.0.1", 1, Fields{"weight": 1}), Instance("10.0.0.1", 2)).OK(t)
@@ -165,51 +162,53 @@ func TestC069_SameAddressFromTwoConnections(t *testing.T) {
 		require.InDelta(t, 9, h.Weight, 0)
 		a.Close()
 		eventually(t, soon, hostsAre(t, n, s, "10.0.0.1:1"))
-	})
+	}))
 }
 
 func TestC071_DeregisterAnUnknownInstance(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newNamespace(t)
-	nosuch := Service{Namespace: s.Namespace, Name: "nosuch"}
-	register(t, n, s.at("10.0.0.1", 8080))
-	subs := []*Conn{subscriber(t, n, s, ""), subscriber(t, n, nosuch, "")}
-	c := Connect(t, n.GRPCAddr())
-	for _, service := range []Service{s, nosuch} {
-		p := service.at("10.9.9.9", 1)
-		deregister(t, n, p)
-		requireResultOK(t, n.Do(t, http.MethodDelete, v2Instance, p))
-		deregister(t, n, p.With(Params{"clusterName": "c9"}))
-		reply := c.Deregister(t, service, Instance("10.9.9.9", 1)).OK(t)
-		require.Equal(t, "InstanceResponse", reply.Type)
-		c.DeregisterPersistent(t, service, Instance("10.9.9.9", 1)).OK(t)
-	}
-	for _, sub := range subs {
-		sub.Quiet(t, secs(2))
-	}
-	requireHosts(t, n, s, "10.0.0.1:8080")
-	require.Equal(t, []string{"svc-a"}, serviceNames(t, n, s))
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newNamespace(t)
+		nosuch := Service{Namespace: s.Namespace, Name: "nosuch"}
+		register(t, n, s.at("10.0.0.1", 8080))
+		subs := []*Conn{subscriber(t, n, s, ""), subscriber(t, n, nosuch, "")}
+		c := Connect(t, n.GRPCAddr())
+		for _, service := range []Service{s, nosuch} {
+			p := service.at("10.9.9.9", 1)
+			deregister(t, n, p)
+			requireResultOK(t, n.Do(t, http.MethodDelete, v2Instance, p))
+			deregister(t, n, p.With(Params{"clusterName": "c9"}))
+			reply := c.Deregister(t, service, Instance("10.9.9.9", 1)).OK(t)
+			require.Equal(t, "InstanceResponse", reply.Type)
+			c.DeregisterPersistent(t, service, Instance("10.9.9.9", 1)).OK(t)
+		}
+		for _, sub := range subs {
+			sub.Quiet(t, secs(2))
+		}
+		requireHosts(t, n, s, "10.0.0.1:8080")
+		require.Equal(t, []string{"svc-a"}, serviceNames(t, n, s))
+	})
 }
 
 func TestC073_DeleteWhileBeatsGoOn(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	p := s.at("10.0.0.1", 8080)
-	register(t, n, p)
-	require.Equal(t, 10200, beat(t, n, p).Code)
-	deregister(t, n, p)
-	requireHosts(t, n, s)
-	for range 3 {
-		answer := beat(t, n, p)
-		require.Equal(t, 20404, answer.Code)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		p := s.at("10.0.0.1", 8080)
+		register(t, n, p)
+		require.Equal(t, 10200, beat(t, n, p).Code)
+		deregister(t, n, p)
 		requireHosts(t, n, s)
-	}
-	text := fullBeat(t, Fields{"ip": "10.0.0.1", "port": 8080, "weight": 1, "serviceName": "DEFAULT_GROUP@@" + s.Name, "cluster": "DEFAULT"})
-	require.Equal(t, 10200, beat(t, n, s.Params().With(Params{"beat": text})).Code)
-	requireHosts(t, n, s, "10.0.0.1:8080")
-	require.Equal(t, 10200, beat(t, n, p).Code, "light beats keep it alive from now on")
+		for range 3 {
+			answer := beat(t, n, p)
+			require.Equal(t, 20404, answer.Code)
+			requireHosts(t, n, s)
+		}
+		text := fullBeat(t, Fields{"ip": "10.0.0.1", "port": 8080, "weight": 1, "serviceName": "DEFAULT_GROUP@@" + s.Name, "cluster": "DEFAULT"})
+		require.Equal(t, 10200, beat(t, n, s.Params().With(Params{"beat": text})).Code)
+		requireHosts(t, n, s, "10.0.0.1:8080")
+		require.Equal(t, 10200, beat(t, n, p).Code, "light beats keep it alive from now on")
+	})
 }
 
 func TestC075_DeleteAServiceThatHasInstances(t *testing.T) {
@@ -265,34 +264,35 @@ func settings(t *testing.T, n *Node, s Service) serviceSettings {
 }
 
 func TestC077_CreateAServiceTwice(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	first := s.Params().With(Params{"protectThreshold": "0.25", "metadata": metadataJSON(t, "owner", "me")})
-	second := s.Params().With(Params{"protectThreshold": "0.75", "metadata": metadataJSON(t, "owner", "you")})
-	requireOK(t, n.Do(t, http.MethodPost, v1Service, first))
-	resp := n.Do(t, http.MethodPost, v1Service, second)
-	require.Equal(t, http.StatusBadRequest, resp.Status, resp.Body)
-	resp = n.Do(t, http.MethodPost, v2Service, second)
-	require.Equal(t, http.StatusBadRequest, resp.Status, resp.Body)
-	require.Equal(t, 21007, resp.Result(t).Code, resp.Body)
-	got := settings(t, n, s)
-	require.InDelta(t, 0.25, got.Threshold, 1e-6)
-	require.Equal(t, map[string]string{"owner": "me"}, got.Metadata)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		first := s.Params().With(Params{"protectThreshold": "0.25", "metadata": metadataJSON(t, "owner", "me")})
+		second := s.Params().With(Params{"protectThreshold": "0.75", "metadata": metadataJSON(t, "owner", "you")})
+		requireOK(t, n.Do(t, http.MethodPost, v1Service, first))
+		resp := n.Do(t, http.MethodPost, v1Service, second)
+		require.Equal(t, http.StatusBadRequest, resp.Status, resp.Body)
+		resp = n.Do(t, http.MethodPost, v2Service, second)
+		require.Equal(t, http.StatusBadRequest, resp.Status, resp.Body)
+		require.Equal(t, 21007, resp.Result(t).Code, resp.Body)
+		got := settings(t, n, s)
+		require.InDelta(t, 0.25, got.Threshold, 1e-6)
+		require.Equal(t, map[string]string{"owner": "me"}, got.Metadata)
 
-	requireOK(t, n.Do(t, http.MethodPut, v1Service, second))
-	got = settings(t, n, s)
-	require.InDelta(t, 0.75, got.Threshold, 1e-6)
-	require.Equal(t, map[string]string{"owner": "you"}, got.Metadata)
+		requireOK(t, n.Do(t, http.MethodPut, v1Service, second))
+		got = settings(t, n, s)
+		require.InDelta(t, 0.75, got.Threshold, 1e-6)
+		require.Equal(t, map[string]string{"owner": "you"}, got.Metadata)
 
-	// The settings of a service that came into being by a registration can be set.
-	registered := newService(t)
-	register(t, n, registered.at("10.0.0.1", 8080))
-	requireOK(t, n.Do(t, http.MethodPut, v1Service, registered.Params().With(Params{"protectThreshold": "0.5", "metadata": metadataJSON(t, "a", "b")})))
-	got = settings(t, n, registered)
-	require.InDelta(t, 0.5, got.Threshold, 1e-6)
-	require.Equal(t, map[string]string{"a": "b"}, got.Metadata)
-	requireHosts(t, n, registered, "10.0.0.1:8080")
+		// The settings of a service that came into being by a registration can be set.
+		registered := newService(t)
+		register(t, n, registered.at("10.0.0.1", 8080))
+		requireOK(t, n.Do(t, http.MethodPut, v1Service, registered.Params().With(Params{"protectThreshold": "0.5", "metadata": metadataJSON(t, "a", "b")})))
+		got = settings(t, n, registered)
+		require.InDelta(t, 0.5, got.Threshold, 1e-6)
+		require.Equal(t, map[string]string{"a": "b"}, got.Metadata)
+		requireHosts(t, n, registered, "10.0.0.1:8080")
+	})
 }
 
 func TestC079_KindMayChangeWhenEmpty(t *testing.T) {
@@ -345,125 +345,128 @@ func TestC079_KindMayChangeWhenEmpty(t *testing.T) {
 // A provider that registers a persistent instance by mistake must not come first after a
 // crash: then the others would be refused, also after further restarts.
 func TestKind_WrongProviderAfterACrash(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t)
-	disputed, quiet, kept := newService(t), newService(t), newService(t)
-	wrong := func(s Service) int {
-		return n.Do(t, http.MethodPost, v1Instance, persistent(s.at("127.0.0.1", 2))).Status
-	}
-	right := func(s Service) { register(t, n, s.at("127.0.0.1", 1)) }
-	right(disputed)
-	right(quiet)
-	require.Equal(t, http.StatusBadRequest, wrong(disputed))
-	require.Equal(t, http.StatusOK, wrong(kept))
-	n.Kill(t)
-	require.NoError(t, n.Launch())
-	require.Eventually(rerun.Allowed(t), n.Ready, soon, 5*time.Millisecond)
-	require.Equal(t, http.StatusServiceUnavailable, wrong(quiet), "it has not been refused before")
-	require.Equal(t, http.StatusOK, wrong(kept), "an old persistent service")
-	right(quiet)
-	require.Equal(t, http.StatusBadRequest, wrong(quiet))
-	require.Eventually(rerun.Allowed(t), func() bool { return n.Do(t, http.MethodGet, v1List, quiet.Params()).Status == http.StatusOK }, secs(20), 50*time.Millisecond)
-	requireHosts(t, n, quiet, "127.0.0.1:1")
-	require.Equal(t, http.StatusBadRequest, wrong(disputed), "its client needs longer")
-	right(disputed)
-	requireHosts(t, n, disputed, "127.0.0.1:1")
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		disputed, quiet, kept := newService(t), newService(t), newService(t)
+		wrong := func(s Service) int {
+			return n.Do(t, http.MethodPost, v1Instance, persistent(s.at("127.0.0.1", 2))).Status
+		}
+		right := func(s Service) { register(t, n, s.at("127.0.0.1", 1)) }
+		right(disputed)
+		right(quiet)
+		require.Equal(t, http.StatusBadRequest, wrong(disputed))
+		require.Equal(t, http.StatusOK, wrong(kept))
+		n.Kill(t)
+		require.NoError(t, n.Launch())
+		require.Eventually(rerun.Allowed(t), n.Ready, soon, 5*time.Millisecond)
+		require.Equal(t, http.StatusServiceUnavailable, wrong(quiet), "it has not been refused before")
+		require.Equal(t, http.StatusOK, wrong(kept), "an old persistent service")
+		right(quiet)
+		require.Equal(t, http.StatusBadRequest, wrong(quiet))
+		require.Eventually(rerun.Allowed(t), func() bool { return n.Do(t, http.MethodGet, v1List, quiet.Params()).Status == http.StatusOK }, secs(20), 50*time.Millisecond)
+		requireHosts(t, n, quiet, "127.0.0.1:1")
+		require.Equal(t, http.StatusBadRequest, wrong(disputed), "its client needs longer")
+		right(disputed)
+		requireHosts(t, n, disputed, "127.0.0.1:1")
+	})
 }
 
 func TestC081_EditDoesNotChangeTheKind(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t)
-	s := newService(t)
-	persistent := Params{"ephemeral": "false"}
-	addrs := []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"}
-	for port := 1; port <= 3; port++ {
-		register(t, n, s.at("127.0.0.1", port).With(persistent))
-	}
-	threePersistent := func() {
-		t.Helper()
-		for _, info := range []ServiceInfo{list(t, n, s.Params()), listV2(t, n, s.Params())} {
-			require.ElementsMatch(t, addrs, info.Addrs())
-			for _, h := range info.Hosts {
-				require.False(t, h.Ephemeral, h.Addr())
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		persistent := Params{"ephemeral": "false"}
+		addrs := []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"}
+		for port := 1; port <= 3; port++ {
+			register(t, n, s.at("127.0.0.1", port).With(persistent))
+		}
+		threePersistent := func() {
+			t.Helper()
+			for _, info := range []ServiceInfo{list(t, n, s.Params()), listV2(t, n, s.Params())} {
+				require.ElementsMatch(t, addrs, info.Addrs())
+				for _, h := range info.Hosts {
+					require.False(t, h.Ephemeral, h.Addr())
+				}
 			}
 		}
-	}
-	// A console sends ephemeral=false, other tools omit it.
-	update(t, n, s.at("127.0.0.1", 1).With(persistent).With(Params{"weight": "4"}))
-	threePersistent()
-	update(t, n, s.at("127.0.0.1", 2).With(Params{"weight": "5"}))
-	threePersistent()
-	requireOK(t, n.Do(t, http.MethodPatch, v1Instance, s.at("127.0.0.1", 3).With(Params{"weight": "6"})))
-	threePersistent()
-	requireResultOK(t, n.Do(t, http.MethodPut, v2Instance, s.at("127.0.0.1", 3).With(persistent).With(Params{"weight": "7"})))
-	threePersistent()
+		// A console sends ephemeral=false, other tools omit it.
+		update(t, n, s.at("127.0.0.1", 1).With(persistent).With(Params{"weight": "4"}))
+		threePersistent()
+		update(t, n, s.at("127.0.0.1", 2).With(Params{"weight": "5"}))
+		threePersistent()
+		requireOK(t, n.Do(t, http.MethodPatch, v1Instance, s.at("127.0.0.1", 3).With(Params{"weight": "6"})))
+		threePersistent()
+		requireResultOK(t, n.Do(t, http.MethodPut, v2Instance, s.at("127.0.0.1", 3).With(persistent).With(Params{"weight": "7"})))
+		threePersistent()
 
-	n.Stop(t)
-	n.Restart(t)
-	threePersistent()
-	info := list(t, n, s.Params())
-	for addr, weight := range map[string]float64{addrs[0]: 4, addrs[1]: 5, addrs[2]: 7} {
-		h, _ := info.Host(addr)
-		require.InDelta(t, weight, h.Weight, 0, addr)
-	}
-	n.Kill(t)
-	n.Restart(t)
-	threePersistent()
+		n.Stop(t)
+		n.Restart(t)
+		threePersistent()
+		info := list(t, n, s.Params())
+		for addr, weight := range map[string]float64{addrs[0]: 4, addrs[1]: 5, addrs[2]: 7} {
+			h, _ := info.Host(addr)
+			require.InDelta(t, weight, h.Weight, 0, addr)
+		}
+		n.Kill(t)
+		n.Restart(t)
+		threePersistent()
 
-	// Disabled: hidden from clients, still persistent when it is back.
-	update(t, n, s.at("127.0.0.1", 1).With(persistent).With(Params{"enabled": "false"}))
-	requireHosts(t, n, s, addrs[1:]...)
-	n.Kill(t)
-	n.Restart(t)
-	requireHosts(t, n, s, addrs[1:]...)
-	update(t, n, s.at("127.0.0.1", 1).With(persistent).With(Params{"enabled": "true"}))
-	threePersistent()
+		// Disabled: hidden from clients, still persistent when it is back.
+		update(t, n, s.at("127.0.0.1", 1).With(persistent).With(Params{"enabled": "false"}))
+		requireHosts(t, n, s, addrs[1:]...)
+		n.Kill(t)
+		n.Restart(t)
+		requireHosts(t, n, s, addrs[1:]...)
+		update(t, n, s.at("127.0.0.1", 1).With(persistent).With(Params{"enabled": "true"}))
+		threePersistent()
+	})
 }
 
 func TestC083_UpdatingWhatIsNotThere(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newNamespace(t)
-	unknown := Service{Namespace: s.Namespace, Name: "nosuch"}
-	register(t, n, s.at("10.0.0.1", 8080))
-	subs := []*Conn{subscriber(t, n, s, ""), subscriber(t, n, unknown, "")}
-	for name, p := range map[string]Params{
-		"unknown service": unknown.at("10.0.0.1", 8080),
-		"unknown address": s.at("10.9.9.9", 1),
-		"unknown port":    s.at("10.0.0.1", 8081),
-		"unknown cluster": s.at("10.0.0.1", 8080).With(Params{"clusterName": "c9"}),
-	} {
-		p = p.With(Params{"weight": "2", "metadata": metadataJSON(t, "a", "b")})
-		status, code := http.StatusNotFound, 21003
-		if name == "unknown service" { // as in Nacos
-			status, code = http.StatusBadRequest, 21004
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newNamespace(t)
+		unknown := Service{Namespace: s.Namespace, Name: "nosuch"}
+		register(t, n, s.at("10.0.0.1", 8080))
+		subs := []*Conn{subscriber(t, n, s, ""), subscriber(t, n, unknown, "")}
+		for name, p := range map[string]Params{
+			"unknown service": unknown.at("10.0.0.1", 8080),
+			"unknown address": s.at("10.9.9.9", 1),
+			"unknown port":    s.at("10.0.0.1", 8081),
+			"unknown cluster": s.at("10.0.0.1", 8080).With(Params{"clusterName": "c9"}),
+		} {
+			p = p.With(Params{"weight": "2", "metadata": metadataJSON(t, "a", "b")})
+			status, code := http.StatusNotFound, 21003
+			if name == "unknown service" { // as in Nacos
+				status, code = http.StatusBadRequest, 21004
+			}
+			for method, want := range map[string]int{http.MethodPut: status, http.MethodPatch: http.StatusNotFound} {
+				resp := n.Do(t, method, v1Instance, p)
+				require.Equal(t, want, resp.Status, "%s %s: %s", method, name, resp.Body)
+				require.NotEmpty(t, resp.Body)
+			}
+			resp := n.Do(t, http.MethodPut, v2Instance, p)
+			require.Equal(t, status, resp.Status, "%s: %s", name, resp.Body)
+			require.Equal(t, code, resp.Result(t).Code, "%s: %s", name, resp.Body)
 		}
-		for method, want := range map[string]int{http.MethodPut: status, http.MethodPatch: http.StatusNotFound} {
-			resp := n.Do(t, method, v1Instance, p)
-			require.Equal(t, want, resp.Status, "%s %s: %s", method, name, resp.Body)
-			require.NotEmpty(t, resp.Body)
+		for _, sub := range subs {
+			sub.Quiet(t, secs(1))
 		}
-		resp := n.Do(t, http.MethodPut, v2Instance, p)
-		require.Equal(t, status, resp.Status, "%s: %s", name, resp.Body)
-		require.Equal(t, code, resp.Result(t).Code, "%s: %s", name, resp.Body)
-	}
-	for _, sub := range subs {
-		sub.Quiet(t, secs(1))
-	}
-	require.Equal(t, []string{"svc-a"}, serviceNames(t, n, s))
-	h := onlyHost(t, readEverywhere(t, n, s))
-	require.InDelta(t, 1, h.Weight, 0)
-	require.Empty(t, h.Metadata)
+		require.Equal(t, []string{"svc-a"}, serviceNames(t, n, s))
+		h := onlyHost(t, readEverywhere(t, n, s))
+		require.InDelta(t, 1, h.Weight, 0)
+		require.Empty(t, h.Metadata)
 
-	// A refused update leaves nothing that a later registration could conflict with.
-	register(t, n, s.at("10.9.9.9", 1))
-	register(t, n, unknown.at("10.0.0.1", 8080))
-	for _, info := range []ServiceInfo{list(t, n, s.Params()), list(t, n, unknown.Params())} {
-		for _, h := range info.Hosts {
-			require.InDelta(t, 1, h.Weight, 0, h.Addr())
-			require.Empty(t, h.Metadata, h.Addr())
+		// A refused update leaves nothing that a later registration could conflict with.
+		register(t, n, s.at("10.9.9.9", 1))
+		register(t, n, unknown.at("10.0.0.1", 8080))
+		for _, info := range []ServiceInfo{list(t, n, s.Params()), list(t, n, unknown.Params())} {
+			for _, h := range info.Hosts {
+				require.InDelta(t, 1, h.Weight, 0, h.Addr())
+				require.Empty(t, h.Metadata, h.Addr())
+			}
 		}
-	}
+	})
 }
 
 func TestC085_SetHealthWhereTheServerChecks(t *testing.T) {
@@ -619,11 +622,9 @@ func TestC103_OverrideExpires(t *testing.T) {
 
 func TestC109_NewInstanceOnAnOldAddress(t *testing.T) {
 	t.Parallel()
-	n := sharedNode(t)
 	// An explicit deregistration ends the override. The next instance on the same address
 	// has its registered values.
-	t.Run("gRPC", func(t *testing.T) {
-		t.Parallel()
+	t.Run("gRPC", onNode(func(t *testing.T, n *Node) {
 		s := newService(t)
 		a, b := Connect(t, n.GRPCAddr()), Connect(t, n.GRPCAddr())
 		a.Register(t, s, Instance("10.0.0.1", 8080)).OK(t)
@@ -634,9 +635,8 @@ func TestC109_NewInstanceOnAnOldAddress(t *testing.T) {
 		h := onlyHost(t, readEverywhere(t, n, s))
 		require.InDelta(t, 1, h.Weight, 0)
 		require.Empty(t, h.Metadata)
-	})
-	t.Run("HTTP", func(t *testing.T) {
-		t.Parallel()
+	}))
+	t.Run("HTTP", onNode(func(t *testing.T, n *Node) {
 		s := newService(t)
 		register(t, n, s.at("10.0.0.1", 8080))
 		update(t, n, s.at("10.0.0.1", 8080).With(Params{"enabled": "false"}))
@@ -644,9 +644,8 @@ func TestC109_NewInstanceOnAnOldAddress(t *testing.T) {
 		deregister(t, n, s.at("10.0.0.1", 8080))
 		register(t, n, s.at("10.0.0.1", 8080).With(Params{"weight": "2"}))
 		require.InDelta(t, 2, onlyHost(t, readEverywhere(t, n, s)).Weight, 0)
-	})
-	t.Run("one of a batch", func(t *testing.T) {
-		t.Parallel()
+	}))
+	t.Run("one of a batch", onNode(func(t *testing.T, n *Node) {
 		s := newService(t)
 		c := Connect(t, n.GRPCAddr())
 		c.Batch(t, s, Instance("10.0.0.1", 1), Instance("10.0.0.1", 2)).OK(t)
@@ -661,9 +660,8 @@ func TestC109_NewInstanceOnAnOldAddress(t *testing.T) {
 			require.True(t, ok, addr)
 			require.InDelta(t, weight, h.Weight, 0, addr)
 		}
-	})
-	t.Run("persistent", func(t *testing.T) {
-		t.Parallel()
+	}))
+	t.Run("persistent", onNode(func(t *testing.T, n *Node) {
 		s := newService(t)
 		p := s.at("127.0.0.1", 8080).With(Params{"ephemeral": "false"})
 		register(t, n, p)
@@ -673,26 +671,27 @@ func TestC109_NewInstanceOnAnOldAddress(t *testing.T) {
 		register(t, n, p)
 		require.InDelta(t, 1, onlyHost(t, list(t, n, s.Params())).Weight, 0)
 		deregister(t, n, p)
-	})
+	}))
 }
 
 // Overrides written one by one and by a batch have the same effect.
 func TestC109_MetadataBatch(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	register(t, n, s.at("10.0.0.1", 1).With(Params{"metadata": metadataJSON(t, "a", "1")}))
-	resp := n.Do(t, http.MethodPut, "/nacos/v1/ns/instance/metadata/batch", s.Params().With(Params{
-		"metadata": metadataJSON(t, "b", "x,y"), "instances": `[{"ip":"10.0.0.1","port":"1","ephemeral":"true"},{"ip":"10.0.0.1","port":"9"}]`,
-	}))
-	require.Equal(t, http.StatusOK, resp.Status, resp.Body)
-	var body struct {
-		Updated []string `json:"updated"`
-	}
-	require.NoError(t, json.Unmarshal([]byte(resp.Body), &body), resp.Body)
-	require.Equal(t, []string{"10.0.0.1:1:unknown:DEFAULT:ephemeral"}, body.Updated)
-	require.Equal(t, map[string]string{"a": "1", "b": "x,y"}, onlyHost(t, readEverywhere(t, n, s)).Metadata)
-	deregister(t, n, s.at("10.0.0.1", 1))
-	register(t, n, s.at("10.0.0.1", 1).With(Params{"metadata": metadataJSON(t, "a", "1")}))
-	require.Equal(t, map[string]string{"a": "1"}, onlyHost(t, readEverywhere(t, n, s)).Metadata)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		register(t, n, s.at("10.0.0.1", 1).With(Params{"metadata": metadataJSON(t, "a", "1")}))
+		resp := n.Do(t, http.MethodPut, "/nacos/v1/ns/instance/metadata/batch", s.Params().With(Params{
+			"metadata": metadataJSON(t, "b", "x,y"), "instances": `[{"ip":"10.0.0.1","port":"1","ephemeral":"true"},{"ip":"10.0.0.1","port":"9"}]`,
+		}))
+		require.Equal(t, http.StatusOK, resp.Status, resp.Body)
+		var body struct {
+			Updated []string `json:"updated"`
+		}
+		require.NoError(t, json.Unmarshal([]byte(resp.Body), &body), resp.Body)
+		require.Equal(t, []string{"10.0.0.1:1:unknown:DEFAULT:ephemeral"}, body.Updated)
+		require.Equal(t, map[string]string{"a": "1", "b": "x,y"}, onlyHost(t, readEverywhere(t, n, s)).Metadata)
+		deregister(t, n, s.at("10.0.0.1", 1))
+		register(t, n, s.at("10.0.0.1", 1).With(Params{"metadata": metadataJSON(t, "a", "1")}))
+		require.Equal(t, map[string]string{"a": "1"}, onlyHost(t, readEverywhere(t, n, s)).Metadata)
+	})
 }

@@ -29,6 +29,7 @@ type Cluster struct {
 // with the test.
 func StartCluster(tb testing.TB, n int, options ...Option) *Cluster {
 	tb.Helper()
+	admit(tb, n)
 	c := &Cluster{}
 	for k := range n {
 		node, err := NewNode(append([]Option{WithDataDir(filepath.Join(tb.TempDir(), fmt.Sprintf("n%d", k+1)))}, options...)...)

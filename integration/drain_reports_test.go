@@ -10,24 +10,25 @@ import (
 )
 
 func TestDrain_IsShownByGraphExplainAndEvents(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t, WithArgs("--keep-overrides"))
-	instance := func(method, port string) {
-		n.Do(t, method, "/nacos/v1/ns/instance", Params{"serviceName": "orders", "ip": "127.0.0.7", "port": port})
-	}
-	instance(http.MethodPost, "80")
-	instance(http.MethodPost, "81")
-
-	n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:80", "--for", "1s", "--settle", "1ms")
-	eventually(t, secs(30), func() error {
-		if out := n.RequireTool(t, "events", "orders", "--kind", "undrained"); !strings.Contains(out, "end time reached") {
-			return fmt.Errorf("no event of the end of the drain: %s", out)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t, WithArgs("--keep-overrides"))
+		instance := func(method, port string) {
+			n.Do(t, method, "/nacos/v1/ns/instance", Params{"serviceName": "orders", "ip": "127.0.0.7", "port": port})
 		}
-		return nil
-	})
+		instance(http.MethodPost, "80")
+		instance(http.MethodPost, "81")
 
-	n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:81", "--reason", "deploy", "--settle", "1ms")
-	require.Contains(t, n.RequireTool(t, "graph", "orders"), "orders: 1 of 1 instances healthy, and 1 drained or disabled\n")
-	instance(http.MethodDelete, "81")
-	require.Contains(t, n.RequireTool(t, "explain", "orders", "127.0.0.7:81"), "a drain is stored and applies if it registers: deploy")
+		n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:80", "--for", "1s", "--settle", "1ms")
+		eventually(t, secs(30), func() error {
+			if out := n.RequireTool(t, "events", "orders", "--kind", "undrained"); !strings.Contains(out, "end time reached") {
+				return fmt.Errorf("no event of the end of the drain: %s", out)
+			}
+			return nil
+		})
+
+		n.RequireTool(t, "instance", "drain", "orders", "127.0.0.7:81", "--reason", "deploy", "--settle", "1ms")
+		require.Contains(t, n.RequireTool(t, "graph", "orders"), "orders: 1 of 1 instances healthy, and 1 drained or disabled\n")
+		instance(http.MethodDelete, "81")
+		require.Contains(t, n.RequireTool(t, "explain", "orders", "127.0.0.7:81"), "a drain is stored and applies if it registers: deploy")
+	})
 }

@@ -28,53 +28,55 @@ func fleetServices(f *Fleet, grpc, web int, at ...*Node) []string {
 }
 
 func TestEphemeral_WrittenOnOneReadOnAll(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	for n := range 60 {
-		at := c.Nodes[n%3]
-		address := Params{"serviceName": "all", "ip": fmt.Sprintf("10.0.0.%d", n), "port": "80"}
-		r := at.Do(t, http.MethodPost, "/nacos/v1/ns/instance", address)
-		require.Equal(t, "ok", r.Body)
-		_, ok := list(t, at, Params{"serviceName": "all"}).Host(fmt.Sprintf("10.0.0.%d:80", n))
-		require.True(t, ok, "the node that took the registration does not show it")
-		if n%2 == 1 { // a client may go to another node with its next request
-			r = c.Nodes[(n+1)%3].Do(t, http.MethodDelete, "/nacos/v1/ns/instance", address)
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		for n := range 60 {
+			at := c.Nodes[n%3]
+			address := Params{"serviceName": "all", "ip": fmt.Sprintf("10.0.0.%d", n), "port": "80"}
+			r := at.Do(t, http.MethodPost, "/nacos/v1/ns/instance", address)
 			require.Equal(t, "ok", r.Body)
-		}
-	}
-	for _, node := range c.Nodes {
-		eventually(t, secs(2), func() error {
-			if info := list(t, node, Params{"serviceName": "all"}); len(info.Hosts) != 30 {
-				return fmt.Errorf("%s lists %d, not 30: %v", node.name, len(info.Hosts), info.Addrs())
+			_, ok := list(t, at, Params{"serviceName": "all"}).Host(fmt.Sprintf("10.0.0.%d:80", n))
+			require.True(t, ok, "the node that took the registration does not show it")
+			if n%2 == 1 { // a client may go to another node with its next request
+				r = c.Nodes[(n+1)%3].Do(t, http.MethodDelete, "/nacos/v1/ns/instance", address)
+				require.Equal(t, "ok", r.Body)
 			}
-			return nil
-		})
-	}
+		}
+		for _, node := range c.Nodes {
+			eventually(t, secs(2), func() error {
+				if info := list(t, node, Params{"serviceName": "all"}); len(info.Hosts) != 30 {
+					return fmt.Errorf("%s lists %d, not 30: %v", node.name, len(info.Hosts), info.Addrs())
+				}
+				return nil
+			})
+		}
+	})
 }
 
 // SDKs ignore a list that is not newer than the one that they have, even if it comes from another
 // node.
 func TestEphemeral_ListOfTheNextNodeCounts(t *testing.T) {
-	t.Parallel()
-	c, s := StartCluster(t, 3), newService(t)
-	provider := Connect(t, c.Nodes[0].GRPCAddr())
-	provider.Register(t, s, Instance("10.0.0.1", 80)).OK(t)
-	last := int64(0)
-	for range 2 { // at the second visit, each node has computed its list before
-		for _, node := range c.Nodes {
-			eventually(t, secs(10), func() error { // an SDK closes a connection before it makes the next
-				conn := Connect(t, node.GRPCAddr())
-				defer conn.Close()
-				info := conn.Subscribe(t, s, "")
-				if len(info.Hosts) != 1 {
-					return fmt.Errorf("%s lists %v", node.name, info.Addrs())
-				}
-				require.Greater(t, info.LastRefTime, last, node.name)
-				last = info.LastRefTime
-				return nil
-			})
+	Simulate(t, func(t *testing.T) {
+		c, s := StartCluster(t, 3), newService(t)
+		provider := Connect(t, c.Nodes[0].GRPCAddr())
+		provider.Register(t, s, Instance("10.0.0.1", 80)).OK(t)
+		last := int64(0)
+		for range 2 { // at the second visit, each node has computed its list before
+			for _, node := range c.Nodes {
+				eventually(t, secs(10), func() error { // an SDK closes a connection before it makes the next
+					conn := Connect(t, node.GRPCAddr())
+					defer conn.Close()
+					info := conn.Subscribe(t, s, "")
+					if len(info.Hosts) != 1 {
+						return fmt.Errorf("%s lists %v", node.name, info.Addrs())
+					}
+					require.Greater(t, info.LastRefTime, last, node.name)
+					last = info.LastRefTime
+					return nil
+				})
+			}
 		}
-	}
+	})
 }
 
 func TestEphemeral_KilledNodeIsNotSeen(t *testing.T) {
@@ -128,144 +130,150 @@ func TestEphemeral_RollingRestartIsNotSeen(t *testing.T) {
 }
 
 func TestEphemeral_PartitionHeals(t *testing.T) {
-	t.Parallel()
-	network := StartNetwork(t)
-	c := StartCluster(t, 3, network.On())
-	f := StartFleet(t, c.Nodes)
-	services := fleetServices(f, 60, 60, c.Nodes...)
-	f.Complete(t, 20*time.Second, c.Nodes...)
-	f.Subscribe(30, services, c.Nodes...)
-	f.Watched(t, 30*len(services))
+	Simulate(t, func(t *testing.T) {
+		network := StartNetwork(t)
+		c := StartCluster(t, 3, network.On())
+		f := StartFleet(t, c.Nodes)
+		services := fleetServices(f, 60, 60, c.Nodes...)
+		f.Complete(t, 20*time.Second, c.Nodes...)
+		f.Subscribe(30, services, c.Nodes...)
+		f.Watched(t, 30*len(services))
 
-	network.Isolate(t, c.Nodes[0], c.Nodes...)
-	// Both sides take registrations and deregistrations.
-	both := []*Node{c.Nodes[0], c.Nodes[1]}
-	for k, node := range both {
-		f.Publish(fmt.Sprintf("cut-%d", k), 20, node)
-	}
-	f.Leave(services[0], 5)
-	f.Holds(t, 60*time.Second) // nothing is asked of the lists: the sides differ
-	network.Heal(t)
-	f.Complete(t, 10*time.Second, c.Nodes...)
-	f.Holds(t, 40*time.Second, c.Nodes...)
-	f.Unharmed(t)
+		network.Isolate(t, c.Nodes[0], c.Nodes...)
+		// Both sides take registrations and deregistrations.
+		both := []*Node{c.Nodes[0], c.Nodes[1]}
+		for k, node := range both {
+			f.Publish(fmt.Sprintf("cut-%d", k), 20, node)
+		}
+		f.Leave(services[0], 5)
+		f.Holds(t, 60*time.Second) // nothing is asked of the lists: the sides differ
+		network.Heal(t)
+		f.Complete(t, 10*time.Second, c.Nodes...)
+		f.Holds(t, 40*time.Second, c.Nodes...)
+		f.Unharmed(t)
+	})
 }
 
 func TestEphemeral_WhatDiesWithItsNodeGoes(t *testing.T) {
-	t.Parallel()
-	const grace = 5 * time.Second
-	c := StartCluster(t, 3, WithArgs("--grace", grace.String()))
-	f := StartFleet(t, c.Nodes)
-	f.Publish("stays", 20, c.Nodes[0], c.Nodes[1])
-	f.Complete(t, 20*time.Second, c.Nodes...)
-	f.Publish("goes", 40, c.Nodes[0])
-	f.Complete(t, 20*time.Second, c.Nodes...)
-	c.Nodes[0].Kill(t)
-	f.Die("goes", 40)
-	began := time.Now()
-	f.Complete(t, 60*time.Second, c.Nodes[1:]...)
-	t.Logf("gone everywhere %v after the death of the node; the grace is %v", time.Since(began), grace)
-	require.Greater(t, time.Since(began), grace)
-	f.Unharmed(t)
+	Simulate(t, func(t *testing.T) {
+		const grace = 5 * time.Second
+		c := StartCluster(t, 3, WithArgs("--grace", grace.String()))
+		f := StartFleet(t, c.Nodes)
+		f.Publish("stays", 20, c.Nodes[0], c.Nodes[1])
+		f.Complete(t, 20*time.Second, c.Nodes...)
+		f.Publish("goes", 40, c.Nodes[0])
+		f.Complete(t, 20*time.Second, c.Nodes...)
+		c.Nodes[0].Kill(t)
+		f.Die("goes", 40)
+		began := time.Now()
+		f.Complete(t, 60*time.Second, c.Nodes[1:]...)
+		t.Logf("gone everywhere %v after the death of the node; the grace is %v", time.Since(began), grace)
+		require.Greater(t, time.Since(began), grace)
+		f.Unharmed(t)
+	})
 }
 
 func TestEphemeral_RestartOfASingleNodeIsNotSeen(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t)
-	f := StartFleet(t, []*Node{n})
-	services := fleetServices(f, 99, 99, n)
-	f.Complete(t, 20*time.Second, n)
-	f.Subscribe(10, services, n)
-	f.Watched(t, 10*len(services))
-	dead := newService(t)
-	client := Connect(t, n.GRPCAddr(), Silent())
-	client.Register(t, dead, Instance("10.0.0.1", 80)).OK(t)
-	n.Stop(t)
-	client.Close()
-	n.Restart(t)
-	restarted := time.Now()
-	requireHosts(t, n, dead, "10.0.0.1:80")
-	f.Holds(t, 45*time.Second, n) // longer than the grace period
-	requireHosts(t, n, dead)
-	require.Empty(t, f.removals)
-	t.Logf("%v after the restart", time.Since(restarted))
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		f := StartFleet(t, []*Node{n})
+		services := fleetServices(f, 99, 99, n)
+		f.Complete(t, 20*time.Second, n)
+		f.Subscribe(10, services, n)
+		f.Watched(t, 10*len(services))
+		dead := newService(t)
+		client := Connect(t, n.GRPCAddr(), Silent())
+		client.Register(t, dead, Instance("10.0.0.1", 80)).OK(t)
+		n.Stop(t)
+		client.Close()
+		n.Restart(t)
+		restarted := time.Now()
+		requireHosts(t, n, dead, "10.0.0.1:80")
+		f.Holds(t, 45*time.Second, n) // longer than the grace period
+		requireHosts(t, n, dead)
+		require.Empty(t, f.removals)
+		t.Logf("%v after the restart", time.Since(restarted))
+	})
 }
 
 // After a crash clients keep the lists that they have, until the others had time to return.
 func TestEphemeral_CrashOfASingleNodeShortensNoList(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t)
-	s := newService(t)
-	var addresses []string
-	provide := func(from, to int) {
-		for k := from; k < to; k++ {
-			register(t, n, s.at(fmt.Sprintf("10.0.0.%d", k), 80))
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		var addresses []string
+		provide := func(from, to int) {
+			for k := from; k < to; k++ {
+				register(t, n, s.at(fmt.Sprintf("10.0.0.%d", k), 80))
+			}
 		}
-	}
-	for k := range 10 {
-		addresses = append(addresses, fmt.Sprintf("10.0.0.%d:80", k))
-	}
-	provide(0, 10)
-	n.Kill(t)
-	require.NoError(t, n.Launch())
-	require.Eventually(rerun.Allowed(t), n.Ready, 20*time.Second, 10*time.Millisecond)
-	provide(0, 5)
+		for k := range 10 {
+			addresses = append(addresses, fmt.Sprintf("10.0.0.%d:80", k))
+		}
+		provide(0, 10)
+		n.Kill(t)
+		require.NoError(t, n.Launch())
+		require.Eventually(rerun.Allowed(t), n.Ready, 20*time.Second, 10*time.Millisecond)
+		provide(0, 5)
 
-	c := Connect(t, n.GRPCAddr())
-	r := c.Call(t, "SubscribeServiceRequest", s.fields().With(Fields{"clusters": "", "subscribe": true})).Refused(t, 300)
-	require.Equal(t, "SubscribeServiceResponse", r.Type, "the Go SDK stops to subscribe after another type")
-	require.NotNil(t, r.ServiceInfo, "the Rust SDK cannot read an answer without it")
-	require.Zero(t, r.ServiceInfo.LastRefTime, "SDKs must ignore the list")
-	c.Call(t, "ServiceQueryRequest", s.fields().With(Fields{"cluster": "", "healthyOnly": false, "udpPort": 0})).Refused(t, 300)
-	for _, path := range []string{v1List, v2List} {
-		answer := n.Do(t, http.MethodGet, path, s.Params())
-		require.Equal(t, http.StatusServiceUnavailable, answer.Status, answer.Body)
-		require.Contains(t, answer.Body, "server is STARTING")
-	}
-	provide(5, 10)
-	require.ElementsMatch(t, addresses, c.NextPush(t, 20*time.Second).Addrs(), "the first push is complete")
-	requireHosts(t, n, s, addresses...)
+		c := Connect(t, n.GRPCAddr())
+		r := c.Call(t, "SubscribeServiceRequest", s.fields().With(Fields{"clusters": "", "subscribe": true})).Refused(t, 300)
+		require.Equal(t, "SubscribeServiceResponse", r.Type, "the Go SDK stops to subscribe after another type")
+		require.NotNil(t, r.ServiceInfo, "the Rust SDK cannot read an answer without it")
+		require.Zero(t, r.ServiceInfo.LastRefTime, "SDKs must ignore the list")
+		c.Call(t, "ServiceQueryRequest", s.fields().With(Fields{"cluster": "", "healthyOnly": false, "udpPort": 0})).Refused(t, 300)
+		for _, path := range []string{v1List, v2List} {
+			answer := n.Do(t, http.MethodGet, path, s.Params())
+			require.Equal(t, http.StatusServiceUnavailable, answer.Status, answer.Body)
+			require.Contains(t, answer.Body, "server is STARTING")
+		}
+		provide(5, 10)
+		require.ElementsMatch(t, addresses, c.NextPush(t, 20*time.Second).Addrs(), "the first push is complete")
+		requireHosts(t, n, s, addresses...)
+	})
 }
 
 func TestEphemeral_SilentClientGoesEverywhere(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	s := newService(t)
-	client := Connect(t, c.Nodes[0].GRPCAddr(), Silent())
-	client.Register(t, s, Instance("10.0.0.1", 80)).OK(t)
-	for _, node := range c.Nodes {
-		eventually(t, soon, hostsAre(t, node, s, "10.0.0.1:80"))
-	}
-	began := time.Now()
-	for _, node := range c.Nodes {
-		eventually(t, secs(45), hostsAre(t, node, s))
-	}
-	t.Logf("gone everywhere after %v", time.Since(began))
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		s := newService(t)
+		client := Connect(t, c.Nodes[0].GRPCAddr(), Silent())
+		client.Register(t, s, Instance("10.0.0.1", 80)).OK(t)
+		for _, node := range c.Nodes {
+			eventually(t, soon, hostsAre(t, node, s, "10.0.0.1:80"))
+		}
+		began := time.Now()
+		for _, node := range c.Nodes {
+			eventually(t, secs(45), hostsAre(t, node, s))
+		}
+		t.Logf("gone everywhere after %v", time.Since(began))
+	})
 }
 
 func TestEphemeral_SubscribersOfAllNodesAreListed(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	s := newService(t)
-	for k, node := range c.Nodes {
-		Connect(t, node.GRPCAddr(), WithClientIP(fmt.Sprintf("10.0.0.%d", k+1))).Subscribe(t, s, "")
-	}
-	listed := func(node *Node, more Params) (addresses []string) {
-		var list struct {
-			Count       int
-			Subscribers []struct{ IP string }
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		s := newService(t)
+		for k, node := range c.Nodes {
+			Connect(t, node.GRPCAddr(), WithClientIP(fmt.Sprintf("10.0.0.%d", k+1))).Subscribe(t, s, "")
 		}
-		node.Do(t, http.MethodGet, "/nacos/v1/ns/service/subscribers", s.Params().With(more)).JSON(t, &list)
-		require.Len(t, list.Subscribers, list.Count)
-		for _, x := range list.Subscribers {
-			addresses = append(addresses, x.IP)
+		listed := func(node *Node, more Params) (addresses []string) {
+			var list struct {
+				Count       int
+				Subscribers []struct{ IP string }
+			}
+			node.Do(t, http.MethodGet, "/nacos/v1/ns/service/subscribers", s.Params().With(more)).JSON(t, &list)
+			require.Len(t, list.Subscribers, list.Count)
+			for _, x := range list.Subscribers {
+				addresses = append(addresses, x.IP)
+			}
+			return addresses
 		}
-		return addresses
-	}
-	for k, node := range c.Nodes {
-		require.Equal(t, []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}, listed(node, nil))
-		require.Equal(t, []string{fmt.Sprintf("10.0.0.%d", k+1)}, listed(node, Params{"aggregation": "false"}))
-	}
-	c.Nodes[2].Kill(t) // nodes that do not answer are omitted
-	require.Equal(t, []string{"10.0.0.1", "10.0.0.2"}, listed(c.Nodes[0], nil))
+		for k, node := range c.Nodes {
+			require.Equal(t, []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}, listed(node, nil))
+			require.Equal(t, []string{fmt.Sprintf("10.0.0.%d", k+1)}, listed(node, Params{"aggregation": "false"}))
+		}
+		c.Nodes[2].Kill(t) // nodes that do not answer are omitted
+		require.Equal(t, []string{"10.0.0.1", "10.0.0.2"}, listed(c.Nodes[0], nil))
+	})
 }

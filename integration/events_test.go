@@ -42,48 +42,49 @@ func awaitRecordedEvents(t *testing.T, n *Node, count int, args ...string) (even
 }
 
 func TestEvents_CausesOutliveTheirNode(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	owner, other := c.Running()[0], c.Running()[1]
-	conn := Connect(t, owner.GRPCAddr())
-	size := 300 // more than the share of one service
-	if fullSize() {
-		size = 1000
-	}
-	var batch []Fields
-	for k := range size {
-		ip := fmt.Sprintf("127.1.%d.%d", k/250, k%250)
-		batch = append(batch, Instance(ip, 80))
-		conn.Register(t, Service{Name: fmt.Sprint("many-", k)}, Instance(ip, 81)).OK(t)
-	}
-	conn.Batch(t, Service{Name: "orders"}, batch...).OK(t)
-	silent := Params{"serviceName": "silent", "ip": "127.0.0.1", "port": "80", "metadata": `{"preserved.heart.beat.interval":"500","preserved.heart.beat.timeout":"500","preserved.ip.delete.timeout":"600"}`}
-	require.Equal(t, http.StatusOK, owner.Do(t, http.MethodPost, "/nacos/v1/ns/instance", silent).Status)
-	require.False(t, awaitRecordedEvents(t, other, 1, "silent", "--kind", "expired")[0].LastHeartbeat.IsZero())
-
-	conn.Abort(t)
-	awaitRecordedEvents(t, other, 2*size, "--kind", "connection-lost")
-	eventually(t, time.Minute, func() error { // the other node has applied the removals itself
-		written, err := os.ReadFile(filepath.Join(other.DataDir(), "events", "events.jsonl"))
-		if count := strings.Count(string(written), `"connection-lost"`); count != 2*size {
-			return fmt.Errorf("%d lines: %w", count, err)
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		owner, other := c.Running()[0], c.Running()[1]
+		conn := Connect(t, owner.GRPCAddr())
+		size := 300 // more than the share of one service
+		if fullSize() {
+			size = 1000
 		}
-		return nil
+		var batch []Fields
+		for k := range size {
+			ip := fmt.Sprintf("127.1.%d.%d", k/250, k%250)
+			batch = append(batch, Instance(ip, 80))
+			conn.Register(t, Service{Name: fmt.Sprint("many-", k)}, Instance(ip, 81)).OK(t)
+		}
+		conn.Batch(t, Service{Name: "orders"}, batch...).OK(t)
+		silent := Params{"serviceName": "silent", "ip": "127.0.0.1", "port": "80", "metadata": `{"preserved.heart.beat.interval":"500","preserved.heart.beat.timeout":"500","preserved.ip.delete.timeout":"600"}`}
+		require.Equal(t, http.StatusOK, owner.Do(t, http.MethodPost, "/nacos/v1/ns/instance", silent).Status)
+		require.False(t, awaitRecordedEvents(t, other, 1, "silent", "--kind", "expired")[0].LastHeartbeat.IsZero())
+
+		conn.Abort(t)
+		awaitRecordedEvents(t, other, 2*size, "--kind", "connection-lost")
+		eventually(t, time.Minute, func() error { // the other node has applied the removals itself
+			written, err := os.ReadFile(filepath.Join(other.DataDir(), "events", "events.jsonl"))
+			if count := strings.Count(string(written), `"connection-lost"`); count != 2*size {
+				return fmt.Errorf("%d lines: %w", count, err)
+			}
+			return nil
+		})
+		owner.Kill(t)
+		events, missing := recordedEvents(t, other, "--kind", "connection-lost")
+		require.Equal(t, []string{c.Name(owner)}, missing)
+		addresses := make(map[string]bool)
+		for _, e := range events {
+			require.Equal(t, "connection closed", e.Cause)
+			addresses[e.Address] = true
+		}
+		require.Len(t, events, 2*size)
+		require.Len(t, addresses, 2*size)
+		require.Contains(t, other.RequireTool(t, "events", "orders", "127.1.0.0:80"), "connection closed")
+		if fullSize() {
+			awaitRecordedEvents(t, other, 1, "--kind", "node-lost")
+		}
 	})
-	owner.Kill(t)
-	events, missing := recordedEvents(t, other, "--kind", "connection-lost")
-	require.Equal(t, []string{c.Name(owner)}, missing)
-	addresses := make(map[string]bool)
-	for _, e := range events {
-		require.Equal(t, "connection closed", e.Cause)
-		addresses[e.Address] = true
-	}
-	require.Len(t, events, 2*size)
-	require.Len(t, addresses, 2*size)
-	require.Contains(t, other.RequireTool(t, "events", "orders", "127.1.0.0:80"), "connection closed")
-	if fullSize() {
-		awaitRecordedEvents(t, other, 1, "--kind", "node-lost")
-	}
 }
 
 func TestEvents_SurviveAKillWithoutDuplicates(t *testing.T) {

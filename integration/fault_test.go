@@ -61,73 +61,76 @@ func TestFault_LeaderLost(t *testing.T) {
 // Without a majority, ephemeral instances change as usual, persistent ones are still
 // served, and writes of these are refused with a reason.
 func TestFault_MajorityLostAndBack(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	f := watchedFleet(t, c, 60, 30, 15)
-	require.NoError(t, c.Nodes[0].keep(1))
-	survivor := c.Nodes[0]
-	c.Nodes[1].Kill(t)
-	c.Nodes[2].Kill(t)
-	f.Holds(t, 35*time.Second, survivor) // longer than the grace
-	require.True(t, survivor.Ready())
-	f.Publish("alone", 9, survivor)
-	f.Complete(t, 10*time.Second, survivor)
-	require.ErrorContains(t, survivor.keep(2), "no leader")
-	require.Len(t, list(t, survivor, Params{"serviceName": "probe"}).Hosts, 1)
-	c.StartAll(t)
-	require.Eventually(rerun.Allowed(t), func() bool { return survivor.keep(2) == nil }, 20*time.Second, 10*time.Millisecond)
-	c.Check(t, f)
-	f.Unharmed(t)
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		f := watchedFleet(t, c, 60, 30, 15)
+		require.NoError(t, c.Nodes[0].keep(1))
+		survivor := c.Nodes[0]
+		c.Nodes[1].Kill(t)
+		c.Nodes[2].Kill(t)
+		f.Holds(t, 35*time.Second, survivor) // longer than the grace
+		require.True(t, survivor.Ready())
+		f.Publish("alone", 9, survivor)
+		f.Complete(t, 10*time.Second, survivor)
+		require.ErrorContains(t, survivor.keep(2), "no leader")
+		require.Len(t, list(t, survivor, Params{"serviceName": "probe"}).Hosts, 1)
+		c.StartAll(t)
+		require.Eventually(rerun.Allowed(t), func() bool { return survivor.keep(2) == nil }, 20*time.Second, 10*time.Millisecond)
+		c.Check(t, f)
+		f.Unharmed(t)
+	})
 }
 
 // A node that starts without a majority is not ready at first, and then serves its own
 // data.
 func TestFault_StartsAlone(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	require.NoError(t, c.Nodes[0].keep(1))
-	c.settle(t)
-	c.StopAll(t)
-	began := time.Now()
-	require.NoError(t, c.Nodes[0].Launch())
-	var refused Response
-	require.Eventually(rerun.Allowed(t), func() bool {
-		var err error
-		refused, err = c.Nodes[0].TryRaw(http.MethodGet, "/nacos/v1/ns/instance/list", "serviceName=probe", "")
-		return err == nil
-	}, 20*time.Second, 20*time.Millisecond)
-	require.Equal(t, http.StatusServiceUnavailable, refused.Status)
-	require.Contains(t, refused.Body, "server is STARTING")
-	r, err := c.Nodes[0].TryRaw(http.MethodGet, "/readyz", "", "")
-	require.NoError(t, err)
-	require.Contains(t, r.Body, "1 of 3 nodes reached")
-	require.Eventually(rerun.Allowed(t), c.Nodes[0].Ready, 30*time.Second, 50*time.Millisecond)
-	t.Logf("ready alone after %v", time.Since(began))
-	require.Len(t, list(t, c.Nodes[0], Params{"serviceName": "probe"}).Hosts, 1)
-	c.StartAll(t)
-	c.Check(t, nil)
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		require.NoError(t, c.Nodes[0].keep(1))
+		c.settle(t)
+		c.StopAll(t)
+		began := time.Now()
+		require.NoError(t, c.Nodes[0].Launch())
+		var refused Response
+		require.Eventually(rerun.Allowed(t), func() bool {
+			var err error
+			refused, err = c.Nodes[0].TryRaw(http.MethodGet, "/nacos/v1/ns/instance/list", "serviceName=probe", "")
+			return err == nil
+		}, 20*time.Second, 20*time.Millisecond)
+		require.Equal(t, http.StatusServiceUnavailable, refused.Status)
+		require.Contains(t, refused.Body, "server is STARTING")
+		r, err := c.Nodes[0].TryRaw(http.MethodGet, "/readyz", "", "")
+		require.NoError(t, err)
+		require.Contains(t, r.Body, "1 of 3 nodes reached")
+		require.Eventually(rerun.Allowed(t), c.Nodes[0].Ready, 30*time.Second, 50*time.Millisecond)
+		t.Logf("ready alone after %v", time.Since(began))
+		require.Len(t, list(t, c.Nodes[0], Params{"serviceName": "probe"}).Hosts, 1)
+		c.StartAll(t)
+		c.Check(t, nil)
+	})
 }
 
 func TestFault_OneWayPartition(t *testing.T) {
-	t.Parallel()
-	network := StartNetwork(t)
-	c := StartCluster(t, 3, network.On())
-	w := c.startWriters(t)
-	f := watchedFleet(t, c, 60, 30, 15)
-	leader := c.await(t)
-	other := c.followers(t)[0]
-	network.CutOneWay(t, leader, other)
-	f.Holds(t, 28*time.Second) // TCP retransmits after 26 s, and then only after 53 s
-	third := c.Nodes[slices.IndexFunc(c.Nodes, func(n *Node) bool { return n != leader && n != other })]
-	require.NoError(t, third.keep(1), "writes go on through the nodes that hear each other")
-	if err := other.keep(2); err != nil { // it may be the new leader
-		require.ErrorContains(t, err, "no leader")
-	}
-	network.Heal(t)
-	require.Eventually(rerun.Allowed(t), func() bool { return other.keep(2) == nil }, 20*time.Second, 10*time.Millisecond)
-	w.stop()
-	c.Check(t, f, w.all...)
-	f.Unharmed(t)
+	Simulate(t, func(t *testing.T) {
+		network := StartNetwork(t)
+		c := StartCluster(t, 3, network.On())
+		w := c.startWriters(t)
+		f := watchedFleet(t, c, 60, 30, 15)
+		leader := c.await(t)
+		other := c.followers(t)[0]
+		network.CutOneWay(t, leader, other)
+		f.Holds(t, 28*time.Second) // TCP retransmits after 26 s, and then only after 53 s
+		third := c.Nodes[slices.IndexFunc(c.Nodes, func(n *Node) bool { return n != leader && n != other })]
+		require.NoError(t, third.keep(1), "writes go on through the nodes that hear each other")
+		if err := other.keep(2); err != nil { // it may be the new leader
+			require.ErrorContains(t, err, "no leader")
+		}
+		network.Heal(t)
+		require.Eventually(rerun.Allowed(t), func() bool { return other.keep(2) == nil }, 20*time.Second, 10*time.Millisecond)
+		w.stop()
+		c.Check(t, f, w.all...)
+		f.Unharmed(t)
+	})
 }
 
 // closePorts closes the port with an offset from the main one between a node and each other.
@@ -191,21 +194,22 @@ func TestFault_APortIsClosed(t *testing.T) {
 // Without a majority, a node does not know the new node of a client that left, and shows its instances as
 // unhealthy.
 func TestFault_LostClientIsUnhealthyWithoutAMajority(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3, WithArgs("--grace", "3s"))
-	s := newService(t)
-	node := c.Nodes[0]
-	client := Connect(t, node.GRPCAddr())
-	client.Register(t, s, Instance("10.0.0.1", 1)).OK(t)
-	c.Nodes[1].Kill(t)
-	c.Nodes[2].Kill(t)
-	pause(t, secs(5)) // a leader that was lost a moment ago may return
-	client.Close()
-	eventually(t, secs(60), func() error {
-		if onlyHost(t, list(t, node, s.Params())).Healthy {
-			return errors.New("it is healthy")
-		}
-		return nil
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3, WithArgs("--grace", "3s"))
+		s := newService(t)
+		node := c.Nodes[0]
+		client := Connect(t, node.GRPCAddr())
+		client.Register(t, s, Instance("10.0.0.1", 1)).OK(t)
+		c.Nodes[1].Kill(t)
+		c.Nodes[2].Kill(t)
+		pause(t, secs(5)) // a leader that was lost a moment ago may return
+		client.Close()
+		eventually(t, secs(60), func() error {
+			if onlyHost(t, list(t, node, s.Params())).Healthy {
+				return errors.New("it is healthy")
+			}
+			return nil
+		})
 	})
 }
 

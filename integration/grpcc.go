@@ -22,6 +22,7 @@ import (
 
 	"rollcall/integration/internal/rerun"
 	"rollcall/integration/wire"
+	"rollcall/internal/socket"
 )
 
 const (
@@ -159,7 +160,7 @@ type Conn struct {
 	cancel context.CancelFunc
 
 	mu       sync.Mutex
-	raw      *net.TCPConn
+	raw      net.Conn
 	messages []Message
 	arrived  chan struct{} // a token when messages grew
 	endErr   error
@@ -269,14 +270,13 @@ func (c *Conn) dialOnce(ctx context.Context, addr string) (net.Conn, error) {
 	if used {
 		return nil, errors.New("the connection is gone")
 	}
-	var dialer net.Dialer
-	conn, err := dialer.DialContext(ctx, "tcp", addr)
+	conn, err := socket.Dial(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.raw = conn.(*net.TCPConn)
+	c.raw = conn
 	return conn, nil
 }
 
@@ -590,7 +590,9 @@ func (c *Conn) Abort(tb testing.TB) {
 	raw := c.raw
 	c.mu.Unlock()
 	require.NotNil(tb, raw)
-	require.NoError(tb, raw.SetLinger(0))
+	if tcp, ok := raw.(*net.TCPConn); ok {
+		require.NoError(tb, tcp.SetLinger(0))
+	}
 	require.NoError(tb, raw.Close())
 }
 

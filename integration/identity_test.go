@@ -77,27 +77,28 @@ func (n *Node) gossip() string { return net.JoinHostPort(n.host, strconv.Itoa(n.
 // A node dies, and a node of a new cluster gets its address. The other nodes still try to
 // reach it there.
 func TestIdentity_AddressIsReused(t *testing.T) {
-	t.Parallel()
-	a := startTenant(t, "10.1.0.", 3)
-	a.Nodes[2].Kill(t)
-	ports := []int{a.Nodes[2].port}
-	b := &tenant{prefix: "10.2.0."}
-	b.Cluster = StartCluster(t, 3, func(n *Node) {
-		if len(ports) > 0 {
-			n.port, ports = ports[0], nil
-		}
+	Simulate(t, func(t *testing.T) {
+		a := startTenant(t, "10.1.0.", 3)
+		a.Nodes[2].Kill(t)
+		ports := []int{a.Nodes[2].port}
+		b := &tenant{prefix: "10.2.0."}
+		b.Cluster = StartCluster(t, 3, func(n *Node) {
+			if len(ports) > 0 {
+				n.port, ports = ports[0], nil
+			}
+		})
+		always(t, secs(12), func() error {
+			if err := a.serves(a.Nodes[:2]...); err != nil {
+				return err
+			}
+			return b.serves(b.Nodes...)
+		})
+		a.writes(t, a.Nodes[:2]...)
+		b.writes(t, b.Nodes...)
+		require.NoError(t, a.serves(a.Nodes[:2]...))
+		require.NoError(t, b.serves(b.Nodes...))
+		require.Equal(t, []string{"n1", "n2"}, a.Nodes[0].Alive())
 	})
-	always(t, secs(12), func() error {
-		if err := a.serves(a.Nodes[:2]...); err != nil {
-			return err
-		}
-		return b.serves(b.Nodes...)
-	})
-	a.writes(t, a.Nodes[:2]...)
-	b.writes(t, b.Nodes...)
-	require.NoError(t, a.serves(a.Nodes[:2]...))
-	require.NoError(t, b.serves(b.Nodes...))
-	require.Equal(t, []string{"n1", "n2"}, a.Nodes[0].Alive())
 }
 
 // A node returns with another address. The others forget the former one.
@@ -134,119 +135,123 @@ func TestIdentity_FormerAddressIsForgotten(t *testing.T) {
 
 // An empty node names nodes of two clusters in --join.
 func TestIdentity_JoinNamesTwoClusters(t *testing.T) {
-	t.Parallel()
-	// With equal names of nodes, the conflicts of names keep the clusters apart.
-	a, b := startTenant(t, "10.1.0.", 3), startTenant(t, "10.2.0.", 3, func(n *Node) { n.letter = "m" })
-	node, err := NewNode(WithDataDir(filepath.Join(t.TempDir(), "lost")),
-		WithArgs("--node", "lost", "--join", a.Nodes[0].gossip()+","+b.Nodes[0].gossip(), "--bootstrap-expect", "0"))
-	require.NoError(t, err)
-	t.Cleanup(node.Close)
-	require.NoError(t, node.Launch())
-	both := func() error {
-		if err := a.serves(a.Nodes...); err != nil {
-			return err
+	Simulate(t, func(t *testing.T) {
+		// With equal names of nodes, the conflicts of names keep the clusters apart.
+		a, b := startTenant(t, "10.1.0.", 3), startTenant(t, "10.2.0.", 3, func(n *Node) { n.letter = "m" })
+		node, err := NewNode(WithDataDir(filepath.Join(t.TempDir(), "lost")),
+			WithArgs("--node", "lost", "--join", a.Nodes[0].gossip()+","+b.Nodes[0].gossip(), "--bootstrap-expect", "0"))
+		require.NoError(t, err)
+		t.Cleanup(node.Close)
+		require.NoError(t, node.Launch())
+		both := func() error {
+			if err := a.serves(a.Nodes...); err != nil {
+				return err
+			}
+			return b.serves(b.Nodes...)
 		}
-		return b.serves(b.Nodes...)
-	}
-	always(t, secs(5), both)
-	node.Kill(t)
-	always(t, secs(5), both)
-	a.writes(t, a.Nodes...)
-	b.writes(t, b.Nodes...)
-	require.NoError(t, both())
+		always(t, secs(5), both)
+		node.Kill(t)
+		always(t, secs(5), both)
+		a.writes(t, a.Nodes...)
+		b.writes(t, b.Nodes...)
+		require.NoError(t, both())
+	})
 }
 
 // A node with its own data is configured to join a cluster. It serves its clients, and `/readyz` says that
 // it should get no more.
 func TestIdentity_FolderOfAnotherCluster(t *testing.T) {
-	t.Parallel()
-	c := startTenant(t, "10.1.0.", 3)
-	stranger := &tenant{&Cluster{Nodes: []*Node{StartNode(t)}}, "10.2.0."}
-	node := stranger.Nodes[0]
-	register(t, node, persistent(Service{Name: "foreign"}.at("10.2.0.9", 80)))
-	node.Stop(t)
-	node.args = append(node.args, "--node", "n4", "--join", c.Nodes[0].gossip())
-	require.NoError(t, node.Launch())
-	eventually(t, secs(20), func() error {
-		said, err := node.TryRaw(http.MethodGet, "/readyz", "", "")
-		if err == nil && (said.Status != http.StatusServiceUnavailable || !strings.Contains(said.Body, "start this node with an empty data directory")) {
-			err = fmt.Errorf("readyz says %d %s", said.Status, said.Body)
-		}
-		return err
-	})
-	require.Contains(t, node.RequireTool(t, "node", "list"), "(n4: ")
-	require.NoError(t, stranger.serves(node))
-	stranger.writes(t, node)
-	require.NoError(t, c.serves(c.Nodes...))
-	require.Equal(t, []string{"n1", "n2", "n3"}, c.Nodes[0].Alive())
+	Simulate(t, func(t *testing.T) {
+		c := startTenant(t, "10.1.0.", 3)
+		stranger := &tenant{&Cluster{Nodes: []*Node{StartNode(t)}}, "10.2.0."}
+		node := stranger.Nodes[0]
+		register(t, node, persistent(Service{Name: "foreign"}.at("10.2.0.9", 80)))
+		node.Stop(t)
+		node.args = append(node.args, "--node", "n4", "--join", c.Nodes[0].gossip())
+		require.NoError(t, node.Launch())
+		eventually(t, secs(20), func() error {
+			said, err := node.TryRaw(http.MethodGet, "/readyz", "", "")
+			if err == nil && (said.Status != http.StatusServiceUnavailable || !strings.Contains(said.Body, "start this node with an empty data directory")) {
+				err = fmt.Errorf("readyz says %d %s", said.Status, said.Body)
+			}
+			return err
+		})
+		require.Contains(t, node.RequireTool(t, "node", "list"), "(n4: ")
+		require.NoError(t, stranger.serves(node))
+		stranger.writes(t, node)
+		require.NoError(t, c.serves(c.Nodes...))
+		require.Equal(t, []string{"n1", "n2", "n3"}, c.Nodes[0].Alive())
 
-	// The remedy that it names.
-	node.Stop(t)
-	require.NoError(t, os.Rename(node.DataDir(), node.DataDir()+"-away"))
-	require.NoError(t, node.Start())
-	require.Equal(t, state(t, c.Nodes[0], "").Cluster, state(t, node, "").Cluster)
-	c.writes(t, node)
+		// The remedy that it names.
+		node.Stop(t)
+		require.NoError(t, os.Rename(node.DataDir(), node.DataDir()+"-away"))
+		require.NoError(t, node.Start())
+		require.Equal(t, state(t, c.Nodes[0], "").Cluster, state(t, node, "").Cluster)
+		c.writes(t, node)
+	})
 }
 
 // Without --bootstrap-expect, an empty node joins the cluster of the node with data.
 func TestIdentity_JoinWithoutExpect(t *testing.T) {
-	t.Parallel()
-	for range 4 { // which node refused requests depended on random ids
-		first := startTenant(t, "10.1.0.", 1)
-		second := StartNode(t, WithArgs("--node", "n2", "--join", first.Nodes[0].gossip()))
-		second.name = "n2"
-		all := []*Node{first.Nodes[0], second}
-		always(t, secs(2), func() error { return first.serves(all...) })
-		first.writes(t, all...)
-		requireHosts(t, second, Service{Name: "kept"}, "10.1.0.1:80", "10.1.0.10:80", "10.1.0.11:80")
-	}
+	Simulate(t, func(t *testing.T) {
+		for range 4 { // which node refused requests depended on random ids
+			first := startTenant(t, "10.1.0.", 1)
+			second := StartNode(t, WithArgs("--node", "n2", "--join", first.Nodes[0].gossip()))
+			second.name = "n2"
+			all := []*Node{first.Nodes[0], second}
+			always(t, secs(2), func() error { return first.serves(all...) })
+			first.writes(t, all...)
+			requireHosts(t, second, Service{Name: "kept"}, "10.1.0.1:80", "10.1.0.10:80", "10.1.0.11:80")
+		}
+	})
 }
 
 // Nodes of two clusters are killed and return with the addresses of each other, so that
 // --join names nodes of both.
 func TestIdentity_ClustersExchangeAddresses(t *testing.T) {
-	t.Parallel()
-	rounds, seed := 3, rand.Uint64()
-	if fullSize() {
-		rounds = 50
-	}
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
-	a, b := startTenant(t, "10.1.0.", 3), startTenant(t, "10.2.0.", 3)
-	others := func(c *tenant, gone int) []*Node { return slices.Delete(slices.Clone(c.Nodes), gone, gone+1) }
-	for range rounds {
-		i, j := random.IntN(3), random.IntN(3)
-		left, right := a.Nodes[i], b.Nodes[j]
-		serve := func() error {
-			if err := a.serves(others(a, i)...); err != nil {
-				return err
-			}
-			return b.serves(others(b, j)...)
+	Simulate(t, func(t *testing.T) {
+		rounds, seed := 3, rand.Uint64()
+		if fullSize() {
+			rounds = 50
 		}
-		left.Kill(t)
-		right.Kill(t)
-		left.port, right.port = right.port, left.port
-		started := []*Node{left, right}
-		random.Shuffle(2, func(i, j int) { started[i], started[j] = started[j], started[i] })
-		require.NoError(t, started[0].Launch())
-		always(t, time.Duration(random.IntN(5000))*time.Millisecond, serve)
-		require.NoError(t, started[1].Start())
-		eventually(t, readyTimeout, func() error {
-			if err := serve(); err != nil {
-				require.NoError(t, err)
+		t.Logf("seed %d", seed)
+		random := rand.New(rand.NewPCG(seed, 0))
+		a, b := startTenant(t, "10.1.0.", 3), startTenant(t, "10.2.0.", 3)
+		others := func(c *tenant, gone int) []*Node { return slices.Delete(slices.Clone(c.Nodes), gone, gone+1) }
+		for range rounds {
+			i, j := random.IntN(3), random.IntN(3)
+			left, right := a.Nodes[i], b.Nodes[j]
+			serve := func() error {
+				if err := a.serves(others(a, i)...); err != nil {
+					return err
+				}
+				return b.serves(others(b, j)...)
 			}
-			if !started[0].Ready() {
-				return fmt.Errorf("%s is not ready", started[0].name)
-			}
-			return nil
-		})
-		always(t, secs(1), func() error {
-			if err := a.serves(a.Nodes...); err != nil {
-				return err
-			}
-			return b.serves(b.Nodes...)
-		})
-		a.writes(t, a.Nodes...)
-		b.writes(t, b.Nodes...)
-	}
+			left.Kill(t)
+			right.Kill(t)
+			left.port, right.port = right.port, left.port
+			started := []*Node{left, right}
+			random.Shuffle(2, func(i, j int) { started[i], started[j] = started[j], started[i] })
+			require.NoError(t, started[0].Launch())
+			always(t, time.Duration(random.IntN(5000))*time.Millisecond, serve)
+			require.NoError(t, started[1].Start())
+			eventually(t, readyTimeout, func() error {
+				if err := serve(); err != nil {
+					require.NoError(t, err)
+				}
+				if !started[0].Ready() {
+					return fmt.Errorf("%s is not ready", started[0].name)
+				}
+				return nil
+			})
+			always(t, secs(1), func() error {
+				if err := a.serves(a.Nodes...); err != nil {
+					return err
+				}
+				return b.serves(b.Nodes...)
+			})
+			a.writes(t, a.Nodes...)
+			b.writes(t, b.Nodes...)
+		}
+	})
 }

@@ -55,159 +55,166 @@ func (c *Cluster) awaitVoters(t *testing.T, names ...string) {
 }
 
 func TestLife_DrainedNodeHasNoClients(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3, WithOwnAddresses())
-	f := StartFleet(t, c.Nodes)
-	services := fleetServices(f, 150, 60, c.Nodes...)
-	f.Complete(t, 20*time.Second, c.Nodes...)
-	f.Subscribe(30, services, c.Nodes...)
-	f.Watched(t, 30*len(services))
-	drained := c.Nodes[0]
-	require.Positive(t, drained.connections(t))
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3, WithOwnAddresses())
+		f := StartFleet(t, c.Nodes)
+		services := fleetServices(f, 150, 60, c.Nodes...)
+		f.Complete(t, 20*time.Second, c.Nodes...)
+		f.Subscribe(30, services, c.Nodes...)
+		f.Watched(t, 30*len(services))
+		drained := c.Nodes[0]
+		require.Positive(t, drained.connections(t))
 
-	drained.RequireTool(t, "node", "drain")
-	require.False(t, drained.Ready(), "a load balancer must send nobody there")
-	require.Eventually(rerun.Allowed(t), func() bool { return drained.connections(t) == 0 }, 20*time.Second, 50*time.Millisecond)
-	f.Complete(t, 10*time.Second, c.Nodes...)
-	r := drained.Query(t, http.MethodPost, "/nacos/v1/ns/instance", Params{"serviceName": "late", "ip": "10.0.0.1", "port": "80"})
-	require.Equal(t, http.StatusOK, r.Status, "who comes all the same is served: %s", r.Body)
+		drained.RequireTool(t, "node", "drain")
+		require.False(t, drained.Ready(), "a load balancer must send nobody there")
+		require.Eventually(rerun.Allowed(t), func() bool { return drained.connections(t) == 0 }, 20*time.Second, 50*time.Millisecond)
+		f.Complete(t, 10*time.Second, c.Nodes...)
+		r := drained.Query(t, http.MethodPost, "/nacos/v1/ns/instance", Params{"serviceName": "late", "ip": "10.0.0.1", "port": "80"})
+		require.Equal(t, http.StatusOK, r.Status, "who comes all the same is served: %s", r.Body)
 
-	drained.RequireTool(t, "node", "undrain")
-	require.True(t, drained.Ready())
-	require.Eventually(rerun.Allowed(t), func() bool { return drained.connections(t) >= 50 }, 30*time.Second, 100*time.Millisecond, "clients come back: its share is 60")
-	c.Check(t, f)
-	f.Unharmed(t)
+		drained.RequireTool(t, "node", "undrain")
+		require.True(t, drained.Ready())
+		require.Eventually(rerun.Allowed(t), func() bool { return drained.connections(t) >= 50 }, 30*time.Second, 100*time.Millisecond, "clients come back: its share is 60")
+		c.Check(t, f)
+		f.Unharmed(t)
+	})
 }
 
 // A client that moved to another node and deregisters there disappears at once, though its
 // first node is still shutting down.
 func TestLife_WhoMovedIsGoneWhenItSaysSo(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 2, WithOwnAddresses()) // a target needs an IP address of its own
-	old, err := TryConnect(c.Nodes[0].GRPCAddr())
-	require.NoError(t, err)
-	defer old.Close()
-	r, err := old.TryRegister(Service{Name: "moves"}, Instance("10.0.0.1", 80))
-	require.NoError(t, err)
-	require.Zero(t, r.ErrorCode)
-	c.Nodes[0].RequireTool(t, "node", "drain")
-	m := old.Next(t, time.Minute)
-	require.Equal(t, "ConnectResetRequest", m.Type)
-	require.Contains(t, string(m.Body), fmt.Sprintf(`"serverPort":"%d"`, c.Nodes[1].HTTPPort()))
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 2, WithOwnAddresses()) // a target needs an IP address of its own
+		old, err := TryConnect(c.Nodes[0].GRPCAddr())
+		require.NoError(t, err)
+		defer old.Close()
+		r, err := old.TryRegister(Service{Name: "moves"}, Instance("10.0.0.1", 80))
+		require.NoError(t, err)
+		require.Zero(t, r.ErrorCode)
+		c.Nodes[0].RequireTool(t, "node", "drain")
+		m := old.Next(t, time.Minute)
+		require.Equal(t, "ConnectResetRequest", m.Type)
+		require.Contains(t, string(m.Body), fmt.Sprintf(`"serverPort":"%d"`, c.Nodes[1].HTTPPort()))
 
-	to, err := TryConnect(c.Nodes[1].GRPCAddr())
-	require.NoError(t, err)
-	defer to.Close()
-	old.Close()
-	for _, node := range c.Nodes { // the client may take its time
-		always(t, time.Second, hostsAre(t, node, Service{Name: "moves"}, "10.0.0.1:80"))
-	}
-	r, err = to.TryRegister(Service{Name: "moves"}, Instance("10.0.0.1", 80))
-	require.NoError(t, err)
-	require.Zero(t, r.ErrorCode)
-	always(t, 500*time.Millisecond, hostsAre(t, c.Nodes[0], Service{Name: "moves"}, "10.0.0.1:80"))
-	r, err = to.TryCall("InstanceRequest", Service{Name: "moves"}.fields().With(Fields{"type": "deregisterInstance", "instance": Instance("10.0.0.1", 80)}))
-	require.NoError(t, err)
-	require.Zero(t, r.ErrorCode)
-	for _, node := range c.Nodes {
-		eventually(t, 3*time.Second, hostsAre(t, node, Service{Name: "moves"}))
-	}
+		to, err := TryConnect(c.Nodes[1].GRPCAddr())
+		require.NoError(t, err)
+		defer to.Close()
+		old.Close()
+		for _, node := range c.Nodes { // the client may take its time
+			always(t, time.Second, hostsAre(t, node, Service{Name: "moves"}, "10.0.0.1:80"))
+		}
+		r, err = to.TryRegister(Service{Name: "moves"}, Instance("10.0.0.1", 80))
+		require.NoError(t, err)
+		require.Zero(t, r.ErrorCode)
+		always(t, 500*time.Millisecond, hostsAre(t, c.Nodes[0], Service{Name: "moves"}, "10.0.0.1:80"))
+		r, err = to.TryCall("InstanceRequest", Service{Name: "moves"}.fields().With(Fields{"type": "deregisterInstance", "instance": Instance("10.0.0.1", 80)}))
+		require.NoError(t, err)
+		require.Zero(t, r.ErrorCode)
+		for _, node := range c.Nodes {
+			eventually(t, 3*time.Second, hostsAre(t, node, Service{Name: "moves"}))
+		}
+	})
 }
 
 func TestLife_LeavesForGoodAndComesBack(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	w := c.startWriters(t)
-	c.awaitVoters(t, "n1", "n2", "n3")
-	leaver := c.await(t) // the hardest one
-	name := c.Name(leaver)
-	leaver.RequireTool(t, "node", "leave")
-	require.Eventually(rerun.Allowed(t), func() bool { return !leaver.Running() }, 20*time.Second, 20*time.Millisecond)
-	require.Zero(t, leaver.ExitCode(t))
-	rest := slices.DeleteFunc([]string{"n1", "n2", "n3"}, func(n string) bool { return n == name })
-	c.awaitVoters(t, rest...)
-	require.NoError(t, leaver.Start())
-	c.awaitVoters(t, "n1", "n2", "n3")
-	w.stop()
-	c.Check(t, nil, w.all...)
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		w := c.startWriters(t)
+		c.awaitVoters(t, "n1", "n2", "n3")
+		leaver := c.await(t) // the hardest one
+		name := c.Name(leaver)
+		leaver.RequireTool(t, "node", "leave")
+		require.Eventually(rerun.Allowed(t), func() bool { return !leaver.Running() }, 20*time.Second, 20*time.Millisecond)
+		require.Zero(t, leaver.ExitCode(t))
+		rest := slices.DeleteFunc([]string{"n1", "n2", "n3"}, func(n string) bool { return n == name })
+		c.awaitVoters(t, rest...)
+		require.NoError(t, leaver.Start())
+		c.awaitVoters(t, "n1", "n2", "n3")
+		w.stop()
+		c.Check(t, nil, w.all...)
+	})
 }
 
 func TestLife_LeaveOnStop(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3, WithArgs("--leave-on-stop"))
-	c.awaitVoters(t, "n1", "n2", "n3")
-	c.Nodes[2].Stop(t)
-	c.awaitVoters(t, "n1", "n2")
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3, WithArgs("--leave-on-stop"))
+		c.awaitVoters(t, "n1", "n2", "n3")
+		c.Nodes[2].Stop(t)
+		c.awaitVoters(t, "n1", "n2")
+	})
 }
 
 // A node refuses to leave when the remaining nodes would have no majority.
 func TestLife_RefusesToLeaveWithoutAMajority(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	c.awaitVoters(t, "n1", "n2", "n3")
-	c.Nodes[2].Kill(t)
-	require.Eventually(rerun.Allowed(t), func() bool {
-		states, err := c.Nodes[0].States()
-		return err == nil && slices.ContainsFunc(states, func(s NodeState) bool { return s.Name == "n3" && !s.Alive })
-	}, 20*time.Second, 50*time.Millisecond)
-	_, stderr, code := c.Nodes[0].Tool(t, "node", "leave")
-	require.NotZero(t, code)
-	require.Contains(t, stderr, "1 of 2 voters are alive")
-	require.True(t, c.Nodes[0].Running())
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		c.awaitVoters(t, "n1", "n2", "n3")
+		c.Nodes[2].Kill(t)
+		require.Eventually(rerun.Allowed(t), func() bool {
+			states, err := c.Nodes[0].States()
+			return err == nil && slices.ContainsFunc(states, func(s NodeState) bool { return s.Name == "n3" && !s.Alive })
+		}, 20*time.Second, 50*time.Millisecond)
+		_, stderr, code := c.Nodes[0].Tool(t, "node", "leave")
+		require.NotZero(t, code)
+		require.Contains(t, stderr, "1 of 2 voters are alive")
+		require.True(t, c.Nodes[0].Running())
+	})
 }
 
 func TestLife_GrowsToFiveAndShrinks(t *testing.T) {
-	t.Parallel()
-	addresses := WithOwnAddresses() // so that rebalancing can name its targets
-	c := StartCluster(t, 3, addresses)
-	w := c.startWriters(t)
-	f := StartFleet(t, slices.Clone(c.Nodes))
-	services := fleetServices(f, 150, 30, c.Nodes...)
-	f.Complete(t, 20*time.Second, c.Nodes...)
-	f.Subscribe(15, services, c.Nodes...)
-	f.Watched(t, 15*len(services))
+	Simulate(t, func(t *testing.T) {
+		addresses := WithOwnAddresses() // so that rebalancing can name its targets
+		c := StartCluster(t, 3, addresses)
+		w := c.startWriters(t)
+		f := StartFleet(t, slices.Clone(c.Nodes))
+		services := fleetServices(f, 150, 30, c.Nodes...)
+		f.Complete(t, 20*time.Second, c.Nodes...)
+		f.Subscribe(15, services, c.Nodes...)
+		f.Watched(t, 15*len(services))
 
-	c.Join(t, addresses)
-	c.Join(t, addresses)
-	f.Knows(c.Nodes...)
-	c.awaitVoters(t, "n1", "n2", "n3", "n4", "n5")
-	for _, node := range c.Nodes[3:] {
-		require.Eventually(rerun.Allowed(t), func() bool { return node.connections(t) >= 20 }, 40*time.Second, 100*time.Millisecond, "clients come to the new node")
-	}
-	f.Complete(t, 20*time.Second, c.Nodes...)
+		c.Join(t, addresses)
+		c.Join(t, addresses)
+		f.Knows(c.Nodes...)
+		c.awaitVoters(t, "n1", "n2", "n3", "n4", "n5")
+		for _, node := range c.Nodes[3:] {
+			require.Eventually(rerun.Allowed(t), func() bool { return node.connections(t) >= 20 }, 40*time.Second, 100*time.Millisecond, "clients come to the new node")
+		}
+		f.Complete(t, 20*time.Second, c.Nodes...)
 
-	for _, node := range slices.Backward(c.Nodes[3:]) {
-		node.RequireTool(t, "node", "leave")
-		require.Eventually(rerun.Allowed(t), func() bool { return !node.Running() }, 20*time.Second, 20*time.Millisecond)
-	}
-	c.awaitVoters(t, "n1", "n2", "n3")
-	w.stop()
-	c.Check(t, f, w.all...)
-	f.Unharmed(t)
+		for _, node := range slices.Backward(c.Nodes[3:]) {
+			node.RequireTool(t, "node", "leave")
+			require.Eventually(rerun.Allowed(t), func() bool { return !node.Running() }, 20*time.Second, 20*time.Millisecond)
+		}
+		c.awaitVoters(t, "n1", "n2", "n3")
+		w.stop()
+		c.Check(t, f, w.all...)
+		f.Unharmed(t)
+	})
 }
 
 // A dead machine is replaced by another one with an empty disk, the same name and
 // another address.
 func TestLife_ReplacedUnderItsName(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	w := c.startWriters(t)
-	f := StartFleet(t, c.Nodes)
-	services := fleetServices(f, 60, 30, c.Nodes...)
-	f.Complete(t, 20*time.Second, c.Nodes...)
-	f.Subscribe(15, services, c.Nodes...)
-	f.Watched(t, 15*len(services))
-	dead := c.Nodes[1]
-	dead.Kill(t)
-	require.NoError(t, os.RemoveAll(dead.DataDir()))
-	port, err := freePort()
-	require.NoError(t, err)
-	dead.port, dead.dataDir = port, filepath.Join(t.TempDir(), "anew")
-	require.NoError(t, dead.Start())
-	c.awaitVoters(t, "n1", "n2", "n3")
-	w.stop()
-	c.Check(t, f, w.all...)
-	f.Unharmed(t)
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		w := c.startWriters(t)
+		f := StartFleet(t, c.Nodes)
+		services := fleetServices(f, 60, 30, c.Nodes...)
+		f.Complete(t, 20*time.Second, c.Nodes...)
+		f.Subscribe(15, services, c.Nodes...)
+		f.Watched(t, 15*len(services))
+		dead := c.Nodes[1]
+		dead.Kill(t)
+		require.NoError(t, os.RemoveAll(dead.DataDir()))
+		port, err := freePort()
+		require.NoError(t, err)
+		dead.port, dead.dataDir = port, filepath.Join(t.TempDir(), "anew")
+		require.NoError(t, dead.Start())
+		c.awaitVoters(t, "n1", "n2", "n3")
+		w.stop()
+		c.Check(t, f, w.all...)
+		f.Unharmed(t)
+	})
 }
 
 // All nodes are replaced by empty ones. Each replacement starts as soon as the last one is
@@ -234,54 +241,56 @@ func TestLife_AllReplacedOneAfterAnother(t *testing.T) {
 }
 
 func TestLife_FullStopAndStart(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	w := c.startWriters(t)
-	f := StartFleet(t, c.Nodes)
-	fleetServices(f, 60, 30, c.Nodes...)
-	f.Complete(t, 20*time.Second, c.Nodes...)
-	w.stop()
-	within(t, 10*time.Second, func() time.Duration {
-		took := c.StopAll(t)
-		began := time.Now()
-		c.StartAll(t)
-		t.Logf("stopped in %v, ready again after %v", took, time.Since(began))
-		return took
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		w := c.startWriters(t)
+		f := StartFleet(t, c.Nodes)
+		fleetServices(f, 60, 30, c.Nodes...)
+		f.Complete(t, 20*time.Second, c.Nodes...)
+		w.stop()
+		within(t, 10*time.Second, func() time.Duration {
+			took := c.StopAll(t)
+			began := time.Now()
+			c.StartAll(t)
+			t.Logf("stopped in %v, ready again after %v", took, time.Since(began))
+			return took
+		})
+		c.Check(t, f, w.all...)
 	})
-	c.Check(t, f, w.all...)
 }
 
 // Two of four nodes leave at the same moment, then two of three. The leader is one of them.
 func TestLife_TwoLeaveAtOnce(t *testing.T) {
-	t.Parallel()
-	rounds := 1
-	if fullSize() {
-		rounds = 50
-	}
-	c := StartCluster(t, 4)
-	for range rounds {
-		for range 2 {
-			c.awaitVoters(t, c.names(c.Running())...)
-			leavers := []*Node{c.await(t), c.followers(t)[0]}
-			var calls sync.WaitGroup
-			for _, node := range leavers {
-				calls.Go(func() {
-					if _, stderr, code := node.Tool(t, "node", "leave"); code != 0 {
-						t.Error(stderr)
-					}
-				})
-			}
-			calls.Wait()
-			for _, node := range leavers {
-				require.Eventually(rerun.Allowed(t), func() bool { return !node.Running() }, 70*time.Second, 20*time.Millisecond)
-				require.Zero(t, node.ExitCode(t))
-			}
-			c.awaitVoters(t, c.names(c.Running())...)
-			register(t, c.Running()[0], persistent(Service{Name: "kept"}.at("10.0.0.1", 80)))
-			require.NoError(t, leavers[0].Start())
+	Simulate(t, func(t *testing.T) {
+		rounds := 1
+		if fullSize() {
+			rounds = 50
 		}
-		c.StartAll(t)
-	}
+		c := StartCluster(t, 4)
+		for range rounds {
+			for range 2 {
+				c.awaitVoters(t, c.names(c.Running())...)
+				leavers := []*Node{c.await(t), c.followers(t)[0]}
+				var calls sync.WaitGroup
+				for _, node := range leavers {
+					calls.Go(func() {
+						if _, stderr, code := node.Tool(t, "node", "leave"); code != 0 {
+							t.Error(stderr)
+						}
+					})
+				}
+				calls.Wait()
+				for _, node := range leavers {
+					require.Eventually(rerun.Allowed(t), func() bool { return !node.Running() }, 70*time.Second, 20*time.Millisecond)
+					require.Zero(t, node.ExitCode(t))
+				}
+				c.awaitVoters(t, c.names(c.Running())...)
+				register(t, c.Running()[0], persistent(Service{Name: "kept"}.at("10.0.0.1", 80)))
+				require.NoError(t, leavers[0].Start())
+			}
+			c.StartAll(t)
+		}
+	})
 }
 
 func (c *Cluster) names(nodes []*Node) []string {
@@ -294,22 +303,23 @@ func (c *Cluster) names(nodes []*Node) []string {
 
 // A node is stopped and another one takes its place. The cluster can lose one more node.
 func TestLife_StoppedNodeIsReplaced(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	c.Nodes[2].Stop(t)
-	c.Join(t)
-	c.awaitVoters(t, "n1", "n2", "n4")
-	problemtest.Await(t, c.Nodes[0].status(t), api.ProblemNodeRemoved)
-	c.Nodes[0].RequireTool(t, "node", "remove", "n3")
-	problemtest.AwaitEnd(t, c.Nodes[0].status(t), api.ProblemNodeRemoved)
-	c.Nodes[0].Kill(t)
-	for _, node := range c.Running() {
-		eventually(t, secs(20), func() error {
-			r, err := node.TryRaw(http.MethodPost, v1Instance, "", "serviceName=kept&ip=10.0.0.1&port=80&ephemeral=false")
-			if err == nil && r.Status != http.StatusOK {
-				err = fmt.Errorf("%s says %d %s", node.name, r.Status, r.Body)
-			}
-			return err
-		})
-	}
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		c.Nodes[2].Stop(t)
+		c.Join(t)
+		c.awaitVoters(t, "n1", "n2", "n4")
+		problemtest.Await(t, c.Nodes[0].status(t), api.ProblemNodeRemoved)
+		c.Nodes[0].RequireTool(t, "node", "remove", "n3")
+		problemtest.AwaitEnd(t, c.Nodes[0].status(t), api.ProblemNodeRemoved)
+		c.Nodes[0].Kill(t)
+		for _, node := range c.Running() {
+			eventually(t, secs(20), func() error {
+				r, err := node.TryRaw(http.MethodPost, v1Instance, "", "serviceName=kept&ip=10.0.0.1&port=80&ephemeral=false")
+				if err == nil && r.Status != http.StatusOK {
+					err = fmt.Errorf("%s says %d %s", node.name, r.Status, r.Body)
+				}
+				return err
+			})
+		}
+	})
 }

@@ -33,7 +33,7 @@ func folderMB(dir string) int {
 // peakResident returns the most memory that the process had, in MB.
 func (n *Node) peakResident(t *testing.T) (mb int) {
 	t.Helper()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid))
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.last.cmd.Process.Pid))
 	require.NoError(t, err)
 	_, line, _ := strings.Cut(string(status), "VmHWM:")
 	_, err = fmt.Sscan(line, &mb)
@@ -90,7 +90,7 @@ func TestLogSize_AFollowerBehindASlowLinkCatchesUp(t *testing.T) {
 			publishConfig(t, leader, "large", randomText(written, largeConfig))
 		}
 		leaderSteady, begin := leader.resident(t), time.Now()
-		require.NoError(t, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", leader.cmd.Process.Pid), []byte("5"), 0)) // resets the peak
+		require.NoError(t, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", leader.last.cmd.Process.Pid), []byte("5"), 0)) // resets the peak
 		require.NoError(t, slow.Start())
 		require.Equal(t, randomText(written, largeConfig), configAt(t, slow, "large"))
 		t.Logf("%d writes behind: caught up in %s; follower %d MB, peak %d MB; leader %d MB, peak %d MB",

@@ -9,6 +9,8 @@ import (
 	"runtime"
 	"sync"
 	"testing"
+
+	_ "rollcall/cmd/rollcall/inprocess"
 )
 
 // childEnv makes the test binary run as a client process. Its value is the address of the
@@ -19,7 +21,7 @@ func TestMain(m *testing.M) {
 	if job := os.Getenv(childEnv); job != "" {
 		os.Exit(runChild(job))
 	}
-	_ = flag.Set("test.parallel", "12") // they wait most of the time; the command line may say otherwise
+	_ = flag.Set("test.parallel", "1000") // admit and Simulate limit the load
 	flag.Parse()
 	// These tests start processes and wait in real time, which takes minutes.
 	if flag.Lookup("test.run").Value.String() == "" {
@@ -40,7 +42,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// shared is the node that most tests use, and the temporary folder of the process.
+// shared is the node of the tests that are not simulated, and the temporary folder of the process.
 type shared struct {
 	mu      sync.Mutex
 	dir     string
@@ -55,6 +57,7 @@ var theShared shared
 // after a crash. A failed test prints the node's output since its start.
 func sharedNode(t *testing.T) *Node {
 	t.Helper()
+	admit(t, 1) // for its clients
 	n, err := theShared.get()
 	if err != nil {
 		t.Fatal(err)
@@ -69,6 +72,13 @@ func sharedNode(t *testing.T) *Node {
 		}
 	})
 	return n
+}
+
+// onNode returns a simulated subtest with one node.
+func onNode(test func(*testing.T, *Node)) func(*testing.T) {
+	return func(t *testing.T) {
+		Simulate(t, func(t *testing.T) { test(t, StartNode(t)) })
+	}
 }
 
 // scratchDir returns a new folder that exists until the process ends: SDKs of 1.x cannot be

@@ -15,11 +15,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/integration/internal/simnet"
 )
 
 // Network is a network of virtual hosts: each node has a network namespace with an address,
 // all on one bridge that the test can reach. Connections between nodes can be broken. It
-// needs root, ip and iptables.
+// needs root, ip and iptables, except in a simulation, which can only partition whole hosts.
 type Network struct {
 	tag   string // in all names
 	third int    // of the addresses 10.213.third.n
@@ -53,6 +55,9 @@ func networkMissing() string {
 // is skipped.
 func StartNetwork(tb testing.TB) *Network {
 	tb.Helper()
+	if simulation != nil {
+		return &Network{hosts: make(map[*Node]string)}
+	}
 	if missing := networkMissing(); missing != "" {
 		tb.Skip("SKIP: " + missing)
 	}
@@ -102,7 +107,15 @@ func run(command ...string) error {
 	return nil
 }
 
-func (n *Network) address(host int) string { return fmt.Sprintf("10.213.%d.%d", n.third, host) }
+func (n *Network) address(host int) string {
+	switch {
+	case simulation == nil:
+		return fmt.Sprintf("10.213.%d.%d", n.third, host)
+	case host == testHost:
+		return simnet.ClientHost
+	}
+	return fmt.Sprint("127.213.0.", host) // a real socket that is opened by mistake stays on this machine
+}
 
 // On gives a node a host of this network.
 func (n *Network) On() Option {
@@ -202,7 +215,16 @@ func (n *Network) Cut(tb testing.TB, a, b *Node) {
 // CutOneWay drops the packets from one node to another.
 func (n *Network) CutOneWay(tb testing.TB, from, to *Node) {
 	tb.Helper()
-	n.rule(tb, to, "-A INPUT -s "+from.host+" -j DROP")
+	n.drop(tb, from.host, to)
+}
+
+func (n *Network) drop(tb testing.TB, from string, to *Node) {
+	tb.Helper()
+	if simulation != nil {
+		simulation.Drop(from, to.host)
+		return
+	}
+	n.rule(tb, to, "-A INPUT -s "+from+" -j DROP")
 }
 
 // ClosePort drops all packets of a protocol ("tcp", "udp") between a node's port and
@@ -237,12 +259,16 @@ func (n *Network) Isolate(tb testing.TB, node *Node, others ...*Node) {
 // CutTest drops the packets from the test, clients included, to a node.
 func (n *Network) CutTest(tb testing.TB, node *Node) {
 	tb.Helper()
-	n.rule(tb, node, "-A INPUT -s "+n.address(testHost)+" -j DROP")
+	n.drop(tb, n.address(testHost), node)
 }
 
 // Heal mends all cables.
 func (n *Network) Heal(tb testing.TB) {
 	tb.Helper()
+	if simulation != nil {
+		simulation.Heal()
+		return
+	}
 	n.mu.Lock()
 	var nodes []*Node
 	for node := range n.hosts {

@@ -9,13 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,6 +24,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration/internal/rerun"
+	"rollcall/internal/program"
+	"rollcall/internal/socket"
 )
 
 const (
@@ -64,7 +64,8 @@ func (b *build) make() error {
 	b.path = filepath.Join(b.dir, "rollcall")
 	args, cgo := []string{"build", "-o", b.path}, "CGO_ENABLED=0"
 	if raceDetector() {
-		args, cgo = append(args, "-race"), "CGO_ENABLED=1" // the race detector links C
+		args, cgo = append(args, "-race"), "CGO_ENABLED=1"                       // the race detector links C
+		args = append(args, "-gcflags=golang.org/x/crypto/blowfish=-race=false") // or each password takes seconds
 	}
 	cmd := exec.CommandContext(context.Background(), "go", append(args, "./cmd/rollcall")...)
 	cmd.Dir = module
@@ -155,16 +156,15 @@ type Node struct {
 	log     logBuffer
 	http    *http.Client
 
-	mu     sync.Mutex
-	cmd    *exec.Cmd
-	exited chan struct{} // closed when the present process has ended
-	paused bool
+	mu   sync.Mutex
+	last *process // nil before the first start
 }
 
 // StartNode starts a node and returns when it is ready. When the test ends the
 // process is killed, and its output is printed if the test failed.
 func StartNode(tb testing.TB, options ...Option) *Node {
 	tb.Helper()
+	admit(tb, 1)
 	n, err := NewNode(append([]Option{WithDataDir(filepath.Join(tb.TempDir(), "data"))}, options...)...)
 	require.NoError(tb, err)
 	tb.Cleanup(func() {
@@ -187,14 +187,14 @@ func NewNode(options ...Option) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{host: "127.0.0.1", port: port, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
+	n := &Node{host: "127.0.0.1", port: port, http: newHTTPClient()}
 	for _, o := range options {
 		o(n)
 	}
 	if n.dataDir == "" {
 		return nil, errors.New("a node needs a data directory")
 	}
-	if n.prepare != nil {
+	if n.prepare != nil && simulation == nil {
 		if err := n.prepare(); err != nil {
 			return nil, err
 		}
@@ -205,7 +205,11 @@ func NewNode(options ...Option) (*Node, error) {
 // NodeAt returns a running node that this package did not start, with gRPC at port + 1000.
 // It cannot be stopped or started.
 func NodeAt(host string, port int) *Node {
-	return &Node{host: host, port: port, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
+	return &Node{host: host, port: port, http: newHTTPClient()}
+}
+
+func newHTTPClient() *http.Client {
+	return &http.Client{Transport: &http.Transport{DialContext: socket.Dial, MaxIdleConnsPerHost: 64}}
 }
 
 // Ready reports whether /readyz answers 200. After a crash lists are shown some seconds later.
@@ -233,11 +237,11 @@ func (n *Node) DataDir() string { return n.dataDir }
 
 // PID returns the id of the running process.
 func (n *Node) PID() (int, error) {
-	cmd, _, err := n.process()
+	p, err := n.process()
 	if err != nil {
 		return 0, err
 	}
-	return cmd.Process.Pid, nil
+	return p.cmd.Process.Pid, nil
 }
 
 // Logs returns the output of the process, of all its runs.
@@ -264,11 +268,11 @@ func (n *Node) Running() bool {
 }
 
 func (n *Node) runningLocked() bool {
-	if n.cmd == nil {
+	if n.last == nil {
 		return false
 	}
 	select {
-	case <-n.exited:
+	case <-n.last.exited:
 		return false
 	default:
 		return true
@@ -289,16 +293,16 @@ func (n *Node) Stop(tb testing.TB) time.Duration {
 // Terminate sends SIGTERM, waits for the end and returns the exit code. A process
 // that has not ended within 30 s is killed and reported as an error.
 func (n *Node) Terminate() (int, error) {
-	cmd, exited, err := n.process()
+	p, err := n.process()
 	if err != nil {
 		return 0, err
 	}
-	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := p.signal(syscall.SIGTERM); err != nil {
 		return 0, fmt.Errorf("terminate the node: %w", err)
 	}
 	select {
-	case <-exited:
-		return cmd.ProcessState.ExitCode(), nil
+	case <-p.exited:
+		return p.code, nil
 	case <-time.After(stopTimeout):
 		n.Close()
 		return 0, fmt.Errorf("the node did not end within %s of SIGTERM", stopTimeout)
@@ -308,10 +312,10 @@ func (n *Node) Terminate() (int, error) {
 // Kill sends SIGKILL and waits for the end.
 func (n *Node) Kill(tb testing.TB) {
 	tb.Helper()
-	_, exited, err := n.process()
+	p, err := n.process()
 	require.NoError(tb, err)
 	n.signal(tb, syscall.SIGKILL)
-	<-exited
+	<-p.exited
 }
 
 // Restart starts the node again on the same ports and data folder, and returns
@@ -328,49 +332,36 @@ func (n *Node) Restart(tb testing.TB) {
 func (n *Node) Pause(tb testing.TB) {
 	tb.Helper()
 	n.signal(tb, syscall.SIGSTOP)
-	n.mu.Lock()
-	n.paused = true
-	n.mu.Unlock()
 }
 
 // Resume continues a paused process.
 func (n *Node) Resume(tb testing.TB) {
 	tb.Helper()
 	n.signal(tb, syscall.SIGCONT)
-	n.mu.Lock()
-	n.paused = false
-	n.mu.Unlock()
 }
 
 // Close kills the process if it runs. It may be called at any time.
 func (n *Node) Close() {
-	n.mu.Lock()
-	cmd, exited, running, paused := n.cmd, n.exited, n.runningLocked(), n.paused
-	n.mu.Unlock()
-	if !running {
-		return
+	if p, err := n.process(); err == nil {
+		_ = p.signal(syscall.SIGKILL)
+		<-p.exited
 	}
-	_ = cmd.Process.Kill()
-	if paused {
-		_ = cmd.Process.Signal(syscall.SIGCONT)
-	}
-	<-exited
 }
 
-func (n *Node) process() (*exec.Cmd, <-chan struct{}, error) {
+func (n *Node) process() (*process, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !n.runningLocked() {
-		return nil, nil, errors.New("the node is not running")
+		return nil, errors.New("the node is not running")
 	}
-	return n.cmd, n.exited, nil
+	return n.last, nil
 }
 
 func (n *Node) signal(tb testing.TB, sig syscall.Signal) {
 	tb.Helper()
-	cmd, _, err := n.process()
+	p, err := n.process()
 	require.NoError(tb, err)
-	require.NoError(tb, cmd.Process.Signal(sig))
+	require.NoError(tb, p.signal(sig))
 }
 
 func (n *Node) start() error {
@@ -388,13 +379,6 @@ func (n *Node) Launch() error {
 }
 
 func (n *Node) launch() (exited chan struct{}, err error) {
-	path, err := n.program, error(nil)
-	if path == "" {
-		path, err = binary.get()
-	}
-	if err != nil {
-		return nil, err
-	}
 	args := append([]string{
 		"server", "--port", strconv.Itoa(n.port), "--data-dir", n.dataDir, "--bind", n.host,
 	}, n.anonymous()...)
@@ -405,26 +389,19 @@ func (n *Node) launch() (exited chan struct{}, err error) {
 		}
 		args = append(args, "--secret-file", n.secretFile())
 	}
-	if n.netns != "" { // ip becomes the process that it starts
-		path, args = "ip", append([]string{"netns", "exec", n.netns, path}, args...)
+	start := n.execute
+	if simulation != nil {
+		start = n.simulate
 	}
-	cmd := exec.CommandContext(context.Background(), path, args...)
-	cmd.Env = append(cleanEnv(), n.env...)
-	cmd.Stdout, cmd.Stderr = &n.log, &n.log
-	cmd.SysProcAttr = childAttr()
-	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start the node: %w", err)
+	p, err := start(args)
+	if err != nil {
+		return nil, err
 	}
-	exited = make(chan struct{})
-	go func() {
-		_ = cmd.Wait()
-		close(exited)
-	}()
 	n.mu.Lock()
-	n.cmd, n.exited, n.paused = cmd, exited, false
+	n.last = p
 	n.mu.Unlock()
 	n.http.CloseIdleConnections() // those to the former process
-	return exited, nil
+	return p.exited, nil
 }
 
 // OperatorToken returns the token with which the operator of the node's machine may do everything; empty:
@@ -506,74 +483,6 @@ func (n *Node) get(ctx context.Context, url string) (status int, text string) {
 	return resp.StatusCode, string(b)
 }
 
-// given are the ports that freePort has given away. They may still be free, as the
-// nodes that they are for may not run yet.
-type given struct {
-	mu    sync.Mutex
-	ports map[int]bool
-	locks []net.PacketConn // see reserveLocked
-}
-
-// reserveLocked keeps other test processes from choosing the ports of a node while that node is stopped.
-// It occupies an unused port beside each of the node's three groups of ports, until this process ends.
-func (g *given) reserveLocked(main int) bool {
-	for _, port := range []int{main + 2, main + 1002, main - 998} {
-		lock, err := new(net.ListenConfig).ListenPacket(context.Background(), "udp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-		if err != nil {
-			return false
-		}
-		g.locks = append(g.locks, lock)
-	}
-	return true
-}
-
-//nolint:gochecknoglobals // the ports of a machine are one
-var givenPorts = given{ports: make(map[int]bool)}
-
-// freePort returns a main port whose derived ports are also free, and each port only once.
-// All are below the range that Linux uses for outgoing connections.
-func freePort() (int, error) {
-	givenPorts.mu.Lock()
-	defer givenPorts.mu.Unlock()
-	for range 200 {
-		main := 12000 + 5*rand.IntN(3500)
-		all := []int{main, main + 1000, main + 1001, main - 1000, main - 1001}
-		if slices.ContainsFunc(all, func(p int) bool { return givenPorts.ports[p] || !portFree(p) }) {
-			continue
-		}
-		reserved := givenPorts.reserveLocked(main)
-		if !reserved {
-			continue
-		}
-		for _, p := range all {
-			givenPorts.ports[p] = true
-		}
-		return main, nil
-	}
-	return 0, errors.New("no free port found")
-}
-
-// portFree binds a port for a moment. No process may start meanwhile, because it would hold a copy of the socket until
-// its exec, and the caller could not bind the port.
-func portFree(port int) bool {
-	syscall.ForkLock.RLock()
-	defer syscall.ForkLock.RUnlock()
-	ctx := context.Background()
-	addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
-	var config net.ListenConfig
-	tcp, err := config.Listen(ctx, "tcp", addr)
-	if err != nil {
-		return false
-	}
-	_ = tcp.Close()
-	udp, err := config.ListenPacket(ctx, "udp", addr)
-	if err != nil {
-		return false
-	}
-	_ = udp.Close()
-	return true
-}
-
 // logBuffer collects the output of a process and of its later runs.
 type logBuffer struct {
 	mu  sync.Mutex
@@ -603,11 +512,17 @@ func (b *logBuffer) tail() string {
 // Tool runs the command line tool against the node, and returns its output and exit code.
 func (n *Node) Tool(tb testing.TB, args ...string) (stdout, stderr string, code int) {
 	tb.Helper()
+	args, token := append(args, "--server", n.Addr()), "ROLLCALL_TOKEN="+n.OperatorToken()
+	var out, errs logBuffer
+	if simulation != nil {
+		call := program.Call{Args: args, Env: []string{token}, Home: os.TempDir(), Out: &out, Err: &errs}
+		code = program.Run(context.Background(), call)
+		return out.String(), errs.String(), code
+	}
 	path, err := binary.get()
 	require.NoError(tb, err)
-	cmd := exec.CommandContext(context.Background(), path, append(args, "--server", n.Addr())...)
-	cmd.Env = append(cleanEnv(), "ROLLCALL_TOKEN="+n.OperatorToken())
-	var out, errs bytes.Buffer
+	cmd := exec.CommandContext(context.Background(), path, args...)
+	cmd.Env = append(cleanEnv(), token)
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	if err := cmd.Run(); err != nil {
 		var exit *exec.ExitError
@@ -630,5 +545,5 @@ func (n *Node) ExitCode(tb testing.TB) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	require.False(tb, n.runningLocked(), "the node runs")
-	return n.cmd.ProcessState.ExitCode()
+	return n.last.code
 }

@@ -28,165 +28,170 @@ func (c *Cluster) onAll(t *testing.T, path string, p Params, ok func(body string
 // Namespaces, switches and settings of clusters are written on one node and are those
 // of all, also of one that was restarted.
 func TestOperators_WhatOneNodeIsToldAllHave(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	n1, n2, n3 := c.Nodes[0], c.Nodes[1], c.Nodes[2]
-	ok := func(r Response) {
-		t.Helper()
-		require.Equal(t, http.StatusOK, r.Status, r.Body)
-	}
-	svc := newService(t)
-	register(t, n2, persistent(svc.at("10.0.0.1", 80)))
-	settings := svc.Params()
-	ok(n1.Do(t, http.MethodPost, "/nacos/v1/console/namespaces", Params{"customNamespaceId": "dev", "namespaceName": "Dev"}))
-	ok(n2.Do(t, http.MethodPut, "/nacos/v1/ns/operator/switches", Params{"entry": "clientBeatInterval", "value": "7000"}))
-	settings["clusterName"], settings["checkPort"], settings["useInstancePort4Check"] = "DEFAULT", "81", "false"
-	settings["healthChecker"], settings["metadata"] = `{"type":"NONE"}`, "zone=east"
-	ok(n3.Do(t, http.MethodPut, "/nacos/v1/ns/cluster", settings))
-	n1.Restart(t)
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		n1, n2, n3 := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+		ok := func(r Response) {
+			t.Helper()
+			require.Equal(t, http.StatusOK, r.Status, r.Body)
+		}
+		svc := newService(t)
+		register(t, n2, persistent(svc.at("10.0.0.1", 80)))
+		settings := svc.Params()
+		ok(n1.Do(t, http.MethodPost, "/nacos/v1/console/namespaces", Params{"customNamespaceId": "dev", "namespaceName": "Dev"}))
+		ok(n2.Do(t, http.MethodPut, "/nacos/v1/ns/operator/switches", Params{"entry": "clientBeatInterval", "value": "7000"}))
+		settings["clusterName"], settings["checkPort"], settings["useInstancePort4Check"] = "DEFAULT", "81", "false"
+		settings["healthChecker"], settings["metadata"] = `{"type":"NONE"}`, "zone=east"
+		ok(n3.Do(t, http.MethodPut, "/nacos/v1/ns/cluster", settings))
+		n1.Restart(t)
 
-	c.onAll(t, "/nacos/v2/console/namespace/list", nil, func(body string) bool {
-		var got struct {
-			Data []struct{ Namespace, NamespaceShowName string }
-		}
-		return json.Unmarshal([]byte(body), &got) == nil && len(got.Data) == 2 && got.Data[1].Namespace == "dev" && got.Data[1].NamespaceShowName == "Dev"
-	})
-	c.onAll(t, "/nacos/v1/ns/operator/switches", nil, func(body string) bool {
-		var got struct{ ClientBeatInterval int }
-		return json.Unmarshal([]byte(body), &got) == nil && got.ClientBeatInterval == 7000
-	})
-	c.onAll(t, "/nacos/v1/ns/catalog/service", svc.Params(), func(body string) bool {
-		var got struct {
-			Clusters []struct {
-				DefaultCheckPort int
-				HealthChecker    struct{ Type string }
-				Metadata         map[string]string
+		c.onAll(t, "/nacos/v2/console/namespace/list", nil, func(body string) bool {
+			var got struct {
+				Data []struct{ Namespace, NamespaceShowName string }
 			}
-		}
-		return json.Unmarshal([]byte(body), &got) == nil && len(got.Clusters) == 1 && got.Clusters[0].DefaultCheckPort == 81 &&
-			got.Clusters[0].HealthChecker.Type == "NONE" && got.Clusters[0].Metadata["zone"] == "east"
-	})
-	c.onAll(t, "/nacos/v1/core/cluster/nodes", nil, func(body string) bool {
-		var got struct {
-			Data []struct{ Address, State string }
-		}
-		if json.Unmarshal([]byte(body), &got) != nil || len(got.Data) != 3 {
-			return false
-		}
-		for _, m := range got.Data {
-			if m.State != "UP" || !slices.ContainsFunc(c.Nodes, func(n *Node) bool { return n.Addr() == m.Address }) {
+			return json.Unmarshal([]byte(body), &got) == nil && len(got.Data) == 2 && got.Data[1].Namespace == "dev" && got.Data[1].NamespaceShowName == "Dev"
+		})
+		c.onAll(t, "/nacos/v1/ns/operator/switches", nil, func(body string) bool {
+			var got struct{ ClientBeatInterval int }
+			return json.Unmarshal([]byte(body), &got) == nil && got.ClientBeatInterval == 7000
+		})
+		c.onAll(t, "/nacos/v1/ns/catalog/service", svc.Params(), func(body string) bool {
+			var got struct {
+				Clusters []struct {
+					DefaultCheckPort int
+					HealthChecker    struct{ Type string }
+					Metadata         map[string]string
+				}
+			}
+			return json.Unmarshal([]byte(body), &got) == nil && len(got.Clusters) == 1 && got.Clusters[0].DefaultCheckPort == 81 &&
+				got.Clusters[0].HealthChecker.Type == "NONE" && got.Clusters[0].Metadata["zone"] == "east"
+		})
+		c.onAll(t, "/nacos/v1/core/cluster/nodes", nil, func(body string) bool {
+			var got struct {
+				Data []struct{ Address, State string }
+			}
+			if json.Unmarshal([]byte(body), &got) != nil || len(got.Data) != 3 {
 				return false
 			}
-		}
-		return true
+			for _, m := range got.Data {
+				if m.State != "UP" || !slices.ContainsFunc(c.Nodes, func(n *Node) bool { return n.Addr() == m.Address }) {
+					return false
+				}
+			}
+			return true
+		})
 	})
 }
 
 // Any node has another one, which has more clients than its share, send some away.
 func TestOperators_ClientsAreSpread(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3, WithArgs("--move-rate", "0"), WithOwnAddresses())
-	crowded, asked := c.Nodes[0], c.Nodes[2]
-	conns := make([]*Conn, 30)
-	for k := range conns {
-		conns[k] = Connect(t, crowded.GRPCAddr())
-	}
-	c.onAll(t, "/nacos/v2/core/loader/cluster", nil, func(body string) bool {
-		var got struct{ Max, Total int }
-		return json.Unmarshal([]byte(body), &got) == nil && got.Max == 30 && got.Total == 30
-	})
-	require.Eventually(rerun.Allowed(t), func() bool { // clients are sent to nodes that were ready when they were asked last
-		states, err := crowded.States()
-		return err == nil && len(states) == 3 && !slices.ContainsFunc(states, func(s NodeState) bool { return !s.Ready })
-	}, 10*time.Second, 20*time.Millisecond)
-	r := asked.Do(t, http.MethodGet, "/nacos/v2/core/loader/smartReloadCluster", Params{"loaderFactor": "0"})
-	require.Equal(t, http.StatusOK, r.Status, r.Body)
-	told := make(map[string]int)
-	for _, conn := range conns {
-		for {
-			m, any := conn.TryNext(time.Second)
-			if !any {
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3, WithArgs("--move-rate", "0"), WithOwnAddresses())
+		crowded, asked := c.Nodes[0], c.Nodes[2]
+		conns := make([]*Conn, 30)
+		for k := range conns {
+			conns[k] = Connect(t, crowded.GRPCAddr())
+		}
+		c.onAll(t, "/nacos/v2/core/loader/cluster", nil, func(body string) bool {
+			var got struct{ Max, Total int }
+			return json.Unmarshal([]byte(body), &got) == nil && got.Max == 30 && got.Total == 30
+		})
+		require.Eventually(rerun.Allowed(t), func() bool { // clients are sent to nodes that were ready when they were asked last
+			states, err := crowded.States()
+			return err == nil && len(states) == 3 && !slices.ContainsFunc(states, func(s NodeState) bool { return !s.Ready })
+		}, 10*time.Second, 20*time.Millisecond)
+		r := asked.Do(t, http.MethodGet, "/nacos/v2/core/loader/smartReloadCluster", Params{"loaderFactor": "0"})
+		require.Equal(t, http.StatusOK, r.Status, r.Body)
+		told := make(map[string]int)
+		for _, conn := range conns {
+			for {
+				m, any := conn.TryNext(time.Second)
+				if !any {
+					break
+				}
+				if m.Type != "ConnectResetRequest" {
+					continue
+				}
+				var to struct{ ServerIP, ServerPort string }
+				require.NoError(t, json.Unmarshal(m.Body, &to))
+				told[net.JoinHostPort(to.ServerIP, to.ServerPort)]++
 				break
 			}
-			if m.Type != "ConnectResetRequest" {
-				continue
-			}
-			var to struct{ ServerIP, ServerPort string }
-			require.NoError(t, json.Unmarshal(m.Body, &to))
-			told[net.JoinHostPort(to.ServerIP, to.ServerPort)]++
-			break
 		}
-	}
-	require.Equal(t, map[string]int{c.Nodes[1].Addr(): 10, c.Nodes[2].Addr(): 10}, told)
+		require.Equal(t, map[string]int{c.Nodes[1].Addr(): 10, c.Nodes[2].Addr(): 10}, told)
+	})
 }
 
 // A console sends all settings that it shows. Out of traffic and back, an instance is again
 // as its client registers it.
 func TestOperators_OutOfTrafficAndBack(t *testing.T) {
-	t.Parallel()
-	n, s := sharedNode(t), newService(t)
-	at := func(revision string, more Params) Params {
-		return s.at("10.0.0.1", 80).With(Params{"metadata": metadataJSON(t, "revision", revision)}).With(more)
-	}
-	register(t, n, at("1", nil))
-	update(t, n, at("1", Params{"enabled": "false"}))
-	requireHosts(t, n, s)
-	update(t, n, at("1", Params{"enabled": "true"}))
-	register(t, n, at("2", Params{"weight": "3"})) // as after kill -9
-	host := onlyHost(t, list(t, n, s.Params()))
-	require.Equal(t, "2", host.Metadata["revision"])
-	require.InDelta(t, 3, host.Weight, 0)
+	Simulate(t, func(t *testing.T) {
+		n, s := StartNode(t), newService(t)
+		at := func(revision string, more Params) Params {
+			return s.at("10.0.0.1", 80).With(Params{"metadata": metadataJSON(t, "revision", revision)}).With(more)
+		}
+		register(t, n, at("1", nil))
+		update(t, n, at("1", Params{"enabled": "false"}))
+		requireHosts(t, n, s)
+		update(t, n, at("1", Params{"enabled": "true"}))
+		register(t, n, at("2", Params{"weight": "3"})) // as after kill -9
+		host := onlyHost(t, list(t, n, s.Params()))
+		require.Equal(t, "2", host.Metadata["revision"])
+		require.InDelta(t, 3, host.Weight, 0)
+	})
 }
 
 // Two operators change different fields of the same instances at the same moment.
 func TestOperators_BothChangesSurvive(t *testing.T) {
-	t.Parallel()
-	n, s := sharedNode(t), newService(t)
-	const instances = 30
-	at := func(k int) Params { return s.at(fmt.Sprintf("10.0.0.%d", k), 80) }
-	for k := range instances {
-		register(t, n, at(k))
-	}
-	var wg sync.WaitGroup
-	answers := make([]Response, 2*instances)
-	for k := range answers {
-		wg.Go(func() {
-			change := Params{"enabled": "false"}
-			if k%2 == 0 {
-				change = Params{"weight": "5"}
-			}
-			answers[k], _ = n.TryRaw(http.MethodPatch, v1Instance, at(k/2).With(change).encode(), "")
-		})
-	}
-	wg.Wait()
-	for _, r := range answers {
-		require.Equal(t, http.StatusOK, r.Status, r.Body)
-	}
-	var page struct {
-		List []struct {
-			Enabled bool
-			Weight  float64
+	Simulate(t, func(t *testing.T) {
+		n, s := StartNode(t), newService(t)
+		const instances = 30
+		at := func(k int) Params { return s.at(fmt.Sprintf("10.0.0.%d", k), 80) }
+		for k := range instances {
+			register(t, n, at(k))
 		}
-	}
-	n.Do(t, http.MethodGet, "/nacos/v1/ns/catalog/instances", s.Params().With(Params{"clusterName": "DEFAULT", "pageNo": "1", "pageSize": "100"})).JSON(t, &page)
-	require.Len(t, page.List, instances)
-	for _, i := range page.List {
-		require.False(t, i.Enabled)
-		require.InDelta(t, 5, i.Weight, 0)
-	}
+		var wg sync.WaitGroup
+		answers := make([]Response, 2*instances)
+		for k := range answers {
+			wg.Go(func() {
+				change := Params{"enabled": "false"}
+				if k%2 == 0 {
+					change = Params{"weight": "5"}
+				}
+				answers[k], _ = n.TryRaw(http.MethodPatch, v1Instance, at(k/2).With(change).encode(), "")
+			})
+		}
+		wg.Wait()
+		for _, r := range answers {
+			require.Equal(t, http.StatusOK, r.Status, r.Body)
+		}
+		var page struct {
+			List []struct {
+				Enabled bool
+				Weight  float64
+			}
+		}
+		n.Do(t, http.MethodGet, "/nacos/v1/ns/catalog/instances", s.Params().With(Params{"clusterName": "DEFAULT", "pageNo": "1", "pageSize": "100"})).JSON(t, &page)
+		require.Len(t, page.List, instances)
+		for _, i := range page.List {
+			require.False(t, i.Enabled)
+			require.InDelta(t, 5, i.Weight, 0)
+		}
+	})
 }
 
 // An application gets a new SDK: its old process over HTTP is dead, the new one connects over gRPC.
 func TestOperators_FromHTTPToGRPC(t *testing.T) {
-	t.Parallel()
-	n, s := StartNode(t), newService(t)
-	register(t, n, s.at("10.0.0.1", 80).With(Params{"metadata": beatTimes(t, secs(1), secs(1), secs(20))}))
-	Connect(t, n.GRPCAddr()).Register(t, s, Instance("10.0.0.1", 80)).OK(t)
-	always(t, secs(4), func() error {
-		if info := list(t, n, s.Params()); len(info.Hosts) != 1 || !info.Hosts[0].Healthy {
-			return fmt.Errorf("clients see %+v", info.Hosts)
-		}
-		return nil
+	Simulate(t, func(t *testing.T) {
+		n, s := StartNode(t), newService(t)
+		register(t, n, s.at("10.0.0.1", 80).With(Params{"metadata": beatTimes(t, secs(1), secs(1), secs(20))}))
+		Connect(t, n.GRPCAddr()).Register(t, s, Instance("10.0.0.1", 80)).OK(t)
+		always(t, secs(4), func() error {
+			if info := list(t, n, s.Params()); len(info.Hosts) != 1 || !info.Hosts[0].Healthy {
+				return fmt.Errorf("clients see %+v", info.Hosts)
+			}
+			return nil
+		})
 	})
 }
 

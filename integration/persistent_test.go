@@ -35,152 +35,155 @@ func state(t *testing.T, at *Node, name string) *NodeState {
 }
 
 func TestPersistent_DeadNodeIsRemoved(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	register(t, c.Nodes[0], persistent(Service{Name: "kept"}.at("10.0.0.1", 80)))
-	_, stderr, code := c.Nodes[0].Tool(t, "node", "remove", "n3")
-	require.Equal(t, 1, code)
-	require.Contains(t, stderr, "node n3 is alive and would be added again: stop it first")
-	_, stderr, code = c.Nodes[1].Tool(t, "node", "remove", "n9")
-	require.Equal(t, 1, code)
-	require.Contains(t, stderr, "raft has no node n9")
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		register(t, c.Nodes[0], persistent(Service{Name: "kept"}.at("10.0.0.1", 80)))
+		_, stderr, code := c.Nodes[0].Tool(t, "node", "remove", "n3")
+		require.Equal(t, 1, code)
+		require.Contains(t, stderr, "node n3 is alive and would be added again: stop it first")
+		_, stderr, code = c.Nodes[1].Tool(t, "node", "remove", "n9")
+		require.Equal(t, 1, code)
+		require.Contains(t, stderr, "raft has no node n9")
 
-	c.Nodes[2].Kill(t)
-	var asked *Node // one that does not lead
-	eventually(t, secs(20), func() error {
-		asked = c.followers(t)[0]
-		if out, errs, code := asked.Tool(t, "node", "remove", "n3"); code != 0 {
-			return fmt.Errorf("%s%s", out, errs)
-		}
-		return nil
-	})
-	eventually(t, soon, func() error {
-		if s := state(t, asked, "n3"); s != nil {
-			return fmt.Errorf("n3 is still listed: %+v", *s)
-		}
-		return nil
-	})
-	// The cluster has two voters now, and needs both for a write.
-	register(t, asked, persistent(Service{Name: "kept"}.at("10.0.0.2", 80)))
+		c.Nodes[2].Kill(t)
+		var asked *Node // one that does not lead
+		eventually(t, secs(20), func() error {
+			asked = c.followers(t)[0]
+			if out, errs, code := asked.Tool(t, "node", "remove", "n3"); code != 0 {
+				return fmt.Errorf("%s%s", out, errs)
+			}
+			return nil
+		})
+		eventually(t, soon, func() error {
+			if s := state(t, asked, "n3"); s != nil {
+				return fmt.Errorf("n3 is still listed: %+v", *s)
+			}
+			return nil
+		})
+		// The cluster has two voters now, and needs both for a write.
+		register(t, asked, persistent(Service{Name: "kept"}.at("10.0.0.2", 80)))
 
-	require.NoError(t, c.Nodes[2].Start()) // it returns and joins as a new voter
-	eventually(t, secs(20), func() error {
-		if s := state(t, c.Nodes[2], ""); !s.Voter || s.Lag > 0 {
-			return fmt.Errorf("n3 is %+v", *s)
-		}
-		return nil
+		require.NoError(t, c.Nodes[2].Start()) // it returns and joins as a new voter
+		eventually(t, secs(20), func() error {
+			if s := state(t, c.Nodes[2], ""); !s.Voter || s.Lag > 0 {
+				return fmt.Errorf("n3 is %+v", *s)
+			}
+			return nil
+		})
+		require.Len(t, list(t, c.Nodes[2], consistent(Params{"serviceName": "kept"})).Hosts, 2)
 	})
-	require.Len(t, list(t, c.Nodes[2], consistent(Params{"serviceName": "kept"})).Hosts, 2)
 }
 
 func TestPersistent_StateAndMetricsOfANode(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	register(t, c.Nodes[0], persistent(Service{Name: "kept"}.at("10.0.0.1", 80)))
-	c.settle(t)
-	for _, at := range c.Nodes {
-		eventually(t, soon, func() error { // nodes ask each other twice a second
-			var all []NodeState
-			require.NoError(t, json.Unmarshal([]byte(at.RequireTool(t, "node", "list", "-o", "json")), &all))
-			require.Len(t, all, 3)
-			leaders := 0
-			for _, s := range all {
-				if s.Role == "leader" {
-					leaders++
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		register(t, c.Nodes[0], persistent(Service{Name: "kept"}.at("10.0.0.1", 80)))
+		c.settle(t)
+		for _, at := range c.Nodes {
+			eventually(t, soon, func() error { // nodes ask each other twice a second
+				var all []NodeState
+				require.NoError(t, json.Unmarshal([]byte(at.RequireTool(t, "node", "list", "-o", "json")), &all))
+				require.Len(t, all, 3)
+				leaders := 0
+				for _, s := range all {
+					if s.Role == "leader" {
+						leaders++
+					}
+					if s.Term == 0 || !s.Voter || !s.Alive || s.Stale || s.NotReady+s.ReadOnly != "" {
+						return fmt.Errorf("%+v", s)
+					}
 				}
-				if s.Term == 0 || !s.Voter || !s.Alive || s.Stale || s.NotReady+s.ReadOnly != "" {
-					return fmt.Errorf("%+v", s)
+				if leaders != 1 {
+					return fmt.Errorf("%d leaders: %+v", leaders, all)
 				}
+				return nil
+			})
+			at.RequireTool(t, "snapshot", "save", t.TempDir()+"/saved")
+			var metrics string
+			eventually(t, soon, func() error {
+				metrics = at.Do(t, http.MethodGet, "/metrics", nil).Body
+				if !strings.Contains(metrics, "\nrollcall_raft_has_leader 1\n") {
+					return errors.New("it has no leader, by its metrics")
+				}
+				return nil
+			})
+			for _, name := range []string{
+				"leader", "has_leader", "voter", "voters", "term", "last_index", "commit_index", "applied_index", "lag_entries",
+				"snapshot_index", "snapshot_bytes", "snapshot_timestamp_seconds", "snapshots_total", "read_only", "stale",
+				"applied_operations_total", "entry_operations", "write_seconds",
+			} {
+				require.Contains(t, metrics, "# HELP rollcall_raft_"+name+" ")
 			}
-			if leaders != 1 {
-				return fmt.Errorf("%d leaders: %+v", leaders, all)
-			}
-			return nil
-		})
-		at.RequireTool(t, "snapshot", "save", t.TempDir()+"/saved")
-		var metrics string
+			require.Contains(t, metrics, "\nrollcall_raft_voters 3\n")
+			require.NotContains(t, metrics, "\nrollcall_raft_snapshot_index 0\n")
+		}
 		eventually(t, soon, func() error {
-			metrics = at.Do(t, http.MethodGet, "/metrics", nil).Body
-			if !strings.Contains(metrics, "\nrollcall_raft_has_leader 1\n") {
-				return errors.New("it has no leader, by its metrics")
+			n := 0
+			for _, at := range c.Nodes { // also the leader
+				n += strings.Count(at.Do(t, http.MethodGet, "/metrics", nil).Body, "\nrollcall_raft_peer_lag_entries{")
+			}
+			if n != 3 {
+				return fmt.Errorf("it is told how far %d nodes are", n)
 			}
 			return nil
 		})
-		for _, name := range []string{
-			"leader", "has_leader", "voter", "voters", "term", "last_index", "commit_index", "applied_index", "lag_entries",
-			"snapshot_index", "snapshot_bytes", "snapshot_timestamp_seconds", "snapshots_total", "read_only", "stale",
-			"applied_operations_total", "entry_operations", "write_seconds",
-		} {
-			require.Contains(t, metrics, "# HELP rollcall_raft_"+name+" ")
-		}
-		require.Contains(t, metrics, "\nrollcall_raft_voters 3\n")
-		require.NotContains(t, metrics, "\nrollcall_raft_snapshot_index 0\n")
-	}
-	eventually(t, soon, func() error {
-		n := 0
-		for _, at := range c.Nodes { // also the leader
-			n += strings.Count(at.Do(t, http.MethodGet, "/metrics", nil).Body, "\nrollcall_raft_peer_lag_entries{")
-		}
-		if n != 3 {
-			return fmt.Errorf("it is told how far %d nodes are", n)
-		}
-		return nil
 	})
 }
 
 // New nodes take over the data of the last node. The old nodes cannot disturb them when
 // they return: their data belongs to another cluster.
 func TestPersistent_LostMajorityIsRestoredIntoNewNodes(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, 3)
-	everything(t, c)
-	c.settle(t)
-	survivor := c.followers(t)[0]
-	for _, node := range c.Nodes {
-		if node != survivor {
-			node.Kill(t)
+	Simulate(t, func(t *testing.T) {
+		c := StartCluster(t, 3)
+		everything(t, c)
+		c.settle(t)
+		survivor := c.followers(t)[0]
+		for _, node := range c.Nodes {
+			if node != survivor {
+				node.Kill(t)
+			}
 		}
-	}
-	path := filepath.Join(t.TempDir(), "saved")
-	_, stderr, code := survivor.Tool(t, "snapshot", "save", path)
-	require.Equal(t, 1, code)
-	require.Contains(t, stderr, "no leader")
-	require.NoFileExists(t, path)
-	survivor.Kill(t)
-	require.NoError(t, survivor.Start()) // it serves its data
-	require.True(t, state(t, survivor, "").Stale)
-	require.Contains(t, failingNodes(t, survivor), "stale")
-	out := survivor.RequireTool(t, "snapshot", "save", path, "--stale")
-	require.Contains(t, out, "60 instances")
-	survivor.Stop(t)
+		path := filepath.Join(t.TempDir(), "saved")
+		_, stderr, code := survivor.Tool(t, "snapshot", "save", path)
+		require.Equal(t, 1, code)
+		require.Contains(t, stderr, "no leader")
+		require.NoFileExists(t, path)
+		survivor.Kill(t)
+		require.NoError(t, survivor.Start()) // it serves its data
+		require.True(t, state(t, survivor, "").Stale)
+		require.Contains(t, failingNodes(t, survivor), "stale")
+		out := survivor.RequireTool(t, "snapshot", "save", path, "--stale")
+		require.Contains(t, out, "60 instances")
+		survivor.Stop(t)
 
-	fresh := StartCluster(t, 3)
-	eventually(t, secs(30), func() error { // on a busy machine the leader may change meanwhile
-		_, stderr, code := fresh.Nodes[1].Tool(t, "snapshot", "restore", path)
-		if code != 0 {
-			return errors.New(stderr)
+		fresh := StartCluster(t, 3)
+		eventually(t, secs(30), func() error { // on a busy machine the leader may change meanwhile
+			_, stderr, code := fresh.Nodes[1].Tool(t, "snapshot", "restore", path)
+			if code != 0 {
+				return errors.New(stderr)
+			}
+			return nil
+		})
+		for _, node := range fresh.Nodes {
+			require.Len(t, list(t, node, consistent(Params{"serviceName": "kept-0"})).Hosts, 10)
+			requireEverything(t, node)
 		}
-		return nil
-	})
-	for _, node := range fresh.Nodes {
-		require.Len(t, list(t, node, consistent(Params{"serviceName": "kept-0"})).Hosts, 10)
-		requireEverything(t, node)
-	}
 
-	// One of the old nodes finds the new ones.
-	old := c.Nodes[0]
-	old.args = []string{"--node", "old", "--join", fresh.Nodes[0].gossip()}
-	require.NoError(t, old.Launch())
-	eventually(t, secs(20), func() error {
-		said, err := old.TryRaw(http.MethodGet, "/readyz", "", "")
-		if err == nil && !strings.Contains(said.Body, "start this node with an empty data directory") {
-			err = fmt.Errorf("the old node says %d %s", said.Status, said.Body)
-		}
-		return err
+		// One of the old nodes finds the new ones.
+		old := c.Nodes[0]
+		old.args = []string{"--node", "old", "--join", fresh.Nodes[0].gossip()}
+		require.NoError(t, old.Launch())
+		eventually(t, secs(20), func() error {
+			said, err := old.TryRaw(http.MethodGet, "/readyz", "", "")
+			if err == nil && !strings.Contains(said.Body, "start this node with an empty data directory") {
+				err = fmt.Errorf("the old node says %d %s", said.Status, said.Body)
+			}
+			return err
+		})
+		require.Equal(t, []string{"n1", "n2", "n3"}, fresh.Nodes[0].Alive())
+		problemtest.Await(t, fresh.Nodes[1].status(t), "other-cluster")
+		register(t, fresh.Nodes[0], persistent(Service{Name: "later"}.at("10.0.0.1", 80)))
 	})
-	require.Equal(t, []string{"n1", "n2", "n3"}, fresh.Nodes[0].Alive())
-	problemtest.Await(t, fresh.Nodes[1].status(t), "other-cluster")
-	register(t, fresh.Nodes[0], persistent(Service{Name: "later"}.at("10.0.0.1", 80)))
 }
 
 // smallDisk mounts a file system of so many megabytes, which ends with the test. Where

@@ -137,10 +137,10 @@ func (r *receiver) overUDP(t *testing.T) {
 	r.repeat(t, 5*time.Second, func() { r.request(t, "GET", "/nacos/v1/ns/instance/list", query, io.Discard) })
 	buffer := make([]byte, 64<<10)
 	r.repeat(t, 0, func() {
-		if n, from, err := u.conn.ReadFromUDP(buffer); err == nil {
+		if n, from, err := u.conn.ReadFrom(buffer); err == nil {
 			d := read(t, buffer[:n])
 			_, _ = io.WriteString(r.got[byUDP], d.Text)
-			_, _ = u.conn.WriteToUDP(fmt.Appendf(nil, `{"type":"push-ack","lastRefTime":"%d"}`, d.LastRefTime), from)
+			_, _ = u.conn.WriteTo(fmt.Appendf(nil, `{"type":"push-ack","lastRefTime":"%d"}`, d.LastRefTime), from)
 		}
 	})
 }

@@ -32,46 +32,48 @@ func lists(t *testing.T, n *Node, s Service, clusters string, healthyOnly bool) 
 }
 
 func TestS1_ClusterFilter(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	for port, cluster := range []string{"c1", "c2", "c11", "DEFAULT"} {
-		register(t, n, s.at("10.0.0.1", port).With(Params{"clusterName": cluster}))
-	}
-	for clusters, want := range map[string][]string{
-		"": {"10.0.0.1:0", "10.0.0.1:1", "10.0.0.1:2", "10.0.0.1:3"}, "c1": {"10.0.0.1:0"}, "c2,c1": {"10.0.0.1:0", "10.0.0.1:1"},
-		"c": {}, "C1": {}, "DEFAULT": {"10.0.0.1:3"}, "c1,c1": {"10.0.0.1:0"},
-	} {
-		for _, info := range lists(t, n, s, clusters, false) {
-			require.ElementsMatch(t, want, info.Addrs(), "%q", clusters)
-			require.Equal(t, clusters, info.Clusters)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		for port, cluster := range []string{"c1", "c2", "c11", "DEFAULT"} {
+			register(t, n, s.at("10.0.0.1", port).With(Params{"clusterName": cluster}))
 		}
-	}
-	for _, bad := range []string{"a b", "a;b", "ä"} {
-		resp := n.Do(t, http.MethodGet, v1List, s.Params().With(Params{"clusters": bad}))
-		require.Equal(t, http.StatusBadRequest, resp.Status, "%q: %s", bad, resp.Body)
-		c := Connect(t, n.GRPCAddr())
-		reply := c.Call(t, "ServiceQueryRequest", s.fields().With(Fields{"cluster": bad})).Refused(t, 400)
-		require.NotNil(t, reply.ServiceInfo, "some clients need one in every answer")
-		reply = c.Call(t, "SubscribeServiceRequest", s.fields().With(Fields{"clusters": bad, "subscribe": true})).Refused(t, 400)
-		require.NotNil(t, reply.ServiceInfo)
-	}
+		for clusters, want := range map[string][]string{
+			"": {"10.0.0.1:0", "10.0.0.1:1", "10.0.0.1:2", "10.0.0.1:3"}, "c1": {"10.0.0.1:0"}, "c2,c1": {"10.0.0.1:0", "10.0.0.1:1"},
+			"c": {}, "C1": {}, "DEFAULT": {"10.0.0.1:3"}, "c1,c1": {"10.0.0.1:0"},
+		} {
+			for _, info := range lists(t, n, s, clusters, false) {
+				require.ElementsMatch(t, want, info.Addrs(), "%q", clusters)
+				require.Equal(t, clusters, info.Clusters)
+			}
+		}
+		for _, bad := range []string{"a b", "a;b", "ä"} {
+			resp := n.Do(t, http.MethodGet, v1List, s.Params().With(Params{"clusters": bad}))
+			require.Equal(t, http.StatusBadRequest, resp.Status, "%q: %s", bad, resp.Body)
+			c := Connect(t, n.GRPCAddr())
+			reply := c.Call(t, "ServiceQueryRequest", s.fields().With(Fields{"cluster": bad})).Refused(t, 400)
+			require.NotNil(t, reply.ServiceInfo, "some clients need one in every answer")
+			reply = c.Call(t, "SubscribeServiceRequest", s.fields().With(Fields{"clusters": bad, "subscribe": true})).Refused(t, 400)
+			require.NotNil(t, reply.ServiceInfo)
+		}
+	})
 }
 
 func TestS2_DisabledIsNeverReturned(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	createService(t, n, s, Params{"protectThreshold": "1"})
-	register(t, n, s.at("10.0.0.1", 1).With(Params{"enabled": "false"}))
-	register(t, n, s.at("10.0.0.1", 2).With(Params{"enabled": "false", "healthy": "false"}))
-	register(t, n, s.at("10.0.0.1", 3))
-	for _, healthyOnly := range []bool{false, true} {
-		for _, info := range lists(t, n, s, "", healthyOnly) {
-			require.Equal(t, []string{"10.0.0.1:3"}, info.Addrs())
-			require.True(t, info.Hosts[0].Enabled)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		createService(t, n, s, Params{"protectThreshold": "1"})
+		register(t, n, s.at("10.0.0.1", 1).With(Params{"enabled": "false"}))
+		register(t, n, s.at("10.0.0.1", 2).With(Params{"enabled": "false", "healthy": "false"}))
+		register(t, n, s.at("10.0.0.1", 3))
+		for _, healthyOnly := range []bool{false, true} {
+			for _, info := range lists(t, n, s, "", healthyOnly) {
+				require.Equal(t, []string{"10.0.0.1:3"}, info.Addrs())
+				require.True(t, info.Hosts[0].Enabled)
+			}
 		}
-	}
+	})
 }
 
 func TestS3_ProtectionThreshold(t *testing.T) {
@@ -143,31 +145,32 @@ func TestS3_ProtectionThreshold(t *testing.T) {
 }
 
 func TestS4_HealthyOnlyUnderProtection(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	createService(t, n, s, Params{"protectThreshold": "0.5"})
-	sick := Params{"healthy": "false"}
-	// The list is filtered first; all remaining hosts are healthy, 1/1 > 0.5.
-	register(t, n, s.at("10.0.0.1", 1))
-	register(t, n, s.at("10.0.0.1", 2).With(sick))
-	for _, info := range lists(t, n, s, "", true) {
-		requireHealth(t, info, false, "10.0.0.1:1")
-	}
-	// Deviation: where not one is healthy, protection answers healthyOnly, too (cases.md C041);
-	// on Nacos the list is empty then.
-	register(t, n, s.at("10.0.0.1", 1).With(sick))
-	for _, info := range lists(t, n, s, "", true) {
-		requireHealth(t, info, true, "10.0.0.1:1", "10.0.0.1:2")
-	}
-	// A threshold of 1 protects always.
-	always := newService(t)
-	createService(t, n, always, Params{"protectThreshold": "1"})
-	register(t, n, always.at("10.0.0.1", 1))
-	register(t, n, always.at("10.0.0.1", 2).With(sick))
-	for _, info := range lists(t, n, always, "", true) {
-		requireHealth(t, info, true, "10.0.0.1:1")
-	}
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		createService(t, n, s, Params{"protectThreshold": "0.5"})
+		sick := Params{"healthy": "false"}
+		// The list is filtered first; all remaining hosts are healthy, 1/1 > 0.5.
+		register(t, n, s.at("10.0.0.1", 1))
+		register(t, n, s.at("10.0.0.1", 2).With(sick))
+		for _, info := range lists(t, n, s, "", true) {
+			requireHealth(t, info, false, "10.0.0.1:1")
+		}
+		// Deviation: where not one is healthy, protection answers healthyOnly, too (cases.md C041);
+		// on Nacos the list is empty then.
+		register(t, n, s.at("10.0.0.1", 1).With(sick))
+		for _, info := range lists(t, n, s, "", true) {
+			requireHealth(t, info, true, "10.0.0.1:1", "10.0.0.1:2")
+		}
+		// A threshold of 1 protects always.
+		always := newService(t)
+		createService(t, n, always, Params{"protectThreshold": "1"})
+		register(t, n, always.at("10.0.0.1", 1))
+		register(t, n, always.at("10.0.0.1", 2).With(sick))
+		for _, info := range lists(t, n, always, "", true) {
+			requireHealth(t, info, true, "10.0.0.1:1")
+		}
+	})
 }
 
 func TestS5_WeightRange(t *testing.T) {
@@ -190,26 +193,27 @@ func TestS5_WeightRange(t *testing.T) {
 }
 
 func TestS7_HealthyOnly(t *testing.T) {
-	t.Parallel()
-	n := sharedNode(t)
-	s := newService(t)
-	for _, info := range lists(t, n, s, "", true) { // unknown service: empty, no error
-		require.Empty(t, info.Hosts)
-	}
-	register(t, n, s.at("10.0.0.1", 1).With(Params{"healthy": "false"}))
-	for _, info := range lists(t, n, s, "", true) {
-		require.Empty(t, info.Hosts)
-	}
-	register(t, n, s.at("10.0.0.1", 2))
-	for _, info := range lists(t, n, s, "", true) {
-		require.Equal(t, []string{"10.0.0.1:2"}, info.Addrs())
-	}
-	for _, text := range []string{"yes", "1", "on", "TRUE"} {
-		require.Len(t, list(t, n, s.Params().With(Params{"healthyOnly": text})).Hosts, 1, text)
-	}
-	require.Len(t, list(t, n, s.Params().With(Params{"healthyOnly": "0"})).Hosts, 2)
-	// Python's misspelling has no effect.
-	c := Connect(t, n.GRPCAddr())
-	reply := c.Call(t, "ServiceQueryRequest", s.fields().With(Fields{"cluster": "", "healthOnly": true})).OK(t)
-	require.Len(t, reply.ServiceInfo.Hosts, 2)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		s := newService(t)
+		for _, info := range lists(t, n, s, "", true) { // unknown service: empty, no error
+			require.Empty(t, info.Hosts)
+		}
+		register(t, n, s.at("10.0.0.1", 1).With(Params{"healthy": "false"}))
+		for _, info := range lists(t, n, s, "", true) {
+			require.Empty(t, info.Hosts)
+		}
+		register(t, n, s.at("10.0.0.1", 2))
+		for _, info := range lists(t, n, s, "", true) {
+			require.Equal(t, []string{"10.0.0.1:2"}, info.Addrs())
+		}
+		for _, text := range []string{"yes", "1", "on", "TRUE"} {
+			require.Len(t, list(t, n, s.Params().With(Params{"healthyOnly": text})).Hosts, 1, text)
+		}
+		require.Len(t, list(t, n, s.Params().With(Params{"healthyOnly": "0"})).Hosts, 2)
+		// Python's misspelling has no effect.
+		c := Connect(t, n.GRPCAddr())
+		reply := c.Call(t, "ServiceQueryRequest", s.fields().With(Fields{"cluster": "", "healthOnly": true})).OK(t)
+		require.Len(t, reply.ServiceInfo.Hosts, 2)
+	})
 }

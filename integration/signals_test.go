@@ -48,11 +48,11 @@ func TestSIGHUP_FromStartToShutdown_EndsNothing(t *testing.T) {
 	awaitReloads(2)
 	require.FileExists(t, audit)
 
-	cmd, _, err := n.process()
+	p, err := n.process()
 	require.NoError(t, err)
 	n.signal(t, syscall.SIGTERM)
 	require.Eventually(rerun.Allowed(t), func() bool {
-		_ = cmd.Process.Signal(syscall.SIGHUP) // fails after the exit
+		_ = p.cmd.Process.Signal(syscall.SIGHUP) // fails after the exit
 		return !n.Running()
 	}, stopTimeout, time.Millisecond)
 	require.Zero(t, n.ExitCode(t), n.Logs())

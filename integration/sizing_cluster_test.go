@@ -105,9 +105,9 @@ func (c sizedCluster) watch(d time.Duration) (mean need, rss float64) {
 	share := 1 / float64(len(c.Nodes))
 	read := func() (total need, rss float64) {
 		for k, u := range usage(c.b, c.Nodes) {
-			cmd, _, err := c.Nodes[k].process()
+			p, err := c.Nodes[k].process()
 			require.NoError(c.b, err)
-			counts, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", cmd.Process.Pid))
+			counts, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.cmd.Process.Pid))
 			require.NoError(c.b, err)
 			total = total.plus(share, need{needCores: u.cpu.Seconds(), needNetwork: float64(u.sent), needDisk: c.number(counts, `\nwrite_bytes: `)})
 			rss += share * float64(u.rss)

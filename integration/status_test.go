@@ -115,65 +115,68 @@ func TestStatus_WaitsForTheClusterAndAnswersWithoutQuorum(t *testing.T) {
 }
 
 func TestStatus_WarnsOfApplicationsAndStaysSafe(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t, WithArgs("--limit-instances", "5"))
-	require.Contains(t, n.RequireTool(t, "status"), "Everything is all right.\n")
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t, WithArgs("--limit-instances", "5"))
+		require.Contains(t, n.RequireTool(t, "status"), "Everything is all right.\n")
 
-	sick, guarded := Service{Name: "sick"}, Service{Name: "guarded"}
-	createService(t, n, guarded, Params{"protectThreshold": "0.5", "ephemeral": "true"})
-	conn := Connect(t, n.GRPCAddr())
-	conn.Batch(t, sick, Instance("127.0.0.1", 1), Instance("127.0.0.1", 2), Instance("127.0.0.1", 3, Fields{"healthy": false})).OK(t)
-	conn.Register(t, guarded, Instance("127.0.0.1", 4, Fields{"healthy": false})).OK(t)
+		sick, guarded := Service{Name: "sick"}, Service{Name: "guarded"}
+		createService(t, n, guarded, Params{"protectThreshold": "0.5", "ephemeral": "true"})
+		conn := Connect(t, n.GRPCAddr())
+		conn.Batch(t, sick, Instance("127.0.0.1", 1), Instance("127.0.0.1", 2), Instance("127.0.0.1", 3, Fields{"healthy": false})).OK(t)
+		conn.Register(t, guarded, Instance("127.0.0.1", 4, Fields{"healthy": false})).OK(t)
 
-	r := statusReportOf(t, n, 1)
-	require.Equal(t, []string{"limit", "protected", "unhealthy"}, r.codes())
-	require.Contains(t, r.Problems[2].Remedy, "rollcall explain sick")
-	require.Equal(t, struct{ Namespaces, Services, Instances int }{1, 2, 4}, r.Counts)
-	require.Equal(t, "sick", r.Services[0].Service)
-	require.True(t, statusReportOf(t, n, 0, "--wait").Safe)
-	require.Equal(t, http.StatusBadRequest, n.Do(t, http.MethodGet, "/rollcall/v1/overview", Params{"size": "1"}).Status)
+		r := statusReportOf(t, n, 1)
+		require.Equal(t, []string{"limit", "protected", "unhealthy"}, r.codes())
+		require.Contains(t, r.Problems[2].Remedy, "rollcall explain sick")
+		require.Equal(t, struct{ Namespaces, Services, Instances int }{1, 2, 4}, r.Counts)
+		require.Equal(t, "sick", r.Services[0].Service)
+		require.True(t, statusReportOf(t, n, 0, "--wait").Safe)
+		require.Equal(t, http.StatusBadRequest, n.Do(t, http.MethodGet, "/rollcall/v1/overview", Params{"size": "1"}).Status)
+	})
 }
 
 func TestStatus_ReportsSwitchesThatStopWork(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t)
-	for name, value := range map[string]string{"pushEnabled": "false", "check": "false", "overriddenServerStatus": "DOWN", "limitedUrlMap": "/nacos/v1/ns/service:503"} {
-		n.RequireTool(t, "switch", "set", name, value)
-		r := statusReportOf(t, n, 1)
-		require.Equal(t, []string{"switch"}, r.codes(), name)
-		require.Contains(t, r.Problems[0].Remedy, "`rollcall switch reset "+name+"`")
-		if name == "pushEnabled" {
-			require.True(t, statusReportOf(t, n, 0, "--wait", "30s").Safe)
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		for name, value := range map[string]string{"pushEnabled": "false", "check": "false", "overriddenServerStatus": "DOWN", "limitedUrlMap": "/nacos/v1/ns/service:503"} {
+			n.RequireTool(t, "switch", "set", name, value)
+			r := statusReportOf(t, n, 1)
+			require.Equal(t, []string{"switch"}, r.codes(), name)
+			require.Contains(t, r.Problems[0].Remedy, "`rollcall switch reset "+name+"`")
+			if name == "pushEnabled" {
+				require.True(t, statusReportOf(t, n, 0, "--wait", "30s").Safe)
+			}
+			require.True(t, r.Safe, name)
+			n.RequireTool(t, "switch", "reset", name)
 		}
-		require.True(t, r.Safe, name)
-		n.RequireTool(t, "switch", "reset", name)
-	}
-	n.RequireTool(t, "switch", "set", "overriddenServerStatus", "UP")
-	statusReportOf(t, n, 0)
+		n.RequireTool(t, "switch", "set", "overriddenServerStatus", "UP")
+		statusReportOf(t, n, 0)
+	})
 }
 
 func TestStatusAndExplain_NameOnlyServicesThatTheCallerMayRead(t *testing.T) {
-	t.Parallel()
-	n := StartNode(t)
-	for _, name := range []string{"shop", "vault"} {
-		n.RequireTool(t, "namespace", "create", name)
-		for _, port := range []string{"80", "81"} {
-			n.Do(t, http.MethodPost, "/nacos/v1/ns/instance", Params{"namespaceId": name, "serviceName": name + "-db", "ip": "127.0.0.7", "port": port, "healthy": "false"})
+	Simulate(t, func(t *testing.T) {
+		n := StartNode(t)
+		for _, name := range []string{"shop", "vault"} {
+			n.RequireTool(t, "namespace", "create", name)
+			for _, port := range []string{"80", "81"} {
+				n.Do(t, http.MethodPost, "/nacos/v1/ns/instance", Params{"namespaceId": name, "serviceName": name + "-db", "ip": "127.0.0.7", "port": port, "healthy": "false"})
+			}
+			n.Do(t, http.MethodDelete, "/nacos/v1/ns/instance", Params{"namespaceId": name, "serviceName": name + "-db", "ip": "127.0.0.7", "port": "81"})
 		}
-		n.Do(t, http.MethodDelete, "/nacos/v1/ns/instance", Params{"namespaceId": name, "serviceName": name + "-db", "ip": "127.0.0.7", "port": "81"})
-	}
-	n.RequireTool(t, "role", "allow", "shop-team", "r", "shop:*:*")
-	reader := WithHeader("Authorization", "Bearer "+n.AddApplication(t, "shop", "shop-team"))
-	answer := n.Query(t, http.MethodGet, "/rollcall/v1/explain", Params{"address": "127.0.0.7"}, reader)
-	require.Equal(t, http.StatusOK, answer.Status, answer.Body)
-	require.Contains(t, answer.Body, "shop-db")
-	require.NotContains(t, answer.Body, "vault")
-	answer = n.Query(t, http.MethodGet, "/rollcall/v1/overview", Params{}, reader)
-	require.Equal(t, http.StatusForbidden, answer.Status, "only roles that read all services may see the overview")
-	require.NotContains(t, answer.Body, "vault")
-	require.Contains(t, n.RequireTool(t, "explain", "127.0.0.7"), "vault-db")
-	require.Equal(t, 2, statusReportOf(t, n, 1).Counts.Services)
-	hint := n.Query(t, http.MethodGet, "/rollcall/v1/explain", Params{"namespace": "shop", "service": "shop-db", "address": "127.0.0.7:82"}, reader)
-	require.NotContains(t, hint.Body, "vault")
-	require.Equal(t, http.StatusForbidden, n.Query(t, http.MethodGet, "/rollcall/v1/explain", Params{"namespace": "vault", "service": "vault-db"}, reader).Status)
+		n.RequireTool(t, "role", "allow", "shop-team", "r", "shop:*:*")
+		reader := WithHeader("Authorization", "Bearer "+n.AddApplication(t, "shop", "shop-team"))
+		answer := n.Query(t, http.MethodGet, "/rollcall/v1/explain", Params{"address": "127.0.0.7"}, reader)
+		require.Equal(t, http.StatusOK, answer.Status, answer.Body)
+		require.Contains(t, answer.Body, "shop-db")
+		require.NotContains(t, answer.Body, "vault")
+		answer = n.Query(t, http.MethodGet, "/rollcall/v1/overview", Params{}, reader)
+		require.Equal(t, http.StatusForbidden, answer.Status, "only roles that read all services may see the overview")
+		require.NotContains(t, answer.Body, "vault")
+		require.Contains(t, n.RequireTool(t, "explain", "127.0.0.7"), "vault-db")
+		require.Equal(t, 2, statusReportOf(t, n, 1).Counts.Services)
+		hint := n.Query(t, http.MethodGet, "/rollcall/v1/explain", Params{"namespace": "shop", "service": "shop-db", "address": "127.0.0.7:82"}, reader)
+		require.NotContains(t, hint.Body, "vault")
+		require.Equal(t, http.StatusForbidden, n.Query(t, http.MethodGet, "/rollcall/v1/explain", Params{"namespace": "vault", "service": "vault-db"}, reader).Status)
+	})
 }

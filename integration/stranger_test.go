@@ -18,7 +18,7 @@ import (
 // resident returns the memory of the process, in MB.
 func (n *Node) resident(t *testing.T) (mb int) {
 	t.Helper()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid))
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.last.cmd.Process.Pid))
 	require.NoError(t, err)
 	_, line, found := strings.Cut(string(status), "VmRSS:")
 	require.True(t, found)

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/integration/internal/rerun"
+	"rollcall/internal/socket"
 )
 
 // PushAgent is a User-Agent that the server pushes to over UDP.
@@ -28,7 +29,7 @@ type Datagram struct {
 	Type        string
 	LastRefTime int64 // the number to acknowledge
 	Info        ServiceInfo
-	From        *net.UDPAddr
+	From        net.Addr
 	At          time.Time
 }
 
@@ -36,7 +37,7 @@ type Datagram struct {
 // buffer until they are read. Those of services that it never asked for are passed over:
 // they are meant for a socket that had the port before and was closed.
 type UDP struct {
-	conn  *net.UDPConn
+	conn  net.PacketConn
 	ack   bool
 	asked map[string]bool // names of services, with their groups
 }
@@ -45,7 +46,7 @@ type UDP struct {
 // acknowledged as the Java client does.
 func ListenUDP(tb testing.TB, ack bool) *UDP {
 	tb.Helper()
-	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	conn, err := socket.ListenPacket("127.0.0.1:0")
 	require.NoError(tb, err)
 	tb.Cleanup(func() { _ = conn.Close() })
 	return &UDP{conn: conn, ack: ack, asked: make(map[string]bool)}
@@ -83,7 +84,7 @@ func (u *UDP) next(tb testing.TB, timeout time.Duration) (Datagram, bool) {
 	require.NoError(tb, u.conn.SetReadDeadline(time.Now().Add(timeout)))
 	for {
 		buf := make([]byte, 64<<10)
-		size, from, err := u.conn.ReadFromUDP(buf)
+		size, from, err := u.conn.ReadFrom(buf)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return Datagram{}, false
 		}
@@ -134,7 +135,7 @@ func (u *UDP) Ack(tb testing.TB, d Datagram, number string) {
 // Send sends any text to where a datagram came from.
 func (u *UDP) Send(tb testing.TB, d Datagram, text string) {
 	tb.Helper()
-	_, err := u.conn.WriteToUDP([]byte(text), d.From)
+	_, err := u.conn.WriteTo([]byte(text), d.From)
 	require.NoError(tb, err)
 }
 

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"rollcall/api"
+	"rollcall/internal/socket"
 	"rollcall/server/access"
 	"rollcall/server/internal/frontend/adminapi"
 	"rollcall/server/internal/frontend/console"
@@ -30,7 +31,7 @@ func (n *Node) listenForConsole() error {
 	if !n.cfg.consoleOnOwnPort() {
 		return nil
 	}
-	l, err := listenTCP(n.cfg.Console)
+	l, err := socket.Listen(n.cfg.Console)
 	if err != nil {
 		return fmt.Errorf("listen for the console: %w; choose another --console", err)
 	}

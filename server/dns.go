@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 
+	"rollcall/internal/socket"
 	"rollcall/server/internal/frontend/dnsapi"
 )
 
@@ -34,7 +35,7 @@ func (c Config) canListenForDNS() error {
 	if host == "" {
 		return nil
 	}
-	l, err := listenTCP(net.JoinHostPort(host, "0"))
+	l, err := socket.Listen(net.JoinHostPort(host, "0"))
 	if err != nil {
 		return fmt.Errorf("dns is %q: %w; it must have an address of this machine, or only :port", c.DNS, err)
 	}

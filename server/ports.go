@@ -1,11 +1,12 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
 	"strconv"
+
+	"rollcall/internal/socket"
 )
 
 // openPorts opens the ports of clients, of the console and of the profiles.
@@ -13,7 +14,7 @@ func (n *Node) openPorts() (err error) {
 	if err := n.openMainPort(); err != nil {
 		return err
 	}
-	n.grpc, err = n.listen(listenTCP, n.cfg.GRPCPort, "grpc-port")
+	n.grpc, err = n.listen(socket.Listen, n.cfg.GRPCPort, "grpc-port")
 	if err != nil {
 		return err
 	}
@@ -34,11 +35,11 @@ func (n *Node) openPorts() (err error) {
 // taken for UDP, so it chooses again.
 func (n *Node) openMainPort() (err error) {
 	for range 10 {
-		n.http, err = n.listen(listenTCP, n.cfg.Port, "port")
+		n.http, err = n.listen(socket.Listen, n.cfg.Port, "port")
 		if err != nil {
 			return err
 		}
-		n.udp, err = new(net.ListenConfig).ListenPacket(context.Background(), "udp", n.http.Addr().String())
+		n.udp, err = socket.ListenPacket(n.http.Addr().String())
 		if err == nil {
 			n.add("UDP socket", nil, func() error { return ignoreClosed(n.udp.Close()) })
 			return nil
@@ -49,11 +50,6 @@ func (n *Node) openMainPort() (err error) {
 		_ = n.http.Close()
 	}
 	return fmt.Errorf("listen for UDP acknowledgements: %w; choose another --port", err)
-}
-
-// listenTCP listens for clients.
-func listenTCP(address string) (net.Listener, error) {
-	return new(net.ListenConfig).Listen(context.Background(), "tcp", address)
 }
 
 // listen opens a port that is closed with the node.

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"rollcall/consistency/peernet"
+	"rollcall/internal/socket"
 	"rollcall/internal/textfile"
 	"rollcall/server/access"
 	"rollcall/server/internal/provider"
@@ -26,7 +27,7 @@ func (c Config) Preflight() error {
 		return err
 	}
 	var errs []error
-	if l, err := listenTCP(net.JoinHostPort(c.Bind, "0")); err != nil {
+	if l, err := socket.Listen(net.JoinHostPort(c.Bind, "0")); err != nil {
 		errs = append(errs, fmt.Errorf("bind is %q: %w; it must be an address of this machine, or 0.0.0.0", c.Bind, err))
 	} else {
 		errs = append(errs, l.Close())

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rollcall/internal/problem"
+	"rollcall/internal/socket"
 )
 
 // Network makes the connections of one node. Safe for concurrent use.
@@ -21,6 +22,7 @@ type Network struct {
 	log         *slog.Logger
 	cluster     atomic.Pointer[string]
 	credentials atomic.Pointer[credentials]
+	listener    atomic.Pointer[net.Listener] // the first one; see [socket.Dialer]
 
 	otherClusters sync.Map // time of the last handshake, by id; mu is held during a disk write
 
@@ -94,7 +96,11 @@ func (n *Network) joinLocked(cluster string) error {
 // of this cluster. The error is a *RefusedError if another node is at the address, and wraps
 // ErrSecret if that has another secret.
 func (n *Network) Dial(ctx context.Context, address, server string) (net.Conn, error) {
-	raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	var dialer socket.Dialer
+	if l := n.listener.Load(); l != nil {
+		dialer.Owner = *l
+	}
+	raw, err := dialer.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
@@ -113,10 +119,11 @@ func (n *Network) Dial(ctx context.Context, address, server string) (net.Conn, e
 
 // Listen listens for other nodes.
 func (n *Network) Listen(address string) (net.Listener, error) {
-	l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", address)
+	l, err := socket.Listen(address)
 	if err != nil {
 		return nil, err
 	}
+	n.listener.CompareAndSwap(nil, &l)
 	return listener{l, n}, nil
 }
 

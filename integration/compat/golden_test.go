@@ -7,24 +7,20 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	_ "rollcall/cmd/rollcall/inprocess"
 	"rollcall/integration"
-	"rollcall/integration/internal/rerun"
 )
 
 func TestMain(m *testing.M) {
-	flag.Parse()
-	// Nearly all of a replay is waiting, so many scenarios go side by side unless
-	// the command line says otherwise.
-	given := false
-	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
-	if !given {
-		_ = flag.Set("test.parallel", "256")
+	if integration.Simulating() { // it leaves goroutines behind
+		os.Exit(m.Run())
 	}
 	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
 		integration.RemoveBinary()
@@ -43,8 +39,7 @@ type golden struct {
 	recordings []Recording
 	readings   Readings
 	reach      Reach
-	unknown    bool             // see Player
-	turns      <-chan time.Time // each tick starts one of the parallel scenarios
+	unknown    bool // see Player
 }
 
 func loadGolden(t *testing.T) golden {
@@ -73,13 +68,11 @@ func (g golden) playedAs(version, group string, scenario Scenario) string {
 	return ""
 }
 
-// TestGolden plays recordings of real servers against a node, which takes two minutes of
-// waiting. So it runs only when -run names it, as make test-cluster does. The subtests are
-// group/version/scenario.
+// TestGolden plays recordings of real servers against a simulated node. It runs only when -run names it, as
+// make test-cluster does. The subtests are the groups.
 //
 //	ROLLCALL_TEST_ADDR=host:port  plays against a running node
 //	ROLLCALL_TEST_OWN=1           that node may also be used by the groups that change the whole server
-//	ROLLCALL_BINARY=path          starts this binary instead of building one
 //	COMPAT_ALL=1                  plays both versions where one stands for the other
 //	COMPAT_CHECK_STALE=1          also plays unsupported scenarios; one that passes is a failure
 func TestGolden(t *testing.T) {
@@ -87,59 +80,54 @@ func TestGolden(t *testing.T) {
 		t.Skip("SKIP: make test-cluster runs this test")
 	}
 	g := loadGolden(t)
-	// Hundreds of scenarios that begin at once delay each other's calls by more than the grace period.
-	g.turns = time.Tick(50 * time.Millisecond)
-	// Most were recorded without a login. On a busy machine, calls that follow each other at once are
-	// some time apart.
-	open := integration.WithArgs("--auth", "observe", "--linger", "2s")
-	checking := nodeAddr(t, open)
-	// On a busy machine, health checks find closed ports before a recording is over. Some recordings of
-	// these two groups wait for it.
-	// Nacos believes the X-Forwarded-For of any client, as in the recording config-beta.
-	shared := nodeAddr(t, open, integration.WithArgs("--check-deny", "0.0.0.0/0", "--trusted-proxies", "127.0.0.1"))
-	for _, recording := range g.recordings {
-		t.Run(recording.Group, func(t *testing.T) {
-			if !ownGroups()[recording.Group] {
-				t.Parallel()
-				target := shared
-				if recording.Group == "http-service" || recording.Group == "grpc-subscribe" {
-					target = checking
-				}
-				t.Run(recording.Version, func(t *testing.T) {
-					t.Parallel()
-					g.playGroup(t, recording, target, true)
-				})
-				if recording.Version == "2.5.1" && strings.Contains(recording.Group, "grpc") {
-					t.Run("unknown", func(t *testing.T) {
-						t.Parallel()
-						only := golden{[]Recording{recording}, g.readings, g.reach, true, g.turns} // no answer of 3.0.3 will do
-						only.playGroup(t, recording, target, true)
-					})
-				}
-				return
+	groups := make(map[string][]Recording)
+	for _, r := range g.recordings {
+		if g.anyPlayed(r) {
+			groups[r.Group] = append(groups[r.Group], r)
+		}
+	}
+	for group, recordings := range groups {
+		play := func(t *testing.T) {
+			for _, r := range recordings {
+				g.playRecording(t, r)
 			}
-			given := os.Getenv("ROLLCALL_TEST_ADDR") != ""
-			if !given {
-				t.Parallel()
+		}
+		t.Run(group, func(t *testing.T) {
+			switch {
+			case os.Getenv("ROLLCALL_TEST_ADDR") == "":
+				integration.Simulate(t, play)
+			case ownGroups()[group] && os.Getenv("ROLLCALL_TEST_OWN") != "1":
+				t.Skip("needs a node of its own")
+			default:
+				play(t)
 			}
-			t.Run(recording.Version, func(t *testing.T) {
-				if given && os.Getenv("ROLLCALL_TEST_OWN") != "1" {
-					t.Skip("needs a node of its own")
-				}
-				if !g.anyPlayed(recording) {
-					t.Skip("out of reach: " + g.reach.Groups[recording.Group])
-				}
-				options := []integration.Option{open}
-				if strings.HasSuffix(recording.Group, "-auth") {
-					options = nil
-				}
-				target := nodeAddr(t, options...)
-				if recording.Group == "grpc-auth" {
-					makeAdmin(t, target)
-				}
-				g.playGroup(t, recording, target, false)
-			})
 		})
+	}
+}
+
+// settingsOf returns the flags of the node for a group.
+func settingsOf(group string) []string {
+	open := []string{"--auth", "observe"} // most were recorded without a login
+	switch {
+	case strings.HasSuffix(group, "-auth"):
+		return nil
+	case ownGroups()[group], group == "http-service", group == "grpc-subscribe": // some wait for a health check
+		return open
+	}
+	// Nacos believes the X-Forwarded-For of any client, as in the recording config-beta.
+	return append(open, "--check-deny", "0.0.0.0/0", "--trusted-proxies", "127.0.0.1")
+}
+
+func (g golden) playRecording(t *testing.T, r Recording) {
+	t.Helper()
+	target := nodeAddr(t, integration.WithArgs(settingsOf(r.Group)...))
+	if r.Group == "grpc-auth" {
+		makeAdmin(t, target)
+	}
+	g.playScenarios(t, r, target)
+	if !ownGroups()[r.Group] && r.Version == "2.5.1" && strings.Contains(r.Group, "grpc") {
+		only := golden{[]Recording{r}, g.readings, g.reach, true} // no answer of 3.0.3 will do
+		only.playScenarios(t, r, target)
 	}
 }
 
@@ -159,39 +147,38 @@ func (g golden) anyPlayed(recording Recording) bool {
 	})
 }
 
-func (g golden) playGroup(t *testing.T, recording Recording, target Target, parallel bool) {
+func (g golden) playScenarios(t *testing.T, recording Recording, target Target) {
 	t.Helper()
+	var playing sync.WaitGroup
+	defer playing.Wait()
 	for _, scenario := range recording.Scenarios {
 		if os.Getenv("COMPAT_ALL") != "1" && g.playedAs(recording.Version, recording.Group, scenario) != "" {
 			continue
 		}
-		t.Run(scenario.Name, func(t *testing.T) {
-			script, err := NewScript(g.recordings, g.readings, recording.Group, recording.Version, scenario)
-			require.NoError(t, err)
-			reason, byName := g.reach.Reason(recording.Group, recording.Version, scenario.Name)
-			if reason != "" && os.Getenv("COMPAT_CHECK_STALE") != "1" {
-				t.Skip("out of reach: " + reason)
-			}
-			if parallel {
-				t.Parallel()
-				<-g.turns
-			}
+		script, err := NewScript(g.recordings, g.readings, recording.Group, recording.Version, scenario)
+		require.NoError(t, err)
+		reason, byName := g.reach.Reason(recording.Group, recording.Version, scenario.Name)
+		if reason != "" && os.Getenv("COMPAT_CHECK_STALE") != "1" {
+			continue
+		}
+		playing.Go(func() {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 			defer cancel()
 			player := NewPlayer(target)
 			player.nameless = true
 			player.unknown, player.happened["unknown client"] = g.unknown, g.unknown
-			err = player.Play(ctx, script)
-			switch {
-			case reason == "":
-				require.NoError(rerun.IfTimeout(t, err), err)
-			case err != nil:
-				t.Skipf("out of reach: %s\n%v", reason, err)
+			switch err := player.Play(ctx, script); {
+			case err != nil && reason == "":
+				t.Errorf("unknown client: %v: %v", g.unknown, err)
+			case err != nil, reason == "":
 			case byName:
 				t.Errorf("%s passes: take it out of testdata/reach.json (%s)", script.Name(), reason)
 			default:
 				t.Logf("%s passes, though its group is out of reach (%s)", script.Name(), reason)
 			}
 		})
+		if ownGroups()[recording.Group] {
+			playing.Wait()
+		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"rollcall/integration/wire"
+	"rollcall/internal/socket"
 )
 
 const (
@@ -87,7 +88,7 @@ func (p *Player) open(name string) error {
 		}),
 		grpc.WithDefaultCallOptions(grpc.ForceCodec(wire.Codec{}), grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(math.MaxInt32)),
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
-			dialled, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+			dialled, err := socket.Dial(ctx, "tcp", addr)
 			if err != nil {
 				return nil, err
 			}

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"rollcall/internal/socket"
 )
 
 // listener is a TCP or HTTP port of the test, for health checks.
@@ -36,7 +38,7 @@ func (p *Player) bindListener(name string) (*listener, error) {
 	if !ok {
 		port = "0"
 	}
-	ln, err := new(net.ListenConfig).Listen(context.Background(), "tcp4", "127.0.0.1:"+port)
+	ln, err := socket.Listen("127.0.0.1:" + port)
 	if err != nil {
 		return nil, err
 	}

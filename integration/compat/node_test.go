@@ -12,7 +12,7 @@ import (
 )
 
 // nodeAddr returns the node to play against: ROLLCALL_TEST_ADDR (host:port of
-// its HTTP front end) if that is set, else a process of its own that lives as long
+// its HTTP front end) if that is set, else a new node that lives as long
 // as the test.
 func nodeAddr(t *testing.T, options ...integration.Option) Target {
 	t.Helper()

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"rollcall/internal/socket"
 )
 
 // Target is the node that scenarios are played against.
@@ -50,7 +52,7 @@ type Player struct {
 	before func(i int, step Step)
 
 	conns     map[string]*conn
-	sockets   map[string]*socket
+	sockets   map[string]*udpSocket
 	listeners map[string]*listener
 	calls     map[string]chan reply
 	happened  map[string]bool
@@ -62,14 +64,14 @@ func NewPlayer(target Target) *Player {
 		target: target,
 		names:  target.Names(),
 		client: &http.Client{
-			Transport:     &http.Transport{DisableCompression: true},
+			Transport:     &http.Transport{DialContext: socket.Dial, DisableCompression: true},
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 			Timeout:       time.Minute, // a long poll takes 29.5 s
 		},
 		pace:      1,
 		before:    func(int, Step) {},
 		conns:     map[string]*conn{},
-		sockets:   map[string]*socket{},
+		sockets:   map[string]*udpSocket{},
 		listeners: map[string]*listener{},
 		calls:     map[string]chan reply{},
 		happened:  map[string]bool{},

@@ -9,14 +9,16 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"rollcall/internal/socket"
 )
 
 // gzipFrom is the size of a text from which a datagram is compressed.
 const gzipFrom = 1024
 
-// socket is a UDP socket that reads in the background.
-type socket struct {
-	pc        *net.UDPConn
+// udpSocket is a UDP socket that reads in the background.
+type udpSocket struct {
+	pc        net.PacketConn
 	datagrams chan datagram
 	readers   sync.WaitGroup
 	previous  []byte
@@ -27,7 +29,7 @@ type datagram struct {
 	from net.Addr
 }
 
-func (s *socket) close() {
+func (s *udpSocket) close() {
 	_ = s.pc.Close()
 	s.readers.Wait()
 }
@@ -39,9 +41,9 @@ var hadPort sync.Map
 
 // listenUDP opens a socket at a port that none had before: a server goes on pushing for
 // a while to one that was closed.
-func listenUDP() (pc *net.UDPConn, port int, err error) {
+func listenUDP() (pc net.PacketConn, port int, err error) {
 	for {
-		if pc, err = net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)}); err != nil {
+		if pc, err = socket.ListenPacket("127.0.0.1:0"); err != nil {
 			return nil, 0, err
 		}
 		if local, ok := pc.LocalAddr().(*net.UDPAddr); ok {
@@ -58,7 +60,7 @@ func (p *Player) openSocket(name string) error {
 	if err != nil {
 		return err
 	}
-	s := &socket{pc: pc, datagrams: make(chan datagram, 4096)}
+	s := &udpSocket{pc: pc, datagrams: make(chan datagram, 4096)}
 	p.sockets[name] = s
 	p.names.Bind("udpPort:"+name, strconv.Itoa(port))
 	s.readers.Go(func() {
@@ -78,7 +80,7 @@ func (p *Player) openSocket(name string) error {
 	return nil
 }
 
-func (p *Player) socket(name string) (*socket, error) {
+func (p *Player) socket(name string) (*udpSocket, error) {
 	if s, ok := p.sockets[name]; ok {
 		return s, nil
 	}
@@ -86,7 +88,7 @@ func (p *Player) socket(name string) (*socket, error) {
 }
 
 // receive waits for the next datagram; nil if none came in time.
-func (s *socket) receive(ctx context.Context, patience time.Duration) (*datagram, error) {
+func (s *udpSocket) receive(ctx context.Context, patience time.Duration) (*datagram, error) {
 	timer := time.NewTimer(patience)
 	defer timer.Stop()
 	select {
@@ -184,7 +186,7 @@ func (p *Player) datagram(ctx context.Context, step Step, expected []Expected, f
 }
 
 // acknowledgeDatagram answers with the recorded text and the datagram's own time.
-func (p *Player) acknowledgeDatagram(s *socket, step Step, d *datagram, got answer) error {
+func (p *Player) acknowledgeDatagram(s *udpSocket, step Step, d *datagram, got answer) error {
 	text, ok := step.Ack.(string)
 	if !ok {
 		return nil

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"rollcall/internal/neterr"
+	"rollcall/internal/socket"
 	"rollcall/naming"
 )
 
@@ -50,7 +51,7 @@ func (p *Prober) dial(ctx context.Context, e Endpoint) (net.Conn, error) {
 		}
 		return p.permit(to, e.Settings.Value().Type)
 	}}
-	conn, err := d.DialContext(ctx, "tcp", e.Address())
+	conn, err := (&socket.Dialer{Dialer: d}).DialContext(ctx, "tcp", e.Address())
 	if neterr.Is(err, syscall.EADDRNOTAVAIL) && lacksSource(ctx, &d, e) {
 		return nil, syscall.ENETUNREACH
 	}
