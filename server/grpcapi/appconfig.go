@@ -172,6 +172,9 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 	for _, k := range w.Listen(ctx, known) {
 		changed = append(changed, spelled(k))
 	}
+	if c.continueDismissal(known) { // it has begun meanwhile
+		return wire.ConfigRefused(c.answer, http.StatusServiceUnavailable, reasonMove)
+	}
 	return wire.ConfigChanged(changed)
 }
 

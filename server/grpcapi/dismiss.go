@@ -39,16 +39,18 @@ func (c *conn) dismissLocked(leaveLocked func()) {
 func (c *conn) closeForMoveLocked() { c.evictLocked(reasonMove) }
 
 // continueDismissal handles a listen request of a client that is leaving, and reports whether it must be refused.
-// A client that ignores the request to move is served again after Config.MoveTime.
+// After a success, the SDK would take the listed configurations for current at its next node. A client that ignores
+// the request to move is served again after Config.MoveTime.
 func (c *conn) continueDismissal(named []watch.Known) (refuse bool) {
 	c.mu.Lock()
 	d, w := c.dismissal, c.configs
-	pending, leaving := d.pending(), d != nil && c.movingLocked()
+	pending, dismissed := d.pending(), d != nil && c.movingLocked()
+	closing := c.reason != "" || c.server.closing.Load()
 	c.mu.Unlock()
 	if pending && w.Dismiss(named) {
 		c.finishDismissal(d)
 	}
-	return pending || leaving
+	return pending || dismissed || closing
 }
 
 func (c *conn) finishDismissal(d *dismissal) {

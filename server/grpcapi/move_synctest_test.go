@@ -325,3 +325,19 @@ func TestSilence_EndsTheListenersOfAConnectionThatRustHasAbandoned(t *testing.T)
 		require.True(t, listensAfter(65*time.Second))
 	})
 }
+
+// A load balancer can bring a client back to a node that shuts down.
+func TestMove_AConnectionThatIsAboutToCloseGetsNoListener(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		slow, back := n.joinWith(t, goSDK, "config"), n.joinWith(t, goSDK, "config")
+		slow.call(t, wire.TypeConfigListen, listenTo("a"))
+		require.True(t, n.Reset(back.id(t), "", 0))
+		require.NotContains(t, back.call(t, wire.TypeConfigListen, listenTo("a")), `"success":true`)
+
+		late := n.joinWith(t, goSDK, "config")
+		go func() { _ = n.Close() }()
+		pass(0)
+		require.NotContains(t, late.call(t, wire.TypeConfigListen, listenTo("a")), `"success":true`)
+		pass(time.Minute)
+	}, moveTime)
+}

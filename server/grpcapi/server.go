@@ -128,7 +128,7 @@ type Server struct {
 	admitted int
 	closed   closedApplications
 	returns  []time.Time // by which evicted clients have a new connection, sorted
-	closing  bool
+	closing  atomic.Bool
 }
 
 // New returns a server that owns the listener and is not started. The registerer gets its
@@ -199,7 +199,7 @@ func (s *Server) Start() error {
 func (s *Server) Close() error {
 	s.once.Do(func() {
 		s.mu.Lock()
-		s.closing = true
+		s.closing.Store(true)
 		s.mu.Unlock()
 		s.dismissListeners()
 		s.cancel()
@@ -236,7 +236,7 @@ func (s *Server) accept(raw net.Conn, from string, via access.Via) (*conn, error
 	c.changed.Store(c.active.Load())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closing {
+	if s.closing.Load() {
 		s.callers.Remove(ip)
 		return nil, errors.New("the server is closing")
 	}
