@@ -323,3 +323,18 @@ func TestLife_StoppedNodeIsReplaced(t *testing.T) {
 		}
 	})
 }
+
+func TestLife_DrainNamesTheClientsThatStay(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		n := StartCluster(t, 3).Nodes[0]
+		for k := range 4 { // these are not moved in their first 45 s
+			labels := Fields{"module": "naming", "AppName": fmt.Sprint("shop", k)}
+			conn := Connect(t, n.GRPCAddr(), WithSetup(Fields{"clientVersion": "Nacos-Python-Client:v3.2.0", "labels": labels}))
+			conn.Subscribe(t, newService(t), "")
+		}
+		_, stderr, code := n.Tool(t, "node", "drain", "--wait=10s")
+		require.Equal(t, 1, code)
+		require.Regexp(t, `shop. at 127.0.0.1 \(Nacos-Python-Client:v3.2.0\) and 1 more`, stderr)
+		n.RequireTool(t, "node", "drain", "--wait")
+	})
+}

@@ -45,7 +45,8 @@ ready, but serves each client until its SDK can move safely: up to 70s after it 
 			if names := connectedClients(ctx, cl, n.Name); names != "" {
 				lastSeen = "; last seen: " + names + ". A client stays if it has no other node's address"
 			}
-			return fmt.Sprintf("%s still has %d gRPC connections%s", n.Name, n.Connections+n.Moving, lastSeen), nil
+			const text = "%s still has %d gRPC connections, including those that it has just closed%s"
+			return fmt.Sprintf(text, n.Name, n.Connections+n.Moving, lastSeen), nil
 		})
 	})
 	wait = cli.TerminalWaitFlag(c, 2*time.Minute)
@@ -59,9 +60,12 @@ func connectedClients(ctx context.Context, cl *client.Admin, node string) string
 	var names []string
 	for _, c := range page.Items {
 		name := printable.Text(strings.TrimPrefix(fmt.Sprintf("%s at %s (%s)", c.App, c.IP, c.Agent), " at "))
-		if c.Transport == api.TransportGRPC && len(names) < shown && !slices.Contains(names, name) {
+		if c.Transport == api.TransportGRPC && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
+	}
+	if more := len(names) - shown; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), more)
 	}
 	return strings.Join(names, ", ")
 }
