@@ -22,8 +22,7 @@ declared() {
 
 tests=$(declared)
 raced=$(go list $RACE_PACKAGES)
-# server/access runs in both parts, because it hashes passwords at a lower cost with the race detector.
-whole=$(go list ./... | grep -vxF "$(grep -vx rollcall/server/access <<<"$raced")")
+whole=$(go list ./... | grep -vxF "$raced")
 partly=$(awk -v skip="$RACE_SKIP" '$2 ~ skip {print $1}' <<<"$tests" | sort -u | grep -vxF "$whole")
 
 rc=0

@@ -149,7 +149,7 @@ func hash(password string) (string, error) {
 	case len(password) > 72: // the algorithm ignores the rest
 		return "", invalid("password", "password has more than 72 bytes")
 	}
-	b, err := bcrypt.GenerateFromPassword([]byte(password), passwordCost)
+	b, err := bcrypt.GenerateFromPassword([]byte(password), passwordCost())
 	return string(b), err
 }
 

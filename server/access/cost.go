@@ -1,7 +1,15 @@
-//go:build !race
-
 package access
 
-import "golang.org/x/crypto/bcrypt"
+import (
+	"testing"
 
-const passwordCost = bcrypt.DefaultCost
+	"golang.org/x/crypto/bcrypt"
+)
+
+// passwordCost returns the cost of new hashes. Test binaries would spend much of their time on the usual one.
+func passwordCost() int {
+	if testing.Testing() {
+		return bcrypt.MinCost
+	}
+	return bcrypt.DefaultCost
+}

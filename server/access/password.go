@@ -48,7 +48,7 @@ func newPasswords() *passwords {
 		key: make([]byte, sha256.Size), workCh: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 		directoryCh: make(chan struct{}, directoryChecks),
 		unknown: sync.OnceValue(func() []byte {
-			hash, _ := bcrypt.GenerateFromPassword(nil, passwordCost) // fails only for long passwords
+			hash, _ := bcrypt.GenerateFromPassword(nil, passwordCost()) // fails only for long passwords
 			return hash
 		}),
 	}
