@@ -223,7 +223,7 @@ compile-tests: ## fill the build cache for `make test` and `make race`
 twice = ROLLCALL_BINARY=$(CURDIR)/bin/rollcall GOTESTSUM='$(GOTESTSUM)' scripts/test-twice.sh $@ '$(RUN)' $(1) $(GOTESTFLAGS)
 
 .PHONY: test-cluster
-test-cluster: build $(GOTESTSUM) ## real processes and whole clusters (RUN=regexp)
+test-cluster: build $(GOTESTSUM) ## whole clusters, simulated and of real processes (RUN=regexp)
 	$(call twice,./...)
 
 .PHONY: test-manual
@@ -244,10 +244,10 @@ console-screenshots: ## write the screenshots of the console into docs/images
 # The last command runs the tests of one node on a build with the race detector.
 .PHONY: test-long
 test-long: build simulate console-check test-deploy ## before a release: all of integration at full size, clients and chaos included, and simulations
-	cd integration && ROLLCALL_LONG=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
+	cd integration && ROLLCALL_LONG=1 ROLLCALL_TEST_PROCESSES=1 ROLLCALL_BINARY=$(CURDIR)/bin/rollcall $(GO) test -count=1 -timeout 0 -run . $(GOTESTFLAGS) ./...
 	ROLLCALL_LONG=1 $(MAKE) test-console test-manual
 	ROLLCALL_LONG=1 $(GO) test -count=1 -run '^TestChecker_' $(GOTESTFLAGS) ./server/internal/monitor/history
-	cd integration && ROLLCALL_RACE=1 $(GO) test -count=1 -timeout 30m -run '^Test([A-Z][0-9]|SDK)' $(GOTESTFLAGS) .
+	cd integration && ROLLCALL_RACE=1 ROLLCALL_TEST_PROCESSES=1 $(GO) test -count=1 -timeout 30m -run '^Test([A-Z][0-9]|SDK)' $(GOTESTFLAGS) .
 
 .PHONY: test-chaos
 test-chaos: build ## the part of test-long that makes random faults for CHAOS (10m); SEED=n repeats the choices of a run

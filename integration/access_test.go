@@ -135,6 +135,14 @@ func TestAccess_StolenBackupYieldsNoToken(t *testing.T) {
 	thief.awaitStatus(t, 403, original)
 }
 
+// Test binaries use the lowest cost, so this needs a process.
+func TestAccess_PasswordsHaveTheUsualCost(t *testing.T) {
+	t.Parallel()
+	n := StartNode(t)
+	n.AddUser(t, "anna", "writer")
+	require.NoError(t, run("grep", "-rqF", "$2a$10$", n.DataDir()))
+}
+
 // Users and permissions count on all nodes within a second, also for connections that exist.
 func TestAccess_CountsOnAllNodes(t *testing.T) {
 	t.Parallel()

@@ -1,7 +1,7 @@
 // Package integration tests the real rollcall binary from outside: over HTTP, gRPC and
 // UDP, with official SDKs, on one node and on clusters.
 //
-// [StartNode] and [StartCluster] start processes. [Params], [Conn] and [UDP] are raw
+// [StartNode] and [StartCluster] start processes, or simulated nodes within [Simulate]. [Params], [Conn] and [UDP] are raw
 // clients, which can also send invalid requests. [Fleet] is a group of clients that behave
 // like SDKs. [Network] gives each node a host of its own in a network namespace.
 // [Cluster.Check] requires that all nodes agree and that no acknowledged write is lost.
@@ -9,7 +9,7 @@
 //
 // # What runs where
 //
-// The tests start processes and wait in real time, so `go test` runs them only when -run
+// The tests take minutes, so `go test` runs them only when -run
 // names them.
 //
 //	make test          the fast tests of the packages below; this one has none
@@ -32,6 +32,7 @@
 //	ROLLCALL_BINARY         the server to test, instead of building one
 //	ROLLCALL_RACE=1         builds it with the race detector; a data race fails the test
 //	ROLLCALL_LONG=1         runs long tests, and others at full size
+//	ROLLCALL_TEST_PROCESSES 1 runs simulated tests with real processes
 //	ROLLCALL_TEST_FLEET     number of clients of each kind in large tests (90; at full size 300)
 //	ROLLCALL_TEST_PREVIOUS  revision to upgrade from (LastRelease)
 //	ROLLCALL_TEST_CHAOS     duration of TestChaos (10m)

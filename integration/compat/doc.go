@@ -53,9 +53,8 @@
 //
 // # How to run it
 //
-//	go test ./compat -run TestGolden                  # builds and starts a node
+//	go test ./compat -run TestGolden                  # simulates the nodes
 //	go test ./compat -run TestGolden/http-instance    # a group
-//	go test ./compat -run 'TestGolden/udp-push/2.5.1/udp-life$'
 //	ROLLCALL_TEST_ADDR=127.0.0.1:8848 go test ./compat -run TestGolden
 //
 // A replay is nearly all waiting (expiry, clean-up, silence), so scenarios go

@@ -108,6 +108,9 @@ func TestGolden(t *testing.T) {
 // settingsOf returns the flags of the node for a group.
 func settingsOf(group string) []string {
 	open := []string{"--auth", "observe"} // most were recorded without a login
+	if !integration.Simulating() {        // on a busy machine, calls that follow each other at once are some time apart
+		open = append(open, "--linger", "2s")
+	}
 	switch {
 	case strings.HasSuffix(group, "-auth"):
 		return nil

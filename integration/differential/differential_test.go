@@ -106,7 +106,11 @@ func (r *run) trialsOf(c call, random *rand.Rand) (out []*trial) {
 	random.Shuffle(len(shuffled), func(a, b int) { shuffled[a], shuffled[b] = shuffled[b], shuffled[a] })
 	plain := variant{name: "nothing", change: "changed", params: shuffled}
 	add := func(v variant, exists bool) {
-		out = append(out, &trial{c, v, exists, random.IntN(2) == 0, r.filler(1 + random.IntN(9))})
+		next := &trial{c, v, exists, random.IntN(2) == 0, r.filler(1 + random.IntN(9))}
+		if fill := next.fill; c.is(`^ServiceListRequest`) { // other calls fill the usual group at different times
+			next.fill = func(text string) string { return strings.ReplaceAll(fill(text), "grp", "listed") }
+		}
+		out = append(out, next)
 	}
 	add(plain, true)
 	add(plain, false)

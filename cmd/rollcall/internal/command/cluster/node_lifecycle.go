@@ -43,10 +43,10 @@ ready, but serves each client until its SDK can move safely: up to 70s after it 
 				return "", err
 			}
 			if names := connectedClients(ctx, cl, n.Name); names != "" {
-				lastSeen = "; last seen: " + names + ". A client stays if it has no other node's address"
+				lastSeen = ", including any that it has just closed; last seen: " + names +
+					". A client stays if it has no other node's address"
 			}
-			const text = "%s still has %d gRPC connections, including those that it has just closed%s"
-			return fmt.Sprintf(text, n.Name, n.Connections+n.Moving, lastSeen), nil
+			return fmt.Sprintf("%s still has %d gRPC connections%s", n.Name, n.Connections+n.Moving, lastSeen), nil
 		})
 	})
 	wait = cli.TerminalWaitFlag(c, 2*time.Minute)
