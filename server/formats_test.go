@@ -24,6 +24,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/internal/socket"
 	"rollcall/naming"
 	"rollcall/raftstore"
 )
@@ -360,7 +361,7 @@ func (f *fixture) checkCluster(t *testing.T, prefix string) (nodes []*Node) {
 
 func (f *fixture) checkCache(t *testing.T) {
 	t.Helper()
-	silent, err := listenTCP("127.0.0.1:0")
+	silent, err := socket.Listen("127.0.0.1:0")
 	require.NoError(t, err)
 	defer func() { require.NoError(t, silent.Close()) }()
 	cfg := client.DefaultConfig()

@@ -18,6 +18,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/socket"
 	"rollcall/naming"
 	"rollcall/server/access"
 )
@@ -145,7 +146,7 @@ type recovery struct {
 func (r recovery) configs(t *testing.T) (out []Config) {
 	t.Helper()
 	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
-	l, err := listenTCP(network + "1:0")
+	l, err := socket.Listen(network + "1:0")
 	if err != nil {
 		t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/internal/socket"
 	"rollcall/naming"
 )
 
@@ -145,7 +146,7 @@ func TestStream_EveryNodeEmitsEachCause(t *testing.T) {
 
 	require.NoError(t, third.registry.ChangeSwitch(ctx, "healthCheckTimes", "1", false))
 	require.Equal(t, "switches", emitted("", consistency.CauseOperator, "ann@127.0.0.9").Collection)
-	listener, err := listenTCP("127.0.0.1:0")
+	listener, err := socket.Listen("127.0.0.1:0")
 	require.NoError(t, err)
 	defer func() { _ = listener.Close() }()
 	up := naming.NewInstance("127.0.0.1", int(netip.MustParseAddrPort(listener.Addr().String()).Port()))
