@@ -39,9 +39,6 @@ PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 win
 RACE := CGO_ENABLED=1 $(GO)
 # With instrumented Blowfish, each check of a stored bcrypt hash takes seconds.
 RACE_FLAGS := -race -gcflags=golang.org/x/crypto/blowfish=-race=false
-# In Go 1.26, the race detector can crash when two threads run timers of one synctest bubble. It finds races by the
-# order of synchronization, and needs no second thread for that.
-RACE_TEST_FLAGS := $(RACE_FLAGS) -cpu 1
 # A test binary would wait for a second before it exits.
 export GORACE ?= atexit_sleep_ms=0
 # The race detector runs everything but these packages and tests, which are slow with it and have no concurrency.
@@ -51,6 +48,8 @@ RACE_SKIP_TESTS := TestAllocations_.* TestBadInput_.* TestOpenAPI_.* TestLimit_.
   TestCache_CountsTheRealSizeOfEncodings TestConfig_LargestContent_PassesFullyEscaped \
   TestConfigLists_LargeFiles_NeedLittleMemory TestDataStore_AgreesWithTheModel TestJudge_Simulate \
   TestLargestContent_IsAcceptedOrRefusedWithItsReason TestLegacy_RecordAboveTheSizeOfAWriteIsConvertedInSteps \
+  TestCommandTree_MistakesExitWith2 TestCommandTree_HelpHasExamplesAndOnlyOptionsWithAnEffect \
+  TestCommandTree_ReadingVerbGetsOnlyReadingSuggestions TestCommandTree_MistakenVerbIsNoName \
   TestPage_FiltersAndCounts TestPublication_ReplicatesOneVersion TestChecker_CountsFalseWarningsAndMisses
 RACE_SKIP := ^($(subst $() ,|,$(RACE_SKIP_TESTS)))$$
 RACE_PACKAGES = $(filter-out $(RACE_SKIP_PACKAGES:%=rollcall/%),$(shell $(GO) list ./...))
@@ -206,12 +205,12 @@ gate-lists: ## after a release: write the lists of the gate from LastRelease in 
 
 .PHONY: race
 race: ## the packages with goroutines under the race detector
-	@$(RACE) test $(RACE_TEST_FLAGS) $(UNIT_FLAGS) -skip '$(RACE_SKIP)' $(GOTESTFLAGS) $(RACE_PACKAGES)
+	@$(RACE) test $(RACE_FLAGS) $(UNIT_FLAGS) -skip '$(RACE_SKIP)' $(GOTESTFLAGS) $(RACE_PACKAGES)
 
 # `make test-cluster` includes the fast tests of integration.
 .PHONY: test-split
 test-split: $(GOTESTSUM) ## test and race for CI: each test runs once, with the race detector or without
-	@GOTESTSUM='$(GOTESTSUM)' RACE_FLAGS='$(RACE_TEST_FLAGS)' RACE_PACKAGES='$(RACE_PACKAGES)' RACE_SKIP='$(RACE_SKIP)' \
+	@GOTESTSUM='$(GOTESTSUM)' RACE_FLAGS='$(RACE_FLAGS)' RACE_PACKAGES='$(RACE_PACKAGES)' RACE_SKIP='$(RACE_SKIP)' \
 	  scripts/test-split.sh $(UNIT_FLAGS) $(GOTESTFLAGS)
 
 .PHONY: compile-tests

@@ -67,7 +67,7 @@ func listening(t *testing.T) *streams {
 
 func addressOf(t *testing.T, s *streams) string {
 	t.Helper()
-	ip, port, err := s.FinalAdvertiseAddr("", 0)
+	ip, port, err := s.FinalAdvertiseAddr("127.0.0.1", s.port())
 	require.NoError(t, err)
 	return Member{IP: ip.String(), GossipPort: port}.gossip()
 }

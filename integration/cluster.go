@@ -41,6 +41,7 @@ func StartCluster(tb testing.TB, n int, options ...Option) *Cluster {
 		defer c.requireNoneLeft(tb)
 		for k, node := range c.Nodes {
 			node.Close()
+			logCost(tb, time.Duration(node.cpu.Load()))
 			if tb.Failed() || tb.Skipped() {
 				tb.Logf("output of node n%d:\n%s", k+1, node.log.tail())
 			}

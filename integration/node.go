@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -155,6 +156,7 @@ type Node struct {
 	env     []string
 	log     logBuffer
 	http    *http.Client
+	cpu     atomic.Int64 // nanoseconds, of the processes that have ended
 
 	mu   sync.Mutex
 	last *process // nil before the first start
@@ -169,6 +171,7 @@ func StartNode(tb testing.TB, options ...Option) *Node {
 	require.NoError(tb, err)
 	tb.Cleanup(func() {
 		n.Close()
+		logCost(tb, time.Duration(n.cpu.Load()))
 		if tb.Failed() || tb.Skipped() {
 			tb.Logf("output of the node on port %d:\n%s", n.port, n.log.tail())
 		}

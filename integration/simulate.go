@@ -66,7 +66,7 @@ func runAgain(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.Contains(t, string(out), "--- PASS: "+t.Name()+" ")
-	t.Logf("simulated with %v of CPU time", cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
+	logCost(t, cpuTimeOf(cmd))
 }
 
 func runBubble(t *testing.T, test func(*testing.T)) {

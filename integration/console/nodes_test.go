@@ -43,6 +43,7 @@ func TestNodes_DrainSilenceAndRemoval(t *testing.T) {
 	b.until("the node drains", func() bool { return !own.Ready() })
 	b.click("Undo")
 	b.until("the node is ready", own.Ready)
+	b.until("the page shows that", func() bool { return !b.offers("Accept clients") })
 	b.click("css=tbody tr:last-child .button.small")
 	b.until("the other node drains", func() bool { return !other.Ready() })
 	require.True(t, own.Ready())
