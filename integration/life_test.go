@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -336,5 +337,18 @@ func TestLife_DrainNamesTheClientsThatStay(t *testing.T) {
 		require.Equal(t, 1, code)
 		require.Regexp(t, `shop. at 127.0.0.1 \(Nacos-Python-Client:v3.2.0\) and 1 more`, stderr)
 		n.RequireTool(t, "node", "drain", "--wait")
+	})
+}
+
+func TestLife_StoppingNodeAcceptsNoNewClient(t *testing.T) {
+	Simulate(t, func(t *testing.T) {
+		n := StartCluster(t, 3).Nodes[0]
+		pause(t, soon)                   // until it knows that the others take clients
+		slow := Connect(t, n.GRPCAddr()) // it ignores the request to move
+		n.signal(t, syscall.SIGTERM)
+		pause(t, time.Second)
+		slow.Call(t, "HealthCheckRequest", Fields{}).OK(t)
+		_, err := TryConnect(n.GRPCAddr())
+		require.ErrorContains(t, err, "connection refused")
 	})
 }

@@ -116,9 +116,15 @@ func (n *Node) build(levels *logLevels) error {
 		return err
 	}
 	if n.lifecycle != nil {
-		n.add("lifecycle", n.lifecycle.Start, n.lifecycle.HandOver)
+		n.add("lifecycle", n.lifecycle.Start, n.handOver)
 	}
 	return nil
+}
+
+// handOver moves the clients of a node that shuts down. It accepts no new ones: a client that came back, for example
+// through a load balancer, would have to move again before it has recovered.
+func (n *Node) handOver() error {
+	return errors.Join(ignoreClosed(n.grpc.Close()), n.lifecycle.HandOver())
 }
 
 // LeaveTimeout is how much longer than the shutdown timeout the node may take to close after

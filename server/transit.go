@@ -47,7 +47,9 @@ func (n *Node) newTransit(ranBefore bool, members *distro.Members, clients *grpc
 func connectionsOf(clients *grpcapi.Server) iter.Seq[confirm.Connection] {
 	return func(yield func(confirm.Connection) bool) {
 		for s := range clients.Sessions() {
-			c := confirm.Connection{IP: s.IP, App: s.App, Agent: s.Agent, Since: s.Since, Restored: s.Restored}
+			c := confirm.Connection{
+				IP: s.IP, App: s.App, Agent: s.Agent, Since: s.Since, Restored: s.Restored, ListensTo: s.ListensTo,
+			}
 			if s.Subscriber == nil {
 				c.Audience = confirm.Listeners
 			}

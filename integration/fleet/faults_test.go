@@ -8,15 +8,15 @@ import (
 // fullCheck is the longest time between two requests in which an SDK lists all its listeners.
 const fullCheck = 310 * time.Second
 
-// fault is a fault of an SDK that no server can prevent. It relaxes one bound of invariant 2, and is allowed only if
-// TestNacos shows it too.
+// fault is a fault of an SDK that no server can prevent. It relaxes one bound, never that of invariant 3, and is
+// allowed only if TestNacos shows it too.
 type fault struct {
-	sdk   string
-	lists bool // it delays lists, not configurations
-	after []condition
-	bound time.Duration
-	cause string // with its place in the SDK's source
-	nacos string // the result of TestNacos with Nacos 2.5.1
+	sdk     string
+	expires bool // it takes the provider out of the lists; otherwise it delays configurations
+	after   []condition
+	bound   time.Duration
+	cause   string // with its place in the SDK's source
+	nacos   string // the result of TestNacos with Nacos 2.5.1
 }
 
 func knownFaults() []fault {
@@ -30,19 +30,39 @@ func knownFaults() []fault {
 		cause: "A long poll that times out has used the time for all servers, and the next one begins at the same server " +
 			"(`ServerHttpAgent.httpPost`)",
 		nacos: "no change arrived during a pause of 50 s",
+	}, {
+		sdk: "java-1.4.7", expires: true, after: []condition{paused}, bound: untilRepair,
+		cause: "It sends each heartbeat to a random server, and waits for 50 s (`NamingProxy.reqApi`)",
+		nacos: "@J",
+	}, {
+		sdk: "python-0.1.17", after: []condition{paused}, bound: seconds(130),
+		cause: "Its threads share one position in the list of servers, so a long poll can wait for the same server again " +
+			"(`_do_sync_req` in client.py)",
+		nacos: "@P",
+	}, {
+		sdk: "go-v1-1.0.8", after: []condition{paused}, bound: seconds(130),
+		cause: "Each poll and each read begins at a random server (`ReqConfigApi` in nacos_server.go)",
+		nacos: "@G",
 	}}
 }
 
-func (f fault) concerns(sdk, key string) bool { return f.sdk == sdk && f.lists == (key == listKey) }
+func (f fault) concerns(sdk, key string) bool { return f.sdk == sdk && f.expires == (key == listKey) }
 
 // excused returns the bound of a known fault, or zero.
 func excused(sdk, key string, after condition) time.Duration {
 	for _, f := range knownFaults() {
-		if f.concerns(sdk, key) && slices.Contains(f.after, after) {
+		if !f.expires && f.concerns(sdk, key) && slices.Contains(f.after, after) {
 			return f.bound
 		}
 	}
 	return 0
+}
+
+// mayExpire reports whether a known fault can take the provider of an SDK out of the lists.
+func mayExpire(sdk string, after condition) bool {
+	return slices.ContainsFunc(knownFaults(), func(f fault) bool {
+		return f.expires && f.sdk == sdk && slices.Contains(f.after, after)
+	})
 }
 
 // suffersFromPreviousRelease reports whether a node of release 0.5.0 can delay a listener until the SDK's full check.

@@ -97,8 +97,11 @@ func (s *scene) report() []violation {
 		}
 	}
 	found := judge(records, time.Now())
+	for k, v := range found {
+		found[k].known = v.known || v.invariant == 1 && mayExpire(v.sdk, s.worst)
+	}
 	if s.cluster == nil { // see TestNacos
-		found = slices.DeleteFunc(found, func(v violation) bool { return v.invariant != 2 })
+		found = slices.DeleteFunc(found, func(v violation) bool { return v.invariant != 2 && !v.known })
 	}
 	var all []byte
 	printed := make(map[string]bool)

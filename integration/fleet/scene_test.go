@@ -26,7 +26,8 @@ type scene struct {
 	cluster   *integration.Cluster // nil with Nacos
 	servers   []string             // the addresses that applications get
 	apps      []*application
-	upgrading bool // nodes of the previous release have served the fleet, and it has not recovered from that
+	worst     condition // so far
+	upgrading bool      // nodes of the previous release have served the fleet, and it has not recovered from that
 }
 
 func (s *scene) logf(format string, args ...any) {
@@ -125,6 +126,7 @@ func (s *scene) confirm(mustSucceed bool) (claims []claim) {
 // stayQuiet records what each application must have printed since the last change. It waits until each listener is
 // current or beyond its bound, and at least so long that a late callback or the end of a grace period shows.
 func (s *scene) stayQuiet(after condition, confirmed ...claim) {
+	s.worst = max(s.worst, after)
 	least := seconds(5)
 	if after > returned {
 		least = graceOver

@@ -175,6 +175,7 @@ func (s *Server) configListen(ctx context.Context, c *call, body []byte) *wire.P
 	if c.continueDismissal(known) { // it has begun meanwhile
 		return wire.ConfigRefused(c.answer, http.StatusServiceUnavailable, reasonMove)
 	}
+	c.noteListened(known)
 	return wire.ConfigChanged(changed)
 }
 

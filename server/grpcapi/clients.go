@@ -58,6 +58,9 @@ func (c *conn) sessionLocked() callers.Session {
 		Client: c.client, Transport: api.TransportGRPC, Since: c.opened, Active: c.lastActive(),
 		Subscriber: c.subscriber, Publishes: c.published, Listens: c.listens, Restored: c.restoredAt,
 	}
+	if c.configs != nil {
+		session.ListensTo = c.configs.Watches
+	}
 	if c.client.App == copies.App {
 		session.CopiesFrom, session.Reporter = c.copiesFromLocked(), c.reporterLocked()
 	}

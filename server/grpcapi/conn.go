@@ -74,7 +74,7 @@ type conn struct {
 	admitted   string                       // address that the connection counts for; empty: none
 	isServer   bool                         // the connection belongs to a server of another product
 	resetAt    time.Time                    // when the client was last sent away; zero: never
-	restoredAt time.Time                    // its first subscription or listen request; zero: none
+	restoredAt time.Time                    // see noteRestored; zero: not yet
 	dismissal  *dismissal                   // the latest one; nil: none
 	early      *earlyReads                  // nil: none
 	evicted    bool                         // the server closes the connection of a client that is probably alive

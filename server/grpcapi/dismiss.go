@@ -27,11 +27,14 @@ func (c *conn) dismissLocked(leaveLocked func()) {
 	switch {
 	case c.dismissal.pending():
 		c.dismissal.leaveLocked = leaveLocked
-	case c.configs != nil && c.sdkLocked().NeedsDismissal && !c.configs.Dismiss(nil):
+	case !c.sdkLocked().NeedsDismissal:
+		leaveLocked()
+	case c.configs != nil && !c.configs.Dismiss(nil):
 		d := &dismissal{leaveLocked: leaveLocked, done: make(chan struct{})}
 		c.dismissal = d
 		time.AfterFunc(dismissTimeout, func() { c.finishDismissal(d) })
-	default:
+	default: // it has no listener, and must not get one here
+		c.dismissal = new(dismissal)
 		leaveLocked()
 	}
 }

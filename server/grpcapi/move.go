@@ -98,13 +98,8 @@ func (c *conn) noteRequest(typ string) {
 	if subscribes || typ == wire.TypeFuzzyWatch || changesInstances(typ) {
 		c.changed.Store(c.active.Load())
 	}
-	if !subscribes {
-		return
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.restoredAt.IsZero() {
-		c.restoredAt = time.Now()
+	if typ == wire.TypeSubscribeService {
+		c.noteRestored()
 	}
 }
 

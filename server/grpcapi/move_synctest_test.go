@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
 
 	"rollcall/server/wire"
 )
@@ -326,10 +327,9 @@ func TestSilence_EndsTheListenersOfAConnectionThatRustHasAbandoned(t *testing.T)
 	})
 }
 
-// A load balancer can bring a client back to a node that shuts down.
 func TestMove_AConnectionThatIsAboutToCloseGetsNoListener(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
-		slow, back := n.joinWith(t, goSDK, "config"), n.joinWith(t, goSDK, "config")
+		slow, back := n.joinWith(t, goSDK, "config"), n.joinWith(t, javaSDK, "config")
 		slow.call(t, wire.TypeConfigListen, listenTo("a"))
 		require.True(t, n.Reset(back.id(t), "", 0))
 		require.NotContains(t, back.call(t, wire.TypeConfigListen, listenTo("a")), `"success":true`)
@@ -340,4 +340,13 @@ func TestMove_AConnectionThatIsAboutToCloseGetsNoListener(t *testing.T) {
 		require.NotContains(t, late.call(t, wire.TypeConfigListen, listenTo("a")), `"success":true`)
 		pass(time.Minute)
 	}, moveTime)
+}
+
+func TestUnary_PythonSDKIsNotToldToSwitchOnAReplacedTransport(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		for library, code := range map[string]string{"grpc-python-asyncio/1.66.1": "500", "grpc-java-netty/1.64.2": "301"} {
+			c := n.dial(t, grpc.WithUserAgent(library))
+			require.Contains(t, c.call(t, wire.TypeConfigListen, listenTo("a")), `"errorCode":`+code)
+		}
+	})
 }

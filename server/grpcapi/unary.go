@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"rollcall/internal/clienthook"
 	"rollcall/internal/copies"
@@ -15,6 +17,7 @@ import (
 	"rollcall/naming"
 	"rollcall/server/access"
 	"rollcall/server/appconfig"
+	"rollcall/server/internal/agent"
 	"rollcall/server/internal/frontend/nacos"
 	"rollcall/server/wire"
 )
@@ -139,7 +142,8 @@ func (s *Server) unary(_ any, ctx context.Context, decode func(any) error, _ grp
 		s.separation.strayCall(c, p.ClientIP)
 	}
 	if !served {
-		if p.Type == wire.TypeHealthCheck && c.abandoned() {
+		switchesTwice := slices.ContainsFunc(metadata.ValueFromIncomingContext(ctx, "user-agent"), agent.SwitchesTwice)
+		if switchesTwice || p.Type == wire.TypeHealthCheck && c.abandoned() {
 			return wire.ErrorAnswer(500, 500, "Connection is unregistered."), nil
 		}
 		return wire.Unregistered(), nil

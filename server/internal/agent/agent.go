@@ -111,3 +111,8 @@ func Of(agent string) SDK {
 		}
 	}
 }
+
+// SwitchesTwice reports whether the answer "unregistered" makes a client switch servers although it has just done so.
+// The Python SDK then loses listeners, or its whole listening task. Such a request comes without a setup, so the
+// client is known only by the user agent of its gRPC library.
+func SwitchesTwice(library string) bool { return strings.Contains(library, "grpc-python") }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rollcall/internal/printable"
+	"rollcall/naming"
 	"rollcall/server/internal/agent"
 )
 
@@ -36,7 +37,14 @@ type Connection struct {
 	Audience       Audience
 	IP, App, Agent string
 	Since          time.Time
-	Restored       time.Time // when it first subscribed or listened; zero: it has not
+	Restored       time.Time                    // when it first subscribed or listened; zero: it has not
+	ListensTo      func(naming.ServiceKey) bool // nil: to nothing
+}
+
+// listensToAll reports whether a wait for these configurations counts the client, whatever else it has forgotten.
+func (c Connection) listensToAll(keys []naming.ServiceKey) bool {
+	lacks := func(k naming.ServiceKey) bool { return !c.ListensTo(k) }
+	return c.ListensTo != nil && len(keys) > 0 && !slices.ContainsFunc(keys, lacks)
 }
 
 // Newcomer is a new connection whose SDK may still repeat the subscriptions or listeners of a previous one. Its node
@@ -49,11 +57,11 @@ type Newcomer struct {
 }
 
 // newcomers returns one of the connections whose times are equal in whole seconds, so that their number is bounded.
-func newcomers(connections iter.Seq[Connection], of Audience) []Newcomer {
+func newcomers(connections iter.Seq[Connection], of Audience, keys ...naming.ServiceKey) []Newcomer {
 	now, distinct := time.Now(), make(map[[3]time.Duration]Newcomer)
 	for c := range connections {
-		restored := !c.Restored.IsZero()
-		if c.Audience != of || restored && now.Sub(c.Restored) >= restoreTime {
+		restored := !c.Restored.IsZero() && now.Sub(c.Restored) >= restoreTime
+		if c.Audience != of || restored || c.listensToAll(keys) {
 			continue
 		}
 		n := Newcomer{Age: now.Sub(c.Since)}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/naming"
 	"rollcall/server/internal/agent"
 )
 
@@ -82,8 +83,9 @@ type Reconnecting struct {
 }
 
 // Status returns the status of this node for a wait. Call it before reading the subscribers or listeners.
-func (t *Transit) Status(of Audience) Status {
-	s, self := Status{Run: t.run, Newcomers: newcomers(t.node.Connections, of)}, t.node.Name
+// keys are the configurations of a wait for listeners.
+func (t *Transit) Status(of Audience, keys ...naming.ServiceKey) Status {
+	s, self := Status{Run: t.run, Newcomers: newcomers(t.node.Connections, of, keys...)}, t.node.Name
 	// An event is reported for as long as one of its clients can be a newcomer.
 	expired := func(by time.Time) bool { return time.Since(by) > lateness+agent.FullSyncInterval }
 	report := func(r Reconnecting, by time.Time) {

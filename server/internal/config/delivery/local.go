@@ -71,7 +71,7 @@ func (d *Directory) local(ctx context.Context, q question) (a answer, _ error) {
 	asking, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	behind := d.log.WaitConsistent(asking) != nil
-	a.Status = d.transit.Status(confirm.Listeners)
+	a.Status = d.transit.Status(confirm.Listeners, q.Keys...)
 	rows := firstRows(q.Size)
 	for _, k := range q.Keys {
 		s, now := share{Counts: make(map[string]Count), Connected: make(map[confirm.Identity]int)}, time.Now().UnixNano()

@@ -23,10 +23,11 @@ type Session struct {
 	CopiesFrom    string           // of a link: the addresses of its other registry
 	Reporter      *copies.Reporter // nil: it is no link, or reports on another connection
 	Since, Active time.Time
-	Restored      time.Time                  // when it first subscribed or listened; zero: it has not, or has no connection
-	Subscriber    *push.Subscriber           // nil: it cannot subscribe
-	Publishes     func() []naming.ServiceKey // nil: it cannot publish
-	Listens       func() int                 // counts its configurations; nil: it cannot listen
+	Restored      time.Time                    // when it first subscribed or listened; zero: it has not, or has no connection
+	Subscriber    *push.Subscriber             // nil: it cannot subscribe
+	Publishes     func() []naming.ServiceKey   // nil: it cannot publish
+	Listens       func() int                   // counts its configurations; nil: it cannot listen
+	ListensTo     func(naming.ServiceKey) bool // nil: to nothing
 }
 
 func (s Session) published() []naming.ServiceKey {
