@@ -29,20 +29,20 @@ func knownFaults() []fault {
 		sdk: "java-1.4.7", after: []condition{paused}, bound: untilRepair,
 		cause: "A long poll that times out has used the time for all servers, and the next one begins at the same server " +
 			"(`ServerHttpAgent.httpPost`)",
-		nacos: "no change arrived during a pause of 50 s",
+		nacos: "137 s during a pause",
 	}, {
 		sdk: "java-1.4.7", expires: true, after: []condition{paused}, bound: untilRepair,
 		cause: "It sends each heartbeat to a random server, and waits for 50 s (`NamingProxy.reqApi`)",
-		nacos: "@J",
+		nacos: "missing for up to 87 s at a time during a pause",
 	}, {
 		sdk: "python-0.1.17", after: []condition{paused}, bound: seconds(130),
 		cause: "Its threads share one position in the list of servers, so a long poll can wait for the same server again " +
 			"(`_do_sync_req` in client.py)",
-		nacos: "@P",
+		nacos: "119 s",
 	}, {
 		sdk: "go-v1-1.0.8", after: []condition{paused}, bound: seconds(130),
 		cause: "Each poll and each read begins at a random server (`ReqConfigApi` in nacos_server.go)",
-		nacos: "@G",
+		nacos: "58 s",
 	}}
 }
 
