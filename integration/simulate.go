@@ -93,17 +93,20 @@ func runBubble(t *testing.T, test func(*testing.T)) {
 
 // detectStandstill ends the process with all stacks if nothing in the bubble can run, and its clock cannot advance.
 func detectStandstill() {
-	active := regexp.MustCompile(`\[(runnable|syscall|GC |preempted)[^\]]*synctest bubble`)
-	var previous []byte
-	for range time.Tick(3 * time.Second) {
-		stacks := make([]byte, 16<<20)
+	// A goroutine that helps the garbage collector is not shown as a part of its bubble.
+	active := regexp.MustCompile(`\[(runnable|GC |preempted|syscall[^\]]*synctest bubble)`)
+	var stacks []byte
+	for unchanged := 0; unchanged < 3; unchanged++ {
+		<-time.After(10 * time.Second)
+		previous := stacks
+		stacks = make([]byte, 16<<20)
 		stacks = stacks[:runtime.Stack(stacks, true)]
-		if bytes.Equal(stacks, previous) && !active.Match(stacks) && bytes.Contains(stacks, []byte("synctest bubble")) {
-			fmt.Fprintf(os.Stderr, "the simulation stands still: look for goroutines that are not durably blocked\n%s", stacks)
-			os.Exit(1)
+		if !bytes.Equal(stacks, previous) || active.Match(stacks) || !bytes.Contains(stacks, []byte("synctest bubble")) {
+			unchanged = 0
 		}
-		previous = stacks
 	}
+	fmt.Fprintf(os.Stderr, "the simulation stands still: look for goroutines that are not durably blocked\n%s", stacks)
+	os.Exit(1)
 }
 
 // Simulating reports whether this process runs one test of [Simulate].
