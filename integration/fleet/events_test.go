@@ -119,13 +119,12 @@ func restart(s *scene) {
 	s.inTurn(moved, func(n *integration.Node) {
 		integration.WithProgram("")(n)
 		n.Restart(s.t)
-		s.oldNodes = max(s.oldNodes-1, 0)
 	}, func(*integration.Node) {})
 }
 
 func upgrade(s *scene) {
 	release, _ := integration.PreviousBuild(s.t)
-	s.upgrading, s.oldNodes = true, 3
+	s.upgrading = true
 	on(ownIPs, restart, integration.WithProgram(release))(s)
 	await(fullCheck, func() bool { return !slices.ContainsFunc(s.apps, s.lacksAConfiguration) })
 	s.upgrading = false

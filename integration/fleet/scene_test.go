@@ -27,7 +27,6 @@ type scene struct {
 	servers   []string             // the addresses that applications get
 	apps      []*application
 	worst     condition // so far
-	oldNodes  int       // of the previous release, whose part of a wait can be wrong
 	upgrading bool      // nodes of the previous release have served the fleet, and it has not recovered from that
 }
 
@@ -143,9 +142,6 @@ func (s *scene) stayQuiet(after condition, confirmed ...claim) {
 			claims[a] = append(claims[a], c)
 		}
 		for _, c := range confirmed {
-			if s.oldNodes > 0 && a.suffersFromPreviousRelease(c.key) {
-				continue
-			}
 			c.invariant, c.bound = 3, time.Second
 			if c.key == listKey {
 				c.bound += seconds(a.polls)
