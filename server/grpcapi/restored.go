@@ -26,7 +26,10 @@ func (c *call) noteListened(known []watch.Known) {
 	doubtful := c.restoredAt.IsZero() && c.sdkLocked().ForgetsListeners
 	c.mu.Unlock()
 	unchanged := func(k watch.Known) bool {
-		history, _ := c.store.History(k.Key) // nobody is notified of what cannot be read
+		history, err := c.store.History(k.Key)
+		if err != nil {
+			return false // an unreadable configuration is no evidence
+		}
 		return len(history) == 0 || c.opened.Sub(time.UnixMilli(history[0].ModifiedMs)) > openNoticeTime
 	}
 	if !doubtful || slices.ContainsFunc(known, unchanged) {
