@@ -197,6 +197,9 @@ func (s *scene) inTurn(after condition, hit, repair func(*integration.Node)) {
 		before := s.connections(n)
 		s.logf("hitting %s with %v", s.cluster.Name(n), slices.Sorted(maps.Values(before)))
 		s.changeDuring(func() { hit(n) })
+		if s.upgrading { // a node of the previous release does not wait for listeners that have lost their connection
+			s.use(s.t, n)
+		}
 		s.check(after)
 		s.logf("repairing %s", s.cluster.Name(n))
 		repair(n)
