@@ -94,7 +94,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 		c.failover = newFailover(cfg, log, c.cache)
 	}
 	if cfg.Mode == ModeHTTP && cfg.UDPPushes {
-		if c.udp, err = newUDPReceiver(ctx, c); err != nil {
+		if c.udp, err = newUDPReceiver(c); err != nil {
 			return nil, err
 		}
 	}

@@ -3,7 +3,6 @@ package client
 import (
 	"bytes"
 	"compress/gzip"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"rollcall/internal/socket"
 	"rollcall/server/wire"
 )
 
@@ -31,12 +31,12 @@ type udpReceiver struct {
 	wg     sync.WaitGroup
 }
 
-func newUDPReceiver(ctx context.Context, c *Client) (*udpReceiver, error) {
-	socket, err := new(net.ListenConfig).ListenPacket(ctx, "udp", fmt.Sprintf(":%d", c.cfg.UDPPort))
+func newUDPReceiver(c *Client) (*udpReceiver, error) {
+	conn, err := socket.ListenPacket(fmt.Sprintf(":%d", c.cfg.UDPPort))
 	if err != nil {
 		return nil, fmt.Errorf("listen for pushes on UDPPort %d: %w; choose a free port, 0 for any, or set UDPPushes to false", c.cfg.UDPPort, err)
 	}
-	return &udpReceiver{client: c, socket: socket, log: c.log.With("socket", socket.LocalAddr().String())}, nil
+	return &udpReceiver{client: c, socket: conn, log: c.log.With("socket", conn.LocalAddr().String())}, nil
 }
 
 func (u *udpReceiver) port() int { return u.socket.LocalAddr().(*net.UDPAddr).Port }

@@ -3,10 +3,8 @@ package deploy_test
 import (
 	"crypto/x509"
 	"encoding/pem"
-	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -21,6 +19,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/internal/simulation"
+	"rollcall/internal/socket"
 	"rollcall/naming"
 	"rollcall/server"
 )
@@ -76,23 +76,25 @@ func TestMissing_FindsMetricsAndLabels(t *testing.T) {
 }
 
 func TestMetrics_OfAlertsAndDashboardExist(t *testing.T) {
-	queries := dashboardQueries(t)
-	for _, r := range rules(t) {
-		queries = append(queries, query{r.Alert, r.Expr, r.Annotations["summary"] + r.Annotations["description"]})
-	}
-	nodes := startPair(t)
-	use(t, nodes[0])
-	var faults []string
-	require.Eventually(t, func() bool {
-		faults = missing(queries, get(t, nodes[0], "/metrics")+get(t, nodes[1], "/metrics"))
-		return len(faults) == 0
-	}, time.Minute, 100*time.Millisecond, "%v", &faults)
+	simulation.Run(t, func(t *testing.T) {
+		queries := dashboardQueries(t)
+		for _, r := range rules(t) {
+			queries = append(queries, query{r.Alert, r.Expr, r.Annotations["summary"] + r.Annotations["description"]})
+		}
+		nodes := startPair(t)
+		use(t, nodes[0])
+		var faults []string
+		require.Eventually(t, func() bool {
+			faults = missing(queries, get(t, nodes[0], "/metrics")+get(t, nodes[1], "/metrics"))
+			return len(faults) == 0
+		}, time.Minute, 100*time.Millisecond, "%v", &faults)
+	})
 }
 
-// startPair returns two ready nodes of one cluster, on loopback addresses that no other test uses.
+// startPair returns two ready nodes of one simulated cluster.
 func startPair(t *testing.T) (nodes []*server.Node) {
 	t.Helper()
-	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
+	const network = "127.0.1."
 	certificate := writeCertificate(t)
 	for _, k := range []string{"1", "2"} {
 		cfg := server.DefaultConfig()
@@ -101,9 +103,6 @@ func startPair(t *testing.T) (nodes []*server.Node) {
 		cfg.Auth, cfg.TLSCert, cfg.TLSKey = "observe", certificate, certificate
 		cfg.Limit.Services, cfg.Push.UDPAck = 1, 100*time.Millisecond
 		n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
-		if err != nil && strings.Contains(err.Error(), "assign requested address") {
-			t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
-		}
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, n.Close()) })
 		require.NoError(t, n.Start())
@@ -139,7 +138,7 @@ func use(t *testing.T, n *server.Node) {
 	_, err = c.Subscribe(t.Context(), orders, naming.Filter{}, func(client.Change) {})
 	require.NoError(t, err)
 
-	silent, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
+	silent, err := socket.ListenPacket("127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, silent.Close()) })
 	_, port, err := net.SplitHostPort(silent.LocalAddr().String())

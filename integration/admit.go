@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"rollcall/internal/simulation"
 )
 
 // nodesPerCPU is how many nodes, with the clients of their tests, meet the timeouts of Raft on one CPU.
@@ -29,7 +31,7 @@ var (
 // Only the first call of a test and its subtests waits. Tests that wait while they hold locks could deadlock.
 func admit(tb testing.TB, nodes int) {
 	tb.Helper()
-	if simulation != nil || isAdmitted(tb.Name()) {
+	if simulation.Active() || isAdmitted(tb.Name()) {
 		return
 	}
 	dir := filepath.Join(os.TempDir(), fmt.Sprint("rollcall-nodes-", os.Getuid()))

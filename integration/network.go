@@ -16,7 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"rollcall/integration/internal/simnet"
+	"rollcall/internal/simulation"
 )
 
 // Network is a network of virtual hosts: each node has a network namespace with an address,
@@ -55,7 +55,7 @@ func networkMissing() string {
 // is skipped.
 func StartNetwork(tb testing.TB) *Network {
 	tb.Helper()
-	if simulation != nil {
+	if simulation.Active() {
 		return &Network{hosts: make(map[*Node]string)}
 	}
 	if missing := networkMissing(); missing != "" {
@@ -109,10 +109,10 @@ func run(command ...string) error {
 
 func (n *Network) address(host int) string {
 	switch {
-	case simulation == nil:
+	case !simulation.Active():
 		return fmt.Sprintf("10.213.%d.%d", n.third, host)
 	case host == testHost:
-		return simnet.ClientHost
+		return simulation.ClientHost
 	}
 	return fmt.Sprint("127.213.0.", host) // a real socket that is opened by mistake stays on this machine
 }
@@ -220,8 +220,8 @@ func (n *Network) CutOneWay(tb testing.TB, from, to *Node) {
 
 func (n *Network) drop(tb testing.TB, from string, to *Node) {
 	tb.Helper()
-	if simulation != nil {
-		simulation.Drop(from, to.host)
+	if simulation.Active() {
+		simulation.Current().Drop(from, to.host)
 		return
 	}
 	n.rule(tb, to, "-A INPUT -s "+from+" -j DROP")
@@ -265,8 +265,8 @@ func (n *Network) CutTest(tb testing.TB, node *Node) {
 // Heal mends all cables.
 func (n *Network) Heal(tb testing.TB) {
 	tb.Helper()
-	if simulation != nil {
-		simulation.Heal()
+	if simulation.Active() {
+		simulation.Current().Heal()
 		return
 	}
 	n.mu.Lock()

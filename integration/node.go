@@ -26,6 +26,7 @@ import (
 
 	"rollcall/integration/internal/rerun"
 	"rollcall/internal/program"
+	"rollcall/internal/simulation"
 	"rollcall/internal/socket"
 )
 
@@ -197,7 +198,7 @@ func NewNode(options ...Option) (*Node, error) {
 	if n.dataDir == "" {
 		return nil, errors.New("a node needs a data directory")
 	}
-	if n.prepare != nil && simulation == nil {
+	if n.prepare != nil && !simulation.Active() {
 		if err := n.prepare(); err != nil {
 			return nil, err
 		}
@@ -393,7 +394,7 @@ func (n *Node) launch() (exited chan struct{}, err error) {
 		args = append(args, "--secret-file", n.secretFile())
 	}
 	start := n.execute
-	if simulation != nil {
+	if simulation.Active() {
 		start = n.simulate
 	}
 	p, err := start(args)
@@ -517,7 +518,7 @@ func (n *Node) Tool(tb testing.TB, args ...string) (stdout, stderr string, code 
 	tb.Helper()
 	args, token := append(args, "--server", n.Addr()), "ROLLCALL_TOKEN="+n.OperatorToken()
 	var out, errs logBuffer
-	if simulation != nil {
+	if simulation.Active() {
 		call := program.Call{Args: args, Env: []string{token}, Home: os.TempDir(), Out: &out, Err: &errs}
 		code = program.Run(context.Background(), call)
 		return out.String(), errs.String(), code

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"rollcall/internal/program"
+	"rollcall/internal/simulation"
 )
 
 // process is one run of a node.
@@ -93,7 +94,7 @@ func (n *Node) simulate(args []string) (*process, error) {
 	host, port := n.host, n.port
 	exit := func(code int) {
 		once.Do(func() {
-			simulation.Crash(host, portsOf(port)...)
+			simulation.Current().Crash(host, portsOf(port)...)
 			p.code = code
 			close(p.exited)
 		})

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/internal/problem"
+	"rollcall/internal/simulation"
 )
 
 // smallDisk is a file system of a given size that holds only the data folder.
@@ -132,22 +133,23 @@ func (m measuredTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress
 }
 
 func TestReplication_ARequestIsBoundedByBytes(t *testing.T) {
-	t.Parallel()
-	var largest atomic.Int64
-	c := startCluster(t, 3, func(cfg *Config) {
-		patient(cfg)
-		cfg.Transport = measuredTransport{cfg.Transport.(*raft.InmemTransport), &largest}
+	simulation.Run(t, func(t *testing.T) {
+		var largest atomic.Int64
+		c := startCluster(t, 3, func(cfg *Config) {
+			patient(cfg)
+			cfg.Transport = measuredTransport{cfg.Transport.(*raft.InmemTransport), &largest}
+		})
+		late := c.follower()
+		c.cut(late.name, true)
+		for n := range 12 {
+			require.NoError(t, c.forward(t.Context(), c.leader(), must(EncodeUpdate(blob(n%2, 300<<10)))))
+		}
+		require.NoError(t, c.publish(c.leader(), publication(service(1), host(1))))
+		c.cut(late.name, false)
+		c.eventually(func() bool { return late.Stat(service(1)).Exists })
+		require.Greater(t, largest.Load(), int64(600<<10))
+		require.LessOrEqual(t, largest.Load(), int64(maxAppendBytes))
 	})
-	late := c.follower()
-	c.cut(late.name, true)
-	for n := range 12 {
-		require.NoError(t, c.forward(t.Context(), c.leader(), must(EncodeUpdate(blob(n%2, 300<<10)))))
-	}
-	require.NoError(t, c.publish(c.leader(), publication(service(1), host(1))))
-	c.cut(late.name, false)
-	c.eventually(func() bool { return late.Stat(service(1)).Exists })
-	require.Greater(t, largest.Load(), int64(600<<10))
-	require.LessOrEqual(t, largest.Load(), int64(maxAppendBytes))
 }
 
 func TestPipeline_EndsWhenTheFollowerIsBehind(t *testing.T) {

@@ -6,22 +6,25 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"rollcall/internal/simulation"
 )
 
 func TestConfirmLeadership_CountsOnlyVoters(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, 3, func(cfg *Config) { cfg.HeartbeatTimeout, cfg.Interval = 2*time.Second, time.Minute/10 })
-	lead := c.leader()
-	joined := c.start("n4", 0)
-	c.eventually(func() bool { return joined.Ready() == nil })
-	require.False(t, joined.State().Voter)
-	require.NoError(t, lead.confirmLeadership(lead.raft.CurrentTerm()))
-	for _, n := range c.running() {
-		if n != lead && n != joined {
-			lead.transport.Disconnect(n.transport.LocalAddr())
+	simulation.Run(t, func(t *testing.T) {
+		c := startCluster(t, 3, func(cfg *Config) { cfg.HeartbeatTimeout, cfg.Interval = 2*time.Second, time.Minute/10 })
+		lead := c.leader()
+		joined := c.start("n4", 0)
+		c.eventually(func() bool { return joined.Ready() == nil })
+		require.False(t, joined.State().Voter)
+		require.NoError(t, lead.confirmLeadership(lead.raft.CurrentTerm()))
+		for _, n := range c.running() {
+			if n != lead && n != joined {
+				lead.transport.Disconnect(n.transport.LocalAddr())
+			}
 		}
-	}
-	require.ErrorIs(t, lead.confirmLeadership(lead.raft.CurrentTerm()), errNotAccepted)
+		require.ErrorIs(t, lead.confirmLeadership(lead.raft.CurrentTerm()), errNotAccepted)
+	})
 }
 
 func TestConfirmations_AnswersToEarlierRequestsDoNotCount(t *testing.T) {

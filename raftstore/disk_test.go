@@ -15,6 +15,7 @@ import (
 	"rollcall/consistency"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/simulation"
 )
 
 // faulty is a disk that can fail.
@@ -119,29 +120,31 @@ func TestDisk_LeaderGivesWay(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"write", "sync", "space"} {
 		t.Run(kind, func(t *testing.T) {
-			c, disks := startFaulty(t, 3)
-			lead := c.leader()
-			disk := disks[lead.name]
-			disk.set(kind)
-			if kind != "space" {
-				require.ErrorIs(t, lead.Publish(t.Context(), publication(service(0), host(0))), consistency.ErrUnknownOutcome)
-			}
-			c.eventually(func() bool {
-				for _, n := range c.running() {
-					if l, _ := n.currentLeader(); l.self && n != lead {
-						return true
+			simulation.Run(t, func(t *testing.T) {
+				c, disks := startFaulty(t, 3)
+				lead := c.leader()
+				disk := disks[lead.name]
+				disk.set(kind)
+				if kind != "space" {
+					require.ErrorIs(t, lead.Publish(t.Context(), publication(service(0), host(0))), consistency.ErrUnknownOutcome)
+				}
+				c.eventually(func() bool {
+					for _, n := range c.running() {
+						if l, _ := n.currentLeader(); l.self && n != lead {
+							return true
+						}
+					}
+					return false
+				})
+				for n, node := range c.running() {
+					if node != lead {
+						require.NoError(t, c.publish(node, publication(service(n), host(n))))
 					}
 				}
-				return false
+				disk.set("")
+				require.NoError(t, c.publish(lead, publication(service(9), host(9))))
+				c.same()
 			})
-			for n, node := range c.running() {
-				if node != lead {
-					require.NoError(t, c.publish(node, publication(service(n), host(n))))
-				}
-			}
-			disk.set("")
-			require.NoError(t, c.publish(lead, publication(service(9), host(9))))
-			c.same()
 		})
 	}
 }
@@ -160,63 +163,65 @@ func startFaulty(t *testing.T, n int) (*cluster, map[string]*faulty) {
 
 // If all disks are full, the leader keeps its role.
 func TestDisk_LeaderFindsNoSuccessorWithSpace(t *testing.T) {
-	t.Parallel()
-	c, disks := startFaulty(t, 3)
-	for _, n := range c.running() {
-		disks[n.name].set("space")
-		c.eventually(func() bool { return n.State().ReadOnly != nil })
-	}
-	c.eventually(func() bool { return len(c.leader().successors()) == 0 })
-	disks[c.follower().name].set("")
-	c.eventually(func() bool { return c.leader().State().ReadOnly == nil })
+	simulation.Run(t, func(t *testing.T) {
+		c, disks := startFaulty(t, 3)
+		for _, n := range c.running() {
+			disks[n.name].set("space")
+			c.eventually(func() bool { return n.State().ReadOnly != nil })
+		}
+		c.eventually(func() bool { return len(c.leader().successors()) == 0 })
+		disks[c.follower().name].set("")
+		c.eventually(func() bool { return c.leader().State().ReadOnly == nil })
+	})
 }
 
 // The table blocks while the leader applies an entry. Raft's main loop and its heartbeats
 // do not notice that, but another node must take over.
 func TestDisk_LeaderThatStallsIsReplaced(t *testing.T) {
-	t.Parallel()
-	statusOf := make(map[*slog.Logger]problemtest.Status)
-	c := newCluster(t, func(cfg *Config) {
-		log, status := problemtest.Part()
-		cfg.Logger, statusOf[log] = log, status
-	})
-	hangs, goOn := make(chan struct{}), make(chan struct{})
-	release := sync.OnceFunc(func() { close(goOn) })
-	defer release()
-	var hung atomic.Pointer[string]
-	c.prepare = func(name string, s *Store) {
-		s.Listen(func(changed consistency.ServiceChanged) {
-			if changed.Service == service(99) && hung.CompareAndSwap(nil, &name) {
-				close(hangs)
-				<-goOn
-			}
+	simulation.Run(t, func(t *testing.T) {
+		statusOf := make(map[*slog.Logger]problemtest.Status)
+		c := newCluster(t, func(cfg *Config) {
+			log, status := problemtest.Part()
+			cfg.Logger, statusOf[log] = log, status
 		})
-	}
-	c.startAll(3)
-	lead := c.leader()
-	lost := make(chan error, 1)
-	go func() { lost <- lead.Publish(t.Context(), publication(service(99), host(1))) }()
-	<-hangs
-	require.Equal(t, lead.name, *hung.Load(), "the leader applies first")
-	var next *node
-	c.eventually(func() bool {
-		for _, n := range c.running() {
-			if l, _ := n.currentLeader(); l.self && n != lead {
-				next = n
-			}
+		hangs, goOn := make(chan struct{}), make(chan struct{})
+		release := sync.OnceFunc(func() { close(goOn) })
+		defer release()
+		var hung atomic.Pointer[string]
+		c.prepare = func(name string, s *Store) {
+			s.Listen(func(changed consistency.ServiceChanged) {
+				if changed.Service == service(99) && hung.CompareAndSwap(nil, &name) {
+					close(hangs)
+					<-goOn
+				}
+			})
 		}
-		return next != nil
+		c.startAll(3)
+		lead := c.leader()
+		lost := make(chan error, 1)
+		go func() { lost <- lead.Publish(t.Context(), publication(service(99), host(1))) }()
+		<-hangs
+		require.Equal(t, lead.name, *hung.Load(), "the leader applies first")
+		var next *node
+		c.eventually(func() bool {
+			for _, n := range c.running() {
+				if l, _ := n.currentLeader(); l.self && n != lead {
+					next = n
+				}
+			}
+			return next != nil
+		})
+		require.NoError(t, c.publish(next, publication(service(1), host(1)))) // on a busy machine it may hang, too
+		require.True(t, next.Stat(service(99)).Exists)
+		problemtest.Await(t, statusOf[lead.cfg.Logger], "node-stalled")
+		release()
+		problemtest.AwaitEnd(t, statusOf[lead.cfg.Logger], "node-stalled")
+		c.eventually(func() bool { return !problem.RaftUnreached.Present(lead.log) })
+		if err := <-lost; err != nil {
+			require.ErrorIs(t, err, consistency.ErrUnknownOutcome)
+		}
+		c.same()
 	})
-	require.NoError(t, c.publish(next, publication(service(1), host(1)))) // on a busy machine it may hang, too
-	require.True(t, next.Stat(service(99)).Exists)
-	problemtest.Await(t, statusOf[lead.cfg.Logger], "node-stalled")
-	release()
-	problemtest.AwaitEnd(t, statusOf[lead.cfg.Logger], "node-stalled")
-	c.eventually(func() bool { return !problem.RaftUnreached.Present(lead.log) })
-	if err := <-lost; err != nil {
-		require.ErrorIs(t, err, consistency.ErrUnknownOutcome)
-	}
-	c.same()
 }
 
 // metric returns the value of a gauge or counter without labels.
@@ -237,40 +242,41 @@ func metric(t testing.TB, reg prometheus.Registerer, name string) float64 {
 }
 
 func TestMetrics(t *testing.T) {
-	t.Parallel()
-	reg := prometheus.NewRegistry()
-	c := startCluster(t, 3, func(cfg *Config) {
-		patient(cfg)
-		if cfg.Metrics == nil && cfg.Node == "n1" {
-			cfg.Metrics = reg
+	simulation.Run(t, func(t *testing.T) {
+		reg := prometheus.NewRegistry()
+		c := startCluster(t, 3, func(cfg *Config) {
+			patient(cfg)
+			if cfg.Metrics == nil && cfg.Node == "n1" {
+				cfg.Metrics = reg
+			}
+		})
+		n := c.node("n1")
+		for lead := c.leader(); lead != n; lead = c.leader() {
+			_ = lead.raft.LeadershipTransferToServer(n.id, "").Error() // again when it failed
 		}
-	})
-	n := c.node("n1")
-	for lead := c.leader(); lead != n; lead = c.leader() {
-		_ = lead.raft.LeadershipTransferToServer(n.id, "").Error() // again when it failed
-	}
-	require.NoError(t, n.Publish(t.Context(), publication(service(1), host(1))))
-	takeSnapshot(t, n.Store)
-	for name, want := range map[string]float64{
-		"leader": 1, "has_leader": 1, "voter": 1, "voters": 3, "read_only": 0, "stale": 0, "snapshots_total": 1, "write_seconds": 1,
-	} {
-		require.InDelta(t, want, metric(t, reg, "rollcall_raft_"+name), 0, name)
-	}
-	for _, name := range []string{"term", "last_index", "commit_index", "applied_index", "applied_operations_total", "entry_operations", "snapshot_bytes", "snapshot_index", "snapshot_timestamp_seconds", "writes_total"} {
-		require.Positive(t, metric(t, reg, "rollcall_raft_"+name), name)
-	}
-	c.eventually(func() bool {
+		require.NoError(t, n.Publish(t.Context(), publication(service(1), host(1))))
+		takeSnapshot(t, n.Store)
+		for name, want := range map[string]float64{
+			"leader": 1, "has_leader": 1, "voter": 1, "voters": 3, "read_only": 0, "stale": 0, "snapshots_total": 1, "write_seconds": 1,
+		} {
+			require.InDelta(t, want, metric(t, reg, "rollcall_raft_"+name), 0, name)
+		}
+		for _, name := range []string{"term", "last_index", "commit_index", "applied_index", "applied_operations_total", "entry_operations", "snapshot_bytes", "snapshot_index", "snapshot_timestamp_seconds", "writes_total"} {
+			require.Positive(t, metric(t, reg, "rollcall_raft_"+name), name)
+		}
+		c.eventually(func() bool {
+			families, err := reg.Gather()
+			require.NoError(t, err)
+			for _, f := range families {
+				if f.GetName() == "rollcall_raft_peer_lag_entries" {
+					return len(f.GetMetric()) == 3
+				}
+			}
+			return false
+		})
+		c.close("n1")
 		families, err := reg.Gather()
 		require.NoError(t, err)
-		for _, f := range families {
-			if f.GetName() == "rollcall_raft_peer_lag_entries" {
-				return len(f.GetMetric()) == 3
-			}
-		}
-		return false
+		require.Empty(t, families, "a closed store takes its metrics along")
 	})
-	c.close("n1")
-	families, err := reg.Gather()
-	require.NoError(t, err)
-	require.Empty(t, families, "a closed store takes its metrics along")
 }

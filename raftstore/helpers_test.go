@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"crypto/sha256"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,7 +29,6 @@ func TestMain(m *testing.M) {
 		child(dir)
 		os.Exit(1) // it should have been killed
 	}
-	_ = flag.Set("test.parallel", "6") // they wait most of the time; the command line may say otherwise
 	goleak.VerifyTestMain(m)
 }
 
@@ -162,6 +160,7 @@ func blob(n, size int) consistency.Update {
 // takeSnapshot makes the store take a snapshot and returns the folder of it.
 func takeSnapshot(t testing.TB, s *Store) string {
 	t.Helper()
+	<-time.After(time.Millisecond) // the name of a snapshot has its time
 	require.NoError(t, s.raft.Snapshot().Error())
 	list, err := listSnapshots(s.cfg.Dir)
 	require.NoError(t, err)

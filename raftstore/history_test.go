@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/internal/simulation"
 )
 
 // step is one operation on one service. The value is the port of the service's only
@@ -149,46 +150,47 @@ func (h *history) act(t *testing.T, c *cluster, client int, n *node, s step) {
 // The leader is killed twenty times while clients write through all nodes. The history must
 // be linearizable, and in the end all nodes must have the same content.
 func TestHistory_LeaderIsKilledTwentyTimes(t *testing.T) {
-	t.Parallel()
-	const services = 4
-	c := startCluster(t, 3, nil)
-	h := &history{begin: time.Now(), patience: 4 * time.Second}
-	stopCh := make(chan struct{})
-	wait := h.clients(t, c, services, stopCh)
-	var took []time.Duration
-	for round := range 20 {
-		lead := c.leader()
-		begin := time.Now()
-		c.kill(lead.name)
-		n := c.running()[round%2]
-		h.act(t, c, 100, n, step{service: services + round, value: 1})
-		took = append(took, time.Since(begin))
-		restarted := c.start(lead.name, 0)
-		c.eventually(func() bool { return restarted.Ready() == nil && !restarted.Stale() })
-		enough := h.count() + 30
-		c.eventually(func() bool { return h.count() >= enough })
-	}
-	close(stopCh)
-	wait()
-	for n := range services {
-		h.act(t, c, 101, c.follower(), step{service: n, read: true})
-	}
-	c.same()
-	slices.Sort(took)
-	unknown := 0
-	for _, o := range h.all {
-		if o.Return == math.MaxInt64 {
-			unknown++
+	simulation.Run(t, func(t *testing.T) {
+		const services = 4
+		c := startCluster(t, 3, nil)
+		h := &history{begin: time.Now(), patience: 4 * time.Second}
+		stopCh := make(chan struct{})
+		wait := h.clients(t, c, services, stopCh)
+		var took []time.Duration
+		for round := range 20 {
+			lead := c.leader()
+			begin := time.Now()
+			c.kill(lead.name)
+			n := c.running()[round%2]
+			h.act(t, c, 100, n, step{service: services + round, value: 1})
+			took = append(took, time.Since(begin))
+			restarted := c.start(lead.name, 0)
+			c.eventually(func() bool { return restarted.Ready() == nil && !restarted.Stale() })
+			enough := h.count() + 30
+			c.eventually(func() bool { return h.count() >= enough })
 		}
-	}
-	t.Logf("%d operations, %d of unknown outcome; a write after a kill took %s to %s, median %s", len(h.all), unknown, took[0], took[len(took)-1], took[len(took)/2])
-	require.Greater(t, len(h.all), 500)
-	result, info := porcupine.CheckOperationsVerbose(model(), h.all, time.Minute)
-	if result != porcupine.Ok {
-		path := t.ArtifactDir() + "/history.html"
-		require.NoError(t, porcupine.VisualizePath(model(), info, path))
-		t.Fatalf("the history is not linearizable (%s), see %s", result, path)
-	}
+		close(stopCh)
+		wait()
+		for n := range services {
+			h.act(t, c, 101, c.follower(), step{service: n, read: true})
+		}
+		c.same()
+		slices.Sort(took)
+		unknown := 0
+		for _, o := range h.all {
+			if o.Return == math.MaxInt64 {
+				unknown++
+			}
+		}
+		t.Logf("%d operations, %d of unknown outcome; a write after a kill took %s to %s, median %s", len(h.all), unknown, took[0], took[len(took)-1], took[len(took)/2])
+		require.Greater(t, len(h.all), 500)
+		result, info := porcupine.CheckOperationsVerbose(model(), h.all, time.Minute)
+		if result != porcupine.Ok {
+			path := t.ArtifactDir() + "/history.html"
+			require.NoError(t, porcupine.VisualizePath(model(), info, path))
+			t.Fatalf("the history is not linearizable (%s), see %s", result, path)
+		}
+	})
 }
 
 // The model must detect wrong histories.
@@ -207,36 +209,37 @@ func TestHistory_ModelFindsAResurrection(t *testing.T) {
 
 // Nodes, also the leader, are partitioned while clients write through all nodes.
 func TestHistory_Partitions(t *testing.T) {
-	t.Parallel()
-	const services = 3
-	c := startCluster(t, 5, func(cfg *Config) { cfg.LeaderWait = 300 * time.Millisecond })
-	h := &history{begin: time.Now(), patience: 700 * time.Millisecond}
-	stopCh := make(chan struct{})
-	wait := h.clients(t, c, services, stopCh)
-	for round := range 4 {
-		names := c.names()
-		if round%2 == 0 {
-			names = []string{c.leader().name, names[round%5]}
-		} else {
-			names = names[round%4 : round%4+2]
+	simulation.Run(t, func(t *testing.T) {
+		const services = 3
+		c := startCluster(t, 5, func(cfg *Config) { cfg.LeaderWait = 300 * time.Millisecond })
+		h := &history{begin: time.Now(), patience: 700 * time.Millisecond}
+		stopCh := make(chan struct{})
+		wait := h.clients(t, c, services, stopCh)
+		for round := range 4 {
+			names := c.names()
+			if round%2 == 0 {
+				names = []string{c.leader().name, names[round%5]}
+			} else {
+				names = names[round%4 : round%4+2]
+			}
+			for _, name := range names {
+				c.cut(name, true)
+			}
+			enough := h.count() + 30
+			c.eventually(func() bool { return h.count() >= enough })
+			<-time.After(time.Duration(round) * 100 * time.Millisecond)
+			for _, name := range names {
+				c.cut(name, false)
+			}
+			c.leader()
 		}
-		for _, name := range names {
-			c.cut(name, true)
+		close(stopCh)
+		wait()
+		for n := range services {
+			h.act(t, c, 101, c.follower(), step{service: n, read: true})
 		}
-		enough := h.count() + 30
-		c.eventually(func() bool { return h.count() >= enough })
-		<-time.After(time.Duration(round) * 100 * time.Millisecond)
-		for _, name := range names {
-			c.cut(name, false)
-		}
-		c.leader()
-	}
-	close(stopCh)
-	wait()
-	for n := range services {
-		h.act(t, c, 101, c.follower(), step{service: n, read: true})
-	}
-	c.same()
-	t.Logf("%d operations", len(h.all))
-	require.Equal(t, porcupine.Ok, porcupine.CheckOperationsTimeout(model(), h.all, time.Minute))
+		c.same()
+		t.Logf("%d operations", len(h.all))
+		require.Equal(t, porcupine.Ok, porcupine.CheckOperationsTimeout(model(), h.all, time.Minute))
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"rollcall/api"
 	"rollcall/internal/problem"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/simulation"
 )
 
 func TestLags_MeasureTheAgeOfTheOldestMissingEntry(t *testing.T) {
@@ -52,15 +53,16 @@ func TestLags_MeasureTheAgeOfTheOldestMissingEntry(t *testing.T) {
 }
 
 func TestLags_AFollowerThatCannotWriteIsBehind(t *testing.T) {
-	t.Parallel()
-	c, disks := startFaulty(t, 3)
-	slow := c.follower()
-	disks[slow.name].set("write")
-	require.NoError(t, c.publish(c.leader(), publication(service(1), host(1))))
-	c.eventually(func() bool { return c.leader().lags.delay(slow.id) > 0 })
-	var former *node
-	c.eventually(func() bool { former = c.leader(); return problem.FollowerLate.Present(former.log) })
-	c.eventually(func() bool { return former.StepDown() == nil && !problem.FollowerLate.Present(former.log) })
-	disks[slow.name].set("")
-	c.eventually(func() bool { return c.leader().lags.delay(slow.id) == 0 })
+	simulation.Run(t, func(t *testing.T) {
+		c, disks := startFaulty(t, 3)
+		slow := c.follower()
+		disks[slow.name].set("write")
+		require.NoError(t, c.publish(c.leader(), publication(service(1), host(1))))
+		c.eventually(func() bool { return c.leader().lags.delay(slow.id) > 0 })
+		var former *node
+		c.eventually(func() bool { former = c.leader(); return problem.FollowerLate.Present(former.log) })
+		c.eventually(func() bool { return former.StepDown() == nil && !problem.FollowerLate.Present(former.log) })
+		disks[slow.name].set("")
+		c.eventually(func() bool { return c.leader().lags.delay(slow.id) == 0 })
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/internal/simulation"
 	"rollcall/naming"
 )
 
@@ -47,44 +48,45 @@ func (c *cluster) restore(backup []byte) {
 }
 
 func TestRemoved_NodeIsListedUntilItIsBackOrRemoved(t *testing.T) {
-	t.Parallel()
-	all := []string{"n1", "n2", "n3", "n4"}
-	c := startCluster(t, 4, nil)
-	c.awaitConfigured("n1 n2 n3 n4")
-	before := c.backup()
-	c.kill("n4")
-	c.awaitRemoved("n4")
-	after := c.backup()
-	c.restore(before)
-	c.awaitRemoved("n4")
-	for _, name := range all[:3] {
-		c.kill(name)
-	}
-	for _, name := range all[:3] {
-		c.start(name, 0)
-	}
-	c.awaitReady()
-	for _, n := range c.running() {
-		require.Equal(t, all, n.Members())
-	}
-
-	c.wipe("n4")
-	c.start("n4", 0)
-	c.awaitConfigured("n1 n2 n3 n4")
-	c.awaitRemoved()
-
-	for _, by := range []string{"n4", c.node("n4").ID()} { // a node that leaves gives its id
+	simulation.Run(t, func(t *testing.T) {
+		all := []string{"n1", "n2", "n3", "n4"}
+		c := startCluster(t, 4, nil)
+		c.awaitConfigured("n1 n2 n3 n4")
+		before := c.backup()
 		c.kill("n4")
 		c.awaitRemoved("n4")
-		require.NoError(t, c.leaderDo(func(lead *node) error { return lead.Remove(t.Context(), by) }))
-		c.restore(after)
-		c.awaitRemoved()
-		for _, n := range c.running() {
-			c.eventually(func() bool { return slices.Equal(n.Members(), all[:3]) })
+		after := c.backup()
+		c.restore(before)
+		c.awaitRemoved("n4")
+		for _, name := range all[:3] {
+			c.kill(name)
 		}
+		for _, name := range all[:3] {
+			c.start(name, 0)
+		}
+		c.awaitReady()
+		for _, n := range c.running() {
+			require.Equal(t, all, n.Members())
+		}
+
+		c.wipe("n4")
 		c.start("n4", 0)
 		c.awaitConfigured("n1 n2 n3 n4")
-	}
+		c.awaitRemoved()
+
+		for _, by := range []string{"n4", c.node("n4").ID()} { // a node that leaves gives its id
+			c.kill("n4")
+			c.awaitRemoved("n4")
+			require.NoError(t, c.leaderDo(func(lead *node) error { return lead.Remove(t.Context(), by) }))
+			c.restore(after)
+			c.awaitRemoved()
+			for _, n := range c.running() {
+				c.eventually(func() bool { return slices.Equal(n.Members(), all[:3]) })
+			}
+			c.start("n4", 0)
+			c.awaitConfigured("n1 n2 n3 n4")
+		}
+	})
 }
 
 // A follower uses the new configuration before it has applied the record.
@@ -104,37 +106,38 @@ func TestRemoved_SlowFollowerStillListsTheNode(t *testing.T) {
 }
 
 func TestDataLost_OnlyIfNoLeaderHasTheData(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, 3, nil)
-	requireLost := func(want bool) {
-		t.Helper()
-		c.awaitReady()
-		for _, n := range c.running() {
-			c.eventually(func() bool { return n.WaitConsistent(t.Context()) == nil }, n.name)
-			require.Equal(t, want, n.DataLost(), n.name)
-			require.Equal(t, want, n.AwaitsRestore(), n.name)
+	simulation.Run(t, func(t *testing.T) {
+		c := startCluster(t, 3, nil)
+		requireLost := func(want bool) {
+			t.Helper()
+			c.awaitReady()
+			for _, n := range c.running() {
+				c.eventually(func() bool { return n.WaitConsistent(t.Context()) == nil }, n.name)
+				require.Equal(t, want, n.DataLost(), n.name)
+				require.Equal(t, want, n.AwaitsRestore(), n.name)
+			}
 		}
-	}
-	requireLost(false)
+		requireLost(false)
 
-	c.kill("n3")
-	c.wipe("n3")
-	require.NoError(t, MarkLost(c.node("n3").dir))
-	c.start("n3", 0)
-	c.awaitConfigured("n1 n2 n3")
-	requireLost(false)
-	require.Empty(t, c.leader().Records(naming.ServiceKey{}, collectionRemoved), "n3 is back")
+		c.kill("n3")
+		c.wipe("n3")
+		require.NoError(t, MarkLost(c.node("n3").dir))
+		c.start("n3", 0)
+		c.awaitConfigured("n1 n2 n3")
+		requireLost(false)
+		require.Empty(t, c.leader().Records(naming.ServiceKey{}, collectionRemoved), "n3 is back")
 
-	for _, name := range c.names() {
-		c.kill(name)
-	}
-	for _, name := range c.names() {
-		c.wipe(name)
-	}
-	require.NoError(t, MarkLost(c.node("n2").dir)) // the others have new disks
-	c.startAll(3)
-	requireLost(true)
+		for _, name := range c.names() {
+			c.kill(name)
+		}
+		for _, name := range c.names() {
+			c.wipe(name)
+		}
+		require.NoError(t, MarkLost(c.node("n2").dir)) // the others have new disks
+		c.startAll(3)
+		requireLost(true)
 
-	c.restore(c.backup()) // of the empty cluster
-	requireLost(false)
+		c.restore(c.backup()) // of the empty cluster
+		requireLost(false)
+	})
 }

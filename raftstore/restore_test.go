@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"rollcall/consistency"
+	"rollcall/internal/simulation"
 )
 
 // largeBackup returns a backup that a restore writes in four parts, and its values.
@@ -112,36 +113,37 @@ func TestRestore_VersionsAreNewAndKeepTheirOrder(t *testing.T) {
 
 // The leader dies after each part in turn.
 func TestRestore_LeaderDies_AllNodesAgree(t *testing.T) {
-	t.Parallel()
-	file, want := largeBackup(t)
-	parts := partsOf(t, file)
-	c := startCluster(t, 3, patient)
-	for _, written := range []int{1, len(parts) - 1, len(parts)} {
-		require.NoError(t, c.publish(c.leader(), publication(service(99), host(written))))
-		c.same()
-		expected := values(c.leader().table)
-		var lead *node
-		c.eventually(func() bool { // again after an election on a busy machine
-			lead = c.leader()
-			return !slices.ContainsFunc(parts[:written], func(part []byte) bool {
-				_, err := lead.batcher.submit(t.Context(), part)
-				return err != nil
+	simulation.Run(t, func(t *testing.T) {
+		file, want := largeBackup(t)
+		parts := partsOf(t, file)
+		c := startCluster(t, 3, patient)
+		for _, written := range []int{1, len(parts) - 1, len(parts)} {
+			require.NoError(t, c.publish(c.leader(), publication(service(99), host(written))))
+			c.same()
+			expected := values(c.leader().table)
+			var lead *node
+			c.eventually(func() bool { // again after an election on a busy machine
+				lead = c.leader()
+				return !slices.ContainsFunc(parts[:written], func(part []byte) bool {
+					_, err := lead.batcher.submit(t.Context(), part)
+					return err != nil
+				})
 			})
-		})
-		if written == len(parts) {
-			expected = want
+			if written == len(parts) {
+				expected = want
+			}
+			c.kill(lead.name)
+			c.start(lead.name, 0)
+			c.awaitReady()
+			for _, n := range c.running() {
+				c.eventually(func() bool { return n.WaitConsistent(t.Context()) == nil })
+				require.Equal(t, expected, values(n.table), "%s after %d parts", n.name, written)
+				c.eventually(func() bool { return n.fsm.staged.Load() == nil }, "the next leader discards the parts")
+			}
 		}
-		c.kill(lead.name)
-		c.start(lead.name, 0)
-		c.awaitReady()
-		for _, n := range c.running() {
-			c.eventually(func() bool { return n.WaitConsistent(t.Context()) == nil })
-			require.Equal(t, expected, values(n.table), "%s after %d parts", n.name, written)
-			c.eventually(func() bool { return n.fsm.staged.Load() == nil }, "the next leader discards the parts")
-		}
-	}
-	require.NoError(t, c.publish(c.follower(), publication(service(100), host(1))))
-	c.same()
+		require.NoError(t, c.publish(c.follower(), publication(service(100), host(1))))
+		c.same()
+	})
 }
 
 func TestRestore_ConcurrentWritesWaitForIt(t *testing.T) {

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"rollcall/consistency"
+	"rollcall/internal/simulation"
 )
 
 // sink is a snapshot sink in memory that fails after limit bytes, if that is set.
@@ -220,17 +221,18 @@ func startRefused(t *testing.T, cfg Config, why string) {
 
 // What a newer leader writes stops a node while it runs; the others go on.
 func TestStore_NewerEntry_Fails(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, 3, patient)
-	lead := c.leader()
-	c.writeAll(lead, 0, 1)
-	err := lead.raft.Apply(newerEntry(t), time.Second).Error()
-	require.NoError(t, err, "it is in the log")
-	for _, n := range c.running() {
-		require.ErrorIs(t, <-n.Failed(), errNewer)
-	}
-	require.ErrorIs(t, lead.Ready(), errNewer)
-	require.ErrorIs(t, lead.Publish(t.Context(), publication(service(1), host(1))), errNewer)
+	simulation.Run(t, func(t *testing.T) {
+		c := startCluster(t, 3, patient)
+		lead := c.leader()
+		c.writeAll(lead, 0, 1)
+		err := lead.raft.Apply(newerEntry(t), time.Second).Error()
+		require.NoError(t, err, "it is in the log")
+		for _, n := range c.running() {
+			require.ErrorIs(t, <-n.Failed(), errNewer)
+		}
+		require.ErrorIs(t, lead.Ready(), errNewer)
+		require.ErrorIs(t, lead.Publish(t.Context(), publication(service(1), host(1))), errNewer)
+	})
 }
 
 func TestSnapshot_FailedPersistIsCancelled(t *testing.T) {
@@ -426,13 +428,14 @@ func TestStart_CompletesAnInterruptedBootstrap(t *testing.T) {
 
 // The node was killed while the cluster was created. No other node has its state, so it starts again.
 func TestStart_ForgetsAnInterruptedBeginning(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, nil)
-	n := c.start("n1", 3)
-	require.NoError(t, n.logs.SetUint64([]byte(keyCurrentTerm), firstTerm))
-	c.kill("n1")
-	for _, name := range []string{"n1", "n2", "n3"} {
-		c.start(name, 3)
-	}
-	c.awaitReady()
+	simulation.Run(t, func(t *testing.T) {
+		c := newCluster(t, nil)
+		n := c.start("n1", 3)
+		require.NoError(t, n.logs.SetUint64([]byte(keyCurrentTerm), firstTerm))
+		c.kill("n1")
+		for _, name := range []string{"n1", "n2", "n3"} {
+			c.start(name, 3)
+		}
+		c.awaitReady()
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"maps"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,6 +12,9 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"rollcall/internal/simulation"
+	"rollcall/internal/socket"
 )
 
 // membership is a list of nodes over TCP.
@@ -63,58 +65,59 @@ func (peerList) ReadIndex(context.Context, string) (uint64, error) { return 0, e
 
 // A frozen peer accepts connections and never answers.
 func TestStore_CloseDoesNotWaitForAFrozenPeer(t *testing.T) {
-	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // in a test
-	require.NoError(t, err)
-	var conns sync.WaitGroup
-	said := make(chan struct{}, 1000)
-	conns.Go(func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			conns.Go(func() {
-				defer func() { _ = c.Close() }()
-				for b := make([]byte, 1<<10); ; said <- struct{}{} {
-					if _, err := c.Read(b); err != nil {
-						return
-					}
+	simulation.Run(t, func(t *testing.T) {
+		l, err := socket.Listen("127.0.0.1:0")
+		require.NoError(t, err)
+		var conns sync.WaitGroup
+		said := make(chan struct{}, 1000)
+		conns.Go(func() {
+			for {
+				c, err := l.Accept()
+				if err != nil {
+					return
 				}
-			})
+				conns.Go(func() {
+					defer func() { _ = c.Close() }()
+					for b := make([]byte, 1<<10); ; said <- struct{}{} {
+						if _, err := c.Read(b); err != nil {
+							return
+						}
+					}
+				})
+			}
+		})
+		m := &membership{nodes: make(map[string]*Store), moved: make(map[string]string)}
+		for _, name := range []string{"a", "b", "c"} {
+			m.start(t, name, t.TempDir(), 3, fast)
 		}
-	})
-	m := &membership{nodes: make(map[string]*Store), moved: make(map[string]string)}
-	for _, name := range []string{"a", "b", "c"} {
-		m.start(t, name, t.TempDir(), 3, fast)
-	}
-	var lead *Store
-	require.Eventually(t, func() bool {
-		for _, s := range m.nodes {
-			if l, _ := s.currentLeader(); l.self && len(s.voters()) == 3 {
-				lead = s
+		var lead *Store
+		require.Eventually(t, func() bool {
+			for _, s := range m.nodes {
+				if l, _ := s.currentLeader(); l.self && len(s.voters()) == 3 {
+					lead = s
+				}
+			}
+			return lead != nil
+		}, wait, tick)
+		require.NoError(t, lead.Publish(t.Context(), publication(service(1), host(1))))
+		for name, s := range m.nodes {
+			if s != lead {
+				m.mu.Lock()
+				m.moved[name] = l.Addr().String()
+				m.mu.Unlock()
+				require.NoError(t, s.Close())
+				break
 			}
 		}
-		return lead != nil
-	}, wait, tick)
-	require.NoError(t, lead.Publish(t.Context(), publication(service(1), host(1))))
-	for name, s := range m.nodes {
-		if s != lead {
-			m.mu.Lock()
-			m.moved[name] = l.Addr().String()
-			m.mu.Unlock()
+		<-said // a greeting, and more than that
+		<-said
+		require.NoError(t, lead.Close())
+		for _, s := range m.nodes {
 			require.NoError(t, s.Close())
-			break
 		}
-	}
-	<-said // a greeting, and more than that
-	<-said
-	require.NoError(t, lead.Close())
-	for _, s := range m.nodes {
-		require.NoError(t, s.Close())
-	}
-	require.NoError(t, l.Close())
-	conns.Wait()
+		require.NoError(t, l.Close())
+		conns.Wait()
+	})
 }
 
 // Three nodes create a cluster over TCP, and restart on other ports.
@@ -151,37 +154,38 @@ func TestStore_ThreeNodesOverTCP(t *testing.T) {
 
 // Nodes that the membership does not know are at the addresses in Raft's configuration.
 func TestStore_ThreeNodesRestartWithoutMembership(t *testing.T) {
-	t.Parallel()
-	m := &membership{nodes: make(map[string]*Store)}
-	for _, name := range []string{"a", "b", "c"} {
-		m.start(t, name, t.TempDir(), 3, fast)
-	}
-	publish := func(n int) {
-		require.Eventually(t, func() bool {
-			return slices.ContainsFunc(slices.Collect(maps.Values(m.nodes)), func(s *Store) bool {
-				l, _ := s.currentLeader()
-				return l.self && s.Publish(t.Context(), publication(service(n), host(n))) == nil
-			})
-		}, wait, tick)
-	}
-	publish(1)
-	for _, s := range m.nodes {
-		require.Eventually(t, func() bool { return s.Stat(service(1)).Exists }, wait, tick)
-	}
-	for _, s := range m.nodes {
-		require.NoError(t, s.Close())
-	}
-	for name, old := range m.nodes {
-		cfg := tcpConfig(old.cfg.Dir)
-		fast(&cfg)
-		cfg.Node, cfg.Bind = name, old.Addr()
-		s, err := New(cfg)
-		require.NoError(t, err)
-		t.Cleanup(func() { require.NoError(t, s.Close()) })
-		require.NoError(t, s.Start(peerList(func() []Peer { return nil })))
-		m.nodes[name] = s
-	}
-	publish(2)
+	simulation.Run(t, func(t *testing.T) {
+		m := &membership{nodes: make(map[string]*Store)}
+		for _, name := range []string{"a", "b", "c"} {
+			m.start(t, name, t.TempDir(), 3, fast)
+		}
+		publish := func(n int) {
+			require.Eventually(t, func() bool {
+				return slices.ContainsFunc(slices.Collect(maps.Values(m.nodes)), func(s *Store) bool {
+					l, _ := s.currentLeader()
+					return l.self && s.Publish(t.Context(), publication(service(n), host(n))) == nil
+				})
+			}, wait, tick)
+		}
+		publish(1)
+		for _, s := range m.nodes {
+			require.Eventually(t, func() bool { return s.Stat(service(1)).Exists }, wait, tick)
+		}
+		for _, s := range m.nodes {
+			require.NoError(t, s.Close())
+		}
+		for name, old := range m.nodes {
+			cfg := tcpConfig(old.cfg.Dir)
+			fast(&cfg)
+			cfg.Node, cfg.Bind = name, old.Addr()
+			s, err := New(cfg)
+			require.NoError(t, err)
+			t.Cleanup(func() { require.NoError(t, s.Close()) })
+			require.NoError(t, s.Start(peerList(func() []Peer { return nil })))
+			m.nodes[name] = s
+		}
+		publish(2)
+	})
 }
 
 // The library stops reading answers after the first refusal. Entries behind the refused one
@@ -335,39 +339,40 @@ func (silentPipeline) Close() error                       { return nil }
 
 // A former leader keeps its long timeouts until another node leads.
 func TestStore_LeaderHasLongerTimeouts(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, 3, nil)
-	old := c.leader()
-	timeout := func(n *node) time.Duration { return n.raft.ReloadableConfig().HeartbeatTimeout }
-	check := func() {
-		t.Helper()
-		c.eventually(func() bool {
-			for _, n := range c.running() {
-				want := n.cfg.HeartbeatTimeout
-				if n == c.leader() {
-					want *= leadFactor
+	simulation.Run(t, func(t *testing.T) {
+		c := startCluster(t, 3, nil)
+		old := c.leader()
+		timeout := func(n *node) time.Duration { return n.raft.ReloadableConfig().HeartbeatTimeout }
+		check := func() {
+			t.Helper()
+			c.eventually(func() bool {
+				for _, n := range c.running() {
+					want := n.cfg.HeartbeatTimeout
+					if n == c.leader() {
+						want *= leadFactor
+					}
+					if timeout(n) != want {
+						return false
+					}
 				}
-				if timeout(n) != want {
-					return false
-				}
-			}
-			return true
-		})
-	}
-	check()
-	require.NoError(t, old.StepDown())
-	c.eventually(func() bool { return c.leader() != old })
-	check()
-
-	old = c.leader()
-	for _, n := range c.running() {
-		if n != old {
-			c.kill(n.name)
+				return true
+			})
 		}
-	}
-	c.eventually(func() bool { return old.raft.State() != raft.Leader })
-	<-time.After(3 * old.cfg.HeartbeatTimeout)
-	require.Equal(t, leadFactor*old.cfg.HeartbeatTimeout, timeout(old))
+		check()
+		require.NoError(t, old.StepDown())
+		c.eventually(func() bool { return c.leader() != old })
+		check()
+
+		old = c.leader()
+		for _, n := range c.running() {
+			if n != old {
+				c.kill(n.name)
+			}
+		}
+		c.eventually(func() bool { return old.raft.State() != raft.Leader })
+		<-time.After(3 * old.cfg.HeartbeatTimeout)
+		require.Equal(t, leadFactor*old.cfg.HeartbeatTimeout, timeout(old))
+	})
 }
 
 // A pipeline takes a connection for good, and a node with a full connection tracking table gets no new one.

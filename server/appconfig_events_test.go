@@ -13,6 +13,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/simulation"
 	"rollcall/naming"
 )
 
@@ -132,36 +133,37 @@ func TestSyntaxMode_OnlyAdministratorsSetIt_AndTheAuditShowsIt(t *testing.T) {
 }
 
 func TestConfigChanges_HaveOneEventAndOneLine_OnAllNodes(t *testing.T) {
-	t.Parallel()
-	nodes := startTrio(t, func(*Node) {})
-	n, k := nodes[1], shopConfig("shop.yaml")
-	admin := adminOf(t, n)
-	require.NoError(t, admin.SetConfig(t.Context(), k, "h1dden: 1", "", ""))
-	require.NoError(t, admin.SetConfig(t.Context(), k, "h1dden: 1", "", "")) // no change
-	require.NoError(t, admin.SetConfig(t.Context(), k, "a: *h1dden", "", ""))
-	require.NoError(t, admin.RestoreConfig(t.Context(), k, 1))
-	require.NoError(t, admin.RemoveConfig(t.Context(), k))
-	for _, content := range []string{"shop", "cart"} {
-		status, _, answer := auditCall(t, n, "POST /nacos/v1/cs/configs?dataId=a.Orders&group=mapping&content="+content, "", "casMd5", "0")
-		require.Equal(t, http.StatusOK, status, answer)
-	}
-	for _, node := range nodes {
-		require.NoError(t, node.router.WaitConsistent(t.Context()))
-	}
-	for _, node := range nodes {
-		list, err := adminOf(t, node).AllEvents(t.Context(), api.EventQuery{DataID: k.Name}, 0)
-		require.NoError(t, err)
-		lines := auditOf(t, node, api.AuditQuery{DataID: k.Name})
-		require.Equal(t, []string{"config-created shop.yaml", "config-changed shop.yaml", "config-restored shop.yaml", "config-removed shop.yaml"},
-			eventNames(t, adminOf(t, node), api.EventQuery{DataID: k.Name}))
-		require.Len(t, lines, 4)
-		require.True(t, list.Items[2].Broken)
-		require.Contains(t, string(lines[2].After), `"broken":true`)
-		encoded, err := json.Marshal([]any{list, lines})
-		require.NoError(t, err)
-		require.NotContains(t, string(encoded), "h1dden")
-		require.Len(t, auditOf(t, node, api.AuditQuery{Group: "mapping", DataID: "a.Orders"}), 2)
-	}
+	simulation.Run(t, func(t *testing.T) {
+		nodes := startTrio(t, func(*Node) {})
+		n, k := nodes[1], shopConfig("shop.yaml")
+		admin := adminOf(t, n)
+		require.NoError(t, admin.SetConfig(t.Context(), k, "h1dden: 1", "", ""))
+		require.NoError(t, admin.SetConfig(t.Context(), k, "h1dden: 1", "", "")) // no change
+		require.NoError(t, admin.SetConfig(t.Context(), k, "a: *h1dden", "", ""))
+		require.NoError(t, admin.RestoreConfig(t.Context(), k, 1))
+		require.NoError(t, admin.RemoveConfig(t.Context(), k))
+		for _, content := range []string{"shop", "cart"} {
+			status, _, answer := auditCall(t, n, "POST /nacos/v1/cs/configs?dataId=a.Orders&group=mapping&content="+content, "", "casMd5", "0")
+			require.Equal(t, http.StatusOK, status, answer)
+		}
+		for _, node := range nodes {
+			require.NoError(t, node.router.WaitConsistent(t.Context()))
+		}
+		for _, node := range nodes {
+			list, err := adminOf(t, node).AllEvents(t.Context(), api.EventQuery{DataID: k.Name}, 0)
+			require.NoError(t, err)
+			lines := auditOf(t, node, api.AuditQuery{DataID: k.Name})
+			require.Equal(t, []string{"config-created shop.yaml", "config-changed shop.yaml", "config-restored shop.yaml", "config-removed shop.yaml"},
+				eventNames(t, adminOf(t, node), api.EventQuery{DataID: k.Name}))
+			require.Len(t, lines, 4)
+			require.True(t, list.Items[2].Broken)
+			require.Contains(t, string(lines[2].After), `"broken":true`)
+			encoded, err := json.Marshal([]any{list, lines})
+			require.NoError(t, err)
+			require.NotContains(t, string(encoded), "h1dden")
+			require.Len(t, auditOf(t, node, api.AuditQuery{Group: "mapping", DataID: "a.Orders"}), 2)
+		}
+	})
 }
 
 func TestConfigChanges_GrayReleasesAreRecorded_AndHousekeepingIsNot(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/simulation"
 )
 
 // auditCall sends a request with headers, given as names and values, and returns the response with its body.
@@ -49,88 +50,89 @@ func auditOf(t *testing.T, n *Node, q api.AuditQuery) (lines []api.AuditLine) {
 }
 
 func TestAudit_EachChangeHasOneLine_OnAllNodes_AlsoAfterARestore(t *testing.T) {
-	t.Parallel()
-	nodes := startTrio(t, func(*Node) {})
-	n := nodes[1] // a follower
-	const password, hidden = "Qm4-vhtr-82Xw", "h1dden"
-	require.NoError(t, adminOf(t, n).AddUser(t.Context(), "anna", password, "", []string{"ROLE_ADMIN"}, true))
-	token, err := adminOf(t, n).AddSecret(t.Context(), "anna")
-	require.NoError(t, err)
-	const instance, v1 = "serviceName=db&ip=127.0.0.9&port=1&ephemeral=false", " /nacos/v1/"
-	checker := url.QueryEscape(`{"type":"MYSQL","user":"` + hidden + `","pwd":"` + hidden + `","cmd":"select 1"}`)
-	var backup string
-	for _, step := range []struct{ request, want, before, after string }{
-		{"PUT" + v1 + "ns/operator/switches?entry=pushCacheMillis&value=12345", "switch changed", "10000", "12345"},
-		{"PUT" + v1 + "ns/operator/switches?entry=pushCacheMillis&value=23456", "switch changed", "12345", "23456"},
-		{"PUT" + v1 + "ns/operator/switches?entry=pushCacheMillis&value=23456", "", "", ""},
-		{"PUT" + v1 + "ns/operator/log?logName=naming-main&logLevel=INFO", "request served", "", "INFO"},
-		{"POST" + v1 + "console/namespaces?customNamespaceId=shop&namespaceName=Shop", "namespace created", "", "Shop"},
-		{"POST" + v1 + "ns/instance?" + instance, "instance created", "", `"weight":1`},
-		{"PUT" + v1 + "ns/service?serviceName=db&protectThreshold=0.5&metadata=dbPassword%3D" + hidden, "service", "", "0.5"},
-		{"PUT" + v1 + "ns/cluster?serviceName=db&clusterName=east&checkPort=1&useInstancePort4Check=true&healthChecker=" + checker, "cluster configured", "", "MYSQL"},
-		{"POST" + v1 + "ns/instance?serviceName=web&ip=127.0.0.9&port=2", "", "", ""},
-		{"DELETE /rollcall/v1/instance?serviceName=web&ip=127.0.0.9&port=2", "instance deleted", `"ephemeral":true`, ""},
-		{"GET /rollcall/v1/snapshot", "", "", ""},
-		{"DELETE" + v1 + "ns/instance?" + instance, "instance deleted", `"ephemeral":false`, ""},
-		{"POST" + v1 + "ns/instance?" + instance, "instance created", "", ""},
-		{"PUT" + v1 + "ns/instance?weight=5&" + instance, "override created", "", `"weight":5`},
-		{"POST" + v1 + "cs/configs?dataId=app&group=G&content=" + hidden, "configuration created", "", `{"md5":"`},
-		{"DELETE" + v1 + "cs/configs?dataId=app&group=G", "configuration deleted", `{"md5":"`, ""},
-		{"POST /rollcall/v1/users?username=bob&password=" + password, "user created", "", `"password":"***"`},
-		{"PUT" + v1 + "auth/users?username=bob&newPassword=" + hidden, "user changed", `{"password":"***"}`, `{"password":"***"}`},
-		{"PUT /rollcall/v1/roles/shop?resource=shop:*:*&action=rw", "role created", "", "rw shop:*:*"},
-		{"PUT /rollcall/v1/users/bob/roles/shop", "user changed", "", `"shop":true`},
-		{"POST /rollcall/v1/secrets?username=bob", "token created", "", `{"user":"bob"}`},
-		{"POST /rollcall/v1/keys", "key created", "", `"secret":"***"`},
-		{"POST /rollcall/v1/drain", "node drained", "", ""},
-		{"DELETE /rollcall/v1/drain", "node undrained", "", ""},
-		{"POST /rollcall/v1/snapshot?dryRun=true", "", "", ""},
-		{"POST /rollcall/v1/snapshot", "restore restored", "", `"index"`},
-	} {
-		known, body := len(auditOf(t, n, api.AuditQuery{})), ""
-		if strings.HasPrefix(step.request, "POST /rollcall/v1/snapshot") {
-			body = backup
+	simulation.Run(t, func(t *testing.T) {
+		nodes := startTrio(t, func(*Node) {})
+		n := nodes[1] // a follower
+		const password, hidden = "Qm4-vhtr-82Xw", "h1dden"
+		require.NoError(t, adminOf(t, n).AddUser(t.Context(), "anna", password, "", []string{"ROLE_ADMIN"}, true))
+		token, err := adminOf(t, n).AddSecret(t.Context(), "anna")
+		require.NoError(t, err)
+		const instance, v1 = "serviceName=db&ip=127.0.0.9&port=1&ephemeral=false", " /nacos/v1/"
+		checker := url.QueryEscape(`{"type":"MYSQL","user":"` + hidden + `","pwd":"` + hidden + `","cmd":"select 1"}`)
+		var backup string
+		for _, step := range []struct{ request, want, before, after string }{
+			{"PUT" + v1 + "ns/operator/switches?entry=pushCacheMillis&value=12345", "switch changed", "10000", "12345"},
+			{"PUT" + v1 + "ns/operator/switches?entry=pushCacheMillis&value=23456", "switch changed", "12345", "23456"},
+			{"PUT" + v1 + "ns/operator/switches?entry=pushCacheMillis&value=23456", "", "", ""},
+			{"PUT" + v1 + "ns/operator/log?logName=naming-main&logLevel=INFO", "request served", "", "INFO"},
+			{"POST" + v1 + "console/namespaces?customNamespaceId=shop&namespaceName=Shop", "namespace created", "", "Shop"},
+			{"POST" + v1 + "ns/instance?" + instance, "instance created", "", `"weight":1`},
+			{"PUT" + v1 + "ns/service?serviceName=db&protectThreshold=0.5&metadata=dbPassword%3D" + hidden, "service", "", "0.5"},
+			{"PUT" + v1 + "ns/cluster?serviceName=db&clusterName=east&checkPort=1&useInstancePort4Check=true&healthChecker=" + checker, "cluster configured", "", "MYSQL"},
+			{"POST" + v1 + "ns/instance?serviceName=web&ip=127.0.0.9&port=2", "", "", ""},
+			{"DELETE /rollcall/v1/instance?serviceName=web&ip=127.0.0.9&port=2", "instance deleted", `"ephemeral":true`, ""},
+			{"GET /rollcall/v1/snapshot", "", "", ""},
+			{"DELETE" + v1 + "ns/instance?" + instance, "instance deleted", `"ephemeral":false`, ""},
+			{"POST" + v1 + "ns/instance?" + instance, "instance created", "", ""},
+			{"PUT" + v1 + "ns/instance?weight=5&" + instance, "override created", "", `"weight":5`},
+			{"POST" + v1 + "cs/configs?dataId=app&group=G&content=" + hidden, "configuration created", "", `{"md5":"`},
+			{"DELETE" + v1 + "cs/configs?dataId=app&group=G", "configuration deleted", `{"md5":"`, ""},
+			{"POST /rollcall/v1/users?username=bob&password=" + password, "user created", "", `"password":"***"`},
+			{"PUT" + v1 + "auth/users?username=bob&newPassword=" + hidden, "user changed", `{"password":"***"}`, `{"password":"***"}`},
+			{"PUT /rollcall/v1/roles/shop?resource=shop:*:*&action=rw", "role created", "", "rw shop:*:*"},
+			{"PUT /rollcall/v1/users/bob/roles/shop", "user changed", "", `"shop":true`},
+			{"POST /rollcall/v1/secrets?username=bob", "token created", "", `{"user":"bob"}`},
+			{"POST /rollcall/v1/keys", "key created", "", `"secret":"***"`},
+			{"POST /rollcall/v1/drain", "node drained", "", ""},
+			{"DELETE /rollcall/v1/drain", "node undrained", "", ""},
+			{"POST /rollcall/v1/snapshot?dryRun=true", "", "", ""},
+			{"POST /rollcall/v1/snapshot", "restore restored", "", `"index"`},
+		} {
+			known, body := len(auditOf(t, n, api.AuditQuery{})), ""
+			if strings.HasPrefix(step.request, "POST /rollcall/v1/snapshot") {
+				body = backup
+			}
+			status, _, answer := auditCall(t, n, step.request, body, "Authorization", "Bearer "+token)
+			require.Equal(t, http.StatusOK, status, "%s: %s", step.request, answer)
+			if step.request == "GET /rollcall/v1/snapshot" {
+				backup = answer
+			}
+			if step.want == "" {
+				require.Len(t, auditOf(t, n, api.AuditQuery{}), known, step.request)
+				continue
+			}
+			wait(t, func() bool { return len(n.persistent.Audit()) > known })
+			lines := auditOf(t, n, api.AuditQuery{})
+			require.Len(t, lines, known+1, step.request)
+			l := lines[0]
+			require.Contains(t, l.Kind+" "+l.Action, step.want, step.request)
+			require.Equal(t, []any{"anna", true, "curl/8", n.cfg.Node, true}, []any{l.Actor, l.Verified, l.Agent, l.Node, strings.HasPrefix(l.From, "127.")}, step.request)
+			require.Contains(t, string(l.Before), step.before, step.request)
+			require.Contains(t, string(l.After), step.after, step.request)
 		}
-		status, _, answer := auditCall(t, n, step.request, body, "Authorization", "Bearer "+token)
-		require.Equal(t, http.StatusOK, status, "%s: %s", step.request, answer)
-		if step.request == "GET /rollcall/v1/snapshot" {
-			backup = answer
-		}
-		if step.want == "" {
-			require.Len(t, auditOf(t, n, api.AuditQuery{}), known, step.request)
-			continue
-		}
-		wait(t, func() bool { return len(n.persistent.Audit()) > known })
+
 		lines := auditOf(t, n, api.AuditQuery{})
-		require.Len(t, lines, known+1, step.request)
-		l := lines[0]
-		require.Contains(t, l.Kind+" "+l.Action, step.want, step.request)
-		require.Equal(t, []any{"anna", true, "curl/8", n.cfg.Node, true}, []any{l.Actor, l.Verified, l.Agent, l.Node, strings.HasPrefix(l.From, "127.")}, step.request)
-		require.Contains(t, string(l.Before), step.before, step.request)
-		require.Contains(t, string(l.After), step.after, step.request)
-	}
+		encoded, err := json.Marshal(lines)
+		require.NoError(t, err)
+		for _, secret := range []string{password, hidden, token, "$2a$"} {
+			require.NotContains(t, string(encoded), secret)
+		}
+		require.NotRegexp(t, "[0-9a-f]{64}", string(encoded))
+		for _, other := range nodes {
+			require.NoError(t, other.router.WaitConsistent(t.Context()))
+			require.Equal(t, lines, auditOf(t, other, api.AuditQuery{}))
+		}
+		require.Len(t, auditOf(t, n, api.AuditQuery{Kind: "switch", Actor: "anna"}), 2)
+		require.Len(t, auditOf(t, n, api.AuditQuery{Service: "web"}), 1)
+		require.Empty(t, auditOf(t, n, api.AuditQuery{Actor: "bob"}))
+		require.Len(t, append(auditOf(t, n, api.AuditQuery{Since: lines[5].Time}), auditOf(t, n, api.AuditQuery{Until: lines[5].Time})...), len(lines))
 
-	lines := auditOf(t, n, api.AuditQuery{})
-	encoded, err := json.Marshal(lines)
-	require.NoError(t, err)
-	for _, secret := range []string{password, hidden, token, "$2a$"} {
-		require.NotContains(t, string(encoded), secret)
-	}
-	require.NotRegexp(t, "[0-9a-f]{64}", string(encoded))
-	for _, other := range nodes {
-		require.NoError(t, other.router.WaitConsistent(t.Context()))
-		require.Equal(t, lines, auditOf(t, other, api.AuditQuery{}))
-	}
-	require.Len(t, auditOf(t, n, api.AuditQuery{Kind: "switch", Actor: "anna"}), 2)
-	require.Len(t, auditOf(t, n, api.AuditQuery{Service: "web"}), 1)
-	require.Empty(t, auditOf(t, n, api.AuditQuery{Actor: "bob"}))
-	require.Len(t, append(auditOf(t, n, api.AuditQuery{Since: lines[5].Time}), auditOf(t, n, api.AuditQuery{Until: lines[5].Time})...), len(lines))
-
-	// Without a quorum a drain succeeds.
-	require.NoError(t, nodes[0].Close())
-	require.NoError(t, nodes[2].Close())
-	status, _, answer := auditCall(t, n, "POST /rollcall/v1/drain", "", "Authorization", "Bearer "+token)
-	require.Equal(t, http.StatusOK, status, answer)
+		// Without a quorum a drain succeeds.
+		require.NoError(t, nodes[0].Close())
+		require.NoError(t, nodes[2].Close())
+		status, _, answer := auditCall(t, n, "POST /rollcall/v1/drain", "", "Authorization", "Bearer "+token)
+		require.Equal(t, http.StatusOK, status, answer)
+	})
 }
 
 func TestAudit_SurvivesRestartAndMovesWithABackup(t *testing.T) {

@@ -13,6 +13,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"rollcall/api"
+	"rollcall/internal/simulation"
+	"rollcall/internal/socket"
 	"rollcall/server/wire"
 )
 
@@ -36,7 +38,7 @@ type rawCaller struct {
 func connectRawCaller(t *testing.T, n *Node) *rawCaller {
 	t.Helper()
 	conn, err := grpc.NewClient("passthrough:///"+n.GRPCAddr(), grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})))
+		grpc.WithContextDialer(socket.DialTCP), grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})))
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	stream, err := conn.NewStream(t.Context(), &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, "/BiRequestStream/requestBiStream")
@@ -64,69 +66,70 @@ func acknowledgePushes(c *rawCaller) {
 }
 
 func TestCallers_EveryNodeKnowsTheClientsOfAllNodes(t *testing.T) {
-	t.Parallel()
-	nodes := startTrio(t, func(*Node) {})
-	instance := url.Values{"serviceName": {"orders"}, "ip": {"127.0.0.1"}, "port": {"80"}, "metadata": {"preserved.heart.beat.timeout=600000,preserved.ip.delete.timeout=600000"}}
-	status, body := request(t, nodes[0], "POST", "/nacos/v1/ns/instance", instance)
-	require.Equal(t, http.StatusOK, status, body)
-	const orders = `{"serviceName":"orders","groupName":"DEFAULT_GROUP","subscribe":true}`
-	var conns []*rawCaller
-	for k, n := range nodes {
-		wait(t, func() bool { return n.hosts("orders") == 1 })
-		c := connectRawCaller(t, n)
-		require.True(t, c.succeeds(t, "SubscribeServiceRequest", orders))
-		require.True(t, c.succeeds(t, "ServiceQueryRequest", orders))
-		if conns = append(conns, c); k < 2 { // the third reads nothing
-			require.True(t, c.succeeds(t, "InstanceRequest", fmt.Sprintf(`{"serviceName":"web","groupName":"DEFAULT_GROUP","type":"registerInstance",
+	simulation.Run(t, func(t *testing.T) {
+		nodes := startTrio(t, func(*Node) {})
+		instance := url.Values{"serviceName": {"orders"}, "ip": {"127.0.0.1"}, "port": {"80"}, "metadata": {"preserved.heart.beat.timeout=600000,preserved.ip.delete.timeout=600000"}}
+		status, body := request(t, nodes[0], "POST", "/nacos/v1/ns/instance", instance)
+		require.Equal(t, http.StatusOK, status, body)
+		const orders = `{"serviceName":"orders","groupName":"DEFAULT_GROUP","subscribe":true}`
+		var conns []*rawCaller
+		for k, n := range nodes {
+			wait(t, func() bool { return n.hosts("orders") == 1 })
+			c := connectRawCaller(t, n)
+			require.True(t, c.succeeds(t, "SubscribeServiceRequest", orders))
+			require.True(t, c.succeeds(t, "ServiceQueryRequest", orders))
+			if conns = append(conns, c); k < 2 { // the third reads nothing
+				require.True(t, c.succeeds(t, "InstanceRequest", fmt.Sprintf(`{"serviceName":"web","groupName":"DEFAULT_GROUP","type":"registerInstance",
 				"instance":{"ip":"127.0.0.1","port":%d,"healthy":true,"enabled":true,"ephemeral":true,"weight":1}}`, 81+k)))
-			go acknowledgePushes(c)
+				go acknowledgePushes(c)
+			}
 		}
-	}
-	request(t, nodes[1], "GET", "/nacos/v1/ns/instance/list", url.Values{"serviceName": {"orders"}, "app": {"reports"}})
-	const holders = "holders?service=orders&address=127.0.0.1:80"
-	h := askAboutCallers[api.Holders](t, nodes[0], holders)
-	require.Equal(t, []int{3, 0, 1, 3}, []int{h.Holding, h.Acknowledged, h.Polling, len(h.ListingNodes)})
-	h = askAboutCallers[api.Holders](t, nodes[0], "holders?service=orders&address=127.0.0.1:79,127.0.0.1:80")
-	require.Equal(t, 3, h.Holding, "a subscriber holds several addresses if it has one of them")
+		request(t, nodes[1], "GET", "/nacos/v1/ns/instance/list", url.Values{"serviceName": {"orders"}, "app": {"reports"}})
+		const holders = "holders?service=orders&address=127.0.0.1:80"
+		h := askAboutCallers[api.Holders](t, nodes[0], holders)
+		require.Equal(t, []int{3, 0, 1, 3}, []int{h.Holding, h.Acknowledged, h.Polling, len(h.ListingNodes)})
+		h = askAboutCallers[api.Holders](t, nodes[0], "holders?service=orders&address=127.0.0.1:79,127.0.0.1:80")
+		require.Equal(t, 3, h.Holding, "a subscriber holds several addresses if it has one of them")
 
-	for _, n := range nodes {
-		wait(t, func() bool { return n.hosts("web") == 2 })
-		var graph api.Graph
-		wait(t, func() bool { // a busy node may answer too late
-			graph = askAboutCallers[api.Graph](t, n, "graph?service=orders")
-			return len(graph.Missing) == 0
+		for _, n := range nodes {
+			wait(t, func() bool { return n.hosts("web") == 2 })
+			var graph api.Graph
+			wait(t, func() bool { // a busy node may answer too late
+				graph = askAboutCallers[api.Graph](t, n, "graph?service=orders")
+				return len(graph.Missing) == 0
+			})
+			of := api.ServiceName{Namespace: "public", Group: "DEFAULT_GROUP", Service: "orders"}
+			require.Equal(t, []api.Neighbor{
+				{Kind: api.NeighborService, Name: "web", Namespace: "public", Group: "DEFAULT_GROUP", Instances: 2, Healthy: 2, Clients: 2, Depth: 1, Of: of},
+				{Kind: api.NeighborAddress, Name: "10.0.9.9", Clients: 1, Depth: 1, Of: of},
+				{Kind: api.NeighborApplication, Name: "reports", Clients: 1, Depth: 1, Of: of},
+			}, graph.Callers)
+		}
+		first := askAboutCallers[api.List[api.Client]](t, nodes[0], "clients?size=3")
+		second := askAboutCallers[api.List[api.Client]](t, nodes[1], "clients?size=3&after="+first.Next)
+		require.Equal(t, []int{4, 3, 1, 0}, []int{first.Total, len(first.Items), len(second.Items), len(second.Next)})
+		require.Equal(t, 1, second.Items[0].Publications)
+		require.Equal(t, []string{"127.0.0.1:80"}, askAboutCallers[api.ClientDetails](t, nodes[2], "client?id="+second.Items[0].Client).Publishes[0].Addresses)
+
+		request(t, nodes[0], "DELETE", "/nacos/v1/ns/instance", instance)
+		wait(t, func() bool {
+			h = askAboutCallers[api.Holders](t, nodes[0], holders)
+			return h.Acknowledged == 2 && len(h.ListingNodes) == 0
 		})
-		of := api.ServiceName{Namespace: "public", Group: "DEFAULT_GROUP", Service: "orders"}
-		require.Equal(t, []api.Neighbor{
-			{Kind: api.NeighborService, Name: "web", Namespace: "public", Group: "DEFAULT_GROUP", Instances: 2, Healthy: 2, Clients: 2, Depth: 1, Of: of},
-			{Kind: api.NeighborAddress, Name: "10.0.9.9", Clients: 1, Depth: 1, Of: of},
-			{Kind: api.NeighborApplication, Name: "reports", Clients: 1, Depth: 1, Of: of},
-		}, graph.Callers)
-	}
-	first := askAboutCallers[api.List[api.Client]](t, nodes[0], "clients?size=3")
-	second := askAboutCallers[api.List[api.Client]](t, nodes[1], "clients?size=3&after="+first.Next)
-	require.Equal(t, []int{4, 3, 1, 0}, []int{first.Total, len(first.Items), len(second.Items), len(second.Next)})
-	require.Equal(t, 1, second.Items[0].Publications)
-	require.Equal(t, []string{"127.0.0.1:80"}, askAboutCallers[api.ClientDetails](t, nodes[2], "client?id="+second.Items[0].Client).Publishes[0].Addresses)
+		require.False(t, h.Complete)
+		require.Equal(t, nodes[2].cfg.Node, h.Pending[0].Node)
+		for _, n := range nodes {
+			all := askAboutCallers[api.List[api.Subscriber]](t, n, "subscribers?service=orders").Items
+			require.Len(t, all, 3)
+			require.Equal(t, []bool{false, true, true}, []bool{all[0].Current, all[1].Current, all[2].Current})
+			require.Equal(t, nodes[2].cfg.Node, all[0].Node)
+		}
+		go acknowledgePushes(conns[2])
+		wait(t, func() bool { return askAboutCallers[api.Holders](t, nodes[0], holders).Complete })
 
-	request(t, nodes[0], "DELETE", "/nacos/v1/ns/instance", instance)
-	wait(t, func() bool {
+		require.NoError(t, nodes[2].Close())
 		h = askAboutCallers[api.Holders](t, nodes[0], holders)
-		return h.Acknowledged == 2 && len(h.ListingNodes) == 0
+		require.False(t, h.Complete)
+		require.Equal(t, []string{nodes[2].cfg.Node}, h.SilentNodes)
 	})
-	require.False(t, h.Complete)
-	require.Equal(t, nodes[2].cfg.Node, h.Pending[0].Node)
-	for _, n := range nodes {
-		all := askAboutCallers[api.List[api.Subscriber]](t, n, "subscribers?service=orders").Items
-		require.Len(t, all, 3)
-		require.Equal(t, []bool{false, true, true}, []bool{all[0].Current, all[1].Current, all[2].Current})
-		require.Equal(t, nodes[2].cfg.Node, all[0].Node)
-	}
-	go acknowledgePushes(conns[2])
-	wait(t, func() bool { return askAboutCallers[api.Holders](t, nodes[0], holders).Complete })
-
-	require.NoError(t, nodes[2].Close())
-	h = askAboutCallers[api.Holders](t, nodes[0], holders)
-	require.False(t, h.Complete)
-	require.Equal(t, []string{nodes[2].cfg.Node}, h.SilentNodes)
 }

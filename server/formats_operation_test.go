@@ -3,7 +3,6 @@ package server
 import (
 	"encoding/json"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"rollcall/api"
+	"rollcall/internal/simulation"
 )
 
 // fixtureOperation is what the fixtures since release 0.5.0 record about approval, mutes and webhooks.
@@ -27,12 +27,11 @@ type fixtureOperation struct {
 // refuseDeliveries points the webhooks of an unpacked fixture at a receiver that fails, so that their recorded times stay.
 func refuseDeliveries(t *testing.T, dir string) {
 	t.Helper()
-	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	receiver := simulation.Serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
-	}))
-	t.Cleanup(receiver.Close)
+	})
 	for _, name := range []string{"program-url", "stuck-url"} {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(receiver.URL), 0o600))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(receiver), 0o600))
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
+	"rollcall/internal/simulation"
 )
 
 // fixtureAccess is what the fixture of a release records beside its answers. An earlier release has fewer fields.
@@ -71,27 +71,25 @@ func withAbsolutePaths(t *testing.T, dir, name string) string {
 
 func TestFormats_Releases(t *testing.T) {
 	t.Parallel()
-	var running sync.WaitGroup // the tests wait most of the time, so more run at once than t.Parallel allows
 	for version, commit := range map[string]string{"0.3.0": "8d5923b", "0.4.0": "5a62944", "0.5.0": "1b8ec5e"} {
-		f := readRelease(t, commit)
-		for name, check := range map[string]func(*testing.T){
-			"after SIGTERM": func(t *testing.T) { f.checkStart(t, "standalone-15") },
-			"after SIGKILL": func(t *testing.T) { f.checkStart(t, "standalone-9") },
-			"sdk-cache":     f.checkCache,
-			"backup": func(t *testing.T) {
-				f.check(t, f.restoredNode(t, readAll(t, f.unpack(t, "backup")), f.secretFile(t, "standalone-15/secret")), "backup")
-			},
-			"cluster": func(t *testing.T) {
-				nodes := f.checkCluster(t, "cluster-n")
-				if version == "0.4.0" { // a fourth node was removed automatically
-					awaitProblem(t, nodes[0], api.ProblemNodeRemoved)
-				}
-			},
-		} {
-			running.Go(func() { t.Run(version+"/"+name, check) })
+		run := func(name string, check func(*testing.T, *fixture)) {
+			t.Run(version+"/"+name, func(t *testing.T) {
+				simulation.Run(t, func(t *testing.T) { check(t, readRelease(t, commit)) })
+			})
 		}
+		run("after SIGTERM", func(t *testing.T, f *fixture) { f.checkStart(t, "standalone-15") })
+		run("after SIGKILL", func(t *testing.T, f *fixture) { f.checkStart(t, "standalone-9") })
+		run("sdk-cache", func(t *testing.T, f *fixture) { f.checkCache(t) })
+		run("backup", func(t *testing.T, f *fixture) {
+			f.check(t, f.restoredNode(t, readAll(t, f.unpack(t, "backup")), f.secretFile(t, "standalone-15/secret")), "backup")
+		})
+		run("cluster", func(t *testing.T, f *fixture) {
+			nodes := f.checkCluster(t, "cluster-n")
+			if version == "0.4.0" { // a fourth node was removed automatically
+				awaitProblem(t, nodes[0], api.ProblemNodeRemoved)
+			}
+		})
 	}
-	running.Wait()
 }
 
 // Release 0.4.0 went on serving after it had lost its data. An upgrade must not take such a node out of service.

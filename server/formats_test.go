@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"math/rand/v2"
 	"net"
 	"net/url"
 	"os"
@@ -17,13 +16,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"rollcall/client"
+	"rollcall/internal/simulation"
 	"rollcall/internal/socket"
 	"rollcall/naming"
 	"rollcall/raftstore"
@@ -258,27 +257,20 @@ func TestFormats(t *testing.T) {
 	formats, err := os.ReadDir(filepath.Join("testdata", "formats"))
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, len(formats), 4)
-	var running sync.WaitGroup // the tests wait most of the time, so more run at once than t.Parallel allows
-	defer running.Wait()
-	slots := make(chan struct{}, 5) // but not all: each hashes passwords
 	for _, format := range formats {
 		f := readFixture(t, format.Name())
 		run := func(name string, test func(*testing.T)) {
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			t.Run(f.format+"/"+name, test)
+			t.Run(f.format+"/"+name, func(t *testing.T) { simulation.Run(t, test) })
 		}
-		running.Go(func() {
-			for _, part := range []string{"log", "snapshot", "restored"} {
-				run("start "+part, func(t *testing.T) { f.checkStart(t, part) })
-				run("export "+part, func(t *testing.T) { f.checkExport(t, part, part+"/secret", part) })
-			}
-			run("export n2", func(t *testing.T) { f.checkExport(t, "n2", "cluster-secret", "cluster") })
-			run("backup", f.checkBackup)
-			run("sdk-cache", f.checkCache)
-		})
+		for _, part := range []string{"log", "snapshot", "restored"} {
+			run("start "+part, func(t *testing.T) { f.checkStart(t, part) })
+			run("export "+part, func(t *testing.T) { f.checkExport(t, part, part+"/secret", part) })
+		}
+		run("export n2", func(t *testing.T) { f.checkExport(t, "n2", "cluster-secret", "cluster") })
+		run("backup", f.checkBackup)
+		run("sdk-cache", f.checkCache)
 		if f.format != firstRelease { // see TestNew_ClusterOfTheFirstRelease_IsRefusedUnchanged
-			running.Go(func() { run("cluster", func(t *testing.T) { f.checkCluster(t, "n") }) })
+			run("cluster", func(t *testing.T) { f.checkCluster(t, "n") })
 		}
 	}
 }
@@ -335,18 +327,14 @@ func (f *fixture) checkBackup(t *testing.T) {
 // checkCluster starts the directories with the prefix and the numbers 1 to 3.
 func (f *fixture) checkCluster(t *testing.T, prefix string) (nodes []*Node) {
 	t.Helper()
-	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
+	const network = "127.0.1."
 	secret := f.secretFile(t, "cluster-secret")
 	for _, k := range []string{"1", "2", "3"} {
 		cfg := f.config(DefaultConfig())
 		cfg.Node, cfg.DataDir, cfg.Bind, cfg.SecretFile = "n"+k, f.unpack(t, prefix+k), network+k, secret
-		cfg.Port = 8748 // a node with the defaults has its ports on all addresses
-		cfg.BootstrapExpect, cfg.Join = 3, network+"1:7747,"+network+"2:7747,"+network+"3:7747"
+		cfg.BootstrapExpect, cfg.Join = 3, network+"1:7847,"+network+"2:7847,"+network+"3:7847"
 		cfg.ShutdownTimeout = time.Second
 		n, err := newNode(cfg)
-		if err != nil && strings.Contains(err.Error(), "assign requested address") {
-			t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
-		}
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, n.Close()) })
 		require.NoError(t, n.Start())

@@ -3,7 +3,6 @@ package server
 import (
 	"bytes"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/url"
 	"os"
@@ -18,7 +17,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/client"
-	"rollcall/internal/socket"
+	"rollcall/internal/simulation"
 	"rollcall/naming"
 	"rollcall/server/access"
 )
@@ -130,10 +129,7 @@ func TestLostData_RecoveryEmptiesNoClient(t *testing.T) {
 		"all disks":                {nodes: 1},
 		"majority":                 {nodes: 3},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			r.run(t)
-		})
+		t.Run(name, func(t *testing.T) { simulation.Run(t, r.run) })
 	}
 }
 
@@ -145,16 +141,11 @@ type recovery struct {
 
 func (r recovery) configs(t *testing.T) (out []Config) {
 	t.Helper()
-	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
-	l, err := socket.Listen(network + "1:0")
-	if err != nil {
-		t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
-	}
-	require.NoError(t, l.Close())
+	const network = "127.0.1."
 	for k := range r.nodes {
 		cfg := lostConfig(t, access.AnonymousWrite)
 		cfg.Node, cfg.Bind, cfg.Port = fmt.Sprint("n", k+1), network+fmt.Sprint(k+1), 8848
-		cfg.CacheTime = time.Second
+		cfg.CacheTime, cfg.DNS = time.Second, ""
 		if r.user != "" {
 			cfg.Anonymous = access.AnonymousAuto
 		}

@@ -2,6 +2,8 @@ package server
 
 import (
 	"flag"
+	"fmt"
+	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -19,13 +21,17 @@ import (
 var update = flag.Bool("update", false, "rewrite the generated files")
 
 func TestReference_HasAllMetrics(t *testing.T) {
+	t.Parallel()
 	const page = "../docs/reference/metrics.md"
 	cfg := dnsConfig(t) // and every other setting that adds a metric
 	cfg.TLSCert = filepath.Join(t.TempDir(), "node.pem")
 	cfg.TLSKey, cfg.BackupDir = cfg.TLSCert, t.TempDir()
 	writeCertificate(t, cfg.TLSCert, 1, time.Hour)
 	standalone := runNode(t, cfg)
-	member := startTrio(t, func(*Node) {})[0]
+	cfg = nodeConfig(t)
+	cfg.Bind, cfg.Port = fmt.Sprintf("127.%d.%d.1", 1+rand.IntN(250), rand.IntN(250)), 18848
+	cfg.BootstrapExpect, cfg.Join = 1, cfg.Bind+":17847"
+	member := runNode(t, cfg)
 
 	sdkMetrics, sdkConfig := prometheus.NewRegistry(), client.DefaultConfig()
 	sdkConfig.Servers, sdkConfig.Metrics = []string{member.HTTPAddr()}, sdkMetrics

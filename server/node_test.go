@@ -21,6 +21,7 @@ import (
 
 	"rollcall/api"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/socket"
 	"rollcall/naming"
 )
 
@@ -62,7 +63,7 @@ func statusOf(t *testing.T, n *Node) problemtest.Status {
 // request calls a node over HTTP on a connection of its own.
 func request(t *testing.T, n *Node, method, path string, params url.Values) (status int, body string) {
 	t.Helper()
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: nodeWait}
+	client := &http.Client{Transport: &http.Transport{DialContext: socket.Dial, DisableKeepAlives: true}, Timeout: nodeWait}
 	req, err := http.NewRequestWithContext(t.Context(), method, "http://"+n.HTTPAddr()+path+"?"+params.Encode(), nil)
 	require.NoError(t, err)
 	resp, err := client.Do(req)

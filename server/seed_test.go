@@ -2,18 +2,17 @@ package server
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"rollcall/consistency"
+	"rollcall/internal/simulation"
 )
 
 // seedFolder returns a folder with pairs of name and content.
@@ -130,30 +129,29 @@ func TestSeed_Faulty_StopsTheNodeAndCanBeCorrected(t *testing.T) {
 }
 
 func TestSeed_SeveralNodes_LoadOnce(t *testing.T) {
-	var files []string
-	for k := range 20 {
-		files = append(files, fmt.Sprint("c", k), "1")
-	}
-	seed, network := seedFolder(t, files...), fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
-	var nodes []*Node
-	for _, host := range []string{"1", "2"} {
-		cfg := DefaultConfig()
-		cfg.Auth, cfg.Node, cfg.DataDir, cfg.Bind, cfg.AppConfigSeed = "observe", "n"+host, t.TempDir(), network+host, seed
-		cfg.BootstrapExpect, cfg.Join, cfg.ShutdownTimeout = 2, network+"1:7847,"+network+"2:7847", time.Second
-		n, err := newNode(cfg)
-		if err != nil && strings.Contains(err.Error(), "assign requested address") {
-			t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
+	simulation.Run(t, func(t *testing.T) {
+		var files []string
+		for k := range 20 {
+			files = append(files, fmt.Sprint("c", k), "1")
 		}
-		require.NoError(t, err)
-		t.Cleanup(func() { require.NoError(t, n.Close()) })
-		require.NoError(t, n.Start())
-		nodes = append(nodes, n)
-	}
-	for _, n := range nodes {
-		wait(t, func() bool { return n.Ready() == nil })
-		for file := range slices.Chunk(files, 2) {
-			_, body := request(t, n, "GET", "/rollcall/v1/config", url.Values{"dataId": {file[0]}})
-			require.Contains(t, body, `"number":1,`)
+		seed, network := seedFolder(t, files...), "127.0.1."
+		var nodes []*Node
+		for _, host := range []string{"1", "2"} {
+			cfg := DefaultConfig()
+			cfg.Auth, cfg.Node, cfg.DataDir, cfg.Bind, cfg.AppConfigSeed = "observe", "n"+host, t.TempDir(), network+host, seed
+			cfg.BootstrapExpect, cfg.Join, cfg.ShutdownTimeout = 2, network+"1:7847,"+network+"2:7847", time.Second
+			n, err := newNode(cfg)
+			require.NoError(t, err)
+			t.Cleanup(func() { require.NoError(t, n.Close()) })
+			require.NoError(t, n.Start())
+			nodes = append(nodes, n)
 		}
-	}
+		for _, n := range nodes {
+			wait(t, func() bool { return n.Ready() == nil })
+			for file := range slices.Chunk(files, 2) {
+				_, body := request(t, n, "GET", "/rollcall/v1/config", url.Values{"dataId": {file[0]}})
+				require.Contains(t, body, `"number":1,`)
+			}
+		}
+	})
 }

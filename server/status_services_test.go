@@ -10,6 +10,7 @@ import (
 	"rollcall/api"
 	"rollcall/consistency"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/simulation"
 	"rollcall/naming"
 	"rollcall/server/registry"
 )
@@ -73,31 +74,32 @@ func TestOverview_ProblemsOfServicesAndRecordsBeginAndEnd(t *testing.T) {
 }
 
 func TestRefusedRegistration_IsExplainedAndEndedAtOtherNodes(t *testing.T) {
-	t.Parallel()
-	nodes := startTrio(t, func(*Node) {})
-	const path = "/nacos/v1/ns/instance?serviceName=orders&ip=127.0.0.1&port="
-	for _, n := range nodes[:2] {
-		require.Regexp(t, "^400", forward(t, n, "POST", path+"1&weight=-1"))
-	}
-	admin := adminOf(t, nodes[2])
-	explain := func(address string) ([]api.Problem, error) {
-		q := api.ExplainQuery{ServiceName: api.ServiceName{Service: "orders"}, Address: address}
-		all, err := admin.Explain(t.Context(), q)
-		return all.Refused, err
-	}
-	wait(t, func() bool {
-		_, err := explain("")
-		e, ok := errors.AsType[*api.Error](err)
-		return ok && e.Code == api.CodeNotFound && strings.Contains(e.Hint, "instance 127.0.0.1:1: weight")
-	})
-	require.Regexp(t, "^200", forward(t, nodes[2], "POST", path+"2"))
-	for address, want := range map[string]int{"": 1, "127.0.0.1:1": 1, "127.0.0.1:2": 0} {
+	simulation.Run(t, func(t *testing.T) {
+		nodes := startTrio(t, func(*Node) {})
+		const path = "/nacos/v1/ns/instance?serviceName=orders&ip=127.0.0.1&port="
+		for _, n := range nodes[:2] {
+			require.Regexp(t, "^400", forward(t, n, "POST", path+"1&weight=-1"))
+		}
+		admin := adminOf(t, nodes[2])
+		explain := func(address string) ([]api.Problem, error) {
+			q := api.ExplainQuery{ServiceName: api.ServiceName{Service: "orders"}, Address: address}
+			all, err := admin.Explain(t.Context(), q)
+			return all.Refused, err
+		}
 		wait(t, func() bool {
-			refused, err := explain(address)
-			return err == nil && len(refused) == want
+			_, err := explain("")
+			e, ok := errors.AsType[*api.Error](err)
+			return ok && e.Code == api.CodeNotFound && strings.Contains(e.Hint, "instance 127.0.0.1:1: weight")
 		})
-	}
-	problemtest.Await(t, statusOf(t, nodes[2]), "registration-refused")
-	require.Regexp(t, "^200", forward(t, nodes[2], "POST", path+"1"))
-	problemtest.AwaitEnd(t, statusOf(t, nodes[2]), "registration-refused")
+		require.Regexp(t, "^200", forward(t, nodes[2], "POST", path+"2"))
+		for address, want := range map[string]int{"": 1, "127.0.0.1:1": 1, "127.0.0.1:2": 0} {
+			wait(t, func() bool {
+				refused, err := explain(address)
+				return err == nil && len(refused) == want
+			})
+		}
+		problemtest.Await(t, statusOf(t, nodes[2]), "registration-refused")
+		require.Regexp(t, "^200", forward(t, nodes[2], "POST", path+"1"))
+		problemtest.AwaitEnd(t, statusOf(t, nodes[2]), "registration-refused")
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"rollcall/api"
 	"rollcall/client"
 	"rollcall/internal/problem/problemtest"
+	"rollcall/internal/simulation"
 	"rollcall/naming"
 )
 
@@ -22,45 +23,46 @@ func outagesAt(t *testing.T, n *Node) []api.Problem {
 }
 
 func TestOverview_OutageIsTheSameAtAllNodes_AndSurvivesARollingRestart(t *testing.T) {
-	t.Parallel()
-	nodes := startTrio(t, func(*Node) {})
-	cfg := client.DefaultConfig()
-	cfg.Servers = []string{nodes[1].HTTPAddr()}
-	caller, err := client.New(t.Context(), cfg)
-	require.NoError(t, err)
-	defer func() { require.NoError(t, caller.Close()) }()
-	for _, name := range []string{"orders", "never-registered"} {
-		_, err = caller.Subscribe(t.Context(), naming.ServiceKey{Name: name}, naming.Filter{}, func(client.Change) {})
+	simulation.Run(t, func(t *testing.T) {
+		nodes := startTrio(t, func(*Node) {})
+		cfg := client.DefaultConfig()
+		cfg.Servers = []string{nodes[1].HTTPAddr()}
+		caller, err := client.New(t.Context(), cfg)
 		require.NoError(t, err)
-	}
-	instance := url.Values{"serviceName": {"orders"}, "ip": {"127.0.0.1"}, "port": {"80"}, "ephemeral": {"false"}}
-	for _, method := range []string{"POST", "DELETE"} {
-		status, body := request(t, nodes[0], method, "/nacos/v1/ns/instance", instance)
-		require.Equal(t, http.StatusOK, status, body)
-	}
-	wait(t, func() bool { return len(nodes[1].router.Records(naming.ServiceKey{}, "outages")) > 0 })
-	problemtest.Await(t, statusOf(t, nodes[1]), api.ProblemNoInstances)
-	want := outagesAt(t, nodes[1])
-	require.Len(t, want, 1)
-	require.Regexp(t, `^orders: 1 caller has had no instance in traffic since \S+; the last instance was removed: \w+ request$`, want[0].Text)
-	_, metrics := request(t, nodes[1], "GET", "/metrics", nil)
-	require.Contains(t, metrics, "\nrollcall_services_without_instances 1\n")
+		defer func() { require.NoError(t, caller.Close()) }()
+		for _, name := range []string{"orders", "never-registered"} {
+			_, err = caller.Subscribe(t.Context(), naming.ServiceKey{Name: name}, naming.Filter{}, func(client.Change) {})
+			require.NoError(t, err)
+		}
+		instance := url.Values{"serviceName": {"orders"}, "ip": {"127.0.0.1"}, "port": {"80"}, "ephemeral": {"false"}}
+		for _, method := range []string{"POST", "DELETE"} {
+			status, body := request(t, nodes[0], method, "/nacos/v1/ns/instance", instance)
+			require.Equal(t, http.StatusOK, status, body)
+		}
+		wait(t, func() bool { return len(nodes[1].router.Records(naming.ServiceKey{}, "outages")) > 0 })
+		problemtest.Await(t, statusOf(t, nodes[1]), api.ProblemNoInstances)
+		want := outagesAt(t, nodes[1])
+		require.Len(t, want, 1)
+		require.Regexp(t, `^orders: 1 caller has had no instance in traffic since \S+; the last instance was removed: \w+ request$`, want[0].Text)
+		_, metrics := request(t, nodes[1], "GET", "/metrics", nil)
+		require.Contains(t, metrics, "\nrollcall_services_without_instances 1\n")
 
-	for k := range nodes {
-		require.NoError(t, nodes[k].Close())
-		nodes[k] = runNode(t, nodes[k].cfg)
-		wait(t, func() bool { return askAboutCallers[api.Overview](t, nodes[k], "overview").Safe })
-		require.NotEmpty(t, outagesAt(t, nodes[k]))
-	}
-	for _, n := range nodes {
-		wait(t, func() bool { return slices.Equal(want, outagesAt(t, n)) })
-	}
+		for k := range nodes {
+			require.NoError(t, nodes[k].Close())
+			nodes[k] = runNode(t, nodes[k].cfg)
+			wait(t, func() bool { return askAboutCallers[api.Overview](t, nodes[k], "overview").Safe })
+			require.NotEmpty(t, outagesAt(t, nodes[k]))
+		}
+		for _, n := range nodes {
+			wait(t, func() bool { return slices.Equal(want, outagesAt(t, n)) })
+		}
 
-	require.NoError(t, adminOf(t, nodes[2]).DismissOutage(t.Context(), api.ServiceName{Service: "orders"}))
-	problemtest.AwaitEnd(t, statusOf(t, nodes[0]), api.ProblemNoInstances)
-	lines := auditOf(t, nodes[2], api.AuditQuery{Service: "orders", Kind: api.AuditService})
-	require.Len(t, lines, 1)
-	require.Equal(t, "outage dismissed", lines[0].Action)
+		require.NoError(t, adminOf(t, nodes[2]).DismissOutage(t.Context(), api.ServiceName{Service: "orders"}))
+		problemtest.AwaitEnd(t, statusOf(t, nodes[0]), api.ProblemNoInstances)
+		lines := auditOf(t, nodes[2], api.AuditQuery{Service: "orders", Kind: api.AuditService})
+		require.Len(t, lines, 1)
+		require.Equal(t, "outage dismissed", lines[0].Action)
+	})
 }
 
 func TestOverview_RanksOutagesAndUnhealthyServices(t *testing.T) {

@@ -16,10 +16,11 @@ import (
 
 	_ "rollcall/cmd/rollcall/inprocess"
 	"rollcall/integration"
+	"rollcall/internal/simulation"
 )
 
 func TestMain(m *testing.M) {
-	if integration.Simulating() { // it leaves goroutines behind
+	if simulation.Active() { // it leaves goroutines behind
 		os.Exit(m.Run())
 	}
 	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
@@ -108,7 +109,7 @@ func TestGolden(t *testing.T) {
 // settingsOf returns the flags of the node for a group.
 func settingsOf(group string) []string {
 	open := []string{"--auth", "observe"} // most were recorded without a login
-	if !integration.Simulating() {        // on a busy machine, calls that follow each other at once are some time apart
+	if !simulation.Active() {             // on a busy machine, calls that follow each other at once are some time apart
 		open = append(open, "--linger", "2s")
 	}
 	switch {

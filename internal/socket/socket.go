@@ -56,3 +56,6 @@ func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.
 func Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	return new(Dialer).DialContext(ctx, network, address)
 }
+
+// DialTCP is [Dial] in the form that gRPC takes.
+func DialTCP(ctx context.Context, address string) (net.Conn, error) { return Dial(ctx, "tcp", address) }

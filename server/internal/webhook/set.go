@@ -12,6 +12,7 @@ import (
 
 	"rollcall/consistency"
 	"rollcall/internal/problem"
+	"rollcall/internal/socket"
 	"rollcall/server/internal/cluster/fanout"
 	"rollcall/server/internal/monitor/audit"
 	"rollcall/server/internal/monitor/overview"
@@ -66,7 +67,10 @@ func New(file string, from Sources, nodes *fanout.Nodes, log *slog.Logger) (*Set
 		return nil, err
 	}
 	s := &Set{file: file, from: from, configs: configs, tests: make(map[string]test), node: nodes.Self(), log: log.With("component", "webhook")}
-	s.transport = &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: firstRetry - pollInterval}
+	s.transport = &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: socket.Dial, ForceAttemptHTTP2: true,
+		IdleConnTimeout: firstRetry - pollInterval,
+	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.askDigests = fanout.Register(nodes, "webhooks", s.localDigests)
 	s.askTest = fanout.Register(nodes, "webhooks.test", s.testHere)

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -16,40 +15,39 @@ import (
 	"rollcall/cmd/rollcall/internal/clitest"
 
 	"rollcall/api"
+	"rollcall/internal/simulation"
 	"rollcall/server"
 )
 
 func TestAuthReport_OperatorOfOneNode_SeesAllNodes(t *testing.T) {
-	t.Parallel()
-	sh := clitest.New(t)
-	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
-	dirs := []string{t.TempDir(), t.TempDir()}
-	var nodes []*server.Node
-	for k, dir := range dirs {
-		cfg := server.DefaultConfig()
-		cfg.Node, cfg.DataDir, cfg.Bind = fmt.Sprint("n", k+1), dir, network+fmt.Sprint(k+1)
-		cfg.BootstrapExpect, cfg.Join, cfg.ShutdownTimeout = 2, network+"1:7847,"+network+"2:7847", time.Second
-		cfg.InsecurePeers = true
-		n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
-		if err != nil && strings.Contains(err.Error(), "assign requested address") {
-			t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
+	simulation.Run(t, func(t *testing.T) {
+		sh := clitest.New(t)
+		const network = "127.0.1."
+		dirs := []string{t.TempDir(), t.TempDir()}
+		var nodes []*server.Node
+		for k, dir := range dirs {
+			cfg := server.DefaultConfig()
+			cfg.Node, cfg.DataDir, cfg.Bind = fmt.Sprint("n", k+1), dir, network+fmt.Sprint(k+1)
+			cfg.BootstrapExpect, cfg.Join, cfg.ShutdownTimeout = 2, network+"1:7847,"+network+"2:7847", time.Second
+			cfg.InsecurePeers = true
+			n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
+			require.NoError(t, err)
+			t.Cleanup(func() { require.NoError(t, n.Close()) })
+			require.NoError(t, n.Start())
+			nodes = append(nodes, n)
 		}
-		require.NoError(t, err)
-		t.Cleanup(func() { require.NoError(t, n.Close()) })
-		require.NoError(t, n.Start())
-		nodes = append(nodes, n)
-	}
-	clitest.Eventually(t, func() bool { return nodes[0].Ready() == nil && nodes[1].Ready() == nil })
-	clitest.Eventually(t, func() bool {
-		return sh.Run("token", "add", "app", "--role", "admin", "--data-dir", dirs[0]).Err == nil
+		clitest.Eventually(t, func() bool { return nodes[0].Ready() == nil && nodes[1].Ready() == nil })
+		clitest.Eventually(t, func() bool {
+			return sh.Run("token", "add", "app", "--role", "admin", "--data-dir", dirs[0]).Err == nil
+		})
+		clitest.Eventually(t, func() bool { return sh.Run("node", "list", "--server", nodes[1].HTTPAddr()).Err != nil })
+
+		s := sh.Run("auth", "report", "--data-dir", dirs[0], "--jq", ".[].node")
+		require.NoError(t, s.Err)
+		require.Contains(t, s.Out, "n2\n")
+
+		require.ErrorContains(t, sh.Run("node", "drain", "n2", "--data-dir", dirs[0]).Err, "on the machine of n2")
 	})
-	clitest.Eventually(t, func() bool { return sh.Run("node", "list", "--server", nodes[1].HTTPAddr()).Err != nil })
-
-	s := sh.Run("auth", "report", "--data-dir", dirs[0], "--jq", ".[].node")
-	require.NoError(t, s.Err)
-	require.Contains(t, s.Out, "n2\n")
-
-	require.ErrorContains(t, sh.Run("node", "drain", "n2", "--data-dir", dirs[0]).Err, "on the machine of n2")
 }
 
 func TestAuthReport_LegacyNodes_AsksEachNode(t *testing.T) {

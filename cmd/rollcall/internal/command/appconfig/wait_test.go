@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"os"
@@ -21,15 +20,17 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"rollcall/cmd/rollcall/internal/clitest"
+	"rollcall/internal/simulation"
+	"rollcall/internal/socket"
 	"rollcall/server"
 	"rollcall/server/access"
 	"rollcall/server/wire"
 )
 
-// startThreeNodes returns the nodes of one cluster. The commands of the shell call the first.
+// startThreeNodes returns the nodes of one simulated cluster. The commands of the shell call the first.
 func startThreeNodes(t *testing.T) (clitest.Shell, []*clitest.Node) {
 	t.Helper()
-	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
+	const network = "127.0.1."
 	nodes := make([]*clitest.Node, 3)
 	for k := range nodes {
 		cfg := server.DefaultConfig()
@@ -38,9 +39,6 @@ func startThreeNodes(t *testing.T) (clitest.Shell, []*clitest.Node) {
 		cfg.BootstrapExpect, cfg.ShutdownTimeout = 3, time.Second
 		cfg.Join = network + "1:17847," + network + "2:17847," + network + "3:17847"
 		n, err := server.New(cfg, "test", slog.New(slog.DiscardHandler))
-		if err != nil && strings.Contains(err.Error(), "assign requested address") {
-			t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
-		}
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, n.Close()) })
 		require.NoError(t, n.Start())
@@ -100,7 +98,7 @@ func startPoller(t *testing.T, id, tag string, reads int, nodes ...*clitest.Node
 func connectListener(t *testing.T, n *clitest.Node, id string) (conn *grpc.ClientConn, report func(content string)) {
 	t.Helper()
 	conn, err := grpc.NewClient("passthrough:///"+n.GRPCAddr(), grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})))
+		grpc.WithContextDialer(socket.DialTCP), grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})))
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	stream, err := conn.NewStream(t.Context(), &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, "/BiRequestStream/requestBiStream")
@@ -127,18 +125,23 @@ func awaitOutput(t *testing.T, sh clitest.Shell, line, want string) {
 
 func TestConfigWait_ThreeNodes(t *testing.T) {
 	t.Parallel()
-	sh, nodes := startThreeNodes(t)
+	run := func(name string, test func(*testing.T, clitest.Shell, []*clitest.Node)) {
+		t.Run(name, func(t *testing.T) {
+			simulation.Run(t, func(t *testing.T) {
+				sh, nodes := startThreeNodes(t)
+				test(t, sh, nodes)
+			})
+		})
+	}
 	const always = 1000
 
-	t.Run("no listeners", func(t *testing.T) {
-		sh := sh.For(t)
+	run("no listeners", func(t *testing.T, sh clitest.Shell, nodes []*clitest.Node) {
 		s := runLine(sh, "1", "set none --wait")
 		require.NoError(t, s.Err)
 		require.Contains(t, s.Notes, "none has no listeners")
 	})
 
-	t.Run("polls that change their node", func(t *testing.T) {
-		sh := sh.For(t)
+	run("polls that change their node", func(t *testing.T, sh clitest.Shell, nodes []*clitest.Node) {
 		outputOf(sh, "1", "set polled --wait")
 		startPoller(t, "polled", "", always, nodes...)
 		startPoller(t, "polled", "", always, nodes[2], nodes[1])
@@ -160,8 +163,7 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 		}
 	})
 
-	t.Run("one of two polls at an address does not return", func(t *testing.T) {
-		sh := sh.For(t)
+	run("one of two polls at an address does not return", func(t *testing.T, sh clitest.Shell, nodes []*clitest.Node) {
 		outputOf(sh, "1", "set shared --wait")
 		startPoller(t, "shared", "", 1, nodes[1])
 		startPoller(t, "shared", "", always, nodes[2], nodes[1])
@@ -173,8 +175,7 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 		require.ErrorContains(t, runLine(sh, "", "listeners shared --wait=1ms").Err, "(http poller), away: it has not polled again")
 	})
 
-	t.Run("a connection confirms, and then is dropped", func(t *testing.T) {
-		sh := sh.For(t)
+	run("a connection confirms, and then is dropped", func(t *testing.T, sh clitest.Shell, nodes []*clitest.Node) {
 		outputOf(sh, "1", "set conn --wait")
 		conn, report := connectListener(t, nodes[2], "conn")
 		report("1")
@@ -219,8 +220,7 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 		}
 	})
 
-	t.Run("apply", func(t *testing.T) {
-		sh := sh.For(t)
+	run("apply", func(t *testing.T, sh clitest.Shell, nodes []*clitest.Node) {
 		dir := t.TempDir()
 		apply := func(content, flags string) clitest.Result {
 			for _, name := range []string{"first", "second"} {
@@ -247,8 +247,7 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 		require.ErrorContains(t, runLine(sh, "", "listeners absent --wait").Err, "there is no configuration absent")
 	})
 
-	t.Run("a burst of writes is no fault of a node", func(t *testing.T) {
-		sh := sh.For(t)
+	run("a burst of writes is no fault of a node", func(t *testing.T, sh clitest.Shell, nodes []*clitest.Node) {
 		for n := range 30 {
 			outputOf(sh, fmt.Sprint(n), "set burst")
 			require.NotContains(t, sh.Run("node", "list", "--server", nodes[n%3].HTTPAddr()).Out, "has log index")
@@ -256,8 +255,7 @@ func TestConfigWait_ThreeNodes(t *testing.T) {
 		}
 	})
 
-	t.Run("a node does not answer", func(t *testing.T) {
-		sh := sh.For(t)
+	run("a node does not answer", func(t *testing.T, sh clitest.Shell, nodes []*clitest.Node) {
 		require.NoError(t, nodes[2].Close())
 		require.Eventually(t, func() bool { return runLine(sh, "2", "set none").Err == nil }, time.Minute, 50*time.Millisecond)
 		require.ErrorContains(t, runLine(sh, "3", "set none --wait=1ms").Err, "no answer from n3")

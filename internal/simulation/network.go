@@ -1,9 +1,4 @@
-// Package simnet is TCP and UDP in memory, for use in a bubble of package testing/synctest.
-//
-// A partition holds back the data of connections until it heals, and drops datagrams. The data of clients is
-// delayed, so that time passes while a test makes requests in a loop. That of nodes is not: the clock of a bubble
-// stands still while a goroutine waits for a mutex, and libraries hold one during a handshake.
-package simnet
+package simulation
 
 import (
 	"context"
@@ -37,8 +32,7 @@ type Network struct {
 	lastPort  uint16
 }
 
-// New returns a network without sockets.
-func New() *Network {
+func newNetwork() *Network {
 	return &Network{
 		listeners: make(map[netip.AddrPort]*listener), sockets: make(map[netip.AddrPort]*packetConn),
 		conns: make(map[*conn]bool), dropped: make(map[[2]netip.Addr]bool), lastPort: firstPort,
