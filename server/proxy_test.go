@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"rollcall/internal/socket"
 	"rollcall/server/access"
 	"rollcall/server/wire"
 )
@@ -50,7 +51,7 @@ type dialing struct {
 // send is forward with the status 0 for a connection that fails.
 func (d dialing) send(t *testing.T, address, method, target string, headers ...string) string {
 	t.Helper()
-	c, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(d.from)}}).DialContext(t.Context(), "tcp", address)
+	c, err := (&socket.Dialer{Dialer: net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(d.from)}}}).DialContext(t.Context(), "tcp", address)
 	if errors.Is(err, syscall.EADDRNOTAVAIL) {
 		t.Skip("SKIP: this system has no loopback address but 127.0.0.1: ", err)
 	}
