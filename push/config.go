@@ -21,7 +21,7 @@ type Config struct {
 	UDPAck time.Duration `koanf:"udp-ack" doc:"a datagram is sent once more if the client does not acknowledge it within this time"`
 	// UDPLease is the time after which a UDP client that sends no query loses its
 	// subscriptions. Clients of 1.x ask for an empty service every 60 s.
-	UDPLease time.Duration `koanf:"udp-lease" doc:"a UDP subscriber expires after this time without a query, but not before 1.2 times cache-time"`
+	UDPLease time.Duration `koanf:"udp-lease" doc:"a UDP subscriber expires after this time without a query (Go SDK: or an acknowledgement), but not before 1.2 times cache-time"`
 
 	// Quiet has no effect.
 	//

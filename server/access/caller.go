@@ -33,7 +33,8 @@ type Caller struct {
 	renewal
 }
 
-func (c *Caller) expired() bool { return !c.expires.IsZero() && time.Now().After(c.expires) }
+// Expired reports whether the token of the caller has expired.
+func (c *Caller) Expired() bool { return !c.expires.IsZero() && time.Now().After(c.expires) }
 
 func (c *Caller) rights() *rights {
 	change := c.changes.Load() // before reading: a change meanwhile makes them outdated again

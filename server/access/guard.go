@@ -287,7 +287,7 @@ func (g *Guard) byToken(ctx context.Context, token, from string) *Caller {
 		}
 	}
 	switch {
-	case !c.expired():
+	case !c.Expired():
 		return c
 	case g.providers.Recognizes(token):
 		return g.refused(errWorkloadExpired)
@@ -300,7 +300,7 @@ func (g *Guard) byToken(ctx context.Context, token, from string) *Caller {
 func (g *Guard) forgetLogins() {
 	for _, token := range g.logins.Keys() {
 		c, ok := g.logins.Peek(token)
-		if ok && (c.expired() && !g.stranded(c) || c.expires.IsZero() && !c.rights().why.Known) {
+		if ok && (c.Expired() && !g.stranded(c) || c.expires.IsZero() && !c.rights().why.Known) {
 			g.logins.Remove(token)
 		}
 	}

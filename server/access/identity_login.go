@@ -23,7 +23,7 @@ const directoryRetry = 2 * guessInterval
 func (g *Guard) byDirectory(ctx context.Context, name, password, from string, fresh bool) *Caller {
 	p := g.passwords
 	sum := p.sum(name, "directory", password)
-	if known, ok := p.right.Get(sum); ok && !fresh && !known.expired() && known.rights().why.Known {
+	if known, ok := p.right.Get(sum); ok && !fresh && !known.Expired() && known.rights().why.Known {
 		return known
 	}
 	at, cause := g.providers.LastRefusal(name, password)

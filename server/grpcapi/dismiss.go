@@ -33,10 +33,26 @@ func (c *conn) dismissLocked(leaveLocked func()) {
 		d := &dismissal{leaveLocked: leaveLocked, done: make(chan struct{})}
 		c.dismissal = d
 		time.AfterFunc(dismissTimeout, func() { c.finishDismissal(d) })
+		if c.sdkLocked().ErasesNotices {
+			c.repeatDismissal(d, c.configs)
+		}
 	default: // it has no listener, and must not get one here
 		c.dismissal = new(dismissal)
 		leaveLocked()
 	}
+}
+
+// repeatDismissal repeats the notices until the client leaves. It erases those that arrive while it handles the
+// response to an earlier listen request, and then has nothing to ask.
+func (c *conn) repeatDismissal(d *dismissal, w *watch.Watcher) {
+	time.AfterFunc(dismissTimeout/5, func() {
+		select {
+		case <-d.done:
+		default:
+			w.Dismiss(nil)
+			c.repeatDismissal(d, w)
+		}
+	})
 }
 
 func (c *conn) closeForMoveLocked() { c.evictLocked(reasonMove) }

@@ -211,6 +211,22 @@ func TestMove_GoSDKIsClosedWhenItWouldListenToAllConfigurationsAgain(t *testing.
 	}
 }
 
+// The SDK erases the notices that arrive while it handles the response to an earlier listen request.
+func TestMove_GoSDKIsNotifiedAgainUntilItListens(t *testing.T) {
+	bubble(t, func(t *testing.T, n *node) {
+		c := n.joinWith(t, goSDK, "config")
+		c.call(t, wire.TypeConfigListen, listenTo("a"))
+		n.Move(1, to("10.0.0.2"))
+		pass(ms)
+		for range 3 {
+			notices := c.messages()
+			require.Len(t, notices, 1)
+			c.say(t, "NotifySubscriberResponse", string(notices[0].JSON()))
+			pass(dismissTimeout / 5)
+		}
+	}, moveTime)
+}
+
 func TestMove_GoSDKThatDoesNotListenIsClosedAnyway(t *testing.T) {
 	bubble(t, func(t *testing.T, n *node) {
 		c := n.joinWith(t, goSDK, "config")

@@ -56,7 +56,7 @@ type udpClient struct {
 	address    netip.AddrPort
 	caller     *access.Caller // of the last request for a list
 	subscriber *push.Subscriber
-	seen       time.Time // last request for a list, which renews the lease
+	seen       time.Time // start of the lease: the last request for a list, or an acknowledgement in its place
 	queued     bool
 	// challenge is a number that the client must acknowledge before it gets pushes, unless it
 	// asked from the address that they go to: nobody may send pushes to others. 0: it has.
@@ -267,6 +267,9 @@ func (u *udp) read() {
 		if challenged != nil {
 			challenged.challenge = 0
 			delete(u.challenged, seq)
+		}
+		if c != nil && push && agent.Of(c.subscriber.Client().Agent).PushesDelayQueries && !c.caller.Expired() {
+			c.seen = time.Now()
 		}
 		u.mu.Unlock()
 		switch {

@@ -277,6 +277,20 @@ func TestUDP_AskingRenewsTheLease(t *testing.T) {
 	require.Zero(t, n.engine.Subscriptions())
 }
 
+// The Go SDK does not query a list for as long as it keeps changing. Others acknowledge pushes after they have unsubscribed.
+func TestUDP_AcknowledgingRenewsTheLeaseOfTheGoSDK(t *testing.T) {
+	for sdk, renewed := range map[string]bool{"Nacos-Go-Client:v1.0.1": true, javaClient: false} {
+		n := start(t, quick)
+		l := listen(t, n)
+		n.do(t, "GET /nacos/v1/ns/instance/list?serviceName=g@@s&clientIP=127.0.0.1&udpPort="+l.port(), http.Header{"User-Agent": {sdk}}, nil)
+		d := l.receive(t)
+		end := time.Now().Add(n.engine.UDPLease(0))
+		d.ack(t, l, `{"type":"push-ack","lastRefTime":"%d","data":""}`)
+		require.Eventually(t, func() bool { return counter(t, n.metrics, "rollcall_push_acked_total") == 1 }, wait, time.Millisecond)
+		require.Equal(t, renewed, len(n.udp.expired(end)) == 0, sdk)
+	}
+}
+
 func TestUDP_ClientsWithoutPushes(t *testing.T) {
 	n := start(t, quick)
 	for name, c := range map[string]struct{ agent, params string }{

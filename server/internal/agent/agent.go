@@ -23,6 +23,9 @@ type SDK struct {
 	// RenewsListeners is set if it lists all its listeners again within every ListensWithin.
 	RenewsListeners bool
 
+	// PushesDelayQueries is set if it does not query a list for as long as UDP pushes keep it current.
+	PushesDelayQueries bool
+
 	Move Move
 	// NeedsDismissal is set if it can lose listeners in a move, unless it was notified of all of them just before.
 	NeedsDismissal bool
@@ -83,7 +86,7 @@ func Of(agent string) SDK {
 		return SDK{
 			Tested: v.in(version{1}, version{3}), ReportsChecksum: true, MaxMessageBytes: 10 * mib, UnescapedForms: true,
 			FirstList: ResponseAfterAck, Move: ByClosing, ForgetsListeners: v.before(version{2, 3, 3}),
-			ErasesNotices: true, NeedsDismissal: true,
+			ErasesNotices: true, PushesDelayQueries: true, NeedsDismissal: true,
 			ConnectsWithin: 5 * s, SubscribesWithin: 5 * s, ListensWithin: 6 * s,
 		}
 	case "Nacos-Python-Client":
