@@ -99,7 +99,7 @@ func (f *fixture) start(name, file string) {
 	log, status := problemtest.Part()
 	nodes := fanout.New(name, peers{f, name})
 	set, err := New(file, Sources{
-		Cluster: "production", Records: f.records,
+		Cluster: "production", Records: f.records, Transport: f,
 		Leads: func() (term uint64) {
 			f.with(func() { term = map[string]uint64{f.leader: f.term}[name] })
 			return term
@@ -115,7 +115,6 @@ func (f *fixture) start(name, file string) {
 		},
 	}, nodes, log)
 	require.NoError(f.t, err)
-	set.transport = f
 	f.with(func() { f.sets[name], f.status[name], f.nodes[name] = set, status, nodes })
 	require.NoError(f.t, set.Start())
 	f.t.Cleanup(func() { require.NoError(f.t, set.Close()) })

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -31,6 +32,8 @@ type Sources struct {
 	Leads    func() (term uint64) // 0: this node is not the leader
 	Audit    func() audit.View
 	Problems func() overview.Listing
+
+	Transport http.RoundTripper // nil: the network
 }
 
 // Set has the webhooks of one node. Safe for concurrent use.
@@ -67,10 +70,10 @@ func New(file string, from Sources, nodes *fanout.Nodes, log *slog.Logger) (*Set
 		return nil, err
 	}
 	s := &Set{file: file, from: from, configs: configs, tests: make(map[string]test), node: nodes.Self(), log: log.With("component", "webhook")}
-	s.transport = &http.Transport{
+	s.transport = cmp.Or[http.RoundTripper](from.Transport, &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: socket.Dial, ForceAttemptHTTP2: true,
 		IdleConnTimeout: firstRetry - pollInterval,
-	}
+	})
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.askDigests = fanout.Register(nodes, "webhooks", s.localDigests)
 	s.askTest = fanout.Register(nodes, "webhooks.test", s.testHere)

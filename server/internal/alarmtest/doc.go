@@ -1,0 +1,9 @@
+// Package alarmtest judges the alarms of a node over seeded weeks, on simulated time. It has only tests.
+//
+// A week has 200 services and 40 working hours, in which all scenes happen at random times. The judge knows which of
+// them are incidents, and compares that with what people get: the problems of `rollcall status`, the messages of a
+// webhook, and the gauge that the alert rules read.
+//
+// The parts that diagnose are those of a real node. The stores and the clients are fakes, so that a week takes seconds.
+// ROLLCALL_SIM_SEEDS sets the number of weeks.
+package alarmtest

@@ -1,0 +1,116 @@
+package alarmtest
+
+import (
+	"context"
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+
+	"rollcall/api"
+	"rollcall/consistency"
+	"rollcall/consistency/peernet"
+	"rollcall/consistency/storetest"
+	"rollcall/distro"
+	"rollcall/internal/problem"
+	"rollcall/internal/problem/problemtest"
+	"rollcall/naming"
+	"rollcall/push"
+	"rollcall/server/access"
+	"rollcall/server/appconfig"
+	"rollcall/server/checks"
+	"rollcall/server/internal/cluster/fanout"
+	"rollcall/server/internal/instances"
+	"rollcall/server/internal/monitor/audit"
+	"rollcall/server/internal/monitor/history"
+	"rollcall/server/internal/monitor/links"
+	"rollcall/server/internal/monitor/outage"
+	"rollcall/server/internal/monitor/overview"
+	"rollcall/server/internal/monitor/recipients"
+	"rollcall/server/internal/timers"
+	"rollcall/server/internal/webhook"
+	"rollcall/server/presence"
+	"rollcall/server/registry"
+)
+
+// alone is a healthy standalone node.
+type alone struct{}
+
+func (alone) Nodes() []api.NodeState {
+	return []api.NodeState{{Name: "n1", Self: true, Alive: true, Ready: true, Voter: true, Role: "leader", Leader: "n1"}}
+}
+
+func (a alone) Survey(context.Context) []api.NodeState { return a.Nodes() }
+
+// startNode wires the parts that diagnose, as package server does.
+func (w *week) startNode(t *testing.T, receiver http.RoundTripper) {
+	t.Helper()
+	run := func(start, stop func() error) {
+		require.NoError(t, start())
+		t.Cleanup(func() { require.NoError(t, stop()) })
+	}
+	dir, metrics, nodes, records := t.TempDir(), prometheus.NewRegistry(), fanout.New("", nil), storetest.NewFake()
+	w.log, _ = problemtest.Part()
+	w.store = storetest.NewFake()
+	router, wheel, drain := consistency.NewRouter(w.store, records), timers.New(w.log), new(presence.DrainState)
+	engine, err := push.New(push.DefaultConfig(), w.log, metrics)
+	require.NoError(t, err)
+	unused, err := distro.New(distro.Config{Node: "n1", Boot: 1})
+	require.NoError(t, err)
+	heartbeats := presence.New(presence.Config{}, consistency.NewRouter(unused, records), unused, wheel, drain, w.log)
+	services := registry.New(registry.Config{}, router, heartbeats, wheel, drain, engine,
+		registry.Standalone{Clock: unused}, w.log, metrics)
+	require.NoError(t, services.CreateNamespace(t.Context(), naming.Namespace{ID: "prod", Name: "prod", Production: true}))
+	guard := access.New(access.Config{Observe: true, TokenTTL: time.Hour}, router, peernet.New("", w.log), w.log, nil)
+	w.configs = appconfig.New(router, guard, appconfig.DefaultLimits(), w.log, nil)
+	records.Listen(w.configs.Changed)
+	checker := checks.New(checks.Config{Rate: 1, InFlight: 1}, records, checks.Alone{}, wheel, services.Switches, guard.Last,
+		w.log, metrics)
+
+	w.readers = recipients.NewLog("", router)
+	w.history = history.New(filepath.Join(dir, "history"), router, nodes, w.log)
+	matcher := recipients.NewMatcher(recipients.Sources{Log: w.readers, Router: router, Connections: w, Heartbeats: w}, w.history, nodes)
+	outages := outage.New(filepath.Join(dir, "called"), router, w, nodes, w.log, metrics)
+	linked := links.New(router, w.Sessions(), outages.Called, nodes)
+	run(w.history.Start, w.history.Close)
+	run(matcher.Start, matcher.Close)
+	run(outages.Start, outages.Close)
+	w.reporter = overview.New(overview.Sources{
+		Registry: services, Records: router, Configs: w.configs, Nodes: alone{}, Checker: checker,
+		Health:  instances.New(services, router, heartbeats, checker, linked, nodes),
+		Outages: outages, History: w.history, Links: linked, Conditions: problem.TableOf(w.log).List,
+	}, nodes, w.log)
+	run(w.reporter.Latest.Start, w.reporter.Latest.Close)
+
+	write := func(name, content string) string {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
+		return filepath.Join(dir, name)
+	}
+	file := write("webhooks.yaml", "team:\n  type: standard\n  url-file: "+write("url", "http://127.0.0.1/")+
+		"\n  secret-file: "+write("secret", "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz"))
+	webhooks, err := webhook.New(file, webhook.Sources{
+		Records: router, Leads: func() uint64 { return 1 }, Audit: func() audit.View { return nil },
+		Problems: w.reporter.Latest.Listing, Transport: receiver,
+	}, nodes, w.log)
+	require.NoError(t, err)
+	run(webhooks.Start, webhooks.Close)
+}
+
+func (w *week) SubscribedServices() []naming.ServiceKey { return nil }
+
+func (w *week) Publishers() map[string]int {
+	all := make(map[string]int)
+	for address := range w.beating.Range {
+		all[address.(string)] = 1
+	}
+	return all
+}
+
+// mute is what the team does about a job that has callers.
+func (w *week) mute(naming.ServiceKey) {
+	_, _ = w.reporter.Mute(context.Background(), overview.Reader{}, api.ProblemNoInstances, 720*time.Hour)
+}
